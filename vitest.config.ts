@@ -11,7 +11,17 @@ const LATER = process.env['HOLDFAST_LONG'] === '1' ? [] : ['test/**/*.long.*.tes
 /** Tests of what neither starts programs nor remembers anything: they share one load of the modules. */
 const PURE = [
   ...['cluster', 'config', 'conformance', 'dashboard', 'failover', 'fencing/protocol', 'golden'],
-  ...['ledger', 'lib', 'lease', 'failure-detection', 'observability', 'operator', 'raft', 'spec', 'storage'],
+  ...[
+    'ledger',
+    'lib',
+    'lease',
+    'failure-detection',
+    'observability',
+    'operator',
+    'raft',
+    'spec',
+    'storage',
+  ],
 ].map((folder) => `test/${folder}/**/*.test.ts`);
 
 /** One of the two parts of what needs nothing. */

@@ -15,7 +15,7 @@ import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { fileURLToPath } from 'node:url';
 import type { Member } from '../src/cluster/definition.ts';
 import type { Heartbeat } from '../src/failure-detection/heartbeat.ts';
-import { known } from '../src/lib/assert.ts';
+import { assertDefined } from '../src/lib/assert.ts';
 import { loadOrCreateIdentity } from '../src/mesh/identity.ts';
 import { Libp2pMesh } from '../src/mesh/libp2p/libp2p-mesh.ts';
 import type { MeshEvent } from '../src/mesh/mesh.ts';
@@ -36,7 +36,7 @@ type PeerReport = {
 async function start(setup: Setup, name: string, handler: (event: MeshEvent) => void) {
   const mesh = new Libp2pMesh({
     clusterId: 'benchmark',
-    self: known(
+    self: assertDefined(
       setup.members.find(({ node }) => node === name),
       name,
     ),
@@ -113,7 +113,7 @@ class Measurement {
   }
 
   get mesh(): Libp2pMesh {
-    return known(this.#mesh, 'mesh');
+    return assertDefined(this.#mesh, 'mesh');
   }
 
   async open(): Promise<void> {

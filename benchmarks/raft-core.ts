@@ -10,7 +10,7 @@
  * `node benchmarks/raft-core.ts [seconds]`
  */
 import { fileURLToPath } from 'node:url';
-import { known } from '../src/lib/assert.ts';
+import { assertDefined } from '../src/lib/assert.ts';
 import { seededRandom } from '../src/lib/random.ts';
 import {
   type GatheredEvent,
@@ -95,7 +95,8 @@ class Node {
     this.leads = ready.role === 'leader';
     for (const message of ready.sendNow) this.#send(message);
     for (const message of ready.sendAfterPersist) this.#send(message);
-    if (ready.committed.length > 0) this.#applied(known(ready.committed.at(-1), 'last').index, now);
+    if (ready.committed.length > 0)
+      this.#applied(assertDefined(ready.committed.at(-1), 'last').index, now);
     if (ready.persist !== null) this.step({ kind: 'durable', mark: ready.persist.mark }, now);
   }
 
@@ -119,7 +120,7 @@ class Trio {
   constructor() {
     const now = performance.now();
     for (const id of NODES) this.nodes.set(id, new Node(id, this.nodes, now));
-    const first = known(this.nodes.get('a'), 'a');
+    const first = assertDefined(this.nodes.get('a'), 'a');
     for (const node of this.nodes.values()) node.step({ kind: 'deadline' }, now);
     first.step({ kind: 'deadline' }, now + ORIGIN_MS);
     this.settle(now + ORIGIN_MS);
@@ -229,7 +230,7 @@ function single(durationMs: number): CoreFigures['single'] {
 
 function quantile(values: readonly number[], q: number): number {
   const sorted = values.toSorted((a, b) => a - b);
-  return rounded(known(sorted[Math.floor(q * (sorted.length - 1))], 'sample'));
+  return rounded(assertDefined(sorted[Math.floor(q * (sorted.length - 1))], 'sample'));
 }
 
 const rounded = (value: number): number => Math.round(value * 100) / 100;

@@ -10,7 +10,7 @@ import { copyFileSync, existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import type { Profile } from '../../src/config/types.ts';
-import { known } from '../../src/lib/assert.ts';
+import { assertDefined } from '../../src/lib/assert.ts';
 import { installPackages } from '../../test/debian.ts';
 import { until } from '../../test/lab/kernel/index.ts';
 import type { Lab } from '../../test/lab/lab.ts';
@@ -122,7 +122,7 @@ async function holdfast(profile: Profile, runs: number): Promise<object> {
       ...{ lab, say, profile, startMs: 20, prestart: false, overlap: true },
       ...{ slowMs: Infinity, trace: false, end: never, now: never },
     });
-    const fault = known(FAULTS[0], 'power-loss');
+    const fault = assertDefined(FAULTS[0], 'power-loss');
     const seen = await campaign.run(fault, runs);
     const outages = seen.runs.map(({ outageMs }) => outageMs);
     load.after = loadAverage();

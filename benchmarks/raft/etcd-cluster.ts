@@ -5,7 +5,7 @@
 import type { ChildProcess } from 'node:child_process';
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { known } from '../../src/lib/assert.ts';
+import { assertDefined } from '../../src/lib/assert.ts';
 import { freeEndpoints } from '../../test/demo/loopback.ts';
 import { type Contender, MEMBERS, PATIENCE_MS } from './contender.ts';
 import type { Etcd } from './etcd-packages.ts';
@@ -70,13 +70,14 @@ export class EtcdCluster implements Contender {
   }
 
   kill(member: number): void {
-    const child = known(this.#children.get(member), 'member');
+    const child = assertDefined(this.#children.get(member), 'member');
     this.#children.delete(member);
     signalGroup(child, 'SIGKILL');
   }
 
   async restart(member: number): Promise<void> {
-    const url = (address: string | undefined): string => `http://${known(address, 'address')}`;
+    const url = (address: string | undefined): string =>
+      `http://${assertDefined(address, 'address')}`;
     const name = (i: number): string => `member${i + 1}`;
     const all = this.#peers.map((peer, i) => `${name(i)}=${url(peer)}`).join(',');
     const child = startProgram({
@@ -100,7 +101,7 @@ export class EtcdCluster implements Contender {
 
   /** How long its own syncs took, as it counts them itself; the mean in milliseconds. */
   async walSyncMeanMs(member: number): Promise<number | null> {
-    const metrics = await fetch(`http://${known(this.#clients[member], 'client')}/metrics`);
+    const metrics = await fetch(`http://${assertDefined(this.#clients[member], 'client')}/metrics`);
     const text = await metrics.text();
     const value = (name: string): number =>
       Number(
@@ -112,7 +113,7 @@ export class EtcdCluster implements Contender {
 
   async #status(member: number): Promise<Status | null> {
     try {
-      const url = `http://${known(this.#clients[member], 'client')}/v3/maintenance/status`;
+      const url = `http://${assertDefined(this.#clients[member], 'client')}/v3/maintenance/status`;
       const signal = AbortSignal.timeout(ASK_LIMIT_MS);
       const response = await fetch(url, { method: 'POST', body: '{}', signal });
       return (await response.json()) as Status;

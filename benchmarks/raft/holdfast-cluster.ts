@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { defaultTimes } from '../../src/config/times.ts';
 import type { NodeConfig } from '../../src/config/types.ts';
-import { known } from '../../src/lib/assert.ts';
+import { assertDefined } from '../../src/lib/assert.ts';
 import { loadOrCreateIdentity } from '../../src/mesh/identity.ts';
 import { freeEndpoints } from '../../test/demo/loopback.ts';
 import { type Contender, MEMBERS, PATIENCE_MS } from './contender.ts';
@@ -64,13 +64,13 @@ export class HoldfastCluster implements Contender {
   /** A load from inside the leader's own process. */
   async loadLeader(load: Load): Promise<LeaderLoad> {
     const leader = await until('a leader of ours', PATIENCE_MS, () => this.leader());
-    const child = known(this.#children.get(leader), 'leader');
+    const child = assertDefined(this.#children.get(leader), 'leader');
     const { measured, cpuMs } = await this.#ask(child, { kind: 'load', load });
-    return { measured: known(measured, 'measured'), cpuMs: known(cpuMs, 'cpuMs') };
+    return { measured: assertDefined(measured, 'measured'), cpuMs: assertDefined(cpuMs, 'cpuMs') };
   }
 
   kill(member: number): void {
-    const child = known(this.#children.get(member), 'member');
+    const child = assertDefined(this.#children.get(member), 'member');
     this.#children.delete(member);
     signalGroup(child, 'SIGKILL');
   }
@@ -93,7 +93,7 @@ export class HoldfastCluster implements Contender {
   async #lay(): Promise<void> {
     const endpoints = await freeEndpoints(MEMBERS * PORTS_PER_MEMBER);
     const endpoint = (member: number, which: number): string =>
-      known(endpoints[member * PORTS_PER_MEMBER + which], 'endpoint');
+      assertDefined(endpoints[member * PORTS_PER_MEMBER + which], 'endpoint');
     this.#doors = Array.from({ length: MEMBERS }, (_, i) => endpoint(i, INTERCONNECTS.length));
     const members = await Promise.all(
       this.#doors.map(async (_, i) => {
@@ -119,7 +119,7 @@ export class HoldfastCluster implements Contender {
         groups: [],
         sabotage: [],
       };
-      const setup: MemberSetup = { config, door: known(this.#doors[i], 'door') };
+      const setup: MemberSetup = { config, door: assertDefined(this.#doors[i], 'door') };
       await writeFile(this.#path(i, 'setup.json'), JSON.stringify(setup));
     }
   }

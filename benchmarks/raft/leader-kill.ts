@@ -4,7 +4,7 @@
  * members. The client begins a write at each of them every few milliseconds and waits for all, so that
  * a write which was lost with the leader costs nothing.
  */
-import { known } from '../../src/lib/assert.ts';
+import { assertDefined } from '../../src/lib/assert.ts';
 import { monotonicClock } from '../../src/system/clock.ts';
 import { type Contender, PATIENCE_MS, type Say } from './contender.ts';
 import { type Latency, latency } from './figures.ts';
@@ -31,7 +31,7 @@ export async function measureLeaderKills(
     timesMs.push(await killOnce(contender, leader));
     await contender.restart(leader);
     say(
-      `${contender.name}: kill ${run + 1} of ${runs}: ${known(timesMs.at(-1), 'time').toFixed(0)} ms`,
+      `${contender.name}: kill ${run + 1} of ${runs}: ${assertDefined(timesMs.at(-1), 'time').toFixed(0)} ms`,
     );
   }
   return latency(timesMs);

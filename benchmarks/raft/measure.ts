@@ -4,7 +4,7 @@
  */
 import { loadavg } from 'node:os';
 import { join } from 'node:path';
-import { known } from '../../src/lib/assert.ts';
+import { assertDefined } from '../../src/lib/assert.ts';
 import { type Contender, PATIENCE_MS, type Say } from './contender.ts';
 import { DEFAULT_TIMES, EtcdCluster, SHORT_TIMES } from './etcd-cluster.ts';
 import type { Etcd } from './etcd-packages.ts';
@@ -98,7 +98,9 @@ export async function measure(plan: Plan): Promise<Figures> {
     cluster: {
       inLeader: byLoad(leads.map((loads) => loads.map(({ measured }) => measured))),
       leaderCpuUs: loads().map((load, i) =>
-        Math.round(median(leads.map((measured) => cpuUsOf(known(measured[i], 'load'), load)))),
+        Math.round(
+          median(leads.map((measured) => cpuUsOf(assertDefined(measured[i], 'load'), load))),
+        ),
       ),
       client: byLoad(ours.map(({ client }) => client)),
       leaderKillMs: await killsOf(plan, 'ours', (at) => new HoldfastCluster(at)),
@@ -129,7 +131,7 @@ async function roundOfEtcd(plan: Plan, etcd: Etcd, round: number) {
 
 async function clientLoads(contender: Contender): Promise<readonly Measured[]> {
   const leader = await until('a leader', PATIENCE_MS, () => contender.leader());
-  const client = await PutClient.open(known(contender.doors[leader], 'door'));
+  const client = await PutClient.open(assertDefined(contender.doors[leader], 'door'));
   const measured: Measured[] = [];
   for (const load of loads()) measured.push(await closedLoop(load, (value) => client.put(value)));
   client.close();
@@ -185,7 +187,7 @@ function byLoad(rounds: Rounds<Measured>): ByLoad {
   return OUTSTANDING.map((outstanding, i) => {
     return rate(
       outstanding,
-      rounds.map((round) => known(round[i], 'load')),
+      rounds.map((round) => assertDefined(round[i], 'load')),
     );
   });
 }

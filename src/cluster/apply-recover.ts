@@ -66,6 +66,6 @@ function faultOf(state: ClusterState, { survivors, epochJump }: Recover): Change
 /** A group that a lost node owned has no owner; one that was on its way to it goes anywhere. */
 function bereaved(group: GroupState, lost: readonly NodeId[]): GroupState {
   const left = group.owner !== null && lost.includes(group.owner) ? disowned(group) : group;
-  const stray = left.releaseTo !== null && lost.includes(left.releaseTo);
-  return stray ? { ...left, releaseTo: null } : left;
+  const returned = left.releaseTo !== null && lost.includes(left.releaseTo);
+  return returned ? { ...left, releaseTo: null } : left;
 }

@@ -7,7 +7,7 @@
  * An entry that nobody could read is never written either: `encode*` asserts what `decode*` checks.
  * `checkCommand` is for commands that come from another node, whose faults must not crash this one.
  */
-import { assert, known } from '../lib/assert.ts';
+import { assert, assertDefined } from '../lib/assert.ts';
 import { encode, tryDecode } from '../lib/codec.ts';
 import type { ProblemCode } from '../lib/problems.ts';
 import { failure, type Result, success } from '../lib/result.ts';
@@ -120,7 +120,7 @@ function upgrade(format: Format, found: unknown, value: unknown): Result<unknown
   }
   let upgraded = value;
   for (let at = found; at < format.number; at += 1) {
-    upgraded = known(format.steps[at], `a step from format ${at}`)(upgraded);
+    upgraded = assertDefined(format.steps[at], `a step from format ${at}`)(upgraded);
   }
   return success(upgraded);
 }

@@ -13,7 +13,7 @@
  * al., 2017) for local health, BFD (RFC 5880) for the three-way handshake.
  */
 import type { Evidence } from '../cluster/command.ts';
-import { known } from '../lib/assert.ts';
+import { assertDefined } from '../lib/assert.ts';
 import type { Interconnect, Millis, NodeId } from '../lib/ids.ts';
 import type { Heartbeat, LinkState } from './heartbeat.ts';
 import type { LinkWatch } from './link-watch.ts';
@@ -75,7 +75,7 @@ export type DetectorEffect =
   /** The last connection was lost, but for such as are new. Leases are void. */
   | { readonly kind: 'alone' };
 
-type Heard = Extract<DetectorEvent, { readonly kind: 'heartbeat' }>;
+type CapturedOutput = Extract<DetectorEvent, { readonly kind: 'heartbeat' }>;
 
 type Told = {
   state: LinkState;
@@ -129,7 +129,7 @@ export class FailureDetector {
    * Nearly every heartbeat says that all is as it was. It moves deadlines away, and one that is too early
    * costs a look. Its own link's may have come nearer: patience is learnt.
    */
-  #changesNothing({ over, heartbeat }: Heard, now: Millis): boolean {
+  #changesNothing({ over, heartbeat }: CapturedOutput, now: Millis): boolean {
     if (!this.#allWell || now >= this.#nextDeadlineMs || this.#effects.length > 0) return false;
     const changeMs = this.#link(heartbeat.from, over)?.nextChangeMs ?? Number.POSITIVE_INFINITY;
     this.#nextDeadlineMs = Math.min(this.#nextDeadlineMs, changeMs);
@@ -269,7 +269,7 @@ export class FailureDetector {
     this.#allWell = true;
     this.#hears = null;
     for (const peer of this.#peers.values()) {
-      const told = known(this.#told.get(peer), peer.node);
+      const told = assertDefined(this.#told.get(peer), peer.node);
       for (const [over, { state }] of peer.links) {
         if (state !== 'alive') this.#allWell = false;
         if (state === told.links.get(over)) continue;

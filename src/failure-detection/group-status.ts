@@ -21,7 +21,7 @@ const ROUNDS_OF_NEWS = 2;
 const SILENT_BEATS = 10;
 
 /** The sender's side: for all peers at once, since all of them get the same heartbeats. */
-export class GroupTeller {
+export class GroupStatusSender {
   #round = 0;
   #at = 0;
   #of = 0;
@@ -80,7 +80,7 @@ type Verified = Omit<Fitness, 'ageMs'> & { readonly verifiedMs: Millis };
 type Known = { readonly fitness: readonly Verified[]; readonly groups: readonly LocalGroup[] };
 
 /** The receiver's side, of one life of one peer. */
-export class GroupListener {
+export class GroupStatusReceiver {
   #known: Known = { fitness: [], groups: [] };
   #building: (Known & { readonly round: number; readonly next: number }) | null = null;
 

@@ -2,15 +2,15 @@
  * One peer over all interconnects: its links, what its newest heartbeat said, and which of its lives
  * speaks. A node is as alive as its best link.
  */
-import { known } from '../lib/assert.ts';
+import { assertDefined } from '../lib/assert.ts';
 import type { Interconnect, Millis, NodeId } from '../lib/ids.ts';
-import { GroupListener } from './group-status.ts';
+import { GroupStatusReceiver } from './group-status.ts';
 import type { Heartbeat, LinkState } from './heartbeat.ts';
 import { type LinkOptions, LinkWatch } from './link-watch.ts';
 import { PeerClock } from './peer-clock.ts';
 import type { LinkView, NodeView } from './view.ts';
 
-export type Heard = 'stale' | 'heard' | 'said' | 'new-life';
+export type CapturedOutput = 'stale' | 'heard' | 'said' | 'new-life';
 
 /** Earlier lives of a daemon whose stragglers may still arrive. */
 const REMEMBERED_LIVES = 8;
@@ -23,7 +23,7 @@ export class PeerWatch {
   #earlierLives: readonly number[] = [];
   #incarnation: number | null = null;
   #newest: Heartbeat | null = null;
-  #groups = new GroupListener();
+  #groups = new GroupStatusReceiver();
 
   constructor(
     node: NodeId,
@@ -65,12 +65,12 @@ export class PeerWatch {
    * that are mixed up on arrival are told apart by which one goes on: when the newer one has fallen
    * silent, an earlier one is listened to again.
    */
-  heard(over: Interconnect, heartbeat: Heartbeat, now: Millis): Heard {
+  heard(over: Interconnect, heartbeat: Heartbeat, now: Millis): CapturedOutput {
     const { incarnation, sequence } = heartbeat;
     if (this.#earlierLives.includes(incarnation) && this.state === 'alive') return 'stale';
     const newLife = this.#incarnation !== null && this.#incarnation !== incarnation;
     if (this.#incarnation !== incarnation) this.#begin(incarnation);
-    if (!known(this.links.get(over), over).heard(sequence, now)) return 'stale';
+    if (!assertDefined(this.links.get(over), over).heard(sequence, now)) return 'stale';
     if (this.#newest === null || this.#newest.sequence < sequence) {
       this.#newest = heartbeat;
       if (this.#groups.hear(heartbeat, now) && !newLife) return 'said';
@@ -122,7 +122,7 @@ export class PeerWatch {
     }
     this.#incarnation = incarnation;
     this.#newest = null;
-    this.#groups = new GroupListener();
+    this.#groups = new GroupStatusReceiver();
     this.#clock = new PeerClock(this.#heartbeatMs);
   }
 }

@@ -91,7 +91,7 @@ export type FenceCapabilities = {
   readonly types: readonly ReservationType[];
 };
 
-export type StrayPath = {
+export type ReturnedPath = {
   readonly path: PathId;
   /** Into the map: it is used from here on. @throws HoldfastError DISK_PATH_LOST */
   join(signal: AbortSignal): Promise<void>;
@@ -113,7 +113,7 @@ export type FenceDevice = {
    * Paths of this disk that the block layer could use and does not; left out where there is no map to
    * put them into. Each is kept from every user until it joins or is let go.
    */
-  strayPaths?(signal: AbortSignal): Promise<readonly StrayPath[]>;
+  returnedPaths?(signal: AbortSignal): Promise<readonly ReturnedPath[]>;
   execute(command: PrCommand, signal: AbortSignal): Promise<PrReply>;
   capabilities(signal: AbortSignal): Promise<FenceCapabilities>;
   /** One O_DIRECT (or emulated) read: does the path work, and how long did it take. */

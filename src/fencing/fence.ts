@@ -16,7 +16,6 @@ import { HoldfastError } from '../lib/error.ts';
 import type { Epoch, Millis } from '../lib/ids.ts';
 import type { ProblemCode } from '../lib/problems.ts';
 import { failure, type Result, success } from '../lib/result.ts';
-import { admitStrays } from './admit-strays.ts';
 import { converse } from './converse.ts';
 import {
   changesDisk,
@@ -28,6 +27,7 @@ import {
   type ReservationKey,
   type ReservationType,
 } from './fence-device.ts';
+import { KeyedMutex } from './keyed-mutex.ts';
 import {
   beginDefence,
   type DefenceState,
@@ -37,7 +37,7 @@ import {
 import { formatKey } from './protocol/key.ts';
 import { begin, step } from './protocol/takeover.ts';
 import type { TakeoverRule, TakeoverState } from './protocol/takeover-state.ts';
-import { Turns } from './turns.ts';
+import { rejoinPaths } from './rejoin-paths.ts';
 
 export type TakeOver = {
   readonly device: FenceDevice;
@@ -100,7 +100,7 @@ const BUSY_PAUSE_MS: Millis = 25;
 export class Fence {
   readonly #clock: Clock;
   /** By the disk's identity: one conversation at a time. */
-  readonly #turns = new Turns();
+  readonly #turns = new KeyedMutex();
 
   constructor(options: { readonly clock: Clock }) {
     this.#clock = options.clock;
@@ -175,7 +175,7 @@ export class Fence {
       const state = await converse<DefenceState>(first, defend, ask);
       if (signal.aborted || state.kind !== 'over') return late;
       const { verdict } = state;
-      await admitStrays({ device, held, verdict, signal }, ask);
+      await rejoinPaths({ device, held, verdict, signal }, ask);
       return verdict.kind === 'mine' ? withoutReplaced(verdict, held.paths, live) : verdict;
     });
   }

@@ -64,7 +64,7 @@ export class Guardian {
   readonly #options: GuardianOptions;
   readonly #armed = new Map<GroupId, Arm>();
   /** Renewals that are here and wait for their turn, the newest of each group. */
-  readonly #heard = new Map<GroupId, Heard>();
+  readonly #heard = new Map<GroupId, CapturedOutput>();
   /** The newest epoch of each group that was torn down or disarmed, never armed again; and what is still silent. */
   readonly #ended = new Map<GroupId, Pick<Arm, 'epoch' | 'addresses'>>();
   readonly #tearing = new Map<GroupId, Promise<void>>();
@@ -386,7 +386,7 @@ function subjectsOf(message: Arm | Renew): Renew['subjects'] {
   return message.kind === 'arm' ? [[message.group, message.epoch]] : message.subjects;
 }
 
-type Heard = Pick<Arm, 'epoch' | 'downByMs'> & { readonly message: ToGuardian };
+type CapturedOutput = Pick<Arm, 'epoch' | 'downByMs'> & { readonly message: ToGuardian };
 type Overdue = Pick<Arm, 'group' | 'epoch' | 'downByMs'> & { readonly left: readonly string[] };
 type Failure = { readonly item: Teardown; readonly reason: string };
 

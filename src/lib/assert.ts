@@ -16,7 +16,7 @@ export function unreachable(value: never): never {
 }
 
 /** The value itself, or a crash: for look-ups that an invariant says cannot fail. */
-export function known<T>(value: T | null | undefined, what: string): T {
+export function assertDefined<T>(value: T | null | undefined, what: string): T {
   if (value === null || value === undefined) throw new AssertionFailure(`missing: ${what}`);
   return value;
 }

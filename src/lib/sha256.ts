@@ -7,7 +7,7 @@
  *
  * Reference: FIPS 180-4 §4.1.2 (functions), §4.2.2 (constants), §5.1.1 (padding), §6.2.2 (the loop).
  */
-import { known } from './assert.ts';
+import { assertDefined } from './assert.ts';
 
 /** FIPS 180-4 §4.2.2: the cube roots of the first sixty-four primes, 32 bits of each fraction. */
 const K = Uint32Array.of(
@@ -99,5 +99,5 @@ function rotate(value: number, bits: number): number {
 }
 
 function word(words: Uint32Array, index: number): number {
-  return known(words[index], 'a word of the block');
+  return assertDefined(words[index], 'a word of the block');
 }

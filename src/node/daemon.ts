@@ -8,7 +8,7 @@ import { hostname } from 'node:os';
 import { join } from 'node:path';
 import type { Member } from '../cluster/definition.ts';
 import type { NodeConfig } from '../config/types.ts';
-import { known } from '../lib/assert.ts';
+import { assertDefined } from '../lib/assert.ts';
 import { HoldfastError } from '../lib/error.ts';
 import type { Millis } from '../lib/ids.ts';
 import { seededRandom } from '../lib/random.ts';
@@ -27,7 +27,7 @@ import type { Supervisor } from '../system/host/sd-notify.ts';
 import { checkFormats } from './consensus/replica.ts';
 import { Driver } from './driver.ts';
 import { Lifecycle } from './lifecycle.ts';
-import { JoinDesk } from './operator/admission-server.ts';
+import { AdmissionServer } from './operator/admission-server.ts';
 import { observe, observeEvent } from './operator/observe.ts';
 import { OperatorView } from './operator/operator-view.ts';
 import { serviceSummary } from './operator/status.ts';
@@ -35,7 +35,7 @@ import { GuardianClient } from './owner/guardian-client.ts';
 import { productionAgents } from './owner/production-agents.ts';
 import { selfFence } from './owner/self-fence.ts';
 import { UdpEvidenceListener } from './peers/evidence-listener.ts';
-import { SignsOfLife } from './systemd-watchdog.ts';
+import { SystemdWatchdog } from './systemd-watchdog.ts';
 import { rehearse } from './warm-up/rehearsal.ts';
 import { loseOwners } from './warm-up/rehearsal-cluster.ts';
 import type { World } from './world.ts';
@@ -96,7 +96,10 @@ export async function startDaemon(options: DaemonOptions): Promise<RunningDaemon
   const failovers = await loseOwners(FAILOVERS, REHEARSAL_MS);
   const trace = options.tracePath === null ? null : await openTrace({ path: options.tracePath });
   const agents = await productionAgents(config, logger);
-  const late: { view: OperatorView | null; desk: JoinDesk | null } = { view: null, desk: null };
+  const late: { view: OperatorView | null; desk: AdmissionServer | null } = {
+    view: null,
+    desk: null,
+  };
   const mesh = new Libp2pMesh({
     clusterId,
     self,
@@ -107,7 +110,8 @@ export async function startDaemon(options: DaemonOptions): Promise<RunningDaemon
     redialMs: config.times.heartbeatMs * 2,
     connectTimeoutMs: Math.max(1_000, config.times.detectionMs * 2),
     clock: monotonicClock,
-    onJoin: (request) => known(late.desk, 'the driver runs before the mesh').answer(request),
+    onJoin: (request) =>
+      assertDefined(late.desk, 'the driver runs before the mesh').answer(request),
   });
   const { watchdog } = config;
   const guardian = new GuardianClient({ clock: monotonicClock, logger, clusterId, watchdog });
@@ -156,7 +160,7 @@ export async function startDaemon(options: DaemonOptions): Promise<RunningDaemon
   late.desk = joinDesk(config, driver);
   const evidence = new UdpEvidenceListener(Object.values(self.addresses));
   const operator = options.serve(view);
-  const life = new SignsOfLife({
+  const life = new SystemdWatchdog({
     supervisor: options.supervisor,
     clock: monotonicClock,
     inLoop: (run) => driver.request('sign of life', run),
@@ -203,8 +207,8 @@ export async function startDaemon(options: DaemonOptions): Promise<RunningDaemon
   };
 }
 
-function joinDesk(config: NodeConfig, driver: Driver): JoinDesk {
-  return new JoinDesk({
+function joinDesk(config: NodeConfig, driver: Driver): AdmissionServer {
+  return new AdmissionServer({
     config,
     state: () => driver.replica.state,
     wallMs,

@@ -14,7 +14,7 @@ import type { Millis } from '../lib/ids.ts';
 import type { ControlMessage } from '../mesh/control.ts';
 import type { MeshEvent } from '../mesh/mesh.ts';
 import { RaftCore } from '../raft/core.ts';
-import { Exchange } from './consensus/leader-client.ts';
+import { LeaderClient } from './consensus/leader-client.ts';
 import { type Leadership, RaftLoop } from './consensus/raft-loop.ts';
 import { bootstrapConfiguration, raftOptions } from './consensus/raft-options.ts';
 import { Replica } from './consensus/replica.ts';
@@ -26,7 +26,7 @@ import { LocalGroups } from './owner/local-groups.ts';
 import { admissionsIn } from './peers/admission.ts';
 import { Detection } from './peers/detection.ts';
 import { Members } from './peers/members.ts';
-import { LastWords } from './peers/teardown-evidence.ts';
+import { TeardownEvidence } from './peers/teardown-evidence.ts';
 import { Reactor } from './reactor.ts';
 import type { World } from './world.ts';
 
@@ -41,9 +41,9 @@ export class Driver {
   readonly #options: DriverOptions;
   readonly #world: World;
   readonly #reactor: Reactor;
-  readonly #exchange: Exchange;
+  readonly #exchange: LeaderClient;
   readonly #fitnessCheck: FitnessCheck;
-  readonly #lastWords: LastWords;
+  readonly #lastWords: TeardownEvidence;
   /** The core is there and can be asked. */
   #ready = false;
   /** A snapshot of the leader took the place of what we had. */
@@ -67,7 +67,7 @@ export class Driver {
     const core = RaftCore.restore(raft, restored, first, now, world.random);
     this.raft = this.#raftLoop(core, now);
     this.#ready = true;
-    this.#exchange = new Exchange({
+    this.#exchange = new LeaderClient({
       ...config.times,
       self: config.node,
       incarnation,
@@ -85,7 +85,7 @@ export class Driver {
     this.groups = this.#localGroups();
     this.leader = this.#leaderPart();
     this.detection = this.#detectionPart();
-    this.#lastWords = new LastWords({
+    this.#lastWords = new TeardownEvidence({
       clusterId: config.clusterId,
       state: () => this.replica.state,
       submit: (command, settled) =>

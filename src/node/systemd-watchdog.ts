@@ -10,7 +10,7 @@ import { WITHDRAWN } from '../lib/clock.ts';
 import type { Millis } from '../lib/ids.ts';
 import type { Supervisor } from '../system/host/sd-notify.ts';
 
-export type SignsOfLifeOptions = {
+export type SystemdWatchdogOptions = {
   /** null: nobody listens, and nothing is done. */
   readonly supervisor: Pick<Supervisor, 'watchdogMs' | 'tell'> | null;
   readonly clock: Clock;
@@ -23,12 +23,12 @@ export type SignsOfLifeOptions = {
 const SIGNS_PER_WATCHDOG = 3;
 const LONGEST_WAIT_MS: Millis = 2_000;
 
-export class SignsOfLife {
-  readonly #options: SignsOfLifeOptions;
+export class SystemdWatchdog {
+  readonly #options: SystemdWatchdogOptions;
   readonly #end = new AbortController();
   #said = '';
 
-  constructor(options: SignsOfLifeOptions) {
+  constructor(options: SystemdWatchdogOptions) {
     this.#options = options;
   }
 

@@ -10,7 +10,7 @@
  *
  * Reference: Raft §5.3, §7.
  */
-import { assert, known } from '../lib/assert.ts';
+import { assert, assertDefined } from '../lib/assert.ts';
 import type { Entry, Persist, Restored, SnapshotMeta } from './types.ts';
 
 export type Snapshot = { readonly meta: SnapshotMeta; readonly state: Uint8Array };
@@ -99,7 +99,8 @@ export class RaftLog {
    */
   lastPlaceAtMost(index: number, term: number): number {
     let place = Math.min(index, this.lastIndex);
-    while (place >= this.#base.index && known(this.termAt(place), 'held entry') > term) place -= 1;
+    while (place >= this.#base.index && assertDefined(this.termAt(place), 'held entry') > term)
+      place -= 1;
     return place;
   }
 
@@ -126,7 +127,7 @@ export class RaftLog {
   bytesOf(from: number, to: number): number {
     let bytes = 0;
     for (let index = from; index <= to; index += 1) {
-      bytes += entryBytes(known(this.entryAt(index), 'entry of the log'));
+      bytes += entryBytes(assertDefined(this.entryAt(index), 'entry of the log'));
     }
     return bytes;
   }
@@ -136,7 +137,7 @@ export class RaftLog {
     let bytes = 0;
     let to = from;
     for (; to <= this.lastIndex; to += 1) {
-      bytes += entryBytes(known(this.entryAt(to), 'entry of the log'));
+      bytes += entryBytes(assertDefined(this.entryAt(to), 'entry of the log'));
       if (bytes > maxBytes && to > from) break;
     }
     return this.slice(from, to - 1);
@@ -160,10 +161,10 @@ export class RaftLog {
     const lowest = Math.max(this.#base.index, Math.min(index - RETAINED_ENTRIES, neededFrom - 1));
     let base = index;
     for (let bytes = 0; base > lowest; base -= 1) {
-      bytes += entryBytes(known(this.entryAt(base), 'entry of the log'));
+      bytes += entryBytes(assertDefined(this.entryAt(base), 'entry of the log'));
       if (bytes > maxBytes) break;
     }
-    const baseTerm = known(this.termAt(base), 'base of a compacted log');
+    const baseTerm = assertDefined(this.termAt(base), 'base of a compacted log');
     this.#entries.splice(0, base - this.#base.index);
     this.#base = { index: base, term: baseTerm };
   }

@@ -7,7 +7,7 @@
  *
  * Reference: Raft §5.3 (including the accelerated back-up); etcd-io/raft `raft.go` `stepLeader`.
  */
-import { known } from '../lib/assert.ts';
+import { assertDefined } from '../lib/assert.ts';
 import { advanceCommit } from './leadership.ts';
 import type { Progress } from './progress.ts';
 import { echoed, serveReads } from './rounds.ts';
@@ -50,7 +50,7 @@ function leaveSnapshotWhenServed(state: State, progress: Progress): void {
   const { firstIndex, snapshot } = state.log;
   if (match >= firstIndex - 1) progress.agreed();
   else if (transmission !== null && match >= transmission.snapshot.meta.index) {
-    progress.lacks(known(snapshot, 'snapshot of a compacted log'));
+    progress.lacks(assertDefined(snapshot, 'snapshot of a compacted log'));
   }
 }
 

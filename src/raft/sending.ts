@@ -16,7 +16,7 @@
  * Reference: Raft §5.3, §7; thesis §10.2.1 (the leader sends while it writes).
  */
 
-import { known } from '../lib/assert.ts';
+import { assertDefined } from '../lib/assert.ts';
 import type { NodeId } from '../lib/ids.ts';
 import type { Progress } from './progress.ts';
 import { type Leadership, type State, sendNow } from './state.ts';
@@ -51,7 +51,7 @@ export function sendHeartbeat(
   transmission.awaiting = false;
 }
 
-/** Heard in the time in which a follower would not yet miss its leader. */
+/** CapturedOutput in the time in which a follower would not yet miss its leader. */
 export function isInContact({ now, options }: State, { contactMs }: Progress): boolean {
   return now < contactMs + options.electionTimeoutMs;
 }
@@ -60,7 +60,7 @@ function sendEntries(state: State, lead: Leadership, peer: NodeId, progress: Pro
   const { log } = state;
   while (progress.next <= log.lastIndex && progress.canSend(windowOf(state, progress))) {
     if (progress.next < log.firstIndex) {
-      progress.lacks(known(log.snapshot, 'snapshot of a compacted log'));
+      progress.lacks(assertDefined(log.snapshot, 'snapshot of a compacted log'));
       return;
     }
     const entries = log.sliceBytes(progress.next, state.options.maxAppendBytes);
@@ -92,7 +92,7 @@ function sendAppend(
   const prevIndex = pinned?.index ?? progress.next - 1;
   const prevTerm = pinned?.term ?? state.log.termAt(prevIndex);
   if (prevTerm === null) {
-    progress.lacks(known(state.log.snapshot, 'snapshot of a compacted log'));
+    progress.lacks(assertDefined(state.log.snapshot, 'snapshot of a compacted log'));
     sendAppend(state, lead, peer, progress, []);
     return;
   }

@@ -54,7 +54,7 @@ export type LibC = {
 };
 
 /** A call that may wait, made on a thread of the pool: its number comes back, its `errno` stays on that thread. */
-export function aside<T extends unknown[]>(
+export function callInThreadPool<T extends unknown[]>(
   call: KoffiFunc<(...values: T) => number>,
   ...values: T
 ): Promise<number> {

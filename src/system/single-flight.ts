@@ -3,7 +3,7 @@
  * for *its* answer, instead of being told at once that there is none: silence counts by the time that
  * it lasts, not by how often one asks. So a dead disk takes one thread, and a slow one is no dead one.
  */
-export class Outstanding<T> {
+export class SingleFlight<T> {
   readonly #out = new Map<string, Promise<T>>();
 
   /** `question` must not reject. */

@@ -3,7 +3,7 @@ import { type Applied, apply } from '../../src/cluster/apply.ts';
 import type { Command } from '../../src/cluster/command.ts';
 import type { GroupDefinition, Member, ResourceDefinition } from '../../src/cluster/definition.ts';
 import { type ClusterState, emptyState, type GroupState } from '../../src/cluster/state.ts';
-import { assert, known } from '../../src/lib/assert.ts';
+import { assert, assertDefined } from '../../src/lib/assert.ts';
 import type { GroupId, NodeId } from '../../src/lib/ids.ts';
 
 export function member(number: number): Member {
@@ -85,7 +85,7 @@ export function outcomeOf(state: ClusterState, command: Command): Applied {
 }
 
 export function group(state: ClusterState, name: GroupId = 'web'): GroupState {
-  return known(state.groups[name], name);
+  return assertDefined(state.groups[name], name);
 }
 
 /** Members n1, n2, n3 and the group `web`, which nobody owns yet. */

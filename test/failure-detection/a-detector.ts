@@ -7,7 +7,7 @@ import {
 } from '../../src/failure-detection/detector.ts';
 import type { Heartbeat } from '../../src/failure-detection/heartbeat.ts';
 import type { NodeView } from '../../src/failure-detection/view.ts';
-import { known } from '../../src/lib/assert.ts';
+import { assertDefined } from '../../src/lib/assert.ts';
 import type { Interconnect, Millis, NodeId } from '../../src/lib/ids.ts';
 
 export const H = 50;
@@ -93,7 +93,7 @@ export class Bench {
   }
 
   node(node: NodeId): NodeView {
-    return known(this.detector.view(this.now).nodes[node], node);
+    return assertDefined(this.detector.view(this.now).nodes[node], node);
   }
 
   /** What was said about nodes, in short: "n2 dead (proof) +10250". */

@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
-  GroupListener,
-  GroupTeller,
+  GroupStatusReceiver,
+  GroupStatusSender,
   type GroupWords,
 } from '../../src/failure-detection/group-status.ts';
 import type { Heartbeat } from '../../src/failure-detection/heartbeat.ts';
@@ -32,14 +32,14 @@ const epochs = ({ groups }: GroupWords): readonly number[] => [
 
 describe('what heartbeats say of the groups', () => {
   it('is said twice, and then now and then', () => {
-    const teller = new GroupTeller();
+    const teller = new GroupStatusSender();
     const said = Array.from({ length: 25 }, (_, i) => teller.next(words(3), i * BEAT_MS));
     const spoken = said.flatMap(({ groups }, i) => (groups.length > 0 ? [i] : []));
     expect(spoken).toEqual([0, 1, 11, 21]);
   });
 
   it('is said at once when it changes, or when somebody has come', () => {
-    const teller = new GroupTeller();
+    const teller = new GroupStatusSender();
     for (let i = 0; i < 5; i += 1) teller.next(words(3), 0);
     expect(teller.next(words(3, 2), 0).groups).toHaveLength(3);
     for (let i = 0; i < 5; i += 1) teller.next(words(3, 2), 0);
@@ -54,8 +54,8 @@ describe('what heartbeats say of the groups', () => {
       group: one.group.padEnd(63, '-'),
     });
     const said = { fitness: long.fitness.map(named), groups: long.groups.map(named) };
-    const teller = new GroupTeller();
-    const listener = new GroupListener();
+    const teller = new GroupStatusSender();
+    const listener = new GroupStatusReceiver();
     for (let i = 0; i < 10; i += 1) {
       const one = beat(teller.next(said, i * BEAT_MS));
       expect(encodeHeartbeat(one).byteLength).toBeLessThan(32_768);
@@ -65,8 +65,8 @@ describe('what heartbeats say of the groups', () => {
   });
 
   it('ages go on between the words', () => {
-    const teller = new GroupTeller();
-    const listener = new GroupListener();
+    const teller = new GroupStatusSender();
+    const listener = new GroupStatusReceiver();
     const old = { groups: [], fitness: [{ group: 'a', fit: true, code: null, ageMs: 100 }] };
     listener.hear(beat(teller.next(old, 0)), 5_000);
     listener.hear(beat(teller.nothing()), 5_040);
@@ -74,7 +74,7 @@ describe('what heartbeats say of the groups', () => {
   });
 
   it('a release that says everything each time is understood', () => {
-    const listener = new GroupListener();
+    const listener = new GroupStatusReceiver();
     listener.hear(beat(words(2)), 0);
     listener.hear(beat({}), 0);
     expect(listener.words(0).groups).toEqual([]);
@@ -87,8 +87,8 @@ describe('what heartbeats say of the groups', () => {
         fc.integer({ min: 1, max: 350 }),
         fc.array(step, { maxLength: 80 }),
         (n, steps) => {
-          const teller = new GroupTeller();
-          const listener = new GroupListener();
+          const teller = new GroupStatusSender();
+          const listener = new GroupStatusReceiver();
           let epoch = 1;
           let now = 0;
           const turn = (lost: boolean) => {

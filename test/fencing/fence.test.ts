@@ -7,8 +7,8 @@ import { EmulatedTarget } from '../../src/fencing/devices/emulated/target.ts';
 import { execute } from '../../src/fencing/devices/emulated/verbs.ts';
 import { Fence, type TakeOver } from '../../src/fencing/fence.ts';
 import type { FenceDevice, PrReply } from '../../src/fencing/fence-device.ts';
+import { KeyedMutex } from '../../src/fencing/keyed-mutex.ts';
 import { packKey } from '../../src/fencing/protocol/key.ts';
-import { Turns } from '../../src/fencing/turns.ts';
 import { HoldfastError } from '../../src/lib/error.ts';
 import { monotonicClock } from '../../src/system/clock.ts';
 
@@ -132,7 +132,7 @@ describe('a takeover', () => {
 
 describe('turns', () => {
   it('work on one name never overlaps, on two it does', async () => {
-    const turns = new Turns();
+    const turns = new KeyedMutex();
     const log: string[] = [];
     const signal = AbortSignal.timeout(10_000);
     const work = (name: string, tag: string) =>
@@ -148,7 +148,7 @@ describe('turns', () => {
   });
 
   it('a failure is told to its caller, and the next one has its turn', async () => {
-    const turns = new Turns();
+    const turns = new KeyedMutex();
     const signal = AbortSignal.timeout(10_000);
     const bad = turns.take('x', signal, 0, () => Promise.reject(new RangeError('bad')));
     const good = turns.take('x', signal, 0, async () => 1);

@@ -6,7 +6,7 @@ import { encode } from 'it-length-prefixed';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { Member } from '../../src/cluster/definition.ts';
 import { defaultTimes } from '../../src/config/times.ts';
-import { known } from '../../src/lib/assert.ts';
+import { assertDefined } from '../../src/lib/assert.ts';
 import { failure, success } from '../../src/lib/result.ts';
 import { parseAddress } from '../../src/mesh/address.ts';
 import type { Identity } from '../../src/mesh/identity.ts';
@@ -72,7 +72,7 @@ const name = (member: Member): Name => member.node as Name;
 /** By peer id, so that the first dials the others. */
 function inOrder(): readonly [Member, Member, Member] {
   const [one, two, three] = [...cluster.members].sort((a, b) => (a.peerId < b.peerId ? -1 : 1));
-  return [known(one, 'one'), known(two, 'two'), known(three, 'three')];
+  return [assertDefined(one, 'one'), assertDefined(two, 'two'), assertDefined(three, 'three')];
 }
 
 const GRANT: JoinGrant = {
@@ -112,7 +112,7 @@ async function asking(changes: Partial<AskOptions> = {}): Promise<AskOptions> {
 
 /** Somebody who holds a key and writes what they like. */
 async function rogue(identity: Identity, victim: Member) {
-  const address = parseAddress(known(victim.addresses['red'], 'red'));
+  const address = parseAddress(assertDefined(victim.addresses['red'], 'red'));
   const endpoint = new Endpoint({
     identity,
     over: 'red',
@@ -204,7 +204,10 @@ describe('the bearer of an invitation', () => {
   ])('with %s is refused: %s', async (_what, code) => {
     const [member] = inOrder();
     await start(member, { invited: [bearer.peerId] });
-    const liar = { peerId: known(cluster.members[1], 'b').peerId, privateKey: newcomer.privateKey };
+    const liar = {
+      peerId: assertDefined(cluster.members[1], 'b').peerId,
+      privateKey: newcomer.privateKey,
+    };
     const lie =
       code === 'WRONG_CLUSTER'
         ? { token: { ...token, clusterId: 'elsewhere' } }

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { SignsOfLife } from '../../src/node/systemd-watchdog.ts';
+import { SystemdWatchdog } from '../../src/node/systemd-watchdog.ts';
 import type { SupervisedState } from '../../src/system/host/sd-notify.ts';
 import { VirtualClock } from '../simulation/virtual-clock.ts';
 
@@ -9,7 +9,7 @@ function stage(watchdogMs: number | null) {
   const clock = new VirtualClock();
   const told: SupervisedState[] = [];
   const loop = { turns: true, summary: 'follower, no leader; serves nothing' };
-  const life = new SignsOfLife({
+  const life = new SystemdWatchdog({
     supervisor: { watchdogMs, tell: (state) => told.push(state) },
     clock,
     inLoop: (run) => {
@@ -71,7 +71,7 @@ it('says in one line what the node does, when that changes and not otherwise', a
 
 it('is given to nobody where nobody listens', async () => {
   const clock = new VirtualClock();
-  const life = new SignsOfLife({
+  const life = new SystemdWatchdog({
     supervisor: null,
     clock,
     inLoop: () => expect.unreachable('nobody asked for a sign'),

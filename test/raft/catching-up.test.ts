@@ -215,16 +215,16 @@ describe('a follower', () => {
   });
 
   test('openraft#1808: forgets an uncommitted change in its log that the snapshot replaces', () => {
-    const stray = configuration(['a', 'x', 'y'], ['a', 'b', 'c']);
+    const returned = configuration(['a', 'x', 'y'], ['a', 'b', 'c']);
     const bench = new Bench({
       entries: [
         ...entriesOf([1, 1]),
-        { index: 3, term: 1, kind: 'configuration', configuration: stray },
+        { index: 3, term: 1, kind: 'configuration', configuration: returned },
         ...entriesOf([1, 1, 1, 1, 1, 1, 1, 1], 4),
       ],
       term: 3,
     });
-    expect(bench.status.configuration).toEqual(stray);
+    expect(bench.status.configuration).toEqual(returned);
     bench.receive({ kind: 'snapshot', from: 'b', term: 3, ...snapshotOf(['a', 'b', 'c']) });
     expect(bench.status).toMatchObject({ configurationIndex: 9, lastIndex: 9 });
     expect(bench.status.configuration).toEqual(configuration(['a', 'b', 'c']));

@@ -3,7 +3,7 @@
  * nothing that was acknowledged is lost. Raft §6; thesis §4.2.1 (new members come as learners first).
  */
 import { expect, test } from 'vitest';
-import { known } from '../../src/lib/assert.ts';
+import { assertDefined } from '../../src/lib/assert.ts';
 import type { NodeId } from '../../src/lib/ids.ts';
 import { isSameSet } from '../../src/raft/configuration.ts';
 import type { ChangeTarget, RaftStatus } from '../../src/raft/types.ts';
@@ -179,7 +179,7 @@ test('the removal of a leader costs a few round trips, and not a timeout', () =>
   const leader = (): Host | undefined =>
     cluster.hosts.find(({ core }) => core?.status().role === 'leader');
   expect(leader()?.id).toBe('a');
-  cluster.change(known(leader(), 'a'), { voters: ['b', 'c'], learners: [] });
+  cluster.change(assertDefined(leader(), 'a'), { voters: ['b', 'c'], learners: [] });
   cluster.timeline.run(1035);
   expect(leader()?.core?.status()).toMatchObject({ term: 2, configuration: { outgoing: [] } });
   expect(cluster.violations).toEqual([]);

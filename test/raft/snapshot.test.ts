@@ -236,13 +236,13 @@ describe('a follower', () => {
   });
 
   test('an install forgets a configuration of the log that the snapshot replaced', () => {
-    const stray = {
+    const returned = {
       index: 1,
       term: 1,
       kind: 'configuration',
       configuration: configuration(['x', 'y']),
     } as const;
-    const bench = new Bench({ entries: [stray], term: 3 });
+    const bench = new Bench({ entries: [returned], term: 3 });
     chunk(bench, 0, 25);
     expect(bench.status.configuration.voters).toEqual(['a', 'b']);
   });

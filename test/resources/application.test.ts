@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import type { Parameter } from '../../src/cluster/definition.ts';
-import { known } from '../../src/lib/assert.ts';
+import { assertDefined } from '../../src/lib/assert.ts';
 import type { Outcome } from '../../src/resources/agent.ts';
 import { ApplicationAgent } from '../../src/resources/agents/application.ts';
 import { monotonicClock as clock } from '../../src/system/clock.ts';
@@ -140,7 +140,7 @@ describe.each([
     const item = agent
       .teardown(definition, context)
       .find((candidate) => candidate.kind === 'kill-process-group');
-    const { pid } = known(item, 'a process to be killed');
+    const { pid } = assertDefined(item, 'a process to be killed');
     process.kill(pid, 'SIGKILL');
     await until('the end is told', () => heard.length > 0);
     expect(heard).toMatchObject([{ status: 7, code: 'APPLICATION_EXITED' }]);

@@ -8,7 +8,7 @@ import { historySince } from '../../src/cluster/queries.ts';
 import { defaultTimes } from '../../src/config/times.ts';
 import type { NodeConfig } from '../../src/config/types.ts';
 import type { GuardianEvidence } from '../../src/guardian/messages.ts';
-import { known } from '../../src/lib/assert.ts';
+import { assertDefined } from '../../src/lib/assert.ts';
 import type { Epoch, Interconnect, Millis } from '../../src/lib/ids.ts';
 import { type Random, seededRandom } from '../../src/lib/random.ts';
 import type { DriverNews } from '../../src/node/driver-news.ts';
@@ -124,14 +124,14 @@ export class Cluster {
   }
 
   machine(name: string): Machine {
-    return known(
+    return assertDefined(
       this.machines.find((machine) => machine.name === name),
       name,
     );
   }
 
   lun(name: string): Lun {
-    return known(
+    return assertDefined(
       this.luns.find((lun) => lun.name === name),
       name,
     );

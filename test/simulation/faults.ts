@@ -3,7 +3,7 @@
  * at most. A fault begins, and answers with what ends it; faults overlap as they like.
  */
 
-import { known } from '../../src/lib/assert.ts';
+import { assertDefined } from '../../src/lib/assert.ts';
 import type { Millis } from '../../src/lib/ids.ts';
 import type { Cluster } from './cluster.ts';
 import { hostFaults } from './faults/hosts.ts';
@@ -43,7 +43,7 @@ export const FAULTS: readonly Fault[] = [
 ];
 
 export function faultNamed(name: FaultName): Fault {
-  return known(
+  return assertDefined(
     FAULTS.find((fault) => fault.name === name),
     `fault ${name}`,
   );
@@ -53,11 +53,11 @@ export function faultNamed(name: FaultName): Fault {
 export function targetOf(cluster: Cluster, strike: Strike): Target {
   const { machines } = cluster;
   const { groups } = cluster.options;
-  const group = known(groups[strike.group % groups.length], 'a group').name;
-  const drawn = known(machines[strike.host % machines.length], 'a machine');
+  const group = assertDefined(groups[strike.group % groups.length], 'a group').name;
+  const drawn = assertDefined(machines[strike.host % machines.length], 'a machine');
   const machine = aimedAt(cluster, strike.aim, group) ?? drawn;
   const others = machines.filter((one) => one !== machine);
-  const other = known(others[strike.other % others.length], 'another machine');
+  const other = assertDefined(others[strike.other % others.length], 'another machine');
   return { cluster, machine, other, group, amount: strike.amount };
 }
 

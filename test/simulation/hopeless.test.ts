@@ -1,7 +1,7 @@
 /** What one group that can never start costs the others: log entries, lines of the history, of the status. */
 import './engine.ts';
 import { afterEach, expect, it } from 'vitest';
-import { known } from '../../src/lib/assert.ts';
+import { assertDefined } from '../../src/lib/assert.ts';
 import { clusterStatus } from '../../src/node/operator/status.ts';
 import { healthy } from './agents.ts';
 import { Cluster } from './cluster.ts';
@@ -25,9 +25,9 @@ it('a group that cannot start is tried once on each node, and again when it is m
   }
   cluster.start();
   await cluster.clock.advance(WHILE_MS);
-  const leader = known(cluster.leader(), 'a leader');
-  const { driver } = known(leader.daemon, 'its daemon');
-  const group = () => known(driver.replica.state.groups['g'], 'the group');
+  const leader = assertDefined(cluster.leader(), 'a leader');
+  const { driver } = assertDefined(leader.daemon, 'its daemon');
+  const group = () => assertDefined(driver.replica.state.groups['g'], 'the group');
   expect(
     group()
       .failures.map(({ node }) => node)

@@ -1,6 +1,6 @@
 /** The mesh of one node, which the checkers hear: votes that leave, and questions for leases. */
 
-import { known } from '../../src/lib/assert.ts';
+import { assertDefined } from '../../src/lib/assert.ts';
 import type { Interconnect, NodeId } from '../../src/lib/ids.ts';
 import type { ControlMessage } from '../../src/mesh/control.ts';
 import { MemoryMesh } from '../../src/mesh/memory/memory-mesh.ts';
@@ -17,7 +17,7 @@ export class ObservedMesh extends MemoryMesh {
 
   constructor(cluster: Cluster, machine: Machine, incarnation: number) {
     const { clusterId, interconnects, members } = cluster.configOf(machine.name);
-    const self = known(
+    const self = assertDefined(
       members.find((member) => member.node === machine.name),
       `member ${machine.name}`,
     );

@@ -1,12 +1,12 @@
 /** Questions to something that hangs. */
 import { describe, expect, it } from 'vitest';
-import { Outstanding } from '../../src/system/single-flight.ts';
+import { SingleFlight } from '../../src/system/single-flight.ts';
 
 describe('a question that is out', () => {
   it('is waited for by whoever asks meanwhile, and not asked twice', async () => {
     const hang = Promise.withResolvers<string>();
     const asked: string[] = [];
-    const questions = new Outstanding<string>();
+    const questions = new SingleFlight<string>();
     const ask = (name: string) =>
       questions.ask(name, () => {
         asked.push(name);
@@ -24,7 +24,7 @@ describe('a question that is out', () => {
 
   it('is none any more when it was answered; another name is another question', async () => {
     let asked = 0;
-    const questions = new Outstanding<number>();
+    const questions = new SingleFlight<number>();
     const ask = (name: string) =>
       questions.ask(name, async () => {
         asked += 1;

@@ -69,7 +69,7 @@ const MAX_TRANSFERS = 3;
 const NOTHING: ElectorateStep = { kind: 'nothing' };
 
 /** Called on the leader only, when it has applied an entry of its own term. */
-export function electorate(input: ElectorateInput): ElectorateOutput {
+export function planMembership(input: ElectorateInput): ElectorateOutput {
   const { settled, transferring } = input;
   if (isAsWanted(input)) return AS_WANTED;
   const attempts = settled && !transferring ? voterChanges(input) : [];

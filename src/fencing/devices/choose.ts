@@ -7,7 +7,7 @@
  * the device afterwards.
  */
 
-import { known } from '../../lib/assert.ts';
+import { assertDefined } from '../../lib/assert.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { monotonicClock } from '../../system/clock.ts';
@@ -23,7 +23,7 @@ import type { FenceDevice } from '../fence-device.ts';
 import { isEmulated, parseEmulated } from './emulated/address.ts';
 import { EmulatedDevice } from './emulated/client.ts';
 import { MultipathDisk } from './multipath/multipath-disk.ts';
-import { straysOf } from './multipath/strays.ts';
+import { returnedPathsOf } from './multipath/returned-paths.ts';
 import { NvmePath } from './nvme/nvme-path.ts';
 import { type PathCommands, RealDisk } from './real-disk.ts';
 import { afterPredecessor } from './scsi/after-predecessor.ts';
@@ -72,7 +72,9 @@ export async function openFenceDevice(choice: DeviceChoice): Promise<OpenDevice>
   const opened = new Map<string, PathCommands>();
   for (const disk of disks) opened.set(disk.path, await openPath(disk, adapter, timeoutMs));
   const options = { paths: [...opened.keys()], identity, timeoutMs };
-  const device = new RealDisk(options, (path) => known(opened.get(path), 'a path that was opened'));
+  const device = new RealDisk(options, (path) =>
+    assertDefined(opened.get(path), 'a path that was opened'),
+  );
   return withLife(device, disks, () => device.close());
 }
 
@@ -124,7 +126,7 @@ async function multipath(
   const device = new MultipathDisk({
     members: async () => (await multipathMembers(map)) ?? [],
     open: async (path) => openPath(await findBlockDevice(path), 'scsi', timeoutMs),
-    strays: (name) => straysOf(map, name, timeoutMs),
+    returned: (name) => returnedPathsOf(map, name, timeoutMs),
     identity,
     timeoutMs,
   });
@@ -153,9 +155,9 @@ function withLife(
     ...(device.livePaths === undefined
       ? {}
       : { livePaths: () => device.livePaths?.() ?? device.paths() }),
-    ...(device.strayPaths === undefined
+    ...(device.returnedPaths === undefined
       ? {}
-      : { strayPaths: async (signal) => (await device.strayPaths?.(signal)) ?? [] }),
+      : { returnedPaths: async (signal) => (await device.returnedPaths?.(signal)) ?? [] }),
     execute: (command, signal) => device.execute(command, signal),
     capabilities: (signal) => device.capabilities(signal),
     probe: (signal) => device.probe(signal),

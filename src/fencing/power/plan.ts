@@ -11,7 +11,7 @@
  * It runs nothing: `power-fence.ts` does. Reference: FenceAgentAPI.md of fence-agents (actions and
  * exit statuses); Pacemaker Explained, "Fencing Topologies".
  */
-import { known } from '../../lib/assert.ts';
+import { assertDefined } from '../../lib/assert.ts';
 import type { Millis } from '../../lib/ids.ts';
 
 export type PowerDevice = {
@@ -76,7 +76,7 @@ const IS_OFF = 2;
 export function beginPowerFence(goal: PowerGoal): PowerStep {
   const numbers = [...new Set(goal.devices.map(({ level }) => level))].toSorted((a, b) => a - b);
   const levels = numbers.map((level) => goal.devices.filter((device) => device.level === level));
-  const left = known(levels[0], 'a device');
+  const left = assertDefined(levels[0], 'a device');
   return emit({ kind: 'ordering', facts: { goal, levels, left, attempt: 0, reasons: [] } });
 }
 
@@ -88,7 +88,7 @@ export function stepPowerFence(state: PowerState, input: PowerInput): PowerStep 
       return emit(onStatus(state.facts, state.ordered, input));
     case 'restoring': {
       // It is down, and that was the point: what does not come up again is only told.
-      const device = known(state.left[0], 'a device');
+      const device = assertDefined(state.left[0], 'a device');
       const facts = input.status === DONE ? state.facts : noted(state.facts, device, 'on', input);
       return emit(restore(facts, state.left.slice(1)));
     }
@@ -98,14 +98,14 @@ export function stepPowerFence(state: PowerState, input: PowerInput): PowerStep 
 }
 
 function onOrdered(facts: Facts, input: PowerInput): PowerState {
-  const device = known(facts.left[0], 'a device');
+  const device = assertDefined(facts.left[0], 'a device');
   if (device.verify) return { kind: 'verifying', facts, ordered: input };
   return input.status === DONE ? nextDevice(facts) : retry(noted(facts, device, 'off', input));
 }
 
 function onStatus(facts: Facts, ordered: PowerInput, input: PowerInput): PowerState {
   if (input.status === IS_OFF) return nextDevice(facts);
-  const device = known(facts.left[0], 'a device');
+  const device = assertDefined(facts.left[0], 'a device');
   const first = ordered.status === DONE ? facts : noted(facts, device, 'off', ordered);
   return retry(noted(first, device, 'status', input));
 }
@@ -113,18 +113,18 @@ function onStatus(facts: Facts, ordered: PowerInput, input: PowerInput): PowerSt
 function nextDevice(facts: Facts): PowerState {
   const left = facts.left.slice(1);
   if (left.length > 0) return { kind: 'ordering', facts: { ...facts, left, attempt: 0 } };
-  const level = known(facts.levels[0], 'a level');
+  const level = assertDefined(facts.levels[0], 'a level');
   return restore(facts, facts.goal.action === 'reboot' ? level : []);
 }
 
 function restore(facts: Facts, left: readonly PowerDevice[]): PowerState {
   if (left.length > 0) return { kind: 'restoring', facts, left };
-  const level = known(facts.levels[0]?.[0], 'a level').level;
+  const level = assertDefined(facts.levels[0]?.[0], 'a level').level;
   return { kind: 'down', level, reasons: facts.reasons };
 }
 
 function retry(facts: Facts): PowerState {
-  const device = known(facts.left[0], 'a device');
+  const device = assertDefined(facts.left[0], 'a device');
   if (facts.attempt < device.retries) {
     return { kind: 'ordering', facts: { ...facts, attempt: facts.attempt + 1 } };
   }
@@ -153,16 +153,16 @@ function meaning(action: AgentAction, status: number): string {
 function emit(state: PowerState): PowerStep {
   switch (state.kind) {
     case 'ordering': {
-      const device = known(state.facts.left[0], 'a device');
+      const device = assertDefined(state.facts.left[0], 'a device');
       const afterMs = state.facts.attempt === 0 ? device.delayMs : device.retryDelayMs;
       return { state, command: { device, action: 'off', afterMs } };
     }
     case 'verifying': {
-      const device = known(state.facts.left[0], 'a device');
+      const device = assertDefined(state.facts.left[0], 'a device');
       return { state, command: { device, action: 'status', afterMs: 0 } };
     }
     case 'restoring': {
-      const device = known(state.left[0], 'a device');
+      const device = assertDefined(state.left[0], 'a device');
       return { state, command: { device, action: 'on', afterMs: 0 } };
     }
     default:

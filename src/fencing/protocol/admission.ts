@@ -12,7 +12,7 @@
  *
  * What was registered here and is not admitted is unregistered again; it never held the reservation.
  *
- * It changes no map: that is the device's (`StrayPath`). Reference: DESIGN §8 ("a live mount never gains
+ * It changes no map: that is the device's (`ReturnedPath`). Reference: DESIGN §8 ("a live mount never gains
  * a registration on a path that the block layer can already use").
  */
 import { assert, unreachable } from '../../lib/assert.ts';

@@ -10,7 +10,7 @@
  *
  * Reference: DESIGN §8 (Defence; "a live mount never gains a registration").
  */
-import { assert, known, unreachable } from '../../lib/assert.ts';
+import { assert, assertDefined, unreachable } from '../../lib/assert.ts';
 import type {
   PathId,
   PrCommand,
@@ -109,7 +109,7 @@ export function defend(state: DefenceState, reply: PrReply): DefenceStep {
 function commandOf(state: Looking): PrCommand {
   const { goal, left } = state.facts;
   const { key, type, aptpl } = goal;
-  const path = known(left[0], 'a path to look at');
+  const path = assertDefined(left[0], 'a path to look at');
   switch (state.kind) {
     case 'reading-keys':
       return { kind: 'read-keys', path };
@@ -122,7 +122,7 @@ function commandOf(state: Looking): PrCommand {
         kind: 'preempt-and-abort',
         path,
         key,
-        victim: known(state.victims[0], 'a victim'),
+        victim: assertDefined(state.victims[0], 'a victim'),
         type,
       };
     default:
@@ -153,7 +153,7 @@ function onGood(state: Looking): DefenceState {
   const facts = { ...state.facts, repeats: 0 };
   if (state.kind !== 'preempting') return preemptOlder(facts);
   const [victim, ...victims] = state.victims;
-  const preempted = [...facts.preempted, known(victim, 'the victim')];
+  const preempted = [...facts.preempted, assertDefined(victim, 'the victim')];
   const next = { ...facts, preempted };
   return victims.length > 0 ? { kind: 'preempting', facts: next, victims } : nextPath(next);
 }
@@ -164,7 +164,7 @@ function onGood(state: Looking): DefenceState {
  */
 function onConflict(state: Looking): DefenceState {
   const facts = { ...state.facts, repeats: 0 };
-  const path = known(facts.left[0], 'a path');
+  const path = assertDefined(facts.left[0], 'a path');
   if (state.kind === 'touching') return over({ kind: 'registration-lost', path });
   // The victim may have left, or we may just have been fenced: the next look tells.
   return nextPath(facts);
@@ -195,7 +195,7 @@ function repeat(state: Looking): DefenceState {
 }
 
 function silent({ facts }: Looking): DefenceState {
-  const path = known(facts.left[0], 'a path');
+  const path = assertDefined(facts.left[0], 'a path');
   return nextPath({ ...facts, silent: [...facts.silent, path] });
 }
 

@@ -16,7 +16,7 @@
  * Reference: DESIGN §8 steps 1–5; SPC-4 §5.13.7 (REGISTER), §5.13.9 (RESERVE), §5.13.11.2
  * (PREEMPT).
  */
-import { assert, known, unreachable } from '../../lib/assert.ts';
+import { assert, assertDefined, unreachable } from '../../lib/assert.ts';
 import type { PathId, PrCommand, PrReply, ReservationKey } from '../fence-device.ts';
 import { unpackKey } from './key.ts';
 import {
@@ -112,7 +112,7 @@ export function step(state: TakeoverState, input: TakeoverInput): TakeoverStep {
 /** The command that a state waits for: the whole conversation, at one glance. */
 function commandOf(state: Running): PrCommand {
   const { goal, paths, canAbort } = state.facts;
-  const path = known(paths[0], 'a path that answers');
+  const path = assertDefined(paths[0], 'a path that answers');
   switch (state.kind) {
     case 'reading-keys':
       return { kind: 'read-keys', path };
@@ -121,8 +121,8 @@ function commandOf(state: Running): PrCommand {
     case 'registering':
       return {
         kind: 'register',
-        path: known(state.left[0], 'a path to register'),
-        current: known(state.candidates[0], 'a candidate key'),
+        path: assertDefined(state.left[0], 'a path to register'),
+        current: assertDefined(state.candidates[0], 'a candidate key'),
         key: goal.key,
         aptpl: goal.aptpl,
       };
@@ -133,7 +133,7 @@ function commandOf(state: Running): PrCommand {
         kind: canAbort ? 'preempt-and-abort' : 'preempt',
         path,
         key: goal.key,
-        victim: known(state.victims[0], 'a victim'),
+        victim: assertDefined(state.victims[0], 'a victim'),
         type: goal.type,
       };
     case 'verifying':
@@ -154,7 +154,7 @@ function commandOf(state: Running): PrCommand {
  */
 function verification(state: Verifying): PrCommand {
   const { key, type, aptpl } = state.facts.goal;
-  const path = known(state.left[0], 'a path to verify');
+  const path = assertDefined(state.left[0], 'a path to verify');
   switch (state.check) {
     case 'keys':
       return { kind: 'read-keys', path };
@@ -188,7 +188,10 @@ function onSuccess(state: Running, reply: Success): TakeoverState {
       return stop ?? take(withGap(read, reply.holder), reply);
     }
     case 'registering':
-      return register(withSwapped(facts, known(state.candidates[0], 'a key')), state.left.slice(1));
+      return register(
+        withSwapped(facts, assertDefined(state.candidates[0], 'a key')),
+        state.left.slice(1),
+      );
     case 'reserving':
       return preempt({ ...facts, took: true }, olderKeys(facts));
     case 'preempting':
@@ -249,7 +252,7 @@ function preempt(facts: Facts, victims: readonly ReservationKey[]): TakeoverStat
 
 function afterPreempt({ facts, victims }: Preempting): Facts {
   if (!facts.canAbort) return { ...facts, took: true, elsewhere: false };
-  const victim = known(victims[0], 'a victim');
+  const victim = assertDefined(victims[0], 'a victim');
   // What is ended of our own says nothing about the predecessor's tasks.
   if (victim === facts.goal.key) return { ...facts, took: true, elsewhere: false };
   const unaborted = facts.unaborted.filter((key) => key !== victim);

@@ -13,7 +13,7 @@ import { yamux } from '@chainsafe/libp2p-yamux';
 import type { Connection, PeerId, Stream } from '@libp2p/interface';
 import { tcp } from '@libp2p/tcp';
 import { createLibp2p, type Libp2p } from 'libp2p';
-import { known } from '../../lib/assert.ts';
+import { assertDefined } from '../../lib/assert.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Interconnect, Millis } from '../../lib/ids.ts';
 import { listenProblem } from '../../system/network/listen-problem.ts';
@@ -100,7 +100,7 @@ export class Endpoint {
    * flight at a time: libp2p would answer concurrent ones with one connection.
    */
   async dial(peerId: string, address: Address, signal: AbortSignal): Promise<Connection> {
-    const node = known(this.#node, 'endpoint is started');
+    const node = assertDefined(this.#node, 'endpoint is started');
     const target = toMultiaddr(address).encapsulate(`/p2p/${peerId}`);
     const connection = await node.dial(target, { force: true, signal });
     const reached = connection.remoteAddr.toString();

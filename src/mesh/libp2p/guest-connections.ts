@@ -34,7 +34,7 @@ export type JoinRequest = {
   readonly wish: JoinWish;
 };
 
-export type DoorwayOptions = {
+export type GuestConnectionsOptions = {
   readonly clusterId: string;
   readonly versions: VersionRange;
   /** How long a guest may stay, from the connection to the last byte of the reply. */
@@ -48,15 +48,15 @@ const MAX_GUESTS = 16;
 /** How long a removed node has to read what it is told. */
 const LAST_WORDS_MS: Millis = 500;
 
-export class Doorway {
-  readonly #options: DoorwayOptions;
+export class GuestConnections {
+  readonly #options: GuestConnectionsOptions;
   readonly #connections = new Map<Connection, NodeJS.Timeout>();
   /** Connections that have asked: a guest asks once. */
   readonly #asked = new WeakSet<Connection>();
   #invited: ReadonlySet<string> = new Set();
   #removed: ReadonlySet<string> = new Set();
 
-  constructor(options: DoorwayOptions) {
+  constructor(options: GuestConnectionsOptions) {
     this.#options = options;
   }
 

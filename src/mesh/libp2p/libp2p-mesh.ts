@@ -5,7 +5,7 @@
 import type { Connection, Stream } from '@libp2p/interface';
 import type { Member } from '../../cluster/definition.ts';
 import type { Heartbeat } from '../../failure-detection/heartbeat.ts';
-import { assert, known } from '../../lib/assert.ts';
+import { assert, assertDefined } from '../../lib/assert.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Interconnect, Millis, NodeId } from '../../lib/ids.ts';
@@ -29,7 +29,7 @@ import {
 import type { JoinReply } from '../wire/join-protocol.ts';
 import { abortConnection } from './abort-connection.ts';
 import { type Direction, Endpoint, isForeignKey } from './endpoint.ts';
-import { Doorway, type JoinRequest } from './guest-connections.ts';
+import { GuestConnections, type JoinRequest } from './guest-connections.ts';
 import { MAX_HEARTBEAT_BYTES } from './heartbeat-lane.ts';
 import type { StreamKind } from './link.ts';
 import { type LinkState, PeerLink } from './peer-link.ts';
@@ -74,7 +74,7 @@ export class Libp2pMesh implements Mesh {
   /** Peers that are being cut off; awaited by `stop`. */
   readonly #leaving = new Set<Promise<void>>();
   readonly #stopping = new AbortController();
-  readonly #doorway: Doorway;
+  readonly #doorway: GuestConnections;
   readonly #copies = new FurtherCopies({
     pass: (copy) => this.#pass(copy),
     soon: (run) => void setImmediate(run),
@@ -90,7 +90,7 @@ export class Libp2pMesh implements Mesh {
       incarnation: options.incarnation,
       interconnects: options.interconnects,
     });
-    this.#doorway = new Doorway({
+    this.#doorway = new GuestConnections({
       clusterId: options.clusterId,
       versions: options.versions ?? PROTOCOL_VERSIONS,
       limitMs: options.guestLimitMs ?? GUEST_LIMIT_MS,
@@ -278,7 +278,7 @@ export class Libp2pMesh implements Mesh {
   #peerLink(member: Member, over: Interconnect, address: Address): PeerLink {
     const { clusterId, self, incarnation, clock, redialMs, connectTimeoutMs } = this.#options;
     const { versions = PROTOCOL_VERSIONS, leaseMs } = this.#options;
-    const endpoint = known(this.#endpoints.get(over), `endpoint ${over}`);
+    const endpoint = assertDefined(this.#endpoints.get(over), `endpoint ${over}`);
     const node = member.node;
     const lease = leaseMs === undefined ? {} : { leaseMs };
     const here = { clusterId, interconnect: over, ...lease };

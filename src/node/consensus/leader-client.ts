@@ -11,7 +11,7 @@ import type { GatheredEvent, RaftEvent } from '../../raft/types.ts';
 import { Proposals, type ProposalsOptions } from './proposals.ts';
 import { Reads } from './reads.ts';
 
-export type ExchangeOptions = {
+export type LeaderClientOptions = {
   readonly self: NodeId;
   readonly incarnation: number;
   readonly heartbeatMs: Millis;
@@ -28,12 +28,12 @@ export type ExchangeOptions = {
   readonly dated: NonNullable<ProposalsOptions['dated']>;
 };
 
-export class Exchange {
+export class LeaderClient {
   readonly proposals: Proposals;
   readonly reads: Reads;
   #leaderChanged = false;
 
-  constructor(options: ExchangeOptions) {
+  constructor(options: LeaderClientOptions) {
     const { gather, step, takeGathered, heartbeatMs, electionTimeoutMs } = options;
     this.proposals = new Proposals({
       ...options,

@@ -27,8 +27,8 @@ import type { Refusal } from '../consensus/proposals.ts';
 import type { Leadership, RaftLoop } from '../consensus/raft-loop.ts';
 import type { World } from '../world.ts';
 import { expiredInvitations, lateAdmission } from './invitations.ts';
-import { LeaseDesk } from './lease-granter.ts';
-import { ElectorateDesk } from './membership-reconciler.ts';
+import { LeaseGranter } from './lease-granter.ts';
+import { MembershipReconciler } from './membership-reconciler.ts';
 
 export type LeaderOptions = {
   readonly config: NodeConfig;
@@ -56,8 +56,8 @@ const LONG_PLAN_MS = 3;
 const REST = 3;
 
 export class Leader {
-  readonly desk: LeaseDesk;
-  readonly electorate: ElectorateDesk;
+  readonly desk: LeaseGranter;
+  readonly electorate: MembershipReconciler;
   readonly #options: LeaderOptions;
   readonly #ledger: LeaseLedger;
   #ages = new GroupAges();
@@ -85,7 +85,7 @@ export class Leader {
       clockDrift: config.times.clockDrift,
       epsilonMs: EPSILON_MS,
     });
-    this.electorate = new ElectorateDesk({
+    this.electorate = new MembershipReconciler({
       self: config.node,
       times: config.times,
       state: options.state,
@@ -93,7 +93,7 @@ export class Leader {
       step: (event, now) => options.raft().step(event, now),
       log: (event, facts) => options.world.logger.info(event, facts),
     });
-    this.desk = new LeaseDesk({
+    this.desk = new LeaseGranter({
       self: config.node,
       ledger: this.#ledger,
       leads: () => this.leads,

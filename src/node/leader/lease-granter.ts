@@ -14,7 +14,7 @@ import type { ControlMessage, LeaseRefusal, LeaseSubject } from '../../mesh/cont
 
 export type LeaseQuestion = ControlMessage & { readonly kind: 'lease-round' | 'lease-request' };
 
-export type LeaseDeskOptions = {
+export type LeaseGranterOptions = {
   readonly self: NodeId;
   readonly ledger: LeaseLedger;
   readonly leads: () => boolean;
@@ -29,14 +29,14 @@ type Waits = NonNullable<(ControlMessage & { readonly kind: 'lease-round-reply' 
 
 const MAX_WAITING = 4_096;
 
-export class LeaseDesk {
-  readonly #options: LeaseDeskOptions;
+export class LeaseGranter {
+  readonly #options: LeaseGranterOptions;
   readonly #waiting = new Map<
     number,
     { readonly question: LeaseQuestion; readonly receivedMs: Millis }
   >();
 
-  constructor(options: LeaseDeskOptions) {
+  constructor(options: LeaseGranterOptions) {
     this.#options = options;
   }
 

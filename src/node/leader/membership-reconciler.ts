@@ -9,12 +9,12 @@ import type { ClusterState } from '../../cluster/state.ts';
 import type { Times } from '../../config/types.ts';
 import type { Proposal } from '../../failover/bootstrap.ts';
 import { CatchUp } from '../../failover/electorate/catch-up.ts';
-import { electorate, type MemberWaiting } from '../../failover/electorate/plan-membership.ts';
+import { type MemberWaiting, planMembership } from '../../failover/electorate/plan-membership.ts';
 import type { View } from '../../failure-detection/view.ts';
 import type { Millis, NodeId } from '../../lib/ids.ts';
 import type { RaftEvent, RaftStatus } from '../../raft/types.ts';
 
-export type ElectorateDeskOptions = {
+export type MembershipReconcilerOptions = {
   readonly self: NodeId;
   readonly times: Times;
   readonly state: () => ClusterState;
@@ -35,14 +35,14 @@ const CHANGE_ID = 0;
 /** A voter that lacks more entries would let the cluster wait while it catches up. */
 const CLOSE_ENTRIES = 64;
 
-export class ElectorateDesk {
-  readonly #options: ElectorateDeskOptions;
+export class MembershipReconciler {
+  readonly #options: MembershipReconcilerOptions;
   #catchUp: CatchUp;
   #failedTransfers = 0;
   #transferring = false;
   #waiting: readonly MemberWaiting[] = [];
 
-  constructor(options: ElectorateDeskOptions) {
+  constructor(options: MembershipReconcilerOptions) {
     this.#options = options;
     this.#catchUp = this.#begun();
   }
@@ -73,7 +73,7 @@ export class ElectorateDesk {
     const raft = this.#options.raft();
     this.#countTransfers(raft);
     const { configuration } = raft;
-    const output = electorate({
+    const output = planMembership({
       state: state(),
       self,
       configuration,

@@ -21,7 +21,7 @@ import { parseAddress } from '../../mesh/address.ts';
 import type { JoinRequest } from '../../mesh/libp2p/guest-connections.ts';
 import type { JoinReply, JoinWish } from '../../mesh/wire/join-protocol.ts';
 
-export type JoinDeskOptions = {
+export type AdmissionServerOptions = {
   readonly config: NodeConfig;
   readonly state: () => ClusterState;
   readonly wallMs: () => Millis;
@@ -36,10 +36,10 @@ export type JoinDeskOptions = {
 const MAX_TRIES = 8;
 const LAST_NUMBER = 65_535;
 
-export class JoinDesk {
-  readonly #options: JoinDeskOptions;
+export class AdmissionServer {
+  readonly #options: AdmissionServerOptions;
 
-  constructor(options: JoinDeskOptions) {
+  constructor(options: AdmissionServerOptions) {
     this.#options = options;
   }
 

@@ -1,4 +1,4 @@
-/** Turns the driver's news into log lines and metrics. Watches only. */
+/** KeyedMutex the driver's news into log lines and metrics. Watches only. */
 
 import type { ClusterStatus } from '../../api/operator.ts';
 import { historySince } from '../../cluster/queries.ts';

@@ -18,7 +18,7 @@ import type { NodeConfig } from '../../config/types.ts';
 import type { RunEffect } from '../../failover/group-run/run-types.ts';
 import type { LocalGroup } from '../../failure-detection/heartbeat.ts';
 import type { FromGuardian } from '../../guardian/messages.ts';
-import { known } from '../../lib/assert.ts';
+import { assertDefined } from '../../lib/assert.ts';
 import type { Epoch, GroupId, Millis, NodeId } from '../../lib/ids.ts';
 import { sha256Hex } from '../../lib/sha256.ts';
 import type { ControlMessage } from '../../mesh/control.ts';
@@ -393,5 +393,5 @@ function localState(phase: string, suspended: boolean): LocalGroup['state'] {
 }
 
 function numberOf(state: ClusterState, node: NodeId): number {
-  return known(state.members[node], `member ${node}`).member.number;
+  return assertDefined(state.members[node], `member ${node}`).member.number;
 }

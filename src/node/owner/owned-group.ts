@@ -15,7 +15,7 @@ import type { RunClass, RunEffect, RunEvent } from '../../failover/group-run/run
 import { killTimeoutMs } from '../../failover/group-run/stop-budget.ts';
 import type { ToGuardian } from '../../guardian/messages.ts';
 import { type LeaseEffect, type LeaseEvent, OwnerLease } from '../../lease/owner-lease.ts';
-import { known } from '../../lib/assert.ts';
+import { assertDefined } from '../../lib/assert.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { keepNewest } from '../../lib/map.ts';
 import type { ActionContext, ResourceAgent } from '../../resources/agent.ts';
@@ -105,7 +105,7 @@ export class OwnedGroup {
   }
 
   resource(name: string): ResourceDefinition {
-    return known(
+    return assertDefined(
       this.definition.resources.find((candidate) => candidate.name === name),
       `resource ${name}`,
     );

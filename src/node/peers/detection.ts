@@ -9,7 +9,7 @@ import {
   type DetectorEvent,
   FailureDetector,
 } from '../../failure-detection/detector.ts';
-import { GroupTeller } from '../../failure-detection/group-status.ts';
+import { GroupStatusSender } from '../../failure-detection/group-status.ts';
 import type { Heartbeat, LinkState, LocalGroup } from '../../failure-detection/heartbeat.ts';
 import { type View, withSelf } from '../../failure-detection/view.ts';
 import { WITHDRAWN } from '../../lib/clock.ts';
@@ -18,7 +18,7 @@ import type { ProblemCode } from '../../lib/problems.ts';
 import type { NodeEvent } from '../node-event.ts';
 import type { Verified } from '../owner/fitness.ts';
 import type { World } from '../world.ts';
-import { Heart } from './heartbeat-sender.ts';
+import { HeartbeatSender } from './heartbeat-sender.ts';
 
 export type DetectionOptions = {
   readonly config: NodeConfig;
@@ -43,8 +43,8 @@ export type DetectionOptions = {
 export class Detection {
   readonly #options: DetectionOptions;
   readonly #detector: FailureDetector;
-  readonly #heart: Heart;
-  readonly #teller = new GroupTeller();
+  readonly #heart: HeartbeatSender;
+  readonly #teller = new GroupStatusSender();
   #fitness: readonly Verified[] = [];
   #deadlineMs: Millis = 0;
   #lateMs: Millis = 0;
@@ -57,7 +57,7 @@ export class Detection {
     this.#options = options;
     const now = world.clock.now();
     this.#detector = new FailureDetector({ self, interconnects, heartbeatMs, detectionMs }, now);
-    this.#heart = new Heart({
+    this.#heart = new HeartbeatSender({
       mesh: world.mesh,
       random: world.random,
       interconnects,

@@ -9,7 +9,7 @@ import type { Interconnect, Millis, NodeId } from '../../lib/ids.ts';
 import type { Random } from '../../lib/random.ts';
 import type { Mesh } from '../../mesh/mesh.ts';
 
-export type HeartOptions = {
+export type HeartbeatSenderOptions = {
   readonly mesh: Mesh;
   readonly random: Random;
   readonly interconnects: readonly Interconnect[];
@@ -22,12 +22,12 @@ export type HeartOptions = {
 /** Share of the interval that is drawn at random (BFD, RFC 5880 §6.8.7 asks for up to a quarter). */
 const JITTER_DIVISOR = 8;
 
-export class Heart {
-  readonly #options: HeartOptions;
+export class HeartbeatSender {
+  readonly #options: HeartbeatSenderOptions;
   #sequence = 0;
   #nextMs: Millis = 0;
 
-  constructor(options: HeartOptions) {
+  constructor(options: HeartbeatSenderOptions) {
     this.#options = options;
   }
 

@@ -10,18 +10,18 @@ import type { ClusterState } from '../../cluster/state.ts';
 import type { GuardianEvidence } from '../../guardian/messages.ts';
 import { sha256Hex } from '../../lib/sha256.ts';
 
-export type LastWordsOptions = {
+export type TeardownEvidenceOptions = {
   readonly clusterId: string;
   readonly state: () => ClusterState;
   readonly submit: (command: Command, settled: (outcome: Applied | null) => void) => void;
 };
 
-export class LastWords {
-  readonly #options: LastWordsOptions;
+export class TeardownEvidence {
+  readonly #options: TeardownEvidenceOptions;
   /** (group, epoch) on their way into the log; bounded by the unfinished epochs that there are. */
   readonly #underWay = new Set<string>();
 
-  constructor(options: LastWordsOptions) {
+  constructor(options: TeardownEvidenceOptions) {
     this.#options = options;
   }
 

@@ -28,9 +28,13 @@ import { failed, notRunning, outcomeOf } from '../outcome.ts';
 import { readApplication, type Wanted } from './application-parameters.ts';
 import { ApplicationRun } from './application-run.ts';
 import { readEnvironmentFile } from './environment-file.ts';
+import {
+  type Circumstances,
+  circumstancesOf,
+  failoverEnvironment,
+} from './failover-environment.ts';
 import { keyOf, type ProcessHomeOptions, ProcessHomes } from './process-home.ts';
 import { ask, nextPatienceMs, outcomeOfAnswer, pauseBeforeAskingMs } from './readiness.ts';
-import { type Circumstances, circumstancesOf, told } from './told.ts';
 
 export type ApplicationOptions = ProcessHomeOptions;
 
@@ -237,7 +241,7 @@ export class ApplicationAgent implements ResourceAgent {
       environment: {
         ...wanted.environment,
         ...(await readEnvironmentFile(definition)),
-        ...told(definition, context, this.#circumstances(definition, context)),
+        ...failoverEnvironment(definition, context, this.#circumstances(definition, context)),
       },
       prefix: wanted.user === null ? withoutRights() : await asUser(wanted.user, bound),
     });

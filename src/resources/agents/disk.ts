@@ -25,9 +25,9 @@ import {
   proveIdle,
   whoHoldsStill,
 } from '../../fencing/idle-proof.ts';
+import { KeyedMutex } from '../../fencing/keyed-mutex.ts';
 import { clusterTag, packKey } from '../../fencing/protocol/key.ts';
 import type { TakeoverRule } from '../../fencing/protocol/takeover-state.ts';
-import { Turns } from '../../fencing/turns.ts';
 import { type Clock, WITHDRAWN } from '../../lib/clock.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Epoch, Millis } from '../../lib/ids.ts';
@@ -95,7 +95,7 @@ class DiskAgent {
   /**
    * A fitness check claims the disk for a moment; a start must not find it claimed by ourselves.
    */
-  readonly #turns = new Turns();
+  readonly #turns = new KeyedMutex();
   readonly #open = new Map<string, OpenDevice>();
   readonly #taken = new Map<string, Taken>();
   /** By the last look: a takeover need not ask again. */

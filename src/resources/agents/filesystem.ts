@@ -34,7 +34,7 @@ import { hiddenCache } from '../../system/disk/write-cache.ts';
 import { trustedPath } from '../../system/host/trusted-path.ts';
 import { isReadOnly, type Mount, mountAt, mounts } from '../../system/mounts.ts';
 import { run } from '../../system/process/run.ts';
-import { Outstanding } from '../../system/single-flight.ts';
+import { SingleFlight } from '../../system/single-flight.ts';
 import type { Teardown } from '../../system/teardown.ts';
 import { unmountLazily } from '../../system/undo.ts';
 import type { ActionContext, Outcome, ResourceAgent } from '../agent.ts';
@@ -73,7 +73,7 @@ const QUESTION_TIMEOUT_MS: Millis = 60_000;
 export class FilesystemAgent implements ResourceAgent {
   readonly #options: FilesystemOptions;
   /** By directory: whether it answers. */
-  readonly #asked = new Outstanding<Outcome>();
+  readonly #asked = new SingleFlight<Outcome>();
   /** By directory as the definition names it, from the mount on. */
   readonly #writes = new Map<string, MountWrites>();
   /** By the same name, until the device is free: what a start has mounted, or began to. Nothing else is taken off. */

@@ -24,12 +24,12 @@ import { OK } from '../agent.ts';
 import { failed, outcomeOf } from '../outcome.ts';
 import { misconfigured, requiredText, words } from '../parameters.ts';
 import { ApplicationRun } from './application-run.ts';
+import { circumstancesOf, failoverEnvironment } from './failover-environment.ts';
 import { type OcfAction, reasonIn } from './ocf/environment.ts';
 import { faultsOf } from './ocf/meta-data.ts';
 import { OCF_PLACES, type OcfPlaces, OcfProgram } from './ocf/program.ts';
 import { outcomeOfStatus } from './ocf/status.ts';
 import { keyOf, type ProcessHomeOptions, ProcessHomes } from './process-home.ts';
-import { circumstancesOf, told } from './told.ts';
 
 export type OcfOptions = ProcessHomeOptions & { readonly places?: OcfPlaces };
 
@@ -241,7 +241,7 @@ export class OcfAgent implements ResourceAgent {
     const call = this.#callOf(definition, context, action, timeoutMs);
     return {
       ...program.environment(call),
-      ...told(definition, context, circumstancesOf(context)),
+      ...failoverEnvironment(definition, context, circumstancesOf(context)),
     };
   }
 

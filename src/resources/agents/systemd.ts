@@ -29,6 +29,7 @@ import type { ActionContext, Outcome, ResourceAgent } from '../agent.ts';
 import { OK } from '../agent.ts';
 import { failed, notRunning, outcomeOf } from '../outcome.ts';
 import { misconfigured, requiredText } from '../parameters.ts';
+import { circumstancesOf, failoverEnvironment } from './failover-environment.ts';
 import {
   ask,
   nextPatienceMs,
@@ -36,7 +37,6 @@ import {
   pauseBeforeAskingMs,
   readProbe,
 } from './readiness.ts';
-import { circumstancesOf, told } from './told.ts';
 
 export type SystemdOptions = {
   readonly clock: Clock;
@@ -310,7 +310,9 @@ export class SystemdAgent implements ResourceAgent {
   }
 
   async #writeDropIn(definition: ResourceDefinition, context: ActionContext): Promise<void> {
-    const circumstances = Object.entries(told(definition, context, circumstancesOf(context)));
+    const circumstances = Object.entries(
+      failoverEnvironment(definition, context, circumstancesOf(context)),
+    );
     const lines = circumstances.map(([name, value]) => `Environment="${name}=${value}"`);
     const text = ['# By Holdfast, for one ownership.', '[Service]', 'Restart=no', ...lines, ''];
     const path = this.#dropIn(definition);

@@ -21,7 +21,7 @@ import { basename } from 'node:path';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { parseMountInfo } from '../mounts.ts';
-import { despiteBirths } from '../process/pending-forks.ts';
+import { retryAfterForks } from '../process/pending-forks.ts';
 import { namesIn, textOf } from './kernel-files.ts';
 import { addressOf, ioctl } from './sg-io.ts';
 import { deviceNumber, numberIn } from './superblock.ts';
@@ -163,7 +163,7 @@ const BLKFLSBUF = 0x1261;
  * Null: somebody has claimed the disk or a partition of it. @throws HoldfastError DISK_PATHS_LOST
  */
 export async function claim(device: BlockDevice): Promise<ExclusiveClaim | null> {
-  const handle = await despiteBirths(() => openAlone(device.path));
+  const handle = await retryAfterForks(() => openAlone(device.path));
   return handle === null ? null : new ExclusiveClaim(device, handle);
 }
 
@@ -174,7 +174,7 @@ export async function claim(device: BlockDevice): Promise<ExclusiveClaim | null>
  * @throws HoldfastError DISK_PATHS_LOST
  */
 export async function isFree(path: string): Promise<boolean> {
-  const handle = await despiteBirths(() => openAlone(path));
+  const handle = await retryAfterForks(() => openAlone(path));
   await handle?.close();
   return handle !== null;
 }

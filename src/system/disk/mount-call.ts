@@ -9,8 +9,8 @@
  * that the kernel does not. Reference: mount(2), umount(2), mount(8) "FILESYSTEM-INDEPENDENT MOUNT OPTIONS".
  */
 
-import { aside, cLibrary, type LibC } from '../native.ts';
-import { despiteBirths } from '../process/pending-forks.ts';
+import { callInThreadPool, cLibrary, type LibC } from '../native.ts';
+import { retryAfterForks } from '../process/pending-forks.ts';
 
 export type MountCall = {
   readonly device: string;
@@ -55,7 +55,7 @@ export async function mountDirectly(wanted: MountCall): Promise<boolean> {
   if (mount === undefined) return false;
   const { device, directory, type, options } = wanted;
   const { flags, data } = mountArguments(options);
-  return await succeeds(() => aside(mount, device, directory, type, flags, data));
+  return await succeeds(() => callInThreadPool(mount, device, directory, type, flags, data));
 }
 
 /**
@@ -65,12 +65,12 @@ export async function mountDirectly(wanted: MountCall): Promise<boolean> {
 export async function unmountDirectly(directory: string): Promise<boolean> {
   const unmount = native()?.umount2;
   if (unmount === undefined) return false;
-  return await succeeds(() => aside(unmount, directory, UMOUNT_NOFOLLOW));
+  return await succeeds(() => callInThreadPool(unmount, directory, UMOUNT_NOFOLLOW));
 }
 
 /** A call that could not be made is a refusal as well. */
 function succeeds(call: () => Promise<number>): Promise<boolean> {
-  return despiteBirths(() =>
+  return retryAfterForks(() =>
     call().then(
       (status) => status === 0,
       () => false,

@@ -12,8 +12,8 @@
  * Reference: syncfs(2) (errors are reported since Linux 5.8), linux/Documentation/errseq.rst.
  */
 import { openSync } from 'node:fs';
-import { closeAside } from '../close-aside.ts';
-import { aside, cLibrary } from '../native.ts';
+import { closeInThreadPool } from '../close-in-thread-pool.ts';
+import { callInThreadPool, cLibrary } from '../native.ts';
 
 export class MountWrites {
   readonly #fd: number;
@@ -52,12 +52,12 @@ export class MountWrites {
   async close(): Promise<void> {
     if (this.#closed) return;
     this.#closed = true;
-    const close = (): Promise<void> => closeAside(this.#fd);
+    const close = (): Promise<void> => closeInThreadPool(this.#fd);
     if (this.#open === 0) await close();
     else void this.#asked.then(close, close);
   }
 }
 
 async function sync(fd: number): Promise<boolean> {
-  return (await aside(cLibrary().syncfs, fd)) === 0;
+  return (await callInThreadPool(cLibrary().syncfs, fd)) === 0;
 }

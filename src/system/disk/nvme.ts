@@ -11,8 +11,8 @@
 import { constants, openSync } from 'node:fs';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
-import { closeAside } from '../close-aside.ts';
-import { DeviceQueue } from './device-queue.ts';
+import { closeInThreadPool } from '../close-in-thread-pool.ts';
+import { SerialQueue } from './serial-queue.ts';
 import { addressOf, ioctl } from './sg-io.ts';
 
 export type NvmeCommand = {
@@ -46,7 +46,7 @@ const STATUS_MASK = 0x7ff;
 
 export class NvmeDevice implements NvmePort {
   readonly #fd: number;
-  readonly #queue = new DeviceQueue();
+  readonly #queue = new SerialQueue();
   #namespaceId: number | null = null;
   #closed = false;
 
@@ -80,7 +80,7 @@ export class NvmeDevice implements NvmePort {
   async close(): Promise<void> {
     if (this.#closed) return;
     this.#closed = true;
-    await this.#queue.next(() => closeAside(this.#fd));
+    await this.#queue.next(() => closeInThreadPool(this.#fd));
   }
 }
 

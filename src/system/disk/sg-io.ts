@@ -20,9 +20,9 @@ import type { KoffiFunc } from 'koffi';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { monotonicClock as clock } from '../clock.ts';
-import { closeAside } from '../close-aside.ts';
-import { aside, nativeModule } from '../native.ts';
-import { DeviceQueue } from './device-queue.ts';
+import { closeInThreadPool } from '../close-in-thread-pool.ts';
+import { callInThreadPool, nativeModule } from '../native.ts';
+import { SerialQueue } from './serial-queue.ts';
 
 export type ScsiCommand = {
   readonly cdb: readonly number[];
@@ -67,13 +67,13 @@ const RESET_PAUSE_MS: Millis = 50;
 type Ioctl = KoffiFunc<(fd: number, request: number, argument: Uint8Array | null) => number>;
 let ioctlFunction: Ioctl | null = null;
 /** By host adapter; an iSCSI session is one. */
-const resets = new Map<string, DeviceQueue>();
+const resets = new Map<string, SerialQueue>();
 
 export class SgDevice {
   readonly path: string;
   readonly #fd: number;
   readonly #host: string;
-  readonly #queue = new DeviceQueue();
+  readonly #queue = new SerialQueue();
   #closed = false;
 
   /** @throws HoldfastError DISK_DEVICE_INVALID when it cannot be opened or is no SCSI device. */
@@ -127,7 +127,7 @@ export class SgDevice {
   async close(): Promise<void> {
     if (this.#closed) return;
     this.#closed = true;
-    await this.#queue.next(() => closeAside(this.#fd));
+    await this.#queue.next(() => closeInThreadPool(this.#fd));
   }
 
   async #submit(
@@ -157,8 +157,8 @@ export class SgDevice {
 
 const NOT_SENT: ScsiResult = { kind: 'transport', timedOut: false, hostStatus: -1 };
 
-function resetsOf(host: string): DeviceQueue {
-  const queue = resets.get(host) ?? new DeviceQueue();
+function resetsOf(host: string): SerialQueue {
+  const queue = resets.get(host) ?? new SerialQueue();
   resets.set(host, queue);
   return queue;
 }
@@ -215,7 +215,7 @@ export function ioctl(fd: number, request: number, argument: Uint8Array | null):
   ioctlFunction ??= nativeModule()
     .load('libc.so.6')
     .func('int ioctl(int fd, unsigned long request, void *argument)') as unknown as Ioctl;
-  return aside(ioctlFunction, fd, request, argument);
+  return callInThreadPool(ioctlFunction, fd, request, argument);
 }
 
 /** Where a buffer lies in memory, for structures that carry pointers and for aligned reads. */

@@ -9,7 +9,7 @@
  * Reference: mlock2(2), proc_pid_maps(5).
  */
 import { readFileSync } from 'node:fs';
-import { aside, cLibrary, lastError } from '../native.ts';
+import { callInThreadPool, cLibrary, lastError } from '../native.ts';
 
 export type LockedMaps = {
   readonly allowed: boolean;
@@ -49,7 +49,7 @@ export async function lockFileMaps(): Promise<LockedMaps> {
 }
 
 async function lock({ from, length }: FileMap): Promise<boolean> {
-  return (await aside(cLibrary().mlock2, from, length, 0)) === 0;
+  return (await callInThreadPool(cLibrary().mlock2, from, length, 0)) === 0;
 }
 
 /** The error number is the thread's that made the call, so it is made once more here: it fails at once. */

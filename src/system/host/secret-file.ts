@@ -5,7 +5,7 @@
 import { closeSync, constants, fstatSync, openSync, readFileSync, type Stats } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { HoldfastError } from '../../lib/error.ts';
-import { Outstanding } from '../single-flight.ts';
+import { SingleFlight } from '../single-flight.ts';
 
 const OTHERS = 0o077;
 const MAX_BYTES = 4_096;
@@ -32,7 +32,7 @@ export function readSecretFile(path: string): string {
   }
 }
 
-const texts = new Outstanding<string | HoldfastError>();
+const texts = new SingleFlight<string | HoldfastError>();
 
 /**
  * All lines. The file may lie on a file server that has gone and never answers: a thread reads it, one only

@@ -9,7 +9,7 @@
  */
 import { getSystemErrorName } from 'node:util';
 import { HoldfastError } from '../../lib/error.ts';
-import { aside, cLibrary, lastError } from '../native.ts';
+import { callInThreadPool, cLibrary, lastError } from '../native.ts';
 
 const AF_NETLINK = 16;
 const NETLINK_ROUTE = 0;
@@ -58,11 +58,13 @@ export async function ask(request: NetlinkRequest): Promise<NetlinkAnswer> {
   try {
     const message = encode(request);
     const { send, recv } = cLibrary();
-    check(await aside(send, fd, message, message.length, 0), 'send');
+    check(await callInThreadPool(send, fd, message, message.length, 0), 'send');
     // The answer is there; of a long list the next part is looked up when the last one is read.
     const isList = (request.flags & NLM_F_DUMP) === NLM_F_DUMP;
     const read = () =>
-      isList ? aside(recv, fd, chunk, chunk.length, 0) : recv(fd, chunk, chunk.length, 0);
+      isList
+        ? callInThreadPool(recv, fd, chunk, chunk.length, 0)
+        : recv(fd, chunk, chunk.length, 0);
     return await receive(chunk, read);
   } finally {
     cLibrary().close(fd);

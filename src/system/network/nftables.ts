@@ -19,8 +19,8 @@ import type { KoffiFunc } from 'koffi';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { monotonicClock as clock } from '../clock.ts';
-import { DeviceQueue } from '../disk/device-queue.ts';
-import { aside, closeOnExec, nativeModule } from '../native.ts';
+import { SerialQueue } from '../disk/serial-queue.ts';
+import { callInThreadPool, closeOnExec, nativeModule } from '../native.ts';
 import { run } from '../process/run.ts';
 
 export type NftablesAnswer = {
@@ -67,7 +67,7 @@ export function nftables(): Nftables {
 export function nftablesLibrary(longMs = LONG_MS): Nftables {
   const library = bind();
   const context = open(library);
-  const queue = new DeviceQueue();
+  const queue = new SerialQueue();
   let asideUntilMs: Millis = 0;
   const apply = async (script: string): Promise<NftablesAnswer> => {
     const beganMs = clock.now();
@@ -100,7 +100,7 @@ async function performAside(
   context: object,
   script: string,
 ): Promise<NftablesAnswer> {
-  return answerOf(library, context, await aside(library.perform, context, script));
+  return answerOf(library, context, await callInThreadPool(library.perform, context, script));
 }
 
 function answerOf(library: Library, context: object, status: number): NftablesAnswer {

@@ -10,7 +10,7 @@ const END_BYTES = 64 * 1024;
 
 export type Keep = 'all' | 'end';
 
-export class Heard {
+export class CapturedOutput {
   readonly #keep: Keep;
   readonly #words = { stdout: new Words(), stderr: new Words() };
   #bytes = 0;

@@ -23,12 +23,12 @@ import { constants as machine } from 'node:os';
 import { join, resolve } from 'node:path';
 import { getSystemErrorName } from 'node:util';
 import { isMainThread } from 'node:worker_threads';
-import { known } from '../../lib/assert.ts';
+import { assertDefined } from '../../lib/assert.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import type { ProblemCode } from '../../lib/problems.ts';
 import { mayComeByItself } from '../disk/file-servers.ts';
-import { Outstanding } from '../single-flight.ts';
+import { SingleFlight } from '../single-flight.ts';
 import { beingBorn } from './pending-forks.ts';
 import { type ProcessMark, processStat } from './process.ts';
 import { type SpawnCalls, spawnCalls } from './spawn-calls.ts';
@@ -137,7 +137,7 @@ const MISSING: ReadonlySet<string> = new Set([
   'EISDIR',
   'ENAMETOOLONG',
 ]);
-const looks = new Outstanding<string | null>();
+const looks = new SingleFlight<string | null>();
 
 /** The error code of the system, or null: it can be run. */
 async function whyNoProgram(path: string, byAnother: boolean): Promise<string | null> {
@@ -237,7 +237,7 @@ function lookAll(): void {
 }
 
 function look(child: Child): void {
-  const ending = known(spawnCalls(), 'the calls that started it').endingOf(child.pid);
+  const ending = assertDefined(spawnCalls(), 'the calls that started it').endingOf(child.pid);
   if (ending === null) return;
   children.delete(child.pid);
   if (children.size === 0) process.removeListener('SIGCHLD', lookAll);
@@ -283,7 +283,7 @@ async function byNode(options: Launch): Promise<Launched> {
       failed(notStarted(options, reason, error));
     });
   });
-  const pid = known(child.pid, 'the pid of a process that was started');
+  const pid = assertDefined(child.pid, 'the pid of a process that was started');
   return {
     mark: { pid, startTicks: processStat(pid)?.startTicks ?? 0 },
     ended,

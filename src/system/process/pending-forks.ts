@@ -21,7 +21,7 @@ export function beingBorn<T>(birth: Promise<T>): Promise<T> {
 /**
  * Asks again what was refused (null, or false) while children were being born: it may have been for their sake.
  */
-export async function despiteBirths<T>(ask: () => Promise<T>): Promise<T> {
+export async function retryAfterForks<T>(ask: () => Promise<T>): Promise<T> {
   const answer = await ask();
   if (answer || births.size === 0) return answer;
   await Promise.all(births);

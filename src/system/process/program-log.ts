@@ -14,12 +14,12 @@
 import { closeSync, mkdirSync, openSync, statfsSync, statSync } from 'node:fs';
 import { constants, copyFile, open, rm, stat, truncate } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { Outstanding } from '../single-flight.ts';
+import { SingleFlight } from '../single-flight.ts';
 
 const MOST_BYTES = 64 * 1024 * 1024;
 /** What a log entry has room for. */
 const LAST_WORDS_BYTES = 300;
-const shortening = new Outstanding<void>();
+const shortening = new SingleFlight<void>();
 
 /** Some programs end when they cannot print: on a full disk these would never start again. */
 const LEAST_FREE_BYTES = 1024 * 1024;

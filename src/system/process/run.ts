@@ -12,7 +12,7 @@
 import { constants } from 'node:os';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
-import { Heard, type Keep } from './captured-output.ts';
+import { CapturedOutput, type Keep } from './captured-output.ts';
 import { type Ending, type Launched, launch } from './launch.ts';
 import { processStat } from './process.ts';
 
@@ -64,7 +64,7 @@ export function commandEnvironment(): Record<string, string | undefined> {
 export async function run(argv: readonly string[], options: RunOptions): Promise<Completion> {
   options.signal.throwIfAborted();
   const { keep = 'all', alone = false } = options;
-  const heard = new Heard(keep);
+  const heard = new CapturedOutput(keep);
   const context = { command: argv.join(' ') };
   const starting = launch({
     argv,
@@ -115,7 +115,7 @@ function feed({ input }: Launched, text: string | undefined): void {
 /** Its end, and the end of its output, or a moment after its end. */
 async function untilOver(
   child: Launched,
-  heard: Heard,
+  heard: CapturedOutput,
   { tooMuch, alone }: { readonly tooMuch: () => void; readonly alone: boolean },
 ): Promise<number> {
   const closed = (['stdout', 'stderr'] as const).map((name) => {

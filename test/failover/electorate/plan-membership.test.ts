@@ -5,7 +5,7 @@ import type { ClusterState } from '../../../src/cluster/state.ts';
 import { canSetRole } from '../../../src/failover/electorate/change-role.ts';
 import {
   type ElectorateInput,
-  electorate,
+  planMembership,
 } from '../../../src/failover/electorate/plan-membership.ts';
 import { applyAll, founded, member, serving } from '../../cluster/a-cluster.ts';
 
@@ -37,7 +37,7 @@ function ask(state: ClusterState, situation: Situation = {}): readonly string[] 
   const { voters = ['n1', 'n2', 'n3'], learners = [], dead = [], behind = [], ...rest } = situation;
   const { unfitToLead = [], ...input } = rest;
   const living = [...voters, ...learners].filter((node) => !dead.includes(node));
-  const { step, proposals, waiting } = electorate({
+  const { step, proposals, waiting } = planMembership({
     state,
     self: 'n1',
     configuration: { voters, outgoing: [], learners },

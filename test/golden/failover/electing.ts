@@ -6,7 +6,7 @@ import { CatchUp } from '../../../src/failover/electorate/catch-up.ts';
 import {
   type ElectorateOutput,
   type ElectorateStep,
-  electorate,
+  planMembership,
 } from '../../../src/failover/electorate/plan-membership.ts';
 import type { NodeId } from '../../../src/lib/ids.ts';
 import type { Configuration, RaftStatus } from '../../../src/raft/types.ts';
@@ -49,7 +49,7 @@ export class Electing {
     const fit = this.configuration.voters.filter(
       (node) => node !== leader && alive.has(node) && (this.lacks.get(node) ?? 0) <= CLOSE_ENTRIES,
     );
-    return electorate({
+    return planMembership({
       state,
       self: leader,
       configuration: this.configuration,

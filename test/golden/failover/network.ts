@@ -6,7 +6,7 @@
  */
 import type { ClusterState } from '../../../src/cluster/state.ts';
 import type { DetectorEffect, DetectorEvent } from '../../../src/failure-detection/detector.ts';
-import { known } from '../../../src/lib/assert.ts';
+import { assertDefined } from '../../../src/lib/assert.ts';
 import type { Interconnect, Millis, NodeId } from '../../../src/lib/ids.ts';
 import { StoryFailure } from '../story.ts';
 import { INTERCONNECTS, Machine, TIMES } from './machine.ts';
@@ -170,7 +170,7 @@ export class Network {
   }
 
   #probe(from: NodeId, to: NodeId, over: Interconnect): 'connected' | 'refused' | 'silent' {
-    const { power } = known(this.machines.get(to), to);
+    const { power } = assertDefined(this.machines.get(to), to);
     if (power === 'gone' || !this.wire.bothWays(from, to, over)) return 'silent';
     return power === 'up' ? 'connected' : 'refused';
   }

@@ -3,7 +3,7 @@ import { createServer, connect as tcpConnect } from 'node:net';
 import { encode } from 'it-length-prefixed';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { Member } from '../../../src/cluster/definition.ts';
-import { known } from '../../../src/lib/assert.ts';
+import { assertDefined } from '../../../src/lib/assert.ts';
 import { parseAddress } from '../../../src/mesh/address.ts';
 import { Endpoint } from '../../../src/mesh/libp2p/endpoint.ts';
 import { Libp2pMesh, type Libp2pMeshOptions } from '../../../src/mesh/libp2p/libp2p-mesh.ts';
@@ -37,7 +37,7 @@ afterEach(async () => {
 /** By peer id, so that the first dials the others. */
 function inOrder(): readonly [Member, Member, Member] {
   const [one, two, three] = [...cluster.members].sort((a, b) => (a.peerId < b.peerId ? -1 : 1));
-  return [known(one, 'one'), known(two, 'two'), known(three, 'three')];
+  return [assertDefined(one, 'one'), assertDefined(two, 'two'), assertDefined(three, 'three')];
 }
 
 function name(member: Member): Name {
@@ -49,7 +49,7 @@ async function rogue(member: Member, strange = false): Promise<Endpoint> {
   const endpoint = new Endpoint({
     identity: await cluster.identity(name(member), strange),
     over: 'red',
-    address: parseAddress(known(member.addresses['red'], 'red')),
+    address: parseAddress(assertDefined(member.addresses['red'], 'red')),
     connectTimeoutMs: 2000,
     admits: () => true,
     onInbound: () => {},
@@ -62,7 +62,7 @@ async function rogue(member: Member, strange = false): Promise<Endpoint> {
 
 async function dial(endpoint: Endpoint, victim: Member) {
   const signal = AbortSignal.timeout(10_000);
-  const address = parseAddress(known(victim.addresses['red'], 'red'));
+  const address = parseAddress(assertDefined(victim.addresses['red'], 'red'));
   const connection = await endpoint.dial(victim.peerId, address, signal);
   const send = async (kind: StreamKind, ...chunks: Uint8Array[]): Promise<void> => {
     const stream = await endpoint.openStream(connection, kind, signal);
@@ -106,7 +106,7 @@ describe('what a stranger or a broken member can do', () => {
   test('garbage on a TCP connection harms nobody', async () => {
     const [one, other] = inOrder();
     const [a, b] = await twoNodes(one, other);
-    const { host, port } = parseAddress(known(one.addresses['red'], 'red'));
+    const { host, port } = parseAddress(assertDefined(one.addresses['red'], 'red'));
     const garbage = [
       new Uint8Array(0),
       new Uint8Array(100_000).fill(0xff),
@@ -148,7 +148,9 @@ describe('what a stranger or a broken member can do', () => {
     await rogue(large, true);
     const node = await cluster.start(name(small));
     await cluster.until(() => refusals(node).includes('NOT_A_MEMBER'), 'it was reported');
-    expect(received(node, 'refusal')[0]?.detail).toContain(known(large.addresses['red'], 'red'));
+    expect(received(node, 'refusal')[0]?.detail).toContain(
+      assertDefined(large.addresses['red'], 'red'),
+    );
     expect(linkState(node, name(large), 'red')).not.toBe('open');
   });
 
@@ -281,7 +283,7 @@ describe('starting', () => {
   }
 
   async function options(): Promise<Libp2pMeshOptions> {
-    const self = known(cluster.members[0], 'a');
+    const self = assertDefined(cluster.members[0], 'a');
     return {
       clusterId: 'cluster',
       self,
@@ -296,7 +298,7 @@ describe('starting', () => {
 
   test('a port in use is named, and nothing is left half open', async () => {
     const base = await options();
-    const text = known(base.self.addresses['blue'], 'blue');
+    const text = assertDefined(base.self.addresses['blue'], 'blue');
     const { host, port } = parseAddress(text);
     const server = createServer();
     await new Promise<void>((resolve) => server.listen(port, host, () => resolve()));

@@ -3,7 +3,7 @@
  * it stops the mesh and must end by itself. Argument: JSON of `ChildOptions`.
  */
 import type { Member } from '../../../src/cluster/definition.ts';
-import { known } from '../../../src/lib/assert.ts';
+import { assertDefined } from '../../../src/lib/assert.ts';
 import { loadOrCreateIdentity } from '../../../src/mesh/identity.ts';
 import { Libp2pMesh } from '../../../src/mesh/libp2p/libp2p-mesh.ts';
 import { monotonicClock } from '../../../src/system/clock.ts';
@@ -15,8 +15,8 @@ export type ChildOptions = {
   readonly interconnects: readonly string[];
 };
 
-const options = JSON.parse(known(process.argv[2], 'options')) as ChildOptions;
-const self = known(
+const options = JSON.parse(assertDefined(process.argv[2], 'options')) as ChildOptions;
+const self = assertDefined(
   options.members.find(({ node }) => node === options.name),
   'self',
 );

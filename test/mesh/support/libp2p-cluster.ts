@@ -6,7 +6,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Member } from '../../../src/cluster/definition.ts';
-import { known } from '../../../src/lib/assert.ts';
+import { assertDefined } from '../../../src/lib/assert.ts';
 import type { Interconnect, NodeId } from '../../../src/lib/ids.ts';
 import { type Identity, loadOrCreateIdentity } from '../../../src/mesh/identity.ts';
 import { Libp2pMesh, type Libp2pMeshOptions } from '../../../src/mesh/libp2p/libp2p-mesh.ts';
@@ -53,7 +53,7 @@ export class Libp2pCluster implements TestCluster {
       NAMES.map(async (node, index) => ({
         node,
         number: index + 1,
-        peerId: known(identities.get(node), node).peerId,
+        peerId: assertDefined(identities.get(node), node).peerId,
         addresses: { red: await address(1, index + 1), blue: await address(2, index + 1) },
       })),
     );
@@ -77,7 +77,7 @@ export class Libp2pCluster implements TestCluster {
     name: Name,
     options: StartOptions & Partial<Libp2pMeshOptions> = {},
   ): Promise<TestNode> {
-    const listed = known(
+    const listed = assertDefined(
       this.members.find(({ node }) => node === name),
       name,
     );
@@ -110,7 +110,7 @@ export class Libp2pCluster implements TestCluster {
 
   async identity(name: Name, strange: boolean): Promise<Identity> {
     if (strange) return loadOrCreateIdentity(join(this.#directory, `strange-${name}`));
-    return known(this.#identities.get(name), name);
+    return assertDefined(this.#identities.get(name), name);
   }
 
   /** The member list with the addresses under which this node finds the others. */
@@ -118,7 +118,7 @@ export class Libp2pCluster implements TestCluster {
     return this.members.map((member) => {
       const at = (over: Interconnect): string =>
         this.#gates.get(gateKey(name, member.node, over))?.address ??
-        known(member.addresses[over], over);
+        assertDefined(member.addresses[over], over);
       return { ...member, addresses: { red: at('red'), blue: at('blue') } };
     });
   }
@@ -137,13 +137,13 @@ export class Libp2pCluster implements TestCluster {
 
   cut(one: Name, other: Name, over: Interconnect): void {
     for (const key of [gateKey(one, other, over), gateKey(other, one, over)]) {
-      known(this.#gates.get(key), key).gate.cut();
+      assertDefined(this.#gates.get(key), key).gate.cut();
     }
   }
 
   heal(one: Name, other: Name, over: Interconnect): void {
     for (const key of [gateKey(one, other, over), gateKey(other, one, over)]) {
-      known(this.#gates.get(key), key).gate.heal();
+      assertDefined(this.#gates.get(key), key).gate.heal();
     }
   }
 
@@ -161,7 +161,7 @@ async function openGates(members: readonly Member[]) {
       if (from === to) continue;
       for (const [index, over] of INTERCONNECTS.entries()) {
         const own = await address(index + 1, 100 + from.number);
-        const gate = new TcpGate({ own, target: known(to.addresses[over], over) });
+        const gate = new TcpGate({ own, target: assertDefined(to.addresses[over], over) });
         await gate.start();
         gates.set(gateKey(from.node, to.node, over), { address: own, gate });
       }

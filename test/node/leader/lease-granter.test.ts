@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { emptyState, firstState } from '../../../src/cluster/state.ts';
 import { LeaseLedger } from '../../../src/lease/lease-ledger.ts';
 import type { ControlMessage } from '../../../src/mesh/control.ts';
-import { LeaseDesk } from '../../../src/node/leader/lease-granter.ts';
+import { LeaseGranter } from '../../../src/node/leader/lease-granter.ts';
 import { groupNamed } from '../memory-cluster.ts';
 
 const REQUEST = {
@@ -22,7 +22,7 @@ function aDesk(phase: 'serving' | 'taking-over' = 'serving') {
   const unfinished = [4, 5].map((epoch) => ({ epoch, node: 'node3', secretHash: null }));
   const served = { phase, owner: 'node1', epoch: 5, unfinished } as const;
   const group = { ...firstState(groupNamed('g', [])), ...served };
-  const desk = new LeaseDesk({
+  const desk = new LeaseGranter({
     self: 'node2',
     ledger,
     leads: () => world.leads,

@@ -10,7 +10,10 @@ import {
   guestsOf,
   lateAdmission,
 } from '../../../src/node/leader/invitations.ts';
-import { JoinDesk, type JoinDeskOptions } from '../../../src/node/operator/admission-server.ts';
+import {
+  AdmissionServer,
+  type AdmissionServerOptions,
+} from '../../../src/node/operator/admission-server.ts';
 import { applyAll, serving } from '../../cluster/a-cluster.ts';
 
 const NOW = 1_000_000;
@@ -52,14 +55,14 @@ function commit(command: Command): Applied {
   return change.outcome;
 }
 
-function desk(changes: Partial<JoinDeskOptions> = {}): JoinDesk {
+function desk(changes: Partial<AdmissionServerOptions> = {}): AdmissionServer {
   const config = {
     clusterId: 'lab',
     profile: 'safe',
     times: {},
     interconnects: ['net-a', 'net-b'],
   } as unknown as NodeConfig;
-  return new JoinDesk({
+  return new AdmissionServer({
     config,
     state: () => state,
     wallMs: () => NOW,
@@ -73,7 +76,10 @@ function desk(changes: Partial<JoinDeskOptions> = {}): JoinDesk {
   });
 }
 
-const ask = (changes: object = {}, options: Partial<JoinDeskOptions> = {}): Promise<JoinReply> =>
+const ask = (
+  changes: object = {},
+  options: Partial<AdmissionServerOptions> = {},
+): Promise<JoinReply> =>
   desk(options).answer({ invitation: 'key', over: 'net-a', wish: wish(changes) });
 
 const codeOf = (reply: JoinReply): string => (reply.ok ? 'granted' : reply.error.code);

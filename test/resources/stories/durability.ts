@@ -14,7 +14,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { basename, join } from 'node:path';
-import { known } from '../../../src/lib/assert.ts';
+import { assertDefined } from '../../../src/lib/assert.ts';
 import { FilesystemHolders } from '../../../src/system/disk/filesystem-holders.ts';
 import { mountAt } from '../../../src/system/mounts.ts';
 import { startLongLived } from '../../../src/system/process/long-lived.ts';
@@ -196,7 +196,7 @@ export function injuryStories(disks: DiskStage): readonly Story[] {
         const start = async (at: string) =>
           await startLongLived({ argv: ['sleep', '600'], directory: at, output });
         const [stranger, user] = [await start(inner), await start(directory)];
-        const mount = known(mountAt(directory), 'the mount');
+        const mount = assertDefined(mountAt(directory), 'the mount');
         const { users } = await new FilesystemHolders({
           source: mount.source,
           number: mount.device,

@@ -289,13 +289,13 @@ describe('Raft §7, figure 13: a follower that is sent a snapshot', () => {
   });
 
   test('8. resets the state machine and loads the configuration of the snapshot', () => {
-    const stray: Entry = {
+    const returned: Entry = {
       index: 1,
       term: 1,
       kind: 'configuration',
       configuration: configuration(['x', 'y']),
     };
-    const bench = new Bench({ entries: [stray], term: 3 });
+    const bench = new Bench({ entries: [returned], term: 3 });
     const ready = OFFSETS.map((offset) => bench.receive(chunk(offset))).at(-1);
     expect(ready?.restore).toEqual({ meta: META, state: STATE });
     expect(ready?.committed).toEqual([]);

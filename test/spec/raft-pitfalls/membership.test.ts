@@ -220,10 +220,10 @@ describe('snapshots and configurations', () => {
   ])(
     'pitfall 27: a snapshot replaces an uncommitted configuration, with its end %s it (openraft#1808)',
     (_, index) => {
-      const stray = configuration(['x', 'y', 'z']);
-      const entries = [...entriesOf([1, 1, 1]), change(4, 1, stray)];
+      const returned = configuration(['x', 'y', 'z']);
+      const entries = [...entriesOf([1, 1, 1]), change(4, 1, returned)];
       const bench = new Bench({ entries, term: 5 });
-      expect(bench.status.configuration).toEqual(stray);
+      expect(bench.status.configuration).toEqual(returned);
       install(bench, { index, term: 2, to: configuration(['a', 'b']) });
       expect(bench.status).toMatchObject({
         configuration: configuration(['a', 'b']),

@@ -17,7 +17,7 @@ import type {
   PrCommand,
   PrReply,
 } from '../../fence-device.ts';
-import { DiskConnection, type Exchange } from './connection.ts';
+import { DiskConnection, type LeaderClient } from './connection.ts';
 import { BLOCK_BYTES, type Operation } from './wire.ts';
 
 export type InitiatorOptions = {
@@ -95,7 +95,7 @@ export class EmulatedDevice implements FenceDevice {
     this.#connection.close();
   }
 
-  #ask(path: PathId, operation: Operation, signal: AbortSignal): Promise<Exchange> {
+  #ask(path: PathId, operation: Operation, signal: AbortSignal): Promise<LeaderClient> {
     const { initiator, timeoutMs } = this.#options;
     const bound = AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]);
     return this.#connection.request(nexusOf(initiator, path), operation, bound);
@@ -155,10 +155,10 @@ export class EmulatedDisk {
   /**
    * A unit attention means "not executed": the driver repeats the command, as the kernel's does.
    */
-  async #ask(operation: Operation, signal: AbortSignal): Promise<Exchange> {
+  async #ask(operation: Operation, signal: AbortSignal): Promise<LeaderClient> {
     const { initiator, path, timeoutMs } = this.#options;
     const bound = AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]);
-    let answer: Exchange = { kind: 'timeout' };
+    let answer: LeaderClient = { kind: 'timeout' };
     for (let attempt = 0; attempt <= MAX_ATTENTIONS; attempt += 1) {
       answer = await this.#connection.request(nexusOf(initiator, path), operation, bound);
       if (answer.kind !== 'failed' || answer.reason !== 'unit-attention') return answer;
@@ -171,12 +171,12 @@ function nexusOf(initiator: string, path: PathId): string {
   return `${initiator}:${path}`;
 }
 
-function lost(answer: Exchange, { address, lun }: ConnectionFacts): HoldfastError {
+function lost(answer: LeaderClient, { address, lun }: ConnectionFacts): HoldfastError {
   const missing = answer.kind === 'failed' && answer.reason === 'no-such-lun';
   return new HoldfastError(missing ? 'DISK_NOT_FOUND' : 'DISK_PATHS_LOST', { address, lun });
 }
 
-function refused(answer: Exchange, facts: ConnectionFacts, block: number | null): Error {
+function refused(answer: LeaderClient, facts: ConnectionFacts, block: number | null): Error {
   if (answer.kind !== 'failed') return lost(answer, facts);
   const { address, lun } = facts;
   switch (answer.reason) {

@@ -18,7 +18,7 @@ import {
 } from './wire.ts';
 
 /** `path-lost`: no connection, or it broke. `timeout`: no answer before the signal aborted. */
-export type Exchange = Answer | { readonly kind: 'path-lost' | 'timeout' };
+export type LeaderClient = Answer | { readonly kind: 'path-lost' | 'timeout' };
 
 /** Requests that may wait for their answers; one more is refused as `path-lost`. */
 const MAX_WAITING = 1024;
@@ -31,7 +31,7 @@ export type ConnectionOptions = {
 
 export class DiskConnection {
   readonly #options: ConnectionOptions;
-  readonly #waiting = new Map<number, (exchange: Exchange) => void>();
+  readonly #waiting = new Map<number, (exchange: LeaderClient) => void>();
   #socket: Socket | null = null;
   #nextId = 1;
   #closed = false;
@@ -41,7 +41,7 @@ export class DiskConnection {
   }
 
   /** Never rejects: what goes wrong on the way is an answer. */
-  request(nexus: string, operation: Operation, signal: AbortSignal): Promise<Exchange> {
+  request(nexus: string, operation: Operation, signal: AbortSignal): Promise<LeaderClient> {
     if (signal.aborted) return Promise.resolve({ kind: 'timeout' });
     if (this.#closed || this.#waiting.size >= MAX_WAITING) {
       return Promise.resolve({ kind: 'path-lost' });
@@ -50,7 +50,7 @@ export class DiskConnection {
     this.#nextId += 1;
     const request: Request = { id, lun: this.#options.lun, nexus, operation };
     return new Promise((resolve) => {
-      const settle = (exchange: Exchange) => {
+      const settle = (exchange: LeaderClient) => {
         signal.removeEventListener('abort', onAbort);
         this.#waiting.delete(id);
         resolve(exchange);

@@ -6,7 +6,7 @@
  * file system's writes over it at once. Registered while the map has it, it could give a machine that
  * was fenced meanwhile its rights back. So the defence looks at every live path (`livePaths`): one
  * without registration ends the ownership, and the next epoch's takeover registers it. A path outside
- * the map is registered there, and joins only when we are still the owner after that (`strays.ts`,
+ * the map is registered there, and joins only when we are still the owner after that (`returned.ts`,
  * `protocol/admission.ts`). A path that only lost its link keeps its registration, and is welcome again.
  *
  * It does not talk to multipathd, whose `reservation_key` has to stay unset. Reference: DESIGN §8; Linux
@@ -20,7 +20,7 @@ import type {
   PathId,
   PrCommand,
   PrReply,
-  StrayPath,
+  ReturnedPath,
 } from '../../fence-device.ts';
 import { type PathCommands, RealDisk } from '../real-disk.ts';
 
@@ -32,14 +32,14 @@ export type MultipathOptions = {
   readonly timeoutMs: Millis;
   readonly now?: () => Millis;
   /** Paths of the disk that the map does not have, each of them claimed. */
-  readonly strays?: (identity: string) => Promise<readonly StrayPath[]>;
+  readonly returned?: (identity: string) => Promise<readonly ReturnedPath[]>;
 };
 
 export class MultipathDisk implements FenceDevice {
   readonly #options: MultipathOptions;
   readonly #open = new Map<PathId, Promise<RealDisk>>();
   /** Outside the map, and claimed by us at this moment. */
-  readonly #strays = new Set<PathId>();
+  readonly #returned = new Set<PathId>();
   #identity: string | null;
 
   constructor(options: MultipathOptions) {
@@ -74,7 +74,7 @@ export class MultipathDisk implements FenceDevice {
   async paths(): Promise<readonly PathId[]> {
     const members = await this.#options.members();
     for (const path of this.#open.keys()) {
-      if (!members.includes(path) && !this.#strays.has(path)) this.#forget(path);
+      if (!members.includes(path) && !this.#returned.has(path)) this.#forget(path);
     }
     return members;
   }
@@ -83,24 +83,24 @@ export class MultipathDisk implements FenceDevice {
     return this.paths();
   }
 
-  async strayPaths(signal: AbortSignal): Promise<readonly StrayPath[]> {
-    const { strays } = this.#options;
-    if (strays === undefined) return [];
-    const found = await strays(this.#identity ?? (await this.identity(signal)));
-    return found.map((stray) => {
-      this.#strays.add(stray.path);
+  async returnedPaths(signal: AbortSignal): Promise<readonly ReturnedPath[]> {
+    const { returned } = this.#options;
+    if (returned === undefined) return [];
+    const found = await returned(this.#identity ?? (await this.identity(signal)));
+    return found.map((returned) => {
+      this.#returned.add(returned.path);
       const letGo = async () => {
-        this.#strays.delete(stray.path);
-        await stray.letGo();
+        this.#returned.delete(returned.path);
+        await returned.letGo();
       };
-      return { ...stray, letGo };
+      return { ...returned, letGo };
     });
   }
 
   /** @throws HoldfastError DISK_IDENTITY_MISMATCH: nothing was sent. */
   async execute(command: PrCommand, signal: AbortSignal): Promise<PrReply> {
     const { path } = command;
-    const known = (await this.paths()).includes(path) || this.#strays.has(path);
+    const known = (await this.paths()).includes(path) || this.#returned.has(path);
     if (!known) return { kind: 'path-lost', path };
     try {
       const reply = await (await this.#disk(path)).execute(command, signal);

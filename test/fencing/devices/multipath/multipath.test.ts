@@ -12,7 +12,7 @@ import { execute, word } from '../../../../src/fencing/devices/emulated/verbs.ts
 import { MultipathDisk } from '../../../../src/fencing/devices/multipath/multipath-disk.ts';
 import type { PathCommands } from '../../../../src/fencing/devices/real-disk.ts';
 import { Fence, type Held } from '../../../../src/fencing/fence.ts';
-import type { FenceDevice, StrayPath } from '../../../../src/fencing/fence-device.ts';
+import type { FenceDevice, ReturnedPath } from '../../../../src/fencing/fence-device.ts';
 import { packKey } from '../../../../src/fencing/protocol/key.ts';
 import { monotonicClock } from '../../../../src/system/clock.ts';
 import { multipathAbove, multipathMembers } from '../../../../src/system/disk/block-device.ts';
@@ -47,14 +47,14 @@ class Room {
       identity: IDENTITY,
       timeoutMs: 1000,
       now: () => this.nowMs,
-      strays: async () => (this.outside[node] ?? []).map((path) => this.#stray(node, path)),
+      returned: async () => (this.outside[node] ?? []).map((path) => this.#returned(node, path)),
     });
     const { target } = this;
     return {
       identity: (signal) => disk.identity(signal),
       paths: () => disk.paths(),
       livePaths: () => disk.livePaths(),
-      strayPaths: (signal) => disk.strayPaths(signal),
+      returnedPaths: (signal) => disk.returnedPaths(signal),
       execute: (command, signal) => disk.execute(command, signal),
       capabilities: (signal) => disk.capabilities(signal),
       probe: async () => ({ durationMs: target.inspect().tasks.length }),
@@ -75,7 +75,7 @@ class Room {
     }
   }
 
-  #stray(node: string, path: string): StrayPath {
+  #returned(node: string, path: string): ReturnedPath {
     const join = async () => {
       this.outside[node] = (this.outside[node] ?? []).filter((one) => one !== path);
       this.maps[node]?.push(path);

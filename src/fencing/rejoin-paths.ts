@@ -7,7 +7,7 @@
  */
 import { HoldfastError } from '../lib/error.ts';
 import { converse } from './converse.ts';
-import type { FenceDevice, PathId, PrCommand, PrReply, StrayPath } from './fence-device.ts';
+import type { FenceDevice, PathId, PrCommand, PrReply, ReturnedPath } from './fence-device.ts';
 import { type AdmissionState, admit, beginAdmission } from './protocol/admission.ts';
 import type { DefenceGoal, DefenceVerdict } from './protocol/defence.ts';
 
@@ -18,33 +18,33 @@ type Look = {
   readonly signal: AbortSignal;
 };
 
-export async function admitStrays(
+export async function rejoinPaths(
   look: Look,
   ask: (command: PrCommand) => Promise<PrReply>,
 ): Promise<void> {
   const { device, held, verdict, signal } = look;
   if (verdict.kind !== 'mine') return;
-  const strays = (await device.strayPaths?.(signal)) ?? [];
-  const outside = new Set(strays.map(({ path }) => path));
+  const returned = (await device.returnedPaths?.(signal)) ?? [];
+  const outside = new Set(returned.map(({ path }) => path));
   const witness = held.paths.find((path) => !verdict.silent.includes(path) && !outside.has(path));
-  for (const stray of strays) {
+  for (const one of returned) {
     try {
-      if (witness !== undefined) await admitOne(stray, witness, { ...look, ask });
+      if (witness !== undefined) await admitOne(one, witness, { ...look, ask });
     } catch (error) {
       if (!(error instanceof HoldfastError)) throw error;
     } finally {
-      await stray.letGo();
+      await one.letGo();
     }
   }
 }
 
 async function admitOne(
-  stray: StrayPath,
+  returned: ReturnedPath,
   witness: PathId,
   { held, signal, ask }: Look & { readonly ask: (command: PrCommand) => Promise<PrReply> },
 ): Promise<void> {
   const { key, type, durable } = held;
-  const first = beginAdmission({ key, type, path: stray.path, witness, aptpl: durable });
+  const first = beginAdmission({ key, type, path: returned.path, witness, aptpl: durable });
   const state = await converse<AdmissionState>(first, admit, ask);
-  if (state.kind === 'over' && state.verdict.kind === 'admitted') await stray.join(signal);
+  if (state.kind === 'over' && state.verdict.kind === 'admitted') await returned.join(signal);
 }

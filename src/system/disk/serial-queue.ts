@@ -2,7 +2,7 @@
  * One command at a time for each device, in the order of asking: a device takes one thread of the
  * pool, whatever happens to it.
  */
-export class DeviceQueue {
+export class SerialQueue {
   #atWork: Promise<unknown> = Promise.resolve();
 
   next<T>(work: () => Promise<T>): Promise<T> {

@@ -6,7 +6,7 @@
 import { close } from 'node:fs';
 
 /** Resolves when it is closed; the kernel has let go of it also where it reports an error. */
-export function closeAside(fd: number): Promise<void> {
+export function closeInThreadPool(fd: number): Promise<void> {
   return new Promise((resolve) => {
     close(fd, () => resolve());
   });

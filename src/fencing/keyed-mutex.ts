@@ -4,7 +4,7 @@
  * its turn until it is truly over. So two pieces of work on one disk never overlap, and none hangs
  * its caller.
  */
-export class Turns {
+export class KeyedMutex {
   readonly #last = new Map<string, Promise<unknown>>();
 
   /**

@@ -15,24 +15,24 @@ import {
 } from '../../../system/disk/block-device.ts';
 import { addToMap, isManaged } from '../../../system/disk/device-mapper.ts';
 import { deviceNumber } from '../../../system/disk/superblock.ts';
-import type { StrayPath } from '../../fence-device.ts';
+import type { ReturnedPath } from '../../fence-device.ts';
 import { type IdleProof, proveIdle } from '../../idle-proof.ts';
 
-export async function straysOf(
+export async function returnedPathsOf(
   map: BlockDevice,
   identity: string,
   timeoutMs: Millis,
-): Promise<readonly StrayPath[]> {
+): Promise<readonly ReturnedPath[]> {
   // Asked first: each look of the defence comes here, and the search reads every disk of the machine.
   if (await isManaged()) return [];
   const members = (await multipathMembers(map)) ?? [];
   const outside = (await findByIdentity(identity)).filter((path) => !members.includes(path));
-  const strays: StrayPath[] = [];
+  const returned: ReturnedPath[] = [];
   for (const path of outside) {
     const proof = await idle(path);
-    if (proof !== null) strays.push(stray(path, proof, { map, timeoutMs }));
+    if (proof !== null) returned.push(returnedPath(path, proof, { map, timeoutMs }));
   }
-  return strays;
+  return returned;
 }
 
 /** Null: somebody uses it, or it does not answer. */
@@ -46,11 +46,11 @@ async function idle(path: string): Promise<IdleProof | null> {
   }
 }
 
-function stray(
+function returnedPath(
   path: string,
   proof: IdleProof,
   { map, timeoutMs }: { readonly map: BlockDevice; readonly timeoutMs: Millis },
-): StrayPath {
+): ReturnedPath {
   let claimed = true;
   const letGo = async () => {
     if (claimed) await proof.release();

@@ -26,7 +26,7 @@ export function circumstancesOf({ reason, clean }: ActionContext): Circumstances
   return { reason, clean: clean ?? null };
 }
 
-export function told(
+export function failoverEnvironment(
   { name }: ResourceDefinition,
   context: ActionContext,
   { reason, clean }: Circumstances,
