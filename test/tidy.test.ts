@@ -141,7 +141,7 @@ const CATALOGUES: ReadonlySet<string> = new Set(['src/lib/problems.ts']);
 function sizeProblems(source: Source): string[] {
   const lines = source.text.split('\n');
   const long = lines.findIndex((line) => line.length > 120);
-  const limit = source.path.startsWith('src/') ? 400 : 500;
+  const limit = 500;
   const tooLong = lines.length > limit && !CATALOGUES.has(source.path);
   return [
     ...(tooLong ? [`${source.path}: ${lines.length} lines, split before ${limit}`] : []),

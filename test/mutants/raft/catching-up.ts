@@ -49,8 +49,8 @@ export const CATCHING_UP: readonly Mutant[] = [
   {
     name: 'follower-left-with-an-old-snapshot',
     file: 'src/raft/replication.ts',
-    find: "    progress.lacks(known(snapshot, 'snapshot of a compacted log'));\n",
-    replace: "    void known(snapshot, 'snapshot of a compacted log');\n",
+    find: "    progress.lacks(assertDefined(snapshot, 'snapshot of a compacted log'));\n",
+    replace: "    void assertDefined(snapshot, 'snapshot of a compacted log');\n",
     breaks: 'Raft §7: who needs what is gone is sent the newest snapshot',
     caughtBy: { file: tests, test: 'sends a newer snapshot when the log was cut again' },
   },
