@@ -14,7 +14,6 @@ import { Notifier } from './operator/notify/notifier.ts';
 import type { Receiver } from './operator/notify/outbox.ts';
 import { receiverOf } from './operator/notify/receivers.ts';
 import { monotonicClock } from './system/clock.ts';
-import { withDeadline } from './system/deadline.ts';
 import { groupId } from './system/host/accounts.ts';
 import { lockFileMaps } from './system/host/locked-maps.ts';
 import { releaseVersion } from './system/host/release.ts';
@@ -28,9 +27,6 @@ export type MainOptions = {
   readonly logFile?: string;
   readonly tracePath?: string;
 };
-
-/** On a busy machine: the heartbeats must not wait for it. */
-const REHEARSAL_LIMIT_MS = 2_000;
 
 /**
  * Resolves when the daemon runs. What can be wrong with the file is said before the rest is loaded.
@@ -125,14 +121,8 @@ export async function main(options: MainOptions): Promise<void> {
     throw error;
   });
   running = daemon;
-  // Until now it owes nobody anything: to start takes a second of a processor, and others are served meanwhile.
-  void withDeadline<void>({
-    clock: monotonicClock,
-    timeoutMs: REHEARSAL_LIMIT_MS,
-    outer: new AbortController().signal,
-    work: () => daemon.rehearsed,
-    late: () => undefined,
-  }).then(() => logger.info('scheduling', { ...enterRealTime() }));
+  // Not earlier: a start needs a second of processor time, which it must not take from other services.
+  logger.info('scheduling', { ...enterRealTime() });
   // With NODE_COMPILE_CACHE the next start is quicker, also when this process is killed one day.
   flushCompileCache();
 }

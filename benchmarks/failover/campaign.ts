@@ -174,8 +174,8 @@ export class Campaign {
   /** Everything hears everything, and the group has been answered for a while. */
   async #ready(): Promise<Owner> {
     await this.#all.whole();
-    await until(() => this.#options.lab.nodes.every(hasRehearsed), {
-      what: 'every daemon has rehearsed',
+    await until(() => this.#options.lab.nodes.every(hasStarted), {
+      what: 'every daemon has started',
       limitMs: 60_000,
     });
     const owner = await this.#all.served();
@@ -217,7 +217,7 @@ export class Campaign {
 }
 
 /** What is measured is a daemon that runs for months, and not one that starts. */
-function hasRehearsed({ share }: Machine): boolean {
+function hasStarted({ share }: Machine): boolean {
   const log = readFileSync(join(share, 'daemon.log'), 'utf8');
   return log.lastIndexOf('"event":"scheduling"') > log.lastIndexOf('"event":"starting"');
 }

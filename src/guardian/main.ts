@@ -40,7 +40,6 @@ import { linger } from './linger.ts';
 import type { ToGuardian } from './messages.ts';
 import { parseMessage } from './parse.ts';
 import { publish } from './publish.ts';
-import { rehearse } from './rehearsal.ts';
 import { StarvedDaemon } from './starved-daemon.ts';
 
 const calm = new AbortController().signal;
@@ -149,12 +148,10 @@ async function main({ clusterId, watchdog: wanted }: GuardianArguments): Promise
       ? null
       : await have({ path: wanted.device, timeoutMs: wanted.timeoutMs }, calm);
   const over = new AbortController();
-  let rehearsed: Promise<unknown> = Promise.resolve();
   const fall = async (status: number, why: string) => {
     log(`${why}; everything that is armed goes down`);
     await guardian.tearDownAll();
     over.abort();
-    await rehearsed; // its tables are gone then
     const left = guardian.trouble(-Infinity);
     // Nobody feeds it any more: with something left the machine is reset, else it is let go.
     if (left === null) watchdog?.disarm();
@@ -186,8 +183,8 @@ async function main({ clusterId, watchdog: wanted }: GuardianArguments): Promise
       .catch(surprised);
   }
   process.stdout.write(`${JSON.stringify({ kind: 'ready', pid: process.pid })}\n`);
-  rehearsed = rehearse({ clusterId, clock, nftables: engine, signal: over.signal })
-    .then(() => filter.layout())
+  void filter
+    .layout()
     .catch(() => {}) // What is missing here is said when it is needed.
     .finally(() => flushCompileCache()); // It is never ended in order: this is its only chance.
   const closed = async () => {

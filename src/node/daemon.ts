@@ -36,8 +36,6 @@ import { productionAgents } from './owner/production-agents.ts';
 import { selfFence } from './owner/self-fence.ts';
 import { UdpEvidenceListener } from './peers/evidence-listener.ts';
 import { SystemdWatchdog } from './systemd-watchdog.ts';
-import { rehearse } from './warm-up/rehearsal.ts';
-import { loseOwners } from './warm-up/rehearsal-cluster.ts';
 import type { World } from './world.ts';
 
 export type DaemonOptions = {
@@ -58,8 +56,6 @@ export type DaemonOptions = {
 };
 
 export type RunningDaemon = {
-  /** The code of a takeover has run, and is quick from now on. */
-  readonly rehearsed: Promise<void>;
   readonly stop: () => Promise<void>;
 };
 
@@ -69,9 +65,6 @@ const INCARNATIONS = 2 ** 47;
 const JOIN_LIMIT_MS: Millis = 8_000;
 const LEAVE_LIMIT_MS: Millis = 60_000;
 const LEAVE_POLL_MS: Millis = 20;
-/** Before the start, in memory, as many as fit into this time: code that has run is up to twice as fast. */
-const FAILOVERS = 20;
-const REHEARSAL_MS: Millis = 1_000;
 
 export async function startDaemon(options: DaemonOptions): Promise<RunningDaemon> {
   const { config, logger, version } = options;
@@ -92,8 +85,6 @@ export async function startDaemon(options: DaemonOptions): Promise<RunningDaemon
   const lifecycle = new Lifecycle(logger);
   await lifecycle.start([{ name: 'log', start: () => undefined, stop: () => log.close() }]);
   await noteFirstStart(config.dataDirectory);
-  // Not earlier: whoever cannot start says so at once.
-  const failovers = await loseOwners(FAILOVERS, REHEARSAL_MS);
   const trace = options.tracePath === null ? null : await openTrace({ path: options.tracePath });
   const agents = await productionAgents(config, logger);
   const late: { view: OperatorView | null; desk: AdmissionServer | null } = {
@@ -166,7 +157,7 @@ export async function startDaemon(options: DaemonOptions): Promise<RunningDaemon
     inLoop: (run) => driver.request('sign of life', run),
     summary: () => serviceSummary(driver),
   });
-  logger.info('starting', { failovers, node, clusterId, host: hostname(), incarnation, version });
+  logger.info('starting', { node, clusterId, host: hostname(), incarnation, version });
   await lifecycle.start([
     {
       name: 'guardian',
@@ -193,12 +184,7 @@ export async function startDaemon(options: DaemonOptions): Promise<RunningDaemon
     { name: 'service manager', start: () => life.ready(), stop: () => life.stopping() },
   ]);
   logger.info('running', { node });
-  const rehearsed = rehearse(monotonicClock).then(
-    (done) => logger.info('rehearsed', { ...done }),
-    (error: unknown) => logger.warn('the rehearsal failed', { error: String(error) }),
-  );
   return {
-    rehearsed,
     stop: async () => {
       await lifecycle.stop();
       await trace?.close();

@@ -97,9 +97,9 @@ try {
         mac: '02:00:00:00:00:09',
         mode: 'bridge',
       });
-      // A guardian that was killed in its rehearsal leaves an address that may speak, and that nobody has.
-      const rehearsed = new PacketFilter({ clusterId: 'rehearsal', clock });
-      equal(await rehearsed.open(['192.0.2.99'], clock.now() + 60_000), true);
+      // A guardian that was killed early leaves a permit for an address that was never added.
+      const early = new PacketFilter({ clusterId: 'early', clock });
+      equal(await early.open(['192.0.2.99'], clock.now() + 60_000), true);
       undone();
       equal(rules(), '');
       equal(must('ip', 'link', 'show').includes('hf0123456789'), false);
