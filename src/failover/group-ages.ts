@@ -26,13 +26,13 @@ type Known = GroupAge & {
 };
 
 export class GroupAges {
-  #known: ReadonlyMap<GroupId, Known> = new Map();
+  private known: ReadonlyMap<GroupId, Known> = new Map();
 
   /** Call before every plan. `apply` makes a new group state exactly when something changed. */
   observe(state: ClusterState, view: View, now: Millis): GroupAgesAt {
     const observed = Object.values(state.groups).map((group): readonly [GroupId, Known] => {
       const name = group.definition.group;
-      const before = this.#known.get(name);
+      const before = this.known.get(name);
       const same = before !== undefined && before.state === group;
       const changedMs = same ? before.changedMs : now;
       const idleSinceMs = runsSomewhere(group, view) ? null : (before?.idleSinceMs ?? now);
@@ -44,7 +44,7 @@ export class GroupAges {
       const ages = { changedMs, idleSinceMs, lostSinceMs, failuresSinceMs };
       return [name, { state: group, failedMs, ...ages }];
     });
-    this.#known = new Map(observed);
+    this.known = new Map(observed);
     return Object.fromEntries(
       observed.map(([name, { state: _, failedMs: __, ...ages }]) => [name, ages]),
     );
@@ -52,11 +52,11 @@ export class GroupAges {
 
   /** Call after every plan, with the groups whose owner it takes for gone. */
   lost(groups: readonly GroupId[], now: Millis): void {
-    const known = [...this.#known].map(([name, age]): [GroupId, Known] => {
+    const known = [...this.known].map(([name, age]): [GroupId, Known] => {
       const lostSinceMs = groups.includes(name) ? (age.lostSinceMs ?? now) : null;
       return [name, { ...age, lostSinceMs }];
     });
-    this.#known = new Map(known);
+    this.known = new Map(known);
   }
 }
 

@@ -9,21 +9,21 @@ import type { Epoch, Millis, NodeId } from '../lib/ids.ts';
 export type NodeAgesAt = Readonly<Record<NodeId, readonly Millis[]>>;
 
 export class NodeAges {
-  #known: ReadonlyMap<NodeId, ReadonlyMap<Epoch, Millis>> = new Map();
+  private known: ReadonlyMap<NodeId, ReadonlyMap<Epoch, Millis>> = new Map();
   /** What was observed last, and what came of it. */
-  #seen: ClusterState['members'] | null = null;
-  #ages: NodeAgesAt = {};
+  private seen: ClusterState['members'] | null = null;
+  private ages: NodeAgesAt = {};
 
   observe(state: ClusterState, now: Millis): NodeAgesAt {
-    if (state.members === this.#seen) return this.#ages;
-    this.#seen = state.members;
+    if (state.members === this.seen) return this.ages;
+    this.seen = state.members;
     const observed = Object.entries(state.members).map(([node, { losses = [] }]) => {
-      const before = this.#known.get(node);
+      const before = this.known.get(node);
       const since = losses.map((epoch) => [epoch, before?.get(epoch) ?? now] as const);
       return [node, new Map(since)] as const;
     });
-    this.#known = new Map(observed);
-    this.#ages = Object.fromEntries(observed.map(([node, since]) => [node, [...since.values()]]));
-    return this.#ages;
+    this.known = new Map(observed);
+    this.ages = Object.fromEntries(observed.map(([node, since]) => [node, [...since.values()]]));
+    return this.ages;
   }
 }

@@ -75,7 +75,7 @@ export type DetectorEffect =
   /** The last connection was lost, but for such as are new. Leases are void. */
   | { readonly kind: 'alone' };
 
-type CapturedOutput = Extract<DetectorEvent, { readonly kind: 'heartbeat' }>;
+type HeartbeatEvent = Extract<DetectorEvent, { readonly kind: 'heartbeat' }>;
 
 type Told = {
   state: LinkState;
@@ -91,22 +91,22 @@ const PAUSE_INTERVALS = 3;
 const HOLD_INTERVALS = 2;
 
 export class FailureDetector {
-  readonly #options: DetectorOptions;
-  readonly #peers = new Map<NodeId, PeerWatch>();
+  private readonly options: DetectorOptions;
+  private readonly peers = new Map<NodeId, PeerWatch>();
   /** What the driver knows of each peer. */
-  readonly #told = new WeakMap<PeerWatch, Told>();
+  private readonly told = new Map<NodeId, Told>();
   /** Nobody is accused before this time: we have to catch up first. */
-  #holdUntilMs: Millis = Number.NEGATIVE_INFINITY;
-  #nextDeadlineMs: Millis = Number.POSITIVE_INFINITY;
+  private holdUntilMs: Millis = Number.NEGATIVE_INFINITY;
+  private nextDeadlineMs: Millis = Number.POSITIVE_INFINITY;
   /** Every link is alive, and the driver knows it. */
-  #allWell = false;
+  private allWell = false;
   /** Until a link changes. */
-  #hears: View['hears'] | null = null;
-  #effects: DetectorEffect[] = [];
+  private currentHears: View['hears'] | null = null;
+  private effects: DetectorEffect[] = [];
 
   constructor(options: DetectorOptions, now: Millis) {
-    this.#options = options;
-    this.#holdUntilMs = now;
+    this.options = options;
+    this.holdUntilMs = now;
   }
 
   /** `nextDeadlineMs`: call with `deadline` then; Infinity when only events can change anything. */
@@ -114,46 +114,46 @@ export class FailureDetector {
     event: DetectorEvent,
     now: Millis,
   ): { readonly effects: readonly DetectorEffect[]; readonly nextDeadlineMs: Millis } {
-    this.#effects = [];
-    this.#noticeOwnLateness(event, now);
-    this.#take(event, now);
-    if (event.kind !== 'heartbeat' || !this.#changesNothing(event, now)) {
-      this.#accuse(now);
-      this.#tell(now);
-      this.#nextDeadlineMs = this.#earliest(now);
+    this.effects = [];
+    this.noticeOwnLateness(event, now);
+    this.take(event, now);
+    if (event.kind !== 'heartbeat' || !this.changesNothing(event, now)) {
+      this.accuse(now);
+      this.tell(now);
+      this.nextDeadlineMs = this.earliest(now);
     }
-    return { effects: this.#effects, nextDeadlineMs: this.#nextDeadlineMs };
+    return { effects: this.effects, nextDeadlineMs: this.nextDeadlineMs };
   }
 
   /**
    * Nearly every heartbeat says that all is as it was. It moves deadlines away, and one that is too early
    * costs a look. Its own link's may have come nearer: patience is learnt.
    */
-  #changesNothing({ over, heartbeat }: CapturedOutput, now: Millis): boolean {
-    if (!this.#allWell || now >= this.#nextDeadlineMs || this.#effects.length > 0) return false;
-    const changeMs = this.#link(heartbeat.from, over)?.nextChangeMs ?? Number.POSITIVE_INFINITY;
-    this.#nextDeadlineMs = Math.min(this.#nextDeadlineMs, changeMs);
+  private changesNothing({ over, heartbeat }: HeartbeatEvent, now: Millis): boolean {
+    if (!this.allWell || now >= this.nextDeadlineMs || this.effects.length > 0) return false;
+    const changeMs = this.link(heartbeat.from, over)?.nextChangeMs ?? Number.POSITIVE_INFINITY;
+    this.nextDeadlineMs = Math.min(this.nextDeadlineMs, changeMs);
     return true;
   }
 
   view(now: Millis): View {
-    const { self } = this.#options;
+    const { self } = this.options;
     const nodes: Record<NodeId, NodeView> = {};
-    for (const [node, peer] of this.#peers) {
-      nodes[node] = peer.view(self, this.#heardByOthers(peer), now);
+    for (const [node, peer] of this.peers) {
+      nodes[node] = peer.view(self, this.heardByOthers(peer), now);
     }
     return { self, nodes, hears: this.hears() };
   }
 
   /** The part of the view that a heartbeat carries. */
   hears(): View['hears'] {
-    this.#hears ??= this.#listHeard();
-    return this.#hears;
+    this.currentHears ??= this.listHeard();
+    return this.currentHears;
   }
 
-  #listHeard(): View['hears'] {
+  private listHeard(): View['hears'] {
     const heard: { node: NodeId; interconnect: Interconnect }[] = [];
-    for (const peer of this.#peers.values()) {
+    for (const peer of this.peers.values()) {
       for (const [over, link] of peer.links) {
         if (link.state === 'alive') heard.push({ node: peer.node, interconnect: over });
       }
@@ -161,64 +161,68 @@ export class FailureDetector {
     return heard;
   }
 
-  #take(event: DetectorEvent, now: Millis): void {
+  private take(event: DetectorEvent, now: Millis): void {
     switch (event.kind) {
       case 'peers':
-        this.#admit(event.peers, now);
+        this.admit(event.peers, now);
         break;
       case 'heartbeat':
-        this.#heartbeat(event.over, event.heartbeat, now);
+        this.heartbeat(event.over, event.heartbeat, now);
         break;
       case 'link': {
-        const link = this.#link(event.node, event.over);
+        const link = this.link(event.node, event.over);
         const isLost = link?.connected === true && event.state !== 'open';
         if (event.state === 'open') link?.opened(now);
         else if (event.state === 'closed') link?.closed(now);
         else link?.refused(now, true);
-        if (isLost) this.#lostConnection(link, now);
+        if (isLost) this.lostConnection(link, now);
         break;
       }
       case 'probe': {
-        const link = this.#link(event.node, event.over);
+        const link = this.link(event.node, event.over);
         if (event.result === 'refused') link?.refused(now, false);
         if (event.result === 'connected') link?.accepted(now);
         break;
       }
       case 'woke-late':
-        this.#wokeLate(event.byMs, now);
+        this.wokeLate(event.byMs, now);
         break;
       case 'deadline':
         break;
     }
   }
 
-  #admit(nodes: readonly NodeId[], now: Millis): void {
-    const { self, interconnects } = this.#options;
+  private admit(nodes: readonly NodeId[], now: Millis): void {
+    const { self, interconnects } = this.options;
     const wanted = new Set(nodes.filter((node) => node !== self));
-    for (const node of this.#peers.keys()) if (!wanted.has(node)) this.#peers.delete(node);
+    for (const node of this.peers.keys()) {
+      if (wanted.has(node)) continue;
+      this.peers.delete(node);
+      this.told.delete(node);
+    }
     for (const node of wanted) {
-      if (this.#peers.has(node)) continue;
-      const peer = new PeerWatch(node, interconnects, this.#options, now);
+      if (this.peers.has(node)) continue;
+      const peer = new PeerWatch(node, interconnects, this.options, now);
       const links = new Map(Array.from(peer.links, ([over, { state }]) => [over, state]));
-      this.#peers.set(node, peer);
+      this.peers.set(node, peer);
       const { state, proofOfDeath: proof } = peer;
-      this.#told.set(peer, { state, proof, heard: false, links });
+      this.told.set(node, { state, proof, heard: false, links });
     }
   }
 
-  #heartbeat(over: Interconnect, heartbeat: Heartbeat, now: Millis): void {
-    const peer = this.#peers.get(heartbeat.from);
+  private heartbeat(over: Interconnect, heartbeat: Heartbeat, now: Millis): void {
+    const peer = this.peers.get(heartbeat.from);
     if (peer === undefined || !peer.links.has(over)) return;
     const what = peer.heard(over, heartbeat, now);
     if (what === 'stale') return;
-    if (what === 'said') this.#effects.push({ kind: 'said', node: peer.node });
-    if (what === 'new-life') this.#nodeChanged(peer, 'a new daemon speaks there', now);
+    if (what === 'said') this.effects.push({ kind: 'said', node: peer.node });
+    if (what === 'new-life') this.nodeChanged(peer, 'a new daemon speaks there', now);
     const aheadMs = peer.clock.observe(heartbeat.sentMs, now);
-    if (aheadMs <= PAUSE_INTERVALS * this.#options.heartbeatMs) return;
+    if (aheadMs <= PAUSE_INTERVALS * this.options.heartbeatMs) return;
     // Our clock stood still, so it lost that time against every peer.
-    for (const other of this.#peers.values()) other.clock.shift(aheadMs);
-    this.#effects.push({ kind: 'paused', byMs: aheadMs });
-    this.#hold(now);
+    for (const other of this.peers.values()) other.clock.shift(aheadMs);
+    this.effects.push({ kind: 'paused', byMs: aheadMs });
+    this.hold(now);
   }
 
   /**
@@ -227,100 +231,100 @@ export class FailureDetector {
    * closed it, they may have given us up: *we* were away, and listen before we accuse. They come back one by
    * one: a new connection does not count unless the lost one has given a sign since it opened.
    */
-  #lostConnection(lost: LinkWatch, now: Millis): void {
-    const oldMs = Math.max(lost.signMs, now - HOLD_INTERVALS * this.#options.heartbeatMs);
-    for (const { links } of this.#peers.values()) {
+  private lostConnection(lost: LinkWatch, now: Millis): void {
+    const oldMs = Math.max(lost.signMs, now - HOLD_INTERVALS * this.options.heartbeatMs);
+    for (const { links } of this.peers.values()) {
       for (const link of links.values()) if (link.connectedSinceMs <= oldMs) return;
     }
-    this.#effects.push({ kind: 'alone' });
-    this.#hold(now);
+    this.effects.push({ kind: 'alone' });
+    this.hold(now);
   }
 
   /** The driver may not know that it was late, but a deadline that comes late does. */
-  #noticeOwnLateness(event: DetectorEvent, now: Millis): void {
-    const byMs = now - this.#nextDeadlineMs;
-    if (event.kind !== 'woke-late' && byMs > this.#options.heartbeatMs) this.#wokeLate(byMs, now);
+  private noticeOwnLateness(event: DetectorEvent, now: Millis): void {
+    const byMs = now - this.nextDeadlineMs;
+    if (event.kind !== 'woke-late' && byMs > this.options.heartbeatMs) this.wokeLate(byMs, now);
   }
 
-  #wokeLate(byMs: Millis, now: Millis): void {
-    for (const peer of this.#peers.values()) {
+  private wokeLate(byMs: Millis, now: Millis): void {
+    for (const peer of this.peers.values()) {
       for (const link of peer.links.values()) link.late(byMs);
     }
-    if (byMs >= this.#options.heartbeatMs) this.#hold(now);
+    if (byMs >= this.options.heartbeatMs) this.hold(now);
   }
 
-  #hold(now: Millis): void {
-    const untilMs = now + HOLD_INTERVALS * this.#options.heartbeatMs;
-    this.#holdUntilMs = Math.max(this.#holdUntilMs, untilMs);
+  private hold(now: Millis): void {
+    const untilMs = now + HOLD_INTERVALS * this.options.heartbeatMs;
+    this.holdUntilMs = Math.max(this.holdUntilMs, untilMs);
   }
 
-  #accuse(now: Millis): void {
-    for (const { node, links } of this.#peers.values()) {
+  private accuse(now: Millis): void {
+    for (const { node, links } of this.peers.values()) {
       for (const [over, link] of links) {
-        if (now >= this.#holdUntilMs) link.tick(now);
-        if (link.takeReset(now)) this.#effects.push({ kind: 'reset-link', node, over });
-        if (link.takeProbe(now)) this.#effects.push({ kind: 'probe', node, over });
+        if (now >= this.holdUntilMs) link.tick(now);
+        if (link.takeReset(now)) this.effects.push({ kind: 'reset-link', node, over });
+        if (link.takeProbe(now)) this.effects.push({ kind: 'probe', node, over });
       }
     }
   }
 
   /** Says what is different from what was told last: nothing but a step changes anything. */
-  #tell(now: Millis): void {
-    this.#allWell = true;
-    this.#hears = null;
-    for (const peer of this.#peers.values()) {
-      const told = assertDefined(this.#told.get(peer), peer.node);
+  private tell(now: Millis): void {
+    this.allWell = true;
+    this.currentHears = null;
+    for (const peer of this.peers.values()) {
+      const told = assertDefined(this.told.get(peer.node), peer.node);
       for (const [over, { state }] of peer.links) {
-        if (state !== 'alive') this.#allWell = false;
+        if (state !== 'alive') this.allWell = false;
         if (state === told.links.get(over)) continue;
         told.links.set(over, state);
-        this.#effects.push({ kind: 'link-changed', node: peer.node, over, state });
+        this.effects.push({ kind: 'link-changed', node: peer.node, over, state });
       }
       const { state, proofOfDeath: proof } = peer;
-      const heard = state !== 'alive' && this.#heardByOthers(peer);
+      const heard = state !== 'alive' && this.heardByOthers(peer);
       if (told.heard && !heard && state !== 'alive') {
-        this.#effects.push({ kind: 'unheard', node: peer.node });
+        this.effects.push({ kind: 'unheard', node: peer.node });
       }
       told.heard = heard;
       if (told.state === state && told.proof === proof) continue;
       told.state = state;
       told.proof = proof;
-      this.#nodeChanged(peer, '', now);
+      this.nodeChanged(peer, '', now);
     }
   }
 
-  #nodeChanged(peer: PeerWatch, detail: string, now: Millis): void {
+  private nodeChanged(peer: PeerWatch, detail: string, now: Millis): void {
     const proof = peer.proofOfDeath;
     const silences = Array.from(peer.links, ([over, link]) => [over, link.silentMs(now)] as const);
     const evidence: Evidence = {
       kind: proof ? 'proof-of-death' : peer.state === 'alive' ? 'reported' : 'silence',
-      observer: this.#options.self,
+      observer: this.options.self,
       perInterconnectMs: Object.fromEntries(silences),
       detail,
     };
     const { node, state } = peer;
-    this.#effects.push({ kind: 'node-changed', node, state, proof, evidence });
+    this.effects.push({ kind: 'node-changed', node, state, proof, evidence });
   }
 
-  #heardByOthers(peer: PeerWatch): boolean {
-    for (const other of this.#peers.values()) {
+  private heardByOthers(peer: PeerWatch): boolean {
+    for (const other of this.peers.values()) {
       if (other !== peer && other.state === 'alive' && other.hears(peer.node, null)) return true;
     }
     return false;
   }
 
-  #earliest(now: Millis): Millis {
+  private earliest(now: Millis): Millis {
     let earliest = Number.POSITIVE_INFINITY;
-    for (const { links } of this.#peers.values()) {
+    for (const { links } of this.peers.values()) {
       for (const link of links.values()) {
-        const changeMs = Math.max(link.nextChangeMs, this.#holdUntilMs);
+        const changeMs = Math.max(link.nextChangeMs, this.holdUntilMs);
         earliest = Math.min(earliest, changeMs, link.nextProbeMs, link.nextResetMs);
       }
     }
     return Math.max(earliest, now);
   }
 
-  #link(node: NodeId, over: Interconnect): LinkWatch | undefined {
-    return this.#peers.get(node)?.links.get(over);
+  private link(node: NodeId, over: Interconnect): LinkWatch | undefined {
+    return this.peers.get(node)?.links.get(over);
   }
 }

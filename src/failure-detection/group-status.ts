@@ -22,54 +22,54 @@ const SILENT_BEATS = 10;
 
 /** The sender's side: for all peers at once, since all of them get the same heartbeats. */
 export class GroupStatusSender {
-  #round = 0;
-  #at = 0;
-  #of = 0;
-  #told: GroupWords = { fitness: [], groups: [] };
-  #toldMs: Millis = 0;
-  #roundsDue = ROUNDS_OF_NEWS;
-  #silentBeats = 0;
+  private round = 0;
+  private at = 0;
+  private of = 0;
+  private told: GroupWords = { fitness: [], groups: [] };
+  private toldMs: Millis = 0;
+  private roundsDue = ROUNDS_OF_NEWS;
+  private silentBeats = 0;
 
   /** Somebody is there who may know nothing. */
   again(): void {
-    this.#roundsDue = ROUNDS_OF_NEWS;
+    this.roundsDue = ROUNDS_OF_NEWS;
   }
 
   /** What the next heartbeat says. */
   next(words: GroupWords, now: Millis): GroupWords & { readonly piece: Piece } {
-    if (!isSame(this.#told, words)) this.#roundsDue = ROUNDS_OF_NEWS;
-    if (this.#at === this.#of) {
-      this.#silentBeats += 1;
-      if (this.#roundsDue === 0 && this.#silentBeats < SILENT_BEATS) return this.nothing();
-      this.#begin(words, now);
+    if (!isSame(this.told, words)) this.roundsDue = ROUNDS_OF_NEWS;
+    if (this.at === this.of) {
+      this.silentBeats += 1;
+      if (this.roundsDue === 0 && this.silentBeats < SILENT_BEATS) return this.nothing();
+      this.begin(words, now);
     }
-    const piece = { round: this.#round, at: this.#at, of: this.#of };
-    this.#at += 1;
+    const piece = { round: this.round, at: this.at, of: this.of };
+    this.at += 1;
     const from = piece.at * PIECE_LENGTH;
-    const agedMs = now - this.#toldMs;
-    const fitness = this.#told.fitness.slice(from, from + PIECE_LENGTH);
+    const agedMs = now - this.toldMs;
+    const fitness = this.told.fitness.slice(from, from + PIECE_LENGTH);
     return {
       fitness: fitness.map((one) => ({ ...one, ageMs: one.ageMs + agedMs })),
-      groups: this.#told.groups.slice(from, from + PIECE_LENGTH),
+      groups: this.told.groups.slice(from, from + PIECE_LENGTH),
       piece,
     };
   }
 
   /** For a heartbeat that not everybody gets. */
   nothing(): GroupWords & { readonly piece: Piece } {
-    return { fitness: [], groups: [], piece: { round: this.#round, at: 0, of: 0 } };
+    return { fitness: [], groups: [], piece: { round: this.round, at: 0, of: 0 } };
   }
 
   /** Words that change all the time do not interrupt a round, or none would ever be complete. */
-  #begin(words: GroupWords, now: Millis): void {
-    this.#roundsDue = Math.max(0, this.#roundsDue - 1);
-    this.#told = words;
-    this.#toldMs = now;
-    this.#silentBeats = 0;
-    this.#round += 1;
-    this.#at = 0;
+  private begin(words: GroupWords, now: Millis): void {
+    this.roundsDue = Math.max(0, this.roundsDue - 1);
+    this.told = words;
+    this.toldMs = now;
+    this.silentBeats = 0;
+    this.round += 1;
+    this.at = 0;
     const most = Math.max(words.fitness.length, words.groups.length);
-    this.#of = Math.max(1, Math.ceil(most / PIECE_LENGTH));
+    this.of = Math.max(1, Math.ceil(most / PIECE_LENGTH));
   }
 }
 
@@ -81,8 +81,8 @@ type Known = { readonly fitness: readonly Verified[]; readonly groups: readonly 
 
 /** The receiver's side, of one life of one peer. */
 export class GroupStatusReceiver {
-  #known: Known = { fitness: [], groups: [] };
-  #building: (Known & { readonly round: number; readonly next: number }) | null = null;
+  private known: Known = { fitness: [], groups: [] };
+  private building: (Known & { readonly round: number; readonly next: number }) | null = null;
 
   /** Answers whether something is known now that was not. */
   hear({ fitness, groups, piece = WHOLE }: Heartbeat, now: Millis): boolean {
@@ -92,24 +92,24 @@ export class GroupStatusReceiver {
       fitness: fitness.map(({ ageMs, ...one }) => ({ ...one, verifiedMs: now - ageMs })),
       groups,
     };
-    const before = at === 0 ? { fitness: [], groups: [], round, next: 0 } : this.#building;
-    this.#building = null;
+    const before = at === 0 ? { fitness: [], groups: [], round, next: 0 } : this.building;
+    this.building = null;
     if (before === null || before.round !== round || before.next !== at) return false;
     const so = {
       fitness: [...before.fitness, ...said.fitness],
       groups: [...before.groups, ...said.groups],
     };
     if (at + 1 < of) {
-      this.#building = { ...so, round, next: at + 1 };
+      this.building = { ...so, round, next: at + 1 };
       return false;
     }
-    const isNews = !isSame(this.#known, so);
-    this.#known = so;
+    const isNews = !isSame(this.known, so);
+    this.known = so;
     return isNews;
   }
 
   words(now: Millis): GroupWords {
-    const { fitness, groups } = this.#known;
+    const { fitness, groups } = this.known;
     return {
       fitness: fitness.map(({ verifiedMs, ...one }) => ({ ...one, ageMs: now - verifiedMs })),
       groups,

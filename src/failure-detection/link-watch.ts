@@ -25,114 +25,114 @@ const SOON = 16;
 const MAX_PROBES = 5;
 
 export class LinkWatch {
-  readonly #options: LinkOptions;
+  private readonly options: LinkOptions;
   /** Never heard yet: not known to live, and not yet confirmed dead. */
-  #state: LinkState = 'suspect';
-  #heardMs: Millis | null = null;
+  private currentState: LinkState = 'suspect';
+  private lastHeardMs: Millis | null = null;
   /** Silence is counted from here: the last heartbeat, or the beginning of the watch. */
-  #sinceMs: Millis;
-  #suspectedMs: Millis;
+  private sinceMs: Millis;
+  private suspectedMs: Millis;
   /** Own lateness since `#sinceMs`. */
-  #creditMs: Millis = 0;
-  #sequence = -1;
-  #meanMs: Millis;
-  #deviationMs: Millis = 0;
-  #connected = false;
-  #openedMs: Millis = Number.NEGATIVE_INFINITY;
-  #refused = false;
-  #resetAsked = false;
-  #probes = 0;
-  #nextProbeMs: Millis;
+  private creditMs: Millis = 0;
+  private sequence = -1;
+  private meanMs: Millis;
+  private deviationMs: Millis = 0;
+  private isConnected = false;
+  private openedMs: Millis = Number.NEGATIVE_INFINITY;
+  private isRefused = false;
+  private resetAsked = false;
+  private probes = 0;
+  private probeAtMs: Millis;
   /** When a connection was closed that we had not asked to be reset; null: heard since then, or never. */
-  #closedMs: Millis | null = null;
+  private closedMs: Millis | null = null;
 
   constructor(options: LinkOptions, now: Millis) {
-    this.#options = options;
-    this.#sinceMs = now;
-    this.#suspectedMs = now;
-    this.#meanMs = options.heartbeatMs;
-    this.#nextProbeMs = now + options.detectionMs;
+    this.options = options;
+    this.sinceMs = now;
+    this.suspectedMs = now;
+    this.meanMs = options.heartbeatMs;
+    this.probeAtMs = now + options.detectionMs;
   }
 
   get state(): LinkState {
-    return this.#state;
+    return this.currentState;
   }
 
   get connected(): boolean {
-    return this.#connected;
+    return this.isConnected;
   }
 
   /** No connection, and the host says that nobody listens. */
   get provenDead(): boolean {
-    return !this.#connected && this.#refused;
+    return !this.isConnected && this.isRefused;
   }
 
   /** Since when there has been a connection; Infinity when there is none. */
   get connectedSinceMs(): Millis {
-    return this.#connected ? this.#openedMs : Number.POSITIVE_INFINITY;
+    return this.isConnected ? this.openedMs : Number.POSITIVE_INFINITY;
   }
 
   /** When there was a sign of life last: a heartbeat, or a connection that opened. */
   get signMs(): Millis {
-    return Math.max(this.#openedMs, this.#heardMs ?? Number.NEGATIVE_INFINITY);
+    return Math.max(this.openedMs, this.lastHeardMs ?? Number.NEGATIVE_INFINITY);
   }
 
   get heardMs(): Millis | null {
-    return this.#heardMs;
+    return this.lastHeardMs;
   }
 
   silentMs(now: Millis): Millis {
-    return now - this.#sinceMs;
+    return now - this.sinceMs;
   }
 
   /** How long this link may be silent now. */
   get timeoutMs(): Millis {
-    const { heartbeatMs, detectionMs } = this.#options;
-    const patience = MISSES * heartbeatMs + this.#meanMs + 4 * this.#deviationMs;
+    const { heartbeatMs, detectionMs } = this.options;
+    const patience = MISSES * heartbeatMs + this.meanMs + 4 * this.deviationMs;
     return Math.min(Math.max(patience, detectionMs), 2 * detectionMs);
   }
 
   /** Any state -> alive. False: a copy or a straggler that says nothing new. */
   heard(sequence: number, now: Millis): boolean {
-    if (sequence <= this.#sequence) return false;
-    if (this.#state === 'alive') this.#learn(now - this.#sinceMs - this.#creditMs);
-    this.#sequence = sequence;
-    this.#heardMs = now;
-    this.#sinceMs = now;
-    this.#creditMs = 0;
-    this.#state = 'alive';
-    this.#refused = false;
-    this.#resetAsked = false;
-    this.#probes = 0;
-    this.#closedMs = null;
+    if (sequence <= this.sequence) return false;
+    if (this.currentState === 'alive') this.learn(now - this.sinceMs - this.creditMs);
+    this.sequence = sequence;
+    this.lastHeardMs = now;
+    this.sinceMs = now;
+    this.creditMs = 0;
+    this.currentState = 'alive';
+    this.isRefused = false;
+    this.resetAsked = false;
+    this.probes = 0;
+    this.closedMs = null;
     return true;
   }
 
   /** Another daemon speaks there now: nothing that was learnt about the old one holds. */
   reborn(): void {
-    this.#sequence = -1;
-    this.#meanMs = this.#options.heartbeatMs;
-    this.#deviationMs = 0;
+    this.sequence = -1;
+    this.meanMs = this.options.heartbeatMs;
+    this.deviationMs = 0;
   }
 
   opened(now: Millis): void {
-    this.#connected = true;
-    this.#openedMs = now;
-    this.#refused = false;
+    this.isConnected = true;
+    this.openedMs = now;
+    this.isRefused = false;
   }
 
   /** alive -> suspect: at once, since nothing can arrive any more; a redial may bring it back. */
   closed(now: Millis): void {
-    if (this.#connected && !this.#resetAsked) this.#closedMs = now;
-    this.#connected = false;
-    if (this.#state === 'alive') this.#suspect(now);
+    if (this.isConnected && !this.resetAsked) this.closedMs = now;
+    this.isConnected = false;
+    if (this.currentState === 'alive') this.suspect(now);
   }
 
   /** suspect -> dead: the host is there and the daemon is not. */
   refused(now: Millis, connectionGone: boolean): void {
     if (connectionGone) this.closed(now);
-    this.#refused = true;
-    if (!this.#connected) this.#state = 'dead';
+    this.isRefused = true;
+    if (!this.isConnected) this.currentState = 'dead';
   }
 
   /**
@@ -141,66 +141,66 @@ export class LinkWatch {
    * as long as that is ago.
    */
   accepted(now: Millis): void {
-    this.#refused = false;
-    if (this.#closedMs === null) return;
-    const pauseMs = Math.max(now - this.#closedMs, this.#options.heartbeatMs / SOON);
-    this.#nextProbeMs = Math.min(this.#nextProbeMs, now + pauseMs);
+    this.isRefused = false;
+    if (this.closedMs === null) return;
+    const pauseMs = Math.max(now - this.closedMs, this.options.heartbeatMs / SOON);
+    this.probeAtMs = Math.min(this.probeAtMs, now + pauseMs);
   }
 
   late(byMs: Millis): void {
-    this.#creditMs += byMs;
+    this.creditMs += byMs;
   }
 
   /** One transition at most: alive -> suspect, or suspect -> dead one heartbeat interval later. */
   tick(now: Millis): void {
     if (now < this.nextChangeMs) return;
-    if (this.#state === 'alive') this.#suspect(now);
-    else if (this.#state === 'suspect') this.#state = 'dead';
+    if (this.currentState === 'alive') this.suspect(now);
+    else if (this.currentState === 'suspect') this.currentState = 'dead';
   }
 
   /** When `tick` would change the state; Infinity when only events can. */
   get nextChangeMs(): Millis {
-    const deadline = this.#sinceMs + this.#creditMs + this.timeoutMs;
-    if (this.#state === 'alive') return deadline;
-    if (this.#state === 'dead') return Number.POSITIVE_INFINITY;
-    return Math.max(deadline, this.#suspectedMs) + this.#options.heartbeatMs;
+    const deadline = this.sinceMs + this.creditMs + this.timeoutMs;
+    if (this.currentState === 'alive') return deadline;
+    if (this.currentState === 'dead') return Number.POSITIVE_INFINITY;
+    return Math.max(deadline, this.suspectedMs) + this.options.heartbeatMs;
   }
 
   /** Once for each silence: a connection that carries nothing is not worth keeping; a new one may. */
   takeReset(now: Millis): boolean {
     if (now < this.nextResetMs) return false;
-    this.#resetAsked = true;
+    this.resetAsked = true;
     return true;
   }
 
   get nextResetMs(): Millis {
-    const wanted = this.#state !== 'alive' && this.#connected && !this.#resetAsked;
-    return wanted ? this.#openedMs + this.timeoutMs : Number.POSITIVE_INFINITY;
+    const wanted = this.currentState !== 'alive' && this.isConnected && !this.resetAsked;
+    return wanted ? this.openedMs + this.timeoutMs : Number.POSITIVE_INFINITY;
   }
 
   /** A few times for each silence, one heartbeat interval apart. */
   takeProbe(now: Millis): boolean {
     if (now < this.nextProbeMs) return false;
-    this.#probes += 1;
-    this.#nextProbeMs = now + this.#options.heartbeatMs;
+    this.probes += 1;
+    this.probeAtMs = now + this.options.heartbeatMs;
     return true;
   }
 
   get nextProbeMs(): Millis {
-    const wanted = this.#state !== 'alive' && !this.#refused && this.#probes < MAX_PROBES;
-    return wanted ? this.#nextProbeMs : Number.POSITIVE_INFINITY;
+    const wanted = this.currentState !== 'alive' && !this.isRefused && this.probes < MAX_PROBES;
+    return wanted ? this.probeAtMs : Number.POSITIVE_INFINITY;
   }
 
-  #suspect(now: Millis): void {
-    this.#state = 'suspect';
-    this.#suspectedMs = now;
-    this.#nextProbeMs = now;
+  private suspect(now: Millis): void {
+    this.currentState = 'suspect';
+    this.suspectedMs = now;
+    this.probeAtMs = now;
   }
 
-  #learn(gapMs: Millis): void {
-    const gap = Math.min(Math.max(0, gapMs), 2 * this.#options.detectionMs);
-    const error = Math.abs(gap - this.#meanMs);
-    this.#deviationMs += DEVIATION_WEIGHT * (error - this.#deviationMs);
-    this.#meanMs += MEAN_WEIGHT * (gap - this.#meanMs);
+  private learn(gapMs: Millis): void {
+    const gap = Math.min(Math.max(0, gapMs), 2 * this.options.detectionMs);
+    const error = Math.abs(gap - this.meanMs);
+    this.deviationMs += DEVIATION_WEIGHT * (error - this.deviationMs);
+    this.meanMs += MEAN_WEIGHT * (gap - this.meanMs);
   }
 }

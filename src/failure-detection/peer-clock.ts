@@ -23,73 +23,73 @@ const MIN_SAMPLES = 2;
 const BURST_MS = 100;
 
 export class PeerClock {
-  readonly #heartbeatMs: Millis;
-  #windowStartMs: Millis = Number.NEGATIVE_INFINITY;
-  #current: Millis = Number.POSITIVE_INFINITY;
-  #previous: Millis = Number.POSITIVE_INFINITY;
-  #samples = 0;
+  private readonly heartbeatMs: Millis;
+  private windowStartMs: Millis = Number.NEGATIVE_INFINITY;
+  private current: Millis = Number.POSITIVE_INFINITY;
+  private previous: Millis = Number.POSITIVE_INFINITY;
+  private samples = 0;
   /** The smallest difference of the last moments, which is no minimum yet. */
-  #fresh: Millis = Number.POSITIVE_INFINITY;
-  #freshSinceMs: Millis = Number.NEGATIVE_INFINITY;
-  #freshSamples = 0;
+  private fresh: Millis = Number.POSITIVE_INFINITY;
+  private freshSinceMs: Millis = Number.NEGATIVE_INFINITY;
+  private freshSamples = 0;
   /** The smallest difference of heartbeats that came at their pace. */
-  #paced: Millis = Number.POSITIVE_INFINITY;
-  #pacedSamples = 0;
-  #heardMs: Millis = Number.NEGATIVE_INFINITY;
+  private paced: Millis = Number.POSITIVE_INFINITY;
+  private pacedSamples = 0;
+  private heardMs: Millis = Number.NEGATIVE_INFINITY;
 
   constructor(heartbeatMs: Millis) {
-    this.#heartbeatMs = heartbeatMs;
+    this.heartbeatMs = heartbeatMs;
   }
 
   /** How far the peer's clock ran ahead of ours since its fastest heartbeat; 0 when it did not. */
   observe(sentMs: Millis, now: Millis): Millis {
-    this.#settle(now);
-    this.#roll(now);
+    this.settle(now);
+    this.roll(now);
     const offset = now - sentMs;
-    const ahead = Math.max(0, this.#baseline - offset);
-    this.#keepPace(offset, now);
-    this.#fresh = Math.min(this.#fresh, offset);
-    this.#freshSamples += 1;
+    const ahead = Math.max(0, this.baseline - offset);
+    this.keepPace(offset, now);
+    this.fresh = Math.min(this.fresh, offset);
+    this.freshSamples += 1;
     return ahead;
   }
 
   /** Our clock is known to have lost `byMs`: the old minima move with it. */
   shift(byMs: Millis): void {
-    this.#fresh -= byMs;
-    this.#paced -= byMs;
-    this.#current -= byMs;
-    this.#previous -= byMs;
+    this.fresh -= byMs;
+    this.paced -= byMs;
+    this.current -= byMs;
+    this.previous -= byMs;
   }
 
   /** -Infinity: nothing can be ahead of it. */
-  get #baseline(): Millis {
-    if (this.#samples >= MIN_SAMPLES) return Math.min(this.#current, this.#previous);
-    return this.#pacedSamples >= MIN_SAMPLES ? this.#paced : Number.NEGATIVE_INFINITY;
+  private get baseline(): Millis {
+    if (this.samples >= MIN_SAMPLES) return Math.min(this.current, this.previous);
+    return this.pacedSamples >= MIN_SAMPLES ? this.paced : Number.NEGATIVE_INFINITY;
   }
 
-  #keepPace(offset: Millis, now: Millis): void {
-    const isPaced = now - this.#heardMs >= this.#heartbeatMs / 2;
-    this.#heardMs = now;
-    if (!isPaced || this.#samples >= MIN_SAMPLES) return;
-    this.#paced = Math.min(this.#paced, offset);
-    this.#pacedSamples += 1;
+  private keepPace(offset: Millis, now: Millis): void {
+    const isPaced = now - this.heardMs >= this.heartbeatMs / 2;
+    this.heardMs = now;
+    if (!isPaced || this.samples >= MIN_SAMPLES) return;
+    this.paced = Math.min(this.paced, offset);
+    this.pacedSamples += 1;
   }
 
-  #settle(now: Millis): void {
-    if (now - this.#freshSinceMs < BURST_MS) return;
-    this.#current = Math.min(this.#current, this.#fresh);
-    this.#samples = Math.min(this.#samples + this.#freshSamples, MIN_SAMPLES);
-    this.#fresh = Number.POSITIVE_INFINITY;
-    this.#freshSamples = 0;
-    this.#freshSinceMs = now;
+  private settle(now: Millis): void {
+    if (now - this.freshSinceMs < BURST_MS) return;
+    this.current = Math.min(this.current, this.fresh);
+    this.samples = Math.min(this.samples + this.freshSamples, MIN_SAMPLES);
+    this.fresh = Number.POSITIVE_INFINITY;
+    this.freshSamples = 0;
+    this.freshSinceMs = now;
   }
 
-  #roll(now: Millis): void {
-    if (now - this.#windowStartMs < WINDOW_MS) return;
-    const gap = now - this.#windowStartMs >= 2 * WINDOW_MS;
-    this.#previous = gap ? Number.POSITIVE_INFINITY : this.#current;
-    if (gap) [this.#samples, this.#pacedSamples, this.#paced] = [0, 0, Number.POSITIVE_INFINITY];
-    this.#current = Number.POSITIVE_INFINITY;
-    this.#windowStartMs = now;
+  private roll(now: Millis): void {
+    if (now - this.windowStartMs < WINDOW_MS) return;
+    const gap = now - this.windowStartMs >= 2 * WINDOW_MS;
+    this.previous = gap ? Number.POSITIVE_INFINITY : this.current;
+    if (gap) [this.samples, this.pacedSamples, this.paced] = [0, 0, Number.POSITIVE_INFINITY];
+    this.current = Number.POSITIVE_INFINITY;
+    this.windowStartMs = now;
   }
 }

@@ -10,7 +10,7 @@ import { type LinkOptions, LinkWatch } from './link-watch.ts';
 import { PeerClock } from './peer-clock.ts';
 import type { LinkView, NodeView } from './view.ts';
 
-export type CapturedOutput = 'stale' | 'heard' | 'said' | 'new-life';
+export type HeartbeatEvent = 'stale' | 'heard' | 'said' | 'new-life';
 
 /** Earlier lives of a daemon whose stragglers may still arrive. */
 const REMEMBERED_LIVES = 8;
@@ -18,12 +18,12 @@ const REMEMBERED_LIVES = 8;
 export class PeerWatch {
   readonly node: NodeId;
   readonly links: ReadonlyMap<Interconnect, LinkWatch>;
-  readonly #heartbeatMs: Millis;
-  #clock: PeerClock;
-  #earlierLives: readonly number[] = [];
-  #incarnation: number | null = null;
-  #newest: Heartbeat | null = null;
-  #groups = new GroupStatusReceiver();
+  private readonly heartbeatMs: Millis;
+  private currentClock: PeerClock;
+  private earlierLives: readonly number[] = [];
+  private currentIncarnation: number | null = null;
+  private newest: Heartbeat | null = null;
+  private groups = new GroupStatusReceiver();
 
   constructor(
     node: NodeId,
@@ -32,13 +32,13 @@ export class PeerWatch {
     now: Millis,
   ) {
     this.node = node;
-    this.#heartbeatMs = options.heartbeatMs;
-    this.#clock = new PeerClock(options.heartbeatMs);
+    this.heartbeatMs = options.heartbeatMs;
+    this.currentClock = new PeerClock(options.heartbeatMs);
     this.links = new Map(interconnects.map((over) => [over, new LinkWatch(options, now)]));
   }
 
   get clock(): PeerClock {
-    return this.#clock;
+    return this.currentClock;
   }
 
   get state(): LinkState {
@@ -56,7 +56,7 @@ export class PeerWatch {
   }
 
   get incarnation(): number | null {
-    return this.#incarnation;
+    return this.currentIncarnation;
   }
 
   /**
@@ -65,21 +65,21 @@ export class PeerWatch {
    * that are mixed up on arrival are told apart by which one goes on: when the newer one has fallen
    * silent, an earlier one is listened to again.
    */
-  heard(over: Interconnect, heartbeat: Heartbeat, now: Millis): CapturedOutput {
+  heard(over: Interconnect, heartbeat: Heartbeat, now: Millis): HeartbeatEvent {
     const { incarnation, sequence } = heartbeat;
-    if (this.#earlierLives.includes(incarnation) && this.state === 'alive') return 'stale';
-    const newLife = this.#incarnation !== null && this.#incarnation !== incarnation;
-    if (this.#incarnation !== incarnation) this.#begin(incarnation);
+    if (this.earlierLives.includes(incarnation) && this.state === 'alive') return 'stale';
+    const newLife = this.currentIncarnation !== null && this.currentIncarnation !== incarnation;
+    if (this.currentIncarnation !== incarnation) this.begin(incarnation);
     if (!assertDefined(this.links.get(over), over).heard(sequence, now)) return 'stale';
-    if (this.#newest === null || this.#newest.sequence < sequence) {
-      this.#newest = heartbeat;
-      if (this.#groups.hear(heartbeat, now) && !newLife) return 'said';
+    if (this.newest === null || this.newest.sequence < sequence) {
+      this.newest = heartbeat;
+      if (this.groups.hear(heartbeat, now) && !newLife) return 'said';
     }
     return newLife ? 'new-life' : 'heard';
   }
 
   hears(node: NodeId, over: Interconnect | null): boolean {
-    const pairs = this.#newest?.hears ?? [];
+    const pairs = this.newest?.hears ?? [];
     return pairs.some(
       (pair) => pair.node === node && (over === null || pair.interconnect === over),
     );
@@ -104,25 +104,25 @@ export class PeerWatch {
       node: this.node,
       state: this.state,
       proofOfDeath: this.proofOfDeath,
-      incarnation: this.#incarnation,
+      incarnation: this.currentIncarnation,
       links,
       silentMs: this.silentMs(now),
       heardByOthers,
-      ...this.#groups.words(now),
-      lateMs: this.#newest?.lateMs ?? 0,
-      level: this.#newest?.level,
+      ...this.groups.words(now),
+      lateMs: this.newest?.lateMs ?? 0,
+      level: this.newest?.level,
     };
   }
 
-  #begin(incarnation: number): void {
-    if (this.#incarnation !== null) {
-      const earlier = this.#earlierLives.filter((life) => life !== incarnation);
-      this.#earlierLives = [...earlier, this.#incarnation].slice(-REMEMBERED_LIVES);
+  private begin(incarnation: number): void {
+    if (this.currentIncarnation !== null) {
+      const earlier = this.earlierLives.filter((life) => life !== incarnation);
+      this.earlierLives = [...earlier, this.currentIncarnation].slice(-REMEMBERED_LIVES);
       for (const link of this.links.values()) link.reborn();
     }
-    this.#incarnation = incarnation;
-    this.#newest = null;
-    this.#groups = new GroupStatusReceiver();
-    this.#clock = new PeerClock(this.#heartbeatMs);
+    this.currentIncarnation = incarnation;
+    this.newest = null;
+    this.groups = new GroupStatusReceiver();
+    this.currentClock = new PeerClock(this.heartbeatMs);
   }
 }

@@ -36,36 +36,36 @@ export type GrantRefused = {
 };
 
 export class LeaseLedger {
-  readonly #options: LedgerOptions;
+  private readonly options: LedgerOptions;
   /** Null while this node does not lead. */
-  #horizonMs: Millis | null = null;
-  readonly #closed = new Set<GroupId>();
+  private horizonMs: Millis | null = null;
+  private readonly closed = new Set<GroupId>();
   /** When the latest request that was granted had come, for each epoch. */
-  readonly #grants = new Map<GroupId, Map<Epoch, Millis>>();
+  private readonly grants = new Map<GroupId, Map<Epoch, Millis>>();
 
   constructor(options: LedgerOptions) {
-    this.#options = options;
+    this.options = options;
   }
 
   /** `horizonMs` comes from the election: no earlier leader heard a quorum after it. */
   becameLeader(horizonMs: Millis): void {
-    this.#horizonMs = horizonMs;
-    this.#closed.clear();
+    this.horizonMs = horizonMs;
+    this.closed.clear();
   }
 
   lostLeadership(): void {
-    this.#horizonMs = null;
-    this.#closed.clear();
+    this.horizonMs = null;
+    this.closed.clear();
   }
 
   /** From the moment the group's next `assign` is proposed, nothing is granted for it. */
   close(group: GroupId): void {
-    this.#closed.add(group);
+    this.closed.add(group);
   }
 
   /** The `assign` was applied (so the new epoch may have leases) or can never be applied. */
   reopen(group: GroupId): void {
-    this.#closed.delete(group);
+    this.closed.delete(group);
   }
 
   mayGrant(
@@ -76,55 +76,59 @@ export class LeaseLedger {
   ): Result<null, GrantRefused> {
     const known = groupOf(state, group);
     const newestEpoch = known?.epoch ?? 0;
-    if (this.#horizonMs === null) return failure({ code: 'NOT_LEADER', newestEpoch });
+    if (this.horizonMs === null) return failure({ code: 'NOT_LEADER', newestEpoch });
     if (known === null) return failure({ code: 'UNKNOWN_GROUP', newestEpoch });
     if (known.epoch !== epoch) return failure({ code: 'STALE_EPOCH', newestEpoch });
     if (known.owner !== from) return failure({ code: 'NOT_OWNER', newestEpoch });
-    if (this.#closed.has(group)) return failure({ code: 'ASSIGN_PENDING', newestEpoch });
+    if (this.closed.has(group)) return failure({ code: 'ASSIGN_PENDING', newestEpoch });
     return success(null);
   }
 
   /** `receivedMs`: when the request came, on this node's clock; the owner asked no later. */
   granted(group: GroupId, epoch: Epoch, receivedMs: Millis): void {
-    const ofGroup = this.#grants.get(group) ?? new Map<Epoch, Millis>();
+    const ofGroup = this.grants.get(group) ?? new Map<Epoch, Millis>();
     ofGroup.set(epoch, Math.max(receivedMs, ofGroup.get(epoch) ?? Number.NEGATIVE_INFINITY));
-    this.#forget(ofGroup, receivedMs);
-    this.#grants.set(group, ofGroup);
+    this.forget(ofGroup, receivedMs);
+    this.grants.set(group, ofGroup);
   }
 
   /** When the latest granted request for this epoch had come; null: this node granted none lately. */
   lastGrantMs(group: GroupId, epoch: Epoch): Millis | null {
-    return this.#grants.get(group)?.get(epoch) ?? null;
+    return this.grants.get(group)?.get(epoch) ?? null;
   }
 
   /** L′: from a grant, how long its lease can run on another clock. */
   get longestLeaseMs(): Millis {
-    const { leaseMs, clockDrift, epsilonMs } = this.#options;
+    const { leaseMs, clockDrift, epsilonMs } = this.options;
     return leaseMs * (1 + 2 * clockDrift) + epsilonMs;
   }
 
   /** How long the group's next owner has to wait before it may be seen; 0: not at all. */
   remainderMs(group: GroupState, now: Millis): Millis {
-    return this.#remainderMs(group, group.unfinished, now);
+    return this.remainderOfMs(group, group.unfinished, now);
   }
 
   /** The same for its present owner, of whom nobody has to be afraid. */
   predecessorsMs(group: GroupState, now: Millis): Millis {
     const earlier = group.unfinished.filter(({ epoch }) => epoch < group.epoch);
-    return this.#remainderMs(group, earlier, now);
+    return this.remainderOfMs(group, earlier, now);
   }
 
-  #remainderMs(group: GroupState, unfinished: GroupState['unfinished'], now: Millis): Millis {
+  private remainderOfMs(
+    group: GroupState,
+    unfinished: GroupState['unfinished'],
+    now: Millis,
+  ): Millis {
     if (unfinished.length === 0) return 0;
     const grants = unfinished.flatMap(
       ({ epoch }) => this.lastGrantMs(group.definition.group, epoch) ?? [],
     );
-    const latest = Math.max(this.#horizonMs ?? now, ...grants);
+    const latest = Math.max(this.horizonMs ?? now, ...grants);
     return Math.max(0, latest + this.longestLeaseMs - now);
   }
 
   /** What has run out long ago bounds nothing any more. */
-  #forget(ofGroup: Map<Epoch, Millis>, now: Millis): void {
+  private forget(ofGroup: Map<Epoch, Millis>, now: Millis): void {
     for (const [epoch, receivedMs] of ofGroup) {
       if (now - receivedMs > 2 * this.longestLeaseMs) ofGroup.delete(epoch);
     }

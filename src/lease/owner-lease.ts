@@ -71,23 +71,23 @@ const MAX_REQUESTS = 16;
 export class OwnerLease {
   readonly group: GroupId;
   readonly epoch: Epoch;
-  readonly #options: LeaseOptions;
-  #state: State = 'idle';
+  private readonly options: LeaseOptions;
+  private state: State = 'idle';
   /** Under way, oldest first; each could still give a valid lease. */
-  #requests: readonly Request[] = [];
-  #lastRequestId = 0;
-  #nextRequestMs: Millis = Number.POSITIVE_INFINITY;
+  private requests: readonly Request[] = [];
+  private lastRequestId = 0;
+  private nextRequestMs: Millis = Number.POSITIVE_INFINITY;
   /** End of the newest armed grant; everything is silent from then on. */
-  #serveUntilMs: Millis = Number.NEGATIVE_INFINITY;
-  #suspendedMs: Millis = Number.NEGATIVE_INFINITY;
-  #hardMs: Millis = Number.POSITIVE_INFINITY;
-  #effects: LeaseEffect[] = [];
+  private serveUntilMs: Millis = Number.NEGATIVE_INFINITY;
+  private suspendedMs: Millis = Number.NEGATIVE_INFINITY;
+  private hardMs: Millis = Number.POSITIVE_INFINITY;
+  private effects: LeaseEffect[] = [];
 
   constructor(group: GroupId, epoch: Epoch, options: LeaseOptions, _now: Millis) {
     assert(options.teardownMs < options.leaseMs, 'a lease must be longer than its teardown');
     this.group = group;
     this.epoch = epoch;
-    this.#options = options;
+    this.options = options;
   }
 
   /**
@@ -98,59 +98,59 @@ export class OwnerLease {
     event: LeaseEvent,
     now: Millis,
   ): { readonly effects: readonly LeaseEffect[]; readonly nextDeadlineMs: Millis } {
-    this.#effects = [];
-    this.#expire(now);
-    if (!this.#final) this.#take(event, now);
-    this.#ask(now);
-    return { effects: this.#effects, nextDeadlineMs: this.#earliest() };
+    this.effects = [];
+    this.expire(now);
+    if (!this.final) this.take(event, now);
+    this.ask(now);
+    return { effects: this.effects, nextDeadlineMs: this.earliest() };
   }
 
   /** Whether the owner may be seen now. Answers by the clock, whether or not `step` was called. */
   valid(now: Millis): boolean {
-    return this.#state === 'serving' && now < this.#serveUntilMs;
+    return this.state === 'serving' && now < this.serveUntilMs;
   }
 
   /** Time that is left until soft expiry; null when not valid. */
   remainingMs(now: Millis): Millis | null {
-    return this.valid(now) ? this.#serveUntilMs - now : null;
+    return this.valid(now) ? this.serveUntilMs - now : null;
   }
 
-  get #final(): boolean {
-    return this.#state === 'lost' || this.#state === 'ended';
+  private get final(): boolean {
+    return this.state === 'lost' || this.state === 'ended';
   }
 
-  #take(event: LeaseEvent, now: Millis): void {
-    const { teardownMs, quorumLossGraceMs } = this.#options;
+  private take(event: LeaseEvent, now: Millis): void {
+    const { teardownMs, quorumLossGraceMs } = this.options;
     switch (event.kind) {
       case 'begin':
-        assert(this.#state === 'idle', 'a lease begins once');
-        this.#state = 'waiting';
-        this.#nextRequestMs = now;
+        assert(this.state === 'idle', 'a lease begins once');
+        this.state = 'waiting';
+        this.nextRequestMs = now;
         break;
       case 'granted':
-        this.#granted(event.requestId, now);
+        this.granted(event.requestId, now);
         break;
       case 'armed':
-        this.#armed(event.requestId, now);
+        this.armed(event.requestId, now);
         break;
       case 'refused':
-        this.#drop(event.requestId);
-        if (event.newestEpoch > this.epoch) this.#lose(`epoch ${event.newestEpoch} is newer`);
+        this.drop(event.requestId);
+        if (event.newestEpoch > this.epoch) this.lose(`epoch ${event.newestEpoch} is newer`);
         break;
       case 'void':
-        this.#void(now);
+        this.void(now);
         break;
       case 'silent':
-        if (this.#state === 'suspended')
-          this.#hardMs = this.#suspendedMs + teardownMs + quorumLossGraceMs;
+        if (this.state === 'suspended')
+          this.hardMs = this.suspendedMs + teardownMs + quorumLossGraceMs;
         break;
       case 'end':
-        this.#state = 'ended';
-        this.#requests = [];
+        this.state = 'ended';
+        this.requests = [];
         break;
       case 'heartbeat':
         // Asked between two heartbeats, it would outlive the last sign of life, and a successor wait for that.
-        if (this.#nextRequestMs < now + event.againInMs) this.#nextRequestMs = now;
+        if (this.nextRequestMs < now + event.againInMs) this.nextRequestMs = now;
         break;
       case 'deadline':
         break;
@@ -158,90 +158,88 @@ export class OwnerLease {
   }
 
   /** A grant that is too late to be of use, or older than one that is armed, is dropped. */
-  #granted(requestId: number, now: Millis): void {
-    const request = this.#requests.find((one) => one.requestId === requestId);
+  private granted(requestId: number, now: Millis): void {
+    const request = this.requests.find((one) => one.requestId === requestId);
     if (request === undefined || request.granted) return;
-    const { serveUntilMs, downByMs } = this.#endOf(request);
-    if (serveUntilMs <= now || serveUntilMs <= this.#serveUntilMs) {
-      this.#drop(requestId);
+    const { serveUntilMs, downByMs } = this.endOf(request);
+    if (serveUntilMs <= now || serveUntilMs <= this.serveUntilMs) {
+      this.drop(requestId);
       return;
     }
-    this.#requests = this.#requests.map((one) =>
-      one === request ? { ...one, granted: true } : one,
-    );
-    this.#effects.push({ kind: 'arm', requestId, serveUntilMs, downByMs });
+    this.requests = this.requests.map((one) => (one === request ? { ...one, granted: true } : one));
+    this.effects.push({ kind: 'arm', requestId, serveUntilMs, downByMs });
   }
 
   /** waiting -> serving, suspended -> serving, or only a later end. */
-  #armed(requestId: number, now: Millis): void {
-    const request = this.#requests.find((one) => one.requestId === requestId);
+  private armed(requestId: number, now: Millis): void {
+    const request = this.requests.find((one) => one.requestId === requestId);
     if (request === undefined || !request.granted) return;
-    this.#requests = this.#requests.filter((one) => one.askedMs > request.askedMs);
-    const { serveUntilMs } = this.#endOf(request);
-    if (serveUntilMs <= now || serveUntilMs <= this.#serveUntilMs) return;
-    this.#serveUntilMs = serveUntilMs;
-    if (this.#state === 'waiting') this.#effects.push({ kind: 'serve' });
-    if (this.#state === 'suspended') this.#effects.push({ kind: 'resume' });
-    this.#state = 'serving';
-    this.#hardMs = Number.POSITIVE_INFINITY;
+    this.requests = this.requests.filter((one) => one.askedMs > request.askedMs);
+    const { serveUntilMs } = this.endOf(request);
+    if (serveUntilMs <= now || serveUntilMs <= this.serveUntilMs) return;
+    this.serveUntilMs = serveUntilMs;
+    if (this.state === 'waiting') this.effects.push({ kind: 'serve' });
+    if (this.state === 'suspended') this.effects.push({ kind: 'resume' });
+    this.state = 'serving';
+    this.hardMs = Number.POSITIVE_INFINITY;
   }
 
   /** serving -> suspended, and every answer to what was asked so far is worthless. */
-  #void(now: Millis): void {
-    this.#requests = [];
-    this.#serveUntilMs = Number.NEGATIVE_INFINITY;
-    if (this.#state === 'serving') this.#suspend(now);
-    if (this.#state !== 'idle') this.#nextRequestMs = now;
+  private void(now: Millis): void {
+    this.requests = [];
+    this.serveUntilMs = Number.NEGATIVE_INFINITY;
+    if (this.state === 'serving') this.suspend(now);
+    if (this.state !== 'idle') this.nextRequestMs = now;
   }
 
   /** serving -> suspended by the clock, or suspended -> lost; never both in one step. */
-  #expire(now: Millis): void {
-    this.#requests = this.#requests.filter((one) => this.#endOf(one).serveUntilMs > now);
-    if (this.#state === 'serving' && now >= this.#serveUntilMs) this.#suspend(now);
-    else if (this.#state === 'suspended' && now >= this.#hardMs) this.#lose('not renewed in time');
+  private expire(now: Millis): void {
+    this.requests = this.requests.filter((one) => this.endOf(one).serveUntilMs > now);
+    if (this.state === 'serving' && now >= this.serveUntilMs) this.suspend(now);
+    else if (this.state === 'suspended' && now >= this.hardMs) this.lose('not renewed in time');
   }
 
   /** On time, this is down-by; late or early, it is that much counted from now. */
-  #suspend(now: Millis): void {
-    this.#state = 'suspended';
-    this.#suspendedMs = now;
-    this.#hardMs = now + this.#options.teardownMs;
-    this.#effects.push({ kind: 'suspend' });
+  private suspend(now: Millis): void {
+    this.state = 'suspended';
+    this.suspendedMs = now;
+    this.hardMs = now + this.options.teardownMs;
+    this.effects.push({ kind: 'suspend' });
   }
 
-  #lose(cause: string): void {
-    this.#state = 'lost';
-    this.#requests = [];
-    this.#effects.push({ kind: 'lost', cause });
+  private lose(cause: string): void {
+    this.state = 'lost';
+    this.requests = [];
+    this.effects.push({ kind: 'lost', cause });
   }
 
-  #ask(now: Millis): void {
-    if (this.#final || now < this.#nextRequestMs) return;
-    this.#lastRequestId += 1;
-    const requestId = this.#lastRequestId;
+  private ask(now: Millis): void {
+    if (this.final || now < this.nextRequestMs) return;
+    this.lastRequestId += 1;
+    const requestId = this.lastRequestId;
     const request = { requestId, askedMs: now, granted: false };
-    this.#requests = [...this.#requests, request].slice(-MAX_REQUESTS);
-    this.#nextRequestMs = now + this.#options.leaseRenewMs;
-    this.#effects.push({ kind: 'request', requestId });
+    this.requests = [...this.requests, request].slice(-MAX_REQUESTS);
+    this.nextRequestMs = now + this.options.leaseRenewMs;
+    this.effects.push({ kind: 'request', requestId });
   }
 
-  #endOf(request: Request): { readonly serveUntilMs: Millis; readonly downByMs: Millis } {
-    const downByMs = request.askedMs + this.#options.leaseMs;
-    return { serveUntilMs: downByMs - this.#options.teardownMs, downByMs };
+  private endOf(request: Request): { readonly serveUntilMs: Millis; readonly downByMs: Millis } {
+    const downByMs = request.askedMs + this.options.leaseMs;
+    return { serveUntilMs: downByMs - this.options.teardownMs, downByMs };
   }
 
-  #drop(requestId: number): void {
-    this.#requests = this.#requests.filter((one) => one.requestId !== requestId);
+  private drop(requestId: number): void {
+    this.requests = this.requests.filter((one) => one.requestId !== requestId);
   }
 
-  #earliest(): Millis {
-    if (this.#final || this.#state === 'idle') return Number.POSITIVE_INFINITY;
+  private earliest(): Millis {
+    if (this.final || this.state === 'idle') return Number.POSITIVE_INFINITY;
     const expiry =
-      this.#state === 'serving'
-        ? this.#serveUntilMs
-        : this.#state === 'suspended'
-          ? this.#hardMs
+      this.state === 'serving'
+        ? this.serveUntilMs
+        : this.state === 'suspended'
+          ? this.hardMs
           : Number.POSITIVE_INFINITY;
-    return Math.min(this.#nextRequestMs, expiry);
+    return Math.min(this.nextRequestMs, expiry);
   }
 }

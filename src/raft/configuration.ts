@@ -50,63 +50,63 @@ type Placed = { readonly index: number; readonly configuration: Configuration };
 
 export class ConfigurationHistory {
   /** In force where no later entry says otherwise: from the snapshot, or the bootstrap at index 0. */
-  #base: Placed;
+  private base: Placed;
   /** Ascending by index; all in the log above the base. */
-  #later: Placed[] = [];
+  private later: Placed[] = [];
 
   constructor(index: number, configuration: Configuration) {
-    this.#base = { index, configuration };
+    this.base = { index, configuration };
   }
 
   /** A history that goes its own way from here; see fork.ts. */
   fork(): ConfigurationHistory {
-    const twin = new ConfigurationHistory(this.#base.index, this.#base.configuration);
-    twin.#later = [...this.#later];
+    const twin = new ConfigurationHistory(this.base.index, this.base.configuration);
+    twin.later = [...this.later];
     return twin;
   }
 
   /** All that decides how it goes on, as plain data. */
   image(): object {
-    return { base: this.#base, later: this.#later };
+    return { base: this.base, later: this.later };
   }
 
   get inForce(): Configuration {
-    return (this.#later.at(-1) ?? this.#base).configuration;
+    return (this.later.at(-1) ?? this.base).configuration;
   }
 
   /** Index of the entry that the configuration in force came with. */
   get index(): number {
-    return (this.#later.at(-1) ?? this.#base).index;
+    return (this.later.at(-1) ?? this.base).index;
   }
 
   /** The configuration that was in force once the entry at `index` was appended. */
   at(index: number): Configuration {
-    return this.#placedAt(index).configuration;
+    return this.placedAt(index).configuration;
   }
 
-  #placedAt(index: number): Placed {
-    return this.#later.findLast((one) => one.index <= index) ?? this.#base;
+  private placedAt(index: number): Placed {
+    return this.later.findLast((one) => one.index <= index) ?? this.base;
   }
 
   appended(entry: Entry): void {
     if (entry.kind !== 'configuration') return;
-    this.#later.push({ index: entry.index, configuration: entry.configuration });
+    this.later.push({ index: entry.index, configuration: entry.configuration });
   }
 
   /** The log lost everything from `index` on. */
   truncated(index: number): void {
-    while ((this.#later.at(-1)?.index ?? -1) >= index) this.#later.pop();
+    while ((this.later.at(-1)?.index ?? -1) >= index) this.later.pop();
   }
 
   /** The log up to `index` went into a snapshot of our own; what is in force there stays. */
   compacted(index: number): void {
-    this.#base = this.#placedAt(index);
-    this.#later = this.#later.filter((one) => one.index > index);
+    this.base = this.placedAt(index);
+    this.later = this.later.filter((one) => one.index > index);
   }
 
   /** A leader's snapshot replaced the log. */
   replaced(index: number, configuration: Configuration): void {
-    this.#base = { index, configuration };
-    this.#later = [];
+    this.base = { index, configuration };
+    this.later = [];
   }
 }

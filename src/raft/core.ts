@@ -51,10 +51,10 @@ import type {
 import { WriteQueue } from './write-queue.ts';
 
 export class RaftCore {
-  readonly #state: State;
+  private readonly state: State;
 
   private constructor(state: State) {
-    this.#state = state;
+    this.state = state;
   }
 
   /**
@@ -107,8 +107,8 @@ export class RaftCore {
 
   /** Takes one event. `now` never goes back. What it answers is performed before the next step. */
   step(event: RaftEvent, now: Millis, random: Random): Ready {
-    this.#begin(now, random);
-    return this.#end(take(this.#state, event));
+    this.begin(now, random);
+    return this.end(take(this.state, event));
   }
 
   /**
@@ -117,21 +117,21 @@ export class RaftCore {
    * write, as if the network had held it back so long.
    */
   stepAll(events: readonly GatheredEvent[], now: Millis, random: Random): Ready {
-    this.#begin(now, random);
+    this.begin(now, random);
     let installed: Snapshot | null = null;
-    for (const event of events) installed = take(this.#state, event) ?? installed;
-    return this.#end(installed);
+    for (const event of events) installed = take(this.state, event) ?? installed;
+    return this.end(installed);
   }
 
-  #begin(now: Millis, random: Random): void {
-    const state = this.#state;
+  private begin(now: Millis, random: Random): void {
+    const state = this.state;
     state.now = Math.max(state.now, now);
     state.random = random;
     if (state.role.kind === 'leader') endOverdueTransfer(state, state.role);
   }
 
-  #end(installed: Snapshot | null): Ready {
-    const state = this.#state;
+  private end(installed: Snapshot | null): Ready {
+    const state = this.state;
     if (state.role.kind === 'leader') lead(state, state.role);
     stepDownWhenRemoved(state);
     return ready(state, installed);
@@ -139,31 +139,31 @@ export class RaftCore {
 
   /** A twin that goes its own way from here; `edit` may break it, for controls (see fork.ts). */
   fork(edit?: (state: State) => void): RaftCore {
-    const state = forkOf(this.#state);
+    const state = forkOf(this.state);
     edit?.(state);
     return new RaftCore(state);
   }
 
   /** All that decides how it goes on, as plain data that must not be changed (see fork.ts). */
   image(): object {
-    return imageOf(this.#state);
+    return imageOf(this.state);
   }
 
   status(): RaftStatus {
-    const { configurations, leader, log, role, term, votedFor } = this.#state;
+    const { configurations, leader, log, role, term, votedFor } = this.state;
     return {
       role: role.kind,
       term,
       leader,
       votedFor,
-      commitIndex: this.#state.commitIndex,
-      appliedIndex: this.#state.appliedIndex,
+      commitIndex: this.state.commitIndex,
+      appliedIndex: this.state.appliedIndex,
       lastIndex: log.lastIndex,
       lastTerm: log.lastTerm,
       firstIndex: log.firstIndex,
       configuration: configurations.inForce,
       configurationIndex: configurations.index,
-      diskStalled: this.#state.diskStalled,
+      diskStalled: this.state.diskStalled,
       followers: role.kind === 'leader' ? followersOf(role) : [],
       transferringTo: role.kind === 'leader' ? (role.transfer?.to ?? null) : null,
     };
@@ -171,14 +171,14 @@ export class RaftCore {
 
   /** The part of the status that is asked for after every step. */
   membership(): Membership {
-    const { commitIndex, configurations, leader } = this.#state;
+    const { commitIndex, configurations, leader } = this.state;
     const { inForce: configuration, index: configurationIndex } = configurations;
     return { configuration, configurationIndex, commitIndex, leader };
   }
 
   /** What to save with the state machine when it has applied `index`, which is committed. */
   snapshotMeta(index: number): SnapshotMeta {
-    const { commitIndex, configurations, log } = this.#state;
+    const { commitIndex, configurations, log } = this.state;
     const term = log.termAt(index);
     assert(term !== null && index <= commitIndex, `no committed entry ${index} to save`);
     return { index, term, configuration: configurations.at(index) };
@@ -186,12 +186,12 @@ export class RaftCore {
 
   /** The entry at `index`, or null where the log does not hold one. For checkers and diagnosis. */
   entryAt(index: number): Entry | null {
-    return this.#state.log.entryAt(index);
+    return this.state.log.entryAt(index);
   }
 
   /** The term at `index`, known also just before the first held entry. */
   termAt(index: number): number | null {
-    return this.#state.log.termAt(index);
+    return this.state.log.termAt(index);
   }
 }
 

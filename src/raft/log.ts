@@ -27,63 +27,63 @@ export function entryBytes(entry: Entry): number {
 }
 
 export class RaftLog {
-  #snapshot: Snapshot | null;
+  private currentSnapshot: Snapshot | null;
   /** The place just before the first held entry, whose term is still known. */
-  #base: { readonly index: number; readonly term: number };
+  private base: { readonly index: number; readonly term: number };
   /** Contiguous, from base.index + 1. */
-  #entries: Entry[];
+  private entries: Entry[];
   /** The first entry that no persist has carried yet. */
-  #unwritten: number;
+  private unwritten: number;
 
   constructor(restored: Pick<Restored, 'snapshot' | 'entries'>) {
-    this.#snapshot = restored.snapshot;
+    this.currentSnapshot = restored.snapshot;
     const meta = restored.snapshot?.meta;
-    this.#base = { index: meta?.index ?? 0, term: meta?.term ?? 0 };
-    this.#entries = [];
-    this.#unwritten = this.#base.index + 1;
+    this.base = { index: meta?.index ?? 0, term: meta?.term ?? 0 };
+    this.entries = [];
+    this.unwritten = this.base.index + 1;
     for (const entry of restored.entries) this.append(entry);
-    this.#unwritten = this.lastIndex + 1;
+    this.unwritten = this.lastIndex + 1;
   }
 
   /** A log that goes its own way from here; see fork.ts. */
   fork(): RaftLog {
-    const twin = new RaftLog({ snapshot: this.#snapshot, entries: [] });
-    twin.#base = this.#base;
-    twin.#entries = [...this.#entries];
-    twin.#unwritten = this.#unwritten;
+    const twin = new RaftLog({ snapshot: this.currentSnapshot, entries: [] });
+    twin.base = this.base;
+    twin.entries = [...this.entries];
+    twin.unwritten = this.unwritten;
     return twin;
   }
 
   /** All that decides how it goes on, as plain data. */
   image(): object {
-    const [snapshot, base, unwritten] = [this.#snapshot, this.#base, this.#unwritten];
-    return { snapshot, base, entries: this.#entries, unwritten };
+    const [snapshot, base, unwritten] = [this.currentSnapshot, this.base, this.unwritten];
+    return { snapshot, base, entries: this.entries, unwritten };
   }
 
   get snapshot(): Snapshot | null {
-    return this.#snapshot;
+    return this.currentSnapshot;
   }
 
   get firstIndex(): number {
-    return this.#base.index + 1;
+    return this.base.index + 1;
   }
 
   get lastIndex(): number {
-    return this.#base.index + this.#entries.length;
+    return this.base.index + this.entries.length;
   }
 
   get lastTerm(): number {
-    return this.#entries.at(-1)?.term ?? this.#base.term;
+    return this.entries.at(-1)?.term ?? this.base.term;
   }
 
   /** The term of the entry at `index`, or null where the log does not reach or was compacted. */
   termAt(index: number): number | null {
-    if (index === this.#base.index) return this.#base.term;
-    return this.#entries[index - this.#base.index - 1]?.term ?? null;
+    if (index === this.base.index) return this.base.term;
+    return this.entries[index - this.base.index - 1]?.term ?? null;
   }
 
   entryAt(index: number): Entry | null {
-    return this.#entries[index - this.#base.index - 1] ?? null;
+    return this.entries[index - this.base.index - 1] ?? null;
   }
 
   /** Raft §5.4.1: the later last term wins; with equal terms the longer log. */
@@ -99,7 +99,7 @@ export class RaftLog {
    */
   lastPlaceAtMost(index: number, term: number): number {
     let place = Math.min(index, this.lastIndex);
-    while (place >= this.#base.index && assertDefined(this.termAt(place), 'held entry') > term)
+    while (place >= this.base.index && assertDefined(this.termAt(place), 'held entry') > term)
       place -= 1;
     return place;
   }
@@ -107,20 +107,20 @@ export class RaftLog {
   append(entry: Entry): void {
     assert(entry.index === this.lastIndex + 1, `log has a hole before ${entry.index}`);
     assert(entry.term >= this.lastTerm, `term goes back at ${entry.index}`);
-    this.#entries.push(entry);
+    this.entries.push(entry);
   }
 
   /** Drops the entry at `index` and everything after it. */
   truncate(index: number): void {
-    assert(index > this.#base.index, `truncation at ${index} reaches below the log`);
-    this.#entries.length = index - this.#base.index - 1;
-    this.#unwritten = Math.min(this.#unwritten, index);
+    assert(index > this.base.index, `truncation at ${index} reaches below the log`);
+    this.entries.length = index - this.base.index - 1;
+    this.unwritten = Math.min(this.unwritten, index);
   }
 
   /** The entries from `from` to `to`, both included. */
   slice(from: number, to: number): readonly Entry[] {
     if (to < from) return NO_ENTRIES;
-    return this.#entries.slice(from - this.#base.index - 1, to - this.#base.index);
+    return this.entries.slice(from - this.base.index - 1, to - this.base.index);
   }
 
   /** What the entries from `from` to `to` take, both included. */
@@ -145,8 +145,8 @@ export class RaftLog {
 
   /** What the disk has not been given yet; each entry is taken once, unless truncation replaced it. */
   takeUnwritten(): Persist['entries'] {
-    const entries = this.slice(this.#unwritten, this.lastIndex);
-    this.#unwritten = this.lastIndex + 1;
+    const entries = this.slice(this.unwritten, this.lastIndex);
+    this.unwritten = this.lastIndex + 1;
     return entries;
   }
 
@@ -157,23 +157,23 @@ export class RaftLog {
   compact(snapshot: Snapshot, neededFrom: number, maxBytes: number): void {
     const { index, term } = snapshot.meta;
     assert(this.termAt(index) === term, `the snapshot at ${index} is of another log`);
-    this.#snapshot = snapshot;
-    const lowest = Math.max(this.#base.index, Math.min(index - RETAINED_ENTRIES, neededFrom - 1));
+    this.currentSnapshot = snapshot;
+    const lowest = Math.max(this.base.index, Math.min(index - RETAINED_ENTRIES, neededFrom - 1));
     let base = index;
     for (let bytes = 0; base > lowest; base -= 1) {
       bytes += entryBytes(assertDefined(this.entryAt(base), 'entry of the log'));
       if (bytes > maxBytes) break;
     }
     const baseTerm = assertDefined(this.termAt(base), 'base of a compacted log');
-    this.#entries.splice(0, base - this.#base.index);
-    this.#base = { index: base, term: baseTerm };
+    this.entries.splice(0, base - this.base.index);
+    this.base = { index: base, term: baseTerm };
   }
 
   /** A leader's snapshot takes the place of everything. */
   replace(snapshot: Snapshot): void {
-    this.#snapshot = snapshot;
-    this.#base = { index: snapshot.meta.index, term: snapshot.meta.term };
-    this.#entries = [];
-    this.#unwritten = snapshot.meta.index + 1;
+    this.currentSnapshot = snapshot;
+    this.base = { index: snapshot.meta.index, term: snapshot.meta.term };
+    this.entries = [];
+    this.unwritten = snapshot.meta.index + 1;
   }
 }

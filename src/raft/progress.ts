@@ -31,15 +31,15 @@ export type Transmission = {
 };
 
 export class Progress {
-  #state: ProgressState = 'replicate';
+  private currentState: ProgressState = 'replicate';
   /** The follower's log is durable and equals ours up to here; never goes back. */
-  #match = 0;
+  private matchIndex = 0;
   /** The next entry to send; above `match`. */
-  #next: number;
+  private nextIndex: number;
   /** Last index of each append that has entries and was not answered, ascending. */
-  #inflight: number[] = [];
-  #probing = false;
-  #transmission: Transmission | null = null;
+  private inflight: number[] = [];
+  private probing = false;
+  private currentTransmission: Transmission | null = null;
   /** The newest of our rounds that the follower answered, and when that round began. */
   echoedRound = 0;
   contactMs: Millis;
@@ -47,18 +47,19 @@ export class Progress {
   toldCommit = 0;
 
   constructor(next: number, now: Millis) {
-    this.#next = next;
+    this.nextIndex = next;
     this.contactMs = now;
   }
 
   /** A progress that goes its own way from here; see fork.ts. */
   fork(): Progress {
-    const twin = new Progress(this.#next, this.contactMs);
-    twin.#state = this.#state;
-    twin.#match = this.#match;
-    twin.#inflight = [...this.#inflight];
-    twin.#probing = this.#probing;
-    twin.#transmission = this.#transmission === null ? null : { ...this.#transmission };
+    const twin = new Progress(this.nextIndex, this.contactMs);
+    twin.currentState = this.currentState;
+    twin.matchIndex = this.matchIndex;
+    twin.inflight = [...this.inflight];
+    twin.probing = this.probing;
+    twin.currentTransmission =
+      this.currentTransmission === null ? null : { ...this.currentTransmission };
     twin.echoedRound = this.echoedRound;
     twin.toldCommit = this.toldCommit;
     return twin;
@@ -66,59 +67,63 @@ export class Progress {
 
   /** All that decides how it goes on, as plain data. */
   image(): object {
-    const [state, match, next] = [this.#state, this.#match, this.#next];
-    const [inflight, probing, transmission] = [this.#inflight, this.#probing, this.#transmission];
+    const [state, match, next] = [this.currentState, this.matchIndex, this.nextIndex];
+    const [inflight, probing, transmission] = [
+      this.inflight,
+      this.probing,
+      this.currentTransmission,
+    ];
     return { ...this, state, match, next, inflight, probing, transmission };
   }
 
   get state(): ProgressState {
-    return this.#state;
+    return this.currentState;
   }
 
   get match(): number {
-    return this.#match;
+    return this.matchIndex;
   }
 
   get next(): number {
-    return this.#next;
+    return this.nextIndex;
   }
 
   get transmission(): Transmission | null {
-    return this.#transmission;
+    return this.currentTransmission;
   }
 
   /** May an append with entries leave now? */
   canSend(maxInflight: number): boolean {
-    if (this.#state === 'probe') return !this.#probing;
-    return this.#state === 'replicate' && this.#inflight.length < maxInflight;
+    if (this.currentState === 'probe') return !this.probing;
+    return this.currentState === 'replicate' && this.inflight.length < maxInflight;
   }
 
   sent(lastIndex: number): void {
-    if (this.#state === 'probe') {
-      this.#probing = true;
+    if (this.currentState === 'probe') {
+      this.probing = true;
       return;
     }
-    this.#inflight.push(lastIndex);
-    this.#next = lastIndex + 1;
+    this.inflight.push(lastIndex);
+    this.nextIndex = lastIndex + 1;
   }
 
   /** Answers whether `match` grew. */
   matched(index: number): boolean {
-    if (index <= this.#match) return false;
-    this.#match = index;
-    this.#next = Math.max(this.#next, index + 1);
-    while ((this.#inflight[0] ?? Number.POSITIVE_INFINITY) <= index) this.#inflight.shift();
+    if (index <= this.matchIndex) return false;
+    this.matchIndex = index;
+    this.nextIndex = Math.max(this.nextIndex, index + 1);
+    while ((this.inflight[0] ?? Number.POSITIVE_INFINITY) <= index) this.inflight.shift();
     return true;
   }
 
   /** snapshot | probe -> replicate: the logs agree just before `next`. */
   agreed(): void {
-    if (this.#state === 'replicate') return;
-    this.#state = 'replicate';
-    this.#transmission = null;
-    this.#probing = false;
-    this.#next = Math.max(this.#next, this.#match + 1);
-    this.#inflight = [];
+    if (this.currentState === 'replicate') return;
+    this.currentState = 'replicate';
+    this.currentTransmission = null;
+    this.probing = false;
+    this.nextIndex = Math.max(this.nextIndex, this.matchIndex + 1);
+    this.inflight = [];
   }
 
   /**
@@ -127,19 +132,19 @@ export class Progress {
    * append, or appends and refusals would multiply. (A lost probe is made up for by a heartbeat.)
    */
   disagreed(place: number): void {
-    const next = Math.max(this.#match + 1, Math.min(this.#next, place + 1));
-    if (this.#state === 'probe' && next === this.#next) return;
-    this.#state = 'probe';
-    this.#probing = false;
-    this.#inflight = [];
-    this.#next = next;
+    const next = Math.max(this.matchIndex + 1, Math.min(this.nextIndex, place + 1));
+    if (this.currentState === 'probe' && next === this.nextIndex) return;
+    this.currentState = 'probe';
+    this.probing = false;
+    this.inflight = [];
+    this.nextIndex = next;
   }
 
   /** probe | replicate | snapshot -> snapshot, the newest there is. */
   lacks(snapshot: Snapshot): void {
-    this.#state = 'snapshot';
-    this.#inflight = [];
-    this.#next = snapshot.meta.index + 1;
-    this.#transmission = { snapshot, offset: 0, resumeAt: 0, awaiting: false, sentMs: 0 };
+    this.currentState = 'snapshot';
+    this.inflight = [];
+    this.nextIndex = snapshot.meta.index + 1;
+    this.currentTransmission = { snapshot, offset: 0, resumeAt: 0, awaiting: false, sentMs: 0 };
   }
 }

@@ -51,7 +51,7 @@ export function sendHeartbeat(
   transmission.awaiting = false;
 }
 
-/** CapturedOutput in the time in which a follower would not yet miss its leader. */
+/** Heard in the time in which a follower would not yet miss its leader. */
 export function isInContact({ now, options }: State, { contactMs }: Progress): boolean {
   return now < contactMs + options.electionTimeoutMs;
 }

@@ -23,78 +23,78 @@ type Written = {
 };
 
 export class WriteQueue {
-  readonly #outstanding: Written[] = [];
-  #nextMark = 1;
+  private readonly outstanding: Written[] = [];
+  private nextMark = 1;
   /** What the newest write carries, durable or not. */
-  #issued: HardState;
-  #durable: HardState;
-  #durableIndex: number;
+  private issuedMark: HardState;
+  private durable: HardState;
+  private currentDurableIndex: number;
 
   constructor(hardState: HardState, lastIndex: number) {
-    this.#issued = hardState;
-    this.#durable = hardState;
-    this.#durableIndex = lastIndex;
+    this.issuedMark = hardState;
+    this.durable = hardState;
+    this.currentDurableIndex = lastIndex;
   }
 
   /** A queue that goes its own way from here; see fork.ts. */
   fork(): WriteQueue {
-    const twin = new WriteQueue(this.#durable, this.#durableIndex);
-    twin.#outstanding.push(...this.#outstanding.map((write) => ({ ...write })));
-    twin.#nextMark = this.#nextMark;
-    twin.#issued = this.#issued;
+    const twin = new WriteQueue(this.durable, this.currentDurableIndex);
+    twin.outstanding.push(...this.outstanding.map((write) => ({ ...write })));
+    twin.nextMark = this.nextMark;
+    twin.issuedMark = this.issuedMark;
     return twin;
   }
 
   /** All that decides how it goes on, as plain data. */
   image(): object {
-    const [outstanding, nextMark, issued] = [this.#outstanding, this.#nextMark, this.#issued];
-    return { outstanding, nextMark, issued, durable: this.#durable, upTo: this.#durableIndex };
+    const [outstanding, nextMark, issued] = [this.outstanding, this.nextMark, this.issuedMark];
+    return { outstanding, nextMark, issued, durable: this.durable, upTo: this.currentDurableIndex };
   }
 
   /** Everything up to here is on the disk and is what the log in memory holds. */
   get durableIndex(): number {
-    return this.#durableIndex;
+    return this.currentDurableIndex;
   }
 
   get durableTerm(): number {
-    return this.#durable.term;
+    return this.durable.term;
   }
 
   /** Whom this node is known, after any crash, to have voted for in the durable term. */
   get durableVote(): NodeId | null {
-    return this.#durable.votedFor;
+    return this.durable.votedFor;
   }
 
   get issued(): HardState {
-    return this.#issued;
+    return this.issuedMark;
   }
 
   get isIdle(): boolean {
-    return this.#outstanding.length === 0;
+    return this.outstanding.length === 0;
   }
 
   issue(hardState: HardState, lastIndex: number): number {
-    const mark = this.#nextMark;
-    this.#nextMark += 1;
-    this.#issued = hardState;
-    this.#outstanding.push({ mark, hardState, lastIndex });
+    const mark = this.nextMark;
+    this.nextMark += 1;
+    this.issuedMark = hardState;
+    this.outstanding.push({ mark, hardState, lastIndex });
     return mark;
   }
 
   /** The log in memory lost everything from `index` on; what was written of it vouches for nothing. */
   truncated(index: number): void {
-    this.#durableIndex = Math.min(this.#durableIndex, index - 1);
-    for (const write of this.#outstanding) write.lastIndex = Math.min(write.lastIndex, index - 1);
+    this.currentDurableIndex = Math.min(this.currentDurableIndex, index - 1);
+    for (const write of this.outstanding) write.lastIndex = Math.min(write.lastIndex, index - 1);
   }
 
   /** Writes end in order, so `mark` stands for all before it too. A repeated answer changes nothing. */
   completed(mark: number): void {
-    assert(mark < this.#nextMark, `durable mark ${mark} was never issued`);
-    while ((this.#outstanding[0]?.mark ?? Number.POSITIVE_INFINITY) <= mark) {
-      const write = this.#outstanding.shift();
+    assert(mark < this.nextMark, `durable mark ${mark} was never issued`);
+    while ((this.outstanding[0]?.mark ?? Number.POSITIVE_INFINITY) <= mark) {
+      const write = this.outstanding.shift();
       if (write === undefined) return;
-      this.#durable = write.hardState;
-      this.#durableIndex = Math.max(this.#durableIndex, write.lastIndex);
+      this.durable = write.hardState;
+      this.currentDurableIndex = Math.max(this.currentDurableIndex, write.lastIndex);
     }
   }
 }

@@ -7,7 +7,7 @@
 import { createInterface } from 'node:readline';
 import { type ClientProcess, repositoryRoot, until } from './kernel/index.ts';
 import type { Lab } from './lab.ts';
-import type { CapturedOutput } from './watch/heard.ts';
+import type { Heard } from './watch/heard.ts';
 
 export type LoadStatus = {
   readonly acknowledged: number;
@@ -86,7 +86,7 @@ export class Load {
 
 /** The watch at the switch (`watch/main.ts`): which guest was heard to speak for an address, and when. */
 export class Watch {
-  readonly heard: CapturedOutput[] = [];
+  readonly heard: Heard[] = [];
   readonly ready: Promise<void>;
 
   constructor(lab: Lab, ...addresses: readonly string[]) {
@@ -101,7 +101,7 @@ export class Watch {
     this.ready.catch(() => {});
     collect(child, (line) => {
       if ('watching' in line) ready.resolve();
-      else this.heard.push(line as unknown as CapturedOutput);
+      else this.heard.push(line as unknown as Heard);
     });
   }
 }

@@ -9,7 +9,7 @@ import { parseReservation } from './kernel/kernel-lab.ts';
 import { type Observation, violations } from './observer.ts';
 import { relapses, stillHeardMs, turnsOf } from './watch/double-answers.ts';
 import { speechOf, whoHas } from './watch/frame.ts';
-import { type CapturedOutput, HeardSpeech } from './watch/heard.ts';
+import { type Heard, HeardSpeech } from './watch/heard.ts';
 
 const mac = Uint8Array.from([2, 0, 0x5e, 0, 1, 1]);
 const vip = '10.99.3.100';
@@ -51,7 +51,7 @@ describe('hearing', () => {
     expect(hearing.observe({ interfaceIndex: 5, at: 3, frame })).toBeUndefined();
   });
 
-  const heard = (guest: number, at: number): CapturedOutput => ({
+  const heard = (guest: number, at: number): Heard => ({
     kind: 'arp',
     address: vip,
     mac: '',

@@ -39,7 +39,8 @@ const WRONG: readonly unknown[] = [
   'n'.repeat(999),
 ];
 
-const { below } = seededRandom(SEED);
+const random = seededRandom(SEED);
+const below = (bound: number): number => random.below(bound);
 const one = <T>(items: readonly T[]): T => {
   const item = items[below(items.length)];
   if (item === undefined) throw new Error('an empty list');

@@ -42,7 +42,8 @@ afterAll(async () => {
   rmSync(directory, { recursive: true, force: true });
 });
 
-const { below } = seededRandom(SEED);
+const random = seededRandom(SEED);
+const below = (bound: number): number => random.below(bound);
 const one = <T>(items: readonly T[]): T => {
   const item = items[below(items.length)];
   if (item === undefined) throw new Error('an empty list');

@@ -32,33 +32,37 @@ type Round = {
 };
 
 export class CatchUp {
-  readonly #times: CatchUpTimes;
-  readonly #rounds = new Map<NodeId, Round>();
+  private readonly times: CatchUpTimes;
+  private readonly rounds = new Map<NodeId, Round>();
 
   constructor(times: CatchUpTimes) {
-    this.#times = times;
+    this.times = times;
   }
 
   /** Asked on the leader after every step; answers the learners that may vote. */
   observe({ configuration, lastIndex, followers }: RaftStatus, now: Millis): ReadonlySet<NodeId> {
-    for (const node of this.#rounds.keys()) {
-      if (!configuration.learners.includes(node)) this.#rounds.delete(node);
+    for (const node of this.rounds.keys()) {
+      if (!configuration.learners.includes(node)) this.rounds.delete(node);
     }
     const caughtUp = new Set<NodeId>();
     for (const follower of followers) {
       if (!configuration.learners.includes(follower.node)) continue;
-      const round = this.#next(follower, lastIndex, now);
-      if (round === null) this.#rounds.delete(follower.node);
-      else this.#rounds.set(follower.node, round);
+      const round = this.next(follower, lastIndex, now);
+      if (round === null) this.rounds.delete(follower.node);
+      else this.rounds.set(follower.node, round);
       if (round?.keptUp === true) caughtUp.add(follower.node);
     }
     return caughtUp;
   }
 
-  #next({ node, matchIndex, contactMs }: FollowerStatus, last: number, now: Millis): Round | null {
-    const { shortestRoundMs, longestRoundMs, freshMs } = this.#times;
+  private next(
+    { node, matchIndex, contactMs }: FollowerStatus,
+    last: number,
+    now: Millis,
+  ): Round | null {
+    const { shortestRoundMs, longestRoundMs, freshMs } = this.times;
     if (now - contactMs > freshMs) return null;
-    const round = this.#rounds.get(node);
+    const round = this.rounds.get(node);
     if (round === undefined) return { target: last, beganMs: now, keptUp: false };
     const lastedMs = now - round.beganMs;
     if (matchIndex >= round.target && lastedMs >= shortestRoundMs) {

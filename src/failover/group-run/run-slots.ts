@@ -58,10 +58,10 @@ type SlotsOptions = Pick<RunOptions, 'group' | 'resources' | 'classOf' | 'overla
 
 export class Slots {
   readonly all: readonly Slot[];
-  readonly #group: string;
+  private readonly group: string;
 
   constructor({ group, resources, classOf, overlaps = () => false }: SlotsOptions) {
-    this.#group = group;
+    this.group = group;
     this.all = resources.map((definition) => {
       const kind = classOf(definition);
       const prepared = !needsPreparation(kind);
@@ -83,7 +83,7 @@ export class Slots {
 
   named(name: string): Slot {
     const slot = this.all.find((candidate) => candidate.definition.name === name);
-    assert(slot !== undefined, `group ${this.#group} has no resource ${name}`);
+    assert(slot !== undefined, `group ${this.group} has no resource ${name}`);
     return slot;
   }
 

@@ -139,7 +139,7 @@ function gone(seen: NodeView): NodeView {
   };
 }
 
-/** CapturedOutput again, and as good for every group as it can be. */
+/** Heard again, and as good for every group as it can be. */
 function back(seen: NodeView, { groups }: ClusterState): NodeView {
   const link = { state: 'alive', silentMs: 0, hearsUs: true } as const;
   const over = Object.keys(seen.links);

@@ -1,4 +1,4 @@
-/** KeyedMutex the driver's news into log lines and metrics. Watches only. */
+/** Turns the driver's news into log lines and metrics. Watches only. */
 
 import type { ClusterStatus } from '../../api/operator.ts';
 import { historySince } from '../../cluster/queries.ts';

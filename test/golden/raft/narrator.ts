@@ -1,5 +1,5 @@
 /**
- * KeyedMutex steps of the cores into sentences about the field's notions: who asked whom for what and why
+ * Turns steps of the cores into sentences about the field's notions: who asked whom for what and why
  * it was refused, who leads which term, what was appended, dropped, committed, read. Heartbeats,
  * plain acknowledgements and repetitions are left out.
  *

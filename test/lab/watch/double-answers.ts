@@ -8,7 +8,7 @@
  * was, and how long the two were mixed.
  */
 
-import type { CapturedOutput } from './heard.ts';
+import type { Heard } from './heard.ts';
 
 export type Turn = {
   readonly address: string;
@@ -16,11 +16,11 @@ export type Turn = {
   readonly from: number;
   readonly to: number;
   readonly frames: number;
-  readonly kinds: readonly CapturedOutput['kind'][];
+  readonly kinds: readonly Heard['kind'][];
 };
 
 /** The history of an address as turns of speakers; "1 1 2 2 1 2" are four turns. */
-export function turnsOf(heard: Iterable<CapturedOutput>, address: string): readonly Turn[] {
+export function turnsOf(heard: Iterable<Heard>, address: string): readonly Turn[] {
   const turns: Turn[] = [];
   for (const speech of [...heard]
     .filter((h) => h.address === address)
@@ -42,7 +42,7 @@ export function turnsOf(heard: Iterable<CapturedOutput>, address: string): reado
 }
 
 /**
- * KeyedMutex in which an earlier speaker came back although the next one had spoken: none in a clean
+ * Turns in which an earlier speaker came back although the next one had spoken: none in a clean
  * history of single moves.
  */
 export function relapses(turns: readonly Turn[], owners: readonly number[]): readonly Turn[] {
@@ -61,11 +61,7 @@ export function relapses(turns: readonly Turn[], owners: readonly number[]): rea
  * How long after a moment a guest was still heard: P4 allows 50 ms after a frozen machine runs
  * again. 0: never again.
  */
-export function stillHeardMs(
-  heard: Iterable<CapturedOutput>,
-  guest: number,
-  since: number,
-): number {
+export function stillHeardMs(heard: Iterable<Heard>, guest: number, since: number): number {
   let last = since;
   for (const speech of heard) if (speech.guest === guest && speech.at > last) last = speech.at;
   return last - since;

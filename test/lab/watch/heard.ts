@@ -9,7 +9,7 @@
 import { type Speech, speechOf } from './frame.ts';
 import type { Arrival } from './packet-socket.ts';
 
-export type CapturedOutput = Speech & { readonly at: number; readonly guest: number };
+export type Heard = Speech & { readonly at: number; readonly guest: number };
 
 const pendingLimit = 512;
 
@@ -17,7 +17,7 @@ export class HeardSpeech {
   readonly #client: number;
   readonly #ports: ReadonlyMap<number, number>;
   readonly #addresses: ReadonlySet<string>;
-  #spoken: { readonly bytes: string; readonly heard: CapturedOutput }[] = [];
+  #spoken: { readonly bytes: string; readonly heard: Heard }[] = [];
 
   /** @param ports interface index → guest @param client the bridge's interface index */
   constructor(ports: ReadonlyMap<number, number>, client: number, addresses: readonly string[]) {
@@ -27,7 +27,7 @@ export class HeardSpeech {
   }
 
   /** Arrivals go in in their order; answers what was heard with this one. */
-  observe({ interfaceIndex, at, frame }: Arrival): CapturedOutput | undefined {
+  observe({ interfaceIndex, at, frame }: Arrival): Heard | undefined {
     const guest = this.#ports.get(interfaceIndex);
     if (guest === undefined && interfaceIndex !== this.#client) return undefined;
     const speech = speechOf(frame);

@@ -53,7 +53,7 @@ export const DISK: readonly Mutant[] = [
   {
     name: 'replacing-entries-are-not-written',
     file: 'src/raft/log.ts',
-    find: '    this.#unwritten = Math.min(this.#unwritten, index);\n',
+    find: '    this.unwritten = Math.min(this.unwritten, index);\n',
     replace: '',
     breaks: 'Raft figure 2: the log is on stable storage',
     caughtBy: { file: tests, test: '§5.3 truncates from the first entry that conflicts' },
@@ -61,7 +61,7 @@ export const DISK: readonly Mutant[] = [
   {
     name: 'old-write-vouches-for-replaced-entries',
     file: writeQueue,
-    find: '    for (const write of this.#outstanding) write.lastIndex = Math.min(write.lastIndex, index - 1);\n',
+    find: '    for (const write of this.outstanding) write.lastIndex = Math.min(write.lastIndex, index - 1);\n',
     replace: '',
     breaks:
       'etcd-io/raft, async_storage_writes_append_aba_race: a late answer vouches for what it wrote',
@@ -70,7 +70,7 @@ export const DISK: readonly Mutant[] = [
   {
     name: 'truncated-entries-stay-durable',
     file: writeQueue,
-    find: '    this.#durableIndex = Math.min(this.#durableIndex, index - 1);\n',
+    find: '    this.currentDurableIndex = Math.min(this.currentDurableIndex, index - 1);\n',
     replace: '',
     breaks: 'Raft figure 2: what replaces durable entries is not durable yet',
     caughtBy: { file: tests, test: 'entries that replace durable ones are not durable yet' },
@@ -87,8 +87,8 @@ export const DISK: readonly Mutant[] = [
   {
     name: 'one-answer-for-all-writes',
     file: writeQueue,
-    find: 'while ((this.#outstanding[0]?.mark ?? Number.POSITIVE_INFINITY) <= mark) {',
-    replace: 'while (this.#outstanding.length > 0) {',
+    find: 'while ((this.outstanding[0]?.mark ?? Number.POSITIVE_INFINITY) <= mark) {',
+    replace: 'while (this.outstanding.length > 0) {',
     breaks: 'src/raft/README.md: a mark stands for the writes up to it',
     caughtBy: { file: tests, test: ABA },
   },

@@ -159,15 +159,15 @@ export const MEMBERSHIP: readonly Mutant[] = [
   {
     name: 'truncation-misses-one-configuration',
     file: configuration,
-    find: 'while ((this.#later.at(-1)?.index ?? -1) >= index) this.#later.pop();',
-    replace: 'while ((this.#later.at(-1)?.index ?? -1) > index) this.#later.pop();',
+    find: 'while ((this.later.at(-1)?.index ?? -1) >= index) this.later.pop();',
+    replace: 'while ((this.later.at(-1)?.index ?? -1) > index) this.later.pop();',
     breaks: 'thesis §4.1: a truncated configuration gives way to its predecessor',
     caughtBy: { file: 'test/raft/quorum.test.ts', test: 'truncation brings the predecessor back' },
   },
   {
     name: 'snapshot-does-not-replace-the-configuration',
     file: configuration,
-    find: '    this.#later = [];\n',
+    find: '    this.later = [];\n',
     replace: '',
     breaks: 'Raft §7: a snapshot brings the configuration as of its last entry',
     caughtBy: {

@@ -9,12 +9,12 @@ export const GROUPS: readonly SystemMutant[] = [
   {
     name: 'mount-before-fence',
     file: run,
-    find: 'if (!idle || !this.#slots.mayLeanOn(slot)) continue;',
-    replace: "if (!idle || (slot.class !== 'mount' && !this.#slots.mayLeanOn(slot))) continue;",
+    find: 'if (!idle || !this.slots.mayLeanOn(slot)) continue;',
+    replace: "if (!idle || (slot.class !== 'mount' && !this.slots.mayLeanOn(slot))) continue;",
     also: [
       {
         file: run,
-        find: 'if (usesDisks && !this.#slots.disksAreOurs(slot)) continue;',
+        find: 'if (usesDisks && !this.slots.disksAreOurs(slot)) continue;',
         replace: 'void usesDisks;',
       },
     ],
@@ -25,8 +25,8 @@ export const GROUPS: readonly SystemMutant[] = [
   {
     name: 'visible-without-a-lease',
     file: run,
-    find: 'return this.#leaseValid && !this.#suspended && (this.#mayBeSeen || overlaps);',
-    replace: 'return !this.#suspended && (this.#mayBeSeen || overlaps);',
+    find: 'return this.leaseValid && !this.isSuspended && (this.mayBeSeen || overlaps);',
+    replace: 'return !this.isSuspended && (this.mayBeSeen || overlaps);',
     breaks: 'DESIGN §7: nothing is visible without a lease',
     scenario: 'unheard owners',
     within: 6,
@@ -34,16 +34,16 @@ export const GROUPS: readonly SystemMutant[] = [
   {
     name: 'stopped-said-at-the-beginning',
     file: run,
-    find: "        if (this.#runs) this.#enter('stopping', '');\n",
-    replace: `        if (this.#runs) {
-          this.#enter('stopping', '');
-          this.#report({ kind: 'stopped', clean: true });
+    find: "        if (this.runs) this.enter('stopping', '');\n",
+    replace: `        if (this.runs) {
+          this.enter('stopping', '');
+          this.report({ kind: 'stopped', clean: true });
         }
 `,
     also: [
       {
         file: run,
-        find: "        this.#kill('SUPERSEDED', 'a newer epoch of the group exists');\n",
+        find: "        this.kill('SUPERSEDED', 'a newer epoch of the group exists');\n",
         replace: '',
       },
     ],
@@ -54,7 +54,7 @@ export const GROUPS: readonly SystemMutant[] = [
   {
     name: 'restart-without-asking-the-disk',
     file: run,
-    find: "    for (const one of this.#slots.storage) if (one.state === 'started') one.proof = 'due';\n",
+    find: "    for (const one of this.slots.storage) if (one.state === 'started') one.proof = 'due';\n",
     replace: '',
     breaks: 'P3: an application starts anew only on what is on the disk',
     scenario: 'applications',
@@ -63,7 +63,7 @@ export const GROUPS: readonly SystemMutant[] = [
   {
     name: 'epoch-not-compared',
     file: run,
-    find: "        this.#kill('SUPERSEDED', 'a newer epoch of the group exists');\n",
+    find: "        this.kill('SUPERSEDED', 'a newer epoch of the group exists');\n",
     replace: '',
     also: [
       {

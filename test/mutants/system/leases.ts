@@ -19,7 +19,7 @@ export const LEASES: readonly SystemMutant[] = [
   {
     name: 'horizon-ignored',
     file: ledger,
-    find: 'const latest = Math.max(this.#horizonMs ?? now, ...grants);',
+    find: 'const latest = Math.max(this.horizonMs ?? now, ...grants);',
     replace: 'const latest = Math.max(now - 60_000, ...grants);',
     breaks: 'DESIGN §7: a new leader reckons with what earlier leaders granted',
     scenario: 'leases',
@@ -57,7 +57,7 @@ export const LEASES: readonly SystemMutant[] = [
   {
     name: 'lease-survives-a-pause',
     file: 'src/failure-detection/detector.ts',
-    find: "this.#effects.push({ kind: 'paused', byMs: aheadMs });",
+    find: "this.effects.push({ kind: 'paused', byMs: aheadMs });",
     replace: '',
     breaks: 'DESIGN §7: a machine whose clock stood still gives up its leases',
     scenario: 'a-pause-whose-heartbeats-come-in-a-burst.json',
@@ -76,7 +76,7 @@ export const LEASES: readonly SystemMutant[] = [
   {
     name: 'closed-connections-say-nothing',
     file: 'src/failure-detection/detector.ts',
-    find: "this.#effects.push({ kind: 'alone' });",
+    find: "this.effects.push({ kind: 'alone' });",
     replace: '',
     breaks: 'DESIGN §7: with the last connection the leases go, whatever the clock says',
     scenario: 'pauses',
@@ -85,8 +85,8 @@ export const LEASES: readonly SystemMutant[] = [
   {
     name: 'grace-for-what-is-not-silent',
     file: 'src/lease/owner-lease.ts',
-    find: 'this.#hardMs = now + this.#options.teardownMs;',
-    replace: 'this.#hardMs = now + this.#options.teardownMs + this.#options.quorumLossGraceMs;',
+    find: 'this.hardMs = now + this.options.teardownMs;',
+    replace: 'this.hardMs = now + this.options.teardownMs + this.options.quorumLossGraceMs;',
     breaks: 'DESIGN §7: what is not silent when its lease ends is brought down',
     scenario: 'a-start-that-outlives-its-lease-without-a-guardian.json',
     within: 1,
