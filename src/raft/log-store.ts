@@ -18,11 +18,7 @@ export type LogProblem = (typeof LOG_PROBLEMS)[number];
 export type LogStore = {
   /** Reads everything; a store that was never written answers term 0 and no entries. */
   load(): Promise<Restored>;
-  /**
-   * `isAwaited`: somebody is told as soon as it is durable, so the write begins at once. Without it, what
-   * this node says to others in the same turn may leave first.
-   */
-  append(batch: Persist, isAwaited?: boolean): Promise<void>;
+  append(batch: Persist): Promise<void>;
   /** Saves the state machine up to `meta` and drops the log up to it, in one atomic batch. */
   compact(meta: SnapshotMeta, state: Uint8Array): Promise<void>;
   close(): Promise<void>;

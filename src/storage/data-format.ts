@@ -1,20 +1,18 @@
 /**
- * In which formats the data of this directory are written, in a file beside LevelDB's own.
+ * The file FORMAT names the formats of the data in its directory.
  *
- * The fear: an older release that meets newer data would read it wrongly, or refuse it halfway, after
- * LevelDB has already moved its files about. So the formats stand in plain sight and are compared
- * before anything is opened: what cannot be read is not touched. A newer release reads older data; it
- * notes its own formats before it writes the first of them, and from then on there is no way back.
+ * An older release would misread newer data, or refuse it after LevelDB has changed its files. So the
+ * store compares the formats before it opens the database. A newer release reads older data. It notes its
+ * own formats before it writes, and after that the older release refuses the directory.
  *
- * The layout of the store has a number, and so have the log entries and snapshots that the state
- * machine encodes (`cluster/codec.ts`). Where the file is missing, everything is of format 1.
+ * Entries and snapshots have their formats from `cluster/codec.ts`. A missing file means format 1.
  */
-import { open, readFile, rename } from 'node:fs/promises';
+import { readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { FORMATS } from '../cluster/codec.ts';
 import { HoldfastError } from '../lib/error.ts';
 import { conform, fields, integer, type Shape } from '../lib/shape.ts';
-import { syncPath } from './open-database.ts';
+import { syncPath, unusable } from './open-database.ts';
 
 export type DataFormats = {
   /** Keys and records of the store itself. */
@@ -62,25 +60,14 @@ export async function raiseDataFormats(
   written: DataFormats,
 ): Promise<void> {
   if (found !== null && KINDS.every((kind) => found[kind] >= written[kind])) return;
-  try {
-    await replaceNote(directory, `${JSON.stringify(written)}\n`);
-  } catch (cause) {
-    const detail = String(cause);
-    throw new HoldfastError('DATA_DIRECTORY_UNUSABLE', { directory, detail }, { cause });
-  }
-}
-
-async function replaceNote(directory: string, text: string): Promise<void> {
   const draft = join(directory, `${NAME}.new`);
-  const file = await open(draft, 'w', 0o600);
   try {
-    await file.writeFile(text);
-    await file.sync();
-  } finally {
-    await file.close();
+    await writeFile(draft, `${JSON.stringify(written)}\n`, { mode: 0o600, flush: true });
+    await rename(draft, join(directory, NAME));
+    await syncPath(directory);
+  } catch (cause) {
+    throw unusable(directory, cause);
   }
-  await rename(draft, join(directory, NAME));
-  await syncPath(directory);
 }
 
 async function readFormats(directory: string): Promise<DataFormats> {
@@ -90,8 +77,7 @@ async function readFormats(directory: string): Promise<DataFormats> {
     text = await readFile(path, 'utf8');
   } catch (cause) {
     if (cause instanceof Error && 'code' in cause && cause.code === 'ENOENT') return FIRST;
-    const detail = String(cause);
-    throw new HoldfastError('DATA_DIRECTORY_UNUSABLE', { directory, detail }, { cause });
+    throw unusable(directory, cause);
   }
   const formats = parsed(text);
   if (formats !== null) return formats;

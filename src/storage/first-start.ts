@@ -1,18 +1,16 @@
 /**
- * A mark beside the log: there has been one here.
+ * A file beside the log's directory that says: this node has had a log.
  *
- * The fear: somebody deletes the directory of the log and keeps the node's key, or a mount of it is
- * missing at boot. The daemon would begin with an empty log under a name that has voted, and could
- * vote twice in one term. An empty log is lawful only where there has never been another.
- *
- * The mark is written after the first log was created and before anything was promised.
+ * An operator may delete the log and keep the node's key, or the log's mount may be missing at boot. The
+ * daemon would then start with an empty log and could vote twice in one term. The daemon writes the mark
+ * after it has created its first log, and before it votes.
  *
  * Reference: Raft §5.1 (persistent state); etcd raft `doc.go` on nodes that lost their data.
  */
-import { access, open } from 'node:fs/promises';
+import { access, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { HoldfastError } from '../lib/error.ts';
-import { syncPath } from './open-database.ts';
+import { syncPath, unusable } from './open-database.ts';
 
 const NAME = 'HAS-A-LOG';
 const WORDS =
@@ -20,7 +18,7 @@ const WORDS =
   'remove the member from the cluster and let it join again under a new name.\n';
 
 /**
- * Before the log is opened. Changes nothing.
+ * Call before opening the log. Changes nothing.
  * @throws HoldfastError DATABASE_CORRUPT where there was a log and is none
  */
 export async function refuseForgottenLog(
@@ -34,28 +32,21 @@ export async function refuseForgottenLog(
 }
 
 /**
- * When the log is open. Synced.
+ * Writes and syncs the mark. Call when the log is open.
  * @throws HoldfastError DATA_DIRECTORY_UNUSABLE
  */
 export async function noteFirstStart(dataDirectory: string): Promise<void> {
   const path = join(dataDirectory, NAME);
   if (await exists(path)) return;
   try {
-    const file = await open(path, 'w', 0o600);
-    try {
-      await file.writeFile(WORDS);
-      await file.sync();
-    } finally {
-      await file.close();
-    }
+    await writeFile(path, WORDS, { mode: 0o600, flush: true });
     await syncPath(dataDirectory);
   } catch (cause) {
-    const context = { directory: dataDirectory, detail: String(cause) };
-    throw new HoldfastError('DATA_DIRECTORY_UNUSABLE', context, { cause });
+    throw unusable(dataDirectory, cause);
   }
 }
 
-/** Only what is certainly not there counts as missing; anything else is said by whoever opens it. */
+/** Only ENOENT counts as missing. Opening the store reports the other errors. */
 async function exists(path: string): Promise<boolean> {
   return access(path).then(
     () => true,

@@ -9,30 +9,29 @@
  *   snapshot/state
  *   entry/<16 hex digits>
  *
- * Data is refused, not repaired: a node that started on half of its log could vote against what it
- * had promised. After a failed write every later one is refused too, since nobody knows what a failed
- * fsync left behind (and the log must not have a hole).
+ * The store refuses damaged data and repairs nothing: a node with half of its log could vote twice.
+ * After a failed write it refuses every later one, because the state after a failed fsync is unknown.
  *
- * A full disk is the exception: its batch does not fail, it is late. LevelDB may have written a part of
- * the batch, so this store writes nothing more through the open database. It waits for room, and then does
- * what a restart does: it closes the database, opens it with all checks, and writes the whole batch again.
- * LevelDB moves what it finds in the old log into new, synced files, so nothing rests on the failed write.
+ * A full disk is the exception: it only delays the batch. The store waits for room, opens the database
+ * again with all checks, and writes the whole batch again. LevelDB then copies the old log into new,
+ * synced files, so no data depends on the failed write.
  *
  * Reference: Raft §5.1, figure 2 ("Persistent state").
  */
 import { HoldfastError } from '../lib/error.ts';
-import type { NodeId } from '../lib/ids.ts';
+import type { Millis, NodeId } from '../lib/ids.ts';
 import type { LogStore } from '../raft/log-store.ts';
 import type { Entry, Persist, Restored, SnapshotMeta } from '../raft/types.ts';
+import { monotonicClock } from '../system/clock.ts';
 import {
   checkDataFormats,
   DATA_FORMATS,
   type DataFormats,
   raiseDataFormats,
 } from './data-format.ts';
-import { DurableLengthNote, NOTE_EVERY_MS } from './durable-length.ts';
+import { noteDurableLengths } from './durable-length.ts';
 import { isDiskFull, LogReserve, type LogReserveOptions, releaseReserve } from './log-reserve.ts';
-import { type Database, openDatabase, syncPath } from './open-database.ts';
+import { type Database, openDatabase } from './open-database.ts';
 import { seal, sealBytes, unseal, unsealBytes } from './record.ts';
 import {
   type Bounds,
@@ -52,6 +51,8 @@ const SNAPSHOT_STATE = 'snapshot/state';
 const ENTRY = 'entry/';
 /** The next character after the slash: the end of all entry keys. */
 const ENTRY_END = 'entry0';
+/** The witness follows a sync within this time. A note costs more than a batch, so close batches share one. */
+const NOTE_EVERY_MS: Millis = 20;
 
 type Operation =
   | { readonly type: 'put'; readonly key: string; readonly value: Uint8Array }
@@ -61,14 +62,13 @@ export type LevelLogStoreOptions = {
   readonly directory: string;
   readonly clusterId: string;
   readonly node: NodeId;
-  /** Missing: those of this release. Others only in tests, in place of another release. */
+  /** Tests set this to play another release. */
   readonly formats?: DataFormats;
 };
 
 export class LevelLogStore implements LogStore {
   #database: Database;
   readonly #directory: string;
-  readonly #durable: DurableLengthNote;
   #reserve: LogReserve | null = null;
   /** As of the newest write, ended or not. */
   #bounds: Bounds = { first: 1, last: 0 };
@@ -78,15 +78,15 @@ export class LevelLogStore implements LogStore {
   /** What the next batch will hold; it is written when the present one has ended. */
   #gathered: Operation[] = [];
   #next: Promise<void> | null = null;
+  /** The end of the queue of batches and notes, which never overlap. Never rejects. */
   #present: Promise<void> = Promise.resolve();
-  #isIdle = true;
+  #notedMs: Millis = Number.NEGATIVE_INFINITY;
   /** Batches were synced and are not noted yet. */
   #noteTimer: NodeJS.Timeout | null = null;
 
   private constructor(database: Database, directory: string) {
     this.#database = database;
     this.#directory = directory;
-    this.#durable = new DurableLengthNote(directory);
   }
 
   /**
@@ -98,14 +98,14 @@ export class LevelLogStore implements LogStore {
   static async open(options: LevelLogStoreOptions): Promise<LevelLogStore> {
     const { directory, formats = DATA_FORMATS } = options;
     const found = await checkDataFormats(directory, formats);
-    const { database, isNew } = await openDatabase(directory).catch(async (error: unknown) => {
+    const database = await openDatabase(directory).catch(async (error: unknown) => {
       if (!isDiskFull(error)) throw error;
       await releaseReserve(directory);
       return await openDatabase(directory);
     });
     const store = new LevelLogStore(database, directory);
     try {
-      await store.#identify({ ...options, formats }, isNew ? null : found);
+      await store.#identify({ ...options, formats }, found);
     } catch (error) {
       await store.close();
       throw error;
@@ -113,7 +113,7 @@ export class LevelLogStore implements LogStore {
     return store;
   }
 
-  /** From now on some room of the disk is kept for the log, and a full disk is waited for. Before, it is an error. */
+  /** Reserves room on the disk. From now on a full disk delays a write instead of failing it. */
   keepReserve(options: Omit<LogReserveOptions, 'directory'>): void {
     this.#reserve = new LogReserve({ ...options, directory: this.#directory });
     void this.#reserve.tend();
@@ -137,7 +137,7 @@ export class LevelLogStore implements LogStore {
     return { hardState, snapshot, entries };
   }
 
-  async append(batch: Persist, isAwaited = false): Promise<void> {
+  async append(batch: Persist): Promise<void> {
     const { entries, hardState, snapshot } = batch;
     const operations: Operation[] = [];
     let { first, last } = this.#bounds;
@@ -153,7 +153,7 @@ export class LevelLogStore implements LogStore {
     }
     operations.push(...drop(from + entries.length, last), ...entries.map(entryRecord));
     if (entries.length > 0) last = from + entries.length - 1;
-    await this.#write(operations, { first, last }, isAwaited);
+    await this.#write(operations, { first, last });
   }
 
   async compact(meta: SnapshotMeta, state: Uint8Array): Promise<void> {
@@ -172,58 +172,36 @@ export class LevelLogStore implements LogStore {
     this.#reserve?.close();
     await this.#present;
     if (this.#noteTimer !== null) await this.#note();
-    await this.#durable.close();
     await this.#database.close();
   }
 
   /** Calls that come while a batch is being synced share the next one, in their order. */
-  async #write(operations: readonly Operation[], bounds: Bounds, isAwaited = false): Promise<void> {
+  async #write(operations: readonly Operation[], bounds: Bounds): Promise<void> {
     if (this.#failure !== null) throw this.#failed(this.#failure);
     this.#bounds = bounds;
     for (const operation of operations) this.#gathered.push(operation);
     this.#gathered.push(put(BOUNDS, seal(BOUNDS, bounds)));
-    if (this.#next !== null) {
-      await this.#next;
-      return;
+    if (this.#next === null) {
+      this.#next = this.#present.then(() => this.#flush());
+      // The callers see a failure through `#next`.
+      this.#present = this.#next.then(() => this.#noteSoon()).catch(() => undefined);
     }
-    const isFirst = isAwaited && this.#isIdle;
-    const written = isFirst
-      ? this.#flush()
-      : this.#present.then(framesHaveLeft).then(() => this.#flush());
-    if (!isFirst) this.#next = written;
-    // Whoever waits for the batch hears of its failure; the chain only has to go on.
-    this.#follow(
-      written.then(
-        () => this.#noteSoon(),
-        () => undefined,
-      ),
-    );
-    await written;
+    await this.#next;
   }
 
-  /** Between two batches nothing else may be under way. */
-  #follow(work: Promise<void>): void {
-    this.#isIdle = false;
-    this.#present = work;
-    work.then(() => {
-      if (this.#present === work) this.#isIdle = true;
-    });
-  }
-
-  /** At once, or when the last note is old enough; always between two batches. */
-  #noteSoon(): Promise<void> | undefined {
-    if (this.#durable.isDue) return this.#note();
+  async #noteSoon(): Promise<void> {
+    if (monotonicClock.now() >= this.#notedMs + NOTE_EVERY_MS) return await this.#note();
     this.#noteTimer ??= setTimeout(() => {
-      this.#follow(this.#present.then(() => this.#note()));
+      this.#present = this.#present.then(() => this.#note());
     }, NOTE_EVERY_MS);
-    return undefined;
   }
 
   async #note(): Promise<void> {
     if (this.#noteTimer !== null) clearTimeout(this.#noteTimer);
     this.#noteTimer = null;
-    // What a failed sync left behind is not durable.
-    if (this.#failure === null) await this.#durable.write();
+    this.#notedMs = monotonicClock.now();
+    // After a failed sync, the log may hold bytes that are not durable.
+    if (this.#failure === null) await noteDurableLengths(this.#directory);
   }
 
   async #flush(): Promise<void> {
@@ -256,8 +234,7 @@ export class LevelLogStore implements LogStore {
   /** The batch with these bounds may be there or not. What was durable before it must be there. */
   async #openAnew(bounds: Bounds): Promise<void> {
     await this.#database.close();
-    await this.#durable.close();
-    this.#database = (await openDatabase(this.#directory)).database;
+    this.#database = await openDatabase(this.#directory);
     const stored = await this.#read(BOUNDS);
     const found = stored === null ? null : unseal(BOUNDS, stored, boundsShape);
     const isKnown = [this.#durableBounds, bounds].some(
@@ -266,19 +243,19 @@ export class LevelLogStore implements LogStore {
     if (!isKnown) throw this.#corrupt('the log is not the one that this process has written');
   }
 
-  /** `found`: what the directory said of itself; null where there was no database. */
+  /** Claims a new database for this node, or checks the owner of an old one. */
   async #identify(
     { clusterId, node, formats }: Required<LevelLogStoreOptions>,
-    found: DataFormats | null,
+    found: DataFormats,
   ): Promise<void> {
     const stored = await this.#read(OWNER);
     const bounds = await this.#read(BOUNDS);
     if (stored === null) {
       // A crash may have come between the creation of the database and its first batch.
-      if (bounds !== null) throw this.#corrupt('nobody owns this data');
+      if (bounds !== null) throw this.#corrupt('the record of the owner is missing');
+      // This also syncs the new directory and its parent.
       await raiseDataFormats(this.#directory, null, formats);
       await this.#own({ format: formats.store, clusterId, node });
-      if (found === null) await syncPath(this.#directory);
       return;
     }
     const owner = unseal(OWNER, stored, ownerShape);
@@ -342,20 +319,9 @@ export class LevelLogStore implements LogStore {
   }
 
   #failed(cause: unknown): HoldfastError {
-    return new HoldfastError(
-      'LOG_WRITE_FAILED',
-      { directory: this.#directory, detail: String(cause) },
-      { cause },
-    );
+    const context = { directory: this.#directory, detail: String(cause) };
+    return new HoldfastError('LOG_WRITE_FAILED', context, { cause });
   }
-}
-
-/**
- * What this turn of the loop says to others leaves when its promises are through (`mesh/thrifty-noise.ts`),
- * and before our own write: the disks of the followers are waited for longer than ours.
- */
-function framesHaveLeft(): Promise<void> {
-  return new Promise((resolve) => process.nextTick(() => process.nextTick(resolve)));
 }
 
 function put(key: string, value: Uint8Array): Operation {

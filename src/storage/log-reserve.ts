@@ -1,16 +1,11 @@
 /**
- * Room on the disk that is kept for the log: a file that is written for real, and deleted when the disk
- * is full.
+ * The reserve: a file that keeps room on the disk for the log. The store deletes it when the disk is full.
  *
- * The fear: something else fills the disk, and a healthy service is stopped because its node cannot
- * write its log. With the reserve the node goes on writing for a while, and its operator is told. When
- * the reserve is used up too, the log waits until there is room again.
+ * If another program fills the disk, the node goes on writing for a while and warns its operator. When the
+ * reserve is used up too, the log waits for room.
  *
- * That there is room is proven by laying the reserve: `statfs` knows no quota. The file holds random
- * bytes, since some file systems keep no room for what they can compress.
- *
- * It does not protect against a program that fills the disk as fast as room appears: that program may
- * take the reserve's room, too.
+ * Only writing the reserve proves that there is room, because `statfs` ignores quotas. The file holds
+ * random bytes, because some file systems compress.
  */
 import { randomBytes } from 'node:crypto';
 import { open, rm, stat, statfs } from 'node:fs/promises';
@@ -22,9 +17,9 @@ import { syncPath } from './open-database.ts';
 
 export type LogReserveOptions = {
   readonly directory: string;
-  /** Missing: as much as production keeps. */
+  /** Default: `RESERVE_BYTES`. */
   readonly bytes?: number | undefined;
-  /** Told once for each change. null, as in the beginning: the reserve is there, and as much room beside it. */
+  /** Called on each change. null, the initial state: the reserve exists, and as much room is free. */
   readonly changed: (problem: LogProblem | null) => void;
 };
 
@@ -48,7 +43,7 @@ export class LogReserve {
   readonly #path: string;
   readonly #stop = new AbortController();
   #isLaid = false;
-  #told: LogProblem | null = null;
+  #reported: LogProblem | null = null;
   /** Doubles with each attempt that came to nothing. */
   #restMs: Millis = LOOK_EVERY_MS;
   #restsUntilMs: Millis = 0;
@@ -72,7 +67,7 @@ export class LogReserve {
   /**
    * After a write that found the disk full: does `work` in the room of the reserve, or waits until there is
    * room. Repeats this while `work` finds the disk full.
-   * @throws whatever else `work` throws; the reason of the abort when the reserve is closed meanwhile
+   * @throws any other error of `work`; the reason of the abort when the reserve is closed meanwhile
    */
   async lend(work: () => Promise<void>): Promise<void> {
     await this.#inTurn(async () => {
@@ -81,12 +76,12 @@ export class LogReserve {
           await this.#release();
           await work();
           this.#restMs = LOOK_EVERY_MS;
-          this.#tell('DATA_DISK_LOW');
+          this.#report('DATA_DISK_LOW');
           return;
         } catch (error) {
           if (!isDiskFull(error)) throw error;
         }
-        this.#tell('DATA_DISK_FULL');
+        this.#report('DATA_DISK_FULL');
         this.#rest();
         while (!this.#isLaid) {
           await this.#pause();
@@ -104,13 +99,13 @@ export class LogReserve {
   async #look(): Promise<void> {
     if (!this.#isLaid) await this.#lay();
     if (this.#isLaid) this.#restMs = LOOK_EVERY_MS;
-    // Twice as much ends the problem as begins it: what comes and goes at the limit is told once.
-    const wanted = this.#told === null ? this.#bytes : 2 * this.#bytes;
+    // Hysteresis: free room that varies around the limit causes only one warning.
+    const wanted = this.#reported === null ? this.#bytes : 2 * this.#bytes;
     const hasRoom = this.#isLaid && (await this.#free()) >= wanted;
-    this.#tell(hasRoom ? null : 'DATA_DISK_LOW');
+    this.#report(hasRoom ? null : 'DATA_DISK_LOW');
   }
 
-  /** Only where as much remains for others. */
+  /** Writes the reserve, if as much room remains for other programs. */
   async #lay(): Promise<void> {
     const found = await stat(this.#path).catch(() => null);
     this.#isLaid = found?.size === this.#bytes;
@@ -128,14 +123,14 @@ export class LogReserve {
       }
       this.#isLaid = true;
     } catch {
-      // Another one was quicker, or there is a quota: half a reserve is none.
+      // Another program took the room, or there is a quota.
       await this.#release().catch(() => undefined);
       this.#rest();
     }
   }
 
   #rest(): void {
-    const isFull = this.#told === 'DATA_DISK_FULL';
+    const isFull = this.#reported === 'DATA_DISK_FULL';
     const restMs = Math.min(this.#restMs, isFull ? LONGEST_REST_WHILE_FULL_MS : LONGEST_REST_MS);
     this.#restsUntilMs = monotonicClock.now() + restMs;
     this.#restMs = 2 * restMs;
@@ -152,9 +147,9 @@ export class LogReserve {
     return found === null ? 0 : found.bavail * found.bsize;
   }
 
-  #tell(problem: LogProblem | null): void {
-    if (problem === this.#told) return;
-    this.#told = problem;
+  #report(problem: LogProblem | null): void {
+    if (problem === this.#reported) return;
+    this.#reported = problem;
     this.#options.changed(problem);
   }
 

@@ -1,57 +1,51 @@
 /**
- * Opens a LevelDB database that must not have forgotten anything.
+ * Opens a LevelDB database, unless it has lost data.
  *
- * LevelDB itself prefers an empty database to an error: it drops what follows a damaged record of its
- * log, does without a log that is missing, and begins anew where its file CURRENT is missing. All this is
- * checked before it may touch the directory, so that nothing was changed when the answer is no.
+ * LevelDB prefers an empty database to an error. It drops the records behind a damaged one, ignores a
+ * missing log, and begins anew if its file CURRENT is missing. This file checks for all three before
+ * LevelDB touches the directory, so a refusal changes nothing.
  */
 import { mkdir, open, readdir, readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { Level } from 'level';
 import { HoldfastError } from '../lib/error.ts';
 import { readDurableLengths } from './durable-length.ts';
-import { logsAmong, numberOf } from './log-file.ts';
 import { oldestNeededLog } from './manifest.ts';
-import { findDamage } from './write-ahead-log.ts';
+import { findDamage, logsAmong, numberOf } from './write-ahead-log.ts';
 
 export type Database = Level<string, Uint8Array>;
 
 /**
- * The database in `directory`, created where there is none (`isNew`).
- *
+ * Creates the database if there is none.
  * @throws HoldfastError DATA_DIRECTORY_LOCKED, DATA_DIRECTORY_UNUSABLE or DATABASE_CORRUPT.
  */
-export async function openDatabase(
-  directory: string,
-): Promise<{ readonly database: Database; readonly isNew: boolean }> {
-  const isNew = await inspect(directory);
+export async function openDatabase(directory: string): Promise<Database> {
+  await inspect(directory);
   const database: Database = new Level(directory, { valueEncoding: 'view', compression: false });
   try {
     await database.open();
   } catch (error) {
     throw openingFailed(error, directory);
   }
-  return { database, isNew };
+  return database;
 }
 
-/** Looks at the files before LevelDB may change them. Answers whether there is no database yet. */
-async function inspect(directory: string): Promise<boolean> {
+async function inspect(directory: string): Promise<void> {
   try {
     await mkdir(directory, { recursive: true, mode: 0o700 });
     const files = await readdir(directory);
-    if (files.includes('CURRENT')) {
-      await inspectLogs(directory, files);
-      return false;
+    if (files.includes('CURRENT')) await inspectLogs(directory, files);
+    else if (files.some((name) => name.endsWith('.ldb') || name.endsWith('.log'))) {
+      throw new HoldfastError('DATABASE_CORRUPT', { directory, detail: 'CURRENT is missing' });
     }
-    // LevelDB would begin anew beside what is left of the old database.
-    const left = files.find((name) => name.endsWith('.ldb') || name.endsWith('.log'));
-    if (left === undefined) return true;
-    throw new HoldfastError('DATABASE_CORRUPT', { directory, detail: 'CURRENT is missing' });
   } catch (cause) {
-    if (cause instanceof HoldfastError) throw cause;
-    const detail = String(cause);
-    throw new HoldfastError('DATA_DIRECTORY_UNUSABLE', { directory, detail }, { cause });
+    throw cause instanceof HoldfastError ? cause : unusable(directory, cause);
   }
+}
+
+export function unusable(directory: string, cause: unknown): HoldfastError {
+  const detail = String(cause);
+  return new HoldfastError('DATA_DIRECTORY_UNUSABLE', { directory, detail }, { cause });
 }
 
 /** Each log that LevelDB is about to read must be there, and sound as far as it was synced. */
@@ -91,10 +85,6 @@ function openingFailed(error: unknown, directory: string): HoldfastError {
 export async function syncPath(directory: string): Promise<void> {
   for (const path of [directory, dirname(directory)]) {
     const handle = await open(path, 'r');
-    try {
-      await handle.sync();
-    } finally {
-      await handle.close();
-    }
+    await handle.sync().finally(() => handle.close());
   }
 }

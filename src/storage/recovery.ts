@@ -1,18 +1,14 @@
 /**
- * Recovery by an operator when the majority is lost for good, on the store of one survivor while no
- * daemon runs on it.
+ * `holdfast recover`: makes one survivor a cluster of its own when the majority is lost for good. It works
+ * on the survivor's store while no daemon runs.
  *
- * Two entries in a new term are appended behind everything that the survivor has: a configuration in
- * which it alone votes, and a `recover` command, so that what was done stands in the history for ever.
- * The whole log counts as committed then: nobody is left who could say which of its last entries were.
- * All of it is one batch, so that the store is the old one or the new one and nothing between.
+ * One batch appends two entries in a new term: a configuration with the survivor as the only voter, and a
+ * `recover` command for the history. The whole log then counts as committed.
  *
- * It cannot know what only the lost members had: entries that never reached this node are gone, which
- * is why the operator is shown how far each survivor's log goes. Nor can it know that the others are
- * off: a majority that is only out of sight would go on without this node, and there would be two
- * clusters. The epochs jump, so that on the disks at least the recovered one is the newer.
+ * Entries that never reached this node are lost. The operator must make sure that the other nodes are off,
+ * or there will be two clusters. The epochs jump, so that the shared disks prefer the recovered cluster.
  *
- * Reference: Raft §6 (what this steps outside of); etcd's `--force-new-cluster`, Consul's `peers.json`.
+ * Reference: etcd's `--force-new-cluster`, Consul's `peers.json`.
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,15 +1,11 @@
 /**
  * Looks for damage in LevelDB's write-ahead log before LevelDB opens it.
  *
- * LevelDB replays its log up to the first record that is damaged and silently forgets the rest. For a
- * record that was torn by a power loss this is right: its batch was never acknowledged. For damage in
- * the middle it is fatal here: synced terms, votes and entries behind it would be gone without a
- * word (seen: one flipped byte cost half of the acknowledged batches). The two differ in what follows.
- * One batch is written and synced before the next begins, so a damaged record that has a sound
- * *beginning* of another record behind it had been synced.
- *
- * Up to a length that is known to have been synced (`durable-length.ts`) nothing can be torn. Behind
- * it, damage of the very last record cannot be told from a torn write.
+ * LevelDB replays its log up to the first damaged record and silently drops the rest. That is right for
+ * a record torn by a power loss, whose batch was never acknowledged. Damage in the middle, however, would
+ * lose synced votes and entries. Two facts show that a damaged record had been synced:
+ *   - Another record begins behind it. The store syncs one batch before it begins the next.
+ *   - It lies within the length that the witness has noted (`durable-length.ts`).
  *
  * Reference: LevelDB `doc/log_format.md`, `util/crc32c.h` (masked CRC-32C).
  */
@@ -20,7 +16,17 @@ const FULL = 1;
 const FIRST = 2;
 const LAST = 4;
 
-export type Damage = {
+/** LevelDB's logs among these files, oldest first. LevelDB writes to the last one. */
+export function logsAmong(files: readonly string[]): readonly string[] {
+  const logs = files.filter((name) => /^\d+\.log$/.test(name));
+  return logs.toSorted((a, b) => numberOf(a) - numberOf(b));
+}
+
+export function numberOf(log: string): number {
+  return Number.parseInt(log, 10);
+}
+
+type Damage = {
   /** Where the damaged record begins, in bytes. */
   readonly at: number;
   /** Where the first sound record behind it begins; null: it is known to have been synced. */
@@ -52,7 +58,7 @@ export function* payloadsIn(log: Uint8Array): Generator<Uint8Array> {
   }
 }
 
-/** All records, block by block; of a block whose rest cannot be read, only what comes before that. */
+/** All records, block by block. Skips the rest of a block after a record without a usable length. */
 function* recordsIn(log: Uint8Array): Generator<LogRecord & { readonly at: number }> {
   for (let block = 0; block < log.byteLength; block += BLOCK_BYTES) {
     const end = Math.min(block + BLOCK_BYTES, log.byteLength);
@@ -62,23 +68,6 @@ function* recordsIn(log: Uint8Array): Generator<LogRecord & { readonly at: numbe
       yield { ...record, at };
       at = record.kind === 'padding' ? null : record.next;
     }
-  }
-}
-
-/**
- * Where the last record ends, of those that follow upon each other from `from` on. `bytes` begin there. Looks at
- * lengths only: for a log that is being written, not for one that is found.
- */
-export function endOfRecords(bytes: Uint8Array, from: number): number {
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  let end = 0;
-  for (let at = 0; ; at = end) {
-    const leftInBlock = BLOCK_BYTES - ((from + at) % BLOCK_BYTES);
-    if (leftInBlock < HEADER_BYTES) at += leftInBlock;
-    if (at + HEADER_BYTES > bytes.byteLength || view.getUint8(at + 6) === 0) return from + end;
-    const next = at + HEADER_BYTES + view.getUint16(at + 4, true);
-    if (next > bytes.byteLength) return from + end;
-    end = next;
   }
 }
 
@@ -112,7 +101,7 @@ const TABLE = Uint32Array.from({ length: 256 }, (_, byte) => {
 });
 
 /** CRC-32C (Castagnoli) of the bytes from `from` up to, not including, `to`. */
-export function crc32c(bytes: Uint8Array, from: number, to: number): number {
+function crc32c(bytes: Uint8Array, from: number, to: number): number {
   let crc = 0xffffffff;
   for (let at = from; at < to; at += 1) {
     crc = (crc >>> 8) ^ (TABLE[(crc ^ (bytes[at] ?? 0)) & 0xff] ?? 0);

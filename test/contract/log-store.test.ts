@@ -2,7 +2,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { LevelLogStore } from '../../src/storage/level-log-store.ts';
-import { MemoryDisk, MemoryLogStore } from '../../src/storage/memory-log-store.ts';
+import { MemoryDisk, MemoryLogStore } from '../storage/memory-log-store.ts';
 import { logStoreContract } from './log-store.ts';
 
 logStoreContract('level', async () => {

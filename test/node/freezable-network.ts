@@ -11,7 +11,7 @@ import {
   type Parcel,
   type Station,
   type Wire,
-} from '../../src/mesh/memory/memory-network.ts';
+} from '../mesh/memory/memory-network.ts';
 import type { FreezableClock } from '../simulation/freezable-clock.ts';
 
 type Frames = { readonly machine: FreezableClock; readonly daemon: FreezableClock };

@@ -1,10 +1,10 @@
 /** One machine of a cluster in memory: what it keeps over a restart, and its daemon of the moment. */
 import type { GuardianEvidence } from '../../src/guardian/messages.ts';
 import { seededRandom } from '../../src/lib/random.ts';
-import { MemoryMesh } from '../../src/mesh/memory/memory-mesh.ts';
 import { Driver } from '../../src/node/driver.ts';
 import type { DriverNews } from '../../src/node/driver-news.ts';
 import type { World } from '../../src/node/world.ts';
+import { MemoryMesh } from '../mesh/memory/memory-mesh.ts';
 import type { FreezableClock } from '../simulation/freezable-clock.ts';
 import { DurableLog } from './durable-log.ts';
 import type { MemoryCluster } from './memory-cluster.ts';

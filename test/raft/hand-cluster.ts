@@ -25,7 +25,7 @@ import type {
   Restored,
   SnapshotMeta,
 } from '../../src/raft/types.ts';
-import { appended, compacted } from '../../src/storage/memory-log-store.ts';
+import { appended, compacted } from '../storage/memory-log-store.ts';
 import { configuration, OPTIONS } from './bench.ts';
 
 type Write = {

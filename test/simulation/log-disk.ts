@@ -10,7 +10,7 @@ import type { Clock } from '../../src/lib/clock.ts';
 import type { Millis } from '../../src/lib/ids.ts';
 import type { LogStore } from '../../src/raft/log-store.ts';
 import type { Restored } from '../../src/raft/types.ts';
-import { appended, compacted } from '../../src/storage/memory-log-store.ts';
+import { appended, compacted } from '../storage/memory-log-store.ts';
 import type { Effects } from './effects.ts';
 
 /** What the daemon says of an error that the disk gave it, and a bug would not. */

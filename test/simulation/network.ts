@@ -6,8 +6,8 @@
  */
 import type { Interconnect, Millis, NodeId } from '../../src/lib/ids.ts';
 import type { Random } from '../../src/lib/random.ts';
-import type { Parcel, Wire } from '../../src/mesh/memory/memory-network.ts';
-import { otherEnd, path } from '../../src/mesh/memory/memory-network.ts';
+import type { Parcel, Wire } from '../mesh/memory/memory-network.ts';
+import { otherEnd, path } from '../mesh/memory/memory-network.ts';
 import { FreezableNetwork } from '../node/freezable-network.ts';
 import type { Effects } from './effects.ts';
 import type { VirtualClock } from './virtual-clock.ts';

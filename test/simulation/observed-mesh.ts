@@ -3,8 +3,8 @@
 import { assertDefined } from '../../src/lib/assert.ts';
 import type { Interconnect, NodeId } from '../../src/lib/ids.ts';
 import type { ControlMessage } from '../../src/mesh/control.ts';
-import { MemoryMesh } from '../../src/mesh/memory/memory-mesh.ts';
 import type { RaftMessage } from '../../src/raft/types.ts';
+import { MemoryMesh } from '../mesh/memory/memory-mesh.ts';
 import type { Cluster } from './cluster.ts';
 import type { Machine } from './machine.ts';
 import { TRUSTING } from './trusting-codec.ts';

@@ -150,54 +150,11 @@ test('a torn end that reads as zeros is dropped as a whole', async () => {
   await store.close();
 });
 
-describe('room behind the log', () => {
-  async function logWithRoom(store: LevelLogStore): Promise<{ path: string; size: number }> {
-    const path = await fileEnding('.log');
-    let index = 0;
-    // The room is made with the first note, which is made with the first batch.
-    for (let size = 0; size < 100_000; size = (await stat(path)).size) {
-      index += 1;
-      await store.append(batch(index, { hardState: HARD_STATE, entries: [command(index, 7)] }));
-    }
-    const { size } = await stat(path);
-    await store.append(
-      batch(index + 1, { hardState: HARD_STATE, entries: [command(index + 1, 7)] }),
-    );
-    return { path, size };
-  }
-
-  test('a batch does not make it longer, and what was not used is given back', async () => {
-    const store = await open();
-    const { path, size } = await logWithRoom(store);
-    expect((await stat(path)).size).toBe(size);
-    await store.close();
-    const durable = await readDurableLengths(directory);
-    expect([...durable]).toEqual([[basename(path), (await stat(path)).size]]);
-    expect(durable.get(basename(path))).toBeLessThan(2_000);
-  });
-
-  test('after a power loss all batches are there, and a torn one is dropped', async () => {
-    const store = await open();
-    const { path } = await logWithRoom(store);
-    const { entries } = await store.load();
-    const lost = join(directory, '..', `${basename(directory)}-lost`);
-    await cp(directory, lost, { recursive: true });
-    await store.close();
-    const found = await open(lost);
-    expect((await found.load()).entries).toEqual(entries);
-    await found.close();
-    const { size } = await stat(path);
-    const torn = join(lost, basename(path));
-    await rm(lost, { recursive: true });
-    await cp(directory, lost, { recursive: true });
-    await rm(join(lost, WITNESS));
-    await truncate(torn, size - 30);
-    await truncate(torn, size + 100_000);
-    const rest = await open(lost);
-    expect((await rest.load()).entries).toHaveLength(entries.length - 1);
-    await rest.close();
-    await rm(lost, { recursive: true });
-  });
+test('after an orderly end the witness names the whole log', async () => {
+  await fill();
+  const log = await fileEnding('.log');
+  const { size } = await stat(log);
+  expect([...(await readDurableLengths(directory))]).toEqual([[basename(log), size]]);
 });
 
 describe('a log that lost what was synced', () => {
@@ -353,7 +310,7 @@ test('group commit: batches that come while one is being synced share the next s
   }
 });
 
-test('a write that is waited for begins at once, another one behind this turn, and none beside another', async () => {
+test('no batch is written beside another', async () => {
   const store = await open();
   const write = Level.prototype.batch as (...what: unknown[]) => Promise<void>;
   let running = 0;
@@ -369,22 +326,15 @@ test('a write that is waited for begins at once, another one behind this turn, a
   } as never);
   let last = 0;
   const writes: Promise<void>[] = [];
-  /** Answers whether the write has begun before the caller goes on. */
-  const append = (isAwaited: boolean): boolean => {
+  const append = (): void => {
     last += 1;
-    const before = begun.mock.calls.length;
-    const entries = [command(last, 1)];
-    writes.push(store.append(batch(last, { hardState: HARD_STATE, entries }), isAwaited));
-    return begun.mock.calls.length > before;
+    writes.push(store.append(batch(last, { hardState: HARD_STATE, entries: [command(last, 1)] })));
   };
   try {
-    // Not while something else is being written, such as the note of the batch before.
-    await vi.waitFor(() => expect(append(true)).toBe(true));
-    expect(append(true)).toBe(false);
-    await Promise.all(writes);
     for (let i = 0; i < 20; i += 1) {
-      expect(append(false)).toBe(false);
-      append(true);
+      append();
+      await new Promise(setImmediate);
+      append();
       await writes.at(i % 3 === 0 ? -1 : -2);
     }
     await Promise.all(writes);

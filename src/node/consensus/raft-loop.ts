@@ -214,7 +214,7 @@ export class RaftLoop {
 
   #persist(batch: Persist, after: readonly RaftMessage[], now: Millis): void {
     this.#waiting.push({ mark: batch.mark, sinceMs: now, messages: after });
-    this.#log.append(batch, after.length > 0).then(
+    this.#log.append(batch).then(
       () => this.#hooks.post({ kind: 'durable', mark: batch.mark }),
       (error: unknown) => this.#hooks.post({ kind: 'log-failed', detail: String(error) }),
     );

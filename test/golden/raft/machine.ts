@@ -20,8 +20,8 @@ import type {
   Restored,
   SnapshotMeta,
 } from '../../../src/raft/types.ts';
-import { appended, compacted } from '../../../src/storage/memory-log-store.ts';
 import type { Timeline } from '../../raft/simulation/timeline.ts';
+import { appended, compacted } from '../../storage/memory-log-store.ts';
 import { StoryFailure } from '../story.ts';
 
 /** Mechanisms that a negative control switches off. */

@@ -1,10 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import {
-  MemoryNetwork,
-  type Parcel,
-  type Station,
-} from '../../../src/mesh/memory/memory-network.ts';
-import { VirtualTime } from '../../../src/mesh/memory/virtual-time.ts';
+import { MemoryNetwork, type Parcel, type Station } from './memory-network.ts';
+import { VirtualTime } from './virtual-time.ts';
 
 const WIRE = { over: 'red', dialler: 'a', acceptor: 'b' };
 

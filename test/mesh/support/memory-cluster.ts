@@ -1,8 +1,8 @@
 /** A test cluster over the network in memory, in virtual time. */
 import type { Member } from '../../../src/cluster/definition.ts';
-import { MemoryMesh } from '../../../src/mesh/memory/memory-mesh.ts';
-import { MemoryNetwork } from '../../../src/mesh/memory/memory-network.ts';
-import { VirtualTime } from '../../../src/mesh/memory/virtual-time.ts';
+import { MemoryMesh } from '../memory/memory-mesh.ts';
+import { MemoryNetwork } from '../memory/memory-network.ts';
+import { VirtualTime } from '../memory/virtual-time.ts';
 import {
   type Adapter,
   INTERCONNECTS,

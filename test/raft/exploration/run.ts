@@ -16,7 +16,7 @@ import type {
   Ready,
   Restored,
 } from '../../../src/raft/types.ts';
-import { appended, compacted } from '../../../src/storage/memory-log-store.ts';
+import { appended, compacted } from '../../storage/memory-log-store.ts';
 import { EMPTY } from './chain.ts';
 import {
   type Action,

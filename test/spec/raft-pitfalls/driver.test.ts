@@ -4,12 +4,12 @@ import { encodeEnvelope } from '../../../src/cluster/codec.ts';
 import type { Command } from '../../../src/cluster/command.ts';
 import { Replica } from '../../../src/node/consensus/replica.ts';
 import type { Entry } from '../../../src/raft/types.ts';
-import { MemoryDisk, MemoryLogStore } from '../../../src/storage/memory-log-store.ts';
 import { assign, definition, member } from '../../cluster/a-cluster.ts';
 import { thawed } from '../../node/a-reactor.ts';
 import { INTERCONNECTS, MemoryCluster } from '../../node/memory-cluster.ts';
 import { command, configuration } from '../../raft/bench.ts';
 import { VirtualClock } from '../../simulation/virtual-clock.ts';
+import { MemoryDisk, MemoryLogStore } from '../../storage/memory-log-store.ts';
 import { commits, led } from './a-cluster.ts';
 import { ALoop } from './a-loop.ts';
 

@@ -2,9 +2,9 @@
  * Time that stands still until somebody moves it. Actions run in the order of their time, and of
  * their scheduling where the time is the same: one sequence of calls, one history.
  */
-import { assert } from '../../lib/assert.ts';
-import type { Clock } from '../../lib/clock.ts';
-import type { Millis } from '../../lib/ids.ts';
+import { assert } from '../../../src/lib/assert.ts';
+import type { Clock } from '../../../src/lib/clock.ts';
+import type { Millis } from '../../../src/lib/ids.ts';
 
 /** What the network in memory needs of time; a simulation brings its own. */
 export type Scheduler = {

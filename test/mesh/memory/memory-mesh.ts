@@ -3,18 +3,17 @@
  * with the network and time in the hand of a test or a simulation. It has no keys: a peer id is
  * taken at its word, which is what Noise proves elsewhere.
  */
-import type { Member } from '../../cluster/definition.ts';
-import type { Heartbeat } from '../../failure-detection/heartbeat.ts';
-import type { Interconnect, Millis, NodeId } from '../../lib/ids.ts';
-import type { RaftMessage } from '../../raft/types.ts';
-import type { ControlMessage } from '../control.ts';
-import type { Mesh, MeshEvent } from '../mesh.ts';
-import { RefusalLog } from '../refusal-log.ts';
-import { FurtherCopies } from '../routing/further-copies.ts';
-import { Router, type Traffic, type Transmission } from '../routing/router.ts';
-import type { Carried, FrameCodec } from '../wire/codec.ts';
-import { encodeHello, judgeHello, type Refusal } from '../wire/hello.ts';
-import { UNPACKED_ONCE } from '../wire/unpacked-once.ts';
+import type { Member } from '../../../src/cluster/definition.ts';
+import type { Heartbeat } from '../../../src/failure-detection/heartbeat.ts';
+import type { Interconnect, Millis, NodeId } from '../../../src/lib/ids.ts';
+import type { ControlMessage } from '../../../src/mesh/control.ts';
+import type { Mesh, MeshEvent } from '../../../src/mesh/mesh.ts';
+import { RefusalLog } from '../../../src/mesh/refusal-log.ts';
+import { FurtherCopies } from '../../../src/mesh/routing/further-copies.ts';
+import { Router, type Traffic, type Transmission } from '../../../src/mesh/routing/router.ts';
+import { type Carried, type FrameCodec, MSGPACK } from '../../../src/mesh/wire/codec.ts';
+import { encodeHello, judgeHello, type Refusal } from '../../../src/mesh/wire/hello.ts';
+import type { RaftMessage } from '../../../src/raft/types.ts';
 import {
   type DialResult,
   type MemoryNetwork,
@@ -65,7 +64,7 @@ export class MemoryMesh implements Mesh, Station {
 
   constructor(options: MemoryMeshOptions) {
     this.#options = options;
-    this.#codec = options.codec ?? UNPACKED_ONCE;
+    this.#codec = options.codec ?? MSGPACK;
     this.#router = new Router({
       self: options.self.node,
       incarnation: options.incarnation,

@@ -7,8 +7,8 @@
  *
  * Deterministic: time and order come from the scheduler, and nothing is random.
  */
-import type { Interconnect, Millis, NodeId } from '../../lib/ids.ts';
-import { getOrInsert } from '../../lib/map.ts';
+import type { Interconnect, Millis, NodeId } from '../../../src/lib/ids.ts';
+import { getOrInsert } from '../../../src/lib/map.ts';
 import type { Scheduler } from './virtual-time.ts';
 
 /** What travels on a wire. `greeting` is the acceptor's reply, `end` a reset. */

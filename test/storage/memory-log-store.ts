@@ -8,10 +8,10 @@
  *
  * Not for production: nothing outlives the process.
  */
-import { assert } from '../lib/assert.ts';
-import { HoldfastError } from '../lib/error.ts';
-import type { LogStore } from '../raft/log-store.ts';
-import type { Persist, Restored, SnapshotMeta } from '../raft/types.ts';
+import { assert } from '../../src/lib/assert.ts';
+import { HoldfastError } from '../../src/lib/error.ts';
+import type { LogStore } from '../../src/raft/log-store.ts';
+import type { Persist, Restored, SnapshotMeta } from '../../src/raft/types.ts';
 
 const EMPTY: Restored = {
   hardState: { term: 0, votedFor: null, commitIndex: 0 },
