@@ -190,7 +190,7 @@ class Measurement {
     const open: number[] = [];
     const first: number[] = [];
     for (let index = 0; index < count; index += 1) {
-      await monotonicClock.after(50, new AbortController().signal);
+      await monotonicClock.after(50);
       const closed = this.#link('closed');
       const opened = this.#link('open');
       const beganMs = monotonicClock.now();

@@ -4,7 +4,7 @@ import { monotonicClock } from '../../src/system/clock.ts';
 const POLL_MS = 20;
 
 export async function pause(ms: number): Promise<void> {
-  await monotonicClock.after(ms, new AbortController().signal);
+  await monotonicClock.after(ms);
 }
 
 /** The first answer that is not null; an error when it takes longer than `limitMs`. */

@@ -53,6 +53,5 @@ export async function startService(
 
 async function systemctl(...words: readonly string[]) {
   const { run } = await import('../system/process/run.ts');
-  const { signal } = new AbortController();
-  return await run(['systemctl', ...words], { signal, timeoutMs: START_LIMIT_MS });
+  return await run(['systemctl', ...words], { timeoutMs: START_LIMIT_MS });
 }

@@ -1,5 +1,6 @@
 /** Waits until something is so: asked after each event of the cluster, not by the clock. */
 import { HoldfastError } from '../lib/error.ts';
+import { KeyedMutex } from '../system/keyed-mutex.ts';
 import type { CommandContext } from './command.ts';
 
 /**
@@ -15,9 +16,9 @@ export async function waitFor<T>(
   const limit = setTimeout(() => over.abort(), limitMs);
   let found: T | null = null;
   let failed: unknown = null;
-  let asking = Promise.resolve();
+  const mutex = new KeyedMutex();
   const look = (): void => {
-    asking = asking.then(async () => {
+    void mutex.run(ask, async () => {
       if (found !== null || failed !== null || over.signal.aborted) return;
       try {
         found = await ask();
@@ -31,7 +32,7 @@ export async function waitFor<T>(
     // What was so before the first event is asked for at once.
     look();
     await context.client.watch(look, { signal: over.signal, after: null });
-    await asking;
+    await mutex.run(ask, async () => {}); // the last question has its answer
   } finally {
     clearTimeout(limit);
     over.abort();

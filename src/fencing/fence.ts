@@ -16,6 +16,7 @@ import { HoldfastError } from '../lib/error.ts';
 import type { Epoch, Millis } from '../lib/ids.ts';
 import type { ProblemCode } from '../lib/problems.ts';
 import { failure, type Result, success } from '../lib/result.ts';
+import { KeyedMutex } from '../system/keyed-mutex.ts';
 import { converse } from './converse.ts';
 import {
   changesDisk,
@@ -27,7 +28,6 @@ import {
   type ReservationKey,
   type ReservationType,
 } from './fence-device.ts';
-import { KeyedMutex } from './keyed-mutex.ts';
 import {
   beginDefence,
   type DefenceState,

@@ -357,7 +357,7 @@ export class Guardian {
   async #undoUntilDone(items: readonly Teardown[]): Promise<readonly Failure[]> {
     let failures = await this.#undoOnce(items);
     for (let attempt = 1; attempt < ATTEMPTS && failures.length > 0; attempt += 1) {
-      await this.#options.clock.after(RETRY_AFTER_MS, new AbortController().signal);
+      await this.#options.clock.after(RETRY_AFTER_MS);
       failures = await this.#undoOnce(failures.map(({ item }) => item));
     }
     return failures;

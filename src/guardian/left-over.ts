@@ -83,11 +83,10 @@ function read(path: string): LeftOver | null {
 }
 
 async function gone(mark: ProcessMark, { clock }: UndoLeftOverOptions): Promise<boolean> {
-  const never = new AbortController().signal;
   const untilMs = clock.now() + GUARDIAN_LIMIT_MS;
   while (isSame(mark)) {
     if (clock.now() >= untilMs) return false;
-    await clock.after(LOOK_EVERY_MS, never);
+    await clock.after(LOOK_EVERY_MS);
   }
   return true;
 }

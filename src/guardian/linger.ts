@@ -17,5 +17,5 @@ const LINGER_MS: Millis = 30;
 /** Resolves at once where nothing is armed. */
 export async function linger(guardian: Guardian, clock: Clock): Promise<void> {
   if (guardian.trouble(Number.NEGATIVE_INFINITY) === null) return;
-  await clock.after(LINGER_MS, new AbortController().signal);
+  await clock.after(LINGER_MS);
 }

@@ -42,7 +42,6 @@ import { parseMessage } from './parse.ts';
 import { publish } from './publish.ts';
 import { StarvedDaemon } from './starved-daemon.ts';
 
-const calm = new AbortController().signal;
 const UNDO_TIMEOUT_MS = 2_000;
 const LONGEST_LINE = 1_048_576;
 const EXIT_USAGE = 64;
@@ -97,7 +96,7 @@ async function caughtUp(): Promise<void> {
 }
 
 /** @throws HoldfastError WATCHDOG_BUSY, WATCHDOG_FAILED */
-async function have(options: WatchdogOptions, signal: AbortSignal): Promise<Watchdog> {
+async function have(options: WatchdogOptions, signal?: AbortSignal): Promise<Watchdog> {
   for (let attempt = 1; ; attempt += 1) {
     try {
       return await openWatchdog(options);
@@ -110,7 +109,7 @@ async function have(options: WatchdogOptions, signal: AbortSignal): Promise<Watc
 }
 
 function undoing(filter: PacketFilter): (item: Teardown) => Promise<void> {
-  return (item) => undo(item, { filter, clock, timeoutMs: UNDO_TIMEOUT_MS, signal: calm });
+  return (item) => undo(item, { filter, clock, timeoutMs: UNDO_TIMEOUT_MS });
 }
 
 /** A place that cannot be written is said; what is armed is undone by this process all the same. */
@@ -144,9 +143,7 @@ async function main({ clusterId, watchdog: wanted }: GuardianArguments): Promise
     tell: (message) => process.stdout.write(`${JSON.stringify(message)}\n`),
   });
   const watchdog =
-    wanted === undefined
-      ? null
-      : await have({ path: wanted.device, timeoutMs: wanted.timeoutMs }, calm);
+    wanted === undefined ? null : await have({ path: wanted.device, timeoutMs: wanted.timeoutMs });
   const over = new AbortController();
   const fall = async (status: number, why: string) => {
     log(`${why}; everything that is armed goes down`);

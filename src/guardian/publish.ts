@@ -34,7 +34,7 @@ export async function publish(
   }
   try {
     for (const pauseMs of PAUSES_MS) {
-      await clock.after(pauseMs, new AbortController().signal);
+      await clock.after(pauseMs);
       for (const { host, port } of targets) {
         sockets[isIPv6(host) ? 6 : 4].send(datagram, port, host, (error) => {
           if (error !== null) log(`proof not sent to ${host}: ${error.message}`);
@@ -42,7 +42,7 @@ export async function publish(
       }
     }
     // The last datagrams leave before the sockets close.
-    await clock.after(20, new AbortController().signal);
+    await clock.after(20);
   } finally {
     for (const socket of Object.values(sockets)) socket.close();
   }

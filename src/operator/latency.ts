@@ -51,7 +51,6 @@ async function connectMs(address: string, here: string | null): Promise<number |
     address: parseAddress(address),
     source: here === null ? {} : sourceAddress(parseAddress(here)),
     timeoutMs: LIMIT_MS,
-    signal: new AbortController().signal,
   });
   return result === 'silent' ? null : performance.now() - startedMs;
 }

@@ -15,6 +15,8 @@ import { HoldfastError } from '../lib/error.ts';
 import type { ProblemCode } from '../lib/problems.ts';
 import { EXPOSITION_TYPE } from '../observability/metrics.ts';
 import { readable } from '../observability/plain-data.ts';
+import { monotonicClock } from '../system/clock.ts';
+import { withDeadline } from '../system/deadline.ts';
 import { type PeerCredentials, peerCredentials } from '../system/host/peer-credentials.ts';
 import { type Access, type AccessRules, accessOf, OPEN, socketRights } from './access.ts';
 import { authorOf } from './author.ts';
@@ -217,18 +219,15 @@ class UnixSocketServer implements OperatorServer {
 
   async #limited<T>(work: Promise<T>): Promise<T> {
     const limitMs = this.#options.requestLimitMs ?? REQUEST_LIMIT_MS;
-    let timer: NodeJS.Timeout | undefined;
-    const limit = new Promise<never>((_resolve, reject) => {
-      timer = setTimeout(
-        () => reject(new HoldfastError('REQUEST_TIMED_OUT', { limitMs })),
-        limitMs,
-      );
+    const late = (): never => {
+      throw new HoldfastError('REQUEST_TIMED_OUT', { limitMs });
+    };
+    return await withDeadline({
+      clock: monotonicClock,
+      timeoutMs: limitMs,
+      work: () => work,
+      late,
     });
-    try {
-      return await Promise.race([work, limit]);
-    } finally {
-      clearTimeout(timer);
-    }
   }
 
   #refuse(error: FastifyError | HoldfastError, reply: FastifyReply): void {

@@ -24,21 +24,21 @@ export const monotonicClock: AlarmClock = {
     return () => clearTimeout(timer);
   },
 
-  after(delayMs: Millis, signal: AbortSignal): Promise<void> {
+  after(delayMs: Millis, signal?: AbortSignal): Promise<void> {
     return new Promise((resolve, reject) => {
-      if (signal.aborted) {
-        reject(signal.reason);
+      if (signal?.aborted) {
+        reject(signal?.reason);
         return;
       }
       const withdraw = monotonicClock.alarm(delayMs, () => {
-        signal.removeEventListener('abort', aborted);
+        signal?.removeEventListener('abort', aborted);
         resolve();
       });
       const aborted = () => {
         withdraw();
-        reject(signal.reason);
+        reject(signal?.reason);
       };
-      signal.addEventListener('abort', aborted, { once: true });
+      signal?.addEventListener('abort', aborted, { once: true });
     });
   },
 };

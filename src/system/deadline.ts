@@ -1,35 +1,47 @@
-/** Bounds any piece of work by the injected clock: nobody waits for a command on a dead disk. */
-import type { AlarmClock } from '../lib/clock.ts';
+/** Bounds a wait by the injected clock. The caller gets an answer even if the work hangs on a dead disk. */
+import { type Clock, WITHDRAWN } from '../lib/clock.ts';
 import { HoldfastError } from '../lib/error.ts';
 import type { Millis } from '../lib/ids.ts';
 
 export type DeadlineOptions<T> = {
-  readonly clock: AlarmClock;
+  readonly clock: Clock;
   readonly timeoutMs: Millis;
-  /** Aborts the work early. */
-  readonly outer: AbortSignal;
+  /** Aborts the signal of the work early. The wait goes on until the work ends or the time is over. */
+  readonly outer?: AbortSignal | undefined;
+  /** Its signal aborts with ACTION_TIMED_OUT when the time is over. */
   readonly work: (signal: AbortSignal) => Promise<T>;
-  /** The answer when the time is over; the work is told by its signal and no longer waited for. */
+  /** Gives the answer when the time is over. It may throw. */
   readonly late: () => T;
 };
 
 export async function withDeadline<T>(options: DeadlineOptions<T>): Promise<T> {
   const { clock, timeoutMs, outer, work, late } = options;
   const inner = new AbortController();
-  const pass = (): void => inner.abort(outer.reason);
-  if (outer.aborted) pass();
-  outer.addEventListener('abort', pass, { once: true });
-  let withdraw = (): void => undefined;
-  const timeUp = new Promise<T>((resolve) => {
-    withdraw = clock.alarm(Math.max(0, timeoutMs), () => {
-      inner.abort(new HoldfastError('ACTION_TIMED_OUT', { timeoutMs: Math.round(timeoutMs) }));
-      resolve(late());
-    });
-  });
+  const timer = new AbortController();
+  const pass = (): void => inner.abort(outer?.reason);
+  if (outer?.aborted) pass();
+  outer?.addEventListener('abort', pass, { once: true });
   try {
-    return await Promise.race([work(inner.signal), timeUp]);
+    return await new Promise<T>((resolve, reject) => {
+      const timeUp = (): void => {
+        inner.abort(new HoldfastError('ACTION_TIMED_OUT', { timeoutMs: Math.round(timeoutMs) }));
+        resolve(late());
+      };
+      clock.after(Math.max(0, timeoutMs), timer.signal).then(timeUp).catch(reject);
+      work(inner.signal).then(resolve, reject);
+    });
   } finally {
-    outer.removeEventListener('abort', pass);
-    withdraw();
+    outer?.removeEventListener('abort', pass);
+    timer.abort(WITHDRAWN);
   }
+}
+
+/** For work that takes no signal: rejects with the signal's reason when it aborts. The work itself goes on. */
+export function abortable<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const aborted = (): void => reject(signal.reason);
+    if (signal.aborted) aborted();
+    signal.addEventListener('abort', aborted, { once: true });
+    work.then(resolve, reject).finally(() => signal.removeEventListener('abort', aborted));
+  });
 }

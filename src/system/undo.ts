@@ -26,7 +26,7 @@ export type UndoOptions = {
   readonly filter: PacketFilter;
   readonly clock: Clock;
   readonly timeoutMs: Millis;
-  readonly signal: AbortSignal;
+  readonly signal?: AbortSignal | undefined;
 };
 
 /**
@@ -83,7 +83,7 @@ export async function unmountLazily(
       ({ status, stderr }) => (status === 0 ? null : stderr.trim()),
       (error: unknown) => String(error),
     );
-    options.signal.throwIfAborted();
+    options.signal?.throwIfAborted();
     // Off the tree is what counts: a `umount` that then hangs flushes to a disk that is fenced.
     if (failure !== null && mountAt(directory) !== null) {
       throw new HoldfastError('UNMOUNT_FAILED', { path, reason: failure });

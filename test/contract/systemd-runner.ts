@@ -146,7 +146,7 @@ try {
     await agent.suspend(on('ticking'), context);
     const still = size();
     equal((await agent.monitor(on('ticking'), context)).status, 0);
-    await clock.after(500, new AbortController().signal);
+    await clock.after(500);
     equal(size(), still);
     await agent.resume(on('ticking'), context);
     await until('it ticks again', () => size() > still);

@@ -7,10 +7,10 @@ import { EmulatedTarget } from '../../src/fencing/devices/emulated/target.ts';
 import { execute } from '../../src/fencing/devices/emulated/verbs.ts';
 import { Fence, type TakeOver } from '../../src/fencing/fence.ts';
 import type { FenceDevice, PrReply } from '../../src/fencing/fence-device.ts';
-import { KeyedMutex } from '../../src/fencing/keyed-mutex.ts';
 import { packKey } from '../../src/fencing/protocol/key.ts';
 import { HoldfastError } from '../../src/lib/error.ts';
 import { monotonicClock } from '../../src/system/clock.ts';
+import { KeyedMutex } from '../../src/system/keyed-mutex.ts';
 
 const key = (node: number, epoch: number) => packKey({ tag: 7, node, epoch });
 

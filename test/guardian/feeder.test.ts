@@ -24,7 +24,7 @@ class Machine {
           this.#wake = () => {
             if (this.nowMs >= dueMs) resolve();
           };
-          signal.addEventListener('abort', () => reject(signal.reason), { once: true });
+          signal?.addEventListener('abort', () => reject(signal?.reason), { once: true });
         }),
     };
     const watchdog = {

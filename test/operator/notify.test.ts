@@ -28,10 +28,10 @@ class HandClock {
     return this.#now;
   }
 
-  after(delayMs: number, signal: AbortSignal): Promise<void> {
+  after(delayMs: number, signal?: AbortSignal): Promise<void> {
     return new Promise((resolve, reject) => {
       this.#waits.push({ dueMs: this.#now + delayMs, done: resolve });
-      signal.addEventListener('abort', () => reject(signal.reason), { once: true });
+      signal?.addEventListener('abort', () => reject(signal?.reason), { once: true });
     });
   }
 

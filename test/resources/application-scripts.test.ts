@@ -14,7 +14,7 @@ import { contextOf, resource } from './support/definitions.ts';
 
 const calm = new AbortController().signal;
 const root = mkdtempSync(join(tmpdir(), 'holdfast-scripts-'));
-const noCgroups = (await cgroupBase(calm)) === null;
+const noCgroups = (await cgroupBase()) === null;
 if (noCgroups) process.stderr.write('background applications are not tested: no control groups\n');
 const notRoot = process.getuid?.() !== 0;
 if (notRoot) process.stderr.write('other users are not tested: needs root\n');

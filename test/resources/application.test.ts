@@ -17,7 +17,7 @@ import { contextOf, resource } from './support/definitions.ts';
 
 const calm = new AbortController().signal;
 const context = contextOf();
-const base = await cgroupBase(calm);
+const base = await cgroupBase();
 if (base === null) process.stderr.write('control groups are not tested: none is writable here\n');
 
 /** An address of this process alone: whatever else runs takes its ports elsewhere. */

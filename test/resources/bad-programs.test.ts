@@ -25,7 +25,7 @@ const TOO_LONG_BYTES = 65 * 1024 * 1024;
 const directory = mkdtempSync(join(tmpdir(), 'holdfast-bad-'));
 const agent = new ApplicationAgent({ clock, logDirectory: directory });
 const context = contextOf();
-const noCgroups = (await cgroupBase(context.signal)) === null;
+const noCgroups = (await cgroupBase()) === null;
 const noHungPlace = noNetworks ?? (existsSync('/dev/fuse') ? null : 'there is no FUSE');
 if (noHungPlace !== null) process.stderr.write(`hung places are not tested: ${noHungPlace}\n`);
 const hung = noHungPlace === null ? await reportsOf(HUNG, [directory], TIMEOUT_MS) : [];

@@ -31,7 +31,7 @@ const calm = new AbortController().signal;
 const HEARTBEAT = '/usr/lib/ocf/resource.d/heartbeat';
 const notInstalled = !existsSync(`${HEARTBEAT}/Dummy`);
 if (notInstalled) process.stderr.write('agents of resource-agents are not tested: not installed\n');
-const noCgroups = (await cgroupBase(calm)) === null;
+const noCgroups = (await cgroupBase()) === null;
 if (noCgroups) process.stderr.write('freezing OCF agents is not tested: no control groups\n');
 
 const root = mkdtempSync(join(tmpdir(), 'holdfast-ocf-'));

@@ -41,10 +41,10 @@ export class FreezableClock implements AlarmClock {
     return this.#inner.now();
   }
 
-  async after(delayMs: Millis, signal: AbortSignal): Promise<void> {
+  async after(delayMs: Millis, signal?: AbortSignal): Promise<void> {
     await this.#inner.after(delayMs, signal);
     if (this.#frozen || this.#ended) await new Promise<void>((resolve) => this.run(resolve));
-    if (signal.aborted) throw signal.reason;
+    if (signal?.aborted) throw signal?.reason;
   }
 
   alarm(delayMs: Millis, ring: () => void): () => void {

@@ -101,7 +101,7 @@ export class GuardianProcess implements GuardianPort {
     process.over.abort();
     const { daemon } = this.#options;
     this.#goneSinceMs = daemon.now();
-    daemon.after(relaunchMs, new AbortController().signal).then(() => {
+    daemon.after(relaunchMs).then(() => {
       this.#launch();
       this.#exit();
     });

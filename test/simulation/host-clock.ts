@@ -61,7 +61,7 @@ export class HostClock implements AlarmClock {
     return lostMs / this.#options.rate;
   }
 
-  async after(delayMs: Millis, signal: AbortSignal): Promise<void> {
+  async after(delayMs: Millis, signal?: AbortSignal): Promise<void> {
     const untilMs = this.now() + delayMs;
     const pauses = this.#pauses;
     await this.#options.world.after(Math.max(0, delayMs) / this.#options.rate, signal);
@@ -107,7 +107,7 @@ export class SlowClock implements AlarmClock {
     return this.#machine.now();
   }
 
-  after(delayMs: Millis, signal: AbortSignal): Promise<void> {
+  after(delayMs: Millis, signal?: AbortSignal): Promise<void> {
     if (this.slowMs === 0) return this.#machine.after(delayMs, signal);
     this.#effects.count('timer-late');
     const lateMs = this.#random.below(this.slowMs);

@@ -34,21 +34,21 @@ export class VirtualClock implements AlarmClock {
     return this.#nowMs;
   }
 
-  after(delayMs: Millis, signal: AbortSignal): Promise<void> {
+  after(delayMs: Millis, signal?: AbortSignal): Promise<void> {
     return new Promise((resolve, reject) => {
-      if (signal.aborted) {
-        reject(signal.reason);
+      if (signal?.aborted) {
+        reject(signal?.reason);
         return;
       }
       const aborted = (): void => {
         timer.fire = null;
-        reject(signal.reason);
+        reject(signal?.reason);
       };
       const timer = this.#add(delayMs, () => {
-        signal.removeEventListener('abort', aborted);
+        signal?.removeEventListener('abort', aborted);
         resolve();
       });
-      signal.addEventListener('abort', aborted, ONCE);
+      signal?.addEventListener('abort', aborted, ONCE);
     });
   }
 

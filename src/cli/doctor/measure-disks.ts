@@ -104,7 +104,7 @@ async function journalBytes(
   type: string,
   { source, directory }: { readonly source: string; readonly directory: string },
 ): Promise<number | null> {
-  const options = { signal: new AbortController().signal, timeoutMs: LIMIT_MS };
+  const options = { timeoutMs: LIMIT_MS };
   if (type === 'xfs') return parseXfsLog((await run(['xfs_info', directory], options)).stdout);
   return parseExtJournal((await run(['dumpe2fs', '-h', source], options)).stdout);
 }

@@ -95,9 +95,8 @@ async function slotOf(device: string): Promise<string | null> {
 /** What lldpd has heard; nothing where it does not run. */
 async function switchesByDevice(): Promise<ReadonlyMap<string, readonly string[]>> {
   try {
-    const signal = new AbortController().signal;
     const argv = ['lldpctl', '-f', 'keyvalue'];
-    const { stdout } = await run(argv, { signal, timeoutMs: LLDP_LIMIT_MS });
+    const { stdout } = await run(argv, { timeoutMs: LLDP_LIMIT_MS });
     return parseLldp(stdout);
   } catch {
     // No lldpd: which switch it is cannot be known, and the check says so.

@@ -15,13 +15,14 @@ export type ProbeOptions = {
   /** `sourceAddress`: keeps the probe on its interconnect. */
   readonly source: { readonly localAddress?: string };
   readonly timeoutMs: Millis;
-  readonly signal: AbortSignal;
+  readonly signal?: AbortSignal;
 };
 
 /** `silent` also stands for a network or host that is unreachable, a time-out and an abort. */
 export function probeTcp(options: ProbeOptions): Promise<ProbeResult> {
   const { address, source, timeoutMs } = options;
-  const signal = AbortSignal.any([options.signal, AbortSignal.timeout(timeoutMs)]);
+  const late = AbortSignal.timeout(timeoutMs);
+  const signal = options.signal ? AbortSignal.any([options.signal, late]) : late;
   return new Promise((resolve) => {
     if (signal.aborted) {
       resolve('silent');

@@ -278,6 +278,6 @@ export class ApplicationRun {
 
   async #killGroup(mark: ProcessMark, timeoutMs: Millis): Promise<void> {
     const { clock } = this.surroundings;
-    await killGroup(mark, { clock, timeoutMs, signal: new AbortController().signal });
+    await killGroup(mark, { clock, timeoutMs });
   }
 }

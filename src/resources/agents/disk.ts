@@ -25,7 +25,6 @@ import {
   proveIdle,
   whoHoldsStill,
 } from '../../fencing/idle-proof.ts';
-import { KeyedMutex } from '../../fencing/keyed-mutex.ts';
 import { clusterTag, packKey } from '../../fencing/protocol/key.ts';
 import type { TakeoverRule } from '../../fencing/protocol/takeover-state.ts';
 import { type Clock, WITHDRAWN } from '../../lib/clock.ts';
@@ -34,6 +33,7 @@ import type { Epoch, Millis } from '../../lib/ids.ts';
 import type { Result } from '../../lib/result.ts';
 import { monotonicClock } from '../../system/clock.ts';
 import { lookAheadForWriters } from '../../system/disk/raw-writers.ts';
+import { KeyedMutex } from '../../system/keyed-mutex.ts';
 import type { ActionContext, Outcome, ResourceAgent } from '../agent.ts';
 import { NOT_RUNNING, OK } from '../agent.ts';
 import { failed, notIdle, summary, verdictOutcome } from './disk-outcomes.ts';

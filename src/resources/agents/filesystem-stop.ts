@@ -11,9 +11,10 @@
  *
  * A dead disk answers nothing: each question to it has the stop's deadline, and none is repeated while it is out.
  */
-import { type Clock, WITHDRAWN } from '../../lib/clock.ts';
+import type { Clock } from '../../lib/clock.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
+import { abortable, withDeadline } from '../../system/deadline.ts';
 import { isFree } from '../../system/disk/block-device.ts';
 import {
   FilesystemHolders,
@@ -182,11 +183,8 @@ export class FilesystemStop {
   /** Null: no answer until that part of the timeout is over. The question stays out, on its thread. */
   async #within<T>(part: number, answer: Promise<T>): Promise<T | null> {
     const { clock, signal } = this.#options;
-    const done = new AbortController();
-    const late = clock
-      .after(Math.max(0, this.#leftMs(part)), AbortSignal.any([signal, done.signal]))
-      .then(() => null);
-    return await Promise.race([answer, late]).finally(() => done.abort(WITHDRAWN));
+    const work = () => abortable(answer, signal);
+    return await withDeadline({ clock, timeoutMs: this.#leftMs(part), work, late: () => null });
   }
 }
 

@@ -25,6 +25,7 @@ import type { ResourceDefinition } from '../../cluster/definition.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
+import { abortable, withDeadline } from '../../system/deadline.ts';
 import type { MountedFilesystem } from '../../system/disk/filesystem-holders.ts';
 import { type MountCall, mountDirectly } from '../../system/disk/mount-call.ts';
 import { MountWrites } from '../../system/disk/mount-writes.ts';
@@ -302,10 +303,12 @@ export class FilesystemAgent implements ResourceAgent {
         (error: unknown) => failed('FILESYSTEM_HUNG', `${describe(mount)}: ${String(error)}`),
       ),
     );
-    const late = this.#options.clock
-      .after(monitorTimeoutMs * 0.8, signal)
-      .then(() => failed('FILESYSTEM_HUNG', `${describe(mount)} does not answer`));
-    return await Promise.race([answer, late]);
+    return await withDeadline({
+      clock: this.#options.clock,
+      timeoutMs: monitorTimeoutMs * 0.8,
+      work: () => abortable(answer, signal),
+      late: () => failed('FILESYSTEM_HUNG', `${describe(mount)} does not answer`),
+    });
   }
 }
 

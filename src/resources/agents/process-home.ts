@@ -73,7 +73,7 @@ export class ProcessHomes {
 
   async #path(definition: ResourceDefinition, context: ActionContext): Promise<string | null> {
     if (this.#options.cgroups === false) return null;
-    this.#base ??= cgroupBase(new AbortController().signal);
+    this.#base ??= cgroupBase();
     const base = await this.#base;
     return base === null ? null : join(base, 'holdfast', homeOf(definition, context).cgroup);
   }

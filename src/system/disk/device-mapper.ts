@@ -12,7 +12,7 @@ import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { type RunOptions, run } from '../process/run.ts';
 
-export type MapOptions = { readonly timeoutMs: Millis; readonly signal: AbortSignal };
+export type MapOptions = { readonly timeoutMs: Millis; readonly signal?: AbortSignal | undefined };
 
 /** Its abstract socket: it would undo what is done to a map without asking it. */
 const MULTIPATHD = '@/org/kernel/linux/storage/multipathd';
@@ -35,11 +35,11 @@ export async function addToMap(map: string, device: string, options: MapOptions)
   await dmsetup(['load', name], { ...options, input: table });
   // A resume of a map with a new table suspends it first; nothing is flushed, nothing is failed.
   // Once begun it is ended, whoever gives up meanwhile: a map that stays suspended serves nobody.
-  const signal = new AbortController().signal;
+  const { timeoutMs } = options;
   try {
-    await dmsetup(['suspend', '--noflush', '--nolockfs', name], { ...options, signal });
+    await dmsetup(['suspend', '--noflush', '--nolockfs', name], { timeoutMs });
   } finally {
-    await dmsetup(['resume', name], { ...options, signal });
+    await dmsetup(['resume', name], { timeoutMs });
   }
 }
 

@@ -12,7 +12,7 @@ import { constants, openSync } from 'node:fs';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { closeInThreadPool } from '../close-in-thread-pool.ts';
-import { SerialQueue } from './serial-queue.ts';
+import { KeyedMutex } from '../keyed-mutex.ts';
 import { addressOf, ioctl } from './sg-io.ts';
 
 export type NvmeCommand = {
@@ -46,7 +46,8 @@ const STATUS_MASK = 0x7ff;
 
 export class NvmeDevice implements NvmePort {
   readonly #fd: number;
-  readonly #queue = new SerialQueue();
+  /** One command at a time, so a device that hangs takes only one thread of the pool. */
+  readonly #mutex = new KeyedMutex();
   #namespaceId: number | null = null;
   #closed = false;
 
@@ -61,7 +62,7 @@ export class NvmeDevice implements NvmePort {
   }
 
   submit(command: NvmeCommand, signal: AbortSignal): Promise<NvmeResult> {
-    return this.#queue.next(async () => {
+    return this.#mutex.run(this.#fd, async () => {
       if (this.#closed || signal.aborted) return { kind: 'transport' };
       this.#namespaceId ??= await ioctl(this.#fd, NVME_IOCTL_ID, null);
       if (this.#namespaceId <= 0) return { kind: 'transport' };
@@ -80,7 +81,7 @@ export class NvmeDevice implements NvmePort {
   async close(): Promise<void> {
     if (this.#closed) return;
     this.#closed = true;
-    await this.#queue.next(() => closeInThreadPool(this.#fd));
+    await this.#mutex.run(this.#fd, () => closeInThreadPool(this.#fd));
   }
 }
 

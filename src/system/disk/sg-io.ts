@@ -21,8 +21,8 @@ import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { monotonicClock as clock } from '../clock.ts';
 import { closeInThreadPool } from '../close-in-thread-pool.ts';
+import { KeyedMutex } from '../keyed-mutex.ts';
 import { callInThreadPool, nativeModule } from '../native.ts';
-import { SerialQueue } from './serial-queue.ts';
 
 export type ScsiCommand = {
   readonly cdb: readonly number[];
@@ -67,13 +67,14 @@ const RESET_PAUSE_MS: Millis = 50;
 type Ioctl = KoffiFunc<(fd: number, request: number, argument: Uint8Array | null) => number>;
 let ioctlFunction: Ioctl | null = null;
 /** By host adapter; an iSCSI session is one. */
-const resets = new Map<string, SerialQueue>();
+const resets = new KeyedMutex();
 
 export class SgDevice {
   readonly path: string;
   readonly #fd: number;
   readonly #host: string;
-  readonly #queue = new SerialQueue();
+  /** One command at a time, so a device that hangs takes only one thread of the pool. */
+  readonly #mutex = new KeyedMutex();
   #closed = false;
 
   /** @throws HoldfastError DISK_DEVICE_INVALID when it cannot be opened or is no SCSI device. */
@@ -94,7 +95,7 @@ export class SgDevice {
    * Waits for the command before it; a signal that aborts in the meantime keeps it from being sent.
    */
   execute(command: ScsiCommand, signal: AbortSignal): Promise<ScsiResult> {
-    return this.#queue.next(async () => {
+    return this.#mutex.run(this.#fd, async () => {
       if (this.#closed || signal.aborted) return NOT_SENT;
       const data = Buffer.alloc(Math.max(1, command.inLength));
       if (command.out !== null) return await this.#submit(command, Buffer.from(command.out), 'out');
@@ -110,13 +111,13 @@ export class SgDevice {
    * believed when it has come again: the kernel may be aborting something of its own.
    */
   resetLogicalUnit(signal: AbortSignal): Promise<boolean> {
-    return this.#queue.next(async () => {
+    return this.#mutex.run(this.#fd, async () => {
       for (let attempt = 1; attempt <= RESET_ATTEMPTS; attempt += 1) {
         if (this.#closed || signal.aborted) return false;
         const argument = Buffer.alloc(4);
         argument.writeInt32LE(RESET_DEVICE_NO_ESCALATE);
         const reset = () => ioctl(this.#fd, SG_SCSI_RESET, argument);
-        if ((await resetsOf(this.#host).next(reset)) >= 0) return true;
+        if ((await resets.run(this.#host, reset)) >= 0) return true;
         await clock.after(RESET_PAUSE_MS, signal).catch(() => {}); // looked at next
       }
       return false;
@@ -127,7 +128,7 @@ export class SgDevice {
   async close(): Promise<void> {
     if (this.#closed) return;
     this.#closed = true;
-    await this.#queue.next(() => closeInThreadPool(this.#fd));
+    await this.#mutex.run(this.#fd, () => closeInThreadPool(this.#fd));
   }
 
   async #submit(
@@ -156,12 +157,6 @@ export class SgDevice {
 }
 
 const NOT_SENT: ScsiResult = { kind: 'transport', timedOut: false, hostStatus: -1 };
-
-function resetsOf(host: string): SerialQueue {
-  const queue = resets.get(host) ?? new SerialQueue();
-  resets.set(host, queue);
-  return queue;
-}
 
 /** The first number of the SCSI address; a device that has none is a host of its own. */
 function hostOf(node: Stats): string {

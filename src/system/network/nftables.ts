@@ -19,7 +19,7 @@ import type { KoffiFunc } from 'koffi';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { monotonicClock as clock } from '../clock.ts';
-import { SerialQueue } from '../disk/serial-queue.ts';
+import { KeyedMutex } from '../keyed-mutex.ts';
 import { callInThreadPool, closeOnExec, nativeModule } from '../native.ts';
 import { run } from '../process/run.ts';
 
@@ -67,7 +67,7 @@ export function nftables(): Nftables {
 export function nftablesLibrary(longMs = LONG_MS): Nftables {
   const library = bind();
   const context = open(library);
-  const queue = new SerialQueue();
+  const mutex = new KeyedMutex();
   let asideUntilMs: Millis = 0;
   const apply = async (script: string): Promise<NftablesAnswer> => {
     const beganMs = clock.now();
@@ -76,14 +76,13 @@ export function nftablesLibrary(longMs = LONG_MS): Nftables {
     if (clock.now() - beganMs > longMs) asideUntilMs = clock.now() + ASIDE_FOR_MS;
     return answer;
   };
-  return { name: 'library', apply: (script) => queue.next(() => apply(script)) };
+  return { name: 'library', apply: (script) => mutex.run('nft', () => apply(script)) };
 }
 
 export const nftablesCommand: Nftables = {
   name: 'command',
   apply: async (script) => {
     const { status, stdout, stderr } = await run(['nft', '-f', '-'], {
-      signal: AbortSignal.timeout(2 * COMMAND_TIMEOUT_MS),
       timeoutMs: COMMAND_TIMEOUT_MS,
       input: `${script}\n`,
     });

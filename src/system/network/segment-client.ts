@@ -33,21 +33,21 @@ const LONGEST_REPLY = 4_096;
 export function askSegment(
   segment: string,
   request: SegmentRequest,
-  options: { readonly timeoutMs: Millis; readonly signal: AbortSignal },
+  options: { readonly timeoutMs: Millis; readonly signal?: AbortSignal | undefined },
 ): Promise<SegmentReply> {
   return new Promise((resolve, reject) => {
     const connection = connect(segment);
     let reply = '';
     const conclude = (act: () => void) => {
-      options.signal.removeEventListener('abort', aborted);
+      options.signal?.removeEventListener('abort', aborted);
       connection.destroy();
       act();
     };
     const fail = (reason: string, errno = '') =>
       conclude(() => reject(new HoldfastError('SEGMENT_UNREACHABLE', { segment, reason, errno })));
-    const aborted = () => conclude(() => reject(options.signal.reason));
-    if (options.signal.aborted) return aborted();
-    options.signal.addEventListener('abort', aborted, { once: true });
+    const aborted = () => conclude(() => reject(options.signal?.reason));
+    if (options.signal?.aborted) return aborted();
+    options.signal?.addEventListener('abort', aborted, { once: true });
     connection.setTimeout(options.timeoutMs, () => fail('no answer in time'));
     connection.on('error', (error: NodeJS.ErrnoException) => fail(error.message, error.code));
     connection.on('close', () => fail('closed without an answer'));

@@ -23,15 +23,15 @@ const MOUNT_TIMEOUT_MS: Millis = 5_000;
 type Bound = {
   readonly clock: Clock;
   readonly timeoutMs: Millis;
-  readonly signal: AbortSignal;
+  readonly signal?: AbortSignal | undefined;
 };
 
 /**
  * The directory below which this process may make groups, or null. Its own group is used, so that a
  * service manager that delegated it still finds everything below it.
  */
-export async function cgroupBase(signal: AbortSignal): Promise<string | null> {
-  const mountPoint = mountedHierarchy() ?? (await mountHierarchy(signal));
+export async function cgroupBase(): Promise<string | null> {
+  const mountPoint = mountedHierarchy() ?? (await mountHierarchy());
   if (mountPoint === null) return null;
   const own = /^0::(.*)$/m.exec(readFileSync('/proc/self/cgroup', 'utf8'))?.[1] ?? '/';
   const base = join(mountPoint, own);
@@ -159,14 +159,13 @@ function mountedHierarchy(): string | null {
   return mounts().find((mount) => mount.type === 'cgroup2')?.directory ?? null;
 }
 
-async function mountHierarchy(signal: AbortSignal): Promise<string | null> {
+async function mountHierarchy(): Promise<string | null> {
   try {
     mkdirSync(OWN_MOUNT, { recursive: true });
     const argv = ['mount', '-t', 'cgroup2', 'none', OWN_MOUNT];
-    const { status } = await run(argv, { signal, timeoutMs: MOUNT_TIMEOUT_MS });
+    const { status } = await run(argv, { timeoutMs: MOUNT_TIMEOUT_MS });
     return status === 0 ? OWN_MOUNT : null;
   } catch {
-    signal.throwIfAborted();
     // A daemon without the rights to mount lives with process groups.
     return null;
   }

@@ -115,7 +115,11 @@ export function signalGroup(
  */
 export async function killGroup(
   leader: ProcessMark,
-  options: { readonly clock: Clock; readonly timeoutMs: Millis; readonly signal: AbortSignal },
+  options: {
+    readonly clock: Clock;
+    readonly timeoutMs: Millis;
+    readonly signal?: AbortSignal | undefined;
+  },
 ): Promise<void> {
   const untilMs = options.clock.now() + options.timeoutMs;
   for (;;) {

@@ -18,7 +18,7 @@ import { processStat } from './process.ts';
 
 export type RunOptions = {
   /** Aborting kills the command; `run` then rejects with the signal's reason. */
-  readonly signal: AbortSignal;
+  readonly signal?: AbortSignal | undefined;
   /** Written to the command's standard input, which is then closed. */
   readonly input?: string;
   /** Added to the daemon's own environment. */
@@ -62,7 +62,7 @@ export function commandEnvironment(): Record<string, string | undefined> {
  *   COMMAND_OUTPUT_TOO_LARGE; the signal's reason when it aborts.
  */
 export async function run(argv: readonly string[], options: RunOptions): Promise<Completion> {
-  options.signal.throwIfAborted();
+  options.signal?.throwIfAborted();
   const { keep = 'all', alone = false } = options;
   const heard = new CapturedOutput(keep);
   const context = { command: argv.join(' ') };
@@ -76,7 +76,7 @@ export async function run(argv: readonly string[], options: RunOptions): Promise
   return await new Promise<Completion>((resolve, reject) => {
     const settle = (conclude: () => void) => {
       clearTimeout(timer);
-      options.signal.removeEventListener('abort', onAbort);
+      options.signal?.removeEventListener('abort', onAbort);
       conclude();
     };
     const giveUp = (reason: unknown) =>
@@ -84,13 +84,13 @@ export async function run(argv: readonly string[], options: RunOptions): Promise
         starting.then(abandon, () => {}); // it never started
         reject(reason);
       });
-    const onAbort = () => giveUp(options.signal.reason);
+    const onAbort = () => giveUp(options.signal?.reason);
     const timer = setTimeout(() => {
       const { timeoutMs } = options;
       const stderr = heard.stderr.trim().slice(-500);
       giveUp(new HoldfastError('COMMAND_TIMED_OUT', { ...context, timeoutMs, stderr }));
     }, options.timeoutMs);
-    options.signal.addEventListener('abort', onAbort, { once: true });
+    options.signal?.addEventListener('abort', onAbort, { once: true });
     const tooMuch = () => {
       if (keep === 'all') giveUp(new HoldfastError('COMMAND_OUTPUT_TOO_LARGE', context));
     };

@@ -4,11 +4,11 @@
  */
 import { setImmediate as turn } from 'node:timers/promises';
 import type { Millis } from '../../lib/ids.ts';
+import { KeyedMutex } from '../keyed-mutex.ts';
 
 const SLICE_MS: Millis = 5;
 
-/** The last turn that a look waits for. */
-let lastTurn: Promise<unknown> = Promise.resolve();
+const turns = new KeyedMutex();
 
 export class Slices {
   #beganMs = performance.now();
@@ -16,8 +16,7 @@ export class Slices {
   /** To be awaited between two steps; it costs nothing while the slice lasts. */
   async next(): Promise<void> {
     if (performance.now() - this.#beganMs <= SLICE_MS) return;
-    lastTurn = lastTurn.then(() => turn());
-    await lastTurn;
+    await turns.run('event loop', () => turn());
     this.#beganMs = performance.now();
   }
 }

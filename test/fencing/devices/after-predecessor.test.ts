@@ -24,7 +24,7 @@ function path(looks: number) {
   };
   const clock = {
     now: () => 0,
-    after: async (_: number, signal: AbortSignal) => signal.throwIfAborted(),
+    after: async (_: number, signal?: AbortSignal) => signal?.throwIfAborted(),
   };
   const isThere = async () => {
     asked += 1;

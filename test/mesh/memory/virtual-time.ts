@@ -34,10 +34,10 @@ export class VirtualTime implements Scheduler, Clock {
     this.#queue.splice(at, 0, entry);
   }
 
-  after(delayMs: Millis, signal: AbortSignal): Promise<void> {
+  after(delayMs: Millis, signal?: AbortSignal): Promise<void> {
     return new Promise((resolve, reject) => {
-      if (signal.aborted) reject(signal.reason);
-      signal.addEventListener('abort', () => reject(signal.reason), { once: true });
+      if (signal?.aborted) reject(signal?.reason);
+      signal?.addEventListener('abort', () => reject(signal?.reason), { once: true });
       this.schedule(delayMs, resolve);
     });
   }

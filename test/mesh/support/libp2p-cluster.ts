@@ -181,5 +181,5 @@ function gateKey(from: NodeId, to: NodeId, over: Interconnect): string {
 }
 
 function pause(durationMs: number): Promise<void> {
-  return monotonicClock.after(durationMs, new AbortController().signal);
+  return monotonicClock.after(durationMs);
 }

@@ -65,7 +65,7 @@ export async function asksFrame(
   try {
     while (clock.now() < untilMs) {
       if (received(fd, own, ANSWER) !== null) return true;
-      await clock.after(LOOK_EVERY_MS, new AbortController().signal);
+      await clock.after(LOOK_EVERY_MS);
     }
     return false;
   } finally {

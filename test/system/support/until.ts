@@ -9,7 +9,7 @@ export async function until(what: string, predicate: () => unknown): Promise<voi
   const untilMs = monotonicClock.now() + BOUND_MS;
   while (!(await predicate())) {
     if (monotonicClock.now() > untilMs) throw new Error(`waited in vain until ${what}`);
-    await monotonicClock.after(LOOK_EVERY_MS, new AbortController().signal);
+    await monotonicClock.after(LOOK_EVERY_MS);
   }
 }
 

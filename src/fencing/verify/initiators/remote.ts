@@ -10,6 +10,7 @@ import { createInterface } from 'node:readline';
 import type { Clock } from '../../../lib/clock.ts';
 import { HoldfastError, isProblemCode } from '../../../lib/error.ts';
 import type { Millis } from '../../../lib/ids.ts';
+import { withDeadline } from '../../../system/deadline.ts';
 import { type LongLived, type Pipes, startLongLived } from '../../../system/process/long-lived.ts';
 import type { Answer, Initiator, Verb } from '../words.ts';
 import { decodeFrame, encodeFrame, type Fields, type Greeting, VERSION } from './frames.ts';
@@ -57,7 +58,7 @@ export class RemoteInitiator implements Initiator {
       const silent = new Promise<void>((done) => spoken.once('close', done));
       started.ended.then(async ({ status }) => {
         // Its last words may still be on their way, and say more than its status.
-        await Promise.race([silent, clock.after(LAST_WORDS_MS, new AbortController().signal)]);
+        await withDeadline({ clock, timeoutMs: LAST_WORDS_MS, work: () => silent, late: () => {} });
         giveUp.abort();
         fail(`it ended with status ${status}`);
       });
@@ -124,10 +125,12 @@ export class RemoteInitiator implements Initiator {
   /** Closes the pipe: the far side takes its registration away and ends. */
   async close(): Promise<void> {
     this.#pipes.input.end();
-    const limit = new AbortController();
-    const late = this.#clock.after(END_LIMIT_MS, limit.signal).catch(() => {}); // it ended
-    await Promise.race([this.#process.ended, late]);
-    limit.abort();
+    await withDeadline<unknown>({
+      clock: this.#clock,
+      timeoutMs: END_LIMIT_MS,
+      work: () => this.#process.ended,
+      late: () => {},
+    });
   }
 }
 
