@@ -12,6 +12,7 @@ RUN npm ci --omit=dev --no-audit --no-fund --ignore-scripts --loglevel=error \
        "esbuild@$(node -p "require('./package.json').devDependencies.esbuild")" \
   && cp -r /tools/node_modules/. node_modules/
 COPY src src
+COPY test/fencing/emulated test/fencing/emulated
 COPY config/package config/package
 RUN node config/package/main.ts build /opt/holdfast
 

@@ -25,7 +25,8 @@ const require = createRequire(join(root, 'package.json'));
 const ENTRIES = {
   holdfast: 'src/holdfast.js',
   guardian: 'src/guardian/main.ts',
-  'emulated-storage': 'src/fencing/devices/emulated/main.ts',
+  // A test double that the demonstration needs. The daemon does not contain it.
+  'emulated-storage': join(root, 'test/fencing/emulated/main.ts'),
 } as const;
 
 /** Packages written before there were ES modules ask for `require`, also when they are bundled. */

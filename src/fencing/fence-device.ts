@@ -11,7 +11,8 @@ export type ReservationKey = bigint;
  * SPC-4 table 49 numbers everywhere: 1 WE, 3 EA, 5 WERO, 6 EARO, 7 WEAR, 8 EAAR. Linux' `pr_type`
  * counts 1–6 and is mapped only inside the adapter that uses it.
  */
-export type ReservationType = 1 | 3 | 5 | 6 | 7 | 8;
+export const RESERVATION_TYPES = [1, 3, 5, 6, 7, 8] as const;
+export type ReservationType = (typeof RESERVATION_TYPES)[number];
 export type PathId = string;
 
 export type PrCommand = { readonly path: PathId } & (
@@ -75,7 +76,7 @@ export type PrReply = { readonly path: PathId } & (
       /** The command was NOT executed: retry. */
       readonly kind: 'unit-attention';
       /** What is told, as ASC/ASCQ `2a/05`, where the adapter learns it. */
-      readonly code?: string;
+      readonly code?: string | undefined;
     }
 );
 

@@ -3,11 +3,11 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { DEFAULT_TARGET } from '../../src/fencing/devices/emulated/commands.ts';
-import { DiskServer } from '../../src/fencing/devices/emulated/server.ts';
 import { clusterTag, packKey } from '../../src/fencing/protocol/key.ts';
 import { createOperatorServer, type OperatorServer } from '../../src/operator/server.ts';
 import { monotonicClock } from '../../src/system/clock.ts';
+import { DEFAULT_TARGET } from '../fencing/emulated/commands.ts';
+import { DiskServer } from '../fencing/emulated/server.ts';
 import { FakeDaemon } from '../operator/fake-daemon.ts';
 import { holdfast } from './holdfast.ts';
 

@@ -3,10 +3,10 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { DEFAULT_TARGET } from '../../src/fencing/devices/emulated/commands.ts';
-import { DiskServer } from '../../src/fencing/devices/emulated/server.ts';
 import { verificationKeys } from '../../src/fencing/verify/keys.ts';
 import { monotonicClock } from '../../src/system/clock.ts';
+import { DEFAULT_TARGET } from '../fencing/emulated/commands.ts';
+import { DiskServer } from '../fencing/emulated/server.ts';
 import { holdfast, LAUNCHER } from './holdfast.ts';
 
 const IDENTITY = 'naa.6001405000000002';

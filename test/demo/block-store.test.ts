@@ -1,9 +1,9 @@
 /** The ledger on the emulated disk: read again as it was written, in few blocks, and told when the disk is full. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { EmulatedDisk } from '../../src/fencing/devices/emulated/client.ts';
-import { DEFAULT_TARGET } from '../../src/fencing/devices/emulated/commands.ts';
-import { DiskServer } from '../../src/fencing/devices/emulated/server.ts';
 import { monotonicClock as clock } from '../../src/system/clock.ts';
+import { DEFAULT_TARGET } from '../fencing/emulated/commands.ts';
+import { EmulatedDisk } from '../fencing/emulated/disk.ts';
+import { DiskServer } from '../fencing/emulated/server.ts';
 import type { LedgerRecord } from '../ledger/record-store.ts';
 import { BlockStore } from './block-store.ts';
 
@@ -32,7 +32,7 @@ afterEach(async () => {
 });
 
 function open(): BlockStore {
-  const options = { address, lun: '0', initiator: 'node1', path: 'a', timeoutMs: TIMEOUT_MS };
+  const options = { address, lun: '0', initiator: 'node1', timeoutMs: TIMEOUT_MS };
   const store = new BlockStore(new EmulatedDisk(options), TIMEOUT_MS);
   stores.push(store);
   return store;

@@ -4,8 +4,9 @@
  * block is written whole or not at all; it is flushed before anybody is told. The first empty block ends
  * the ledger. A reservation conflict comes back as an error of `append`.
  */
-import type { EmulatedDisk } from '../../src/fencing/devices/emulated/client.ts';
+
 import { BLOCK_BYTES } from '../../src/fencing/devices/emulated/wire.ts';
+import type { EmulatedDisk } from '../fencing/emulated/disk.ts';
 import { decode, encode } from '../ledger/file-store.ts';
 import type { LedgerRecord, RecordStore } from '../ledger/record-store.ts';
 

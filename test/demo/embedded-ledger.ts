@@ -4,7 +4,7 @@
  * whether a write lands. It ends with status 1 when a write is refused, and says why.
  */
 import { parseEmulated } from '../../src/fencing/devices/emulated/address.ts';
-import { EmulatedDisk } from '../../src/fencing/devices/emulated/client.ts';
+import { EmulatedDisk } from '../fencing/emulated/disk.ts';
 import { Ledger } from '../ledger/ledger.ts';
 import { LedgerServer } from '../ledger/ledger-server.ts';
 import { BlockStore } from './block-store.ts';
@@ -26,7 +26,6 @@ const env = (name: string): string => process.env[`HOLDFAST_${name}`] ?? '';
 const disk = new EmulatedDisk({
   ...parseEmulated(device),
   initiator,
-  path: 'a',
   timeoutMs: DISK_TIMEOUT_MS,
 });
 const ledger = new Ledger(new BlockStore(disk, DISK_TIMEOUT_MS));

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Timeline } from '../../src/api/operator.ts';
 import { parseEmulated } from '../../src/fencing/devices/emulated/address.ts';
-import { EmulatedDisk } from '../../src/fencing/devices/emulated/client.ts';
+import { EmulatedDisk } from '../fencing/emulated/disk.ts';
 import type { Load } from '../lab/clients.ts';
 import { until } from '../lab/kernel/index.ts';
 import { EmbeddedCluster, PATIENCE_MS } from './embedded-cluster.ts';
@@ -85,7 +85,6 @@ class EmbeddedStage implements Stage {
     const disk = new EmulatedDisk({
       ...parseEmulated(`emulated:${join(this.#cluster.directory, 'disk.sock')}#0`),
       initiator: node,
-      path: 'a',
       timeoutMs: WRITE_LIMIT_MS,
     });
     const signal = AbortSignal.timeout(WRITE_LIMIT_MS);

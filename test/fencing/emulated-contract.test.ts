@@ -3,12 +3,13 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, it } from 'vitest';
-import { EmulatedDevice, EmulatedDisk } from '../../src/fencing/devices/emulated/client.ts';
-import { DEFAULT_TARGET } from '../../src/fencing/devices/emulated/commands.ts';
-import { DiskServer } from '../../src/fencing/devices/emulated/server.ts';
+import { EmulatedDevice } from '../../src/fencing/devices/emulated/client.ts';
 import { HoldfastError } from '../../src/lib/error.ts';
 import { monotonicClock } from '../../src/system/clock.ts';
 import { blank, FENCE_DEVICE_CONTRACT, type FenceLab } from '../contract/fence-device.ts';
+import { DEFAULT_TARGET } from './emulated/commands.ts';
+import { EmulatedDisk } from './emulated/disk.ts';
+import { DiskServer } from './emulated/server.ts';
 
 describe.each(['a Unix socket', 'loopback TCP'])('an emulated disk on %s', (where) => {
   let directory: string;
@@ -29,12 +30,12 @@ describe.each(['a Unix socket', 'loopback TCP'])('an emulated disk on %s', (wher
     const address = await server.start();
     const common = { address, lun: '0', timeoutMs: 10_000 };
     const device = (initiator: string) => {
-      const made = new EmulatedDevice({ ...common, initiator, paths: ['a'] });
+      const made = new EmulatedDevice({ ...common, initiator });
       opened.push(made);
       return made;
     };
     const disk = (initiator: string) => {
-      const made = new EmulatedDisk({ ...common, initiator, path: 'a' });
+      const made = new EmulatedDisk({ ...common, initiator });
       opened.push(made);
       return made;
     };

@@ -2,15 +2,15 @@
  * The conversation with a disk: deadlines, one at a time, what a device throws, APTPL read back.
  */
 import { describe, expect, it } from 'vitest';
-import { DEFAULT_TARGET } from '../../src/fencing/devices/emulated/commands.ts';
-import { EmulatedTarget } from '../../src/fencing/devices/emulated/target.ts';
-import { execute } from '../../src/fencing/devices/emulated/verbs.ts';
 import { Fence, type TakeOver } from '../../src/fencing/fence.ts';
 import type { FenceDevice, PrReply } from '../../src/fencing/fence-device.ts';
 import { packKey } from '../../src/fencing/protocol/key.ts';
 import { HoldfastError } from '../../src/lib/error.ts';
 import { monotonicClock } from '../../src/system/clock.ts';
 import { KeyedMutex } from '../../src/system/keyed-mutex.ts';
+import { DEFAULT_TARGET } from './emulated/commands.ts';
+import { EmulatedTarget } from './emulated/target.ts';
+import { execute } from './emulated/verbs.ts';
 
 const key = (node: number, epoch: number) => packKey({ tag: 7, node, epoch });
 

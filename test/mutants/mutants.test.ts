@@ -37,7 +37,8 @@ describe('the catalogue', () => {
   });
 
   test.each(SYSTEM)('$name, of the whole system, fits the sources', async (mutant) => {
-    expect(mutant.file).toMatch(/^src\//);
+    // One mutant changes how the emulated disk reads a command.
+    expect(mutant.file).toMatch(/^(src|test\/fencing\/emulated)\//);
     expect(mutant.within).toBeLessThanOrEqual(60);
     for (const edit of editsOf(mutant)) await textWith(edit);
   });
@@ -53,7 +54,8 @@ describe('the catalogue', () => {
 
   /** One that calls what does not exist would be caught by whatever comes along. */
   test('every mutant is well typed', { timeout: 120_000 }, async () => {
-    const system = { name: 'system', mutants: SYSTEM.map(asMutant), sources: ['src'], wider: [] };
+    const sources = ['src', 'test/fencing/emulated'];
+    const system = { name: 'system', mutants: SYSTEM.map(asMutant), sources, wider: [] };
     // A tree of the whole source for each takes minutes: the long form.
     const long = process.env['HOLDFAST_LONG'] === '1';
     expect(await typeFaults(long ? [...AREAS, system] : AREAS)).toEqual([]);
@@ -84,7 +86,7 @@ async function typeFaults(areas: readonly Area[]): Promise<readonly string[]> {
   await writeFile(
     join(directory, 'tsconfig.json'),
     // The page of the dashboard has a compiler's configuration of its own; no mutant is there.
-    JSON.stringify({ compilerOptions, include: ['*/src'], exclude: ['*/src/dashboard'] }),
+    JSON.stringify({ compilerOptions, include: ['*/src', '*/test'], exclude: ['*/src/dashboard'] }),
   );
   await writeFile(join(directory, 'package.json'), '{"type":"module"}');
   await symlink(join(root, 'node_modules'), join(directory, 'node_modules'));

@@ -6,10 +6,6 @@ import {
   type OpenDevice,
   openFenceDevice,
 } from '../../src/fencing/devices/choose.ts';
-import { EmulatedDisk } from '../../src/fencing/devices/emulated/client.ts';
-import { DEFAULT_TARGET } from '../../src/fencing/devices/emulated/commands.ts';
-import { DiskServer } from '../../src/fencing/devices/emulated/server.ts';
-import { execute } from '../../src/fencing/devices/emulated/verbs.ts';
 import { IdleProof, type NotIdle } from '../../src/fencing/idle-proof.ts';
 import { clusterTag, packKey } from '../../src/fencing/protocol/key.ts';
 import { HoldfastError } from '../../src/lib/error.ts';
@@ -17,6 +13,10 @@ import { failure, type Result, success } from '../../src/lib/result.ts';
 import type { ActionContext, Outcome, ResourceAgent } from '../../src/resources/agent.ts';
 import { createDiskAgent } from '../../src/resources/agents/disk.ts';
 import { monotonicClock } from '../../src/system/clock.ts';
+import { DEFAULT_TARGET } from '../fencing/emulated/commands.ts';
+import { EmulatedDisk } from '../fencing/emulated/disk.ts';
+import { DiskServer } from '../fencing/emulated/server.ts';
+import { execute } from '../fencing/emulated/verbs.ts';
 
 const CLUSTER = 'cluster-of-the-test';
 let server: DiskServer;
@@ -77,7 +77,7 @@ function context(node: number, epoch: number, more: Partial<ActionContext> = {})
 }
 
 async function writeAs(initiator: string): Promise<string> {
-  const disk = new EmulatedDisk({ address, lun: '0', initiator, path: 'a', timeoutMs: 5000 });
+  const disk = new EmulatedDisk({ address, lun: '0', initiator, timeoutMs: 5000 });
   try {
     await disk.writeBlock(0, Buffer.from('x'), AbortSignal.timeout(5000));
     return 'good';

@@ -3,17 +3,18 @@
  * checked when it is accepted and lands later; how much later is fate's. Every change passes here, so
  * this is where the checkers look: what lands, what is taken, what happens to a stranger.
  */
+
+import type { PrCommand, PrReply } from '../../src/fencing/fence-device.ts';
+import type { Epoch, Millis } from '../../src/lib/ids.ts';
+import type { Random } from '../../src/lib/random.ts';
 import {
   DEFAULT_TARGET,
   type Status,
   type TargetOptions,
   type Task,
-} from '../../src/fencing/devices/emulated/commands.ts';
-import { EmulatedTarget } from '../../src/fencing/devices/emulated/target.ts';
-import { execute } from '../../src/fencing/devices/emulated/verbs.ts';
-import type { PrCommand, PrReply } from '../../src/fencing/fence-device.ts';
-import type { Epoch, Millis } from '../../src/lib/ids.ts';
-import type { Random } from '../../src/lib/random.ts';
+} from '../fencing/emulated/commands.ts';
+import { EmulatedTarget } from '../fencing/emulated/target.ts';
+import { execute } from '../fencing/emulated/verbs.ts';
 import type { Effects } from './effects.ts';
 import type { VirtualClock } from './virtual-clock.ts';
 

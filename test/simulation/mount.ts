@@ -8,8 +8,9 @@
  * a data page does not: as on Linux, the page counts as clean from then on and stays readable, who has
  * the file open hears of it at his next fsync, and whoever opens it after that hears of nothing.
  */
-import type { Status } from '../../src/fencing/devices/emulated/commands.ts';
+
 import type { Epoch, Millis } from '../../src/lib/ids.ts';
+import type { Status } from '../fencing/emulated/commands.ts';
 import type { FreezableClock } from './freezable-clock.ts';
 import { blockOf, type Lun, wordsOf } from './lun.ts';
 import type { San } from './san.ts';

@@ -3,9 +3,10 @@
  * and what is healed at the end. All of it comes from the seed and from nothing that happens, so a
  * fault can be left out and the rest stays: that is how a failing script is shrunk.
  */
-import type { TargetOptions } from '../../src/fencing/devices/emulated/commands.ts';
+
 import type { Millis } from '../../src/lib/ids.ts';
 import { type Random, seededRandom } from '../../src/lib/random.ts';
+import type { TargetOptions } from '../fencing/emulated/commands.ts';
 import { FAULTS, type FaultName } from './faults.ts';
 import type { Sabotage } from './sabotage.ts';
 import { STORM, type StormFault } from './storm.ts';

@@ -137,7 +137,6 @@ function emulated(name: string, initiator: string, timeoutMs: Millis): OpenDevic
   const device = new EmulatedDevice({
     ...parseEmulated(name),
     initiator,
-    paths: ['a'],
     timeoutMs,
   });
   return withLife(device, null, async () => device.close());

@@ -45,18 +45,9 @@ const TIMEOUT_MS: Millis = 10_000;
  */
 export async function openSubject({ device, initiator }: SubjectOptions): Promise<Subject> {
   if (isEmulated(device)) {
-    const made = new EmulatedInitiator({
-      ...parseEmulated(device),
-      name: device,
-      initiator,
-      timeoutMs: TIMEOUT_MS,
-    });
-    return {
-      initiator: made,
-      path: null,
-      lend: (work) => work(),
-      release: () => made.close(),
-    };
+    const options = { ...parseEmulated(device), initiator, timeoutMs: TIMEOUT_MS };
+    const made = new EmulatedInitiator(device, options);
+    return { initiator: made, path: null, lend: (work) => work(), release: () => made.close() };
   }
   const disk = await findBlockDevice(device.startsWith('/') ? device : await byIdentity(device));
   if (disk.name.startsWith('nvme') || (await multipathMembers(disk)) !== null) {

@@ -9,12 +9,13 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { openFenceDevice } from '../../../src/fencing/devices/choose.ts';
 import { parseEmulated } from '../../../src/fencing/devices/emulated/address.ts';
-import { EmulatedDevice, EmulatedDisk } from '../../../src/fencing/devices/emulated/client.ts';
-import { DEFAULT_TARGET } from '../../../src/fencing/devices/emulated/commands.ts';
-import { DiskServer } from '../../../src/fencing/devices/emulated/server.ts';
+import { EmulatedDevice } from '../../../src/fencing/devices/emulated/client.ts';
 import { MAX_LINE_BYTES } from '../../../src/fencing/devices/emulated/wire.ts';
 import type { Clock } from '../../../src/lib/clock.ts';
 import { ask } from '../../contract/fence-device.ts';
+import { DEFAULT_TARGET } from '../emulated/commands.ts';
+import { EmulatedDisk } from '../emulated/disk.ts';
+import { DiskServer } from '../emulated/server.ts';
 
 const soon = () => AbortSignal.timeout(10_000);
 
@@ -60,9 +61,9 @@ function kept<T extends { close(): unknown }>(it: T): T {
 }
 
 const disk = (initiator: string) =>
-  kept(new EmulatedDisk({ address, lun: '0', initiator, path: 'a', timeoutMs: 10_000 }));
+  kept(new EmulatedDisk({ address, lun: '0', initiator, timeoutMs: 10_000 }));
 const device = (initiator: string) =>
-  kept(new EmulatedDevice({ address, lun: '0', initiator, paths: ['a'], timeoutMs: 10_000 }));
+  kept(new EmulatedDevice({ address, lun: '0', initiator, timeoutMs: 10_000 }));
 
 async function takenBy(initiator: string, key: bigint): Promise<EmulatedDevice> {
   const made = device(initiator);

@@ -3,13 +3,9 @@
  * attention.
  */
 import { describe, expect, it } from 'vitest';
-import {
-  DEFAULT_TARGET,
-  type ReserveOut,
-  type TargetOptions,
-} from '../../../src/fencing/devices/emulated/commands.ts';
-import { EmulatedTarget } from '../../../src/fencing/devices/emulated/target.ts';
 import type { ReservationType } from '../../../src/fencing/fence-device.ts';
+import { DEFAULT_TARGET, type ReserveOut, type TargetOptions } from '../emulated/commands.ts';
+import { EmulatedTarget } from '../emulated/target.ts';
 
 const [H, R, U] = ['holder', 'registrant', 'unregistered'];
 const KEYS: Readonly<Record<string, bigint>> = { [H]: 1n, [R]: 2n };

@@ -2,8 +2,9 @@
  * The same random service actions to two targets, and after each everything that can be seen: the
  * answer, who is told what, keys, reservation, generation, rights. Nothing is assumed of either.
  */
-import type { ReserveOut } from '../../../src/fencing/devices/emulated/commands.ts';
+
 import { seededRandom } from '../../../src/lib/random.ts';
+import type { ReserveOut } from '../emulated/commands.ts';
 import type { Bench, State } from './bench.ts';
 import { randomCommand } from './commands.ts';
 

@@ -3,8 +3,9 @@
  * misfortune may strike. Everything that is not bounded here may happen at any time and without
  * end.
  */
-import type { TargetOptions } from '../../../src/fencing/devices/emulated/commands.ts';
+
 import type { PathId, ReservationType } from '../../../src/fencing/fence-device.ts';
+import type { TargetOptions } from '../emulated/commands.ts';
 
 /** How often each may happen, 0 … 3. */
 export type Budget = {

@@ -1,8 +1,5 @@
 /** DESIGN §8, Defence: what the owner learns from its disk, and the little that it does. */
 import { describe, expect, it } from 'vitest';
-import { DEFAULT_TARGET, type ReserveOut } from '../../../src/fencing/devices/emulated/commands.ts';
-import { EmulatedTarget } from '../../../src/fencing/devices/emulated/target.ts';
-import { execute } from '../../../src/fencing/devices/emulated/verbs.ts';
 import type { PrCommand, PrReply } from '../../../src/fencing/fence-device.ts';
 import {
   beginDefence,
@@ -10,6 +7,9 @@ import {
   defend,
 } from '../../../src/fencing/protocol/defence.ts';
 import { packKey } from '../../../src/fencing/protocol/key.ts';
+import { DEFAULT_TARGET, type ReserveOut } from '../emulated/commands.ts';
+import { EmulatedTarget } from '../emulated/target.ts';
+import { execute } from '../emulated/verbs.ts';
 
 const key = (node: number, epoch: number) => packKey({ tag: 7, node, epoch });
 const MINE = key(2, 20);

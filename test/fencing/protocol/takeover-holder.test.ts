@@ -4,12 +4,12 @@
  * for a reset. Found by `../exploration`.
  */
 import { describe, expect, it } from 'vitest';
-import { DEFAULT_TARGET, type ReserveOut } from '../../../src/fencing/devices/emulated/commands.ts';
-import { EmulatedTarget } from '../../../src/fencing/devices/emulated/target.ts';
-import { execute } from '../../../src/fencing/devices/emulated/verbs.ts';
 import { packKey } from '../../../src/fencing/protocol/key.ts';
 import { begin, step } from '../../../src/fencing/protocol/takeover.ts';
 import type { TakeoverGoal, TakeoverState } from '../../../src/fencing/protocol/takeover-state.ts';
+import { DEFAULT_TARGET, type ReserveOut } from '../emulated/commands.ts';
+import { EmulatedTarget } from '../emulated/target.ts';
+import { execute } from '../emulated/verbs.ts';
 
 const key = (node: number, epoch: number) => packKey({ tag: 7, node, epoch });
 const GOAL: TakeoverGoal = {

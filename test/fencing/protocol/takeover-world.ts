@@ -10,12 +10,7 @@
  * Checked on the way: after a takeover returned, no write of an older epoch lands (P2), and who was
  * told that it holds the disk can write through each path unless somebody newer has come.
  */
-import {
-  DEFAULT_TARGET,
-  type TargetOptions,
-} from '../../../src/fencing/devices/emulated/commands.ts';
-import { EmulatedTarget } from '../../../src/fencing/devices/emulated/target.ts';
-import { execute } from '../../../src/fencing/devices/emulated/verbs.ts';
+
 import type { PathId, PrCommand, ReservationType } from '../../../src/fencing/fence-device.ts';
 import { packKey } from '../../../src/fencing/protocol/key.ts';
 import { begin, step } from '../../../src/fencing/protocol/takeover.ts';
@@ -26,6 +21,9 @@ import type {
 } from '../../../src/fencing/protocol/takeover-state.ts';
 import type { Epoch } from '../../../src/lib/ids.ts';
 import { type Random, seededRandom } from '../../../src/lib/random.ts';
+import { DEFAULT_TARGET, type TargetOptions } from '../emulated/commands.ts';
+import { EmulatedTarget } from '../emulated/target.ts';
+import { execute } from '../emulated/verbs.ts';
 
 export const TAG = 0x4846;
 

@@ -2,14 +2,12 @@
  * An initiator on the model of the target, and targets that misbehave: each fault is one sentence of
  * the standard that is broken, and nothing else.
  */
-import {
-  DEFAULT_TARGET,
-  type TargetOptions,
-} from '../../../src/fencing/devices/emulated/commands.ts';
-import { EmulatedTarget } from '../../../src/fencing/devices/emulated/target.ts';
-import { execute, word } from '../../../src/fencing/devices/emulated/verbs.ts';
+
 import type { PrCommand } from '../../../src/fencing/fence-device.ts';
 import type { Answer, Initiator, Verb, Who } from '../../../src/fencing/verify/words.ts';
+import { DEFAULT_TARGET, type TargetOptions } from '../emulated/commands.ts';
+import { EmulatedTarget } from '../emulated/target.ts';
+import { execute, word } from '../emulated/verbs.ts';
 
 export const IDENTITY = 'naa.6001405000000001';
 const BLOCK = 7;

@@ -17,7 +17,7 @@ export const DISKS: readonly SystemMutant[] = [
   },
   {
     name: 'register-and-ignore',
-    file: 'src/fencing/devices/emulated/verbs.ts',
+    file: 'test/fencing/emulated/verbs.ts',
     find: "        action: 'register',\n        key: command.current,",
     replace: "        action: 'register-and-ignore',\n        key: command.current,",
     breaks: 'DESIGN §8: REGISTER compares and swaps, it never ignores the key that is there',

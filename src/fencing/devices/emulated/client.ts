@@ -1,194 +1,107 @@
 /**
- * The two sides of an initiator of an emulated disk: `EmulatedDevice` fences, `EmulatedDisk` reads
- * and writes.
+ * The client of an emulated disk. It lets a cluster run without a SAN and without privileges.
  *
- * The fencing of a node and the application on it share one I_T nexus per path, as they do on a
- * real machine, where the kernel owns it: the application may write exactly when its node holds the
- * disk. That is why both are given the same `initiator`.
- *
- * Reference: port `fence-device.ts`; DESIGN §8.
+ * It connects on demand, also after a connection broke. It never repeats a request.
+ * The disk itself is a test double in a process of its own: `test/fencing/emulated`.
  */
+import { connect, type Socket } from 'node:net';
 import { HoldfastError } from '../../../lib/error.ts';
 import type { Millis } from '../../../lib/ids.ts';
-import type {
-  FenceCapabilities,
-  FenceDevice,
-  PathId,
-  PrCommand,
-  PrReply,
-} from '../../fence-device.ts';
-import { DiskConnection, type LeaderClient } from './connection.ts';
-import { BLOCK_BYTES, type Operation } from './wire.ts';
+import { lines } from '../../../system/lines.ts';
+import type { FenceCapabilities, FenceDevice, PrCommand, PrReply } from '../../fence-device.ts';
+import { decodeLine, type NoAnswer, PendingRequests } from '../../json-lines.ts';
+import { type EmulatedAddress, toSocket } from './address.ts';
+import { type DiskAnswer, diskAnswerSchema, MAX_LINE_BYTES, type Operation } from './wire.ts';
 
-export type InitiatorOptions = {
-  /** `/PATH` or `HOST:PORT` of the disk's server. */
-  readonly address: string;
-  readonly lun: string;
-  /** Name of the node: the initiator port. */
+export type EmulatedOptions = EmulatedAddress & {
+  /** The initiator port. A node and its application use the same name, so they share one I_T nexus. */
   readonly initiator: string;
-  /** Target ports: one path, and one nexus, each. */
-  readonly paths: readonly PathId[];
   readonly timeoutMs: Millis;
 };
 
-/** As often as the sd driver of Linux and more: each unit attention is told once. */
-const MAX_ATTENTIONS = 8;
+/** An emulated disk has one path. */
+export const EMULATED_PATH = 'a';
 
 export class EmulatedDevice implements FenceDevice {
-  readonly #options: InitiatorOptions;
-  readonly #connection: DiskConnection;
+  readonly #options: EmulatedOptions;
+  readonly #pending = new PendingRequests<DiskAnswer>();
+  #socket: Socket | null = null;
+  #closed = false;
 
-  constructor(options: InitiatorOptions) {
+  constructor(options: EmulatedOptions) {
     this.#options = options;
-    this.#connection = new DiskConnection(options);
   }
 
-  /** @throws HoldfastError DISK_IDENTITY_MISMATCH, DISK_PATHS_LOST, DISK_NOT_FOUND */
   async identity(signal: AbortSignal): Promise<string> {
-    const found = new Set<string>();
-    for (const path of this.#options.paths) {
-      const answer = await this.#ask(path, { kind: 'identity' }, signal);
-      if (answer.kind !== 'identity') throw lost(answer, this.#options);
-      found.add(answer.identity);
-    }
-    const [identity] = found;
-    if (identity === undefined || found.size > 1) {
-      throw new HoldfastError('DISK_IDENTITY_MISMATCH', { found: [...found] });
-    }
-    return identity;
+    const answer = await this.request({ kind: 'identity' }, signal);
+    if (answer.kind !== 'identity') throw this.errorOf(answer);
+    return answer.identity;
   }
 
-  async paths(): Promise<readonly PathId[]> {
-    return this.#options.paths;
+  async paths(): Promise<readonly string[]> {
+    return [EMULATED_PATH];
   }
 
   async execute(command: PrCommand, signal: AbortSignal): Promise<PrReply> {
-    const answer = await this.#ask(command.path, { kind: 'reserve', command }, signal);
+    const answer = await this.request({ kind: 'reserve', command }, signal);
     if (answer.kind === 'reply') return answer.reply;
     return { kind: answer.kind === 'timeout' ? 'timeout' : 'path-lost', path: command.path };
   }
 
-  /** @throws HoldfastError DISK_PATHS_LOST, DISK_NOT_FOUND */
   async capabilities(signal: AbortSignal): Promise<FenceCapabilities> {
-    for (const path of this.#options.paths) {
-      const answer = await this.#ask(path, { kind: 'capabilities' }, signal);
-      if (answer.kind === 'capabilities') return answer.capabilities;
-    }
-    throw new HoldfastError('DISK_PATHS_LOST', { device: this.#options.address });
+    const answer = await this.request({ kind: 'capabilities' }, signal);
+    if (answer.kind !== 'capabilities') throw this.errorOf(answer);
+    return answer.capabilities;
   }
 
-  /** @throws HoldfastError DISK_PATHS_LOST, DISK_NOT_FOUND */
   async probe(signal: AbortSignal): Promise<{ readonly durationMs: Millis }> {
     const begunMs = performance.now();
-    for (const path of this.#options.paths) {
-      const answer = await this.#ask(path, { kind: 'read', block: 0 }, signal);
-      // Refused by a reservation or told of an attention: the path brought an answer of the disk.
-      const reached = answer.kind === 'data' || answer.kind === 'failed';
-      if (!reached || (answer.kind === 'failed' && answer.reason === 'no-such-lun')) {
-        throw lost(answer, this.#options);
-      }
-    }
+    const answer = await this.request({ kind: 'read', block: 0 }, signal);
+    // A reservation conflict or a unit attention also shows that the path works.
+    const refused = answer.kind === 'failed' && answer.reason !== 'no-such-lun';
+    if (answer.kind !== 'data' && !refused) throw this.errorOf(answer);
     return { durationMs: performance.now() - begunMs };
   }
 
-  close(): void {
-    this.#connection.close();
+  async close(): Promise<void> {
+    this.#closed = true;
+    this.#socket?.destroy();
+    this.#pending.loseAll();
   }
 
-  #ask(path: PathId, operation: Operation, signal: AbortSignal): Promise<LeaderClient> {
-    const { initiator, timeoutMs } = this.#options;
+  async request(operation: Operation, signal: AbortSignal): Promise<DiskAnswer | NoAnswer> {
+    if (this.#closed) return { kind: 'path-lost' };
+    const { lun, initiator, timeoutMs } = this.#options;
+    const request = { lun, nexus: `${initiator}:${EMULATED_PATH}`, operation };
     const bound = AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]);
-    return this.#connection.request(nexusOf(initiator, path), operation, bound);
-  }
-}
-
-export type EmulatedDiskOptions = Omit<InitiatorOptions, 'paths'> & {
-  /** The path that data takes. */
-  readonly path: PathId;
-};
-
-/**
- * What an application sees of the disk: blocks of `BLOCK_BYTES`, and a flush that makes them
- * durable.
- */
-export class EmulatedDisk {
-  readonly #options: EmulatedDiskOptions;
-  readonly #connection: DiskConnection;
-
-  constructor(options: EmulatedDiskOptions) {
-    this.#options = options;
-    this.#connection = new DiskConnection(options);
+    return await this.#pending.send(request, (line) => this.#open().write(line), bound);
   }
 
-  /** A block that was never written is empty (length 0). @throws HoldfastError as `writeBlock` */
-  async readBlock(block: number, signal: AbortSignal): Promise<Buffer> {
-    const answer = await this.#ask({ kind: 'read', block }, signal);
-    if (answer.kind !== 'data') throw refused(answer, this.#options, block);
-    return answer.data;
+  /** The error for a request that did not reach the disk. */
+  errorOf(answer: DiskAnswer | NoAnswer): HoldfastError {
+    const { address, lun } = this.#options;
+    const missing = answer.kind === 'failed' && answer.reason === 'no-such-lun';
+    return new HoldfastError(missing ? 'DISK_NOT_FOUND' : 'DISK_PATHS_LOST', { address, lun });
   }
 
-  /**
-   * Accepted and carried out, but durable only after `flush`. Shorter data is padded with zeros.
-   *
-   * @throws HoldfastError RESERVATION_CONFLICT (nothing was written), DISK_WRITE_ABORTED (nothing was
-   *   written), DISK_PATHS_LOST (unknown whether it was)
-   * @throws RangeError behind the end of the disk
-   */
-  async writeBlock(block: number, bytes: Uint8Array, signal: AbortSignal): Promise<void> {
-    if (bytes.length > BLOCK_BYTES) throw new RangeError(`a block has ${BLOCK_BYTES} bytes`);
-    const data = Buffer.alloc(BLOCK_BYTES);
-    data.set(bytes);
-    const answer = await this.#ask({ kind: 'write', block, data }, signal);
-    if (answer.kind !== 'done') throw refused(answer, this.#options, block);
-  }
-
-  /** Everything that was written before is durable. @throws HoldfastError as `writeBlock` */
-  async flush(signal: AbortSignal): Promise<void> {
-    const answer = await this.#ask({ kind: 'flush' }, signal);
-    if (answer.kind !== 'done') throw refused(answer, this.#options, null);
-  }
-
-  close(): void {
-    this.#connection.close();
-  }
-
-  /**
-   * A unit attention means "not executed": the driver repeats the command, as the kernel's does.
-   */
-  async #ask(operation: Operation, signal: AbortSignal): Promise<LeaderClient> {
-    const { initiator, path, timeoutMs } = this.#options;
-    const bound = AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]);
-    let answer: LeaderClient = { kind: 'timeout' };
-    for (let attempt = 0; attempt <= MAX_ATTENTIONS; attempt += 1) {
-      answer = await this.#connection.request(nexusOf(initiator, path), operation, bound);
-      if (answer.kind !== 'failed' || answer.reason !== 'unit-attention') return answer;
+  #open(): Socket {
+    if (this.#socket === null) {
+      this.#socket = connect(toSocket(this.#options.address));
+      void this.#receive(this.#socket);
     }
-    return answer;
+    return this.#socket;
+  }
+
+  async #receive(socket: Socket): Promise<void> {
+    try {
+      for await (const line of lines(socket, 4 * MAX_LINE_BYTES)) {
+        const { id, answer } = decodeLine(line);
+        this.#pending.settle(id, diskAnswerSchema.parse(answer));
+      }
+    } catch {
+      // The connection broke, or a line was garbled. Leaving the loop has destroyed the socket.
+    }
+    this.#socket = null;
+    this.#pending.loseAll();
   }
 }
-
-function nexusOf(initiator: string, path: PathId): string {
-  return `${initiator}:${path}`;
-}
-
-function lost(answer: LeaderClient, { address, lun }: ConnectionFacts): HoldfastError {
-  const missing = answer.kind === 'failed' && answer.reason === 'no-such-lun';
-  return new HoldfastError(missing ? 'DISK_NOT_FOUND' : 'DISK_PATHS_LOST', { address, lun });
-}
-
-function refused(answer: LeaderClient, facts: ConnectionFacts, block: number | null): Error {
-  if (answer.kind !== 'failed') return lost(answer, facts);
-  const { address, lun } = facts;
-  switch (answer.reason) {
-    case 'reservation-conflict':
-      return new HoldfastError('RESERVATION_CONFLICT', { address, lun, block });
-    case 'aborted':
-      return new HoldfastError('DISK_WRITE_ABORTED', { address, lun, block });
-    case 'out-of-range':
-      return new RangeError(`the disk ${address}#${lun} has no block ${block}`);
-    default:
-      return lost(answer, facts);
-  }
-}
-
-type ConnectionFacts = { readonly address: string; readonly lun: string };

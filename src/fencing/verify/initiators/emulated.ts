@@ -3,36 +3,31 @@
  * as a whole. It has the opcodes that the emulated target has, and loses its path by closing its
  * connection.
  */
-import type { Millis } from '../../../lib/ids.ts';
-import { DiskConnection } from '../../devices/emulated/connection.ts';
+import {
+  EMULATED_PATH,
+  EmulatedDevice,
+  type EmulatedOptions,
+} from '../../devices/emulated/client.ts';
 import { BLOCK_BYTES, type Operation } from '../../devices/emulated/wire.ts';
 import type { WriteOpcode } from '../../devices/scsi/media-commands.ts';
-import type { PrCommand } from '../../fence-device.ts';
 import type { Answer, Initiator, Verb } from '../words.ts';
 import { WriteStream } from '../write-stream.ts';
 
-export type EmulatedInitiatorOptions = {
-  readonly name: string;
-  readonly address: string;
-  readonly lun: string;
-  readonly initiator: string;
-  readonly timeoutMs: Millis;
-};
-
 const BLOCK = 1;
-const PATH = 'a';
+/** A block that was never written is empty. It is written back as zeros. */
+const ZEROS = Buffer.alloc(BLOCK_BYTES).toString('base64');
 const WRITES: readonly WriteOpcode[] = ['WRITE (10)', 'WRITE (16)'];
 
 export class EmulatedInitiator implements Initiator {
   readonly name: string;
-  readonly #options: EmulatedInitiatorOptions;
-  #connection: DiskConnection | null;
+  readonly #options: EmulatedOptions;
+  #connection: EmulatedDevice | null;
   #stream: WriteStream | null = null;
 
-  constructor(options: EmulatedInitiatorOptions) {
-    this.name = options.name;
+  constructor(name: string, options: EmulatedOptions) {
+    this.name = name;
     this.#options = options;
-    this.#connection = new DiskConnection(options);
+    this.#connection = new EmulatedDevice(options);
   }
 
   async ask(verb: Verb, signal: AbortSignal): Promise<Answer> {
@@ -40,55 +35,52 @@ export class EmulatedInitiator implements Initiator {
       case 'register-others':
         return { kind: 'not-supported' };
       case 'regain-path':
-        this.#connection ??= new DiskConnection(this.#options);
+        this.#connection ??= new EmulatedDevice(this.#options);
         return { kind: 'good' };
       case 'lose-path':
-        this.#connection?.close();
+        await this.#connection?.close();
         this.#connection = null;
         return { kind: 'good' };
       case 'end-writes':
         return (await this.#stream?.end()) ?? { kind: 'writes', good: 0, last: 'good' };
       case 'begin-writes': {
         await this.#stream?.end();
-        const write = () => this.#send(writeOf(verb.data), signal);
+        const write = () => this.#send({ kind: 'write', block: BLOCK, data: verb.data }, signal);
         this.#stream = new WriteStream([write, write], async () => {});
         return await this.#stream.begun();
       }
       case 'write': {
         if (verb.opcode === 'SYNCHRONIZE CACHE (10)') return this.#send({ kind: 'flush' }, signal);
         if (!WRITES.includes(verb.opcode)) return { kind: 'not-supported' };
-        return await this.#send(writeOf(verb.data), signal);
+        return await this.#send({ kind: 'write', block: BLOCK, data: verb.data }, signal);
       }
       case 'read':
         return await this.#send({ kind: 'read', block: BLOCK }, signal);
       case 'identity':
       case 'capabilities':
         return await this.#send({ kind: verb.kind }, signal);
-      default:
-        return await this.#send(
-          { kind: 'reserve', command: { ...verb, path: PATH } as PrCommand },
-          signal,
-        );
+      default: {
+        const command = { ...verb, path: EMULATED_PATH };
+        return await this.#send({ kind: 'reserve', command }, signal);
+      }
     }
   }
 
   async close(): Promise<void> {
     await this.#stream?.end();
-    this.#connection?.close();
+    await this.#connection?.close();
   }
 
   async #send(operation: Operation, signal: AbortSignal): Promise<Answer> {
     if (this.#connection === null) return { kind: 'path-lost' };
-    const bound = AbortSignal.any([signal, AbortSignal.timeout(this.#options.timeoutMs)]);
-    const nexus = `${this.#options.initiator}:${PATH}`;
-    const answer = await this.#connection.request(nexus, operation, bound);
+    const answer = await this.#connection.request(operation, signal);
     switch (answer.kind) {
       case 'reply': {
         const { path: _, ...reply } = answer.reply;
         return reply as Answer;
       }
       case 'data':
-        return { kind: 'data', data: whole(answer.data) };
+        return { kind: 'data', data: answer.data || ZEROS };
       case 'done':
         return { kind: 'good' };
       case 'failed': {
@@ -100,13 +92,4 @@ export class EmulatedInitiator implements Initiator {
         return answer;
     }
   }
-}
-
-function writeOf(data: string): Operation {
-  return { kind: 'write', block: BLOCK, data: Buffer.from(data, 'base64') };
-}
-
-/** A block that nobody wrote is empty; written back it is zeros. */
-function whole(data: Buffer): string {
-  return (data.length === 0 ? Buffer.alloc(BLOCK_BYTES) : data).toString('base64');
 }

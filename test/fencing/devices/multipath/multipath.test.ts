@@ -6,9 +6,6 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
-import { DEFAULT_TARGET } from '../../../../src/fencing/devices/emulated/commands.ts';
-import { EmulatedTarget } from '../../../../src/fencing/devices/emulated/target.ts';
-import { execute, word } from '../../../../src/fencing/devices/emulated/verbs.ts';
 import { MultipathDisk } from '../../../../src/fencing/devices/multipath/multipath-disk.ts';
 import type { PathCommands } from '../../../../src/fencing/devices/real-disk.ts';
 import { Fence, type Held } from '../../../../src/fencing/fence.ts';
@@ -22,6 +19,9 @@ import {
   FENCE_DEVICE_CONTRACT,
   type FenceLab,
 } from '../../../contract/fence-device.ts';
+import { DEFAULT_TARGET } from '../../emulated/commands.ts';
+import { EmulatedTarget } from '../../emulated/target.ts';
+import { execute, word } from '../../emulated/verbs.ts';
 
 const IDENTITY = 'naa.1';
 const soon = () => AbortSignal.timeout(10_000);

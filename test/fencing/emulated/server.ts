@@ -1,25 +1,24 @@
 /**
- * A process' worth of emulated disks on a socket: several initiators, the same reservations for
- * all, enforced where real ones are enforced, outside of every node that could be wrong about
- * itself.
+ * Serves emulated disks on a socket. Like real storage, it enforces reservations outside of every node.
  *
- * The intuition: a write of a frozen client sits in a socket buffer until it thaws, is read here
- * then, and meets whatever reservation is in force by then. A write that was accepted waits
- * `writeDelayMs` before it lands, so that there is something in flight to abort.
+ * A write of a frozen client meets the reservation that is in force when the write arrives. An accepted write waits
+ * `writeDelayMs` before it lands, so that a takeover has a write to abort.
  *
- * It authenticates nobody: it is for the demo and for tests, on one machine. Reference: DESIGN §8.
+ * The server has no authentication. It is for the demonstration and for tests.
  */
 import { open, readFile, rename } from 'node:fs/promises';
 import { createServer, type Server, type Socket } from 'node:net';
-import type { Clock } from '../../../lib/clock.ts';
-import { HoldfastError } from '../../../lib/error.ts';
-import type { Millis } from '../../../lib/ids.ts';
-import { toSocket } from './address.ts';
+import { toSocket } from '../../../src/fencing/devices/emulated/address.ts';
+import { type DiskAnswer, MAX_LINE_BYTES } from '../../../src/fencing/devices/emulated/wire.ts';
+import { decodeLine, encodeLine } from '../../../src/fencing/json-lines.ts';
+import type { Clock } from '../../../src/lib/clock.ts';
+import { HoldfastError } from '../../../src/lib/error.ts';
+import type { Millis } from '../../../src/lib/ids.ts';
+import { lines } from '../../../src/system/lines.ts';
 import type { Status, TargetImage, TargetOptions } from './commands.ts';
-import { Lines } from './lines.ts';
+import { type Request, requestSchema } from './request.ts';
 import { EmulatedTarget } from './target.ts';
 import { execute, word } from './verbs.ts';
-import { type Answer, decodeRequest, encode, MAX_LINE_BYTES, type Request } from './wire.ts';
 
 export type DiskServerOptions = {
   /** `/PATH` of a Unix socket or `HOST:PORT`; port 0 takes a free one. */
@@ -58,7 +57,7 @@ export class DiskServer {
     for (const [lun, options] of Object.entries(this.#options.disks)) {
       this.#targets.set(lun, new EmulatedTarget(options, images[lun]));
     }
-    const server = createServer((socket) => this.#serve(socket));
+    const server = createServer((socket) => void this.#serve(socket));
     this.#server = server;
     await new Promise<void>((resolve, reject) => {
       server.once('error', reject);
@@ -83,41 +82,37 @@ export class DiskServer {
     return this.#targets.get(lun) ?? null;
   }
 
-  #serve(socket: Socket): void {
-    const lines = new Lines(MAX_LINE_BYTES);
-    let atWork = 0;
+  async #serve(socket: Socket): Promise<void> {
+    const atWork = new Set<Promise<void>>();
     this.#sockets.add(socket);
-    socket.on('close', () => this.#sockets.delete(socket));
     socket.on('error', () => socket.destroy());
-    const answer = async (line: string): Promise<void> => {
-      try {
-        const request = decodeRequest(line);
-        const response = encode({ id: request.id, answer: await this.#perform(request) });
-        if (!socket.destroyed) socket.write(response);
-        // It asks and never reads the answers: it is cut off before they fill the memory.
-        if (socket.writableLength > MAX_UNREAD_BYTES) socket.destroy();
-      } catch (error) {
-        // A garbled frame, or a disk that cannot be saved: either way no answer may be trusted.
-        socket.destroy(error instanceof Error ? error : undefined);
+    try {
+      for await (const line of lines(socket, MAX_LINE_BYTES)) {
+        if (this.#stopped.signal.aborted) break;
+        const work: Promise<void> = this.#answer(socket, line).finally(() => atWork.delete(work));
+        atWork.add(work);
+        if (atWork.size >= MAX_AT_WORK) await Promise.race(atWork);
       }
-      atWork -= 1;
-      if (atWork < MAX_AT_WORK) socket.resume();
-    };
-    socket.on('data', (chunk: Buffer) => {
-      const complete = lines.push(chunk);
-      if (complete === null) {
-        socket.destroy();
-        return;
-      }
-      for (const line of complete) {
-        atWork += 1;
-        void answer(line);
-      }
-      if (atWork >= MAX_AT_WORK) socket.pause();
-    });
+    } catch {
+      // The connection broke, or a line was too long. Leaving the loop has destroyed the socket.
+    }
+    this.#sockets.delete(socket);
   }
 
-  async #perform({ lun, nexus, operation }: Request): Promise<Answer> {
+  async #answer(socket: Socket, line: string): Promise<void> {
+    try {
+      const request = requestSchema.parse(decodeLine(line));
+      const response = encodeLine({ id: request.id, answer: await this.#perform(request) });
+      if (!socket.destroyed) socket.write(response);
+      // A client that never reads its answers must not fill the memory.
+      if (socket.writableLength > MAX_UNREAD_BYTES) socket.destroy();
+    } catch {
+      // The request was garbled, or the image could not be saved. No answer would be true.
+      socket.destroy();
+    }
+  }
+
+  async #perform({ lun, nexus, operation }: Request): Promise<DiskAnswer> {
     const target = this.#targets.get(lun);
     if (target === undefined) return { kind: 'failed', reason: 'no-such-lun' };
     switch (operation.kind) {
@@ -140,12 +135,11 @@ export class DiskServer {
         if (operation.block >= this.#options.blocks) return OUT_OF_RANGE;
         const read = target.read(nexus, operation.block);
         if (typeof read === 'string' || 'check' in read) return failed(read);
-        return { kind: 'data', data: Buffer.from(read.data ?? '', 'base64') };
+        return { kind: 'data', data: read.data ?? '' };
       }
       case 'write': {
         if (operation.block >= this.#options.blocks) return OUT_OF_RANGE;
-        const data = operation.data.toString('base64');
-        const task = target.submitWrite(nexus, operation.block, data);
+        const task = target.submitWrite(nexus, operation.block, operation.data);
         if (typeof task === 'string' || 'check' in task) return failed(task);
         const { writeDelayMs, clock } = this.#options;
         if (writeDelayMs > 0) await clock.after(writeDelayMs, this.#stopped.signal);
@@ -196,9 +190,9 @@ export class DiskServer {
   }
 }
 
-const OUT_OF_RANGE: Answer = { kind: 'failed', reason: 'out-of-range' };
+const OUT_OF_RANGE: DiskAnswer = { kind: 'failed', reason: 'out-of-range' };
 
-function failed(status: Status): Answer {
+function failed(status: Status): DiskAnswer {
   const reason = word(status);
   return { kind: 'failed', reason: reason === 'good' ? 'not-supported' : reason };
 }

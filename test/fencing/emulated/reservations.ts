@@ -5,7 +5,7 @@
  *
  * Reference: SPC-4 §5.13.1 table 65 (commands), table 66 (PR OUT), §5.13.10 (holder); SBC-3 §4.17.
  */
-import type { ReservationKey, ReservationType } from '../../fence-device.ts';
+import type { ReservationKey, ReservationType } from '../../../src/fencing/fence-device.ts';
 
 /** I_T nexus: one initiator port logged in to one target port. */
 export type Nexus = string;

@@ -3,7 +3,7 @@
  * simulation and the tests of the protocol all speak to the target through it. It adds nothing of
  * its own.
  */
-import type { PathId, PrCommand, PrReply } from '../../fence-device.ts';
+import type { PathId, PrCommand, PrReply } from '../../../src/fencing/fence-device.ts';
 import type { ReserveOut, Status } from './commands.ts';
 import type { EmulatedTarget } from './target.ts';
 

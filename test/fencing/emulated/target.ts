@@ -14,7 +14,7 @@
  *
  * Reference: SPC-4 §5.13 (persistent reservations), SAM-5 §5.8.7 (unit attentions), SBC-3 §4.17.
  */
-import type { ReservationKey, ReservationType } from '../../fence-device.ts';
+import type { ReservationKey, ReservationType } from '../../../src/fencing/fence-device.ts';
 import type {
   Capabilities,
   IllegalRequest,
