@@ -38,7 +38,7 @@ export async function main(options: MainOptions): Promise<void> {
   const config = await loadConfig(options.configPath, options.overrides, (fault) =>
     warnings.push(`${fault.code}: ${fault.detail}`),
   );
-  const { sabotage, log } = config;
+  const { log } = config;
   const logger = createLogger({
     level: log?.level ?? 'info',
     file: options.logFile ?? log?.file ?? null,
@@ -58,7 +58,6 @@ export async function main(options: MainOptions): Promise<void> {
   };
   process.on('uncaughtException', crash);
   process.on('unhandledRejection', crash);
-  if (sabotage.length > 0) logger.error('SABOTAGED for a test: promises are broken', { sabotage });
   void lockFileMaps().then((locked) => logger.info('code locked in memory', { ...locked }));
   const { startDaemon } = await import('./node/daemon.ts');
   const { createOperatorServer } = await import('./operator/server.ts');

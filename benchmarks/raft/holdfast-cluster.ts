@@ -117,7 +117,6 @@ export class HoldfastCluster implements Contender {
         interconnects: INTERCONNECTS,
         members,
         groups: [],
-        sabotage: [],
       };
       const setup: MemberSetup = { config, door: assertDefined(this.#doors[i], 'door') };
       await writeFile(this.#path(i, 'setup.json'), JSON.stringify(setup));

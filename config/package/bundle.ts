@@ -73,10 +73,17 @@ export type Bundle = {
   readonly outDirectory: string;
   /** Whose sources: this checkout's, or another's that uses the same packages. */
   readonly source?: string;
+  /** Further plugins for esbuild. */
+  readonly plugins?: readonly Plugin[];
 };
 
 /** Builds into `outDirectory`, which is emptied first. `version` is what the program says of itself. */
-export async function bundle({ version, outDirectory, source = root }: Bundle): Promise<void> {
+export async function bundle({
+  version,
+  outDirectory,
+  source = root,
+  plugins = [],
+}: Bundle): Promise<void> {
   rmSync(outDirectory, { recursive: true, force: true });
   await build({
     absWorkingDir: source,
@@ -94,7 +101,7 @@ export async function bundle({ version, outDirectory, source = root }: Bundle): 
     banner: { js: BANNER },
     define: { HOLDFAST_BUNDLED_VERSION: JSON.stringify(version) },
     external: [DATABASE_BINDING, 'koffi'],
-    plugins: [databaseBinding, lazyBuiltins],
+    plugins: [databaseBinding, lazyBuiltins, ...plugins],
   });
   chmodSync(join(outDirectory, 'holdfast.js'), 0o755);
   // Without it Node reads each file twice: first as what it is not.

@@ -55,7 +55,6 @@ export type RunOptions = {
   readonly dataDirectory?: string | undefined;
   readonly logFile?: string | undefined;
   readonly trace?: string | undefined;
-  readonly sabotage?: readonly string[] | undefined;
 };
 
 /** What `src/main.ts` is called with; it stands above this layer and is handed in. */
@@ -81,11 +80,6 @@ export async function run(
   daemon: LoadDaemon,
 ): Promise<void> {
   try {
-    const { SABOTAGES } = await import('../config/types.ts');
-    const sabotage = SABOTAGES.filter((each) => options.sabotage?.includes(each));
-    if (sabotage.length !== (options.sabotage?.length ?? 0)) {
-      throw new HoldfastError('USAGE', { detail: `--sabotage is one of ${SABOTAGES.join(', ')}` });
-    }
     const { over, overridesOf } = await import('../config/environment.ts');
     const entry = await daemon();
     const { config: configPath, node, dataDirectory, logFile, trace } = options;
@@ -93,7 +87,7 @@ export async function run(
       configPath,
       ...(logFile === undefined ? {} : { logFile }),
       ...(trace === undefined ? {} : { tracePath: trace }),
-      overrides: over({ node, dataDirectory, socketPath, sabotage }, overridesOf(process.env)),
+      overrides: over({ node, dataDirectory, socketPath }, overridesOf(process.env)),
     });
   } catch (error) {
     if (context.json) context.printJson(problemOf(error));

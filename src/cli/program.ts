@@ -58,7 +58,6 @@ function addLocal(program: Command, act: Act, daemon: LoadDaemon): void {
     .option('--data-directory <path>', 'in place of `data-directory:`')
     .option('--log-file <path>', 'in place of stderr')
     .option('--trace <path>', 'write every event there, for replay')
-    .option('--sabotage <mechanism...>', 'test only: switch a mechanism off')
     .action(async (options: RunOptions) => {
       const globals = program.opts<GlobalOptions>();
       const { run } = await import('./local.ts');

@@ -23,7 +23,7 @@ import {
 } from './schema.ts';
 import { readPart } from './shape.ts';
 import { readConfigText, Source } from './source.ts';
-import type { LogConfig, NodeConfig, Sabotage } from './types.ts';
+import type { LogConfig, NodeConfig } from './types.ts';
 import { Uses } from './uses.ts';
 
 /** What a command line may say in place of the file. */
@@ -34,7 +34,6 @@ export type ConfigOverrides = {
   readonly dataDirectory?: string | undefined;
   readonly socketPath?: string | undefined;
   readonly logLevel?: LogConfig['level'] | undefined;
-  readonly sabotage?: readonly Sabotage[] | undefined;
 };
 
 export type CheckedConfig = {
@@ -120,7 +119,6 @@ function readFile(source: Source, overrides: ConfigOverrides): NodeConfig | null
     interconnects: file.interconnects,
     members,
     groups,
-    sabotage: overrides.sabotage ?? [],
     ...(file.invited ? { invited: true } : {}),
     ...(log === undefined ? {} : { log }),
     ...(watchdog === undefined ? {} : { watchdog }),

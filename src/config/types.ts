@@ -82,8 +82,6 @@ export type NodeConfig = {
   readonly invited?: boolean;
   /** Defined by the first leader when the cluster does not know them yet. */
   readonly groups: readonly GroupDefinition[];
-  /** Test only: mechanisms switched off so that a checker must report the harm. */
-  readonly sabotage: readonly Sabotage[];
   /** Fed by the guardian as long as it keeps its promise, else the machine is reset. */
   readonly watchdog?: { readonly device: string; readonly timeoutMs: Millis } | undefined;
   /** Missing: level `info` to stderr, no trace. */
@@ -95,6 +93,3 @@ export type NodeConfig = {
   /** Missing: nobody is told. */
   readonly notifications?: readonly NotificationConfig[];
 };
-
-export const SABOTAGES = ['fence', 'lease', 'guardian', 'fsync', 'epoch'] as const;
-export type Sabotage = (typeof SABOTAGES)[number];

@@ -4,7 +4,6 @@
  */
 import type { ResourceDefinition } from '../cluster/definition.ts';
 import type { Clock } from '../lib/clock.ts';
-import type { Millis } from '../lib/ids.ts';
 import type { PacketFilter } from '../system/network/packet-filter.ts';
 import type { ActionContext, ResourceAgent } from './agent.ts';
 import { ApplicationAgent } from './agents/application.ts';
@@ -29,18 +28,15 @@ export type RegistryOptions = {
   readonly disk: ResourceAgent;
   /** The device under which this node may write to a disk that it has taken. */
   readonly deviceOf: (disk: ResourceDefinition, context: ActionContext) => Promise<string>;
-  /** Only where no guardian opens the packet filter: the monotonic end of the group's lease. */
-  readonly openUntil?: (context: ActionContext) => Millis;
 };
 
 export function createAgents(options: RegistryOptions): ReadonlyMap<string, ResourceAgent> {
-  const { clock, filter, logDirectory, log, disk, deviceOf, openUntil } = options;
-  const lease = openUntil === undefined ? {} : { openUntil };
+  const { clock, filter, logDirectory, log, disk, deviceOf } = options;
   return new Map<string, ResourceAgent>([
     ['disk', disk],
     ['filesystem', new FilesystemAgent({ clock, deviceOf })],
     ['virtual-mac', new VirtualMacAgent({ clock, log })],
-    ['floating-ip', new FloatingIpAgent({ clock, filter, log, ...lease })],
+    ['floating-ip', new FloatingIpAgent({ clock, filter, log })],
     ['route', new RouteAgent()],
     ['application', new ApplicationAgent({ clock, logDirectory })],
     ['systemd', new SystemdAgent({ clock })],

@@ -352,10 +352,10 @@ describe('run', () => {
     expect(stderr).toContain('lab.yaml:33:17: error NO_JOURNAL');
   });
 
-  it('refuses to sabotage what is no mechanism', async () => {
-    const { code, stderr } = await holdfast(['run', '--config', 'x', '--sabotage', 'gravity']);
+  it('has no option that switches a mechanism off', async () => {
+    const { code, stderr } = await holdfast(['run', '--config', 'x', '--sabotage', 'fence']);
     expect(code).toBe(2);
-    expect(stderr).toContain('fence, lease, guardian, fsync, epoch');
+    expect(stderr).toContain('--sabotage');
   });
 });
 

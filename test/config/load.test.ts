@@ -89,7 +89,6 @@ describe('loadConfig', () => {
       node: 'node2',
       dataDirectory: '/tmp/d',
       socketPath: '/tmp/s',
-      sabotage: ['fence'],
     } as const;
     expect(await loadConfig(file, overrides)).toMatchObject(overrides);
   });

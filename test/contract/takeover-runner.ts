@@ -15,7 +15,7 @@ const looked = await openFenceDevice({ device, initiator: 'unused' });
 const identity = await looked.identity(signal);
 await looked.close();
 
-const agent = createDiskAgent({ initiator: 'unused', sabotage: { fence: false } });
+const agent = createDiskAgent({ initiator: 'unused' });
 const definition = {
   name: 'disk',
   type: 'disk',

@@ -54,7 +54,7 @@ export type FailoverLabOptions = {
 
 export type Owner = { readonly id: number; readonly node: string; readonly epoch: number };
 
-/** What is broken by the laboratory itself. */
+/** The laboratory breaks these itself. Any other sabotage X runs the daemons with the mutant `no-X`. */
 const NOT_OF_THE_DAEMON = ['fsync', 'watchdog'];
 const FORM_LIMIT_MS = 240_000;
 export const FAILOVER_LIMIT_MS = 120_000;
@@ -125,9 +125,10 @@ export class FailoverLab {
       peerIds,
     );
     const ofDaemon = sabotage !== undefined && !NOT_OF_THE_DAEMON.includes(sabotage);
-    const broken = ofDaemon ? ` --sabotage ${sabotage}` : '';
-    const run = lab.kind === 'kernel' ? bundledCommand(await bundledProgram()) : daemonCommand;
-    const command = `${options.before ?? ''} ${run}${broken}`.trimStart();
+    const mutant = ofDaemon ? `no-${sabotage}` : undefined;
+    const isBundled = lab.kind === 'kernel' || ofDaemon;
+    const run = isBundled ? bundledCommand(await bundledProgram(mutant)) : daemonCommand;
+    const command = `${options.before ?? ''} ${run}`.trimStart();
     const cluster = new LabCluster(lab, { config, command });
     const all = new FailoverLab(lab, cluster, stamps ? 1 : 2);
     try {

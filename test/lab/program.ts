@@ -14,25 +14,41 @@ import {
   statSync,
 } from 'node:fs';
 import { join } from 'node:path';
+import type { Plugin } from 'esbuild';
 import { bundle, packageVersion } from '../../config/package/bundle.ts';
+import { mutatedFiles } from '../mutants/catalogue.ts';
 import { repositoryRoot } from './kernel/index.ts';
 
 /** Named after their contents, so that a laboratory that runs keeps its own. */
 const programs = join(repositoryRoot, 'node_modules/.cache/holdfast-lab-programs');
 const KEPT_MS = 24 * 3_600_000;
 
-let program: Promise<string> | null = null;
+const built = new Map<string | undefined, Promise<string>>();
 
-/** The path of its `holdfast.js`; built when it is first asked for. */
-export function bundledProgram(): Promise<string> {
-  program ??= build();
+/** The path of its `holdfast.js`, built on first use. A mutant goes into daemon and guardian alike. */
+export function bundledProgram(mutant?: string): Promise<string> {
+  const program = built.get(mutant) ?? build(mutant === undefined ? [] : [mutantPlugin(mutant)]);
+  built.set(mutant, program);
   return program;
 }
 
-async function build(): Promise<string> {
+function mutantPlugin(name: string): Plugin {
+  const files = mutatedFiles(name);
+  return {
+    name: 'mutant',
+    setup({ onLoad }) {
+      onLoad({ filter: /[.]ts$/ }, ({ path }) => {
+        const contents = files.get(path);
+        return contents === undefined ? undefined : { contents, loader: 'ts' };
+      });
+    },
+  };
+}
+
+async function build(plugins: readonly Plugin[]): Promise<string> {
   const building = join(programs, `building-${process.pid}`);
   mkdirSync(programs, { recursive: true });
-  await bundle({ version: packageVersion(), outDirectory: building });
+  await bundle({ version: packageVersion(), outDirectory: building, plugins });
   const hash = createHash('sha256');
   for (const file of ['holdfast.js', 'guardian.js'])
     hash.update(readFileSync(join(building, file)));

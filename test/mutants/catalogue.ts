@@ -2,9 +2,13 @@
  * All mutants, by the part of the system that they break, each part with the tests that may be asked
  * beside the designated ones.
  */
+import { readFileSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
 import { CONTROLS } from './controls.ts';
-import type { Mutant } from './mutant.ts';
+import { type Mutant, mutated } from './mutant.ts';
 import { RAFT } from './raft/index.ts';
+import { SYSTEM } from './system/index.ts';
+import { editsOf } from './system/system-mutant.ts';
 
 export type Area = {
   readonly name: string;
@@ -24,8 +28,16 @@ export const AREAS: readonly Area[] = [
   },
 ];
 
-/** Also finds the controls, which belong to no area. */
-export function mutantNamed(name: string): Mutant | null {
-  const all = [...AREAS.flatMap(({ mutants }) => mutants), ...CONTROLS];
-  return all.find((mutant) => mutant.name === name) ?? null;
+/** The changed text of each file that a mutant edits, by absolute path. Throws if it does not fit. */
+export function mutatedFiles(name: string): ReadonlyMap<string, string> {
+  const all = [...AREAS.flatMap(({ mutants }) => mutants), ...CONTROLS, ...SYSTEM.flatMap(editsOf)];
+  const files = new Map<string, string>();
+  for (const edit of all.filter((one) => one.name === name)) {
+    const path = fileURLToPath(new URL(`../../${edit.file}`, import.meta.url));
+    const mutation = mutated(files.get(path) ?? readFileSync(path, 'utf8'), edit);
+    if (mutation.kind === 'misfit') throw new Error(mutation.why);
+    files.set(path, mutation.text);
+  }
+  if (files.size === 0) throw new Error(`no mutant is called ${name}`);
+  return files;
 }

@@ -20,7 +20,7 @@ export type Mutant = {
   /** Exact text, found once in the file. */
   readonly find: string;
   readonly replace: string;
-  /** The rule that is broken, with its section. */
+  /** The rule that is broken, with its section in the Raft paper, the thesis or `src/README.md`. */
   readonly breaks: string;
   readonly caughtBy: TestName;
 };

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { AREAS, type Area } from './catalogue.ts';
+import { AREAS, type Area, mutatedFiles } from './catalogue.ts';
 import { CONTROLS, ENDLESS, HARMLESS, UNREADABLE } from './controls.ts';
 import { faultOf, faultsOfDesignatedTests, hunt, type Verdict } from './hunt.ts';
 import { type Mutant, mutated } from './mutant.ts';
@@ -41,6 +41,7 @@ describe('the catalogue', () => {
     expect(mutant.file).toMatch(/^(src|test\/fencing\/emulated)\//);
     expect(mutant.within).toBeLessThanOrEqual(60);
     for (const edit of editsOf(mutant)) await textWith(edit);
+    expect(mutatedFiles(mutant.name).size).toBeGreaterThan(0);
   });
 
   test('no two mutants have one name, or do the same', async () => {

@@ -387,18 +387,6 @@ function submit(command: Command): void {
   driver.request('operator', () => driver.submit(command, cluster.clock.now() + 1_000));
 }
 
-describe('a mechanism that is switched off is missed', () => {
-  it('without leases, two nodes show the address of a group', async () => {
-    // Nobody looks at the disk meanwhile: a fenced owner that sees it in time is silent without a lease.
-    const { resources, ...group } = groupNamed('g', ['node1']);
-    const unseen = resources.map((resource) => ({ ...resource, monitorIntervalMs: 60_000 }));
-    await boot({ sabotage: ['lease'], groups: [{ ...group, resources: unseen }] });
-    for (const over of INTERCONNECTS) cluster.cut('node1', over, true);
-    await cluster.clock.until(() => cluster.stage.violations.length > 0, 20_000);
-    expect(cluster.stage.violations).not.toEqual([]);
-  });
-});
-
 /** Its disk is full: what it writes waits until there is room. */
 describe('an owner whose log cannot be written', () => {
   const NO_ROOM_MS = 60_000;

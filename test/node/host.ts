@@ -192,14 +192,12 @@ export class Host {
 
   #agent(clock: FreezableClock): StageAgent {
     const { stage } = this.#cluster;
-    const { sabotage } = this.#cluster.configOf(this.name);
     return new StageAgent({
       stage,
       clock,
       node: this.name,
       behaviour: () => this.behaviour,
-      noFence: sabotage.includes('fence'),
-      unguarded: sabotage.includes('guardian') || sabotage.includes('lease'),
+      noFence: this.#cluster.noFence,
     });
   }
 

@@ -8,7 +8,7 @@
  */
 import type { GroupDefinition, Member, ResourceDefinition } from '../../src/cluster/definition.ts';
 import { defaultTimes } from '../../src/config/times.ts';
-import type { NodeConfig, Sabotage } from '../../src/config/types.ts';
+import type { NodeConfig } from '../../src/config/types.ts';
 import type { GuardianEvidence } from '../../src/guardian/messages.ts';
 import { seededRandom } from '../../src/lib/random.ts';
 import type { DriverNews } from '../../src/node/driver-news.ts';
@@ -49,7 +49,8 @@ export type MemoryClusterOptions = {
   /** Machines that are there and no members: they do not run before somebody starts them. */
   readonly spare?: number;
   readonly groups?: readonly GroupDefinition[];
-  readonly sabotage?: readonly Sabotage[];
+  /** For a control: a takeover leaves the former owner's key on the stage's disk. */
+  readonly noFence?: boolean;
   readonly seed?: number;
   /** Entries between two snapshots; few, so that snapshots are sent and restored. */
   readonly compactEvery?: number;
@@ -87,6 +88,10 @@ export class MemoryCluster {
       addresses: { ic1: `10.1.0.${i + 1}:7100`, ic2: `10.2.0.${i + 1}:7100` },
     }));
     this.hosts = names.map((name) => new Host(this, name));
+  }
+
+  get noFence(): boolean {
+    return this.#options.noFence ?? false;
   }
 
   get groups(): readonly GroupDefinition[] {
@@ -132,7 +137,6 @@ export class MemoryCluster {
       members: invited ? this.#machines : this.#machines.slice(0, this.#options.nodes),
       invited,
       groups: this.groups,
-      sabotage: this.#options.sabotage ?? [],
     };
   }
 

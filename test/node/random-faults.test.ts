@@ -5,7 +5,8 @@
  * HOLDFAST_SEEDS: how many (default 120). HOLDFAST_FIRST_SEED: where to begin. HOLDFAST_LONG=1: 3000.
  */
 import { describe, expect, it } from 'vitest';
-import { SABOTAGES, type Sabotage } from '../../src/config/types.ts';
+import { callWithMutant } from '../mutants/call.ts';
+import { firstHarm, isolateOwner } from './controls.ts';
 import { type RunOutcome, randomRun } from './random-run.ts';
 
 const LONG = process.env['HOLDFAST_LONG'] === '1';
@@ -13,8 +14,7 @@ const SEEDS = Number(process.env['HOLDFAST_SEEDS'] ?? (LONG ? 3_000 : 120));
 const FIRST = Number(process.env['HOLDFAST_FIRST_SEED'] ?? 1);
 const BATCH = 20;
 const BATCH_LIMIT_MS = 600_000;
-/** Within so many seeds a missing mechanism shows. */
-const CONTROL_SEEDS = 12;
+const CONTROLS_FILE = 'test/node/controls.ts';
 
 function story({ seed, broken, log }: RunOutcome): string {
   return [`seed ${seed}`, ...broken, ...log.slice(-200)].join('\n');
@@ -64,19 +64,21 @@ describe('one seed has one history', () => {
   );
 });
 
-describe('a mechanism that is switched off is missed', () => {
-  // `fsync` is no part of a daemon's decisions: the ledger's tests miss it.
-  it.each(SABOTAGES.filter((one) => one !== 'fsync'))(
-    'without %s',
-    async (sabotage: Sabotage) => {
-      const reported: string[] = [];
-      for (let seed = 1; seed <= CONTROL_SEEDS && reported.length === 0; seed += 1) {
-        reported.push(...(await randomRun({ seed, sabotage: [sabotage] })).broken);
-      }
-      expect(reported.join('\n')).toMatch(sabotage === 'fence' ? /write|writable/ : / on .* and /);
-    },
-    BATCH_LIMIT_MS,
-  );
+describe('a mechanism that is switched off is missed', { timeout: BATCH_LIMIT_MS }, () => {
+  it('without the fence', async () => {
+    expect(await firstHarm({ noFence: true })).toMatch(/write|writable/);
+  });
+
+  it.each(['no-lease', 'no-guardian', 'no-epoch'])('with the mutant %s', async (mutant) => {
+    expect(await callWithMutant(mutant, CONTROLS_FILE, firstHarm)).toMatch(/ on .* and /);
+  });
+
+  it('without leases, two nodes show the address of a group', async () => {
+    expect(await isolateOwner()).toEqual({ served: true, crashes: [], violations: [] });
+    const harmed = await callWithMutant('no-lease', CONTROLS_FILE, isolateOwner);
+    expect(harmed).toMatchObject({ served: true, crashes: [] });
+    expect(harmed.violations).not.toEqual([]);
+  });
 });
 
 /** Every event of every node, in order: a number for all of it, and the last lines for the reader. */

@@ -2,7 +2,6 @@
  * One random history of a cluster in memory, from a seed: first anything may happen and nothing may
  * break, then everything is healed and every group must be served again. Answers with what broke.
  */
-import type { Sabotage } from '../../src/config/types.ts';
 import { seededRandom } from '../../src/lib/random.ts';
 import { Invariants } from './invariants.ts';
 import { groupNamed, MemoryCluster } from './memory-cluster.ts';
@@ -18,7 +17,7 @@ export type RunOutcome = {
 
 export type RunOptions = {
   readonly seed: number;
-  readonly sabotage?: readonly Sabotage[];
+  readonly noFence?: boolean;
   /** Members come and go, too. */
   readonly members?: boolean;
   readonly trace?: (line: string) => void;
@@ -31,7 +30,7 @@ const CALM_MS = 1_500;
 
 export async function randomRun({
   seed,
-  sabotage,
+  noFence = false,
   members = false,
   trace,
 }: RunOptions): Promise<RunOutcome> {
@@ -42,7 +41,7 @@ export async function randomRun({
   const compactEvery = random.below(2) === 0 ? 2_000 : 3 + random.below(30);
   const spare = members ? 1 + random.below(3) : 0;
   const options = { nodes, spare, groups, seed, compactEvery };
-  const cluster = new MemoryCluster({ ...options, sabotage: sabotage ?? [] });
+  const cluster = new MemoryCluster({ ...options, noFence });
   cluster.traced = trace ?? null;
   const invariants = new Invariants(cluster);
   const nemesis = new Nemesis(cluster, random, { members });

@@ -43,13 +43,10 @@ export type StageAgentOptions = {
   readonly node: string;
   readonly behaviour: () => Behaviour;
   readonly noFence: boolean;
-  /** Test only: what a sabotaged guardian would have held to the lease stays open. */
-  readonly unguarded: boolean;
 };
 
 const STOP_MS = 3;
 const STUBBORN_MS = 9_000;
-const UNGUARDED_MS = 3_600_000;
 
 export class StageAgent implements ResourceAgent {
   readonly #options: StageAgentOptions;
@@ -182,11 +179,8 @@ export class StageAgent implements ResourceAgent {
   }
 
   #show(definition: ResourceDefinition, context: ActionContext): void {
-    const { stage, node, clock, unguarded } = this.#options;
+    const { stage, node } = this.#options;
     const what = keyOf(definition, context);
-    if (unguarded && definition.type === 'floating-ip') {
-      stage.open(what, node, clock.now() + UNGUARDED_MS);
-    }
     stage.show(what, node);
   }
 

@@ -17,6 +17,8 @@ import { DEFAULT_TARGET } from '../fencing/emulated/commands.ts';
 import { EmulatedDisk } from '../fencing/emulated/disk.ts';
 import { DiskServer } from '../fencing/emulated/server.ts';
 import { execute } from '../fencing/emulated/verbs.ts';
+import { callWithMutant } from '../mutants/call.ts';
+import { startAndMonitor } from './disk-control.ts';
 
 const CLUSTER = 'cluster-of-the-test';
 let server: DiskServer;
@@ -42,8 +44,8 @@ afterEach(async () => {
   await server.stop();
 });
 
-function agentOf(initiator: string, fence = false): ResourceAgent {
-  return createDiskAgent({ initiator, sabotage: { fence } });
+function agentOf(initiator: string): ResourceAgent {
+  return createDiskAgent({ initiator });
 }
 
 function definition(parameters: Readonly<Record<string, Parameter>> = {}, name = 'data') {
@@ -101,7 +103,7 @@ describe('the disk agent', () => {
           signal.onabort = () => reject(new HoldfastError('DISK_PATH_SLOW', {}));
         }),
     });
-    const agent = createDiskAgent({ initiator: 'node1', sabotage: { fence: false }, open });
+    const agent = createDiskAgent({ initiator: 'node1', open });
     const fitness = agent.fitness(definition(), context(1, 1));
     await hangs;
     expect(await agent.start(definition(), context(1, 1))).toMatchObject({ status: 0 });
@@ -133,7 +135,7 @@ describe('the disk agent', () => {
     const dropPages = async () => void story.push(`dropped with ${registered()} keys`);
     const idle = Object.assign(new IdleProof([]), { dropPages });
     const proveIdle = async () => success(idle);
-    const agent = createDiskAgent({ initiator: 'node1', sabotage: { fence: false }, proveIdle });
+    const agent = createDiskAgent({ initiator: 'node1', proveIdle });
     expect(await agent.start(definition(), context(1, 1))).toMatchObject({ status: 0 });
     expect(story).toEqual(['dropped with 0 keys', 'dropped with 1 keys']);
   });
@@ -150,7 +152,7 @@ describe('the disk agent', () => {
       return { ...device, execute };
     };
     const agent = createDiskAgent({
-      ...{ initiator: 'node1', sabotage: { fence: false }, open },
+      ...{ initiator: 'node1', open },
       proveIdle: () => found.promise,
     });
     const outcome = agent.start(definition(), context(1, 1));
@@ -170,7 +172,7 @@ describe('the disk agent', () => {
       };
       return { ...device, capabilities };
     };
-    const agent = createDiskAgent({ initiator: 'node1', sabotage: { fence: false }, open });
+    const agent = createDiskAgent({ initiator: 'node1', open });
     await agent.fitness(definition(), context(1, 1));
     expect(asked).toBe(1);
     expect(await agent.start(definition(), context(1, 1))).toMatchObject({ status: 0 });
@@ -270,11 +272,16 @@ describe('the disk agent', () => {
     expect(code(await agent.start(definition(), late))).toBe('TAKEOVER_TIMED_OUT');
   });
 
-  it('sabotaged, it starts without the disk, and the old owner still writes', async () => {
+  it('control: without the fence it starts, and the old owner still writes', async () => {
     await agentOf('node1').start(definition(), context(1, 1));
-    const agent = agentOf('node2', true);
-    expect(await agent.start(definition(), context(2, 2))).toMatchObject({ status: 0 });
-    expect(await agent.monitor(definition(), context(2, 2))).toMatchObject({ status: 0 });
+    const outcomes = await callWithMutant(
+      'no-fence',
+      'test/resources/disk-control.ts',
+      startAndMonitor,
+      definition(),
+      context(2, 2),
+    );
+    expect(outcomes).toMatchObject([{ status: 0 }, { status: 0 }]);
     expect(await writeAs('node1')).toBe('good');
   });
 
@@ -301,7 +308,6 @@ describe('the disk agent', () => {
     };
     const agent = createDiskAgent({
       initiator: 'node1',
-      sabotage: { fence: false },
       open: async (choice) => ({
         ...(await openFenceDevice(choice)),
         blockDevices: [{ path: '/dev/sdx', name: 'sdx', rdev: 1 }],

@@ -218,7 +218,7 @@ export class AddressAgent extends SimulatedAgent {
   protected async up({ name }: ResourceDefinition, context: ActionContext): Promise<Outcome> {
     this.options.kernel.addresses.set(`${context.group}/${name}`, context.epoch);
     this.options.shown(context.group);
-    if (this.options.sabotage.has('guardian') || this.options.sabotage.has('forget-address')) {
+    if (this.options.sabotage.has('forget-address')) {
       // Nobody holds the filter to the lease, so the agent opens it for good.
       this.options.kernel.open(`${context.group}/${name}`, Number.MAX_SAFE_INTEGER);
     }

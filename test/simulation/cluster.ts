@@ -23,7 +23,7 @@ import { epochOf, Lun } from './lun.ts';
 import { Machine } from './machine.ts';
 import type { Mount } from './mount.ts';
 import { SimulatedNetwork } from './network.ts';
-import { ofProduction, type Sabotage } from './sabotage.ts';
+import type { Sabotage } from './sabotage.ts';
 import { San } from './san.ts';
 import { Score } from './score.ts';
 import type { Setting } from './script.ts';
@@ -164,7 +164,6 @@ export class Cluster {
       members,
       ...joined,
       groups: isFounder ? options.groups.map((group, i) => groupOf(group, this.#wanted(i))) : [],
-      sabotage: ofProduction(this.sabotage),
     };
     this.#configs.set(node, config);
     return config;

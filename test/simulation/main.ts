@@ -103,7 +103,9 @@ function commandFor(seed: number): string {
   const rest = kept.flatMap((name) =>
     values[name] === undefined ? [] : [`--${name} ${values[name]}`],
   );
-  return ['npm run sim --', `--seed ${seed}`, ...rest].join(' ');
+  const mutant = process.env['HOLDFAST_MUTANT'];
+  const before = mutant === undefined ? [] : [`HOLDFAST_MUTANT=${mutant}`];
+  return [...before, 'npm run sim --', `--seed ${seed}`, ...rest].join(' ');
 }
 
 async function tell(script: Script, outcome: Outcome): Promise<void> {

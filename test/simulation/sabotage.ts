@@ -1,10 +1,10 @@
 /**
- * Mechanisms that can be switched off, so that a checker must report the harm. The first ones are
- * production's own switches, the others are made here, around production code.
+ * Parts of the simulated world that a control can break, so that a checker must report the harm.
+ * Mutants break production's own mechanisms: see `test/mutants/system/mechanisms.ts`.
  */
-import { type Sabotage as OfProduction, SABOTAGES } from '../../src/config/types.ts';
-
-export const SIMULATED = [
+export const ALL_SABOTAGES = [
+  /** The application acknowledges a record before it is on the disk. */
+  'fsync',
   /** Synced writes of the log are gone after a power loss. */
   'log-forgets',
   /** What is written to a full disk of the log is acknowledged. */
@@ -17,16 +17,8 @@ export const SIMULATED = [
   'forget-address',
   /** Keys are registered over whatever key was there. */
   'register-and-ignore',
-  /** A takeover takes keys away and aborts nothing. */
-  'abort',
   /** Owners believe in leases that are longer than those that leaders reckon with. */
   'long-lease',
 ] as const;
 
-export type Sabotage = OfProduction | (typeof SIMULATED)[number];
-
-export const ALL_SABOTAGES: readonly Sabotage[] = [...SABOTAGES, ...SIMULATED];
-
-export function ofProduction(all: ReadonlySet<Sabotage>): readonly OfProduction[] {
-  return SABOTAGES.filter((one) => all.has(one));
-}
+export type Sabotage = (typeof ALL_SABOTAGES)[number];

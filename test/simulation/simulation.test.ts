@@ -8,12 +8,13 @@ import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { callWithMutant } from '../mutants/call.ts';
+import { seekHarm, shrinkAndPlay } from './controls.ts';
 import { FAULTS } from './faults.ts';
 import { type Outcome, play } from './run.ts';
 import type { Sabotage } from './sabotage.ts';
-import { type ScenarioName, scenarioScript } from './scenarios.ts';
+import type { ScenarioName } from './scenarios.ts';
 import { type Script, scriptOf } from './script.ts';
-import { shrink } from './shrink.ts';
 
 const LONG = process.env['HOLDFAST_LONG'] === '1';
 const SEEDS = Number(process.env['HOLDFAST_SEEDS'] ?? (LONG ? 2_000 : 24));
@@ -91,12 +92,14 @@ function readScript(file: string): Script {
 }
 
 /** What is switched off, the rules that may speak, and what shows it in one of its first seeds. */
+const MUTANTS: readonly (readonly [string, RegExp, ScenarioName])[] = [
+  ['no-fence', /one writer|late write/, 'silenced owners'],
+  ['preempt-without-abort', /late write/, 'writes'],
+  ['no-lease', /lease|one answer|one application/, 'silenced owners'],
+  ['no-epoch', /lease|one answer|one application/, 'silenced owners'],
+  ['no-guardian', /lease|one answer|one application/, 'silenced owners'],
+];
 const CONTROLS: readonly (readonly [Sabotage, RegExp, ScenarioName])[] = [
-  ['fence', /one writer|late write/, 'silenced owners'],
-  ['abort', /late write/, 'writes'],
-  ['lease', /lease|one answer|one application/, 'silenced owners'],
-  ['epoch', /lease|one answer|one application/, 'silenced owners'],
-  ['guardian', /lease|one answer|one application/, 'silenced owners'],
   ['forget-address', /lease|one answer/, 'silenced owners'],
   ['long-lease', /lease|one answer|one application/, 'silenced owners'],
   ['log-forgets', /Raft|one owner|one state|epochs grow/, 'forgetful voters'],
@@ -108,20 +111,22 @@ const targetForgets = ({ setting }: Script): boolean =>
   setting.groups.every(({ target }) => target.aptpl === false);
 const any = (): boolean => true;
 
-/** Another draw of the world may move the moment to a neighbour. */
-const WITHIN = 12;
+const CONTROLS_FILE = 'test/simulation/controls.ts';
 
 describe('with a mechanism switched off', () => {
+  it.each(MUTANTS)(
+    'a checker reports the harm of the mutant %s',
+    async (mutant, rule, scenario) => {
+      const broken = await callWithMutant(mutant, CONTROLS_FILE, seekHarm, scenario, rule.source);
+      expect(broken).toMatch(rule);
+    },
+    LIMIT_MS,
+  );
+
   it.each(CONTROLS)(
     'a checker reports the harm of %s',
     async (sabotage, rule, scenario) => {
-      const rules: string[] = [];
-      for (let seed = 1; seed <= WITHIN && !rule.test(rules.join()); seed += 1) {
-        const script = { ...scenarioScript(scenario, seed), sabotage: [sabotage] };
-        const { violations } = await play({ script });
-        rules.push(...violations.map((violation) => violation.rule));
-      }
-      expect(rules.join()).toMatch(rule);
+      expect(await seekHarm(scenario, rule.source, [sabotage])).toMatch(rule);
     },
     LIMIT_MS,
   );
@@ -150,13 +155,10 @@ describe('with a mechanism switched off', () => {
   it(
     'a failing script is shrunk to few faults that still break the same rule',
     async () => {
-      const script: Script = { ...scriptOf({ seed: 1 }), sabotage: ['fence'] };
-      const { violations } = await play({ script });
-      const rule = violations[0]?.rule ?? '';
-      const small = await shrink({ script, rule, maxAttempts: 60 });
-      expect(small.script.strikes.length).toBeLessThan(script.strikes.length / 2);
-      const again = await play({ script: small.script });
-      expect(again.violations.map((violation) => violation.rule)).toContain(rule);
+      const script = scriptOf({ seed: 1 });
+      const small = await callWithMutant('no-fence', CONTROLS_FILE, shrinkAndPlay, script);
+      expect(small.strikes).toBeLessThan(script.strikes.length / 2);
+      expect(small.stillBroken).toContain(small.rule);
     },
     LIMIT_MS,
   );

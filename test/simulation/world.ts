@@ -84,10 +84,6 @@ function diskAgent({ machine, kernel, clock, random }: Omit<Parts, 'mesh' | 'gua
   const { san, sabotage } = cluster;
   const agent = createDiskAgent({
     initiator: name,
-    sabotage: {
-      fence: sabotage.has('fence'),
-      omit: sabotage.has('abort') ? ['abort', 'reset'] : [],
-    },
     clock,
     open: async ({ device }) => {
       const lun = cluster.lun(String(device).replace(/^.*#/, ''));

@@ -100,7 +100,6 @@ export class Leader {
       now: () => options.world.clock.now(),
       state: options.state,
       send: options.send,
-      grantAnyEpoch: config.sabotage.includes('epoch'),
     });
   }
 

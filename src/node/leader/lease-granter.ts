@@ -21,8 +21,6 @@ export type LeaseGranterOptions = {
   readonly now: () => Millis;
   readonly state: () => ClusterState;
   readonly send: (message: ControlMessage) => void;
-  /** Test only: leases for any epoch, so that a checker must report two owners. */
-  readonly grantAnyEpoch: boolean;
 };
 
 type Waits = NonNullable<(ControlMessage & { readonly kind: 'lease-round-reply' })['waits']>;
@@ -81,9 +79,8 @@ export class LeaseGranter {
   }
 
   #refusals(question: LeaseQuestion): readonly LeaseRefusal[] {
-    const { ledger, state, grantAnyEpoch, leads } = this.#options;
+    const { ledger, state, leads } = this.#options;
     if (!leads()) return refuseAll(question);
-    if (grantAnyEpoch) return [];
     return subjectsOf(question).flatMap(([group, epoch]) => {
       const may = ledger.mayGrant(group, epoch, state(), question.from);
       return may.ok ? [] : { group, ...may.error };

@@ -31,8 +31,6 @@ export type ExecutorOptions = {
   readonly agents: ReadonlyMap<string, ResourceAgent>;
   readonly newestEpoch: (group: GroupId) => Epoch;
   readonly done: (action: Action, end: ActionEnd) => void;
-  /** Test only: an executor that does not refuse old epochs must be caught by the checkers. */
-  readonly acceptOldEpochs: boolean;
 };
 
 /** `over`: whoever asked for the action has its answer, or waits no longer. */
@@ -113,7 +111,7 @@ export class Executor {
   ): Promise<Outcome> {
     const { group, epoch, definition, verb } = action;
     const newest = this.#options.newestEpoch(group);
-    if (!isStop(verb) && verb !== 'suspend' && epoch < newest && !this.#options.acceptOldEpochs) {
+    if (!isStop(verb) && verb !== 'suspend' && epoch < newest) {
       return failed('STALE_EPOCH', `${verb} for epoch ${epoch}, but ${newest} is committed`);
     }
     // It waited for its turn, and by then nobody wanted it any more.

@@ -61,7 +61,6 @@ export class LocalGroups {
       clock,
       agents,
       newestEpoch: (group) => options.state().groups[group]?.epoch ?? 0,
-      acceptOldEpochs: options.config.sabotage.includes('epoch'),
       done: ({ group, epoch, definition, verb }, end) =>
         options.post({ kind: 'action-done', group, epoch, resource: definition.name, verb, end }),
     });
@@ -326,12 +325,6 @@ export class LocalGroups {
       renew: (until) => this.#rounds.renew(name, group.epoch, until),
       requestLease: (requestId) => this.#rounds.ask(name, group.epoch, requestId),
       effect: (owned, effect) => this.#effect(owned, effect),
-      sabotage: {
-        // Behind the epoch stands the lease, and would hide that the epoch is missing.
-        lease: config.sabotage.includes('lease') || config.sabotage.includes('epoch'),
-        guardian: config.sabotage.includes('guardian'),
-        epoch: config.sabotage.includes('epoch'),
-      },
     };
   }
 

@@ -39,12 +39,6 @@ export type OwnedGroupOptions = {
   readonly renew: (until: Deadlines) => number;
   readonly requestLease: (requestId: number) => void;
   readonly effect: (group: OwnedGroup, effect: Exclude<RunEffect, { kind: 'lease' }>) => void;
-  /** Test only. */
-  readonly sabotage: {
-    readonly lease: boolean;
-    readonly guardian: boolean;
-    readonly epoch: boolean;
-  };
 };
 
 /** Addresses first, then applications, then mounts: what clients see goes first. */
@@ -119,7 +113,6 @@ export class OwnedGroup {
   }
 
   step(event: RunEvent, now: Millis): void {
-    if (this.#options.sabotage.epoch && tellsOfNewerEpoch(event)) return;
     for (const effect of this.run.step(event, now)) this.#perform(effect, now);
     this.#extend(now);
     // What started, early or not, has something to undo that was not known before (a pid, a device).
@@ -174,14 +167,12 @@ export class OwnedGroup {
   }
 
   #leaseEffect(effect: LeaseEffect, now: Millis): void {
-    const { sabotage } = this.#options;
     switch (effect.kind) {
       case 'request':
         this.#options.requestLease(effect.requestId);
         break;
       case 'arm':
         this.#arm(effect, effect.requestId);
-        if (sabotage.guardian) this.lease({ kind: 'armed', requestId: effect.requestId }, now);
         break;
       case 'serve':
         this.step({ kind: 'lease', state: 'serve' }, now);
@@ -190,12 +181,11 @@ export class OwnedGroup {
         this.step({ kind: 'lease', state: 'resume' }, now);
         break;
       case 'suspend':
-        if (sabotage.lease) break;
         this.#extended = false;
         this.step({ kind: 'lease', state: 'suspend' }, now);
         break;
       case 'lost':
-        if (!sabotage.lease) this.step({ kind: 'lease', state: 'lost' }, now);
+        this.step({ kind: 'lease', state: 'lost' }, now);
         break;
     }
   }
@@ -212,11 +202,9 @@ export class OwnedGroup {
   }
 
   #arm({ serveUntilMs, downByMs }: Deadlines, leaseRequest: number | null): void {
-    const { sabotage, context, secret, publishTo, guardian } = this.#options;
+    const { context, secret, publishTo, guardian } = this.#options;
     this.#armed = { serveUntilMs, downByMs };
-    if (sabotage.guardian) return;
-    const forever = sabotage.lease ? 3_600_000 : 0;
-    const until = { serveUntilMs: serveUntilMs + forever, downByMs: downByMs + forever };
+    const until = { serveUntilMs, downByMs };
     const teardown = this.#teardown();
     const text = JSON.stringify(teardown);
     if (text === this.#toldTeardown) {
@@ -281,9 +269,4 @@ export class OwnedGroup {
 
 function addressesIn(teardown: readonly Teardown[]): readonly string[] {
   return teardown.flatMap((item) => (item.kind === 'block-address' ? [item.address] : []));
-}
-
-/** The log says so, or the newer key on the disk. */
-function tellsOfNewerEpoch(event: RunEvent): boolean {
-  return event.kind === 'superseded' || (event.kind === 'broken' && event.code === 'DISK_FENCED');
 }

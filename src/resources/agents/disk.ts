@@ -26,7 +26,6 @@ import {
   whoHoldsStill,
 } from '../../fencing/idle-proof.ts';
 import { clusterTag, packKey } from '../../fencing/protocol/key.ts';
-import type { TakeoverRule } from '../../fencing/protocol/takeover-state.ts';
 import { type Clock, WITHDRAWN } from '../../lib/clock.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Epoch, Millis } from '../../lib/ids.ts';
@@ -44,11 +43,6 @@ import { whereabouts } from './disk-whereabouts.ts';
 export type DiskAgentOptions = {
   /** Name of this node's initiator port on emulated disks. */
   readonly initiator: string;
-  /**
-   * Tests only: `fence` starts without taking the disk over, so that a checker must report the
-   * harm.
-   */
-  readonly sabotage: { readonly fence: boolean; readonly omit?: readonly TakeoverRule[] };
   readonly clock?: Clock;
   /** How a disk is opened, and how this node proves that it holds nothing of it. */
   readonly open?: (choice: DeviceChoice) => Promise<OpenDevice>;
@@ -60,7 +54,7 @@ export type DiskAgentOptions = {
 };
 
 /** What this node took, by group and resource. */
-type Taken = { readonly epoch: Epoch; readonly device: OpenDevice; readonly held: Held | null };
+type Taken = { readonly epoch: Epoch; readonly device: OpenDevice; readonly held: Held };
 
 /** Of the stop timeout. */
 const LETTING_GO = 0.8;
@@ -169,10 +163,6 @@ class DiskAgent {
     this.#looks.get(nameOf(definition, context))?.abort();
     return await this.#withDisk(definition, context, async (parameters, device) => {
       const taken = nameOf(definition, context);
-      if (this.#options.sabotage.fence) {
-        this.#taken.set(taken, { epoch: context.epoch, device, held: null });
-        return { ...OK, detail: 'sabotage: the disk was not fenced' };
-      }
       // Beside the first questions to the disk; nothing is changed there before it is through.
       const proving = this.#makeIdle(device);
       proving.catch(() => {}); // heard below
@@ -193,7 +183,6 @@ class DiskAgent {
           lastEpoch: Math.max(context.lastEpoch, context.epoch),
           volatileReservations: parameters.volatileReservations,
           acceptLateWrites: parameters.acceptLateWrites,
-          omit: this.#options.sabotage.omit ?? [],
           signal: context.signal,
         });
         const proof = await proving;
@@ -283,7 +272,6 @@ class DiskAgent {
   }
 
   async #defend(taken: Taken, signal: AbortSignal): Promise<Outcome> {
-    if (taken.held === null) return OK;
     return verdictOutcome(
       await this.#fence.defend({ device: taken.device, held: taken.held, signal }),
     );

@@ -7,7 +7,7 @@
  * takes the rules away when the whole group is down.
  *
  * Who opens the filter: the guardian, each time it acknowledges a lease. `start` and `resume` wait for
- * that. (`openUntil` opens it from here and is for nodes without a guardian.)
+ * that.
  *
  * A duplicate probe runs while the disk is taken over. An answer is told and not waited for: in a
  * failover it comes from an owner that has just lost its lease.
@@ -49,8 +49,6 @@ export type FloatingIpOptions = {
   readonly clock: Clock;
   readonly filter: PacketFilter;
   readonly log: (line: string) => void;
-  /** Monotonic end of the group's lease, for a node on which no guardian opens the filter. */
-  readonly openUntil?: (context: ActionContext) => Millis;
   /** How often the wire is asked whether somebody else has the address too. */
   readonly aloneEveryMs?: Millis;
 };
@@ -283,9 +281,8 @@ export class FloatingIpAgent implements ResourceAgent {
   }
 
   async #waitUntilLive(definition: ResourceDefinition, context: ActionContext): Promise<void> {
-    const { clock, filter, openUntil } = this.#options;
+    const { clock, filter } = this.#options;
     const address = requiredText(definition, 'address');
-    if (openUntil !== undefined) await filter.open([address], openUntil(context));
     const untilMs = clock.now() + definition.startTimeoutMs * 0.8;
     let pauseMs = LOOK_AFTER_MS;
     while (!(await filter.isLive(address))) {

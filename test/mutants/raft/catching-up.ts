@@ -11,7 +11,7 @@ export const CATCHING_UP: readonly Mutant[] = [
     file: sending,
     find: '  if (bulk.chunks >= CHUNKS_PER_HEARTBEAT) return false;\n',
     replace: '',
-    breaks: 'DESIGN §5: bulk does not delay heartbeats',
+    breaks: 'Consensus: bulk does not delay heartbeats',
     caughtBy: { file: tests, test: 'sends four chunks in the time of a heartbeat' },
   },
   {
@@ -19,7 +19,7 @@ export const CATCHING_UP: readonly Mutant[] = [
     file: sending,
     find: 'if (!isInContact(state, progress) || !takesChunk(state, lead)) return;',
     replace: 'if (!takesChunk(state, lead)) return;',
-    breaks: 'DESIGN §5: who is silent takes nothing from those who listen',
+    breaks: 'Consensus: who is silent takes nothing from those who listen',
     caughtBy: { file: tests, test: 'sends no chunks to a silent follower' },
   },
   {
@@ -27,7 +27,7 @@ export const CATCHING_UP: readonly Mutant[] = [
     file: sending,
     find: 'if (progress.next > commitIndex) return maxInflightAppends;',
     replace: 'if (progress.next + commitIndex >= 0) return maxInflightAppends;',
-    breaks: 'DESIGN §5: entries that are committed already go in a small window',
+    breaks: 'Consensus: entries that are committed already go in a small window',
     caughtBy: { file: tests, test: 'has two appends on their way to a follower that needs' },
   },
   {
@@ -35,7 +35,7 @@ export const CATCHING_UP: readonly Mutant[] = [
     file: log,
     find: 'Math.min(index - RETAINED_ENTRIES, neededFrom - 1)',
     replace: 'index - RETAINED_ENTRIES',
-    breaks: 'DESIGN §4: what a follower that is being served needs next is kept',
+    breaks: 'Consensus: what a follower that is being served needs next is kept',
     caughtBy: { file: tests, test: 'keeps that also far below its snapshot' },
   },
   {
@@ -43,7 +43,7 @@ export const CATCHING_UP: readonly Mutant[] = [
     file: log,
     find: '      if (bytes > maxBytes) break;\n',
     replace: '      void maxBytes;\n',
-    breaks: 'DESIGN §4: what is kept below a snapshot is bounded',
+    breaks: 'Consensus: what is kept below a snapshot is bounded',
     caughtBy: { file: tests, test: 'keeps no more below its snapshot than the bound' },
   },
   {

@@ -98,7 +98,7 @@ export const DISK: readonly Mutant[] = [
     find: `  if (successor !== null) sendNow(state, successor, { kind: 'timeout-now' });
   becomeFollower(state, state.term, null);`,
     replace: `  if (successor !== null) sendNow(state, successor, { kind: 'timeout-now' });`,
-    breaks: 'DESIGN §4: a leader whose log cannot be written steps down',
+    breaks: 'Consensus: a leader whose log cannot be written steps down',
     caughtBy: { file: 'test/raft/leadership.test.ts', test: 'makes a leader step down' },
   },
 ];

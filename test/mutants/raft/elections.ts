@@ -174,7 +174,7 @@ export const ELECTIONS: readonly Mutant[] = [
     file,
     find: '  if (diskStalled) return false;\n',
     replace: '',
-    breaks: 'DESIGN §4: nobody campaigns while a write is missing',
+    breaks: 'Consensus: nobody campaigns while a write is missing',
     caughtBy: { file: tests, test: 'a node whose disk is stalled does not campaign' },
   },
   {
@@ -198,7 +198,7 @@ export const ELECTIONS: readonly Mutant[] = [
     file,
     find: 'const place = Math.max(0, others.indexOf(options.id));',
     replace: 'const place = Math.min(0, others.indexOf(options.id));',
-    breaks: 'DESIGN §4: at a proof of death the voters campaign one gap apart',
+    breaks: 'Consensus: at a proof of death the voters campaign one gap apart',
     caughtBy: { file: 'test/raft/forget-leader.test.ts', test: 'the second waits for one gap' },
   },
 ];

@@ -35,7 +35,7 @@ export const LEADING: readonly Mutant[] = [
     file: leadership,
     find: '  lead.uncommittedBytes -= log.bytesOf(state.commitIndex + 1, reached);\n',
     replace: '',
-    breaks: 'DESIGN §4: the bound on uncommitted bytes is on those that are uncommitted',
+    breaks: 'Consensus: the bound on uncommitted bytes is on those that are uncommitted',
     caughtBy: { file: replication, test: 'refuses proposals when too much is uncommitted' },
   },
   {
@@ -43,7 +43,7 @@ export const LEADING: readonly Mutant[] = [
     file: leadership,
     find: 'if (lead.uncommittedBytes > 0 && bytes > options.maxUncommittedBytes) {',
     replace: 'if (lead.uncommittedBytes > 0 && bytes < 0) {',
-    breaks: 'DESIGN §4: what is uncommitted is bounded',
+    breaks: 'Consensus: what is uncommitted is bounded',
     caughtBy: { file: replication, test: 'refuses proposals when too much is uncommitted' },
   },
   {
@@ -51,7 +51,7 @@ export const LEADING: readonly Mutant[] = [
     file: progress,
     find: "return this.currentState === 'replicate' && this.inflight.length < maxInflight;",
     replace: "return this.currentState === 'replicate' && maxInflight > 0;",
-    breaks: 'thesis §10.2.2, DESIGN §4: appends under way are bounded',
+    breaks: 'thesis §10.2.2, Consensus: appends under way are bounded',
     caughtBy: { file: replication, test: 'sends no more than the window' },
   },
   {
@@ -67,7 +67,7 @@ export const LEADING: readonly Mutant[] = [
     file: progress,
     find: "    if (this.currentState === 'probe' && next === this.nextIndex) return;\n",
     replace: '',
-    breaks: 'DESIGN §4: one answer brings at most one append',
+    breaks: 'Consensus: one answer brings at most one append',
     caughtBy: { file: replication, test: 'repeated refusals do not multiply appends' },
   },
   {
@@ -83,7 +83,7 @@ export const LEADING: readonly Mutant[] = [
     file: 'src/raft/sending.ts',
     find: 'progress.toldCommit >= state.commitIndex) return;',
     replace: 'progress.toldCommit >= 0) return;',
-    breaks: 'DESIGN §7: a new commit index is told at once',
+    breaks: 'Ownership and lease: a new commit index is told at once',
     caughtBy: { file: replication, test: 'commits with a majority, and tells the others at once' },
   },
 ];

@@ -64,7 +64,7 @@ export const MEMBERSHIP: readonly Mutant[] = [
     file: change,
     find: 'if (!sameVoters && !target.voters.some((node) => voters.includes(node))) {',
     replace: 'if (!sameVoters && target.voters.length === 0) {',
-    breaks: 'DESIGN §4: at least one voter stays',
+    breaks: 'Consensus: at least one voter stays',
     caughtBy: { file: tests, test: 'is refused when not one voter would stay' },
   },
   {

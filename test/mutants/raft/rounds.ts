@@ -98,7 +98,7 @@ export const ROUNDS: readonly Mutant[] = [
     file,
     find: 'if (lead.reads.length >= MAX_PENDING_READS) {',
     replace: 'if (lead.reads.length > 1e9 + MAX_PENDING_READS) {',
-    breaks: 'DESIGN §4: every queue is bounded',
+    breaks: 'Consensus: every queue is bounded',
     caughtBy: { file: tests, test: 'pending reads are bounded' },
   },
 ];

@@ -75,7 +75,7 @@ export const SNAPSHOTS: readonly Mutant[] = [
     file: 'src/raft/log.ts',
     find: 'for (let bytes = 0; base > lowest; base -= 1) {',
     replace: 'for (let bytes = 0; base > Math.max(lowest, index); base -= 1) {',
-    breaks: 'DESIGN §4: who lags a little gets entries and not the whole state machine',
+    breaks: 'Consensus: who lags a little gets entries and not the whole state machine',
     caughtBy: { file: tests, test: 'keeping entries for those who lag a little' },
   },
   {
@@ -83,7 +83,7 @@ export const SNAPSHOTS: readonly Mutant[] = [
     file: 'src/raft/replication.ts',
     find: 'if (reply.offset !== expected || !transmission.awaiting) return;',
     replace: 'if (reply.offset > expected) return;',
-    breaks: 'DESIGN §4: chunks go out one at a time',
+    breaks: 'Consensus: chunks go out one at a time',
     caughtBy: { file: tests, test: 'a repeated answer brings no second chunk' },
   },
   {

@@ -39,7 +39,7 @@ export const TERMS: readonly Mutant[] = [
     file: roles,
     find: "      outbox.rejectProposal(proposalId, 'NOT_LEADER', leader);\n",
     replace: '      void proposalId;\n',
-    breaks: 'DESIGN §4: a proposal is accepted or refused, never lost',
+    breaks: 'Consensus: a proposal is accepted or refused, never lost',
     caughtBy: { file: replication, test: 'are refused when it is lost' },
   },
   {

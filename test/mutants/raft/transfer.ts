@@ -66,7 +66,7 @@ export const TRANSFER: readonly Mutant[] = [
     file,
     find: "  if (lead.transfer?.to === from) end(state, lead, 'refused');\n",
     replace: "  if (lead.transfer?.to !== null || from === '') end(state, lead, 'refused');\n",
-    breaks: 'DESIGN §4: only the target refuses',
+    breaks: 'Consensus: only the target refuses',
     caughtBy: { file: tests, test: 'is not moved by a refusal of another node' },
   },
   {
@@ -82,7 +82,7 @@ export const TRANSFER: readonly Mutant[] = [
     file,
     find: 'if (identityIsDurable(state)) sendNow(state, to, body);',
     replace: 'if (state.term < 0) sendNow(state, to, body);',
-    breaks: 'DESIGN §4: a follower whose disk stalls says so',
+    breaks: 'Consensus: a follower whose disk stalls says so',
     caughtBy: { file: tests, test: 'whose disk is stalled says no, without waiting for its disk' },
   },
 ];

@@ -18,7 +18,7 @@ export const GROUPS: readonly SystemMutant[] = [
         replace: 'void usesDisks;',
       },
     ],
-    breaks: 'DESIGN §2: fence, then mount',
+    breaks: 'Phases of a failover: fence, then mount',
     scenario: 'mounts',
     within: 12,
   },
@@ -27,7 +27,7 @@ export const GROUPS: readonly SystemMutant[] = [
     file: run,
     find: 'return this.leaseValid && !this.isSuspended && (this.mayBeSeen || overlaps);',
     replace: 'return !this.isSuspended && (this.mayBeSeen || overlaps);',
-    breaks: 'DESIGN §7: nothing is visible without a lease',
+    breaks: 'Ownership and lease: nothing is visible without a lease',
     scenario: 'unheard owners',
     within: 6,
   },
@@ -47,7 +47,7 @@ export const GROUPS: readonly SystemMutant[] = [
         replace: '',
       },
     ],
-    breaks: 'DESIGN §7: `stopped` is said when everything that can be seen is down',
+    breaks: 'Ownership and lease: `stopped` is said when everything that can be seen is down',
     scenario: 'slow stops',
     within: 6,
   },
@@ -75,11 +75,12 @@ export const GROUPS: readonly SystemMutant[] = [
       },
       {
         file: executor,
-        find: "if (!isStop(verb) && verb !== 'suspend' && epoch < newest && !this.#options.acceptOldEpochs) {",
+        find: "if (!isStop(verb) && verb !== 'suspend' && epoch < newest) {",
         replace: 'if (epoch < 0 * newest) {',
       },
     ],
-    breaks: 'DESIGN §7: a newer epoch ends the older one, which gets no lease and starts nothing',
+    breaks:
+      'Ownership and lease: a newer epoch ends the older one, which gets no lease and starts nothing',
     scenario: 'epochs',
     within: 16,
   },
@@ -126,7 +127,7 @@ export const GROUPS: readonly SystemMutant[] = [
     const early = ready.persist === null ? [] : ready.sendAfterPersist;
     for (const message of early) this.#hooks.send(message);
     if (ready.persist !== null) void early;`,
-    breaks: 'DESIGN §4: term, vote and entries are durable before what depends on them is sent',
+    breaks: 'Consensus: term, vote and entries are durable before what depends on them is sent',
     scenario: 'forgetful voters',
     within: 8,
   },
@@ -138,7 +139,7 @@ export const GROUPS: readonly SystemMutant[] = [
     for (const message of early) this.#hooks.send(message);
     this.#waiting.push({ mark: batch.mark, sinceMs: now, messages: after });`,
     breaks:
-      'DESIGN §4: a node that cannot write its log acknowledges nothing and votes for no node',
+      'Consensus: a node that cannot write its log acknowledges nothing and votes for no node',
     scenario: 'full voters',
     within: 8,
   },

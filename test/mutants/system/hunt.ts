@@ -5,6 +5,7 @@
  */
 import { spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
+import { HOOK } from '../call.ts';
 import type { Verdict } from '../hunt.ts';
 import type { SystemMutant } from './system-mutant.ts';
 
@@ -20,7 +21,7 @@ type Found = {
 export async function huntSystem(mutant: SystemMutant, reach = 1): Promise<Verdict> {
   const started = performance.now();
   const { scenario, within, name } = mutant;
-  const found = await seek([scenario, `${within * reach}`, name]);
+  const found = await seek([scenario, `${within * reach}`], name);
   const seconds = (performance.now() - started) / 1_000;
   const common = { mutant: { ...mutant, caughtBy: { file: scenario, test: '' } }, seconds };
   if (typeof found === 'string') return { ...common, outcome: 'broken', by: [], why: found };
@@ -53,9 +54,12 @@ export async function faultsOfScenarios(
 }
 
 /** What it printed, or why that says nothing. */
-function seek(args: readonly string[]): Promise<Found | string> {
+function seek(args: readonly string[], mutant?: string): Promise<Found | string> {
   return new Promise((resolve) => {
-    const child = spawn(process.execPath, [SEEK, ...args], { stdio: ['ignore', 'pipe', 'pipe'] });
+    const child = spawn(process.execPath, ['--import', HOOK, SEEK, ...args], {
+      env: { ...process.env, HOLDFAST_MUTANT: mutant },
+      stdio: ['ignore', 'pipe', 'pipe'],
+    });
     const said = { out: '', err: '' };
     const late = setTimeout(() => child.kill('SIGKILL'), LIMIT_MS);
     child.stdout.on('data', (bytes) => {

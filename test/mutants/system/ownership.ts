@@ -18,7 +18,8 @@ export const OWNERSHIP: readonly SystemMutant[] = [
     file: ownership,
     find: 'return leaseRemainderMs === 0 ? [] : group.unfinished;',
     replace: 'return leaseRemainderMs >= 0 ? [] : group.unfinished;',
-    breaks: 'DESIGN §7: the remainder counts every unfinished epoch, not only the last one',
+    breaks:
+      'Ownership and lease: the remainder counts every unfinished epoch, not only the last one',
     scenario: 'starts',
     within: 6,
   },
@@ -27,7 +28,7 @@ export const OWNERSHIP: readonly SystemMutant[] = [
     file: ownership,
     find: 'recorded(after, { ...line, reason, evidence, stamps })',
     replace: 'recorded(after, { ...line, reason, stamps })',
-    breaks: 'DESIGN §2: the history says why each group is where it is',
+    breaks: 'Phases of a failover: the history says why each group is where it is',
     scenario: 'owners',
     within: 2,
   },

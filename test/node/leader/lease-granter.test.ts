@@ -29,7 +29,6 @@ function aDesk(phase: 'serving' | 'taking-over' = 'serving') {
     now: () => world.now,
     state: () => ({ ...emptyState, groups: { g: group } }),
     send: (message) => world.sent.push(message),
-    grantAnyEpoch: false,
   });
   return { world, ledger, desk };
 }

@@ -34,7 +34,6 @@ function anExecutor(change: (clock: VirtualClock, done: string[]) => Partial<Res
     agents: new Map([['thing', agent]]),
     newestEpoch: () => 5,
     done: ({ verb }, end) => ends.push([verb, end]),
-    acceptOldEpochs: false,
   });
   const perform = (verb: ActionVerb, epoch = 5): void => executor.perform(action(verb, epoch));
   return { clock, did, ends, executor, perform };

@@ -47,7 +47,6 @@ function anOwner(agents: ReadonlyMap<string, ResourceAgent> = new Map()) {
       },
       requestLease: (requestId) => asked.push(requestId),
       effect: (_owned, effect) => effects.push(effect),
-      sabotage: { lease: false, guardian: false, epoch: false },
     },
     0,
   );

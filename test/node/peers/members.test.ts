@@ -16,7 +16,6 @@ const config = (node: string): NodeConfig => ({
   interconnects: ['net-a', 'net-b'],
   members: [3, 1, 2].map(member),
   groups: [],
-  sabotage: [],
 });
 
 function raft(voters: readonly string[], change: Partial<RaftStatus> = {}): RaftStatus {

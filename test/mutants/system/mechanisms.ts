@@ -1,0 +1,93 @@
+/**
+ * Mutants that remove a whole mechanism. The negative controls of the laboratory, the simulation and
+ * the clusters in memory load them, to show that their checkers see the harm.
+ */
+import type { Edit, SystemMutant } from './system-mutant.ts';
+
+const disk = 'src/resources/agents/disk.ts';
+const lease = 'src/lease/owner-lease.ts';
+const run = 'src/failover/group-run/group-run.ts';
+
+/** The guardian opens the packet filter for an hour, and meets no deadline before then. */
+const ARMED_FOR_AN_HOUR: Edit = {
+  file: lease,
+  find: "{ kind: 'arm', requestId, serveUntilMs, downByMs }",
+  replace:
+    "{ kind: 'arm', requestId, serveUntilMs: serveUntilMs + 3_600_000, downByMs: downByMs + 3_600_000 }",
+};
+const NEVER_SUSPENDED: Edit = {
+  file: lease,
+  find: "this.effects.push({ kind: 'suspend' });",
+  replace: '',
+};
+const NEVER_LOST: Edit = {
+  file: lease,
+  find: "this.effects.push({ kind: 'lost', cause });",
+  replace: '',
+};
+
+export const MECHANISMS: readonly SystemMutant[] = [
+  {
+    name: 'no-fence',
+    file: disk,
+    find: 'const proving = this.#makeIdle(device);',
+    replace: `if (context.epoch > 0) {
+        this.#taken.set(taken, { epoch: context.epoch, device, held: null as never });
+        return OK;
+      }
+      const proving = this.#makeIdle(device);`,
+    also: [
+      {
+        file: disk,
+        find: 'return verdictOutcome(',
+        replace: 'return taken.held === null ? OK : verdictOutcome(',
+      },
+    ],
+    breaks: 'P2: the disk is taken before it is mounted',
+    scenario: 'writes',
+    within: 4,
+  },
+  {
+    name: 'no-lease',
+    ...NEVER_SUSPENDED,
+    also: [NEVER_LOST, ARMED_FOR_AN_HOUR],
+    breaks: 'Ownership and lease: an owner falls silent when its lease ends',
+    scenario: 'silenced owners',
+    within: 12,
+  },
+  {
+    name: 'no-epoch',
+    file: run,
+    find: "case 'broken':",
+    replace: "case 'broken': if (event.code === 'DISK_FENCED') break;",
+    also: [
+      { file: run, find: "case 'superseded':", replace: "case 'superseded': break;" },
+      {
+        file: 'src/lease/lease-ledger.ts',
+        find: 'if (known.epoch !== epoch)',
+        replace: 'if (epoch > 0) return success(null);\n    if (known.epoch !== epoch)',
+      },
+      // The end of the lease would hide that the owner ignores epochs.
+      NEVER_SUSPENDED,
+      NEVER_LOST,
+      ARMED_FOR_AN_HOUR,
+    ],
+    breaks: 'Ownership and lease: an owner stops when the log or the disk shows a newer epoch',
+    scenario: 'silenced owners',
+    within: 12,
+  },
+  {
+    name: 'no-guardian',
+    ...ARMED_FOR_AN_HOUR,
+    also: [
+      {
+        file: 'src/guardian/guardian.ts',
+        find: 'async tearDownAll(): Promise<void> {',
+        replace: 'async tearDownAll(): Promise<void> { this.#armed.clear();',
+      },
+    ],
+    breaks: 'Ownership and lease: the guardian tears down for a daemon that hangs or dies',
+    scenario: 'silenced owners',
+    within: 12,
+  },
+];
