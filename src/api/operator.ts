@@ -7,8 +7,8 @@ import type {
   GroupPhase,
   HistoryEntry,
   Invitation,
+  LocationPreference,
   TakeoverFailure,
-  Wish,
 } from '../cluster/state.ts';
 import type { Change, Wanted } from '../cluster/wanted.ts';
 import type { Overrun } from '../failover/budget.ts';
@@ -86,7 +86,7 @@ export type GroupStatus = {
     readonly code: string | null;
   }[];
   /** An operator has put it there; null or missing: nobody wants it anywhere in particular. */
-  readonly wish?: Wish | null | undefined;
+  readonly locationPreference?: LocationPreference | null | undefined;
   /** Resources under maintenance. */
   readonly paused?: readonly string[] | undefined;
 };
@@ -176,7 +176,7 @@ export type MoveRequest = {
   readonly group: GroupId;
   readonly to: NodeId | null;
   /** How long it is wanted there, unless `unmove` undoes it; 0: not at all. */
-  readonly wishMs: Millis;
+  readonly locationPreferenceMs: Millis;
 };
 export type MoveAnswer = {
   readonly group: GroupId;

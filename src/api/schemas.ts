@@ -88,7 +88,10 @@ const groupStatus = z.strictObject({
     z.strictObject({ epoch: counter, node: name, code: z.string(), detail: z.string() }),
   ),
   fitness: z.array(z.strictObject({ node: name, fit: z.boolean(), code: z.string().nullable() })),
-  wish: z.strictObject({ node: name, expiresAtMs: millis, by: z.string() }).nullable().optional(),
+  locationPreference: z
+    .strictObject({ node: name, expiresAtMs: millis, by: z.string() })
+    .nullable()
+    .optional(),
   paused: z.array(name).optional().describe('resources under maintenance'),
 }) satisfies z.ZodType<GroupStatus>;
 
@@ -148,7 +151,7 @@ const historyEntry = z.strictObject({
     ...(['created', 'member-admitted', 'member-removed', 'invited', 'invitation-revoked'] as const),
     ...(['role', 'recovered', 'defined', 'deleted', 'assigned', 'released', 'stopped'] as const),
     ...(['fenced', 'serving', 'takeover-failed', 'mode', 'level', 'forgotten'] as const),
-    ...(['wish', 'capacity', 'expired', 'to-be-defined'] as const),
+    ...(['location-preference', 'capacity', 'expired', 'to-be-defined'] as const),
   ]),
   node: name.nullable(),
   from: name.nullable(),

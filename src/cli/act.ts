@@ -11,10 +11,10 @@ export async function move(
   context: CommandContext,
   group: string,
   to: string | null,
-  wishMs: number,
+  locationPreferenceMs: number,
 ): Promise<ExitCode> {
   const path = `/v1/groups/${encodeURIComponent(group)}/move`;
-  const answer = await context.client.post<MoveAnswer>(path, { to, wishMs });
+  const answer = await context.client.post<MoveAnswer>(path, { to, locationPreferenceMs });
   const { from } = answer.data;
   const source = from === null ? '' : ` from ${from}`;
   const line = `${group} moves${source} to ${answer.data.to ?? 'another node'}`;
@@ -22,7 +22,7 @@ export async function move(
     current: false,
     render: () => [
       `${line}; \`holdfast watch\` shows how it goes`,
-      ...(wishMs === 0
+      ...(locationPreferenceMs === 0
         ? []
         : [`it is wanted there for a while; \`holdfast unmove ${group}\` undoes it`]),
     ],

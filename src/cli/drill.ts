@@ -50,7 +50,7 @@ async function failOver(
   const { epoch } = await groupOf(context, group);
   const path = `/v1/groups/${encodeURIComponent(group)}`;
   // No wish stays behind: a drill is no reason to be anywhere.
-  await context.client.post<MoveAnswer>(`${path}/move`, { to, wishMs: 0 });
+  await context.client.post<MoveAnswer>(`${path}/move`, { to, locationPreferenceMs: 0 });
   await waitFor(
     context,
     async () => {

@@ -1,97 +1,104 @@
 /**
- * Commands that create the cluster and say who belongs to it. A member's number is part of its
- * reservation keys, so it is given once and never again, not even after the member has gone. Nor is
- * its name: whoever reads an old line of the history must not take a newcomer for its namesake.
+ * Commands that create the cluster and say which nodes belong to it. A member's number is never given
+ * again, because it is part of reservation keys. Nor is its name, so that the history stays unambiguous.
  */
 import { MAX_EPOCH, type NodeId } from '../lib/ids.ts';
-import { invitationOf, withUsedInvitation } from './apply-invitations.ts';
-import { accept, type Change, recorded, refuse, without } from './change.ts';
-import type { Command } from './command.ts';
-import type { Member } from './definition.ts';
-import { isLevel3 } from './level.ts';
+import { disowned } from './apply-ownership.ts';
+import type { CommandOf } from './command.ts';
+import { MAX_MEMBER_NUMBER, type Member, memberNumberSchema } from './definition.ts';
 import { isName, NAME_RULE } from './name.ts';
-import { heldBy, lookup } from './queries.ts';
-import { type ClusterState, type GroupState, TOMBSTONE_LIMIT } from './state.ts';
+import { heldBy, invitationOf, memberOf, membersInOrder } from './queries.ts';
+import { accept, type Refused, type Ruling, refuse, withMember, without } from './ruling.ts';
+import { type ClusterState, type GroupState, INVITATION_LIMIT, TOMBSTONE_LIMIT } from './state.ts';
 
-type Of<K extends Command['kind']> = Extract<Command, { readonly kind: K }>;
-
-const MAX_NUMBER = 65_535;
-
-export function applyCreateCluster(
-  state: ClusterState,
-  index: number,
-  { clusterId, firstEpoch }: Of<'create-cluster'>,
-): Change {
+export function createCluster(state: ClusterState, command: CommandOf<'create-cluster'>): Ruling {
+  const { clusterId, firstEpoch } = command;
   if (state.clusterId !== null) {
-    return refuse(state, 'CLUSTER_EXISTS', `this is cluster ${state.clusterId}`);
+    return refuse('CLUSTER_EXISTS', `this is cluster ${state.clusterId}`);
   }
-  if (clusterId === '') return refuse(state, 'INVALID_DEFINITION', 'the cluster id is empty');
+  if (clusterId === '') return refuse('INVALID_DEFINITION', 'the cluster id is empty');
   if (!Number.isInteger(firstEpoch) || firstEpoch < 1 || firstEpoch > MAX_EPOCH) {
-    return refuse(state, 'INVALID_DEFINITION', `first epoch ${firstEpoch} is not 1 … 2^32-1`);
+    return refuse('INVALID_DEFINITION', `first epoch ${firstEpoch} is not 1 … 2^32-1`);
   }
-  const lastEpoch = firstEpoch - 1;
-  const created = { ...state, clusterId, firstEpoch, lastEpoch };
-  const line = {
-    index,
-    event: 'created',
-    group: null,
-    epoch: lastEpoch,
-    detail: clusterId,
-  } as const;
-  return accept(recorded(created, line), null);
+  const created = { ...state, clusterId, firstEpoch, lastEpoch: firstEpoch - 1 };
+  return accept(created, { event: 'created', detail: clusterId });
 }
 
-export function applyAdmitMember(
+export function invite(state: ClusterState, { kind: _, ...invited }: CommandOf<'invite'>): Ruling {
+  const { peerId, node, role, by } = invited;
+  if (peerId === '') return refuse('INVALID_DEFINITION', 'the peer id is empty');
+  if (invitationOf(state, peerId) !== null) return refuse('INVITATION_EXISTS', peerId);
+  if (Object.values(state.members).some((other) => other.member.peerId === peerId)) {
+    return refuse('MEMBER_EXISTS', `peer ${peerId}`);
+  }
+  if (state.invitations.length >= INVITATION_LIMIT) {
+    return refuse('TOO_MANY_INVITATIONS', `${INVITATION_LIMIT} are open`);
+  }
+  if (node !== null) {
+    if (!isName(node)) return refuse('INVALID_DEFINITION', `node ${node}: ${NAME_RULE}`);
+    if (memberOf(state, node) !== null) return refuse('MEMBER_EXISTS', `node ${node}`);
+    if (state.usedNames.includes(node)) return refuse('NAME_USED', `node ${node}`);
+  }
+  const after = { ...state, invitations: [...state.invitations, { ...invited, usedBy: null }] };
+  return accept(after, { event: 'invited', node, detail: `as ${role}, by ${by}` });
+}
+
+/** The leader also drops expired invitations this way. A used one leaves no line in the history. */
+export function revokeInvitation(
   state: ClusterState,
-  index: number,
-  { member, invitation: key }: Of<'admit-member'>,
-): Change {
+  { peerId, by }: CommandOf<'revoke-invitation'>,
+): Ruling {
+  const invitation = invitationOf(state, peerId);
+  if (invitation === null) return refuse('INVITATION_UNKNOWN', peerId);
+  const after = { ...state, invitations: state.invitations.filter((one) => one !== invitation) };
+  if (invitation.usedBy !== null) return accept(after);
+  return accept(after, { event: 'invitation-revoked', node: invitation.node, detail: `by ${by}` });
+}
+
+export function admitMember(state: ClusterState, command: CommandOf<'admit-member'>): Ruling {
+  const { member, invitation: key } = command;
   const { node, number } = member;
-  const fault = faultOf(state, member) ?? faultOfInvitation(state, node, key);
-  if (fault !== null) return fault;
-  const invitation = key === null ? null : invitationOf(state, key);
-  const role = invitation?.role ?? 'voter';
-  const before = key === null ? state : withUsedInvitation(state, key, node);
+  const refused = refuseMember(state, member) ?? refuseInvitation(state, node, key);
+  if (refused !== null) return refused;
+  const used = key === null ? null : invitationOf(state, key);
+  const role = used?.role ?? 'voter';
   const admitted: ClusterState = {
-    ...before,
-    members: { ...state.members, [node]: { member, mode: 'online', role } },
+    ...withMember(state, { member, mode: 'online', role, losses: [], capacity: null }),
+    invitations: state.invitations.map((one) => (one === used ? { ...one, usedBy: node } : one)),
     usedNumbers: [...state.usedNumbers, number],
     usedNames: [...state.usedNames, node],
   };
-  const line = { index, event: 'member-admitted', group: null, epoch: state.lastEpoch } as const;
-  const detail = `as ${role}${invitation === null ? '' : `, invited by ${invitation.by}`}`;
-  return accept(recorded(admitted, { ...line, node, detail }), null);
+  const detail = `as ${role}${used === null ? '' : `, invited by ${used.by}`}`;
+  return accept(admitted, { event: 'member-admitted', node, detail });
 }
 
-function faultOf(state: ClusterState, member: Member): Change | null {
+function refuseMember(state: ClusterState, member: Member): Refused | null {
   const { node, number, peerId } = member;
-  if (!isName(node)) return refuse(state, 'INVALID_DEFINITION', `node ${node}: ${NAME_RULE}`);
-  if (peerId === '') return refuse(state, 'INVALID_DEFINITION', `node ${node}: no peer id`);
-  if (!Number.isInteger(number) || number < 1 || number > MAX_NUMBER) {
-    return refuse(state, 'INVALID_DEFINITION', `member number ${number} is not 1 … ${MAX_NUMBER}`);
+  if (!isName(node)) return refuse('INVALID_DEFINITION', `node ${node}: ${NAME_RULE}`);
+  if (peerId === '') return refuse('INVALID_DEFINITION', `node ${node}: no peer id`);
+  if (!memberNumberSchema.safeParse(number).success) {
+    return refuse('INVALID_DEFINITION', `member number ${number} is not 1 … ${MAX_MEMBER_NUMBER}`);
   }
   const twin = Object.values(state.members).find((other) => collides(other.member, member));
-  if (twin !== undefined) return refuse(state, 'MEMBER_EXISTS', `like ${twin.member.node}`);
-  if (state.usedNames.includes(node)) return refuse(state, 'NAME_USED', `node ${node}`);
-  if (state.usedNumbers.includes(number)) {
-    return refuse(state, 'NUMBER_USED', `member number ${number}`);
-  }
+  if (twin !== undefined) return refuse('MEMBER_EXISTS', `like ${twin.member.node}`);
+  if (state.usedNames.includes(node)) return refuse('NAME_USED', `node ${node}`);
+  if (state.usedNumbers.includes(number)) return refuse('NUMBER_USED', `member number ${number}`);
   return null;
 }
 
-/** Without an invitation only while the founders are written down: nothing was owned before. */
-function faultOfInvitation(state: ClusterState, node: NodeId, key: string | null): Change | null {
+/** Only founders need no invitation. They are admitted before the first epoch is given out. */
+function refuseInvitation(state: ClusterState, node: NodeId, key: string | null): Refused | null {
   if (key === null) {
     if (state.lastEpoch < state.firstEpoch) return null;
-    return refuse(state, 'INVITATION_REQUIRED', `node ${node}`);
+    return refuse('INVITATION_REQUIRED', `node ${node}`);
   }
   const invitation = invitationOf(state, key);
-  if (invitation === null) return refuse(state, 'INVITATION_UNKNOWN', key);
+  if (invitation === null) return refuse('INVITATION_UNKNOWN', key);
   if (invitation.usedBy !== null) {
-    return refuse(state, 'INVITATION_USED', `${invitation.usedBy} came in by it`);
+    return refuse('INVITATION_USED', `${invitation.usedBy} came in by it`);
   }
   if (invitation.node === null || invitation.node === node) return null;
-  return refuse(state, 'INVITATION_MISMATCH', `made for ${invitation.node}, not for ${node}`);
+  return refuse('INVITATION_MISMATCH', `made for ${invitation.node}, not for ${node}`);
 }
 
 function collides(a: Member, b: Member): boolean {
@@ -100,63 +107,76 @@ function collides(a: Member, b: Member): boolean {
   return Object.values(b.addresses).some((address) => taken.has(address));
 }
 
-/** What the operators want; Raft's configuration follows as soon as it can. */
-export function applySetRole(
-  state: ClusterState,
-  index: number,
-  { node, role, by }: Of<'set-role'>,
-): Change {
-  const member = lookup(state.members, node);
-  if (member === null) return refuse(state, 'UNKNOWN_NODE', `node ${node}`);
-  if (member.role === role) return accept(state, null);
-  const members = { ...state.members, [node]: { ...member, role } };
-  const groups = role === 'leaving' && isLevel3(state) ? unwanted(state, node) : state.groups;
-  if (!hasVoter(members)) return refuse(state, 'LAST_VOTER', `node ${node}`);
-  const line = { index, event: 'role', group: null, epoch: state.lastEpoch, node } as const;
-  const detail = `${role}, by ${by}`;
-  return accept(recorded({ ...state, members, groups }, { ...line, detail }), null);
-}
-
-/** Nothing goes to a node that leaves, and nobody wishes it there any more. */
-function unwanted({ groups }: ClusterState, node: NodeId): ClusterState['groups'] {
-  return Object.fromEntries(
-    Object.entries(groups).map(([name, group]): [string, GroupState] => {
-      const { releaseTo, wish } = group;
-      if (releaseTo !== node && wish?.node !== node) return [name, group];
-      const onItsWay = releaseTo === node ? { releaseTo: null } : {};
-      return [name, { ...group, ...onItsWay, ...(wish?.node === node ? { wish: null } : {}) }];
-    }),
-  );
-}
-
-function hasVoter(members: ClusterState['members']): boolean {
-  return Object.values(members).some(({ role }) => role === 'voter');
-}
-
-/** Refused unless it is leaving: an operator who has changed their mind in time is heard. */
-export function applyRemoveMember(
-  state: ClusterState,
-  index: number,
-  { node }: Of<'remove-member'>,
-): Change {
-  const member = lookup(state.members, node);
-  if (member === null) return refuse(state, 'UNKNOWN_NODE', `node ${node}`);
-  if (member.role !== 'leaving') {
-    return refuse(state, 'MEMBER_NOT_LEAVING', `${node} is a ${member.role}`);
+export function setRole(state: ClusterState, { node, role, by }: CommandOf<'set-role'>): Ruling {
+  const member = memberOf(state, node);
+  if (member === null) return refuse('UNKNOWN_NODE', `node ${node}`);
+  if (member.role === role) return accept(state);
+  const after = withMember(state, { ...member, role });
+  if (!Object.values(after.members).some((one) => one.role === 'voter')) {
+    return refuse('LAST_VOTER', `node ${node}`);
   }
+  const groups =
+    role === 'leaving' ? mapValues(state.groups, (group) => awayFrom(node, group)) : state.groups;
+  return accept({ ...after, groups }, { event: 'role', node, detail: `${role}, by ${by}` });
+}
+
+/** The group neither goes to this node nor prefers it any more. */
+function awayFrom(node: NodeId, group: GroupState): GroupState {
+  const next = group.releaseTo === node ? { ...group, releaseTo: null } : group;
+  return next.locationPreference?.node === node ? { ...next, locationPreference: null } : next;
+}
+
+/** The member must still be leaving, so an operator can call it back until this entry. */
+export function removeMember(state: ClusterState, { node }: CommandOf<'remove-member'>): Ruling {
+  const one = memberOf(state, node);
+  if (one === null) return refuse('UNKNOWN_NODE', `node ${node}`);
+  if (one.role !== 'leaving') return refuse('MEMBER_NOT_LEAVING', `${node} is a ${one.role}`);
   const held = heldBy(state, node);
   if (held !== null) {
-    return refuse(state, 'MEMBER_IN_USE', `${node} still counts for ${held.definition.group}`);
+    return refuse('MEMBER_IN_USE', `${node} still counts for ${held.definition.group}`);
   }
-  const line = { index, event: 'member-removed', group: null, epoch: state.lastEpoch } as const;
-  return accept(recorded(withTombstone(state, node), { ...line, node }), null);
+  return accept(withTombstone(state, one.member), { event: 'member-removed', node });
 }
 
-/** The state without this member, which is remembered among the removed ones. */
-export function withTombstone(state: ClusterState, node: NodeId): ClusterState {
-  const member = lookup(state.members, node)?.member;
-  if (member === undefined) return state;
-  const { number, peerId } = member;
+/**
+ * The lost majority may have given out epochs that the survivors never saw. So the counter jumps, and no
+ * group starts before an operator ends the maintenance. Unfinished epochs stay: their leases may still run.
+ */
+export function recover(state: ClusterState, command: CommandOf<'recover'>): Ruling {
+  const { survivors, epochJump, by } = command;
+  if (survivors.length === 0) return refuse('LAST_VOTER', 'no member survives');
+  const stranger = survivors.find((node) => memberOf(state, node) === null);
+  if (stranger !== undefined) return refuse('UNKNOWN_NODE', `node ${stranger}`);
+  if (epochJump < 1) return refuse('INVALID_DEFINITION', 'the epochs must jump by 1 or more');
+  if (state.lastEpoch + epochJump > MAX_EPOCH) {
+    return refuse('EPOCHS_EXHAUSTED', `epoch ${state.lastEpoch} and ${epochJump} more`);
+  }
+  const lost = membersInOrder(state)
+    .map(({ member }) => member)
+    .filter(({ node }) => !survivors.includes(node));
+  const isLost = (name: NodeId | null): boolean => lost.some(({ node }) => node === name);
+  const reduced = lost.reduce(withTombstone, state);
+  const recovered: ClusterState = {
+    ...reduced,
+    members: mapValues(reduced.members, (one) => ({ ...one, role: 'voter' as const })),
+    groups: mapValues(state.groups, (group) => {
+      const left = isLost(group.owner) ? disowned(group) : group;
+      return isLost(left.releaseTo) ? { ...left, releaseTo: null } : left;
+    }),
+    lastEpoch: state.lastEpoch + epochJump,
+    mode: 'maintenance',
+    recovered: true,
+  };
+  const gone = lost.length === 0 ? '' : ` without ${lost.map(({ node }) => node).join(', ')}`;
+  const detail = `with ${survivors.join(', ')}${gone}, by ${by}`;
+  return accept(recovered, { event: 'recovered', detail });
+}
+
+function withTombstone(state: ClusterState, { node, number, peerId }: Member): ClusterState {
   const removed = [...state.removed, { node, number, peerId }].slice(-TOMBSTONE_LIMIT);
   return { ...state, members: without(state.members, node), removed };
+}
+
+function mapValues<T>(table: Readonly<Record<string, T>>, map: (value: T) => T): Record<string, T> {
+  return Object.fromEntries(Object.entries(table).map(([name, value]) => [name, map(value)]));
 }

@@ -1,45 +1,48 @@
 /**
- * `assign` and `release`: who owns a group. Each compares the epoch that it was planned for with the
- * one that holds when it is applied, so two leaders that plan for one state cannot both succeed.
+ * The life of an epoch: it is assigned, its owner reports progress, and it ends. `apply.ts` has already
+ * compared the expected epoch. A repeated progress report is accepted and changes nothing, since an owner
+ * repeats a report whose answer was lost.
  *
- * P1: an epoch is given out once, by one `assign`, and the counter only grows.
+ * P1: one `assign` gives out an epoch, once, and the counter only grows.
  */
-import { MAX_EPOCH } from '../lib/ids.ts';
+import { type Epoch, MAX_EPOCH, type NodeId } from '../lib/ids.ts';
+import type { PhaseStamp } from '../lib/phases.ts';
+import type { CommandOf, Mode } from './command.ts';
+import { hashOfSecret } from './pledge.ts';
+import { homeOf, inMaintenance, isInUse, lookup, memberOf, unfinishedEpoch } from './queries.ts';
+import { acceptGroup, clipped, type Refused, type Ruling, refuse, withMember } from './ruling.ts';
 import {
-  accept,
-  type Change,
-  groupNamed,
-  isRefusal,
-  recorded,
-  refuse,
-  withGroup,
-} from './change.ts';
-import type { Command, Mode } from './command.ts';
-import { withLoss } from './losses.ts';
-import { homeOf, inMaintenance, lookup } from './queries.ts';
-import type { ClusterState, GroupState, UnfinishedEpoch } from './state.ts';
+  type ClusterState,
+  FAILURE_LIMIT,
+  type GroupState,
+  LOSS_LIMIT,
+  STAMP_LIMIT,
+} from './state.ts';
 
-type Of<K extends Command['kind']> = Extract<Command, { readonly kind: K }>;
+/** A restarted daemon gave its group back. That says nothing about the node's fitness. */
+export const OWNER_RESTARTED = 'OWNER_RESTARTED';
 
-/** `any phase -> taking-over` under a new epoch. */
-export function applyAssign(state: ClusterState, index: number, command: Of<'assign'>): Change {
-  const group = expected(state, command);
-  if (isRefusal(group)) return group;
-  const isMaintained = inMaintenance(state, group);
-  const staysHome = isMaintained && command.node === homeOf(state, group);
-  const ineligible = refuseNode(
-    state,
-    command.node,
-    staysHome ? ['online', 'maintenance'] : ['online'],
-  );
-  if (ineligible !== null) return ineligible;
-  if (isMaintained && !staysHome) return refuse(state, 'IN_MAINTENANCE', command.group);
-  if (state.lastEpoch >= MAX_EPOCH) {
-    return refuse(state, 'EPOCHS_EXHAUSTED', `epoch ${state.lastEpoch} was the last one`);
-  }
+const SHA256_HEX = /^[0-9a-f]{64}$/;
+
+/** `any phase -> taking-over`, in a new epoch. */
+export function assign(
+  state: ClusterState,
+  group: GroupState,
+  command: CommandOf<'assign'>,
+): Ruling {
   const { node, reason, evidence, stamps, leaseRemainderMs } = command;
+  const isMaintained = inMaintenance(state, group);
+  const staysHome = isMaintained && node === homeOf(state, group);
+  const ineligible = refuseNode(state, node, staysHome ? ['online', 'maintenance'] : ['online']);
+  if (ineligible !== null) return ineligible;
+  if (isMaintained && !staysHome) return refuse('IN_MAINTENANCE', command.group);
+  if (state.lastEpoch >= MAX_EPOCH) {
+    return refuse('EPOCHS_EXHAUSTED', `epoch ${state.lastEpoch} was the last one`);
+  }
   const epoch = state.lastEpoch + 1;
   const from = group.owner ?? group.previousOwner;
+  // A remainder of 0 says that no earlier lease runs. So the list does not grow with each failed takeover.
+  const stillUnfinished = leaseRemainderMs === 0 ? [] : group.unfinished;
   const assigned: GroupState = {
     ...group,
     phase: 'taking-over',
@@ -50,72 +53,203 @@ export function applyAssign(state: ClusterState, index: number, command: Of<'ass
     leaseRemainderMs,
     releaseTo: null,
     releaseReason: 'failover',
-    unfinished: [...stillUnfinished(group, leaseRemainderMs), { epoch, node, secretHash: null }],
+    unfinished: [...stillUnfinished, { epoch, node, secretHash: null }],
   };
-  const line = { index, event: 'assigned', group: command.group, epoch, node, from } as const;
-  const given = withGroup({ ...state, lastEpoch: epoch }, assigned);
+  const given = { ...state, lastEpoch: epoch };
   const died = evidence.kind === 'silence' || evidence.kind === 'proof-of-death';
-  const after =
-    died && group.owner !== null ? withLoss(given, group.owner, group.epoch, epoch) : given;
-  return accept(recorded(after, { ...line, reason, evidence, stamps }), epoch);
-}
-
-/**
- * A remainder of 0 says that no earlier lease can be running any more: by proof, or because the
- * leader has seen the last of them run out. So the list cannot grow with every failed takeover.
- */
-function stillUnfinished(group: GroupState, leaseRemainderMs: number): readonly UnfinishedEpoch[] {
-  return leaseRemainderMs === 0 ? [] : group.unfinished;
+  const after = died && group.owner !== null ? withLoss(given, group.owner, group.epoch) : given;
+  return acceptGroup(after, assigned, { event: 'assigned', node, from, reason, evidence, stamps });
 }
 
 /** `taking-over | serving -> releasing`. */
-export function applyRelease(state: ClusterState, index: number, command: Of<'release'>): Change {
-  const group = expected(state, command);
-  if (isRefusal(group)) return group;
-  const { owner } = group;
-  if (owner === null || (group.phase !== 'taking-over' && group.phase !== 'serving')) {
-    return refuse(state, 'WRONG_PHASE', `group ${command.group} is ${group.phase}`);
+export function release(
+  state: ClusterState,
+  group: GroupState,
+  command: CommandOf<'release'>,
+): Ruling {
+  const { owner, phase } = group;
+  if (owner === null || (phase !== 'taking-over' && phase !== 'serving')) {
+    return refuse('WRONG_PHASE', `group ${command.group} is ${phase}`);
   }
-  const { to, reason, by } = command;
-  if (to === owner) return refuse(state, 'ALREADY_OWNER', `${to} owns ${command.group}`);
-  const ineligible = to === null ? null : refuseNode(state, to);
-  if (ineligible !== null) return ineligible;
-  if (inMaintenance(state, group)) return refuse(state, 'IN_MAINTENANCE', command.group);
+  const { to, reason, by, locationPreference: preference } = command;
+  if (to === owner) return refuse('ALREADY_OWNER', `${to} owns ${command.group}`);
+  for (const node of [to, preference?.node ?? null]) {
+    const ineligible = node === null ? null : refuseNode(state, node, ['online']);
+    if (ineligible !== null) return ineligible;
+  }
+  if (inMaintenance(state, group)) return refuse('IN_MAINTENANCE', command.group);
   const released: GroupState = {
     ...group,
     phase: 'releasing',
     releaseTo: to,
     releaseReason: reason,
+    locationPreference: preference ? { ...preference, by } : group.locationPreference,
   };
-  const { epoch } = group;
-  const line = { index, event: 'released', group: command.group, epoch, reason } as const;
-  const detail = `by ${by}`;
-  const after = recorded(withGroup(state, released), { ...line, from: owner, node: to, detail });
-  return accept(after, epoch);
+  const detail = `by ${by}${preference ? `; wanted on ${preference.node}` : ''}`;
+  return acceptGroup(state, released, { event: 'released', from: owner, node: to, reason, detail });
 }
 
-/** The group in exactly the epoch that the command was planned for, or the refusal. */
-export function expected(
+/** The owner pledges once, before it serves. Then only a holder of the secret can speak for its guardian. */
+export function pledge(
   state: ClusterState,
-  guard: { readonly group: string; readonly expectedEpoch: number },
-): GroupState | Change {
-  const group = groupNamed(state, guard.group);
-  if (isRefusal(group) || group.epoch === guard.expectedEpoch) return group;
-  const detail = `group ${guard.group} is in epoch ${group.epoch}, not ${guard.expectedEpoch}`;
-  return refuse(state, 'STALE_EPOCH', detail);
-}
-
-function refuseNode(
-  state: ClusterState,
-  node: string,
-  modes: readonly Mode[] = ['online'],
-): Change | null {
-  const member = lookup(state.members, node);
-  if (member === null) return refuse(state, 'UNKNOWN_NODE', `node ${node}`);
-  if (member.role === 'leaving') {
-    return refuse(state, 'NODE_NOT_ELIGIBLE', `node ${node} is leaving the cluster`);
+  group: GroupState,
+  command: CommandOf<'pledge'>,
+): Ruling {
+  const { node, secretHash } = command;
+  const current = unfinishedEpoch(group, group.epoch);
+  if (group.owner !== node || current === null) return notOwner(command);
+  if (!SHA256_HEX.test(secretHash)) {
+    return refuse('EVIDENCE_REFUSED', 'the pledge is not a SHA-256 in hexadecimal');
   }
-  return modes.includes(member.mode)
-    ? null
-    : refuse(state, 'NODE_NOT_ELIGIBLE', `node ${node} is in ${member.mode}`);
+  if (current.secretHash === secretHash) return acceptGroup(state, group);
+  if (current.secretHash !== null) {
+    return refuse('EVIDENCE_REFUSED', `epoch ${group.epoch} has another pledge already`);
+  }
+  const unfinished = group.unfinished.map((one) =>
+    one === current ? { ...one, secretHash } : one,
+  );
+  return acceptGroup(state, { ...group, unfinished });
+}
+
+/** Accepted in every phase with an owner, since a path that returns may be fenced late. */
+export function fenced(
+  state: ClusterState,
+  group: GroupState,
+  command: CommandOf<'fenced'>,
+): Ruling {
+  const { disk, node } = command;
+  if (group.owner !== node) return notOwner(command);
+  if (!group.definition.resources.some((resource) => resource.name === disk)) {
+    return refuse('INVALID_DEFINITION', `group ${command.group} has no disk ${disk}`);
+  }
+  if (lookup(group.fencedEpoch, disk) === group.epoch) return acceptGroup(state, group);
+  const fencedEpoch = { ...group.fencedEpoch, [disk]: group.epoch };
+  return acceptGroup(state, { ...group, fencedEpoch }, { event: 'fenced', node, detail: disk });
+}
+
+/** `taking-over -> serving`. The owner has waited for every earlier lease, so the earlier epochs are over. */
+export function serving(
+  state: ClusterState,
+  group: GroupState,
+  command: CommandOf<'serving'>,
+): Ruling {
+  const { node, stamps } = command;
+  const { epoch, phase, previousOwner: from, reason } = group;
+  if (group.owner !== node) return notOwner(command);
+  if (phase === 'serving') return acceptGroup(state, group);
+  if (phase !== 'taking-over') return refuse('WRONG_PHASE', `group ${command.group} is ${phase}`);
+  const served: GroupState = {
+    ...group,
+    phase: 'serving',
+    // Failures stay, or an application that dies soon after each start would alternate between two nodes.
+    failures: group.failures.filter(({ code }) => code !== OWNER_RESTARTED),
+    unfinished: group.unfinished.filter((unfinished) => unfinished.epoch >= epoch),
+    servedEpoch: epoch,
+  };
+  return acceptGroup(state, served, { event: 'serving', node, from, reason, stamps });
+}
+
+/** Adds new stamps to the epoch's `assigned` line, if the history still has it. */
+export function report(
+  state: ClusterState,
+  group: GroupState,
+  command: CommandOf<'report'>,
+): Ruling {
+  const at = state.history.findLastIndex(
+    (one) => one.event === 'assigned' && one.group === command.group && one.epoch === group.epoch,
+  );
+  const line = state.history[at];
+  if (line === undefined) return acceptGroup(state, group);
+  const key = (stamp: PhaseStamp): string =>
+    [stamp.phase, stamp.node, stamp.incarnation, stamp.startedMs].join(' ');
+  const known = new Set(line.stamps.map(key));
+  const added = command.stamps.filter((stamp) => !known.has(key(stamp)));
+  const stamps = [...line.stamps, ...added].slice(0, STAMP_LIMIT);
+  return acceptGroup({ ...state, history: state.history.with(at, { ...line, stamps }) }, group);
+}
+
+/** `any phase -> unowned`. The owner gives the epoch back, but the epoch stays unfinished until `stopped`. */
+export function takeoverFailed(
+  state: ClusterState,
+  group: GroupState,
+  command: CommandOf<'takeover-failed'>,
+): Ruling {
+  const { node, code } = command;
+  const { epoch } = group;
+  if ((group.owner ?? group.previousOwner) !== node || epoch === 0) return notOwner(command);
+  if (group.failures.some((failure) => failure.epoch === epoch)) return acceptGroup(state, group);
+  const failures = [...group.failures, { epoch, node, code, detail: clipped(command.detail) }];
+  const failed = { ...disowned(group), failures: failures.slice(-FAILURE_LIMIT) };
+  const after = code === OWNER_RESTARTED ? withLoss(state, node, epoch) : state;
+  const detail = command.detail === '' ? code : `${code}: ${command.detail}`;
+  return acceptGroup(after, failed, { event: 'takeover-failed', node, detail });
+}
+
+/** An epoch is proven down. If it is the current one, the group has no owner afterwards. */
+export function stopped(
+  state: ClusterState,
+  group: GroupState,
+  command: CommandOf<'stopped'>,
+): Ruling {
+  const { node, expectedEpoch: epoch, clean, proof, secret } = command;
+  const ending = unfinishedEpoch(group, epoch);
+  if (ending === null) {
+    return refuse('STALE_EPOCH', `epoch ${epoch} of ${command.group} is over already`);
+  }
+  if (ending.node !== node) return notOwner(command);
+  if (proof === 'guardian' && (secret === null || hashOfSecret(secret) !== ending.secretHash)) {
+    return refuse('EVIDENCE_REFUSED', `epoch ${epoch} of ${command.group}`);
+  }
+  const unfinished = group.unfinished.filter((one) => one.epoch !== epoch);
+  const ended = { ...(epoch === group.epoch ? disowned(group) : group), unfinished };
+  const detail = `${clean ? 'in order' : 'by force'}, says the ${proof}`;
+  return acceptGroup(state, ended, { event: 'stopped', epoch, node, clean, detail });
+}
+
+/** `any phase -> unowned`, and no epoch is unfinished. */
+export function expired(
+  state: ClusterState,
+  group: GroupState,
+  { detail }: CommandOf<'expired'>,
+): Ruling {
+  if (!isInUse(group)) return acceptGroup(state, group);
+  const ended = { ...disowned(group), unfinished: [] };
+  return acceptGroup(state, ended, { event: 'expired', node: ended.previousOwner, detail });
+}
+
+/** The group without its owner. Unless `release` gave a reason, a failed boot stays a boot, and the rest is failover. */
+export function disowned(group: GroupState): GroupState {
+  if (group.owner === null) return group;
+  const unasked = group.reason === 'boot' && group.phase === 'taking-over' ? 'boot' : 'failover';
+  return {
+    ...group,
+    phase: 'unowned',
+    owner: null,
+    previousOwner: group.owner,
+    leaseRemainderMs: 0,
+    releaseReason: group.phase === 'releasing' ? group.releaseReason : unasked,
+  };
+}
+
+/** One death counts once: an epoch that began before the node's last loss adds no other loss. */
+function withLoss(state: ClusterState, node: NodeId, lostEpoch: Epoch): ClusterState {
+  const member = memberOf(state, node);
+  if (member === null || lostEpoch <= (member.losses.at(-1) ?? 0)) return state;
+  const losses = [...member.losses, state.lastEpoch].slice(-LOSS_LIMIT);
+  return withMember(state, { ...member, losses });
+}
+
+function notOwner(sent: { node: NodeId; group: string; expectedEpoch: Epoch }): Refused {
+  const { node, group, expectedEpoch } = sent;
+  return refuse('NOT_OWNER', `${node} does not own ${group} in epoch ${expectedEpoch}`);
+}
+
+function refuseNode(state: ClusterState, node: NodeId, modes: readonly Mode[]): Refused | null {
+  const member = memberOf(state, node);
+  if (member === null) return refuse('UNKNOWN_NODE', `node ${node}`);
+  if (member.role === 'leaving') {
+    return refuse('NODE_NOT_ELIGIBLE', `node ${node} is leaving the cluster`);
+  }
+  if (modes.includes(member.mode)) return null;
+  return refuse('NODE_NOT_ELIGIBLE', `node ${node} is in ${member.mode}`);
 }

@@ -1,134 +1,92 @@
-/**
- * Commands of feature level 3: the level itself, what is forgotten, what an operator wishes, and
- * epochs that ended because their leases ran out (`level.ts`).
- */
-import { unreachable } from '../lib/assert.ts';
-import { expected } from './apply-ownership.ts';
-import { disowned } from './apply-takeover.ts';
-import {
-  accept,
-  type Change,
-  groupNamed,
-  isRefusal,
-  recorded,
-  refuse,
-  withGroup,
-} from './change.ts';
-import type { Command } from './command.ts';
-import { FEATURE_LEVEL, levelOf } from './level.ts';
-import { lookup } from './queries.ts';
-import type { ClusterState } from './state.ts';
+/** Commands that only note something for the planner: modes, capacities, forgotten failures, the feature level. */
+import type { CommandOf } from './command.ts';
+import { FEATURE_LEVEL } from './level.ts';
+import { groupOf, memberOf } from './queries.ts';
+import { accept, acceptGroup, type Ruling, refuse, withMember } from './ruling.ts';
+import type { ClusterState, GroupState } from './state.ts';
 
-type Of<K extends Command['kind']> = Extract<Command, { readonly kind: K }>;
+/** An operator who sets a subject online says that it is repaired, so its earlier failures no longer count. */
+export function setMode(state: ClusterState, { subject, mode, by }: CommandOf<'set-mode'>): Ruling {
+  const line = { event: 'mode', detail: `${mode}, by ${by}` } as const;
+  const isRepaired = mode === 'online';
+  if (subject.kind === 'cluster') {
+    return accept({ ...state, mode, recovered: state.recovered && !isRepaired }, line);
+  }
+  if (subject.kind === 'node') {
+    const member = memberOf(state, subject.node);
+    if (member === null) return refuse('UNKNOWN_NODE', `node ${subject.node}`);
+    const losses = isRepaired ? [] : member.losses;
+    return accept(withMember(state, { ...member, mode, losses }), { ...line, node: subject.node });
+  }
+  const group = groupOf(state, subject.group);
+  if (group === null) return refuse('UNKNOWN_GROUP', `group ${subject.group}`);
+  if (subject.kind === 'group') {
+    return acceptGroup(state, { ...group, mode, failures: isRepaired ? [] : group.failures }, line);
+  }
+  const { resource } = subject;
+  if (!group.definition.resources.some((one) => one.name === resource)) {
+    return refuse('UNKNOWN_RESOURCE', `group ${subject.group} has no resource ${resource}`);
+  }
+  if (mode === 'standby') {
+    return refuse('INVALID_DEFINITION', 'a resource is online or in maintenance');
+  }
+  const others = group.paused.filter((one) => one !== resource);
+  const paused = mode === 'maintenance' ? [...others, resource] : others;
+  const detail = `${mode} of ${resource}, by ${by}`;
+  return acceptGroup(state, { ...group, paused }, { event: 'mode', detail });
+}
 
-/** Only upwards. What the history still tells of deletions is remembered from here on. */
-export function applySetLevel(
-  state: ClusterState,
-  index: number,
-  { level }: Of<'set-level'>,
-): Change {
+/** The level only rises. */
+export function setLevel(state: ClusterState, { level }: CommandOf<'set-level'>): Ruling {
+  // Only a faulty proposer gets here: a newer release writes this entry in a format that this one cannot read.
   if (level > FEATURE_LEVEL) {
-    // An entry that this release reads cannot ask for more: whoever wrote it is at fault.
-    return refuse(
-      state,
-      'FEATURE_LEVEL_LOW',
-      `level ${level}; this release knows ${FEATURE_LEVEL}`,
-    );
+    return refuse('FEATURE_LEVEL_LOW', `level ${level}; this release knows ${FEATURE_LEVEL}`);
   }
-  if (level <= levelOf(state)) return accept(state, null);
-  const gone = state.history.flatMap(({ event, group }) =>
-    event === 'deleted' && group !== null && lookup(state.groups, group) === null ? [group] : [],
-  );
-  const deleted = [...new Set([...(state.deleted ?? []), ...gone])];
-  const raised: ClusterState = { ...state, level, deleted };
-  const line = { index, event: 'level', group: null, epoch: state.lastEpoch } as const;
-  return accept(recorded(raised, { ...line, detail: `${level}` }), null);
+  if (level <= state.level) return accept(state);
+  return accept({ ...state, level }, { event: 'level', detail: `${level}` });
 }
 
-export function applyForgetFailures(
+export function forgetFailures(state: ClusterState, command: CommandOf<'forget-failures'>): Ruling {
+  const { subject, throughEpoch, by } = command;
+  if (subject.kind === 'group') {
+    const group = groupOf(state, subject.group);
+    if (group === null) return refuse('UNKNOWN_GROUP', `group ${subject.group}`);
+    const failures = group.failures.filter(({ epoch }) => epoch > throughEpoch);
+    const count = group.failures.length - failures.length;
+    if (count === 0) return acceptGroup(state, group);
+    const detail = `${count} ${count === 1 ? 'failure' : 'failures'}, by ${by}`;
+    return acceptGroup(state, { ...group, failures }, { event: 'forgotten', detail });
+  }
+  const { node } = subject;
+  const member = memberOf(state, node);
+  if (member === null) return refuse('UNKNOWN_NODE', `node ${node}`);
+  const losses = member.losses.filter((epoch) => epoch > throughEpoch);
+  const count = member.losses.length - losses.length;
+  if (count === 0) return accept(state);
+  const detail = `${count} ${count === 1 ? 'loss' : 'losses'}, by ${by}`;
+  return accept(withMember(state, { ...member, losses }), { event: 'forgotten', node, detail });
+}
+
+export function clearLocationPreference(
   state: ClusterState,
-  index: number,
-  { subject, throughEpoch, by }: Of<'forget-failures'>,
-): Change {
-  switch (subject.kind) {
-    case 'group': {
-      const group = groupNamed(state, subject.group);
-      if (isRefusal(group)) return group;
-      const failures = group.failures.filter(({ epoch }) => epoch > throughEpoch);
-      const forgotten = group.failures.length - failures.length;
-      if (forgotten === 0) return accept(state, group.epoch);
-      const { epoch } = group;
-      const line = { index, event: 'forgotten', group: subject.group, epoch } as const;
-      const after = withGroup(state, { ...group, failures });
-      return accept(recorded(after, { ...line, detail: words('failure', forgotten, by) }), epoch);
-    }
-    case 'node': {
-      const { node } = subject;
-      const member = lookup(state.members, node);
-      if (member === null) return refuse(state, 'UNKNOWN_NODE', `node ${node}`);
-      const before = member.losses ?? [];
-      const losses = before.filter((epoch) => epoch > throughEpoch);
-      const forgotten = before.length - losses.length;
-      if (forgotten === 0) return accept(state, null);
-      const after = { ...state, members: { ...state.members, [node]: { ...member, losses } } };
-      const line = { index, event: 'forgotten', group: null, epoch: state.lastEpoch } as const;
-      return accept(recorded(after, { ...line, node, detail: words('loss', forgotten, by) }), null);
-    }
-    default:
-      return unreachable(subject);
-  }
+  group: GroupState,
+  { by }: CommandOf<'clear-location-preference'>,
+): Ruling {
+  if (group.locationPreference === null) return acceptGroup(state, group);
+  const line = { event: 'location-preference', detail: `undone, by ${by}` } as const;
+  return acceptGroup(state, { ...group, locationPreference: null }, line);
 }
 
-function words(what: string, count: number, by: string): string {
-  const plural = what === 'loss' ? 'losses' : `${what}s`;
-  return `${count} ${count === 1 ? what : plural}, by ${by}`;
-}
-
-export function applySetWish(state: ClusterState, index: number, command: Of<'set-wish'>): Change {
-  const group = groupNamed(state, command.group);
-  if (isRefusal(group)) return group;
-  const { wish, by } = command;
-  const { epoch } = group;
-  const member = wish === null ? null : lookup(state.members, wish.node);
-  if (wish !== null && member === null) {
-    return refuse(state, 'UNKNOWN_NODE', `node ${wish.node}`);
-  }
-  if (member?.role === 'leaving') {
-    return refuse(state, 'NODE_NOT_ELIGIBLE', `node ${member.member.node} is leaving the cluster`);
-  }
-  if (wish === null && (group.wish ?? null) === null) return accept(state, epoch);
-  const after = withGroup(state, { ...group, wish: wish === null ? null : { ...wish, by } });
-  const line = { index, event: 'wish', group: command.group, epoch } as const;
-  const detail = `${wish === null ? 'undone, ' : ''}by ${by}`;
-  return accept(recorded(after, { ...line, node: wish?.node ?? null, detail }), epoch);
-}
-
-export function applySetCapacity(
-  state: ClusterState,
-  index: number,
-  { node, capacity, by }: Of<'set-capacity'>,
-): Change {
-  const member = lookup(state.members, node);
-  if (member === null) return refuse(state, 'UNKNOWN_NODE', `node ${node}`);
-  const bad = Object.entries(capacity ?? {}).find(([, room]) => room < 0);
+export function setCapacity(state: ClusterState, command: CommandOf<'set-capacity'>): Ruling {
+  const { node, capacity, by } = command;
+  const member = memberOf(state, node);
+  if (member === null) return refuse('UNKNOWN_NODE', `node ${node}`);
+  const kinds = Object.entries(capacity ?? {});
+  const bad = kinds.find(([, room]) => room < 0);
   if (bad !== undefined) {
-    return refuse(state, 'INVALID_DEFINITION', `capacity of ${node}: ${bad[0]} is below 0`);
+    return refuse('INVALID_DEFINITION', `capacity of ${node}: ${bad[0]} is below 0`);
   }
-  const members = { ...state.members, [node]: { ...member, capacity } };
-  const room = Object.entries(capacity ?? {}).map(([kind, value]) => `${kind} ${value}`);
-  const detail = `${room.join(', ') || 'without a bound'}, by ${by}`;
-  const line = { index, event: 'capacity', group: null, epoch: state.lastEpoch, node } as const;
-  return accept(recorded({ ...state, members }, { ...line, detail }), null);
-}
-
-/** Any phase, to `unowned`; nothing is unfinished afterwards. As good as an `assign` with remainder 0. */
-export function applyExpired(state: ClusterState, index: number, command: Of<'expired'>): Change {
-  const group = expected(state, command);
-  if (isRefusal(group)) return group;
-  const { epoch } = group;
-  if (group.owner === null && group.unfinished.length === 0) return accept(state, epoch);
-  const ended = { ...disowned(group), unfinished: [] };
-  const node = group.owner ?? group.previousOwner;
-  const line = { index, event: 'expired', group: command.group, epoch, node } as const;
-  return accept(recorded(withGroup(state, ended), { ...line, detail: command.detail }), epoch);
+  const room = kinds.map(([kind, value]) => `${kind} ${value}`).join(', ');
+  const detail = `${room || 'without a bound'}, by ${by}`;
+  return accept(withMember(state, { ...member, capacity }), { event: 'capacity', node, detail });
 }

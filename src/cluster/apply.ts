@@ -1,113 +1,130 @@
 /**
- * The replicated state machine: one committed command at a time changes the state, on every node in
- * the same order, to the same result.
+ * The replicated state machine. Every node applies the same commands in the same order, with the same result.
  *
- * Total: every command has an answer for every state. A command that does not fit, because it was
- * planned on a state that is gone, is refused and changes nothing; whoever proposed it reads the
- * code. Nothing here knows clocks, nodes that live, or disks: what must have been observed (that an
- * owner is dead, that a lease has run out) is the proposer's to know and stands in the command.
+ * Every command has an answer in every state. A command that does not fit is refused with a code and
+ * changes nothing. No rule reads a clock or a disk: the proposer writes what it observed into the command.
  *
- * Reference: DESIGN §7; Raft §5.3 (state machine safety).
+ * References: src/README.md, "Ownership and lease"; Raft §5.3.
  */
 import { unreachable } from '../lib/assert.ts';
-import { applyPledge, applyStopped } from './apply-evidence.ts';
-import { applyDefineGroup, applyDeleteGroup } from './apply-groups.ts';
-import { applyInvite, applyRevokeInvitation } from './apply-invitations.ts';
-import {
-  applyAdmitMember,
-  applyCreateCluster,
-  applyRemoveMember,
-  applySetRole,
-} from './apply-members.ts';
-import { applySetMode } from './apply-mode.ts';
-import { applyAssign, applyRelease } from './apply-ownership.ts';
-import {
-  applyExpired,
-  applyForgetFailures,
-  applySetCapacity,
-  applySetLevel,
-  applySetWish,
-} from './apply-policy.ts';
-import { applyRecover } from './apply-recover.ts';
-import { applyReport } from './apply-report.ts';
-import { applyFenced, applyServing, applyTakeoverFailed } from './apply-takeover.ts';
-import { type Applied, type Change, refuse } from './change.ts';
+import type { Epoch } from '../lib/ids.ts';
+import * as groups from './apply-groups.ts';
+import * as members from './apply-members.ts';
+import * as ownership from './apply-ownership.ts';
+import * as policy from './apply-policy.ts';
 import type { Command, CommandEnvelope } from './command.ts';
-import { isTooNew, levelNeeded, levelOf, notesDates } from './level.ts';
-import type { ClusterState } from './state.ts';
+import { isTooNew, levelNeeded } from './level.ts';
+import { groupOf } from './queries.ts';
+import { clipped, type Refused, type Ruling, refuse } from './ruling.ts';
+import { type ClusterState, HISTORY_LIMIT, type HistoryEntry, STAMP_LIMIT } from './state.ts';
 
-export type { Applied };
+/** `epoch` is the group's epoch afterwards, or null if the command is not about one group. */
+export type Applied = { readonly ok: true; readonly epoch: Epoch | null } | Refused;
 
-/** An entry of the log: its command, and when it was taken in, beside what it brings to the history. */
+/** After a refusal, `state` is the same object as before. */
+export type Transition = { readonly state: ClusterState; readonly outcome: Applied };
+
+/** Applies the log entry at `index`, and adds its line to the history. */
 export function applyEntry(
   before: ClusterState,
   index: number,
   { command, atMs }: Pick<CommandEnvelope, 'command' | 'atMs'>,
-): Change {
-  const { state, outcome } = apply(before, index, command);
-  if (atMs === undefined || state.history === before.history || !notesDates(before)) {
-    return { state, outcome };
-  }
-  const history = state.history.map((line) => (line.index === index ? { ...line, atMs } : line));
-  return { state: { ...state, history }, outcome };
+): Transition {
+  const ruling = rule(before, command);
+  if (!ruling.ok) return { state: before, outcome: ruling };
+  const { state, line, ...outcome } = ruling;
+  if (line === null) return { state, outcome };
+  const entry: HistoryEntry = {
+    index,
+    group: null,
+    epoch: state.lastEpoch,
+    node: null,
+    from: null,
+    reason: null,
+    evidence: null,
+    ...line,
+    detail: clipped(line.detail ?? ''),
+    stamps: (line.stamps ?? []).slice(0, STAMP_LIMIT),
+    ...(atMs === undefined ? {} : { atMs }),
+  };
+  return { state: { ...state, history: [...state.history, entry].slice(-HISTORY_LIMIT) }, outcome };
 }
 
-/** `index` is the command's place in the log; it is noted in the history. */
-export function apply(state: ClusterState, index: number, command: Command): Change {
+/** Applies a command without a date, to see what it would do. */
+export function apply(state: ClusterState, index: number, command: Command): Transition {
+  return applyEntry(state, index, { command });
+}
+
+function rule(state: ClusterState, command: Command): Ruling {
   if (command.kind !== 'create-cluster' && state.clusterId === null) {
-    return refuse(state, 'NO_CLUSTER', `${command.kind} before create-cluster`);
+    return refuse('NO_CLUSTER', `${command.kind} before create-cluster`);
   }
   if (isTooNew(state, command)) {
-    const needed = `needs feature level ${levelNeeded(command)}`;
-    return refuse(state, 'FEATURE_LEVEL_LOW', `${needed}; this is ${levelOf(state)}`);
+    const detail = `needs feature level ${levelNeeded(command)}; this is ${state.level}`;
+    return refuse('FEATURE_LEVEL_LOW', detail);
   }
   switch (command.kind) {
     case 'create-cluster':
-      return applyCreateCluster(state, index, command);
+      return members.createCluster(state, command);
     case 'invite':
-      return applyInvite(state, index, command);
+      return members.invite(state, command);
     case 'revoke-invitation':
-      return applyRevokeInvitation(state, index, command);
+      return members.revokeInvitation(state, command);
     case 'admit-member':
-      return applyAdmitMember(state, index, command);
+      return members.admitMember(state, command);
     case 'set-role':
-      return applySetRole(state, index, command);
+      return members.setRole(state, command);
     case 'remove-member':
-      return applyRemoveMember(state, index, command);
+      return members.removeMember(state, command);
     case 'recover':
-      return applyRecover(state, index, command);
+      return members.recover(state, command);
     case 'define-group':
-      return applyDefineGroup(state, index, command);
-    case 'delete-group':
-      return applyDeleteGroup(state, index, command);
-    case 'assign':
-      return applyAssign(state, index, command);
-    case 'release':
-      return applyRelease(state, index, command);
-    case 'pledge':
-      return applyPledge(state, command);
-    case 'stopped':
-      return applyStopped(state, index, command);
-    case 'fenced':
-      return applyFenced(state, index, command);
-    case 'serving':
-      return applyServing(state, index, command);
-    case 'report':
-      return applyReport(state, command);
-    case 'takeover-failed':
-      return applyTakeoverFailed(state, index, command);
+      return groups.defineGroup(state, command);
     case 'set-mode':
-      return applySetMode(state, index, command);
+      return policy.setMode(state, command);
     case 'set-level':
-      return applySetLevel(state, index, command);
+      return policy.setLevel(state, command);
     case 'forget-failures':
-      return applyForgetFailures(state, index, command);
-    case 'set-wish':
-      return applySetWish(state, index, command);
+      return policy.forgetFailures(state, command);
     case 'set-capacity':
-      return applySetCapacity(state, index, command);
+      return policy.setCapacity(state, command);
+    default:
+      return ruleOnGroup(state, command);
+  }
+}
+
+function ruleOnGroup(state: ClusterState, command: Extract<Command, { group: string }>): Ruling {
+  const group = groupOf(state, command.group);
+  if (group === null) return refuse('UNKNOWN_GROUP', `group ${command.group}`);
+  // Of two commands that were planned on one state, only the first may win. `stopped` may end an earlier epoch.
+  const isGuarded = 'expectedEpoch' in command && command.kind !== 'stopped';
+  if (isGuarded && command.expectedEpoch !== group.epoch) {
+    const detail = `group ${command.group} is in epoch ${group.epoch}, not ${command.expectedEpoch}`;
+    return refuse('STALE_EPOCH', detail);
+  }
+  switch (command.kind) {
+    case 'delete-group':
+      return groups.deleteGroup(state, group, command);
+    case 'clear-location-preference':
+      return policy.clearLocationPreference(state, group, command);
+    case 'assign':
+      return ownership.assign(state, group, command);
+    case 'release':
+      return ownership.release(state, group, command);
+    case 'pledge':
+      return ownership.pledge(state, group, command);
+    case 'fenced':
+      return ownership.fenced(state, group, command);
+    case 'serving':
+      return ownership.serving(state, group, command);
+    case 'report':
+      return ownership.report(state, group, command);
+    case 'takeover-failed':
+      return ownership.takeoverFailed(state, group, command);
+    case 'stopped':
+      return ownership.stopped(state, group, command);
     case 'expired':
-      return applyExpired(state, index, command);
+      return ownership.expired(state, group, command);
     default:
       return unreachable(command);
   }

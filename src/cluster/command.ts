@@ -1,191 +1,163 @@
 /**
- * The commands that the log carries. Every command on a group names the epoch that it expects and
- * is compared when it is *applied*: a plan made on an uncommitted tail is therefore harmless.
+ * The commands that the log carries. These schemas are their only description: the types are inferred,
+ * and the wire and the log are checked by them. `apply` decides whether a command fits the state.
  */
-import type { Epoch, GroupId, Interconnect, Millis, NodeId } from '../lib/ids.ts';
-import type { PhaseStamp } from '../lib/phases.ts';
-import type { GroupDefinition, Member } from './definition.ts';
+import { z } from 'zod';
+import { PHASES, type PhaseStamp } from '../lib/phases.ts';
+import { counter, epoch, fields, finite, list, name, table, text } from '../lib/schema.ts';
+import { groupDefinitionSchema, MAX_MEMBER_NUMBER, memberSchema } from './definition.ts';
 
-export type Mode = 'online' | 'standby' | 'maintenance';
+/** In `standby` the subject runs nothing. In `maintenance` the cluster leaves the subject alone. */
+export const modeSchema = z.enum(['online', 'standby', 'maintenance']);
+export type Mode = z.infer<typeof modeSchema>;
 
 /**
- * What the operators want a member to be; Raft's configuration follows. A learner receives the log
- * and may own groups, but does not vote; whoever is leaving gives up its groups and is removed.
+ * What a member should be; Raft's configuration follows. A learner receives the log and may own groups,
+ * but does not vote. A leaving member gives up its groups and is then removed.
  */
-export type MemberRole = 'voter' | 'learner' | 'leaving';
+export const roleSchema = z.enum(['voter', 'learner', 'leaving']);
+export type MemberRole = z.infer<typeof roleSchema>;
 
-/** Why a group was assigned; handed to applications as HOLDFAST_REASON. */
-export type Reason = 'boot' | 'failover' | 'move' | 'restart';
+/** Why a group was assigned. Applications get it as HOLDFAST_REASON. */
+export const reasonSchema = z.enum(['boot', 'failover', 'move', 'restart']);
+export type Reason = z.infer<typeof reasonSchema>;
 
-/** What the leader knew when it decided. Kept in the history: `why GROUP` reads it. */
-export type Evidence = {
-  readonly kind: 'silence' | 'proof-of-death' | 'reported' | 'operator' | 'boot';
-  readonly observer: NodeId;
-  /** Silence per interconnect when the decision was made. */
-  readonly perInterconnectMs: Readonly<Record<Interconnect, Millis>>;
-  readonly detail: string;
+/** What the leader knew when it decided. `holdfast why` reads it from the history. */
+export const evidenceSchema = fields({
+  kind: z.enum(['silence', 'proof-of-death', 'reported', 'operator', 'boot']),
+  observer: name,
+  /** How long the owner had been silent on each interconnect. */
+  perInterconnectMs: table(finite),
+  detail: text,
+});
+export type Evidence = z.infer<typeof evidenceSchema>;
+
+export const stampSchema: z.ZodType<PhaseStamp> = fields({
+  phase: z.enum(PHASES),
+  node: name,
+  startedMs: finite,
+  durationMs: finite,
+  incarnation: counter,
+});
+
+/** Milliseconds since 1970. Only the leader compares it with a clock; `apply` has none. */
+const expiresAtMs = finite;
+/** The operator, or the part of the program, that gave the order. */
+const by = text;
+const stamps = list(stampSchema);
+
+export const invitationFields = {
+  /** The peer id of the one-time key. */
+  peerId: name,
+  /** The only name that the newcomer may take; null: any. */
+  node: name.nullable(),
+  role: roleSchema.exclude(['leaving']),
+  expiresAtMs,
+  by,
 };
 
-type Guard = { readonly group: GroupId; readonly expectedEpoch: Epoch };
+export const locationPreferenceFields = { node: name, expiresAtMs };
 
-export type Command =
-  | { readonly kind: 'create-cluster'; readonly clusterId: string; readonly firstEpoch: Epoch }
-  /** A one-time key may bring one new member in; whoever holds its private half proves it (P7). */
-  | {
-      readonly kind: 'invite';
-      /** Peer id of the one-time key. */
-      readonly peerId: string;
-      /** The only name that it may take; null: any. */
-      readonly node: NodeId | null;
-      readonly role: Exclude<MemberRole, 'leaving'>;
-      /**
-       * Wall clock, milliseconds since 1970. A replay knows no clock, so applying does not judge it:
-       * the leader does, before it proposes the admission.
-       */
-      readonly expiresAtMs: Millis;
-      readonly by: string;
-    }
-  | { readonly kind: 'revoke-invitation'; readonly peerId: string; readonly by: string }
-  | {
-      readonly kind: 'admit-member';
-      readonly member: Member;
-      /**
-       * Peer id of the invitation that this admission uses up. Null while the bootstrap list is
-       * written down; refused once the cluster has given out its first epoch.
-       */
-      readonly invitation: string | null;
-    }
-  | {
-      readonly kind: 'set-role';
-      readonly node: NodeId;
-      readonly role: MemberRole;
-      readonly by: string;
-    }
-  /** The last step of leaving: the node is out of Raft's configuration and holds nothing. */
-  | { readonly kind: 'remove-member'; readonly node: NodeId }
-  /** The majority is lost for good: an operator has named who goes on (written while offline). */
-  | {
-      readonly kind: 'recover';
-      readonly survivors: readonly NodeId[];
-      /** At least 1. Epochs that the lost majority may have given out must not be given again. */
-      readonly epochJump: number;
-      readonly by: string;
-    }
-  | {
-      readonly kind: 'define-group';
-      readonly definition: GroupDefinition;
-      /** 0: must not exist yet. */
-      readonly expectedRevision: number;
-      readonly by: string;
-      /**
-       * The group is in use: the leader stops it, defines it as soon as nothing of it is up, and it
-       * starts again. Without this, resources of a group that is in use cannot be changed.
-       */
-      readonly whenDown?: true;
-    }
-  | { readonly kind: 'delete-group'; readonly group: GroupId; readonly by: string }
-  /** A new owner. The new epoch is the cluster's counter plus one, given out when applied. */
-  | (Guard & {
-      readonly kind: 'assign';
-      readonly node: NodeId;
-      readonly reason: Reason;
-      readonly evidence: Evidence;
-      /** Counted by the new owner from its receipt; 0 when every earlier epoch is proven down. */
-      readonly leaseRemainderMs: Millis;
-      /** The leader's own measurements, on its clock: `detect` and `elect`. */
-      readonly stamps: readonly PhaseStamp[];
-    })
-  /** Orderly hand-over: the owner stops, says `stopped`, and the leader assigns `to` (or nobody). */
-  | (Guard & {
-      readonly kind: 'release';
-      readonly to: NodeId | null;
-      readonly reason: Reason;
-      readonly by: string;
-    })
-  /** SHA-256 (hex) of the secret whose publication proves that this epoch was torn down (§7). */
-  | (Guard & { readonly kind: 'pledge'; readonly node: NodeId; readonly secretHash: string })
-  | (Guard & {
-      readonly kind: 'stopped';
-      readonly node: NodeId;
-      readonly clean: boolean;
-      /** `guardian` needs `secret`, whose hash must equal the pledge of that epoch. */
-      readonly proof: 'owner' | 'guardian';
-      readonly secret: string | null;
-    })
-  | (Guard & { readonly kind: 'fenced'; readonly node: NodeId; readonly disk: string })
-  /** The owner answers clients. Carries its phases. */
-  | (Guard & {
-      readonly kind: 'serving';
-      readonly node: NodeId;
-      readonly stamps: readonly PhaseStamp[];
-    })
-  /** More phases of an epoch, from whoever measured them (the leader: `decide`). Changes nothing else. */
-  | (Guard & {
-      readonly kind: 'report';
-      readonly node: NodeId;
-      readonly stamps: readonly PhaseStamp[];
-    })
-  | (Guard & {
-      readonly kind: 'takeover-failed';
-      readonly node: NodeId;
-      readonly code: string;
-      readonly detail: string;
-    })
-  | {
-      readonly kind: 'set-mode';
-      readonly subject:
-        | { readonly kind: 'node'; readonly node: NodeId }
-        | { readonly kind: 'group'; readonly group: GroupId }
-        | { readonly kind: 'cluster' }
-        /** `online` or `maintenance`: not monitored, and its failures are nobody's business. */
-        | { readonly kind: 'resource'; readonly group: GroupId; readonly resource: string };
-      readonly mode: Mode;
-      readonly by: string;
-    }
-  /** Every member knows this level (`level.ts`). */
-  | { readonly kind: 'set-level'; readonly level: number }
-  /** Failures of a group, or losses of a node, up to this epoch count no more. */
-  | {
-      readonly kind: 'forget-failures';
-      readonly subject:
-        | { readonly kind: 'group'; readonly group: GroupId }
-        | { readonly kind: 'node'; readonly node: NodeId };
-      readonly throughEpoch: Epoch;
-      readonly by: string;
-    }
-  /** Where an operator has put a group, until when; null: nowhere in particular any more. */
-  | {
-      readonly kind: 'set-wish';
-      readonly group: GroupId;
-      readonly wish: {
-        readonly node: NodeId;
-        /** Wall clock, milliseconds since 1970: judged by the leader, never by a replay. */
-        readonly expiresAtMs: Millis;
-      } | null;
-      readonly by: string;
-    }
-  /** What a node has room for, by kind; null: no bound is known. */
-  | {
-      readonly kind: 'set-capacity';
-      readonly node: NodeId;
-      readonly capacity: Readonly<Record<string, number>> | null;
-      readonly by: string;
-    }
-  /**
-   * The leader has seen the last lease of every unfinished epoch run out, and the owner, if any, is
-   * gone: nothing of the group is visible anywhere, though nobody said `stopped`.
-   */
-  | (Guard & { readonly kind: 'expired'; readonly detail: string });
+/** `apply` compares the expected epoch, so a command that was planned on an old state is harmless. */
+const guard = { group: name, expectedEpoch: epoch };
 
-/** The proposer's envelope: `requestId` finds the waiting proposer again when the entry is applied. */
-export type CommandEnvelope = {
-  readonly origin: NodeId;
-  readonly incarnation: number;
-  readonly requestId: number;
-  readonly command: Command;
-  /**
-   * Wall clock of the leader that took it in, milliseconds since 1970; since feature level 5. It is for
-   * people: nothing is decided by it, and a leader whose clock is wrong only tells a wrong time.
-   */
-  readonly atMs?: Millis | undefined;
-};
+function kind<K extends string, S extends z.ZodRawShape>(word: K, shape: S) {
+  return z.strictObject({ kind: z.literal(word), ...shape });
+}
+
+const aNode = kind('node', { node: name });
+const aGroup = kind('group', { group: name });
+const aResource = kind('resource', { group: name, resource: name });
+
+export const commandSchema = z.discriminatedUnion('kind', [
+  kind('create-cluster', { clusterId: name, firstEpoch: epoch }),
+  // A one-time key may bring in one member, which proves that it holds the private half (P7).
+  kind('invite', invitationFields),
+  kind('revoke-invitation', { peerId: name, by }),
+  kind('admit-member', {
+    member: memberSchema,
+    /** The peer id of the invitation that is used up. Null only for the founders. */
+    invitation: name.nullable(),
+  }),
+  kind('set-role', { node: name, role: roleSchema, by }),
+  // The last step of leaving: the node is out of Raft's configuration and holds nothing.
+  kind('remove-member', { node: name }),
+  // The majority is lost for good. An operator writes this entry while the survivors are down.
+  kind('recover', { survivors: list(name, MAX_MEMBER_NUMBER), epochJump: epoch, by }),
+  kind('define-group', {
+    definition: groupDefinitionSchema,
+    /** 0: the group must not exist yet. */
+    expectedRevision: counter,
+    by,
+    /** Allows new resources for a group in use: the leader stops it, defines it, and starts it again. */
+    whenDown: z.literal(true).optional(),
+  }),
+  kind('delete-group', { group: name, by }),
+  // Gives the group to a new owner, in the cluster's next epoch.
+  kind('assign', {
+    ...guard,
+    node: name,
+    reason: reasonSchema,
+    evidence: evidenceSchema,
+    /** The new owner waits so long, counted from receipt. 0: every earlier epoch is proven down. */
+    leaseRemainderMs: finite,
+    /** The phases `detect` and `elect`, on the leader's clock. */
+    stamps,
+  }),
+  // An orderly hand-over: the owner stops and reports `stopped`. Then the leader assigns the group.
+  kind('release', {
+    ...guard,
+    to: name.nullable(),
+    reason: reasonSchema,
+    by,
+    /** Replaces the group's location preference. */
+    locationPreference: fields(locationPreferenceFields).optional(),
+  }),
+  // The hash of the secret whose publication proves that this epoch was torn down (`pledge.ts`).
+  kind('pledge', { ...guard, node: name, secretHash: name }),
+  kind('stopped', {
+    ...guard,
+    node: name,
+    /** False: the resources were torn down by force. */
+    clean: z.boolean(),
+    /** `guardian` needs the secret that was pledged for this epoch. */
+    proof: z.enum(['owner', 'guardian']),
+    secret: text.nullable(),
+  }),
+  kind('fenced', { ...guard, node: name, disk: name }),
+  // The owner answers clients.
+  kind('serving', { ...guard, node: name, stamps }),
+  // Adds phases that were measured after the `assign`, such as the leader's `decide`.
+  kind('report', { ...guard, node: name, stamps }),
+  kind('takeover-failed', { ...guard, node: name, code: name, detail: text }),
+  // The owner is gone, and the leader has seen the last lease of every unfinished epoch run out.
+  kind('expired', { ...guard, detail: text }),
+  kind('set-mode', {
+    subject: z.discriminatedUnion('kind', [aNode, aGroup, aResource, kind('cluster', {})]),
+    mode: modeSchema,
+    by,
+  }),
+  // Every member knows this feature level (`level.ts`).
+  kind('set-level', { level: counter }),
+  // Failures of a group, or losses of a node, no longer count up to this epoch.
+  kind('forget-failures', {
+    subject: z.discriminatedUnion('kind', [aNode, aGroup]),
+    throughEpoch: epoch,
+    by,
+  }),
+  kind('clear-location-preference', { group: name, by }),
+  kind('set-capacity', { node: name, capacity: table(finite).nullable(), by }),
+]);
+export type Command = Readonly<z.infer<typeof commandSchema>>;
+export type CommandOf<K extends Command['kind']> = Extract<Command, { readonly kind: K }>;
+
+/** A log entry. The proposer recognises its own entry by the first three fields. */
+export const envelopeSchema = fields({
+  origin: name,
+  incarnation: counter,
+  requestId: counter,
+  command: commandSchema,
+  /** The leader's wall clock, for people only. An entry that was written offline has none. */
+  atMs: finite.optional(),
+});
+export type CommandEnvelope = z.infer<typeof envelopeSchema>;

@@ -1,40 +1,47 @@
-/**
- * What an operator defines: members, failover groups and their resources. Definitions live here,
- * below everything that reads them; `config/` parses files *into* them.
- */
-import type { GroupId, Interconnect, Millis, NodeId } from '../lib/ids.ts';
-import type { GroupPolicy } from './policy.ts';
+/** What an operator defines: members, failover groups and resources. `config/` parses files into these values. */
+import { z } from 'zod';
+import { fields, finite, list, name, table, text } from '../lib/schema.ts';
+import { policySchema } from './policy.ts';
 
-export type Parameter = string | number | boolean | readonly string[];
+const parameterSchema = z.union([text, finite, z.boolean(), list(text)], {
+  error: 'expected text, a number, true, false or a list of texts',
+});
+export type Parameter = z.infer<typeof parameterSchema>;
 
-export type ResourceDefinition = {
-  readonly name: string;
-  /** Agent: `disk`, `filesystem`, `floating-ip`, `virtual-mac`, `application`. */
-  readonly type: string;
-  /** Names of resources of the same group that must be started before this one. Acyclic. */
-  readonly needs: readonly string[];
-  readonly parameters: Readonly<Record<string, Parameter>>;
-  readonly startTimeoutMs: Millis;
-  readonly stopTimeoutMs: Millis;
-  readonly monitorIntervalMs: Millis;
-  readonly monitorTimeoutMs: Millis;
-};
+export const resourceDefinitionSchema = fields({
+  name,
+  /** The agent: `disk`, `filesystem`, `floating-ip`, `application`, … */
+  type: name,
+  /** Resources of the same group that must start before this one. Acyclic. */
+  needs: list(name),
+  parameters: table(parameterSchema),
+  startTimeoutMs: finite,
+  stopTimeoutMs: finite,
+  monitorIntervalMs: finite,
+  monitorTimeoutMs: finite,
+});
+export type ResourceDefinition = z.infer<typeof resourceDefinitionSchema>;
 
-export type GroupDefinition = {
-  readonly group: GroupId;
-  readonly resources: readonly ResourceDefinition[];
-  /** Most wanted first; members that are not listed come after, in the order of their numbers. */
-  readonly preferred: readonly NodeId[];
+export const groupDefinitionSchema = fields({
+  group: name,
+  resources: list(resourceDefinitionSchema),
+  /** The best node first. Members that are not listed follow in the order of their numbers. */
+  preferred: list(name),
   /** Missing: `DEFAULT_POLICY`. */
-  readonly policy?: GroupPolicy;
-};
+  policy: policySchema.optional(),
+});
+export type GroupDefinition = z.infer<typeof groupDefinitionSchema>;
 
-export type Member = {
-  readonly node: NodeId;
-  /** 1 … 65535, never reused: the node part of a reservation key (DESIGN §8). */
-  readonly number: number;
-  /** libp2p peer id: the only thing that lets a peer in (P7). */
-  readonly peerId: string;
+export const MAX_MEMBER_NUMBER = 65_535;
+export const memberNumberSchema = z.int().min(1).max(MAX_MEMBER_NUMBER);
+
+export const memberSchema = fields({
+  node: name,
+  /** The node's part of a reservation key. Never reused. */
+  number: memberNumberSchema,
+  /** The libp2p peer id. The mesh admits a peer by this id alone (P7). */
+  peerId: name,
   /** `host:port` for each interconnect. */
-  readonly addresses: Readonly<Record<Interconnect, string>>;
-};
+  addresses: table(name),
+});
+export type Member = z.infer<typeof memberSchema>;

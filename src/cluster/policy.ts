@@ -1,40 +1,47 @@
-/**
- * What an operator may ask of a group beyond its resources: how often it is tried, where it may be,
- * beside whom, after whom, and how long it may take. Values only; `failover/` acts on them.
- */
-import type { GroupId, Millis } from '../lib/ids.ts';
-import type { Phase } from '../lib/phases.ts';
+/** The policy of a group: how often it is tried, where it may run, and how long it may take. `failover/` acts on it. */
+import { z } from 'zod';
+import type { GroupId } from '../lib/ids.ts';
+import { PHASES } from '../lib/phases.ts';
+import { fields, finite, list, name, table } from '../lib/schema.ts';
 import type { GroupDefinition } from './definition.ts';
 
-/** So many times within the window that ends now. */
-export type Limit = { readonly count: number; readonly windowMs: Millis };
+const count = z.int().min(0).max(1_000_000);
+const minute = z.int().min(0).max(1_439);
 
-/** Minutes of the day, UTC, 0 … 1439. A window whose end lies before its start runs over midnight. */
-export type DailyWindow = { readonly fromMinute: number; readonly toMinute: number };
+/** At most `count` times within the window that ends now. */
+const limitSchema = fields({ count, windowMs: finite });
+export type Limit = z.infer<typeof limitSchema>;
 
-export type GroupPolicy = {
-  /** An application that dies is started again here so often before the group fails over. */
-  readonly restarts: Limit;
+/** Minutes of the day, UTC. A window that ends before it starts runs over midnight. */
+const dailyWindowSchema = fields({ fromMinute: minute, toMinute: minute });
+export type DailyWindow = z.infer<typeof dailyWindowSchema>;
+
+export const policySchema = fields({
+  /** How often the owner restarts a dead application before the group fails over. */
+  restarts: limitSchema,
   /**
-   * A failure is forgotten after `windowMs`. With `count` failures remembered the group is stopped
-   * until one is forgotten, or an operator sets it online; null: it is tried for ever, with pauses.
+   * A failure is forgotten after `windowMs`. A group with `count` failures stays stopped until one is
+   * forgotten or an operator sets it online. With null, the group is tried for ever, with pauses.
    */
-  readonly failovers: { readonly count: number | null; readonly windowMs: Millis };
-  /** When a served group may go back to a node that is more wanted. Stickiness is `never`. */
-  readonly failback: 'never' | 'now' | DailyWindow;
-  /** Runs only where these groups run. */
-  readonly with: readonly GroupId[];
-  /** Never on a node that runs one of these. Holds for both, whichever of them says it. */
-  readonly apart: readonly GroupId[];
-  /** Starts when these are served, and is stopped before them when both are to be stopped. */
-  readonly after: readonly GroupId[];
-  /** What it takes of a node's capacity, by kind (`memory`, `cores`, …), in units of the operator. */
-  readonly uses: Readonly<Record<string, number>>;
-  /** Higher ones choose first when there is not room for all. */
-  readonly priority: number;
-  /** How long a failover may take, by phase and in all. A phase without one may take any time. */
-  readonly budgetsMs: Readonly<Partial<Record<Phase | 'total', Millis>>>;
-};
+  failovers: fields({ count: count.nullable(), windowMs: finite }),
+  /** When a serving group may go back to a better node. `never` is stickiness. */
+  failback: z.union([z.enum(['never', 'now']), dailyWindowSchema], {
+    error: 'expected never, now, or a window of the day',
+  }),
+  /** The group runs only where these groups run. */
+  with: list(name),
+  /** The group never shares a node with these groups. The rule binds both sides. */
+  apart: list(name),
+  /** The group starts when these groups serve. It stops before them when both must stop. */
+  after: list(name),
+  /** What the group takes of a node's capacity, by kind (`memory`, `cores`, …), in the operator's units. */
+  uses: table(finite),
+  /** Groups with a higher priority are placed first when there is not room for all. */
+  priority: z.int().min(-1_000_000).max(1_000_000),
+  /** How long a failover may take, by phase and in total. */
+  budgetsMs: z.partialRecord(z.enum([...PHASES, 'total']), finite),
+});
+export type GroupPolicy = z.infer<typeof policySchema>;
 
 export const DEFAULT_POLICY: GroupPolicy = {
   restarts: { count: 2, windowMs: 60_000 },

@@ -3,7 +3,6 @@
  * it no longer reaches back, the careful answer is given.
  */
 import type { Epoch, GroupId, NodeId } from '../lib/ids.ts';
-import { wasClean } from './apply-evidence.ts';
 import type { ClusterState, GroupState, HistoryEntry } from './state.ts';
 
 /** What earlier owners have left to this one. */
@@ -76,8 +75,7 @@ function unknownUnlessFirst(previousOwner: NodeId | null): boolean | null {
 }
 
 function endedInOrder(state: ClusterState, assigned: HistoryEntry): boolean {
-  const end = eventOf(state, 'stopped', assigned);
-  return end !== undefined && wasClean(end);
+  return eventOf(state, 'stopped', assigned)?.clean === true;
 }
 
 /** The newest event of this kind in the epoch that `assigned` began. */

@@ -4,8 +4,13 @@
  */
 import type { Epoch, GroupId, NodeId } from '../lib/ids.ts';
 import type { Mode } from './command.ts';
-import { isLevel8 } from './level.ts';
-import type { ClusterState, GroupState, MemberState, UnfinishedEpoch } from './state.ts';
+import type {
+  ClusterState,
+  GroupState,
+  Invitation,
+  MemberState,
+  UnfinishedEpoch,
+} from './state.ts';
 
 /** The entry of a table under exactly this name. */
 export function lookup<T>(table: Readonly<Record<string, T>>, name: string): T | null {
@@ -18,6 +23,16 @@ export function groupOf(state: ClusterState, group: GroupId): GroupState | null 
 
 export function memberOf(state: ClusterState, node: NodeId): MemberState | null {
   return lookup(state.members, node);
+}
+
+/** The invitation with this key, open or used. */
+export function invitationOf(state: ClusterState, peerId: string): Invitation | null {
+  return state.invitations.find((one) => one.peerId === peerId) ?? null;
+}
+
+/** Whether a part of the group may be up on some node. */
+export function isInUse(group: GroupState): boolean {
+  return group.owner !== null || group.unfinished.length > 0;
 }
 
 /** Members in the order of their numbers. */
@@ -73,8 +88,8 @@ export function inMaintenance(state: ClusterState, group: GroupState): boolean {
  * purpose.
  */
 export function homeOf(state: ClusterState, group: GroupState): NodeId | null {
-  const isUnwanted = [state.mode, group.mode].includes('standby') || state.recovered === true;
-  if (!isLevel8(state) || isUnwanted) return null;
+  const isUnwanted = [state.mode, group.mode].includes('standby') || state.recovered;
+  if (isUnwanted) return null;
   const { owner, phase, releaseTo, releaseReason, previousOwner } = group;
   if (owner !== null && phase !== 'releasing') return owner;
   return releaseReason === 'boot' ? null : (releaseTo ?? owner ?? previousOwner);
@@ -82,7 +97,7 @@ export function homeOf(state: ClusterState, group: GroupState): NodeId | null {
 
 /** By name, the resources that are under maintenance; that of the group, its owner or the cluster is one of all. */
 export function pausedIn(state: ClusterState, group: GroupState): readonly string[] {
-  if (!inMaintenance(state, group)) return group.paused ?? [];
+  if (!inMaintenance(state, group)) return group.paused;
   return group.definition.resources.map(({ name }) => name);
 }
 

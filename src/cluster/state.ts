@@ -1,178 +1,171 @@
 /**
- * The replicated state: who is a member, which groups there are, who owns them in which epoch, and
- * what happened. Plain data, changed only by `apply`; a snapshot is this value, encoded.
+ * The replicated state: members, groups, their owners and epochs, and the history. It is plain data, and
+ * only `apply` changes it. A snapshot is this value, encoded.
  */
-import type { Epoch, GroupId, Millis, NodeId } from '../lib/ids.ts';
-import type { PhaseStamp } from '../lib/phases.ts';
-import type { Evidence, MemberRole, Mode, Reason } from './command.ts';
-import type { GroupDefinition, Member } from './definition.ts';
-
-export type MemberState = {
-  readonly member: Member;
-  readonly mode: Mode;
-  readonly role: MemberRole;
-  /**
-   * When it was lost while it owned something, as the newest epoch of the cluster then; oldest first.
-   * One death counts once, however many groups it owned.
-   */
-  readonly losses?: readonly Epoch[];
-  /** By kind; null or missing: no bound is known. */
-  readonly capacity?: Readonly<Record<string, number>> | null;
-};
-
-/**
- * A key that may bring one new member in. A used one stays until it expires, so that a newcomer whose
- * answer was lost hears it again; and whoever else comes with it hears that it was used.
- */
-export type Invitation = {
-  readonly peerId: string;
-  readonly node: NodeId | null;
-  readonly role: Exclude<MemberRole, 'leaving'>;
-  /** Wall clock, milliseconds since 1970; judged by the leader, never here. */
-  readonly expiresAtMs: Millis;
-  readonly by: string;
-  /** Whom it has brought in; null: it is open. */
-  readonly usedBy: NodeId | null;
-};
-
-/** Who was a member and is none any more. The newest are kept; `usedNames` remembers all. */
-export type Tombstone = {
-  readonly node: NodeId;
-  readonly number: number;
-  readonly peerId: string;
-};
-
-/** An epoch that was given out and is not yet proven down: its lease may still run. */
-export type UnfinishedEpoch = {
-  readonly epoch: Epoch;
-  readonly node: NodeId;
-  readonly secretHash: string | null;
-};
-
-export type TakeoverFailure = {
-  readonly epoch: Epoch;
-  readonly node: NodeId;
-  readonly code: string;
-  readonly detail: string;
-};
-
-/**
- * - `unowned`: nobody owns the group (before the first assignment, or after a release to nobody).
- * - `taking-over`: the owner of this epoch fences, mounts, starts.
- * - `serving`: it has reported that clients are answered.
- * - `releasing`: the owner must stop and say so; `releaseTo` comes next.
- */
-export type GroupPhase = 'unowned' | 'taking-over' | 'serving' | 'releasing';
-
-export type GroupState = {
-  readonly definition: GroupDefinition;
-  readonly revision: number;
-  readonly mode: Mode;
-  readonly phase: GroupPhase;
-  readonly owner: NodeId | null;
-  /** 0 before the first assignment; otherwise the epoch of the newest `assign`. */
-  readonly epoch: Epoch;
-  readonly previousOwner: NodeId | null;
-  readonly reason: Reason;
-  readonly leaseRemainderMs: Millis;
-  readonly releaseTo: NodeId | null;
-  readonly releaseReason: Reason;
-  readonly unfinished: readonly UnfinishedEpoch[];
-  /** For each disk (resource name) the newest epoch whose takeover was verified. */
-  readonly fencedEpoch: Readonly<Record<string, Epoch>>;
-  /** Failed takeovers, and what failed while it served, until they are forgotten; by epoch. */
-  readonly failures: readonly TakeoverFailure[];
-  readonly wish?: Wish | null;
-  /** Takes the place of `definition` as soon as nothing of the group is up. */
-  readonly pending?: { readonly definition: GroupDefinition; readonly by: string } | null;
-  /** Resources under maintenance, by name. */
-  readonly paused?: readonly string[];
-  /** The newest epoch in which clients were answered; missing: none, or none since level 8. */
-  readonly servedEpoch?: Epoch;
-};
-
-/** An operator has moved the group there: it stays, and comes first, until this is undone or expires. */
-export type Wish = {
-  readonly node: NodeId;
-  /** Wall clock, milliseconds since 1970; judged by the leader, never here. */
-  readonly expiresAtMs: Millis;
-  readonly by: string;
-};
-
-/** One line of the past. The newest entries are kept; `index` is the log index that made it. */
-export type HistoryEntry = {
-  readonly index: number;
-  readonly group: GroupId | null;
-  readonly epoch: Epoch;
-  readonly event:
-    | 'created'
-    | 'member-admitted'
-    | 'member-removed'
-    | 'invited'
-    | 'invitation-revoked'
-    | 'role'
-    | 'recovered'
-    | 'defined'
-    | 'deleted'
-    | 'assigned'
-    | 'released'
-    | 'stopped'
-    | 'fenced'
-    | 'serving'
-    | 'takeover-failed'
-    | 'mode'
-    | 'level'
-    | 'forgotten'
-    | 'wish'
-    | 'capacity'
-    | 'expired'
-    | 'to-be-defined';
-  readonly node: NodeId | null;
-  readonly from: NodeId | null;
-  readonly reason: Reason | null;
-  readonly evidence: Evidence | null;
-  readonly stamps: readonly PhaseStamp[];
-  readonly detail: string;
-  /** `defined`, `deleted`: the definition that came, or went. */
-  readonly defined?:
-    | { readonly revision: number; readonly definition: GroupDefinition }
-    | undefined;
-  /** `stopped`, since feature level 4: everything was stopped in order, not by force. */
-  readonly clean?: boolean | undefined;
-  /** Since feature level 5: when, by the wall clock of the leader of then; milliseconds since 1970. */
-  readonly atMs?: Millis | undefined;
-};
-
-export type ClusterState = {
-  readonly clusterId: string | null;
-  /** The first epoch that the founder let the cluster give out. */
-  readonly firstEpoch: Epoch;
-  /** Counter of epochs given out so far; `firstEpoch - 1` before the first one. */
-  readonly lastEpoch: Epoch;
-  readonly mode: Mode;
-  readonly members: Readonly<Record<NodeId, MemberState>>;
-  /** In the order in which they were made. At most one for a peer id. */
-  readonly invitations: readonly Invitation[];
-  /** Oldest first. */
-  readonly removed: readonly Tombstone[];
-  /** Numbers once given are never given again, nor are names. */
-  readonly usedNumbers: readonly number[];
-  readonly usedNames: readonly NodeId[];
-  readonly groups: Readonly<Record<GroupId, GroupState>>;
-  readonly history: readonly HistoryEntry[];
-  /** Missing: the oldest (`level.ts`). */
-  readonly level?: number;
-  /** Names of groups that were deleted and not defined again since: no file brings them back. */
-  readonly deleted?: readonly GroupId[];
-  /** An operator has recovered the cluster, and has not said since that it may serve. */
-  readonly recovered?: boolean;
-};
+import { z } from 'zod';
+import { counter, epoch, fields, finite, list, name, table, text } from '../lib/schema.ts';
+import {
+  evidenceSchema,
+  invitationFields,
+  locationPreferenceFields,
+  modeSchema,
+  reasonSchema,
+  roleSchema,
+  stampSchema,
+} from './command.ts';
+import {
+  type GroupDefinition,
+  groupDefinitionSchema,
+  MAX_MEMBER_NUMBER,
+  memberNumberSchema,
+  memberSchema,
+} from './definition.ts';
+import { FIRST_LEVEL } from './level.ts';
 
 export const HISTORY_LIMIT = 512;
 export const INVITATION_LIMIT = 64;
 export const TOMBSTONE_LIMIT = 256;
-/** Older losses of a node than these say nothing that the newer ones do not. */
+export const DELETED_LIMIT = 65_535;
+export const FAILURE_LIMIT = 64;
 export const LOSS_LIMIT = 8;
+/** Phases in one line of the history. */
+export const STAMP_LIMIT = 64;
+
+const memberStateSchema = fields({
+  member: memberSchema,
+  mode: modeSchema,
+  role: roleSchema,
+  /** The cluster's newest epoch at each death of this node as an owner. Oldest first. */
+  losses: list(epoch, LOSS_LIMIT),
+  /** What the node has room for, by kind; null: no limit. */
+  capacity: table(finite).nullable(),
+});
+export type MemberState = z.infer<typeof memberStateSchema>;
+
+/** A used invitation stays until it expires, so that a newcomer can ask again for a lost answer. */
+export const invitationSchema = fields({ ...invitationFields, usedBy: name.nullable() });
+export type Invitation = z.infer<typeof invitationSchema>;
+
+/** A former member. */
+const tombstoneSchema = fields({ node: name, number: memberNumberSchema, peerId: name });
+export type Tombstone = z.infer<typeof tombstoneSchema>;
+
+/** An epoch that was given out and is not proven down. Its lease may still run. */
+const unfinishedEpochSchema = fields({ epoch, node: name, secretHash: name.nullable() });
+export type UnfinishedEpoch = z.infer<typeof unfinishedEpochSchema>;
+
+export const takeoverFailureSchema = fields({ epoch, node: name, code: name, detail: text });
+export type TakeoverFailure = z.infer<typeof takeoverFailureSchema>;
+
+/** An operator has moved the group to this node. The node ranks first until this expires or is cleared. */
+export const locationPreferenceSchema = fields({ ...locationPreferenceFields, by: text });
+export type LocationPreference = z.infer<typeof locationPreferenceSchema>;
+
+/**
+ * - `unowned`: the group has no owner.
+ * - `taking-over`: the owner fences, mounts and starts.
+ * - `serving`: the owner has reported that it answers clients.
+ * - `releasing`: the owner must stop and report it. `releaseTo` comes next.
+ */
+export const groupPhaseSchema = z.enum(['unowned', 'taking-over', 'serving', 'releasing']);
+export type GroupPhase = z.infer<typeof groupPhaseSchema>;
+
+export const groupStateSchema = fields({
+  definition: groupDefinitionSchema,
+  revision: counter,
+  mode: modeSchema,
+  phase: groupPhaseSchema,
+  owner: name.nullable(),
+  /** The epoch of the newest `assign`; 0 before the first one. */
+  epoch,
+  previousOwner: name.nullable(),
+  reason: reasonSchema,
+  leaseRemainderMs: finite,
+  releaseTo: name.nullable(),
+  releaseReason: reasonSchema,
+  unfinished: list(unfinishedEpochSchema),
+  /** For each disk (by resource name), the newest epoch whose takeover was verified. */
+  fencedEpoch: table(epoch),
+  /** Failures during a takeover or in service, until they are forgotten. Oldest first. */
+  failures: list(takeoverFailureSchema),
+  locationPreference: locationPreferenceSchema.nullable(),
+  /** Replaces `definition` as soon as the group is down everywhere. */
+  pending: fields({ definition: groupDefinitionSchema, by: text }).nullable(),
+  /** The resources in maintenance. */
+  paused: list(name),
+  /** The newest epoch in which clients were answered; 0: none. */
+  servedEpoch: epoch,
+});
+export type GroupState = z.infer<typeof groupStateSchema>;
+
+export const historyEntrySchema = fields({
+  /** The index of the log entry that made this line. */
+  index: counter,
+  group: name.nullable(),
+  epoch,
+  event: z.enum([
+    'created',
+    'member-admitted',
+    'member-removed',
+    'invited',
+    'invitation-revoked',
+    'role',
+    'recovered',
+    'defined',
+    'deleted',
+    'assigned',
+    'released',
+    'stopped',
+    'fenced',
+    'serving',
+    'takeover-failed',
+    'mode',
+    'level',
+    'forgotten',
+    'location-preference',
+    'capacity',
+    'expired',
+    'to-be-defined',
+  ]),
+  node: name.nullable(),
+  from: name.nullable(),
+  reason: reasonSchema.nullable(),
+  evidence: evidenceSchema.nullable(),
+  stamps: list(stampSchema),
+  detail: text,
+  /** Only in `defined` and `deleted`: the definition that came or went. */
+  defined: fields({ revision: counter, definition: groupDefinitionSchema }).optional(),
+  /** Only in `stopped`: every resource was stopped in order, not by force. */
+  clean: z.boolean().optional(),
+  /** The wall clock in the log entry, in milliseconds since 1970. */
+  atMs: finite.optional(),
+});
+export type HistoryEntry = z.infer<typeof historyEntrySchema>;
+
+export const stateSchema = fields({
+  clusterId: name.nullable(),
+  firstEpoch: epoch,
+  /** The newest epoch that was given out; `firstEpoch - 1` before the first one. */
+  lastEpoch: epoch,
+  mode: modeSchema,
+  members: table(memberStateSchema),
+  /** Oldest first. At most one for each peer id. */
+  invitations: list(invitationSchema, INVITATION_LIMIT),
+  /** Oldest first. */
+  removed: list(tombstoneSchema, TOMBSTONE_LIMIT),
+  /** Numbers and names are never given twice. */
+  usedNumbers: list(memberNumberSchema, MAX_MEMBER_NUMBER),
+  usedNames: list(name, MAX_MEMBER_NUMBER),
+  groups: table(groupStateSchema),
+  history: list(historyEntrySchema, HISTORY_LIMIT),
+  /** The committed feature level (`level.ts`). */
+  level: counter,
+  /** Groups that were deleted and not defined again. No configuration file brings them back. */
+  deleted: list(name, DELETED_LIMIT),
+  /** An operator has recovered the cluster and has not set it online since. */
+  recovered: z.boolean(),
+});
+export type ClusterState = z.infer<typeof stateSchema>;
 
 export const emptyState: ClusterState = {
   clusterId: null,
@@ -186,6 +179,9 @@ export const emptyState: ClusterState = {
   usedNames: [],
   groups: {},
   history: [],
+  level: FIRST_LEVEL,
+  deleted: [],
+  recovered: false,
 };
 
 /** A group that was defined and has had no owner. */
@@ -205,5 +201,9 @@ export function firstState(definition: GroupDefinition): GroupState {
     unfinished: [],
     fencedEpoch: {},
     failures: [],
+    locationPreference: null,
+    pending: null,
+    paused: [],
+    servedEpoch: 0,
   };
 }

@@ -7,9 +7,8 @@
  * are never given twice, and deletions are remembered.
  */
 import type { Command } from '../cluster/command.ts';
-import { FEATURE_LEVEL, isLevel3, levelOf } from '../cluster/level.ts';
+import { FEATURE_LEVEL } from '../cluster/level.ts';
 import { groupOf } from '../cluster/queries.ts';
-import type { ClusterState } from '../cluster/state.ts';
 import { nodeView } from '../failure-detection/view.ts';
 import type { PlannerInput } from './planner-input.ts';
 
@@ -53,7 +52,7 @@ function admitMembers({ state, bootstrapMembers }: PlannerInput): readonly Propo
  * all that they can. A member that is heard and does not know the level speaks against it.
  */
 function foundLevel({ state, view, bootstrapMembers }: PlannerInput): readonly Proposal[] {
-  if (state.lastEpoch >= state.firstEpoch || levelOf(state) >= FEATURE_LEVEL) return [];
+  if (state.lastEpoch >= state.firstEpoch || state.level >= FEATURE_LEVEL) return [];
   const known = bootstrapMembers.map(({ node }) => nodeView(view, node));
   const heard = known.filter((seen) => seen?.state === 'alive');
   const ready = heard.length > 0 && heard.every((seen) => (seen?.level ?? 0) >= FEATURE_LEVEL);
@@ -62,14 +61,9 @@ function foundLevel({ state, view, bootstrapMembers }: PlannerInput): readonly P
 
 function defineGroups({ state, bootstrapGroups }: PlannerInput): readonly Proposal[] {
   return bootstrapGroups
-    .filter(({ group }) => groupOf(state, group) === null && !wasDeleted(state, group))
+    .filter(({ group }) => groupOf(state, group) === null && !state.deleted.includes(group))
     .map((definition) => ({
       key: `define:${definition.group}`,
       command: { kind: 'define-group', definition, expectedRevision: 0, by: BY },
     }));
-}
-
-function wasDeleted(state: ClusterState, group: string): boolean {
-  if (isLevel3(state)) return state.deleted?.includes(group) === true;
-  return state.history.some((line) => line.event === 'deleted' && line.group === group);
 }

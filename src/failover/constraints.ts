@@ -1,5 +1,4 @@
 /** What holds a group back, or pulls it somewhere, whoever owned it before. */
-import { isLevel3 } from '../cluster/level.ts';
 import { policyOf } from '../cluster/policy.ts';
 import { groupOf } from '../cluster/queries.ts';
 import type { ClusterState, GroupState } from '../cluster/state.ts';
@@ -31,7 +30,7 @@ export function failoversSpent(input: PlannerInput, group: GroupState): Decision
       if (code === OWNER_RESTARTED) return false;
       // Never forgotten by its age, so it is judged by it; and no more tries follow where a node is given up.
       const isOld = input.now - sinceMs >= windowMs;
-      return !lasts(code) || (!isOld && epoch <= (group.servedEpoch ?? 0));
+      return !lasts(code) || (!isOld && epoch <= group.servedEpoch);
     });
   const [oldest] = failed;
   if (failed.length < count || oldest === undefined) return null;
@@ -42,15 +41,15 @@ export function failoversSpent(input: PlannerInput, group: GroupState): Decision
 }
 
 /** The node that an operator has put the group on, unless it failed there since. */
-export function wishOf({ wish, failures }: GroupState): NodeId | null {
-  if (wish == null) return null;
-  return failures.some(({ node }) => node === wish.node) ? null : wish.node;
+export function preferredLocation({ locationPreference, failures }: GroupState): NodeId | null {
+  const preferred = locationPreference?.node ?? null;
+  return failures.some(({ node }) => node === preferred) ? null : preferred;
 }
 
 /** Every lease of a group that nobody is to serve has run out: that ends its epochs. */
 export function endOf(input: PlannerInput, group: GroupState, why: string): Decision | null {
-  const { state, appliedOwnTerm, ledger, now } = input;
-  if (!isLevel3(state) || !appliedOwnTerm) return null;
+  const { appliedOwnTerm, ledger, now } = input;
+  if (!appliedOwnTerm) return null;
   if (group.owner === null && group.unfinished.length === 0) return null;
   return ledger.remainderMs(group, now) === 0 ? expire(group, why) : null;
 }

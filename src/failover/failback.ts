@@ -61,14 +61,14 @@ function failBack(input: PlannerInput, group: GroupState, owner: NodeId): Decisi
   const { failback } = policyOf(group.definition);
   if (failback === 'never') return nothing;
   if (failback !== 'now' && !isWithin(failback, input.wallMs ?? null)) return nothing;
-  const wished = group.wish?.node ?? null;
-  const all = candidates(input, group, wished);
+  const movedTo = group.locationPreference?.node ?? null;
+  const all = candidates(input, group, movedTo);
   const best = all.find((one) => one.eligible && one.failures === 0 && !one.quarantined);
-  if (best === undefined || wished === owner) return nothing;
+  if (best === undefined || movedTo === owner) return nothing;
   const better =
-    wished === null
+    movedTo === null
       ? preference(group, best.node) < preference(group, owner)
-      : best.node === wished;
+      : best.node === movedTo;
   return better ? release(group, best.node, 'move', 'failback') : nothing;
 }
 

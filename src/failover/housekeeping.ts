@@ -3,7 +3,7 @@
  * losses that are old enough to be forgotten, wishes that have expired, and the feature level that
  * every member knows. Ages are those that this leader has seen; a new one counts from its beginning.
  */
-import { FEATURE_LEVEL, isLevel3, levelOf } from '../cluster/level.ts';
+import { FEATURE_LEVEL } from '../cluster/level.ts';
 import { policyOf } from '../cluster/policy.ts';
 import { membersInOrder } from '../cluster/queries.ts';
 import { nodeView } from '../failure-detection/view.ts';
@@ -17,9 +17,8 @@ const BY = 'expiry';
 
 export function housekeeping(input: PlannerInput): readonly Proposal[] {
   if (!input.appliedOwnTerm || input.state.clusterId === null) return [];
-  const rising = levelOf(input.state) < FEATURE_LEVEL ? raiseLevel(input) : [];
-  if (!isLevel3(input.state)) return rising;
-  return [...rising, ...forgetFailures(input), ...forgetLosses(input), ...expireWishes(input)];
+  const rising = input.state.level < FEATURE_LEVEL ? raiseLevel(input) : [];
+  return [...rising, ...forgetFailures(input), ...forgetLosses(input), ...expirePreferences(input)];
 }
 
 /** Only when each member was heard and knows it: one that is silent may run the older release. */
@@ -51,7 +50,7 @@ function forgetFailures(input: PlannerInput): readonly Proposal[] {
 }
 
 function forgetLosses({ state, now, nodeAges = {} }: PlannerInput): readonly Proposal[] {
-  return membersInOrder(state).flatMap(({ member: { node }, losses = [] }): Proposal[] => {
+  return membersInOrder(state).flatMap(({ member: { node }, losses }): Proposal[] => {
     const since = Object.hasOwn(nodeAges, node) ? (nodeAges[node] ?? []) : [];
     const dated = losses.map((epoch, at) => ({ epoch, sinceMs: since[at] }));
     const throughEpoch = newestOld(dated, { before: now - QUARANTINE.windowMs });
@@ -70,11 +69,11 @@ function newestOld(
   return old.at(-1)?.epoch ?? null;
 }
 
-function expireWishes({ state, wallMs = null }: PlannerInput): readonly Proposal[] {
+function expirePreferences({ state, wallMs = null }: PlannerInput): readonly Proposal[] {
   if (wallMs === null) return [];
-  return Object.values(state.groups).flatMap(({ definition: { group }, wish }): Proposal[] => {
-    if (wish == null || wallMs < wish.expiresAtMs) return [];
-    const command = { kind: 'set-wish', group, wish: null, by: BY } as const;
-    return [{ key: `wish:${group}`, command }];
+  return Object.entries(state.groups).flatMap(([group, { locationPreference }]): Proposal[] => {
+    if (locationPreference === null || wallMs < locationPreference.expiresAtMs) return [];
+    const command = { kind: 'clear-location-preference', group, by: BY } as const;
+    return [{ key: `preference:${group}`, command }];
   });
 }

@@ -12,8 +12,7 @@
  *
  * There is no score: each rule decides before the next one is asked, so `why` can name it.
  */
-import { OWNER_RESTARTED } from '../cluster/apply-takeover.ts';
-import { isLevel8 } from '../cluster/level.ts';
+import { OWNER_RESTARTED } from '../cluster/apply-ownership.ts';
 import { homeOf, inMaintenance, membersInOrder } from '../cluster/queries.ts';
 import type { ClusterState, GroupState, MemberState, TakeoverFailure } from '../cluster/state.ts';
 import {
@@ -125,7 +124,7 @@ function judge(question: PlacementQuestion, { member, mode, role }: MemberState)
   if (unfit !== null) return no(unfit.code, unfit.why);
   const against = objection(question.state, question.group, node);
   if (against !== null) return no(against.code, against.why);
-  const lasting = lastingFailure(question.state, question.group, node);
+  const lasting = lastingFailure(question.group, node);
   if (lasting !== null) return no('GIVEN_UP', `failed with ${lasting.code}`);
   const last = faults.at(-1);
   const buts = [
@@ -138,11 +137,9 @@ function judge(question: PlacementQuestion, { member, mode, role }: MemberState)
 
 /** Why the group is not tried on this node any more, until something changes; null: it may be tried. */
 export function lastingFailure(
-  state: ClusterState,
-  { failures, servedEpoch = 0 }: GroupState,
+  { failures, servedEpoch }: GroupState,
   node: NodeId,
 ): TakeoverFailure | null {
-  if (!isLevel8(state)) return null;
   const lasting = failures.find((one) => {
     return one.node === node && one.epoch > servedEpoch && lasts(one.code);
   });

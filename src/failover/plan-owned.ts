@@ -4,7 +4,7 @@ import { inMaintenance, memberOf, modeOf } from '../cluster/queries.ts';
 import type { GroupState } from '../cluster/state.ts';
 import { localGroup, nodeView } from '../failure-detection/view.ts';
 import type { Millis, NodeId } from '../lib/ids.ts';
-import { endOf, waitForLeaders, wishOf } from './constraints.ts';
+import { endOf, preferredLocation, waitForLeaders } from './constraints.ts';
 import { assign, type Decision, noNode, nothing, release, waiting } from './decision.ts';
 import { goElsewhere } from './failback.ts';
 import { stopBudgetMs } from './group-run/stop-budget.ts';
@@ -94,7 +94,7 @@ function failOver(input: PlannerInput, group: GroupState, owner: NodeId, verdict
   const failed = verdict.evidence.kind === 'reported' && stateAt(input, group, owner) === 'failed';
   const sticky = group.phase === 'serving' && !failed && !isQuarantined(input.state, owner);
   const candidates = ranked(input, group, {
-    first: group.releaseTo ?? wishOf(group) ?? (sticky ? owner : null),
+    first: group.releaseTo ?? preferredLocation(group) ?? (sticky ? owner : null),
     last: sticky ? null : owner,
   });
   const best = candidates[0];
@@ -152,8 +152,8 @@ function wantedOff(input: PlannerInput, group: GroupState, owner: NodeId): Decis
 function ranked(
   input: PlannerInput,
   group: GroupState,
-  wish: { readonly first: NodeId | null; readonly last: NodeId | null },
+  order: { readonly first: NodeId | null; readonly last: NodeId | null },
 ): readonly Candidate[] {
   const { state, view } = input;
-  return ranking({ state, view, group, maxFitnessAgeMs: maxFitnessAgeMs(input), ...wish });
+  return ranking({ state, view, group, maxFitnessAgeMs: maxFitnessAgeMs(input), ...order });
 }

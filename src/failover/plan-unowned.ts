@@ -6,7 +6,7 @@ import type { Evidence, Reason } from '../cluster/command.ts';
 import type { ClusterState, GroupState } from '../cluster/state.ts';
 import { fitnessFor, nodeView } from '../failure-detection/view.ts';
 import type { Millis, NodeId } from '../lib/ids.ts';
-import { failoversSpent, waitForLeaders, wishOf } from './constraints.ts';
+import { failoversSpent, preferredLocation, waitForLeaders } from './constraints.ts';
 import { assign, type Decision, noNode, waiting } from './decision.ts';
 import { type Candidate, explain, OWNER_RESTARTED, placementOrder, ranking } from './placement.ts';
 import {
@@ -27,7 +27,7 @@ export function planUnowned(input: PlannerInput, group: GroupState): Decision {
   const held = failoversSpent(input, group) ?? waitForLeaders(state, group);
   if (held !== null) return held;
   const back = comesBack(state, group) ? group.previousOwner : null;
-  const first = group.releaseTo ?? wishOf(group) ?? back;
+  const first = group.releaseTo ?? preferredLocation(group) ?? back;
   const candidates = ranking({
     state,
     view,

@@ -35,8 +35,8 @@ export type Heartbeat = {
   readonly lateMs: Millis;
   readonly fitness: readonly Fitness[];
   readonly groups: readonly LocalGroup[];
-  /** Of `fitness` and `groups`; below feature level 7 they are complete, and there is none. */
+  /** Which part of `fitness` and `groups` this is. Missing: both are complete. */
   readonly piece?: Piece | undefined;
-  /** The highest feature level that the sender knows (`cluster/level.ts`); older releases say none. */
-  readonly level?: number | undefined;
+  /** The highest feature level that the sender knows (`cluster/level.ts`). */
+  readonly level: number;
 };

@@ -25,7 +25,7 @@ export type ControlMessage = {
       readonly incarnation: number;
       readonly subjects: readonly LeaseSubject[];
     }
-  /** As `lease-grant`, for the whole round but these. */
+  /** Grants all but `refused`, after a quorum round. The owner counts the lease from when it asked. */
   | {
       readonly kind: 'lease-round-reply';
       readonly requestId: number;
@@ -33,28 +33,6 @@ export type ControlMessage = {
       readonly refused: readonly LeaseRefusal[];
       /** Groups that are being taken over: for how long, from now on, an earlier owner may still be seen. */
       readonly waits?: readonly (readonly [group: GroupId, ms: Millis])[] | undefined;
-    }
-  /** For one group: what releases before feature level 6 understand. */
-  | {
-      readonly kind: 'lease-request';
-      readonly group: GroupId;
-      readonly epoch: Epoch;
-      readonly requestId: number;
-    }
-  /** The leader had a quorum round after the request came; the owner adds L to *its own* ask time. */
-  | {
-      readonly kind: 'lease-grant';
-      readonly group: GroupId;
-      readonly epoch: Epoch;
-      readonly requestId: number;
-    }
-  | {
-      readonly kind: 'lease-refused';
-      readonly group: GroupId;
-      readonly epoch: Epoch;
-      readonly requestId: number;
-      readonly code: string;
-      readonly newestEpoch: Epoch;
     }
   | {
       readonly kind: 'propose';

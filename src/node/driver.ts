@@ -7,7 +7,6 @@
  */
 import type { Applied } from '../cluster/apply.ts';
 import type { Command, CommandEnvelope } from '../cluster/command.ts';
-import { notesDates, remembersGroupWords } from '../cluster/level.ts';
 import type { ClusterState } from '../cluster/state.ts';
 import type { NodeConfig } from '../config/types.ts';
 import type { Millis } from '../lib/ids.ts';
@@ -80,7 +79,7 @@ export class Driver {
       now: () => world.clock.now(),
       refuses: (command, forwarded) => this.leader.refuses(command, forwarded),
       coming: (command) => this.leader.coming(command),
-      dated: () => (notesDates(this.replica.state) ? Math.round(world.wallMs()) : null),
+      dated: () => Math.round(world.wallMs()),
     });
     this.groups = this.#localGroups();
     this.leader = this.#leaderPart();
@@ -243,7 +242,6 @@ export class Driver {
       mayOffer: () => this.groups.ready && !this.groups.leaving && !this.members.removed,
       hindrance: () => (this.raft.logProblem === 'DATA_DISK_FULL' ? 'DATA_DISK_FULL' : null),
       groups: () => this.groups.groups(),
-      areWordsKept: () => remembersGroupWords(this.replica.state),
       linkChanged: (node, over, state) => this.#options.news({ kind: 'link', node, over, state }),
       nodeChanged: ({ node, state, proof }) => {
         this.#world.logger.info(`node ${node} is ${state}`, { proof });
@@ -325,15 +323,12 @@ export class Driver {
 
   #control(message: ControlMessage, now: Millis): void {
     switch (message.kind) {
-      case 'lease-round':
-      case 'lease-request': {
+      case 'lease-round': {
         const readId = this.leader.desk.request(message, now, () => this.#exchange.reads.nextId());
         if (readId !== null) this.raft.step({ kind: 'read', readId }, now);
         break;
       }
       case 'lease-round-reply':
-      case 'lease-grant':
-      case 'lease-refused':
         this.groups.lease(message, now);
         break;
       default:

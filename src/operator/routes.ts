@@ -16,7 +16,7 @@ export type { RawRequest, Route } from './route.ts';
 
 /** A token that is good for longer than a week is one that was forgotten, and so is a wish. */
 const MAX_LIFETIME_MS = 7 * 24 * 3_600_000;
-const DEFAULT_WISH_MS = 8 * 3_600_000;
+const DEFAULT_PREFERENCE_MS = 8 * 3_600_000;
 const MODES = ['online', 'standby', 'maintenance'] as const;
 
 const statusQuery = z.strictObject({
@@ -37,11 +37,11 @@ const historyQuery = z.strictObject({
 });
 const moveBody = z.strictObject({
   to: name.nullable().default(null).describe('null: wherever the cluster thinks best'),
-  wishMs: z
+  locationPreferenceMs: z
     .int()
     .min(0)
     .max(MAX_LIFETIME_MS)
-    .default(DEFAULT_WISH_MS)
+    .default(DEFAULT_PREFERENCE_MS)
     .describe('how long the group is wanted there, unless `unmove` undoes it; 0: not at all'),
 });
 const roleBody = z.strictObject({

@@ -103,15 +103,15 @@ describe('a command', () => {
   it.each([
     [
       ['move', 'ledger', 'node1'],
-      ['move', { group: 'ledger', to: 'node1', wishMs: 28_800_000 }],
+      ['move', { group: 'ledger', to: 'node1', locationPreferenceMs: 28_800_000 }],
     ],
     [
       ['move', 'ledger'],
-      ['move', { group: 'ledger', to: null, wishMs: 28_800_000 }],
+      ['move', { group: 'ledger', to: null, locationPreferenceMs: 28_800_000 }],
     ],
     [
       ['move', 'ledger', 'node1', '--for', '0s'],
-      ['move', { group: 'ledger', to: 'node1', wishMs: 0 }],
+      ['move', { group: 'ledger', to: 'node1', locationPreferenceMs: 0 }],
     ],
     [
       ['unmove', 'ledger'],

@@ -180,7 +180,7 @@ describe('drill', () => {
     expect(stderr).toMatch(/^ledger: \w+ on node/);
     expect(here.daemon.asked).toContainEqual([
       'move',
-      { group: 'ledger', to: 'node1', wishMs: 0 },
+      { group: 'ledger', to: 'node1', locationPreferenceMs: 0 },
       expect.any(String),
     ]);
   });

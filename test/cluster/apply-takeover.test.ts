@@ -1,8 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { apply } from '../../src/cluster/apply.ts';
-import { wasClean } from '../../src/cluster/apply-evidence.ts';
 import type { Command } from '../../src/cluster/command.ts';
-import { sha256Hex } from '../../src/lib/sha256.ts';
+import { hashOfSecret } from '../../src/cluster/pledge.ts';
 import { applyAll, assign, group, outcomeOf, refusal, serving, takingOver } from './a-cluster.ts';
 
 const onN1 = { group: 'web', expectedEpoch: 1, node: 'n1' } as const;
@@ -22,7 +21,7 @@ const releaseTo = (to: string | null): Command => ({
   by: 'op',
 });
 describe('the guardian’s proof', () => {
-  const pledge = { kind: 'pledge', ...onN1, secretHash: sha256Hex('s3cret') } as const;
+  const pledge = { kind: 'pledge', ...onN1, secretHash: hashOfSecret('s3cret') } as const;
   const proof = { ...stoppedN1, clean: false, proof: 'guardian', secret: 's3cret' } as const;
 
   test('a secret ends the epoch whose owner pledged its hash', () => {
@@ -41,7 +40,7 @@ describe('the guardian’s proof', () => {
   test('a pledge is made once, by the owner, for its own epoch', () => {
     const pledged = applyAll(takingOver, pledge);
     expect(outcomeOf(pledged, pledge)).toEqual({ ok: true, epoch: 1 });
-    const other = { ...pledge, secretHash: sha256Hex('other') };
+    const other = { ...pledge, secretHash: hashOfSecret('other') };
     expect(refusal(pledged, other)).toBe('EVIDENCE_REFUSED');
     expect(refusal(takingOver, { ...pledge, secretHash: 'short' })).toBe('EVIDENCE_REFUSED');
     expect(refusal(takingOver, { ...pledge, node: 'n2' })).toBe('NOT_OWNER');
@@ -134,24 +133,13 @@ describe('the takeover', () => {
   });
 });
 
-describe('whether everything was stopped in order', () => {
-  const lineOf = (level: number, clean: boolean) => {
-    const risen = level === 2 ? serving : applyAll(serving, { kind: 'set-level', level });
-    return applyAll(risen, { ...stoppedN1, clean }).history.at(-1);
-  };
+test.each([true, false])('the history notes whether a stop was in order: %s', (clean) => {
+  const line = applyAll(serving, { ...stoppedN1, clean }).history.at(-1);
+  expect(line).toMatchObject({ event: 'stopped', clean });
+});
 
-  test.each([true, false])('%s is noted as a value from level 4 on', (clean) => {
-    expect(lineOf(4, clean)).toMatchObject({ event: 'stopped', clean });
-  });
-
-  test.each([2, 3])(
-    'below it (%i) the words say so, as in what an older release wrote',
-    (level) => {
-      for (const clean of [true, false]) {
-        const line = lineOf(level, clean);
-        expect(line).not.toHaveProperty('clean');
-        expect(line === undefined ? null : wasClean(line)).toBe(clean);
-      }
-    },
+test('a pledge is the SHA-256 of the secret (FIPS 180-4, example "abc")', () => {
+  expect(hashOfSecret('abc')).toBe(
+    'ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad',
   );
 });

@@ -5,11 +5,11 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { type Applied, apply } from '../../src/cluster/apply.ts';
-import { FAILURE_LIMIT } from '../../src/cluster/change.ts';
+import { FAILURE_LIMIT } from '../../src/cluster/state.ts';
 import { decodeState, encodeState } from '../../src/cluster/codec.ts';
 import type { Command } from '../../src/cluster/command.ts';
+import { hashOfSecret } from '../../src/cluster/pledge.ts';
 import { type ClusterState, HISTORY_LIMIT } from '../../src/cluster/state.ts';
-import { sha256Hex } from '../../src/lib/sha256.ts';
 import { applyAll, assign, definition, founded, member } from './a-cluster.ts';
 
 const start = applyAll(founded, {
@@ -79,7 +79,7 @@ const ownership: fc.Arbitrary<Command> = fc.oneof(
     kind: fc.constant('pledge' as const),
     ...guard,
     node,
-    secretHash: fc.constant(sha256Hex('s')),
+    secretHash: fc.constant(hashOfSecret('s')),
   }),
   fc.record({
     kind: fc.constant('stopped' as const),

@@ -1,7 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { apply } from '../../src/cluster/apply.ts';
 import type { Command } from '../../src/cluster/command.ts';
-import { FEATURE_LEVEL } from '../../src/cluster/level.ts';
 import { type ClusterState, emptyState, HISTORY_LIMIT } from '../../src/cluster/state.ts';
 import { MAX_EPOCH } from '../../src/lib/ids.ts';
 import {
@@ -184,7 +183,7 @@ describe('assign', () => {
 });
 
 describe('release and stopped: an orderly move', () => {
-  test('the owner stops, says so, and the wish stays for the planner', () => {
+  test('the owner stops, says so, and the target stays for the planner', () => {
     const releasing = applyAll(serving, releaseTo('n2'));
     expect(group(releasing)).toMatchObject({ phase: 'releasing', owner: 'n1', releaseTo: 'n2' });
     const stopped = applyAll(releasing, stoppedN1);
@@ -244,9 +243,8 @@ describe('release and stopped: an orderly move', () => {
 });
 
 describe('an assignment under maintenance', () => {
-  const raise: Command = { kind: 'set-level', level: FEATURE_LEVEL };
   const maintained = mode({ kind: 'cluster' }, 'maintenance');
-  const down = applyAll(serving, raise, maintained, stoppedN1);
+  const down = applyAll(serving, maintained, stoppedN1);
 
   test('goes back to the node that had the group, and to no other', () => {
     expect(group(applyAll(down, assign('web', 1, 'n1')))).toMatchObject({ owner: 'n1', epoch: 2 });
@@ -254,22 +252,15 @@ describe('an assignment under maintenance', () => {
   });
 
   test('goes back to a node that is under maintenance itself', () => {
-    const ofNode = applyAll(serving, raise, mode({ kind: 'node', node: 'n1' }, 'maintenance'));
+    const ofNode = applyAll(serving, mode({ kind: 'node', node: 'n1' }, 'maintenance'));
     expect(group(applyAll(ofNode, stoppedN1, assign('web', 1, 'n1'))).owner).toBe('n1');
     expect(refusal(applyAll(ofNode, stoppedN1), assign('web', 1, 'n2'))).toBe('IN_MAINTENANCE');
-  });
-
-  test('is refused everywhere while an older member would refuse it', () => {
-    const old = applyAll(serving, maintained, stoppedN1);
-    for (const node of ['n1', 'n2']) {
-      expect(refusal(old, assign('web', 1, node))).toBe('IN_MAINTENANCE');
-    }
   });
 
   test('is refused everywhere after a recovery, until the cluster is set online', () => {
     const survivors = ['n1', 'n2'];
     const recover: Command = { kind: 'recover', survivors, epochJump: 1_000, by: 'op' };
-    const recovered = applyAll(serving, raise, recover, stoppedN1);
+    const recovered = applyAll(serving, recover, stoppedN1);
     expect(refusal(recovered, assign('web', 1, 'n1'))).toBe('IN_MAINTENANCE');
     const again = applyAll(recovered, mode({ kind: 'cluster' }, 'online'), maintained);
     expect(group(applyAll(again, assign('web', 1, 'n1'))).owner).toBe('n1');
@@ -302,5 +293,32 @@ describe('modes and history', () => {
     expect(state.history).toHaveLength(HISTORY_LIMIT);
     expect(state.history.at(-1)?.index).toBe(1_000 + flips.length - 1);
     expect(state.history.some(({ event }) => event === 'created')).toBe(false);
+  });
+});
+
+describe('the location preference of a move', () => {
+  const locationPreference = { node: 'n2', expiresAtMs: 1.8e12 };
+  const move = {
+    kind: 'release',
+    group: 'web',
+    expectedEpoch: 1,
+    to: 'n2',
+    reason: 'move',
+    by: 'op',
+  } as const;
+  const moved = applyAll(serving, { ...move, locationPreference });
+
+  test('is committed with the release, and a release without one keeps it', () => {
+    const back = { ...move, expectedEpoch: 2, to: 'n1' };
+    for (const state of [moved, applyAll(moved, stoppedN1, assign('web', 1, 'n2'), back)]) {
+      expect(group(state).locationPreference).toEqual({ ...locationPreference, by: 'op' });
+    }
+  });
+
+  test('is refused for a node that is no member, or leaves', () => {
+    const to = (node: string) => ({ ...move, locationPreference: { ...locationPreference, node } });
+    const leaving = applyAll(serving, { kind: 'set-role', node: 'n3', role: 'leaving', by: 'op' });
+    expect(refusal(leaving, to('n9'))).toBe('UNKNOWN_NODE');
+    expect(refusal(leaving, to('n3'))).toBe('NODE_NOT_ELIGIBLE');
   });
 });

@@ -8,7 +8,7 @@ import {
   encodeState,
 } from '../../src/cluster/codec.ts';
 import type { Command } from '../../src/cluster/command.ts';
-import { decode, encode } from '../../src/lib/codec.ts';
+import { encode } from '../../src/lib/codec.ts';
 import { applyAll, assign, definition, member, serving } from './a-cluster.ts';
 
 const wrap = (command: Command) => ({ origin: 'n1', incarnation: 7, requestId: 3, command });
@@ -54,25 +54,25 @@ describe('log entries', () => {
     [
       'a newer format',
       encode([9, {}]),
-      /DATA_FORMAT_UNKNOWN entry: format 9, this program reads 1 to 8/,
+      /DATA_FORMAT_UNKNOWN entry: format 9, this program reads 1 to 1/,
     ],
-    ['format 0', encode([0, {}]), /format 0, this program reads 1 to 8/],
-    ['no envelope', encode([2, null]), /entry: an object/],
-    ['an unknown command', encode([2, wrap({ kind: 'explode' } as never)]), /entry\.command\.kind/],
+    ['format 0', encode([0, {}]), /format 0, this program reads 1 to 1/],
+    ['no envelope', encode([1, null]), /entry: .*expected object/],
+    ['an unknown command', encode([1, wrap({ kind: 'explode' } as never)]), /entry\.command\.kind/],
     [
       'an epoch of 33 bits',
-      encode([2, wrap(assign('web', 2 ** 32, 'n1'))]),
-      /entry\.command\.expectedEpoch: a whole number/,
+      encode([1, wrap(assign('web', 2 ** 32, 'n1'))]),
+      /entry\.command\.expectedEpoch: Too big/,
     ],
     [
       'a remainder that is no number',
-      encode([2, wrap(assign('web', 0, 'n1', { leaseRemainderMs: Number.POSITIVE_INFINITY }))]),
-      /leaseRemainderMs: a finite number/,
+      encode([1, wrap(assign('web', 0, 'n1', { leaseRemainderMs: Number.POSITIVE_INFINITY }))]),
+      /leaseRemainderMs: .*expected number/,
     ],
     [
       'a field that nobody knows',
-      encode([2, { ...wrap({ kind: 'remove-member', node: 'n1' }), priority: 1 }]),
-      /no field "priority"/,
+      encode([1, { ...wrap({ kind: 'remove-member', node: 'n1' }), priority: 1 }]),
+      /Unrecognized key: "priority"/,
     ],
   ])('%s is a clear error', (_what, bytes, words) => {
     expect(why(bytes)).toMatch(words);
@@ -86,6 +86,13 @@ describe('log entries', () => {
         expect(why(bent)).toMatch(/^(fine|CORRUPT_ENTRY |DATA_FORMAT_UNKNOWN )/);
       }),
     );
+  });
+
+  test('a command that only decoding makes unreadable is not written', () => {
+    const capacity = JSON.parse('{"__proto__": "no number"}');
+    const command = { kind: 'set-capacity', node: 'n1', capacity, by: 'op' } as const;
+    expect(checkCommand(command).ok).toBe(false);
+    expect(() => encodeEnvelope(wrap(command))).toThrow(/capacity/);
   });
 
   test('a command that nobody could read is not written', () => {
@@ -105,76 +112,10 @@ describe('snapshots', () => {
   });
 
   test('a state that is not one is CORRUPT_SNAPSHOT and says where', () => {
-    expect(decodeState(encode([2, { ...state, lastEpoch: -1 }]))).toMatchObject({
+    expect(decodeState(encode([1, { ...state, lastEpoch: -1 }]))).toMatchObject({
       ok: false,
       error: { code: 'CORRUPT_SNAPSHOT', detail: expect.stringContaining('state.lastEpoch') },
     });
     expect(decodeState(encodeState(state).slice(0, -3))).toMatchObject({ ok: false });
-  });
-});
-
-describe('what an older program can still read, while releases are mixed', () => {
-  const formatOf = (command: Command): unknown => {
-    const value = decode(encodeEnvelope(wrap(command)));
-    return Array.isArray(value) ? value[0] : value;
-  };
-  const admit = { kind: 'admit-member', member: member(1), invitation: null } as const;
-
-  test('is written as the older one would', () => {
-    expect(formatOf(assign('web', 1, 'n1'))).toBe(1);
-    expect(formatOf({ kind: 'remove-member', node: 'n1' })).toBe(1);
-    const { invitation: _, ...old } = admit;
-    const bytes = encode([1, { ...wrap(admit), command: old }]);
-    expect(encodeEnvelope(wrap(admit))).toEqual(bytes);
-  });
-
-  test('what is new is not', () => {
-    expect(formatOf({ ...admit, invitation: 'key' })).toBe(2);
-    expect(formatOf({ kind: 'set-role', node: 'n1', role: 'learner', by: 'op' })).toBe(2);
-    expect(formatOf({ kind: 'recover', survivors: ['n1'], epochJump: 1, by: 'op' })).toBe(2);
-    expect(formatOf({ kind: 'set-level', level: 3 })).toBe(3);
-    expect(formatOf({ kind: 'set-level', level: 4 })).toBe(4);
-    expect(formatOf({ kind: 'set-level', level: 5 })).toBe(5);
-    expect(decode(encodeEnvelope({ ...wrap(admit), atMs: 1 }))).toMatchObject([5, { atMs: 1 }]);
-  });
-});
-
-describe('what an older program wrote', () => {
-  test('an admission of format 1 is one without an invitation', () => {
-    const { invitation: _, ...old } = { kind: 'admit-member', member: member(1), invitation: null };
-    const bytes = encode([1, { origin: 'n1', incarnation: 7, requestId: 3, command: old }]);
-    expect(decodeEnvelope(bytes)).toEqual({
-      ok: true,
-      value: wrap({ kind: 'admit-member', member: member(1), invitation: null }),
-    });
-  });
-
-  test('every other command of format 1 reads as it was', () => {
-    const entry = wrap(assign('web', 1, 'n1'));
-    expect(decodeEnvelope(encode([1, entry]))).toEqual({ ok: true, value: entry });
-    expect(why(encode([1, 'noise']))).toMatch(/entry: an object/);
-  });
-
-  test('in a snapshot of format 1 every member votes, and the names of removed ones are used', () => {
-    const left = applyAll(
-      serving,
-      { kind: 'set-role', node: 'n3', role: 'leaving', by: 'op' },
-      { kind: 'remove-member', node: 'n3' },
-    );
-    const { firstEpoch: _f, invitations: _i, removed: _r, usedNames: _u, ...rest } = left;
-    const members = Object.fromEntries(
-      Object.entries(left.members).map(([node, { role: _, ...one }]) => [node, one]),
-    );
-    const history = left.history.filter(({ event }) => event !== 'role');
-    const decoded = decodeState(encode([1, { ...rest, members, history }]));
-    expect(decoded).toEqual({
-      ok: true,
-      value: { ...left, history, removed: [], usedNames: ['n1', 'n2', 'n3'] },
-    });
-  });
-
-  test('a snapshot of format 1 that is damaged is not repaired', () => {
-    expect(decodeState(encode([1, { members: { n1: 7 } }]))).toMatchObject({ ok: false });
-    expect(decodeState(encode([1, null]))).toMatchObject({ ok: false });
   });
 });

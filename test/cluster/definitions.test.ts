@@ -16,7 +16,6 @@ import {
   serving,
 } from './a-cluster.ts';
 
-const raise: Command = { kind: 'set-level', level: 3 };
 const web = definition('web');
 const define = (what: typeof web, expectedRevision: number, more = {}): Command => {
   return { kind: 'define-group', definition: what, expectedRevision, by: 'op', ...more };
@@ -61,29 +60,25 @@ describe('what differs', () => {
 });
 
 describe('a definition while the group is in use', () => {
-  test('values of a newcomer are taken at once, from level 3 on', () => {
-    expect(refusal(serving, define(withOwn('n4'), 1))).toBe('GROUP_OWNED');
-    const after = applyAll(serving, raise, define(withOwn('n4'), 1));
+  test('values of a newcomer are taken at once', () => {
+    const after = applyAll(serving, define(withOwn('n4'), 1));
     expect(group(after)).toMatchObject({ revision: 2, phase: 'serving' });
   });
 
   test('waits where it is told to, and is cleared by whatever definition comes', () => {
-    const later = applyAll(serving, raise, define(withOwn('n1'), 1, { whenDown: true }));
+    const later = applyAll(serving, define(withOwn('n1'), 1, { whenDown: true }));
     expect(group(later)).toMatchObject({ revision: 1, pending: { by: 'op' } });
     expect(group(applyAll(later, define(web, 1))).pending).toBeNull();
   });
 
-  test('cannot wait before level 3', () => {
-    expect(refusal(serving, define(withOwn('n1'), 1, { whenDown: true }))).toBe(
-      'FEATURE_LEVEL_LOW',
-    );
+  test('is refused unless it is told to wait', () => {
+    expect(refusal(serving, define(withOwn('n1'), 1))).toBe('GROUP_OWNED');
   });
 });
 
 describe('the history', () => {
-  test('keeps each definition, and that of a deleted group, from level 3 on', () => {
-    const risen = applyAll(founded, raise);
-    const after = applyAll(risen, define({ ...web, preferred: ['n2'] }, 1), {
+  test('keeps each definition, and that of a deleted group', () => {
+    const after = applyAll(founded, define({ ...web, preferred: ['n2'] }, 1), {
       kind: 'delete-group',
       group: 'web',
       by: 'op',
@@ -94,41 +89,25 @@ describe('the history', () => {
         : [[event, defined.revision, defined.definition.preferred, detail]],
     );
     expect(kept).toEqual([
+      ['defined', 1, [], 'revision 1, by test; new, with disk, data, ip, app'],
       ['defined', 2, ['n2'], 'revision 2, by op; preferred: nobody → n2'],
       ['deleted', 2, ['n2'], 'by op'],
     ]);
-    expect(founded.history.some(({ defined }) => defined !== undefined)).toBe(false);
   });
 });
 
 describe('the feature level', () => {
+  const raise: Command = { kind: 'set-level', level: FEATURE_LEVEL };
+
   test('only rises, and never beyond what this release knows', () => {
     const risen = applyAll(founded, raise);
-    expect(outcomeOf(risen, raise)).toMatchObject({ ok: true });
-    expect(applyAll(risen, { kind: 'set-level', level: 2 })).toBe(risen);
-    expect(refusal(founded, { kind: 'set-level', level: FEATURE_LEVEL + 1 })).toBe(
-      'FEATURE_LEVEL_LOW',
-    );
+    expect(applyAll(risen, raise, { ...raise, level: 0 })).toBe(risen);
+    expect(refusal(founded, { ...raise, level: FEATURE_LEVEL + 1 })).toBe('FEATURE_LEVEL_LOW');
   });
 
-  test('rises once more, and what was deleted before is remembered', () => {
-    const deleted: Command = { kind: 'delete-group', group: 'web', by: 'op' };
-    const { history: _, ...risen } = applyAll(founded, raise, deleted);
-    // The history has forgotten it.
-    const after = applyAll({ ...risen, history: [] }, { kind: 'set-level', level: 4 });
-    expect(after).toMatchObject({ level: 4, deleted: ['web'] });
-  });
-
-  test('is asked for by what is new', () => {
-    const news: readonly Command[] = [
-      { kind: 'set-wish', group: 'web', wish: null, by: 'op' },
-      { kind: 'set-capacity', node: 'n1', capacity: null, by: 'op' },
-      { kind: 'expired', group: 'web', expectedEpoch: 0, detail: '' },
-      define({ ...web, policy: DEFAULT_POLICY }, 1),
-    ];
-    for (const command of news) {
-      expect(refusal(founded, command), command.kind).toBe('FEATURE_LEVEL_LOW');
-      expect(outcomeOf(applyAll(founded, raise), command).ok, command.kind).toBe(true);
-    }
+  test('must have risen before a command of that level is applied', () => {
+    const older = { ...founded, level: 0 };
+    expect(refusal(older, define(web, 1))).toBe('FEATURE_LEVEL_LOW');
+    expect(outcomeOf(applyAll(older, raise), define(web, 1)).ok).toBe(true);
   });
 });

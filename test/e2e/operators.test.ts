@@ -289,7 +289,7 @@ describe('groups as they are to be', () => {
     expect(stdout.match(/within its budgets/g)).toHaveLength(2);
     const { owner: after, epoch } = await calmOf(cluster);
     expect({ after, epoch }).toEqual({ after: before.owner, epoch: before.epoch + 2 });
-    expect((await cluster.group(target))?.wish ?? null).toBeNull();
+    expect((await cluster.group(target))?.locationPreference ?? null).toBeNull();
   });
 
   test('a move leaves a wish that is shown, and unmove takes it back', async () => {
@@ -298,9 +298,10 @@ describe('groups as they are to be', () => {
     expect((await on(before.owner, 'move', GROUP, target, '--for', '1h')).status).toBe(EXIT.ok);
     expect((await cluster.served({ after: before.epoch })).node).toBe(target);
     ({ owner } = await calmOf(cluster));
-    expect((await cluster.group(owner))?.wish).toMatchObject({ node: target });
+    expect((await cluster.group(owner))?.locationPreference).toMatchObject({ node: target });
     expect((await on(bystander, 'unmove', GROUP)).status).toBe(EXIT.ok);
-    const gone = async () => ((await cluster.group(owner))?.wish ?? null) === null || undefined;
+    const gone = async () =>
+      ((await cluster.group(owner))?.locationPreference ?? null) === null || undefined;
     await until(gone, { what: 'no wish any more', limitMs: PATIENCE_MS, intervalMs: 50 });
     expect(await calmOf(cluster)).toMatchObject({ owner: target, epoch: before.epoch + 1 });
   });

@@ -165,3 +165,17 @@ test('what a later release has written is refused in words, and not touched', as
   cluster.startDaemon(node, join(place, 'later/src/holdfast.js'));
   await cluster.rejoined(node);
 });
+
+test('a command of the next feature level is refused until the last member is upgraded', async () => {
+  const later = join(place, 'later/src/holdfast.js');
+  const upgraded =
+    NODES.find((node) => programOf(node) === later) ?? expect.fail('none is upgraded');
+  const unmove = (): Promise<Ended> => on(upgraded, 'unmove', GROUP);
+  for (const node of NODES.filter((one) => one !== upgraded)) {
+    await calmOf(cluster);
+    expect((await unmove()).stderr).toContain('FEATURE_LEVEL_LOW');
+    await replace(node, later);
+  }
+  await expect.poll(async () => (await unmove()).status, { timeout: PATIENCE_MS }).toBe(EXIT.ok);
+  await calmOf(cluster);
+});

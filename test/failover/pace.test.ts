@@ -24,7 +24,7 @@ function aLoss(): Leader {
       { kind: 'serving' as const, ...on, stamps: [] },
     ];
   });
-  const state = applyAll(founded, { kind: 'set-level', level: 3 }, ...defined, ...served);
+  const state = applyAll(founded, ...defined, ...served);
   return new Leader(state, { n1: alive({ fit: NAMES }), n2: alive(), n3: dead(2_000) });
 }
 

@@ -180,7 +180,7 @@ function worldOf(
   blind = false,
 ): World {
   const { web: _, ...groups } = founded.groups;
-  const empty = applyAll({ ...founded, groups }, { kind: 'set-level', level: 3 });
+  const empty = { ...founded, groups };
   const capacities = NODES.map(
     (node): Command => ({ kind: 'set-capacity', node, capacity: { memory: 12 }, by: 'op' }),
   );

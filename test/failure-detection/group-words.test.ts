@@ -20,7 +20,7 @@ function words(count: number, epoch = 1): GroupWords {
 
 function beat(said: Partial<Heartbeat>): Heartbeat {
   return {
-    ...{ from: 'n2', incarnation: 1, sequence: 1, sentMs: 0, hears: [], lateMs: 0 },
+    ...{ from: 'n2', incarnation: 1, sequence: 1, sentMs: 0, hears: [], level: 1, lateMs: 0 },
     ...{ fitness: [], groups: [] },
     ...said,
   };

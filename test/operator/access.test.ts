@@ -87,7 +87,7 @@ describe.runIf(isRoot)('other users', () => {
     expect(await as(ADMINS, move)).toEqual([200]);
     expect(daemon.asked.at(-1)).toEqual([
       'move',
-      { group: 'ledger', to: null, wishMs: 28_800_000 },
+      { group: 'ledger', to: null, locationPreferenceMs: 28_800_000 },
       `operator (uid ${ADMINS + 10_000})`,
     ]);
   });

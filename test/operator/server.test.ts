@@ -144,10 +144,14 @@ describe('answers', () => {
     expect(daemon.asked).toEqual([
       [
         'move',
-        { group: 'ledger', to: 'node1', wishMs: 28_800_000 },
+        { group: 'ledger', to: 'node1', locationPreferenceMs: 28_800_000 },
         `adaé (uid ${uid}), because a fan is loud`,
       ],
-      ['move', { group: 'ledger', to: null, wishMs: 28_800_000 }, `operator (uid ${uid})`],
+      [
+        'move',
+        { group: 'ledger', to: null, locationPreferenceMs: 28_800_000 },
+        `operator (uid ${uid})`,
+      ],
       ['setRole', { node: 'node1', role: 'leaving', force: false }, `operator (uid ${uid})`],
       ['setMode', { kind: 'node', node: 'node1' }, 'standby', `operator (uid ${uid})`],
     ]);

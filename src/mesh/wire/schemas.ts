@@ -6,11 +6,11 @@
  * Unknown fields are dropped, so that a field can be added within one protocol version.
  */
 import { z } from 'zod';
+import { commandSchema as command } from '../../cluster/command.ts';
 import type { Heartbeat } from '../../failure-detection/heartbeat.ts';
 import { MAX_EPOCH } from '../../lib/ids.ts';
 import type { Configuration, Entry, RaftMessage } from '../../raft/types.ts';
 import type { ControlMessage } from '../control.ts';
-import { command } from './command-schema.ts';
 
 export const name = z.string().min(1).max(255);
 export const counter = z.number().int().nonnegative();
@@ -87,7 +87,6 @@ export const raftMessage: z.ZodType<RaftMessage> = z.discriminatedUnion('kind', 
 ]);
 
 const addressed = { from: name, to: name, requestId: counter };
-const lease = { ...addressed, group: name, epoch };
 
 export const controlMessage: z.ZodType<ControlMessage> = z.discriminatedUnion('kind', [
   z.object({
@@ -106,9 +105,6 @@ export const controlMessage: z.ZodType<ControlMessage> = z.discriminatedUnion('k
       .max(MAX_GROUPS)
       .optional(),
   }),
-  z.object({ ...lease, kind: z.literal('lease-request') }),
-  z.object({ ...lease, kind: z.literal('lease-grant') }),
-  z.object({ ...lease, kind: z.literal('lease-refused'), code: name, newestEpoch: epoch }),
   z.object({ ...addressed, kind: z.literal('propose'), incarnation: counter, command }),
   z.object({
     ...addressed,
@@ -148,5 +144,5 @@ export const heartbeat: z.ZodType<Heartbeat> = z.object({
     .max(MAX_GROUPS),
   // A round without end would be collected without end.
   piece: z.object({ round: counter, at: counter, of: counter.max(MAX_GROUPS) }).optional(),
-  level: counter.optional(),
+  level: counter,
 });

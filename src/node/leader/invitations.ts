@@ -6,8 +6,9 @@
  * clock of the node that leads. A leader whose clock is wrong lets an invitation live for longer or
  * shorter; nobody comes in without one.
  */
-import { invitationOf } from '../../cluster/apply-invitations.ts';
+
 import type { Command } from '../../cluster/command.ts';
+import { invitationOf } from '../../cluster/queries.ts';
 import type { ClusterState } from '../../cluster/state.ts';
 import type { Proposal } from '../../failover/bootstrap.ts';
 import type { Millis } from '../../lib/ids.ts';

@@ -8,7 +8,7 @@
  */
 import { type Applied, apply } from '../../cluster/apply.ts';
 import type { Command, CommandEnvelope } from '../../cluster/command.ts';
-import { isTooNew, levelNeeded, levelOf } from '../../cluster/level.ts';
+import { isTooNew, levelNeeded } from '../../cluster/level.ts';
 import { lookup } from '../../cluster/queries.ts';
 import type { ClusterState } from '../../cluster/state.ts';
 import type { NodeConfig } from '../../config/types.ts';
@@ -173,7 +173,7 @@ export class Leader {
     const { world } = this.#options;
     const state = this.#options.state();
     if (isTooNew(state, command)) {
-      const needed = `needs feature level ${levelNeeded(command)}; this is ${levelOf(state)}`;
+      const needed = `needs feature level ${levelNeeded(command)}; this is ${state.level}`;
       return { code: 'FEATURE_LEVEL_LOW', detail: needed };
     }
     const late = lateAdmission(state, command, world.wallMs());

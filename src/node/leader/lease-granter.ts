@@ -10,9 +10,9 @@ import { groupOf } from '../../cluster/queries.ts';
 import type { ClusterState } from '../../cluster/state.ts';
 import type { LeaseLedger } from '../../lease/lease-ledger.ts';
 import type { Millis, NodeId } from '../../lib/ids.ts';
-import type { ControlMessage, LeaseRefusal, LeaseSubject } from '../../mesh/control.ts';
+import type { ControlMessage, LeaseRefusal } from '../../mesh/control.ts';
 
-export type LeaseQuestion = ControlMessage & { readonly kind: 'lease-round' | 'lease-request' };
+export type LeaseQuestion = ControlMessage & { readonly kind: 'lease-round' };
 
 export type LeaseGranterOptions = {
   readonly self: NodeId;
@@ -42,7 +42,7 @@ export class LeaseGranter {
   request(question: LeaseQuestion, now: Millis, nextReadId: () => number): number | null {
     const full = this.#waiting.size >= MAX_WAITING;
     const refused = full ? refuseAll(question) : this.#refusals(question);
-    if (refused.length === subjectsOf(question).length) {
+    if (refused.length === question.subjects.length) {
       this.#answer(question, refused);
       return null;
     }
@@ -60,7 +60,7 @@ export class LeaseGranter {
     // Asked again: a group may have been given away while the round was under way.
     const refused = this.#refusals(question);
     const without = new Set(refused.map(({ group }) => group));
-    for (const [group, epoch] of subjectsOf(question)) {
+    for (const [group, epoch] of question.subjects) {
       if (!without.has(group)) this.#options.ledger.granted(group, epoch, receivedMs);
     }
     this.#answer(question, refused, this.#waits(question));
@@ -81,7 +81,7 @@ export class LeaseGranter {
   #refusals(question: LeaseQuestion): readonly LeaseRefusal[] {
     const { ledger, state, leads } = this.#options;
     if (!leads()) return refuseAll(question);
-    return subjectsOf(question).flatMap(([group, epoch]) => {
+    return question.subjects.flatMap(([group, epoch]) => {
       const may = ledger.mayGrant(group, epoch, state(), question.from);
       return may.ok ? [] : { group, ...may.error };
     });
@@ -91,22 +91,15 @@ export class LeaseGranter {
     const { self, send } = this.#options;
     const { requestId } = question;
     const addressed = { from: self, to: question.from, requestId };
-    if (question.kind === 'lease-round') {
-      const { incarnation } = question;
-      const told = waits.length === 0 ? {} : { waits };
-      send({ ...addressed, kind: 'lease-round-reply', incarnation, refused, ...told });
-      return;
-    }
-    const { group, epoch } = question;
-    const [refusal] = refused;
-    if (refusal === undefined) send({ ...addressed, kind: 'lease-grant', group, epoch });
-    else send({ ...addressed, kind: 'lease-refused', epoch, ...refusal });
+    const { incarnation } = question;
+    const told = waits.length === 0 ? {} : { waits };
+    send({ ...addressed, kind: 'lease-round-reply', incarnation, refused, ...told });
   }
 
   /** The log says it as well, but as it was when the new owner was chosen. */
   #waits(question: LeaseQuestion): Waits {
     const { ledger, state, now } = this.#options;
-    return subjectsOf(question).flatMap(([name, epoch]) => {
+    return question.subjects.flatMap(([name, epoch]) => {
       const group = groupOf(state(), name);
       if (group?.phase !== 'taking-over' || group.epoch !== epoch) return [];
       return [[name, ledger.predecessorsMs(group, now())] as const];
@@ -114,11 +107,7 @@ export class LeaseGranter {
   }
 }
 
-function subjectsOf(question: LeaseQuestion): readonly LeaseSubject[] {
-  return question.kind === 'lease-round' ? question.subjects : [[question.group, question.epoch]];
-}
-
 /** Whoever does not lead knows nothing about epochs. */
 function refuseAll(question: LeaseQuestion): readonly LeaseRefusal[] {
-  return subjectsOf(question).map(([group]) => ({ group, code: 'NOT_LEADER', newestEpoch: 0 }));
+  return question.subjects.map(([group]) => ({ group, code: 'NOT_LEADER', newestEpoch: 0 }));
 }

@@ -8,10 +8,9 @@
  */
 
 import type { Applied } from '../../cluster/apply.ts';
-import { invitationOf } from '../../cluster/apply-invitations.ts';
 import type { Command } from '../../cluster/command.ts';
 import type { Member } from '../../cluster/definition.ts';
-import { memberOf, membersInOrder } from '../../cluster/queries.ts';
+import { invitationOf, memberOf, membersInOrder } from '../../cluster/queries.ts';
 import type { ClusterState, Invitation } from '../../cluster/state.ts';
 import type { NodeConfig } from '../../config/types.ts';
 import { HoldfastError } from '../../lib/error.ts';

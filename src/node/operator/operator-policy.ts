@@ -43,7 +43,7 @@ export class OperatorPolicy {
 
   async unmove(group: GroupId, by: string): Promise<Answer<null>> {
     const { command, answer } = this.#options;
-    await command({ kind: 'set-wish', group, wish: null, by });
+    await command({ kind: 'clear-location-preference', group, by });
     return answer(null);
   }
 

@@ -19,7 +19,7 @@ import type {
 } from '../../api/operator.ts';
 import type { Applied } from '../../cluster/apply.ts';
 import type { Command, Mode } from '../../cluster/command.ts';
-import { isLevel3, isTooNew } from '../../cluster/level.ts';
+import { isTooNew } from '../../cluster/level.ts';
 import { policyOf } from '../../cluster/policy.ts';
 import { historySince, membersInOrder } from '../../cluster/queries.ts';
 import type { HistoryEntry } from '../../cluster/state.ts';
@@ -54,8 +54,6 @@ export type OperatorViewOptions = {
 
 const READ_LIMIT_MS = 2_000;
 const COMMAND_LIMIT_MS = 10_000;
-
-const WISH_AFTER_MS: Millis = 250;
 
 export class OperatorView implements Daemon {
   readonly #options: OperatorViewOptions;
@@ -120,8 +118,11 @@ export class OperatorView implements Daemon {
     );
   }
 
-  async move({ group, to, wishMs }: MoveRequest, by: string): Promise<Answer<MoveAnswer>> {
-    const { driver, now, wallMs, after } = this.#options;
+  async move(
+    { group, to, locationPreferenceMs }: MoveRequest,
+    by: string,
+  ): Promise<Answer<MoveAnswer>> {
+    const { driver, now, wallMs } = this.#options;
     const { from, node } = await this.#inLoop('move', () => {
       const { state } = driver.replica;
       const view = driver.detection.viewWithSelf(now());
@@ -137,18 +138,17 @@ export class OperatorView implements Daemon {
     const expectedEpoch = from?.epoch ?? 0;
     const release = { kind: 'release', group, expectedEpoch, reason: 'move', by } as const;
     const context = { group, to: to ?? 'any' };
+    const expiresAtMs = wallMs() + locationPreferenceMs;
+    const stays = node !== null && locationPreferenceMs > 0;
+    const preference = stays ? { locationPreference: { node, expiresAtMs } } : {};
     // Whoever is named gets ready while the owner stops. Where any will do, another may have to.
-    await this.#command({ ...release, to: node }, context).catch(async (error: unknown) => {
-      const another = node !== to && isNotEligible(error);
-      if (!another) throw error;
-      await this.#command({ ...release, to }, context);
-    });
-    if (node !== null && wishMs > 0 && isLevel3(driver.replica.state)) {
-      // Another commit would take its time from the owner that stops, and from the one that starts.
-      await after(WISH_AFTER_MS, new AbortController().signal);
-      const wish = { node, expiresAtMs: wallMs() + wishMs };
-      await this.#command({ kind: 'set-wish', group, wish, by });
-    }
+    await this.#command({ ...release, ...preference, to: node }, context).catch(
+      async (error: unknown) => {
+        const another = node !== to && isNotEligible(error);
+        if (!another) throw error;
+        await this.#command({ ...release, to }, context);
+      },
+    );
     return this.#answer({ group, from: from?.owner ?? null, to });
   }
 

@@ -207,10 +207,10 @@ function groupStatus(facts: GroupFacts, group: GroupState): GroupStatus {
       })),
     },
     failures: group.failures,
-    wish: group.wish ?? null,
+    locationPreference: group.locationPreference,
     paused: group.paused ?? [],
     fitness: verified.map((one) => {
-      const isGivenUp = one.fit && lastingFailure(driver.replica.state, group, one.node) !== null;
+      const isGivenUp = one.fit && lastingFailure(group, one.node) !== null;
       return isGivenUp ? { ...one, fit: false, code: 'GIVEN_UP' } : one;
     }),
   };

@@ -19,8 +19,6 @@ export type LeaseRoundsOptions = {
   readonly self: NodeId;
   readonly incarnation: number;
   readonly leader: () => NodeId | null;
-  /** Whether every member understands questions for several groups (feature level 6). */
-  readonly together: () => boolean;
   readonly send: (message: ControlMessage) => void;
   readonly guardian: { send(message: ToGuardian): void };
 };
@@ -99,18 +97,12 @@ export class LeaseRounds {
     const questions = this.#questions.splice(0);
     const to = this.#options.leader();
     if (to === null) return;
-    const { self: from, together, send } = this.#options;
-    if (together()) this.#askTogether(to, questions);
-    else for (const one of questions) send({ kind: 'lease-request', from, to, ...one });
+    this.#askTogether(to, questions);
   }
 
   /** What an answer means for each group that it speaks of; nothing where it answers another life's question. */
   answered(message: ControlMessage): readonly LeaseNews[] {
     switch (message.kind) {
-      case 'lease-grant':
-        return [newsOf(message, undefined)];
-      case 'lease-refused':
-        return [newsOf(message, message)];
       case 'lease-round-reply': {
         const { requestId, incarnation, refused } = message;
         const questions = this.#rounds.get(requestId);

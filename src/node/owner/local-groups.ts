@@ -9,8 +9,8 @@
  */
 import type { Applied } from '../../cluster/apply.ts';
 import type { Command } from '../../cluster/command.ts';
-import { asksTogether } from '../../cluster/level.ts';
 import { resolveParameters } from '../../cluster/parameters.ts';
+import { hashOfSecret } from '../../cluster/pledge.ts';
 import { leftBehind } from '../../cluster/predecessor.ts';
 import { lookup, pausedIn } from '../../cluster/queries.ts';
 import type { ClusterState, GroupState } from '../../cluster/state.ts';
@@ -20,7 +20,6 @@ import type { LocalGroup } from '../../failure-detection/heartbeat.ts';
 import type { FromGuardian } from '../../guardian/messages.ts';
 import { assertDefined } from '../../lib/assert.ts';
 import type { Epoch, GroupId, Millis, NodeId } from '../../lib/ids.ts';
-import { sha256Hex } from '../../lib/sha256.ts';
 import type { ControlMessage } from '../../mesh/control.ts';
 import { type Outcome, RESOURCE_CLASSES } from '../../resources/agent.ts';
 import type { NodeEvent } from '../node-event.ts';
@@ -68,7 +67,6 @@ export class LocalGroups {
       self: options.config.node,
       incarnation: options.incarnation,
       leader: options.leader,
-      together: () => asksTogether(options.state()),
       send: options.send,
       guardian: options.world.guardian,
     });
@@ -277,7 +275,7 @@ export class LocalGroups {
     const secret = world.secret();
     const owned = new OwnedGroup(this.#optionsFor(group, secret, now), now);
     this.#owned.set(name, owned);
-    const secretHash = sha256Hex(new TextEncoder().encode(secret));
+    const secretHash = hashOfSecret(secret);
     const guard = { group: name, expectedEpoch: group.epoch, node: config.node };
     this.#options.propose({ kind: 'pledge', ...guard, secretHash });
     owned.pause(pausedIn(this.#options.state(), group), now);

@@ -31,8 +31,6 @@ export type DetectionOptions = {
   /** Why this node can take no group at all, also where it reaches every disk; null: it can. */
   readonly hindrance: () => ProblemCode | null;
   readonly groups: () => readonly LocalGroup[];
-  /** Whether peers keep what they were told of the groups. */
-  readonly areWordsKept: () => boolean;
   readonly linkChanged: (node: NodeId, over: Interconnect, state: LinkState) => void;
   readonly nodeChanged: (effect: DetectorEffect & { readonly kind: 'node-changed' }) => void;
   /** What a peer says of its groups is new, or nobody hears a dead node any more. */
@@ -165,7 +163,6 @@ export class Detection {
 
   /** Says of the groups what peers do not know yet. */
   #short(whole: Heartbeat, forAll: boolean, now: Millis): Heartbeat {
-    if (!this.#options.areWordsKept()) return whole;
     return { ...whole, ...(forAll ? this.#teller.next(whole, now) : this.#teller.nothing()) };
   }
 

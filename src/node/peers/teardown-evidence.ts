@@ -5,10 +5,10 @@
  */
 import type { Applied } from '../../cluster/apply.ts';
 import type { Command } from '../../cluster/command.ts';
+import { hashOfSecret } from '../../cluster/pledge.ts';
 import { unfinishedOf } from '../../cluster/queries.ts';
 import type { ClusterState } from '../../cluster/state.ts';
 import type { GuardianEvidence } from '../../guardian/messages.ts';
-import { sha256Hex } from '../../lib/sha256.ts';
 
 export type TeardownEvidenceOptions = {
   readonly clusterId: string;
@@ -30,7 +30,7 @@ export class TeardownEvidence {
     const key = `${name}/${epoch}`;
     if (clusterId !== this.#options.clusterId || this.#underWay.has(key)) return;
     const unfinished = unfinishedOf(state(), name).find((one) => one.epoch === epoch);
-    if (unfinished === undefined || unfinished.secretHash !== sha256Hex(secret)) return;
+    if (unfinished === undefined || unfinished.secretHash !== hashOfSecret(secret)) return;
     const { node } = unfinished;
     const guard = { group: name, expectedEpoch: epoch, node } as const;
     this.#underWay.add(key);

@@ -48,7 +48,7 @@ export function entryText(entry: HistoryEntry): string {
       return `feature level${more}`;
     case 'forgotten':
       return `forgotten${node === null ? '' : ` of ${node}`}${more}`;
-    case 'wish':
+    case 'location-preference':
       return `wanted on ${node ?? 'no node in particular'}${more}`;
     case 'capacity':
       return `capacity of ${who}${more}`;

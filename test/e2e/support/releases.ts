@@ -1,15 +1,14 @@
 /**
  * Other releases of the program, to run beside this one: the previous commit out of the repository's
- * own history, and a later one that writes formats which nobody knows yet. Both use our packages.
+ * own history, and a later one that has a made-up next feature level. Both use our packages.
  */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { FEATURE_LEVEL } from '../../../src/cluster/level.ts';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
-/** What a later release has raised its formats by. */
-const RAISED = 90;
 
 /** HOLDFAST_PREVIOUS names another one than the parent of this commit. */
 const wanted = process.env['HOLDFAST_PREVIOUS'] ?? 'HEAD~1';
@@ -35,20 +34,20 @@ export function layPrevious(directory: string): string {
   return withPackages(directory);
 }
 
-/** Lays this release out there, with higher formats of log entries and snapshots. */
+/** Lays this release out there, with the next feature level, which `unmove` needs. */
 export function layLater(directory: string): string {
   for (const name of ['src', 'package.json']) {
     cpSync(join(root, name), join(directory, name), { recursive: true });
   }
-  const path = join(directory, 'src/cluster/codec.ts');
+  const path = join(directory, 'src/cluster/level.ts');
   let text = readFileSync(path, 'utf8');
-  text = changed(text, /FORMATS = \{ entry: (\d+), state: (\d+) \}/, (_, entry, state) => {
-    return `FORMATS = { entry: ${Number(entry) + RAISED}, state: ${Number(state) + RAISED} }`;
-  });
-  // It reads what older ones wrote as it is: only the numbers are new.
-  text = changed(text, /known\(format\.steps\[at\], [^)]*\)/, () => {
-    return '(format.steps[at] ?? ((value: unknown) => value))';
-  });
+  const next = FEATURE_LEVEL + 1;
+  text = changed(text, /FEATURE_LEVEL = \d+/, () => `FEATURE_LEVEL = ${next}`);
+  text = changed(
+    text,
+    /SINCE_LEVEL: .* = \{/,
+    (start) => `${start} 'clear-location-preference': ${next},`,
+  );
   writeFileSync(path, text);
   return withPackages(directory);
 }
@@ -58,7 +57,7 @@ function changed(
   pattern: RegExp,
   change: (...groups: readonly string[]) => string,
 ): string {
-  if (!pattern.test(text)) throw new Error(`nothing of the codec is like ${pattern}`);
+  if (!pattern.test(text)) throw new Error(`nothing in level.ts is like ${pattern}`);
   return text.replace(pattern, change);
 }
 

@@ -12,7 +12,6 @@ const onN2 = { group: 'db', expectedEpoch: 2, node: 'n2' } as const;
 /** `web` is served by n1, `db` by n2. */
 const both = applyAll(
   serving,
-  { kind: 'set-level', level: 3 },
   { kind: 'define-group', definition: db, expectedRevision: 0, by: 'op' },
   assign('db', 0, 'n2'),
   { kind: 'fenced', ...onN2, disk: 'disk' },

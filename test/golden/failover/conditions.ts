@@ -145,9 +145,9 @@ function codeOf(world: World, node: string | undefined, name: string | undefined
   const input = world.input();
   const { state, view } = input;
   const age = maxFitnessAgeMs(input);
-  const wish = { first: null, last: null };
+  const order = { first: null, last: null };
   const group = world.group(name ?? '');
-  const all = ranking({ state, view, group, maxFitnessAgeMs: age, ...wish });
+  const all = ranking({ state, view, group, maxFitnessAgeMs: age, ...order });
   const candidate = all.find((one) => one.node === node);
   if (candidate === undefined) throw new StoryFailure(`${node} is no member`);
   return candidate.code;

@@ -35,8 +35,7 @@ export class Machine {
   readonly node: NodeId;
   power: Power = 'up';
   incarnation = 1;
-  /** Undefined: an older release, which says none. */
-  level: number | undefined = FEATURE_LEVEL;
+  level: number = FEATURE_LEVEL;
   /** What it has heard of the committed state. */
   known: ClusterState = emptyState;
   /** Everything up to this epoch was given to an earlier life of the daemon. */

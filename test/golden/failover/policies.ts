@@ -1,9 +1,11 @@
-/** Lines about what operators ask of groups and nodes beyond resources: policies, wishes, capacities. */
+/** Lines about what operators ask of groups and nodes beyond resources: policies, preferences, capacities. */
+
 import type { Command } from '../../../src/cluster/command.ts';
 import type { GroupDefinition } from '../../../src/cluster/definition.ts';
 import { DEFAULT_POLICY, type GroupPolicy } from '../../../src/cluster/policy.ts';
 import { groupOf } from '../../../src/cluster/queries.ts';
 import { parseDuration } from '../../../src/config/values.ts';
+import { assertDefined } from '../../../src/lib/assert.ts';
 import { definition, resource } from '../../cluster/a-cluster.ts';
 import { StoryFailure } from '../story.ts';
 import { type Form, N, NODES } from './form.ts';
@@ -40,15 +42,19 @@ export const POLICIES: readonly Form[] = [
     },
   ],
   [
-    `wish ${N} on ${N}(?: for (\\d+)min)?`,
+    `${N} was once moved to ${N}(?: for (\\d+)min)?`,
     (stage, [group = '', node = '', minutesLong]) => {
       const expiresAtMs = stage.world.wallMs + Number(minutesLong ?? 480) * 60_000;
-      return stage.ask({ kind: 'set-wish', group, wish: { node, expiresAtMs }, by: 'op' });
+      const { state } = stage.world;
+      const locationPreference = { node, expiresAtMs, by: 'op' };
+      const moved = { ...assertDefined(state.groups[group], group), locationPreference };
+      stage.world.state = { ...state, groups: { ...state.groups, [group]: moved } };
+      return undefined;
     },
   ],
   [
     `unmove ${N}`,
-    (stage, [group = '']) => stage.ask({ kind: 'set-wish', group, wish: null, by: 'op' }),
+    (stage, [group = '']) => stage.ask({ kind: 'clear-location-preference', group, by: 'op' }),
   ],
   [
     `(maintenance of|online) ${N} in ${N}`,

@@ -1,5 +1,5 @@
 /** What nodes report and what is committed of it, at the moment at which the story says so. */
-import { sha256Hex } from '../../../src/lib/sha256.ts';
+import { hashOfSecret } from '../../../src/cluster/pledge.ts';
 import { type Form, N } from './form.ts';
 import type { FailoverStage } from './stage.ts';
 
@@ -47,7 +47,7 @@ export const REPORTS: readonly Form[] = [
     `${N} has pledged for ${N}`,
     (stage, [node = '', group = '']) => {
       const { epoch } = stage.running.group(group);
-      const secretHash = sha256Hex(secretOf(node, epoch));
+      const secretHash = hashOfSecret(secretOf(node, epoch));
       return stage.happen({ kind: 'pledge', group, expectedEpoch: epoch, node, secretHash });
     },
   ],

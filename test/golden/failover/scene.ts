@@ -12,16 +12,15 @@ const FAR_FUTURE_MS = 4_102_444_800_000;
 
 export const SCENE: readonly Form[] = [
   [
-    `(old )?members ${NODES}( at the last epoch but (\\d+))?`,
-    (stage, [old, nodes, , left]) => {
+    `members ${NODES}( at the last epoch but (\\d+))?`,
+    (stage, [nodes, , left]) => {
       const firstEpoch = left === undefined ? 1 : MAX_EPOCH - Number(left) + 1;
       found(stage.world, list(nodes));
       stage.happen({ kind: 'create-cluster', clusterId: 'lab', firstEpoch });
       for (const one of stage.world.bootstrapMembers) {
         stage.happen({ kind: 'admit-member', member: one, invitation: null });
       }
-      if (old === undefined) stage.happen({ kind: 'set-level', level: FEATURE_LEVEL });
-      else for (const node of list(nodes)) stage.world.network.machine(node).level = undefined;
+      stage.happen({ kind: 'set-level', level: FEATURE_LEVEL });
       return undefined;
     },
   ],

@@ -39,6 +39,14 @@ const MACHINES: readonly Form[] = [
     },
   ],
   [
+    'every member runs an older release',
+    ({ world }) => {
+      world.state = { ...world.state, level: 0 };
+      for (const node of Object.keys(world.state.members)) world.network.machine(node).level = 0;
+      return undefined;
+    },
+  ],
+  [
     `${NODES} (?:is|are) upgraded`,
     ({ running: { network } }, [nodes]) => {
       for (const node of list(nodes)) network.machine(node).level = FEATURE_LEVEL;

@@ -58,8 +58,8 @@ export function candidatesInWords(input: PlannerInput, name: GroupId): string {
   const group = state.groups[name];
   if (group === undefined) return '';
   const age = maxFitnessAgeMs(input);
-  const wish = { first: null, last: null };
-  return ranking({ state, view, group, maxFitnessAgeMs: age, ...wish })
+  const order = { first: null, last: null };
+  return ranking({ state, view, group, maxFitnessAgeMs: age, ...order })
     .toSorted((a, b) => (a.node < b.node ? -1 : 1))
     .map(({ node, eligible, code, why }) => {
       if (eligible || code === why) return `${node}: ${why}`;
@@ -140,8 +140,8 @@ function commandInWords(command: Command, epoch: number): readonly string[] {
         subject.kind === 'group' ? `failures of ${subject.group}` : `losses of ${subject.node}`;
       return [`${what} up to epoch ${throughEpoch} are forgotten`];
     }
-    case 'set-wish':
-      return [`nobody wishes ${command.group} anywhere any more: ${command.by}`];
+    case 'clear-location-preference':
+      return [`the location preference of ${command.group} is cleared: ${command.by}`];
     default:
       return [command.kind];
   }

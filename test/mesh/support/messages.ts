@@ -136,14 +136,13 @@ export function everyCommand(): readonly Command[] {
       throughEpoch: 7,
       by: 'expiry',
     },
-    { kind: 'set-wish', group: 'db', wish: { node: 'b', expiresAtMs: 1.8e12 }, by: 'operator' },
+    { kind: 'clear-location-preference', group: 'db', by: 'operator' },
     { kind: 'set-capacity', node: 'b', capacity: { memory: 64 }, by: 'operator' },
     { ...guard, kind: 'expired', detail: 'its last lease has run out' },
   ];
 }
 
 export function everyControlMessage(pair: Pair): readonly ControlMessage[] {
-  const lease = { ...pair, group: 'db', epoch: 3, requestId: 8 };
   const asked = { ...pair, requestId: 8, incarnation: 2 ** 53 - 1 };
   return [
     { ...asked, kind: 'lease-round', subjects: [['db', 3]] },
@@ -153,9 +152,6 @@ export function everyControlMessage(pair: Pair): readonly ControlMessage[] {
       refused: [{ group: 'db', code: 'STALE_EPOCH', newestEpoch: 4 }],
     },
     { ...asked, kind: 'lease-round-reply', refused: [], waits: [['db', 91.25]] },
-    { ...lease, kind: 'lease-request' },
-    { ...lease, kind: 'lease-grant' },
-    { ...lease, kind: 'lease-refused', code: 'STALE_EPOCH', newestEpoch: 4 },
     ...everyCommand().map((command) => ({ ...asked, kind: 'propose' as const, command })),
     { ...asked, kind: 'propose-refused', code: 'NOT_LEADER', detail: 'node1 does not lead' },
     { ...asked, kind: 'read' },
@@ -174,7 +170,7 @@ export function heartbeat(from: NodeId, sequence: number): Heartbeat {
       { node: 'b', interconnect: 'red' },
       { node: 'c', interconnect: 'blue' },
     ],
-    lateMs: 0.125,
+    level: 1, lateMs: 0.125,
     fitness: [
       { group: 'db', fit: false, code: 'NODE_NOT_ELIGIBLE', ageMs: Number.POSITIVE_INFINITY },
     ],

@@ -45,9 +45,6 @@ const RAFT_KINDS: Readonly<Record<RaftMessage['kind'], true>> = {
 const CONTROL_KINDS: Readonly<Record<ControlMessage['kind'], true>> = {
   'lease-round': true,
   'lease-round-reply': true,
-  'lease-request': true,
-  'lease-grant': true,
-  'lease-refused': true,
   propose: true,
   'propose-refused': true,
   read: true,
@@ -74,7 +71,7 @@ const COMMAND_KINDS: Readonly<Record<Command['kind'], true>> = {
   'set-mode': true,
   'set-level': true,
   'forget-failures': true,
-  'set-wish': true,
+  'clear-location-preference': true,
   'set-capacity': true,
   expired: true,
 };

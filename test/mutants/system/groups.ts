@@ -87,8 +87,8 @@ export const GROUPS: readonly SystemMutant[] = [
   {
     name: 'maintenance-starts-nothing',
     file: 'src/cluster/queries.ts',
-    find: '  if (!isLevel8(state) || isUnwanted) return null;',
-    replace: "  if (!isLevel8(state) || isUnwanted || state.mode === 'maintenance') return null;",
+    find: '  if (isUnwanted) return null;',
+    replace: "  if (isUnwanted || state.mode === 'maintenance') return null;",
     breaks: 'failover, invariant 2: under maintenance the node that had a group starts it again',
     scenario: 'maintained',
     within: 2,
@@ -101,7 +101,7 @@ export const GROUPS: readonly SystemMutant[] = [
     also: [
       {
         file: 'src/cluster/apply-ownership.ts',
-        find: "  if (isMaintained && !staysHome) return refuse(state, 'IN_MAINTENANCE', command.group);\n",
+        find: "  if (isMaintained && !staysHome) return refuse('IN_MAINTENANCE', command.group);\n",
         replace: '',
       },
     ],
@@ -112,8 +112,8 @@ export const GROUPS: readonly SystemMutant[] = [
   {
     name: 'hopeless-tries-without-end',
     file: placement,
-    find: '  if (!isLevel8(state)) return null;\n',
-    replace: '  if (!isLevel8(state) || node !== null) return null;\n',
+    find: '  return lasting ?? null;',
+    replace: '  return null;',
     breaks:
       'failover, invariant 6: a node is given up where only an operator can change the reason',
     scenario: 'hopeless starts',

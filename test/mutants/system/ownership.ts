@@ -16,8 +16,8 @@ export const OWNERSHIP: readonly SystemMutant[] = [
   {
     name: 'unfinished-epochs-forgotten-by-an-assignment',
     file: ownership,
-    find: 'return leaseRemainderMs === 0 ? [] : group.unfinished;',
-    replace: 'return leaseRemainderMs >= 0 ? [] : group.unfinished;',
+    find: '= leaseRemainderMs === 0 ? [] : group.unfinished;',
+    replace: '= leaseRemainderMs >= 0 ? [] : group.unfinished;',
     breaks:
       'Ownership and lease: the remainder counts every unfinished epoch, not only the last one',
     scenario: 'starts',
@@ -26,8 +26,8 @@ export const OWNERSHIP: readonly SystemMutant[] = [
   {
     name: 'history-without-evidence',
     file: ownership,
-    find: 'recorded(after, { ...line, reason, evidence, stamps })',
-    replace: 'recorded(after, { ...line, reason, stamps })',
+    find: 'node, from, reason, evidence, stamps })',
+    replace: 'node, from, reason, stamps })',
     breaks: 'Phases of a failover: the history says why each group is where it is',
     scenario: 'owners',
     within: 2,

@@ -14,10 +14,9 @@ const metaAt = (index: number): SnapshotMeta => ({
 
 describe('the wall clock of an entry', () => {
   const envelope = { origin: 'n1', incarnation: 1, requestId: 1, atMs: 1_700_000_000_000 };
-  const times = (level: number): unknown[] => {
+  const times = (): unknown[] => {
     const replica = new Replica({ applied: () => undefined });
-    const raise = { kind: 'set-level', level } as const;
-    const commands = [command, raise, { kind: 'set-mode', subject, mode: 'standby', by: 'op' }];
+    const commands = [command, { kind: 'set-mode', subject, mode: 'standby', by: 'op' }];
     const entries = commands.map((one, at) => ({
       ...{ kind: 'command' as const, index: at + 1, term: 1 },
       data: encodeEnvelope({ ...envelope, command: one as Command }),
@@ -27,9 +26,8 @@ describe('the wall clock of an entry', () => {
   };
   const subject = { kind: 'cluster' } as const;
 
-  test('stands in the history from feature level 5 on, and never below', () => {
-    expect(times(5).at(-1)).toEqual(['mode', envelope.atMs]);
-    expect(times(4).at(-1)).toEqual(['mode', undefined]);
+  test('stands in the history', () => {
+    expect(times().at(-1)).toEqual(['mode', envelope.atMs]);
   });
 });
 

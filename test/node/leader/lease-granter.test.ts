@@ -7,11 +7,11 @@ import { LeaseGranter } from '../../../src/node/leader/lease-granter.ts';
 import { groupNamed } from '../memory-cluster.ts';
 
 const REQUEST = {
-  kind: 'lease-request',
+  kind: 'lease-round',
   from: 'node1',
   to: 'node2',
-  group: 'g',
-  epoch: 5,
+  incarnation: 9,
+  subjects: [['g', 5]],
   requestId: 1,
 } as const;
 
@@ -39,7 +39,7 @@ it('a grant is noted from when the request came, and sent only after the round',
   expect(world.sent).toEqual([]);
   expect(desk.confirmed(7)).toBe(true);
   expect(ledger.lastGrantMs('g', 5)).toBe(100);
-  expect(world.sent).toMatchObject([{ kind: 'lease-grant', to: 'node1', requestId: 1 }]);
+  expect(world.sent).toMatchObject([{ refused: [], to: 'node1', requestId: 1 }]);
 });
 
 it('a group that was given away while the round was under way gets no lease', () => {
@@ -48,16 +48,16 @@ it('a group that was given away while the round was under way gets no lease', ()
   ledger.close('g');
   desk.confirmed(7);
   expect(ledger.lastGrantMs('g', 5)).toBe(null);
-  expect(world.sent).toMatchObject([{ kind: 'lease-refused', code: 'ASSIGN_PENDING' }]);
+  expect(world.sent).toMatchObject([{ refused: [{ code: 'ASSIGN_PENDING' }] }]);
 });
 
 it('an old epoch, a stranger, and a desk that does not lead are refused at once', () => {
   const { world, desk } = aDesk();
-  expect(desk.request({ ...REQUEST, epoch: 4 }, 100, () => 7)).toBe(null);
+  expect(desk.request({ ...REQUEST, subjects: [['g', 4]] }, 100, () => 7)).toBe(null);
   expect(desk.request({ ...REQUEST, from: 'node3' }, 100, () => 7)).toBe(null);
   world.leads = false;
   expect(desk.request(REQUEST, 100, () => 7)).toBe(null);
-  const codes = world.sent.map((message) => 'code' in message && message.code);
+  const codes = world.sent.map((message) => 'refused' in message && message.refused[0]?.code);
   expect(codes).toEqual(['STALE_EPOCH', 'NOT_OWNER', 'NOT_LEADER']);
 });
 
@@ -71,12 +71,11 @@ it('a round that ends after leadership was lost grants nothing', () => {
 
 it('a round of questions is answered as one, each group by itself', () => {
   const { world, ledger, desk } = aDesk();
-  const { group: _, epoch: __, ...addressed } = REQUEST;
   const subjects = [
     ['g', 5],
     ['gone', 3],
   ] as const;
-  const round = { ...addressed, kind: 'lease-round', incarnation: 9, subjects } as const;
+  const round = { ...REQUEST, subjects } as const;
   expect(desk.request(round, 100, () => 7)).toBe(7);
   desk.confirmed(7);
   expect(ledger.lastGrantMs('g', 5)).toBe(100);
@@ -98,8 +97,7 @@ it('a round of questions is answered as one, each group by itself', () => {
 it('a group that is being taken over is told for how long an earlier owner may still be seen', () => {
   const { world, ledger, desk } = aDesk('taking-over');
   ledger.granted('g', 4, 50);
-  const { group: _, epoch: __, ...addressed } = REQUEST;
-  const round = { ...addressed, kind: 'lease-round', incarnation: 9 } as const;
+  const round = { ...REQUEST } as const;
   desk.request({ ...round, subjects: [['g', 5]] }, 100, () => 7);
   world.now = 110;
   desk.confirmed(7);

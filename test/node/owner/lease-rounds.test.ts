@@ -5,14 +5,13 @@ import type { ControlMessage } from '../../../src/mesh/control.ts';
 import { LeaseRounds } from '../../../src/node/owner/lease-rounds.ts';
 
 function anOwner() {
-  const world = { leader: 'node2' as string | null, together: true };
+  const world = { leader: 'node2' as string | null };
   const sent: ControlMessage[] = [];
   const told: ToGuardian[] = [];
   const rounds = new LeaseRounds({
     self: 'node1',
     incarnation: 9,
     leader: () => world.leader,
-    together: () => world.together,
     send: (message) => sent.push(message),
     guardian: { send: (message) => told.push(message) },
   });
@@ -71,25 +70,6 @@ it('a node that does not lead says nothing about epochs', () => {
   const refused = [{ group: 'db', code: 'NOT_LEADER', newestEpoch: 99 }];
   const [first] = rounds.answered({ ...REPLY, refused });
   expect(first?.event).toEqual({ kind: 'refused', requestId: 11, newestEpoch: 0 });
-});
-
-it('below feature level 6 each group asks for itself', () => {
-  const { world, sent, rounds, ask } = anOwner();
-  world.together = false;
-  ask();
-  expect(sent).toMatchObject([
-    { kind: 'lease-request', group: 'db', epoch: 5, requestId: 11 },
-    { kind: 'lease-request', group: 'web', epoch: 6, requestId: 12 },
-  ]);
-  const { requestId: _, incarnation: __, kind: ___, ...addressed } = REPLY;
-  const granted = {
-    ...addressed,
-    kind: 'lease-grant',
-    group: 'db',
-    epoch: 5,
-    requestId: 11,
-  } as const;
-  expect(rounds.answered(granted)).toMatchObject([{ group: 'db', event: { kind: 'granted' } }]);
 });
 
 it('without a leader nothing is sent, and nothing is kept for the next one', () => {

@@ -54,10 +54,10 @@ export class LeaseChecker {
 
   /** An answer reaches it. */
   answered(node: string, message: ControlMessage): void {
-    if (message.kind !== 'lease-grant' && message.kind !== 'lease-round-reply') return;
+    if (message.kind !== 'lease-round-reply') return;
     const question = this.#asked.get(node)?.get(numberOf(message));
     if (question === undefined) return;
-    const refused = message.kind === 'lease-grant' ? [] : message.refused.map(({ group }) => group);
+    const refused = message.refused.map(({ group }) => group);
     const endMs = question.askedMs + this.#leaseMs;
     for (const [group, epoch] of question.subjects) {
       const key = keyOf(node, group, epoch);
@@ -88,15 +88,13 @@ export class LeaseChecker {
 type Question = { readonly subjects: readonly LeaseSubject[]; readonly askedMs: Millis };
 
 function subjectsOf(message: ControlMessage): readonly LeaseSubject[] {
-  if (message.kind === 'lease-round') return message.subjects;
-  return message.kind === 'lease-request' ? [[message.group, message.epoch]] : [];
+  return message.kind === 'lease-round' ? message.subjects : [];
 }
 
-/** Rounds are counted by each life of a daemon, single questions by each lease. */
+/** Rounds are counted by each life of a daemon. */
 function numberOf(message: ControlMessage): string {
-  const of = 'epoch' in message ? `epoch ${message.epoch}` : '';
   const life = 'incarnation' in message ? `life ${message.incarnation}` : '';
-  return `${of}${life} ${message.requestId}`;
+  return `${life} ${message.requestId}`;
 }
 
 function keyOf(node: string, group: string, epoch: Epoch): string {

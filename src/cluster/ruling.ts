@@ -1,0 +1,51 @@
+/** The result of the rule for one command: a refusal, or the next state with a line for the history. */
+import type { Epoch } from '../lib/ids.ts';
+import type { ProblemCode } from '../lib/problems.ts';
+import type { ClusterState, GroupState, HistoryEntry, MemberState } from './state.ts';
+
+export type Refused = { readonly ok: false; readonly code: ProblemCode; readonly detail: string };
+
+/** `apply` fills in the other fields. */
+export type Line = Pick<HistoryEntry, 'event'> & Partial<HistoryEntry>;
+
+type Accepted = {
+  readonly ok: true;
+  readonly state: ClusterState;
+  readonly epoch: Epoch | null;
+  readonly line: Line | null;
+};
+
+export type Ruling = Accepted | Refused;
+
+export function refuse(code: ProblemCode, detail: string): Refused {
+  return { ok: false, code, detail };
+}
+
+export function accept(state: ClusterState, line: Line | null = null): Ruling {
+  return { ok: true, state, epoch: null, line };
+}
+
+/** Accepts a command about one group. `group` is the group afterwards. */
+export function acceptGroup(before: ClusterState, group: GroupState, line?: Line): Ruling {
+  const { epoch, definition } = group;
+  const name = definition.group;
+  const isSame = before.groups[name] === group;
+  const state = isSame ? before : { ...before, groups: { ...before.groups, [name]: group } };
+  return { ok: true, state, epoch, line: line ? { group: name, epoch, ...line } : null };
+}
+
+export function withMember(state: ClusterState, one: MemberState): ClusterState {
+  return { ...state, members: { ...state.members, [one.member.node]: one } };
+}
+
+/** The output of failed programs is cut, since every snapshot carries it. */
+const DETAIL_LIMIT = 1_000;
+
+export function clipped(detail: string): string {
+  return detail.length <= DETAIL_LIMIT ? detail : `${detail.slice(0, DETAIL_LIMIT - 1)}…`;
+}
+
+/** A copy of the table without one name. */
+export function without<T>(table: Readonly<Record<string, T>>, name: string): Record<string, T> {
+  return Object.fromEntries(Object.entries(table).filter(([key]) => key !== name));
+}
