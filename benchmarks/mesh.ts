@@ -64,7 +64,8 @@ function beat(from: string, sequence: number): Heartbeat {
       { node: 'node1', interconnect },
       { node: 'node2', interconnect },
     ]),
-    level: 1, lateMs: 0.1,
+    level: 1,
+    lateMs: 0.1,
     fitness: ['database', 'files', 'mail'].map(group),
     groups: [{ group: 'database', epoch: 7, state: 'serving' }],
   };

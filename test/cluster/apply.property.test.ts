@@ -5,11 +5,10 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { type Applied, apply } from '../../src/cluster/apply.ts';
-import { FAILURE_LIMIT } from '../../src/cluster/state.ts';
 import { decodeState, encodeState } from '../../src/cluster/codec.ts';
 import type { Command } from '../../src/cluster/command.ts';
 import { hashOfSecret } from '../../src/cluster/pledge.ts';
-import { type ClusterState, HISTORY_LIMIT } from '../../src/cluster/state.ts';
+import { type ClusterState, FAILURE_LIMIT, HISTORY_LIMIT } from '../../src/cluster/state.ts';
 import { applyAll, assign, definition, founded, member } from './a-cluster.ts';
 
 const start = applyAll(founded, {

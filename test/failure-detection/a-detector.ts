@@ -66,7 +66,8 @@ export class Bench {
       sequence: beat.sequence ?? this.#sequence,
       sentMs: beat.sentMs ?? this.now,
       hears: beat.hears ?? BOTH.map((interconnect) => ({ node: 'n1', interconnect })),
-      level: 1, lateMs: 0,
+      level: 1,
+      lateMs: 0,
       fitness: beat.fitness ?? [],
       groups: beat.groups ?? [],
     };

@@ -60,7 +60,8 @@ function tellOfEpoch(owner: string, epoch: number): void {
     sequence: 1,
     sentMs: 0,
     hears: [],
-    level: 1, lateMs: 0,
+    level: 1,
+    lateMs: 0,
     fitness: [],
     groups: [{ group: 'g', epoch, state: 'serving' }],
   } as const;

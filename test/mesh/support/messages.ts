@@ -170,7 +170,8 @@ export function heartbeat(from: NodeId, sequence: number): Heartbeat {
       { node: 'b', interconnect: 'red' },
       { node: 'c', interconnect: 'blue' },
     ],
-    level: 1, lateMs: 0.125,
+    level: 1,
+    lateMs: 0.125,
     fitness: [
       { group: 'db', fit: false, code: 'NODE_NOT_ELIGIBLE', ageMs: Number.POSITIVE_INFINITY },
     ],

@@ -29,8 +29,8 @@ it('a difference of many groups is worked out in turns, and the last of them can
   expect(data.changes).toHaveLength(groups.length);
   expect(after).toHaveBeenCalledTimes(3);
 
-  // Policies come with a later feature level.
-  const bad = { ...definition('bad'), policy: DEFAULT_POLICY };
+  // A group cannot start after itself.
+  const bad = { ...definition('bad'), policy: { ...DEFAULT_POLICY, after: ['bad'] } };
   const refused = policy.apply({ ...wanted, groups: [...groups, bad], dryRun: false }, 'ada');
   await expect(refused).rejects.toMatchObject({ context: { name: 'bad' } });
   expect(command).not.toHaveBeenCalled();
