@@ -217,7 +217,7 @@ export function expired(
   return acceptGroup(state, ended, { event: 'expired', node: ended.previousOwner, detail });
 }
 
-/** The group without its owner. Unless `release` gave a reason, a failed boot stays a boot, and the rest is failover. */
+/** The group without its owner. Unless `release` gave a reason, a failed boot stays a boot. */
 export function disowned(group: GroupState): GroupState {
   if (group.owner === null) return group;
   const unasked = group.reason === 'boot' && group.phase === 'taking-over' ? 'boot' : 'failover';

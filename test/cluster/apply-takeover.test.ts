@@ -58,7 +58,7 @@ describe('the takeover', () => {
     expect(refusal(takingOver, { ...fenced, node: 'n2' })).toBe('NOT_OWNER');
   });
 
-  test('serving ends every earlier epoch and forgives every failure', () => {
+  test('serving ends every earlier epoch and keeps the failures', () => {
     const failed = { kind: 'takeover-failed', ...onN1, code: 'MOUNT', detail: 'bad' } as const;
     const second = applyAll(takingOver, failed, assign('web', 1, 'n2', { leaseRemainderMs: 100 }));
     expect(group(second)).toMatchObject({ failures: [{ node: 'n1', code: 'MOUNT', epoch: 1 }] });
@@ -70,7 +70,7 @@ describe('the takeover', () => {
       stamps: [],
     } as const;
     const served = applyAll(second, serves);
-    expect(group(served)).toMatchObject({ phase: 'serving', failures: [] });
+    expect(group(served)).toMatchObject({ phase: 'serving', failures: [{ epoch: 1 }] });
     expect(group(served).unfinished.map(({ epoch }) => epoch)).toEqual([2]);
     expect(apply(served, 9, serves).state).toBe(served);
     expect(refusal(served, { ...serves, node: 'n1' })).toBe('NOT_OWNER');

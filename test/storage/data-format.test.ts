@@ -80,8 +80,8 @@ describe('a directory', () => {
     await live(1, { store: 1, entry: 1, state: 1 });
     rmSync(join(directory, 'FORMAT'));
     await live(2, { store: 1, entry: 1, state: 1 });
-    await live(3);
-    expect(note()).toEqual(DATA_FORMATS);
+    await live(3, next('entry'));
+    expect(note()).toEqual(next('entry'));
   });
 
   test('whose owner is of a newer format is refused, also without its note', async () => {

@@ -109,7 +109,7 @@ export function everyCommand(): readonly Command[] {
       evidence: {
         kind: 'proof-of-death',
         observer: 'c',
-        perInterconnectMs: { red: 200.5, blue: Number.POSITIVE_INFINITY },
+        perInterconnectMs: { red: 200.5, blue: 1e9 },
         detail: 'refused on both',
       },
       leaseRemainderMs: 12.5,
