@@ -100,8 +100,8 @@ node3 (here)  3       alive  online  outgoing -> out   3
   it('says what to do when the disk of the log is full', () => {
     const full = { ...QUORATE, logStalled: true, logProblem: 'DATA_DISK_FULL' } as const;
     const text = renderStatus(plain, answer(full)).join('\n');
-    expect(text).toContain('node3: DATA_DISK_FULL: the data directory has no room left');
-    expect(text).toContain('to do: free at least 64 MiB on its disk');
+    expect(text).toContain('node3: DATA_DISK_FULL: the data directory is full');
+    expect(text).toContain('to do: free at least 64 MiB and the node recovers');
     expect(text).not.toContain('does not answer');
   });
 

@@ -4,7 +4,7 @@
  * `fence-device-runner.ts`), and one day on an operator's own storage. It needs two initiators of
  * one disk that nobody else uses.
  *
- * Reference: SPC-4 §5.13; DESIGN §8.
+ * Reference: SPC-4 §5.13.
  */
 import { deepEqual, equal, notEqual, ok } from 'node:assert/strict';
 import type {

@@ -3,7 +3,7 @@
  * that runs in vitest (what needs no rights), in namespaces of the host and in guests of the laboratory
  * (`resource-agent-runner.ts`).
  *
- * Reference: OCF Resource Agent API 1.1, "actions"; DESIGN §9.
+ * Reference: OCF Resource Agent API 1.1, "actions".
  */
 import { deepEqual, equal, notEqual } from 'node:assert/strict';
 import type { ResourceDefinition } from '../../src/cluster/definition.ts';

@@ -1,6 +1,6 @@
 /**
  * A follower far behind, beside a cluster that is at work: what it is sent must delay neither the
- * heartbeats nor the commits of the others (DESIGN §5). Each simulated machine sends one byte after
+ * heartbeats nor the commits of the others. Each simulated machine sends one byte after
  * the other, so that bulk delays what stands behind it.
  */
 import { expect, test } from 'vitest';

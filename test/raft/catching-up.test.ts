@@ -1,6 +1,6 @@
 /**
  * Followers that are far behind: snapshots in paced chunks, entries in a small window, and what an
- * operator sees of it. Raft §6, §7; DESIGN §4, §5; openraft#1808, etcd#10864, nebula#1769.
+ * operator sees of it. Raft §6, §7; openraft#1808, etcd#10864, nebula#1769.
  */
 import { describe, expect, test } from 'vitest';
 import type { NodeId } from '../../src/lib/ids.ts';

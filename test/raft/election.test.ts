@@ -366,7 +366,7 @@ describe('terms', () => {
   });
 });
 
-describe('horizon (DESIGN §7)', () => {
+describe('horizon', () => {
   test('the latest moment at which a granting voter acknowledged, with the drift of its clock', () => {
     const bench = new Bench();
     bench.appendFrom('c', 1);

@@ -1,6 +1,6 @@
 /**
- * Proof that the leader's process is gone: followers need not wait out their timeouts (DESIGN §4;
- * cockroach#104042). Only liveness rests on it: whoever is wrong goes through PreVote like anybody else.
+ * Proof that the leader's process is gone: followers need not wait out their timeouts
+ * (cockroach#104042). Only liveness rests on it: whoever is wrong goes through PreVote like anybody else.
  */
 import { afterEach, describe, expect, test } from 'vitest';
 import type { NodeId } from '../../src/lib/ids.ts';

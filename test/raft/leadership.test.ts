@@ -1,4 +1,4 @@
-/** CheckQuorum, ReadIndex, stalled disks: thesis §6.2, §6.4; DESIGN §4, §7. */
+/** CheckQuorum, ReadIndex, stalled disks: thesis §6.2, §6.4. */
 import { describe, expect, test } from 'vitest';
 import { Bench, configuration } from './bench.ts';
 

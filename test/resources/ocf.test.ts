@@ -262,7 +262,7 @@ describe('parameters are held against what the agent says of itself', () => {
   it('no entity of a foreign file is followed', () => {
     const xml = `<!DOCTYPE x [<!ENTITY e SYSTEM "file:///etc/hostname">]>
       <resource-agent name="&e;"><parameters/><actions/></resource-agent>`;
-    expect(() => parseMetaData(xml)).toThrow(/not the meta-data/);
+    expect(() => parseMetaData(xml)).toThrow(/OCF_META_DATA_GARBLED/);
   });
 
   it('durations are read as the standard and Pacemaker write them', () => {

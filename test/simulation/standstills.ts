@@ -16,7 +16,7 @@ type Acquaintance = {
   readonly lastMs: Millis;
 };
 
-/** DESIGN §7: a loss is seen beyond so many heartbeats, and measured against as many. */
+/** A loss is seen beyond so many heartbeats, and measured against as many. */
 const SEEN_INTERVALS = 3;
 
 export class Standstills {

@@ -4,7 +4,7 @@
  * order in which it was sent.
  *
  * With `relays` on, a frame that finds its way cut takes one hop through a running machine that both
- * reach, as the mesh does for small frames (DESIGN §5).
+ * reach, as the mesh does for small frames.
  */
 import type { NodeId } from '../../../src/lib/ids.ts';
 import type { RaftMessage } from '../../../src/raft/types.ts';

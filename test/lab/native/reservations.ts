@@ -17,7 +17,7 @@ export async function readReservation(
 }
 
 /**
- * Lines `key HEX` and `holder HEX TYPE`. A key names its node in bits 32–47 (DESIGN §8), which is
+ * Lines `key HEX` and `holder HEX TYPE`. A key names its node in bits 32–47, which is
  * how the nodes of a laboratory are told apart: tgt does not list who registered a key.
  */
 export function parseReservations(lun: number, text: string): Reservation {

@@ -1,4 +1,4 @@
-/** The horizon of a new leader (src/README.md, "Ownership and lease"): when an earlier one may still have been followed. */
+/** The horizon of a new leader: when an earlier one may still have been followed. */
 import type { Mutant } from '../mutant.ts';
 
 const election = 'src/raft/election.ts';

@@ -2,7 +2,7 @@
  * A simulated cluster and everything that watches it. After each step of each node: the invariants of
  * the core, the invariants of the cluster, commits against what the disks hold, reads against what
  * was committed before they were asked, and the horizons of new leaders against the rounds of old
- * ones (DESIGN §7).
+ * ones.
  */
 import type { NodeId } from '../../../src/lib/ids.ts';
 import { type Random, seededRandom } from '../../../src/lib/random.ts';
