@@ -2,7 +2,9 @@
  * What the mesh costs between two processes on one host, over two interconnects on the loopback:
  * one-way latency of heartbeats (both processes read the same monotonic clock), CPU for each, the
  * time from a reset to the open link and its first frame, and how long large appends hold up the
- * event loop. Prints JSON as its last line. `node benchmarks/mesh.ts [heartbeats]`
+ * event loop. Prints JSON as its last line.
+ *
+ * `node benchmarks/mesh.ts [--untuned] [heartbeats]`; `--untuned` switches off `src/mesh/libp2p/tune.ts`.
  *
  * Loopback and one host: it leaves out the network, and both ends share the processors.
  */
@@ -13,6 +15,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { fileURLToPath } from 'node:url';
+import { parseArgs } from 'node:util';
 import type { Member } from '../src/cluster/definition.ts';
 import type { Heartbeat } from '../src/failure-detection/heartbeat.ts';
 import { assertDefined } from '../src/lib/assert.ts';
@@ -168,8 +171,12 @@ class Measurement {
   /** There and back on the raft stream. */
   async roundTrips(count: number) {
     const times: number[] = [];
-    for (let index = 0; index < count; index += 1) times.push(await this.#roundTrip(0));
-    return quantiles(times);
+    await this.report();
+    const ownMs = await this.#cpuOf(async () => {
+      for (let index = 0; index < count; index += 1) times.push(await this.#roundTrip(0));
+    });
+    const { cpuMs } = await this.report();
+    return { ...quantiles(times), cpuOfBoth: round((ownMs + cpuMs) / count) };
   }
 
   async appends(count: number) {
@@ -287,6 +294,7 @@ async function main(heartbeats: number): Promise<void> {
   await measurement.roundTrips(200);
   const result = {
     benchmark: 'mesh',
+    tuned: process.env['HOLDFAST_TUNE'] !== 'off',
     startToOpenMs,
     heartbeat: await measurement.heartbeats(heartbeats),
     raftRoundTripMs: await measurement.roundTrips(1000),
@@ -300,5 +308,10 @@ async function main(heartbeats: number): Promise<void> {
   process.stdout.write(`${JSON.stringify(result)}\n`);
 }
 
-if (process.argv[2] === 'peer') await peer(JSON.parse(process.argv[3] ?? '') as Setup);
-else await main(Number(process.argv[2] ?? 400));
+const { values, positionals } = parseArgs({
+  options: { untuned: { type: 'boolean' } },
+  allowPositionals: true,
+});
+if (values.untuned) process.env['HOLDFAST_TUNE'] = 'off';
+if (positionals[0] === 'peer') await peer(JSON.parse(positionals[1] ?? '') as Setup);
+else await main(Number(positionals[0] ?? 400));

@@ -1,7 +1,6 @@
 /**
- * `host:port`, the way a member's address is written, and what libp2p wants to hear. IPv6 literals
- * stand in brackets. Names are allowed and are looked up by the operating system at each dial; an
- * address is safer, since a look-up can hang in a thread that the log store needs.
+ * A member's address, written `host:port`, with an IPv6 host in brackets. A host name works too, but each
+ * dial looks it up, and a look-up can block a thread that the log store needs.
  */
 import { isIP } from 'node:net';
 import { type Multiaddr, multiaddr } from '@multiformats/multiaddr';
@@ -35,8 +34,8 @@ export function toMultiaddr(address: Address): Multiaddr {
 }
 
 /**
- * What an outgoing connection is bound to: where the interconnect's own address is gone, a dial must
- * fail. One that "works" by the default route over another network would show a dead one as alive.
+ * Binds an outgoing connection to the interconnect's own address. Otherwise a dial could take the default
+ * route over another network, and a dead interconnect would look alive.
  */
 export function sourceAddress(own: Address): { readonly localAddress?: string } {
   return isIP(own.host) === 0 ? {} : { localAddress: own.host };

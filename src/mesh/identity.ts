@@ -1,13 +1,12 @@
 /**
- * Who this node is: an Ed25519 key whose public half is its peer id, the only thing that lets it in
- * (P7). Made once, at the first start; kept in the data directory, readable by the daemon alone.
+ * The node's Ed25519 key. Its public half is the peer id by which the members admit the node. The key lies
+ * in the data directory, and only its owner may read it.
  *
- * It never overwrites a key, not even a broken one: a node that silently got a new identity would
- * be a stranger to its own cluster, and the operator would look for the fault in the network. For the
- * same reason a daemon only loads its key; keys are made by `holdfast identity`.
+ * A key is never overwritten, not even a broken one: with a new key the node would be a stranger to its
+ * cluster. For the same reason the daemon only loads its key. The command line creates it.
  */
 import { randomUUID } from 'node:crypto';
-import { link, mkdir, open, readFile, rm, stat } from 'node:fs/promises';
+import { link, mkdir, open, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { generateKeyPair, privateKeyFromProtobuf, privateKeyToProtobuf } from '@libp2p/crypto/keys';
 import type { Ed25519PrivateKey } from '@libp2p/interface';
@@ -18,7 +17,6 @@ export const IDENTITY_FILE = 'identity.key';
 
 export type Identity = {
   readonly peerId: string;
-  /** For `Libp2pMesh` only. */
   readonly privateKey: Ed25519PrivateKey;
 };
 
@@ -44,7 +42,7 @@ async function explained<T>(path: string, work: () => Promise<T>): Promise<T> {
     return await work();
   } catch (error) {
     if (error instanceof HoldfastError) throw error;
-    const context = { path, reason: reason(error) };
+    const context = { path, reason: error instanceof Error ? error.message : String(error) };
     throw new HoldfastError('IDENTITY_UNREADABLE', context, { cause: error });
   }
 }
@@ -68,13 +66,13 @@ async function load(path: string): Promise<Identity | null> {
   return identityOf(key);
 }
 
-/** Written beside its place and linked there: complete and synced, or not there at all. */
+/** Writes a draft and links it into place, so that a crash leaves a whole key or none. */
 async function create(dataDirectory: string, path: string): Promise<Identity> {
   await mkdir(dataDirectory, { recursive: true, mode: 0o700 });
   const key = await generateKeyPair('Ed25519');
   const draft = `${path}.${randomUUID()}.new`;
   try {
-    await writeSynced(draft, privateKeyToProtobuf(key));
+    await writeFile(draft, privateKeyToProtobuf(key), { flag: 'wx', mode: 0o600, flush: true });
     await link(draft, path);
   } catch (error) {
     // Another start was faster: its key counts.
@@ -84,37 +82,15 @@ async function create(dataDirectory: string, path: string): Promise<Identity> {
   } finally {
     await rm(draft, { force: true });
   }
-  await syncDirectory(dataDirectory);
+  const directory = await open(dataDirectory, 'r');
+  await directory.sync().finally(() => directory.close());
   return identityOf(key);
 }
 
-async function writeSynced(path: string, bytes: Uint8Array): Promise<void> {
-  const file = await open(path, 'wx', 0o600);
-  try {
-    await file.writeFile(bytes);
-    await file.sync();
-  } finally {
-    await file.close();
-  }
-}
-
-async function syncDirectory(path: string): Promise<void> {
-  const directory = await open(path, 'r');
-  try {
-    await directory.sync();
-  } finally {
-    await directory.close();
-  }
-}
-
-function identityOf(privateKey: Ed25519PrivateKey): Identity {
+export function identityOf(privateKey: Ed25519PrivateKey): Identity {
   return { peerId: peerIdFromPrivateKey(privateKey).toString(), privateKey };
 }
 
 function errno(error: unknown): string | null {
   return error instanceof Error && 'code' in error ? String(error.code) : null;
-}
-
-function reason(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }

@@ -1,6 +1,6 @@
 /**
- * Port: how nodes reach each other. Nothing is promised about delivery: frames may be lost, late or
- * double; whoever receives them looks at term, epoch and sequence.
+ * Port: how nodes reach each other. Frames may be lost, late or duplicated. The receiver checks term, epoch
+ * and sequence.
  */
 import type { Member } from '../cluster/definition.ts';
 import type { Heartbeat } from '../failure-detection/heartbeat.ts';
@@ -8,29 +8,30 @@ import type { Interconnect, NodeId } from '../lib/ids.ts';
 import type { RaftMessage } from '../raft/types.ts';
 import type { ControlMessage } from './control.ts';
 
-/** No members, and yet not turned away without a word. Peer ids. */
+/** Peer ids that may connect although they are not members. */
 export type Guests = {
   /** Keys of invitations: they may ask to join, and nothing else. */
   readonly invited: readonly string[];
-  /** Keys of members that were removed: they are told so, and not listened to. */
+  /** Keys of members that were removed: the mesh tells them so and reads none of their frames. */
   readonly removed: readonly string[];
 };
+
+/** `refused`: the host is up and the port is closed. On all interconnects, this proves that the daemon died. */
+export type ConnectionState = 'open' | 'closed' | 'refused';
+
+export type ProbeResult = 'connected' | 'refused' | 'silent';
 
 export type MeshEvent =
   | { readonly kind: 'raft'; readonly message: RaftMessage }
   | { readonly kind: 'control'; readonly message: ControlMessage }
   | { readonly kind: 'heartbeat'; readonly over: Interconnect; readonly heartbeat: Heartbeat }
-  /**
-   * `refused`: the host answered and nobody listens there any more (proof that the process is gone,
-   * provided that it holds for every interconnect).
-   */
   | {
       readonly kind: 'link';
       readonly node: NodeId;
       readonly over: Interconnect;
-      readonly state: 'open' | 'closed' | 'refused';
+      readonly state: ConnectionState;
     }
-  /** A frame that made no sense, or a stranger at the door: for the log, with its code. */
+  /** For the log: the mesh has refused a frame or a connection. */
   | {
       readonly kind: 'refusal';
       readonly code: string;
@@ -44,14 +45,10 @@ export type Mesh = {
   sendRaft(message: RaftMessage): void;
   sendControl(message: ControlMessage): void;
   sendHeartbeat(to: NodeId, over: Interconnect, heartbeat: Heartbeat): void;
-  /** The failure detector's word: abort the connection and dial again. */
+  /** Aborts the connection and dials again. The failure detector asks for this. */
   reset(node: NodeId, over: Interconnect): void;
   /** A plain TCP connect to the member's address: is there a process behind it? */
-  probe(
-    node: NodeId,
-    over: Interconnect,
-    signal: AbortSignal,
-  ): Promise<'connected' | 'refused' | 'silent'>;
+  probe(node: NodeId, over: Interconnect, signal: AbortSignal): Promise<ProbeResult>;
   /** The committed membership; before there is one, the bootstrap list. Others are cut off. */
   admit(members: readonly Member[], guests?: Guests): void;
   events(handler: (event: MeshEvent) => void): void;

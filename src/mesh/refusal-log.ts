@@ -1,7 +1,6 @@
 /**
- * How often a refusal is told. Somebody who knocks a thousand times a second must not fill the log
- * of the node that keeps him out: the first time is told at once, then at most once an interval
- * for each code and subject, with the number of times that were kept back.
+ * Limits how often a refusal is logged, so that a stranger cannot fill the log. Each pair of code and
+ * subject is logged at once, and then at most once in an interval, with the number of suppressed repeats.
  */
 import type { Millis } from '../lib/ids.ts';
 

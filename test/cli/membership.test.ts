@@ -11,7 +11,7 @@ import { success } from '../../src/lib/result.ts';
 import { parseAddress } from '../../src/mesh/address.ts';
 import { type Identity, loadOrCreateIdentity } from '../../src/mesh/identity.ts';
 import { Endpoint } from '../../src/mesh/libp2p/endpoint.ts';
-import { FramedLane } from '../../src/mesh/libp2p/framed-lane.ts';
+import { FramedStream } from '../../src/mesh/libp2p/framed-stream.ts';
 import {
   encodeReply,
   type JoinGrant,
@@ -307,8 +307,8 @@ describe('joining', () => {
           };
           lane.send(encodeReply(success(grant)));
         };
-        const lane = new FramedLane(stream, answer, MAX_WISH_BYTES);
-        void lane.run();
+        const lane = new FramedStream(stream);
+        void lane.read(MAX_WISH_BYTES, answer);
       },
     });
     await endpoint.start();

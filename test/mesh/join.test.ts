@@ -130,7 +130,7 @@ async function rogue(identity: Identity, victim: Member) {
   return {
     connection,
     open: (kind: StreamKind) => endpoint.openStream(connection, kind, signal),
-    openJoin: () => endpoint.openJoin(connection, signal),
+    openJoin: () => endpoint.openStream(connection, 'join', signal),
   };
 }
 

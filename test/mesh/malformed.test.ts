@@ -12,7 +12,6 @@ import {
   readEnvelope,
   readHeartbeat,
 } from '../../src/mesh/wire/codec.ts';
-import { FrameReader, varintLength } from '../../src/mesh/wire/frame-reader.ts';
 import { collectGarbage } from '../lib/collect-garbage.ts';
 import { everyControlMessage, everyRaftMessage } from './support/messages.ts';
 
@@ -90,10 +89,6 @@ test(`${FRAMES} malformed frames are refused with a reason, and nothing of them 
     expect(complaint, `frame ${at}`).not.toBe('');
     if (complaint !== null) refused += 1;
     readHeartbeat(frame);
-    // The same bytes where lengths are expected: a reader of its own, since one that complains is closed.
-    new FrameReader({ maxFrameBytes: 4_096, readLength: varintLength, onFrame: () => {} }).take(
-      frame,
-    );
     if ((at + 1) % (FRAMES / 10) === 0) {
       collectGarbage();
       sizes.push(process.memoryUsage().heapUsed);

@@ -1,6 +1,5 @@
 import { describe, expect, test } from 'vitest';
 import { parseAddress, sourceAddress, toMultiaddr } from '../../src/mesh/address.ts';
-import { SendQueue } from '../../src/mesh/libp2p/send-queue.ts';
 import { RefusalLog } from '../../src/mesh/refusal-log.ts';
 import { encodeValue } from '../../src/mesh/wire/codec.ts';
 import { encodeHello, judgeHello } from '../../src/mesh/wire/hello.ts';
@@ -91,50 +90,5 @@ describe('refusal log', () => {
     for (let index = 0; index <= 256; index += 1) log.tell('X', `peer ${index}`, 'why', 0);
     expect(log.tell('X', 'peer 256', 'why', 1)).toBeNull();
     expect(log.tell('X', 'peer 0', 'why', 1)).not.toBeNull();
-  });
-});
-
-describe('send queue', () => {
-  const bounds = { maxBytes: 10, maxFrames: 3, maxBatchBytes: 6 };
-  const bytes = (length: number) => new Uint8Array(length);
-
-  async function drained(queue: SendQueue): Promise<readonly number[][]> {
-    queue.end();
-    const batches: number[][] = [];
-    for await (const batch of queue) batches.push(batch.map(({ byteLength }) => byteLength));
-    return batches;
-  }
-
-  test('what has gathered leaves in batches', async () => {
-    const queue = new SendQueue(bounds);
-    for (const length of [3, 3, 4]) expect(queue.push(bytes(length))).toBe(true);
-    expect(await drained(queue)).toEqual([[3, 3], [4]]);
-  });
-
-  test('beyond its bytes or its frames it drops', async () => {
-    const queue = new SendQueue(bounds);
-    expect([4, 4, 4].map((length) => queue.push(bytes(length)))).toEqual([true, true, false]);
-    expect([1, 1].map((length) => queue.push(bytes(length)))).toEqual([true, false]);
-    expect(await drained(queue)).toEqual([[4], [4, 1]]);
-  });
-
-  test('one frame larger than the queue still leaves', async () => {
-    const queue = new SendQueue(bounds);
-    expect(queue.push(bytes(100))).toBe(true);
-    expect(queue.push(bytes(1))).toBe(false);
-    expect(await drained(queue)).toEqual([[100]]);
-  });
-
-  test('a frame that is pushed while the reader waits wakes it', async () => {
-    const queue = new SendQueue(bounds);
-    const reading = queue[Symbol.asyncIterator]().next();
-    queue.push(bytes(2));
-    expect(await reading).toEqual({ done: false, value: [bytes(2)] });
-  });
-
-  test('after its end it takes nothing', () => {
-    const queue = new SendQueue(bounds);
-    queue.end();
-    expect(queue.push(bytes(1))).toBe(false);
   });
 });

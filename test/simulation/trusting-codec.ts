@@ -48,7 +48,6 @@ export const TRUSTING: FrameCodec = {
     const { content } = sealed<Envelope>(frame);
     return content.ok ? frameOf({ ...content.value, relayed: true }) : frame;
   },
-  isCopy: (one, other) => one === other,
   encodeHeartbeat: (beat) => {
     if (lastBeat === null || lastSent !== beat) lastBeat = frameOf(beat);
     lastSent = beat;

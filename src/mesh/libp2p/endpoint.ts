@@ -1,14 +1,13 @@
 /**
- * One libp2p node for one interconnect: TCP, Noise, Yamux and nothing else. All endpoints of a
- * daemon share its key.
+ * One libp2p node for one interconnect: TCP, Noise and Yamux. It opens and gates connections. All
+ * endpoints of a daemon share the daemon's key.
  *
- * Why one for each, where libp2p could listen on all addresses at once: the accepting side then
- * knows for certain which interconnect was reached; connections leave from the interconnect's own
- * address; and the dial queue, which merges concurrent dials to one peer into one connection, cannot
- * mix interconnects, nor can a black hole on one of them hold up the dials on another.
- *
- * It opens and gates connections. What is said on them is the business of `link.ts`.
+ * A single libp2p node could listen on all addresses. One for each interconnect is safer:
+ *   - The accepting side knows which interconnect the peer has reached.
+ *   - Connections leave from the interconnect's own address.
+ *   - libp2p's dial queue cannot merge the dials of two interconnects, nor let one delay the other.
  */
+import { noise } from '@chainsafe/libp2p-noise';
 import { yamux } from '@chainsafe/libp2p-yamux';
 import type { Connection, PeerId, Stream } from '@libp2p/interface';
 import { tcp } from '@libp2p/tcp';
@@ -19,22 +18,18 @@ import type { Interconnect, Millis } from '../../lib/ids.ts';
 import { listenProblem } from '../../system/network/listen-problem.ts';
 import { type Address, sourceAddress, toMultiaddr } from '../address.ts';
 import type { Identity } from '../identity.ts';
-import { JOIN_PROTOCOL } from '../wire/join-protocol.ts';
-import { abortConnection } from './abort-connection.ts';
-import { PROTOCOLS, type StreamKind } from './link.ts';
+import { abortConnection } from './end-connection.ts';
+import { STREAM_KINDS, type StreamKind } from './link.ts';
 import { silentLogger } from './silent-logger.ts';
-import { thriftyNoise } from './thrifty-noise.ts';
+import { tune, WINDOW_BYTES } from './tune.ts';
 
 /** Several nodes may share one source address (NAT, tests), and all redial at once after a cut. */
 const INBOUND_PER_SECOND = 200;
 const PENDING_INBOUND = 256;
 /** One for each protocol: the streams live as long as their connection. */
-const STREAMS_PER_PROTOCOL = 1;
-/**
- * Yamux' initial window, kept from growing: it is the most that one stream encrypts at a stretch,
- * about a millisecond of the event loop.
- */
-const WINDOW_BYTES = 256 * 1024;
+const STREAM_LIMITS = { maxInboundStreams: 1, maxOutboundStreams: 1 };
+
+const protocolOf = (kind: StreamKind | 'join'): string => `/holdfast/${kind}/1`;
 
 export type Direction = 'inbound' | 'outbound';
 
@@ -43,13 +38,13 @@ export type EndpointOptions = {
   readonly over: Interconnect;
   readonly address: Address;
   readonly connectTimeoutMs: Millis;
-  /** Asked as soon as Noise has proven who the peer is, before it gets a byte in (P7). */
+  /** Asked as soon as Noise has proven who the peer is, and before it can open a stream. */
   readonly admits: (peerId: string, direction: Direction) => boolean;
   readonly onInbound: (connection: Connection) => void;
   readonly onStream: (kind: StreamKind, stream: Stream, connection: Connection) => void;
-  /** Missing: nobody is let in to join here. */
+  /** Missing: the endpoint does not speak the join protocol. */
   readonly onJoin?: (stream: Stream, connection: Connection) => void;
-  /** Missing: true. Whoever asks to join only dials, from `address` if it is one of this machine. */
+  /** Default: true. A joining node only dials. */
   readonly listens?: boolean;
 };
 
@@ -64,22 +59,14 @@ export class Endpoint {
   /** @throws {HoldfastError} PORT_IN_USE, ADDRESS_NOT_LOCAL, LISTEN_FAILED */
   async start(): Promise<void> {
     const node = await createLibp2p({ start: false, ...this.#configuration() });
-    for (const kind of Object.keys(PROTOCOLS) as StreamKind[]) {
-      await node.handle(
-        PROTOCOLS[kind],
-        (stream, connection) => this.#options.onStream(kind, stream, connection),
-        {
-          maxInboundStreams: STREAMS_PER_PROTOCOL,
-          maxOutboundStreams: STREAMS_PER_PROTOCOL,
-        },
-      );
+    const { onStream, onJoin, onInbound } = this.#options;
+    for (const kind of STREAM_KINDS) {
+      await node.handle(protocolOf(kind), onStream.bind(null, kind), STREAM_LIMITS);
     }
-    const { onJoin } = this.#options;
-    if (onJoin !== undefined) {
-      await node.handle(JOIN_PROTOCOL, onJoin, { maxInboundStreams: STREAMS_PER_PROTOCOL });
-    }
-    node.addEventListener('connection:open', ({ detail }) => {
-      if (detail.direction === 'inbound') this.#options.onInbound(detail);
+    if (onJoin !== undefined) await node.handle(protocolOf('join'), onJoin, STREAM_LIMITS);
+    node.addEventListener('connection:open', ({ detail: connection }) => {
+      tune(connection);
+      if (connection.direction === 'inbound') onInbound(connection);
     });
     try {
       await node.start();
@@ -111,12 +98,12 @@ export class Endpoint {
     throw new HoldfastError('INTERNAL', { wanted: target.toString(), reached });
   }
 
-  async openStream(connection: Connection, kind: StreamKind, signal: AbortSignal): Promise<Stream> {
-    return connection.newStream(PROTOCOLS[kind], { signal });
-  }
-
-  async openJoin(connection: Connection, signal: AbortSignal): Promise<Stream> {
-    return connection.newStream(JOIN_PROTOCOL, { signal });
+  openStream(
+    connection: Connection,
+    kind: StreamKind | 'join',
+    signal: AbortSignal,
+  ): Promise<Stream> {
+    return connection.newStream(protocolOf(kind), { signal });
   }
 
   #configuration() {
@@ -128,7 +115,7 @@ export class Endpoint {
       logger: silentLogger,
       addresses: { listen: listens ? [toMultiaddr(address).toString()] : [] },
       transports: [tcp({ dialOpts })],
-      connectionEncrypters: [thriftyNoise(WINDOW_BYTES)],
+      connectionEncrypters: [noise()],
       streamMuxers: [
         yamux({
           enableKeepAlive: false,
@@ -174,7 +161,7 @@ export class Endpoint {
   }
 }
 
-/** Whether a dial failed because somebody else answered. Noise says so in words only. */
+/** Whether a dial failed because another key answered. Noise says so in words only. */
 export function isForeignKey(error: unknown): boolean {
   return (
     error instanceof Error && error.message.includes('does not match expected remote identity')

@@ -1,19 +1,20 @@
 /**
- * Where those who are no members may stand: the bearer of an invitation, who may ask one thing on one
- * stream, and a removed node, which is told that it was removed and is not listened to. The gater
- * turns everybody else away before a byte is exchanged (P7).
+ * Connections of the two kinds of peers that are not members:
+ *   - The bearer of an invitation may send one request to join.
+ *   - A removed node is told that it was removed. Its frames are not read.
  *
- * The fear: a token that got lost would let its finder into the frames of the cluster. So a guest's
- * connection has nothing to do with the links of members, lives for seconds, and ends with the first
- * stream that is not for guests.
- *
- * It does not know why somebody is invited or was removed: `guests` come from the committed state.
+ * A stolen token must not give access to the cluster's frames. So a guest's connection never becomes a
+ * link, lives only for seconds, and ends when the guest opens any other stream.
  */
 import type { Connection, Stream } from '@libp2p/interface';
-import * as lengthPrefixed from 'it-length-prefixed';
 import type { Interconnect, Millis } from '../../lib/ids.ts';
 import type { Guests } from '../mesh.ts';
-import { commonVersion, encodeFarewell, type Refusal, type VersionRange } from '../wire/hello.ts';
+import {
+  commonVersion,
+  encodeFarewell,
+  type MeshRefusal,
+  type VersionRange,
+} from '../wire/hello.ts';
 import {
   encodeReply,
   isProven,
@@ -22,15 +23,15 @@ import {
   MAX_WISH_BYTES,
   readWish,
 } from '../wire/join-protocol.ts';
-import { abortConnection } from './abort-connection.ts';
-import { FramedLane } from './framed-lane.ts';
+import { abortConnection, closeConnection, LINGER_MS } from './end-connection.ts';
+import { FramedStream } from './framed-stream.ts';
 import type { StreamKind } from './link.ts';
 
 export type JoinRequest = {
   /** Peer id of the invitation, proven by the connection. */
   readonly invitation: string;
   readonly over: Interconnect;
-  /** Proven: whoever asks holds the key of `wish.peerId`. */
+  /** Proven: the sender holds the key of `wish.peerId`. */
   readonly wish: JoinWish;
 };
 
@@ -40,13 +41,11 @@ export type GuestConnectionsOptions = {
   /** How long a guest may stay, from the connection to the last byte of the reply. */
   readonly limitMs: Millis;
   readonly answer: (request: JoinRequest) => Promise<JoinReply>;
-  readonly refused: (peerId: string, refusal: Refusal) => void;
+  readonly refused: (peerId: string, refusal: MeshRefusal) => void;
 };
 
 /** More, and the oldest goes: a guest with a thousand connections must not fill the memory. */
 const MAX_GUESTS = 16;
-/** How long a removed node has to read what it is told. */
-const LAST_WORDS_MS: Millis = 500;
 
 export class GuestConnections {
   readonly #options: GuestConnectionsOptions;
@@ -60,7 +59,7 @@ export class GuestConnections {
     this.#options = options;
   }
 
-  /** Whoever is no guest any more is cut off, but may still read an answer that is under way. */
+  /** Cuts off former guests, except those that wait for a reply. */
   admit({ invited, removed }: Guests): void {
     this.#invited = new Set(invited);
     this.#removed = new Set(removed);
@@ -92,7 +91,9 @@ export class GuestConnections {
     const peerId = connection.remotePeer.toString();
     if (kind === 'raft' && this.#removed.has(peerId)) {
       this.#options.refused(peerId, { code: 'REMOVED', detail: 'knocked again' });
-      this.#sayFarewell(stream, connection);
+      new FramedStream(stream).send(encodeFarewell(this.#options.versions));
+      // The peer hangs up when it has read the frame. Closing at once could discard the frame.
+      this.#endWithin(connection, LINGER_MS);
       return;
     }
     if (this.#invited.has(peerId)) {
@@ -110,22 +111,15 @@ export class GuestConnections {
     }
     this.#asked.add(connection);
     let asked = false;
-    const lane = new FramedLane(
-      stream,
-      (frame) => {
-        if (asked) return;
-        asked = true;
-        void this.#reply(lane, frame, connection, over);
-      },
-      MAX_WISH_BYTES,
-    );
-    const { garbled } = await lane.run();
+    const framed = new FramedStream(stream);
+    const garbled = await framed.read(MAX_WISH_BYTES, (frame) => {
+      if (!asked) void this.#reply(framed, frame, connection, over);
+      asked = true;
+    });
     if (garbled !== null) {
       this.#options.refused(invitation, { code: 'FRAME_GARBLED', detail: garbled });
     }
-    await connection
-      .close({ signal: AbortSignal.timeout(LAST_WORDS_MS) })
-      .catch(() => abortConnection(connection, 'the join ended'));
+    closeConnection(connection);
   }
 
   stop(): void {
@@ -133,7 +127,7 @@ export class GuestConnections {
   }
 
   async #reply(
-    lane: FramedLane,
+    framed: FramedStream,
     frame: Uint8Array,
     connection: Connection,
     over: Interconnect,
@@ -141,9 +135,8 @@ export class GuestConnections {
     const from = { invitation: connection.remotePeer.toString(), over };
     const reply = await this.#answer(frame, from);
     if (!reply.ok) this.#options.refused(from.invitation, reply.error);
-    lane.send(encodeReply(reply, this.#options.versions));
-    lane.end();
-    this.#endWithin(connection, LAST_WORDS_MS);
+    framed.send(encodeReply(reply, this.#options.versions));
+    this.#endWithin(connection, LINGER_MS);
   }
 
   async #answer(frame: Uint8Array, from: Omit<JoinRequest, 'wish'>): Promise<JoinReply> {
@@ -161,16 +154,6 @@ export class GuestConnections {
     return await answer({ ...from, wish });
   }
 
-  /** It hangs up when it has read it; closing right behind the word would take it away again. */
-  #sayFarewell(stream: Stream, connection: Connection): void {
-    this.#endWithin(connection, LAST_WORDS_MS);
-    try {
-      stream.send(lengthPrefixed.encode.single(encodeFarewell(this.#options.versions)));
-    } catch {
-      // It has hung up already.
-    }
-  }
-
   #endWithin(connection: Connection, limitMs: Millis): void {
     if (connection.status !== 'open') return;
     clearTimeout(this.#connections.get(connection));
@@ -184,6 +167,6 @@ export class GuestConnections {
   }
 }
 
-function refusal(code: Refusal['code'], detail: string): JoinReply {
+function refusal(code: MeshRefusal['code'], detail: string): JoinReply {
   return { ok: false, error: { code, detail } };
 }

@@ -1,11 +1,8 @@
 /**
- * The new node's side of joining: dials the members that the token names with the key of the
- * invitation, one after the other over every interconnect, until one of them gives an answer that
- * another one would give, too.
- *
- * It keeps nothing and decides nothing; whoever asks again after a lost answer gets the same answer.
+ * The new node's side of joining. It dials the token's members one after the other, with the invitation's
+ * key, until one gives a final answer. Asking again after a lost answer is safe.
  */
-import type { Connection } from '@libp2p/interface';
+import type { Connection, Stream } from '@libp2p/interface';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Interconnect, Millis, NodeId } from '../../lib/ids.ts';
 import type { ProblemCode } from '../../lib/problems.ts';
@@ -22,9 +19,9 @@ import {
   readReply,
 } from '../wire/join-protocol.ts';
 import { bearerOf, type JoinToken, type TokenPeer } from '../wire/join-token.ts';
-import { abortConnection } from './abort-connection.ts';
+import { abortConnection } from './end-connection.ts';
 import { Endpoint, isForeignKey } from './endpoint.ts';
-import { FramedLane } from './framed-lane.ts';
+import { FramedStream } from './framed-stream.ts';
 
 export type AskOptions = {
   readonly token: JoinToken;
@@ -122,7 +119,7 @@ async function ask(
   let connection: Connection | null = null;
   try {
     connection = await endpoint.dial(peer.peerId, address, signal);
-    const stream = await endpoint.openJoin(connection, signal);
+    const stream = await endpoint.openStream(connection, 'join', signal);
     const reply = await exchange(stream, encodeWish(wish, versions), signal);
     if (reply === null) return { kind: 'hung-up', why: 'it hung up without an answer' };
     return { kind: 'answered', reply: readReply(reply) };
@@ -138,20 +135,15 @@ async function ask(
 
 /** Sends one frame and waits for one; null when the other side hung up first. */
 async function exchange(
-  stream: ConstructorParameters<typeof FramedLane>[0],
+  stream: Stream,
   frame: Uint8Array,
   signal: AbortSignal,
 ): Promise<Uint8Array | null> {
   const { promise, resolve, reject } = Promise.withResolvers<Uint8Array | null>();
   const late = (): void => reject(new HoldfastError('REQUEST_TIMED_OUT'));
   signal.addEventListener('abort', late, { once: true });
-  const lane = new FramedLane(stream, resolve, MAX_REPLY_BYTES);
-  void lane.run().then(() => resolve(null));
-  lane.send(frame);
-  try {
-    return await promise;
-  } finally {
-    signal.removeEventListener('abort', late);
-    lane.end();
-  }
+  const framed = new FramedStream(stream);
+  void framed.read(MAX_REPLY_BYTES, resolve).then(() => resolve(null));
+  framed.send(frame);
+  return await promise;
 }

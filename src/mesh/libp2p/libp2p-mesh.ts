@@ -14,26 +14,29 @@ import type { RaftMessage } from '../../raft/types.ts';
 import { type Address, parseAddress, sourceAddress } from '../address.ts';
 import type { ControlMessage } from '../control.ts';
 import type { Identity } from '../identity.ts';
-import type { Guests, Mesh, MeshEvent } from '../mesh.ts';
+import type { ConnectionState, Guests, Mesh, MeshEvent, ProbeResult } from '../mesh.ts';
 import { RefusalLog } from '../refusal-log.ts';
-import { FurtherCopies } from '../routing/further-copies.ts';
 import { Router, type Traffic, type Transmission } from '../routing/router.ts';
-import { type Carried, encodeHeartbeat, readHeartbeat } from '../wire/codec.ts';
+import {
+  type Carried,
+  encodeHeartbeat,
+  MAX_HEARTBEAT_BYTES,
+  readHeartbeat,
+} from '../wire/codec.ts';
 import {
   encodeHello,
   judgeHello,
+  type MeshRefusal,
   PROTOCOL_VERSIONS,
-  type Refusal,
   type VersionRange,
 } from '../wire/hello.ts';
 import type { JoinReply } from '../wire/join-protocol.ts';
-import { abortConnection } from './abort-connection.ts';
+import { abortConnection } from './end-connection.ts';
 import { type Direction, Endpoint, isForeignKey } from './endpoint.ts';
 import { GuestConnections, type JoinRequest } from './guest-connections.ts';
-import { MAX_HEARTBEAT_BYTES } from './heartbeat-lane.ts';
 import type { StreamKind } from './link.ts';
-import { type LinkState, PeerLink } from './peer-link.ts';
-import { type ProbeResult, probeTcp } from './tcp-probe.ts';
+import { PeerLink } from './peer-link.ts';
+import { probeTcp } from './tcp-probe.ts';
 
 export type Libp2pMeshOptions = {
   readonly clusterId: string;
@@ -49,17 +52,17 @@ export type Libp2pMeshOptions = {
   /** Bound for one attempt, from the first packet to the open link. */
   readonly connectTimeoutMs: Millis;
   readonly clock: Clock;
-  /** Of this node's file: links to nodes with another one are refused. Missing: not compared. */
+  /** The mesh refuses a peer that is configured with another lease. Missing: not compared. */
   readonly leaseMs?: Millis;
-  /** Answers the bearer of an invitation; missing: nobody can join by this node. */
+  /** Answers the bearer of an invitation. Missing: this node refuses each request to join. */
   readonly onJoin?: (request: JoinRequest) => Promise<JoinReply>;
   /** How long a guest may stay, its answer included. Missing: 15 s. */
   readonly guestLimitMs?: Millis;
-  /** Missing: those of this release. Others only in tests, in place of another release. */
+  /** Tests set this to play another release. */
   readonly versions?: VersionRange;
 };
 
-/** Until a newcomer has its answer: the leader commits its admission meanwhile. */
+/** Long enough for the leader to commit the admission of a new node. */
 const GUEST_LIMIT_MS: Millis = 15_000;
 
 type Peer = { readonly member: Member; readonly links: ReadonlyMap<Interconnect, PeerLink> };
@@ -74,12 +77,7 @@ export class Libp2pMesh implements Mesh {
   /** Peers that are being cut off; awaited by `stop`. */
   readonly #leaving = new Set<Promise<void>>();
   readonly #stopping = new AbortController();
-  readonly #doorway: GuestConnections;
-  readonly #copies = new FurtherCopies({
-    pass: (copy) => this.#pass(copy),
-    soon: (run) => void setImmediate(run),
-    after: (delayMs, run) => void setTimeout(run, delayMs),
-  });
+  readonly #guests: GuestConnections;
   #members: readonly Member[] = [];
   #state: 'new' | 'running' | 'stopped' = 'new';
 
@@ -90,13 +88,13 @@ export class Libp2pMesh implements Mesh {
       incarnation: options.incarnation,
       interconnects: options.interconnects,
     });
-    this.#doorway = new GuestConnections({
+    this.#guests = new GuestConnections({
       clusterId: options.clusterId,
       versions: options.versions ?? PROTOCOL_VERSIONS,
       limitMs: options.guestLimitMs ?? GUEST_LIMIT_MS,
       answer: (request) =>
         options.onJoin?.(request) ??
-        Promise.resolve(failure({ code: 'NOT_LEADER', detail: 'nobody can join here' })),
+        Promise.resolve(failure({ code: 'NOT_LEADER', detail: 'this node admits no new members' })),
       refused: (peerId, refusal) => this.#refuse(peerId, refusal),
     });
   }
@@ -126,10 +124,9 @@ export class Libp2pMesh implements Mesh {
 
   /** Frames that wait in a stream leave, within a second; then nothing is open any more. */
   async stop(): Promise<void> {
-    this.#copies.hurry();
     this.#state = 'stopped';
     this.#stopping.abort();
-    this.#doorway.stop();
+    this.#guests.stop();
     const links = [...this.#peers.values()].flatMap(({ links }) => [...links.values()]);
     const loops = links.map((link) => link.stop());
     await this.#stopEndpoints();
@@ -149,7 +146,7 @@ export class Libp2pMesh implements Mesh {
     const link = this.#peers.get(to)?.links.get(over);
     if (link?.state !== 'open') return;
     const frame = encodeHeartbeat(heartbeat);
-    if (frame.byteLength <= MAX_HEARTBEAT_BYTES) link.sendHeartbeat(frame);
+    if (frame.byteLength <= MAX_HEARTBEAT_BYTES) link.send('heartbeat', frame);
     else this.#tooLarge(to, 'heartbeat', frame.byteLength);
   }
 
@@ -165,24 +162,24 @@ export class Libp2pMesh implements Mesh {
 
   admit(members: readonly Member[], guests: Guests = { invited: [], removed: [] }): void {
     this.#members = members;
-    this.#doorway.admit(guests);
+    this.#guests.admit(guests);
     this.#router.admit([this.#options.self.node, ...members.map(({ node }) => node)]);
     if (this.#state !== 'running') return;
     const wanted = new Map(members.map((member) => [member.node, member]));
     wanted.delete(this.#options.self.node);
     for (const [node, peer] of this.#peers) {
       const member = wanted.get(node);
-      if (member !== undefined && sameDoor(member, peer.member)) wanted.delete(node);
-      else this.#dismiss(node, peer);
+      if (member !== undefined && hasSameKeyAndAddresses(member, peer.member)) wanted.delete(node);
+      else this.#removePeer(node, peer);
     }
-    for (const member of wanted.values()) this.#welcome(member);
+    for (const member of wanted.values()) this.#addPeer(member);
   }
 
   events(handler: (event: MeshEvent) => void): void {
     this.#handlers.push(handler);
   }
 
-  /** Counters since the start, for metrics. */
+  /** Counters since the start of the mesh. */
   traffic(): Traffic {
     return this.#router.traffic();
   }
@@ -197,7 +194,7 @@ export class Libp2pMesh implements Mesh {
       admits: (peerId, direction) => this.#admits(peerId, direction),
       onInbound: (connection) => this.#accept(over, connection),
       onStream: (kind, stream, connection) => this.#attach(over, kind, stream, connection),
-      onJoin: (stream, connection) => void this.#doorway.join(over, stream, connection),
+      onJoin: (stream, connection) => void this.#guests.join(over, stream, connection),
     });
   }
 
@@ -210,7 +207,7 @@ export class Libp2pMesh implements Mesh {
 
   #admits(peerId: string, direction: Direction): boolean {
     if (this.#peerOf(peerId) === null) {
-      if (direction === 'inbound' && this.#doorway.isGuest(peerId)) return true;
+      if (direction === 'inbound' && this.#guests.isGuest(peerId)) return true;
       this.#refuse(peerId, { code: 'NOT_A_MEMBER', detail: 'not let in' });
       return false;
     }
@@ -232,16 +229,16 @@ export class Libp2pMesh implements Mesh {
     const link = this.#peerOf(connection.remotePeer.toString())?.links.get(over);
     if (link !== undefined) link.accept(connection);
     // The membership may have changed since the gater was asked.
-    else if (!this.#doorway.receive(connection)) abortConnection(connection, 'not a member');
+    else if (!this.#guests.receive(connection)) abortConnection(connection, 'not a member');
   }
 
   #attach(over: Interconnect, kind: StreamKind, stream: Stream, connection: Connection): void {
     const link = this.#peerOf(connection.remotePeer.toString())?.links.get(over);
-    if (link === undefined) this.#doorway.attach(kind, stream, connection);
+    if (link === undefined) this.#guests.attach(kind, stream, connection);
     else link.attach(kind, stream, connection);
   }
 
-  #welcome(member: Member): void {
+  #addPeer(member: Member): void {
     const links = new Map<Interconnect, PeerLink>();
     for (const over of this.#options.interconnects) {
       const address = this.#addressOf(member, over);
@@ -251,7 +248,7 @@ export class Libp2pMesh implements Mesh {
     for (const link of links.values()) link.start();
   }
 
-  /** A committed member list is a fact, even where it is wrong: it must not stop this node. */
+  /** A wrong address in the committed membership must not stop this node. */
   #addressOf(member: Member, over: Interconnect): Address | null {
     const text = member.addresses[over];
     if (text === undefined) return null;
@@ -264,7 +261,7 @@ export class Libp2pMesh implements Mesh {
     }
   }
 
-  #dismiss(node: NodeId, peer: Peer): void {
+  #removePeer(node: NodeId, peer: Peer): void {
     this.#peers.delete(node);
     for (const [over, link] of peer.links) {
       const wasOpen = link.state === 'open';
@@ -299,8 +296,8 @@ export class Libp2pMesh implements Mesh {
       link: {
         greeting: encodeHello({ ...here, node: self.node, incarnation }, versions),
         judge: (frame) => judgeHello(frame, { ...here, node }, versions),
-        onFrame: (frame) => this.#onFrame(node, over, frame),
-        onHeartbeat: (frame) => this.#onHeartbeat(node, over, frame),
+        onFrame: (kind, frame) =>
+          kind === 'heartbeat' ? this.#onHeartbeat(node, over, frame) : this.#onFrame(node, frame),
         onRefusal: (refusal) => this.#refuse(node, refusal),
       },
     });
@@ -315,38 +312,34 @@ export class Libp2pMesh implements Mesh {
     });
   }
 
-  #onState(node: NodeId, over: Interconnect, state: LinkState): void {
+  #onState(node: NodeId, over: Interconnect, state: ConnectionState): void {
     this.#router.linkChanged(node, over, state === 'open');
-    // What it swallowed at its end is among the copies that wait.
-    if (state !== 'open') this.#copies.hurry();
     this.#emit({ kind: 'link', node, over, state });
   }
 
   #send(carried: Carried): void {
     const { to, kind } = carried.message;
-    const { copies, tooLarge, copiesWaitMs } = this.#router.send(
-      carried,
-      this.#options.clock.now(),
-    );
+    const { copies, tooLarge } = this.#router.send(carried);
     if (tooLarge !== null) this.#tooLarge(to, kind, tooLarge);
-    this.#copies.transmit(copies, copiesWaitMs);
+    this.#transmit(copies);
   }
 
-  /** False: dropped. */
-  #pass({ to, over, lane, frame }: Transmission): boolean {
-    return this.#peers.get(to)?.links.get(over)?.send(lane, frame) ?? false;
+  #transmit(copies: readonly Transmission[]): void {
+    for (const { to, over, stream, frame } of copies) {
+      this.#peers.get(to)?.links.get(over)?.send(stream, frame);
+    }
   }
 
-  #onFrame(peer: NodeId, over: Interconnect, frame: Uint8Array): Refusal | null {
-    const routed = this.#router.receive(peer, over, frame);
+  #onFrame(peer: NodeId, frame: Uint8Array): MeshRefusal | null {
+    const routed = this.#router.receive(peer, frame);
     if (routed.kind === 'refused') return routed;
     if (routed.kind === 'ignored') this.#refuse(peer, routed);
     if (routed.kind === 'deliver') this.#emit(routed.carried);
-    else if (routed.kind === 'forward') this.#copies.transmit(routed.transmissions, 0);
+    else if (routed.kind === 'forward') this.#transmit(routed.transmissions);
     return null;
   }
 
-  #onHeartbeat(peer: NodeId, over: Interconnect, frame: Uint8Array): Refusal | null {
+  #onHeartbeat(peer: NodeId, over: Interconnect, frame: Uint8Array): MeshRefusal | null {
     const read = readHeartbeat(frame);
     if (!read.ok) return read.error;
     const heartbeat = read.value;
@@ -361,7 +354,7 @@ export class Libp2pMesh implements Mesh {
     this.#refuse(to, { code: 'FRAME_TOO_LARGE', detail: `${kind} of ${bytes} bytes` });
   }
 
-  #refuse(subject: string, refusal: Refusal): void {
+  #refuse(subject: string, refusal: MeshRefusal): void {
     const { code, detail } = refusal;
     const told = this.#refusals.tell(code, subject, detail, this.#options.clock.now());
     if (told !== null) this.#emit({ kind: 'refusal', code, detail: told });
@@ -386,7 +379,7 @@ export class Libp2pMesh implements Mesh {
   }
 }
 
-function sameDoor(one: Member, other: Member): boolean {
+function hasSameKeyAndAddresses(one: Member, other: Member): boolean {
   const names = new Set([...Object.keys(one.addresses), ...Object.keys(other.addresses)]);
   const same = [...names].every((over) => one.addresses[over] === other.addresses[over]);
   return same && one.peerId === other.peerId;

@@ -1,164 +1,107 @@
 /**
- * One connection to one peer over one interconnect, with its three streams. It is *open* when the
- * peer's greeting was read and all streams are there; before that it carries nothing. The dialler
- * opens the streams; a resolved dial alone proves nothing, the first reply does.
+ * One connection to one peer over one interconnect, with its three streams. The dialling side opens the
+ * streams. The link is open when it has accepted the peer's greeting and has all three streams.
  *
- * A link never comes back to life: whoever wants another one dials again.
+ * A closed link never opens again. `PeerLink` makes the next one.
  */
 import type { Connection, Stream } from '@libp2p/interface';
-import type { Millis } from '../../lib/ids.ts';
 import type { Result } from '../../lib/result.ts';
-import type { Lane } from '../routing/router.ts';
-import type { Refusal } from '../wire/hello.ts';
-import { abortConnection } from './abort-connection.ts';
-import { DirectLane } from './direct-lane.ts';
-import { FramedLane } from './framed-lane.ts';
-import { HeartbeatLane } from './heartbeat-lane.ts';
+import { MAX_FRAME_BYTES, MAX_HEARTBEAT_BYTES } from '../wire/codec.ts';
+import type { MeshRefusal } from '../wire/hello.ts';
+import { abortConnection, closeConnection } from './end-connection.ts';
+import { FramedStream } from './framed-stream.ts';
 
-/** `raft` carries the greeting first, then raft and control frames. */
-export const PROTOCOLS = {
-  heartbeat: '/holdfast/heartbeat/1',
-  raft: '/holdfast/raft/1',
-  snapshot: '/holdfast/snapshot/1',
-} as const;
-export type StreamKind = keyof typeof PROTOCOLS;
-
-/** How long a refused peer gets to read our greeting, by which it finds the same fault. */
-const LAST_WORDS_MS: Millis = 500;
+/** `raft` carries the greeting first, then Raft and control frames. */
+export const STREAM_KINDS = ['raft', 'heartbeat', 'snapshot'] as const;
+export type StreamKind = (typeof STREAM_KINDS)[number];
 
 export type LinkOptions = {
-  readonly connection: Connection;
   readonly greeting: Uint8Array;
-  readonly judge: (frame: Uint8Array) => Result<unknown, Refusal>;
-  /** What is wrong with the frame, or null. */
-  readonly onFrame: (frame: Uint8Array) => Refusal | null;
-  readonly onHeartbeat: (frame: Uint8Array) => Refusal | null;
-  readonly onRefusal: (refusal: Refusal) => void;
+  readonly judge: (frame: Uint8Array) => Result<unknown, MeshRefusal>;
+  /** Returns what is wrong with the frame, or null. */
+  readonly onFrame: (kind: StreamKind, frame: Uint8Array) => MeshRefusal | null;
+  readonly onRefusal: (refusal: MeshRefusal) => void;
 };
 
 export class Link {
-  /** Resolves when the peer's greeting was accepted; never rejects. */
-  readonly greeted: Promise<void>;
-  readonly opened: Promise<void>;
-  readonly closed: Promise<void>;
+  readonly #connection: Connection;
   readonly #options: LinkOptions;
-  readonly #lanes: Partial<Record<Lane, DirectLane | FramedLane>> = {};
-  #heartbeats: HeartbeatLane | null = null;
-  #hasGreeted = false;
-  #refused = false;
-  readonly #resolve: { readonly greeted: () => void; readonly opened: () => void };
+  readonly #streams = new Map<StreamKind, FramedStream>();
+  readonly #greeted = Promise.withResolvers<void>();
+  readonly #opened = Promise.withResolvers<void>();
+  #state: 'new' | 'greeted' | 'refused' = 'new';
+  /** None of these three rejects. The first two stay pending if the link closes before. */
+  readonly greeted = this.#greeted.promise;
+  readonly opened = this.#opened.promise;
+  readonly closed: Promise<void>;
 
-  constructor(options: LinkOptions) {
+  constructor(connection: Connection, options: LinkOptions) {
+    this.#connection = connection;
     this.#options = options;
-    const greeted = Promise.withResolvers<void>();
-    const opened = Promise.withResolvers<void>();
-    this.greeted = greeted.promise;
-    this.opened = opened.promise;
-    this.#resolve = { greeted: greeted.resolve, opened: opened.resolve };
     this.closed = new Promise((resolve) => {
-      options.connection.addEventListener('close', () => resolve(), { once: true });
-      if (options.connection.status !== 'open') resolve();
+      connection.addEventListener('close', () => resolve(), { once: true });
+      if (connection.status !== 'open') resolve();
     });
   }
 
   get id(): string {
-    return this.#options.connection.id;
+    return this.#connection.id;
   }
 
   attach(kind: StreamKind, stream: Stream): void {
-    if (kind === 'heartbeat') this.#attachHeartbeats(stream);
-    else this.#attachLane(kind, stream);
-    // A stream that ends takes the link with it: half a link would look alive and carry nothing.
-    stream.addEventListener('close', () => this.abort(`stream ${kind} closed`), { once: true });
+    const framed = new FramedStream(stream);
+    this.#streams.set(kind, framed);
+    if (kind === 'raft') framed.send(this.#options.greeting);
+    void this.#read(kind, framed);
     this.#openWhenComplete();
   }
 
-  /** False: dropped. */
-  send(lane: Lane, frame: Uint8Array): boolean {
-    return this.#lanes[lane]?.send(frame) ?? false;
+  send(kind: StreamKind, frame: Uint8Array): void {
+    if (kind === 'heartbeat') this.#streams.get(kind)?.sendNewest(frame);
+    else this.#streams.get(kind)?.send(frame);
   }
 
-  sendHeartbeat(frame: Uint8Array): void {
-    this.#heartbeats?.send(frame);
-  }
-
-  /** RST: the peer sees the end at once, what was queued is lost. */
   abort(reason: string): void {
-    abortConnection(this.#options.connection, reason);
+    abortConnection(this.#connection, reason);
   }
 
-  /** What waits may leave; for an orderly stop, which closes the connection afterwards. */
-  end(): void {
-    for (const lane of Object.values(this.#lanes)) lane.end();
+  async #read(kind: StreamKind, framed: FramedStream): Promise<void> {
+    const maxBytes = kind === 'heartbeat' ? MAX_HEARTBEAT_BYTES : MAX_FRAME_BYTES;
+    const garbled = await framed.read(maxBytes, (frame) => this.#take(kind, frame));
+    if (garbled !== null) this.#refuse({ code: 'FRAME_GARBLED', detail: garbled });
+    // Half a link would look alive and carry nothing. The other streams first deliver what has arrived.
+    else setImmediate(() => this.abort(`stream ${kind} closed`));
   }
 
-  #attachHeartbeats(stream: Stream): void {
-    const lane = new HeartbeatLane(stream, (frame) => {
-      if (this.#refused) return;
-      if (this.#hasGreeted) this.#judged(this.#options.onHeartbeat(frame));
-      else this.#refuse({ code: 'FRAME_GARBLED', detail: 'a heartbeat before the greeting' });
-    });
-    this.#heartbeats = lane;
-    lane.start();
-  }
-
-  #attachLane(kind: Lane, stream: Stream): void {
-    const onFrame = (frame: Uint8Array): void => this.#take(kind, frame);
-    const lane =
-      kind === 'raft' ? new DirectLane(stream, onFrame) : new FramedLane(stream, onFrame);
-    this.#lanes[kind] = lane;
-    if (kind === 'raft') lane.send(this.#options.greeting);
-    lane.run().then(({ garbled }) => {
-      if (garbled !== null) this.#refuse({ code: 'FRAME_GARBLED', detail: garbled });
-    }, crash);
-  }
-
-  #take(kind: Lane, frame: Uint8Array): void {
-    if (this.#refused) return;
-    if (this.#hasGreeted) this.#judged(this.#options.onFrame(frame));
-    else if (kind === 'raft') this.#judgeGreeting(frame);
-    else this.#refuse({ code: 'FRAME_GARBLED', detail: 'a snapshot before the greeting' });
-  }
-
-  #judged(refusal: Refusal | null): void {
+  #take(kind: StreamKind, frame: Uint8Array): void {
+    if (this.#state === 'refused') return;
+    const refusal =
+      this.#state === 'new' ? this.#takeGreeting(kind, frame) : this.#options.onFrame(kind, frame);
     if (refusal !== null) this.#refuse(refusal);
   }
 
-  #judgeGreeting(frame: Uint8Array): void {
+  #takeGreeting(kind: StreamKind, frame: Uint8Array): MeshRefusal | null {
+    if (kind !== 'raft') return { code: 'FRAME_GARBLED', detail: `a ${kind} before the greeting` };
     const verdict = this.#options.judge(frame);
-    if (!verdict.ok) {
-      this.#refuse(verdict.error);
-      return;
-    }
-    this.#hasGreeted = true;
-    this.#resolve.greeted();
+    if (!verdict.ok) return verdict.error;
+    this.#state = 'greeted';
+    this.#greeted.resolve();
     this.#openWhenComplete();
+    return null;
   }
 
   #openWhenComplete(): void {
-    const { raft, snapshot } = this.#lanes;
-    const complete = raft !== undefined && snapshot !== undefined && this.#heartbeats !== null;
-    if (complete && this.#hasGreeted) this.#resolve.opened();
+    const isComplete = this.#streams.size === STREAM_KINDS.length;
+    if (isComplete && this.#state === 'greeted') this.#opened.resolve();
   }
 
-  /** Told once; nothing more of this link is listened to. */
-  #refuse(refusal: Refusal): void {
-    if (this.#refused) return;
-    this.#refused = true;
+  #refuse(refusal: MeshRefusal): void {
+    const before = this.#state;
+    if (before === 'refused') return;
+    this.#state = 'refused';
     this.#options.onRefusal(refusal);
-    if (this.#hasGreeted) {
-      this.abort(refusal.code);
-      return;
-    }
-    this.#options.connection
-      .close({ signal: AbortSignal.timeout(LAST_WORDS_MS) })
-      .catch(() => this.abort(refusal.code));
+    // The peer may still read our greeting, so that both sides report the same fault.
+    if (before === 'new') closeConnection(this.#connection);
+    else this.abort(refusal.code);
   }
-}
-
-/** An error that nobody expects must not end in a promise that nobody looks at. */
-function crash(error: unknown): void {
-  queueMicrotask(() => {
-    throw error;
-  });
 }

@@ -1,27 +1,22 @@
 /**
- * The standing wish to be connected to one peer over one interconnect: at most one open link, and a
- * loop that brings it back. Of two peers the one with the smaller peer id dials; the other one only
- * knocks with a plain TCP connect while there is no link, so that both learn at once when the
- * peer's process is gone (`refused`).
+ * Keeps one link open to one peer over one interconnect. The node with the smaller peer id dials. While
+ * there is no link, the other node probes the port, so both learn at once when the peer's daemon is gone.
  *
- * The loop begins no two attempts within `redialMs`, whatever happens in between: a link that lived
- * longer is redialled at once, a peer that hangs up at once is not stormed, and neither is anybody
- * after this process was frozen.
+ * Two attempts never begin within `redialMs`. So a link that lived longer is redialled at once, and a peer
+ * that keeps hanging up is not flooded.
  */
 import type { Connection, Stream } from '@libp2p/interface';
 import type { Clock } from '../../lib/clock.ts';
 import type { Millis } from '../../lib/ids.ts';
-import type { Lane } from '../routing/router.ts';
-import { abortConnection } from './abort-connection.ts';
+import type { ConnectionState, ProbeResult } from '../mesh.ts';
+import { abortConnection } from './end-connection.ts';
 import { Link, type LinkOptions, type StreamKind } from './link.ts';
-import { isRefusal, type ProbeResult } from './tcp-probe.ts';
-
-export type LinkState = 'open' | 'closed' | 'refused';
+import { isRefusal } from './tcp-probe.ts';
 
 /** Connections of one peer that may be waiting for their greeting; more, and the oldest goes. */
 const MAX_CANDIDATES = 4;
-/** Far more than a peer that is to dial lets pass, unless it cannot or will not. */
-const KNOCKS_BEFORE_ASKING = 20;
+/** A healthy peer dials long before so many probes have passed. */
+const PROBES_BEFORE_ASKING = 20;
 
 export type PeerLinkOptions = {
   readonly clock: Clock;
@@ -30,7 +25,7 @@ export type PeerLinkOptions = {
   readonly connectTimeoutMs: Millis;
   /** Whether this side has the smaller peer id. */
   readonly dials: boolean;
-  readonly link: Omit<LinkOptions, 'connection'>;
+  readonly link: LinkOptions;
   readonly dial: (signal: AbortSignal) => Promise<Connection>;
   readonly openStream: (
     connection: Connection,
@@ -38,8 +33,8 @@ export type PeerLinkOptions = {
     signal: AbortSignal,
   ) => Promise<Stream>;
   readonly probe: (signal: AbortSignal) => Promise<ProbeResult>;
-  /** Told on each change; the first state, `closed`, is not told. */
-  readonly onState: (state: LinkState) => void;
+  /** Called on each change. The initial state is `closed`. */
+  readonly onState: (state: ConnectionState) => void;
 };
 
 export class PeerLink {
@@ -47,10 +42,10 @@ export class PeerLink {
   readonly #stopping = new AbortController();
   readonly #candidates = new Map<string, Link>();
   #current: Link | null = null;
-  #state: LinkState = 'closed';
+  #state: ConnectionState = 'closed';
   /** How many links were opened: tells a probe that its answer is older than the state. */
   #openings = 0;
-  /** Knocks since the last link at which somebody listened and yet did not dial. */
+  /** Probes in a row that found the peer listening, although it did not dial. */
   #ignored = 0;
   #asking = false;
   #loop: Promise<void> = Promise.resolve();
@@ -59,20 +54,19 @@ export class PeerLink {
     this.#options = options;
   }
 
-  get state(): LinkState {
+  get state(): ConnectionState {
     return this.#state;
   }
 
   start(): void {
-    const attempt = this.#options.dials ? () => this.#dial() : () => this.#knock();
+    const attempt = this.#options.dials ? () => this.#dial() : () => this.#watch();
     this.#loop = this.#repeat(attempt);
   }
 
-  /** No events any more. Open links are ended, so that what waits may still leave. */
+  /** Reports no more changes. Resolves when the endpoint has closed the open link. */
   async stop(): Promise<void> {
     this.#stopping.abort();
     for (const link of this.#candidates.values()) link.abort('stopping');
-    this.#current?.end();
     await this.#loop;
   }
 
@@ -82,12 +76,8 @@ export class PeerLink {
     await this.stop();
   }
 
-  send(lane: Lane, frame: Uint8Array): boolean {
-    return this.#current?.send(lane, frame) ?? false;
-  }
-
-  sendHeartbeat(frame: Uint8Array): void {
-    this.#current?.sendHeartbeat(frame);
+  send(kind: StreamKind, frame: Uint8Array): void {
+    this.#current?.send(kind, frame);
   }
 
   reset(): void {
@@ -116,7 +106,7 @@ export class PeerLink {
   }
 
   #prepare(connection: Connection): Link {
-    const link = new Link({ ...this.#options.link, connection });
+    const link = new Link(connection, this.#options.link);
     this.#candidates.set(link.id, link);
     void link.closed.then(() => this.#onClosed(link));
     void link.opened.then(() => this.#onOpened(link));
@@ -157,7 +147,7 @@ export class PeerLink {
     this.#become('closed');
   }
 
-  #become(state: LinkState): void {
+  #become(state: ConnectionState): void {
     if (this.#state === state || this.#stopping.signal.aborted) return;
     this.#state = state;
     this.#options.onState(state);
@@ -195,7 +185,7 @@ export class PeerLink {
       link.abort('could not be opened');
     }
     await link.closed;
-    // Reached, but not open: somebody listens there.
+    // The dial got through, so a process listens there.
     if (this.#state === 'refused') this.#become('closed');
   }
 
@@ -210,24 +200,23 @@ export class PeerLink {
   }
 
   /** While there is no link: is there a process? Never rejects. */
-  async #knock(): Promise<void> {
+  async #watch(): Promise<void> {
     const { probe } = this.#options;
-    if (this.#current !== null) await Promise.race([this.#current.closed, this.#stopped()]);
+    if (this.#current !== null) await this.#current.closed;
     const openings = this.#openings;
     const result = await probe(this.#stopping.signal);
     if (this.#current !== null || this.#openings !== openings) return;
     this.#become(result === 'refused' ? 'refused' : 'closed');
     this.#ignored = result === 'connected' ? this.#ignored + 1 : 0;
-    if (this.#ignored >= KNOCKS_BEFORE_ASKING) {
+    if (this.#ignored >= PROBES_BEFORE_ASKING) {
       this.#ignored = 0;
       void this.#ask();
     }
   }
 
   /**
-   * Somebody listens there and does not dial. If this node was removed from the cluster, nobody ever
-   * will, and only who dials hears why. A peer that knows us as a member turns us away: it dials.
-   * Never rejects; one at a time, and beside the knocks, which must not wait for it.
+   * The peer listens but does not dial, perhaps because this node was removed. Only a dial gets that answer.
+   * A peer that still counts this node as a member refuses the dial. Never rejects.
    */
   async #ask(): Promise<void> {
     if (this.#asking) return;
@@ -236,23 +225,15 @@ export class PeerLink {
     const signal = AbortSignal.any([this.#stopping.signal, AbortSignal.timeout(connectTimeoutMs)]);
     try {
       const connection = await dial(signal);
-      const link = new Link({ ...this.#options.link, connection });
-      const late = (): void => link.abort('asked');
-      signal.addEventListener('abort', late, { once: true });
+      const link = new Link(connection, this.#options.link);
+      this.#openWithin(link, signal);
       link.attach('raft', await openStream(connection, 'raft', signal));
       await Promise.race([link.greeted, link.closed]);
-      signal.removeEventListener('abort', late);
       link.abort('asked');
     } catch {
-      // Turned away, or nobody there: the next knock tells.
+      // The next probe reports the state of the peer.
     } finally {
       this.#asking = false;
     }
-  }
-
-  #stopped(): Promise<void> {
-    const { promise, resolve } = Promise.withResolvers<void>();
-    this.#stopping.signal.addEventListener('abort', () => resolve(), { once: true });
-    return promise;
   }
 }

@@ -1,6 +1,6 @@
 /**
- * libp2p's own log, switched off: it formats several lines for each frame. What an operator has to
- * know is told by events; its detail can be had with `DEBUG=libp2p:*` where the logger is left out.
+ * Switches off libp2p's own log, which formats several lines for each frame. To debug libp2p, leave this
+ * logger out in `endpoint.ts` and set `DEBUG=libp2p:*`.
  */
 import type { ComponentLogger, Logger } from '@libp2p/interface';
 

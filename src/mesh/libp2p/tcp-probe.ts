@@ -1,14 +1,11 @@
 /**
- * Is there a process behind an address? A plain TCP connect, answered by the kernel of the other
- * host: `refused` proves that nobody listens there any more while the host is up, which is the
- * quickest proof that a daemon died. It says nothing about the process behind an accepted connection:
- * the kernel accepts for a frozen one, too.
+ * Asks by a plain TCP connect whether a process listens at an address. `refused` is the quickest proof that
+ * a daemon died. `connected` proves little, because the kernel also accepts for a frozen process.
  */
 import { connect } from 'node:net';
 import type { Millis } from '../../lib/ids.ts';
 import type { Address } from '../address.ts';
-
-export type ProbeResult = 'connected' | 'refused' | 'silent';
+import type { ProbeResult } from '../mesh.ts';
 
 export type ProbeOptions = {
   readonly address: Address;

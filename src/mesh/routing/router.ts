@@ -1,18 +1,13 @@
 /**
- * Which ways a frame takes, and which copy of it counts. Small frames go over every live
- * interconnect and the first copy wins, so that losing an interconnect costs nothing. Two members
- * that do not hear each other reach one another by one hop over those that hear both: plain Raft
- * cannot elect in a bridge topology, this can (DESIGN §5).
+ * Decides which links a frame takes, and which copy of it counts.
  *
- * While entries and their acknowledgements follow closely upon each other, a copy of each would cost
- * as much as all the rest. So the further copies of those may wait for a moment and leave together
- * (`copiesWaitMs`); the first one takes the interconnect by which the peer was heard last, so that one that
- * swallows frames costs a single such moment, and not one for each frame.
+ * A frame goes over every live interconnect and the first copy wins, so a lost interconnect costs no frame.
+ * Two members without a link reach each other through the other members, by one hop. Without that, Raft
+ * could not elect a leader in some partial partitions (src/README.md, "Consensus").
  *
- * Pure: it is told which links are open and what arrived, and answers with what to send. The same
- * object serves libp2p and the network in memory. It does not look at the meaning of a message.
+ * The router is pure. It does not look at the meaning of a message.
  */
-import type { Interconnect, Millis, NodeId } from '../../lib/ids.ts';
+import type { Interconnect, NodeId } from '../../lib/ids.ts';
 import { getOrInsert } from '../../lib/map.ts';
 import type { ProblemCode } from '../../lib/problems.ts';
 import {
@@ -22,31 +17,23 @@ import {
   MAX_FRAME_BYTES,
   MSGPACK,
 } from '../wire/codec.ts';
-import { RecentFrames } from './recent-frames.ts';
 import { SeenFrames } from './seen-frames.ts';
 
 /** Larger frames are not relayed: they would load links that are not their own. */
 export const MAX_RELAYED_BYTES = 64 * 1024;
 
-/** Further copies are gathered for so long, where frames follow upon each other within this time. */
-export const GATHER_MS: Millis = 10;
-
-/** What a peer may write into our log. */
+/** The most characters of a peer's text that go into our log. */
 const MAX_QUOTED = 64;
-
-export type Lane = 'raft' | 'snapshot';
 
 export type Transmission = {
   readonly to: NodeId;
   readonly over: Interconnect;
-  readonly lane: Lane;
+  readonly stream: 'raft' | 'snapshot';
   readonly frame: Uint8Array;
 };
 
 export type Outgoing = {
   readonly copies: readonly Transmission[];
-  /** How long those behind the first one may wait for others to leave with them. */
-  readonly copiesWaitMs: Millis;
   /** The size of a message that the mesh does not carry; otherwise null. */
   readonly tooLarge: number | null;
 };
@@ -64,7 +51,7 @@ export type Traffic = {
   readonly delivered: number;
   readonly duplicates: number;
   readonly forwarded: number;
-  /** No live link and nobody to relay. */
+  /** No live link and no relay. */
   readonly undeliverable: number;
 };
 
@@ -76,15 +63,7 @@ export class Router {
   #members: ReadonlySet<NodeId> = new Set();
   readonly #live = new Map<NodeId, Set<Interconnect>>();
   readonly #sequences = new Map<NodeId, number>();
-  /** By which interconnect the newest frame of a peer came first. */
-  readonly #heardOver = new Map<NodeId, Interconnect>();
-  /** To each peer, the one that is known to work first; until any of it changes. */
-  readonly #ways = new Map<NodeId, readonly Interconnect[]>();
-  /** When entries or acknowledgements left for a peer last. */
-  readonly #replicatedMs = new Map<NodeId, Millis>();
   readonly #seen = new SeenFrames();
-  /** By the peer that brought them. */
-  readonly #recent = new Map<NodeId, RecentFrames>();
   #traffic = { copiesSent: 0, delivered: 0, duplicates: 0, forwarded: 0, undeliverable: 0 };
 
   constructor(options: {
@@ -102,30 +81,21 @@ export class Router {
   admit(members: Iterable<NodeId>): void {
     this.#members = new Set(members);
     this.#seen.retain(this.#members);
-    // What was let in from whoever is no member any more is to be judged anew.
-    this.#recent.clear();
   }
 
-  /** What `link` events say; only open links carry anything. */
+  /** Only open links carry frames. */
   linkChanged(node: NodeId, over: Interconnect, open: boolean): void {
-    const links = this.#live.get(node) ?? new Set();
+    const links = getOrInsert(this.#live, node, () => new Set<Interconnect>());
     if (open) links.add(over);
     else links.delete(over);
-    this.#live.set(node, links);
-    this.#ways.delete(node);
-  }
-
-  live(node: NodeId): readonly Interconnect[] {
-    const links = this.#live.get(node);
-    return links === undefined ? [] : this.#interconnects.filter((over) => links.has(over));
   }
 
   traffic(): Traffic {
     return { ...this.#traffic };
   }
 
-  /** The copies of a message of this node. Empty when nobody can take it further. */
-  send(carried: Carried, now: Millis): Outgoing {
+  /** The copies of a message of this node. Empty if no link leads to the receiver or to a relay. */
+  send(carried: Carried): Outgoing {
     const to = carried.message.to;
     if (!this.#members.has(to) || to === this.#self) return this.#undeliverable();
     const sequence = this.#sequences.get(to) ?? 0;
@@ -133,17 +103,17 @@ export class Router {
     const stamp = { incarnation: this.#incarnation, sequence };
     const frame = this.#codec.encodeFrame(carried, stamp);
     if (frame.byteLength > MAX_FRAME_BYTES) {
-      return { tooLarge: frame.byteLength, copies: [], copiesWaitMs: 0 };
+      return { tooLarge: frame.byteLength, copies: [] };
     }
-    const copies = isBulk(carried) ? this.#oneCopy(to, frame) : this.#allCopies(to, frame);
+    const copies =
+      carried.message.kind === 'snapshot' ? this.#oneCopy(to, frame) : this.#allCopies(to, frame);
     if (copies.length === 0) return this.#undeliverable();
     this.#traffic.copiesSent += copies.length;
-    return { tooLarge: null, copies, copiesWaitMs: this.#copiesWaitMs(carried, copies, now) };
+    return { tooLarge: null, copies };
   }
 
-  /** `peer` is the member whose key the connection over `over` has proven. */
-  receive(peer: NodeId, over: Interconnect, frame: Uint8Array): Routed {
-    if (this.#recent.get(peer)?.has(frame) === true) return this.#duplicate();
+  /** `peer` is the member whose key the connection has proven. */
+  receive(peer: NodeId, frame: Uint8Array): Routed {
     const read = this.#codec.readEnvelope(frame);
     if (!read.ok) return { kind: 'refused', ...read.error };
     const envelope = read.value;
@@ -155,34 +125,18 @@ export class Router {
       const detail = `relayed from or to ${stranger.slice(0, MAX_QUOTED)}`;
       return { kind: 'ignored', code: 'NOT_A_MEMBER', detail };
     }
-    if (this.#seen.has(envelope)) return this.#duplicate();
+    if (this.#seen.has(envelope)) {
+      this.#traffic.duplicates += 1;
+      return { kind: 'dropped', why: 'duplicate' };
+    }
     const carried = this.#codec.readCarried(envelope);
     if (!carried.ok) return { kind: 'refused', ...carried.error };
     this.#seen.add(envelope);
-    this.#remember(peer, frame);
-    if (!envelope.relayed && !isBulk(carried.value)) this.#firstCame(peer, over);
     if (envelope.to === this.#self) {
       this.#traffic.delivered += 1;
       return { kind: 'deliver', carried: carried.value };
     }
     return this.#forward(envelope.to, frame);
-  }
-
-  #firstCame(peer: NodeId, over: Interconnect): void {
-    if (this.#heardOver.get(peer) === over) return;
-    this.#heardOver.set(peer, over);
-    this.#ways.delete(peer);
-  }
-
-  #duplicate(): Routed {
-    this.#traffic.duplicates += 1;
-    return { kind: 'dropped', why: 'duplicate' };
-  }
-
-  #remember(peer: NodeId, frame: Uint8Array): void {
-    const recent = this.#recent.get(peer) ?? new RecentFrames(this.#codec.isCopy);
-    recent.add(frame);
-    this.#recent.set(peer, recent);
   }
 
   /** A relay may speak for another member, but only to this node: one hop, and no loops. */
@@ -196,40 +150,22 @@ export class Router {
   #forward(to: NodeId, frame: Uint8Array): Routed {
     const small = frame.byteLength <= MAX_RELAYED_BYTES;
     const transmissions = small ? this.#direct(to, this.#codec.markRelayed(frame)) : [];
-    if (transmissions.length === 0) return this.#noWay();
+    if (transmissions.length === 0) {
+      this.#traffic.undeliverable += 1;
+      return { kind: 'dropped', why: 'no-way' };
+    }
     this.#traffic.forwarded += 1;
     return { kind: 'forward', transmissions };
   }
 
-  #noWay(): Routed {
-    this.#traffic.undeliverable += 1;
-    return { kind: 'dropped', why: 'no-way' };
-  }
-
   #undeliverable(): Outgoing {
     this.#traffic.undeliverable += 1;
-    return { tooLarge: null, copies: [], copiesWaitMs: 0 };
+    return { tooLarge: null, copies: [] };
   }
 
-  /** The interconnect that is known to work leads. */
   #direct(to: NodeId, frame: Uint8Array): readonly Transmission[] {
-    const ways = getOrInsert(this.#ways, to, () => this.#waysTo(to));
-    return ways.map((over): Transmission => ({ to, over, lane: 'raft', frame }));
-  }
-
-  #waysTo(to: NodeId): readonly Interconnect[] {
-    const first = this.#heardOver.get(to);
-    const live = this.live(to);
-    return [...live.filter((over) => over === first), ...live.filter((over) => over !== first)];
-  }
-
-  /** What stands alone (a vote, the entry that gives a group its owner) waits for nothing. */
-  #copiesWaitMs(carried: Carried, copies: readonly Transmission[], now: Millis): Millis {
-    const { to } = carried.message;
-    if (!isReplication(carried) || copies.some((copy) => copy.to !== to)) return 0;
-    const beforeMs = this.#replicatedMs.get(to) ?? Number.NEGATIVE_INFINITY;
-    this.#replicatedMs.set(to, now);
-    return now - beforeMs < GATHER_MS ? GATHER_MS : 0;
+    const live = this.#interconnects.filter((over) => this.#live.get(to)?.has(over));
+    return live.map((over) => ({ to, over, stream: 'raft', frame }));
   }
 
   #allCopies(to: NodeId, frame: Uint8Array): readonly Transmission[] {
@@ -240,19 +176,9 @@ export class Router {
       .flatMap((relay) => this.#direct(relay, frame));
   }
 
-  /** The last interconnect in the written order: the first ones stay quiet for heartbeats. */
+  /** A snapshot takes only the last live interconnect, so that the others stay quiet for heartbeats. */
   #oneCopy(to: NodeId, frame: Uint8Array): readonly Transmission[] {
-    const over = this.live(to).at(-1);
-    return over === undefined ? [] : [{ to, over, lane: 'snapshot', frame }];
+    const last = this.#direct(to, frame).at(-1);
+    return last === undefined ? [] : [{ ...last, stream: 'snapshot' }];
   }
-}
-
-/** A snapshot's chunks are paced by its replies and travel once; everything else is small. */
-function isBulk(carried: Carried): boolean {
-  return carried.kind === 'raft' && carried.message.kind === 'snapshot';
-}
-
-/** What follows closely upon each other where much is written. */
-function isReplication({ kind, message }: Carried): boolean {
-  return kind === 'raft' && (message.kind === 'append' || message.kind === 'append-reply');
 }

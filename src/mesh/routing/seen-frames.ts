@@ -1,6 +1,6 @@
 /**
- * Which frames were seen, by origin, destination and life of the origin: the sender counts for each
- * destination, so that a relay tells the copies apart just as the receiver does.
+ * Remembers which frames have arrived, by sender, receiver and the sender's incarnation. A sender counts
+ * for each receiver, so a relay recognises copies in the same way as the receiver.
  */
 import type { NodeId } from '../../lib/ids.ts';
 import { getOrInsert } from '../../lib/map.ts';
@@ -13,10 +13,10 @@ export type FrameId = {
   readonly sequence: number;
 };
 
-/** Lives of one sender that are remembered: a late frame of an old one must not look new. */
+/** Kept for each sender: a late copy from an earlier incarnation must not look new. */
 const INCARNATIONS = 4;
 
-/** Insertion order: the oldest life comes first. */
+/** Insertion order: the oldest incarnation comes first. */
 type Lives = Map<number, SlidingWindow>;
 
 export class SeenFrames {

@@ -18,6 +18,7 @@ import { controlMessage, heartbeat, raftMessage } from './schemas.ts';
 
 /** The length that a peer announces is believed up to here; 1 MiB of entries must fit. */
 export const MAX_FRAME_BYTES = 4 * 1024 * 1024;
+export const MAX_HEARTBEAT_BYTES = 0xffff;
 
 export type Garbled = { readonly code: 'FRAME_GARBLED'; readonly detail: string };
 
@@ -95,11 +96,6 @@ export function markRelayed(frame: Uint8Array): Uint8Array {
   return copy;
 }
 
-/** Whether two frames are one and the same. */
-function isCopy(one: Uint8Array, other: Uint8Array): boolean {
-  return one.byteLength === other.byteLength && Buffer.compare(one, other) === 0;
-}
-
 export function readCarried(envelope: Envelope): Result<Carried, Garbled> {
   if (envelope.kind === 'raft') {
     const quick = quickRaftMessage(envelope.body);
@@ -132,7 +128,6 @@ export type FrameCodec = {
   readonly readEnvelope: typeof readEnvelope;
   readonly readCarried: typeof readCarried;
   readonly markRelayed: typeof markRelayed;
-  readonly isCopy: typeof isCopy;
   readonly encodeHeartbeat: typeof encodeHeartbeat;
   readonly readHeartbeat: typeof readHeartbeat;
 };
@@ -142,7 +137,6 @@ export const MSGPACK: FrameCodec = {
   readEnvelope,
   readCarried,
   markRelayed,
-  isCopy,
   encodeHeartbeat,
   readHeartbeat,
 };

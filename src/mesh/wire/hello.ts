@@ -37,7 +37,7 @@ export type Hello = {
 /** `version`: what both sides speak from now on. */
 export type Greeted = Hello & { readonly version: number };
 
-export type Refusal = { readonly code: ProblemCode; readonly detail: string };
+export type MeshRefusal = { readonly code: ProblemCode; readonly detail: string };
 
 /**
  * Read before anything else of the frame, and never changed: another version must get so far.
@@ -67,7 +67,7 @@ export function judgeHello(
   frame: Uint8Array,
   expected: Omit<Hello, 'incarnation'>,
   versions: VersionRange = PROTOCOL_VERSIONS,
-): Result<Greeted, Refusal> {
+): Result<Greeted, MeshRefusal> {
   const unpacked = unpack(frame);
   if (!unpacked.ok) return unpacked;
   const spoken = versioned.safeParse(unpacked.value);
@@ -96,7 +96,10 @@ export function judgeHello(
 }
 
 /** The newest version that both understand, or WRONG_VERSION with both ranges. */
-export function commonVersion(theirs: VersionRange, ours: VersionRange): Result<number, Refusal> {
+export function commonVersion(
+  theirs: VersionRange,
+  ours: VersionRange,
+): Result<number, MeshRefusal> {
   const newest = Math.min(theirs.newest, ours.newest);
   if (newest >= Math.max(theirs.oldest, ours.oldest)) return success(newest);
   const detail = `it speaks ${rangeText(theirs)}, this node ${rangeText(ours)}`;
@@ -110,6 +113,6 @@ function rangeText({ oldest, newest }: VersionRange): string {
 function refusal(
   code: ProblemCode,
   detail: string,
-): { readonly ok: false; readonly error: Refusal } {
+): { readonly ok: false; readonly error: MeshRefusal } {
   return failure({ code, detail });
 }

@@ -9,10 +9,9 @@ import type { Interconnect, Millis, NodeId } from '../../../src/lib/ids.ts';
 import type { ControlMessage } from '../../../src/mesh/control.ts';
 import type { Mesh, MeshEvent } from '../../../src/mesh/mesh.ts';
 import { RefusalLog } from '../../../src/mesh/refusal-log.ts';
-import { FurtherCopies } from '../../../src/mesh/routing/further-copies.ts';
 import { Router, type Traffic, type Transmission } from '../../../src/mesh/routing/router.ts';
 import { type Carried, type FrameCodec, MSGPACK } from '../../../src/mesh/wire/codec.ts';
-import { encodeHello, judgeHello, type Refusal } from '../../../src/mesh/wire/hello.ts';
+import { encodeHello, judgeHello, type MeshRefusal } from '../../../src/mesh/wire/hello.ts';
 import type { RaftMessage } from '../../../src/raft/types.ts';
 import {
   type DialResult,
@@ -54,11 +53,6 @@ export class MemoryMesh implements Mesh, Station {
   readonly #handlers: ((event: MeshEvent) => void)[] = [];
   readonly #greetings = new Map<Interconnect, Uint8Array>();
   readonly #ends = new Map<NodeId, Map<Interconnect, End>>();
-  readonly #copies = new FurtherCopies({
-    pass: (copy) => this.#pass(copy),
-    soon: (run) => run(),
-    after: (delayMs, run) => this.#options.network.scheduler.schedule(delayMs, run),
-  });
   #members: readonly Member[] = [];
   #running = false;
 
@@ -185,7 +179,7 @@ export class MemoryMesh implements Mesh, Station {
     this.#become(end, 'closed');
   }
 
-  #take(end: End, wire: Wire, parcel: Parcel): Refusal | null {
+  #take(end: End, wire: Wire, parcel: Parcel): MeshRefusal | null {
     switch (parcel.kind) {
       case 'greeting':
         return this.#greeted(end, wire, parcel.bytes);
@@ -199,23 +193,23 @@ export class MemoryMesh implements Mesh, Station {
     }
   }
 
-  #greeted(end: End, wire: Wire, greeting: Uint8Array): Refusal | null {
+  #greeted(end: End, wire: Wire, greeting: Uint8Array): MeshRefusal | null {
     const verdict = judgeHello(greeting, this.#expected(end));
     if (!verdict.ok) return verdict.error;
     this.#open(end, wire);
     return null;
   }
 
-  #onFrame({ peer, over }: End, frame: Uint8Array): Refusal | null {
-    const routed = this.#router.receive(peer.node, over, frame);
+  #onFrame({ peer }: End, frame: Uint8Array): MeshRefusal | null {
+    const routed = this.#router.receive(peer.node, frame);
     if (routed.kind === 'refused') return routed;
     if (routed.kind === 'ignored') this.#refuse(peer.node, routed);
     if (routed.kind === 'deliver') this.#emit(routed.carried);
-    else if (routed.kind === 'forward') this.#copies.transmit(routed.transmissions, 0);
+    else if (routed.kind === 'forward') this.#transmit(routed.transmissions);
     return null;
   }
 
-  #onHeartbeat(end: End, frame: Uint8Array): Refusal | null {
+  #onHeartbeat(end: End, frame: Uint8Array): MeshRefusal | null {
     const read = this.#codec.readHeartbeat(frame);
     if (!read.ok) return read.error;
     if (read.value.from !== end.peer.node) {
@@ -321,25 +315,24 @@ export class MemoryMesh implements Mesh, Station {
     end.state = state;
     if (state !== 'open' && this.#isCurrent(end)) this.#repeat(end);
     this.#router.linkChanged(end.peer.node, end.over, state === 'open');
-    if (state !== 'open') this.#copies.hurry();
     this.#emit({ kind: 'link', node: end.peer.node, over: end.over, state });
   }
 
   #send(carried: Carried): void {
-    const now = this.#options.network.scheduler.now();
-    const { copies, tooLarge, copiesWaitMs } = this.#router.send(carried, now);
+    const { copies, tooLarge } = this.#router.send(carried);
     if (tooLarge !== null) {
       const { to, kind } = carried.message;
       this.#refuse(to, { code: 'FRAME_TOO_LARGE', detail: `${kind} of ${tooLarge} bytes` });
     }
-    this.#copies.transmit(copies, copiesWaitMs);
+    this.#transmit(copies);
   }
 
   /** A process that ended says nothing more. */
-  #pass({ to, over, frame }: Transmission): boolean {
-    const wire = this.#ends.get(to)?.get(over)?.wire;
-    if (wire != null && this.#running) this.#carry(wire, 'frame', frame);
-    return wire != null;
+  #transmit(copies: readonly Transmission[]): void {
+    for (const { to, over, frame } of copies) {
+      const wire = this.#ends.get(to)?.get(over)?.wire;
+      if (wire != null && this.#running) this.#carry(wire, 'frame', frame);
+    }
   }
 
   #carry(wire: Wire, kind: 'frame' | 'heartbeat' | 'greeting', bytes: Uint8Array): void {
@@ -364,7 +357,7 @@ export class MemoryMesh implements Mesh, Station {
     return { clusterId, interconnect: end.over, node: end.peer.node };
   }
 
-  #refuse(subject: string, { code, detail }: Refusal): void {
+  #refuse(subject: string, { code, detail }: MeshRefusal): void {
     const now = this.#options.network.scheduler.now();
     const told = this.#refusals.tell(code, subject, detail, now);
     if (told !== null) this.#emit({ kind: 'refusal', code, detail: told });

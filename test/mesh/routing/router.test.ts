@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { NodeId } from '../../../src/lib/ids.ts';
-import { GATHER_MS, MAX_RELAYED_BYTES, Router } from '../../../src/mesh/routing/router.ts';
-import { encodeFrame, encodeValue, MSGPACK, markRelayed } from '../../../src/mesh/wire/codec.ts';
+import { MAX_RELAYED_BYTES, Router } from '../../../src/mesh/routing/router.ts';
+import { encodeFrame, encodeValue, markRelayed } from '../../../src/mesh/wire/codec.ts';
 import { append, snapshot, vote } from '../support/messages.ts';
 
 const INTERCONNECTS = ['red', 'blue'];
@@ -29,7 +29,7 @@ describe('router', () => {
       ['b', 'blue'],
       ['c', 'red'],
     ]);
-    expect(ways(from.send({ kind: 'raft', message: vote(AB, 1) }, 0))).toEqual(['b/red', 'b/blue']);
+    expect(ways(from.send({ kind: 'raft', message: vote(AB, 1) }))).toEqual(['b/red', 'b/blue']);
   });
 
   test('without a live link every member that is reached is asked to relay', () => {
@@ -38,7 +38,7 @@ describe('router', () => {
       ['c', 'blue'],
       ['d', 'blue'],
     ]);
-    expect(ways(from.send({ kind: 'raft', message: vote(AB, 1) }, 0))).toEqual([
+    expect(ways(from.send({ kind: 'raft', message: vote(AB, 1) }))).toEqual([
       'c/red',
       'c/blue',
       'd/blue',
@@ -48,27 +48,27 @@ describe('router', () => {
   test('a large frame is not relayed', () => {
     const from = router('a', [['c', 'red']]);
     const message = append(AB, new Uint8Array(MAX_RELAYED_BYTES));
-    expect(ways(from.send({ kind: 'raft', message }, 0))).toEqual([]);
+    expect(ways(from.send({ kind: 'raft', message }))).toEqual([]);
     expect(from.traffic().undeliverable).toBe(1);
   });
 
-  test('a snapshot takes the last live interconnect only, in its own lane', () => {
+  test('a snapshot takes the last live interconnect only, in its own stream', () => {
     const from = router('a', [
       ['b', 'red'],
       ['b', 'blue'],
     ]);
     const message = snapshot(AB, Uint8Array.of(1));
-    const { copies } = from.send({ kind: 'raft', message }, 0);
-    expect(copies.map(({ over, lane }) => `${over} ${lane}`)).toEqual(['blue snapshot']);
+    const { copies } = from.send({ kind: 'raft', message });
+    expect(copies.map(({ over, stream }) => `${over} ${stream}`)).toEqual(['blue snapshot']);
     from.linkChanged('b', 'blue', false);
-    expect(ways(from.send({ kind: 'raft', message }, 0))).toEqual(['b/red']);
+    expect(ways(from.send({ kind: 'raft', message }))).toEqual(['b/red']);
   });
 
   test('of several copies the first is delivered, whichever way they came', () => {
     const to = router('b');
-    expect(to.receive('a', 'red', frame(0)).kind).toBe('deliver');
-    expect(to.receive('a', 'red', frame(0))).toEqual({ kind: 'dropped', why: 'duplicate' });
-    expect(to.receive('c', 'red', markRelayed(frame(0)))).toEqual({
+    expect(to.receive('a', frame(0)).kind).toBe('deliver');
+    expect(to.receive('a', frame(0))).toEqual({ kind: 'dropped', why: 'duplicate' });
+    expect(to.receive('c', markRelayed(frame(0)))).toEqual({
       kind: 'dropped',
       why: 'duplicate',
     });
@@ -81,19 +81,19 @@ describe('router', () => {
       ['c', 'blue'],
     ]);
     const message = vote(AC, 1);
-    const routed = relay.receive('a', 'red', frame(0, message));
+    const routed = relay.receive('a', frame(0, message));
     expect(routed.kind === 'forward' && ways({ copies: routed.transmissions })).toEqual([
       'c/red',
       'c/blue',
     ]);
-    expect(relay.receive('a', 'red', frame(0, message)).kind).toBe('dropped');
+    expect(relay.receive('a', frame(0, message)).kind).toBe('dropped');
     const copy = routed.kind === 'forward' ? routed.transmissions[0]?.frame : undefined;
-    const delivered = router('c').receive('b', 'red', copy ?? new Uint8Array());
+    const delivered = router('c').receive('b', copy ?? new Uint8Array());
     expect(delivered).toEqual({ kind: 'deliver', carried: { kind: 'raft', message } });
   });
 
   test('a relay that does not hear the receiver either drops the frame', () => {
-    expect(router('b').receive('a', 'red', frame(0, vote(AC, 1)))).toEqual({
+    expect(router('b').receive('a', frame(0, vote(AC, 1)))).toEqual({
       kind: 'dropped',
       why: 'no-way',
     });
@@ -101,14 +101,14 @@ describe('router', () => {
 
   test('a relayed frame is never relayed again', () => {
     const relay = router('b', [['c', 'red']]);
-    expect(relay.receive('d', 'red', markRelayed(frame(0, vote(AC, 1))))).toMatchObject({
+    expect(relay.receive('d', markRelayed(frame(0, vote(AC, 1))))).toMatchObject({
       kind: 'refused',
       code: 'SENDER_FORGED',
     });
   });
 
   test('a direct frame in the name of another member is refused', () => {
-    expect(router('b').receive('c', 'red', frame(0))).toMatchObject({
+    expect(router('b').receive('c', frame(0))).toMatchObject({
       kind: 'refused',
       code: 'SENDER_FORGED',
     });
@@ -119,12 +119,12 @@ describe('router', () => {
       { kind: 'raft', message: vote({ from: 'b', to: 'c' }, 1) },
       { incarnation: 1, sequence: 0 },
     );
-    expect(router('b').receive('c', 'red', markRelayed(own)).kind).toBe('refused');
+    expect(router('b').receive('c', markRelayed(own)).kind).toBe('refused');
   });
 
   test('a relayed frame of somebody who is no member is ignored, and its carrier kept', () => {
     const message = vote({ from: 'x', to: 'b' }, 1);
-    expect(router('b').receive('c', 'red', markRelayed(frame(0, message)))).toMatchObject({
+    expect(router('b').receive('c', markRelayed(frame(0, message)))).toMatchObject({
       kind: 'ignored',
       code: 'NOT_A_MEMBER',
     });
@@ -133,86 +133,32 @@ describe('router', () => {
   test('a garbled body does not use up the sequence number of the sound copy', () => {
     const to = router('b');
     const body = { ...vote(AB, 1), lastTerm: 'three' };
-    expect(to.receive('a', 'red', encodeValue([0, 7, 0, body])).kind).toBe('refused');
-    expect(to.receive('a', 'red', frame(0)).kind).toBe('deliver');
+    expect(to.receive('a', encodeValue([0, 7, 0, body])).kind).toBe('refused');
+    expect(to.receive('a', frame(0)).kind).toBe('deliver');
   });
 
   test('a new life of the sender starts counting anew, and late frames of the old stay seen', () => {
     const to = router('b');
     const of = (incarnation: number) =>
       encodeFrame({ kind: 'raft', message: vote(AB, 1) }, { incarnation, sequence: 0 });
-    expect(to.receive('a', 'red', of(1)).kind).toBe('deliver');
-    expect(to.receive('a', 'red', of(2)).kind).toBe('deliver');
-    expect(to.receive('a', 'red', of(1)).kind).toBe('dropped');
+    expect(to.receive('a', of(1)).kind).toBe('deliver');
+    expect(to.receive('a', of(2)).kind).toBe('deliver');
+    expect(to.receive('a', of(1)).kind).toBe('dropped');
   });
 
   test('a member that left is forgotten', () => {
     const to = router('b');
-    to.receive('a', 'red', frame(0));
+    to.receive('a', frame(0));
     to.admit(['b', 'c']);
-    expect(to.receive('a', 'red', frame(0)).kind).toBe('ignored');
+    expect(to.receive('a', frame(0)).kind).toBe('ignored');
     to.admit(['a', 'b', 'c']);
-    expect(to.receive('a', 'red', frame(0)).kind).toBe('deliver');
+    expect(to.receive('a', frame(0)).kind).toBe('deliver');
   });
 
-  test('the second copy of a frame is known before it is read, and a late one by its number', () => {
-    let read = 0;
-    const readEnvelope: typeof MSGPACK.readEnvelope = (bytes) => {
-      read += 1;
-      return MSGPACK.readEnvelope(bytes);
-    };
-    const codec = { ...MSGPACK, readEnvelope };
-    const at = new Router({ self: 'b', incarnation: 1, interconnects: INTERCONNECTS, codec });
-    at.admit(['a', 'b']);
-    const copies = (sequence: number) => [frame(sequence), frame(sequence)] as const;
-    const [first, second] = copies(0);
-    expect(at.receive('a', 'red', first).kind).toBe('deliver');
-    expect(at.receive('a', 'red', second)).toEqual({ kind: 'dropped', why: 'duplicate' });
-    expect(read).toBe(1);
-    for (let sequence = 1; sequence <= 100; sequence += 1) at.receive('a', 'red', frame(sequence));
-    expect(at.receive('a', 'red', second)).toEqual({ kind: 'dropped', why: 'duplicate' });
-    expect(read).toBe(102);
-    expect(at.traffic()).toMatchObject({ delivered: 101, duplicates: 2 });
-  });
-
-  describe('further copies', () => {
-    const RED_BLUE = [
-      ['b', 'red'],
-      ['b', 'blue'],
-    ] as const;
-    const entries = { kind: 'raft', message: append(AB, Uint8Array.of(1)) } as const;
-
-    test('of what stands alone wait for nothing, of what follows closely for others', () => {
-      const from = router('a', RED_BLUE);
-      const waits = [0, 1, 2, 100].map((now) => from.send(entries, now).copiesWaitMs);
-      expect(waits).toEqual([0, GATHER_MS, GATHER_MS, 0]);
-    });
-
-    test('of anything but entries and their acknowledgements never wait', () => {
-      const from = router('a', RED_BLUE);
-      const carried = { kind: 'raft', message: vote(AB, 1) } as const;
-      expect([0, 1, 2].map((now) => from.send(carried, now).copiesWaitMs)).toEqual([0, 0, 0]);
-    });
-
-    test('of what needs a relay never wait: the first one may not be handed on', () => {
-      const from = router('a', [
-        ['c', 'red'],
-        ['d', 'red'],
-      ]);
-      expect([0, 1].map((now) => from.send(entries, now).copiesWaitMs)).toEqual([0, 0]);
-    });
-
-    test('come behind the one that takes the way by which the peer was heard', () => {
-      const from = router('a', RED_BLUE);
-      const answer = (sequence: number) => frame(sequence, vote({ from: 'b', to: 'a' }, 1));
-      expect(ways(from.send(entries, 0))).toEqual(['b/red', 'b/blue']);
-      from.receive('b', 'blue', answer(0));
-      expect(ways(from.send(entries, 0))).toEqual(['b/blue', 'b/red']);
-      // A copy says nothing: the other way was quicker.
-      from.receive('b', 'red', answer(0));
-      expect(ways(from.send(entries, 0))).toEqual(['b/blue', 'b/red']);
-      from.linkChanged('b', 'blue', false);
-      expect(ways(from.send(entries, 0))).toEqual(['b/red']);
-    });
+  test('a late copy is known by its number', () => {
+    const at = router('b');
+    for (let sequence = 0; sequence <= 100; sequence += 1) at.receive('a', frame(sequence));
+    expect(at.receive('a', frame(0))).toEqual({ kind: 'dropped', why: 'duplicate' });
+    expect(at.traffic()).toMatchObject({ delivered: 101, duplicates: 1 });
   });
 });

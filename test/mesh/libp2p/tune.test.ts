@@ -1,26 +1,43 @@
-/** Noise with fewer writes: the same bytes come out, also at the other end of a node without it. */
+/** A tuned connection writes less often and delivers the same bytes, also to an untuned peer. */
 import { noise } from '@chainsafe/libp2p-noise';
 import { generateKeyPair } from '@libp2p/crypto/keys';
-import type { ConnectionEncrypter, MessageStream, StreamMuxerFactory } from '@libp2p/interface';
+import type {
+  Connection,
+  ConnectionEncrypter,
+  MessageStream,
+  StreamMuxerFactory,
+} from '@libp2p/interface';
 import { peerIdFromPrivateKey } from '@libp2p/peer-id';
 import { multiaddrConnectionPair } from '@libp2p/utils';
 import { Uint8ArrayList } from 'uint8arraylist';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { silentLogger } from '../../../src/mesh/libp2p/silent-logger.ts';
-import { thriftyNoise } from '../../../src/mesh/libp2p/thrifty-noise.ts';
+import { tune, WINDOW_BYTES } from '../../../src/mesh/libp2p/tune.ts';
 
-const WINDOW = 400;
+/** A quarter of the window is 128 of these. */
+const UNIT = WINDOW_BYTES / 4 / 128;
 type Encrypter = ReturnType<typeof noise>;
 
-async function encrypter(make: Encrypter): Promise<ConnectionEncrypter> {
+async function encrypter(): Promise<ConnectionEncrypter> {
   const privateKey = await generateKeyPair('Ed25519');
   const upgrader = { getStreamMuxers: () => new Map<string, StreamMuxerFactory>() };
   const peerId = peerIdFromPrivateKey(privateKey);
-  return make({ privateKey, peerId, logger: silentLogger, upgrader } as Parameters<Encrypter>[0]);
+  return noise()({
+    privateKey,
+    peerId,
+    logger: silentLogger,
+    upgrader,
+  } as Parameters<Encrypter>[0]);
+}
+
+function tuneWith(setting: string, socket: MessageStream, encrypted: MessageStream): void {
+  vi.stubEnv('HOLDFAST_TUNE', setting);
+  tune({ maConn: socket, muxer: { maConn: encrypted } } as unknown as Connection);
+  vi.unstubAllEnvs();
 }
 
 /** Both ends of an encrypted connection, and what the first one writes to its socket. */
-async function connected(here: Encrypter, there: Encrypter) {
+async function connected(here: string, there: string) {
   const [outbound, inbound] = multiaddrConnectionPair();
   const writes: number[] = [];
   const socket = outbound as unknown as { sendData(data: Uint8ArrayList): unknown };
@@ -29,8 +46,10 @@ async function connected(here: Encrypter, there: Encrypter) {
     writes.push([...data].length);
     return sendData(data);
   };
-  const [one, other] = await Promise.all([encrypter(here), encrypter(there)]);
+  const [one, other] = await Promise.all([encrypter(), encrypter()]);
   const [a, b] = await Promise.all([one.secureOutbound(outbound), other.secureInbound(inbound)]);
+  tuneWith(here, outbound, a.connection);
+  tuneWith(there, inbound, b.connection);
   writes.length = 0;
   return { a: a.connection, b: b.connection, writes, socket: outbound };
 }
@@ -56,17 +75,17 @@ function update(stream: number, length: number, flags = 0): Uint8Array {
   view.setUint8(1, 1);
   view.setUint16(2, flags);
   view.setUint32(4, stream);
-  view.setUint32(8, length);
+  view.setUint32(8, length * UNIT);
   return frame;
 }
 
-const THRIFTY = thriftyNoise(WINDOW);
-const PLAIN = noise();
+const TUNED = '';
+const PLAIN = 'off';
 
 describe.each([
-  ['both thrifty', THRIFTY, THRIFTY],
-  ['the other end without it', THRIFTY, PLAIN],
-  ['this end without it', PLAIN, THRIFTY],
+  ['both tuned', TUNED, TUNED],
+  ['the other end without it', TUNED, PLAIN],
+  ['this end without it', PLAIN, TUNED],
 ] as const)('%s', (_name, here, there) => {
   test('what is said arrives, in order, in any size', async () => {
     const { a, b } = await connected(here, there);
@@ -83,7 +102,7 @@ describe.each([
 
 test('what is said in one turn is one write, where libp2p alone makes two of each', async () => {
   for (const [make, expected] of [
-    [THRIFTY, [1]],
+    [TUNED, [1]],
     [PLAIN, [2, 2, 2]],
   ] as const) {
     const { a, b, writes } = await connected(make, PLAIN);
@@ -95,26 +114,38 @@ test('what is said in one turn is one write, where libp2p alone makes two of eac
 });
 
 test('window updates wait until a quarter of the window is used up, for each stream by itself', async () => {
-  const { a, b } = await connected(THRIFTY, PLAIN);
+  const { a, b } = await connected(TUNED, PLAIN);
   const all = received(b, 3 * 12 + 1);
-  a.send(update(1, 60));
-  a.send(update(3, 60));
+  a.send(update(1, 88));
+  a.send(update(3, 88));
   a.send(update(1, 50));
   // A stream that begins or ends.
   a.send(update(5, 0, 1));
   a.send(update(3, 40));
   a.send(Uint8Array.of(9));
-  const expected = new Uint8ArrayList(update(1, 110), update(5, 0, 1), update(3, 100));
+  const expected = new Uint8ArrayList(update(1, 138), update(5, 0, 1), update(3, 128));
   expect([...(await all)]).toEqual([...expected.subarray(), 9]);
 });
 
 test.each(['a', 'socket'] as const)(
   'what was said before %s is closed leaves before',
   async (which) => {
-    const ends = await connected(THRIFTY, PLAIN);
+    const ends = await connected(TUNED, PLAIN);
     const all = received(ends.b, 10);
     ends.a.send(bytes(10, 1));
     await ends[which].close();
     expect(await all).toEqual(bytes(10, 1));
   },
 );
+
+test('a Noise message that arrives byte by byte is read', async () => {
+  const { a, b, socket } = await connected(PLAIN, TUNED);
+  const send = socket.send.bind(socket);
+  socket.send = (data) => {
+    for (const byte of data.subarray()) send(Uint8Array.of(byte));
+    return true;
+  };
+  const all = received(b, 10);
+  a.send(bytes(10, 1));
+  expect([...(await all)]).toEqual([...bytes(10, 1)]);
+});
