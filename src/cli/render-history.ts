@@ -1,8 +1,7 @@
 /** What happened, in words: entries of the history, and events as they come. */
 import type { HistoryEntry } from '../cluster/state.ts';
 import { PROBLEMS } from '../lib/problems.ts';
-import { entryText } from '../observability/story/entry.ts';
-import { localTime } from '../observability/story/local-time.ts';
+import { entryText, localTime } from '../observability/story/entry.ts';
 import type { WatchedEvent } from './client.ts';
 import { type Cell, renderTable } from './table.ts';
 import type { Terminal } from './terminal.ts';

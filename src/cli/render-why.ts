@@ -1,7 +1,7 @@
 /** An explanation for people: each sentence, and the entry of the log that proves it. */
 
 import type { Explanation, Sentence } from '../api/operator.ts';
-import { placeInLog } from '../observability/story/local-time.ts';
+import { placeInLog } from '../observability/story/entry.ts';
 import { paint, type Terminal } from './terminal.ts';
 import { wrapped } from './wrap.ts';
 

@@ -1,9 +1,8 @@
 /**
- * The files of the page. Its modules are TypeScript, as everything here; the types are taken out when
- * a file is read for the first time, so that nothing has to be built and the page is what stands in
- * the repository. Only what a page needs is given out: its own folder, and the pure modules it shares.
+ * Serves the files of the page. It strips the types from a TypeScript module on the first request, so the page
+ * needs no build. It serves only the page's folder and the pure modules that the page imports.
  *
- * In a package the same folders lie below `web/`, beside the program.
+ * A package keeps the same folders below `web/`, beside the program.
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { stripTypeScriptTypes } from 'node:module';
@@ -14,7 +13,7 @@ export type Asset = { readonly type: string; readonly body: string };
 const BESIDE = new URL('./web/', import.meta.url);
 const ROOT = existsSync(BESIDE) ? BESIDE : new URL('../', import.meta.url);
 
-/** Path of the request → file below the root. */
+/** The paths that may be served. Each is also the file's path below the root. */
 const SHARED = /^\/(dashboard\/page|observability\/(?:chart|story)|lib)\/[a-z-]+\.(ts|css)$/;
 const TYPES: Readonly<Record<string, string>> = {
   '.html': 'text/html; charset=utf-8',
@@ -24,7 +23,7 @@ const TYPES: Readonly<Record<string, string>> = {
 
 const read = new Map<string, Asset>();
 
-/** null: there is no such file, or it is nobody's business. */
+/** Returns null if the file does not exist or must not be served. */
 export function assetAt(path: string): Asset | null {
   const file = path === '/' ? '/dashboard/page/index.html' : path;
   if (path !== '/' && !SHARED.test(path)) return null;
@@ -45,7 +44,7 @@ export function assetAt(path: string): Asset | null {
   }
 }
 
-/** Node warns that the function may change: the test of this file would notice, an operator cannot. */
+/** Hides Node's warning that the function is experimental: an operator cannot act on it. */
 function withoutTypes(text: string): string {
   const { emitWarning } = process;
   process.emitWarning = () => undefined;

@@ -1,12 +1,11 @@
 /**
- * Who may use the page. It listens on 127.0.0.1, which every user and every web page of this machine
- * can reach, while what it can do are the rights of whoever started it. So:
+ * Decides who may use the dashboard. It has the rights of the operator who started it, yet every user and every web
+ * page on this machine can reach 127.0.0.1. Three rules protect it:
  *
- * - only the first browser that follows the link gets in. The link may stand in the arguments of that browser,
- *   which every user of the machine can read, so a cookie with another secret counts afterwards;
- * - only requests to 127.0.0.1 or localhost are answered, so that no name of a stranger leads here
- *   (DNS rebinding);
- * - an order must come from the page itself (`Origin`), so that no other page can give one.
+ * - Only the first browser that follows the link gets in. All users can read the link in that browser's arguments,
+ *   so later requests need a cookie with another secret.
+ * - The host must be 127.0.0.1 or localhost. This stops DNS rebinding.
+ * - The `Origin` of an order must be the page itself. This stops orders from other pages.
  */
 import { randomBytes, timingSafeEqual } from 'node:crypto';
 import type { IncomingHttpHeaders } from 'node:http';

@@ -1,8 +1,6 @@
 /**
- * The dashboard: a page on 127.0.0.1, and behind it the operator socket of this node. It is a process
- * of the operator who starts it, with the operator's rights. The operator socket itself is on no network.
- *
- * It passes `/v1/…` on, both ways and as it is, and knows nothing of the cluster.
+ * The dashboard's HTTP server on 127.0.0.1. It serves the page, and passes `/v1/…` unchanged to the operator
+ * socket. It runs in the operator's own process, with the operator's rights.
  */
 import {
   createServer,
@@ -23,11 +21,11 @@ export type DashboardOptions = {
   readonly socketPath: string;
   /** 0: any free one. */
   readonly port: number;
-  /** Goes to the daemon as the name of who orders. */
+  /** The operator's name, for the history. */
   readonly operator: string;
 };
 
-/** Nothing from elsewhere, no inline code, in nobody's frame. */
+/** The policy forbids content from other origins, inline code and framing. */
 const HEADERS: OutgoingHttpHeaders = {
   'content-security-policy':
     "default-src 'none'; script-src 'self'; style-src 'self'; img-src data:; connect-src 'self'; " +

@@ -44,6 +44,11 @@ export function isProblemCode(code: string): code is ProblemCode {
   return Object.hasOwn(PROBLEMS, code);
 }
 
+/** The message of a thrown value, which need not be an `Error`. */
+export function messageOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
+}
+
 function describe(context: Readonly<Record<string, unknown>>): string {
   const facts = Object.entries(context).map(([key, value]) => `${key}=${plain(value)}`);
   return facts.length === 0 ? '' : ` (${facts.join(', ')})`;

@@ -4,10 +4,9 @@
  */
 
 import type { Answer, Daemon, Explanation } from '../api/operator.ts';
-import { HISTORY_LIMIT, type HistoryEntry } from '../cluster/state.ts';
+import { HISTORY_LIMIT } from '../cluster/state.ts';
 import { HoldfastError } from '../lib/error.ts';
-import { whyGroup } from '../observability/story/why-group.ts';
-import { whyNode } from '../observability/story/why-node.ts';
+import { whyGroup, whyNode } from '../observability/story/why.ts';
 
 /** @throws {HoldfastError} UNKNOWN_GROUP, UNKNOWN_NODE */
 export async function why(
@@ -20,17 +19,8 @@ export async function why(
     daemon.history({ limit: HISTORY_LIMIT }),
   ]);
   const data = (kind === 'group' ? whyGroup : whyNode)(status.data, history.data, name);
-  if (data !== null) return { ...status, data: dated(data, history.data) };
+  if (data !== null) return { ...status, data };
   throw kind === 'group'
     ? new HoldfastError('UNKNOWN_GROUP', { group: name })
     : new HoldfastError('UNKNOWN_NODE', { node: name });
-}
-
-function dated(explanation: Explanation, history: readonly HistoryEntry[]): Explanation {
-  const times = new Map(history.map(({ index, atMs }) => [index, atMs]));
-  const sentences = explanation.sentences.map((sentence) => {
-    const atMs = sentence.index === null ? undefined : times.get(sentence.index);
-    return atMs === undefined ? sentence : { ...sentence, atMs };
-  });
-  return { ...explanation, sentences };
 }

@@ -131,14 +131,14 @@ describe('after a failover', () => {
     const words = group.stdout.replace(/\s+/g, ' ');
     expect(words).toContain(`${GROUP} is served by ${next}`);
     expect(words).toMatch(
-      new RegExp(`was given to ${next} by failover: node\\d, which led, had (heard|proof)`),
+      new RegExp(`was given to ${next} by failover\\. The leader, node\\d, had (heard|proof)`),
     );
     const proofs = [...group.stdout.matchAll(/^#(\d+)/gm)].map((match) => Number(match[1]));
     const indices = (await entriesOf(bystander)).map(({ index }) => index);
     expect(proofs.length).toBeGreaterThan(2);
     for (const proof of proofs) expect(indices).toContain(proof);
     const node = (await on(bystander, 'why', owner)).stdout.replace(/\s+/g, ' ');
-    expect(node).toMatch(new RegExp(`${owner} is (dead|suspect) for ${bystander}`));
+    expect(node).toMatch(new RegExp(`${bystander} sees ${owner} as (dead|suspect)`));
     expect(node).toContain(`was given to ${next} by failover`);
   });
 

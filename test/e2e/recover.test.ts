@@ -112,7 +112,7 @@ test('the history holds what was done, and by whom', async () => {
   const [record] = history.filter(({ event }) => event === 'recovered');
   expect(record?.detail).toMatch(/^with node3 without node1, node2, by ./);
   const words = await cluster.on('node3', 'history');
-  expect(words.stdout).toContain('the cluster was recovered by an operator');
+  expect(words.stdout).toContain('an operator recovered the cluster');
 });
 
 test('two new nodes join, and it is a cluster of three again that outlives one of them', async () => {

@@ -1,8 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Explanation } from '../../src/api/operator.ts';
 import type { HistoryEntry } from '../../src/cluster/state.ts';
-import { whyGroup } from '../../src/observability/story/why-group.ts';
-import { whyNode } from '../../src/observability/story/why-node.ts';
+import { whyGroup, whyNode } from '../../src/observability/story/why.ts';
 import { INQUORATE, QUORATE } from '../operator/fake-daemon.ts';
 import { HISTORY } from '../operator/fake-history.ts';
 
@@ -31,12 +30,12 @@ describe('why a group', () => {
     const before = line(900, { epoch: 5, node: 'node1', reason: 'boot' });
     expect(told(whyGroup(QUORATE, [before, ...HISTORY], 'ledger'))).toEqual([
       '1041 ledger is served by node2 in epoch 6.',
-      '1036 Epoch 6 was given to node2 by failover: node3, which led, had heard nothing from node1: ' +
-        '204 ms on lan-a, 204 ms on lan-b.',
-      'now Nothing proves that node1 stopped epoch 5: its disks refuse it, ' +
-        'and its addresses fell silent with its lease.',
-      '1038 node2 holds ledger-disk alone: it refuses writes of older epochs.',
-      '1041 node2 answered clients again; what was measured: detect 204 ms, elect 18 ms, decide 6 ms, ' +
+      '1036 Epoch 6 was given to node2 by failover. The leader, node3, had heard nothing from node1. ' +
+        'Silence: 204 ms on lan-a, 204 ms on lan-b.',
+      'now node1 has not confirmed that it stopped epoch 5. The disks refuse its writes, ' +
+        'and its addresses fell silent when its lease ran out.',
+      '1038 node2 reserved ledger-disk, which now refuses writes of older epochs.',
+      '1041 node2 began to answer clients. Phases: detect 204 ms, elect 18 ms, decide 6 ms, ' +
         'fence 14 ms, mount 61 ms, address 2 ms, application 35 ms, serve 20 ms.',
       'now node3 could take it now.',
     ]);
@@ -51,7 +50,7 @@ describe('why a group', () => {
     ] as const;
     const history = HISTORY.map((one) => (one.event === 'serving' ? { ...one, stamps } : one));
     const words = told(whyGroup(QUORATE, history, 'ledger')).join(' ');
-    expect(words).toMatch(/address 10 ms\. 4\.3 s lie between these: .* until the lease/);
+    expect(words).toMatch(/address 10 ms\. Another 4\.3 s passed between .* until its lease/);
   });
 
   it('was moved, by whose order, and that the old owner had stopped', () => {
@@ -85,8 +84,8 @@ describe('why a group', () => {
     const proof = evidence({ kind: 'proof-of-death', perInterconnectMs: { 'lan-a': 31 } });
     const history = [line(22, { node: 'node2', from: 'node1', evidence: proof })];
     expect(told(whyGroup(QUORATE, history, 'ledger'))[1]).toBe(
-      '22 Epoch 6 was given to node2 by failover: node3, which led, had proof that no daemon runs on ' +
-        'node1: 31 ms on lan-a.',
+      '22 Epoch 6 was given to node2 by failover. The leader, node3, had proof that no daemon runs on ' +
+        'node1. Silence: 31 ms on lan-a.',
     );
   });
 
@@ -102,8 +101,10 @@ describe('why a group', () => {
     ];
     const explanation = whyGroup(INQUORATE, history, 'ledger');
     const words = told(explanation);
-    expect(words[0]).toMatch(/^now ledger is serving, not served; node2 owns it in epoch 6: /);
-    expect(words[1]).toBe('now How node2 came to epoch 6 is older than the history.');
+    expect(words[0]).toMatch(
+      /^now ledger is not served: .+ node2 owns it in epoch 6 \(phase: serving\)/,
+    );
+    expect(words[1]).toBe('now The history no longer shows how node2 got epoch 6.');
     expect(words[2]).toMatch(
       /^31 node3 gave ledger back in epoch 5: FOREIGN_RESERVATION: key 0x99 \(/,
     );
@@ -116,7 +117,7 @@ describe('why a group', () => {
     const history = [...Array(9).keys()].map((i) => failed(30 + i, 'MOUNT_FAILED: exit 32'));
     const words = told(whyGroup(INQUORATE, [...history, failed(39, 'USER_UNKNOWN: db')], 'ledger'));
     expect(words.filter((text) => text.includes('gave ledger back'))).toEqual([
-      expect.stringMatching(/^38 .* in epoch 12, as 8 times before: MOUNT_FAILED: exit 32/),
+      expect.stringMatching(/^38 .* in epoch 12 \(9 times in all\): MOUNT_FAILED: exit 32/),
       expect.stringMatching(/^39 .* in epoch 13: USER_UNKNOWN: db/),
     ]);
   });
@@ -142,17 +143,17 @@ describe('why a group', () => {
 describe('why a node', () => {
   it('is silent, and what it lost by that', () => {
     expect(told(whyNode(QUORATE, HISTORY, 'node1'))).toEqual([
-      'now node1 is dead for node3 (lan-a silent for 1 min 23 s, lan-b silent for 1 min 23 s); ' +
-        "in the log's configuration it is a voter.",
-      '1036 ledger: Epoch 6 was given to node2 by failover: node3, which led, had heard nothing from node1: ' +
-        '204 ms on lan-a, 204 ms on lan-b.',
+      'now node3 sees node1 as dead (lan-a silent for 1 min 23 s, lan-b silent for 1 min 23 s). ' +
+        'node1 is a voter.',
+      '1036 ledger: Epoch 6 was given to node2 by failover. The leader, node3, had heard nothing from node1. ' +
+        'Silence: 204 ms on lan-a, 204 ms on lan-b.',
     ]);
   });
 
   it('leads and owns', () => {
     const words = told(whyNode(QUORATE, HISTORY, 'node2'));
     expect(words).toEqual([
-      'now node2 is alive for node3; it leads.',
+      'now node3 sees node2 as alive. node2 is the leader.',
       'now It owns ledger in epoch 6: serving.',
     ]);
   });
@@ -175,7 +176,7 @@ describe('why a node', () => {
 
   it('cannot take a group, with meaning and remedy', () => {
     const explanation = whyNode(INQUORATE, [], 'node3');
-    expect(told(explanation).at(-1)).toMatch(/^now It could not take ledger: IDENTITY_MISMATCH: /);
+    expect(told(explanation).at(-1)).toMatch(/^now node3 cannot take ledger: IDENTITY_MISMATCH: /);
     expect(explanation?.remedies[0]).toMatch(/^IDENTITY_MISMATCH: /);
   });
 });

@@ -1,73 +1,61 @@
 /**
- * `holdfast doctor`: looks at everything a failover will need on this machine, and says what to do.
- * It changes nothing (but for a small file in the data directory that it removes), and works with a
- * daemon, without one, and without a configuration; what cannot be known then is said to be unknown.
+ * `holdfast doctor` checks everything that a failover will need on this machine, and says what to fix.
+ *
+ * Each topic has a function `…Facts` that measures, and a pure function `check…` that judges. The command also
+ * works without a daemon or a configuration: it then reports more findings as unknown.
  */
+
+import { once } from 'node:events';
 import { connect } from 'node:net';
 import type { ClusterStatus } from '../../api/operator.ts';
+import { loadConfig } from '../../config/load.ts';
 import { ASSUMED } from '../../config/times.ts';
 import type { NodeConfig } from '../../config/types.ts';
+import { peerCredentials } from '../../system/host/peer-credentials.ts';
 import { releaseVersion } from '../../system/host/release.ts';
 import type { CommandContext } from '../command.ts';
 import { EXIT, type ExitCode } from '../exit-codes.ts';
 import { paint, type Style, type Terminal } from '../terminal.ts';
 import { wrapped } from '../wrap.ts';
-import { checkAddresses } from './check-addresses.ts';
-import { checkClocks } from './check-clocks.ts';
-import { checkData } from './check-data.ts';
-import { checkInterconnects } from './check-interconnects.ts';
-import { checkJournals } from './check-journals.ts';
-import { checkMetrics } from './check-metrics.ts';
-import { checkPorts } from './check-ports.ts';
-import { checkQuorum, type QuorumFacts } from './check-quorum.ts';
-import { checkReservations } from './check-reservations.ts';
-import { checkScheduling } from './check-scheduling.ts';
-import { checkVersions } from './check-versions.ts';
-import { checkWatchdog } from './check-watchdog.ts';
-import type { Findings, Level } from './finding.ts';
-import { diskFacts, journalFacts } from './measure-disks.ts';
+import { checkData } from './data-directory.ts';
+import { checkJournals, checkReservations, diskFacts, journalFacts } from './disks.ts';
+import type { Level } from './finding.ts';
+import { type Findings, findingsOf } from './finding.ts';
 import {
+  checkClocks,
+  checkScheduling,
+  checkVersions,
+  checkWatchdog,
   clockFacts,
-  dataFacts,
   kernelText,
   schedulingFacts,
   versionFacts,
   watchdogFacts,
-} from './measure-machine.ts';
-import { interconnectFacts, metricsFacts, portFacts } from './measure-network.ts';
+} from './machine.ts';
+import {
+  checkAddresses,
+  checkInterconnects,
+  checkMetrics,
+  checkPorts,
+  interconnectFacts,
+  metricsFacts,
+  portFacts,
+} from './network.ts';
 
-export type DoctorOptions = {
-  readonly config?: string | undefined;
-  readonly node?: string | undefined;
-};
+export type DoctorOptions = { readonly config?: string; readonly node?: string };
 
 export async function doctor(context: CommandContext, options: DoctorOptions): Promise<ExitCode> {
-  const status = await statusOf(context);
-  const config = await configOf(options, status);
+  // A daemon that does not answer is a finding, not an error.
+  const answer = await context.client.get<ClusterStatus>('/v1/status').catch(() => null);
+  const status = answer?.data ?? null;
+  const overrides = { node: options.node ?? status?.node, anyNode: true };
+  const config = options.config === undefined ? null : await loadConfig(options.config, overrides);
   const pid = status === null ? null : await daemonPid(context.client.socketPath);
   const findings = await examine(status, config, pid);
   const failures = findings.filter(({ level }) => level === 'failure').length;
   if (context.json) context.printJson({ ok: failures === 0, findings });
   else context.print(renderFindings(context.terminal, findings));
   return failures === 0 ? EXIT.ok : EXIT.refused;
-}
-
-/** null: no daemon answers, which the checks say in their own words. */
-async function statusOf({ client }: CommandContext): Promise<ClusterStatus | null> {
-  return await client.get<ClusterStatus>('/v1/status').then(
-    ({ data }) => data,
-    () => null,
-  );
-}
-
-/** @throws HoldfastError as `loadConfig`, where a file is named. */
-async function configOf(
-  { config, node }: DoctorOptions,
-  status: ClusterStatus | null,
-): Promise<NodeConfig | null> {
-  if (config === undefined) return null;
-  const { loadConfig } = await import('../../config/load.ts');
-  return await loadConfig(config, { node: node ?? status?.node, anyNode: true });
 }
 
 async function examine(
@@ -85,7 +73,7 @@ async function examine(
     .map(({ group }) => group);
   const version = releaseVersion();
   const arpIgnore = await kernelText('/proc/sys/net/ipv4/conf/all/arp_ignore');
-  return [
+  const general = [
     ...checkQuorum(quorumFacts(status)),
     ...checkVersions(await versionFacts(version, status?.version ?? null, types)),
     ...checkClocks(await clockFacts()),
@@ -93,50 +81,39 @@ async function examine(
     ...checkWatchdog(await watchdogFacts(pid, unguarded)),
     ...(own === undefined ? [] : checkInterconnects(await interconnectFacts(own))),
     ...checkPorts(await portFacts(members)),
-    ...(config?.metrics === undefined
-      ? []
-      : checkMetrics(await metricsFacts(config.metrics, config.node))),
-    ...checkAddresses({
-      floating: types.includes('floating-ip'),
-      arpIgnore: arpIgnore === null ? null : Number(arpIgnore),
-    }),
-    ...(config === null
-      ? []
-      : checkData(await dataFacts(config.dataDirectory, ASSUMED[config.profile].syncMs))),
-    ...checkReservations(
-      config?.clusterId ?? '',
-      config === null ? [] : await diskFacts(config, status),
-    ),
-    ...(config === null ? [] : checkJournals(await journalFacts(config))),
+  ];
+  if (config === null) return [...general, ...checkReservations('', [])];
+  const { metrics, node } = config;
+  const floating = types.includes('floating-ip');
+  return [
+    ...general,
+    ...(metrics === undefined ? [] : checkMetrics(await metricsFacts(metrics, node))),
+    ...checkAddresses({ floating, arpIgnore: arpIgnore === null ? null : Number(arpIgnore) }),
+    ...checkData(await dataFacts(config.dataDirectory, ASSUMED[config.profile].syncMs)),
+    ...checkReservations(config.clusterId, await diskFacts(config, status)),
+    ...checkJournals(await journalFacts(config)),
   ];
 }
 
-function quorumFacts(status: ClusterStatus | null): QuorumFacts {
+function quorumFacts(status: ClusterStatus | null) {
   if (status === null) return { cluster: null };
   const voters = status.members.filter(({ raft }) => raft !== 'learner' && raft !== 'none');
   const heard = voters.filter(({ state, self }) => self || state === 'alive').length;
-  return {
-    cluster: { voters: voters.length, heard, quorate: status.quorate, why: status.why },
-  };
+  return { cluster: { voters: voters.length, heard, quorate: status.quorate, why: status.why } };
 }
 
 /** The process that listens on the socket, as the kernel knows it. */
 async function daemonPid(socketPath: string): Promise<number | null> {
-  const { peerCredentials } = await import('../../system/host/peer-credentials.ts');
-  return await new Promise((resolve) => {
-    const socket = connect(socketPath);
-    socket.once('error', () => resolve(null));
-    socket.once('connect', () => {
-      try {
-        resolve(peerCredentials(socket).pid);
-      } catch {
-        // Native calls do not work here: the class of the daemon stays unknown.
-        resolve(null);
-      } finally {
-        socket.destroy();
-      }
-    });
-  });
+  const socket = connect(socketPath);
+  try {
+    await once(socket, 'connect');
+    return peerCredentials(socket).pid;
+  } catch {
+    // The daemon is gone, or native calls do not work here.
+    return null;
+  } finally {
+    socket.destroy();
+  }
 }
 
 const STYLES: Readonly<Record<Level, Style>> = {
@@ -148,8 +125,8 @@ const STYLES: Readonly<Record<Level, Style>> = {
 
 const MARGIN = 2 + 'failure'.length + 2 + 'interconnects'.length + 2;
 
-/** The worst last, where the eye of whoever called it is. */
-export function renderFindings(terminal: Terminal, findings: Findings): readonly string[] {
+/** Prints the worst findings last, next to the prompt. */
+function renderFindings(terminal: Terminal, findings: Findings): readonly string[] {
   const levels: readonly Level[] = ['good', 'unknown', 'warning', 'failure'];
   const lines = levels.flatMap((level) =>
     findings
@@ -168,4 +145,17 @@ export function renderFindings(terminal: Terminal, findings: Findings): readonly
   const count = (level: Level): number => findings.filter((one) => one.level === level).length;
   const total = `${count('failure')} failures, ${count('warning')} warnings, ${count('unknown')} unknown`;
   return [...lines, '', total];
+}
+
+export function checkQuorum({ cluster }: ReturnType<typeof quorumFacts>): Findings {
+  const { good, unknown, warning, failure } = findingsOf('quorum');
+  if (cluster === null) return [unknown('no daemon answers', 'start it, and see its log')];
+  const { voters, heard, quorate, why } = cluster;
+  if (!quorate) return [failure(`nothing is served: ${why}`, 'bring members back')];
+  const spare = heard - (Math.floor(voters / 2) + 1);
+  const text = `${heard} of ${voters} voters are heard; ${spare} more may fail`;
+  if (spare === 0) return [warning(text, 'bring members back, or add voters: use at least three')];
+  return voters % 2 === 0
+    ? [warning(`${text}; an even number of voters adds no safety`, 'add a voter')]
+    : [good(text)];
 }

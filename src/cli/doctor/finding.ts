@@ -1,8 +1,9 @@
-/** What one check of `holdfast doctor` has to say, and what to do about it. */
+/** The result of one check of `holdfast doctor`. */
 
 /**
- * `failure`: a promise does not hold or will not hold at the next failover. `warning`: slower or
- * riskier than need be. `unknown`: this machine cannot tell, and the advice says who can.
+ * - `failure`: a promise does not hold, or will not hold at the next failover.
+ * - `warning`: the cluster is slower or at more risk than necessary.
+ * - `unknown`: this machine cannot tell. The advice says how to find out.
  */
 export type Level = 'good' | 'unknown' | 'warning' | 'failure';
 
@@ -16,17 +17,11 @@ export type Finding = {
 
 export type Findings = readonly Finding[];
 
-/** Findings of one check, by their level. */
+export const mebibytes = (bytes: number): string => `${Math.round(bytes / (1 << 20))} MiB`;
+
+/** Makes the findings of one check. Each level except `good` needs an advice. */
 export function findingsOf(check: string) {
-  const make =
-    (level: Level) =>
-    (text: string, advice: string): Finding => {
-      return { check, level, text, advice };
-    };
-  return {
-    good: (text: string): Finding => ({ check, level: 'good', text, advice: '' }),
-    unknown: make('unknown'),
-    warning: make('warning'),
-    failure: make('failure'),
-  };
+  const make = (level: Level) => (text: string, advice: string) => ({ check, level, text, advice });
+  const good = (text: string): Finding => make('good')(text, '');
+  return { good, unknown: make('unknown'), warning: make('warning'), failure: make('failure') };
 }

@@ -1,4 +1,4 @@
-/** What the page asks of the daemon, and how it hears of what happens. */
+/** The page's requests to the daemon, and its subscription to the events. */
 
 import type {
   Answer,
@@ -9,26 +9,14 @@ import type {
   Timeline,
 } from '../../api/operator.ts';
 import type { HistoryEntry } from '../../cluster/state.ts';
+import type { Problem } from '../../lib/error.ts';
 
-/** A refusal in the daemon's own words. */
-export class Refusal extends Error {
-  readonly code: string;
-  readonly remedy: string;
-
-  constructor(problem: { readonly code: string; readonly cause: string; readonly remedy: string }) {
-    super(problem.cause);
-    this.code = problem.code;
-    this.remedy = problem.remedy;
-  }
-}
-
+/** A refusal becomes an error whose message has the code, the cause and the remedy. */
 async function ask<T>(path: string, init: RequestInit = {}): Promise<Answer<T>> {
   const response = await fetch(path, init);
-  const body: unknown = await response.json();
-  if (!response.ok) {
-    throw new Refusal(body as { code: string; cause: string; remedy: string });
-  }
-  return body as Answer<T>;
+  if (response.ok) return await response.json();
+  const { code, cause, remedy }: Problem = await response.json();
+  throw new Error(`${code}: ${cause}. ${remedy}`);
 }
 
 const PAGE_OF_HISTORY = 200;
@@ -55,7 +43,7 @@ export async function order(path: string, body: object, reason: string): Promise
 
 const KINDS = ['history', 'leader', 'configuration', 'link', 'local', 'log-problem'] as const;
 
-/** The browser comes back by itself when the line breaks, and asks for what it missed. */
+/** The browser reconnects by itself after a broken connection, and asks for the events that it missed. */
 export function follow(
   seen: (event: ClusterEvent) => void,
   connected: (is: boolean) => void,
@@ -64,7 +52,7 @@ export function follow(
   source.addEventListener('open', () => connected(true));
   source.addEventListener('error', () => {
     connected(false);
-    // A refusal (the daemon is down) ends it for good: then it is begun anew.
+    // The browser does not reconnect after an error status, which it gets while the daemon is down.
     if (source.readyState === EventSource.CLOSED) setTimeout(() => follow(seen, connected), 1_000);
   });
   for (const kind of KINDS) {

@@ -1,12 +1,11 @@
 /**
- * The one dialog of the page. An order is said in words before it is given, with a field for the
- * reason, and cancelling is what has the focus; Escape and the browser's own focus trap come with the
- * element `dialog`.
+ * The page's only dialog. It shows an explanation, or asks to confirm an order. "Cancel" has the focus. The element
+ * `dialog` provides the Escape key and the focus trap.
  */
 
 import type { Explanation } from '../../api/operator.ts';
-import { placeInLog } from '../../observability/story/local-time.ts';
-import { Refusal } from './daemon.ts';
+import { messageOf } from '../../lib/error.ts';
+import { placeInLog } from '../../observability/story/entry.ts';
 import { byId, type Child, h, show } from './dom.ts';
 
 const dialog = (): HTMLDialogElement => byId('dialog') as HTMLDialogElement;
@@ -23,33 +22,23 @@ const closing = (words: string): HTMLElement =>
   h('button', { type: 'submit', value: 'cancel', autofocus: true }, words);
 
 export function explain({ name, sentences, remedies }: Explanation): void {
-  const told = sentences.map(({ text, index, atMs }) =>
-    h(
-      'li',
-      {},
-      text,
-      ' ',
-      h('span', { class: 'quiet' }, index === null ? 'seen now' : placeInLog(index, atMs)),
-    ),
-  );
+  const told = sentences.map(({ text, index, atMs }) => {
+    const place = index === null ? 'seen now' : placeInLog(index, atMs);
+    return h('li', {}, text, ' ', h('span', { class: 'quiet' }, place));
+  });
   const advice = remedies.map((text) => h('li', {}, text));
-  open(
-    `Why ${name}`,
-    [
-      h('ul', {}, ...told),
-      ...(advice.length === 0 ? [] : [h('h3', {}, 'What to do'), h('ul', {}, ...advice)]),
-    ],
-    [closing('Close')],
-  );
+  const body = [h('ul', {}, ...told)];
+  if (advice.length > 0) body.push(h('h3', {}, 'What to do'), h('ul', {}, ...advice));
+  open(`Why ${name}`, body, [closing('Close')]);
 }
 
 export type Question = {
   readonly title: string;
   /** What will happen. */
   readonly consequence: string;
-  /** The word on the button that does it. */
+  /** The label of the button that confirms. */
   readonly verb: string;
-  /** Another thing to choose, such as where to. */
+  /** An extra input, such as the target of a move. */
   readonly choice?: HTMLElement;
   readonly run: (reason: string) => Promise<void>;
 };
@@ -63,23 +52,10 @@ export function confirmOrder({ title, consequence, verb, choice, run }: Question
       () => dialog().close(),
       (error: unknown) => {
         doIt.toggleAttribute('disabled', false);
-        show(byId('dialog-error'), wordsOf(error));
+        show(byId('dialog-error'), messageOf(error));
       },
     );
   });
-  open(
-    title,
-    [
-      h('p', {}, consequence),
-      ...(choice === undefined ? [] : [choice]),
-      h('label', { for: 'reason' }, 'Reason, for the history (may be empty)'),
-      reason,
-    ],
-    [closing('Cancel'), doIt],
-  );
-}
-
-export function wordsOf(error: unknown): string {
-  if (error instanceof Refusal) return `${error.code}: ${error.message}. ${error.remedy}`;
-  return error instanceof Error ? error.message : String(error);
+  const label = h('label', { for: 'reason' }, 'Reason, for the history (may be empty)');
+  open(title, [h('p', {}, consequence), choice ?? '', label, reason], [closing('Cancel'), doIt]);
 }

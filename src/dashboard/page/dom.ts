@@ -1,12 +1,11 @@
 /**
- * Elements from words, and the one way in which the page changes: a region is described anew and
- * compared with what stands there, and only what differs is touched. So the focus stays where it is,
- * and a screen reader's place in a table is not lost, though the page changes every second.
+ * Builds elements and updates the page. `show` compares a region with its new content and changes only what
+ * differs. So the focus and a screen reader's position survive the update every second.
  */
 export type Child = Node | string;
 type Attributes = Readonly<Record<string, string | boolean>>;
 
-/** Text is text: no markup in a name is ever read. `true` sets an attribute, `false` leaves it out. */
+/** Makes an element. Strings become text, never markup. `true` sets an attribute, and `false` omits it. */
 export function h(tag: string, attributes: Attributes, ...children: readonly Child[]): HTMLElement {
   const element = document.createElement(tag);
   for (const [name, value] of Object.entries(attributes)) {
@@ -14,6 +13,25 @@ export function h(tag: string, attributes: Attributes, ...children: readonly Chi
   }
   element.append(...children);
   return element;
+}
+
+export function table(head: readonly string[], rows: readonly Child[], caption = ''): HTMLElement {
+  const titles = h('thead', {}, h('tr', {}, ...head.map((one) => h('th', { scope: 'col' }, one))));
+  const captions = caption === '' ? [] : [h('caption', {}, caption)];
+  return h('table', {}, ...captions, titles, h('tbody', {}, ...rows));
+}
+
+/** A box that the keyboard can scroll. */
+export function scrollable(label: string, content: Child): HTMLElement {
+  return h('div', { class: 'scroll', tabindex: '0', role: 'group', 'aria-label': label }, content);
+}
+
+/** Makes the buttons of one row. Each has the row's name as hidden text, for screen readers. */
+export function buttonsFor(kind: 'node' | 'group', name: string) {
+  return (action: string, label: string): HTMLElement => {
+    const attributes = { type: 'button', 'data-action': action, [`data-${kind}`]: name };
+    return h('button', attributes, label, h('span', { class: 'visually-hidden' }, ` ${name}`));
+  };
 }
 
 export function byId(id: string): HTMLElement {
@@ -39,7 +57,7 @@ function matchChildren(region: Node, wanted: Node): void {
   while (region.childNodes.length > all.length) region.lastChild?.remove();
 }
 
-/** false: it is another kind of node, and is replaced. */
+/** Updates `here` in place. Returns false if it is another kind of node and must be replaced. */
 function matchNode(here: Node, next: Node): boolean {
   if (here.nodeName !== next.nodeName) return false;
   if (here instanceof Text) {

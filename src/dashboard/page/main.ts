@@ -1,13 +1,11 @@
 /**
- * The page: asks for everything once, then follows the events and asks again for what they touch. What
- * changes without an event (silence, leases, round trips) is asked for every second while somebody
- * looks.
+ * The page's entry point. It loads status and history, and loads them again after each event. Silence, leases and
+ * round trips change without events, so a visible page also asks every second.
  */
-
 import type { Answer, ClusterStatus, LatencyStatus, Timeline } from '../../api/operator.ts';
 import type { HistoryEntry } from '../../cluster/state.ts';
+import { messageOf } from '../../lib/error.ts';
 import { askHistory, askLatencies, askStatus, askTimelines, follow } from './daemon.ts';
-import { wordsOf } from './dialog.ts';
 import { byId, h, show } from './dom.ts';
 import { act } from './orders.ts';
 import { followTheme } from './theme.ts';
@@ -17,7 +15,7 @@ import { announcement, historyView } from './view-history.ts';
 import { nodesView } from './view-nodes.ts';
 
 const EVERY_MS = 1_000;
-/** Events come in bursts; one look at the status serves all of a burst. */
+/** Events come in bursts. One request serves a whole burst. */
 const SETTLE_MS = 80;
 
 let status: Answer<ClusterStatus> | null = null;
@@ -67,8 +65,7 @@ function alarm(): string {
   if (trouble !== '') return trouble;
   if (status === null) return '';
   const { stale, answeredBy, data } = status;
-  if (stale)
-    return `Stale: ${answeredBy} cannot reach a majority. What stands here is the last it knew.`;
+  if (stale) return `Stale: ${answeredBy} cannot reach a majority. This page may be out of date.`;
   if (data.why !== '') return `Nothing is served: ${data.why}`;
   const { node, logProblem } = data;
   if (logProblem == null) return '';
@@ -80,7 +77,7 @@ async function refresh(): Promise<void> {
     status = await askStatus();
     trouble = '';
   } catch (error) {
-    trouble = wordsOf(error);
+    trouble = messageOf(error);
   }
   draw();
 }
@@ -91,7 +88,7 @@ async function refreshPast(): Promise<void> {
     draw();
     drawFailover();
   } catch (error) {
-    trouble = wordsOf(error);
+    trouble = messageOf(error);
     draw();
   }
 }
@@ -100,7 +97,7 @@ async function refreshLatencies(): Promise<void> {
   try {
     ({ data: latencies } = await askLatencies());
   } catch {
-    // The status says already that the daemon does not answer; old figures are worse than none.
+    // The status already reports the failure. Old figures would mislead.
     latencies = [];
   }
 }
@@ -128,7 +125,7 @@ function start(): void {
     const button = target instanceof Element ? target.closest<HTMLElement>('[data-action]') : null;
     if (button === null || status === null) return;
     act(status.data, button.dataset).catch((error: unknown) => {
-      trouble = wordsOf(error);
+      trouble = messageOf(error);
       draw();
     });
   });

@@ -1,4 +1,4 @@
-/** The buttons of the tables: what is asked before each order, and which request it becomes. */
+/** The actions of the buttons: the question before each order, and the request that it sends. */
 import type { ClusterStatus } from '../../api/operator.ts';
 import { askWhy, order } from './daemon.ts';
 import { confirmOrder, explain } from './dialog.ts';

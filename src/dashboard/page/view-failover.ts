@@ -4,11 +4,11 @@ import type { Timeline } from '../../api/operator.ts';
 import { durationText } from '../../lib/duration.ts';
 import { timelineChart, titleOf } from '../../observability/chart/timeline-chart.ts';
 import { timelineSvg } from '../../observability/chart/timeline-svg.ts';
-import { type Child, h } from './dom.ts';
+import { type Child, h, table } from './dom.ts';
 
-/** The newest first: it is the one that somebody looks for. */
+/** The newest failover comes first. */
 export function failoverOptions(timelines: readonly Timeline[]): readonly Child[] {
-  if (timelines.length === 0) return [h('option', { value: '' }, 'none is remembered')];
+  if (timelines.length === 0) return [h('option', { value: '' }, 'none in the history')];
   return timelines
     .toReversed()
     .map((one) => h('option', { value: String(one.epoch) }, titleOf(one)));
@@ -26,29 +26,10 @@ export function failoverView(timeline: Timeline | undefined): readonly Child[] {
 function figures(timeline: Timeline): HTMLElement {
   const { bars, description } = timelineChart(timeline);
   const head = ['Phase', 'Node', 'Began after', 'Took'];
-  return h(
-    'details',
-    {},
-    h('summary', {}, 'The figures'),
-    h('p', {}, description),
-    h(
-      'table',
-      {},
-      h('thead', {}, h('tr', {}, ...head.map((text) => h('th', { scope: 'col' }, text)))),
-      h(
-        'tbody',
-        {},
-        ...bars.map(({ phase, node, offsetMs, durationMs }) =>
-          h(
-            'tr',
-            {},
-            h('th', { scope: 'row' }, phase),
-            h('td', {}, node),
-            h('td', {}, durationText(offsetMs)),
-            h('td', {}, durationText(durationMs)),
-          ),
-        ),
-      ),
-    ),
-  );
+  const rows = bars.map(({ phase, node, offsetMs, durationMs }) => {
+    const cells = [node, durationText(offsetMs), durationText(durationMs)];
+    return h('tr', {}, h('th', { scope: 'row' }, phase), ...cells.map((one) => h('td', {}, one)));
+  });
+  const summary = h('summary', {}, 'The figures');
+  return h('details', {}, summary, h('p', {}, description), table(head, rows));
 }

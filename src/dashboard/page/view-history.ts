@@ -1,7 +1,6 @@
-/** What happened, in the words in which the command line tells it; the newest first. */
+/** The history, newest entry first, in the same words as on the command line. */
 import type { HistoryEntry } from '../../cluster/state.ts';
-import { entryText } from '../../observability/story/entry.ts';
-import { placeInLog } from '../../observability/story/local-time.ts';
+import { entryText, placeInLog } from '../../observability/story/entry.ts';
 import { type Child, h } from './dom.ts';
 
 export function historyView(history: readonly HistoryEntry[]): readonly Child[] {
@@ -20,7 +19,7 @@ export function historyView(history: readonly HistoryEntry[]): readonly Child[] 
   return [h('ol', { class: 'history', tabindex: '0', 'aria-label': 'History' }, ...items)];
 }
 
-/** One sentence for whoever listens: only what somebody would turn their head for. */
+/** The sentence that a screen reader announces. Returns null for a minor event. */
 export function announcement(entry: HistoryEntry): string | null {
   const loud: readonly HistoryEntry['event'][] = ['assigned', 'serving', 'takeover-failed', 'mode'];
   if (!loud.includes(entry.event)) return null;

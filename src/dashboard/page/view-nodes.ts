@@ -1,8 +1,7 @@
-/** Nodes with the state of every interconnect and its latency, and what can be done with a node. */
-
+/** The table of nodes, with the state and the latency of each interconnect. */
 import type { ClusterStatus, LatencyStatus, LinkStatus, MemberStatus } from '../../api/operator.ts';
 import { durationText } from '../../lib/duration.ts';
-import { type Child, h } from './dom.ts';
+import { buttonsFor, type Child, h, scrollable, table } from './dom.ts';
 
 const STYLES = { alive: 'good', suspect: 'warn', dead: 'bad' } as const;
 
@@ -15,19 +14,9 @@ export function nodesView(
     ...new Set(members.flatMap(({ addresses }) => Object.keys(addresses))),
   ].toSorted();
   const head = ['Node', 'State', 'Role', 'Mode', ...interconnects, 'Orders'];
-  return [
-    h(
-      'div',
-      { class: 'scroll', tabindex: '0', role: 'group', 'aria-label': 'Nodes' },
-      h(
-        'table',
-        {},
-        h('caption', {}, `As ${status.node} sees them; round trips are measured now.`),
-        h('thead', {}, h('tr', {}, ...head.map((text) => h('th', { scope: 'col' }, text)))),
-        h('tbody', {}, ...members.map((member) => row(member, interconnects, latencies))),
-      ),
-    ),
-  ];
+  const rows = members.map((member) => row(member, interconnects, latencies));
+  const caption = `As ${status.node} sees them. Round trips are measured every second.`;
+  return [scrollable('Nodes', table(head, rows, caption))];
 }
 
 function row(
@@ -36,6 +25,8 @@ function row(
   latencies: readonly LatencyStatus[],
 ): HTMLElement {
   const { node, self, state, mode, waits } = member;
+  const button = buttonsFor('node', node);
+  const toggle = mode === 'online' ? button('standby', 'Standby') : button('online', 'Online');
   return h(
     'tr',
     { 'data-node': node },
@@ -49,44 +40,21 @@ function row(
       const latency = latencies.find((one) => one.node === node && one.interconnect === over);
       return linkCell(link, latency);
     }),
-    h('td', {}, ...orders(member)),
+    h('td', {}, button('why-node', 'Why'), toggle),
   );
 }
 
 function roleText({ leader, role, raft }: MemberStatus): string {
   const is = leader ? 'leader' : raft;
-  return role === raft ? is : `${is}, becomes ${role === 'leaving' ? 'none: it leaves' : role}`;
+  return role === raft ? is : `${is}, ${role === 'leaving' ? 'leaving' : `becomes ${role}`}`;
 }
 
 function linkCell(link: LinkStatus | undefined, latency: LatencyStatus | undefined): HTMLElement {
   if (link === undefined) return h('td', { class: 'quiet' }, 'unknown');
   const trip = latency?.roundTripMs ?? null;
   const { silentMs } = link;
-  const detail =
-    link.state === 'alive' && trip !== null
-      ? `${trip.toFixed(1)} ms`
-      : silentMs === null
-        ? 'never heard'
-        : `silent ${durationText(silentMs)}`;
-  return h(
-    'td',
-    {},
-    h('span', { class: STYLES[link.state] }, link.state),
-    ' ',
-    h('span', { class: 'quiet' }, detail),
-  );
-}
-
-function orders({ node, mode }: MemberStatus): readonly HTMLElement[] {
-  const button = (action: string, words: string): HTMLElement =>
-    h('button', { type: 'button', 'data-action': action, 'data-node': node }, words, hidden(node));
-  return [
-    button('why-node', 'Why'),
-    mode === 'online' ? button('standby', 'Standby') : button('online', 'Online'),
-  ];
-}
-
-/** A button says which node it is for also to those who do not see its row. */
-export function hidden(words: string): HTMLElement {
-  return h('span', { class: 'visually-hidden' }, ` ${words}`);
+  const silence = silentMs === null ? 'never heard' : `silent ${durationText(silentMs)}`;
+  const detail = link.state === 'alive' && trip !== null ? `${trip.toFixed(1)} ms` : silence;
+  const state = h('span', { class: STYLES[link.state] }, link.state);
+  return h('td', {}, state, ' ', h('span', { class: 'quiet' }, detail));
 }

@@ -1,12 +1,11 @@
 /**
- * What a chart of a failover shows, before anybody draws it: one bar for each phase that was measured,
- * one axis for all. The terminal, the SVG file and the dashboard draw this and nothing else.
+ * The layout of a failover's chart: one bar for each measured phase, on one axis. The terminal, the SVG file and
+ * the dashboard all draw this layout.
  *
- * The clocks of two nodes are never subtracted. What one node measured in one life lies on its own
- * clock, so that phases that ran side by side are seen side by side; where the story goes on at
- * another node, its first phase begins where the one before it ended, since it was caused by it.
+ * The clocks of two nodes are never subtracted. Phases of one node and incarnation keep their distances, so
+ * parallel phases overlap. The first phase on another node begins where the previous phases ended, because they
+ * caused it.
  */
-
 import type { Timeline } from '../../api/operator.ts';
 import { durationText } from '../../lib/duration.ts';
 import { PHASES, type PhaseStamp } from '../../lib/phases.ts';
@@ -35,7 +34,7 @@ export function layoutPhases(stamps: readonly PhaseStamp[]): readonly Bar[] {
   return bars.toSorted((one, other) => one.offsetMs - other.offsetMs);
 }
 
-/** Neighbours that were measured by one node in one life. */
+/** Splits the stamps into runs that come from one node and one incarnation. */
 function runsOfOneClock(stamps: readonly PhaseStamp[]): readonly (readonly PhaseStamp[])[] {
   const runs: PhaseStamp[][] = [];
   for (const stamp of stamps) {
@@ -54,7 +53,7 @@ export type Tick = { readonly atMs: number; readonly label: string };
 
 export type TimelineChart = {
   readonly title: string;
-  /** The whole chart in a sentence, for those who do not see it. */
+  /** The chart as a sentence, for screen readers. */
   readonly description: string;
   readonly bars: readonly Bar[];
   /** Where the axis ends; above 0. */

@@ -1,11 +1,9 @@
 /**
- * The chart of a failover as SVG. Colours are classes, so that a page can have them dark or light; a
- * file of its own brings a style with it, and follows the reader's preference too. What a colour says
- * is also said in words: nobody needs to tell red from green.
+ * Draws the chart of a failover as SVG. Colours are CSS classes, so a page can be dark or light. Each bar also has
+ * a label, so no information depends on colour.
  *
  * Reference: SVG 2; WAI-ARIA Graphics Module (role `img` with title and description).
  */
-
 import type { Timeline } from '../../api/operator.ts';
 import { durationText } from '../../lib/duration.ts';
 import { type Bar, type TimelineChart, timelineChart } from './timeline-chart.ts';
@@ -19,7 +17,7 @@ const FIGURE_AT = 752;
 const TOP = 58;
 const ROW = 26;
 const BAR = 16;
-/** What took no time to speak of is still to be seen. */
+/** Keeps a very short phase visible. */
 const LEAST_WIDTH = 2;
 
 const STYLE = `<style>
@@ -32,7 +30,7 @@ const STYLE = `<style>
 .chart .lost { fill: var(--lost) } .chart .taken { fill: var(--taken) } .chart .up { fill: var(--up) }
 </style>`;
 
-/** `standalone`: for a file; else for a page that has the styles. */
+/** `standalone` adds a style sheet and a background, which a file needs and the dashboard has already. */
 export function timelineSvg(timeline: Timeline, { standalone }: { standalone: boolean }): string {
   const chart = timelineChart(timeline);
   const bottom = TOP + Math.max(1, chart.bars.length) * ROW;
@@ -78,7 +76,7 @@ function barSvg({ phase, node, offsetMs, durationMs }: Bar, row: number, endMs: 
   );
 }
 
-/** Until it is known, until it is ours, until it is back. */
+/** The colour of each phase: the owner is lost, the disk is taken, the service comes up. */
 const KINDS: Readonly<Record<Bar['phase'], 'lost' | 'taken' | 'up'>> = {
   detect: 'lost',
   elect: 'lost',

@@ -1,16 +1,14 @@
-/**
- * One entry of the replicated history in words. The command line, the notifications and the dashboard
- * tell it in the same ones.
- */
+/** One entry of the replicated history as text, for the command line, the notifications and the dashboard. */
+
 import type { HistoryEntry } from '../../cluster/state.ts';
 import { durationText } from '../../lib/duration.ts';
+import type { Millis } from '../../lib/ids.ts';
 
-/** One entry of the replicated history as a sentence without a subject's clock: it has none. */
 export function entryText(entry: HistoryEntry): string {
   const { event, node, from, reason, detail } = entry;
   const who = node ?? 'nobody';
   const aim = node === null ? '' : ` to ${node}`;
-  const more = detail === '' ? '' : ` (${detail})`;
+  const more = inParentheses(detail);
   switch (event) {
     case 'created':
       return `the cluster was created${more}`;
@@ -25,7 +23,7 @@ export function entryText(entry: HistoryEntry): string {
     case 'role':
       return `role of ${who}${more}`;
     case 'recovered':
-      return `the cluster was recovered by an operator, the majority being lost${more}`;
+      return `an operator recovered the cluster after it lost its majority${more}`;
     case 'defined':
       return `defined${more}`;
     case 'deleted':
@@ -39,7 +37,7 @@ export function entryText(entry: HistoryEntry): string {
     case 'fenced':
       return `fenced by ${who}${more}`;
     case 'serving':
-      return `served by ${who}${phasesText(entry)}${more}`;
+      return `served by ${who}${entry.stamps.length === 0 ? '' : ', '}${phasesText(entry.stamps)}${more}`;
     case 'takeover-failed':
       return `takeover by ${who} failed${more}`;
     case 'mode':
@@ -69,7 +67,20 @@ function evidenceText({ evidence }: HistoryEntry): string {
   return `; ${evidence.kind}, seen by ${evidence.observer}${silent}${detail}`;
 }
 
-function phasesText({ stamps }: HistoryEntry): string {
-  if (stamps.length === 0) return '';
-  return `, ${stamps.map((one) => `${one.phase} ${durationText(one.durationMs)}`).join(', ')}`;
+export function phasesText(stamps: HistoryEntry['stamps']): string {
+  return stamps.map(({ phase, durationMs }) => `${phase} ${durationText(durationMs)}`).join(', ');
+}
+
+export const inParentheses = (text: string): string => (text === '' ? '' : ` (${text})`);
+
+/** `Dec 18 17:05:09`, in the reader's time zone, as syslog writes it. */
+export function localTime(atMs: Millis): string {
+  // ECMA-262 fixes the form: `Fri Dec 08 2026 17:05:09 GMT…`.
+  const [, month, day = '', , clock] = new Date(atMs).toString().split(' ');
+  return `${month} ${day.replace(/^0/, ' ')} ${clock}`;
+}
+
+/** `#1036 Dec 18 17:05:09`: an index that `holdfast history` shows as well, and when it was committed. */
+export function placeInLog(index: number, atMs: Millis | undefined): string {
+  return atMs === undefined ? `#${index}` : `#${index} ${localTime(atMs)}`;
 }

@@ -1,21 +1,24 @@
 /** Each check once on what is sound, and once for each thing that it must find. */
 import { describe, expect, it } from 'vitest';
-import { checkAddresses } from '../../../src/cli/doctor/check-addresses.ts';
-import { type ClockFacts, checkClocks } from '../../../src/cli/doctor/check-clocks.ts';
-import { checkData, type DataFacts } from '../../../src/cli/doctor/check-data.ts';
-import {
-  checkInterconnects,
-  type InterconnectFacts,
-} from '../../../src/cli/doctor/check-interconnects.ts';
-import { checkJournals } from '../../../src/cli/doctor/check-journals.ts';
-import { checkMetrics } from '../../../src/cli/doctor/check-metrics.ts';
-import { checkPorts } from '../../../src/cli/doctor/check-ports.ts';
-import { checkQuorum } from '../../../src/cli/doctor/check-quorum.ts';
-import { checkReservations, type DiskFacts } from '../../../src/cli/doctor/check-reservations.ts';
-import { checkScheduling } from '../../../src/cli/doctor/check-scheduling.ts';
-import { checkVersions, type VersionFacts } from '../../../src/cli/doctor/check-versions.ts';
-import { checkWatchdog } from '../../../src/cli/doctor/check-watchdog.ts';
+import { checkData, type DataFacts } from '../../../src/cli/doctor/data-directory.ts';
+import { checkJournals, checkReservations, type DiskFacts } from '../../../src/cli/doctor/disks.ts';
+import { checkQuorum } from '../../../src/cli/doctor/doctor.ts';
 import type { Findings } from '../../../src/cli/doctor/finding.ts';
+import {
+  type ClockFacts,
+  checkClocks,
+  checkScheduling,
+  checkVersions,
+  checkWatchdog,
+  type VersionFacts,
+} from '../../../src/cli/doctor/machine.ts';
+import {
+  checkAddresses,
+  checkInterconnects,
+  checkMetrics,
+  checkPorts,
+  type InterconnectFacts,
+} from '../../../src/cli/doctor/network.ts';
 import { clusterTag, packKey } from '../../../src/fencing/protocol/key.ts';
 
 /** `level: words` of what is not good. */
@@ -40,7 +43,7 @@ describe('clocks', () => {
     [{ source: null }, /^unknown: the source/],
     [{ synchronized: false }, /^warning: the wall clock is not synchronized/],
     [{ maxErrorMs: 16_000 }, /^warning: the wall clock is not synchronized/],
-    [{ synchronized: null }, /^unknown: whether the wall clock/],
+    [{ synchronized: null }, /^unknown: cannot tell if the wall clock/],
   ])('%j', (change, expected) => found(checkClocks({ ...sound, ...change }), expected));
 });
 
@@ -82,7 +85,7 @@ describe('interconnects', () => {
   });
 
   it.each<readonly [string, readonly InterconnectFacts[], RegExp]>([
-    ['only one', [a], /^failure: there is one interconnect only/],
+    ['only one', [a], /^failure: there is only one interconnect/],
     [
       'one device',
       [a, { ...b, device: 'eth0' }],
@@ -130,7 +133,7 @@ describe('the watchdog', () => {
     [{ devices: [] }, /^warning: the machine has no watchdog/],
     [{ devices: ['Software Watchdog'] }, /^warning: the only watchdog is in the kernel/],
     [{ devices: [], unguarded: ['web'] }, /^failure: .* web has no disk/],
-    [{ serviceMs: null }, /^warning: nothing starts a daemon that hangs/],
+    [{ serviceMs: null }, /^warning: nothing restarts a daemon that hangs/],
   ])('%j', (change, expected) => found(checkWatchdog({ ...sound, ...change }), expected));
 });
 
@@ -160,11 +163,11 @@ describe('reservations', () => {
   });
 
   it.each<readonly [string, Partial<DiskFacts>, RegExp]>([
-    ['unreachable', { error: 'DISK_NOT_FOUND' }, /^failure: ledger\/data is not reached/],
-    ['nobody, owned', held(null), /^failure: .* reserved by nobody, though it is owned/],
-    ['nobody, unowned', { ...held(null), owner: null }, /^warning: .* reserved by nobody: any/],
-    ['a stranger', held(0xa1n), /^failure: .* reserved by a stranger, 0x00000000000000a1/],
-    ['another cluster', held(key(2, 6, 'other')), /^failure: .* reserved by a stranger/],
+    ['unreachable', { error: 'DISK_NOT_FOUND' }, /^failure: ledger\/data cannot be reached/],
+    ['nobody, owned', held(null), /^failure: .* is not reserved, .* although it has an owner/],
+    ['nobody, unowned', { ...held(null), owner: null }, /^warning: .* is not reserved, so any/],
+    ['a stranger', held(0xa1n), /^failure: .* reserved with a foreign key, 0x00000000000000a1/],
+    ['another cluster', held(key(2, 6, 'other')), /^failure: .* reserved with a foreign key/],
     ['an older epoch', held(key(1, 5)), /^failure: .* member 1 in epoch 5, but member 2/],
     ['missing on a path', held(key(2, 6), []), /^warning: .* not registered on \/dev\/sda/],
     ['volatile', { persistent: false }, /^failure: .* do not outlive a power loss/],
@@ -250,7 +253,7 @@ describe('the data directory', () => {
     [{ volatile: true }, /^failure: .* is in memory/],
     [{ freeBytes: 9 << 20 }, /^warning: .* 9 MiB left/],
     [{ logBytes: 2 ** 31 }, /^warning: the log has 2048 MiB/],
-    [{ mode: 0o755 }, /^failure: .* open to everybody/],
+    [{ mode: 0o755 }, /^failure: .* open to all users/],
     [{ error: 'EACCES' }, /^unknown: .* EACCES/],
   ])('%j', (change, expected) => found(checkData({ ...sound, ...change }), expected));
 });

@@ -1,24 +1,21 @@
 /** What is read of the machine, on texts as the tools print them, and on this machine itself. */
+
 import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer as createHttpServer } from 'node:http';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { parseExtJournal, parseXfsLog } from '../../../src/cli/doctor/measure-disks.ts';
-import {
-  classOf,
-  clockFacts,
-  dataFacts,
-  schedulingFacts,
-} from '../../../src/cli/doctor/measure-machine.ts';
+import { dataFacts } from '../../../src/cli/doctor/data-directory.ts';
+import { parseExtJournal, parseXfsLog } from '../../../src/cli/doctor/disks.ts';
+import { classOf, clockFacts, schedulingFacts } from '../../../src/cli/doctor/machine.ts';
 import {
   interconnectFacts,
   metricsFacts,
   parseLldp,
   portFacts,
   subnetOf,
-} from '../../../src/cli/doctor/measure-network.ts';
+} from '../../../src/cli/doctor/network.ts';
 
 it('the class of a process whose name has blanks and parentheses', () => {
   const rest = `S ${'0 '.repeat(36)}1 2 0`;
@@ -65,10 +62,10 @@ it.each([
 it('a synced write is measured, and nothing is left of it', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'holdfast-doctor-'));
   onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
-  const facts = await dataFacts(directory, null);
+  const facts = await dataFacts(directory, 5);
   expect(facts).toMatchObject({ error: null, mode: 0o700, logBytes: 0 });
   expect(facts.syncMs).toBeGreaterThan(0);
-  expect((await dataFacts(join(directory, 'missing'), null)).error).toContain('ENOENT');
+  expect((await dataFacts(join(directory, 'missing'), 5)).error).toContain('ENOENT');
 });
 
 it('a port that listens accepts, and one that does not refuses', async () => {

@@ -7,9 +7,9 @@ import { normalised, stepsIn, withSteps } from './support/transcript.ts';
 const README = readFileSync(fileURLToPath(new URL('../../../README.md', import.meta.url)), 'utf8');
 
 const TOLD = [
-  '#14  Epoch 3 was given to node1 by failover: node3, which led, had heard nothing from node2: 2.1 s on',
-  '     lan-a, 2.1 s on lan-b.',
-  '#17  node1 answered clients again; what was measured: detect 2.1 s, fence 14 ms.',
+  '#14  Epoch 3 was given to node1 by failover. The leader, node3, had heard nothing from node2.',
+  '     Silence: 2.1 s on lan-a, 2.1 s on lan-b.',
+  '#17  node1 began to answer clients. Phases: detect 2.1 s, fence 14 ms.',
 ];
 
 test('README has the steps that the issue of every newcomer is: build, move, kill, why, join', () => {
@@ -25,7 +25,7 @@ test('other times, places in the log and leaders are the same story', () => {
     line
       .replaceAll('2.1 s', '980 ms')
       .replace('#14', '#212')
-      .replace('node3, which', 'node1, which'),
+      .replace('leader, node3', 'leader, node1'),
   );
   expect(normalised(other)).toBe(normalised(TOLD));
 });

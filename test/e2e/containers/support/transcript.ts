@@ -40,7 +40,7 @@ const SAME: readonly (readonly [RegExp, string])[] = [
   [/,? elect TIME\b/g, ''],
   [/\bleader node\d/g, 'leader'],
   [/\b(seen by node\d) \((leader|follower)/g, '$1 (role'],
-  [/\bnode\d, which led,/g, 'the leader,'],
+  [/\bThe leader, node\d,/g, 'The leader'],
   [/\b(seen by|and) node\d led\b/g, '$1 led'],
   // Only who leads says how far the others are behind.
   [/ LAG\b/g, ''],

@@ -1,0 +1,168 @@
+/** Checks the clocks, the scheduling, the watchdog and the versions of this machine. */
+import { constants } from 'node:fs';
+import { access, readdir, readFile } from 'node:fs/promises';
+import { release } from 'node:os';
+import { join } from 'node:path';
+import type { Profile } from '../../config/types.ts';
+import { wallClock } from '../../system/host/wall-clock.ts';
+import { commandEnvironment } from '../../system/process/run.ts';
+import { type Finding, type Findings, findingsOf } from './finding.ts';
+
+export type ClockFacts = Awaited<ReturnType<typeof clockFacts>>;
+export type VersionFacts = Awaited<ReturnType<typeof versionFacts>>;
+type SchedulingFacts = Awaited<ReturnType<typeof schedulingFacts>>;
+type WatchdogFacts = Awaited<ReturnType<typeof watchdogFacts>>;
+
+/** Reads a file of /proc or /sys. Returns null if it cannot be read. */
+export async function kernelText(path: string): Promise<string | null> {
+  return (await readFile(path, 'utf8').catch(() => null))?.trim() ?? null;
+}
+
+export async function clockFacts() {
+  const directory = '/sys/devices/system/clocksource/clocksource0';
+  const source = await kernelText(join(directory, 'current_clocksource'));
+  try {
+    return { source, ...wallClock() };
+  } catch {
+    // adjtimex(2) needs native calls. Without them, the finding is "unknown".
+    return { source, synchronized: null, maxErrorMs: 0 };
+  }
+}
+
+/** Each read of these sources asks a device, and some of them jump. */
+const SLOW_SOURCES: readonly string[] = ['hpet', 'acpi_pm', 'jiffies', 'pit'];
+const MOST_ERROR_MS = 1_000;
+
+/** Leases run on the monotonic clock. The wall clock only dates invitations and logs. */
+export function checkClocks(facts: ClockFacts): Findings {
+  return [checkMonotonicClock(facts), checkWallClock(facts)];
+}
+
+function checkMonotonicClock({ source }: ClockFacts): Finding {
+  const { good, unknown, warning } = findingsOf('clocks');
+  if (source === null) return unknown('the source of the monotonic clock is unknown', 'see dmesg');
+  const text = `the monotonic clock comes from ${source}`;
+  if (!SLOW_SOURCES.includes(source)) return good(text);
+  const advice = 'see `dmesg | grep -i tsc`; boot with a stable TSC, or use the profile `safe`';
+  return warning(`${text}, which is slow to read and often a sign of an unstable TSC`, advice);
+}
+
+function checkWallClock({ synchronized, maxErrorMs }: ClockFacts): Finding {
+  const { good, unknown, warning } = findingsOf('clocks');
+  const ntp = 'start chrony or systemd-timesyncd on every node';
+  if (synchronized === null) return unknown('cannot tell if the wall clock is synchronized', ntp);
+  if (synchronized && maxErrorMs <= MOST_ERROR_MS) {
+    return good(`the wall clock is synchronized, within ${Math.ceil(maxErrorMs)} ms`);
+  }
+  const harm = 'invitations may expire early or late, and the times in the logs are wrong';
+  return warning(`the wall clock is not synchronized: ${harm}`, ntp);
+}
+
+/** `pid` is that of the daemon, or null if no daemon answers. */
+export async function schedulingFacts(pid: number | null, profile: Profile | null) {
+  const text = pid === null ? null : await kernelText(`/proc/${pid}/stat`);
+  const runtime = await kernelText('/proc/sys/kernel/sched_rt_runtime_us');
+  const runtimeUs = runtime === null ? null : Number(runtime);
+  return { daemon: text === null ? null : classOf(text), runtimeUs, profile };
+}
+
+/** Fields 40 and 41 of proc_pid_stat(5). The second field may hold blanks and parentheses. */
+export function classOf(statText: string): { readonly policy: number; readonly priority: number } {
+  const fields = statText.slice(statText.lastIndexOf(')') + 2).split(' ');
+  return { priority: Number(fields[37]), policy: Number(fields[38]) };
+}
+
+const SCHED_FIFO = 1;
+const SCHED_RR = 2;
+
+/** Outside SCHED_RR, a busy machine can delay heartbeats for longer than the profile `fast` allows. */
+export function checkScheduling(facts: SchedulingFacts): Findings {
+  const { failure } = findingsOf('scheduling');
+  if (facts.runtimeUs !== 0) return [checkClass(facts)];
+  const text = 'the kernel gives real-time processes no time (sched_rt_runtime_us is 0)';
+  return [failure(text, 'sysctl kernel.sched_rt_runtime_us=950000'), checkClass(facts)];
+}
+
+function checkClass({ daemon, profile }: SchedulingFacts): Finding {
+  const { good, unknown, warning, failure } = findingsOf('scheduling');
+  if (daemon === null) return unknown('no daemon answers', 'start the daemon');
+  const { policy, priority } = daemon;
+  if (policy === SCHED_RR) return good(`the daemon runs in SCHED_RR, priority ${priority}`);
+  if (policy === SCHED_FIFO) {
+    const text = 'the daemon runs in SCHED_FIFO, in which several Node processes block each other';
+    return failure(text, 'remove the setting from the unit; the daemon chooses SCHED_RR itself');
+  }
+  const text = 'the daemon does not run in SCHED_RR: a busy machine delays its heartbeats';
+  const advice =
+    'give the service CAP_SYS_NICE or LimitRTPRIO=1, or use the profile `safe`. ' +
+    'After a freeze of the machine, the guardian also lowers the class for a while: see the log';
+  return profile === 'safe' ? warning(text, advice) : failure(text, advice);
+}
+
+/** `unguarded` names the groups without a disk. */
+export async function watchdogFacts(pid: number | null, unguarded: readonly string[]) {
+  const devices: string[] = [];
+  for (const name of await readdir('/sys/class/watchdog').catch(() => [])) {
+    devices.push((await kernelText(`/sys/class/watchdog/${name}/identity`)) ?? name);
+  }
+  const environment = pid === null ? null : await kernelText(`/proc/${pid}/environ`);
+  const usec = /(?:^|\0)WATCHDOG_USEC=(\d+)/.exec(environment ?? '')?.[1];
+  return { devices, serviceMs: usec === undefined ? null : Number(usec) / 1_000, unguarded };
+}
+
+/** The watchdog is the last resort, after the lease, the guardian and the packet filter. */
+export function checkWatchdog({ devices, serviceMs, unguarded }: WatchdogFacts): Findings {
+  const { good, warning, failure } = findingsOf('watchdog');
+  const service =
+    serviceMs === null
+      ? warning('nothing restarts a daemon that hangs', 'run it as a service with WatchdogSec=')
+      : good(`systemd ends a daemon that is silent for ${serviceMs} ms`);
+  const hard = devices.filter((identity) => !/software|softdog/i.test(identity));
+  if (hard.length > 0) return [good(`the machine has a watchdog: ${hard.join(', ')}`), service];
+  const soft = 'the only watchdog is in the kernel itself (softdog): it hangs when the kernel does';
+  const text = devices.length > 0 ? soft : 'the machine has no watchdog';
+  const advice = 'enable a hardware watchdog (iTCO, IPMI, i6300esb) and `RuntimeWatchdogSec=`';
+  if (unguarded.length === 0) return [warning(text, advice), service];
+  const more = `${unguarded.join(', ')} has no disk, so only the lease keeps two owners apart`;
+  return [failure(`${text}. ${more}`, advice), service];
+}
+
+/** The programs that a resource type calls, with their Debian packages. */
+const PROGRAMS = [
+  { program: 'nft', package: 'nftables', type: 'floating-ip' },
+  { program: 'mount', package: 'mount', type: 'filesystem' },
+  { program: 'umount', package: 'mount', type: 'filesystem' },
+];
+
+/** `command` and `daemon` are versions. `types` are the resource types that the cluster uses. */
+export async function versionFacts(command: string, daemon: string | null, types: string[]) {
+  const directories = (commandEnvironment()['PATH'] ?? '').split(':').filter((one) => one !== '');
+  const missing: { program: string; package: string }[] = [];
+  for (const needed of PROGRAMS.filter(({ type }) => types.includes(type))) {
+    const tries = directories.map((one) => access(join(one, needed.program), constants.X_OK));
+    await Promise.any(tries).catch(() => missing.push(needed));
+  }
+  return { command, daemon, node: process.version, kernel: release(), missing };
+}
+
+const LEAST_NODE = 24;
+
+export function checkVersions({ command, daemon, node, kernel, missing }: VersionFacts): Findings {
+  const { good, warning, failure } = findingsOf('versions');
+  const [major = 0, minor = 0] = kernel.split('.').map((part) => Number.parseInt(part, 10));
+  const restart = 'run `holdfast drain NODE`, restart the daemon, then run `holdfast online NODE`';
+  return [
+    daemon !== null && daemon !== command
+      ? warning(`the daemon has version ${daemon}, this command ${command}`, restart)
+      : good(`holdfast ${command}`),
+    Number.parseInt(node.replace(/^v/, ''), 10) < LEAST_NODE
+      ? failure(`Node ${node} is too old`, `install Node ${LEAST_NODE} or newer`)
+      : good(`Node ${node}`),
+    major < 5 || (major === 5 && minor < 14)
+      ? warning(`Linux ${kernel}: cgroup.kill is missing`, 'use Linux 5.14 or newer')
+      : good(`Linux ${kernel}`),
+    ...missing.map(({ program, package: name }) =>
+      failure(`the program ${program} is missing`, `apt-get install ${name}`),
+    ),
+  ];
+}
