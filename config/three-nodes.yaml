@@ -11,28 +11,26 @@
 # must not have the same name.
 cluster: example
 
-# node: node1               # which member this is, where --node is not given
+# node: node1     # Which member this is, if --node is not given.
+# invited: true   # Written by `holdfast join`. The members below then only say where to connect.
 
-# invited: true             # written by `holdfast join`, in the file of a node that came later: the members
-# below say where the cluster is, and nobody votes because of this file
+data-directory: /var/lib/holdfast # The log, vote and private key of this node. Never share or copy it.
+socket: /run/holdfast/holdfast.sock # The command line reaches the daemon here.
 
-data-directory: /var/lib/holdfast # log, term, vote and key of this node; never share or copy it
-socket: /run/holdfast/holdfast.sock # what `holdfast status` and the other commands talk to
-
-# fast: a LAN and real-time scheduling; an owner that died is replaced after a fifth of a second.
-# safe: slow or virtual machines, wide networks; about a second.
+# fast: for a LAN and real-time scheduling. A dead owner is detected after 0.14 s.
+# safe: for slow or virtual machines and wide networks. A dead owner is detected after 1 s.
 profile: fast
 
-# Each figure of the profile can be set. They depend on each other; `config check` reckons it out
-# and says which inequality does not hold, with the numbers.
+# You can override each figure of the profile. The figures depend on each other:
+# `holdfast config check` shows each inequality that does not hold.
 # times:
-#   heartbeat: 30ms         # H  how often nodes tell each other that they live
+#   heartbeat: 30ms         # H  time between two heartbeats
 #   detection: 140ms        # D  silence on every interconnect until a node is suspect (>= 3H + lateness)
 #   election-timeout: 140ms #    silence of the leader until an election (>= D)
 #   election-gap: 12ms      # G  keeps two nodes from campaigning together (>= 2(round-trip + sync))
 #   check-quorum: 180ms     #    a leader without a majority steps down (D .. L)
-#   lease: 260ms            # L  how long an owner serves without word from the leader
-#   lease-renew: 30ms       # R  how often it asks
+#   lease: 260ms            # L  how long an owner serves without a renewal by the leader
+#   lease-renew: 30ms       # R  how often the owner asks for a renewal
 #   teardown: 40ms          # W  budget for silencing addresses and application
 #   quorum-loss-grace: 2s   #    from "silent and frozen" to "killed and unmounted"
 #   defend-interval: 500ms  #    how often the owner reads the reservations of its disks
@@ -48,37 +46,37 @@ profile: fast
 #   file: /var/log/holdfast.log          # without it: stderr, one JSON object a line
 #   trace: /var/lib/holdfast/trace.ndjson  # every event, for replay; bounded
 
-# Last resort: the guardian feeds it as long as nothing is served that must not be, else the machine is
-# reset. `modprobe softdog nowayout=0` where the board has none. Nobody else (systemd, sbd) may hold it.
+# The last resort: the watchdog resets the machine if the guardian cannot stop a group in time.
+# Without a hardware watchdog, run `modprobe softdog nowayout=0`. No other program (systemd, sbd) may use the device.
 # watchdog: { device: /dev/watchdog, timeout: 10s }
 
-# Who may talk to the daemon, by groups of the machine. Without this, every user who may open the socket
-# (0660) may do everything. Root and the user of the daemon always may.
+# The Unix groups that may use the daemon. Root and the daemon's own user always may.
+# Without this key, every user who can open the socket (mode 0660) may do everything.
 # Members of admin-group are root on every node: they define groups, and a group runs any command as root.
 # operators:
 #   admin-group: holdfast                # may ask and order: give it only to users who may become root
 #   read-only-group: holdfast-read       # may ask; sees no values of `parameters`
 
-# Where Prometheus reads this node: it answers GET /metrics without a password, and nothing else. Without
-# this key no port is open. An address that differs: { per-node: { node1: "10.10.1.1:9413", … } }.
+# The port for Prometheus. It answers only GET /metrics, and needs no password. Without this key, no port
+# is open. The address may differ per node: { per-node: { node1: "10.10.1.1:9413", … } }.
 # config/monitoring has alerts, a dashboard for Grafana, and what to write into prometheus.yml.
 # metrics: 0.0.0.0:9413
 
-# Who is told of failovers, failed takeovers and lost majorities; the leader tells. Delivery is tried
-# again for an hour, and each notification has an id (Idempotency-Key), the same whoever sends it.
+# The leader reports failovers and failed takeovers to these receivers. Each node reports a lost majority.
+# Delivery is retried for an hour. A repeated notification keeps its id (Idempotency-Key).
 # notifications:
 #   - webhook: https://alerts.example.net/holdfast   # POST, one JSON object
 #     token-file: /etc/holdfast/alerts.token         # one line, mode 0600; sent as Bearer token
 #     least: warning                                 # info, warning (default), critical
-#   - command: [/usr/local/bin/page-somebody]        # gets the JSON object on standard input
+#   - command: [/usr/local/bin/page-on-call]          # gets the JSON object on standard input
 #     least: critical
 #   - syslog: true                                   # by logger(1), into syslog or the journal
 
-# At least two, on networks that do not fail together. Losing all but one costs nothing.
+# Use at least two networks that do not fail together. The cluster works as long as one is left.
 interconnects: [lan-a, lan-b]
 
-# An odd number. `holdfast identity --data-directory D` makes a node's key and prints its peer id.
-# A number is a node's place in the reservation keys (1 .. 65535): never give one to another node.
+# Use an odd number of members. `holdfast identity --data-directory D` makes a node's key and prints its peer id.
+# `number` (1 to 65535) identifies the node in reservation keys. Never reuse it for another node.
 members:
   - name: node1
     number: 1
@@ -97,24 +95,24 @@ members:
 # files of `holdfast apply`: an application reads them from its `environment-file`.
 groups:
   - name: ledger
-    preferred: [node1, node2] # most wanted first; of the others whoever carries fewest groups
+    preferred: [node1, node2] # First choice first. After these comes the node with the fewest groups.
 
-    # What is not said is as written here.
-    # restarts: { count: 2, within: 1min }   # an application that dies starts here again so often, then elsewhere
-    # failovers: { within: 10min }           # a failure is forgotten after so long; count: 3 stops the group meanwhile
+    # These are the defaults.
+    # restarts: { count: 2, within: 1min }   # restarts on the same node, before the group fails over
+    # failovers: { within: 10min }           # how long a failure counts; `count: 3` limits failovers in that time
     # failback: never                        # now, or a window of the day in UTC: 02:00-04:00
     # with: []                               # runs only where these groups run
     # apart: []                              # never on a node that runs one of these
     # after: []                              # starts when these are served, is stopped before them
-    # uses: {}                               # memory: 4, of what `holdfast apply` says that a node has
-    # priority: 0                            # higher ones choose first when there is not room for all
-    # budgets: {}                            # serve: 30s, total: 1min; `holdfast drill` holds a failover against them
+    # uses: {}                               # such as `memory: 4`; `holdfast apply` sets a node's `capacity`
+    # priority: 0                            # a higher priority is placed first when capacity is short
+    # budgets: {}                            # serve: 30s, total: 1min; `holdfast drill` checks them
 
-    # What does not need each other starts together; stopping runs the other way round.
+    # A resource starts after those that it needs, and stops before them. Independent resources start together.
     # Any resource may set start-timeout, stop-timeout, monitor-interval and monitor-timeout.
     resources:
-      # The disk is what the storage says it is (VPD page 83h), never a /dev/sdX. `holdfast` takes it
-      # with SCSI-3 persistent reservations: the old owner cannot write any more, frozen or not.
+      # Name a disk by its identity (VPD page 83h), never as /dev/sdX. The new owner takes it with a SCSI-3
+      # persistent reservation. After that the old owner cannot write, even if it was only frozen.
       - name: ledger-disk
         type: disk
         parameters:
@@ -122,7 +120,7 @@ groups:
           # reservation-type: write-exclusive-registrants-only   # several paths; write-exclusive: one
           # device: /dev/mapper/ledger     # a multipath map (type 5), where its paths are not found by the identity
           # volatile-reservations: true    # accept storage that forgets reservations on power loss
-      # `disk` also makes it need that disk. ext4, xfs, ext3 or btrfs; no journal or no barriers is refused.
+      # `disk` implies `needs`. The type is ext4, xfs, ext3 or btrfs. A journal and write barriers are required.
       - name: ledger-data
         type: filesystem
         parameters:
@@ -131,22 +129,22 @@ groups:
           type: ext4
           options: [noatime]
 
-      # A network device of its own with a MAC address of its own, above a card of each node.
+      # A virtual network device on top of `parent`. Its MAC address moves with the group.
       - name: ledger-mac
         type: virtual-mac
         parameters:
           parent: { per-node: { node1: eth2, node2: eth2, node3: enp3s0 } } # may differ
           mac: "02:00:5e:10:00:01"
 
-      # `on` a virtual-mac, or on a `device` of the node.
+      # Put the address `on` a virtual-mac, or on a `device` of the node.
       - name: ledger-address
         type: floating-ip
         parameters:
           address: 192.0.2.10/24
           on: ledger-mac
-          # gateway: 192.0.2.1 # a node that does not hear it does not take the group
-          # gateway-loss: move # report (default): its silence is told, and the group stays
-      # Told why and where it runs: HOLDFAST_GROUP, _RESOURCE, _NODE, _EPOCH, _REASON, _PREVIOUS_OWNER, _CLEAN.
+          # gateway: 192.0.2.1 # a node that cannot reach the gateway does not take the group
+          # gateway-loss: move # the default, `report`, only reports a silent gateway
+      # The application gets HOLDFAST_GROUP, _RESOURCE, _NODE, _EPOCH, _REASON, _PREVIOUS_OWNER, _CLEAN.
       - name: ledger-service
         type: application
         needs: [ledger-data, ledger-address]
@@ -158,14 +156,15 @@ groups:
           # Passwords: NAME=VALUE lines as for systemd, on each node; the file belongs to root and has mode 0600.
           # environment-file: /etc/holdfast/ledger.env
           readiness: { tcp: "192.0.2.10:7000" } # or { http: URL } or { command: [words] }
-          # monitor: { http: "http://192.0.2.10:7001/health" } # asked later on; without it: readiness
+          # monitor: { http: "http://192.0.2.10:7001/health" } # the health check; default: as `readiness`
           # recover: [/usr/local/bin/ledger-repair] # before each start; sees HOLDFAST_CLEAN
-          # user: ledger # in whose name all its commands run
+          # user: ledger # all its commands run as this user
           # stop-signal: SIGINT # or stop: [words]; default SIGTERM
-          # start: [/etc/init.d/ledger, start] # in place of `command`: ends by itself
+          # start: [/etc/init.d/ledger, start] # instead of `command`, for a script that exits after the start
 
-      # For a group without a disk, or as a second layer: the machine of the previous owner is off before
-      # what `needs` this starts. Any program of fence-agents; src/fencing/power/README.md has all keys.
+      # Switches the previous owner's machine off before the resources that need `power` start. Use it for a
+      # group without a disk, or as a second protection.
+      # It runs any program of fence-agents; src/fencing/power/README.md has all keys.
       # - name: power
       #   type: power-fence
       #   parameters:

@@ -14,11 +14,11 @@
 #
 # 3. In Grafana, import grafana-dashboard.json.
 #
-# The port asks for no password. It tells names and states of nodes and groups, but no commands and no
+# The port asks for no password. It shows names and states of nodes and groups, but no commands and no
 # secrets. Never put the Unix socket of the daemon on a network: its clients can run commands as root.
 #
-# What a node says of the cluster is its own view. Rules about the cluster take the view of any node
-# that is quorate, so that one node that is cut off does not speak for all.
+# Each node reports its own view. The rules about the cluster read only quorate nodes, because the view
+# of an isolated node is out of date.
 groups:
   - name: holdfast
     rules:
@@ -52,7 +52,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "the daemon of {{ $labels.instance }} does not answer"
-          action: "look at its log; one failure less may follow"
+          action: "read its log; until it is back, the cluster survives one failure fewer"
 
       - alert: HoldfastInterconnectDown
         expr: holdfast_link_state{state="dead"} == 1
@@ -60,7 +60,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} does not hear {{ $labels.node }} over {{ $labels.interconnect }}"
-          action: "mend it before the other one fails: holdfast doctor"
+          action: "repair it before the other one fails: holdfast doctor"
 
       - alert: HoldfastInterconnectFlaps
         expr: increase(holdfast_link_changes_total{state="suspect"}[15m]) > 5
@@ -88,14 +88,14 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }}: {{ $labels.state }}"
-          action: "free room on the disk of the data directory: holdfast problems {{ $labels.state }}"
+          action: "free some space on the disk of the data directory: holdfast problems {{ $labels.state }}"
 
       - alert: HoldfastDataDiskFull
         expr: holdfast_log_problem{state="DATA_DISK_FULL"} == 1
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }}: {{ $labels.state }}"
-          action: "free room on the disk of the data directory: holdfast problems {{ $labels.state }}"
+          action: "free some space on the disk of the data directory: holdfast problems {{ $labels.state }}"
 
       - alert: HoldfastLogStalled
         expr: holdfast_log_stalled == 1

@@ -4,9 +4,11 @@
  * nothing. What the flags do not say is asked for on a terminal. With `--start` it does start the
  * service, and with `--invite` it prints the command and the token that each other machine needs.
  */
+
 import { hostname } from 'node:os';
 import { createInterface, type Interface } from 'node:readline/promises';
 import type { InviteAnswer } from '../api/operator.ts';
+import { foundedFileText, writeConfig } from '../config/new-file.ts';
 import { HoldfastError } from '../lib/error.ts';
 import type { CommandContext } from './command.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
@@ -52,18 +54,14 @@ export async function init(
   const answers = await complete(options);
   const addresses = await addressesOf(answers.address);
   const place = await placeOf({ ...options, ...answers }, socketPath);
-  const { foundedFileText } = await import('../config/founded-file.ts');
-  const { checkConfig } = await import('../config/load.ts');
-  const { faultsToError } = await import('../config/fault.ts');
-  const { writeNewFile } = await import('../config/joined-file.ts');
   const { peerId } = await prepare(place, addresses);
   const { cluster: clusterId, node, profile } = answers;
   const { path, ...here } = place;
-  const text = foundedFileText({ clusterId, node, peerId, profile, addresses, ...here });
-  const { config, faults } = checkConfig(path, text);
-  if (config === null) throw faultsToError(faults);
-  await writeNewFile(path, text);
-  const joins = start ? await begin(context, invite, Object.keys(addresses)) : [];
+  const interconnects = Object.keys(addresses);
+  const members = [{ node, number: 1, peerId, addresses }];
+  const text = foundedFileText({ clusterId, node, profile, interconnects, members, ...here });
+  await writeConfig(path, text);
+  const joins = start ? await begin(context, invite, interconnects) : [];
   if (context.json) context.printJson({ ok: true, clusterId, node, peerId, config: path, joins });
   else context.print(start ? begun(answers, joins) : nextSteps(answers, path));
   return EXIT.ok;

@@ -6,12 +6,13 @@
  * once. What fails later is finished by the same command: the members answer the same to the same token, name,
  * key and addresses.
  */
+import { joinedFileText, writeConfig } from '../config/new-file.ts';
 import { HoldfastError } from '../lib/error.ts';
 import type { JoinGrant } from '../mesh/wire/join-protocol.ts';
 import type { JoinToken } from '../mesh/wire/join-token.ts';
 import type { CommandContext } from './command.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
-import { type Place, type PlaceOptions, placeOf, prepare } from './new-node.ts';
+import { type PlaceOptions, placeOf, prepare } from './new-node.ts';
 import { receiveToken, refuseArgument } from './receive-token.ts';
 import { startService } from './systemd-unit.ts';
 
@@ -50,7 +51,7 @@ export async function join(
   const reply = await askToJoin({ ...wish, asking });
   if (!reply.ok) throw new HoldfastError(reply.error.code, { detail: reply.error.detail });
   const { value: grant } = reply;
-  await write(place, grant).catch((error) => {
+  await writeConfig(place.path, joinedFileText({ ...grant, ...place })).catch((error) => {
     throw unfinished(error, node, text);
   });
   // A member that is heard by the others: it has a leader.
@@ -100,17 +101,6 @@ export async function addressesOf(
     addresses.set(over, address);
   }
   return Object.fromEntries(addresses);
-}
-
-/** What the members said is read as the daemon will read it, before it is written. */
-async function write({ path, ...here }: Place, grant: JoinGrant): Promise<void> {
-  const { joinedFileText, writeNewFile } = await import('../config/joined-file.ts');
-  const { checkConfig } = await import('../config/load.ts');
-  const { faultsToError } = await import('../config/fault.ts');
-  const text = joinedFileText({ ...grant, ...here });
-  const { config, faults } = checkConfig(path, text);
-  if (config === null) throw faultsToError(faults);
-  await writeNewFile(path, text);
 }
 
 type Joined = {

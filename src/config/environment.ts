@@ -1,8 +1,5 @@
-/**
- * What the environment may say in place of the file: for containers and units that differ in nothing
- * else. A flag counts more than the environment, the environment more than the file. A value that
- * cannot be meant is refused, as it would be in the file.
- */
+/** The environment variables that override the file. A flag overrides both. Invalid values are refused. */
+import { z } from 'zod';
 import { HoldfastError } from '../lib/error.ts';
 import type { ConfigOverrides } from './load.ts';
 import { LOG_LEVELS } from './types.ts';
@@ -12,32 +9,24 @@ type Environment = Readonly<Record<string, string | undefined>>;
 
 /** @throws {HoldfastError} CONFIG_INVALID with the variable's name */
 export function overridesOf(env: Environment): ConfigOverrides {
-  const level = env['HOLDFAST_LOG_LEVEL'];
-  const logLevel = LOG_LEVELS.find((one) => one === level);
-  if (level !== undefined && logLevel === undefined) {
-    throw wrong('HOLDFAST_LOG_LEVEL', `expected one of ${LOG_LEVELS.join(', ')}`);
-  }
   return {
     node: read(env, 'HOLDFAST_NODE', name),
     dataDirectory: read(env, 'HOLDFAST_DATA_DIRECTORY', absolutePath),
     socketPath: read(env, 'HOLDFAST_SOCKET', absolutePath),
-    logLevel,
+    logLevel: read(env, 'HOLDFAST_LOG_LEVEL', z.enum(LOG_LEVELS)),
   };
 }
 
-function read(env: Environment, variable: string, schema: typeof name): string | undefined {
+function read<T>(env: Environment, variable: string, schema: z.ZodType<T>): T | undefined {
   const value = env[variable];
   if (value === undefined || value === '') return undefined;
   const result = schema.safeParse(value);
   if (result.success) return result.data;
-  throw wrong(variable, result.error.issues.map(({ message }) => message).join('; '));
+  const detail = result.error.issues.map(({ message }) => message).join('; ');
+  throw new HoldfastError('CONFIG_INVALID', { place: 'the environment', variable, detail });
 }
 
-function wrong(variable: string, detail: string): HoldfastError {
-  return new HoldfastError('CONFIG_INVALID', { place: 'the environment', variable, detail });
-}
-
-/** What is said in `first` counts; what it leaves open is as in `second`. */
+/** Merges two sets of overrides. `first` wins where it has a value. */
 export function over(first: ConfigOverrides, second: ConfigOverrides): ConfigOverrides {
   const said = Object.entries(first).filter(([, value]) => value !== undefined);
   return { ...second, ...Object.fromEntries(said) };

@@ -1,7 +1,4 @@
-/**
- * What is wrong with a configuration, and where. All faults of a file are collected before any is
- * reported: whoever mends a file at night should need one round, not seven.
- */
+/** A mistake in a configuration file, with its position. All faults of a file are reported together. */
 import { HoldfastError } from '../lib/error.ts';
 import { PROBLEMS, type ProblemCode } from '../lib/problems.ts';
 
@@ -35,17 +32,9 @@ export function placeText(fault: Fault): string {
   return fault.line === 0 ? fault.file : `${fault.file}:${fault.line}:${fault.column}`;
 }
 
-/** In the order of the file; what has no place comes first. */
-export function inFileOrder(faults: readonly Fault[]): readonly Fault[] {
-  return faults.toSorted((a, b) => a.line - b.line || a.column - b.column);
-}
-
-/**
- * One error for all faults of a file. Its code, place and detail are those of the first; `faults`
- * holds all of them, each with its cause and remedy.
- */
+/** Makes one error that has the code of the first fault, and all faults in its context. */
 export function faultsToError(faults: readonly Fault[]): HoldfastError {
-  const ordered = inFileOrder(faults.filter((fault) => fault.severity === 'error'));
+  const ordered = faults.filter((fault) => fault.severity === 'error');
   const first = ordered[0];
   if (first === undefined) throw new HoldfastError('INTERNAL', { detail: 'no fault to report' });
   return new HoldfastError(first.code, {

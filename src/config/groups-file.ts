@@ -1,16 +1,11 @@
-/**
- * Reads the file of `holdfast apply -f`: groups as they are to be, groups that are to go, and what
- * nodes have room for. The groups are written as in the configuration of a cluster; what may differ per
- * node is checked for the members that there are now.
- */
+/** Reads the file of `holdfast apply -f`: the groups to define, the groups to delete, and the capacity of nodes. */
 import { z } from 'zod';
 import type { GroupDefinition } from '../cluster/definition.ts';
 import type { NodeId } from '../lib/ids.ts';
-import { type Fault, inFileOrder } from './fault.ts';
 import { readGroups } from './groups.ts';
 import { checkNode } from './members.ts';
 import { readPart } from './shape.ts';
-import { Source } from './source.ts';
+import { checkText, type Source } from './source.ts';
 import { Uses } from './uses.ts';
 import { name } from './values.ts';
 
@@ -26,16 +21,10 @@ const schema = z.strictObject({
   capacity: z.record(name, z.record(name, z.number().min(0))).default({}),
 });
 
-/** `wanted` null when there is any error. `nodes`: the members of the running cluster. */
-export function checkGroupsFile(
-  file: string,
-  text: string,
-  nodes: readonly NodeId[],
-): { readonly wanted: WantedGroups | null; readonly faults: readonly Fault[] } {
-  const source = new Source(file, text);
-  const wanted = source.faults.length === 0 ? read(source, nodes) : null;
-  const failed = source.faults.some((fault) => fault.severity === 'error');
-  return { wanted: failed ? null : wanted, faults: inFileOrder(source.faults) };
+/** `nodes` are the current members. `wanted` is null if the file has an error. */
+export function checkGroupsFile(file: string, text: string, nodes: readonly NodeId[]) {
+  const { value: wanted, faults } = checkText(file, text, (source) => read(source, nodes));
+  return { wanted, faults };
 }
 
 function read(source: Source, nodes: readonly NodeId[]): WantedGroups | null {

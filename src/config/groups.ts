@@ -1,4 +1,4 @@
-/** Reads `groups:`: failover groups with their resources, and what they may not share. */
+/** Reads `groups:`, and checks that no two groups use the same disk, address or mount point. */
 import type { GroupDefinition, Member, Parameter } from '../cluster/definition.ts';
 import { dependencyOrder } from '../cluster/dependency-order.ts';
 import { leadersOf } from '../cluster/policy.ts';
@@ -8,12 +8,12 @@ import { checkNode } from './members.ts';
 import { readPolicy } from './policy.ts';
 import { checkDependencies, glance, type PlacedResource, readResource } from './resources.ts';
 import { groupSchema } from './schema.ts';
-import { readPart } from './shape.ts';
+import { listAt, readPart } from './shape.ts';
 import type { Source } from './source.ts';
-import type { Uses } from './uses.ts';
+import { Uses } from './uses.ts';
 import { parseCidr, parseEndpoint } from './values.ts';
 
-/** The groups that could be read; the others are faults in `source`. `nodes`: all members' names. */
+/** Returns the groups that could be read, and reports the others to `source`. `nodes` names all members. */
 export function readGroups(
   source: Source,
   uses: Uses,
@@ -23,36 +23,28 @@ export function readGroups(
   const groups = raw.flatMap((each, index): readonly GroupDefinition[] => {
     const path = ['groups', index];
     const read = readPart(source, path, each, groupSchema);
-    const list: unknown =
-      typeof each === 'object' && each !== null ? Reflect.get(each, 'resources') : [];
-    const rawResources: readonly unknown[] = Array.isArray(list) ? list : [];
-    const resources = readResources(source, uses, path, { raw: rawResources, nodes });
+    const resources = readResources(source, uses, path, { raw: listAt(each, 'resources'), nodes });
     if (read === null) return [];
     uses.use('DUPLICATE_NAME', 'group', read.name, [...path, 'name']);
-    const preferred = new Set<NodeId>();
-    read.preferred.forEach((node, at) => {
-      checkNode(source, [...path, 'preferred', at], node, nodes);
-      uses.use('DUPLICATE_NAME', `preferred node of ${read.name}`, node, [
-        ...path,
-        'preferred',
-        at,
-      ]);
-      preferred.add(node);
+    read.preferred.forEach((node, rank) => {
+      const at = [...path, 'preferred', rank];
+      checkNode(source, at, node, nodes);
+      uses.use('DUPLICATE_NAME', `preferred node of ${read.name}`, node, at);
     });
     if (resources.length > 0 && !resources.some(({ definition }) => definition.type === 'disk')) {
-      const detail = `group ${read.name} has no disk: nothing but time keeps two owners apart`;
+      const detail = `group ${read.name} has no disk: only the lease keeps two owners apart`;
       source.warn(path, detail);
     }
     const definitions = resources.map(({ definition }) => definition);
     const policy = readPolicy(read);
-    const group = { group: read.name, resources: definitions, preferred: [...preferred] };
+    const group = { group: read.name, resources: definitions, preferred: read.preferred };
     return [policy === null ? group : { ...group, policy }];
   });
   checkNeighbours(source, raw, groups);
   return groups;
 }
 
-/** What groups say of each other: `apply` of the state machine refuses the same. */
+/** Checks `with`, `apart` and `after`. The state machine applies the same rules. */
 function checkNeighbours(
   source: Source,
   raw: readonly unknown[],
@@ -76,7 +68,7 @@ function checkNeighbours(
         const path = ['groups', index, key, at];
         if (other === group) source.error('CONFIG_INVALID', path, `${group} names itself`);
         else if (key === 'apart' && policy.with.includes(other)) {
-          source.error('CONFIG_INVALID', path, `${group} is to be with ${other}, too`);
+          source.error('CONFIG_INVALID', path, `${other} is in both \`with\` and \`apart\``);
         } else if (!names.has(other)) {
           source.warn(path, `no group of this file is called ${other}`);
         }
@@ -91,7 +83,7 @@ function readResources(
   path: Path,
   { raw, nodes }: { readonly raw: readonly unknown[]; readonly nodes: readonly NodeId[] },
 ): readonly PlacedResource[] {
-  const own = uses.within();
+  const own = new Uses(source);
   const resources = raw.flatMap((each, index): readonly PlacedResource[] => {
     const at = [...path, 'resources', index];
     const { name } = glance(each);
@@ -104,7 +96,7 @@ function readResources(
   return resources;
 }
 
-/** What a resource takes for itself in the whole cluster. */
+/** Registers the things that no other resource of the cluster may use. */
 function claim(source: Source, uses: Uses, own: Uses, { path, definition }: PlacedResource): void {
   const { parameters, type } = definition;
   const at = (key: string): Path => [...path, 'parameters', key];
@@ -140,21 +132,19 @@ function claim(source: Source, uses: Uses, own: Uses, { path, definition }: Plac
       once('MAC address', 'mac');
       break;
     case 'systemd':
-      // Or one group would stop what the other one serves.
+      // Otherwise one group would stop the unit that another group serves.
       if (typeof parameters['unit'] === 'string') {
         const unit = parameters['unit'].replace(/\.service$/, '');
         uses.use('DUPLICATE_ADDRESS', 'unit', unit, at('unit'));
       }
       break;
-    case 'emulated-address': {
-      const where = `emulated address on ${parameters['segment']}`;
-      once(where, 'address');
+    case 'emulated-address':
+      once(`emulated address on ${parameters['segment']}`, 'address');
       break;
-    }
   }
 }
 
-/** The same device is the same disk; names that differ from node to node say nothing. */
+/** Two disks must not name one device. Per-node device names are not compared. */
 function claimDevices(uses: Uses, devices: Parameter | undefined, path: Path): void {
   if (!Array.isArray(devices)) return;
   for (const device of new Set<string>(devices)) {
@@ -165,11 +155,9 @@ function claimDevices(uses: Uses, devices: Parameter | undefined, path: Path): v
 /** A floating address that is also a member's own would never fall silent on that member. */
 export function claimHosts(uses: Uses, members: readonly Member[]): void {
   members.forEach((member, index) => {
-    const hosts = new Set<string>();
     for (const [interconnect, address] of Object.entries(member.addresses)) {
       const host = parseEndpoint(address)?.host;
-      if (host === undefined || hosts.has(host)) continue;
-      hosts.add(host);
+      if (host === undefined) continue;
       uses.claim('host address', host, ['members', index, 'addresses', interconnect]);
     }
   });

@@ -1,9 +1,6 @@
 /**
- * The configuration as a JSON Schema, for editors: keys to complete, words to show beside them, and a
- * line under what is wrong. Made from the schemas that read the file; what must fit together (names,
- * times, addresses) only `holdfast config check` can say.
- *
- * Reference: JSON Schema 2020-12.
+ * The configuration as a JSON Schema (2020-12), for completion in editors. It is generated from the schemas that
+ * read the file. Only `holdfast config check` checks how names, times and addresses fit together.
  */
 import { z } from 'zod';
 import { RESOURCE_TYPES, type ResourceType } from './resource-types.ts';
@@ -29,20 +26,19 @@ const WORDS: Readonly<Record<string, string>> = {
   cluster: 'Name of the cluster; its hash is part of every reservation key.',
   node: 'Which member this file is for, where --node is not given.',
   'data-directory': 'Log, term, vote and key of this node; never shared or copied.',
-  socket: 'What `holdfast status` and the other commands talk to.',
+  socket: 'The Unix socket through which the command line reaches the daemon.',
   profile: 'fast: a LAN and real-time scheduling. safe: slow or virtual machines, wide networks.',
   times: 'Single figures of the profile; they depend on each other.',
   log: 'Level, file and trace of the log.',
-  watchdog: 'Fed by the guardian as long as it keeps its promise; else the machine is reset.',
+  watchdog: 'Resets the machine if the guardian cannot stop a group in time.',
   operators:
     'Groups of users. Members of admin-group are root on every node; those of read-only-group may ask.',
   metrics: 'Where Prometheus reads /metrics of this node; without it no port is open.',
-  notifications: 'Who is told of failovers, failed takeovers and lost majorities.',
+  notifications: 'Receivers of messages about failovers, failed takeovers and lost majorities.',
   interconnects: 'At least two, on networks that do not fail together.',
   members: 'The nodes; an odd number.',
-  groups:
-    'Failover groups: what moves as one. The history of the cluster keeps them: no place for passwords.',
-  invited: 'Written by `holdfast join`: nobody votes because of this file.',
+  groups: 'Failover groups. The history keeps their definitions, so write no passwords here.',
+  invited: 'Written by `holdfast join`: the members in this file only say where to connect.',
 };
 
 export function configJsonSchema(): Json {
@@ -54,7 +50,7 @@ export function configJsonSchema(): Json {
     watchdog: plain(watchdogSchema),
     operators: plain(operatorsSchema),
     notifications: list(plain(notificationSchema)),
-    members: { ...list(requiring(plain(memberSchema), 'name', 'number', 'peer-id', 'addresses')) },
+    members: list(requiring(plain(memberSchema), 'name', 'number', 'peer-id', 'addresses')),
     groups: list(groupJson()),
   };
   for (const [key, part] of Object.entries(parts)) properties[key] = part;

@@ -1,51 +1,36 @@
 /**
- * From a file to what a daemon is told at its start. One file can serve all nodes: which one is
- * meant comes from `--node` or `node:`, and what differs is written as `{per-node: {…}}`.
+ * Turns a YAML file into the configuration of one daemon. One file can serve all nodes: `--node` or `node:` selects
+ * the node, and values that differ are written as `{per-node: {…}}`.
  *
- * Everything that is wrong is found in one pass and reported at once, with its place. Nothing is
- * started, opened or asked of the machine: a file is checked anywhere. Whether devices exist and
- * ports are free is the business of those that use them.
+ * One pass finds all faults, each with its position. The check opens no device and no port, so it runs on any
+ * machine.
  */
+import type { z } from 'zod';
 import type { NodeId } from '../lib/ids.ts';
-import { type Fault, faultsToError, inFileOrder, type Path } from './fault.ts';
+import { type Fault, faultsToError, type Path } from './fault.ts';
 import { claimHosts, readGroups } from './groups.ts';
 import { checkInterconnects, checkNode, readMembers } from './members.ts';
-import { readNotifications } from './notifications.ts';
-import { readTimes } from './read-times.ts';
-import { glance, isPerNode, PER_NODE } from './resources.ts';
-import {
-  FILE_KEYS_PER_NODE,
-  fileSchema,
-  LOG_KEYS_PER_NODE,
-  logSchema,
-  operatorsSchema,
-  watchdogSchema,
-} from './schema.ts';
-import { readPart } from './shape.ts';
-import { readConfigText, Source } from './source.ts';
-import type { LogConfig, NodeConfig } from './types.ts';
+import { isMap, isPerNode, PER_NODE } from './resources.ts';
+import * as schemas from './schema.ts';
+import { listAt, readPart, textAt, valueAt } from './shape.ts';
+import { checkText, readConfigText, type Source } from './source.ts';
+import { ASSUMED, checkTimes, defaultTimes, FIGURES, TIMES_KEYS } from './times.ts';
+import type { LogConfig, NodeConfig, Times } from './types.ts';
 import { Uses } from './uses.ts';
 
-/** What a command line may say in place of the file. */
+/** Values from the command line or the environment. They take precedence over the file. */
 export type ConfigOverrides = {
   readonly node?: NodeId | undefined;
-  /** For a mere check: where no node is named, the first member stands in for all. */
+  /** If no node is named, read the file for its first member. Only checks use this. */
   readonly anyNode?: boolean | undefined;
   readonly dataDirectory?: string | undefined;
   readonly socketPath?: string | undefined;
   readonly logLevel?: LogConfig['level'] | undefined;
 };
 
-export type CheckedConfig = {
-  /** null when there is any error. */
-  readonly config: NodeConfig | null;
-  /** Errors and warnings in the order of the file. */
-  readonly faults: readonly Fault[];
-};
-
 /**
- * @throws {HoldfastError} with the code of the first fault, and all of them in `context.faults`.
- * Warnings do not fail; `warned` is told each of them.
+ * Calls `warned` for each warning.
+ * @throws {HoldfastError} with the code of the first error, and all errors in `context.faults`
  */
 export async function loadConfig(
   path: string,
@@ -58,54 +43,43 @@ export async function loadConfig(
   return config;
 }
 
-/** As `loadConfig`, on a text that was read from `file`. Never throws for what is in the text. */
-export function checkConfig(
-  file: string,
-  text: string,
-  overrides: ConfigOverrides = {},
-): CheckedConfig {
-  const source = new Source(file, text);
-  const config = source.faults.length === 0 ? readFile(source, overrides) : null;
-  const failed = source.faults.some((fault) => fault.severity === 'error');
-  return { config: failed ? null : config, faults: inFileOrder(source.faults) };
+/** Like `loadConfig`, for a text that was read from `file`. It returns the faults instead of throwing. */
+export function checkConfig(file: string, text: string, overrides: ConfigOverrides = {}) {
+  const { value: config, faults } = checkText(file, text, (source) => readFile(source, overrides));
+  return { config, faults };
 }
 
 function readFile(source: Source, overrides: ConfigOverrides): NodeConfig | null {
   const raw = source.value;
-  if (typeof raw !== 'object' || raw === null || Array.isArray(raw)) {
+  if (!isMap(raw)) {
     source.error('CONFIG_INVALID', [], 'expected a map of keys and values');
     return null;
   }
-  const names = listOf(raw, 'members').flatMap((member) => glance(member).name ?? []);
+  const names = listAt(raw, 'members').flatMap((member) => textAt(member, 'name') ?? []);
   const standIn = overrides.anyNode === true ? names[0] : undefined;
-  const node = overrides.node ?? (textOf(raw, 'node') || standIn);
+  const node = overrides.node ?? (textAt(raw, 'node') || standIn);
   if (node === undefined) {
     source.error('CONFIG_INVALID', ['node'], 'missing: which member this is (--node or `node:`)');
-  } else if (listOf(raw, 'members').length > 0) {
+  } else if (listAt(raw, 'members').length > 0) {
     checkNode(source, ['node'], node, names);
   }
-  const here = onNode(source, [], raw, { node, keys: FILE_KEYS_PER_NODE });
-  const file = readPart(source, [], here, fileSchema);
+  const here = onNode(source, [], raw, { node, keys: schemas.FILE_KEYS_PER_NODE });
+  const file = readPart(source, [], here, schemas.fileSchema);
   const log = levelled(readLog(source, raw, node), overrides.logLevel);
-  const watchdog = readWatchdog(source, raw);
-  const operators = readOperators(source, raw);
-  const notifications = readNotifications(source, listOf(raw, 'notifications'));
+  const sections = readSections(source);
   const uses = new Uses(source);
-  const interconnects = listOf(raw, 'interconnects').filter((each) => typeof each === 'string');
-  if (Array.isArray(Reflect.get(raw, 'interconnects'))) {
+  const interconnects = listAt(raw, 'interconnects').filter((each) => typeof each === 'string');
+  if (Array.isArray(raw['interconnects'])) {
     checkInterconnects(source, uses, interconnects);
   }
-  const members = readMembers(source, uses, listOf(raw, 'members'), interconnects);
+  const members = readMembers(source, uses, listAt(raw, 'members'), interconnects);
   claimHosts(uses, members);
   if (file?.metrics !== undefined) {
     const { host, port } = file.metrics;
     uses.use('DUPLICATE_ADDRESS', 'address', `${host} port ${port}`, ['metrics']);
   }
-  const groups = readGroups(source, uses, listOf(raw, 'groups'), names);
-  const profile = Reflect.get(raw, 'profile') === 'safe' ? 'safe' : 'fast';
-  const voters = Math.max(1, names.length);
-  const invited = Reflect.get(raw, 'invited') === true;
-  const times = readTimes(source, Reflect.get(raw, 'times'), { profile, voters, invited });
+  const groups = readGroups(source, uses, listAt(raw, 'groups'), names);
+  const times = readTimes(source, Math.max(1, names.length));
   if (file === null || node === undefined || times === null) return null;
   const socketPath = overrides.socketPath ?? file.socket;
   checkSocketPath(source, socketPath);
@@ -119,12 +93,10 @@ function readFile(source: Source, overrides: ConfigOverrides): NodeConfig | null
     interconnects: file.interconnects,
     members,
     groups,
-    ...(file.invited ? { invited: true } : {}),
-    ...(log === undefined ? {} : { log }),
-    ...(watchdog === undefined ? {} : { watchdog }),
-    ...(operators === undefined ? {} : { operators }),
-    ...(file.metrics === undefined ? {} : { metrics: file.metrics }),
-    ...(notifications.length === 0 ? {} : { notifications }),
+    invited: file.invited || undefined,
+    log,
+    metrics: file.metrics,
+    ...sections,
   };
 }
 
@@ -136,31 +108,58 @@ function levelled(
   return { file: log?.file ?? null, trace: log?.trace ?? null, level };
 }
 
-function readOperators(source: Source, raw: object): NodeConfig['operators'] {
-  const value: unknown = Reflect.get(raw, 'operators');
-  if (value === undefined) return undefined;
-  const read = readPart(source, ['operators'], value, operatorsSchema);
-  if (read === null) return undefined;
+/** Reads the optional sections that depend on no other part of the file. */
+function readSections(source: Source) {
+  const section = <S extends z.ZodType>(key: string, schema: S) => {
+    const raw = valueAt(source.value, key);
+    return raw === undefined ? undefined : (readPart(source, [key], raw, schema) ?? undefined);
+  };
+  const watchdog = section('watchdog', schemas.watchdogSchema);
+  const operators = section('operators', schemas.operatorsSchema);
+  const notifications = listAt(source.value, 'notifications').flatMap(
+    (raw, at) => readPart(source, ['notifications', at], raw, schemas.notificationSchema) ?? [],
+  );
   return {
-    adminGroup: read['admin-group'] ?? null,
-    readOnlyGroup: read['read-only-group'] ?? null,
+    watchdog: watchdog && { device: watchdog.device, timeoutMs: watchdog.timeout },
+    operators: operators && {
+      adminGroup: operators['admin-group'] ?? null,
+      readOnlyGroup: operators['read-only-group'] ?? null,
+    },
+    notifications: notifications.length === 0 ? undefined : notifications,
   };
 }
 
-function readWatchdog(source: Source, raw: object): NodeConfig['watchdog'] {
-  const value: unknown = Reflect.get(raw, 'watchdog');
-  if (value === undefined) return undefined;
-  const read = readPart(source, ['watchdog'], value, watchdogSchema);
-  return read === null ? undefined : { device: read.device, timeoutMs: read.timeout };
+/** Lays `times:` over the profile. Returns null if the figures are malformed or contradict each other. */
+function readTimes(source: Source, voters: number): Times | null {
+  const raw = valueAt(source.value, 'times');
+  const read = raw === undefined ? {} : readPart(source, ['times'], raw, schemas.timesSchema);
+  if (read === null) return null;
+  const profile = valueAt(source.value, 'profile') === 'safe' ? 'safe' : 'fast';
+  const times = { ...defaultTimes(profile, voters) };
+  for (const figure of FIGURES) times[figure] = read[TIMES_KEYS[figure]] ?? times[figure];
+  const assumed = {
+    latenessMs: read.assume?.lateness ?? ASSUMED[profile].latenessMs,
+    roundTripMs: read.assume?.['round-trip'] ?? ASSUMED[profile].roundTripMs,
+    syncMs: read.assume?.sync ?? ASSUMED[profile].syncMs,
+  };
+  // An invited node must use the cluster's times. If the cluster has outgrown them, that is only a warning.
+  const errors = checkTimes(times, valueAt(source.value, 'invited') === true ? 1 : voters, assumed);
+  for (const { figure, detail } of errors) {
+    source.error('TIMES_INCONSISTENT', ['times', TIMES_KEYS[figure]], detail);
+  }
+  if (errors.length > 0) return null;
+  for (const { figure, detail } of checkTimes(times, voters, assumed)) {
+    source.warn(['times', TIMES_KEYS[figure]], detail);
+  }
+  return times;
 }
 
 function readLog(source: Source, raw: object, node: NodeId | undefined): NodeConfig['log'] {
   const value: unknown = Reflect.get(raw, 'log');
   if (value === undefined) return undefined;
-  const at = ['log'];
-  const isMap = typeof value === 'object' && value !== null;
-  const own = isMap ? onNode(source, at, value, { node, keys: LOG_KEYS_PER_NODE }) : value;
-  const log = readPart(source, at, own, logSchema);
+  const keys = schemas.LOG_KEYS_PER_NODE;
+  const own = isMap(value) ? onNode(source, ['log'], value, { node, keys }) : value;
+  const log = readPart(source, ['log'], own, schemas.logSchema);
   if (log === null) return undefined;
   return { level: log.level, file: log.file ?? null, trace: log.trace ?? null };
 }
@@ -191,14 +190,4 @@ function onNode(
       return [];
     }),
   );
-}
-
-function listOf(raw: object, key: string): readonly unknown[] {
-  const value: unknown = Reflect.get(raw, key);
-  return Array.isArray(value) ? value : [];
-}
-
-function textOf(raw: object, key: string): string {
-  const value: unknown = Reflect.get(raw, key);
-  return typeof value === 'string' ? value : '';
 }

@@ -1,8 +1,9 @@
-/** Reads `interconnects:` and `members:`; each member answers on every interconnect, and only there. */
+/** Reads `interconnects:` and `members:`. Each member needs exactly one address on each interconnect. */
 
 import { isIP } from 'node:net';
 import type { Member } from '../cluster/definition.ts';
 import type { Interconnect, NodeId } from '../lib/ids.ts';
+import type { Path } from './fault.ts';
 import { memberSchema } from './schema.ts';
 import { readPart } from './shape.ts';
 import type { Source } from './source.ts';
@@ -23,7 +24,7 @@ export function checkInterconnects(
   }
 }
 
-/** The members that could be read; the others are faults in `source`. */
+/** Returns the members that could be read, and reports the others to `source`. */
 export function readMembers(
   source: Source,
   uses: Uses,
@@ -50,13 +51,7 @@ function checkAddresses(
   source: Source,
   uses: Uses,
   { node, addresses }: Member,
-  {
-    path,
-    interconnects,
-  }: {
-    readonly path: readonly (string | number)[];
-    readonly interconnects: readonly Interconnect[];
-  },
+  { path, interconnects }: { path: Path; interconnects: readonly Interconnect[] },
 ): void {
   for (const interconnect of interconnects) {
     if (addresses[interconnect] !== undefined) continue;
@@ -99,7 +94,7 @@ function warnOfVoters(source: Source, voters: number): void {
 
 export function checkNode(
   source: Source,
-  path: readonly (string | number)[],
+  path: Path,
   node: NodeId,
   names: readonly NodeId[],
 ): void {

@@ -1,4 +1,4 @@
-/** Reads what a group says beyond its resources into its policy; where it says nothing there is none. */
+/** Reads the policy of a group: restarts, failback, placement rules and time budgets. */
 import { z } from 'zod';
 import { DEFAULT_POLICY, type GroupPolicy } from '../cluster/policy.ts';
 import { PHASES } from '../lib/phases.ts';
@@ -35,7 +35,7 @@ export const policyKeys = {
 
 type Read = z.output<z.ZodObject<typeof policyKeys>>;
 
-/** null: the group says nothing of it. */
+/** Returns null if the group sets none of the keys. */
 export function readPolicy(read: Read): GroupPolicy | null {
   const keys = Object.keys(policyKeys) as readonly (keyof typeof policyKeys)[];
   if (keys.every((key) => read[key] === undefined)) return null;

@@ -1,7 +1,6 @@
 /**
- * The devices of a `power-fence` resource as the file has them: which agent cuts the power of which
- * node, in which order, how patiently. A password never stands here: definitions are committed, and
- * every node and operator can read them.
+ * The devices of a `power-fence` resource: which agent switches off which node, in which order, with which
+ * timeouts. Passwords are refused, because the replicated log keeps every definition.
  */
 import { z } from 'zod';
 import { duration, name } from './values.ts';

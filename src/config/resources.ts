@@ -1,11 +1,9 @@
 /**
- * Reads one resource of a file into its definition, with the parameters of its type, values that
- * differ per node, and the needs that follow from its references.
+ * Reads one resource into its definition: the parameters of its type, the values that differ per node, and the
+ * dependencies that follow from its references.
  *
- * What holds on every node is read once; a resource with values per node is read once for each
- * member, as that member will see it, so that "node3 has no device" is found here.
+ * A resource with per-node values is read once for each member. This finds faults such as "node3 has no device".
  */
-
 import type { Parameter, ResourceDefinition } from '../cluster/definition.ts';
 import { dependencyOrder } from '../cluster/dependency-order.ts';
 import { parameterOnNode } from '../cluster/parameters.ts';
@@ -13,7 +11,7 @@ import type { NodeId } from '../lib/ids.ts';
 import type { Path } from './fault.ts';
 import { RESOURCE_TYPES, type ResourceType } from './resource-types.ts';
 import { resourceSchema } from './schema.ts';
-import { nearest, readPart } from './shape.ts';
+import { nearest, readPart, textAt, valueAt } from './shape.ts';
 import type { Source } from './source.ts';
 
 export const PER_NODE = 'per-node';
@@ -23,13 +21,9 @@ export type PlacedResource = { readonly path: Path; readonly definition: Resourc
 
 export type RawResource = { readonly name: string | null; readonly type: string | null };
 
-/** What can be told of a resource that may be wrong otherwise: for references of others to it. */
+/** The name and type of a resource that may be malformed, so that references to it can still be checked. */
 export function glance(raw: unknown): RawResource {
-  const get = (key: string): string | null => {
-    const value: unknown = typeof raw === 'object' && raw !== null ? Reflect.get(raw, key) : null;
-    return typeof value === 'string' ? value : null;
-  };
-  return { name: get('name'), type: get('type') };
+  return { name: textAt(raw, 'name'), type: textAt(raw, 'type') };
 }
 
 export function readResource(
@@ -46,17 +40,12 @@ export function readResource(
     const known = Object.keys(RESOURCE_TYPES);
     const guess = nearest(typeName, known);
     const hint = guess === null ? `it is one of ${known.join(', ')}` : `did you mean ${guess}?`;
-    source.error(
-      'UNKNOWN_RESOURCE_TYPE',
-      [...path, 'type'],
-      `${JSON.stringify(typeName)}; ${hint}`,
-    );
+    const detail = `${JSON.stringify(typeName)}; ${hint}`;
+    source.error('UNKNOWN_RESOURCE_TYPE', [...path, 'type'], detail);
     return null;
   }
-  const rawParameters: unknown =
-    typeof raw === 'object' && raw !== null ? Reflect.get(raw, 'parameters') : undefined;
   const at = [...path, 'parameters'];
-  const parameters = readParameters(source, at, rawParameters ?? {}, type, nodes);
+  const parameters = readParameters(source, at, valueAt(raw, 'parameters') ?? {}, type, nodes);
   if (read === null || parameters === null) return null;
   const references = Object.keys(type.refersTo).flatMap((key) => parameters[key] ?? []);
   const needs = [...new Set([...read.needs, ...references.map(String)])];
@@ -91,7 +80,7 @@ function readParameters(
   }
   const differing = Object.keys(raw).filter((key) => isPerNode(raw[key]));
   if (differing.length === 0) return readOnce(source, path, raw, type);
-  if (!mayDiffer(source, path, raw, { differing, type, nodes })) return null;
+  if (!mayDiffer(source, path, raw, type, nodes)) return null;
   const common: Record<string, Parameter> = {};
   for (const node of nodes) {
     const seen = Object.fromEntries(
@@ -103,8 +92,8 @@ function readParameters(
     const mark = source.faults.length;
     const parameters = readOnce(source, path, seen, type);
     if (parameters === null) {
-      // The same slip would be reported again for each node.
-      if (source.faults.length > mark) source.note(mark, `on ${node}`);
+      // Stop here, or the same mistake would be reported for each node.
+      source.note(mark, `on ${node}`);
       return null;
     }
     for (const [key, value] of Object.entries(parameters)) {
@@ -126,25 +115,18 @@ function mayDiffer(
   source: Source,
   path: Path,
   raw: Raw,
-  {
-    differing,
-    type,
-    nodes,
-  }: {
-    readonly differing: readonly string[];
-    readonly type: ResourceType;
-    readonly nodes: readonly NodeId[];
-  },
+  type: ResourceType,
+  nodes: readonly NodeId[],
 ): boolean {
   const before = source.faults.length;
-  for (const key of differing) {
+  for (const [key, value] of Object.entries(raw)) {
+    if (!isPerNode(value)) continue;
     if (!type.perNode.includes(key)) {
       const allowed = type.perNode.length === 0 ? 'none' : type.perNode.join(', ');
-      const detail = `must be the same on every node (of this type may differ: ${allowed})`;
+      const detail = `must be the same on every node (parameters that may differ: ${allowed})`;
       source.error('CONFIG_INVALID', [...path, key], detail);
     }
-    const value = raw[key];
-    for (const node of isPerNode(value) ? Object.keys(value[PER_NODE]) : []) {
+    for (const node of Object.keys(value[PER_NODE])) {
       if (nodes.includes(node)) continue;
       source.errorAtKey('NODE_NOT_IN_MEMBERS', [...path, key, PER_NODE, node], node);
     }
@@ -152,7 +134,7 @@ function mayDiffer(
   return source.faults.length === before;
 }
 
-function isMap(value: unknown): value is Raw {
+export function isMap(value: unknown): value is Raw {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
@@ -161,8 +143,8 @@ export function isPerNode(value: unknown): value is { readonly [PER_NODE]: Raw }
 }
 
 /**
- * References of a group's resources to each other: they exist, are of the right type, and form no
- * circle. `all` holds every resource of the group, also those that could not be read.
+ * Checks that each dependency exists, has the right type, and is part of no cycle. `all` holds every resource of
+ * the group, including those that could not be read.
  */
 export function checkDependencies(
   source: Source,
@@ -170,7 +152,7 @@ export function checkDependencies(
   resources: readonly PlacedResource[],
   all: readonly RawResource[],
 ): void {
-  // Of a name that stands twice the first counts; the second is a fault of its own.
+  // If a name occurs twice, the first one counts. The second is reported elsewhere.
   const types = new Map(all.toReversed().map(({ name, type }) => [name, type]));
   let known = true;
   for (const { path, definition } of resources) {

@@ -1,7 +1,4 @@
-/**
- * The keys of a configuration file, except the parameters of resources (`resource-types.ts`). Keys
- * are the words of the documentation in kebab case; unknown ones are refused.
- */
+/** The keys of a configuration file. Unknown keys are refused. `resource-types.ts` has the parameters of resources. */
 import { z } from 'zod';
 import { policyKeys } from './policy.ts';
 import { LOG_LEVELS, PROFILES, SEVERITIES } from './types.ts';
@@ -38,7 +35,7 @@ export const logSchema = z.strictObject({
   trace: absolutePath.optional(),
 });
 
-/** The kernel counts whole seconds; fed five times in each timeout. */
+/** The kernel counts whole seconds. The guardian feeds the watchdog five times in each timeout. */
 const WATCHDOG_MS = { least: 2_000, most: 600_000 };
 
 export const watchdogSchema = z.strictObject({
@@ -60,7 +57,7 @@ export const operatorsSchema = z.strictObject({
 
 const webhookUrl = z.url({ protocol: /^https?$/, error: 'expected an http or https URL' });
 
-/** Exactly one of the three receivers; `least` leaves out what matters less. */
+/** Names exactly one of the three receivers. `least` is the lowest severity that it gets. */
 export const notificationSchema = z
   .strictObject({
     webhook: webhookUrl.optional(),
@@ -76,9 +73,14 @@ export const notificationSchema = z
     if (one['token-file'] !== undefined && one.webhook === undefined) {
       refuse('token-file belongs to a webhook');
     }
+  })
+  .transform(({ webhook: url, 'token-file': tokenFile = null, command, least }) => {
+    if (url !== undefined) return { least, target: { kind: 'webhook', url, tokenFile } } as const;
+    if (command === undefined) return { least, target: { kind: 'syslog' } } as const;
+    return { least, target: { kind: 'command', argv: command } } as const;
   });
 
-/** The node part of a reservation key has 16 bits; 0 is nobody. */
+/** The node part of a reservation key has 16 bits, and 0 means no node. */
 const MAX_NUMBER = 65_535;
 
 export const memberSchema = z.strictObject({
@@ -106,6 +108,12 @@ export const resourceSchema = z.strictObject({
   'monitor-timeout': duration.optional(),
 });
 
+const assumptionsSchema = z.strictObject({
+  lateness: duration,
+  'round-trip': duration,
+  sync: duration,
+});
+
 export const timesSchema = z.strictObject({
   heartbeat: duration.optional(),
   detection: duration.optional(),
@@ -119,11 +127,5 @@ export const timesSchema = z.strictObject({
   'defend-interval': duration.optional(),
   'fitness-interval': duration.optional(),
   'clock-drift': z.number().optional(),
-  assume: z
-    .strictObject({
-      lateness: duration.optional(),
-      'round-trip': duration.optional(),
-      sync: duration.optional(),
-    })
-    .optional(),
+  assume: assumptionsSchema.partial().optional(),
 });

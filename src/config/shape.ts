@@ -1,14 +1,13 @@
 /**
- * Reads one part of a file with one schema and turns each issue into a fault with its place. Parts
- * are read one by one and not in one piece, so that a slip in one resource hides nothing that is
- * wrong in another.
+ * Reads one part of a file with one schema, and turns each issue into a fault with its position. The parts are read
+ * separately, so that a mistake in one resource hides no mistake in another.
  */
-import type { z } from 'zod';
+import { z } from 'zod';
 import { isProblemCode } from '../lib/error.ts';
 import type { Path } from './fault.ts';
 import type { Source } from './source.ts';
 
-/** The parsed value, or null when there are faults; these are in `source` then. */
+/** Returns the parsed value, or reports faults to `source` and returns null. */
 export function readPart<S extends z.ZodType>(
   source: Source,
   path: Path,
@@ -21,10 +20,9 @@ export function readPart<S extends z.ZodType>(
   return null;
 }
 
-function knownKeys(schema: z.ZodType): readonly string[] {
-  return 'shape' in schema && typeof schema.shape === 'object' && schema.shape !== null
-    ? Object.keys(schema.shape)
-    : [];
+function knownKeys(schema: z.core.$ZodType): readonly string[] {
+  if (schema instanceof z.ZodPipe) return knownKeys(schema.in);
+  return schema instanceof z.ZodObject ? Object.keys(schema.shape) : [];
 }
 
 function reportIssue(
@@ -44,7 +42,7 @@ function reportIssue(
     }
     return;
   }
-  const missing = valueAt(raw, inner) === undefined && issue.code !== 'custom';
+  const missing = inner.reduce(valueAt, raw) === undefined && issue.code !== 'custom';
   const message = issue.message.replace(/^Invalid input: /, '');
   const named: unknown = issue.code === 'custom' ? issue.params?.['problem'] : undefined;
   const code = typeof named === 'string' && isProblemCode(named) ? named : 'CONFIG_INVALID';
@@ -52,15 +50,22 @@ function reportIssue(
   source.error(code, at, detail);
 }
 
-function valueAt(raw: unknown, path: readonly (string | number)[]): unknown {
-  return path.reduce<unknown>(
-    (value, key) =>
-      typeof value === 'object' && value !== null ? Reflect.get(value, key) : undefined,
-    raw,
-  );
+/** This function and the next two look into a part that may have failed its schema. */
+export function valueAt(raw: unknown, key: string | number): unknown {
+  return typeof raw === 'object' && raw !== null ? Reflect.get(raw, key) : undefined;
 }
 
-/** A known key that differs by a slip of the finger, or by case, dashes or underscores. */
+export function listAt(raw: unknown, key: string): readonly unknown[] {
+  const value = valueAt(raw, key);
+  return Array.isArray(value) ? value : [];
+}
+
+export function textAt(raw: unknown, key: string): string | null {
+  const value = valueAt(raw, key);
+  return typeof value === 'string' ? value : null;
+}
+
+/** Finds a known key that differs only by a typo, or by case, dashes or underscores. */
 export function nearest(key: string, known: readonly string[]): string | null {
   const plain = (text: string): string => text.toLowerCase().replace(/[-_]/g, '');
   const same = known.find((each) => plain(each) === plain(key));

@@ -1,26 +1,16 @@
 /**
- * A configuration file as text, as plain values, and with the place of each value: what lets a
- * message say `cluster.yaml:31:18` instead of "invalid input".
+ * Parses a YAML file and remembers the position of each value, so that a fault can say `cluster.yaml:31:18`.
  *
- * YAML 1.2 core schema only (`no` is a word, not a truth value), keys unique, anchors bounded,
- * unknown tags refused. It knows nothing of what the values mean.
+ * It accepts only the YAML 1.2 core schema, in which `no` is a string. It refuses duplicate keys, unknown tags and
+ * too many aliases. It does not know what the values mean.
  */
 import { readFile, stat } from 'node:fs/promises';
-import {
-  type Document,
-  isMap,
-  isNode,
-  isPair,
-  isScalar,
-  isSeq,
-  LineCounter,
-  parseDocument,
-} from 'yaml';
-import { HoldfastError } from '../lib/error.ts';
+import { type Document, isMap, isNode, isScalar, isSeq, LineCounter, parseDocument } from 'yaml';
+import { HoldfastError, messageOf } from '../lib/error.ts';
 import type { ProblemCode } from '../lib/problems.ts';
 import { type Fault, type Path, pathText } from './fault.ts';
 
-/** A configuration is a few kilobytes; more is a mistake, or somebody's disk image. */
+/** A configuration has a few kilobytes. A much larger file was named by mistake. */
 const MAX_FILE_BYTES = 1 << 20;
 const MAX_ALIASES = 64;
 
@@ -40,17 +30,26 @@ async function readRegularFile(file: string): Promise<string> {
     if (found.size > MAX_FILE_BYTES) throw new Error(`it is larger than ${MAX_FILE_BYTES} bytes`);
     return await readFile(file, 'utf8');
   } catch (error) {
-    const detail = error instanceof Error ? error.message : String(error);
+    const detail = messageOf(error);
     throw new HoldfastError('CONFIG_NOT_FOUND', { place: file, detail }, { cause: error });
   }
 }
 
+/** Parses the text and lets `read` interpret it. `value` is null after any error. Faults come in file order. */
+export function checkText<T>(file: string, text: string, read: (source: Source) => T | null) {
+  const source = new Source(file, text);
+  const value = source.faults.length === 0 ? read(source) : null;
+  const faults = source.faults.toSorted((a, b) => a.line - b.line || a.column - b.column);
+  return { value: faults.some(({ severity }) => severity === 'error') ? null : value, faults };
+}
+
 export class Source {
   readonly file: string;
+  /** The content as plain values. It is undefined if the file is not well-formed. */
+  readonly value: unknown;
   readonly #document: Document;
   readonly #lines = new LineCounter();
   readonly #faults: Fault[] = [];
-  readonly #value: unknown;
 
   constructor(file: string, text: string) {
     this.file = file;
@@ -65,17 +64,12 @@ export class Source {
     for (const error of [...this.#document.errors, ...this.#document.warnings]) {
       this.#report('CONFIG_SYNTAX', 'error', [], error.pos[0], error.message);
     }
-    this.#value = this.#faults.length === 0 ? this.#plain() : undefined;
+    this.value = this.#faults.length === 0 ? this.#plain() : undefined;
   }
 
   /** What was found so far, in the order in which it was found. */
   get faults(): readonly Fault[] {
     return this.#faults;
-  }
-
-  /** Plain values; undefined when the file is not well-formed. */
-  get value(): unknown {
-    return this.#value;
   }
 
   error(code: ProblemCode, path: Path, detail: string): void {
@@ -101,13 +95,9 @@ export class Source {
 
   /** Appends a remark to every fault found since there were `since` of them. */
   note(since: number, remark: string): void {
-    this.#faults.splice(
-      since,
-      this.#faults.length,
-      ...this.#faults
-        .slice(since)
-        .map((each) => ({ ...each, detail: `${each.detail} (${remark})` })),
-    );
+    for (const fault of this.#faults.splice(since)) {
+      this.#faults.push({ ...fault, detail: `${fault.detail} (${remark})` });
+    }
   }
 
   /** The path of the item of the list at `path` that equals `item`. */
@@ -124,7 +114,7 @@ export class Source {
       return this.#document.toJS({ maxAliasCount: MAX_ALIASES });
     } catch (error) {
       // Unresolved or excessive aliases.
-      const detail = error instanceof Error ? error.message : String(error);
+      const detail = messageOf(error);
       this.#report('CONFIG_SYNTAX', 'error', [], 0, detail);
       return undefined;
     }
@@ -142,7 +132,7 @@ export class Source {
     this.#faults.push({ code, severity, ...place, path: pathText(path), detail });
   }
 
-  /** Where the value begins, or the nearest thing around it that stands in the file. */
+  /** The offset of the value. For a missing value, the offset of its nearest parent. */
   #offset(path: Path): number | null {
     for (let length = path.length; length > 0; length -= 1) {
       const node: unknown = this.#document.getIn(path.slice(0, length), true);
@@ -158,12 +148,7 @@ export class Source {
     const node: unknown =
       parent.length === 0 ? this.#document.contents : this.#document.getIn(parent, true);
     if (!isMap(node)) return null;
-    const pair = node.items.find((item) => isPair(item) && isNode(item.key) && named(item, key));
+    const pair = node.items.find((item) => isScalar(item.key) && item.key.value === String(key));
     return isNode(pair?.key) ? (pair.key.range?.[0] ?? null) : null;
   }
-}
-
-function named(pair: { readonly key: unknown }, key: string | number): boolean {
-  const scalar: unknown = isNode(pair.key) ? pair.key.toJSON() : pair.key;
-  return scalar === key || scalar === String(key);
 }

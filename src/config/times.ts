@@ -1,16 +1,33 @@
 /**
- * How patient a cluster is: two ready profiles, and the inequalities that hold them together.
+ * The timing of a cluster: two profiles, and the inequalities between the figures.
  *
- * The fear behind it: a lease that is shorter than an election lets healthy owners fall silent each
- * time a leader crashes; a detector faster than its own scheduling accuses the living. So no set of
- * times is used before `checkTimes` has compared each figure with those that it depends on
- * (DESIGN §7). The figures it cannot know (scheduling, network, disk) are stated as assumptions.
- * It does not measure them: a daemon that finds worse says so in its log.
+ * A lease that is shorter than an election silences healthy owners whenever the leader crashes. A detector that is
+ * faster than the scheduler suspects healthy nodes. So `checkTimes` checks every set of times before a daemon uses
+ * it. Scheduling, network and disk enter as assumptions, which this file does not measure.
+ *
+ * Reference: src/README.md, "Ownership and lease".
  */
 import type { Millis } from '../lib/ids.ts';
 import type { Assumptions, Profile, Times } from './types.ts';
 
-/** What a profile assumes where `times: assume:` says nothing. */
+/** The key of each figure under `times:`. */
+export const TIMES_KEYS = {
+  heartbeatMs: 'heartbeat',
+  detectionMs: 'detection',
+  electionTimeoutMs: 'election-timeout',
+  electionGapMs: 'election-gap',
+  checkQuorumMs: 'check-quorum',
+  leaseMs: 'lease',
+  leaseRenewMs: 'lease-renew',
+  teardownMs: 'teardown',
+  quorumLossGraceMs: 'quorum-loss-grace',
+  defendIntervalMs: 'defend-interval',
+  fitnessIntervalMs: 'fitness-interval',
+  clockDrift: 'clock-drift',
+} as const satisfies Readonly<Record<keyof Times, string>>;
+export const FIGURES = Object.keys(TIMES_KEYS) as readonly (keyof Times)[];
+
+/** The defaults of `times: assume:`. */
 export const ASSUMED: Readonly<Record<Profile, Assumptions>> = {
   fast: { latenessMs: 50, roundTripMs: 1, syncMs: 5 },
   safe: { latenessMs: 400, roundTripMs: 10, syncMs: 40 },
@@ -50,14 +67,10 @@ const DEFAULTS: Readonly<Record<Profile, Times>> = {
 /** Leases are rounded up to this, so that figures in files and logs stay easy to read. */
 const LEASE_STEP_MS = 10;
 const MAX_CLOCK_DRIFT = 0.05;
-/** Longer than this is a slip of the unit, and overflows the timers of the runtime. */
+/** A longer time is probably a wrong unit. */
 const MAX_TIME_MS = 3_600_000;
 
-export function defaultAssumptions(profile: Profile): Assumptions {
-  return ASSUMED[profile];
-}
-
-/** The profile's times. With more than three voters an election may take longer, and so the lease. */
+/** The profile's times. More than three voters make an election longer, so the lease grows with them. */
 export function defaultTimes(profile: Profile, voters = 3): Times {
   const times = DEFAULTS[profile];
   const least = leastLease(times, voters, ASSUMED[profile]);
@@ -68,21 +81,11 @@ export function defaultTimes(profile: Profile, voters = 3): Times {
 export type TimesProblem = {
   /** The figure to change first. */
   readonly figure: keyof Times;
-  /** The inequality in the words of the design, then with the numbers of this case. */
+  /** The inequality, followed by the numbers of this case. */
   readonly detail: string;
 };
 
-type Rule = {
-  readonly figure: keyof Times;
-  readonly holds: boolean;
-  readonly rule: string;
-  readonly numbers: string;
-};
-
-/**
- * Every inequality that does not hold. Figures that are no positive finite numbers are reported
- * alone, since nothing can be reckoned with them.
- */
+/** Returns every inequality that does not hold. If a figure is out of range, it returns only such figures. */
 export function checkTimes(
   times: Times,
   voters: number,
@@ -100,10 +103,10 @@ function unusableFigures(times: Times): readonly TimesProblem[] {
   return figures.flatMap(([figure, value]): readonly TimesProblem[] => {
     if (figure === 'clockDrift') {
       if (value >= 0 && value <= MAX_CLOCK_DRIFT) return [];
-      return [{ figure, detail: `clock drift lies between 0 and ${MAX_CLOCK_DRIFT}: ${value}` }];
+      return [{ figure, detail: `clock drift must be between 0 and ${MAX_CLOCK_DRIFT}: ${value}` }];
     }
     if (value > 0 && value <= MAX_TIME_MS) return [];
-    return [{ figure, detail: `lies above 0 and at most ${MAX_TIME_MS} ms: ${value} ms` }];
+    return [{ figure, detail: `must be above 0 and at most ${MAX_TIME_MS} ms: ${value} ms` }];
   });
 }
 
@@ -122,7 +125,7 @@ function leastLease(times: Times, voters: number, assumed: Assumptions): Millis 
   return times.leaseRenewMs + suspicionMs + election + commitMs + trips + times.teardownMs;
 }
 
-function rulesOf(times: Times, voters: number, assumed: Assumptions): readonly Rule[] {
+function rulesOf(times: Times, voters: number, assumed: Assumptions) {
   const { heartbeatMs, detectionMs, electionTimeoutMs, electionGapMs } = times;
   const { checkQuorumMs, leaseMs, leaseRenewMs, teardownMs } = times;
   const { latenessMs, roundTripMs, syncMs } = assumed;
@@ -170,5 +173,5 @@ function rulesOf(times: Times, voters: number, assumed: Assumptions): readonly R
         `${leaseMs} < ${leaseRenewMs} + ${suspicionMs} + ${election} + ${roundTripMs + syncMs}` +
         ` + ${2 * roundTripMs} + ${teardownMs} = ${least} ms, with ${voters} voters`,
     },
-  ];
+  ] as const;
 }

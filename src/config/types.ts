@@ -1,10 +1,10 @@
-/** What a daemon is told at its start: this node, its cluster, and how patient everyone is. */
+/** The configuration that a daemon starts with: this node, its cluster, and the timing. */
 import type { GroupDefinition, Member } from '../cluster/definition.ts';
 import type { Interconnect, Millis, NodeId } from '../lib/ids.ts';
 
 /**
- * All times of one cluster, checked against each other when a configuration is read (DESIGN §7).
- * H heartbeatMs, D detectionMs, L leaseMs, R leaseRenewMs, W teardownMs.
+ * The times of one cluster. `times.ts` checks them against each other. Formulas use these letters: H heartbeatMs, D
+ * detectionMs, L leaseMs, R leaseRenewMs, W teardownMs.
  */
 export type Times = {
   readonly heartbeatMs: Millis;
@@ -30,11 +30,10 @@ export type Times = {
 export const PROFILES = ['fast', 'safe'] as const;
 export type Profile = (typeof PROFILES)[number];
 
-/** What the times are reckoned from: 99th percentiles that the operator vouches for (DESIGN §7). */
+/** The 99th percentiles that the times rest on. The operator vouches for them. */
 export type Assumptions = {
-  /** How late a heartbeat is sent or noticed, since the daemon did not run. */
+  /** How long the scheduler may delay the sending or the reading of a heartbeat. */
   readonly latenessMs: Millis;
-  /** There and back between two members. */
   readonly roundTripMs: Millis;
   /** One synced write to the disk of the log. */
   readonly syncMs: Millis;
@@ -58,9 +57,9 @@ export type OperatorsConfig = {
 
 export const SEVERITIES = ['info', 'warning', 'critical'] as const;
 
-/** Who is told of what happens. */
+/** One receiver of notifications. */
 export type NotificationConfig = {
-  /** What matters less is not told. */
+  /** The lowest severity that this receiver gets. */
   readonly least: (typeof SEVERITIES)[number];
   readonly target:
     | { readonly kind: 'webhook'; readonly url: string; readonly tokenFile: string | null }
@@ -78,18 +77,17 @@ export type NodeConfig = {
   readonly interconnects: readonly Interconnect[];
   /** The bootstrap list: counts only until a membership is committed. */
   readonly members: readonly Member[];
-  /** This node joined later: the list says where the cluster is, and nobody votes because of it. */
-  readonly invited?: boolean;
+  /** This node joined later. `members` then only says where to connect, and makes no node a voter. */
+  readonly invited?: boolean | undefined;
   /** Defined by the first leader when the cluster does not know them yet. */
   readonly groups: readonly GroupDefinition[];
-  /** Fed by the guardian as long as it keeps its promise, else the machine is reset. */
+  /** The guardian stops feeding it if it cannot tear a group down. The machine is then reset. */
   readonly watchdog?: { readonly device: string; readonly timeoutMs: Millis } | undefined;
   /** Missing: level `info` to stderr, no trace. */
-  readonly log?: LogConfig;
-  /** Missing: whoever may open the socket may do everything. */
-  readonly operators?: OperatorsConfig;
+  readonly log?: LogConfig | undefined;
+  /** Missing: every user who can open the socket may do everything. */
+  readonly operators?: OperatorsConfig | undefined;
   /** Where Prometheus reads the metrics; missing: no port is open for it. */
-  readonly metrics?: { readonly host: string; readonly port: number };
-  /** Missing: nobody is told. */
-  readonly notifications?: readonly NotificationConfig[];
+  readonly metrics?: { readonly host: string; readonly port: number } | undefined;
+  readonly notifications?: readonly NotificationConfig[] | undefined;
 };

@@ -1,7 +1,4 @@
-/**
- * What may be used only once in a cluster: names, numbers, identities, addresses, disks, mount
- * points. The second use is the fault, and it names the first.
- */
+/** Finds duplicates among names, numbers, addresses, disks and mount points. The second use is the fault. */
 import type { Path } from './fault.ts';
 import type { Source } from './source.ts';
 
@@ -13,7 +10,7 @@ export class Uses {
     this.#source = source;
   }
 
-  /** `kind` in words; `value` as written in the message, compared as it is. */
+  /** Reports a fault if this `kind` and `value` were used before. Both appear in the message. */
   use(
     code: 'DUPLICATE_NAME' | 'DUPLICATE_ADDRESS',
     kind: string,
@@ -34,10 +31,5 @@ export class Uses {
   claim(kind: string, value: string | number, path: Path): void {
     const key = `${kind}\u0000${value}`;
     if (!this.#seen.has(key)) this.#seen.set(key, path);
-  }
-
-  /** An empty list of uses for what must be unique only inside one part of the file. */
-  within(): Uses {
-    return new Uses(this.#source);
   }
 }

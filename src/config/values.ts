@@ -1,7 +1,4 @@
-/**
- * The kinds of values that a configuration is made of, each with the words for what is wrong with
- * it: durations, names, addresses. Parsers of single values; what fits together is checked elsewhere.
- */
+/** Parsers and schemas for single values: durations, names, paths and addresses. Each says what it expects. */
 import { isIP, isIPv4, isIPv6 } from 'node:net';
 import { z } from 'zod';
 import { isName } from '../cluster/name.ts';
@@ -19,10 +16,7 @@ export function parseDuration(value: unknown): Millis | null {
   return typeof ms === 'number' && ms > 0 && ms <= LONGEST_TIMER_MS ? ms : null;
 }
 
-/**
- * A schema from a parser that answers null for what it does not take. `json`: what an editor is told
- * of its kind; the rest is for the parser alone.
- */
+/** Makes a schema from a parser that returns null for invalid input. `json` is the type that editors see. */
 export function parsed<T>(
   parse: (value: unknown) => T | null,
   expected: string,
@@ -51,7 +45,7 @@ export const duration = parsed(parseDuration, 'a duration above zero such as 200
 
 export const name = parsed(
   (value) => (typeof value === 'string' && isName(value) ? value : null),
-  'a name of 1 to 64 letters, digits, dots, dashes or underscores that begins with one of the first two',
+  'a name of 1 to 64 letters, digits, dots, dashes or underscores that begins with a letter or digit',
 );
 
 export const absolutePath = parsed((value) => {
@@ -72,7 +66,7 @@ export function parseEndpoint(value: unknown): Endpoint | null {
   const six = groups['six'];
   if (six !== undefined) return isIPv6(six) ? { host: canonicalAddress(six), port } : null;
   const host = groups['host'] ?? '';
-  // All digits and dots, yet no IPv4 address: a slip, not the name of a host.
+  // Digits and dots that form no IPv4 address are a typo, not a host name.
   if (/^[\d.]+$/.test(host) && !isIPv4(host)) return null;
   return { host: host.toLowerCase(), port };
 }
@@ -95,7 +89,7 @@ export function canonicalAddress(address: string): string {
   return host.slice(1, -1);
 }
 
-/** Nobody can be reached at these, or everybody is. */
+/** Whether the address is a wildcard or the broadcast address. */
 export function isUnspecific(address: string): boolean {
   return address === '0.0.0.0' || address === '::' || address === '255.255.255.255';
 }

@@ -46,8 +46,8 @@ describe('a question', () => {
   );
 
   it.each([
-    ['ledger', 'given to node2 by failover: node3, which led, had heard nothing from node1'],
-    ['node1', 'node1 is dead for node3'],
+    ['ledger', 'given to node2 by failover. The leader, node3, had heard nothing from node1'],
+    ['node1', 'node3 sees node1 as dead'],
   ])('why %s is answered in sentences with their proof', async (subject, words) => {
     const { code, stdout } = await ask('why', subject);
     expect(code).toBe(0);

@@ -1,18 +1,18 @@
 import { describe, expect, it } from 'vitest';
-import { checkTimes, defaultAssumptions, defaultTimes } from '../../src/config/times.ts';
+import { ASSUMED, checkTimes, defaultTimes } from '../../src/config/times.ts';
 import { PROFILES, type Times } from '../../src/config/types.ts';
 import { parseDuration } from '../../src/config/values.ts';
 
 const fast = defaultTimes('fast');
 const check = (change: Partial<Times>, voters = 3) =>
-  checkTimes({ ...fast, ...change }, voters, defaultAssumptions('fast'));
+  checkTimes({ ...fast, ...change }, voters, ASSUMED['fast']);
 
 describe('defaultTimes', () => {
   it('each profile keeps the rules for any number of voters', () => {
     for (const profile of PROFILES) {
       for (const voters of [1, 2, 3, 5, 7, 9]) {
         const times = defaultTimes(profile, voters);
-        expect(checkTimes(times, voters, defaultAssumptions(profile))).toEqual([]);
+        expect(checkTimes(times, voters, ASSUMED[profile])).toEqual([]);
       }
     }
   });

@@ -17,7 +17,7 @@ import type { CommandContext } from '../command.ts';
 import { EXIT, type ExitCode } from '../exit-codes.ts';
 import { paint, type Style, type Terminal } from '../terminal.ts';
 import { wrapped } from '../wrap.ts';
-import { checkData } from './data-directory.ts';
+import { checkData, dataFacts } from './data-directory.ts';
 import { checkJournals, checkReservations, diskFacts, journalFacts } from './disks.ts';
 import type { Level } from './finding.ts';
 import { type Findings, findingsOf } from './finding.ts';

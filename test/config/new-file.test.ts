@@ -3,8 +3,8 @@ import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { type Joined, joinedFileText, writeNewFile } from '../../src/config/joined-file.ts';
 import { checkConfig } from '../../src/config/load.ts';
+import { type Joined, joinedFileText, writeNewFile } from '../../src/config/new-file.ts';
 import { defaultTimes } from '../../src/config/times.ts';
 
 const PEERS = [

@@ -1,0 +1,73 @@
+/**
+ * Writes the configuration of a new node, for `holdfast init` and `holdfast join`.
+ *
+ * The file holds no groups. They are in the replicated log, and a second copy could only contradict it.
+ */
+
+import { writeFile } from 'node:fs/promises';
+import { stringify } from 'yaml';
+import type { Member } from '../cluster/definition.ts';
+import { HoldfastError } from '../lib/error.ts';
+import type { Interconnect, NodeId } from '../lib/ids.ts';
+import { faultsToError } from './fault.ts';
+import { checkConfig } from './load.ts';
+import { FIGURES, TIMES_KEYS } from './times.ts';
+import type { Times } from './types.ts';
+
+type NewNode = {
+  readonly clusterId: string;
+  readonly node: NodeId;
+  readonly profile: string;
+  readonly interconnects: readonly Interconnect[];
+  readonly members: readonly Member[];
+  readonly dataDirectory: string;
+  /** null: the default path. */
+  readonly socketPath: string | null;
+};
+export type Joined = NewNode & { readonly times: Times };
+
+const FOUNDED = `# Written by \`holdfast init\` for the first node of a cluster.
+#
+# Add nodes with \`holdfast invite\` and \`holdfast join\`. The cluster's log keeps members and groups.
+# config/three-nodes.yaml explains every key. \`holdfast config check\` checks this file.
+`;
+const JOINED = `# Written by \`holdfast join\` for a node that joined a running cluster.
+#
+# The members below only tell this node where to connect first. \`holdfast members\` and \`holdfast groups\`
+# show the current state. Times, profile and interconnects must be the same on all nodes.
+`;
+
+export const foundedFileText = (founded: NewNode): string => fileText(FOUNDED, founded, {});
+
+/** An invited node forms no cluster, and does not vote until the cluster's log makes it a voter. */
+export function joinedFileText(joined: Joined): string {
+  const times = Object.fromEntries(FIGURES.map((one) => [TIMES_KEYS[one], joined.times[one]]));
+  return fileText(JOINED, joined, { invited: true, times });
+}
+
+function fileText(head: string, newNode: NewNode, more: object): string {
+  const { clusterId: cluster, node, profile, interconnects, dataDirectory, socketPath } = newNode;
+  const paths = { 'data-directory': dataDirectory, socket: socketPath ?? undefined };
+  const members = newNode.members.map(({ node: name, number, peerId, addresses }) => {
+    return { name, number, 'peer-id': peerId, addresses };
+  });
+  return `${head}\n${stringify({ cluster, node, ...paths, profile, ...more, interconnects, members })}`;
+}
+
+/** Writes nothing that the daemon would refuse. @throws {HoldfastError} as `loadConfig` and `writeNewFile` */
+export async function writeConfig(path: string, text: string): Promise<void> {
+  const { config, faults } = checkConfig(path, text);
+  if (config === null) throw faultsToError(faults);
+  await writeNewFile(path, text);
+}
+
+/** Creates and syncs a file with mode 0600. @throws {HoldfastError} CONFIG_EXISTS, CONFIG_UNWRITABLE */
+export async function writeNewFile(path: string, text: string): Promise<void> {
+  try {
+    await writeFile(path, text, { flag: 'wx', mode: 0o600, flush: true });
+  } catch (error) {
+    const exists = error instanceof Error && 'code' in error && error.code === 'EEXIST';
+    const code = exists ? 'CONFIG_EXISTS' : 'CONFIG_UNWRITABLE';
+    throw new HoldfastError(code, { path, detail: String(error) }, { cause: error });
+  }
+}
