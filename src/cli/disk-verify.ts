@@ -92,9 +92,8 @@ export async function attendDisk(
   { initiator: port }: AttendWords,
 ): Promise<ExitCode> {
   const { openSubject } = await import('../fencing/verify/subject.ts');
-  const { attend } = await import('../fencing/verify/attend.ts');
+  const { attend, MAX_LINE_BYTES } = await import('../fencing/verify/attend.ts');
   const { lines } = await import('../system/lines.ts');
-  const { MAX_LINE_BYTES } = await import('../fencing/verify/initiators/frames.ts');
   const ending = untilInterrupted();
   let subject: Subject | null = null;
   try {

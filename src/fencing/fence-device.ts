@@ -15,7 +15,8 @@ export const RESERVATION_TYPES = [1, 3, 5, 6, 7, 8] as const;
 export type ReservationType = (typeof RESERVATION_TYPES)[number];
 export type PathId = string;
 
-export type PrCommand = { readonly path: PathId } & (
+export type PrCommand = PrVerb & { readonly path: PathId };
+export type PrVerb =
   | {
       readonly kind:
         | 'read-keys'
@@ -41,14 +42,14 @@ export type PrCommand = { readonly path: PathId } & (
       readonly key: ReservationKey;
       readonly victim: ReservationKey;
       readonly type: ReservationType;
-    }
-);
+    };
 
 export function changesDisk({ kind }: PrCommand): boolean {
   return kind !== 'read-keys' && kind !== 'read-reservation' && kind !== 'test-unit-ready';
 }
 
-export type PrReply = { readonly path: PathId } & (
+export type PrReply = PrAnswer & { readonly path: PathId };
+export type PrAnswer =
   | {
       readonly kind: 'keys';
       readonly generation: number;
@@ -77,8 +78,22 @@ export type PrReply = { readonly path: PathId } & (
       readonly kind: 'unit-attention';
       /** What is told, as ASC/ASCQ `2a/05`, where the adapter learns it. */
       readonly code?: string | undefined;
-    }
-);
+    };
+
+/** How a command ended, without its data. */
+export type PrStatus = Exclude<PrAnswer['kind'], 'keys' | 'reservation'>;
+
+const MAX_ATTENTIONS = 8;
+
+/** Repeats a read while it gets unit attentions, as the kernel's sd driver does. */
+export async function pastAttentions<T extends { readonly kind: string }>(
+  read: () => Promise<T>,
+): Promise<T> {
+  for (let attempt = 0; ; attempt += 1) {
+    const answer = await read();
+    if (answer.kind !== 'unit-attention' || attempt === MAX_ATTENTIONS) return answer;
+  }
+}
 
 export type FenceCapabilities = {
   /** PREEMPT AND ABORT is there. */

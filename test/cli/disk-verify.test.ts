@@ -71,7 +71,7 @@ describe('holdfast disk verify', () => {
       check: 'PREEMPT AND ABORT',
       outcome: 'unproven',
       seen: 'not tried: it needs a second node or path',
-      means: 'whether a node is kept out by the disk is not known',
+      means: 'it is unknown whether the disk keeps a fenced node out',
     });
   });
 

@@ -1,10 +1,6 @@
 /**
- * From the name of a disk to the device that fences it: which adapter, which paths. The adapter is
- * what the configuration says, or what the disk is: a dm-multipath map, a namespace of NVMe, or a
- * SCSI disk.
- *
- * It holds no opinion on the disk itself; whether it is the right one and fit for use is asked of
- * the device afterwards.
+ * Opens the `FenceDevice` for the name of a disk. The configuration names the adapter, or the kind of disk decides.
+ * It does not check the disk's identity or capabilities.
  */
 
 import { assertDefined } from '../../lib/assert.ts';
@@ -37,20 +33,18 @@ export type Adapter = (typeof ADAPTERS)[number];
 export type DeviceChoice = {
   /** `/dev/sdX`, `/dev/disk/by-id/…` or `emulated:SOCKET#LUN`; several are paths to one disk. */
   readonly device: string | readonly string[];
-  /** Left out, or null: by what the disk is. */
+  /** Default: the adapter that fits the kind of disk. */
   readonly adapter?: Adapter | null;
   /** Emulated disks: name of this node's initiator port. Real ones have theirs from the kernel. */
   readonly initiator: string;
-  /** Held against every path before each command that changes something. */
+  /** Each path must report this identity before a command changes the disk. */
   readonly identity?: string | null;
   /** Of one command; default 2000. */
   readonly timeoutMs?: Millis;
 };
 
 export type OpenDevice = FenceDevice & {
-  /**
-   * What the kernel of this machine sees of it; null for an emulated disk, which it does not see.
-   */
+  /** The disk's block devices on this machine. Null for an emulated disk. */
   readonly blockDevices: readonly BlockDevice[] | null;
   close(): Promise<void>;
 };
@@ -63,7 +57,8 @@ export async function openFenceDevice(choice: DeviceChoice): Promise<OpenDevice>
   const timeoutMs = choice.timeoutMs ?? COMMAND_TIMEOUT_MS;
   const [first] = names;
   if (first !== undefined && (choice.adapter === 'emulated' || isEmulated(first))) {
-    return emulated(first, choice.initiator, timeoutMs);
+    const options = { ...parseEmulated(first), initiator: choice.initiator, timeoutMs };
+    return Object.assign(new EmulatedDevice(options), { blockDevices: null });
   }
   const disks = await Promise.all(names.map(findBlockDevice));
   const adapter = choice.adapter ?? (await adapterFor(disks));
@@ -75,7 +70,7 @@ export async function openFenceDevice(choice: DeviceChoice): Promise<OpenDevice>
   const device = new RealDisk(options, (path) =>
     assertDefined(opened.get(path), 'a path that was opened'),
   );
-  return withLife(device, disks, () => device.close());
+  return Object.assign(device, { blockDevices: disks });
 }
 
 async function adapterFor(disks: readonly BlockDevice[]): Promise<Adapter> {
@@ -101,7 +96,7 @@ async function openPath(
   }
 }
 
-/** By its sg node where there is one; a block device lets no process go before its command is done. */
+/** Prefers the sg node. Only there can a command outlive its process, so only there must a path wait for one. */
 async function scsiPath(disk: BlockDevice, timeoutMs: Millis): Promise<PathCommands> {
   const { path } = disk;
   const node = await scsiGeneric(disk);
@@ -130,36 +125,5 @@ async function multipath(
     identity,
     timeoutMs,
   });
-  return withLife(device, [map], () => device.close());
-}
-
-function emulated(name: string, initiator: string, timeoutMs: Millis): OpenDevice {
-  const device = new EmulatedDevice({
-    ...parseEmulated(name),
-    initiator,
-    timeoutMs,
-  });
-  return withLife(device, null, async () => device.close());
-}
-
-function withLife(
-  device: FenceDevice,
-  blockDevices: readonly BlockDevice[] | null,
-  close: () => Promise<void>,
-): OpenDevice {
-  return {
-    blockDevices,
-    identity: (signal) => device.identity(signal),
-    paths: () => device.paths(),
-    ...(device.livePaths === undefined
-      ? {}
-      : { livePaths: () => device.livePaths?.() ?? device.paths() }),
-    ...(device.returnedPaths === undefined
-      ? {}
-      : { returnedPaths: async (signal) => (await device.returnedPaths?.(signal)) ?? [] }),
-    execute: (command, signal) => device.execute(command, signal),
-    capabilities: (signal) => device.capabilities(signal),
-    probe: (signal) => device.probe(signal),
-    close,
-  };
+  return Object.assign(device, { blockDevices: [map] });
 }

@@ -1,19 +1,16 @@
 /**
- * What every adapter for a real disk shares: one path for each `/dev/sdX`, its identity before anything is
- * changed, and a deadline that holds even when the kernel's own does not.
+ * The part that all adapters for real disks share: the identity check and a deadline for each command.
  *
- * The fear: `/dev/sda` is another disk today. The kernel hands names out again, an array can put
- * another LUN behind a number; a PREEMPT that goes there takes somebody else's disk. So a path
- * whose VPD page 83h does not say what it should is not asked anything. What it said holds for the rest of a
- * conversation: a target whose logical unit is another one says so by a unit attention, before it carries
- * out the next command. Whatever but an answer comes from the path, it is read anew.
+ * `/dev/sda` can become another disk, and a PREEMPT would then take the wrong one. So a path must report the expected
+ * VPD page 83h before a command changes the disk. That check holds for a short time, because a target announces a new
+ * identity by a unit attention. A unit attention, BUSY or silence forces a new check.
  *
- * Reference: DESIGN §8 ("A disk is the identity in its VPD page 83h"); SPC-4 annex D (3Fh/03h INQUIRY DATA HAS
- * CHANGED, 3Fh/05h DEVICE IDENTIFIER CHANGED).
+ * Reference: SPC-4 annex D (3Fh/03h INQUIRY DATA HAS CHANGED, 3Fh/05h DEVICE IDENTIFIER CHANGED).
  */
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { monotonicClock } from '../../system/clock.ts';
+import { abortable } from '../../system/deadline.ts';
 import { readDirect } from '../../system/disk/block-device.ts';
 import {
   changesDisk,
@@ -24,7 +21,7 @@ import {
   type PrReply,
 } from '../fence-device.ts';
 
-/** How an adapter speaks to one path. None of them rejects for what a disk may do. */
+/** One path, as an adapter provides it. An error of the disk is an answer, not an exception. */
 export type PathCommands = {
   execute(command: PrCommand, signal: AbortSignal): Promise<PrReply>;
   /** Read from the disk now, never from what the kernel remembers; null when it gives none. */
@@ -44,12 +41,10 @@ export type RealDiskOptions = {
   readonly now?: (() => Millis) | undefined;
 };
 
-/** Longer than a takeover on a disk that answers at once, shorter than anybody needs to map another one there. */
+/** How long an identity check holds: longer than a quick takeover, shorter than remapping a LUN. */
 const SURE_MS: Millis = 100;
 
-/**
- * What the kernel's error handling may add to a command's timeout before we stop waiting for it.
- */
+/** The time that the kernel's error handling may add to a command's timeout. */
 const GRACE_MS: Millis = 500;
 
 export class RealDisk implements FenceDevice {
@@ -57,9 +52,9 @@ export class RealDisk implements FenceDevice {
   readonly #commands: ReadonlyMap<PathId, PathCommands>;
   readonly #now: () => Millis;
   #identity: string | null;
-  /** When each path last said which disk it is, and nothing has come between since. */
+  /** When each path last confirmed its identity. */
   readonly #sureMs = new Map<PathId, Millis>();
-  /** Few targets can be asked whether they know PREEMPT AND ABORT: what was refused once is remembered. */
+  /** False after the target refused PREEMPT AND ABORT. Few targets report this in advance. */
   #aborts = true;
 
   constructor(options: RealDiskOptions, open: (path: PathId) => PathCommands) {
@@ -138,10 +133,7 @@ export class RealDisk implements FenceDevice {
     return commands;
   }
 
-  /**
-   * The kernel may hold a command far beyond its timeout (error handling): the answer does not
-   * wait.
-   */
+  /** Returns `late` at the deadline, even if the kernel's error handling still holds the command. */
   async #bounded<T>(
     signal: AbortSignal,
     work: (bound: AbortSignal) => Promise<T>,
@@ -151,17 +143,14 @@ export class RealDisk implements FenceDevice {
       signal,
       AbortSignal.timeout(this.#options.timeoutMs + GRACE_MS),
     ]);
-    return await new Promise<T>((resolve, reject) => {
-      const giveUp = () => resolve(late);
-      bound.addEventListener('abort', giveUp, { once: true });
-      work(bound)
-        .then(resolve, reject)
-        .finally(() => bound.removeEventListener('abort', giveUp));
+    return await abortable(work(bound), bound).catch((error: unknown) => {
+      if (bound.aborted) return late;
+      throw error;
     });
   }
 }
 
-/** Of a command that the logical unit carried out, or refused for what it asks. */
+/** The replies after which the identity check still holds. */
 const ANSWERS: ReadonlySet<PrReply['kind']> = new Set<PrReply['kind']>([
   'good',
   'keys',

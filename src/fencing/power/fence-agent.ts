@@ -1,27 +1,45 @@
 /**
- * A program of the fence-agents package (any of them, or one that behaves the same): told what to do
- * by `name=value` lines on its standard input, so that no password stands in a list of processes,
- * and answering by its exit status.
- *
- * Reference: FenceAgentAPI.md of ClusterLabs/fence-agents.
+ * Runs a program of the fence-agents package. Options go to its standard input as `name=value` lines, so no secret
+ * appears in the process list. Reference: FenceAgentAPI.md of ClusterLabs/fence-agents.
  */
 import { access, constants } from 'node:fs/promises';
 import { join } from 'node:path';
 import { HoldfastError } from '../../lib/error.ts';
+import type { Millis } from '../../lib/ids.ts';
 import { commandEnvironment, run } from '../../system/process/run.ts';
-import type { AgentAction, PowerDevice, PowerInput } from './plan.ts';
 
-export type Ask = AgentAction | 'metadata';
+export type PowerDevice = {
+  /** `fence_ipmilan`, or an absolute path. */
+  readonly program: string;
+  /** What the agent is told besides the action, such as `ip=10.0.0.1`. */
+  readonly options: Readonly<Record<string, string>>;
+  /** 1 is tried first. */
+  readonly level: number;
+  /** Before the first attempt: lets one of two nodes that fence each other win. */
+  readonly delayMs: Millis;
+  /** Attempts after the first one. */
+  readonly retries: number;
+  readonly retryDelayMs: Millis;
+  /** Of one run of the agent. */
+  readonly timeoutMs: Millis;
+  /** Whether to read the power state back. Otherwise the exit status of `off` counts. */
+  readonly verify: boolean;
+};
 
-/** Of what an agent says, as a reason. */
+export type AgentAction = 'off' | 'on' | 'status' | 'metadata';
+
+/** `status` is the agent's exit status, or null if the agent did not start or did not end in time. */
+export type AgentAnswer = { readonly status: number | null; readonly said: string };
+
+/** How many characters of the agent's last error line are kept. */
 const MAX_SAID = 200;
 
-/** Never rejects for what an agent does; an agent that is not there is said like one that fails. */
+/** An agent that is missing or fails gives an answer, not an exception. */
 export async function askAgent(
   device: PowerDevice,
-  action: Ask,
+  action: AgentAction,
   signal: AbortSignal,
-): Promise<PowerInput> {
+): Promise<AgentAnswer> {
   const { program, options, timeoutMs } = device;
   const lines = Object.entries({ ...options, action }).map(([name, value]) => `${name}=${value}\n`);
   try {

@@ -1,42 +1,88 @@
 /**
- * Carries a plan of power fencing out: one agent at a time, its pauses, and an end at the deadline.
- * All decisions are in `plan.ts`.
+ * Switches a node off through its power devices.
+ *
+ * Levels are tried in order. Every device of a level must succeed, since a machine may have two power supplies.
+ * The state that is read back counts, not the answer to `off`. A management board can report success and do nothing,
+ * or lose its connection after it has acted.
+ *
+ * Reference: FenceAgentAPI.md of fence-agents; Pacemaker Explained, "Fencing Topologies".
  */
 import type { Clock } from '../../lib/clock.ts';
-import { askAgent } from './fence-agent.ts';
-import { beginPowerFence, type PowerGoal, stepPowerFence } from './plan.ts';
+import { type AgentAction, type AgentAnswer, askAgent, type PowerDevice } from './fence-agent.ts';
+
+export type PowerGoal = {
+  /** `reboot` switches the node on again after it is known to be off. */
+  readonly action: 'off' | 'reboot';
+  /** The devices of one node. */
+  readonly devices: readonly PowerDevice[];
+};
 
 export type PowerOutcome = {
-  /** Known to be off; as far as its device says, where that is not verified. */
+  /** The node was off. It stays true if a reboot fails to switch the node on again. */
   readonly down: boolean;
   readonly level: number | null;
-  /** What went wrong on the way, in words. */
+  /** One line for each thing that went wrong. */
   readonly reasons: readonly string[];
 };
 
-export async function powerFence(
-  goal: PowerGoal,
-  { clock, signal }: { readonly clock: Clock; readonly signal: AbortSignal },
-): Promise<PowerOutcome> {
-  let { state, command } = beginPowerFence(goal);
-  while (command !== null) {
-    const { device, action, afterMs } = command;
-    if (afterMs > 0) await clock.after(afterMs, signal).catch(() => {}); // asked below
-    if (signal.aborted) return over(state, 'the deadline has passed');
-    const input = await askAgent(device, action, signal);
-    ({ state, command } = stepPowerFence(state, input));
+type Deadline = { readonly clock: Clock; readonly signal: AbortSignal };
+type Attempt = Deadline & { readonly reasons: string[] };
+
+/** Exit statuses. The action `status` ends with 0 if the machine is on, and with 2 if it is off. */
+const DONE = 0;
+const IS_OFF = 2;
+const TOO_LATE = 'the deadline has passed';
+
+export async function powerFence(goal: PowerGoal, deadline: Deadline): Promise<PowerOutcome> {
+  const reasons: string[] = [];
+  const attempt = { ...deadline, reasons };
+  const levels = [...new Set(goal.devices.map(({ level }) => level))].toSorted((a, b) => a - b);
+  for (const level of levels) {
+    const devices = goal.devices.filter((device) => device.level === level);
+    if (!(await switchAllOff(devices, attempt))) continue;
+    if (goal.action === 'reboot') await switchAllOn(devices, attempt);
+    return { down: true, level, reasons };
   }
-  if (state.kind === 'down') return { down: true, level: state.level, reasons: state.reasons };
-  return over(state, null);
+  if (deadline.signal.aborted) reasons.push(TOO_LATE);
+  return { down: false, level: null, reasons };
 }
 
-/** A node that is known to be down stays so, although it was not brought up again in time. */
-function over(
-  state: ReturnType<typeof beginPowerFence>['state'],
-  last: string | null,
-): PowerOutcome {
-  const down = state.kind === 'restoring';
-  const before = 'facts' in state ? state.facts.reasons : state.reasons;
-  const level = state.kind === 'restoring' ? (state.left[0]?.level ?? null) : null;
-  return { down, level, reasons: last === null ? before : [...before, last] };
+async function switchAllOff(devices: readonly PowerDevice[], attempt: Attempt): Promise<boolean> {
+  for (const device of devices) if (!(await switchOff(device, attempt))) return false;
+  return true;
+}
+
+async function switchOff(device: PowerDevice, attempt: Attempt): Promise<boolean> {
+  const { clock, signal, reasons } = attempt;
+  for (let retry = 0; retry <= device.retries; retry += 1) {
+    const pauseMs = retry === 0 ? device.delayMs : device.retryDelayMs;
+    if (pauseMs > 0) await clock.after(pauseMs, signal).catch(() => {}); // The next line sees the abort.
+    if (signal.aborted) return false;
+    const order = await askAgent(device, 'off', signal);
+    if (device.verify && signal.aborted) return false;
+    const state = device.verify ? await askAgent(device, 'status', signal) : null;
+    if (state === null ? order.status === DONE : state.status === IS_OFF) return true;
+    if (order.status !== DONE) reasons.push(describe(device, 'off', order));
+    if (state !== null) reasons.push(describe(device, 'status', state));
+  }
+  return false;
+}
+
+async function switchAllOn(devices: readonly PowerDevice[], attempt: Attempt): Promise<void> {
+  const { signal, reasons } = attempt;
+  for (const device of devices) {
+    if (signal.aborted) {
+      reasons.push(TOO_LATE);
+      return;
+    }
+    const answer = await askAgent(device, 'on', signal);
+    if (answer.status !== DONE) reasons.push(describe(device, 'on', answer));
+  }
+}
+
+function describe(device: PowerDevice, action: AgentAction, { status, said }: AgentAnswer): string {
+  const meaning = status === DONE ? 'the machine is still on' : `status ${status}`;
+  const outcome = status === null ? 'no answer in time' : meaning;
+  const detail = said === '' ? '' : ` (${said})`;
+  return `level ${device.level}, ${device.program} ${action}: ${outcome}${detail}`;
 }

@@ -1,7 +1,6 @@
 /**
- * The keys of a verification: they say that they are one, so that a verification which was cut
- * short is told from a cluster that uses the disk. All their bits are in use, the highest too: a
- * target that keeps fewer than 64 shows it.
+ * The reservation keys of a verification. Their prefix tells an interrupted verification from a cluster that uses the
+ * disk. The highest bit is set, which exposes a target that keeps fewer than 64 bits.
  */
 import type { ReservationKey } from '../fence-device.ts';
 import type { VerificationKeys } from './words.ts';

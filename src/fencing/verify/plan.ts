@@ -1,9 +1,6 @@
 /**
- * The plan of a verification: which checks, in which order, and what they add up to. The first
- * half needs one initiator, the second half two.
- *
- * Only what is harmless where it fails comes early: writes of a stranger are tried after it is
- * known that the disk keeps keys at all.
+ * The order of the checks, and the verdict that follows from their findings. Harmless checks come first: an
+ * unregistered node writes only after the disk was tested with keys.
  */
 
 import { CONFLICT_DATA, FLUSH, IN_FLIGHT, OPCODES } from './checks/media.ts';
@@ -42,7 +39,7 @@ export const CHECKS: readonly Check[] = [
 
 export type Verdict = 'fit' | 'limited' | 'unfit';
 
-/** What is unproven is not trusted: it limits, as what is missing does. */
+/** An unproven capability counts like a missing one. */
 export function verdictOf(findings: readonly Finding[]): Verdict {
   const has = (outcome: Finding['outcome']) => findings.some((one) => one.outcome === outcome);
   if (has('unfit') || both(findings, 'type 1', 'type 5')) return 'unfit';
@@ -50,7 +47,7 @@ export function verdictOf(findings: readonly Finding[]): Verdict {
   return has('limited') || has('unproven') ? 'limited' : 'fit';
 }
 
-/** Each of two can be done without, but not both. */
+/** Whether the disk lacks both of two capabilities that can replace each other. */
 function both(findings: readonly Finding[], one: string, other: string): boolean {
   const lacks = (name: string) =>
     findings.some(({ check, outcome }) => check === name && outcome === 'limited');

@@ -1,24 +1,19 @@
 /**
- * Does the storage remember who was fenced when it loses power? Nobody but an operator can pull its
- * plug, so this is tried in two halves: a reservation is left behind, the storage is switched off
- * and on, and what is there afterwards is looked at and taken away.
- *
- * Reference: SPC-4 §5.13.5 (preserving reservations through power loss).
+ * Checks that a reservation survives a real power loss of the storage. The first half leaves a reservation. The
+ * operator switches the storage off and on. The second half reads and removes it. Reference: SPC-4 §5.13.5.
  */
 import { HoldfastError } from '../../lib/error.ts';
 import type { ReservationKey } from '../fence-device.ts';
 import { formatKey } from '../protocol/key.ts';
+import { VOLATILE } from './checks/registration.ts';
 import { isVerificationKey } from './keys.ts';
 import { look, release } from './release.ts';
-import { finding, register, reserve } from './talk.ts';
+import { judged, register, reserve } from './talk.ts';
 import type { Finding, Talk } from './words.ts';
 
-const NAME = 'power loss (tried)';
+const check = 'power loss (tried)';
 
-/**
- * Leaves a key and a reservation behind. @throws HoldfastError FOREIGN_RESERVATION,
- * RESERVATIONS_UNSUPPORTED
- */
+/** Leaves a key and a reservation. @throws HoldfastError FOREIGN_RESERVATION, RESERVATIONS_UNSUPPORTED */
 export function* beforePowerLoss(key: ReservationKey): Talk<readonly Finding[]> {
   const [stranger] = (yield* look()).keys;
   if (stranger !== undefined) {
@@ -27,16 +22,13 @@ export function* beforePowerLoss(key: ReservationKey): Talk<readonly Finding[]> 
   const registered = yield* register('first', 0n, key);
   const reserved = yield* reserve('first', key, 1);
   const left = registered === 'good' && reserved === 'good';
-  if (left) return [finding(NAME, 'unproven', 'a reservation was left on the disk', NEXT)];
+  if (left) return [{ check, ...judged('unproven', 'a reservation was left on the disk', NEXT) }];
   yield* release(key);
-  const seen = `REGISTER with APTPL is answered ${registered}, RESERVE ${reserved}`;
-  return [finding(NAME, 'limited', seen, LACKING)];
+  const seen = `REGISTER with APTPL returned ${registered}, RESERVE ${reserved}`;
+  return [{ check, ...judged('limited', seen, VOLATILE) }];
 }
 
-/**
- * Looks at what is left and takes it away; `mine` is a key that nobody has. @throws HoldfastError
- * FOREIGN_RESERVATION when somebody uses the disk by now
- */
+/** Judges and removes what is left. `mine` is an unused key. @throws HoldfastError FOREIGN_RESERVATION */
 export function* afterPowerLoss(mine: ReservationKey): Talk<readonly Finding[]> {
   const { keys, holder, type } = yield* look();
   const stranger = keys.find((key) => !isVerificationKey(key));
@@ -47,16 +39,13 @@ export function* afterPowerLoss(mine: ReservationKey): Talk<readonly Finding[]> 
   const [key] = keys;
   if (key === undefined) {
     const seen = 'key and reservation are gone (or were never left: `--power-loss begin`)';
-    return [finding(NAME, 'limited', seen, LACKING)];
+    return [{ check, ...judged('limited', seen, VOLATILE) }];
   }
   if (holder === key && type === 1) {
-    return [finding(NAME, 'works', 'key and reservation were there afterwards')];
+    return [{ check, ...judged('works', 'key and reservation survived') }];
   }
   const seen = 'the key is there, the reservation is gone';
-  return [finding(NAME, 'limited', seen, LACKING)];
+  return [{ check, ...judged('limited', seen, VOLATILE) }];
 }
 
 const NEXT = 'switch the storage off and on, then run `disk verify DEVICE --power-loss end`';
-const LACKING =
-  'after a power loss of the storage a fenced machine could write: refused, ' +
-  'unless the group says `volatile-reservations: true`';

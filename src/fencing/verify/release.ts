@@ -1,16 +1,13 @@
 /**
- * Takes every key off a disk: the one thing that the cluster itself never does, since a disk that
- * nobody reserves is one that every thawed machine can write. An operator does it, when he knows
- * that no such machine is left: to give the disk to another use, or to another cluster.
+ * Removes every key from a disk (`holdfast disk release`). The cluster never does this, since a fenced machine can
+ * write to an unreserved disk. The operator must know that no such machine is left.
  *
- * The way: register a key of our own, preempt every other one, unregister. No REGISTER AND IGNORE
- * and no CLEAR: what was read is compared, and who was removed is told.
- *
- * Reference: SPC-4 §5.13.11.2; DESIGN §8 ("Only `holdfast disk release` unregisters").
+ * It registers a key, preempts all others and unregisters. Unlike CLEAR, each step names the key that it expects.
+ * Reference: SPC-4 §5.13.11.2.
  */
 import { HoldfastError } from '../../lib/error.ts';
 import type { ReservationKey, ReservationType } from '../fence-device.ts';
-import { holdingOn, keysOn, register, take } from './talk.ts';
+import { holdingOn, keysOn, register, runTalk, take } from './talk.ts';
 import type { Initiator, Talk } from './words.ts';
 
 export type OnDisk = {
@@ -19,7 +16,7 @@ export type OnDisk = {
   readonly type: ReservationType | null;
 };
 
-/** A node may register between two looks; not for ever. */
+/** A node may register while the keys are being removed. */
 const MAX_ROUNDS = 5;
 
 /** @throws HoldfastError RESERVATIONS_UNSUPPORTED */
@@ -30,7 +27,7 @@ export function* look(): Talk<OnDisk> {
   return { keys, ...holding };
 }
 
-/** `mine`: a key that nobody has. Answers what is left, which is nothing when all went well. */
+/** `mine` is an unused key. Returns what is left on the disk. */
 export function* release(mine: ReservationKey): Talk<OnDisk> {
   let found = yield* look();
   for (let round = 0; round < MAX_ROUNDS && found.keys.length > 0; round += 1) {
@@ -48,19 +45,15 @@ export function* release(mine: ReservationKey): Talk<OnDisk> {
   return found;
 }
 
-/** A conversation with one initiator. */
+/** Runs a conversation with one initiator. @throws HoldfastError DISK_PATHS_LOST */
 export async function converse<T>(
   talk: Talk<T>,
   initiator: Initiator,
   signal: AbortSignal,
 ): Promise<T> {
-  let next = talk.next();
-  while (next.done !== true) {
-    const answer = await initiator.ask(next.value.verb, signal);
-    if (answer.kind === 'path-lost' || answer.kind === 'timeout') {
-      throw new HoldfastError('DISK_PATHS_LOST', { device: initiator.name, answer: answer.kind });
-    }
-    next = talk.next(answer);
-  }
-  return next.value;
+  return await runTalk(talk, async ({ verb }) => {
+    const answer = await initiator.ask(verb, signal);
+    if (answer.kind !== 'path-lost' && answer.kind !== 'timeout') return answer;
+    throw new HoldfastError('DISK_PATHS_LOST', { device: initiator.name, answer: answer.kind });
+  });
 }

@@ -1,9 +1,4 @@
-/**
- * The disk that is to be verified, seen from this node: found by its path or its identity, proven
- * to be free, and kept free until it is let go. Nothing is sent that changes anything.
- *
- * Reference: `../idle-proof.ts`.
- */
+/** Opens a disk for `holdfast disk …`: finds it, proves that it is idle, and claims it until `release`. */
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import {
@@ -23,7 +18,7 @@ export type Subject = {
   readonly initiator: Initiator;
   /** `/dev/sdX`; null for an emulated disk, which this kernel does not know. */
   readonly path: string | null;
-  /** Lets a program have the disk that wants a claim of its own, and claims it again. */
+  /** Gives up the claim while `work` runs, for a program that claims the disk itself. */
   lend<T>(work: () => Promise<T>): Promise<T>;
   /** Stale pages are dropped, and the disk may be used again. */
   release(): Promise<void>;
@@ -57,7 +52,7 @@ export async function openSubject({ device, initiator }: SubjectOptions): Promis
   let proof = await idle(disk);
   try {
     const node = (await scsiGeneric(disk)) ?? disk.path;
-    const made = new ScsiInitiator({ name: disk.path, disk, node, timeoutMs: TIMEOUT_MS });
+    const made = new ScsiInitiator({ disk, node, timeoutMs: TIMEOUT_MS });
     return {
       initiator: made,
       path: disk.path,

@@ -1,16 +1,19 @@
-/**
- * The phrases that checks are made of. Unit attentions and BUSY mean "not executed": a phrase asks
- * again, as the kernel does; only what is about attentions asks once (`once`).
- */
+/** The steps that checks are made of. Each step repeats its command after a unit attention or BUSY. */
 
 import type { WriteOpcode } from '../devices/scsi/media-commands.ts';
 import type { ReservationKey, ReservationType } from '../fence-device.ts';
-import type { Answer, Finding, Outcome, Talk, Verb, Who } from './words.ts';
+import type { Answer, Judgement, Outcome, Question, Talk, Verb, Who } from './words.ts';
 
 const MAX_REPEATS = 20;
 
-export function* once(who: Who, verb: Verb): Talk<Answer> {
-  return yield { who, verb };
+/** Runs a conversation to its end. `answer` sends each question to an initiator. */
+export async function runTalk<T>(
+  talk: Talk<T>,
+  answer: (question: Question) => Promise<Answer>,
+): Promise<T> {
+  let next = talk.next();
+  while (next.done !== true) next = talk.next(await answer(next.value));
+  return next.value;
 }
 
 export function* ask(who: Who, verb: Verb): Talk<Answer> {
@@ -90,27 +93,30 @@ export function* holdingOn(who: Who): Talk<Holding | null> {
   return answer.kind === 'reservation' ? { holder: answer.holder, type: answer.type } : null;
 }
 
-/** What the other initiator did to this one is told to it now, and not in the middle of a check. */
-export function* settle(who: Who): Talk<void> {
-  yield* ask(who, { kind: 'test-unit-ready' });
+/** Whether exactly these keys are registered. */
+export function* hasKeys(who: Who, ...wanted: readonly ReservationKey[]): Talk<boolean> {
+  return (yield* keysOn(who))?.toSorted().join() === wanted.toSorted().join();
 }
 
-export function sameKeys(
-  found: readonly ReservationKey[] | null,
-  wanted: readonly ReservationKey[],
-): boolean {
-  const sorted = wanted.toSorted((a, b) => (a < b ? -1 : 1));
-  return found !== null && found.join() === sorted.join();
+/** The first initiator registers and reserves. Most checks begin this way. */
+export function* hold(key: ReservationKey, type: ReservationType): Talk<Kind> {
+  yield* register('first', 0n, key);
+  return yield* reserve('first', key, type);
 }
 
-export function finding(check: string, outcome: Outcome, seen: string, means = ''): Finding {
-  return { check, outcome, seen, means };
+export function judged(outcome: Outcome, seen: string, means = ''): Judgement {
+  return { outcome, seen, means };
 }
 
-/** Steps of one check, each with what it should have answered; the first that differs is told. */
 export type Step = readonly [what: string, got: unknown, wanted: unknown];
 
-export function firstDifference(steps: readonly Step[]): string | null {
+/** Judges the first step that got another answer than it should. Null if all steps went well. */
+export function deviation(
+  steps: readonly Step[],
+  outcome: Outcome,
+  means: string,
+): Judgement | null {
   const wrong = steps.find(([, got, wanted]) => got !== wanted);
-  return wrong === undefined ? null : `${wrong[0]}: ${wrong[1]}, expected ${wrong[2]}`;
+  if (wrong === undefined) return null;
+  return judged(outcome, `${wrong[0]}: ${wrong[1]}, expected ${wrong[2]}`, means);
 }

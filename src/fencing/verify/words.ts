@@ -1,22 +1,16 @@
 /**
- * The words of a verification: what a check may ask of an initiator, what it is answered, what it
- * finds. All of it is plain data, so that an initiator may be another machine.
+ * The types of a verification. Commands and answers are plain data, so an initiator can be another machine.
  *
- * The intuition: a check is a conversation that can be read from top to bottom. It is written as a
- * generator: it yields a question and is given the answer. So it does no IO, knows no time, and a
- * target that misbehaves in exactly one way can be played to it.
- *
- * Reference: SPC-4 §5.13; SBC-3 §4.17 and §5 (the commands that write).
+ * A check is a generator that yields a command and receives its answer. It does no IO, so a test can run it against a
+ * faulty target.
  */
 import type { WriteOpcode } from '../devices/scsi/media-commands.ts';
-import type { FenceCapabilities, PrCommand, PrReply, ReservationKey } from '../fence-device.ts';
+import type { FenceCapabilities, PrAnswer, PrVerb, ReservationKey } from '../fence-device.ts';
 
 export type Who = 'first' | 'second';
 
-type WithoutPath<T> = T extends unknown ? Omit<T, 'path'> : never;
-
 export type Verb =
-  | WithoutPath<PrCommand>
+  | PrVerb
   | { readonly kind: 'identity' | 'capabilities' }
   /** REGISTER, from no key, of this initiator and of `count` further ones: all or none of them. */
   | {
@@ -31,37 +25,22 @@ export type Verb =
   | { readonly kind: 'write'; readonly opcode: WriteOpcode; readonly data: string }
   /** Writes `data` again and again, several at once; answered when the first one is done. */
   | { readonly kind: 'begin-writes'; readonly data: string }
-  /** Waits until none of them is out; they end by themselves when one is refused. */
+  /** Waits until no write is in flight. A writer stops by itself when the disk refuses it. */
   | { readonly kind: 'end-writes' }
-  /** This machine uses the path no more, as after a pulled cable; and uses it again. */
+  /** Sets the path offline on this machine, or online again. */
   | { readonly kind: 'lose-path' | 'regain-path' };
 
-/** What can come in place of an answer. */
-export type Refusal =
-  | WithoutPath<Extract<PrReply, { kind: 'unit-attention' }>>
-  | {
-      readonly kind:
-        | 'reservation-conflict'
-        | 'busy'
-        | 'not-supported'
-        | 'no-room'
-        | 'path-lost'
-        | 'timeout'
-        /** Ended by the target before it was carried out. */
-        | 'aborted';
-    }
-  /** The target answered with another error; ASC/ASCQ where there is one. */
-  | { readonly kind: 'failed'; readonly code?: string };
-
 export type Answer =
-  | Refusal
-  | { readonly kind: 'good' }
-  | WithoutPath<Extract<PrReply, { kind: 'keys' } | { kind: 'reservation' }>>
+  | PrAnswer
+  /** The target aborted the command before it executed it. */
+  | { readonly kind: 'aborted' }
+  /** The target reported another error. `code` is its ASC/ASCQ. */
+  | { readonly kind: 'failed'; readonly code?: string }
   | { readonly kind: 'identity'; readonly identity: string }
   | { readonly kind: 'capabilities'; readonly capabilities: FenceCapabilities }
   | { readonly kind: 'data'; readonly data: string }
   /** How many writes were acknowledged, and in what the last one ended. */
-  | { readonly kind: 'writes'; readonly good: number; readonly last: Refusal['kind'] | 'good' };
+  | { readonly kind: 'writes'; readonly good: number; readonly last: string };
 
 export type Question = { readonly who: Who; readonly verb: Verb };
 /** A conversation that ends in a `T`. */
@@ -69,17 +48,17 @@ export type Talk<T> = Generator<Question, T, Answer>;
 
 export type Outcome =
   | 'works'
-  /** Not as the standard has it, and it does no harm here. */
+  /** The disk deviates from the standard in a harmless way. */
   | 'differs'
-  /** The disk can be used, with less: `means` says with what. */
+  /** The disk is usable within the limit that `means` names. */
   | 'limited'
   /** It was not tried, or could not be seen. */
   | 'unproven'
   /** This disk must not carry a failover group. */
   | 'unfit';
 
-export type Finding = {
-  readonly check: string;
+export type Finding = Judgement & { readonly check: string };
+export type Judgement = {
   readonly outcome: Outcome;
   /** What was seen, in words. */
   readonly seen: string;
@@ -104,18 +83,17 @@ export type VerificationKeys = {
 
 export type Check = {
   readonly name: string;
-  /** Without the second initiator it is not begun, and unproven. */
-  readonly needsSecond: boolean;
-  /** What is lost where it stays unproven. */
-  readonly unprovenMeans: string;
-  readonly talk: (context: CheckContext) => Talk<readonly Finding[]>;
+  /** Set if the check needs a second initiator. It says what stays unknown without one. */
+  readonly withoutSecond?: string;
+  /** Returns one row of the report, or several rows with names of their own. */
+  readonly talk: (context: CheckContext) => Talk<Judgement | Finding[]>;
 };
 
-/** How a path of the disk is spoken to, from here or from another machine. */
+/** One path to the disk, on this machine or on another one. */
 export type Initiator = {
   /** For the report: a device, with its node where it is another one. */
   readonly name: string;
-  /** Rejects only where nothing sensible can follow. @throws HoldfastError */
+  /** @throws HoldfastError only if the verification cannot go on. */
   ask(verb: Verb, signal: AbortSignal): Promise<Answer>;
   close(): Promise<void>;
 };

@@ -1,10 +1,7 @@
-/**
- * Writes that follow each other until one is refused, several at once, so that there is something
- * in flight whenever the other initiator preempts. Past unit attentions, which mean "not executed".
- */
-import type { Answer, Refusal } from './words.ts';
+/** Keeps several writes in flight until the disk refuses them, so that PREEMPT AND ABORT has writes to abort. */
+import type { Answer } from './words.ts';
 
-/** Nobody preempted: then it ends by itself. */
+/** The bound for a writer that is never refused. */
 const MAX_WRITES = 20_000;
 
 export class WriteStream {
@@ -14,7 +11,7 @@ export class WriteStream {
   #good = 0;
   #ending = false;
 
-  /** `writes` begin one write each, again and again; `close` ends what they use. */
+  /** Calls each of `writes` in a loop. `close` frees their devices. */
   constructor(writes: readonly (() => Promise<Answer>)[], close: () => Promise<unknown>) {
     this.#close = close;
     let begun: (answer: Answer) => void = () => {};
@@ -29,14 +26,13 @@ export class WriteStream {
     return this.#first;
   }
 
-  /** After the last one came back. Where none was refused, each writer is stopped after its write. */
+  /** Stops each writer after its current write. */
   async end(): Promise<Extract<Answer, { kind: 'writes' }>> {
     this.#ending = true;
     const ends = await Promise.all(this.#writers);
     await this.#close();
     const refused = ends.find((end) => end.kind !== 'good');
-    const last = (refused?.kind ?? 'good') as Refusal['kind'] | 'good';
-    return { kind: 'writes', good: this.#good, last };
+    return { kind: 'writes', good: this.#good, last: refused?.kind ?? 'good' };
   }
 
   async #repeat(write: () => Promise<Answer>, begun: (answer: Answer) => void): Promise<Answer> {

@@ -2,8 +2,11 @@
  * The parameters of a `power-fence` resource. Each device is committed as one word of JSON, since a
  * definition holds only scalars and lists of words; `config/power-devices.ts` writes them.
  */
+
+import { z } from 'zod';
 import type { ResourceDefinition } from '../../cluster/definition.ts';
-import type { PowerDevice, PowerGoal } from '../../fencing/power/plan.ts';
+import type { PowerDevice } from '../../fencing/power/fence-agent.ts';
+import type { PowerGoal } from '../../fencing/power/power-fence.ts';
 import { misconfigured, optionalText, words } from '../parameters.ts';
 
 export type PowerParameters = {
@@ -27,23 +30,23 @@ export function powerParameters(definition: ResourceDefinition): PowerParameters
   return { action, policy, devices };
 }
 
+const amount = z.number().min(0);
+const deviceSchema = z.object({
+  node: z.string(),
+  program: z.string(),
+  options: z.record(z.string(), z.string()),
+  level: amount,
+  delayMs: amount,
+  retries: amount,
+  retryDelayMs: amount,
+  timeoutMs: amount,
+  verify: z.boolean(),
+});
+
 function device(definition: ResourceDefinition, word: string) {
   try {
-    const read = JSON.parse(word) as Partial<PowerDevice & { readonly node: string }>;
-    const { node, program, options, level, delayMs, retries, retryDelayMs, timeoutMs, verify } =
-      read;
-    const numbers = [level, delayMs, retries, retryDelayMs, timeoutMs];
-    if (
-      typeof node === 'string' &&
-      typeof program === 'string' &&
-      typeof options === 'object' &&
-      typeof verify === 'boolean' &&
-      numbers.every((number) => typeof number === 'number' && number >= 0)
-    ) {
-      return read as PowerDevice & { readonly node: string };
-    }
+    return deviceSchema.parse(JSON.parse(word));
   } catch {
-    // No JSON: it is refused like what has the wrong fields.
+    throw misconfigured(definition, 'devices', 'has an invalid entry');
   }
-  throw misconfigured(definition, 'devices', 'has an entry that is none');
 }

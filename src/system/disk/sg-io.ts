@@ -24,13 +24,13 @@ import { closeInThreadPool } from '../close-in-thread-pool.ts';
 import { KeyedMutex } from '../keyed-mutex.ts';
 import { callInThreadPool, nativeModule } from '../native.ts';
 
-export type ScsiCommand = {
+export type ScsiRequest = {
   readonly cdb: readonly number[];
   /** Bytes for the device, or room for its answer; null for neither. */
   readonly out: Uint8Array | null;
   readonly inLength: number;
-  readonly timeoutMs: Millis;
 };
+export type ScsiCommand = ScsiRequest & { readonly timeoutMs: Millis };
 
 export type Sense = { readonly key: number; readonly asc: number; readonly ascq: number };
 

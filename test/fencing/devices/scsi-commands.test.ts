@@ -21,27 +21,27 @@ const key = 0xfff1_0002_0000_0003n;
 
 describe('PERSISTENT RESERVE OUT', () => {
   it('REGISTER carries the current key, the new key and APTPL', () => {
-    const bytes = toBytes({ kind: 'register', path, current: 0n, key, aptpl: true });
+    const bytes = toBytes({ kind: 'register', current: 0n, key, aptpl: true });
     expect(bytes?.cdb).toEqual([0x5f, 0, 0, 0, 0, 0, 0, 0, 24, 0]);
     expect(Buffer.from(bytes?.out ?? []).toString('hex')).toBe(
       '0000000000000000fff100020000000300000000' + '01000000',
     );
-    const volatile = toBytes({ kind: 'register', path, current: key, key, aptpl: false });
+    const volatile = toBytes({ kind: 'register', current: key, key, aptpl: false });
     expect(volatile?.out?.[20]).toBe(0);
   });
 
   it('PREEMPT AND ABORT carries the own key first, then the victim: not the other way round', () => {
-    const bytes = toBytes({ kind: 'preempt-and-abort', path, key, victim: 0x22n, type: 5 });
+    const bytes = toBytes({ kind: 'preempt-and-abort', key, victim: 0x22n, type: 5 });
     expect(bytes?.cdb.slice(0, 3)).toEqual([0x5f, 5, 5]);
     expect(Buffer.from(bytes?.out ?? []).readBigUInt64BE(0)).toBe(key);
     expect(Buffer.from(bytes?.out ?? []).readBigUInt64BE(8)).toBe(0x22n);
   });
 
   it('RESERVE and PREEMPT name their service action and type', () => {
-    expect(toBytes({ kind: 'reserve', path, key, type: 1 })?.cdb.slice(0, 3)).toEqual([0x5f, 1, 1]);
-    const preempt = toBytes({ kind: 'preempt', path, key, victim: 1n, type: 3 });
+    expect(toBytes({ kind: 'reserve', key, type: 1 })?.cdb.slice(0, 3)).toEqual([0x5f, 1, 1]);
+    const preempt = toBytes({ kind: 'preempt', key, victim: 1n, type: 3 });
     expect(preempt?.cdb.slice(0, 3)).toEqual([0x5f, 4, 3]);
-    expect(toBytes({ kind: 'logical-unit-reset', path })).toBeNull();
+    expect(toBytes({ kind: 'logical-unit-reset' })).toBeNull();
   });
 });
 

@@ -101,7 +101,7 @@ export class RealBench implements Bench {
 }
 
 function known(kind: 'read-keys' | 'read-reservation'): Bytes {
-  const bytes = toBytes({ kind, path: '' });
+  const bytes = toBytes({ kind });
   if (bytes === null) throw new RangeError(kind);
   return bytes;
 }

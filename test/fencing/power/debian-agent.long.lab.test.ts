@@ -6,7 +6,7 @@ import { chmod, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promis
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { PowerDevice } from '../../../src/fencing/power/plan.ts';
+import type { PowerDevice } from '../../../src/fencing/power/fence-agent.ts';
 import { powerFence } from '../../../src/fencing/power/power-fence.ts';
 import { monotonicClock as clock } from '../../../src/system/clock.ts';
 import { run } from '../../../src/system/process/run.ts';

@@ -5,7 +5,7 @@
 import { chmod, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { PowerDevice } from '../../../src/fencing/power/plan.ts';
+import type { PowerDevice } from '../../../src/fencing/power/fence-agent.ts';
 
 /**
  * `answers` holds one line for each run: `good`, `lies` (says done and does nothing), `breaks` (does

@@ -42,7 +42,7 @@ describe('a target that keeps to the standard', () => {
     const report = await examine(storage(), { alone: true });
     expect(report.verdict).toBe('limited');
     expect(besides(report, 'works', 'unproven')).toEqual([]);
-    const untried = CHECKS.filter((check) => check.needsSecond).map((check) => check.name);
+    const untried = CHECKS.filter((check) => check.withoutSecond).map((check) => check.name);
     expect(besides(report, 'works').map(({ check }) => check)).toEqual(
       expect.arrayContaining(untried),
     );

@@ -1,16 +1,13 @@
 /**
- * A disk below a dm-multipath map: the map's members are its paths, asked anew each time, since
- * multipathd takes paths out and puts them in whenever it likes.
+ * A disk below a dm-multipath map. It reads the map's members for each command, since multipathd can change them.
  *
- * The fear: a path that comes back is a new nexus without a registration, and the map sends the
- * file system's writes over it at once. Registered while the map has it, it could give a machine that
- * was fenced meanwhile its rights back. So the defence looks at every live path (`livePaths`): one
- * without registration ends the ownership, and the next epoch's takeover registers it. A path outside
- * the map is registered there, and joins only when we are still the owner after that (`returned.ts`,
- * `protocol/admission.ts`). A path that only lost its link keeps its registration, and is welcome again.
+ * A path that logs in again has no registration. Registering it inside the map could give a fenced machine its rights
+ * back. So a returning path is treated in one of three ways:
+ * - It kept its registration: it is used again.
+ * - It is in the map without one: the ownership ends, and the next epoch's takeover registers it.
+ * - It is outside the map: `protocol/admission.ts` decides whether it may join.
  *
- * It does not talk to multipathd, whose `reservation_key` has to stay unset. Reference: DESIGN §8; Linux
- * Documentation/admin-guide/device-mapper; multipath.conf(5).
+ * It does not talk to multipathd, whose `reservation_key` must stay unset. Reference: multipath.conf(5).
  */
 import { HoldfastError } from '../../../lib/error.ts';
 import type { Millis } from '../../../lib/ids.ts';
@@ -47,11 +44,7 @@ export class MultipathDisk implements FenceDevice {
     this.#identity = options.identity;
   }
 
-  /**
-   * Two members that differ are two disks. A member that does not answer says nothing.
-   *
-   * @throws HoldfastError DISK_IDENTITY_MISMATCH, DISK_IDENTITY_UNKNOWN
-   */
+  /** Skips silent members. @throws HoldfastError DISK_IDENTITY_MISMATCH, DISK_IDENTITY_UNKNOWN */
   async identity(signal: AbortSignal): Promise<string> {
     const found: string[] = [];
     for (const path of await this.paths()) {
@@ -108,7 +101,7 @@ export class MultipathDisk implements FenceDevice {
       if (reply.kind === 'path-lost') this.#forget(path);
       return reply;
     } catch (error) {
-      // It says nothing about itself, and so it is not asked anything.
+      // A path that reports no identity gets no command.
       if (!isCode(error, 'DISK_IDENTITY_UNKNOWN', 'DISK_DEVICE_INVALID')) throw error;
       this.#forget(path);
       return { kind: 'path-lost', path };
@@ -129,9 +122,7 @@ export class MultipathDisk implements FenceDevice {
     throw new HoldfastError('RESERVATIONS_UNSUPPORTED', { paths });
   }
 
-  /**
-   * As the map does it: one path that answers is enough. @throws HoldfastError DISK_PATHS_LOST
-   */
+  /** One path that answers is enough, as for the map. @throws HoldfastError DISK_PATHS_LOST */
   async probe(signal: AbortSignal): Promise<{ readonly durationMs: Millis }> {
     const paths = await this.paths();
     const probes = paths.map(async (path) => (await this.#disk(path)).probe(signal));
@@ -166,7 +157,7 @@ export class MultipathDisk implements FenceDevice {
   #forget(path: PathId): void {
     const open = this.#open.get(path);
     this.#open.delete(path);
-    // It may not have been opened, or its last command may hang: nobody waits for that.
+    // Not awaited: the open may have failed, or the last command may hang.
     void open?.then((disk) => disk.close()).catch(() => {});
   }
 }

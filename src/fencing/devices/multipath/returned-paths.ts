@@ -1,9 +1,6 @@
 /**
- * Paths of a disk that its multipath map does not have: a login that came after the map was made, or a path
- * that was taken out of it. Each is claimed, so that nothing can use it before it was admitted.
- *
- * Only where no multipathd runs: with it, a path is in the map before anybody could register it, and the
- * defence ends the ownership instead (`multipath-disk.ts`).
+ * Finds the paths of a disk that are outside its multipath map. It claims each one until its admission is decided. It
+ * finds none while multipathd runs, since multipathd adds a path before Holdfast can register it.
  */
 import { HoldfastError } from '../../../lib/error.ts';
 import type { Millis } from '../../../lib/ids.ts';
@@ -23,7 +20,7 @@ export async function returnedPathsOf(
   identity: string,
   timeoutMs: Millis,
 ): Promise<readonly ReturnedPath[]> {
-  // Asked first: each look of the defence comes here, and the search reads every disk of the machine.
+  // This check comes first: each defence gets here, and the search below reads every disk of the machine.
   if (await isManaged()) return [];
   const members = (await multipathMembers(map)) ?? [];
   const outside = (await findByIdentity(identity)).filter((path) => !members.includes(path));
@@ -35,7 +32,7 @@ export async function returnedPathsOf(
   return returned;
 }
 
-/** Null: somebody uses it, or it does not answer. */
+/** Null if the path is in use or does not answer. */
 async function idle(path: string): Promise<IdleProof | null> {
   try {
     const proof = await proveIdle([await findBlockDevice(path)]);

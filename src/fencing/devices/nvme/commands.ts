@@ -1,23 +1,22 @@
 /**
- * The verbs of the port as NVMe commands, and the answers' bytes as facts. No IO.
+ * Encodes reservation commands for NVMe and decodes the answers. It does no IO.
  *
- * NVMe registers a host, not a nexus: all controllers of one host share its registration, so that
- * several paths need nothing more. It numbers the types in another way than SPC-4, writes its
- * numbers with the lowest byte first, has no unit attentions, and no reset of a namespace.
+ * NVMe registers a host, not a nexus, so all paths of a host share one registration. NVMe has no unit attentions and
+ * no reset of a namespace. Its numbers are little-endian.
  *
- * Reference: NVM Express Base Specification 2.0, §7.2 (Reservation Acquire), §7.3 (Register), §7.4
- * (Release), §7.5 (Report), §8.19 (reservations), §5.17.2 (Identify); NVM Command Set 1.0 §4.1.5.1.
+ * Reference: NVM Express Base Specification 2.0, §7.2–7.5, §8.19, §5.17.2; NVM Command Set 1.0 §4.1.5.1.
  */
 import type { NvmeCommand, NvmeResult } from '../../../system/disk/nvme.ts';
-import type {
-  FenceCapabilities,
-  PrCommand,
-  PrReply,
-  ReservationKey,
-  ReservationType,
+import {
+  type FenceCapabilities,
+  type PrCommand,
+  type PrStatus,
+  RESERVATION_TYPES,
+  type ReservationKey,
+  type ReservationType,
 } from '../../fence-device.ts';
 
-type Bytes = Omit<NvmeCommand, 'timeoutMs'>;
+export type NvmeRequest = Omit<NvmeCommand, 'timeoutMs'>;
 
 const OPCODE = { flush: 0x00, register: 0x0d, report: 0x0e, acquire: 0x11 } as const;
 const IDENTIFY = 0x06;
@@ -27,16 +26,11 @@ const ACQUIRE_ACTION = { reserve: 0, preempt: 1, 'preempt-and-abort': 2 } as con
 const PERSIST = 3 << 30;
 const EXTENDED = 1;
 
-/** In the order of NVMe's numbers, from 1 on. */
-const TYPES: readonly ReservationType[] = [1, 3, 5, 6, 7, 8];
-
 /** Room for 500 controllers, in dwords. */
 const REPORT_BYTES = 64 + 64 * 500;
 
-/**
- * Null for what NVMe does not have (LOGICAL UNIT RESET), and `nothing` for what it does by itself.
- */
-export function toNvme(command: PrCommand): Bytes | 'nothing' | null {
+/** Null for LOGICAL UNIT RESET, which NVMe lacks. `nothing` for a command that would change nothing. */
+export function toNvme(command: PrCommand): NvmeRequest | 'nothing' | null {
   switch (command.kind) {
     case 'read-keys':
     case 'read-reservation':
@@ -58,7 +52,7 @@ export function toNvme(command: PrCommand): Bytes | 'nothing' | null {
 const IO = { queue: 'io', cdw10: 0, cdw11: 0, out: null, inLength: 0 } as const;
 
 /** `extended`: with host identifiers of 128 bits, as Linux has them. */
-export function report(extended: boolean): Bytes {
+export function report(extended: boolean): NvmeRequest {
   const cdw10 = REPORT_BYTES / 4 - 1;
   const cdw11 = extended ? EXTENDED : 0;
   return { ...IO, opcode: OPCODE.report, cdw10, cdw11, inLength: REPORT_BYTES };
@@ -75,8 +69,9 @@ function acquire(
   kind: keyof typeof ACQUIRE_ACTION,
   type: ReservationType,
   [own, victim]: readonly [ReservationKey, ReservationKey],
-): Bytes {
-  const cdw10 = ACQUIRE_ACTION[kind] | ((TYPES.indexOf(type) + 1) << 8);
+): NvmeRequest {
+  // NVMe numbers the same types in the same order, from 1 to 6.
+  const cdw10 = ACQUIRE_ACTION[kind] | ((RESERVATION_TYPES.indexOf(type) + 1) << 8);
   return { ...IO, opcode: OPCODE.acquire, cdw10, out: keys(own, victim) };
 }
 
@@ -101,7 +96,7 @@ export function parseReport(data: Buffer, extended: boolean): Report {
   const header = extended ? 64 : 24;
   const entry = extended ? 64 : 24;
   if (data.length < header) throw new RangeError('a reservation report without a header');
-  const type = TYPES[data.readUInt8(4) - 1] ?? null;
+  const type = RESERVATION_TYPES[data.readUInt8(4) - 1] ?? null;
   const hosts = new Map<string, { key: ReservationKey; holds: boolean }>();
   const count = data.readUInt16LE(5);
   for (let at = header; at + entry <= data.length && (at - header) / entry < count; at += entry) {
@@ -123,18 +118,18 @@ export function parseReport(data: Buffer, extended: boolean): Report {
 }
 
 /** Identify Namespace; its byte 31 says which reservations there are. */
-export const IDENTIFY_NAMESPACE: Bytes = identify(0x00);
+export const IDENTIFY_NAMESPACE: NvmeRequest = identify(0x00);
 /** Namespace Identification Descriptor list. */
-export const IDENTIFY_DESCRIPTORS: Bytes = identify(0x03);
+export const IDENTIFY_DESCRIPTORS: NvmeRequest = identify(0x03);
 
-function identify(structure: number): Bytes {
+function identify(structure: number): NvmeRequest {
   return { ...IO, queue: 'admin', opcode: IDENTIFY, cdw10: structure, inLength: 4096 };
 }
 
 /** RESCAP. 0: the namespace has no reservations. */
 export function parseCapabilities(namespace: Buffer, persists: boolean): FenceCapabilities | null {
   const bits = namespace[31] ?? 0;
-  const types = TYPES.filter((_, index) => (bits & (2 << index)) !== 0);
+  const types = RESERVATION_TYPES.filter((_, index) => (bits & (2 << index)) !== 0);
   if (types.length === 0) return null;
   return { abort: true, reset: false, aptpl: (bits & 1) !== 0, aptplActive: persists, types };
 }
@@ -156,12 +151,10 @@ export function parseIdentity(descriptors: Buffer): string | null {
   return other === undefined ? null : `eui.${other}`;
 }
 
-type Refusal = Exclude<PrReply['kind'], 'keys' | 'reservation'>;
-
 /** The hosts' identifiers have the other length: ask for the report in its other form. */
 export const HOST_IDENTIFIER_INCONSISTENT = 0x018;
 
-export function outcomeOf(result: NvmeResult): Refusal {
+export function outcomeOf(result: NvmeResult): PrStatus {
   if (result.kind === 'transport') return 'path-lost';
   switch (result.status) {
     case 0x000:

@@ -1,19 +1,18 @@
 /**
- * A namespace of NVMe, spoken to by its own commands. It repeats nothing that changes something.
+ * Sends reservation commands to an NVMe namespace. It never repeats a command that changes the disk.
  *
- * There is no LOGICAL UNIT RESET: where a takeover needs one (the predecessor's was not committed,
- * or nobody was there to abort), it ends with LATE_WRITES_POSSIBLE unless the operator accepts that.
- *
- * Reference: `commands.ts`; NVM Express Base Specification 2.0, §8.19.
+ * NVMe has no LOGICAL UNIT RESET. A takeover that needs one ends with LATE_WRITES_POSSIBLE, unless the operator
+ * accepts late writes.
  */
 import type { Millis } from '../../../lib/ids.ts';
-import type { NvmeCommand, NvmePort, NvmeResult } from '../../../system/disk/nvme.ts';
+import type { NvmePort, NvmeResult } from '../../../system/disk/nvme.ts';
 import type { FenceCapabilities, PathId, PrCommand, PrReply } from '../../fence-device.ts';
 import type { PathCommands } from '../real-disk.ts';
 import {
   HOST_IDENTIFIER_INCONSISTENT,
   IDENTIFY_DESCRIPTORS,
   IDENTIFY_NAMESPACE,
+  type NvmeRequest,
   outcomeOf,
   parseCapabilities,
   parseIdentity,
@@ -92,7 +91,7 @@ export class NvmePath implements PathCommands {
     return outcome === 'good' ? parseReport(dataOf(result), this.#extended) : outcome;
   }
 
-  #send(bytes: Omit<NvmeCommand, 'timeoutMs'>, signal: AbortSignal): Promise<NvmeResult> {
+  #send(bytes: NvmeRequest, signal: AbortSignal): Promise<NvmeResult> {
     const { port, timeoutMs } = this.#options;
     return port.submit({ ...bytes, timeoutMs }, signal);
   }

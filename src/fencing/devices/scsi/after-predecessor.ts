@@ -1,12 +1,9 @@
 /**
- * A path whose first change of a reservation waits for what an earlier process of this machine left on its way.
+ * Delays a path's first reservation command until those of an earlier daemon on this machine have ended.
  *
- * The fear: a daemon is killed while its REGISTER waits for a busy target. Its successor takes the disk, another
- * node takes it from there, and then the REGISTER arrives: this machine, whose old mount still has dirty pages,
- * is a registrant again and may write (types 5 and 6). Nothing that is sent later can rule that out, so
- * nothing is sent before.
- *
- * It waits as long as the caller does, and then says `timeout`: a takeover counts on nothing that it did not see.
+ * A killed daemon can leave a REGISTER in the kernel. If it arrives after another node has taken the disk, this
+ * machine may write its old dirty pages (types 5 and 6). No later command can prevent that, so the path waits. It
+ * answers `timeout` if the caller's deadline comes first.
  */
 import type { Clock } from '../../../lib/clock.ts';
 import type { Millis } from '../../../lib/ids.ts';
@@ -32,7 +29,7 @@ export function afterPredecessor(path: PathCommands, predecessor: Predecessor): 
   };
   return {
     async execute(command: PrCommand, signal: AbortSignal): Promise<PrReply> {
-      // Whatever else there is changes no reservation, and a reset ends what is on its way.
+      // A command without a key changes no reservation, so it need not wait.
       const mayGo = !('key' in command) || (await gone(signal));
       return mayGo ? await path.execute(command, signal) : { kind: 'timeout', path: command.path };
     },

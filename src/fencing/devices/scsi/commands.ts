@@ -1,20 +1,17 @@
 /**
- * SCSI commands of the port as bytes, and the answers' bytes as facts. No IO, so that each layout
- * is tested against bytes that a real target sent.
- *
- * Reference: SPC-4 §6.15 (PERSISTENT RESERVE IN), §6.16 (PERSISTENT RESERVE OUT), §6.6 (INQUIRY),
- * §4.5; SAM-5 §5.3 (status); SBC-3 §5.26 (SYNCHRONIZE CACHE).
+ * Encodes SCSI reservation commands and decodes the answers. It does no IO.
+ * Reference: SPC-4 §6.15, §6.16 (PERSISTENT RESERVE IN, OUT), §6.6, §4.5; SAM-5 §5.3; SBC-3 §5.26.
  */
-import type { ScsiCommand, ScsiResult } from '../../../system/disk/sg-io.ts';
-import type {
-  FenceCapabilities,
-  PrCommand,
-  PrReply,
-  ReservationKey,
-  ReservationType,
+import type { ScsiRequest, ScsiResult, Sense } from '../../../system/disk/sg-io.ts';
+import {
+  type FenceCapabilities,
+  type PrAnswer,
+  type PrStatus,
+  type PrVerb,
+  RESERVATION_TYPES,
+  type ReservationKey,
+  type ReservationType,
 } from '../../fence-device.ts';
-
-type Bytes = Pick<ScsiCommand, 'cdb' | 'out' | 'inLength'>;
 
 /** PERSISTENT RESERVE OUT: the operation code of all that changes a reservation. */
 export const RESERVE_OUT = 0x5f;
@@ -26,12 +23,12 @@ const SERVICE_ACTION = {
   'preempt-and-abort': 5,
 } as const;
 
-const APTPL = 0x01;
+export const APTPL = 0x01;
 /** Room for 2000 registered nexuses. */
 const KEYS_LENGTH = 8 + 8 * 2000;
 
 /** Null for LOGICAL UNIT RESET, which is no command but a task management function. */
-export function toBytes(command: PrCommand): Bytes | null {
+export function toBytes(command: PrVerb): ScsiRequest | null {
   switch (command.kind) {
     case 'read-keys':
       return persistentReserveIn(0, KEYS_LENGTH);
@@ -53,14 +50,25 @@ export function toBytes(command: PrCommand): Bytes | null {
   }
 }
 
-export const REPORT_CAPABILITIES: Bytes = persistentReserveIn(2, 8);
+export const REPORT_CAPABILITIES: ScsiRequest = persistentReserveIn(2, 8);
 
 /** INQUIRY of VPD page 83h. */
-export const INQUIRY_IDENTITY: Bytes = {
+export const INQUIRY_IDENTITY: ScsiRequest = {
   cdb: [0x12, 1, 0x83, 0x10, 0, 0],
   out: null,
   inLength: 0x1000,
 };
+
+/** The answer to a command that succeeded. */
+export function parseAnswer({ kind }: PrVerb, data: Buffer): PrAnswer {
+  if (kind === 'read-keys') return { kind: 'keys', ...parseKeys(data) };
+  if (kind === 'read-reservation') return { kind: 'reservation', ...parseReservation(data) };
+  return { kind: 'good' };
+}
+
+export function dataOf(result: ScsiResult): Buffer {
+  return result.kind === 'completed' ? result.data : Buffer.alloc(0);
+}
 
 export function parseKeys(data: Buffer): { generation: number; keys: ReservationKey[] } {
   if (data.length < 8) return { generation: 0, keys: [] };
@@ -79,11 +87,9 @@ export function parseReservation(data: Buffer): {
   if (data.length < 24 || data.readUInt32BE(4) < 16)
     return { generation, holder: null, type: null };
   const code = data.readUInt8(21) & 0x0f;
-  const type = TYPES.find((candidate) => candidate === code) ?? null;
+  const type = RESERVATION_TYPES.find((candidate) => candidate === code) ?? null;
   return { generation, holder: data.readBigUInt64BE(8), type };
 }
-
-const TYPES: readonly ReservationType[] = [1, 3, 5, 6, 7, 8];
 
 /**
  * `abort` and `reset` are not in the data (few targets answer REPORT SUPPORTED OPERATION CODES):
@@ -93,13 +99,13 @@ export function parseCapabilities(data: Buffer): FenceCapabilities {
   const flags = data[2] ?? 0;
   const more = data[3] ?? 0;
   const mask = ((data[4] ?? 0) << 8) | (data[5] ?? 0);
-  const listed = TYPES.filter((type) => (mask & TYPE_BITS[type]) !== 0);
+  const listed = RESERVATION_TYPES.filter((type) => (mask & TYPE_BITS[type]) !== 0);
   return {
     abort: true,
     reset: true,
     aptpl: (flags & 0x01) !== 0,
     aptplActive: (more & 0x01) !== 0,
-    // Without TMV the mask says nothing: then what every target has to have.
+    // Without TMV the mask is not valid. Assume the types that every target must have.
     types: (more & 0x80) === 0 ? [1, 3, 5, 6] : listed,
   };
 }
@@ -114,18 +120,12 @@ const TYPE_BITS: Readonly<Record<ReservationType, number>> = {
   8: 0x0001,
 };
 
-type Refusal = Exclude<PrReply['kind'], 'keys' | 'reservation'>;
-
 /**
  * LIO answers RESERVE of a nexus that is not registered with NOT READY (08h/00h) where SPC-4
  * §5.13.9 says RESERVATION CONFLICT. Both mean: nothing was done, read again; a path that is truly
  * not ready says so to the read.
  */
-export function withoutQuirk(
-  kind: PrCommand['kind'],
-  notReady: boolean,
-  outcome: Refusal,
-): Refusal {
+export function withoutQuirk(kind: PrVerb['kind'], notReady: boolean, outcome: PrStatus): PrStatus {
   return kind === 'reserve' && notReady ? 'reservation-conflict' : outcome;
 }
 
@@ -134,30 +134,26 @@ export function isNotReady(result: ScsiResult): boolean {
 }
 
 /** Status and sense in the words of the port; `good` when the command was carried out. */
-export function outcomeOf(result: ScsiResult): Refusal {
+export function outcomeOf(result: ScsiResult): PrStatus {
   if (result.kind === 'transport') return result.timedOut ? 'timeout' : 'path-lost';
   switch (result.status) {
     case 0x00:
       return 'good';
     case 0x02:
-      return outcomeOfSense(
-        result.sense?.key ?? -1,
-        result.sense?.asc ?? 0,
-        result.sense?.ascq ?? 0,
-      );
+      return result.sense === null ? 'path-lost' : outcomeOfSense(result.sense);
     case 0x08: // BUSY
     case 0x28: // TASK SET FULL
       return 'busy';
     case 0x18:
       return 'reservation-conflict';
-    case 0x40: // TASK ABORTED: by somebody else's abort or reset, perhaps half way.
+    case 0x40: // TASK ABORTED: another initiator's abort or reset ended it, perhaps half way.
       return 'timeout';
     default:
       return 'path-lost';
   }
 }
 
-function outcomeOfSense(key: number, asc: number, ascq: number): Refusal {
+function outcomeOfSense({ key, asc, ascq }: Sense): PrStatus {
   switch (key) {
     case 0x1: // RECOVERED ERROR
       return 'good';
@@ -174,7 +170,7 @@ function outcomeOfSense(key: number, asc: number, ascq: number): Refusal {
   }
 }
 
-function persistentReserveIn(serviceAction: number, length: number): Bytes {
+export function persistentReserveIn(serviceAction: number, length: number): ScsiRequest {
   const cdb = [0x5e, serviceAction, 0, 0, 0, 0, 0, length >> 8, length & 0xff, 0];
   return { cdb, out: null, inLength: length };
 }
@@ -185,7 +181,7 @@ function reserveOut(
   key: ReservationKey,
   serviceActionKey: ReservationKey,
   aptpl: boolean,
-): Bytes {
+): ScsiRequest {
   const parameters = Buffer.alloc(24);
   parameters.writeBigUInt64BE(key, 0);
   parameters.writeBigUInt64BE(serviceActionKey, 8);

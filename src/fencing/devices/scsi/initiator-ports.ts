@@ -1,30 +1,22 @@
 /**
- * Registers initiator ports that do not exist: how a verification learns how many keys the storage has
- * room for, with one machine. They are further sessions of this machine's own iSCSI name, so that a
- * target that admits only names that it knows has nothing against them; only iSCSI has such names.
+ * Registers initiator ports that do not exist, so that one machine can test how many keys the storage keeps. The
+ * ports are further sessions of this machine's iSCSI name, so they pass the target's access list.
  *
- * Reference: SPC-4 §6.15.5 (READ FULL STATUS), §6.16.3 (SPEC_I_PT), §7.6.4.6 (TransportID of iSCSI
- * initiator ports); RFC 7143 §11.12.5 (ISID).
+ * Reference: SPC-4 §6.15.5 (READ FULL STATUS), §6.16.3 (SPEC_I_PT), §7.6.4.6; RFC 7143 §11.12.5 (ISID).
  */
-import type { ScsiCommand } from '../../../system/disk/sg-io.ts';
+import type { ScsiRequest } from '../../../system/disk/sg-io.ts';
 import type { ReservationKey } from '../../fence-device.ts';
-
-type Bytes = Pick<ScsiCommand, 'cdb' | 'out' | 'inLength'>;
+import { APTPL, persistentReserveIn, RESERVE_OUT } from './commands.ts';
 
 const FULL_STATUS_LENGTH = 0x4000;
 const ISCSI = 0x05;
 /** The TransportID names the port: with the session's ISID, not only the initiator. */
 const WITH_ISID = 0x40;
 const SPEC_I_PT = 0x08;
-const APTPL = 0x01;
 /** An ISID of the "random" kind, which no initiator here uses: `80`, three bytes, a counter. */
 const ISID = '804c4653';
 
-export const READ_FULL_STATUS: Bytes = {
-  cdb: [0x5e, 3, 0, 0, 0, 0, 0, FULL_STATUS_LENGTH >> 8, FULL_STATUS_LENGTH & 0xff, 0],
-  out: null,
-  inLength: FULL_STATUS_LENGTH,
-};
+export const READ_FULL_STATUS = persistentReserveIn(3, FULL_STATUS_LENGTH);
 
 /** The iSCSI name that is registered with this key; null where there is none, or another transport. */
 export function iscsiNameOf(status: Buffer, key: ReservationKey): string | null {
@@ -50,7 +42,7 @@ export function registerOthers(
   name: string,
   key: ReservationKey,
   { count, aptpl }: { readonly count: number; readonly aptpl: boolean },
-): Bytes {
+): ScsiRequest {
   const ports = Array.from({ length: count }, (_, index) => transportIdOf(name, index));
   const list = Buffer.concat(ports);
   const out = Buffer.alloc(28 + list.length);
@@ -58,7 +50,7 @@ export function registerOthers(
   out.writeUInt8(SPEC_I_PT | (aptpl ? APTPL : 0), 20);
   out.writeUInt32BE(list.length, 24);
   list.copy(out, 28);
-  const cdb = [0x5f, 0, 0, 0, 0, 0, 0, out.length >> 8, out.length & 0xff, 0];
+  const cdb = [RESERVE_OUT, 0, 0, 0, 0, 0, 0, out.length >> 8, out.length & 0xff, 0];
   return { cdb, out, inLength: 0 };
 }
 

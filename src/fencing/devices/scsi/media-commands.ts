@@ -1,11 +1,10 @@
 /**
- * Commands to the medium as bytes, for the verification of a disk: a read, and every write of SBC-3
- * in a form that leaves the medium as it is when it is given what was read there.
+ * Encodes the reads and writes of a verification. Given the existing data, each write leaves the medium unchanged.
  *
- * UNMAP goes without a descriptor: it unmaps nothing, and a reservation refuses it all the same,
- * since that is judged before the parameters are. Reference: SBC-3 §5; SPC-4 §5.13.1.
+ * UNMAP has no descriptor, so it unmaps nothing. A reservation still refuses it, because the target checks
+ * reservations before parameters. Reference: SBC-3 §5; SPC-4 §5.13.1.
  */
-import type { ScsiCommand } from '../../../system/disk/sg-io.ts';
+import type { ScsiRequest } from '../../../system/disk/sg-io.ts';
 
 /** Every command of SBC-3 that changes the medium and can be sent without changing what is there. */
 export const WRITE_OPCODES = [
@@ -26,8 +25,6 @@ export const WRITE_OPCODES = [
 ] as const;
 export type WriteOpcode = (typeof WRITE_OPCODES)[number];
 
-type Bytes = Pick<ScsiCommand, 'cdb' | 'out' | 'inLength'>;
-
 export type Region = {
   /** Logical block address of the first block, and how many. */
   readonly block: number;
@@ -35,7 +32,7 @@ export type Region = {
   readonly blockBytes: number;
 };
 
-export const READ_CAPACITY: Bytes = {
+export const READ_CAPACITY: ScsiRequest = {
   cdb: [0x9e, 0x10, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 32, 0, 0],
   out: null,
   inLength: 32,
@@ -48,12 +45,12 @@ export function parseCapacity(data: Buffer): { blocks: bigint; blockBytes: numbe
   return blockBytes === 0 ? null : { blocks: data.readBigUInt64BE(0) + 1n, blockBytes };
 }
 
-export function readBytes({ block, blocks, blockBytes }: Region): Bytes {
+export function readBytes({ block, blocks, blockBytes }: Region): ScsiRequest {
   return { cdb: cdb16(0x88, block, blocks), out: null, inLength: blocks * blockBytes };
 }
 
 /** `data` fills the region; opcodes of one block take its first. */
-export function writeBytes(opcode: WriteOpcode, region: Region, data: Buffer): Bytes {
+export function writeBytes(opcode: WriteOpcode, region: Region, data: Buffer): ScsiRequest {
   const { block, blocks, blockBytes } = region;
   const one = data.subarray(0, blockBytes);
   switch (opcode) {
@@ -78,11 +75,8 @@ export function writeBytes(opcode: WriteOpcode, region: Region, data: Buffer): B
       return { cdb: cdb16(0x93, block, 1), out: one, inLength: 0 };
     case 'ORWRITE (16)':
       return { cdb: cdb16(0x8b, block, blocks), out: data, inLength: 0 };
-    case 'COMPARE AND WRITE': {
-      const bytes = cdb16(0x89, block, 0);
-      bytes[13] = 1;
-      return { cdb: bytes, out: Buffer.concat([one, one]), inLength: 0 };
-    }
+    case 'COMPARE AND WRITE':
+      return { cdb: cdb16(0x89, block, 1), out: Buffer.concat([one, one]), inLength: 0 };
     case 'UNMAP':
       return {
         cdb: [0x42, 0, 0, 0, 0, 0, 0, 0, 8, 0],
@@ -110,9 +104,7 @@ function cdb12(opcode: number, block: number, blocks: number): number[] {
 
 function cdb16(opcode: number, block: number, blocks: number): number[] {
   // A region lies in the first mebibytes of a disk: the upper half of the address is 0.
-  const command = [opcode, 0, 0, 0, 0, 0, ...bytes32(block), ...bytes32(blocks), 0, 0];
-  if (opcode !== 0x9c) return command;
-  return [...command.slice(0, 10), 0, 0, (blocks >> 8) & 0xff, blocks & 0xff, 0, 0];
+  return [opcode, 0, 0, 0, 0, 0, ...bytes32(block), ...bytes32(blocks), 0, 0];
 }
 
 function bytes32(value: number): number[] {

@@ -1,26 +1,21 @@
-/**
- * One path of a real disk, spoken to by SG_IO: no process is started, and the target's status and
- * sense come back as they are. It repeats nothing that changes something; a unit attention on the
- * way to the identity or the capabilities (which change nothing) is read past.
- */
+/** Sends commands to one path of a real disk by SG_IO. It never repeats a command that changes the disk. */
 import type { Millis } from '../../../lib/ids.ts';
 import { identityOf } from '../../../system/disk/block-device.ts';
-import { type ScsiCommand, type ScsiResult, SgDevice } from '../../../system/disk/sg-io.ts';
+import { type ScsiRequest, type ScsiResult, SgDevice } from '../../../system/disk/sg-io.ts';
 import type { FenceCapabilities, PathId, PrCommand, PrReply } from '../../fence-device.ts';
+import { pastAttentions } from '../../fence-device.ts';
 import type { PathCommands } from '../real-disk.ts';
 import {
+  dataOf,
   INQUIRY_IDENTITY,
   isNotReady,
   outcomeOf,
+  parseAnswer,
   parseCapabilities,
-  parseKeys,
-  parseReservation,
   REPORT_CAPABILITIES,
   toBytes,
   withoutQuirk,
 } from './commands.ts';
-
-const MAX_ATTENTIONS = 8;
 
 export class ScsiPath implements PathCommands {
   readonly #path: PathId;
@@ -43,10 +38,7 @@ export class ScsiPath implements PathCommands {
     }
     const result = await this.#send(bytes, signal);
     const kind = withoutQuirk(command.kind, isNotReady(result), outcomeOf(result));
-    if (kind !== 'good' || result.kind !== 'completed') return { kind, path };
-    if (command.kind === 'read-keys') return { kind: 'keys', path, ...parseKeys(result.data) };
-    if (command.kind !== 'read-reservation') return { kind, path };
-    return { kind: 'reservation', path, ...parseReservation(result.data) };
+    return kind === 'good' ? { ...parseAnswer(command, dataOf(result)), path } : { kind, path };
   }
 
   async identity(signal: AbortSignal): Promise<string | null> {
@@ -63,17 +55,15 @@ export class ScsiPath implements PathCommands {
     return this.#device.close();
   }
 
-  async #read(bytes: Omit<ScsiCommand, 'timeoutMs'>, signal: AbortSignal): Promise<Buffer | null> {
-    for (let attempt = 0; attempt <= MAX_ATTENTIONS; attempt += 1) {
+  async #read(bytes: ScsiRequest, signal: AbortSignal): Promise<Buffer | null> {
+    const { kind, result } = await pastAttentions(async () => {
       const result = await this.#send(bytes, signal);
-      const kind = outcomeOf(result);
-      if (kind === 'good' && result.kind === 'completed') return result.data;
-      if (kind !== 'unit-attention') return null;
-    }
-    return null;
+      return { kind: outcomeOf(result), result };
+    });
+    return kind === 'good' ? dataOf(result) : null;
   }
 
-  #send(bytes: Omit<ScsiCommand, 'timeoutMs'>, signal: AbortSignal): Promise<ScsiResult> {
+  #send(bytes: ScsiRequest, signal: AbortSignal): Promise<ScsiResult> {
     return this.#device.execute({ ...bytes, timeoutMs: this.#timeoutMs }, signal);
   }
 }

@@ -1,12 +1,10 @@
 /**
- * One path of a real disk, spoken to by the programs of sg3-utils: the reference that the SG_IO
- * adapter is compared with, and what works where native calls do not. A process per command: tens
- * of milliseconds where SG_IO takes one.
+ * Sends commands to one path by the programs of sg3-utils. It is the slow reference for the SG_IO adapter.
  *
- * The traps: exit status 24 is a reservation conflict and also what misuse looks like; 6 is a unit
- * attention and means "not executed"; without `--readonly` a PR IN opens the disk for writing, and
- * closing it makes udev look at the disk again; and on a dead path the status is 0 beside an empty
- * answer, so that only the words `Host_status=` tell an empty disk from one that was never asked.
+ * These programs have traps:
+ * - Exit status 24 means a reservation conflict, but misuse can look the same.
+ * - Without `--readonly`, a read opens the disk for writing, and udev then scans it again.
+ * - A dead path gives status 0 and an empty answer. Only `Host_status=` in the output shows the failure.
  *
  * Reference: sg3_utils(8) "EXIT STATUS", sg_persist(8), sg_vpd(8), sg_reset(8).
  */
@@ -14,14 +12,18 @@ import { HoldfastError } from '../../../lib/error.ts';
 import type { Millis } from '../../../lib/ids.ts';
 import { identityOf } from '../../../system/disk/block-device.ts';
 import { type Completion, run } from '../../../system/process/run.ts';
-import type { FenceCapabilities, PathId, PrCommand, PrReply } from '../../fence-device.ts';
+import type {
+  FenceCapabilities,
+  PathId,
+  PrCommand,
+  PrReply,
+  PrStatus,
+} from '../../fence-device.ts';
+import { pastAttentions } from '../../fence-device.ts';
 import { formatKey } from '../../protocol/key.ts';
 import type { PathCommands } from '../real-disk.ts';
-import { parseCapabilities, parseKeys, parseReservation, withoutQuirk } from '../scsi/commands.ts';
+import { parseAnswer, parseCapabilities, withoutQuirk } from '../scsi/commands.ts';
 
-type Refusal = Exclude<PrReply['kind'], 'keys' | 'reservation'>;
-
-const MAX_ATTENTIONS = 8;
 const NOT_READY = 2;
 const TIMED_OUT = 33;
 /** linux/include/scsi/scsi_status.h */
@@ -44,11 +46,7 @@ export class SgPersistPath implements PathCommands {
     const notReady = ended?.status === NOT_READY;
     const kind = withoutQuirk(command.kind, notReady, outcomeOfCompletion(ended));
     if (kind !== 'good' || ended === null) return { kind, path };
-    if (command.kind === 'read-keys') {
-      return { kind: 'keys', path, ...parseKeys(answer(ended.stdout)) };
-    }
-    if (command.kind !== 'read-reservation') return { kind, path };
-    return { kind: 'reservation', path, ...parseReservation(answer(ended.stdout)) };
+    return { ...parseAnswer(command, answer(ended.stdout)), path };
   }
 
   async identity(signal: AbortSignal): Promise<string | null> {
@@ -67,13 +65,11 @@ export class SgPersistPath implements PathCommands {
   }
 
   async #read(argv: readonly string[], signal: AbortSignal): Promise<string | null> {
-    for (let attempt = 0; attempt <= MAX_ATTENTIONS; attempt += 1) {
+    const { kind, ended } = await pastAttentions(async () => {
       const ended = await this.#run(argv, signal);
-      const outcome = outcomeOfCompletion(ended);
-      if (outcome === 'good' && ended !== null) return ended.stdout;
-      if (outcome !== 'unit-attention') return null;
-    }
-    return null;
+      return { kind: outcomeOfCompletion(ended), ended };
+    });
+    return kind === 'good' && ended !== null ? ended.stdout : null;
   }
 
   /** Null: no answer within the deadline. @throws HoldfastError COMMAND_NOT_FOUND */
@@ -127,7 +123,7 @@ export function toArguments(command: PrCommand): readonly string[] {
 }
 
 /** What became of the command; null: the program did not end in time. */
-export function outcomeOfCompletion(ended: Completion | null): Refusal {
+export function outcomeOfCompletion(ended: Completion | null): PrStatus {
   if (ended === null) return 'timeout';
   const host = /Host_status=0x([0-9a-f]+)/.exec(ended.stderr + ended.stdout)?.[1];
   if (host === undefined) return outcomeOfStatus(ended.status);
@@ -135,7 +131,7 @@ export function outcomeOfCompletion(ended: Completion | null): Refusal {
 }
 
 /** sg3_utils(8), "EXIT STATUS". */
-export function outcomeOfStatus(status: number): Refusal {
+export function outcomeOfStatus(status: number): PrStatus {
   switch (status) {
     case 0:
     case 21: // recovered error
@@ -159,9 +155,7 @@ export function outcomeOfStatus(status: number): Refusal {
   }
 }
 
-/**
- * Generation and length stand in words before the dump: put together again as SPC-4 lays them out.
- */
+/** Rebuilds the SPC-4 header, since sg_persist prints generation and length as text before the dump. */
 function answer(text: string): Buffer {
   const body = dumpBytes(text);
   const header = Buffer.alloc(8);

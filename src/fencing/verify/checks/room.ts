@@ -1,14 +1,12 @@
 /**
- * How many keys the storage has room for. At the height of a takeover each path of the old owner and of
- * the new one has a key; a standby has none. No command tells the limit, so it is tried: by further
- * initiator ports where the storage registers such, else by the two initiators that take part.
+ * Checks how many keys the storage can keep. A takeover needs one for each path of the old and the new owner.
  *
- * Reference: SPC-4 §6.16.3 (SPEC_I_PT; INSUFFICIENT REGISTRATION RESOURCES).
+ * No command reports the limit, so the check registers additional initiator ports. If the storage refuses those, the
+ * check uses the two real initiators. Reference: SPC-4 §6.16.3 (SPEC_I_PT).
  */
-import { ask, finding, type Kind, keysOn, preempt, register } from '../talk.ts';
-import type { Check, CheckContext, Finding, Talk } from '../words.ts';
+import { ask, judged, type Kind, keysOn, preempt, register } from '../talk.ts';
+import type { Check, CheckContext, Judgement, Talk } from '../words.ts';
 
-const NAME = 'room for keys';
 /** Two nodes with eight paths each. */
 const ENOUGH = 16;
 const MOST = 32;
@@ -16,11 +14,9 @@ const MOST = 32;
 type Room = { readonly keys: number; readonly full: boolean };
 
 export const ROOM: Check = {
-  name: NAME,
-  needsSecond: false,
-  unprovenMeans: '',
+  name: 'room for keys',
   *talk(context) {
-    return [judge((yield* byOtherPorts(context)) ?? (yield* byBoth(context)))];
+    return judge((yield* byOtherPorts(context)) ?? (yield* byBoth(context)));
   },
 };
 
@@ -50,20 +46,20 @@ function* byBoth({ second, keys }: CheckContext): Talk<Room | null> {
   return { keys: full ? 1 : 2, full };
 }
 
-function judge(room: Room | null): Finding {
+function judge(room: Room | null): Judgement {
   if (room === null) {
-    const means = 'whether a successor can register beside the owner is not known';
-    return finding(NAME, 'unproven', 'not tried: it needs a second node or path', means);
+    const means = 'it is unknown whether a successor can register beside the owner';
+    return judged('unproven', 'not tried: it needs a second node or path', means);
   }
   const { keys, full } = room;
   if (full && keys < 2) {
     const means = 'a successor cannot register beside the owner: no group may use this disk';
-    return finding(NAME, 'unfit', 'a second key is refused for lack of room', means);
+    return judged('unfit', 'a second key is refused for lack of room', means);
   }
   const paths = Math.floor(keys / 2);
   const enough = `enough for nodes with ${paths === 1 ? 'one path' : `${paths} paths`} each`;
-  if (!full) return finding(NAME, 'works', `${keys} at once, no limit was met: ${enough}`);
+  if (!full) return judged('works', `${keys} at once, no limit was met: ${enough}`);
   const seen = `${keys} at once, ${2 * keys} are refused: ${enough}`;
-  if (keys >= ENOUGH) return finding(NAME, 'works', seen);
-  return finding(NAME, 'limited', seen, 'nodes with more paths cannot take over from each other');
+  if (keys >= ENOUGH) return judged('works', seen);
+  return judged('limited', seen, 'nodes with more paths cannot take over from each other');
 }

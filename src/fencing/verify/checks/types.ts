@@ -1,22 +1,10 @@
 /**
- * Each reservation type: can it be had, is it read back as it is, and does the disk enforce what
- * the standard says of it: who may read, who may write. A refusal where an access is allowed breaks
- * the owner, an access where a refusal is due breaks the data.
- *
- * Reference: SPC-4 §5.13.1 table 65, §5.13.9; SBC-3 §4.17.
+ * Checks that the disk grants, reports and enforces each reservation type. A wrong refusal stops the owner, and a
+ * wrong permission corrupts data. Reference: SPC-4 §5.13.1 table 65, §5.13.9; SBC-3 §4.17.
  */
-import type { ReservationType } from '../../fence-device.ts';
-import {
-  finding,
-  firstDifference,
-  holdingOn,
-  read,
-  register,
-  reserve,
-  type Step,
-  write,
-} from '../talk.ts';
-import type { Check, CheckContext, Finding, Talk } from '../words.ts';
+import { RESERVATION_TYPES, type ReservationType } from '../../fence-device.ts';
+import { deviation, hold, holdingOn, judged, read, register, type Step, write } from '../talk.ts';
+import type { Check, CheckContext, Talk } from '../words.ts';
 
 const NAMES: Readonly<Record<ReservationType, string>> = {
   1: 'Write Exclusive',
@@ -27,38 +15,44 @@ const NAMES: Readonly<Record<ReservationType, string>> = {
   8: 'Exclusive Access, All Registrants',
 };
 
+/** What a cluster loses if this type does not work. */
+const NEEDED: Partial<Record<ReservationType, string>> = {
+  1: 'groups need `reservation-type: 5`, if that type works',
+  5: 'groups can use one path only, with `reservation-type: 1`',
+};
+
 const REGISTRANTS_MAY: readonly ReservationType[] = [5, 6, 7, 8];
 const READS_REFUSED: readonly ReservationType[] = [3, 6, 8];
 const ALL_HOLD: readonly ReservationType[] = [7, 8];
 
-export const TYPES: readonly Check[] = ([1, 3, 5, 6, 7, 8] as const).map(typeCheck);
+export const TYPES: readonly Check[] = RESERVATION_TYPES.map(typeCheck);
 
 function typeCheck(type: ReservationType): Check {
-  const name = `type ${type}`;
+  const lacking = type in NEEDED ? 'limited' : 'differs';
+  const means = NEEDED[type] ?? 'no effect: the cluster uses types 1 and 5';
   return {
-    name,
-    needsSecond: false,
-    unprovenMeans: '',
+    name: `type ${type}`,
     *talk(context) {
       const { first } = context.keys;
-      yield* register('first', 0n, first);
-      const got = yield* reserve('first', first, type);
-      if (got !== 'good') return [lacking(name, type, `RESERVE is answered ${got}`)];
+      const got = yield* hold(first, type);
+      if (got !== 'good') return judged(lacking, `RESERVE returned ${got}`, means);
       const found = yield* holdingOn('first');
       const holder = ALL_HOLD.includes(type) ? 0n : first;
       if (found?.type !== type || !(found.holder === holder || found.holder === first)) {
-        const seen = `RESERVE was good, READ RESERVATION says type ${found?.type ?? 'none'}`;
-        return [lacking(name, type, seen)];
+        const seen = `RESERVE succeeded, but READ RESERVATION says type ${found?.type ?? 'none'}`;
+        return judged(lacking, seen, means);
       }
-      if (!context.second) return [half(name, type)];
-      const wrong = firstDifference(yield* accesses(type, context));
-      if (wrong !== null) return [lacking(name, type, wrong)];
-      return [finding(name, 'works', `${NAMES[type]}: reserved, and enforced for both`)];
+      if (!context.second) {
+        const seen = `${NAMES[type]}: reserved; enforcement was not tried`;
+        return judged('unproven', seen, 'run it with a second node or path');
+      }
+      const wrong = deviation(yield* accesses(type, context), lacking, means);
+      return wrong ?? judged('works', `${NAMES[type]}: reserved and enforced`);
     },
   };
 }
 
-/** The second initiator as a stranger, then as a registrant; the first holds. */
+/** The first initiator holds the reservation. The second one tries each access before and after it registers. */
 function* accesses(type: ReservationType, { keys }: CheckContext): Talk<readonly Step[]> {
   const allowed = (yes: boolean) => (yes ? 'good' : 'reservation-conflict');
   const shared = REGISTRANTS_MAY.includes(type);
@@ -69,32 +63,11 @@ function* accesses(type: ReservationType, { keys }: CheckContext): Talk<readonly
   steps.push(['a write of the holder', yield* write('first', data), 'good']);
   const mayRead = !READS_REFUSED.includes(type);
   const strange = yield* read('second');
-  steps.push(['a read of a stranger', strange.refusal ?? 'good', allowed(mayRead)]);
-  steps.push(['a write of a stranger', yield* write('second', data), allowed(false)]);
-  steps.push(['REGISTER of the second', yield* register('second', 0n, keys.second), 'good']);
+  steps.push(['a read by an unregistered node', strange.refusal ?? 'good', allowed(mayRead)]);
+  steps.push(['a write by an unregistered node', yield* write('second', data), allowed(false)]);
+  steps.push(['REGISTER by the second node', yield* register('second', 0n, keys.second), 'good']);
   const registered = yield* read('second');
   steps.push(['a read of a registrant', registered.refusal ?? 'good', allowed(mayRead || shared)]);
   steps.push(['a write of a registrant', yield* write('second', data), allowed(shared)]);
   return steps;
-}
-
-function half(name: string, type: ReservationType): Finding {
-  const seen = `${NAMES[type]}: reserved; who may write was not tried without a second path`;
-  return finding(name, 'unproven', seen, 'run it with a second node or path');
-}
-
-function lacking(name: string, type: ReservationType, seen: string): Finding {
-  switch (type) {
-    case 1:
-      return finding(
-        name,
-        'limited',
-        seen,
-        'only `reservation-type: 5` may be used, if that one works',
-      );
-    case 5:
-      return finding(name, 'limited', seen, 'one path only: groups need `reservation-type: 1`');
-    default:
-      return finding(name, 'differs', seen, 'nothing: the cluster uses types 1 and 5');
-  }
 }

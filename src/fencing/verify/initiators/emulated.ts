@@ -1,8 +1,4 @@
-/**
- * An initiator of a verification on an emulated disk: for demonstrations and tests of the command
- * as a whole. It has the opcodes that the emulated target has, and loses its path by closing its
- * connection.
- */
+/** An initiator on an emulated disk. It loses its path by closing its connection. */
 import {
   EMULATED_PATH,
   EmulatedDevice,

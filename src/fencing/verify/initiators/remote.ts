@@ -1,10 +1,8 @@
 /**
- * An initiator on another node: a command (usually `ssh NODE holdfast disk attend`) whose standard
- * input and output are the wire. Nothing listens on a network for it, and who may do it is ssh's
- * business.
+ * An initiator on another node. It talks to a command, usually `ssh NODE holdfast disk attend`, through standard
+ * input and output. No port is opened, and ssh decides about access.
  *
- * It repeats nothing. When the command ends, every question that is out is answered `path-lost`.
- * Reference: `attend.ts`, the far side.
+ * It repeats nothing. When the command ends, each open request gets `path-lost`.
  */
 import { createInterface } from 'node:readline';
 import type { Clock } from '../../../lib/clock.ts';
@@ -12,8 +10,9 @@ import { HoldfastError, isProblemCode } from '../../../lib/error.ts';
 import type { Millis } from '../../../lib/ids.ts';
 import { withDeadline } from '../../../system/deadline.ts';
 import { type LongLived, type Pipes, startLongLived } from '../../../system/process/long-lived.ts';
+import { decodeLine, PendingRequests } from '../../json-lines.ts';
+import { VERSION } from '../attend.ts';
 import type { Answer, Initiator, Verb } from '../words.ts';
-import { decodeFrame, encodeFrame, type Fields, type Greeting, VERSION } from './frames.ts';
 
 export type RemoteOptions = {
   /** Runs `holdfast disk attend` on the other node. */
@@ -26,136 +25,90 @@ export type RemoteOptions = {
 const GREETING_LIMIT_MS: Millis = 30_000;
 const END_LIMIT_MS: Millis = 10_000;
 /** A child of the command may hold its output open. */
-const LAST_WORDS_MS: Millis = 1_000;
+const DRAIN_MS: Millis = 1_000;
 
 export class RemoteInitiator implements Initiator {
+  /** Known after the greeting. */
+  name = '';
   readonly #clock: Clock;
   readonly #process: LongLived;
   readonly #pipes: Pipes;
-  readonly #greeting: Greeting;
-  readonly #waiting: Map<number, (answer: Answer | HoldfastError) => void>;
-  #nextId = 1;
+  readonly #pending = new PendingRequests<Answer | HoldfastError>();
   #over = false;
 
-  /** @throws HoldfastError VERIFICATION_PEER_FAILED, COMMAND_NOT_FOUND, the far side's refusal. */
+  /** @throws HoldfastError VERIFICATION_PEER_FAILED, COMMAND_NOT_FOUND, or the error of the other node. */
   static async start({ argv, clock, said }: RemoteOptions): Promise<RemoteInitiator> {
-    const command = argv.join(' ');
+    const failure = (reason: string) =>
+      new HoldfastError('VERIFICATION_PEER_FAILED', { command: argv.join(' '), reason });
     const started = await startLongLived({ argv, output: { kind: 'pipes' } });
     const { pipes } = started;
-    if (pipes === null) throw new HoldfastError('VERIFICATION_PEER_FAILED', { command });
-    pipes.input.on('error', () => {}); // its end is told by `ended`
+    if (pipes === null) throw failure('it has no pipes');
+    pipes.input.on('error', () => {}); // `ended` reports the end of the command.
     createInterface({ input: pipes.errors }).on('line', said);
-    const waiting = new Map<number, (answer: Answer | HoldfastError) => void>();
-    const greeting = await new Promise<Greeting>((resolve, reject) => {
-      const giveUp = new AbortController();
-      const fail = (reason: string) =>
-        reject(new HoldfastError('VERIFICATION_PEER_FAILED', { command, reason }));
-      clock.after(GREETING_LIMIT_MS, giveUp.signal).then(
-        () => fail(`no word within ${GREETING_LIMIT_MS / 1000} s`),
-        () => {}, // it spoke
-      );
-      const spoken = createInterface({ input: pipes.output });
-      const silent = new Promise<void>((done) => spoken.once('close', done));
-      started.ended.then(async ({ status }) => {
-        // Its last words may still be on their way, and say more than its status.
-        await withDeadline({ clock, timeoutMs: LAST_WORDS_MS, work: () => silent, late: () => {} });
-        giveUp.abort();
-        fail(`it ended with status ${status}`);
-      });
-      spoken.on('line', (line) => {
-        giveUp.abort();
-        try {
-          receive(decodeFrame(line), { waiting, greet: resolve, refuse: reject, fail });
-        } catch {
-          fail(`it said ${JSON.stringify(line.slice(0, 80))}`);
-          pipes.input.end();
-        }
-      });
-    }).catch((error: unknown) => {
-      pipes.input.end();
-      throw error;
+    const remote = new RemoteInitiator(clock, started, pipes);
+    const problem = await withDeadline({
+      clock,
+      timeoutMs: GREETING_LIMIT_MS,
+      work: () => remote.#listen(),
+      late: () => `it did not answer within ${GREETING_LIMIT_MS / 1000} s`,
     });
-    return new RemoteInitiator({ clock, started, pipes, greeting, waiting });
+    if (problem === null) return remote;
+    pipes.input.end();
+    throw typeof problem === 'string' ? failure(problem) : problem;
   }
 
-  private constructor(made: {
-    clock: Clock;
-    started: LongLived;
-    pipes: Pipes;
-    greeting: Greeting;
-    waiting: Map<number, (answer: Answer | HoldfastError) => void>;
-  }) {
-    this.#clock = made.clock;
-    this.#process = made.started;
-    this.#pipes = made.pipes;
-    this.#greeting = made.greeting;
-    this.#waiting = made.waiting;
-    void made.started.ended.then(() => {
-      this.#over = true;
-      for (const settle of [...this.#waiting.values()]) settle({ kind: 'path-lost' });
-    });
-  }
-
-  get name(): string {
-    return `${this.#greeting.device} of ${this.#greeting.node}`;
+  private constructor(clock: Clock, started: LongLived, pipes: Pipes) {
+    this.#clock = clock;
+    this.#process = started;
+    this.#pipes = pipes;
   }
 
   async ask(verb: Verb, signal: AbortSignal): Promise<Answer> {
     if (this.#over) return { kind: 'path-lost' };
-    const id = this.#nextId;
-    this.#nextId += 1;
-    return await new Promise<Answer>((resolve, reject) => {
-      const late = () => settle({ kind: 'timeout' });
-      const settle = (answer: Answer | HoldfastError) => {
-        this.#waiting.delete(id);
-        signal.removeEventListener('abort', late);
-        if (answer instanceof HoldfastError) reject(answer);
-        else resolve(answer);
-      };
-      if (signal.aborted) {
-        late();
-        return;
-      }
-      signal.addEventListener('abort', late, { once: true });
-      this.#waiting.set(id, settle);
-      this.#pipes.input.write(encodeFrame({ id, verb }));
-    });
+    const write = (line: string) => this.#pipes.input.write(line);
+    const answer = await this.#pending.send({ verb }, write, signal);
+    if (answer instanceof HoldfastError) throw answer;
+    return answer;
   }
 
-  /** Closes the pipe: the far side takes its registration away and ends. */
+  /** Closes the pipe. The other node then removes its registration and exits. */
   async close(): Promise<void> {
     this.#pipes.input.end();
-    await withDeadline<unknown>({
-      clock: this.#clock,
-      timeoutMs: END_LIMIT_MS,
-      work: () => this.#process.ended,
-      late: () => {},
+    await this.#waitFor(this.#process.ended, END_LIMIT_MS);
+  }
+
+  /** Reads the command's output until it ends. Resolves early: with null at the greeting, or with what came instead. */
+  #listen(): Promise<HoldfastError | string | null> {
+    const output = createInterface({ input: this.#pipes.output });
+    const drained = new Promise<void>((done) => output.once('close', done));
+    return new Promise((greeted) => {
+      output.on('line', (line) => {
+        try {
+          const { id, answer, problem, holdfast, version, device, node } = decodeLine(line);
+          const error = problemOf(problem);
+          if (holdfast === 'disk-attend') {
+            this.name = `${device} of ${node}`;
+            greeted(version === VERSION ? null : 'the other node has another release of holdfast');
+          } else if (id === undefined && error !== null) greeted(error);
+          else this.#pending.settle(id, error ?? (answer as Answer));
+        } catch {
+          greeted(`it said ${JSON.stringify(line.slice(0, 80))}`);
+          this.#pipes.input.end();
+        }
+      });
+      void this.#process.ended.then(async ({ status }) => {
+        this.#over = true;
+        this.#pending.loseAll();
+        // A last line may still be in the pipe, and it explains more than the exit status.
+        await this.#waitFor(drained, DRAIN_MS);
+        greeted(`it ended with status ${status}`);
+      });
     });
   }
-}
 
-type Ends = {
-  readonly waiting: ReadonlyMap<number, (answer: Answer | HoldfastError) => void>;
-  readonly greet: (greeting: Greeting) => void;
-  readonly refuse: (error: HoldfastError) => void;
-  readonly fail: (reason: string) => void;
-};
-
-function receive(frame: Fields, ends: Ends): void {
-  const { id } = frame;
-  if (frame['holdfast'] === 'disk-attend') {
-    if (frame['version'] === VERSION) ends.greet(frame as unknown as Greeting);
-    else ends.fail('the other node has another release of holdfast');
-    return;
+  #waitFor(event: Promise<unknown>, timeoutMs: Millis): Promise<unknown> {
+    return withDeadline({ clock: this.#clock, timeoutMs, work: () => event, late: () => {} });
   }
-  const trouble = problemOf(frame['problem']);
-  const settle = typeof id === 'number' ? ends.waiting.get(id) : undefined;
-  if (trouble !== null) {
-    if (settle === undefined) ends.refuse(trouble);
-    else settle(trouble);
-    return;
-  }
-  settle?.(frame['answer'] as Answer);
 }
 
 function problemOf(value: unknown): HoldfastError | null {

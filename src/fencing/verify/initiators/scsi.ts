@@ -1,24 +1,21 @@
 /**
- * An initiator of a verification on a real disk of this machine: one path, SG_IO, no block layer
- * in between, so that what the target answers is what is seen.
+ * An initiator on one path of a real disk. It uses SG_IO, so it sees the target's own status and sense codes.
  *
- * A path is lost by setting the SCSI device offline in sysfs, which only this machine notices.
- * Whoever opens it has proven before that nobody uses the disk (`subject.ts`).
- *
- * Reference: Linux Documentation/ABI/testing/sysfs-block-device (device/state); SBC-3 §5.
+ * It loses its path by setting the SCSI device offline in sysfs. The caller must hold the disk's claim
+ * (`subject.ts`). Reference: Linux Documentation/ABI/testing/sysfs-block-device; SBC-3 §5.
  */
 import { writeFile } from 'node:fs/promises';
 import { HoldfastError } from '../../../lib/error.ts';
 import type { Millis } from '../../../lib/ids.ts';
 import { type BlockDevice, identityOf } from '../../../system/disk/block-device.ts';
-import { type ScsiCommand, type ScsiResult, SgDevice } from '../../../system/disk/sg-io.ts';
+import { type ScsiRequest, type ScsiResult, SgDevice } from '../../../system/disk/sg-io.ts';
 import {
+  dataOf,
   INQUIRY_IDENTITY,
   isNotReady,
   outcomeOf,
+  parseAnswer,
   parseCapabilities,
-  parseKeys,
-  parseReservation,
   REPORT_CAPABILITIES,
   toBytes,
   withoutQuirk,
@@ -35,21 +32,16 @@ import {
   readBytes,
   writeBytes,
 } from '../../devices/scsi/media-commands.ts';
-import type { PrCommand } from '../../fence-device.ts';
-import type { Answer, Initiator, Refusal, Verb } from '../words.ts';
+import type { PrVerb } from '../../fence-device.ts';
+import type { Answer, Initiator, Verb } from '../words.ts';
 import { WriteStream } from '../write-stream.ts';
 
-type Bytes = Pick<ScsiCommand, 'cdb' | 'out' | 'inLength'>;
-
 export type ScsiInitiatorOptions = {
-  readonly name: string;
   readonly disk: BlockDevice;
   /** `/dev/sgN`, or the disk itself without the sg module. */
   readonly node: string;
   readonly timeoutMs: Millis;
 };
-
-type Reserving = Exclude<Verb, { kind: 'write' | 'register-others' }>;
 
 const REGION_BYTES = 16 * 1024;
 const REGION_AT_BYTES = 1024 * 1024;
@@ -68,7 +60,7 @@ export class ScsiInitiator implements Initiator {
 
   /** @throws HoldfastError DISK_DEVICE_INVALID */
   constructor(options: ScsiInitiatorOptions) {
-    this.name = options.name;
+    this.name = options.disk.path;
     this.#options = options;
     this.#device = new SgDevice(options.node);
   }
@@ -110,8 +102,7 @@ export class ScsiInitiator implements Initiator {
     await this.#device.close();
   }
 
-  async #reservation(verb: Reserving, signal: AbortSignal): Promise<Answer> {
-    const command = { ...verb, path: '' } as PrCommand;
+  async #reservation(command: PrVerb, signal: AbortSignal): Promise<Answer> {
     const bytes = toBytes(command);
     if (bytes === null) {
       const done = await this.#device.resetLogicalUnit(signal);
@@ -121,14 +112,10 @@ export class ScsiInitiator implements Initiator {
     if (withoutQuirk(command.kind, isNotReady(result), 'good') !== 'good') {
       return { kind: 'reservation-conflict' };
     }
-    const refused = refusalOf(result);
-    if (refused !== null) return refused;
-    if (command.kind === 'read-keys') return { kind: 'keys', ...parseKeys(dataOf(result)) };
-    if (command.kind !== 'read-reservation') return { kind: 'good' };
-    return { kind: 'reservation', ...parseReservation(dataOf(result)) };
+    return refusalOf(result) ?? parseAnswer(command, dataOf(result));
   }
 
-  /** Its own name is read from its own registration, which is taken back first. */
+  /** Registers for a moment first, to read this initiator's iSCSI name from the target. */
   async #registerOthers(
     { key, count, aptpl }: Extract<Verb, { kind: 'register-others' }>,
     signal: AbortSignal,
@@ -205,13 +192,13 @@ export class ScsiInitiator implements Initiator {
     }
   }
 
-  #send(device: SgDevice, bytes: Bytes, signal: AbortSignal): Promise<ScsiResult> {
+  #send(device: SgDevice, bytes: ScsiRequest, signal: AbortSignal): Promise<ScsiResult> {
     return device.execute({ ...bytes, timeoutMs: this.#options.timeoutMs }, signal);
   }
 }
 
-/** Null: it was carried out. What the target refused is told from what never reached it. */
-function refusalOf(result: ScsiResult): Refusal | null {
+/** Null if the command succeeded. Unlike `outcomeOf`, it tells an error of the target from a lost path. */
+function refusalOf(result: ScsiResult): Answer | null {
   if (result.kind === 'completed' && result.status === TASK_ABORTED) return { kind: 'aborted' };
   const outcome = outcomeOf(result);
   if (outcome === 'good') return null;
@@ -221,8 +208,4 @@ function refusalOf(result: ScsiResult): Refusal | null {
     .join('/');
   if (outcome === 'unit-attention') return { kind: outcome, code };
   return outcome === 'path-lost' ? { kind: 'failed', code } : { kind: outcome };
-}
-
-function dataOf(result: ScsiResult): Buffer {
-  return result.kind === 'completed' ? result.data : Buffer.alloc(0);
 }
