@@ -1,7 +1,4 @@
-/**
- * Port: a disk with SCSI-3 persistent reservations. The verbs are SPC-4's service actions; the
- * answers are what the protocol needs to know, one command at a time on one path.
- */
+/** The port for a disk with SCSI-3 persistent reservations. Each command goes to one path. The names are SPC-4's. */
 import type { Millis } from '../lib/ids.ts';
 
 /** Cluster tag (16) | node number (16) | epoch (32). 0 means "not registered". */
@@ -26,9 +23,8 @@ export type PrVerb =
         | 'test-unit-ready';
     }
   /**
-   * REGISTER: compare and swap. `current` 0: not registered yet; `key` 0: unregister. `aptpl` is
-   * false only where the target cannot keep keys through a power loss and the operator accepted
-   * that.
+   * REGISTER compares and swaps. `current` is 0 for an unregistered path, and `key` is 0 to unregister. `aptpl` is
+   * false only if the operator accepted a target that forgets keys at a power loss.
    */
   | {
       readonly kind: 'register';
@@ -58,7 +54,7 @@ export type PrAnswer =
   | {
       readonly kind: 'reservation';
       readonly generation: number;
-      /** null: nobody holds it. 0: all registrants do (types 7 and 8). */
+      /** Null if the disk is not reserved. 0 if all registrants hold it (types 7 and 8). */
       readonly holder: ReservationKey | null;
       readonly type: ReservationType | null;
     }
@@ -76,7 +72,7 @@ export type PrAnswer =
   | {
       /** The command was NOT executed: retry. */
       readonly kind: 'unit-attention';
-      /** What is told, as ASC/ASCQ `2a/05`, where the adapter learns it. */
+      /** ASC/ASCQ such as `2a/05`, if the adapter knows it. */
       readonly code?: string | undefined;
     };
 
@@ -109,7 +105,7 @@ export type FenceCapabilities = {
 
 export type ReturnedPath = {
   readonly path: PathId;
-  /** Into the map: it is used from here on. @throws HoldfastError DISK_PATH_LOST */
+  /** Adds the path to the map, which uses it from now on. @throws HoldfastError DISK_PATH_LOST */
   join(signal: AbortSignal): Promise<void>;
   /** Idempotent. */
   letGo(): Promise<void>;
@@ -120,15 +116,9 @@ export type FenceDevice = {
   identity(signal: AbortSignal): Promise<string>;
   /** Every path that the block layer will use. */
   paths(): Promise<readonly PathId[]>;
-  /**
-   * The paths that the block layer uses by itself at this moment; left out where it uses only what
-   * a takeover verified. One that came later is looked at by the defence, and never registered.
-   */
+  /** Multipath only: the paths that the map uses now. The defence checks them, but never registers one. */
   livePaths?(): Promise<readonly PathId[]>;
-  /**
-   * Paths of this disk that the block layer could use and does not; left out where there is no map to
-   * put them into. Each is kept from every user until it joins or is let go.
-   */
+  /** Multipath only: the disk's paths outside the map. Each stays claimed until `join` or `letGo`. */
   returnedPaths?(signal: AbortSignal): Promise<readonly ReturnedPath[]>;
   execute(command: PrCommand, signal: AbortSignal): Promise<PrReply>;
   capabilities(signal: AbortSignal): Promise<FenceCapabilities>;

@@ -1,15 +1,10 @@
 /**
- * Carries the protocols out on a device: a takeover within a deadline, a look at what is ours. All
- * decisions are in `protocol/`; here is only the conversation, one command at a time, and one
- * conversation at a time for each disk of this node.
+ * Runs the protocols of `protocol/` on a device: takeover, defence, and the admission of returned paths.
  *
- * The fear: an attempt that was given up has a command in the kernel still. The caller has its
- * answer at the deadline, but the next attempt on the disk has to wait for its turn, and its first
- * command for the one that is out (a device sends one at a time), so that attempts of one node
- * never interleave.
+ * A caller gets its answer at the deadline, but its last command may still be in the kernel. So only one protocol
+ * runs on a disk at a time, and a device sends one command at a time. Two attempts of one node never interleave.
  *
- * It does not prove that the node is idle (`idle-proof.ts`) and does not mount.
- * Reference: DESIGN §8.
+ * It does not prove that the node is idle (`idle-proof.ts`). Reference: src/README.md, "Fencing".
  */
 import type { Clock } from '../lib/clock.ts';
 import { HoldfastError } from '../lib/error.ts';
@@ -17,7 +12,6 @@ import type { Epoch, Millis } from '../lib/ids.ts';
 import type { ProblemCode } from '../lib/problems.ts';
 import { failure, type Result, success } from '../lib/result.ts';
 import { KeyedMutex } from '../system/keyed-mutex.ts';
-import { converse } from './converse.ts';
 import {
   changesDisk,
   type FenceCapabilities,
@@ -28,22 +22,18 @@ import {
   type ReservationKey,
   type ReservationType,
 } from './fence-device.ts';
-import {
-  beginDefence,
-  type DefenceState,
-  type DefenceVerdict,
-  defend,
-} from './protocol/defence.ts';
+import { admit, beginAdmission } from './protocol/admission.ts';
+import { beginDefence, type DefenceVerdict, defend } from './protocol/defence.ts';
 import { formatKey } from './protocol/key.ts';
+import type { ProtocolStep } from './protocol/protocol-step.ts';
 import { begin, step } from './protocol/takeover.ts';
-import type { TakeoverRule, TakeoverState } from './protocol/takeover-state.ts';
-import { rejoinPaths } from './rejoin-paths.ts';
+import type { TakeoverState } from './protocol/takeover-state.ts';
 
 export type TakeOver = {
   readonly device: FenceDevice;
-  /** As the target told them lately; left out: it is asked first. */
+  /** Recently read capabilities. Without them, the takeover asks the target first. */
   readonly capabilities?: FenceCapabilities | undefined;
-  /** This node holds nothing of the disk (`idle-proof.ts`): nothing is changed before; false ends the attempt. */
+  /** Awaited before each command that changes the disk (`idle-proof.ts`). False ends the attempt. */
   readonly isIdle?: () => Promise<boolean>;
   /** VPD page 83h that the disk must have; null only where the operator named none. */
   readonly identity: string | null;
@@ -59,8 +49,6 @@ export type TakeOver = {
   readonly volatileReservations: boolean;
   /** Accept a target that can neither abort nor reset; then `guaranteed` is false. */
   readonly acceptLateWrites: boolean;
-  /** Tests only. */
-  readonly omit?: readonly TakeoverRule[];
   /** The deadline. */
   readonly signal: AbortSignal;
 };
@@ -99,25 +87,26 @@ const BUSY_PAUSE_MS: Millis = 25;
 
 export class Fence {
   readonly #clock: Clock;
-  /** By the disk's identity: one conversation at a time. */
-  readonly #turns = new KeyedMutex();
+  /** Keyed by the disk's identity. */
+  readonly #mutex = new KeyedMutex();
 
   constructor(options: { readonly clock: Clock }) {
     this.#clock = options.clock;
   }
 
   /**
-   * Takes the disk over. After `ok` no write of an older owner can reach it (P2), unless
-   * `guaranteed` is false. What was taken stays reserved, also when the attempt ends in an error.
+   * After success, no write of an older owner can reach the disk (P2), unless `guaranteed` is false. A failed attempt
+   * keeps the reservation if it got that far.
    */
   async takeOver(options: TakeOver): Promise<Result<Held, TakeoverError>> {
     const { device, signal } = options;
     const name = options.identity ?? (await device.paths()).join();
-    return await this.#turns.take(name, signal, TIMED_OUT, async () => {
+    return await this.#mutex.take(name, signal, TIMED_OUT, async () => {
       try {
         return await this.#attempt(options);
       } catch (error) {
-        return ended(error);
+        if (!(error instanceof HoldfastError)) throw error;
+        return failed(error.code, error.message);
       }
     });
   }
@@ -138,14 +127,13 @@ export class Fence {
       paths: await device.paths(),
       abort: capabilities.abort,
       predecessorFenced: options.predecessorFenced,
-      ...(options.predecessor === undefined ? {} : { predecessor: options.predecessor }),
+      predecessor: options.predecessor,
       lastEpoch: options.lastEpoch,
       aptpl: capabilities.aptpl,
       acceptLateWrites: options.acceptLateWrites,
-      omit: options.omit ?? [],
     });
     let commands = 0;
-    const state = await converse<TakeoverState>(
+    const state = await runProtocol(
       first,
       (now, reply) => step(now, signal.aborted ? { kind: 'deadline' } : { kind: 'reply', reply }),
       async (command) => {
@@ -159,31 +147,26 @@ export class Fence {
     return await this.#conclude(state, options, { identity, commands }, capabilities.aptpl);
   }
 
-  /**
-   * Are key and reservation still ours, on every path? Older keys are preempted on the way.
-   * `unreachable` also when the signal aborts first.
-   */
+  /** Checks key and reservation on every path, and preempts older keys. Gives `unreachable` at the deadline. */
   async defend({ device, held, signal }: Defend): Promise<DefenceVerdict> {
     const late: DefenceVerdict = { kind: 'unreachable' };
-    return await this.#turns.take(held.identity, signal, late, async () => {
+    return await this.#mutex.take(held.identity, signal, late, async () => {
       const { key, type } = held;
-      // A path that came back without its registration is a loss; one that kept it is welcome.
+      // Check the map's new paths too: one without a registration ends the ownership.
       const live = (await device.livePaths?.()) ?? [];
       const paths = [...new Set([...held.paths, ...live])];
       const ask = (command: PrCommand) => this.#ask(device, command, signal);
       const first = beginDefence({ key, type, paths, aptpl: held.durable });
-      const state = await converse<DefenceState>(first, defend, ask);
+      const state = await runProtocol(first, defend, ask);
       if (signal.aborted || state.kind !== 'over') return late;
       const { verdict } = state;
-      await rejoinPaths({ device, held, verdict, signal }, ask);
-      return verdict.kind === 'mine' ? withoutReplaced(verdict, held.paths, live) : verdict;
+      if (verdict.kind !== 'mine') return verdict;
+      await rejoinPaths({ device, held, signal }, verdict.silent, ask);
+      return withoutReplaced(verdict, held.paths, live);
     });
   }
 
-  /**
-   * PTPL_A is a property of the target, so it is read back, not concluded from a REGISTER that was
-   * good. Without PTPL_C it is never set.
-   */
+  /** Reads PTPL_A back, since a successful REGISTER with APTPL does not prove that the target set it. */
   async #conclude(
     state: TakeoverState,
     options: TakeOver,
@@ -224,10 +207,44 @@ export class Fence {
   }
 }
 
-/**
- * A path that the map has no more is missed as long as the map has fewer than were taken over. When one by
- * another name has come in its place (a new login), nothing is missing.
- */
+type Send = (command: PrCommand) => Promise<PrReply>;
+
+/** Sends each command that the protocol asks for, and returns the protocol's last state. */
+async function runProtocol<State>(
+  first: ProtocolStep<State>,
+  next: (state: State, reply: PrReply) => ProtocolStep<State>,
+  send: Send,
+): Promise<State> {
+  let now = first;
+  for (let [command] = now.commands; command !== undefined; [command] = now.commands) {
+    now = next(now.state, await send(command));
+  }
+  return now.state;
+}
+
+/** Puts returned paths back into the multipath map, if `protocol/admission.ts` admits them. */
+async function rejoinPaths(owner: Defend, silent: readonly PathId[], send: Send): Promise<void> {
+  const { device, held, signal } = owner;
+  const { key, type, durable } = held;
+  const returned = (await device.returnedPaths?.(signal)) ?? [];
+  const outside = new Set(returned.map(({ path }) => path));
+  const witness = held.paths.find((path) => !silent.includes(path) && !outside.has(path));
+  for (const one of returned) {
+    try {
+      if (witness === undefined) continue;
+      const first = beginAdmission({ key, type, path: one.path, witness, aptpl: durable });
+      const state = await runProtocol(first, admit, send);
+      if (state.kind === 'over' && state.verdict.kind === 'admitted') await one.join(signal);
+    } catch (error) {
+      // The other paths still serve the disk, and the next defence tries again.
+      if (!(error instanceof HoldfastError)) throw error;
+    } finally {
+      await one.letGo();
+    }
+  }
+}
+
+/** Stops reporting a lost path once a path with a new name has replaced it in the map. */
 function withoutReplaced(
   verdict: Extract<DefenceVerdict, { kind: 'mine' }>,
   taken: readonly PathId[],
@@ -241,10 +258,4 @@ const TIMED_OUT = failed('TAKEOVER_TIMED_OUT');
 
 function failed(code: ProblemCode, detail = ''): Result<Held, TakeoverError> {
   return failure({ code, by: null, detail });
-}
-
-/** What a device threw is the end of an attempt; anything else is a bug and stays one. */
-function ended(error: unknown): Result<Held, TakeoverError> {
-  if (!(error instanceof HoldfastError)) throw error;
-  return failed(error.code, error.message);
 }

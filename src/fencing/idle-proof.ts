@@ -1,19 +1,13 @@
 /**
- * The proof that this node holds nothing of a disk, to be had before it registers a key, and kept
- * while it takes the disk over.
+ * Proves that this node does not use a disk. The node needs this proof before it registers a key.
  *
- * Purpose: a registration gives *this machine* the right to write, not this attempt. Were an old
- * mount still there, its dirty pages would be written with the new right, over what the disk's
- * other owners have done since. So whoever holds something registers nothing.
+ * A registration gives the whole machine the right to write. An old mount would use that right to write its dirty
+ * pages over newer data. The proof has three parts:
+ * - The kernel grants an exclusive claim on every path. The claim lasts until the takeover has dropped stale pages.
+ * - No loop device or upper layer lies on the disk.
+ * - No process had the disk open for writing at the last scan, at most half a second ago.
  *
- * The proof is the kernel's exclusive claim on every path (see `system/block-device.ts`), no loop
- * device or upper layer on it, and no process that had it open for writing in the last half second. The
- * claim is kept until the takeover is over and stale pages are dropped, so that nothing can come in
- * between. An emulated disk is not known to the kernel: there is nothing to prove, and its users are
- * told by the disk itself.
- *
- * It does not unmount, kill or repair anything. Reference: DESIGN §8 ("A node that holds something
- * registers nothing").
+ * It does not unmount or kill anything. Reference: src/README.md, "Fencing".
  */
 import { HoldfastError } from '../lib/error.ts';
 import { failure, type Result, success } from '../lib/result.ts';
@@ -42,26 +36,18 @@ export class IdleProof {
     this.#claims = claims;
   }
 
-  /**
-   * Drops the pages that were read before the disk was fenced: a stale page under a mount is
-   * corruption.
-   *
-   * @throws HoldfastError DISK_IN_USE
-   */
+  /** Drops cached pages, since a stale page corrupts the next mount. @throws HoldfastError DISK_IN_USE */
   async dropPages(): Promise<void> {
     for (const held of this.#claims) await held.dropPages();
   }
 
-  /** From here on the disk may be mounted. Idempotent use is not needed: once. */
+  /** Gives up the claims, so that the disk can be mounted. */
   async release(): Promise<void> {
     await Promise.all(this.#claims.map((held) => held.release()));
   }
 }
 
-/**
- * `disks`: every path; null for a disk that this kernel does not know. @throws HoldfastError
- * DISK_PATHS_LOST
- */
+/** `disks` lists every path, or is null for an emulated disk. @throws HoldfastError DISK_PATHS_LOST */
 export async function proveIdle(
   disks: readonly BlockDevice[] | null,
 ): Promise<Result<IdleProof, NotIdle>> {
@@ -86,11 +72,11 @@ export async function proveIdle(
 }
 
 /**
- * After an orderly stop: who still claims a path, or null when every page of the disk is written. It looks for no
- * process that writes without a claim: that takes a look at every open file, and a group's move waits for this.
+ * Finds a user that still claims the disk after a stop. Null means that every page is written. It does not scan for
+ * raw writers, since a move would have to wait for that scan.
  *
- * A lost path does not count while another one answers: the kernel names a claim before it asks the device, and a
- * device that it has removed writes nothing. So a node that has lost one of several paths still stops in order.
+ * It ignores a lost path while another one answers. The kernel reports a claim before it asks the device, and a
+ * removed device writes nothing.
  *
  * @throws HoldfastError DISK_PATHS_LOST when no path answers, DISK_IN_USE
  */
@@ -110,7 +96,7 @@ export async function whoHoldsStill(disks: readonly BlockDevice[]): Promise<NotI
   return null;
 }
 
-/** The claim was refused, so somebody is there: the lists say who, as well as they can. */
+/** Explains a refused claim. */
 async function whoClaimed(disk: BlockDevice): Promise<NotIdle> {
   const device = disk.path;
   const mounts = await mountsEverywhere(disk);
@@ -120,7 +106,7 @@ async function whoClaimed(disk: BlockDevice): Promise<NotIdle> {
   return { code: 'DISK_IN_USE', device, users: await rawWriters(disk) };
 }
 
-/** Users that claim nothing. The claim is held, so they are all there is left to find. */
+/** Finds the users that an exclusive claim does not keep out. */
 async function whoUses(disk: BlockDevice): Promise<NotIdle | null> {
   const device = disk.path;
   const holders = await holdersOf(disk);
@@ -130,7 +116,7 @@ async function whoUses(disk: BlockDevice): Promise<NotIdle | null> {
   return await whoUsesAPath(disk);
 }
 
-/** The paths of a multipath map belong to the map, and to nobody else. */
+/** Only the map may use the paths of a multipath map. */
 async function whoUsesAPath(map: BlockDevice): Promise<NotIdle | null> {
   for (const path of (await multipathMembers(map)) ?? []) {
     const member = await findBlockDevice(path);

@@ -95,14 +95,14 @@ const code = (outcome: Outcome) => outcome.code ?? String(outcome.status);
 describe('the disk agent', () => {
   it('is taken over at once: a fitness check that hangs on it is ended', async () => {
     const { promise: hangs, resolve: hung } = Promise.withResolvers<void>();
-    const open = async (choice: DeviceChoice): Promise<OpenDevice> => ({
-      ...(await openFenceDevice(choice)),
-      probe: (signal) =>
-        new Promise((_, reject) => {
-          hung();
-          signal.onabort = () => reject(new HoldfastError('DISK_PATH_SLOW', {}));
-        }),
-    });
+    const open = async (choice: DeviceChoice): Promise<OpenDevice> =>
+      Object.assign(await openFenceDevice(choice), {
+        probe: (signal: AbortSignal) =>
+          new Promise((_, reject) => {
+            hung();
+            signal.onabort = () => reject(new HoldfastError('DISK_PATH_SLOW', {}));
+          }),
+      });
     const agent = createDiskAgent({ initiator: 'node1', open });
     const fitness = agent.fitness(definition(), context(1, 1));
     await hangs;
@@ -145,11 +145,12 @@ describe('the disk agent', () => {
     const found = Promise.withResolvers<Result<IdleProof, NotIdle>>();
     const open = async (choice: DeviceChoice): Promise<OpenDevice> => {
       const device = await openFenceDevice(choice);
+      const real = device.execute.bind(device);
       const execute: OpenDevice['execute'] = async (command, signal) => {
         asked.resolve();
-        return await device.execute(command, signal);
+        return await real(command, signal);
       };
-      return { ...device, execute };
+      return Object.assign(device, { execute });
     };
     const agent = createDiskAgent({
       ...{ initiator: 'node1', open },
@@ -166,11 +167,12 @@ describe('the disk agent', () => {
     let asked = 0;
     const open = async (choice: DeviceChoice): Promise<OpenDevice> => {
       const device = await openFenceDevice(choice);
+      const real = device.capabilities.bind(device);
       const capabilities: OpenDevice['capabilities'] = async (signal) => {
         asked += 1;
-        return await device.capabilities(signal);
+        return await real(signal);
       };
-      return { ...device, capabilities };
+      return Object.assign(device, { capabilities });
     };
     const agent = createDiskAgent({ initiator: 'node1', open });
     await agent.fitness(definition(), context(1, 1));
@@ -308,10 +310,10 @@ describe('the disk agent', () => {
     };
     const agent = createDiskAgent({
       initiator: 'node1',
-      open: async (choice) => ({
-        ...(await openFenceDevice(choice)),
-        blockDevices: [{ path: '/dev/sdx', name: 'sdx', rdev: 1 }],
-      }),
+      open: async (choice) =>
+        Object.assign(await openFenceDevice(choice), {
+          blockDevices: [{ path: '/dev/sdx', name: 'sdx', rdev: 1 }],
+        }),
       proveIdle: async () => success(new IdleProof([])),
       whoHoldsStill: async (disks) => {
         asked.push(...disks.map(({ path }) => path));

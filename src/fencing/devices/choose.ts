@@ -17,7 +17,6 @@ import { commandsUnderWay } from '../../system/disk/left-commands.ts';
 import { NvmeDevice } from '../../system/disk/nvme.ts';
 import type { FenceDevice } from '../fence-device.ts';
 import { isEmulated, parseEmulated } from './emulated/address.ts';
-import { EmulatedDevice } from './emulated/client.ts';
 import { MultipathDisk } from './multipath/multipath-disk.ts';
 import { returnedPathsOf } from './multipath/returned-paths.ts';
 import { NvmePath } from './nvme/nvme-path.ts';
@@ -57,6 +56,8 @@ export async function openFenceDevice(choice: DeviceChoice): Promise<OpenDevice>
   const timeoutMs = choice.timeoutMs ?? COMMAND_TIMEOUT_MS;
   const [first] = names;
   if (first !== undefined && (choice.adapter === 'emulated' || isEmulated(first))) {
+    // Loaded on demand: a node with real disks need not keep the client and its schemas in memory.
+    const { EmulatedDevice } = await import('./emulated/client.ts');
     const options = { ...parseEmulated(first), initiator: choice.initiator, timeoutMs };
     return Object.assign(new EmulatedDevice(options), { blockDevices: null });
   }

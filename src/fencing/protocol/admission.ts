@@ -1,19 +1,14 @@
 /**
- * A path that comes back beside a live mount: may it be put back into the map? A pure state machine
- * like `defence.ts`, run by the owner after a look that found everything its own.
+ * Decides whether a returned path may join the multipath map of a mounted disk. A pure state machine.
  *
- * The fear: this machine stood still and was fenced meanwhile; the registration of the fresh path would
- * then be new rights for old dirty pages. So the path is registered while nothing can use it, and only
- * afterwards it is asked whether we are still the owner: no newer key, the reservation ours, and an *old*
- * path still registered. The last is a REGISTER of the own key onto itself there, since the list of keys
- * does not tell a registration of the old path from the one that was just made. Whoever fenced us before
- * the registration is found by one of these; whoever fences us after them removes our key on every path,
- * this one included (SPC-4 §5.13.11.2.5: all registrations with that key).
+ * This machine may have been fenced a moment ago. A new registration would then let it write old dirty pages. So the
+ * path is registered while nothing can use it. Afterwards three checks must pass:
+ * - No newer key is registered.
+ * - The reservation is ours.
+ * - An old path, the witness, is still registered. Only a REGISTER on that path shows this, since keys name no path.
  *
- * What was registered here and is not admitted is unregistered again; it never held the reservation.
- *
- * It changes no map: that is the device's (`ReturnedPath`). Reference: DESIGN §8 ("a live mount never gains
- * a registration on a path that the block layer can already use").
+ * These checks find an earlier takeover. A later one removes our key from every path, also from the new one (SPC-4
+ * §5.13.11.2.5). A refused path is unregistered again. Reference: src/README.md, "Fencing".
  */
 import { assert, unreachable } from '../../lib/assert.ts';
 import type {
@@ -121,7 +116,7 @@ function onGood(state: Asking): AdmissionState {
 
 function onConflict(state: Asking): AdmissionState {
   if (state.kind !== 'registering') return refuse(state);
-  // It is registered: with our key when only its link was away; it keeps what it had, whatever comes.
+  // The path is registered already, with our key if only its link was down. That registration is never withdrawn.
   return { kind: 'confirming', facts: { ...state.facts, repeats: 0, fresh: false } };
 }
 

@@ -1,14 +1,11 @@
 /**
- * The owner looks after its disk: is it still mine, on every path? A pure state machine like
- * `takeover.ts`, run again each `defendIntervalMs` and after each IO error.
+ * The owner's regular check that it still holds the disk on every path. A pure state machine.
  *
- * The intuition: a node that was fenced learns it from the disk before anybody can tell it. Its key
- * is gone or a newer one stands there: it stops at once. What it may do is little: it preempts
- * older keys (a thawed machine that registered late). It never registers what is not registered and
- * never reserves: a live mount must not gain rights that it lost, since its dirty pages would be
- * written with them.
+ * A fenced node finds its key gone or a newer key present, and must stop at once. The defence preempts older keys,
+ * which a thawed machine may have registered late. It never adds a registration and never reserves: a mount must not
+ * regain a right that it lost, since it would write old dirty pages.
  *
- * Reference: DESIGN §8 (Defence; "a live mount never gains a registration").
+ * Reference: src/README.md, "Fencing".
  */
 import { assert, assertDefined, unreachable } from '../../lib/assert.ts';
 import type {
@@ -39,11 +36,9 @@ export type DefenceVerdict =
       readonly strangers: readonly ReservationKey[];
       readonly preempted: readonly ReservationKey[];
     }
-  /** Stop at once. `by` is the newer key or the holder; null when nobody is seen. */
+  /** The owner must stop at once. `by` is the newer key or the holder, if there is one. */
   | { readonly kind: 'fenced'; readonly by: ReservationKey | null }
-  /**
-   * The disk still names us, yet this live path may no longer write: stop, come back by an epoch.
-   */
+  /** The reservation is ours, but this live path cannot write. The owner stops, and a new epoch registers it. */
   | { readonly kind: 'registration-lost'; readonly path: PathId }
   /** No path answers: nothing is known. The path monitor decides, not the defence. */
   | { readonly kind: 'unreachable' };
@@ -90,8 +85,7 @@ export function defend(state: DefenceState, reply: PrReply): DefenceStep {
     case 'timeout':
       return emit(silent(state));
     case 'not-supported':
-    case 'no-room': // It registers nothing: never answered.
-      // A target without PREEMPT AND ABORT: the older key stays until the next takeover.
+    case 'no-room': // Cannot happen, since the defence adds no registration.
       return emit(state.kind === 'preempting' ? nextPath(state.facts) : silent(state));
     case 'reservation-conflict':
       return emit(onConflict(state));
@@ -145,7 +139,7 @@ function onReservation(facts: Facts, holder: ReservationKey | null): DefenceStat
     return over({ kind: 'fenced', by: holder === key ? null : holder });
   }
   const next = { ...facts, repeats: 0 };
-  // One path, one key: it is this path's. With several, only touching each tells which one lost it.
+  // With several paths, only a REGISTER on each shows which one has lost its key.
   return paths.length > 1 ? { kind: 'touching', facts: next } : preemptOlder(next);
 }
 
@@ -158,10 +152,7 @@ function onGood(state: Looking): DefenceState {
   return victims.length > 0 ? { kind: 'preempting', facts: next, victims } : nextPath(next);
 }
 
-/**
- * Nothing of ours conflicts with our own reservation: a conflict is a loss, unless a victim is
- * gone.
- */
+/** A conflict on REGISTER means that the path has lost its registration. */
 function onConflict(state: Looking): DefenceState {
   const facts = { ...state.facts, repeats: 0 };
   const path = assertDefined(facts.left[0], 'a path');

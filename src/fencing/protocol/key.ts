@@ -1,11 +1,8 @@
 /**
- * What a reservation key says: cluster tag (16 bits) | node number (16) | ownership epoch (32).
+ * The reservation key: cluster tag (16 bits), node number (16), ownership epoch (32).
  *
- * The intuition: the key on the disk is a fencing token that the disk itself enforces. Two keys of
- * one cluster can always be told apart by age, whoever reads them, with no message from anybody.
- *
- * It does not decide anything: that is `takeover.ts` and `defence.ts`. Reference: DESIGN §8;
- * SPC-4 §5.13 (reservation keys are 8 opaque bytes).
+ * The key is a fencing token that the disk enforces. Any node can tell which of two keys is older without asking
+ * another node. Reference: SPC-4 §5.13.
  */
 import { assert } from '../../lib/assert.ts';
 import { type Epoch, MAX_EPOCH } from '../../lib/ids.ts';
@@ -45,7 +42,7 @@ export function packKey(parts: KeyParts): ReservationKey {
   return (BigInt(parts.tag) << 48n) | (BigInt(parts.node) << 32n) | BigInt(parts.epoch);
 }
 
-/** Total: a stranger's key has parts too, and they mean nothing. */
+/** Accepts any key. The parts of a foreign key have no meaning. */
 export function unpackKey(key: ReservationKey): KeyParts {
   return {
     tag: Number((key >> 48n) & 0xffffn),
@@ -59,10 +56,7 @@ export function isOurs(key: ReservationKey, tag: number): boolean {
   return tag !== 0 && unpackKey(key).tag === tag;
 }
 
-/**
- * Age by epoch alone. An equal epoch on another node cannot exist (P1); should it ever, it counts
- * as a rival: what is not older is never preempted.
- */
+/** Compares by epoch. Two nodes never share an epoch (P1). If they did, each would see a rival. */
 export function standing(mine: ReservationKey, other: ReservationKey): Standing {
   if (other === mine) return 'mine';
   const own = unpackKey(mine);

@@ -1,17 +1,9 @@
-/**
- * The judgements of a takeover: what on the disk forbids it, whom it may preempt, and whether a
- * late write is still possible. Each is a question about what was read; none of them does anything.
- *
- * Reference: DESIGN §8 steps 1, 3 and 5.
- */
+/** The rules of a takeover: which keys forbid it, which keys it preempts, and when a late write is possible. */
 import type { ReservationKey } from '../fence-device.ts';
 import { standing, unpackKey } from './key.ts';
 import type { Facts, TakeoverFailed, TakeoverFailure } from './takeover-state.ts';
 
-/**
- * What was read becomes a fact; an older key that is seen once is not forgotten until it is
- * aborted.
- */
+/** Records the keys. Each other key stays in `unaborted` until its abort is confirmed. */
 export function withKeys(facts: Facts, keys: readonly ReservationKey[]): Facts {
   const others = keys.filter((key) => key !== facts.goal.key);
   return { ...facts, keys, unaborted: [...new Set([...facts.unaborted, ...others])] };
@@ -24,7 +16,7 @@ export function withSwapped(facts: Facts, before: ReservationKey): Facts {
   return { ...facts, keys: [...others, facts.goal.key] };
 }
 
-/** The keys, and whoever holds the reservation: it may have registered since they were read. */
+/** Adds the holder to the keys, since it may have registered after they were read. */
 export function withHolder(facts: Facts, holder: ReservationKey | null): Facts {
   if (holder === null || facts.keys.includes(holder)) return facts;
   return withKeys(facts, [...facts.keys, holder]);
@@ -37,15 +29,11 @@ export function withGap(facts: Facts, holder: ReservationKey | null): Facts {
   return { ...facts, took: facts.took || ours, gap };
 }
 
-/**
- * A key on the disk that ends the attempt: a stranger's is never stolen, a newer one never
- * preempted.
- */
+/** Finds a key that ends the attempt. A foreign key or a newer key is never preempted. */
 export function obstacle(facts: Facts): TakeoverFailed | null {
   const { goal } = facts;
   const stranger = facts.keys.find((key) => standing(goal.key, key) === 'stranger');
   if (stranger !== undefined) return failed('FOREIGN_RESERVATION', stranger);
-  if (goal.omit.includes('superseded-check')) return null;
   const rivals = facts.keys.filter((key) => standing(goal.key, key) === 'rival');
   const unheardOf = rivals.find((key) => unpackKey(key).epoch > goal.lastEpoch);
   if (unheardOf !== undefined) return failed('STATE_ROLLED_BACK', unheardOf);
@@ -58,9 +46,7 @@ export function olderKeys(facts: Facts): readonly ReservationKey[] {
   return [...new Set(facts.keys.filter((key) => key !== facts.goal.key))];
 }
 
-/**
- * What a path of this node may hold now, most likely first: a key of ours that was read, or none.
- */
+/** The keys that a path of this node may have now, most likely first. 0 stands for none. */
 export function ownCandidates(facts: Facts): readonly ReservationKey[] {
   const own = facts.keys.filter((key) => {
     const place = standing(facts.goal.key, key);
@@ -85,13 +71,13 @@ export function isPredecessor({ goal }: Facts, victim: ReservationKey): boolean 
 }
 
 /**
- * Can a write that the target accepted earlier still be carried out? Yes where an older key was
- * seen and its abort was not confirmed to us, where the disk was reserved by nobody for a while,
- * where nobody was there to abort, and where the takeover before this one may have died between
- * removing a key and the end of its aborts.
+ * Whether the target may still execute a write that it accepted earlier. That is so in four cases:
+ * - An older key was seen, and the target did not confirm its abort to us.
+ * - The disk had no reservation for a while.
+ * - The predecessor's key was not there to abort.
+ * - The previous takeover may have died between removing a key and the end of its aborts.
  */
 export function lateWritePossible(facts: Facts): boolean {
-  if (facts.goal.omit.includes('reset')) return false;
   if (facts.unaborted.length > 0 || facts.gap) return true;
   return !facts.wasReset && (!facts.goal.predecessorFenced || !facts.abortedSome);
 }

@@ -1,15 +1,7 @@
-/**
- * The words of a takeover: its goal, what it has learnt, its states, its ends. Data only; the steps
- * are in `takeover.ts`, the judgements in `takeover-rules.ts`. Reference: DESIGN §8.
- */
+/** The goal, the states and the results of a takeover. `takeover.ts` has the steps. */
 import type { Epoch } from '../../lib/ids.ts';
 import type { PathId, PrReply, ReservationKey, ReservationType } from '../fence-device.ts';
 import type { ProtocolStep } from './protocol-step.ts';
-
-/**
- * Rules that a test may leave out, so that its checker must report the harm. Empty in production.
- */
-export type TakeoverRule = 'superseded-check' | 'abort' | 'reset' | 'verify' | 'verify-every-path';
 
 export type TakeoverGoal = {
   readonly key: ReservationKey;
@@ -26,14 +18,13 @@ export type TakeoverGoal = {
    * writes are over: after a CLEAR an older attacker may hold the disk in its place. Left out where
    * it is not known; then every abort counts.
    */
-  readonly predecessor?: Epoch;
+  readonly predecessor?: Epoch | undefined;
   /** Highest epoch that the cluster is known to have committed. */
   readonly lastEpoch: Epoch;
   /** False only for a target without PTPL_C that the operator accepted. */
   readonly aptpl: boolean;
   /** The operator accepts a target that can neither abort nor reset: `guaranteed` is then false. */
   readonly acceptLateWrites: boolean;
-  readonly omit: readonly TakeoverRule[];
 };
 
 export type TakeoverFailure =
@@ -48,7 +39,7 @@ export type TakeoverFailure =
   | 'TAKEOVER_ROUNDS_EXHAUSTED'
   | 'TAKEOVER_TIMED_OUT';
 
-/** What an attempt has learnt so far, whatever it does next. */
+/** What an attempt has learnt so far. */
 export type Facts = {
   readonly goal: TakeoverGoal;
   /** The paths that still answer. The first one does what is done once for the logical unit. */
@@ -64,12 +55,9 @@ export type Facts = {
   readonly abortedSome: boolean;
   /** Did a RESERVE or a PREEMPT of ours succeed, as far as its answer or the disk told? */
   readonly took: boolean;
-  /**
-   * The disk was found reserved by nobody, or no longer by us although we took it: in between
-   * everybody could write, and no key tells who did. Only a reset ends such a write.
-   */
+  /** The disk had no reservation for a while, so any machine could write. Only a reset ends such a write. */
   readonly gap: boolean;
-  /** Our key holds the reservation, by a nexus that is not this path's (any more). */
+  /** Our key holds the reservation through an earlier nexus, not through this path. */
   readonly elsewhere: boolean;
   /** False once the target refused PREEMPT AND ABORT. */
   readonly canAbort: boolean;

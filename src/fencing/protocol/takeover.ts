@@ -1,20 +1,14 @@
 /**
- * Taking a disk away from its earlier owners, as a pure state machine: one command of SPC-4 goes
- * out, its result comes in, until this node is the proven sole holder, or until it is plain why it
- * cannot be.
+ * Takes a disk from its earlier owners. A pure state machine: it asks for one command and receives the reply.
  *
- * The intuition: nothing that was read stays true. Another node may take the disk between any two
- * commands, so every change is a compare and swap made on keys that were just read, a conflict only
- * means "read again", and the end is not the last change but a read-back on every path. The fear is
- * the write that is late: one that the old owner sent before it lost its key and that the target
- * accepted but has not carried out. Only an abort by the target, confirmed, rules it out.
+ * Another node may take the disk between any two commands. So each change names the key that it expects, and a
+ * conflict means "read again". The takeover ends with a read-back on every path.
  *
- * It does no IO, knows no time (the deadline comes in as an input) and does not prove that the node
- * holds nothing of the disk: `idle-proof.ts` does, before. Types 1 and 5 are proven; for 3 and 6
- * the rules are the same; 7 and 8 (no single holder) are refused.
+ * The danger is a late write: the target accepted it from the old owner but has not executed it yet. Only a confirmed
+ * abort or a reset rules it out.
  *
- * Reference: DESIGN §8 steps 1–5; SPC-4 §5.13.7 (REGISTER), §5.13.9 (RESERVE), §5.13.11.2
- * (PREEMPT).
+ * Types 1 and 5 are proven by exploration, and types 3 and 6 follow the same rules. Types 7 and 8 are refused.
+ * Reference: src/README.md, "Fencing"; SPC-4 §5.13.7, §5.13.9, §5.13.11.2.
  */
 import { assert, assertDefined, unreachable } from '../../lib/assert.ts';
 import type { PathId, PrCommand, PrReply, ReservationKey } from '../fence-device.ts';
@@ -69,7 +63,7 @@ export function begin(goal: TakeoverGoal): TakeoverStep {
     took: false,
     gap: false,
     elsewhere: false,
-    canAbort: goal.abort !== false && !goal.omit.includes('abort'),
+    canAbort: goal.abort !== false,
     wasReset: false,
     guaranteed: true,
   };
@@ -101,9 +95,9 @@ export function step(state: TakeoverState, input: TakeoverInput): TakeoverStep {
       return emit(onConflict(state));
     case 'keys':
     case 'reservation':
-      return emit(onSuccess(calm(state), reply));
+      return emit(onSuccess(withoutRepeats(state), reply));
     case 'good':
-      return emit(onSuccess(calm(state), { kind: 'good' }));
+      return emit(onSuccess(withoutRepeats(state), { kind: 'good' }));
     default:
       return unreachable(reply);
   }
@@ -214,7 +208,7 @@ function onConflict(state: Running): TakeoverState {
     return nextRound({ ...state.facts, elsewhere: true });
   }
   if (state.kind !== 'registering' || state.candidates.length < 2) return nextRound(state.facts);
-  return { ...calm(state), candidates: state.candidates.slice(1) };
+  return { ...withoutRepeats(state), candidates: state.candidates.slice(1) };
 }
 
 /**
@@ -233,8 +227,8 @@ function take(facts: Facts, { holder, type }: ReservationReply): TakeoverState {
   const { goal } = facts;
   if (holder === null) return { kind: 'reserving', facts };
   if (holder === goal.key) {
-    // Ours already, yet under another type or by a nexus of ours that this path no longer is (it
-    // logged in anew): SPC-4 lets a registrant preempt its own key, and keeps it registered.
+    // The reservation is ours. If it has another type or belongs to an earlier nexus, preempt our own key. SPC-4
+    // allows that and keeps the sender registered.
     const again = type === goal.type && !facts.elsewhere ? [] : [goal.key];
     return preempt(facts, [...again, ...olderKeys(facts)]);
   }
@@ -253,7 +247,7 @@ function preempt(facts: Facts, victims: readonly ReservationKey[]): TakeoverStat
 function afterPreempt({ facts, victims }: Preempting): Facts {
   if (!facts.canAbort) return { ...facts, took: true, elsewhere: false };
   const victim = assertDefined(victims[0], 'a victim');
-  // What is ended of our own says nothing about the predecessor's tasks.
+  // An abort of our own key says nothing about the predecessor's writes.
   if (victim === facts.goal.key) return { ...facts, took: true, elsewhere: false };
   const unaborted = facts.unaborted.filter((key) => key !== victim);
   const abortedSome = facts.abortedSome || isPredecessor(facts, victim);
@@ -261,10 +255,7 @@ function afterPreempt({ facts, victims }: Preempting): Facts {
 }
 
 function verify(facts: Facts): TakeoverState {
-  const { omit } = facts.goal;
-  if (omit.includes('verify')) return settle(facts);
-  const left = omit.includes('verify-every-path') ? facts.paths.slice(0, 1) : facts.paths;
-  return { kind: 'verifying', facts, left, check: 'keys' };
+  return { kind: 'verifying', facts, left: facts.paths, check: 'keys' };
 }
 
 /** verifying → verifying | resetting | flushing, or reading in another round. */
@@ -291,7 +282,7 @@ function settle(facts: Facts): TakeoverState {
   return { kind: mustReset(facts) ? 'resetting' : 'flushing', facts };
 }
 
-/** A target that has refused to is not asked again. */
+/** A target that has refused a reset is not asked again. */
 function mustReset(facts: Facts): boolean {
   return facts.guaranteed && lateWritePossible(facts);
 }
@@ -302,18 +293,14 @@ function repeat(state: Running, path: PathId): TakeoverState {
   return { ...state, facts: { ...facts, repeats: facts.repeats + 1 } };
 }
 
-/**
- * Whether the lost command was carried out is unknown: everything is read anew on the other paths.
- */
+/** The lost command may have been executed, so everything is read again on the other paths. */
 function withoutPath(facts: Facts, path: PathId): TakeoverState {
   const paths = facts.paths.filter((other) => other !== path);
   if (paths.length === 0) return failed('DISK_PATHS_LOST', null);
   return nextRound({ ...facts, paths });
 }
 
-/**
- * Slow is not lost: the last path is asked again, in another round, as long as the deadline allows.
- */
+/** Drops a slow path if another one remains. The last path gets another round. */
 function afterTimeout(facts: Facts, path: PathId): TakeoverState {
   return facts.paths.length > 1 ? withoutPath(facts, path) : nextRound(facts);
 }
@@ -347,7 +334,7 @@ function held({ goal, paths, round, wasReset, guaranteed }: Facts): TakeoverHeld
   return { kind: 'held', key, type, paths, rounds: round, wasReset, guaranteed };
 }
 
-function calm<T extends Running>(state: T): T {
+function withoutRepeats<T extends Running>(state: T): T {
   return { ...state, facts: { ...state.facts, repeats: 0 } };
 }
 

@@ -1,11 +1,11 @@
-/** What the disk agent says of a disk, as outcomes of OCF with a code and a few words. */
+/** Turns what the disk agent finds into OCF outcomes. */
 import type { Held } from '../../fencing/fence.ts';
+import { type FenceDevice, pastAttentions } from '../../fencing/fence-device.ts';
 import type { NotIdle } from '../../fencing/idle-proof.ts';
 import type { DefenceVerdict } from '../../fencing/protocol/defence.ts';
-import { formatKey } from '../../fencing/protocol/key.ts';
+import { clusterTag, formatKey, isOurs, unpackKey } from '../../fencing/protocol/key.ts';
 import type { ProblemCode } from '../../lib/problems.ts';
-import type { Outcome } from '../agent.ts';
-import { OK } from '../agent.ts';
+import { type ActionContext, OK, type Outcome } from '../agent.ts';
 
 const DEGRADED = 190;
 
@@ -43,4 +43,23 @@ export function summary({ rounds, commands, wasReset, guaranteed }: Held): strin
   const doubt = guaranteed ? '' : '; late writes are possible on this target';
   const reset = wasReset ? ', reset' : '';
   return `${commands} commands in ${rounds} round(s)${reset}${doubt}`;
+}
+
+/** Fails for a key of another cluster, or of an epoch that this cluster does not know. Null if there is none. */
+export async function checkKeys(
+  device: FenceDevice,
+  context: ActionContext,
+): Promise<Outcome | null> {
+  const [path] = await device.paths();
+  if (path === undefined) return failed('DISK_PATHS_LOST');
+  const readKeys = () => device.execute({ kind: 'read-keys', path }, context.signal);
+  const reply = await pastAttentions(readKeys);
+  if (reply.kind !== 'keys') {
+    return failed(reply.kind === 'not-supported' ? 'RESERVATIONS_UNSUPPORTED' : 'DISK_PATHS_LOST');
+  }
+  const tag = clusterTag(context.clusterId);
+  const stranger = reply.keys.find((key) => !isOurs(key, tag));
+  if (stranger !== undefined) return failed('FOREIGN_RESERVATION', `key ${formatKey(stranger)}`);
+  const newer = reply.keys.find((key) => unpackKey(key).epoch > context.lastEpoch);
+  return newer === undefined ? null : failed('STATE_ROLLED_BACK', `key ${formatKey(newer)}`);
 }

@@ -1,4 +1,4 @@
-/** Where a shared disk is on this machine: which of its paths are fenced, and so which one may be mounted. */
+/** Finds the devices of a shared disk on this machine. Only a fenced device may be mounted. */
 import type { ResourceDefinition } from '../../cluster/definition.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import { findBlockDevice, findByIdentity, multipathAbove } from '../../system/disk/block-device.ts';
@@ -20,12 +20,7 @@ export async function whereabouts(parameters: DiskParameters): Promise<readonly 
   return maps.size > 0 ? [...maps] : disks.map((disk) => disk.path);
 }
 
-/**
- * The device under which an owner of the disk mounts it: the path that is fenced, whether the
- * definition names it or its identity found it.
- *
- * @throws HoldfastError DISK_NOT_FOUND, RESOURCE_MISCONFIGURED
- */
+/** The device that the owner mounts. @throws HoldfastError DISK_NOT_FOUND, RESOURCE_MISCONFIGURED */
 export async function deviceOfDisk(definition: ResourceDefinition): Promise<string> {
   const parameters = diskParameters(definition);
   if (!parameters.ok) {

@@ -1,15 +1,11 @@
 /**
- * Agent `disk`: a shared disk belongs to the owner of its group, and the disk itself enforces it.
+ * Agent `disk`: makes the group's owner the only node that can write to a shared disk.
  *
- * The intuition: to start is to take the disk away from everybody else and to prove it. To stop changes nothing on
- * the disk, since the reservation is its high-water mark: every thawed machine could write to a disk without one.
- * The next owner preempts what this one left. So a stop asks whether this node still holds the disk, and fails if it
- * does: what is in memory would never be written.
+ * A start takes the disk over, after proving that this node does not use it (`fencing/idle-proof.ts`). A stop leaves
+ * key and reservation in place, since a thawed machine could write to an unreserved disk. A stop fails while this
+ * node still claims the disk, because its cached writes would be lost.
  *
- * It does not mount (agent `filesystem`), never unregisters (`holdfast disk release` does), and
- * never registers while this node uses the disk (`fencing/idle-proof.ts`).
- *
- * Reference: DESIGN §8; OCF Resource Agent API 1.1 (exit statuses).
+ * It does not mount and never unregisters. Reference: src/README.md, "Fencing".
  */
 import type { ResourceDefinition } from '../../cluster/definition.ts';
 import {
@@ -26,18 +22,18 @@ import {
   whoHoldsStill,
 } from '../../fencing/idle-proof.ts';
 import { clusterTag, packKey } from '../../fencing/protocol/key.ts';
-import { type Clock, WITHDRAWN } from '../../lib/clock.ts';
+import type { Clock } from '../../lib/clock.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Epoch, Millis } from '../../lib/ids.ts';
 import type { Result } from '../../lib/result.ts';
 import { monotonicClock } from '../../system/clock.ts';
+import { withDeadline } from '../../system/deadline.ts';
 import { lookAheadForWriters } from '../../system/disk/raw-writers.ts';
 import { KeyedMutex } from '../../system/keyed-mutex.ts';
 import type { ActionContext, Outcome, ResourceAgent } from '../agent.ts';
 import { NOT_RUNNING, OK } from '../agent.ts';
-import { failed, notIdle, summary, verdictOutcome } from './disk-outcomes.ts';
+import { checkKeys, failed, notIdle, summary, verdictOutcome } from './disk-outcomes.ts';
 import { type DiskParameters, diskParameters } from './disk-parameters.ts';
-import { strangerOn } from './disk-strangers.ts';
 import { whereabouts } from './disk-whereabouts.ts';
 
 export type DiskAgentOptions = {
@@ -49,17 +45,15 @@ export type DiskAgentOptions = {
   readonly proveIdle?: (device: OpenDevice) => Promise<Result<IdleProof, NotIdle>>;
   /** Default: `idle-proof.ts`. */
   readonly whoHoldsStill?: typeof whoHoldsStill;
-  /** Of one command to the disk; default 2000. */
-  readonly commandTimeoutMs?: Millis;
 };
 
 /** What this node took, by group and resource. */
 type Taken = { readonly epoch: Epoch; readonly device: OpenDevice; readonly held: Held };
 
-/** Of the stop timeout. */
+/** The share of the stop timeout that a stop waits for the disk's users. */
 const LETTING_GO = 0.8;
 const AGAIN_MS: Millis = 25;
-/** What a target is able to do changes with its firmware. */
+/** How long capabilities are cached. A firmware update can change them. */
 const CAPABLE_FOR_MS: Millis = 60_000;
 
 export function createDiskAgent(options: DiskAgentOptions): ResourceAgent {
@@ -86,16 +80,14 @@ class DiskAgent {
   readonly #options: DiskAgentOptions;
   readonly #clock: Clock;
   readonly #fence: Fence;
-  /**
-   * A fitness check claims the disk for a moment; a start must not find it claimed by ourselves.
-   */
-  readonly #turns = new KeyedMutex();
+  /** A fitness check claims the disk for a moment. A start must not run into that claim. */
+  readonly #mutex = new KeyedMutex();
   readonly #open = new Map<string, OpenDevice>();
   readonly #taken = new Map<string, Taken>();
-  /** By the last look: a takeover need not ask again. */
+  /** From the last fitness check, so that a takeover need not ask again. */
   readonly #capable = new WeakMap<OpenDevice, { atMs: Millis; capabilities: FenceCapabilities }>();
   /** Fitness checks under way: a start ends them, since clients wait for it. */
-  readonly #looks = new Map<string, AbortController>();
+  readonly #fitnessChecks = new Map<string, AbortController>();
 
   constructor(options: DiskAgentOptions) {
     this.#options = options;
@@ -123,15 +115,15 @@ class DiskAgent {
     const name = nameOf(definition, context);
     const look = new AbortController();
     const signal = AbortSignal.any([context.signal, look.signal]);
-    this.#looks.set(name, look);
+    this.#fitnessChecks.set(name, look);
     try {
-      return await this.#look(definition, { ...context, signal });
+      return await this.#checkFitness(definition, { ...context, signal });
     } finally {
-      if (this.#looks.get(name) === look) this.#looks.delete(name);
+      if (this.#fitnessChecks.get(name) === look) this.#fitnessChecks.delete(name);
     }
   }
 
-  async #look(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
+  async #checkFitness(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
     return await this.#withDisk(definition, context, async (parameters, device) => {
       const { signal } = context;
       await device.identity(signal);
@@ -144,8 +136,8 @@ class DiskAgent {
       if (!capabilities.types.includes(parameters.type)) {
         return failed('RESERVATION_TYPE_UNSUPPORTED');
       }
-      const stranger = await strangerOn(device, context);
-      if (stranger !== null) return stranger;
+      const obstacle = await checkKeys(device, context);
+      if (obstacle !== null) return obstacle;
       await device.probe(signal);
       if (signal.aborted) return LATE;
       const proof = await this.#proveIdle(device);
@@ -156,16 +148,16 @@ class DiskAgent {
   }
 
   async start(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
-    // Started already: asked again it is looked at, since by now it may be mounted.
+    // A second start only checks the disk, since it may be mounted by now.
     if (this.#takenNow(definition, context) !== null) {
       return await this.monitor(definition, context);
     }
-    this.#looks.get(nameOf(definition, context))?.abort();
+    this.#fitnessChecks.get(nameOf(definition, context))?.abort();
     return await this.#withDisk(definition, context, async (parameters, device) => {
       const taken = nameOf(definition, context);
-      // Beside the first questions to the disk; nothing is changed there before it is through.
+      // The proof runs while the takeover reads. The takeover awaits it before its first change.
       const proving = this.#makeIdle(device);
-      proving.catch(() => {}); // heard below
+      proving.catch(() => {}); // Awaited below.
       try {
         const result = await this.#fence.takeOver({
           device,
@@ -229,13 +221,13 @@ class DiskAgent {
     if (taken === null) return NOT_RUNNING;
     return await guarded(context.signal, async () => {
       const verdict = await this.#defend(taken, context.signal);
-      if (verdict !== null && verdict.status !== 0) return verdict;
+      if (verdict.status !== 0) return verdict;
       await taken.device.probe(context.signal);
       return OK;
     });
   }
 
-  /** Looks each `monitorIntervalMs`; tells when the disk is lost, once, and ends. */
+  /** Runs the defence every `monitorIntervalMs`. Reports a lost disk once and then ends. */
   async watch(
     definition: ResourceDefinition,
     context: ActionContext,
@@ -243,31 +235,20 @@ class DiskAgent {
   ): Promise<void> {
     const { signal } = context;
     while (!signal.aborted) {
-      const due = await this.#clock.after(definition.monitorIntervalMs, signal).then(
-        () => true,
-        () => false, // Aborted: nobody watches any more.
-      );
+      await this.#clock.after(definition.monitorIntervalMs, signal).catch(() => {}); // The abort is seen below.
       const taken = this.#takenNow(definition, context);
-      if (!due || taken === null) return;
-      const outcome = await this.#lookWithin(taken, definition.monitorTimeoutMs, signal);
+      if (signal.aborted || taken === null) return;
+      const outcome = await withDeadline({
+        clock: this.#clock,
+        timeoutMs: definition.monitorTimeoutMs,
+        outer: signal,
+        work: (bound) => guarded(bound, () => this.#defend(taken, bound)),
+        late: () => LATE,
+      });
       const lost = outcome.code === 'DISK_FENCED' || outcome.code === 'DISK_REGISTRATION_LOST';
       if (!lost || signal.aborted) continue;
       changed(outcome);
       return;
-    }
-  }
-
-  async #lookWithin(taken: Taken, timeoutMs: Millis, signal: AbortSignal): Promise<Outcome> {
-    const bound = new AbortController();
-    const over = new AbortController();
-    const giveUp = () => bound.abort();
-    signal.addEventListener('abort', giveUp, { once: true });
-    void this.#clock.after(timeoutMs, over.signal).then(giveUp, () => {}); // answered before
-    try {
-      return await guarded(bound.signal, async () => await this.#defend(taken, bound.signal));
-    } finally {
-      signal.removeEventListener('abort', giveUp);
-      over.abort(WITHDRAWN);
     }
   }
 
@@ -281,7 +262,7 @@ class DiskAgent {
     const proof = await this.#proveIdle(device);
     if (!proof.ok) return proof;
     try {
-      // Of a replay that was broken off, say: written now, with the old right or none, it harms nobody.
+      // Flush leftover dirty pages before registering. The disk refuses them if this node was fenced.
       await proof.value.dropPages();
       return proof;
     } catch (error) {
@@ -310,7 +291,7 @@ class DiskAgent {
       return { status: 6, code: parameters.error.code, detail: parameters.error.detail };
     }
     const name = parameters.value.identity ?? parameters.value.devices.join();
-    return await this.#turns.take(name, context.signal, LATE, () =>
+    return await this.#mutex.take(name, context.signal, LATE, () =>
       guarded(context.signal, async () => {
         const device = await this.#device(name, parameters.value);
         try {
@@ -324,9 +305,7 @@ class DiskAgent {
     );
   }
 
-  /**
-   * The open device of a disk, opened anew when its names lead to other block devices than before.
-   */
+  /** Returns the open device. Opens it again if its names now lead to other block devices. */
   async #device(name: string, parameters: DiskParameters): Promise<OpenDevice> {
     const devices = await whereabouts(parameters);
     const open = this.#open.get(name);
@@ -340,9 +319,6 @@ class DiskAgent {
       adapter: parameters.adapter,
       initiator: this.#options.initiator,
       identity: parameters.identity,
-      ...(this.#options.commandTimeoutMs === undefined
-        ? {}
-        : { timeoutMs: this.#options.commandTimeoutMs }),
     });
     this.#open.set(name, device);
     return device;
@@ -350,7 +326,7 @@ class DiskAgent {
 
   #drop(name: string, device: OpenDevice): void {
     if (this.#open.get(name) === device) this.#open.delete(name);
-    // What an epoch still holds goes on being looked at; it is closed with the process.
+    // The defence still needs a device that an epoch holds.
     const inUse = [...this.#taken.values()].some((taken) => taken.device === device);
     if (!inUse) void device.close().catch(() => {}); // It is given up either way.
   }

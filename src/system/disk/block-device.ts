@@ -1,25 +1,18 @@
 /**
- * A disk as this machine's kernel knows it: its identity, who holds it, whether it can be had
- * exclusively, and one read that no cache answers.
+ * A disk as the kernel knows it: its identity, its users, the exclusive claim, and an uncached read.
  *
- * The intuition: the proof that nobody uses a disk is not a list of users that one might have
- * looked up incompletely, but the kernel's own exclusive claim. An open with O_EXCL succeeds only
- * if no file system of any mount namespace, no swap, no device mapper, no RAID has claimed the disk
- * or one of its partitions, and keeps them out while it lasts. The lists only explain a refusal,
- * except for two kinds of users that claim nothing: loop devices and raw writers (`raw-writers.ts`). Those
- * are looked for.
+ * An open with O_EXCL fails while a file system, swap, device mapper or RAID claims the disk or a partition. This
+ * holds across mount namespaces. Loop devices and raw writers (`raw-writers.ts`) claim nothing and need a search.
  *
- * What `/dev` and `/sys` say is asked at once, without a thread: they answer from memory, in
- * microseconds, and a takeover asks some fifty times. Whatever may wait for a device has a thread.
- *
- * It opens nothing for writing and decides nothing. Reference: linux/block/bdev.c (bd_may_claim),
- * proc(5), sysfs-block; SPC-4 §7.8.6 (VPD page 83h).
+ * Most reads of `/dev` and `/sys` are synchronous, since they come from memory. Calls that may wait for a device run
+ * in the thread pool. Reference: linux/block/bdev.c (bd_may_claim); SPC-4 §7.8.6 (VPD page 83h).
  */
 import { constants, existsSync, readlinkSync, realpathSync, statSync } from 'node:fs';
 import { type FileHandle, open, readdir, readFile, readlink } from 'node:fs/promises';
 import { basename } from 'node:path';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
+import { abortable } from '../deadline.ts';
 import { parseMountInfo } from '../mounts.ts';
 import { retryAfterForks } from '../process/pending-forks.ts';
 import { namesIn, textOf } from './kernel-files.ts';
@@ -34,9 +27,7 @@ export type BlockDevice = {
   readonly rdev: number;
 };
 
-/**
- * @throws HoldfastError DISK_DEVICE_INVALID when it is missing, no block device, or a partition.
- */
+/** @throws HoldfastError DISK_DEVICE_INVALID unless the path leads to a whole block device. */
 export async function findBlockDevice(path: string): Promise<BlockDevice> {
   try {
     const real = realpathSync(path);
@@ -56,10 +47,7 @@ function kernelName(path: string): string {
   return basename(readlinkSync(`/sys/dev/block/${deviceNumber(path)}`));
 }
 
-/**
- * The disks whose VPD page 83h, as the kernel read it when it found them, names this identity. More
- * than one: they are paths to one disk. The caller reads the page anew before it trusts them.
- */
+/** All paths with this identity. It uses the kernel's cached VPD page, so the caller must ask the disk again. */
 export async function findByIdentity(identity: string): Promise<readonly string[]> {
   const names = await readdir('/sys/block').catch(() => []);
   const found: string[] = [];
@@ -73,10 +61,7 @@ export async function findByIdentity(identity: string): Promise<readonly string[
   return found;
 }
 
-/**
- * The character device that carries the disk's SCSI commands, `/dev/sg3`; null without the sg
- * module.
- */
+/** The disk's sg node, such as `/dev/sg3`. Null without the sg module. */
 export async function scsiGeneric(device: BlockDevice): Promise<string | null> {
   const [name] = namesIn(`/sys/block/${device.name}/device/scsi_generic`);
   return name !== undefined && existsSync(`/dev/${name}`) ? `/dev/${name}` : null;
@@ -133,10 +118,9 @@ export class ExclusiveClaim {
   }
 
   /**
-   * Drops every page of the disk and its partitions. BLKFLSBUF writes dirty pages before it drops; under
-   * the claim nobody makes new ones, but a writer that was killed may have left some, which the kernel
-   * writes back only when the last one closes the disk. So it is called twice: before the node registers,
-   * when such a page is refused like every late write, and after, for what was read too early.
+   * Drops every cached page of the disk and its partitions. BLKFLSBUF first writes dirty pages, which a killed writer
+   * may have left. So a takeover calls this before it registers, while the disk still refuses such writes. It calls
+   * it again at the end, for pages that were read too early.
    *
    * @throws HoldfastError DISK_IN_USE when the kernel refuses.
    */
@@ -159,9 +143,7 @@ export class ExclusiveClaim {
 
 const BLKFLSBUF = 0x1261;
 
-/**
- * Null: somebody has claimed the disk or a partition of it. @throws HoldfastError DISK_PATHS_LOST
- */
+/** Null if the disk or a partition is claimed already. @throws HoldfastError DISK_PATHS_LOST */
 export async function claim(device: BlockDevice): Promise<ExclusiveClaim | null> {
   const handle = await retryAfterForks(() => openAlone(device.path));
   return handle === null ? null : new ExclusiveClaim(device, handle);
@@ -212,11 +194,7 @@ export async function mountsEverywhere(device: BlockDevice): Promise<readonly st
 /** Device mapper, RAID and loop devices that lie on the disk or a partition of it. */
 export async function holdersOf(device: BlockDevice): Promise<readonly string[]> {
   const names = [device.name, ...partitions(device.name)];
-  const found = new Set<string>();
-  for (const name of names) {
-    const directory = name === device.name ? name : `${device.name}/${name}`;
-    for (const holder of namesIn(`/sys/block/${directory}/holders`)) found.add(holder);
-  }
+  const found = new Set(names.flatMap((name) => namesIn(`/sys/class/block/${name}/holders`)));
   const paths = new Set(names.map((name) => `/dev/${name}`));
   for (const { name, file } of loopDevices()) if (paths.has(file)) found.add(name);
   return [...found];
@@ -243,10 +221,7 @@ export async function numberBelowLoop(name: string): Promise<string | null> {
 const LOOP_GET_STATUS64 = 0x4c05;
 const LOOP_INFO_BYTES = 232;
 
-/**
- * The paths of a dm-multipath map, as it uses them now; null for any other device. `root`: where
- * sysfs is.
- */
+/** The current paths of a dm-multipath map. Null for any other device. */
 export async function multipathMembers(
   { name }: Pick<BlockDevice, 'name'>,
   root = '/sys/block',
@@ -273,18 +248,13 @@ const MULTIPATH_UUID = 'mpath-';
 const READ_BYTES = 4096;
 /** EBADE, which Node has no name for: what Linux makes of the status RESERVATION CONFLICT. */
 const RESERVATION_CONFLICT = -52;
-/**
- * Paths whose last read has not come back: a dead disk is given one thread, not one per attempt.
- */
+/** Paths with an unfinished read. A dead disk may block one thread, not one for each attempt. */
 const outstanding = new Set<string>();
 
 /**
- * One read of the first 4 KiB that no cache answers (O_DIRECT); answers how long it took. The
- * signal is the deadline; a read that is stuck in the kernel is left there, and no second one is
- * sent after it.
+ * Reads the first 4 KiB with O_DIRECT and returns how long that took. The signal is the deadline.
  *
- * @throws HoldfastError DISK_PATH_SLOW (no answer in time, or an earlier read is still out),
- *   DISK_PATHS_LOST (the read failed)
+ * @throws HoldfastError DISK_PATH_SLOW (this read or an earlier one hangs), DISK_PATHS_LOST (the read failed)
  */
 export async function readDirect(path: string, signal: AbortSignal): Promise<Millis> {
   if (outstanding.has(path) || signal.aborted) {
@@ -293,14 +263,9 @@ export async function readDirect(path: string, signal: AbortSignal): Promise<Mil
   const begunMs = performance.now();
   outstanding.add(path);
   const read = readFirst(path).finally(() => outstanding.delete(path));
-  await new Promise<void>((resolve, reject) => {
-    const late = () => reject(new HoldfastError('DISK_PATH_SLOW', { device: path }));
-    signal.addEventListener('abort', late, { once: true });
-    read
-      .then(resolve, (cause: unknown) => {
-        reject(new HoldfastError('DISK_PATHS_LOST', { device: path }, { cause }));
-      })
-      .finally(() => signal.removeEventListener('abort', late));
+  await abortable(read, signal).catch((cause: unknown) => {
+    const code = signal.aborted ? 'DISK_PATH_SLOW' : 'DISK_PATHS_LOST';
+    throw new HoldfastError(code, { device: path }, { cause });
   });
   return performance.now() - begunMs;
 }
@@ -313,7 +278,7 @@ async function readFirst(path: string): Promise<void> {
     const offset = Number(BigInt(READ_BYTES) - (addressOf(room) % BigInt(READ_BYTES)));
     await handle.read(room, offset % READ_BYTES, READ_BYTES, 0);
   } catch (error) {
-    // Somebody's exclusive access: the disk itself has answered, and that is what was asked.
+    // A reservation conflict comes from the disk, so the path works.
     if (!isSystemError(error) || error.errno !== RESERVATION_CONFLICT) throw error;
   } finally {
     await handle.close();

@@ -1,20 +1,17 @@
 /**
- * A further path for a dm-multipath map whose table nobody else looks after.
- *
- * The table is loaded anew with the path at the end of its last group; requests that wait meanwhile are
- * kept by the kernel and sent afterwards. Where multipathd runs, maps are its own: see `isManaged`.
- *
- * Reference: dmsetup(8); Linux drivers/md/dm-mpath.c (multipath_ctr); multipathd(8).
+ * Adds a path to a dm-multipath map by loading a new table. The kernel queues requests meanwhile. Use it only if
+ * multipathd does not run (`isManaged`). Reference: dmsetup(8); Linux drivers/md/dm-mpath.c.
  */
 import { readFile } from 'node:fs/promises';
 import { assert } from '../../lib/assert.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { type RunOptions, run } from '../process/run.ts';
+import { textOf } from './kernel-files.ts';
 
 export type MapOptions = { readonly timeoutMs: Millis; readonly signal?: AbortSignal | undefined };
 
-/** Its abstract socket: it would undo what is done to a map without asking it. */
+/** The abstract socket of multipathd, which would undo our change of a map. */
 const MULTIPATHD = '@/org/kernel/linux/storage/multipathd';
 
 /** Whether multipathd runs, which puts paths into maps by itself. */
@@ -28,13 +25,12 @@ export async function isManaged(): Promise<boolean> {
  * @throws HoldfastError DISK_PATH_LOST
  */
 export async function addToMap(map: string, device: string, options: MapOptions): Promise<void> {
-  const name = (await readFile(`/sys/block/${map}/dm/name`, 'utf8').catch(() => '')).trim();
+  const name = textOf(`/sys/block/${map}/dm/name`);
   if (name === '') throw new HoldfastError('DISK_PATH_LOST', { device: map });
   const table = withPath(await dmsetup(['table', name], options), device);
   if (table === null) return;
   await dmsetup(['load', name], { ...options, input: table });
-  // A resume of a map with a new table suspends it first; nothing is flushed, nothing is failed.
-  // Once begun it is ended, whoever gives up meanwhile: a map that stays suspended serves nobody.
+  // Suspend without a flush, so that no request fails. Ignore the signal: a map must never stay suspended.
   const { timeoutMs } = options;
   try {
     await dmsetup(['suspend', '--noflush', '--nolockfs', name], { timeoutMs });

@@ -1,7 +1,4 @@
-/**
- * What `/proc`, `/sys`, `/dev` and small files of `/etc` say, read at once. Where they say nothing, since a process has
- * ended meanwhile, or a device or file is not there, the answer is empty, and the caller knows what that means.
- */
+/** Synchronous reads of `/proc`, `/sys`, `/dev` and small files. A file that cannot be read gives an empty answer. */
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 
 export function namesIn(directory: string): readonly string[] {

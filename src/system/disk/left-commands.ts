@@ -1,11 +1,8 @@
 /**
- * SCSI commands that an sg node has on their way, whoever sent them.
+ * Lists the SCSI commands that are in flight on an sg node, from any process.
  *
- * The fear: a process that is killed while SG_IO waits is gone at once, and its command is not. The kernel
- * keeps it as an orphan, may send it again while the target is busy, and it reaches the disk seconds later. A
- * block device holds the process until its command is done; an sg node does not.
- *
- * Reference: linux/drivers/scsi/sg.c (`sg_proc_debug_helper`): a closed file is listed until its last command is done.
+ * The command of a killed process stays in the kernel and can reach the disk seconds later. The kernel lists it until
+ * it ends. Reference: linux/drivers/scsi/sg.c (`sg_proc_debug_helper`).
  */
 import { readFile } from 'node:fs/promises';
 import { basename } from 'node:path';

@@ -1,12 +1,6 @@
 /**
- * NVMe commands to a namespace without a process: the kernel's passthrough ioctls. What comes back
- * is the controller's own status; what it means is the business of `fencing`.
- *
- * As with SG_IO: each command has a timeout, runs on a thread of the pool, and those of one device
- * go one after the other, so that a dead device takes one thread.
- *
- * Reference: linux/include/uapi/linux/nvme_ioctl.h (struct nvme_passthru_cmd, 72 bytes); NVM Express
- * Base Specification 2.0, §3.3.3 (common command format), §4.6.1 (status).
+ * Sends NVMe commands by the kernel's passthrough ioctls, in the thread pool. `fencing` interprets the status.
+ * Reference: linux/nvme_ioctl.h (struct nvme_passthru_cmd); NVM Express Base Specification 2.0, §3.3.3, §4.6.1.
  */
 import { constants, openSync } from 'node:fs';
 import { HoldfastError } from '../../lib/error.ts';

@@ -1,14 +1,9 @@
 /**
- * Who has a block device open for writing without a claim on it: `dd`, a database on a raw device, a tool
- * that was left behind. The kernel has no answer to that, so every open file of every process is looked
- * at: 5 ms on a quiet machine, 30 on a busy one, in the middle of a takeover.
+ * Finds processes that have a block device open for writing without a claim, such as `dd`. The kernel keeps no such
+ * list, so this file scans every open file in `/proc`. The scan yields to the event loop every few milliseconds.
  *
- * The intuition: such a writer can come at any time, also in the moment after the look. A look that is half
- * a second old says as much as a new one. So one look serves all disks, and it is made ahead when a
- * takeover is near. Whom an older look has found is looked for again: he may have gone.
- *
- * Links of `/proc` are read at once, without a thread: one costs microseconds, and there are thousands. So
- * that nothing else waits for long, the loop has its turn every few milliseconds. Reference: proc(5).
+ * A writer can also appear just after a scan, so a recent scan is as good as a new one. One scan serves all disks and
+ * starts before the takeover. A second scan confirms each writer that was found. Reference: proc(5).
  */
 import { constants, statSync } from 'node:fs';
 import { readFile, stat } from 'node:fs/promises';
@@ -22,7 +17,7 @@ type Writers = ReadonlyMap<number, readonly string[]>;
 
 const GOOD_FOR_MS: Millis = 500;
 
-/** Looks that are shared by whoever asks at about the same time. */
+/** Shares one scan between callers that ask at about the same time. */
 export class WriterLooks {
   readonly #lookAtAll: () => Promise<Writers>;
   readonly #now: () => Millis;
@@ -57,7 +52,7 @@ export async function rawWriters({ name, rdev }: BlockDevice): Promise<readonly 
   return await looks.usersOf([rdev, ...numbers]);
 }
 
-/** A takeover is near: the look that it needs is made now. */
+/** Starts the scan that a coming takeover will need. */
 export function lookAheadForWriters(): void {
   void looks.look(GOOD_FOR_MS);
 }
@@ -70,7 +65,7 @@ async function lookAtAll(): Promise<Writers> {
       await slices.next();
       const path = `/proc/${pid}/fd/${fd}`;
       const link = linkOf(path);
-      // Only what is named like a device is looked at: to ask a file of a dead server would hang.
+      // Skip other files: a stat on a dead file server would hang.
       if (!link.includes('/dev/')) continue;
       // What lies in /dev itself answers at once, and nearly all of it is a terminal or nothing.
       const number = link.startsWith('/dev/') ? blockDeviceAt(path) : await blockDeviceBehind(path);

@@ -1,18 +1,9 @@
 /**
- * SCSI commands to a disk without a process and without the block layer: SG_IO and SG_SCSI_RESET by
- * ioctl.
+ * Sends SCSI commands and resets by ioctl (SG_IO, SG_SCSI_RESET). `fencing` interprets status and sense.
  *
- * The intuition: a READ KEYS takes 0.3 ms this way, against 20 ms for a tool that is started for
- * it, and the answer is the target's own status and sense, not an exit code. The sg node
- * (`/dev/sgN`) is preferred to `/dev/sdX`: an open sg node does not keep the block device's page
- * cache alive.
- *
- * The fear: a dead path blocks the thread that asks until the kernel's own timeout. So each call
- * has a timeout and runs on a thread of libuv's pool, never on the loop; and commands of one device
- * go one after the other, so that a dead disk takes one thread and not all of them.
- *
- * It interprets nothing but the transport; what a status means is the business of `fencing`.
- * Reference: linux/include/scsi/sg.h (sg_io_hdr, 88 bytes on 64-bit), SPC-4 §4.5 (sense data).
+ * A dead path blocks its thread until the kernel's timeout, so each call runs in the thread pool. Prefer `/dev/sgN`
+ * to `/dev/sdX`: an open sg node does not keep the page cache alive.
+ * Reference: linux/include/scsi/sg.h (sg_io_hdr, 88 bytes on 64-bit); SPC-4 §4.5.
  */
 import { constants, openSync, realpathSync, type Stats, statSync } from 'node:fs';
 import { basename } from 'node:path';
@@ -37,18 +28,13 @@ export type Sense = { readonly key: number; readonly asc: number; readonly ascq:
 export type ScsiResult =
   | {
       readonly kind: 'completed';
-      /**
-       * SAM status: 0 GOOD, 2 CHECK CONDITION, 8 BUSY, 0x18 RESERVATION CONFLICT, 0x28 TASK SET
-       * FULL.
-       */
+      /** SAM status: 0 GOOD, 2 CHECK CONDITION, 8 BUSY, 0x18 RESERVATION CONFLICT, 0x28 TASK SET FULL. */
       readonly status: number;
       readonly sense: Sense | null;
       /** What the device sent, without what it left out. */
       readonly data: Buffer;
     }
-  /**
-   * The command did not reach the device or did not come back; whether it was executed is unknown.
-   */
+  /** The command or its answer was lost. The device may have executed it. */
   | { readonly kind: 'transport'; readonly timedOut: boolean; readonly hostStatus: number };
 
 const SG_IO = 0x2285;
@@ -91,9 +77,7 @@ export class SgDevice {
     }
   }
 
-  /**
-   * Waits for the command before it; a signal that aborts in the meantime keeps it from being sent.
-   */
+  /** Waits for the previous command. Sends nothing if the signal aborts meanwhile. */
   execute(command: ScsiCommand, signal: AbortSignal): Promise<ScsiResult> {
     return this.#mutex.run(this.#fd, async () => {
       if (this.#closed || signal.aborted) return NOT_SENT;
@@ -104,11 +88,10 @@ export class SgDevice {
   }
 
   /**
-   * LOGICAL UNIT RESET through the host adapter's error handler. False: it has none, or it failed.
+   * Sends LOGICAL UNIT RESET. False if the host adapter lacks it or it failed.
    *
-   * An iSCSI session carries out one task management function at a time and fails a second one at once, with
-   * the same error as an adapter that has none. So the disks of one host take turns, and a failure is
-   * believed when it has come again: the kernel may be aborting something of its own.
+   * An iSCSI session fails a reset while another one runs, with the same error as an adapter without resets. So the
+   * disks of one host take turns. A failed reset is repeated, since the kernel may be running its own abort.
    */
   resetLogicalUnit(signal: AbortSignal): Promise<boolean> {
     return this.#mutex.run(this.#fd, async () => {

@@ -1,20 +1,14 @@
 /**
- * Whether a flush that an application waits for reaches the medium: the cache of the device against what
- * the kernel believes of it.
+ * Finds a disk with a volatile write cache that the kernel treats as "write through". The kernel then sends no
+ * SYNCHRONIZE CACHE for an fsync, and a power loss of the disk loses acknowledged writes.
  *
- * The fear: the device keeps writes in a volatile cache, and the kernel was told "write through" (by a
- * udev rule, a driver's quirk, an administrator in a hurry). Then an fsync sends no SYNCHRONIZE CACHE, is
- * answered at once, and what it promised is gone with the power of the device. Barriers of the file system
- * do not help: it is the block layer that leaves them out.
- *
- * The device itself is asked (MODE SENSE, caching page), since the kernel's own word is what is in doubt.
- * One that has no such page is not blamed. Files of sysfs are read without a thread: they are no disk's.
- *
+ * It asks the disk itself by MODE SENSE. A disk without a caching page counts as safe.
  * Reference: SPC-4 §6.13; SBC-3 §6.5.5 (WCE); Linux Documentation/ABI/stable/sysfs-block (write_cache).
  */
-import { existsSync, readdirSync, readFileSync, realpathSync } from 'node:fs';
+import { existsSync, realpathSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import type { Millis } from '../../lib/ids.ts';
+import { namesIn, textOf } from './kernel-files.ts';
 import { SgDevice } from './sg-io.ts';
 import { deviceNumber } from './superblock.ts';
 
@@ -41,15 +35,10 @@ async function hiddenBelow(place: string, signal: AbortSignal): Promise<string |
     const found = await hiddenBelow(realpathSync(`/sys/class/block/${slave}`), signal);
     if (found !== null) return found;
   }
-  const cache = `${place}/queue/write_cache`;
-  if (!existsSync(cache) || readFileSync(cache, 'utf8').trim() !== 'write through') return null;
+  if (textOf(`${place}/queue/write_cache`) !== 'write through') return null;
   const [generic] = namesIn(`${place}/device/scsi_generic`);
   if (generic === undefined) return null;
   return (await hasCache(`/dev/${generic}`, signal)) ? basename(place) : null;
-}
-
-function namesIn(directory: string): readonly string[] {
-  return existsSync(directory) ? readdirSync(directory) : [];
 }
 
 async function hasCache(node: string, signal: AbortSignal): Promise<boolean> {

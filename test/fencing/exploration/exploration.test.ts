@@ -1,6 +1,6 @@
 /**
  * Every history of machines that take one disk from each other, in the form that fits CI, and each
- * rule of DESIGN §8 switched off. HOLDFAST_LONG adds the larger scopes, HOLDFAST_STATES says how
+ * rule of fencing switched off. HOLDFAST_LONG adds the larger scopes, HOLDFAST_STATES says how
  * many states of each. `npm run explore:fencing` is the same as a command.
  */
 import { expect, test } from 'vitest';

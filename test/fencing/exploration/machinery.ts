@@ -32,7 +32,6 @@ export class Machinery {
   readonly scope: Scope;
   readonly rules: readonly Off[];
   readonly next = new Int32Array(WIDTH);
-  readonly #omit: Rule['omit'];
   readonly #tasks: (readonly number[] | undefined)[] = [];
   readonly #alone = new PairMap();
   /** Worlds whose newest attacker needed another attempt to get there. */
@@ -41,7 +40,6 @@ export class Machinery {
   constructor(scope: Scope, protocol: Protocol, rule: Rule | null) {
     this.scope = scope;
     this.rules = rule?.off === undefined ? [] : [rule.off];
-    this.#omit = rule?.omit;
     this.sight = {
       attentions: scope.attentions === true,
       cache: scope.budget.power !== undefined,
@@ -137,7 +135,6 @@ export class Machinery {
       lastEpoch: epoch,
       aptpl: !this.rules.includes('aptpl'),
       acceptLateWrites: false,
-      omit: epoch === this.owner ? [] : (this.#omit ?? []),
     });
   }
 

@@ -1,9 +1,7 @@
 /**
- * The rules of DESIGN §8, each with the way to switch it off and what must then be found. A rule
- * lives in the state machines (taken out of their source or left out by `omit`) or in what drives
- * them (a switch of the world).
+ * The rules of fencing. Each entry says how to switch the rule off, and which harm the search must then find. A patch
+ * removes a rule of the state machines. `off` removes a rule of the code that drives them.
  */
-import type { TakeoverRule } from '../../../src/fencing/protocol/takeover-state.ts';
 import type { Harm } from './layout.ts';
 import type { Patch } from './protocol.ts';
 
@@ -35,7 +33,6 @@ export type Rule = {
   readonly why?: string;
   /** Takes too long for CI. */
   readonly long?: boolean;
-  readonly omit?: readonly TakeoverRule[];
   readonly patches?: readonly Patch[];
   readonly off?: Off;
 };
@@ -47,12 +44,19 @@ const judgement = (find: string, replace: string): Patch => ({
   replace,
 });
 
+const VERIFY = "return { kind: 'verifying', facts, left: facts.paths, check: 'keys' };";
+export const NO_VERIFY = takeover(VERIFY, 'return settle(facts);');
+export const VERIFY_ONE_PATH = takeover('left: facts.paths,', 'left: facts.paths.slice(0, 1),');
+export const NO_ABORT = takeover('goal.abort !== false', 'false');
+export const NO_RESET = takeover('facts.guaranteed && lateWritePossible(facts)', 'false');
+export const NO_SUPERSEDED_CHECK = judgement("standing(goal.key, key) === 'rival'", 'false');
+
 export const RULES: readonly Rule[] = [
   {
     name: 'superseded check',
     scope: 'two-attackers',
     harm: 'late-write',
-    omit: ['superseded-check'],
+    patches: [NO_SUPERSEDED_CHECK],
   },
   {
     name: 'preempt only older keys',
@@ -75,7 +79,7 @@ export const RULES: readonly Rule[] = [
     name: 'abort, or reset where it is missing',
     scope: 'two-attackers',
     harm: 'late-write',
-    omit: ['abort', 'reset'],
+    patches: [NO_ABORT, NO_RESET],
   },
   {
     name: 'reset where the Fenced before is not committed',
@@ -131,12 +135,12 @@ export const RULES: readonly Rule[] = [
       ),
     ],
   },
-  { name: 'verify', scope: 'logins', harm: 'no-right', omit: ['verify'] },
+  { name: 'verify', scope: 'logins', harm: 'no-right', patches: [NO_VERIFY] },
   {
     name: 'verify on every path',
     scope: 'logins',
     harm: 'no-right',
-    omit: ['verify-every-path'],
+    patches: [VERIFY_ONE_PATH],
   },
   {
     name: 'touch each path by a REGISTER of the own key',
@@ -170,7 +174,7 @@ export const RULES: readonly Rule[] = [
         [
           "    case 'unit-attention':\n",
           "      if (!state.kind.startsWith('reading') && state.kind !== 'verifying')\n",
-          "        return emit(onSuccess(calm(state), { kind: 'good' }));\n",
+          "        return emit(onSuccess(withoutRepeats(state), { kind: 'good' }));\n",
           '      return emit(repeat(state, reply.path));\n',
         ].join(''),
       ),

@@ -1,5 +1,5 @@
 /**
- * DESIGN §8: a path that comes back is registered outside the map, the keys are read again, and only then
+ * A path that comes back is registered outside the map, the keys are read again, and only then
  * it joins. Every way in which a newer owner's takeover can come in between is tried.
  */
 import { describe, expect, it } from 'vitest';

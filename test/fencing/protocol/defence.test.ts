@@ -1,4 +1,4 @@
-/** DESIGN §8, Defence: what the owner learns from its disk, and the little that it does. */
+/** The defence: what the owner learns from its disk, and which keys it preempts. */
 import { describe, expect, it } from 'vitest';
 import type { PrCommand, PrReply } from '../../../src/fencing/fence-device.ts';
 import {

@@ -1,5 +1,5 @@
 /**
- * DESIGN §8 steps 3 and 5: whoever holds the reservation is judged like every other key, since it
+ * The reservation holder is judged like every other key, since it
  * may have come between READ KEYS and READ RESERVATION; a reservation that was gone for a while asks
  * for a reset. Found by `../exploration`.
  */
@@ -20,7 +20,6 @@ const GOAL: TakeoverGoal = {
   lastEpoch: 30,
   aptpl: true,
   acceptLateWrites: false,
-  omit: [],
 };
 
 function disk(): EmulatedTarget {

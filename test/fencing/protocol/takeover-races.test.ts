@@ -1,8 +1,13 @@
-/**
- * DESIGN §8, promise P2: races for one disk under thousands of seeded fates, and what each rule is
- * for.
- */
+/** Promise P2 under thousands of seeded races for one disk. Removing a rule must break it. */
 import { describe, expect, it } from 'vitest';
+import { patched } from '../exploration/protocol.ts';
+import {
+  NO_ABORT,
+  NO_RESET,
+  NO_SUPERSEDED_CHECK,
+  NO_VERIFY,
+  VERIFY_ONE_PATH,
+} from '../exploration/rules.ts';
 import { type Fate, play, QUIET, type Story } from './takeover-world.ts';
 
 const SEEDS = 2500;
@@ -69,26 +74,31 @@ const LATE = 'landed although';
 const NO_RIGHT = 'cannot write';
 
 describe('each rule left out is missed', () => {
-  it('no abort and no reset: a write in flight lands late', () => {
-    expect(harm(stories({ omit: ['abort', 'reset'] }), LATE)).not.toBeNull();
+  it('no abort and no reset: a write in flight lands late', async () => {
+    expect(harm(stories({ protocol: await patched([NO_ABORT, NO_RESET]) }), LATE)).not.toBeNull();
   });
 
-  it('no reset: a predecessor that died between the removal of a key and its aborts', () => {
-    const all = stories({ attackers: 3, ...HARD, omit: ['reset'] });
+  it('no reset: a predecessor that died between the removal of a key and its aborts', async () => {
+    const all = stories({ attackers: 3, ...HARD, protocol: await patched([NO_RESET]) });
     expect(harm(all, LATE)).not.toBeNull();
   });
 
-  it('no superseded check: an older attacker preempts a newer one', () => {
-    expect(harm(stories({ omit: ['superseded-check'] }), LATE)).not.toBeNull();
+  it('no superseded check: an older attacker preempts a newer one', async () => {
+    expect(harm(stories({ protocol: await patched([NO_SUPERSEDED_CHECK]) }), LATE)).not.toBeNull();
   });
 
-  it('no verification on every path: a path that logged in again cannot write', () => {
-    const fate = { attackers: 2, type: 5, loginAgain: 60, omit: ['verify-every-path'] } as const;
+  it('no verification on every path: a path that logged in again cannot write', async () => {
+    const fate = {
+      attackers: 2,
+      type: 5,
+      loginAgain: 60,
+      protocol: await patched([VERIFY_ONE_PATH]),
+    } as const;
     expect(harm(stories(fate), NO_RIGHT)).not.toBeNull();
   });
 
-  it('no verification at all', () => {
-    const fate = { attackers: 2, loginAgain: 60, omit: ['verify'] } as const;
+  it('no verification at all', async () => {
+    const fate = { attackers: 2, loginAgain: 60, protocol: await patched([NO_VERIFY]) } as const;
     expect(harm(stories(fate), NO_RIGHT)).not.toBeNull();
   });
 });

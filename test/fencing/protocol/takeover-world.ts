@@ -13,17 +13,13 @@
 
 import type { PathId, PrCommand, ReservationType } from '../../../src/fencing/fence-device.ts';
 import { packKey } from '../../../src/fencing/protocol/key.ts';
-import { begin, step } from '../../../src/fencing/protocol/takeover.ts';
-import type {
-  TakeoverGoal,
-  TakeoverRule,
-  TakeoverState,
-} from '../../../src/fencing/protocol/takeover-state.ts';
+import type { TakeoverGoal, TakeoverState } from '../../../src/fencing/protocol/takeover-state.ts';
 import type { Epoch } from '../../../src/lib/ids.ts';
 import { type Random, seededRandom } from '../../../src/lib/random.ts';
 import { DEFAULT_TARGET, type TargetOptions } from '../emulated/commands.ts';
 import { EmulatedTarget } from '../emulated/target.ts';
 import { execute } from '../emulated/verbs.ts';
+import { type Protocol, REAL } from '../exploration/protocol.ts';
 
 export const TAG = 0x4846;
 
@@ -31,7 +27,7 @@ export type Fate = {
   readonly seed: number;
   readonly attackers: number;
   readonly type: ReservationType;
-  readonly omit: readonly TakeoverRule[];
+  readonly protocol: Protocol;
   /** Chances in 1000 for each event. */
   readonly crash: number;
   readonly giveUp: number;
@@ -44,7 +40,7 @@ export type Fate = {
 export const QUIET: Omit<Fate, 'seed'> = {
   attackers: 2,
   type: 1,
-  omit: [],
+  protocol: REAL,
   crash: 0,
   giveUp: 0,
   loseAttention: 0,
@@ -172,9 +168,8 @@ class World {
       lastEpoch: 1 + this.#fate.attackers,
       aptpl: this.#target.options.aptpl,
       acceptLateWrites: false,
-      omit: node.epoch === 1 ? [] : this.#fate.omit,
     };
-    const first = begin(goal);
+    const first = this.#fate.protocol.begin(goal);
     node.state = first.state;
     this.#send(node, first.commands);
   }
@@ -231,7 +226,7 @@ class World {
     if (reply.kind === 'good' && command.kind === 'register' && command.current === command.key) {
       node.verified.set(command.path, nexus);
     }
-    const next = step(state, { kind: 'reply', reply });
+    const next = this.#fate.protocol.step(state, { kind: 'reply', reply });
     node.state = next.state;
     this.#send(node, next.commands);
   }
@@ -286,7 +281,7 @@ class World {
       const { command } = attacker.waiting;
       attacker.waiting.givenUp = true;
       const reply = { kind: 'timeout', path: command.path } as const;
-      const next = step(attacker.state, { kind: 'reply', reply });
+      const next = this.#fate.protocol.step(attacker.state, { kind: 'reply', reply });
       attacker.state = next.state;
       this.#note(`${attacker.epoch} gives ${command.kind} up`);
       this.#send(attacker, next.commands);

@@ -1,4 +1,4 @@
-/** DESIGN §8 steps 1–5, one situation at a time, against the exact target. */
+/** The steps of a takeover, one situation at a time, against the emulated target. */
 import { describe, expect, it } from 'vitest';
 import type { PrCommand, PrReply, ReservationType } from '../../../src/fencing/fence-device.ts';
 import { packKey } from '../../../src/fencing/protocol/key.ts';
@@ -19,7 +19,6 @@ const GOAL: TakeoverGoal = {
   lastEpoch: 20,
   aptpl: true,
   acceptLateWrites: false,
-  omit: [],
 };
 
 function disk(options: Partial<TargetOptions> = {}): EmulatedTarget {
