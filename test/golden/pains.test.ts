@@ -1,11 +1,11 @@
-/** Every complaint of the users of other systems has a test that names it: the table of README.md holds. */
+/** Every complaint of the users of other systems has a test that names it: the table of pains.md holds. */
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 
 const COMPLAINTS = 30;
 const root = fileURLToPath(new URL('../../', import.meta.url));
-const page = readFileSync(new URL('README.md', import.meta.url), 'utf8');
+const page = readFileSync(new URL('pains.md', import.meta.url), 'utf8');
 
 type Row = { readonly pain: number; readonly words: string; readonly files: readonly string[] };
 
