@@ -169,11 +169,14 @@ class Measurement {
   }
 
   /** There and back on the raft stream. */
-  async roundTrips(count: number) {
+  async roundTrips(count: number, atOnce = 1) {
     const times: number[] = [];
     await this.report();
     const ownMs = await this.#cpuOf(async () => {
-      for (let index = 0; index < count; index += 1) times.push(await this.#roundTrip(0));
+      for (let index = 0; index < count; index += atOnce) {
+        const trips = Array.from({ length: atOnce }, () => this.#roundTrip(0));
+        times.push(...(await Promise.all(trips)));
+      }
     });
     const { cpuMs } = await this.report();
     return { ...quantiles(times), cpuOfBoth: round((ownMs + cpuMs) / count) };
@@ -298,6 +301,7 @@ async function main(heartbeats: number): Promise<void> {
     startToOpenMs,
     heartbeat: await measurement.heartbeats(heartbeats),
     raftRoundTripMs: await measurement.roundTrips(1000),
+    eightAtOnceMs: await measurement.roundTrips(4000, 8),
     reopening: await measurement.reopenings(20),
     megabyteAppend: await measurement.appends(20),
     residentMiB: Math.round(process.memoryUsage.rss() / MEGABYTE),

@@ -1,42 +1,48 @@
-/** What nodes tell each other all the time: that they live, whom they hear, and what they could carry. */
-import type { Epoch, GroupId, Interconnect, Millis, NodeId } from '../lib/ids.ts';
+/** A heartbeat says that its sender is alive, which peers it hears, and which groups it could take. */
+import { z } from 'zod';
+import { counter, epoch, id, list, millis } from '../lib/schema.ts';
 
 export type LinkState = 'alive' | 'suspect' | 'dead';
 
-/** Whether a node could take a group now: disk reached and verified, nothing of it held (DESIGN §8). */
-export type Fitness = {
-  readonly group: GroupId;
-  readonly fit: boolean;
+const fitness = z.object({
+  group: id,
+  fit: z.boolean(),
   /** Why not; null when fit. */
-  readonly code: string | null;
-  /** How long ago this was verified, on the sender's clock. */
-  readonly ageMs: Millis;
-};
+  code: id.nullable(),
+  /** How long ago the sender verified this. */
+  ageMs: millis,
+});
+/** Whether a node could take a group now: it has verified the disks and holds none of the resources. */
+export type Fitness = Readonly<z.infer<typeof fitness>>;
 
-/** What a node does for a group: the local truth beside the committed one. */
-export type LocalGroup = {
-  readonly group: GroupId;
-  readonly epoch: Epoch;
-  readonly state: 'stopped' | 'starting' | 'serving' | 'frozen' | 'stopping' | 'failed';
-};
+const localGroup = z.object({
+  group: id,
+  epoch,
+  state: z.enum(['stopped', 'starting', 'serving', 'frozen', 'stopping', 'failed']),
+});
+/** What a node really does for a group. The committed state may differ. */
+export type LocalGroup = Readonly<z.infer<typeof localGroup>>;
 
-/** Which part of what there is to say of the groups; `of` 0: nothing new (`group-words.ts`). */
-export type Piece = { readonly round: number; readonly at: number; readonly of: number };
+// The receiver collects all pieces of a round, so their number needs a bound.
+const piece = z.object({ round: counter, at: counter, of: counter.max(4_096) });
+/** One part of a node's report about its groups. `of` is 0 when there is no news. */
+export type Piece = Readonly<z.infer<typeof piece>>;
 
-export type Heartbeat = {
-  readonly from: NodeId;
-  /** Random at every start of a daemon: tells two lives of a node apart. */
-  readonly incarnation: number;
-  readonly sequence: number;
-  /** The sender's monotonic clock: a peer's clock that ran ahead shows that we were paused (§7). */
-  readonly sentMs: Millis;
-  readonly hears: readonly { readonly node: NodeId; readonly interconnect: Interconnect }[];
-  /** How late the sender's own loop ran lately: a late node accuses nobody. */
-  readonly lateMs: Millis;
-  readonly fitness: readonly Fitness[];
-  readonly groups: readonly LocalGroup[];
+export const heartbeatSchema = z.object({
+  from: id,
+  /** Random at every start of a daemon. */
+  incarnation: counter,
+  sequence: counter,
+  /** The sender's monotonic clock. If it jumps ahead, the receiver's machine was paused. */
+  sentMs: millis,
+  hears: list(z.object({ node: id, interconnect: id })),
+  /** How late the sender's event loop ran lately. A late node accuses no peer. */
+  lateMs: millis,
+  fitness: list(fitness),
+  groups: list(localGroup),
   /** Which part of `fitness` and `groups` this is. Missing: both are complete. */
-  readonly piece?: Piece | undefined;
+  piece: piece.optional(),
   /** The highest feature level that the sender knows (`cluster/level.ts`). */
-  readonly level: number;
-};
+  level: counter,
+});
+export type Heartbeat = Readonly<z.infer<typeof heartbeatSchema>>;

@@ -4,11 +4,15 @@ import { MAX_EPOCH } from './ids.ts';
 import { failure, type Result, success } from './result.ts';
 
 export const name = z.string().max(255);
+export const id = name.min(1);
 export const text = z.string().max(1_048_576);
 export const counter = z.int().nonnegative();
 export const epoch = counter.max(MAX_EPOCH);
 /** zod refuses NaN and infinity. */
 export const finite = z.number();
+/** A duration or a monotonic time. Infinity means "never". */
+export const millis = z.custom<number>((value) => typeof value === 'number' && value >= 0);
+export const bytes: z.ZodType<Uint8Array> = z.instanceof(Uint8Array);
 
 /** An object with exactly these fields. Dropping unknown ones would let two releases read it differently. */
 export function fields<S extends z.ZodRawShape>(

@@ -1,61 +1,44 @@
-/**
- * Small messages between nodes beside Raft and heartbeats: the owner's lease, and commands on their
- * way to the leader. Each is idempotent; the mesh sends every copy over all interconnects.
- */
-import type { Command } from '../cluster/command.ts';
-import type { Epoch, GroupId, Millis, NodeId } from '../lib/ids.ts';
+/** Requests to the leader, and its replies: leases, proposals and reads. Each message is idempotent. */
+import { z } from 'zod';
+import { commandSchema } from '../cluster/command.ts';
+import { counter, epoch, id, list, millis } from '../lib/schema.ts';
 
-export type LeaseRefusal = {
-  readonly group: GroupId;
-  readonly code: string;
-  readonly newestEpoch: Epoch;
-};
+const leaseSubject = z.tuple([id, epoch]).readonly();
+/** A group and the epoch in which the node owns it. */
+export type LeaseSubject = z.infer<typeof leaseSubject>;
 
-/** A group in one epoch, as questions for leases name it. */
-export type LeaseSubject = readonly [group: GroupId, epoch: Epoch];
+const leaseRefusal = z.object({ group: id, code: id, newestEpoch: epoch });
+export type LeaseRefusal = Readonly<z.infer<typeof leaseRefusal>>;
 
-export type ControlMessage = {
-  readonly from: NodeId;
-  readonly to: NodeId;
-} /** For everything that the node owns: one question and one answer, however many groups it has. */ & (
-  | {
-      readonly kind: 'lease-round';
-      readonly requestId: number;
-      /** Of the daemon that asks: the next one counts from 1 again, and owns other groups. */
-      readonly incarnation: number;
-      readonly subjects: readonly LeaseSubject[];
-    }
+/** `incarnation` is that of the asking daemon, whose request ids begin anew at each start. */
+const header = { from: id, to: id, requestId: counter, incarnation: counter };
+
+export const controlMessageSchema = z.discriminatedUnion('kind', [
+  /** Asks for the leases of all groups that the node owns. */
+  z.object({ ...header, kind: z.literal('lease-round'), subjects: list(leaseSubject) }),
   /** Grants all but `refused`, after a quorum round. The owner counts the lease from when it asked. */
-  | {
-      readonly kind: 'lease-round-reply';
-      readonly requestId: number;
-      readonly incarnation: number;
-      readonly refused: readonly LeaseRefusal[];
-      /** Groups that are being taken over: for how long, from now on, an earlier owner may still be seen. */
-      readonly waits?: readonly (readonly [group: GroupId, ms: Millis])[] | undefined;
-    }
-  | {
-      readonly kind: 'propose';
-      readonly requestId: number;
-      readonly incarnation: number;
-      readonly command: Command;
-    }
-  | {
-      readonly kind: 'propose-refused';
-      readonly requestId: number;
-      readonly incarnation: number;
-      readonly code: string;
-      /** Why, in the words of who refused; earlier releases say nothing. */
-      readonly detail?: string | undefined;
-    }
+  z.object({
+    ...header,
+    kind: z.literal('lease-round-reply'),
+    refused: list(leaseRefusal),
+    /** For each group in a takeover: how much longer its former owner may still serve. */
+    waits: list(z.tuple([id, millis]).readonly()).optional(),
+  }),
+  z.object({ ...header, kind: z.literal('propose'), command: commandSchema }),
+  z.object({
+    ...header,
+    kind: z.literal('propose-refused'),
+    code: id,
+    detail: z.string().max(1_000).optional(),
+  }),
   /** ReadIndex for a node that does not lead. */
-  | { readonly kind: 'read'; readonly requestId: number; readonly incarnation: number }
-  | {
-      readonly kind: 'read-reply';
-      readonly requestId: number;
-      readonly incarnation: number;
-      /** null: refused, this node does not lead. */
-      readonly index: number | null;
-      readonly beganMs: Millis;
-    }
-);
+  z.object({ ...header, kind: z.literal('read') }),
+  z.object({
+    ...header,
+    kind: z.literal('read-reply'),
+    /** null: refused, because the sender does not lead. */
+    index: counter.nullable(),
+    beganMs: millis,
+  }),
+]);
+export type ControlMessage = Readonly<z.infer<typeof controlMessageSchema>>;

@@ -10,7 +10,7 @@ import { link, mkdir, open, readFile, rm, stat, writeFile } from 'node:fs/promis
 import { join } from 'node:path';
 import { generateKeyPair, privateKeyFromProtobuf, privateKeyToProtobuf } from '@libp2p/crypto/keys';
 import type { Ed25519PrivateKey } from '@libp2p/interface';
-import { peerIdFromPrivateKey } from '@libp2p/peer-id';
+import { peerIdFromPrivateKey, peerIdFromString } from '@libp2p/peer-id';
 import { HoldfastError } from '../lib/error.ts';
 
 export const IDENTITY_FILE = 'identity.key';
@@ -89,6 +89,20 @@ async function create(dataDirectory: string, path: string): Promise<Identity> {
 
 export function identityOf(privateKey: Ed25519PrivateKey): Identity {
   return { peerId: peerIdFromPrivateKey(privateKey).toString(), privateKey };
+}
+
+/** False also for a malformed peer id or signature. */
+export async function isSignedBy(
+  peerId: string,
+  signed: { readonly bytes: Uint8Array; readonly signature: Uint8Array },
+): Promise<boolean> {
+  try {
+    const { publicKey } = peerIdFromString(peerId);
+    if (publicKey?.type !== 'Ed25519') return false;
+    return await publicKey.verify(signed.bytes, signed.signature);
+  } catch {
+    return false;
+  }
 }
 
 function errno(error: unknown): string | null {

@@ -3,92 +3,99 @@
  * All of it is plain, serialisable data. Names follow the Raft paper (Ongaro and Ousterhout, 2014,
  * extended version) and the thesis.
  */
+import { z } from 'zod';
 import type { Millis, NodeId } from '../lib/ids.ts';
+import { bytes, counter, fields, id, list, millis } from '../lib/schema.ts';
 
-export type HardState = {
-  readonly term: number;
-  readonly votedFor: NodeId | null;
-  readonly commitIndex: number;
-};
+export const hardStateSchema = fields({
+  term: counter,
+  votedFor: id.nullable(),
+  commitIndex: counter,
+});
+export type HardState = z.infer<typeof hardStateSchema>;
 
+const nodes = list(id, 1_024);
+const configuration = fields({ voters: nodes, outgoing: nodes, learners: nodes });
 /** `outgoing` is empty unless the configuration is joint (§6). Learners replicate and do not count. */
-export type Configuration = {
-  readonly voters: readonly NodeId[];
-  readonly outgoing: readonly NodeId[];
-  readonly learners: readonly NodeId[];
-};
+export type Configuration = z.infer<typeof configuration>;
 
-export type Entry = { readonly index: number; readonly term: number } & (
-  | { readonly kind: 'command'; readonly data: Uint8Array }
-  | { readonly kind: 'no-op' }
-  | { readonly kind: 'configuration'; readonly configuration: Configuration }
-);
+const position = { index: counter, term: counter };
 
-/** Whom a change of membership leads to; who is in neither list is removed. */
-export type ChangeTarget = {
-  readonly voters: readonly NodeId[];
-  readonly learners: readonly NodeId[];
-};
+export const entrySchema = z.discriminatedUnion('kind', [
+  z.strictObject({ kind: z.literal('command'), ...position, data: bytes }),
+  z.strictObject({ kind: z.literal('no-op'), ...position }),
+  z.strictObject({ kind: z.literal('configuration'), ...position, configuration }),
+]);
+export type Entry = Readonly<z.infer<typeof entrySchema>>;
 
-export type SnapshotMeta = {
-  readonly index: number;
-  readonly term: number;
-  readonly configuration: Configuration;
-};
+/** The goal of a membership change. A node that is in neither list is removed. */
+export type ChangeTarget = Omit<Configuration, 'outgoing'>;
 
-/** A vote request's reply carries the term of the request when granted, the voter's own when not. */
-export type RaftMessage = { readonly from: NodeId; readonly to: NodeId; readonly term: number } & (
-  | {
-      readonly kind: 'pre-vote' | 'vote';
-      readonly lastIndex: number;
-      readonly lastTerm: number;
-      /** The leader itself asked for this election, so voters need not wait until it falls silent. */
-      readonly transfer: boolean;
-    }
-  | {
-      readonly kind: 'pre-vote-reply' | 'vote-reply';
-      readonly granted: boolean;
-      /** Time since the voter last acknowledged an earlier leader; 0 after a restart (DESIGN §7). */
-      readonly quietMs: Millis;
-    }
-  | {
-      readonly kind: 'append';
-      readonly prevIndex: number;
-      readonly prevTerm: number;
-      readonly entries: readonly Entry[];
-      readonly commitIndex: number;
-      /** Round id: an echo of it counts for CheckQuorum and ReadIndex rounds begun up to it. */
-      readonly readId: number;
-    }
-  | {
-      readonly kind: 'append-reply';
-      /** Up to here the sender's log is durable and equals the leader's; also in a rejection. */
-      readonly matchIndex: number;
-      /** Rejection: the last place at which the sender's log may agree, and its term there. */
-      readonly conflict: { readonly index: number; readonly term: number } | null;
-      readonly readId: number;
-    }
-  | {
-      readonly kind: 'snapshot';
-      readonly meta: SnapshotMeta;
-      readonly offset: number;
-      readonly last: boolean;
-      readonly chunk: Uint8Array;
-      readonly readId: number;
-    }
-  | {
-      readonly kind: 'snapshot-reply';
-      readonly index: number;
-      /** Bytes received so far; the leader sends the next chunk from here. */
-      readonly offset: number;
-      readonly done: boolean;
-      readonly readId: number;
-    }
+export const snapshotMetaSchema = fields({ ...position, configuration });
+export type SnapshotMeta = z.infer<typeof snapshotMetaSchema>;
+
+const header = { from: id, to: id, term: counter };
+
+export const raftMessageSchema = z.discriminatedUnion('kind', [
+  z.object({
+    ...header,
+    kind: z.enum(['pre-vote', 'vote']),
+    lastIndex: counter,
+    lastTerm: counter,
+    /** The leader itself asked for this election, so voters need not wait until it falls silent. */
+    transfer: z.boolean(),
+  }),
+  /** A granted vote carries the term of the request. A refusal carries the voter's own term. */
+  z.object({
+    ...header,
+    kind: z.enum(['pre-vote-reply', 'vote-reply']),
+    granted: z.boolean(),
+    /** Time since the voter last acknowledged an earlier leader; 0 after a restart. */
+    quietMs: millis,
+  }),
+  z.object({
+    ...header,
+    kind: z.literal('append'),
+    prevIndex: counter,
+    prevTerm: counter,
+    entries: list<Entry>(entrySchema, 65_536),
+    commitIndex: counter,
+    /** Round id: an echo of it counts for CheckQuorum and ReadIndex rounds begun up to it. */
+    readId: counter,
+  }),
+  z.object({
+    ...header,
+    kind: z.literal('append-reply'),
+    /** Up to here the sender's log is durable and equals the leader's; also in a rejection. */
+    matchIndex: counter,
+    /** Rejection: the last place at which the sender's log may agree, and its term there. */
+    conflict: z.object(position).nullable(),
+    readId: counter,
+  }),
+  z.object({
+    ...header,
+    kind: z.literal('snapshot'),
+    meta: snapshotMetaSchema,
+    offset: counter,
+    last: z.boolean(),
+    chunk: bytes,
+    readId: counter,
+  }),
+  z.object({
+    ...header,
+    kind: z.literal('snapshot-reply'),
+    index: counter,
+    /** Bytes received so far; the leader sends the next chunk from here. */
+    offset: counter,
+    done: z.boolean(),
+    readId: counter,
+  }),
   /** The leader hands over: campaign at once (thesis §3.10). */
-  | { readonly kind: 'timeout-now' }
+  z.object({ ...header, kind: z.literal('timeout-now') }),
   /** The answer of a target that will not campaign, so that the leader need not wait for it. */
-  | { readonly kind: 'transfer-refused' }
-);
+  z.object({ ...header, kind: z.literal('transfer-refused') }),
+]);
+export type RaftMessage = Readonly<z.infer<typeof raftMessageSchema>>;
 
 export type RaftEvent =
   | { readonly kind: 'message'; readonly message: RaftMessage }

@@ -9,29 +9,23 @@
  */
 import { readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { z } from 'zod';
 import { FORMATS } from '../cluster/codec.ts';
 import { HoldfastError } from '../lib/error.ts';
-import { conform, fields, integer, type Shape } from '../lib/shape.ts';
+import { fields } from '../lib/schema.ts';
 import { syncPath, unusable } from './open-database.ts';
 
-export type DataFormats = {
-  /** Keys and records of the store itself. */
-  readonly store: number;
-  readonly entry: number;
-  readonly state: number;
-};
+const format = z.int().min(1).max(65_535);
+const formatsSchema = fields({ store: format, entry: format, state: format });
+/** `store` is the format of the store's own keys and records. */
+export type DataFormats = z.infer<typeof formatsSchema>;
 
 /** What this release writes, and the newest that it reads. */
 export const DATA_FORMATS: DataFormats = { store: 1, ...FORMATS };
 
 const FIRST: DataFormats = { store: 1, entry: 1, state: 1 };
 const NAME = 'FORMAT';
-const number = integer(1, 65_535);
-const shape: Shape<DataFormats> = fields<DataFormats>({
-  store: number,
-  entry: number,
-  state: number,
-});
+const KINDS = ['store', 'entry', 'state'] as const;
 
 /**
  * The formats of what lies in `directory`. Reads one file, changes nothing.
@@ -47,8 +41,6 @@ export async function checkDataFormats(
   const detail = newer.map((kind) => `${kind} ${found[kind]}, this release reads ${reads[kind]}`);
   throw new HoldfastError('DATA_FORMAT_UNKNOWN', { directory, detail: detail.join('; ') });
 }
-
-const KINDS = ['store', 'entry', 'state'] as const;
 
 /**
  * Notes what will be written from now on, if that is newer than what was `found`. Synced.
@@ -79,17 +71,9 @@ async function readFormats(directory: string): Promise<DataFormats> {
     if (cause instanceof Error && 'code' in cause && cause.code === 'ENOENT') return FIRST;
     throw unusable(directory, cause);
   }
-  const formats = parsed(text);
-  if (formats !== null) return formats;
-  throw new HoldfastError('DATABASE_CORRUPT', { directory, file: NAME, detail: 'no formats' });
-}
-
-function parsed(text: string): DataFormats | null {
   try {
-    const result = conform(shape, JSON.parse(text), NAME);
-    return result.ok ? result.value : null;
+    return formatsSchema.parse(JSON.parse(text));
   } catch {
-    // No JSON: the caller says so.
-    return null;
+    throw new HoldfastError('DATABASE_CORRUPT', { directory, file: NAME, detail: 'no formats' });
   }
 }

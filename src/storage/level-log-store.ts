@@ -18,10 +18,14 @@
  *
  * Reference: Raft §5.1, figure 2 ("Persistent state").
  */
+
+import type { z } from 'zod';
 import { HoldfastError } from '../lib/error.ts';
 import type { Millis, NodeId } from '../lib/ids.ts';
+import { counter, fields, name } from '../lib/schema.ts';
 import type { LogStore } from '../raft/log-store.ts';
 import type { Entry, Persist, Restored, SnapshotMeta } from '../raft/types.ts';
+import { entrySchema, hardStateSchema, snapshotMetaSchema } from '../raft/types.ts';
 import { monotonicClock } from '../system/clock.ts';
 import {
   checkDataFormats,
@@ -33,15 +37,6 @@ import { noteDurableLengths } from './durable-length.ts';
 import { isDiskFull, LogReserve, type LogReserveOptions, releaseReserve } from './log-reserve.ts';
 import { type Database, openDatabase } from './open-database.ts';
 import { seal, sealBytes, unseal, unsealBytes } from './record.ts';
-import {
-  type Bounds,
-  boundsShape,
-  entryShape,
-  hardStateShape,
-  type Owner,
-  ownerShape,
-  snapshotMetaShape,
-} from './shapes.ts';
 
 const OWNER = 'owner';
 const HARD_STATE = 'hard-state';
@@ -53,6 +48,11 @@ const ENTRY = 'entry/';
 const ENTRY_END = 'entry0';
 /** The witness follows a sync within this time. A note costs more than a batch, so close batches share one. */
 const NOTE_EVERY_MS: Millis = 20;
+
+const ownerSchema = fields({ format: counter, clusterId: name, node: name });
+const boundsSchema = fields({ first: counter, last: counter });
+/** The log holds the entries from `first` to `last`. It is empty when last = first − 1. */
+type Bounds = z.infer<typeof boundsSchema>;
 
 type Operation =
   | { readonly type: 'put'; readonly key: string; readonly value: Uint8Array }
@@ -124,7 +124,7 @@ export class LevelLogStore implements LogStore {
     const hardState =
       stored === null
         ? { term: 0, votedFor: null, commitIndex: 0 }
-        : unseal(HARD_STATE, stored, hardStateShape);
+        : unseal(HARD_STATE, stored, hardStateSchema);
     const snapshot = await this.#readSnapshot();
     const entries = await this.#readEntries();
     const before = snapshot?.meta.index ?? 0;
@@ -236,7 +236,7 @@ export class LevelLogStore implements LogStore {
     await this.#database.close();
     this.#database = await openDatabase(this.#directory);
     const stored = await this.#read(BOUNDS);
-    const found = stored === null ? null : unseal(BOUNDS, stored, boundsShape);
+    const found = stored === null ? null : unseal(BOUNDS, stored, boundsSchema);
     const isKnown = [this.#durableBounds, bounds].some(
       ({ first, last }) => first === found?.first && last === found.last,
     );
@@ -258,19 +258,19 @@ export class LevelLogStore implements LogStore {
       await this.#own({ format: formats.store, clusterId, node });
       return;
     }
-    const owner = unseal(OWNER, stored, ownerShape);
+    const owner = unseal(OWNER, stored, ownerSchema);
     const context = { directory: this.#directory, ...owner };
     if (owner.format > formats.store) throw new HoldfastError('DATA_FORMAT_UNKNOWN', context);
     if (owner.clusterId !== clusterId) throw new HoldfastError('DATA_OF_ANOTHER_CLUSTER', context);
     if (owner.node !== node) throw new HoldfastError('DATA_OF_ANOTHER_NODE', context);
     if (bounds === null) throw this.#corrupt('the bounds of the log are missing');
-    this.#bounds = unseal(BOUNDS, bounds, boundsShape);
+    this.#bounds = unseal(BOUNDS, bounds, boundsSchema);
     this.#durableBounds = this.#bounds;
     await raiseDataFormats(this.#directory, found, formats);
     if (owner.format < formats.store) await this.#own({ ...owner, format: formats.store });
   }
 
-  async #own(owner: Owner): Promise<void> {
+  async #own(owner: z.infer<typeof ownerSchema>): Promise<void> {
     await this.#write([put(OWNER, seal(OWNER, owner))], this.#bounds);
   }
 
@@ -280,7 +280,7 @@ export class LevelLogStore implements LogStore {
     if (meta === null && state === null) return null;
     if (meta === null || state === null) throw this.#corrupt('half of the snapshot is missing');
     return {
-      meta: unseal(SNAPSHOT_META, meta, snapshotMetaShape),
+      meta: unseal(SNAPSHOT_META, meta, snapshotMetaSchema),
       state: unsealBytes(SNAPSHOT_STATE, state),
     };
   }
@@ -290,7 +290,7 @@ export class LevelLogStore implements LogStore {
     const entries: Entry[] = [];
     let term = 0;
     for await (const [key, record] of this.#database.iterator({ gte: ENTRY, lt: ENTRY_END })) {
-      const entry = unseal(key, record, entryShape);
+      const entry = unseal(key, record, entrySchema);
       const index = first + entries.length;
       if (key !== entryKey(index) || entry.index !== index || entry.term < term) {
         throw this.#corrupt(`found ${key} where entry ${index} belongs`);

@@ -13,6 +13,7 @@ import { join } from 'node:path';
 import type { Millis } from '../lib/ids.ts';
 import type { LogProblem } from '../raft/log-store.ts';
 import { monotonicClock } from '../system/clock.ts';
+import { KeyedMutex } from '../system/keyed-mutex.ts';
 import { syncPath } from './open-database.ts';
 
 export type LogReserveOptions = {
@@ -47,8 +48,7 @@ export class LogReserve {
   /** Doubles with each attempt that came to nothing. */
   #restMs: Millis = LOOK_EVERY_MS;
   #restsUntilMs: Millis = 0;
-  /** One at a time looks after the file. */
-  #turn: Promise<void> = Promise.resolve();
+  readonly #mutex = new KeyedMutex();
 
   constructor(options: LogReserveOptions) {
     this.#options = options;
@@ -59,7 +59,7 @@ export class LogReserve {
   /** Lays the reserve, now and whenever it is missing and there is room for it, until `close`. */
   async tend(): Promise<void> {
     while (!this.#stop.signal.aborted) {
-      await this.#inTurn(() => this.#look());
+      await this.#mutex.run(NAME, () => this.#look());
       await this.#pause().catch(() => undefined); // closed: the loop ends
     }
   }
@@ -70,7 +70,7 @@ export class LogReserve {
    * @throws any other error of `work`; the reason of the abort when the reserve is closed meanwhile
    */
   async lend(work: () => Promise<void>): Promise<void> {
-    await this.#inTurn(async () => {
+    await this.#mutex.run(NAME, async () => {
       for (;;) {
         try {
           await this.#release();
@@ -155,12 +155,6 @@ export class LogReserve {
 
   #pause(): Promise<void> {
     return monotonicClock.after(LOOK_EVERY_MS, this.#stop.signal);
-  }
-
-  async #inTurn(work: () => Promise<void>): Promise<void> {
-    const turn = this.#turn.then(work);
-    this.#turn = turn.catch(() => undefined);
-    await turn;
   }
 }
 

@@ -1,16 +1,14 @@
 /**
  * One value on the disk: a checksum over its key and its bytes, then the bytes.
  *
- * LevelDB checks neither what it reads back from a table (unless asked, which its Node binding cannot
- * do) nor that a value still belongs to its key. A term or a vote that changed on the disk would
- * break the cluster's promises silently, so each record vouches for itself.
- *
- * Detects damage; repairs nothing.
+ * LevelDB's Node binding does not verify what it reads from a table. A term or a vote that changed on the
+ * disk would break Raft silently, so each record has its own checksum.
  */
 import { crc32 } from 'node:zlib';
-import { decode, encode } from '../lib/codec.ts';
+import type { ZodType } from 'zod';
+import { encode, tryDecode } from '../lib/codec.ts';
 import { HoldfastError } from '../lib/error.ts';
-import { conform, type Shape } from '../lib/shape.ts';
+import { conform } from '../lib/schema.ts';
 
 const CHECKSUM_BYTES = 4;
 
@@ -27,15 +25,9 @@ export function sealBytes(key: string, bytes: Uint8Array): Uint8Array {
 }
 
 /** The value of a record. Throws DATABASE_CORRUPT when it is not what was written under this key. */
-export function unseal<T>(key: string, record: Uint8Array, shape: Shape<T>): T {
-  const bytes = unsealBytes(key, record);
-  let value: unknown;
-  try {
-    value = decode(bytes);
-  } catch (cause) {
-    throw new HoldfastError('DATABASE_CORRUPT', { key }, { cause });
-  }
-  const result = conform(shape, value, key);
+export function unseal<T>(key: string, record: Uint8Array, schema: ZodType<T>): T {
+  const decoded = tryDecode(unsealBytes(key, record));
+  const result = decoded.ok ? conform(schema, decoded.value, key) : decoded;
   if (!result.ok) throw new HoldfastError('DATABASE_CORRUPT', { key, detail: result.error.detail });
   return result.value;
 }

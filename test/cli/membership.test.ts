@@ -292,10 +292,10 @@ describe('joining', () => {
       onJoin: (stream) => {
         const answer = (frame: Uint8Array): void => {
           const wish = readWish(frame);
-          if (!wish.ok || wish.value.wish === null) throw new Error('no wish');
+          if (!wish.ok) throw new Error('no wish');
           asked += 1;
           admitted();
-          const { node, peerId, addresses } = wish.value.wish;
+          const { node, peerId, addresses } = wish.value;
           const grant: JoinGrant = {
             clusterId: 'lab',
             node,

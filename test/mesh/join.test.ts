@@ -2,11 +2,12 @@
  * Who stands at the door of a running mesh: the bearer of an invitation, a stranger, a node that was
  * removed, a node of another release. Each of them is code that is not ours behind a key that is.
  */
-import { encode } from 'it-length-prefixed';
+import * as lengthPrefixed from 'it-length-prefixed';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { Member } from '../../src/cluster/definition.ts';
 import { defaultTimes } from '../../src/config/times.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
+import { encode } from '../../src/lib/codec.ts';
 import { failure, success } from '../../src/lib/result.ts';
 import { parseAddress } from '../../src/mesh/address.ts';
 import type { Identity } from '../../src/mesh/identity.ts';
@@ -15,7 +16,6 @@ import type { JoinRequest } from '../../src/mesh/libp2p/guest-connections.ts';
 import { type AskOptions, askToJoin } from '../../src/mesh/libp2p/join-client.ts';
 import type { Libp2pMeshOptions } from '../../src/mesh/libp2p/libp2p-mesh.ts';
 import type { StreamKind } from '../../src/mesh/libp2p/link.ts';
-import { encodeValue } from '../../src/mesh/wire/codec.ts';
 import { encodeHello } from '../../src/mesh/wire/hello.ts';
 import {
   encodeWish,
@@ -138,7 +138,7 @@ async function rogue(identity: Identity, victim: Member) {
 const frames = (node: TestNode) =>
   node.events.filter(({ kind }) => kind !== 'refusal' && kind !== 'link');
 
-const framed = (bytes: Uint8Array): Uint8Array => encode.single(bytes).subarray();
+const framed = (bytes: Uint8Array): Uint8Array => lengthPrefixed.encode.single(bytes).subarray();
 
 describe('the bearer of an invitation', () => {
   test('asks once and hears the answer of the members', async () => {
@@ -234,8 +234,11 @@ describe('the bearer of an invitation', () => {
 
   test.each([
     ['bytes that are no msgpack', () => framed(new Uint8Array(50).fill(0xc1))],
-    ['a value that is no wish', () => framed(encodeValue({ holdfast: 1, node: 7 }))],
-    ['no version', () => framed(encodeValue('let me in'))],
+    [
+      'a value that is no wish',
+      () => framed(encode({ versions: { oldest: 1, newest: 1 }, node: 7 })),
+    ],
+    ['no version', () => framed(encode('let me in'))],
     ['a length beyond all bounds', () => new Uint8Array(9).fill(0xff)],
     ['a wish that is too long', () => framed(new Uint8Array(MAX_WISH_BYTES + 1))],
   ])('%s: garbled, and over', async (_what, bytes) => {

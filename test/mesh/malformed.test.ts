@@ -4,10 +4,10 @@
  * memory does not grow with their number. A frame is named by its number: the generator has one seed.
  */
 import { expect, test } from 'vitest';
+import { encode } from '../../src/lib/codec.ts';
 import { seededRandom } from '../../src/lib/random.ts';
 import {
   encodeFrame,
-  encodeValue,
   readCarried,
   readEnvelope,
   readHeartbeat,
@@ -55,12 +55,7 @@ function malformed(): Uint8Array {
       for (let i = 0; i < 3; i += 1) good[below(good.byteLength)] = below(256);
       return good;
     case 2:
-      return encodeValue([
-        below(4),
-        one(WRONG),
-        below(9),
-        { from: 'a', to: 'b', kind: one(WRONG) },
-      ]);
+      return encode([below(4), one(WRONG), below(9), { from: 'a', to: 'b', kind: one(WRONG) }]);
     default:
       return Uint8Array.from({ length: below(200) }, () => below(256));
   }

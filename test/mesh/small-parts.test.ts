@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
+import { encode } from '../../src/lib/codec.ts';
 import { parseAddress, sourceAddress, toMultiaddr } from '../../src/mesh/address.ts';
 import { RefusalLog } from '../../src/mesh/refusal-log.ts';
-import { encodeValue } from '../../src/mesh/wire/codec.ts';
 import { encodeHello, judgeHello } from '../../src/mesh/wire/hello.ts';
 
 describe('address', () => {
@@ -58,10 +58,10 @@ describe('greeting', () => {
     ['WRONG_NODE', encodeHello({ ...hello, node: 'b' })],
     ['WRONG_INTERCONNECT', encodeHello({ ...hello, interconnect: 'blue' })],
     ['LEASE_DIFFERS', encodeHello({ ...hello, leaseMs: 380 })],
-    ['WRONG_VERSION', encodeValue({ holdfast: 2, whatever: 'came later' })],
-    ['FRAME_GARBLED', encodeValue({ holdfast: 1 })],
-    ['FRAME_GARBLED', encodeValue({ holdfast: 1, ...hello, incarnation: -1 })],
-    ['FRAME_GARBLED', encodeValue('hello')],
+    ['WRONG_VERSION', encode({ versions: { oldest: 2, newest: 2 }, whatever: 'came later' })],
+    ['FRAME_GARBLED', encode({ versions: { oldest: 1, newest: 1 } })],
+    ['FRAME_GARBLED', encode({ versions: { oldest: 1, newest: 1 }, ...hello, incarnation: -1 })],
+    ['FRAME_GARBLED', encode('hello')],
     ['FRAME_GARBLED', Uint8Array.of(0xc1)],
   ])('%s is told', (code, frame) => {
     const here = { ...expected, leaseMs: 360 };

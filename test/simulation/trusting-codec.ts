@@ -6,12 +6,13 @@
 
 import type { Heartbeat } from '../../src/failure-detection/heartbeat.ts';
 import { type Result, success } from '../../src/lib/result.ts';
-import type { Carried, Envelope, FrameCodec, Garbled } from '../../src/mesh/wire/codec.ts';
+import type { Carried, Envelope, MeshRefusal } from '../../src/mesh/wire/codec.ts';
+import type { MeshCodec } from '../mesh/memory/memory-mesh.ts';
 
 /** In the place of bytes; an array of bytes would cost more than all that is spared. */
 class Sealed<T> {
   readonly byteLength = 0;
-  readonly content: Result<T, Garbled>;
+  readonly content: Result<T, MeshRefusal>;
 
   constructor(content: T) {
     this.content = success(content);
@@ -28,7 +29,7 @@ let lastSent: Heartbeat | null = null;
 const carriedOf = (envelope: Envelope): Carried =>
   ({ kind: envelope.kind, message: envelope.body }) as Carried;
 
-export const TRUSTING: FrameCodec = {
+export const TRUSTING: MeshCodec = {
   encodeFrame: ({ kind, message }, stamp) => {
     const { from, to } = message;
     const { sequence, incarnation } = stamp;

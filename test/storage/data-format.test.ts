@@ -67,16 +67,15 @@ describe('a directory', () => {
   );
 
   test('of an older release is read by a newer one, which goes on with it', async () => {
-    const old = { store: 1, entry: 1, state: 1 };
-    await live(1, old);
-    await live(2);
-    expect(note()).toEqual(DATA_FORMATS);
-    const store = await open();
+    await live(1);
+    await live(2, next('store'));
+    expect(note()).toEqual(next('store'));
+    const store = await open(next('store'));
     expect((await store.load()).entries.map(({ index }) => index)).toEqual([1, 2]);
     await store.close();
   });
 
-  test('of the release that had no note yet is of the first formats', async () => {
+  test('without a note is of the first formats', async () => {
     await live(1, { store: 1, entry: 1, state: 1 });
     rmSync(join(directory, 'FORMAT'));
     await live(2, { store: 1, entry: 1, state: 1 });

@@ -9,12 +9,8 @@
 import type { Connection, Stream } from '@libp2p/interface';
 import type { Interconnect, Millis } from '../../lib/ids.ts';
 import type { Guests } from '../mesh.ts';
-import {
-  commonVersion,
-  encodeFarewell,
-  type MeshRefusal,
-  type VersionRange,
-} from '../wire/hello.ts';
+import { type MeshRefusal, refusal } from '../wire/codec.ts';
+import { encodeFarewell, type VersionRange } from '../wire/hello.ts';
 import {
   encodeReply,
   isProven,
@@ -141,12 +137,9 @@ export class GuestConnections {
 
   async #answer(frame: Uint8Array, from: Omit<JoinRequest, 'wish'>): Promise<JoinReply> {
     const { answer, clusterId, versions } = this.#options;
-    const read = readWish(frame);
+    const read = readWish(frame, versions);
     if (!read.ok) return read;
-    const version = commonVersion(read.value.versions, versions);
-    if (!version.ok) return version;
-    const { wish } = read.value;
-    if (wish === null) return refusal('FRAME_GARBLED', 'the wish to join is not complete');
+    const wish = read.value;
     if (wish.clusterId !== clusterId) return refusal('WRONG_CLUSTER', `this is ${clusterId}`);
     if (!(await isProven(wish, from.invitation))) {
       return refusal('JOIN_PROOF_WRONG', `${wish.node} as ${wish.peerId}`);
@@ -165,8 +158,4 @@ export class GuestConnections {
     clearTimeout(this.#connections.get(connection));
     this.#connections.delete(connection);
   }
-}
-
-function refusal(code: MeshRefusal['code'], detail: string): JoinReply {
-  return { ok: false, error: { code, detail } };
 }

@@ -21,15 +21,10 @@ import {
   type Carried,
   encodeHeartbeat,
   MAX_HEARTBEAT_BYTES,
+  type MeshRefusal,
   readHeartbeat,
 } from '../wire/codec.ts';
-import {
-  encodeHello,
-  judgeHello,
-  type MeshRefusal,
-  PROTOCOL_VERSIONS,
-  type VersionRange,
-} from '../wire/hello.ts';
+import { encodeHello, judgeHello, PROTOCOL_VERSIONS, type VersionRange } from '../wire/hello.ts';
 import type { JoinReply } from '../wire/join-protocol.ts';
 import { abortConnection } from './end-connection.ts';
 import { type Direction, Endpoint, isForeignKey } from './endpoint.ts';
@@ -277,8 +272,7 @@ export class Libp2pMesh implements Mesh {
     const { versions = PROTOCOL_VERSIONS, leaseMs } = this.#options;
     const endpoint = assertDefined(this.#endpoints.get(over), `endpoint ${over}`);
     const node = member.node;
-    const lease = leaseMs === undefined ? {} : { leaseMs };
-    const here = { clusterId, interconnect: over, ...lease };
+    const here = { clusterId, interconnect: over, leaseMs };
     return new PeerLink({
       clock,
       redialMs,

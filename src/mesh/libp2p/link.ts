@@ -6,8 +6,7 @@
  */
 import type { Connection, Stream } from '@libp2p/interface';
 import type { Result } from '../../lib/result.ts';
-import { MAX_FRAME_BYTES, MAX_HEARTBEAT_BYTES } from '../wire/codec.ts';
-import type { MeshRefusal } from '../wire/hello.ts';
+import { MAX_FRAME_BYTES, MAX_HEARTBEAT_BYTES, type MeshRefusal } from '../wire/codec.ts';
 import { abortConnection, closeConnection } from './end-connection.ts';
 import { FramedStream } from './framed-stream.ts';
 

@@ -1,63 +1,34 @@
 /**
- * What a new node and a member say to each other: one wish, one reply, on a stream of its own that is
- * the only one open to the key of an invitation. Length-prefixed msgpack, checked field by field.
+ * Joining: a new node sends one wish, and a member sends one reply.
  *
- * The wish is proven: the node's own key signs it, so that whoever holds an invitation can bring in
- * only a key that is its own, and not somebody else's.
- *
- * Who is admitted is decided by the members (`node/join-desk.ts`); nothing here knows the cluster.
+ * The new node signs its wish with its own key, so the bearer of an invitation can bring in only a key that
+ * it holds. The node's `AdmissionServer` decides whether the new node is admitted.
  */
-import { peerIdFromString } from '@libp2p/peer-id';
 import { z } from 'zod';
-import type { Member } from '../../cluster/definition.ts';
-import type { Profile, Times } from '../../config/types.ts';
+import { memberSchema } from '../../cluster/definition.ts';
+import { PROFILES, type Times } from '../../config/types.ts';
+import { encode } from '../../lib/codec.ts';
 import { isProblemCode } from '../../lib/error.ts';
-import type { Interconnect, NodeId } from '../../lib/ids.ts';
-import type { ProblemCode } from '../../lib/problems.ts';
-import { failure, type Result, success } from '../../lib/result.ts';
-import type { Identity } from '../identity.ts';
-import { encodeValue, type Garbled, unpack } from './codec.ts';
-import { PROTOCOL_VERSIONS, type VersionRange } from './hello.ts';
-import { counter, millis, name } from './schemas.ts';
+import type { Result } from '../../lib/result.ts';
+import { bytes, counter, id, list, millis } from '../../lib/schema.ts';
+import { type Identity, isSignedBy } from '../identity.ts';
+import { type MeshRefusal, read, refusal } from './codec.ts';
+import { commonVersion, PROTOCOL_VERSIONS, preamble } from './hello.ts';
 
-export const JOIN_PROTOCOL = '/holdfast/join/1';
 export const MAX_WISH_BYTES = 32_768;
 export const MAX_REPLY_BYTES = 1_048_576;
 
-export type JoinWish = {
-  readonly clusterId: string;
-  readonly node: NodeId;
-  /** Of the key that the node will have as a member. */
-  readonly peerId: string;
-  readonly addresses: Readonly<Record<Interconnect, string>>;
-  /** Signature of that key, see `proofOf`. */
-  readonly proof: Uint8Array;
-};
-
-/** What has to be equal on all nodes, and where the new one begins. */
-export type JoinGrant = {
-  readonly clusterId: string;
-  readonly node: NodeId;
-  readonly number: number;
-  readonly profile: Profile;
-  readonly times: Times;
-  readonly interconnects: readonly Interconnect[];
-  /** All members, the new one among them. */
-  readonly members: readonly Member[];
-};
-
-export type JoinRefusal = { readonly code: ProblemCode; readonly detail: string };
-export type JoinReply = Result<JoinGrant, JoinRefusal>;
-
-const versions = z.object({ holdfast: counter, since: counter.optional() });
-const addresses = z.record(name, name);
 const wishSchema = z.object({
-  clusterId: name,
-  node: name,
-  peerId: name,
-  addresses,
-  proof: z.instanceof(Uint8Array),
+  clusterId: id,
+  node: id,
+  /** Of the key that the node will have as a member. */
+  peerId: id,
+  addresses: z.record(id, id),
+  /** A signature by that key: see `proofOf`. */
+  proof: bytes,
 });
+export type JoinWish = Readonly<z.infer<typeof wishSchema>>;
+
 const timesSchema: z.ZodType<Times> = z.object({
   heartbeatMs: millis,
   detectionMs: millis,
@@ -72,71 +43,52 @@ const timesSchema: z.ZodType<Times> = z.object({
   fitnessIntervalMs: millis,
   clockDrift: millis,
 });
-const member: z.ZodType<Member> = z.object({
-  node: name,
-  number: z.number().int().min(1).max(65_535),
-  peerId: name,
-  addresses,
+const grantSchema = z.object({
+  clusterId: id,
+  node: id,
+  number: counter,
+  profile: z.enum(PROFILES),
+  times: timesSchema,
+  interconnects: list(id, 64),
+  /** Includes the new member. */
+  members: list(memberSchema, 65_535),
 });
+/** The settings from which the new node writes its configuration. */
+export type JoinGrant = Readonly<z.infer<typeof grantSchema>>;
+
+const error = z.object({ code: id, detail: z.string().max(8192) });
 const replySchema = z.discriminatedUnion('ok', [
-  z.object({
-    ok: z.literal(true),
-    grant: z.object({
-      clusterId: name,
-      node: name,
-      number: counter,
-      profile: z.enum(['fast', 'safe']),
-      times: timesSchema,
-      interconnects: z.array(name).max(64),
-      members: z.array(member).max(65_535),
-    }),
-  }),
-  z.object({ ok: z.literal(false), code: name, detail: z.string().max(8192) }),
+  z.object({ ok: z.literal(true), value: grantSchema }),
+  z.object({ ok: z.literal(false), error }),
 ]);
+export type JoinReply = Result<JoinGrant, MeshRefusal>;
 
-export type VersionedWish = { readonly wish: JoinWish | null; readonly versions: VersionRange };
-
-export function encodeWish(wish: JoinWish, range: VersionRange = PROTOCOL_VERSIONS): Uint8Array {
-  return encodeValue({ holdfast: range.newest, since: range.oldest, ...wish });
+export function encodeWish(wish: JoinWish, versions = PROTOCOL_VERSIONS): Uint8Array {
+  return encode({ versions, ...wish });
 }
 
-/** The versions can always be read; `wish` is null where they are such that the rest may differ. */
-export function readWish(frame: Uint8Array): Result<VersionedWish, Garbled> {
-  const read = readVersions(frame);
-  if (!read.ok) return read;
-  const parsed = wishSchema.safeParse(read.value.value);
-  return success({ wish: parsed.success ? parsed.data : null, versions: read.value.range });
-}
-
-export function encodeReply(reply: JoinReply, range: VersionRange = PROTOCOL_VERSIONS): Uint8Array {
-  const said = { holdfast: range.newest, since: range.oldest };
-  return encodeValue(
-    reply.ok ? { ...said, ok: true, grant: reply.value } : { ...said, ok: false, ...reply.error },
-  );
-}
-
-/** The member's own refusal, or FRAME_GARBLED where its reply cannot be read. */
-export function readReply(frame: Uint8Array): JoinReply {
-  const read = readVersions(frame);
-  if (!read.ok) return read;
-  const parsed = replySchema.safeParse(read.value.value);
-  if (!parsed.success) return failure({ code: 'FRAME_GARBLED', detail: 'the reply is no reply' });
-  if (parsed.data.ok) return success(parsed.data.grant);
-  const { code, detail } = parsed.data;
-  return failure(
-    isProblemCode(code) ? { code, detail } : { code: 'JOIN_REFUSED', detail: `${code}: ${detail}` },
-  );
-}
-
-function readVersions(
+export function readWish(
   frame: Uint8Array,
-): Result<{ readonly value: unknown; readonly range: VersionRange }, Garbled> {
-  const unpacked = unpack(frame);
-  if (!unpacked.ok) return unpacked;
-  const said = versions.safeParse(unpacked.value);
-  if (!said.success) return failure({ code: 'FRAME_GARBLED', detail: 'it names no version' });
-  const { holdfast: newest, since: oldest = newest } = said.data;
-  return success({ value: unpacked.value, range: { oldest, newest } });
+  versions = PROTOCOL_VERSIONS,
+): Result<JoinWish, MeshRefusal> {
+  const first = read(preamble, frame);
+  const version = first.ok ? commonVersion(first.value.versions, versions) : first;
+  return version.ok ? read(wishSchema, frame) : version;
+}
+
+export function encodeReply(reply: JoinReply, versions = PROTOCOL_VERSIONS): Uint8Array {
+  return encode({ versions, ...reply });
+}
+
+/** A code that this release does not know becomes JOIN_REFUSED. */
+export function readReply(frame: Uint8Array): JoinReply {
+  const first = read(preamble, frame);
+  const reply = first.ok ? read(replySchema, frame) : first;
+  if (!reply.ok) return reply;
+  if (reply.value.ok) return reply.value;
+  const { code, detail } = reply.value.error;
+  if (isProblemCode(code)) return refusal(code, detail);
+  return refusal('JOIN_REFUSED', `${code}: ${detail}`);
 }
 
 type Claim = Omit<JoinWish, 'proof'> & { readonly invitation: string };
@@ -147,14 +99,8 @@ export async function proofOf(claim: Claim, identity: Identity): Promise<Uint8Ar
 }
 
 export async function isProven(wish: JoinWish, invitation: string): Promise<boolean> {
-  try {
-    const { publicKey } = peerIdFromString(wish.peerId);
-    if (publicKey?.type !== 'Ed25519') return false;
-    return await publicKey.verify(claimed({ ...wish, invitation }), wish.proof);
-  } catch {
-    // Not a peer id, or not a signature: nothing is proven.
-    return false;
-  }
+  const signed = { bytes: claimed({ ...wish, invitation }), signature: wish.proof };
+  return await isSignedBy(wish.peerId, signed);
 }
 
 function claimed({ clusterId, invitation, node, peerId, addresses: at }: Claim): Uint8Array {

@@ -1,26 +1,20 @@
 /**
- * The token that lets one new node ask to join: one line that an operator carries from a member to the
- * new machine. It holds a one-time key whose public half is a committed invitation, where the members
- * are, and until when it is good; a member's own key has signed it.
+ * The join token: one line that an operator carries from a member to a new machine. It holds a one-time key,
+ * whose public half is a committed invitation, and the members' addresses. It is a secret until it is used.
  *
- * `hf1.` and base64url of msgpack `[payload, signer, signature]`; the payload is msgpack of `JoinToken`.
- * Whoever reads a token over somebody's shoulder can join in the other's place, once: it is a secret
- * until it is used. The signature does not make a cluster trustworthy (a stranger can sign for a
- * cluster of his own); it makes sure that what arrives is what a member wrote, and that the cluster
- * which answers holds that member's key.
- *
- * Every text that is not exactly what was made is refused: there is one spelling of each token.
+ * The text is `hf1.` and base64url of msgpack `[payload, signer, signature]`. A token has exactly one valid
+ * spelling. A member's signature protects it against changes. The signature does not prove that the cluster
+ * is the right one, because a stranger can sign for a cluster of their own.
  */
 import { randomBytes } from 'node:crypto';
 import { generateKeyPairFromSeed } from '@libp2p/crypto/keys';
-import { peerIdFromPrivateKey, peerIdFromString } from '@libp2p/peer-id';
 import { z } from 'zod';
-import { encode, tryDecode } from '../../lib/codec.ts';
-import type { Interconnect, Millis, NodeId } from '../../lib/ids.ts';
-import type { ProblemCode } from '../../lib/problems.ts';
-import { failure, type Result, success } from '../../lib/result.ts';
-import type { Identity } from '../identity.ts';
-import { counter, name } from './schemas.ts';
+import { encode } from '../../lib/codec.ts';
+import type { Millis } from '../../lib/ids.ts';
+import { type Result, success } from '../../lib/result.ts';
+import { bytes, counter, fields, id, list } from '../../lib/schema.ts';
+import { type Identity, identityOf, isSignedBy } from '../identity.ts';
+import { type MeshRefusal, read, refusal } from './codec.ts';
 
 const PREFIX = 'hf';
 /** Raised when a token cannot be read by an older `holdfast join` any more. */
@@ -30,36 +24,23 @@ const MAX_TOKEN_LENGTH = 65_536;
 const SEED_BYTES = 32;
 const SIGNED = 'holdfast join token 1';
 
-export type TokenPeer = {
-  readonly node: NodeId;
-  readonly peerId: string;
-  readonly addresses: Readonly<Record<Interconnect, string>>;
-};
+const peer = fields({ node: id, peerId: id, addresses: z.record(id, id) });
+export type TokenPeer = z.infer<typeof peer>;
 
-export type JoinToken = {
-  readonly clusterId: string;
-  /** Of the one-time Ed25519 key, 32 bytes. Nobody keeps a copy. */
-  readonly seed: Uint8Array;
+const payloadSchema = fields({
+  clusterId: id,
+  /** Of the one-time Ed25519 key. The cluster keeps no copy. */
+  seed: bytes.refine(({ byteLength }) => byteLength === SEED_BYTES),
   /** The only name that the invitation is good for; null: any. */
-  readonly node: NodeId | null;
-  readonly role: 'voter' | 'learner';
-  /** Wall clock, milliseconds since 1970. The leader's clock decides; this one is for a better word. */
-  readonly expiresAtMs: Millis;
-  readonly peers: readonly TokenPeer[];
-};
-
-export type TokenFault = { readonly code: ProblemCode; readonly detail: string };
-
-const peer = z.strictObject({ node: name, peerId: name, addresses: z.record(name, name) });
-const payloadSchema: z.ZodType<JoinToken> = z.strictObject({
-  clusterId: name,
-  seed: z.instanceof(Uint8Array).refine(({ byteLength }) => byteLength === SEED_BYTES),
-  node: name.nullable(),
+  node: id.nullable(),
   role: z.enum(['voter', 'learner']),
+  /** Milliseconds since 1970. It only allows an early message: the leader's clock decides. */
   expiresAtMs: counter,
-  peers: z.array(peer).min(1).max(1024),
+  peers: list(peer, 1024).refine(({ length }) => length > 0),
 });
-const envelopeSchema = z.tuple([z.instanceof(Uint8Array), name, z.instanceof(Uint8Array)]);
+export type JoinToken = z.infer<typeof payloadSchema>;
+
+const envelopeSchema = z.tuple([bytes, id, bytes]);
 
 /** A new one-time key: its seed for the token, its peer id for the invitation. */
 export async function oneTimeKey(): Promise<{
@@ -72,16 +53,14 @@ export async function oneTimeKey(): Promise<{
 
 /** The key of a token as the identity that its bearer dials with. */
 export async function bearerOf({ seed }: Pick<JoinToken, 'seed'>): Promise<Identity> {
-  const privateKey = await generateKeyPairFromSeed('Ed25519', seed);
-  return { peerId: peerIdFromPrivateKey(privateKey).toString(), privateKey };
+  return identityOf(await generateKeyPairFromSeed('Ed25519', seed));
 }
 
 /** The text of a token, signed by a member that stands among its peers. */
 export async function encodeToken(token: JoinToken, signer: Identity): Promise<string> {
   const payload = encode(token);
   const signature = await signer.privateKey.sign(signed(payload));
-  const bytes = encode([payload, signer.peerId, signature]);
-  return `${PREFIX}${TOKEN_VERSION}.${Buffer.from(bytes).toString('base64url')}`;
+  return spell([payload, signer.peerId, signature]);
 }
 
 /**
@@ -91,86 +70,49 @@ export async function encodeToken(token: JoinToken, signer: Identity): Promise<s
 export async function readToken(
   text: string,
   wallMs: Millis,
-): Promise<Result<JoinToken, TokenFault>> {
+): Promise<Result<JoinToken, MeshRefusal>> {
   const opened = open(text.trim());
   if (!opened.ok) return opened;
   const [payload, signer, signature] = opened.value;
-  const token = payloadOf(payload);
-  if (token === null) return fault('TOKEN_GARBLED', 'what it says is not complete');
+  const content = read(payloadSchema, payload);
+  if (!content.ok) return refusal('TOKEN_GARBLED', 'what it says is not complete');
+  const token = content.value;
   if (!token.peers.some(({ peerId }) => peerId === signer)) {
-    return fault('TOKEN_NOT_SIGNED', `${signer} is none of the members that it names`);
+    return refusal('TOKEN_NOT_SIGNED', `${signer} is none of the members that it names`);
   }
-  if (!(await verified(signer, payload, signature))) {
-    return fault('TOKEN_NOT_SIGNED', `the signature is not that of ${signer}`);
+  if (!(await isSignedBy(signer, { bytes: signed(payload), signature }))) {
+    return refusal('TOKEN_NOT_SIGNED', `the signature is not that of ${signer}`);
   }
   if (token.expiresAtMs <= wallMs) {
     const expired = new Date(token.expiresAtMs).toISOString();
-    return fault('TOKEN_EXPIRED', `it was good until ${expired} by the clock of this machine`);
+    return refusal('TOKEN_EXPIRED', `it was good until ${expired} by the clock of this machine`);
   }
   return success(token);
 }
 
 type Envelope = z.output<typeof envelopeSchema>;
 
-function open(text: string): Result<Envelope, TokenFault> {
-  if (text.length > MAX_TOKEN_LENGTH) return fault('TOKEN_GARBLED', 'it is too long');
+function open(text: string): Result<Envelope, MeshRefusal> {
+  if (text.length > MAX_TOKEN_LENGTH) return refusal('TOKEN_GARBLED', 'it is too long');
   const [, version, body] = /^hf(\d{1,6})\.(.*)$/s.exec(text) ?? [];
   if (version === undefined || body === undefined) {
-    return fault('TOKEN_GARBLED', `it does not begin with ${PREFIX}${TOKEN_VERSION}.`);
+    return refusal('TOKEN_GARBLED', `it does not begin with ${PREFIX}${TOKEN_VERSION}.`);
   }
   if (version !== String(TOKEN_VERSION)) {
     const detail = `it is of version ${version}, this program reads ${TOKEN_VERSION}`;
-    return fault('TOKEN_VERSION_UNKNOWN', detail);
+    return refusal('TOKEN_VERSION_UNKNOWN', detail);
   }
-  const bytes = new Uint8Array(Buffer.from(body, 'base64url'));
-  if (Buffer.from(bytes).toString('base64url') !== body) {
-    return fault('TOKEN_GARBLED', 'characters are missing, added or changed');
-  }
-  const decoded = tryDecode(bytes);
-  const envelope = decoded.ok ? envelopeSchema.safeParse(decoded.value) : null;
-  if (envelope?.success !== true) {
-    return fault('TOKEN_GARBLED', 'characters are missing, added or changed');
-  }
-  // msgpack can say one thing in several ways; only the one that `encodeToken` uses is a token.
-  if (!equal(encode(envelope.data), bytes)) {
-    return fault('TOKEN_GARBLED', 'it is not spelled as a member spells it');
-  }
-  return success(envelope.data);
+  const envelope = read(envelopeSchema, Buffer.from(body, 'base64url'));
+  // Both base64 and msgpack can spell one value in several ways.
+  if (envelope.ok && spell(envelope.value) === text) return envelope;
+  return refusal('TOKEN_GARBLED', 'characters are missing, added or changed');
 }
 
-function payloadOf(payload: Uint8Array): JoinToken | null {
-  const decoded = tryDecode(payload);
-  if (!decoded.ok) return null;
-  const parsed = payloadSchema.safeParse(decoded.value);
-  return parsed.success ? parsed.data : null;
-}
-
-async function verified(
-  signer: string,
-  payload: Uint8Array,
-  signature: Uint8Array,
-): Promise<boolean> {
-  try {
-    const { publicKey } = peerIdFromString(signer);
-    return publicKey !== undefined && (await publicKey.verify(signed(payload), signature));
-  } catch {
-    // Not a peer id, or not a signature: nobody has signed.
-    return false;
-  }
+function spell(envelope: Envelope): string {
+  return `${PREFIX}${TOKEN_VERSION}.${Buffer.from(encode(envelope)).toString('base64url')}`;
 }
 
 /** With a name of its own in front, so that no other signature of a member can be passed off as one. */
 function signed(payload: Uint8Array): Uint8Array {
   return Buffer.concat([Buffer.from(`${SIGNED}\0`), payload]);
-}
-
-function equal(one: Uint8Array, other: Uint8Array): boolean {
-  return Buffer.compare(one, other) === 0;
-}
-
-function fault(
-  code: ProblemCode,
-  detail: string,
-): { readonly ok: false; readonly error: TokenFault } {
-  return failure({ code, detail });
 }

@@ -1,14 +1,15 @@
 /** What only the mesh over libp2p can meet: strangers, garbage on sockets and streams, bad addresses. */
 import { createServer, connect as tcpConnect } from 'node:net';
-import { encode } from 'it-length-prefixed';
+import * as lengthPrefixed from 'it-length-prefixed';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { Member } from '../../../src/cluster/definition.ts';
 import { assertDefined } from '../../../src/lib/assert.ts';
+import { encode } from '../../../src/lib/codec.ts';
 import { parseAddress } from '../../../src/mesh/address.ts';
 import { Endpoint } from '../../../src/mesh/libp2p/endpoint.ts';
 import { Libp2pMesh, type Libp2pMeshOptions } from '../../../src/mesh/libp2p/libp2p-mesh.ts';
 import type { StreamKind } from '../../../src/mesh/libp2p/link.ts';
-import { encodeFrame, encodeValue } from '../../../src/mesh/wire/codec.ts';
+import { encodeFrame } from '../../../src/mesh/wire/codec.ts';
 import { encodeHello } from '../../../src/mesh/wire/hello.ts';
 import { monotonicClock } from '../../../src/system/clock.ts';
 import {
@@ -72,7 +73,7 @@ async function dial(endpoint: Endpoint, victim: Member) {
 }
 
 function framed(...frames: Uint8Array[]): Uint8Array {
-  return Buffer.concat(frames.map((frame) => encode.single(frame).subarray()));
+  return Buffer.concat(frames.map((frame) => lengthPrefixed.encode.single(frame).subarray()));
 }
 
 function greetingOf(member: Member): Uint8Array {
@@ -172,7 +173,11 @@ describe('what a stranger or a broken member can do', () => {
   test.each([
     ['FRAME_GARBLED', 'no greeting', () => framed(new Uint8Array(50).fill(0xc1))],
     ['FRAME_GARBLED', 'a length beyond all bounds', () => new Uint8Array(9).fill(0xff)],
-    ['WRONG_VERSION', 'a later version', () => framed(encodeValue({ holdfast: 99 }))],
+    [
+      'WRONG_VERSION',
+      'a later version',
+      () => framed(encode({ versions: { oldest: 99, newest: 99 } })),
+    ],
     ['WRONG_NODE', 'another name', () => framed(encodeHello({ ...hello, node: 'z' }))],
     [
       'WRONG_INTERCONNECT',
@@ -189,7 +194,7 @@ describe('what a stranger or a broken member can do', () => {
       'FRAME_GARBLED',
       'a message of the wrong shape',
       (member: Member) =>
-        framed(greetingOf(member), encodeValue([0, 1, 1, { from: member.node, to: 'b' }])),
+        framed(greetingOf(member), encode([0, 1, 1, { from: member.node, to: 'b' }])),
     ],
   ])('%s: %s from a member ends the connection', async (code, _, bytes) => {
     const [small, large] = inOrder();

@@ -10,8 +10,14 @@ import type { ControlMessage } from '../../../src/mesh/control.ts';
 import type { Mesh, MeshEvent } from '../../../src/mesh/mesh.ts';
 import { RefusalLog } from '../../../src/mesh/refusal-log.ts';
 import { Router, type Traffic, type Transmission } from '../../../src/mesh/routing/router.ts';
-import { type Carried, type FrameCodec, MSGPACK } from '../../../src/mesh/wire/codec.ts';
-import { encodeHello, judgeHello, type MeshRefusal } from '../../../src/mesh/wire/hello.ts';
+import {
+  type Carried,
+  encodeHeartbeat,
+  type MeshRefusal,
+  MSGPACK,
+  readHeartbeat,
+} from '../../../src/mesh/wire/codec.ts';
+import { encodeHello, judgeHello } from '../../../src/mesh/wire/hello.ts';
 import type { RaftMessage } from '../../../src/raft/types.ts';
 import {
   type DialResult,
@@ -22,6 +28,9 @@ import {
   type Wire,
 } from './memory-network.ts';
 
+const PRODUCTION = { ...MSGPACK, encodeHeartbeat, readHeartbeat };
+export type MeshCodec = typeof PRODUCTION;
+
 export type MemoryMeshOptions = {
   readonly network: MemoryNetwork;
   readonly clusterId: string;
@@ -30,7 +39,7 @@ export type MemoryMeshOptions = {
   readonly interconnects: readonly Interconnect[];
   readonly redialMs: Millis;
   readonly connectTimeoutMs: Millis;
-  readonly codec?: FrameCodec;
+  readonly codec?: MeshCodec;
 };
 
 type End = {
@@ -48,7 +57,7 @@ type End = {
 export class MemoryMesh implements Mesh, Station {
   readonly #options: MemoryMeshOptions;
   readonly #router: Router;
-  readonly #codec: FrameCodec;
+  readonly #codec: MeshCodec;
   readonly #refusals = new RefusalLog();
   readonly #handlers: ((event: MeshEvent) => void)[] = [];
   readonly #greetings = new Map<Interconnect, Uint8Array>();
@@ -58,7 +67,7 @@ export class MemoryMesh implements Mesh, Station {
 
   constructor(options: MemoryMeshOptions) {
     this.#options = options;
-    this.#codec = options.codec ?? MSGPACK;
+    this.#codec = options.codec ?? PRODUCTION;
     this.#router = new Router({
       self: options.self.node,
       incarnation: options.incarnation,

@@ -1,7 +1,8 @@
 import { describe, expect, test } from 'vitest';
+import { encode } from '../../../src/lib/codec.ts';
 import type { NodeId } from '../../../src/lib/ids.ts';
 import { MAX_RELAYED_BYTES, Router } from '../../../src/mesh/routing/router.ts';
-import { encodeFrame, encodeValue, markRelayed } from '../../../src/mesh/wire/codec.ts';
+import { encodeFrame, markRelayed } from '../../../src/mesh/wire/codec.ts';
 import { append, snapshot, vote } from '../support/messages.ts';
 
 const INTERCONNECTS = ['red', 'blue'];
@@ -133,7 +134,7 @@ describe('router', () => {
   test('a garbled body does not use up the sequence number of the sound copy', () => {
     const to = router('b');
     const body = { ...vote(AB, 1), lastTerm: 'three' };
-    expect(to.receive('a', encodeValue([0, 7, 0, body])).kind).toBe('refused');
+    expect(to.receive('a', encode([0, 7, 0, body])).kind).toBe('refused');
     expect(to.receive('a', frame(0)).kind).toBe('deliver');
   });
 

@@ -1,19 +1,19 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Command } from '../../../src/cluster/command.ts';
+import { encode } from '../../../src/lib/codec.ts';
 import type { ControlMessage } from '../../../src/mesh/control.ts';
 import {
   type Carried,
   encodeFrame,
   encodeHeartbeat,
-  encodeValue,
   readCarried,
   readEnvelope,
   readHeartbeat,
-  unpack,
 } from '../../../src/mesh/wire/codec.ts';
 import type { RaftMessage } from '../../../src/raft/types.ts';
 import {
+  append,
   everyCommand,
   everyControlMessage,
   everyRaftMessage,
@@ -119,20 +119,29 @@ describe('codec', () => {
     expect(carried).toMatchObject({ ok: true, value: { message: everyRaftMessage(PAIR)[4] } });
   });
 
-  test('big integers survive', () => {
-    const big = 2n ** 64n - 1n;
-    expect(unpack(encodeValue({ big }))).toEqual({ ok: true, value: { big } });
+  test('an unknown field of a message is dropped', () => {
+    const message = { ...vote(PAIR, 1), later: true };
+    const value = { kind: 'raft', message: vote(PAIR, 1) };
+    expect(roundTrip({ kind: 'raft', message })).toStrictEqual({ ok: true, value });
+  });
+
+  test('an entry that the log store could not read back is garbled, with a short complaint', () => {
+    const entry = { kind: 'no-op', index: 1, term: 1, ['x'.repeat(9_999)]: 1 } as const;
+    const message = { ...append(PAIR, new Uint8Array()), entries: [entry] };
+    const error = { code: 'FRAME_GARBLED', detail: expect.stringMatching(/^entries.{1,500}$/) };
+    expect(roundTrip({ kind: 'raft', message })).toEqual({ ok: false, error });
   });
 
   test.each([
     ['an empty frame', new Uint8Array(0)],
-    ['no array', encodeValue({ kind: 0 })],
-    ['an unknown kind', encodeValue([9, 1, 1, vote(PAIR, 1)])],
-    ['a negative sequence', encodeValue([0, 1, -1, vote(PAIR, 1)])],
-    ['a sequence that is no number', encodeValue([0, 1, 1n, vote(PAIR, 1)])],
-    ['no message', encodeValue([0, 1, 1, null])],
-    ['no sender', encodeValue([0, 1, 1, { to: 'b' }])],
-    ['bytes after the frame', Uint8Array.of(...encodeValue([0, 1, 1, vote(PAIR, 1)]), 0)],
+    ['no array', encode({ kind: 0 })],
+    ['an unknown kind', encode([9, 1, 1, vote(PAIR, 1)])],
+    ['a negative sequence', encode([0, 1, -1, vote(PAIR, 1)])],
+    ['a sequence that is no number', encode([0, 1, '1', vote(PAIR, 1)])],
+    ['a sequence beyond the safe integers', encode([0, 1, 2n ** 60n, vote(PAIR, 1)])],
+    ['no message', encode([0, 1, 1, null])],
+    ['no sender', encode([0, 1, 1, { to: 'b' }])],
+    ['bytes after the frame', Uint8Array.of(...encode([0, 1, 1, vote(PAIR, 1)]), 0)],
   ])('%s is garbled', (_, frame) => {
     expect(readEnvelope(frame)).toMatchObject({ ok: false, error: { code: 'FRAME_GARBLED' } });
   });
@@ -144,7 +153,7 @@ describe('codec', () => {
     ['an unknown kind', { ...PAIR, term: 1, kind: 'hello' }],
     ['an append without entries', { ...PAIR, term: 1, kind: 'append' }],
   ])('a raft message with %s is garbled', (_, body) => {
-    const envelope = readEnvelope(encodeValue([0, 1, 1, body]));
+    const envelope = readEnvelope(encode([0, 1, 1, body]));
     const carried = envelope.ok ? readCarried(envelope.value) : envelope;
     expect(carried).toMatchObject({ ok: false, error: { code: 'FRAME_GARBLED' } });
   });
