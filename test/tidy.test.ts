@@ -22,7 +22,8 @@ const LAYERS: Readonly<Record<string, number>> = {
   system: 3,
   mesh: 3.5,
   storage: 3.5,
-  config: 3.5,
+  // Below the resources, which read their parameters with its schemas.
+  config: 3.2,
   observability: 3.5,
   fencing: 3.5,
   resources: 3.5,
@@ -52,7 +53,6 @@ const PURE: readonly string[] = [
   'src/lease/',
   'src/failover/',
   'src/fencing/protocol/',
-  'src/resources/ordering.ts',
 ];
 
 const IMPURITIES: readonly (readonly [RegExp, string])[] = [

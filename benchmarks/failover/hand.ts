@@ -96,7 +96,7 @@ async function mount(): Promise<void> {
 }
 
 async function address(): Promise<void> {
-  await addMacvlan({ name: LINK, parent: 'eth3', mac: work.mac, mode: 'bridge' });
+  await addMacvlan({ name: LINK, parent: 'eth3', mac: work.mac });
   await setLinkUp(await link(LINK), true);
   announce(await addAddress(LINK, `${work.address}/24`), work.address);
 }

@@ -1,9 +1,9 @@
 /**
- * Which file systems and mount options a failover can live with. What an application was told is
- * durable must be there afterwards (P3), so a mount has a journal, replays it, and keeps barriers;
- * anything else is refused here and not at three in the morning.
+ * The file systems and mount options that are safe in a failover. A synced write must survive a power loss. So a mount
+ * must have a journal, replay it, and keep write barriers.
  */
 import { z } from 'zod';
+import type { ProblemCode } from '../lib/problems.ts';
 
 const JOURNALED: readonly string[] = ['ext4', 'xfs', 'ext3', 'btrfs'];
 /** No kernel of today mounts it any more. */
@@ -20,7 +20,7 @@ export const filesystemType = z.string().superRefine((type, context) => {
 });
 
 /** ext3/ext4: `nobarrier`, `barrier=0`, `barrier=none`; XFS once had `nobarrier` (xfs(5)). */
-const GIVES_UP_BARRIERS = /^(nobarrier|barrier=(0|none|no|off))$/i;
+export const GIVES_UP_BARRIERS = /^(nobarrier|barrier=(0|none|no|off))$/i;
 /** ext4: `noload`; XFS: `norecovery`; Btrfs: `nologreplay`, `rescue=…`: without replaying the journal. */
 const SKIPS_THE_JOURNAL =
   /^(noload|norecovery|nologreplay|usebackuproot|rescue=.*|recovery|degraded)$/i;
@@ -37,16 +37,17 @@ const optionList = z
 /** A list of single options. @throws as a fault: BARRIER_REFUSED, NO_JOURNAL, CONFIG_INVALID */
 export const mountOptions = optionList.superRefine((options, context) => {
   options.forEach((option, index) => {
-    const fault = faultOf(option);
+    const fault = mountOptionFault(option);
     if (fault === null) return;
     const params = fault.problem === null ? {} : { problem: fault.problem };
     context.addIssue({ code: 'custom', path: [index], message: fault.message, params });
   });
 });
 
-function faultOf(
+/** Why a failover cannot use this option; null if it can. */
+export function mountOptionFault(
   option: string,
-): { readonly problem: string | null; readonly message: string } | null {
+): { readonly problem: ProblemCode | null; readonly message: string } | null {
   const quoted = JSON.stringify(option);
   if (GIVES_UP_BARRIERS.test(option)) {
     return { problem: 'BARRIER_REFUSED', message: `${quoted} gives up write barriers` };
@@ -54,6 +55,7 @@ function faultOf(
   if (SKIPS_THE_JOURNAL.test(option)) {
     return { problem: 'NO_JOURNAL', message: `${quoted} mounts without replaying the journal` };
   }
+  if (/^ro$/i.test(option)) return { problem: 'NO_JOURNAL', message: `${quoted} mounts read-only` };
   const wellFormed = /^[^\s,]+$/.test(option);
   return wellFormed ? null : { problem: null, message: `${quoted} is not one mount option` };
 }

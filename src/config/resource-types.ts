@@ -1,17 +1,16 @@
 /**
- * The parameters of each resource type: their kinds, which of them may differ from node to node,
- * which refer to another resource, and how long its actions may take when the file does not say.
+ * The parameters and default timeouts of each resource type. `config/resources.md` explains them to operators.
  *
- * What is parsed here is what is committed and what agents read: plain values under kebab-case
- * names. Maps become lists, since a definition holds only scalars and lists of words:
- * `environment: {A: b}` is committed as `['A=b']`, `readiness: {tcp: 'h:p'}` as `['tcp', 'h:p']`.
+ * The output of a schema is committed, and the agent reads it with the same schema. A definition holds only scalars
+ * and lists of words: `environment: {A: b}` becomes `['A=b']`, and `readiness: {tcp: 'h:p'}` becomes `['tcp', 'h:p']`.
  *
- * It refuses what no agent could make safe (no journal, no barriers). Whether a device exists is
- * not asked here: a file is checked on any machine; the agents ask on the node that matters.
+ * The schemas do not ask whether a device exists, so a file can be checked on any machine.
  */
+import { constants } from 'node:os';
 import { z } from 'zod';
 import type { Parameter } from '../cluster/definition.ts';
 import type { Millis } from '../lib/ids.ts';
+import { assignments, variablesIn } from '../system/process/variables.ts';
 import { filesystemType, mountOptions } from './mount-options.ts';
 import { powerFence } from './power-devices.ts';
 import {
@@ -52,7 +51,7 @@ const identity = parsed((value) => {
   return /^[\x21-\x7e]{1,255}$/.test(found) && !found.startsWith('/') ? found : null;
 }, 'the identity of VPD page 83h (such as naa.6001405…), never a device name');
 
-/** SPC-4 numbers. 7 and 8 are valid SCSI and have no single holder: every registrant is one (DESIGN §8). */
+/** SPC-4 numbers. Types 7 and 8 are left out: they make every registrant a holder. */
 const RESERVATION_TYPES: Readonly<Record<string, number>> = {
   '1': 1,
   'write-exclusive': 1,
@@ -112,7 +111,7 @@ const disk = z
     }
   });
 
-const filesystem = z.strictObject({
+export const filesystemSchema = z.strictObject({
   disk: name,
   directory: absolutePath.refine((path) => path !== '/', 'expected a directory of its own, not /'),
   type: filesystemType,
@@ -130,7 +129,7 @@ function oneOfDevices(
   context.addIssue({ code: 'custom', message });
 }
 
-const floatingIp = z
+export const floatingIpSchema = z
   .strictObject({
     address: cidr,
     device: deviceName.optional(),
@@ -140,7 +139,7 @@ const floatingIp = z
   })
   .superRefine(oneOfDevices);
 
-const virtualMac = z.strictObject({ parent: deviceName, mac: macAddress.optional() });
+export const virtualMacSchema = z.strictObject({ parent: deviceName, mac: macAddress.optional() });
 
 const environment = z
   .record(
@@ -150,7 +149,7 @@ const environment = z
       .refine((key) => !key.startsWith('HOLDFAST_'), 'names with HOLDFAST_ are set by the cluster'),
     z.union([z.string(), z.number(), z.boolean()]),
   )
-  .transform((map) => Object.entries(map).map(([key, value]) => `${key}=${value}`));
+  .transform(assignments);
 
 const probe = z.union(
   [
@@ -169,9 +168,10 @@ const probe = z.union(
 
 const signalName = z
   .string()
-  .regex(/^SIG[A-Z0-9]+$/, 'expected a signal such as SIGTERM or SIGINT');
+  .regex(/^SIG[A-Z0-9]+$/, { error: 'expected a signal such as SIGTERM or SIGINT', abort: true })
+  .refine((signal) => signal in constants.signals, 'expected a signal that Linux knows');
 
-const application = z
+export const applicationSchema = z
   .strictObject({
     command: words.optional(),
     prestart: z.boolean().optional(),
@@ -205,7 +205,7 @@ const application = z
     }
   });
 
-const route = z
+export const routeSchema = z
   .strictObject({
     destination: network,
     device: deviceName.optional(),
@@ -217,21 +217,21 @@ const route = z
   })
   .superRefine(oneOfDevices);
 
-const systemd = z.strictObject({
+export const systemdSchema = z.strictObject({
   unit: z.string().regex(/^[\w:@.\\][\w:@.\\-]{0,254}$/, 'expected the name of a unit'),
   readiness: probe.optional(),
   monitor: probe.optional(),
 });
 
-/** Parameters of an agent that only the agent knows: it is asked on the node. */
+/** Only the agent knows these parameters. It checks them on the node. */
 const agentParameters = z
   .record(
     z.string().regex(/^[A-Za-z_][\w-]*$/, 'expected the name of a parameter'),
     z.union([z.string(), z.number(), z.boolean()]),
   )
-  .transform((map) => Object.entries(map).map(([key, value]) => `${key}=${value}`));
+  .transform(assignments);
 
-const ocf = z.strictObject({
+export const ocfSchema = z.strictObject({
   agent: z
     .string()
     .regex(
@@ -242,12 +242,12 @@ const ocf = z.strictObject({
   'check-level': z.int().min(0).max(100).optional(),
 });
 
-const module = z.strictObject({
+export const moduleSchema = z.strictObject({
   module: z.string().regex(/^[\w-][\w.-]*$/, 'expected the name of a module, without its ending'),
   parameters: agentParameters.optional(),
 });
 
-const nfsExport = z.strictObject({
+export const nfsExportSchema = z.strictObject({
   directory: absolutePath,
   clients: words,
   options: words.refine(
@@ -262,11 +262,20 @@ const meetingPoint = parsed((value) => {
   return value.startsWith('/') || parseEndpoint(value) !== null ? value : null;
 }, 'host:port, or the absolute path of a socket');
 
-const emulatedAddress = z.strictObject({
+export const emulatedAddressSchema = z.strictObject({
   segment: meetingPoint,
   address: z.string().min(1),
   target: meetingPoint,
 });
+
+/** Turns a committed parameter back into its form in a file, so that one schema checks both. */
+export function asWritten(key: string, value: Parameter): unknown {
+  if (typeof value !== 'object') return value;
+  if (key === 'environment' || key === 'parameters') return variablesIn(value);
+  if (key !== 'readiness' && key !== 'monitor') return value;
+  const [kind = '', ...rest] = value;
+  return { [kind]: kind === 'command' ? rest : rest[0] };
+}
 
 const times = (start: Millis, stop: Millis, interval: Millis, monitor: Millis): ActionTimes => ({
   startTimeoutMs: start,
@@ -283,25 +292,25 @@ export const RESOURCE_TYPES: Readonly<Record<string, ResourceType>> = {
     times: times(15_000, 5_000, 2_000, 4_000),
   },
   filesystem: {
-    schema: filesystem,
+    schema: filesystemSchema,
     perNode: [],
     refersTo: { disk: 'disk' },
     times: times(60_000, 15_000, 2_000, 5_000),
   },
   'virtual-mac': {
-    schema: virtualMac,
+    schema: virtualMacSchema,
     perNode: ['parent'],
     refersTo: {},
     times: times(5_000, 5_000, 1_000, 3_000),
   },
   'floating-ip': {
-    schema: floatingIp,
+    schema: floatingIpSchema,
     perNode: ['device', 'gateway'],
     refersTo: { on: 'virtual-mac' },
     times: times(5_000, 5_000, 1_000, 3_000),
   },
   application: {
-    schema: application,
+    schema: applicationSchema,
     perNode: [
       'command',
       'start',
@@ -318,31 +327,31 @@ export const RESOURCE_TYPES: Readonly<Record<string, ResourceType>> = {
     times: times(30_000, 15_000, 1_000, 5_000),
   },
   route: {
-    schema: route,
+    schema: routeSchema,
     perNode: ['device', 'gateway'],
     refersTo: { on: 'virtual-mac' },
     times: times(5_000, 5_000, 2_000, 3_000),
   },
   systemd: {
-    schema: systemd,
+    schema: systemdSchema,
     perNode: ['readiness', 'monitor'],
     refersTo: {},
     times: times(60_000, 30_000, 2_000, 10_000),
   },
   ocf: {
-    schema: ocf,
+    schema: ocfSchema,
     perNode: ['parameters'],
     refersTo: {},
     times: times(60_000, 60_000, 10_000, 20_000),
   },
   'nfs-export': {
-    schema: nfsExport,
+    schema: nfsExportSchema,
     perNode: [],
     refersTo: {},
     times: times(20_000, 20_000, 5_000, 10_000),
   },
   module: {
-    schema: module,
+    schema: moduleSchema,
     perNode: ['parameters'],
     refersTo: {},
     times: times(30_000, 15_000, 2_000, 5_000),
@@ -354,7 +363,7 @@ export const RESOURCE_TYPES: Readonly<Record<string, ResourceType>> = {
     times: times(120_000, 5_000, 60_000, 5_000),
   },
   'emulated-address': {
-    schema: emulatedAddress,
+    schema: emulatedAddressSchema,
     perNode: ['target'],
     refersTo: {},
     times: times(5_000, 5_000, 1_000, 3_000),

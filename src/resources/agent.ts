@@ -21,9 +21,9 @@ export type ActionContext = {
   readonly stoppedInOrder?: boolean | null;
   /** The other resources of the group: a file system finds its disk here. */
   readonly resources: readonly ResourceDefinition[];
-  /** Disk agent: every earlier epoch's takeover of this disk was verified and committed (§8 step 5). */
+  /** For the disk agent: the takeover of this disk was verified and committed in every earlier epoch. */
   readonly predecessorFenced: boolean;
-  /** Epoch of that takeover; undefined where nobody knows it any more. */
+  /** The epoch of the last such takeover; undefined if the history no longer has it. */
   readonly predecessor?: Epoch | undefined;
   /** Highest epoch the cluster has ever committed: a newer key on the disk is STATE_ROLLED_BACK. */
   readonly lastEpoch: Epoch;
@@ -48,29 +48,26 @@ export const OK: Outcome = { status: 0, code: null, detail: '' };
 export const NOT_RUNNING: Outcome = { status: 7, code: null, detail: 'not running' };
 
 export type ResourceAgent = {
-  /** Everything that can be known without starting; nothing is changed. */
+  /** Checks the definition on this node. Changes nothing. */
   validateAll(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
   /**
-   * Could this node take the resource now, and does it hold nothing of it (DESIGN §8)? Run at all
-   * times on nodes that do not own the group; `code` says why not.
+   * Could this node take the resource now, and does it hold no part of it? Nodes that do not own the group ask
+   * regularly. `code` says why not.
    */
   fitness(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
-  /**
-   * It may have to start here in a moment: its owner is silent, or gives it away. What may be looked at ahead
-   * is looked at now, and nobody waits for it. Optional; may come often and for nothing.
-   */
+  /** A hint that a takeover is near, so the agent may begin slow checks. It may come often and in vain. */
   expect?(definition: ResourceDefinition): void;
-  /** Nothing visible outside: device made but down, journal read ahead. Needs no lease. */
+  /** Does the work that is invisible outside, such as making a device that stays down. Needs no lease. */
   prepare(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
   start(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
   stop(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
   /** As fast and as hard as possible; used when the lease is lost or a stop failed. */
   kill(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
-  /** Soft expiry: invisible outside and standing still, yet undone at once by `resume`. */
+  /** Soft expiry: the resource falls silent or freezes. `resume` undoes that at once. */
   suspend(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
   resume(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
   monitor(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
-  /** Tells of a change at once (a process exit, a lost key) until the context's signal aborts. */
+  /** Reports a change at once (a process exit, a lost key), until the context's signal aborts. */
   watch(
     definition: ResourceDefinition,
     context: ActionContext,
@@ -80,7 +77,7 @@ export type ResourceAgent = {
   teardown(definition: ResourceDefinition, context: ActionContext): readonly Teardown[];
 };
 
-/** When an action of a type may begin: `address` and `application` wait for the old lease (§7). */
+/** Decides when a resource may start: `address` and `application` wait until the old lease has run out. */
 export type ResourceClass = 'disk' | 'mount' | 'address' | 'application';
 
 export const RESOURCE_CLASSES: Readonly<Record<string, ResourceClass>> = {

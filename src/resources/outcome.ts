@@ -1,5 +1,5 @@
 /**
- * From what the host said to what an agent answers: an OCF exit status with a code.
+ * Turns errors of the host into the answer of an agent: an OCF exit status with a problem code.
  *
  * Reference: OCF Resource Agent API 1.1, "exit status codes".
  */
@@ -31,6 +31,9 @@ const STATUS: Partial<Readonly<Record<ProblemCode, OcfStatus>>> = {
   FILESYSTEM_GONE: 6,
   SEVERAL_DEVICES: 6,
 };
+
+/** A monitor's answer for a suspended application, which cannot answer a probe. */
+export const FROZEN: Outcome = { ...OK, detail: 'frozen until the lease is renewed' };
 
 export function failed(code: ProblemCode, detail: string): Outcome {
   return { status: STATUS[code] ?? 1, code, detail };

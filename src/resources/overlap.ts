@@ -1,14 +1,13 @@
 /**
- * Whether an application may start while its predecessor on another node may still run.
+ * Decides whether an application may start while its predecessor may still run on another node. Pure.
  *
- * The intuition: the rest of an old lease is waited for because a cut-off owner may be seen until then.
- * An application that acts only on the disks of its group and through its addresses (`overlap: true` is
- * the operator's word for that) can do no harm meanwhile: the disk refuses the old one, and the new one
- * is heard by nobody, since its address stands on a virtual MAC that is still down. So its start-up
- * time passes together with the lease, and not after it.
+ * With `overlap: true` the operator promises that it acts only through the disks and addresses of its group. Then an
+ * early start does no harm: the disk refuses the old instance, and the virtual MAC of the new one is still down.
  *
- * Where that cannot be had (no file system, an address without a virtual MAC, IPv6, which is not bound to
- * on a device that is down) it waits like every other.
+ * It still waits for the old lease if it needs:
+ * - no file system, or another application;
+ * - an address without a virtual MAC;
+ * - an IPv6 address, which a program cannot bind while the device is down.
  */
 import type { ResourceDefinition } from '../cluster/definition.ts';
 import { RESOURCE_CLASSES } from './agent.ts';

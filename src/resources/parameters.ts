@@ -1,9 +1,41 @@
 /**
- * The parameters of a resource as an agent wants them. Files are checked when they are read, but a
- * definition may also come from a snapshot of an older version, so agents look again.
+ * Reads the parameters of a resource with the schema that checked its file (`config/resource-types.ts`).
+ * Agents check again, because another release may have committed the definition.
  */
+import type { z } from 'zod';
 import type { ResourceDefinition } from '../cluster/definition.ts';
-import { HoldfastError } from '../lib/error.ts';
+import { asWritten } from '../config/resource-types.ts';
+import { HoldfastError, isProblemCode } from '../lib/error.ts';
+
+export type ParameterSchema = z.ZodObject;
+
+/** Ignores parameters that this release does not know. */
+export function checkParameters<S extends ParameterSchema>(
+  { parameters }: ResourceDefinition,
+  schema: S,
+) {
+  const known = Object.entries(parameters).filter(([key]) => key in schema.shape);
+  const written = known.map(([key, value]) => [key, asWritten(key, value)]);
+  return schema.safeParse(Object.fromEntries(written));
+}
+
+/**
+ * An error names the parameter, never a secret in it.
+ *
+ * @throws HoldfastError RESOURCE_MISCONFIGURED, or the code that the schema gives
+ */
+export function parametersOf<S extends ParameterSchema>(
+  definition: ResourceDefinition,
+  schema: S,
+): z.output<S> {
+  const read = checkParameters(definition, schema);
+  if (read.success) return read.data;
+  const [issue] = read.error.issues;
+  const reason = issue?.message ?? '';
+  const code = String(issue?.code === 'custom' && issue.params?.['problem']);
+  if (isProblemCode(code)) throw new HoldfastError(code, { resource: definition.name, reason });
+  throw misconfigured(definition, String(issue?.path[0] ?? 'parameters'), reason);
+}
 
 /** @throws HoldfastError RESOURCE_MISCONFIGURED when it is missing or no text. */
 export function requiredText(definition: ResourceDefinition, name: string): string {
@@ -35,7 +67,7 @@ export function words(definition: ResourceDefinition, name: string): readonly st
 }
 
 export function misconfigured(
-  { name, type }: ResourceDefinition,
+  { name, type }: Pick<ResourceDefinition, 'name' | 'type'>,
   parameter: string,
   reason: string,
 ): HoldfastError {

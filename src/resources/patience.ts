@@ -1,13 +1,8 @@
 /**
- * When a resource that is asked again and again counts as broken.
+ * Decides when the answers of a monitor mean that a resource is broken. Pure.
  *
- * The fear: a loaded host answers late, the monitor runs into its deadline, and a healthy database is
- * moved to a node that has to recover it. So an answer and its absence are two things. Whoever says "I
- * am not running" is believed at once. Silence is asked again at once, and counts when it was met
- * several times in a row; while this host is short of processors it counts only much later. A program that
- * cannot be started to ask (the host is short of processes, a package is just replaced) is silence too.
- *
- * Pure: time, load and answers come in.
+ * A loaded host answers late, and that must not move a healthy database. So "not running" counts at once, but silence
+ * counts only when it repeats. A probe that cannot be started is silence too.
  */
 import type { Outcome } from './agent.ts';
 
@@ -19,10 +14,10 @@ export const CALM: Patience = { silences: 0 };
 
 /** So many deadlines in a row may pass without an answer; the last one counts. */
 export const SILENCES = 3;
-/** The same on a host that is short of processors: bounded, because a hung program burns them too. */
+/** The limit on a loaded host. It is finite because a hung program may itself cause the load. */
 export const SILENCES_UNDER_LOAD = 10;
 
-/** Nobody said anything: too late, or the question could not even be put. */
+/** The monitor timed out, or could not run. */
 const SILENT: ReadonlySet<string> = new Set([
   'MONITOR_TIMED_OUT',
   'COMMAND_TIMED_OUT',
@@ -34,9 +29,9 @@ const SILENT: ReadonlySet<string> = new Set([
 ]);
 
 /** OCF 1.1: running, yet not as it should be (190), also as the promoted one (191). */
-const DEGRADED: ReadonlySet<number> = new Set([190, 191]);
+export const DEGRADED: ReadonlySet<number> = new Set([190, 191]);
 
-/** What the newest answer means. `loaded`: this host did not give everybody the time that he needs. */
+/** Judges the newest answer. `loaded`: this host is short of processor time. */
 export function judge(
   { silences }: Patience,
   outcome: Outcome,

@@ -1,7 +1,4 @@
-/**
- * All agents of this node, by the type that definitions name. The disk agent comes from outside, since
- * it stands on fencing and on the devices that the configuration chose.
- */
+/** All agents of this node, by resource type. The caller makes the disk agent, because it needs fencing. */
 import type { ResourceDefinition } from '../cluster/definition.ts';
 import type { Clock } from '../lib/clock.ts';
 import type { PacketFilter } from '../system/network/packet-filter.ts';

@@ -95,7 +95,6 @@ try {
         name: 'hf0123456789',
         parent: PUBLIC,
         mac: '02:00:00:00:00:09',
-        mode: 'bridge',
       });
       // A guardian that was killed early leaves a permit for an address that was never added.
       const early = new PacketFilter({ clusterId: 'early', clock });

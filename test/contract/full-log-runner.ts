@@ -26,7 +26,7 @@ try {
     disk.fill();
     const { status, detail } = await agent.start(definition, context);
     equal(status, 0, detail);
-    match(detail, /what it prints is lost/);
+    match(detail, /its output is lost/);
     await until('it goes on after its first line', () => existsSync(printed));
     equal((await agent.monitor(definition, context)).status, 0);
   });

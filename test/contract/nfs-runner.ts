@@ -10,7 +10,7 @@ import { NfsExportAgent } from '../../src/resources/agents/nfs-export.ts';
 import { monotonicClock as clock } from '../../src/system/clock.ts';
 import { PacketFilter } from '../../src/system/network/packet-filter.ts';
 import { undo } from '../../src/system/undo.ts';
-import { contextOf, resource } from '../resources/support/definitions.ts';
+import { contextOf, deviceOf, filesystemOn, resource } from '../resources/support/definitions.ts';
 import { DiskStage } from '../resources/support/disk-stage.ts';
 import { must, works } from '../resources/support/shell.ts';
 import { reporting } from './report-line.ts';
@@ -34,8 +34,8 @@ function startServer(): void {
 }
 
 startServer();
-const filesystem = new FilesystemAgent({ clock, deviceOf: async () => '' });
-const mount = resource('filesystem', {
+const filesystem = new FilesystemAgent({ clock, deviceOf });
+const mount = filesystemOn({
   device: disks.disk('exported', 'ext4'),
   directory: served,
   type: 'ext4',

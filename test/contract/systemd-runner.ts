@@ -134,7 +134,7 @@ try {
     const dropIns = () => must(...systemctl, 'show', '--property=DropInPaths', 'daemon.service');
     equal((await agent.start(lab.definition, context)).status, 0);
     match(dropIns(), /holdfast/);
-    for (const item of agent.teardown(lab.definition)) await lab.undo(item);
+    for (const item of agent.teardown(lab.definition, context)) await lab.undo(item);
     equal(dropIns().trim(), 'DropInPaths=');
     equal(existsSync(join(runtimeDirectory, 'daemon.service.d')), false);
   });

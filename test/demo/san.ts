@@ -4,10 +4,10 @@
  * which an address belongs to whoever announced it last. Prints one line when both listen.
  */
 import { join } from 'node:path';
-import { Segment } from '../../src/resources/emulated/segment.ts';
 import { monotonicClock } from '../../src/system/clock.ts';
 import { DEFAULT_TARGET } from '../fencing/emulated/commands.ts';
 import { DiskServer } from '../fencing/emulated/server.ts';
+import { Segment } from './segment.ts';
 
 const BLOCKS = 65_536;
 const [directory = '', floating = '', identity = ''] = process.argv.slice(2);

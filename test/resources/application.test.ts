@@ -1,4 +1,4 @@
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -123,7 +123,7 @@ describe.each([
 
   it.skipIf(skip)('that never answers is reported within its start timeout', async () => {
     const definition = {
-      ...make({ command: ['sleep', '600'], readiness: `tcp:${host}:${NOBODY}` }),
+      ...make({ command: ['sleep', '600'], readiness: ['tcp', `${host}:${NOBODY}`] }),
       startTimeoutMs: 500,
     };
     expect(await agent.start(definition, context)).toMatchObject({
@@ -164,70 +164,6 @@ describe.each([
     const outcome = await agent.stop(definition, context);
     expect(outcome).toMatchObject({ status: 0, byForce: true });
     for (const pid of pids) expect(isAlive(pid)).toBe(false);
-  });
-
-  describe.skipIf(skip)('that may have to be started in a hurry', () => {
-    /** A shell waits when a look at the fitness has told that one may be needed. */
-    async function prepared(definition: ReturnType<typeof make>): Promise<number> {
-      let pid: number | null = null;
-      await until('a process is reserved', async () => {
-        await agent.fitness(definition, context);
-        await agent.prepare(definition, context);
-        pid = reservedFor(definition);
-        return pid !== null;
-      });
-      return pid ?? 0;
-    }
-    const reservedFor = (definition: ReturnType<typeof make>) => {
-      const undone = agent.teardown(definition, context);
-      const mark = undone.find((item) => item.kind === 'kill-process-group');
-      return mark === undefined ? null : mark.pid;
-    };
-
-    it('is a process that was there before, in its place, and nothing runs until then', async () => {
-      const definition = make({
-        command: ['sh', '-c', 'echo "$$ $HOLDFAST_EPOCH"; exec sleep 600'],
-      });
-      const pid = await prepared(definition);
-      expect(existsSync(logPath())).toBe(false);
-      expect(await agent.start(definition, context)).toMatchObject({ status: 0 });
-      await until('it has said who it is', () => log() === `${pid} ${context.epoch}\n`);
-      expect(await agent.monitor(definition, context)).toMatchObject({ status: 0 });
-    });
-
-    it('is that process after a recovery step as well, which has one of its own', async () => {
-      const recover = ['sh', '-c', 'echo "recovers $$"'];
-      const definition = make({ command: ['sh', '-c', 'echo "$$"; exec sleep 600'], recover });
-      const pid = await prepared(definition);
-      expect(await agent.start(definition, context)).toMatchObject({ status: 0 });
-      await until('it has said who it is', () => log().endsWith(`\n${pid}\n`));
-      expect(log()).not.toContain(`recovers ${pid}\n`);
-    });
-
-    it.each(['stop', 'kill'] as const)(
-      'leaves nothing behind when a %s comes first',
-      async (verb) => {
-        const definition = make({ command: ['sleep', '600'], stop: ['sh', '-c', 'echo asked'] });
-        const pid = await prepared(definition);
-        expect(await agent[verb](definition, context)).toMatchObject({ status: 0 });
-        await until('it has gone', () => !isAlive(pid));
-        expect(existsSync(logPath())).toBe(false);
-      },
-    );
-
-    it('starts all the same when what was reserved has gone, and says what is missing', async () => {
-      const definition = make({ command: ['sleep', '600'] });
-      const pid = await prepared(definition);
-      process.kill(pid, 'SIGKILL');
-      await until('it has gone', () => !isAlive(pid));
-      expect(await agent.start(definition, context)).toMatchObject({ status: 0 });
-      await agent.stop(definition, context);
-      const missing = make({ command: ['/not/there'] });
-      const unused = await prepared(missing);
-      expect(await agent.start(missing, context)).toMatchObject({ code: 'COMMAND_NOT_FOUND' });
-      await agent.kill(missing, context);
-      await until('what was reserved for it has gone', () => !isAlive(unused));
-    });
   });
 
   describe.skipIf(skip)('with prestart', () => {

@@ -107,13 +107,13 @@ describe('a program', () => {
     const speaks = app({ command, readiness });
     const { code, detail } = await agent.start(speaks, context);
     expect(code).toBe('APPLICATION_EXITED');
-    expect(detail).toBe(`the process ended with status 3, its last words: no such table (${log})`);
+    expect(detail).toBe(`the process ended with status 3, its last output: no such table (${log})`);
     const silent = await agent.start(app({ command: ['false'], readiness }), context);
     expect(silent.detail).toBe('the process ended with status 1');
     const recovers = app({ recover: ['sh', '-c', 'echo torn page >&2; exit 1'] });
     expect(await agent.start(recovers, context)).toMatchObject({
       code: 'RECOVERY_FAILED',
-      detail: `sh ended with status 1, its last words: torn page (${log})`,
+      detail: `sh ended with status 1, its last output: torn page (${log})`,
     });
   });
 
@@ -121,7 +121,7 @@ describe('a program', () => {
     const mute = new ApplicationAgent({ clock, logDirectory: '/dev/null/log' });
     const outcome = await mute.start(app({}), context);
     expect(outcome).toMatchObject({ status: 0 });
-    expect(outcome.detail).toMatch(/what it prints is lost: .*ENOTDIR/);
+    expect(outcome.detail).toMatch(/its output is lost: .*ENOTDIR/);
     await mute.kill(app({}), context);
   });
 

@@ -5,12 +5,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { EmulatedAddressAgent } from '../../src/resources/agents/emulated-address.ts';
-import { Segment } from '../../src/resources/emulated/segment.ts';
 import { monotonicClock as clock } from '../../src/system/clock.ts';
 import { PacketFilter } from '../../src/system/network/packet-filter.ts';
 import { askSegment } from '../../src/system/network/segment-client.ts';
 import { undo } from '../../src/system/undo.ts';
 import { type AgentLab, RESOURCE_AGENT_CONTRACT, reset } from '../contract/resource-agent.ts';
+import { Segment } from '../demo/segment.ts';
 import { until } from '../system/support/until.ts';
 import { contextOf, resource } from './support/definitions.ts';
 

@@ -10,24 +10,22 @@ import { afterAll, describe, expect, it } from 'vitest';
 import { isName } from '../../src/cluster/name.ts';
 import { ApplicationAgent } from '../../src/resources/agents/application.ts';
 import { instanceOf } from '../../src/resources/agents/ocf.ts';
-import { homeOf, keyOf } from '../../src/resources/agents/process-home.ts';
+import { homeOf } from '../../src/resources/agents/process-home.ts';
 import { derivedMac, virtualMacDevice } from '../../src/resources/agents/virtual-mac.ts';
+import { keyOf } from '../../src/resources/base-agent.ts';
 import { monotonicClock as clock } from '../../src/system/clock.ts';
 import { contextOf, resource } from './support/definitions.ts';
 
 type Name = (group: string, resource: string, cluster: string, node: string) => string;
 
 const home = (...[group, name, clusterId, node]: Parameters<Name>) =>
-  homeOf({ name }, { clusterId, node, group });
+  homeOf({ name, clusterId, node, group });
 
 /** By how many of the names, in the order of `Name`, each is told apart; the rest is the same where it is used. */
 const MADE: Readonly<Record<string, readonly [Name, 2 | 3 | 4]>> = {
   'control group': [(...names) => home(...names).cgroup, 4],
   log: [(...names) => home(...names).log, 2],
-  'key of what an agent remembers': [
-    (group, name) => keyOf(resource('any', {}, { name }), contextOf({ group })),
-    2,
-  ],
+  'key of what an agent remembers': [(group, name) => keyOf({ group, name }), 2],
   'instance of an OCF agent': [(group, name) => instanceOf(name, group), 2],
   'device of a virtual MAC': [
     (group, name, clusterId) => virtualMacDevice(name, { clusterId, group }),

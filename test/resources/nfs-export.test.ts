@@ -128,6 +128,8 @@ describe('an NFS export', () => {
 
   it('without fsid= is refused: a file handle must mean the same on every node', async () => {
     const loose = { ...definition, parameters: { ...definition.parameters, options: ['rw'] } };
-    expect(await agent.validateAll(loose)).toMatchObject({ code: 'RESOURCE_MISCONFIGURED' });
+    expect(await agent.validateAll(loose, context)).toMatchObject({
+      code: 'RESOURCE_MISCONFIGURED',
+    });
   });
 });

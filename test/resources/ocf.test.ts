@@ -14,10 +14,9 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { Parameter } from '../../src/cluster/definition.ts';
 import type { OcfStatus } from '../../src/resources/agent.ts';
-import { parseOcfDuration } from '../../src/resources/agents/ocf/duration.ts';
 import { faultsOf, parseMetaData } from '../../src/resources/agents/ocf/meta-data.ts';
 import { OcfProgram } from '../../src/resources/agents/ocf/program.ts';
-import { failureClass, outcomeOfStatus } from '../../src/resources/agents/ocf/status.ts';
+import { outcomeOfStatus } from '../../src/resources/agents/ocf/status.ts';
 import { instanceOf, OcfAgent } from '../../src/resources/agents/ocf.ts';
 import { monotonicClock as clock } from '../../src/system/clock.ts';
 import { PacketFilter } from '../../src/system/network/packet-filter.ts';
@@ -266,8 +265,11 @@ describe('parameters are held against what the agent says of itself', () => {
   });
 
   it('durations are read as the standard and Pacemaker write them', () => {
-    const read = ['20', '20s', '500ms', '2min', '1h', '1x', '', undefined].map(parseOcfDuration);
-    expect(read).toEqual([20_000, 20_000, 500, 120_000, 3_600_000, null, null, null]);
+    const parameters = [{ name: 'wait', required: false, type: 'second' }];
+    const fits = (wait: string) =>
+      faultsOf({ name: 'x', parameters, actions: [] }, { wait }).length === 0;
+    const durations = ['20', '20s', '500ms', '2min', '1h'];
+    expect([...durations, '1x', ''].filter(fits)).toEqual(durations);
   });
 });
 
@@ -299,24 +301,6 @@ describe('an agent of one’s own', () => {
 });
 
 describe('exit statuses', () => {
-  it('fall into the classes of the standard', () => {
-    const classes = ([0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 190, 191] as const).map(failureClass);
-    expect(classes).toEqual([
-      'soft',
-      'soft',
-      'hard',
-      'hard',
-      'hard',
-      'hard',
-      'fatal',
-      'soft',
-      'soft',
-      'soft',
-      'soft',
-      'soft',
-    ]);
-  });
-
   it('have a code unless all is well or nothing runs', () => {
     expect(outcomeOfStatus(0, 'a', '')).toEqual({ status: 0, code: null, detail: '' });
     expect(outcomeOfStatus(7, 'a', '').code).toBeNull();
@@ -337,7 +321,7 @@ describe.skipIf(notInstalled)('the package resource-agents', () => {
       });
       const metaData = await program.metaData(calm).catch((error: unknown) => String(error));
       if (typeof metaData === 'string') unread.push(`${name}: ${metaData}`);
-      else if (!metaData.actions.some((action) => action.name === 'start')) unread.push(name);
+      else if (!metaData.actions.includes('start')) unread.push(name);
     }
     process.stderr.write(
       `meta-data of ${names.length - unread.length} of ${names.length} agents\n`,

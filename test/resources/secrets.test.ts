@@ -107,7 +107,7 @@ describe('what is told of a failure repeats no value:', () => {
   });
 
   it('a parameter of an OCF agent that is of another type', () => {
-    const pin = { name: 'pin', required: true, type: 'integer', fallback: null };
+    const pin = { name: 'pin', required: true, type: 'integer' };
     const faults = faultsOf({ name: 'lock', parameters: [pin], actions: [] }, { pin: SECRET });
     expect(faults).toEqual(['pin of lock is not of type integer']);
   });

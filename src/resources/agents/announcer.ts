@@ -1,13 +1,12 @@
 /**
- * Repeats an announcement. One frame may be lost, and some caches keep a wrong entry for hours, so an
- * address is announced at once, again in growing pauses over some seconds, when its link comes back,
- * and now and then for ever.
+ * Repeats the announcement of an address, because frames get lost and some ARP caches keep a wrong entry for hours. It
+ * sends a burst at the start and when the link returns, and then one announcement a minute.
  *
- * The address lives in the kernel for a minute only and is renewed here, so that one whose daemon and
- * guardian are both gone does not stay for ever.
+ * It also renews the address, which the kernel drops after a minute. So an address does not outlive both daemon and
+ * guardian for long.
  *
- * The frames pass below the packet filter. So before each one the filter is asked whether the address
- * may speak at all: an announcer that was frozen for a minute says nothing when it thaws.
+ * The frames bypass the packet filter. So the announcer asks the filter before each one, and stays silent after a long
+ * freeze.
  */
 import { type Clock, nextMoment, WITHDRAWN } from '../../lib/clock.ts';
 import type { Millis } from '../../lib/ids.ts';
@@ -28,9 +27,9 @@ export type AnnouncerOptions = {
 /** Pauses of a burst; after it `REFRESH_MS` for ever. */
 const BURST_MS: readonly Millis[] = [20, 100, 300, 700, 1_500, 3_000];
 const REFRESH_MS: Millis = 60_000;
-/** Beside the kernel's word that something changed, which may be missing. */
+/** Polls as well, because link events may be unavailable. */
 const LOOK_EVERY_MS: Millis = 250;
-/** What the kernel gives the address; a third of it later it is renewed. */
+/** The lifetime of the address in the kernel. */
 export const LIFETIME_S = 60;
 const RENEW_MS: Millis = (LIFETIME_S * 1_000) / 3;
 
@@ -39,7 +38,7 @@ export class Announcer {
   readonly #stopped = new AbortController();
   #burst = 0;
   #nextMs: Millis = Infinity;
-  /** As the kernel counts them: also a loss that was over before anybody looked has been one. */
+  /** The kernel's counter. It also shows a loss of carrier between two polls. */
   #carrierChanges: number | undefined;
   #renewedMs: Millis;
   #waiting = new AbortController();
@@ -61,7 +60,7 @@ export class Announcer {
     });
   }
 
-  /** Resolves when nothing of it is under way any more: from then on the address stays removed. */
+  /** Waits for a running renewal, which could otherwise bring back a removed address. */
   async stop(): Promise<void> {
     this.#stopped.abort();
     await this.#renewing;
@@ -107,7 +106,7 @@ export class Announcer {
     return glanceAtLink(this.#options.device);
   }
 
-  /** For so long, or until the kernel tells of a change. */
+  /** A link event ends the wait early. */
   async #wait(delayMs: Millis): Promise<void> {
     const stopped = this.#stopped.signal;
     this.#waiting = new AbortController();
@@ -115,7 +114,7 @@ export class Announcer {
     await this.#options.clock.after(delayMs, either).catch(() => stopped.throwIfAborted());
   }
 
-  /** Never brings back what somebody has removed. */
+  /** Never brings back an address that was removed. */
   async #renew(): Promise<void> {
     const { clock, device, address } = this.#options;
     if (clock.now() - this.#renewedMs < RENEW_MS) return;

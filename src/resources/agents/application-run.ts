@@ -1,21 +1,19 @@
 /**
- * One running of an application on this node: its processes, its control group, its log file. It knows
- * how to start commands so that nothing of theirs can escape, and how to end all of it.
+ * One run of an application on this node: its processes, its control group and its log file. It starts commands so
+ * that no child can escape, and it can end them all. `application.ts` decides when.
  *
- * A program that is started early is told by a line on its standard input when its turn has come:
- * `start`. Until then it has no disk, no address and no right to do anything that is seen; what it may
- * do is load itself. When its input ends without that line, nobody wants it any more.
- *
- * When to do so is the business of `application.ts`.
+ * A prestarted program waits for the line `start` on its standard input. Until then it may only load itself.
  */
-import { type Clock, WITHDRAWN } from '../../lib/clock.ts';
+import type { Clock } from '../../lib/clock.ts';
 import type { Millis } from '../../lib/ids.ts';
+import { abortable, withDeadline } from '../../system/deadline.ts';
 import {
   freezeCgroup,
   isMember,
   isPopulated,
   killCgroup,
   signalCgroup,
+  thawCgroup,
 } from '../../system/process/cgroup.ts';
 import { type Ending, requireProgram } from '../../system/process/launch.ts';
 import { type LongLived, startLongLived } from '../../system/process/long-lived.ts';
@@ -25,10 +23,10 @@ import {
   type ProcessMark,
   signalGroup,
 } from '../../system/process/process.ts';
-import { lastWords, lengthOf, whyUnwritable } from '../../system/process/program-log.ts';
+import { lengthOf, tailOf, whyUnwritable } from '../../system/process/program-log.ts';
 import { commandEnvironment } from '../../system/process/run.ts';
-import { become, enterCgroup } from '../../system/process/spare-shell.ts';
-import type { Command } from './application-parameters.ts';
+
+type Command = readonly string[];
 
 export type Surroundings = {
   readonly clock: Clock;
@@ -36,47 +34,44 @@ export type Surroundings = {
   readonly logPath: string;
   readonly directory: string | null;
   readonly environment: Readonly<Record<string, string>>;
-  /** Words before each command: in whose name it runs. */
+  /** Words before each command. They set its user and capabilities. */
   readonly prefix: readonly string[];
 };
 
-/** `status` is null for a command that a signal ended, ours at its deadline or another. */
+/** `status` is null if a signal ended the command, or if it was too slow. */
 export type CommandEnd = { readonly status: number | null; readonly how: string };
 
 const BEGIN = 'start\n';
+/** An entry of the history has room for so much. */
+const LAST_LINE_BYTES = 300;
 const NOWHERE = '/dev/null';
 const LOOK_EVERY_MS: Millis = 5;
 const FREEZE_TIMEOUT_MS: Millis = 500;
 
 export class ApplicationRun {
   readonly surroundings: Surroundings;
-  /** Somebody asked for its end: then the end is no news. */
+  /** A stop or kill has begun, so an exit is no failure. */
   stopping = false;
   suspended = false;
   spawnedMs: Millis | null = null;
-  /** Why what it prints is lost; null: it is in its log. */
-  unheard: string | null = null;
-  /** Where in its log the words of the newest of its programs begin. */
-  #saidBefore = 0;
+  /** Why the output is discarded; null if it goes to the log. */
+  logProblem: string | null = null;
+  /** Where the output of the newest program begins in the log. */
+  #logOffset = 0;
   #main: LongLived | null = null;
   #ending: Ending | null = null;
   #background = false;
-  /** It waits for its turn. */
   #waits = false;
-  /** A shell that will be the program. */
-  #reserved: LongLived | null = null;
-  /** A command under way, of those that end. */
+  /** The start, stop or recover command that runs now. */
   #command: LongLived | null = null;
 
   constructor(surroundings: Surroundings) {
     this.surroundings = surroundings;
   }
 
-  /** What the guardian must kill when there is no control group, and beside it. */
+  /** The process groups that the guardian must kill, in addition to the control group. */
   get marks(): readonly ProcessMark[] {
-    return [this.#reserved, this.#main, this.#command].flatMap((one) =>
-      one === null ? [] : [one.mark],
-    );
+    return [this.#main, this.#command].flatMap((one) => (one === null ? [] : [one.mark]));
   }
 
   /** How the supervised program ended; null when there was none. */
@@ -88,9 +83,8 @@ export class ApplicationRun {
     return this.#background;
   }
 
-  /** Started early, and not yet told to begin; or a process is there that will be the program. */
+  /** The program was prestarted and waits for `begin`. */
   get waits(): boolean {
-    if (this.#reserved !== null) return isRunning(this.#reserved.mark);
     return this.#waits && this.isAlive();
   }
 
@@ -100,29 +94,12 @@ export class ApplicationRun {
     return this.#main !== null && this.#ending === null && isRunning(this.#main.mark);
   }
 
-  /** For `supervise`. It enters the control group by itself, while there is time. */
-  reserve(shell: LongLived): void {
-    const { cgroup } = this.surroundings;
-    if (cgroup !== null) enterCgroup(shell, cgroup);
-    this.#reserved = shell;
-  }
-
-  /** A program that stays. Returns when it is inside its control group. */
+  /** Starts a foreground program. Returns when it is inside its control group. */
   async supervise(argv: Command, signal: AbortSignal): Promise<void> {
-    const shell = this.#reserved;
-    if (shell === null || !isRunning(shell.mark)) {
-      await this.#supervise(await this.#launch(argv), signal);
-      return;
-    }
-    const { environment, directory, prefix } = this.surroundings;
-    await this.#require(argv);
-    const words = [...prefix, ...argv];
-    await become(shell, { argv: words, environment, directory, output: this.#openLog() });
-    this.#reserved = null;
-    await this.#supervise(shell, signal);
+    await this.#supervise(await this.#launch(argv), signal);
   }
 
-  /** The same, but it waits until `begin`. */
+  /** Like `supervise`, but the program waits for `begin`. */
   async prestart(argv: Command, signal: AbortSignal): Promise<void> {
     await this.#supervise(await this.#launch(argv, 'pipe'), signal);
     this.#waits = true;
@@ -130,7 +107,7 @@ export class ApplicationRun {
 
   begin(): void {
     this.#waits = false;
-    // One that has ended is noticed as such.
+    // A broken pipe means an exit, which `isAlive` shows.
     this.#main?.input?.on('error', () => {});
     this.#main?.input?.end(BEGIN);
     this.spawnedMs = this.surroundings.clock.now();
@@ -145,7 +122,7 @@ export class ApplicationRun {
     await this.#untilInside(process, signal);
   }
 
-  /** A command after whose end the application goes on by itself. */
+  /** Runs a command that leaves the application in the background. */
   async launchBackground(
     argv: Command,
     timeoutMs: Millis,
@@ -160,26 +137,25 @@ export class ApplicationRun {
   /** Runs a command to its end, or to its deadline. Null when its status was 0, else why not. */
   async command(argv: Command, timeoutMs: Millis, signal: AbortSignal): Promise<string | null> {
     const { status, how } = await this.perform(argv, timeoutMs, signal);
-    return status === 0 ? null : `${argv[0]} ${how}${await this.lastWords()}`;
+    return status === 0 ? null : `${argv[0]} ${how}${await this.lastLine()}`;
   }
 
-  /** What its newest program said last, to be put behind how it ended; empty when it said nothing. */
-  async lastWords(): Promise<string> {
-    if (this.unheard !== null) return '';
-    const { logPath } = this.surroundings;
-    const words = await lastWords(logPath, this.#saidBefore);
-    return words === null ? '' : `, its last words: ${words} (${logPath})`;
+  /** The end of what the newest program printed. */
+  async output(mostBytes: number): Promise<string> {
+    if (this.logProblem !== null) return '';
+    return await tailOf(this.surroundings.logPath, this.#logOffset, mostBytes);
   }
 
-  /** The same for commands whose status says more; a command that is late is killed. */
+  /** The last line of the newest program, worded to follow how it ended. Empty if it printed nothing. */
+  async lastLine(): Promise<string> {
+    const line = (await this.output(LAST_LINE_BYTES)).trim().split('\n').at(-1)?.trim();
+    return line ? `, its last output: ${line} (${this.surroundings.logPath})` : '';
+  }
+
+  /** Runs a command and returns its status. Kills it at the deadline. */
   async perform(argv: Command, timeoutMs: Millis, signal: AbortSignal): Promise<CommandEnd> {
     const { clock } = this.surroundings;
-    const given = new AbortController();
-    const late = clock.after(timeoutMs, AbortSignal.any([signal, given.signal])).then(
-      () => ({ status: null, how: `took longer than ${Math.round(timeoutMs)} ms` }),
-      () => ({ status: null, how: 'was interrupted' }),
-    );
-    // To find and to start a program takes as long as the disk takes on which it lies.
+    // The launch itself may hang on a dead disk, so the deadline covers it too.
     const launching = this.#launch(argv);
     const done = launching.then(async (process) => {
       this.#command = process;
@@ -187,38 +163,50 @@ export class ApplicationRun {
       return { status, how: `ended with ${by ?? `status ${status}`}` };
     });
     try {
-      const end = await Promise.race([done, late]);
+      const end = await withDeadline<CommandEnd>({
+        clock,
+        timeoutMs,
+        work: () => abortable(done, signal),
+        late: () => ({ status: null, how: `took longer than ${Math.round(timeoutMs)} ms` }),
+      }).catch((error: unknown) => {
+        if (!signal.aborted) throw error;
+        return { status: null, how: 'was interrupted' };
+      });
       if (end.status === null) await this.#giveUp(launching, timeoutMs);
       signal.throwIfAborted();
       return end;
     } finally {
-      given.abort(WITHDRAWN);
       this.#command = null;
     }
   }
 
-  /** It is killed; where it has not even begun, as soon as it does. */
+  /** Kills the command, or kills it later if its launch still hangs. */
   async #giveUp(launching: Promise<LongLived>, timeoutMs: Millis): Promise<void> {
-    const begun = this.#command;
-    if (begun !== null) await this.#killGroup(begun.mark, timeoutMs);
-    else {
-      const ended = launching.then(({ mark }) => this.#killGroup(mark, timeoutMs));
-      ended.catch(() => undefined); // it never began, or waits for its disk in the kernel
-    }
+    const { clock } = this.surroundings;
+    const killed = launching.then(({ mark }) => killGroup(mark, { clock, timeoutMs }));
+    if (this.#command !== null) await killed;
+    else killed.catch(() => undefined); // it never began, or waits for its disk in the kernel
   }
 
-  /** Once to each: what has left the control group (a child of `su` may) is found by its process group. */
+  /** Signals each process once. The process group finds a child that left the control group, as `su` may. */
   signal(name: NodeJS.Signals): void {
     const { cgroup } = this.surroundings;
     const told = cgroup === null ? [] : signalCgroup(cgroup, name);
     for (const mark of this.marks) signalGroup(mark, name, told);
   }
 
-  async setStill(still: boolean, signal: AbortSignal): Promise<void> {
+  async freeze(signal: AbortSignal): Promise<void> {
     const { cgroup, clock } = this.surroundings;
-    if (cgroup === null) this.signal(still ? 'SIGSTOP' : 'SIGCONT');
-    else await freezeCgroup(cgroup, still, { clock, timeoutMs: FREEZE_TIMEOUT_MS, signal });
-    this.suspended = still;
+    if (cgroup === null) this.signal('SIGSTOP');
+    else await freezeCgroup(cgroup, { clock, timeoutMs: FREEZE_TIMEOUT_MS, signal });
+    this.suspended = true;
+  }
+
+  async thaw(signal: AbortSignal): Promise<void> {
+    const { cgroup, clock } = this.surroundings;
+    if (cgroup === null) this.signal('SIGCONT');
+    else await thawCgroup(cgroup, { clock, timeoutMs: FREEZE_TIMEOUT_MS, signal });
+    this.suspended = false;
   }
 
   /** Bounded wait for it to end by itself. */
@@ -227,13 +215,13 @@ export class ApplicationRun {
     while (this.isAlive()) {
       if (clock.now() >= untilMs) return false;
       const again = clock.after(LOOK_EVERY_MS, signal);
-      // Its end is heard at once; of what runs in the background only the look tells.
+      // A supervised program reports its exit. A background program must be polled.
       await (this.#main === null ? again : Promise.race([this.#main.ended, again]));
     }
     return true;
   }
 
-  /** Ends everything that is left of it: the program itself may have gone without its children. */
+  /** Kills all its processes. Children may have outlived the program. */
   async end(timeoutMs: Millis, signal: AbortSignal): Promise<void> {
     const { cgroup, clock } = this.surroundings;
     const bound = { clock, timeoutMs, signal };
@@ -247,13 +235,13 @@ export class ApplicationRun {
     return await startLongLived({
       argv: [...prefix, ...argv],
       environment,
-      ...(directory === null ? {} : { directory }),
+      directory,
       cgroup,
       output: { kind: 'file', path: this.#openLog(), input },
     });
   }
 
-  /** Behind a prefix only the prefix would be found missing, and the program end with status 127. */
+  /** Checks that the program exists. Behind a prefix, a missing one would only show as status 127. */
   async #require(argv: Command): Promise<void> {
     const { directory, environment: own, prefix } = this.surroundings;
     const environment = { ...commandEnvironment(), ...own };
@@ -261,12 +249,12 @@ export class ApplicationRun {
     if (prefix.length > 0) await requireProgram(program);
   }
 
-  /** Where the next program's words go; from here on they are its own. */
+  /** Returns the file for the output of the next program. */
   #openLog(): string {
     const { logPath } = this.surroundings;
-    this.unheard = whyUnwritable(logPath);
-    this.#saidBefore = this.unheard === null ? lengthOf(logPath) : 0;
-    return this.unheard === null ? logPath : NOWHERE;
+    this.logProblem = whyUnwritable(logPath);
+    this.#logOffset = this.logProblem === null ? lengthOf(logPath) : 0;
+    return this.logProblem === null ? logPath : NOWHERE;
   }
 
   /** Bounded by the start's own deadline: the process enters within a millisecond, or ends. */
@@ -274,10 +262,5 @@ export class ApplicationRun {
     const { cgroup, clock } = this.surroundings;
     if (cgroup === null) return;
     while (this.isAlive() && !isMember(cgroup, process.mark.pid)) await clock.after(1, signal);
-  }
-
-  async #killGroup(mark: ProcessMark, timeoutMs: Millis): Promise<void> {
-    const { clock } = this.surroundings;
-    await killGroup(mark, { clock, timeoutMs });
   }
 }

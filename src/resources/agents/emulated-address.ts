@@ -1,113 +1,65 @@
 /**
- * A floating address for the embedded demonstration, where no rights to real addresses exist: the node
- * announces on an emulated segment that the address is here, like a gratuitous ARP. The last node that
- * announced gets the traffic, whatever the others believe.
+ * A floating address for the demo, which has no rights to set real ones. The node announces the address on an emulated
+ * segment (`test/demo/segment.ts`), and the last announcement wins.
  *
- * It has no packet filter, so a frozen node is held back only by the next owner's announcement.
- *
- * Parameters: `segment` (path of a Unix socket, or host:port), `address` (a name on that segment),
- * `target` (host:port of this node's application).
+ * There is no packet filter. Only the next owner's announcement takes the traffic from a frozen node.
  */
-import type { ResourceDefinition } from '../../cluster/definition.ts';
+import { emulatedAddressSchema } from '../../config/resource-types.ts';
+import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
-import {
-  askSegment,
-  type SegmentReply,
-  type SegmentRequest,
-} from '../../system/network/segment-client.ts';
+import { askSegment, type SegmentRequest } from '../../system/network/segment-client.ts';
 import type { Teardown } from '../../system/teardown.ts';
-import type { ActionContext, Outcome, ResourceAgent } from '../agent.ts';
-import { OK } from '../agent.ts';
-import { failed, notRunning, outcomeOf } from '../outcome.ts';
-import { requiredText } from '../parameters.ts';
+import { OK, type Outcome } from '../agent.ts';
+import { type Action, BaseAgent } from '../base-agent.ts';
+import { notRunning } from '../outcome.ts';
 
-export class EmulatedAddressAgent implements ResourceAgent {
-  validateAll(definition: ResourceDefinition): Promise<Outcome> {
-    return outcomeOf(async () => {
-      for (const name of ['segment', 'address', 'target']) requiredText(definition, name);
-      return OK;
-    });
-  }
+type AddressAction = Action<typeof emulatedAddressSchema>;
 
-  fitness(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
-    return outcomeOf(async () => {
-      const reply = await whoHas(definition, context, definition.monitorTimeoutMs);
-      return reply.ok ? OK : failed('SEGMENT_UNREACHABLE', reply.reason);
-    });
-  }
+export class EmulatedAddressAgent extends BaseAgent<typeof emulatedAddressSchema> {
+  protected readonly schema = emulatedAddressSchema;
 
-  async prepare(): Promise<Outcome> {
+  protected async onFitness(action: AddressAction): Promise<Outcome> {
+    await request('who-has', action, action.monitorTimeoutMs);
     return OK;
   }
 
-  start(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
-    return outcomeOf(async () => {
-      const target = requiredText(definition, 'target');
-      const request = { kind: 'announce', ...named(definition, context), target } as const;
-      const reply = await tell(definition, context, request, definition.startTimeoutMs);
-      return reply.ok ? OK : failed('SEGMENT_UNREACHABLE', reply.reason);
-    });
+  protected async onStart(action: AddressAction): Promise<Outcome> {
+    await request('announce', action, action.startTimeoutMs);
+    return OK;
   }
 
-  stop(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
-    return outcomeOf(async () => {
-      const request = { kind: 'withdraw', ...named(definition, context) } as const;
-      const reply = await tell(definition, context, request, definition.stopTimeoutMs);
-      return reply.ok ? OK : failed('SEGMENT_UNREACHABLE', reply.reason);
-    });
+  protected async onStop(action: AddressAction): Promise<Outcome> {
+    await request('withdraw', action, action.stopTimeoutMs);
+    return OK;
   }
 
-  kill(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
-    return this.stop(definition, context);
+  protected override onSuspend(action: AddressAction): Promise<Outcome> {
+    return this.onStop(action);
   }
 
-  suspend(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
-    return this.stop(definition, context);
+  protected override onResume(action: AddressAction): Promise<Outcome> {
+    return this.onStart(action);
   }
 
-  resume(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
-    return this.start(definition, context);
+  protected async onMonitor(action: AddressAction): Promise<Outcome> {
+    const holder = await request('who-has', action, action.monitorTimeoutMs);
+    return holder === action.node ? OK : notRunning(`announced by ${holder ?? 'no node'}`);
   }
 
-  monitor(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
-    return outcomeOf(async () => {
-      const reply = await whoHas(definition, context, definition.monitorTimeoutMs);
-      if (!reply.ok) return failed('SEGMENT_UNREACHABLE', reply.reason);
-      return reply.node === context.node
-        ? OK
-        : notRunning(`announced by ${reply.node ?? 'nobody'}`);
-    });
-  }
-
-  watch(): void {}
-
-  teardown(definition: ResourceDefinition, context: ActionContext): readonly Teardown[] {
-    const segment = requiredText(definition, 'segment');
-    return [{ kind: 'withdraw-port', segment, ...named(definition, context) }];
+  protected onTeardown({ node, parameters }: AddressAction): readonly Teardown[] {
+    const { segment, address } = parameters;
+    return [{ kind: 'withdraw-port', segment, address, node }];
   }
 }
 
-function named(
-  definition: ResourceDefinition,
-  { node }: ActionContext,
-): { readonly address: string; readonly node: string } {
-  return { address: requiredText(definition, 'address'), node };
-}
-
-async function whoHas(
-  definition: ResourceDefinition,
-  context: ActionContext,
+/** Returns the node that has the address after the request. */
+async function request(
+  kind: SegmentRequest['kind'],
+  { node, signal, parameters }: AddressAction,
   timeoutMs: Millis,
-): Promise<SegmentReply> {
-  const { address } = named(definition, context);
-  return await tell(definition, context, { kind: 'who-has', address }, timeoutMs);
-}
-
-async function tell(
-  definition: ResourceDefinition,
-  { signal }: ActionContext,
-  request: SegmentRequest,
-  timeoutMs: Millis,
-): Promise<SegmentReply> {
-  return await askSegment(requiredText(definition, 'segment'), request, { timeoutMs, signal });
+): Promise<string | null> {
+  const { segment, address, target } = parameters;
+  const reply = await askSegment(segment, { kind, address, node, target }, { timeoutMs, signal });
+  if (reply.ok) return reply.node;
+  throw new HoldfastError('SEGMENT_UNREACHABLE', { segment, reason: reply.reason });
 }

@@ -1,16 +1,17 @@
 /**
- * A file of `NAME=VALUE` lines for the programs of an application: the place for its passwords. Definitions
- * are no such place, since the history of the cluster keeps them. The file lies on each node and is read at
- * each start.
+ * Reads the file that holds an application's passwords. A definition must not hold them, because the history of the
+ * cluster keeps it. The file lies on each node and is read at each start.
  *
- * A line means what it means to `EnvironmentFile=` of systemd. Two forms are refused: a backslash outside
- * single quotes, and a value of several lines. An error names the line and never repeats it.
+ * The syntax is that of systemd's `EnvironmentFile=`, without multi-line values and without backslashes outside single
+ * quotes. An error gives the number of the line, never its text.
  *
  * Reference: systemd.exec(5), "EnvironmentFile=".
  */
-import type { ResourceDefinition } from '../../cluster/definition.ts';
+import type { applicationSchema } from '../../config/resource-types.ts';
 import { readSecretText } from '../../system/host/secret-file.ts';
-import { misconfigured, optionalText } from '../parameters.ts';
+import type { Variables } from '../../system/process/variables.ts';
+import type { Action } from '../base-agent.ts';
+import { misconfigured } from '../parameters.ts';
 
 const IGNORED = /^[ \t]*([#;].*)?$/;
 const NAMED = /^[ \t]*(?<name>[A-Za-z_]\w*)=[ \t]*(?<value>[^\0]*?)[ \t]*$/;
@@ -23,17 +24,17 @@ const PLAIN = /^(?!['"])[^\\]*$/;
  * @throws HoldfastError SECRET_FILE_EXPOSED, SECRET_FILE_UNREADABLE, RESOURCE_MISCONFIGURED
  */
 export async function readEnvironmentFile(
-  definition: ResourceDefinition,
-): Promise<Readonly<Record<string, string>>> {
-  const path = optionalText(definition, 'environment-file');
-  if (path === null) return {};
+  resource: Pick<Action<typeof applicationSchema>, 'name' | 'type' | 'parameters'>,
+): Promise<Variables> {
+  const path = resource.parameters['environment-file'];
+  if (path === undefined) return {};
   const lines = (await readSecretText(path)).split(/\r?\n/);
   const entries = lines.flatMap((line, at): (readonly [string, string])[] => {
     if (IGNORED.test(line)) return [];
     const entry = entryIn(line);
     if (entry !== null) return [entry];
     const why = `line ${at + 1} of ${path} is no NAME=VALUE (a backslash needs single quotes)`;
-    throw misconfigured(definition, 'environment-file', why);
+    throw misconfigured(resource, 'environment-file', why);
   });
   return Object.fromEntries(entries);
 }

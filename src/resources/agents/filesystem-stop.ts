@@ -1,15 +1,13 @@
 /**
- * An orderly stop of a file system. It is over when the *device* is free, not when umount(2) returns.
+ * The orderly stop of a file system. It ends when the device is free, not when umount(2) returns.
  *
- * The fear: umount(2) takes the mount off one directory of one namespace. A bind mount, a container or a unit with
- * a mount namespace of its own keeps the file system alive, and its pages stay in this machine's memory. The next
- * owner fences this node, and what was not written back is gone. Yet it was told that all was stopped in order.
+ * A bind mount, a container or another mount namespace keeps an unmounted file system alive, with dirty pages in
+ * memory. These pages are lost when the next owner fences this node.
  *
- * So the stop writes everything back first, unmounts, and asks the kernel whether the device is free. Nothing more
- * happens where nothing else holds it. Otherwise the stop unmounts the copies, and ends and names the processes:
- * SIGTERM first, then SIGKILL. It fails when something still holds the device at the deadline.
+ * So the stop syncs, unmounts, and asks the kernel whether the device is free. If not, it unmounts the copies and
+ * signals their users: SIGTERM first, then SIGKILL. It fails if the device is still held at the deadline.
  *
- * A dead disk answers nothing: each question to it has the stop's deadline, and none is repeated while it is out.
+ * A dead disk never answers, so each call that touches the disk has a deadline.
  */
 import type { Clock } from '../../lib/clock.ts';
 import { HoldfastError } from '../../lib/error.ts';
@@ -42,20 +40,20 @@ export type StopOptions = {
 };
 
 const AGAIN_MS: Millis = 25;
-/** Parts of the timeout. Until then processes may leave by themselves, then they get SIGTERM. */
+/** Shares of the timeout. Processes may exit by themselves until the first one. */
 const SIGTERM_FROM = 0.25;
 const SIGKILL_FROM = 0.5;
 /** Then the mount is taken off by force, and the stop has failed. */
 const LAST_RESORT = 0.8;
-/** The kernel takes a mount off the tree first and writes the rest of it afterwards: it has until then. */
+/** The kernel detaches a mount first and finishes writing afterwards. It has until this share. */
 const ALL = 0.95;
 
 export class FilesystemStop {
   readonly #options: StopOptions;
   readonly #beganMs: Millis;
   readonly #holders: FilesystemHolders;
-  readonly #told = new Set<string>();
-  readonly #asked = new Set<number>();
+  readonly #killed = new Set<string>();
+  readonly #signalled = new Set<number>();
   #byForce = false;
 
   constructor(options: StopOptions) {
@@ -89,7 +87,7 @@ export class FilesystemStop {
       }
       await clock.after(AGAIN_MS, signal);
     }
-    const story = [...this.#told].join('; ');
+    const story = [...this.#killed].join('; ');
     if (arrived !== false) {
       return { ...OK, detail: story, ...(this.#byForce ? { byForce: true } : {}) };
     }
@@ -107,7 +105,7 @@ export class FilesystemStop {
     }
   }
 
-  /** Answers why something did not come off. */
+  /** Ends the holders, and returns the errors. */
   async #end({ copies, loops, users }: Holders): Promise<readonly string[]> {
     const refusals: string[] = [];
     if (this.#isOver(SIGTERM_FROM)) for (const user of users) this.#signal(user);
@@ -119,12 +117,12 @@ export class FilesystemStop {
   #signal(user: FilesystemUser): void {
     const { pid, command } = user;
     const signal = this.#isOver(SIGKILL_FROM) ? 'SIGKILL' : 'SIGTERM';
-    if (!isRunning(user) || (signal === 'SIGTERM' && this.#asked.has(pid))) return;
-    this.#asked.add(pid);
+    if (!isRunning(user) || (signal === 'SIGTERM' && this.#signalled.has(pid))) return;
+    this.#signalled.add(pid);
     try {
       process.kill(pid, signal);
       this.#byForce ||= signal === 'SIGKILL';
-      this.#told.add(`killed ${pid} (${command}) with ${signal}`);
+      this.#killed.add(`killed ${pid} (${command}) with ${signal}`);
     } catch {
       // It has just left by itself.
     }
@@ -136,7 +134,7 @@ export class FilesystemStop {
     if (directories !== null) {
       return await this.#command('umount', ...where, '--no-canonicalize', ...directories);
     }
-    // Most namespaces without a process have nothing of it, and a refusal says no more than that.
+    // Most namespaces without a process do not have this mount, so an error means nothing.
     await this.#command('umount', ...where, '--all-targets', this.#options.subject.source);
     return [];
   }
@@ -162,7 +160,7 @@ export class FilesystemStop {
   ): Promise<Outcome> {
     const { subject, clock, timeoutMs, signal } = this.#options;
     const { directory, source: device } = subject;
-    const story = [...refusals, ...this.#told];
+    const story = [...refusals, ...this.#killed];
     if (found !== null) story.push(`${device} is held by ${inWords(found)}`);
     if (isMounted) {
       await unmountLazily(directory, { clock, signal, timeoutMs });
@@ -180,7 +178,7 @@ export class FilesystemStop {
     return this.#leftMs(part) <= 0;
   }
 
-  /** Null: no answer until that part of the timeout is over. The question stays out, on its thread. */
+  /** Null if that share of the timeout passes first. The call goes on in its thread. */
   async #within<T>(part: number, answer: Promise<T>): Promise<T | null> {
     const { clock, signal } = this.#options;
     const work = () => abortable(answer, signal);

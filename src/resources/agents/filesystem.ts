@@ -1,27 +1,21 @@
 /**
- * A journaled file system on a disk that this node owns. Mounting replays the journal; a check of the
- * whole file system never runs, a failover has no time for it and a journal makes it needless.
+ * Mounts a journaled file system from a disk that this node has fenced. The mount replays the journal. The agent never
+ * runs fsck.
  *
- * What an application was told is durable must be there afterwards, so the agent refuses what breaks
- * that promise: no journal, no barriers, a journal that is not replayed, a cache of the disk that the
- * kernel does not flush. It looks at the superblock past every cache, since a cached one may be older than the
- * fence. A device that is already mounted on this node through another path is refused as well, and that is why
- * `nouuid` is never added by itself: XFS's own check is the last one that would see it. Started again while it
- * is mounted, it answers whether every write since the mount has arrived: where one was lost, memory holds what
- * the disk does not, and only a mount anew tells the truth.
+ * A synced write must survive a failover. So the agent refuses a mount without journal, replay or barriers, and a disk
+ * cache that the kernel does not flush. It also refuses a device that is mounted elsewhere on this node. It never adds
+ * `nouuid`, because XFS's own check is the last one that sees a second path.
  *
- * The kernel replays the journal, and finds it in memory (`system/read-ahead.ts`), which is right only because the
- * disk was fenced and its stale pages were dropped before this agent's turn.
- * It does not fence (the disk does), does not format, and does not mount read-only.
+ * A start of a mounted file system checks that no write was lost since the mount. After a lost write, memory differs
+ * from the disk until the next mount.
  *
- * Parameters: `disk` (the disk resource) or `device`, `directory`, `type` (ext3, ext4, xfs, btrfs), `options`,
- * `write-probe` (the monitor writes and syncs a small file as well).
- *
- * Reference: DESIGN §9; mount(8), umount(8), ext4(5), xfs(5).
+ * Reference: mount(8), umount(8), ext4(5), xfs(5).
  */
 import { constants } from 'node:fs';
 import { mkdir, open, opendir, readlink, statfs } from 'node:fs/promises';
 import type { ResourceDefinition } from '../../cluster/definition.ts';
+import { GIVES_UP_BARRIERS } from '../../config/mount-options.ts';
+import { filesystemSchema } from '../../config/resource-types.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
@@ -38,20 +32,16 @@ import { run } from '../../system/process/run.ts';
 import { SingleFlight } from '../../system/single-flight.ts';
 import type { Teardown } from '../../system/teardown.ts';
 import { unmountLazily } from '../../system/undo.ts';
-import type { ActionContext, Outcome, ResourceAgent } from '../agent.ts';
-import { OK } from '../agent.ts';
-import { failed, notRunning, outcomeOf } from '../outcome.ts';
-import { optionalText, requiredText } from '../parameters.ts';
+import { type ActionContext, OK, type Outcome } from '../agent.ts';
+import { type Action, BaseAgent } from '../base-agent.ts';
+import { failed, notRunning } from '../outcome.ts';
+import { misconfigured } from '../parameters.ts';
 import {
   checkSuperblock,
   describe,
-  diskOf,
-  givesUpBarriers,
   isMountedAlready,
   mountOn,
   numberOf,
-  readFilesystem,
-  refuseUnsafe,
 } from './filesystem-checks.ts';
 import { FilesystemStop } from './filesystem-stop.ts';
 
@@ -71,173 +61,133 @@ const O_TMPFILE = 0o20_000_000 | constants.O_DIRECTORY;
 const PROBE_BYTES = 4_096;
 const QUESTION_TIMEOUT_MS: Millis = 60_000;
 
-export class FilesystemAgent implements ResourceAgent {
+type FilesystemAction = Action<typeof filesystemSchema>;
+
+export class FilesystemAgent extends BaseAgent<typeof filesystemSchema> {
+  protected readonly schema = filesystemSchema;
   readonly #options: FilesystemOptions;
-  /** By directory: whether it answers. */
+  /** The running monitor check of each directory. */
   readonly #asked = new SingleFlight<Outcome>();
   /** By directory as the definition names it, from the mount on. */
   readonly #writes = new Map<string, MountWrites>();
-  /** By the same name, until the device is free: what a start has mounted, or began to. Nothing else is taken off. */
+  /** What a start has mounted or began to mount, until the device is free. The agent unmounts nothing else. */
   readonly #mounted = new Map<string, Mounted>();
 
   constructor(options: FilesystemOptions) {
+    super();
     this.#options = options;
   }
 
-  validateAll(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
-    return outcomeOf(async () => {
-      const wanted = readFilesystem(definition);
-      if (optionalText(definition, 'device') === null) diskOf(definition, context);
-      for (const option of wanted.options) refuseUnsafe(option);
-      await run(['mount', '--version'], { signal: context.signal, timeoutMs: QUESTION_TIMEOUT_MS });
-      return OK;
-    });
-  }
-
-  fitness(definition: ResourceDefinition, _context: ActionContext): Promise<Outcome> {
-    return outcomeOf(async () => {
-      const { directory } = readFilesystem(definition);
-      const there = mountAt(await trustedPath(directory));
-      if (there === null) return OK;
-      return failed('FILESYSTEM_BUSY', `${there.source} is mounted on ${directory}`);
-    });
-  }
-
-  /** Nothing: what is read of the journal before the fence is worth nothing after it. */
-  async prepare(): Promise<Outcome> {
+  protected override async onValidateAll(action: FilesystemAction): Promise<Outcome> {
+    diskOf(action);
+    await run(['mount', '--version'], { signal: action.signal, timeoutMs: QUESTION_TIMEOUT_MS });
     return OK;
   }
 
-  start(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
-    return outcomeOf(async () => {
-      const wanted = readFilesystem(definition);
-      for (const option of wanted.options) refuseUnsafe(option);
-      const device = await this.#device(definition, context);
-      const number = deviceNumber(device);
-      // Beside the rest; heard below, unless it is mounted already.
-      const hiding = (this.#options.hiddenCache ?? hiddenCache)(device, context.signal);
-      const superblock = checkSuperblock(device, wanted.type);
-      for (const look of [hiding, superblock]) look.catch(() => {});
-      const directory = await trustedPath(wanted.directory);
-      await mkdir(directory, { recursive: true });
-      if (isMountedAlready(number, directory, wanted.type)) {
-        this.#remember(wanted.directory, mountAt(directory));
-        return (await this.#writesOf(wanted.directory, directory).allArrived())
-          ? OK
-          : failed('WRITES_LOST', `${directory} has pages that its disk has not`);
-      }
-      const { replay } = await superblock;
-      this.#mounted.set(wanted.directory, { source: device, number, directory, id: null });
-      const refusal = await withJournalInMemory(device, replay, this.#options.clock, () =>
-        mount({ device, ...wanted, directory }, definition, context),
-      );
-      if (refusal !== null) return failed('MOUNT_FAILED', refusal);
-      // At once: after a kill that did not wait for this mount, the next kill has to know it.
+  protected async onFitness(action: FilesystemAction): Promise<Outcome> {
+    const { directory } = action.parameters;
+    const there = mountAt(await trustedPath(directory));
+    if (there === null) return OK;
+    return failed('FILESYSTEM_BUSY', `${there.source} is mounted on ${directory}`);
+  }
+
+  protected async onStart(action: FilesystemAction): Promise<Outcome> {
+    const wanted = action.parameters;
+    const device = await this.#options.deviceOf(diskOf(action), action);
+    const number = deviceNumber(device);
+    // These two checks run in parallel with the next steps.
+    const hiding = (this.#options.hiddenCache ?? hiddenCache)(device, action.signal);
+    const superblock = checkSuperblock(device, wanted.type);
+    for (const look of [hiding, superblock]) look.catch(() => {});
+    const directory = await trustedPath(wanted.directory);
+    await mkdir(directory, { recursive: true });
+    if (isMountedAlready(number, directory, wanted.type)) {
       this.#remember(wanted.directory, mountAt(directory));
-      const hidden = await hiding;
-      if (hidden === null) return await this.#accept(directory, definition, context);
-      await this.#undo(directory, definition, context);
-      return failed('WRITE_CACHE_HIDDEN', hidden);
-    });
+      return (await this.#writesOf(wanted.directory, directory).allArrived())
+        ? OK
+        : failed('WRITES_LOST', `${directory} has pages that its disk has not`);
+    }
+    const { replay } = await superblock;
+    this.#mounted.set(wanted.directory, { source: device, number, directory, id: null });
+    const refusal = await withJournalInMemory(device, replay, this.#options.clock, () =>
+      mount({ device, directory, type: wanted.type, options: wanted.options ?? [] }, action),
+    );
+    if (refusal !== null) return failed('MOUNT_FAILED', refusal);
+    // Remember it at once: if a kill overtook this mount, the next kill must find it.
+    this.#remember(wanted.directory, mountAt(directory));
+    const hidden = await hiding;
+    if (hidden === null) return await this.#accept(directory, action);
+    await this.#undo(directory, action);
+    return failed('WRITE_CACHE_HIDDEN', hidden);
   }
 
-  stop(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
-    return outcomeOf(async () => {
-      const { directory } = readFilesystem(definition);
-      const mounted = this.#mounted.get(directory);
-      // Another one may be mounted there, or hold the device: a stop ends the users of its subject, wherever they are.
-      if (mounted === undefined) return OK;
-      // Also when it is off the tree already: its device may still be held.
-      const place = await this.#placeOf(definition);
-      // Btrfs may show another path of its device by now.
-      const source = mountOn(place, mounted)?.source ?? mounted.source;
-      const subject = { ...mounted, source, directory: place };
-      const writes = this.#writes.get(directory) ?? null;
-      this.#writes.delete(directory);
-      const outcome = await new FilesystemStop({
-        subject,
-        writes,
-        clock: this.#options.clock,
-        timeoutMs: definition.stopTimeoutMs,
-        signal: context.signal,
-      }).run();
-      if (outcome.status === 0) this.#mounted.delete(directory);
-      return outcome;
-    });
+  protected async onStop(action: FilesystemAction): Promise<Outcome> {
+    const { directory } = action.parameters;
+    const mounted = this.#mounted.get(directory);
+    // A stop kills processes, so it must not touch a mount that this agent did not make.
+    if (mounted === undefined) return OK;
+    // The device may still be held even if the mount is detached.
+    const place = await this.#placeOf(action);
+    // Btrfs may show another path of its device by now.
+    const source = mountOn(place, mounted)?.source ?? mounted.source;
+    const subject = { ...mounted, source, directory: place };
+    const writes = this.#writes.get(directory) ?? null;
+    this.#writes.delete(directory);
+    const outcome = await new FilesystemStop({
+      subject,
+      writes,
+      clock: this.#options.clock,
+      timeoutMs: action.stopTimeoutMs,
+      signal: action.signal,
+    }).run();
+    if (outcome.status === 0) this.#mounted.delete(directory);
+    return outcome;
   }
 
-  kill(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
-    return outcomeOf(async () => {
-      const { directory } = readFilesystem(definition);
-      void this.#letGo(directory);
-      const subject = this.#mounted.get(directory);
-      const place = await this.#placeOf(definition);
-      if (subject !== undefined && mountOn(place, subject) !== null) {
-        await this.#undo(place, definition, context);
-      }
-      this.#mounted.delete(directory);
-      return OK;
-    });
-  }
-
-  /** Nothing: a mount is invisible outside, and the disk's reservation stays. */
-  async suspend(): Promise<Outcome> {
+  protected override async onKill(action: FilesystemAction): Promise<Outcome> {
+    const { directory } = action.parameters;
+    void this.#letGo(directory);
+    const subject = this.#mounted.get(directory);
+    const place = await this.#placeOf(action);
+    if (subject !== undefined && mountOn(place, subject) !== null) {
+      await this.#undo(place, action);
+    }
+    this.#mounted.delete(directory);
     return OK;
   }
 
-  async resume(): Promise<Outcome> {
-    return OK;
+  protected async onMonitor(action: FilesystemAction): Promise<Outcome> {
+    const place = await this.#placeOf(action);
+    const mount = mountAt(place);
+    if (mount === null) return notRunning(`nothing is mounted on ${place}`);
+    if (isReadOnly(mount)) return failed('FILESYSTEM_READ_ONLY', describe(mount));
+    return await this.#ask(mount, action);
   }
 
-  monitor(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
-    return outcomeOf(async () => {
-      const place = await this.#placeOf(definition);
-      const mount = mountAt(place);
-      if (mount === null) return notRunning(`nothing is mounted on ${place}`);
-      if (isReadOnly(mount)) return failed('FILESYSTEM_READ_ONLY', describe(mount));
-      return await this.#ask(mount, definition, context);
-    });
+  protected onTeardown(action: FilesystemAction): readonly Teardown[] {
+    return [{ kind: 'unmount-lazily', path: action.parameters.directory }];
   }
 
-  /** The kernel tells nobody of a file system that it gave up; the monitor asks. */
-  watch(): void {}
-
-  teardown(definition: ResourceDefinition): readonly Teardown[] {
-    return [{ kind: 'unmount-lazily', path: requiredText(definition, 'directory') }];
-  }
-
-  async #device(definition: ResourceDefinition, context: ActionContext): Promise<string> {
-    const device = optionalText(definition, 'device');
-    return device ?? (await this.#options.deviceOf(diskOf(definition, context), context));
-  }
-
-  /** What the kernel made of it: the last look before an application is let in. */
-  async #accept(
-    directory: string,
-    definition: ResourceDefinition,
-    context: ActionContext,
-  ): Promise<Outcome> {
+  /** Checks the options that the kernel really applied, before an application starts. */
+  async #accept(directory: string, action: FilesystemAction): Promise<Outcome> {
     const mount = mountAt(directory);
     if (mount === null) return failed('MOUNT_FAILED', `nothing is mounted on ${directory}`);
-    const unsafe = mount.superOptions.find(givesUpBarriers);
+    const unsafe = mount.superOptions.find((option) => GIVES_UP_BARRIERS.test(option));
     if (unsafe === undefined && !isReadOnly(mount)) {
-      const { directory: name } = readFilesystem(definition);
+      const { directory: name } = action.parameters;
       void this.#letGo(name);
       this.#writesOf(name, directory);
       return OK;
     }
-    await this.#undo(directory, definition, context);
+    await this.#undo(directory, action);
     return unsafe === undefined
       ? failed('FILESYSTEM_READ_ONLY', describe(mount))
       : failed('BARRIER_REFUSED', `${describe(mount)} has ${unsafe}`);
   }
 
-  /**
-   * Where it is mounted, or would be. The owner of a directory on the way may have moved it since the start, and put
-   * something else in its place; the number of the mount still tells where it is.
-   */
-  async #placeOf(definition: ResourceDefinition): Promise<string> {
-    const { directory } = readFilesystem(definition);
+  /** The current mount point. The owner of a parent directory may have moved it, so the mount ID decides. */
+  async #placeOf(action: FilesystemAction): Promise<string> {
+    const { directory } = action.parameters;
     const known = this.#mounted.get(directory);
     const now = mounts().find(
       ({ id, directory: at }) => id === known?.id && mountOn(at, known) !== null,
@@ -258,23 +208,19 @@ export class FilesystemAgent implements ResourceAgent {
     return known;
   }
 
-  /** Before it is unmounted: what is open holds it. */
+  /** Closes the descriptor that would keep the mount busy. */
   async #letGo(name: string): Promise<void> {
     const writes = this.#writes.get(name);
     this.#writes.delete(name);
     await writes?.close();
   }
 
-  async #undo(
-    directory: string,
-    { stopTimeoutMs }: ResourceDefinition,
-    { signal }: ActionContext,
-  ): Promise<void> {
+  async #undo(directory: string, { stopTimeoutMs, signal }: FilesystemAction): Promise<void> {
     const { clock } = this.#options;
     await unmountLazily(directory, { clock, signal, timeoutMs: stopTimeoutMs });
   }
 
-  /** A full disk is the administrator's business: no other node has more room on it. */
+  /** A full disk is only "degraded", because a failover would not help. */
   async #write(mount: Mount): Promise<Outcome> {
     try {
       await writeProbe(mount.directory);
@@ -289,14 +235,10 @@ export class FilesystemAgent implements ResourceAgent {
     }
   }
 
-  async #ask(
-    mount: Mount,
-    definition: ResourceDefinition,
-    { signal }: ActionContext,
-  ): Promise<Outcome> {
+  async #ask(mount: Mount, action: FilesystemAction): Promise<Outcome> {
     const { directory } = mount;
-    const { monitorTimeoutMs } = definition;
-    const probes = definition.parameters['write-probe'] === true;
+    const { monitorTimeoutMs, signal } = action;
+    const probes = action.parameters['write-probe'] === true;
     const answer = this.#asked.ask(directory, () =>
       answers(directory).then(
         () => (probes ? this.#write(mount) : OK),
@@ -312,14 +254,20 @@ export class FilesystemAgent implements ResourceAgent {
   }
 }
 
+function diskOf(action: FilesystemAction): ResourceDefinition {
+  const { disk } = action.parameters;
+  const found = action.resources.find(({ name }) => name === disk);
+  if (found === undefined) throw misconfigured(action, 'disk', `no resource ${disk}`);
+  return found;
+}
+
 /**
  * Null when it is mounted, else why not. The directory is held open meanwhile: the owner of a directory above it
  * cannot put a link in its place.
  */
 async function mount(
   wanted: MountCall,
-  { startTimeoutMs }: ResourceDefinition,
-  { signal }: ActionContext,
+  { startTimeoutMs, signal }: FilesystemAction,
 ): Promise<string | null> {
   const { device, directory, type } = wanted;
   const held = await open(directory, constants.O_DIRECTORY);
@@ -354,7 +302,7 @@ async function writeProbe(directory: string): Promise<void> {
   }
 }
 
-/** A question that a shut-down file system cannot answer from memory alone. */
+/** Fails or hangs if the kernel has shut the file system down. */
 async function answers(directory: string): Promise<void> {
   await statfs(directory);
   const entries = await opendir(directory);

@@ -1,23 +1,22 @@
 /**
- * An agent of one's own that is a module of JavaScript: `NAME.js` (or `.mjs`, `.ts`) in the agents directory,
- * which exports `createAgent(tools)` and returns a `ResourceAgent`. It runs inside the daemon, so it
- * can do harm: it must belong to root, and its actions must obey their signal.
+ * Loads an operator's agent from a JavaScript module: `NAME.js`, `.mjs` or `.ts` in the agents directory. The module
+ * exports `createAgent(tools)`, which returns a `ResourceAgent`.
  *
- * A program with OCF actions is the better choice wherever it will do (`ocf.ts`): it cannot hold the
- * daemon up.
- *
- * Parameters: `module`, `parameters` (list of K=V; the agent sees them as its own).
+ * It runs inside the daemon. So it must belong to root, and its actions must obey their signal.
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { ResourceDefinition } from '../../cluster/definition.ts';
+import { moduleSchema } from '../../config/resource-types.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { HoldfastError } from '../../lib/error.ts';
+import { variablesIn } from '../../system/process/variables.ts';
 import type { Teardown } from '../../system/teardown.ts';
-import type { ActionContext, Outcome, ResourceAgent } from '../agent.ts';
+import type { ActionContext, ResourceAgent } from '../agent.ts';
+import type { Changed } from '../base-agent.ts';
 import { outcomeOf } from '../outcome.ts';
-import { misconfigured, requiredText, words } from '../parameters.ts';
+import { parametersOf } from '../parameters.ts';
 import { refuseStrangers } from './ocf/program.ts';
 
 /** What a module is given. */
@@ -53,60 +52,31 @@ export class ModuleAgent implements ResourceAgent {
     this.#options = options;
   }
 
-  validateAll(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
-    return this.#act('validateAll', definition, context);
-  }
+  readonly validateAll = this.#forward('validateAll');
+  readonly fitness = this.#forward('fitness');
+  readonly prepare = this.#forward('prepare');
+  readonly start = this.#forward('start');
+  readonly stop = this.#forward('stop');
+  readonly kill = this.#forward('kill');
+  readonly suspend = this.#forward('suspend');
+  readonly resume = this.#forward('resume');
+  readonly monitor = this.#forward('monitor');
 
-  fitness(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
-    return this.#act('fitness', definition, context);
-  }
-
-  prepare(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
-    return this.#act('prepare', definition, context);
-  }
-
-  start(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
-    return this.#act('start', definition, context);
-  }
-
-  stop(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
-    return this.#act('stop', definition, context);
-  }
-
-  kill(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
-    return this.#act('kill', definition, context);
-  }
-
-  suspend(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
-    return this.#act('suspend', definition, context);
-  }
-
-  resume(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
-    return this.#act('resume', definition, context);
-  }
-
-  monitor(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
-    return this.#act('monitor', definition, context);
-  }
-
-  watch(
-    definition: ResourceDefinition,
-    context: ActionContext,
-    changed: (outcome: Outcome) => void,
-  ): void {
+  watch(definition: ResourceDefinition, context: ActionContext, changed: Changed): void {
     this.#loaded.get(nameOf(definition))?.watch(ownView(definition), context, changed);
   }
 
-  /** Nothing before the module was loaded, and nothing was started before that. */
+  /** Empty until the module is loaded. The module cannot have started anything before that. */
   teardown(definition: ResourceDefinition, context: ActionContext): readonly Teardown[] {
     return this.#loaded.get(nameOf(definition))?.teardown(ownView(definition), context) ?? [];
   }
 
-  #act(verb: Verb, definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
-    return outcomeOf(async () => {
-      const agent = await this.#agent(nameOf(definition));
-      return await agent[verb](ownView(definition), context);
-    });
+  #forward(verb: Verb): ResourceAgent[Verb] {
+    return (definition, context) =>
+      outcomeOf(async () => {
+        const agent = await this.#agent(nameOf(definition));
+        return await agent[verb](ownView(definition), context);
+      });
   }
 
   async #agent(name: string): Promise<ResourceAgent> {
@@ -138,16 +108,11 @@ function memberOf(value: unknown, name: string): unknown {
 }
 
 function nameOf(definition: ResourceDefinition): string {
-  const name = requiredText(definition, 'module');
-  if (!/^[\w-][\w.-]*$/.test(name)) throw misconfigured(definition, 'module', 'is no plain name');
-  return name;
+  return parametersOf(definition, moduleSchema).module;
 }
 
 /** The module sees its own parameters, and not how the cluster wraps them. */
 function ownView(definition: ResourceDefinition): ResourceDefinition {
-  const entries = words(definition, 'parameters').map((entry): [string, string] => {
-    const at = entry.indexOf('=');
-    return [entry.slice(0, at), entry.slice(at + 1)];
-  });
-  return { ...definition, parameters: Object.fromEntries(entries) };
+  const { parameters } = parametersOf(definition, moduleSchema);
+  return { ...definition, parameters: variablesIn(parameters) };
 }

@@ -1,47 +1,44 @@
 /**
- * Any agent of the OCF standard: those of the package `resource-agents`, and programs of one's own that
- * offer the same actions (see README, "An agent of your own").
+ * Runs an OCF agent: one from the package `resource-agents`, or an operator's own program.
  *
- * What its `start` leaves running is in a control group of the resource, so a soft expiry freezes it and
- * a hard one kills it before `stop` cleans up. What an agent does beside processes (an address, a
- * mount) is not held by the lease in the kernel: where Holdfast has a type of its own for it, use that.
+ * `start` runs in the resource's control group. So a soft expiry freezes its processes, and a hard expiry kills them.
+ * The packet filter does not guard an address that an OCF agent adds. `promote`, `demote` and `notify` are never
+ * called.
  *
- * Promotable agents run unpromoted; `notify`, `promote` and `demote` are never called.
- *
- * Parameters: `agent` (PROVIDER:TYPE, or NAME in the agents directory), `parameters` (list of K=V),
- * `check-level` (OCF_CHECK_LEVEL of the recurring monitor).
- *
- * Reference: OCF Resource Agent API 1.1; DESIGN §9.
+ * Reference: OCF Resource Agent API 1.1.
  */
-import { closeSync, openSync, readSync, statSync } from 'node:fs';
-import type { ResourceDefinition } from '../../cluster/definition.ts';
+import { ocfSchema } from '../../config/resource-types.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { isPopulated } from '../../system/process/cgroup.ts';
+import { assignments, type Variables, variablesIn } from '../../system/process/variables.ts';
 import type { Teardown } from '../../system/teardown.ts';
-import type { ActionContext, Outcome, ResourceAgent } from '../agent.ts';
-import { OK } from '../agent.ts';
-import { failed, outcomeOf } from '../outcome.ts';
-import { misconfigured, requiredText, words } from '../parameters.ts';
+import { OK, type Outcome } from '../agent.ts';
+import { type Action, BaseAgent, keyOf } from '../base-agent.ts';
+import { FROZEN, failed } from '../outcome.ts';
+import { misconfigured } from '../parameters.ts';
 import { ApplicationRun } from './application-run.ts';
-import { circumstancesOf, failoverEnvironment } from './failover-environment.ts';
-import { type OcfAction, reasonIn } from './ocf/environment.ts';
+import { failoverEnvironment } from './failover-environment.ts';
+import { type OcfVerb, reasonIn } from './ocf/environment.ts';
 import { faultsOf } from './ocf/meta-data.ts';
 import { OCF_PLACES, type OcfPlaces, OcfProgram } from './ocf/program.ts';
 import { outcomeOfStatus } from './ocf/status.ts';
-import { keyOf, type ProcessHomeOptions, ProcessHomes } from './process-home.ts';
+import { type ProcessHomeOptions, ProcessHomes } from './process-home.ts';
 
 export type OcfOptions = ProcessHomeOptions & { readonly places?: OcfPlaces };
 
-/** Of the action's timeout: the rest is for killing what does not end. */
+/** The share of a timeout that the agent gets. The rest leaves time to kill it. */
 const PART = 0.9;
 const LOG_TAIL_BYTES = 4_096;
-/** An answer of a probe is good for so long: shell agents cost tens of milliseconds each time. */
+/** The result of a probe is reused for so long, because a shell agent costs tens of milliseconds. */
 const PROBE_LASTS_MS: Millis = 5_000;
 
 type Probed = { readonly atMs: Millis; readonly outcome: Outcome };
 
-export class OcfAgent implements ResourceAgent {
+type OcfAction = Action<typeof ocfSchema>;
+
+export class OcfAgent extends BaseAgent<typeof ocfSchema> {
+  protected readonly schema = ocfSchema;
   readonly #options: OcfOptions;
   readonly #homes: ProcessHomes;
   readonly #programs = new Map<string, OcfProgram>();
@@ -49,227 +46,173 @@ export class OcfAgent implements ResourceAgent {
   readonly #probed = new Map<string, Probed>();
 
   constructor(options: OcfOptions) {
+    super();
     this.#options = options;
     this.#homes = new ProcessHomes(options);
   }
 
   /** Also calls the agent's own `validate-all`, where it has one. */
-  validateAll(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
-    return outcomeOf(async () => {
-      const { actions } = await this.#metaData(definition, context);
-      if (!actions.some(({ name }) => name === 'validate-all')) return OK;
-      return await this.#call(definition, context, 'validate-all', definition.startTimeoutMs);
-    });
+  protected override async onValidateAll(action: OcfAction): Promise<Outcome> {
+    const { actions } = await this.#metaData(action);
+    if (!actions.includes('validate-all')) return OK;
+    return await this.#call(action, 'validate-all', action.startTimeoutMs);
   }
 
-  /** A probe. What runs on a node that does not own it is a rogue, and makes the node unfit. */
-  fitness(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
-    return outcomeOf(async () => {
-      const key = keyOf(definition, context);
-      const left = await this.#homes.inhabited(definition, context);
-      if (left !== null) return failed('RESOURCE_HELD', `processes still run in ${left}`);
-      const before = this.#probed.get(key);
-      const { clock } = this.#options;
-      if (before !== undefined && clock.now() - before.atMs < PROBE_LASTS_MS) return before.outcome;
-      const atMs = clock.now();
-      await this.#metaData(definition, context);
-      const probe = await this.#call(definition, context, 'monitor', definition.monitorTimeoutMs);
-      const outcome = fitnessOf(probe);
-      this.#probed.set(key, { atMs, outcome });
-      return outcome;
-    });
+  /** A resource that runs on a node that does not own it makes the node unfit. */
+  protected async onFitness(action: OcfAction): Promise<Outcome> {
+    const key = keyOf(action);
+    const left = await this.#homes.inhabited(action);
+    if (left !== null) return failed('RESOURCE_HELD', `processes still run in ${left}`);
+    const before = this.#probed.get(key);
+    const { clock } = this.#options;
+    if (before !== undefined && clock.now() - before.atMs < PROBE_LASTS_MS) return before.outcome;
+    const atMs = clock.now();
+    await this.#metaData(action);
+    const probe = await this.#call(action, 'monitor', action.monitorTimeoutMs);
+    const outcome = fitnessOf(probe);
+    this.#probed.set(key, { atMs, outcome });
+    return outcome;
   }
 
   /** Makes the control group, so that the guardian knows it before anything runs in it. */
-  prepare(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
-    return outcomeOf(async () => {
-      await this.#metaData(definition, context);
-      await this.#homes.make(definition, context);
-      return OK;
-    });
+  protected override async onPrepare(action: OcfAction): Promise<Outcome> {
+    await this.#metaData(action);
+    await this.#homes.make(action);
+    return OK;
   }
 
-  start(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
-    return outcomeOf(async () => {
-      await this.#metaData(definition, context);
-      this.#probed.delete(keyOf(definition, context));
-      return await this.#inside(definition, context, 'start', definition.startTimeoutMs);
-    });
+  protected async onStart(action: OcfAction): Promise<Outcome> {
+    await this.#metaData(action);
+    this.#probed.delete(keyOf(action));
+    return await this.#inside(action, 'start', action.startTimeoutMs);
   }
 
-  stop(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
-    return outcomeOf(async () => {
-      const { stopTimeoutMs } = definition;
-      this.#probed.delete(keyOf(definition, context));
-      await this.#thaw(definition, context);
-      const outcome = await this.#inside(definition, context, 'stop', stopTimeoutMs);
-      if (outcome.status === 0) await this.#homes.clear(definition, context, stopTimeoutMs);
-      return outcome;
-    });
+  protected async onStop(action: OcfAction): Promise<Outcome> {
+    const { stopTimeoutMs } = action;
+    this.#probed.delete(keyOf(action));
+    await this.onResume(action);
+    const outcome = await this.#inside(action, 'stop', stopTimeoutMs);
+    if (outcome.status === 0) await this.#homes.clear(action);
+    return outcome;
   }
 
-  /** Its processes first, then its own `stop`, which has little left to do. */
-  kill(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
-    return outcomeOf(async () => {
-      const { stopTimeoutMs } = definition;
-      this.#probed.delete(keyOf(definition, context));
-      this.#suspended.delete(keyOf(definition, context));
-      await this.#homes.clear(definition, context, stopTimeoutMs);
-      const outcome = await this.#inside(definition, context, 'stop', stopTimeoutMs);
-      await this.#homes.clear(definition, context, stopTimeoutMs);
-      return outcome;
-    });
+  /** Kills the processes first, then lets the agent's `stop` clean up. */
+  protected override async onKill(action: OcfAction): Promise<Outcome> {
+    const { stopTimeoutMs } = action;
+    this.#probed.delete(keyOf(action));
+    this.#suspended.delete(keyOf(action));
+    await this.#homes.clear(action);
+    const outcome = await this.#inside(action, 'stop', stopTimeoutMs);
+    await this.#homes.clear(action);
+    return outcome;
   }
 
-  suspend(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
-    return outcomeOf(async () => {
-      const cgroup = this.#homes.made(definition, context);
-      if (cgroup === null || isPopulated(cgroup) !== true) return OK;
-      this.#suspended.add(keyOf(definition, context));
-      await this.#run(definition, context, {}).setStill(true, context.signal);
-      return OK;
-    });
+  protected override async onSuspend(action: OcfAction): Promise<Outcome> {
+    const cgroup = this.#homes.made(action);
+    if (cgroup === null || isPopulated(cgroup) !== true) return OK;
+    this.#suspended.add(keyOf(action));
+    await this.#run(action, {}).freeze(action.signal);
+    return OK;
   }
 
-  resume(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
-    return outcomeOf(async () => {
-      await this.#thaw(definition, context);
-      return OK;
-    });
+  protected override async onResume(action: OcfAction): Promise<Outcome> {
+    if (this.#suspended.delete(keyOf(action))) await this.#run(action, {}).thaw(action.signal);
+    return OK;
   }
 
-  monitor(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
-    return outcomeOf(async () => {
-      if (this.#suspended.has(keyOf(definition, context))) {
-        return { ...OK, detail: 'stands still until the lease is renewed' };
-      }
-      this.#homes.boundLog(definition, context);
-      const { monitorTimeoutMs } = definition;
-      const outcome = await this.#call(definition, context, 'monitor', monitorTimeoutMs, true);
-      return outcome.status === 8 ? { ...OK, detail: outcome.detail } : outcome;
-    });
+  protected async onMonitor(action: OcfAction): Promise<Outcome> {
+    if (this.#suspended.has(keyOf(action))) {
+      return FROZEN;
+    }
+    this.#homes.boundLog(action);
+    const { monitorTimeoutMs } = action;
+    const outcome = await this.#call(action, 'monitor', monitorTimeoutMs, true);
+    return outcome.status === 8 ? { ...OK, detail: outcome.detail } : outcome;
   }
 
-  /** An agent does not say which of its processes matters: the monitor asks. */
-  watch(): void {}
-
-  teardown(definition: ResourceDefinition, context: ActionContext): readonly Teardown[] {
-    const path = this.#homes.made(definition, context);
-    const program = this.#program(definition);
-    const environment = this.#environment(definition, context, 'stop', definition.stopTimeoutMs);
+  protected onTeardown(action: OcfAction): readonly Teardown[] {
+    const path = this.#homes.made(action);
+    const program = this.#program(action);
+    const environment = this.#environment(action, 'stop', action.stopTimeoutMs);
     return [
       ...(path === null ? [] : [{ kind: 'kill-cgroup', path } as const]),
-      { kind: 'run-command', argv: [program.path, 'stop'], environment: pairs(environment) },
+      { kind: 'run-command', argv: [program.path, 'stop'], environment: assignments(environment) },
     ];
   }
 
-  /** In the resource's control group, with its output in the resource's log. */
-  async #inside(
-    definition: ResourceDefinition,
-    context: ActionContext,
-    action: 'start' | 'stop',
-    timeoutMs: Millis,
-  ): Promise<Outcome> {
-    const program = this.#program(definition);
-    await this.#homes.make(definition, context);
-    const environment = this.#environment(definition, context, action, timeoutMs * PART);
-    const run = this.#run(definition, context, environment);
-    const { logPath } = run.surroundings;
-    const from = sizeOf(logPath);
-    const end = await run.perform([program.path, action], timeoutMs * PART, context.signal);
-    const said = run.unheard === null ? reasonIn(tail(logPath, from)) : run.unheard;
+  /** Runs the agent in the resource's control group, with its output in the resource's log. */
+  async #inside(action: OcfAction, verb: 'start' | 'stop', timeoutMs: Millis): Promise<Outcome> {
+    const program = this.#program(action);
+    await this.#homes.make(action);
+    const environment = this.#environment(action, verb, timeoutMs * PART);
+    const run = this.#run(action, environment);
+    const end = await run.perform([program.path, verb], timeoutMs * PART, action.signal);
+    const said = run.logProblem ?? reasonIn(await run.output(LOG_TAIL_BYTES));
     if (end.status !== null) return outcomeOfStatus(end.status, program.type, said);
-    throw new HoldfastError('ACTION_TIMED_OUT', {
-      agent: program.type,
-      action,
-      how: end.how,
-      said,
-    });
+    throw new HoldfastError('ACTION_TIMED_OUT', { agent: program.type, verb, how: end.how, said });
   }
 
-  /** Beside everything else: nothing of it stays. */
+  /** Runs the agent outside the control group, for verbs that leave no process behind. */
   async #call(
-    definition: ResourceDefinition,
-    context: ActionContext,
-    action: 'monitor' | 'validate-all',
+    action: OcfAction,
+    verb: 'monitor' | 'validate-all',
     timeoutMs: Millis,
     recurring = false,
   ): Promise<Outcome> {
-    const program = this.#program(definition);
+    const program = this.#program(action);
     const call = {
-      ...this.#callOf(definition, context, action, timeoutMs * PART),
-      intervalMs: recurring ? definition.monitorIntervalMs : 0,
-      checkLevel: recurring ? Number(definition.parameters['check-level'] ?? 0) : 0,
+      ...this.#callOf(action, verb, timeoutMs * PART),
+      intervalMs: recurring ? action.monitorIntervalMs : 0,
+      checkLevel: recurring ? (action.parameters['check-level'] ?? 0) : 0,
     };
     try {
-      const { status, stderr } = await program.call(call, context.signal);
+      const { status, stderr } = await program.call(call, action.signal);
       return outcomeOfStatus(status, program.type, reasonIn(stderr));
     } catch (error) {
       const late = error instanceof HoldfastError && error.code === 'COMMAND_TIMED_OUT';
-      if (late && action === 'monitor') return failed('MONITOR_TIMED_OUT', error.message);
+      if (late && verb === 'monitor') return failed('MONITOR_TIMED_OUT', error.message);
       throw error;
     }
   }
 
-  async #thaw(definition: ResourceDefinition, context: ActionContext): Promise<void> {
-    if (!this.#suspended.delete(keyOf(definition, context))) return;
-    await this.#run(definition, context, {}).setStill(false, context.signal);
-  }
-
-  #run(
-    definition: ResourceDefinition,
-    context: ActionContext,
-    environment: Readonly<Record<string, string>>,
-  ): ApplicationRun {
+  #run(action: OcfAction, environment: Variables): ApplicationRun {
     return new ApplicationRun({
       clock: this.#options.clock,
-      cgroup: this.#homes.made(definition, context),
-      logPath: this.#homes.logPath(definition, context),
+      cgroup: this.#homes.made(action),
+      logPath: this.#homes.logPath(action),
       directory: null,
       environment,
       prefix: [],
     });
   }
 
-  #environment(
-    definition: ResourceDefinition,
-    context: ActionContext,
-    action: OcfAction,
-    timeoutMs: Millis,
-  ): Readonly<Record<string, string>> {
-    const program = this.#program(definition);
-    const call = this.#callOf(definition, context, action, timeoutMs);
+  #environment(action: OcfAction, verb: OcfVerb, timeoutMs: Millis): Variables {
+    const program = this.#program(action);
+    const call = this.#callOf(action, verb, timeoutMs);
     return {
       ...program.environment(call),
-      ...failoverEnvironment(definition, context, circumstancesOf(context)),
+      ...failoverEnvironment(action),
     };
   }
 
-  #callOf(
-    definition: ResourceDefinition,
-    { node, group }: ActionContext,
-    action: OcfAction,
-    timeoutMs: Millis,
-  ) {
-    const parameters = parametersOf(definition);
-    const instance = instanceOf(definition.name, group);
-    return { instance, node, action, parameters, timeoutMs, intervalMs: 0, checkLevel: 0 };
+  #callOf(action: OcfAction, verb: OcfVerb, timeoutMs: Millis) {
+    const parameters = variablesIn(action.parameters.parameters);
+    const { name, group, node } = action;
+    const instance = instanceOf(name, group);
+    return { instance, node, action: verb, parameters, timeoutMs, intervalMs: 0, checkLevel: 0 };
   }
 
-  /** Asks the agent for its meta-data (once) and holds the parameters against it. */
-  async #metaData(definition: ResourceDefinition, { signal }: ActionContext) {
-    const program = this.#program(definition);
-    const metaData = await program.metaData(signal);
-    const [fault] = faultsOf(metaData, parametersOf(definition));
-    if (fault !== undefined) throw misconfigured(definition, 'parameters', fault);
+  /** Checks the parameters against the agent's meta-data. */
+  async #metaData(action: OcfAction) {
+    const program = this.#program(action);
+    const metaData = await program.metaData(action.signal);
+    const [fault] = faultsOf(metaData, variablesIn(action.parameters.parameters));
+    if (fault !== undefined) throw misconfigured(action, 'parameters', fault);
     return metaData;
   }
 
-  #program(definition: ResourceDefinition): OcfProgram {
-    const name = requiredText(definition, 'agent');
-    if (!/^([\w.-]+:)?([\w-][\w.-]*:)?[\w-][\w.-]*$/.test(name)) {
-      throw misconfigured(definition, 'agent', 'expected PROVIDER:TYPE or the name of an agent');
-    }
+  #program(action: OcfAction): OcfProgram {
+    const name = action.parameters.agent;
     const known = this.#programs.get(name);
     if (known !== undefined) return known;
     const program = new OcfProgram(name, this.#options.places ?? OCF_PLACES);
@@ -279,51 +222,18 @@ export class OcfAgent implements ResourceAgent {
 }
 
 /**
- * By which an agent tells its resources apart: it names files with process numbers by it, and containers. So it has
- * only characters that are allowed in both. The number is the length of the group's name: no two pairs give one text.
+ * OCF_RESOURCE_INSTANCE. Agents name pid files and containers after it, so it has no special characters. The length of
+ * the group's name makes it unique.
  */
 export function instanceOf(resource: string, group: string): string {
   return `${group}-${resource}-${group.length}`;
 }
 
-/** Not running is what a node that does not own it should say. */
+/** A node that does not own the resource is fit only if the resource is not running there. */
 function fitnessOf(probe: Outcome): Outcome {
   if (probe.status === 7) return OK;
   if (probe.status === 0 || probe.status === 8 || probe.status >= 190) {
     return failed('RESOURCE_HELD', `it runs here, although this node does not own it`);
   }
   return probe;
-}
-
-function parametersOf(definition: ResourceDefinition): Readonly<Record<string, string>> {
-  return Object.fromEntries(
-    words(definition, 'parameters').map((entry, place) => {
-      const at = entry.indexOf('=');
-      if (at < 1) {
-        throw misconfigured(definition, 'parameters', `entry ${place + 1} is no NAME=VALUE`);
-      }
-      return [entry.slice(0, at), entry.slice(at + 1)];
-    }),
-  );
-}
-
-function pairs(environment: Readonly<Record<string, string>>): readonly string[] {
-  return Object.entries(environment).map(([name, value]) => `${name}=${value}`);
-}
-
-function sizeOf(path: string): number {
-  return statSync(path, { throwIfNoEntry: false })?.size ?? 0;
-}
-
-/** What was written to the file after `from`, as far as it matters. */
-function tail(path: string, from: number): string {
-  const size = sizeOf(path);
-  const begin = Math.max(from, size - LOG_TAIL_BYTES);
-  const bytes = Buffer.alloc(Math.max(0, size - begin));
-  const fd = openSync(path, 'r');
-  try {
-    return bytes.toString('utf8', 0, readSync(fd, bytes, 0, bytes.length, begin));
-  } finally {
-    closeSync(fd);
-  }
 }

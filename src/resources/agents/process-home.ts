@@ -1,18 +1,15 @@
 /**
- * Where the processes of a resource live on this node: a control group of its own, and a log file for
- * what they print. Names are the same after a restart of the daemon, so that what an earlier one left
- * is found.
+ * The control group and the log file of each resource. Their names survive a restart of the daemon, so a new daemon
+ * finds what the old one left.
  *
- * The fear: two resources with one control group. To start one of them kills the other. So names are joined
- * only by characters that no name has (`cluster/name.ts`).
+ * Two resources must never share a control group: starting one would kill the other. So the parts of a path are joined
+ * by characters that no name contains (`cluster/name.ts`).
  */
 import { join } from 'node:path';
-import type { ResourceDefinition } from '../../cluster/definition.ts';
 import type { Clock } from '../../lib/clock.ts';
-import type { Millis } from '../../lib/ids.ts';
 import { cgroupBase, createCgroup, isPopulated, killCgroup } from '../../system/process/cgroup.ts';
 import { boundLog } from '../../system/process/program-log.ts';
-import type { ActionContext } from '../agent.ts';
+import { type Action, keyOf } from '../base-agent.ts';
 
 export type ProcessHomeOptions = {
   readonly clock: Clock;
@@ -32,50 +29,47 @@ export class ProcessHomes {
   }
 
   /** Makes the control group if it is missing; null where there are none. */
-  async make(definition: ResourceDefinition, context: ActionContext): Promise<string | null> {
-    const path = await this.#path(definition, context);
+  async make(action: Action): Promise<string | null> {
+    const path = await this.#path(action);
     if (path === null) return null;
     createCgroup(path);
-    this.#made.set(keyOf(definition, context), path);
+    this.#made.set(keyOf(action), path);
     return path;
   }
 
   /** The control group, if this daemon has made it. */
-  made(definition: ResourceDefinition, context: ActionContext): string | null {
-    return this.#made.get(keyOf(definition, context)) ?? null;
+  made(action: Action): string | null {
+    return this.#made.get(keyOf(action)) ?? null;
   }
 
-  /** The control group in which something still runs, whoever started it; null for none. */
-  async inhabited(definition: ResourceDefinition, context: ActionContext): Promise<string | null> {
-    const path = await this.#path(definition, context);
+  /** The control group if a process still runs in it, else null. */
+  async inhabited(action: Action): Promise<string | null> {
+    const path = await this.#path(action);
     return path !== null && isPopulated(path) === true ? path : null;
   }
 
-  /** Ends whatever runs in it, also what an earlier daemon left. */
-  async clear(
-    definition: ResourceDefinition,
-    context: ActionContext,
-    timeoutMs: Millis,
-  ): Promise<void> {
-    const path = await this.#path(definition, context);
+  /** Kills all processes in the control group, also those of an earlier daemon. */
+  async clear(action: Action): Promise<void> {
+    const path = await this.#path(action);
     const { clock } = this.#options;
-    if (path !== null) await killCgroup(path, { clock, timeoutMs, signal: context.signal });
+    if (path !== null)
+      await killCgroup(path, { clock, timeoutMs: action.stopTimeoutMs, signal: action.signal });
   }
 
-  logPath(definition: ResourceDefinition, context: ActionContext): string {
-    return join(this.#options.logDirectory, homeOf(definition, context).log);
+  logPath(action: Action): string {
+    return join(this.#options.logDirectory, homeOf(action).log);
   }
 
-  /** Keeps the log from filling its disk; nobody waits for it. */
-  boundLog(definition: ResourceDefinition, context: ActionContext): void {
-    void boundLog(this.logPath(definition, context));
+  /** Shortens the log in the background if it is too long. */
+  boundLog(action: Action): void {
+    void boundLog(this.logPath(action));
   }
 
-  async #path(definition: ResourceDefinition, context: ActionContext): Promise<string | null> {
+  async #path(action: Action): Promise<string | null> {
     if (this.#options.cgroups === false) return null;
     this.#base ??= cgroupBase();
     const base = await this.#base;
-    return base === null ? null : join(base, 'holdfast', homeOf(definition, context).cgroup);
+    return base === null ? null : join(base, 'holdfast', homeOf(action).cgroup);
   }
 }
 
@@ -83,15 +77,15 @@ export class ProcessHomes {
  * Paths below the base of control groups and below the directory of logs. `@` also keeps a name apart from the
  * kernel's own files in a control group (`cgroup.procs`).
  */
-export function homeOf(
-  { name }: Pick<ResourceDefinition, 'name'>,
-  { clusterId, node, group }: Pick<ActionContext, 'clusterId' | 'node' | 'group'>,
-): { readonly cgroup: string; readonly log: string } {
+export function homeOf({
+  name,
+  clusterId,
+  node,
+  group,
+}: Pick<Action, 'name' | 'clusterId' | 'node' | 'group'>): {
+  readonly cgroup: string;
+  readonly log: string;
+} {
   // Several nodes of a demonstration share one host; each has a directory of logs.
   return { cgroup: `${node}@${clusterId}/${name}@${group}`, log: `${group}/${name}.log` };
-}
-
-/** Under which an agent remembers what it knows of a resource. */
-export function keyOf({ name }: ResourceDefinition, { group }: ActionContext): string {
-  return `${group}/${name}`;
 }

@@ -1,180 +1,133 @@
 /**
- * Whether an application answers. A process that runs is not yet a service, so a start ends only when
- * the probe succeeds, and the monitor asks again.
+ * Asks whether an application answers. A probe is one of:
+ * - `['tcp', 'host:port']`: the connection succeeds;
+ * - `['http', URL]`: the status is 2xx or 3xx;
+ * - `['command', …words]`: the exit status is 0, or 190 for "degraded" as in OCF 1.1.
  *
- * The definition says how: `['tcp', 'host:port']`, `['http', URL]` (2xx or 3xx), `['command', …words]`
- * (status 0; 190 is "degraded", as in OCF 1.1), or nothing at all. A single text `tcp:host:port`,
- * `command:words` or a URL means the same.
- *
- * A refusal and silence are two answers: the first is believed at once, the second may only mean that
- * this host is busy.
+ * A refusal and a timeout have different codes, because a timeout may only mean that this host is busy.
  */
 import { createConnection } from 'node:net';
-import type { ResourceDefinition } from '../../cluster/definition.ts';
+import { parseEndpoint } from '../../config/values.ts';
+import { assertDefined } from '../../lib/assert.ts';
+import type { Clock } from '../../lib/clock.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
-import { PROBLEMS, type ProblemCode } from '../../lib/problems.ts';
+import { PROBLEMS } from '../../lib/problems.ts';
 import { run } from '../../system/process/run.ts';
 import { withoutRights } from '../../system/process/user.ts';
+import type { Variables } from '../../system/process/variables.ts';
 import { OK, type Outcome } from '../agent.ts';
 import { failed } from '../outcome.ts';
-import { misconfigured, words } from '../parameters.ts';
+import { DEGRADED } from '../patience.ts';
 
-export type Probe =
-  | { readonly kind: 'none' }
-  | { readonly kind: 'tcp'; readonly host: string; readonly port: number }
-  | { readonly kind: 'http'; readonly url: string }
-  | { readonly kind: 'command'; readonly argv: readonly string[] };
+export type Probe = readonly string[] | undefined;
 
-export type Answer =
-  | { readonly kind: 'answers' }
-  | { readonly kind: 'degraded' | 'refuses' | 'silent'; readonly reason: string }
-  /** The program that asks did not run: that says nothing about whom it was to ask. */
-  | { readonly kind: 'unasked'; readonly reason: string; readonly code: ProblemCode };
-
-type Bound = {
+type ProbeOptions = {
   readonly timeoutMs: Millis;
   readonly signal: AbortSignal;
-  /** Of a command: what it is told, where it runs, and in whose name; without: in the daemon's. */
-  readonly environment?: Readonly<Record<string, string>>;
+  /** These three apply to a command. Without them it runs as the daemon's user, without its capabilities. */
+  readonly environment?: Variables;
   readonly directory?: string | null;
   readonly prefix?: readonly string[];
 };
 
-const ANSWERS: Answer = { kind: 'answers' };
-/** OCF_DEGRADED and OCF_DEGRADED_PROMOTED. */
-const DEGRADED: readonly number[] = [190, 191];
+type StartOptions = Omit<ProbeOptions, 'timeoutMs'> & {
+  readonly clock: Clock;
+  readonly untilMs: Millis;
+  readonly leastPauseMs: Millis;
+  /** How the application ended; null while it runs. */
+  readonly ended: () => Promise<Outcome | null>;
+};
 
-/** @throws HoldfastError RESOURCE_MISCONFIGURED */
-export function readProbe(
-  definition: ResourceDefinition,
-  parameter: 'readiness' | 'monitor',
-): Probe {
-  const [kind, ...rest] = split(words(definition, parameter));
-  const [first = ''] = rest;
-  if (kind === undefined || kind === 'none') return { kind: 'none' };
-  if (kind === 'http' && isPlainUrl(first)) return { kind: 'http', url: first };
-  if (kind === 'command' && first !== '') return { kind: 'command', argv: rest };
-  const endpoint = /^(?:\[([^\]]+)\]|([^:]+)):(\d{1,5})$/.exec(first);
-  const host = endpoint?.[1] ?? endpoint?.[2];
-  if (kind !== 'tcp' || host === undefined) {
-    throw misconfigured(definition, parameter, 'expected tcp, http (no password) or command');
+const FIRST_TIMEOUT_MS: Millis = 2_000;
+
+const refuses = (reason: string): Outcome => failed('APPLICATION_NOT_ANSWERING', reason);
+const silent = (reason: string): Outcome => failed('MONITOR_TIMED_OUT', reason);
+
+/** Runs the probe once. */
+export async function ask(probe: Probe, options: ProbeOptions): Promise<Outcome> {
+  if (probe === undefined) return OK;
+  const [kind, target = ''] = probe;
+  if (kind === 'tcp') return await askTcp(target, options);
+  if (kind === 'http') return await askHttp(target, options);
+  return await askCommand(probe.slice(1), options);
+}
+
+/** Repeats the probe until the application answers. Returns null then, or else why the start has failed. */
+export async function untilReady(probe: Probe, options: StartOptions): Promise<Outcome | null> {
+  const { clock, untilMs, leastPauseMs, signal } = options;
+  const sinceMs = clock.now();
+  let timeoutMs = FIRST_TIMEOUT_MS;
+  for (;;) {
+    const ended = await options.ended();
+    if (ended !== null) return ended;
+    const { status, code, detail } = await ask(probe, { ...options, timeoutMs });
+    if (status === 0 || DEGRADED.has(status)) return null;
+    const leftMs = untilMs - clock.now();
+    if (leftMs < 0) return refuses(detail);
+    // A slow probe would never succeed with the same timeout.
+    if (code === 'MONITOR_TIMED_OUT') {
+      timeoutMs = Math.max(timeoutMs, Math.min(2 * timeoutMs, leftMs));
+    }
+    await clock.after(pauseBeforeAskingMs(leastPauseMs, clock.now() - sinceMs), signal);
   }
-  return { kind: 'tcp', host, port: Number(endpoint?.[3]) };
 }
 
-/** One with a user or a password cannot be asked: `fetch` refuses it. */
-function isPlainUrl(text: string): boolean {
-  const url = URL.parse(text);
-  return url !== null && url.username === '' && url.password === '';
-}
-
-/** Asks once. */
-export async function ask(probe: Probe, bound: Bound): Promise<Answer> {
-  switch (probe.kind) {
-    case 'none':
-      return ANSWERS;
-    case 'tcp':
-      return await askTcp(probe.host, probe.port, bound);
-    case 'http':
-      return await askHttp(probe.url, bound);
-    case 'command':
-      return await askCommand(probe.argv, bound);
-  }
-}
-
-/**
- * How long the next question of a start may take. Where a program needs longer to ask than it was given it
- * would never say that the application is ready, so silence is met with twice the time.
- */
-export function nextPatienceMs(timeoutMs: Millis, answer: Answer, leftMs: Millis): Millis {
-  if (answer.kind !== 'silent') return timeoutMs;
-  return Math.max(timeoutMs, Math.min(2 * timeoutMs, leftMs));
-}
-
-/** Of the time that a start has taken: what the next pause may add to it. */
+/** A pause may be this share of the time that the start has taken so far. */
 const SHARE_OF_PAUSE = 1 / 20;
 
-/**
- * How long to wait before a start is asked about again. Each question takes processor time from the very
- * program that it waits for, and this daemon goes first: asked every 10 ms, a server on a small machine that
- * starts in one second needed seventeen.
- */
+/** The pause grows, because each probe takes processor time from the program that is starting. */
 export function pauseBeforeAskingMs(leastMs: Millis, startingForMs: Millis): Millis {
   return Math.max(leastMs, startingForMs * SHARE_OF_PAUSE);
 }
 
-/** What a monitor answers for it. Silence is a code of its own: it may be this host that is slow. */
-export function outcomeOfAnswer(answer: Answer): Outcome {
-  switch (answer.kind) {
-    case 'answers':
-      return OK;
-    case 'degraded':
-      return { status: 190, code: 'APPLICATION_DEGRADED', detail: answer.reason };
-    case 'refuses':
-      return failed('APPLICATION_NOT_ANSWERING', answer.reason);
-    case 'silent':
-      return failed('MONITOR_TIMED_OUT', answer.reason);
-    case 'unasked':
-      return failed(answer.code, answer.reason);
-  }
-}
-
-function split(list: readonly string[]): readonly string[] {
-  const [only = ''] = list;
-  if (list.length !== 1) return list;
-  if (/^https?:/.test(only)) return ['http', only];
-  if (only.startsWith('command:')) return ['command', ...only.slice(8).trim().split(/\s+/)];
-  return only.startsWith('tcp:') ? ['tcp', only.slice(4)] : list;
-}
-
-function askTcp(host: string, port: number, { timeoutMs, signal }: Bound): Promise<Answer> {
+function askTcp(target: string, { timeoutMs, signal }: ProbeOptions): Promise<Outcome> {
+  const { host, port } = assertDefined(parseEndpoint(target), 'a checked endpoint');
   return new Promise((resolve) => {
     const socket = createConnection({ host, port, signal });
-    const conclude = (answer: Answer) => {
+    const conclude = (answer: Outcome) => {
       socket.destroy();
       resolve(answer);
     };
-    const silent: Answer = { kind: 'silent', reason: `${host}:${port} is silent` };
-    socket.setTimeout(timeoutMs, () => conclude(silent));
-    socket.once('connect', () => conclude(ANSWERS));
-    socket.once('error', ({ message }) => conclude({ kind: 'refuses', reason: message }));
+    socket.setTimeout(timeoutMs, () => conclude(silent(`${target} is silent`)));
+    socket.once('connect', () => conclude(OK));
+    socket.once('error', ({ message }) => conclude(refuses(message)));
   });
 }
 
-async function askHttp(url: string, { timeoutMs, signal }: Bound): Promise<Answer> {
+async function askHttp(url: string, { timeoutMs, signal }: ProbeOptions): Promise<Outcome> {
   const late = AbortSignal.timeout(timeoutMs);
-  // What is told of it reaches the history: a query may hold a token.
+  // The reason reaches the history, and a query may hold a token.
   const { origin, pathname } = new URL(url);
   const place = `${origin}${pathname}`;
   try {
     const bounded = AbortSignal.any([signal, late]);
     const answer = await fetch(url, { signal: bounded, redirect: 'manual' });
     await answer.body?.cancel();
-    if (answer.status < 400) return ANSWERS;
-    return { kind: 'refuses', reason: `${place} answered ${answer.status}` };
+    if (answer.status < 400) return OK;
+    return refuses(`${place} answered ${answer.status}`);
   } catch (error) {
-    // A refused connection and a late answer are answers to this question.
     const cause = error instanceof Error && error.cause instanceof Error ? error.cause : error;
     const reason = `${place}: ${cause instanceof Error ? cause.message : String(cause)}`;
-    return { kind: late.aborted ? 'silent' : 'refuses', reason };
+    return late.aborted ? silent(reason) : refuses(reason);
   }
 }
 
-async function askCommand(argv: readonly string[], bound: Bound): Promise<Answer> {
+async function askCommand(argv: readonly string[], bound: ProbeOptions): Promise<Outcome> {
   const { prefix = withoutRights() } = bound;
   try {
     const asked = { ...bound, keep: 'end', alone: true } as const;
     const { status, stdout, stderr } = await run([...prefix, ...argv], asked);
-    if (status === 0) return ANSWERS;
+    if (status === 0) return OK;
     const said = (stderr.trim() || stdout.trim()).slice(-200);
-    const kind = DEGRADED.includes(status) ? 'degraded' : 'refuses';
-    return { kind, reason: `status ${status}: ${said}` };
+    const detail = `status ${status}: ${said}`;
+    if (DEGRADED.has(status)) return { status: 190, code: 'APPLICATION_DEGRADED', detail };
+    return refuses(detail);
   } catch (error) {
     bound.signal.throwIfAborted();
-    if (!(error instanceof HoldfastError)) return { kind: 'refuses', reason: String(error) };
+    if (!(error instanceof HoldfastError)) return refuses(String(error));
     const reason = `${argv[0]}: ${PROBLEMS[error.code].cause}`;
-    if (error.code === 'COMMAND_TIMED_OUT') return { kind: 'silent', reason };
-    return { kind: 'unasked', reason, code: error.code };
+    // A probe that did not run says nothing about the application, so it keeps its own code.
+    return error.code === 'COMMAND_TIMED_OUT' ? silent(reason) : failed(error.code, reason);
   }
 }

@@ -1,42 +1,35 @@
 /**
- * A unit of systemd. The cluster starts and stops it; systemd still keeps its processes.
+ * Starts and stops a systemd unit. An enabled unit makes the node unfit, because it would start at boot.
  *
- * A unit that systemd would start by itself at boot runs beside its owner one day, so an enabled one
- * makes a node unfit. While the unit is ours, a drop-in that lives until the next boot (below
- * /run/systemd/system) turns `Restart=` off, so that restarts are counted by one policy and not by
- * two, and hands the unit what an application is told (`told.ts`).
+ * While this node owns the unit, a drop-in below /run turns `Restart=` off, so only the cluster counts restarts. The
+ * drop-in also sets the HOLDFAST_* variables.
  *
- * That it ended is heard at once: the kernel tells when the unit's control group is empty, and systemd tells
- * by D-Bus when its state changes. The monitor asks for it all the same.
+ * The agent learns of an exit at once, from the unit's control group and from D-Bus.
  *
- * Parameters: `unit`, `readiness` and `monitor` (see `readiness.ts`).
- *
- * Reference: systemctl(1), systemd.unit(5), systemd.service(5), systemd.kill(5); DESIGN §9.
+ * Reference: systemctl(1), systemd.unit(5), systemd.service(5), systemd.kill(5).
  */
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import type { ResourceDefinition } from '../../cluster/definition.ts';
+import { systemdSchema } from '../../config/resource-types.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { watchUnit } from '../../system/host/unit-events.ts';
 import { mounts } from '../../system/mounts.ts';
-import { freezeCgroup, isPopulated, watchUntilEmpty } from '../../system/process/cgroup.ts';
+import {
+  freezeCgroup,
+  isPopulated,
+  thawCgroup,
+  watchUntilEmpty,
+} from '../../system/process/cgroup.ts';
 import { type Completion, run } from '../../system/process/run.ts';
 import type { Teardown } from '../../system/teardown.ts';
 import { removeDropIn } from '../../system/undo.ts';
-import type { ActionContext, Outcome, ResourceAgent } from '../agent.ts';
-import { OK } from '../agent.ts';
-import { failed, notRunning, outcomeOf } from '../outcome.ts';
-import { misconfigured, requiredText } from '../parameters.ts';
-import { circumstancesOf, failoverEnvironment } from './failover-environment.ts';
-import {
-  ask,
-  nextPatienceMs,
-  outcomeOfAnswer,
-  pauseBeforeAskingMs,
-  readProbe,
-} from './readiness.ts';
+import { OK, type Outcome } from '../agent.ts';
+import { type Action, BaseAgent, type Changed } from '../base-agent.ts';
+import { FROZEN, failed, notRunning } from '../outcome.ts';
+import { failoverEnvironment } from './failover-environment.ts';
+import { ask, untilReady } from './readiness.ts';
 
 export type SystemdOptions = {
   readonly clock: Clock;
@@ -45,31 +38,33 @@ export type SystemdOptions = {
   readonly busctl?: readonly string[];
   /** Where drop-ins live until the next boot. */
   readonly runtimeDirectory?: string;
-  /** A process that waits for a disk stands still only after that. */
+  /** A process that waits for a disk freezes only after that wait. */
   readonly freezeTimeoutMs?: Millis;
 };
 
 type UnitState = Readonly<Record<'load' | 'active' | 'sub' | 'file' | 'cgroup' | 'result', string>>;
 
 const DROP_IN = '50-holdfast.conf';
-const PROBE_TIMEOUT_MS: Millis = 2_000;
 const ASK_EVERY_MS: Millis = 50;
 const FREEZE_TIMEOUT_MS: Millis = 500;
-/** Of the stop timeout: so long the unit may take to stop, then it is killed. */
+/** The unit is killed after this share of the stop timeout. */
 const PATIENCE = 0.7;
 const PART = 0.9;
 
-export class SystemdAgent implements ResourceAgent {
+type UnitAction = Action<typeof systemdSchema>;
+
+export class SystemdAgent extends BaseAgent<typeof systemdSchema> {
+  protected readonly schema = systemdSchema;
   readonly #clock: Clock;
   readonly #systemctl: readonly string[];
   readonly #busctl: readonly string[];
   readonly #runtime: string;
   readonly #freezeTimeoutMs: Millis;
-  /** Of units that were started here: where the kernel keeps their processes. */
+  /** The control group of each unit that this daemon started. */
   readonly #cgroups = new Map<string, string>();
-  readonly #still = new Set<string>();
 
   constructor({ clock, systemctl, busctl, runtimeDirectory, freezeTimeoutMs }: SystemdOptions) {
+    super();
     this.#clock = clock;
     this.#systemctl = systemctl ?? ['systemctl'];
     this.#busctl = busctl ?? ['busctl'];
@@ -77,199 +72,147 @@ export class SystemdAgent implements ResourceAgent {
     this.#freezeTimeoutMs = freezeTimeoutMs ?? FREEZE_TIMEOUT_MS;
   }
 
-  validateAll(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
-    return outcomeOf(async () => {
-      readProbe(definition, 'readiness');
-      readProbe(definition, 'monitor');
-      return usable(await this.#state(definition, context));
-    });
+  protected override async onValidateAll(action: UnitAction): Promise<Outcome> {
+    return usable(await this.#state(action));
   }
 
-  fitness(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
-    return outcomeOf(async () => {
-      const state = await this.#state(definition, context);
-      const refusal = usable(state);
-      if (refusal.status !== 0) return refusal;
-      if (isDown(state)) return OK;
-      return failed('RESOURCE_HELD', `${unitOf(definition)} is ${state.active} here`);
-    });
+  protected async onFitness(action: UnitAction): Promise<Outcome> {
+    const state = await this.#state(action);
+    const refusal = usable(state);
+    if (refusal.status !== 0) return refusal;
+    if (isDown(state)) return OK;
+    return failed('RESOURCE_HELD', `${unitOf(action)} is ${state.active} here`);
   }
 
-  async prepare(): Promise<Outcome> {
+  protected async onStart(action: UnitAction): Promise<Outcome> {
+    const untilMs = this.#clock.now() + action.startTimeoutMs * PART;
+    const refusal = usable(await this.#state(action));
+    if (refusal.status !== 0) return refusal;
+    await this.#writeDropIn(action);
+    const unit = unitOf(action);
+    await this.#ask(['reset-failed', unit], action, action.startTimeoutMs);
+    const { status, stderr } = await this.#ask(
+      ['start', unit],
+      action,
+      action.startTimeoutMs * PART,
+    );
+    if (status !== 0) return failed('UNIT_FAILED', stderr.trim());
+    this.#remember(unit, await this.#state(action));
+    const spawnedMs = this.#clock.now();
+    const failure = await untilReady(action.parameters.readiness, {
+      clock: this.#clock,
+      untilMs,
+      leastPauseMs: ASK_EVERY_MS,
+      signal: action.signal,
+      ended: async () => {
+        const state = await this.#state(action);
+        return isDown(state) ? ended(action, state) : null;
+      },
+    });
+    return failure ?? { ...OK, spawnedMs };
+  }
+
+  protected async onStop(action: UnitAction): Promise<Outcome> {
+    const unit = unitOf(action);
+    await this.onResume(action);
+    const bound = action.stopTimeoutMs * PATIENCE;
+    const late = await this.#ask(['stop', unit], action, bound).then(
+      ({ status, stderr }) => (status === 0 ? null : stderr.trim()),
+      (error: unknown) => {
+        action.signal.throwIfAborted();
+        return String(error);
+      },
+    );
+    if (late !== null) await this.#endByForce(action);
+    await this.#removeDropIn(action);
+    return late === null ? OK : { ...OK, detail: `${late}; killed`, byForce: true };
+  }
+
+  protected override async onKill(action: UnitAction): Promise<Outcome> {
+    await this.#endByForce(action);
+    await this.#removeDropIn(action);
     return OK;
   }
 
-  start(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
-    return outcomeOf(async () => {
-      const untilMs = this.#clock.now() + definition.startTimeoutMs * PART;
-      const refusal = usable(await this.#state(definition, context));
-      if (refusal.status !== 0) return refusal;
-      await this.#writeDropIn(definition, context);
-      const unit = unitOf(definition);
-      await this.#ask(['reset-failed', unit], context, definition.startTimeoutMs);
-      const { status, stderr } = await this.#ask(
-        ['start', unit],
-        context,
-        definition.startTimeoutMs * PART,
-      );
-      if (status !== 0) return failed('UNIT_FAILED', stderr.trim());
-      this.#remember(unit, await this.#state(definition, context));
-      return await this.#untilReady(definition, context, untilMs);
-    });
+  /** Freezes the control group directly, because asking systemd could take too long. */
+  protected override async onSuspend(action: UnitAction): Promise<Outcome> {
+    return await this.#changeCgroup(action, freezeCgroup);
   }
 
-  stop(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
-    return outcomeOf(async () => {
-      const unit = unitOf(definition);
-      await this.#setStill(definition, context, false);
-      const bound = definition.stopTimeoutMs * PATIENCE;
-      const late = await this.#ask(['stop', unit], context, bound).then(
-        ({ status, stderr }) => (status === 0 ? null : stderr.trim()),
-        (error: unknown) => {
-          context.signal.throwIfAborted();
-          return String(error);
-        },
-      );
-      if (late !== null) await this.#endByForce(definition, context);
-      await this.#removeDropIn(definition, context);
-      return late === null ? OK : { ...OK, detail: `${late}; killed`, byForce: true };
-    });
+  protected override async onResume(action: UnitAction): Promise<Outcome> {
+    return await this.#changeCgroup(action, thawCgroup);
   }
 
-  kill(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
-    return outcomeOf(async () => {
-      await this.#endByForce(definition, context);
-      await this.#removeDropIn(definition, context);
-      return OK;
-    });
+  protected async onMonitor(action: UnitAction): Promise<Outcome> {
+    const state = await this.#state(action);
+    if (state.active !== 'active' && state.active !== 'reloading') return ended(action, state);
+    if (state.sub === 'frozen') return FROZEN;
+    const probe = action.parameters.monitor ?? action.parameters.readiness;
+    const timeoutMs = action.monitorTimeoutMs * PART;
+    return await ask(probe, { timeoutMs, signal: action.signal });
   }
 
-  /** The kernel freezes the unit's control group: no question to systemd, and so in time. */
-  suspend(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
-    return outcomeOf(async () => {
-      await this.#setStill(definition, context, true);
-      return OK;
-    });
-  }
-
-  resume(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
-    return outcomeOf(async () => {
-      await this.#setStill(definition, context, false);
-      return OK;
-    });
-  }
-
-  monitor(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
-    return outcomeOf(async () => {
-      const state = await this.#state(definition, context);
-      if (state.active !== 'active' && state.active !== 'reloading')
-        return ended(definition, state);
-      if (state.sub === 'frozen')
-        return { ...OK, detail: 'stands still until the lease is renewed' };
-      const monitor = readProbe(definition, 'monitor');
-      const probe = monitor.kind === 'none' ? readProbe(definition, 'readiness') : monitor;
-      const timeoutMs = definition.monitorTimeoutMs * PART;
-      return outcomeOfAnswer(await ask(probe, { timeoutMs, signal: context.signal }));
-    });
-  }
-
-  watch(
-    definition: ResourceDefinition,
-    context: ActionContext,
-    changed: (outcome: Outcome) => void,
-  ): void {
-    const unit = unitOf(definition);
+  protected override onWatch(action: UnitAction, changed: Changed): void {
+    const unit = unitOf(action);
     const look = (): void => {
-      this.#state(definition, context).then(
-        (state) => isDown(state) && changed(ended(definition, state)),
-        () => undefined, // nobody watches any more, or the monitor will say why
+      this.#state(action).then(
+        (state) => isDown(state) && changed(ended(action, state)),
+        () => undefined, // the watch has ended, or the monitor will report the error
       );
     };
-    void watchUnit({ busctl: this.#busctl, unit, signal: context.signal, changed: look });
+    void watchUnit({ busctl: this.#busctl, unit, signal: action.signal, changed: look });
     const cgroup = this.#cgroups.get(unit);
     if (cgroup === undefined) return;
-    watchUntilEmpty(cgroup, context.signal, () => {
-      this.#settled(definition, context).then(
+    watchUntilEmpty(cgroup, action.signal, () => {
+      this.#settled(action).then(
         (outcome) => changed(outcome),
-        () => undefined, // nobody watches any more
+        () => undefined, // the watch has ended
       );
     });
   }
 
-  teardown(definition: ResourceDefinition): readonly Teardown[] {
-    const unit = unitOf(definition);
+  protected onTeardown(action: UnitAction): readonly Teardown[] {
+    const unit = unitOf(action);
     const path = this.#cgroups.get(unit);
     const stop = [...this.#systemctl, 'stop', unit];
     const reload = [...this.#systemctl, 'daemon-reload'];
     return [
       ...(path === undefined ? [] : [{ kind: 'kill-cgroup', path } as const]),
       { kind: 'run-command', argv: stop, environment: [] },
-      { kind: 'remove-drop-in', path: this.#dropIn(definition), reload },
+      { kind: 'remove-drop-in', path: this.#dropIn(action), reload },
     ];
   }
 
   /** The kernel knows that all processes have ended a moment before systemd does. */
-  async #settled(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
-    const untilMs = this.#clock.now() + definition.monitorTimeoutMs;
+  async #settled(action: UnitAction): Promise<Outcome> {
+    const untilMs = this.#clock.now() + action.monitorTimeoutMs;
     for (;;) {
-      const state = await this.#state(definition, context);
-      if (isDown(state) || this.#clock.now() > untilMs) return ended(definition, state);
-      await this.#clock.after(ASK_EVERY_MS, context.signal);
+      const state = await this.#state(action);
+      if (isDown(state) || this.#clock.now() > untilMs) return ended(action, state);
+      await this.#clock.after(ASK_EVERY_MS, action.signal);
     }
   }
 
-  async #untilReady(
-    definition: ResourceDefinition,
-    context: ActionContext,
-    untilMs: Millis,
-  ): Promise<Outcome> {
-    const probe = readProbe(definition, 'readiness');
-    const spawnedMs = this.#clock.now();
-    let timeoutMs = PROBE_TIMEOUT_MS;
-    for (;;) {
-      const state = await this.#state(definition, context);
-      if (isDown(state)) return ended(definition, state);
-      const answer = await ask(probe, { timeoutMs, signal: context.signal });
-      if (answer.kind === 'answers' || answer.kind === 'degraded') return { ...OK, spawnedMs };
-      const leftMs = untilMs - this.#clock.now();
-      if (leftMs < 0) return failed('APPLICATION_NOT_ANSWERING', answer.reason);
-      timeoutMs = nextPatienceMs(timeoutMs, answer, leftMs);
-      const pauseMs = pauseBeforeAskingMs(ASK_EVERY_MS, this.#clock.now() - spawnedMs);
-      await this.#clock.after(pauseMs, context.signal);
-    }
-  }
-
-  /** Told to stop as well, or systemd might see a failure and act on it. */
-  async #endByForce(definition: ResourceDefinition, context: ActionContext): Promise<void> {
-    const unit = unitOf(definition);
-    const timeoutMs = definition.stopTimeoutMs;
+  /** Also asks systemd to stop the unit, or systemd might react to the kill as to a failure. */
+  async #endByForce(action: UnitAction): Promise<void> {
+    const unit = unitOf(action);
+    const timeoutMs = action.stopTimeoutMs;
     const untilMs = this.#clock.now() + timeoutMs;
-    this.#still.delete(unit);
-    await this.#ask(['stop', '--no-block', unit], context, timeoutMs);
+    await this.#ask(['stop', '--no-block', unit], action, timeoutMs);
     for (;;) {
-      await this.#ask(['kill', '--signal=SIGKILL', unit], context, timeoutMs);
-      if (isDown(await this.#state(definition, context))) break;
+      await this.#ask(['kill', '--signal=SIGKILL', unit], action, timeoutMs);
+      if (isDown(await this.#state(action))) break;
       if (this.#clock.now() > untilMs) throw new HoldfastError('PROCESS_NOT_KILLED', { unit });
-      await this.#clock.after(ASK_EVERY_MS, context.signal);
+      await this.#clock.after(ASK_EVERY_MS, action.signal);
     }
-    await this.#ask(['reset-failed', unit], context, timeoutMs);
+    await this.#ask(['reset-failed', unit], action, timeoutMs);
   }
 
-  async #setStill(
-    definition: ResourceDefinition,
-    { signal }: ActionContext,
-    still: boolean,
-  ): Promise<void> {
-    const unit = unitOf(definition);
-    const cgroup = this.#cgroups.get(unit);
-    if (cgroup === undefined || isPopulated(cgroup) !== true) {
-      this.#still.delete(unit);
-      return;
-    }
-    const bound = { clock: this.#clock, timeoutMs: this.#freezeTimeoutMs, signal };
-    await freezeCgroup(cgroup, still, bound);
-    if (still) this.#still.add(unit);
-    else this.#still.delete(unit);
+  async #changeCgroup(action: UnitAction, change: typeof freezeCgroup): Promise<Outcome> {
+    const cgroup = this.#cgroups.get(unitOf(action));
+    const bound = { clock: this.#clock, timeoutMs: this.#freezeTimeoutMs, signal: action.signal };
+    if (cgroup !== undefined && isPopulated(cgroup) === true) await change(cgroup, bound);
+    return OK;
   }
 
   #remember(unit: string, { cgroup }: UnitState): void {
@@ -282,12 +225,12 @@ export class SystemdAgent implements ResourceAgent {
     else this.#cgroups.set(unit, path);
   }
 
-  async #state(definition: ResourceDefinition, context: ActionContext): Promise<UnitState> {
+  async #state(action: UnitAction): Promise<UnitState> {
     const wanted = '--property=LoadState,ActiveState,SubState,UnitFileState,ControlGroup,Result';
     const { stdout, stderr, status } = await this.#ask(
-      ['show', wanted, '--', unitOf(definition)],
-      context,
-      definition.monitorTimeoutMs,
+      ['show', wanted, '--', unitOf(action)],
+      action,
+      action.monitorTimeoutMs,
     );
     if (status !== 0) throw new HoldfastError('UNIT_FAILED', { detail: stderr.trim() });
     const of = (key: string) => new RegExp(`^${key}=(.*)$`, 'm').exec(stdout)?.[1] ?? '';
@@ -303,41 +246,36 @@ export class SystemdAgent implements ResourceAgent {
 
   async #ask(
     words: readonly string[],
-    { signal }: ActionContext,
+    { signal }: UnitAction,
     timeoutMs: Millis,
   ): Promise<Completion> {
     return await run([...this.#systemctl, ...words], { signal, timeoutMs });
   }
 
-  async #writeDropIn(definition: ResourceDefinition, context: ActionContext): Promise<void> {
-    const circumstances = Object.entries(
-      failoverEnvironment(definition, context, circumstancesOf(context)),
-    );
+  async #writeDropIn(action: UnitAction): Promise<void> {
+    const circumstances = Object.entries(failoverEnvironment(action));
     const lines = circumstances.map(([name, value]) => `Environment="${name}=${value}"`);
     const text = ['# By Holdfast, for one ownership.', '[Service]', 'Restart=no', ...lines, ''];
-    const path = this.#dropIn(definition);
+    const path = this.#dropIn(action);
     const wanted = text.join('\n');
     if ((await readFile(path, 'utf8').catch(() => '')) === wanted) return;
     await mkdir(dirname(path), { recursive: true });
     await writeFile(path, wanted);
-    await this.#ask(['daemon-reload'], context, definition.startTimeoutMs);
+    await this.#ask(['daemon-reload'], action, action.startTimeoutMs);
   }
 
-  async #removeDropIn(definition: ResourceDefinition, context: ActionContext): Promise<void> {
-    await removeDropIn(this.#dropIn(definition));
-    await this.#ask(['daemon-reload'], context, definition.stopTimeoutMs);
+  async #removeDropIn(action: UnitAction): Promise<void> {
+    await removeDropIn(this.#dropIn(action));
+    await this.#ask(['daemon-reload'], action, action.stopTimeoutMs);
   }
 
-  #dropIn(definition: ResourceDefinition): string {
-    return join(this.#runtime, `${unitOf(definition)}.d`, DROP_IN);
+  #dropIn(action: UnitAction): string {
+    return join(this.#runtime, `${unitOf(action)}.d`, DROP_IN);
   }
 }
 
-function unitOf(definition: ResourceDefinition): string {
-  const unit = requiredText(definition, 'unit');
-  if (!/^[\w:@.\\-]{1,255}$/.test(unit) || unit.startsWith('-')) {
-    throw misconfigured(definition, 'unit', 'is no name of a unit');
-  }
+function unitOf(action: UnitAction): string {
+  const { unit } = action.parameters;
   return unit.includes('.') ? unit : `${unit}.service`;
 }
 
@@ -351,8 +289,8 @@ function isDown({ active }: UnitState): boolean {
   return active === 'inactive' || active === 'failed';
 }
 
-function ended(definition: ResourceDefinition, { active, sub, result }: UnitState): Outcome {
-  const detail = `${unitOf(definition)} is ${active} (${sub}), result ${result || 'unknown'}`;
+function ended(action: UnitAction, { active, sub, result }: UnitState): Outcome {
+  const detail = `${unitOf(action)} is ${active} (${sub}), result ${result || 'unknown'}`;
   if (active === 'inactive') return notRunning(detail);
   return active === 'failed'
     ? { status: 7, code: 'UNIT_FAILED', detail }

@@ -1,23 +1,21 @@
 /**
- * A MAC address of the group's own, on a macvlan above a real device. It moves with the group, so that
- * clients and switches that ignore gratuitous ARP, and protocols that are not IP, follow too.
+ * A MAC address that moves with its group, on a macvlan. It serves clients that ignore gratuitous ARP, and protocols
+ * other than IP. The macvlan has mode `bridge`, so that two groups on one node can reach each other.
  *
- * Mode `bridge`: macvlans of different groups (and of containers) on one parent can speak to each
- * other; in mode `private` two groups on one node could not, and would as soon as one of them moved.
+ * The parent must not answer ARP for the macvlan's addresses. So the agent sets `arp_ignore` and `arp_announce` on it,
+ * and leaves them set. When the device comes up, a few frames tell the switches its new port.
  *
- * The parent must not answer ARP for addresses on the macvlan with its own MAC, so `arp_ignore` and
- * `arp_announce` are set on it and stay set. The device itself makes no address up. When it comes up it
- * tells the switches where it is now, or frames that are not IP would go to the old owner's port; each of
- * these few frames is sent in time or not at all. Everything else is sent by a floating IP, and that
- * the packet filter guards. A soft expiry therefore changes nothing here. Frames that are not IP are only
- * stopped by the hard expiry, which removes the device.
+ * A soft expiry changes nothing here, because the packet filter silences the floating IPs. Other protocols stop only
+ * at the hard expiry, which removes the device.
  *
- * Parameters: `parent`, `mac` (default: derived from cluster, group and name, locally administered).
- *
- * Reference: DESIGN §9; Linux Documentation/networking/ip-sysctl.rst; RFC 7042 §2.1.
+ * Reference: Linux Documentation/networking/ip-sysctl.rst; RFC 7042 §2.1.
  */
 import { createHash } from 'node:crypto';
-import type { ResourceDefinition } from '../../cluster/definition.ts';
+import {
+  type floatingIpSchema,
+  type routeSchema,
+  virtualMacSchema,
+} from '../../config/resource-types.ts';
 import type { Clock } from '../../lib/clock.ts';
 import type { Epoch, Millis } from '../../lib/ids.ts';
 import { announcePresence } from '../../system/network/announce.ts';
@@ -26,16 +24,16 @@ import {
   deleteLink,
   findLink,
   link,
-  macBytes,
+  macText,
   setIpv4Option,
   setIpv6Option,
   setLinkUp,
 } from '../../system/network/network.ts';
 import type { Teardown } from '../../system/teardown.ts';
-import type { ActionContext, Outcome, ResourceAgent } from '../agent.ts';
-import { OK } from '../agent.ts';
+import { type ActionContext, OK, type Outcome } from '../agent.ts';
+import { type Action, BaseAgent } from '../base-agent.ts';
 import { failed, notRunning, outcomeOf } from '../outcome.ts';
-import { misconfigured, optionalText, requiredText } from '../parameters.ts';
+import { misconfigured, parametersOf } from '../parameters.ts';
 
 type Place = Pick<ActionContext, 'clusterId' | 'group'>;
 
@@ -44,131 +42,121 @@ export function virtualMacDevice(resource: string, place: Place): string {
   return `hf${digest(resource, place).toString('hex', 0, 5)}`;
 }
 
+/**
+ * The device of an address or a route: the one that it names, or that of its virtual MAC. `through` is up even
+ * while the virtual MAC is down, so probes can use it.
+ */
+export function devicesOf(action: Action<typeof floatingIpSchema | typeof routeSchema>) {
+  const { device, on } = action.parameters;
+  if (device !== undefined) return { device, through: device };
+  const below = action.resources.find(({ name, type }) => name === on && type === 'virtual-mac');
+  if (below === undefined) throw misconfigured(action, 'on', `no virtual-mac resource ${on}`);
+  const { parent } = parametersOf(below, virtualMacSchema);
+  return { device: virtualMacDevice(below.name, action), through: parent };
+}
+
 /** `02:…`: locally administered, unicast. */
 export function derivedMac(resource: string, place: Place): string {
   const bytes = Buffer.concat([Buffer.of(0x02), digest(resource, place).subarray(5, 10)]);
-  return bytes.toString('hex').replace(/(..)(?=.)/g, '$1:');
+  return macText(bytes);
 }
 
 /** Pauses between the frames that tell switches where the MAC address is now. */
 const AGAIN_MS: readonly Millis[] = [20, 100];
-/** P4: so long after its moment, and no longer, a frame of a machine that stood still may leave. */
+/** A frame that is later than this is not sent: the machine may have been frozen past its lease. */
 const LATE_MS: Millis = 25;
 
-export class VirtualMacAgent implements ResourceAgent {
+type MacAction = Action<typeof virtualMacSchema>;
+
+export class VirtualMacAgent extends BaseAgent<typeof virtualMacSchema> {
+  protected readonly schema = virtualMacSchema;
   readonly #clock: Clock;
   readonly #log: (line: string) => void;
-  /** By device, the epoch for which it was made last: a start need not look at it again. */
+  /** The epoch in which `prepare` last made each device. */
   readonly #made = new Map<string, Epoch>();
-  /** Devices on their way out of the kernel. */
+  /** Removals that are still running. */
   readonly #going = new Map<string, Promise<void>>();
 
   constructor(options: { readonly clock: Clock; readonly log: (line: string) => void }) {
+    super();
     this.#clock = options.clock;
     this.#log = options.log;
   }
 
-  validateAll(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
-    return outcomeOf(async () => {
-      const [first = 0] = macBytes(macOf(definition, context));
-      if (first & 1) throw misconfigured(definition, 'mac', 'is a multicast address');
-      await link(requiredText(definition, 'parent'));
-      return OK;
-    });
+  protected override async onValidateAll(action: MacAction): Promise<Outcome> {
+    await link(action.parameters.parent);
+    return OK;
   }
 
-  fitness(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
-    return outcomeOf(async () => {
-      const parent = await link(requiredText(definition, 'parent'));
-      if (!parent.up || !parent.carrier) return failed('LINK_DOWN', parent.name);
-      const own = await findLink(virtualMacDevice(definition.name, context));
-      if (own?.up === true) return failed('ADDRESS_DUPLICATE', `${own.name} is still up here`);
-      return OK;
-    });
+  protected async onFitness(action: MacAction): Promise<Outcome> {
+    const parent = await link(action.parameters.parent);
+    if (!parent.up || !parent.carrier) return failed('LINK_DOWN', parent.name);
+    const own = await findLink(virtualMacDevice(action.name, action));
+    if (own?.up === true) return failed('ADDRESS_DUPLICATE', `${own.name} is still up here`);
+    return OK;
   }
 
-  /** The device is made, down: nothing of it is seen outside. */
-  prepare(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
-    return outcomeOf(async () => {
-      const parent = requiredText(definition, 'parent');
-      const name = virtualMacDevice(definition.name, context);
-      await this.#going.get(name);
-      await addMacvlan({ name, parent, mac: macOf(definition, context), mode: 'bridge' });
-      for (const device of [parent, name]) {
-        setIpv4Option(device, 'arp_ignore', 1);
-        setIpv4Option(device, 'arp_announce', 2);
-      }
-      // Answers may leave by the parent: a strict reverse path filter would drop the questions.
-      setIpv4Option(name, 'rp_filter', 2);
-      setIpv6Option(name, 'addr_gen_mode', 1);
-      setIpv6Option(name, 'accept_ra', 0);
-      this.#made.set(name, context.epoch);
-      return OK;
-    });
+  /** Makes the device and leaves it down. */
+  protected override async onPrepare(action: MacAction): Promise<Outcome> {
+    const { parent } = action.parameters;
+    const name = virtualMacDevice(action.name, action);
+    await this.#going.get(name);
+    await addMacvlan({ name, parent, mac: macOf(action) });
+    for (const device of [parent, name]) {
+      setIpv4Option(device, 'arp_ignore', 1);
+      setIpv4Option(device, 'arp_announce', 2);
+    }
+    // Answers may leave by the parent: a strict reverse path filter would drop the questions.
+    setIpv4Option(name, 'rp_filter', 2);
+    setIpv6Option(name, 'addr_gen_mode', 1);
+    setIpv6Option(name, 'accept_ra', 0);
+    this.#made.set(name, action.epoch);
+    return OK;
   }
 
-  async start(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
-    const name = virtualMacDevice(definition.name, context);
-    const isMade = this.#made.get(name) === context.epoch;
-    // Or it went meanwhile, and is made again.
-    if (isMade && (await this.#show(name, context)).status === 0) return OK;
-    const prepared = await this.prepare(definition, context);
-    return prepared.status === 0 ? await this.#show(name, context) : prepared;
+  protected async onStart(action: MacAction): Promise<Outcome> {
+    const name = virtualMacDevice(action.name, action);
+    const isMade = this.#made.get(name) === action.epoch;
+    // If the device has gone since `prepare`, it is made again.
+    if (isMade && (await this.#show(name, action)).status === 0) return OK;
+    await this.onPrepare(action);
+    return await this.#show(name, action);
   }
 
   /**
-   * Down, nothing is seen of it. To take it away the kernel waits for all processors (14 to 35 ms on a quiet
-   * machine), and the next owner would wait with it. Should this process end first, the device stays, down.
+   * Sets the device down, and removes it in the background. The removal takes 14 to 35 ms, and the next owner must not
+   * wait for it. If the daemon exits first, the device stays down.
    */
-  stop(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
-    return outcomeOf(async () => {
-      const name = virtualMacDevice(definition.name, context);
-      this.#made.delete(name);
-      const found = await findLink(name);
-      if (found === null) return OK;
-      await setLinkUp(found, false).catch(async (error: unknown) => {
-        if ((await findLink(name)) !== null) throw error; // the guardian may have been faster
-      });
-      const going = deleteLink(name)
-        .catch((error: unknown) => this.#log(`${name} stays, down: ${String(error)}`))
-        .finally(() => this.#going.delete(name));
-      this.#going.set(name, going);
-      return OK;
+  protected async onStop(action: MacAction): Promise<Outcome> {
+    const name = virtualMacDevice(action.name, action);
+    this.#made.delete(name);
+    const found = await findLink(name);
+    if (found === null) return OK;
+    await setLinkUp(found, false).catch(async (error: unknown) => {
+      if ((await findLink(name)) !== null) throw error; // the guardian may have been faster
     });
-  }
-
-  kill(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
-    return this.stop(definition, context);
-  }
-
-  async suspend(): Promise<Outcome> {
+    const going = deleteLink(name)
+      .catch((error: unknown) => this.#log(`${name} stays, down: ${String(error)}`))
+      .finally(() => this.#going.delete(name));
+    this.#going.set(name, going);
     return OK;
   }
 
-  async resume(): Promise<Outcome> {
-    return OK;
+  protected async onMonitor(action: MacAction): Promise<Outcome> {
+    const name = virtualMacDevice(action.name, action);
+    const found = await findLink(name);
+    if (found?.up !== true) return notRunning(`${name} is ${found === null ? 'absent' : 'down'}`);
+    if (found.mac !== macOf(action)) {
+      return failed('ADDRESS_DUPLICATE', `${name} has got ${found.mac}`);
+    }
+    return found.carrier ? OK : failed('LINK_DOWN', action.parameters.parent);
   }
 
-  monitor(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
-    return outcomeOf(async () => {
-      const name = virtualMacDevice(definition.name, context);
-      const found = await findLink(name);
-      if (found?.up !== true) return notRunning(`${name} is ${found === null ? 'absent' : 'down'}`);
-      if (found.mac !== macOf(definition, context)) {
-        return failed('ADDRESS_DUPLICATE', `${name} has got ${found.mac}`);
-      }
-      return found.carrier ? OK : failed('LINK_DOWN', `${requiredText(definition, 'parent')}`);
-    });
+  protected onTeardown(action: MacAction): readonly Teardown[] {
+    return [{ kind: 'delete-link', device: virtualMacDevice(action.name, action) }];
   }
 
-  /** The floating IP above it watches the carrier. */
-  watch(): void {}
-
-  teardown(definition: ResourceDefinition, context: ActionContext): readonly Teardown[] {
-    return [{ kind: 'delete-link', device: virtualMacDevice(definition.name, context) }];
-  }
-
-  #show(name: string, { signal }: ActionContext): Promise<Outcome> {
+  #show(name: string, { signal }: MacAction): Promise<Outcome> {
     return outcomeOf(async () => {
       const found = await link(name);
       if (found.up) return OK;
@@ -179,7 +167,7 @@ export class VirtualMacAgent implements ResourceAgent {
     });
   }
 
-  /** Without a lease to ask: so a frame that is late, as after a freeze, is not sent. */
+  /** Repeats the announcement. No packet filter guards these frames, so a late one is dropped. */
   async #repeat(name: string, signal: AbortSignal): Promise<void> {
     for (const afterMs of AGAIN_MS) {
       const dueMs = this.#clock.now() + afterMs;
@@ -195,9 +183,8 @@ export class VirtualMacAgent implements ResourceAgent {
   }
 }
 
-function macOf(definition: ResourceDefinition, context: Place): string {
-  const mac = optionalText(definition, 'mac')?.toLowerCase().replaceAll('-', ':');
-  return mac ?? derivedMac(definition.name, context);
+function macOf(action: MacAction): string {
+  return action.parameters.mac ?? derivedMac(action.name, action);
 }
 
 function digest(resource: string, { clusterId, group }: Place): Buffer {

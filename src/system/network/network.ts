@@ -38,6 +38,7 @@ const IFLA_CARRIER_CHANGES = 35;
 const IFLA_INFO_KIND = 1;
 const IFLA_INFO_DATA = 2;
 const IFLA_MACVLAN_MODE = 1;
+const MACVLAN_MODE_BRIDGE = 4;
 const IFA_ADDRESS = 1;
 const IFA_LOCAL = 2;
 const IFA_CACHEINFO = 6;
@@ -69,9 +70,6 @@ export type Link = {
   /** `macvlan`, `veth` …; empty for real hardware. */
   readonly kind: string;
 };
-
-export const MACVLAN_MODES = { private: 1, vepa: 2, bridge: 4 } as const;
-export type MacvlanMode = keyof typeof MACVLAN_MODES;
 
 let changes = 0;
 
@@ -250,9 +248,8 @@ export async function addMacvlan(options: {
   readonly name: string;
   readonly parent: string;
   readonly mac: string;
-  readonly mode: MacvlanMode;
 }): Promise<void> {
-  const { name, mac, mode } = options;
+  const { name, mac } = options;
   const parent = await link(options.parent);
   const there = await findLink(name);
   if (there !== null) {
@@ -261,7 +258,7 @@ export async function addMacvlan(options: {
     if (same) return;
     await deleteLink(name);
   }
-  const data = attribute(IFLA_MACVLAN_MODE, uint32(MACVLAN_MODES[mode]));
+  const data = attribute(IFLA_MACVLAN_MODE, uint32(MACVLAN_MODE_BRIDGE));
   const info = [attribute(IFLA_INFO_KIND, text('macvlan')), attribute(IFLA_INFO_DATA, data)];
   const body = Buffer.concat([
     linkHeader(0, 0, 0),
@@ -336,6 +333,10 @@ export function macBytes(mac: string): Uint8Array {
   return Uint8Array.from(mac.split(':'), (byte) => Number.parseInt(byte, 16));
 }
 
+export function macText(bytes: Buffer): string {
+  return bytes.toString('hex').replace(/(..)(?=.)/g, '$1:');
+}
+
 function deviceName(name: string): string {
   if (/^[^\s/]+$/.test(name) && name.length <= LONGEST_NAME && name !== '.' && name !== '..') {
     return name;
@@ -369,11 +370,7 @@ function decodeLink(message: Buffer): Link {
   return {
     name: string(found.get(IFLA_IFNAME)),
     index: message.readInt32LE(4),
-    mac:
-      found
-        .get(IFLA_ADDRESS)
-        ?.toString('hex')
-        .replace(/(..)(?=.)/g, '$1:') ?? '',
+    mac: macText(found.get(IFLA_ADDRESS) ?? Buffer.alloc(0)),
     up: (flags & IFF_UP) !== 0,
     carrier: (flags & IFF_LOWER_UP) !== 0,
     carrierChanges: found.get(IFLA_CARRIER_CHANGES)?.readUInt32LE(0) ?? 0,

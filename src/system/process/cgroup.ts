@@ -48,11 +48,14 @@ export function createCgroup(path: string): void {
 }
 
 /**
- * Stops (or continues) every process of the group and waits until it stands still.
+ * Freezes every process of the group, and waits until the kernel confirms it.
  *
- * @throws HoldfastError CGROUP_FAILED, also when it does not stand still in time.
+ * @throws HoldfastError CGROUP_FAILED, also at the deadline.
  */
-export async function freezeCgroup(path: string, frozen: boolean, bound: Bound): Promise<void> {
+export const freezeCgroup = (path: string, bound: Bound) => setFrozen(path, true, bound);
+export const thawCgroup = (path: string, bound: Bound) => setFrozen(path, false, bound);
+
+async function setFrozen(path: string, frozen: boolean, bound: Bound): Promise<void> {
   attempt(path, 'freeze', () => writeFileSync(join(path, 'cgroup.freeze'), frozen ? '1' : '0'));
   const settled = await until(bound, () => eventOf(path, 'frozen') === (frozen ? 1 : 0));
   if (!settled) throw new HoldfastError('CGROUP_FAILED', { path, what: 'freeze', frozen });

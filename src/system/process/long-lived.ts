@@ -34,7 +34,7 @@ export type LongLivedOptions = {
   readonly argv: readonly string[];
   /** Added to the daemon's own environment. */
   readonly environment?: Readonly<Record<string, string>>;
-  readonly directory?: string;
+  readonly directory?: string | null;
   /** Joined before the program runs, so that nothing it starts is ever outside. */
   readonly cgroup?: string | null;
   /** A file for both outputs, appended to; or pipes to this process, one for its input among them. */

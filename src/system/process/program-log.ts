@@ -11,14 +11,13 @@
  *
  * Reference: logrotate(8), copytruncate.
  */
-import { closeSync, mkdirSync, openSync, statfsSync, statSync } from 'node:fs';
-import { constants, copyFile, open, rm, stat, truncate } from 'node:fs/promises';
+import { closeSync, createReadStream, mkdirSync, openSync, statfsSync, statSync } from 'node:fs';
+import { constants, copyFile, rm, stat, truncate } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { text } from 'node:stream/consumers';
 import { SingleFlight } from '../single-flight.ts';
 
 const MOST_BYTES = 64 * 1024 * 1024;
-/** What a log entry has room for. */
-const LAST_WORDS_BYTES = 300;
 const shortening = new SingleFlight<void>();
 
 /** Some programs end when they cannot print: on a full disk these would never start again. */
@@ -41,20 +40,14 @@ export function lengthOf(path: string): number {
   return statSync(path, { throwIfNoEntry: false })?.size ?? 0;
 }
 
-/** The last line that was printed since the file had `fromBytes`, or its end; null: nothing was. */
-export async function lastWords(path: string, fromBytes: number): Promise<string | null> {
-  const file = await open(path).catch(() => null);
-  if (file === null) return null;
+/** The end of what was printed since the file had `fromBytes`. Empty if the file cannot be read. */
+export async function tailOf(path: string, fromBytes: number, mostBytes: number): Promise<string> {
   try {
-    const { size } = await file.stat();
-    const from = Math.max(fromBytes <= size ? fromBytes : 0, size - LAST_WORDS_BYTES);
-    const { buffer, bytesRead } = await file.read(Buffer.alloc(size - from), 0, size - from, from);
-    const lines = buffer.toString('utf8', 0, bytesRead).split('\n');
-    return lines.findLast((line) => line.trim() !== '')?.trim() ?? null;
+    const { size } = await stat(path);
+    const start = Math.max(fromBytes <= size ? fromBytes : 0, size - mostBytes);
+    return await text(createReadStream(path, { start, end: start + mostBytes - 1 }));
   } catch {
-    return null; // nobody is kept from learning how it ended
-  } finally {
-    await file.close();
+    return ''; // the caller still learns how the program ended
   }
 }
 

@@ -1,5 +1,5 @@
 /** What is seen of a floating address from the outside, at each step of its life. */
-import { deepEqual, equal, match, notEqual, ok } from 'node:assert/strict';
+import { deepEqual, equal, match, notEqual, ok, rejects } from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { FloatingIpAgent } from '../../../src/resources/agents/floating-ip.ts';
 import { derivedMac, virtualMacDevice } from '../../../src/resources/agents/virtual-mac.ts';
@@ -353,7 +353,10 @@ function filterStories(stage: NetworkStage): readonly Story[] {
           ...definition,
           parameters: { address: '1.2.3.4 }; flush', device: 'x' },
         };
-        equal((await floatingIp.start(injected, context)).code, 'FLOATING_ADDRESS_INVALID');
+        equal((await floatingIp.start(injected, context)).code, 'RESOURCE_MISCONFIGURED');
+        await rejects(filter.guard([injected.parameters.address]), {
+          code: 'FLOATING_ADDRESS_INVALID',
+        });
       },
     },
   ];

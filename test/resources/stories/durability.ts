@@ -20,7 +20,7 @@ import { mountAt } from '../../../src/system/mounts.ts';
 import { startLongLived } from '../../../src/system/process/long-lived.ts';
 import { destroy } from '../../guardian/support/guardian-process.ts';
 import { isAlive, until } from '../../system/support/until.ts';
-import { contextOf, resource } from '../support/definitions.ts';
+import { contextOf, filesystemOn } from '../support/definitions.ts';
 import type { DiskStage } from '../support/disk-stage.ts';
 import { must, works } from '../support/shell.ts';
 import type { Story } from './addresses.ts';
@@ -42,7 +42,7 @@ function writeSynced(path: string, text: string): void {
 
 export function durabilityStories(disks: DiskStage): readonly Story[] {
   const on = (device: string, type: string) =>
-    resource('filesystem', { device, directory: disks.directory(`durable-${type}`), type });
+    filesystemOn({ device, directory: disks.directory(`durable-${type}`), type });
   return journaled().flatMap((type): readonly Story[] => [
     {
       name: `${type}: each fsync goes to the disk as a flush, and without barriers none does (the control)`,
@@ -108,8 +108,7 @@ export function injuryStories(disks: DiskStage): readonly Story[] {
     more: Record<string, string | boolean> = {},
     stopTimeoutMs = 20_000,
   ) =>
-    resource(
-      'filesystem',
+    filesystemOn(
       { device, directory: disks.directory('injured'), type: 'ext4', ...more },
       { stopTimeoutMs },
     );
@@ -219,7 +218,7 @@ export function injuryStories(disks: DiskStage): readonly Story[] {
 /** What a failover must not mount, in words that say what to do. */
 export function refusalStories(disks: DiskStage): readonly Story[] {
   const on = (device: string, type: string, options: readonly string[] = []) =>
-    resource('filesystem', { device, directory: disks.directory('refused'), type, options });
+    filesystemOn({ device, directory: disks.directory('refused'), type, options });
   return [
     {
       name: 'ReiserFS is refused with the reason, by its name and by what lies on the disk',

@@ -11,7 +11,7 @@ import { startLongLived } from '../../../src/system/process/long-lived.ts';
 import { beingBorn } from '../../../src/system/process/pending-forks.ts';
 import { destroy } from '../../guardian/support/guardian-process.ts';
 import { isAlive, until } from '../../system/support/until.ts';
-import { contextOf, resource } from '../support/definitions.ts';
+import { contextOf, deviceOf, filesystemOn } from '../support/definitions.ts';
 import type { DiskStage } from '../support/disk-stage.ts';
 import { must, works } from '../support/shell.ts';
 import type { Story } from './addresses.ts';
@@ -22,14 +22,15 @@ const calm = new AbortController().signal;
 
 export function filesystemStories(disks: DiskStage): readonly Story[] {
   const on = (device: string, parameters: Readonly<Record<string, Parameter>>) =>
-    resource('filesystem', { device, directory: disks.directory('story'), ...parameters });
+    filesystemOn({ device, directory: disks.directory('story'), ...parameters });
   const fresh = async () => {
     await filesystem.kill(on('/dev/null', { type: 'ext4' }), context);
     disks.destroy();
   };
   const refused = async (definition: ReturnType<typeof on>, code: string) => {
     equal((await filesystem.start(definition, context)).code, code);
-    equal((await filesystem.monitor(definition, context)).status, 7, 'nothing stays mounted');
+    const sameDirectory = on('/dev/null', { type: 'ext4' });
+    equal((await filesystem.monitor(sameDirectory, context)).status, 7, 'nothing stays mounted');
   };
   const stories: readonly Story[] = [
     {
@@ -60,7 +61,7 @@ export function filesystemStories(disks: DiskStage): readonly Story[] {
       name: 'a disk that hides a cache from the kernel does not stay mounted',
       run: async () => {
         const disk = on(disks.disk('hides', 'ext4'), { type: 'ext4' });
-        const hiding = { clock, deviceOf: async () => '', hiddenCache: async () => 'sda' };
+        const hiding = { clock, deviceOf, hiddenCache: async () => 'sda' };
         const agent = new FilesystemAgent(hiding);
         equal((await agent.start(disk, context)).code, 'WRITE_CACHE_HIDDEN');
         equal((await agent.monitor(disk, context)).status, 7);

@@ -9,7 +9,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { mountAt } from '../../../src/system/mounts.ts';
 import { until } from '../../system/support/until.ts';
-import { contextOf, resource } from '../support/definitions.ts';
+import { contextOf, filesystemOn } from '../support/definitions.ts';
 import type { DiskStage } from '../support/disk-stage.ts';
 import { must, works } from '../support/shell.ts';
 import type { Story } from './addresses.ts';
@@ -76,8 +76,7 @@ class FlakyDisk {
 export function flakyStories(disks: DiskStage): readonly Story[] {
   const directory = disks.directory('flaky-at');
   const on = (device: string, more: Readonly<Record<string, boolean>> = {}) =>
-    resource(
-      'filesystem',
+    filesystemOn(
       { device, directory, type: 'ext4', ...more },
       { stopTimeoutMs: STOP_MS, monitorTimeoutMs: 2_000 },
     );

@@ -11,7 +11,7 @@ import { whoHoldsStill } from '../../../src/fencing/idle-proof.ts';
 import { findBlockDevice, isFree } from '../../../src/system/disk/block-device.ts';
 import { mountAt, mounts } from '../../../src/system/mounts.ts';
 import { isAlive, until } from '../../system/support/until.ts';
-import { contextOf, resource } from '../support/definitions.ts';
+import { contextOf, filesystemOn } from '../support/definitions.ts';
 import type { DiskStage } from '../support/disk-stage.ts';
 import { must, works } from '../support/shell.ts';
 import type { Story } from './addresses.ts';
@@ -39,7 +39,7 @@ export function heldDiskStories(disks: DiskStage): readonly Story[] {
       const device = disks.disk('held', 'ext4');
       const directory = disks.directory('held-at');
       const parameters = { device, directory, type: 'ext4' };
-      const definition = resource('filesystem', parameters, { stopTimeoutMs: STOP_MS });
+      const definition = filesystemOn(parameters, { stopTimeoutMs: STOP_MS });
       const pids: number[] = [];
       const hold = async (...argv: readonly string[]) => {
         const [file = '', ...words] = argv;

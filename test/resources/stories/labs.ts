@@ -1,18 +1,20 @@
 /** One laboratory for each agent that needs real devices: what the contract runs on. */
 import { readFileSync } from 'node:fs';
 import type { ResourceDefinition } from '../../../src/cluster/definition.ts';
-import type { ActionContext, ResourceAgent } from '../../../src/resources/agent.ts';
+import type { floatingIpSchema } from '../../../src/config/resource-types.ts';
+import type { ResourceAgent } from '../../../src/resources/agent.ts';
 import { ApplicationAgent } from '../../../src/resources/agents/application.ts';
 import { FilesystemAgent } from '../../../src/resources/agents/filesystem.ts';
 import { FloatingIpAgent } from '../../../src/resources/agents/floating-ip.ts';
 import { RouteAgent } from '../../../src/resources/agents/route.ts';
 import { VirtualMacAgent } from '../../../src/resources/agents/virtual-mac.ts';
+import type { Action } from '../../../src/resources/base-agent.ts';
 import { monotonicClock as clock } from '../../../src/system/clock.ts';
 import { PacketFilter } from '../../../src/system/network/packet-filter.ts';
 import { undo } from '../../../src/system/undo.ts';
 import type { AgentLab } from '../../contract/resource-agent.ts';
 import { until } from '../../system/support/until.ts';
-import { contextOf, resource } from '../support/definitions.ts';
+import { contextOf, deviceOf, resource } from '../support/definitions.ts';
 import type { DiskStage } from '../support/disk-stage.ts';
 import { PUBLIC } from '../support/network-stage.ts';
 import { works } from '../support/shell.ts';
@@ -21,7 +23,6 @@ export const filter = new PacketFilter({ clusterId: 'stage', clock });
 export const virtualMac = new VirtualMacAgent({ clock, log: () => {} });
 const route = new RouteAgent();
 export const floatingIp = new FloatingIpAgent({ clock, filter, log: () => {} });
-const deviceOf = async (disk: ResourceDefinition) => String(disk.parameters['device']);
 export const filesystem = new FilesystemAgent({ clock, deviceOf });
 
 const LEASE_MS = 60_000;
@@ -45,9 +46,9 @@ export function addressOnMac(address: string): ResourceDefinition {
 
 /** The address over a virtual MAC needs that one started: its actions carry it along. */
 class StackedAgent extends FloatingIpAgent {
-  override async start(definition: ResourceDefinition, context: ActionContext) {
-    await virtualMac.start(MAC, context);
-    return await super.start(definition, context);
+  protected override async onStart(action: Action<typeof floatingIpSchema>) {
+    await virtualMac.start(MAC, action);
+    return await super.onStart(action);
   }
 }
 

@@ -87,7 +87,8 @@ function storiesOf(
         equal(stage.answers(floating), true);
         const bound = await stage.sourceTowards(neighbour, floating);
         equal(bound, floating, 'a program that binds to it speaks from it');
-        const way = { destination: neighbour, device: String(device), source: floating };
+        const destination = `${neighbour}/${neighbour.includes(':') ? 128 : 32}`;
+        const way = { destination, device: String(device), source: floating };
         const exception = resource('route', way);
         equal((await route.start(exception, context)).status, 0);
         equal(await stage.sourceTowards(neighbour), floating, 'a route asks for it');

@@ -14,7 +14,7 @@ import type { Parameter } from '../../../src/cluster/definition.ts';
 import { monotonicClock as clock } from '../../../src/system/clock.ts';
 import { mountAt } from '../../../src/system/mounts.ts';
 import { undo } from '../../../src/system/undo.ts';
-import { contextOf, resource } from '../support/definitions.ts';
+import { contextOf, filesystemOn } from '../support/definitions.ts';
 import type { DiskStage } from '../support/disk-stage.ts';
 import type { Story } from './addresses.ts';
 import { filesystem, filter } from './labs.ts';
@@ -26,7 +26,7 @@ const SECRET = 'root:x:0:0:root:/root:/bin/bash\n';
 export function strangeLinkStories(disks: DiskStage): readonly Story[] {
   const on = (directory: string, more: Readonly<Record<string, Parameter>> = {}) => {
     const device = disks.disk('linked', 'ext4');
-    return resource('filesystem', { device, directory, type: 'ext4', ...more });
+    return filesystemOn({ device, directory, type: 'ext4', ...more });
   };
   const linkOf = (owner: number, target: string, at: string) => {
     symlinkSync(target, at);
@@ -79,7 +79,7 @@ export function strangeLinkStories(disks: DiskStage): readonly Story[] {
         const definition = on(name);
         equal((await filesystem.start(definition, context)).status, 0);
         equal(mountAt(real)?.type, 'ext4');
-        for (const item of filesystem.teardown(definition)) {
+        for (const item of filesystem.teardown(definition, context)) {
           await undo(item, { filter, clock, timeoutMs: 20_000, signal: context.signal });
         }
         equal(mountAt(real), null);

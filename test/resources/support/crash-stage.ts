@@ -14,7 +14,7 @@ import { ApplicationAgent } from '../../../src/resources/agents/application.ts';
 import { FilesystemAgent } from '../../../src/resources/agents/filesystem.ts';
 import { monotonicClock as clock } from '../../../src/system/clock.ts';
 import { whyNotInstalled } from '../../system/support/debian.ts';
-import { contextOf, resource } from './definitions.ts';
+import { contextOf, deviceOf, filesystemOn, resource } from './definitions.ts';
 import { must, works } from './shell.ts';
 
 const TYPE = 'ext4';
@@ -44,7 +44,7 @@ export class CrashStage {
   readonly #mountPoints = new Set<string>();
   /** Ends what was served, whatever became of the story. */
   readonly #running: (() => Promise<void>)[] = [];
-  readonly #filesystem = new FilesystemAgent({ clock, deviceOf: async () => '' });
+  readonly #filesystem = new FilesystemAgent({ clock, deviceOf });
   readonly #application: ApplicationAgent;
 
   constructor(directory: string) {
@@ -90,7 +90,7 @@ export class CrashStage {
   async serve(group: Group): Promise<{ readonly end: () => Promise<void> }> {
     const { device, mountPoint, options = [], epoch } = group;
     const place = { device, directory: mountPoint, type: TYPE };
-    const mount = resource('filesystem', options.length === 0 ? place : { ...place, options });
+    const mount = filesystemOn(options.length === 0 ? place : { ...place, options });
     const server: ResourceDefinition = resource('application', group.application, {
       name: 'server',
       startTimeoutMs: 120_000,

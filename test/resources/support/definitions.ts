@@ -20,6 +20,21 @@ export function resource(
   };
 }
 
+/** The disks that `filesystemOn` has defined. Each context lists them. */
+const disks: ResourceDefinition[] = [];
+
+/** A file system together with a disk resource for its `device`. */
+export function filesystemOn(
+  { device = '', ...parameters }: Readonly<Record<string, Parameter>>,
+  fields: Partial<ResourceDefinition> = {},
+): ResourceDefinition {
+  const disk = `disk-${disks.length}`;
+  disks.push(resource('disk', { device }, { name: disk }));
+  return resource('filesystem', { ...parameters, disk }, fields);
+}
+
+export const deviceOf = async (disk: ResourceDefinition) => String(disk.parameters['device']);
+
 export function contextOf(fields: Partial<ActionContext> = {}): ActionContext {
   return {
     group: 'db',
@@ -29,7 +44,7 @@ export function contextOf(fields: Partial<ActionContext> = {}): ActionContext {
     epoch: 7,
     reason: 'failover',
     previousOwner: 'node2',
-    resources: [],
+    resources: disks,
     predecessorFenced: true,
     lastEpoch: 7,
     signal: new AbortController().signal,

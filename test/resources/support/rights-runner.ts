@@ -5,9 +5,7 @@
 import { join } from 'node:path';
 import { ApplicationAgent } from '../../../src/resources/agents/application.ts';
 import { monotonicClock as clock } from '../../../src/system/clock.ts';
-import { until } from '../../system/support/until.ts';
 import { contextOf, resource } from './definitions.ts';
-import { works } from './shell.ts';
 
 const [directory = '', user] = process.argv.slice(2);
 const agent = new ApplicationAgent({ clock, logDirectory: join(directory, 'output') });
@@ -34,10 +32,5 @@ async function live(life: string): Promise<void> {
 }
 
 await live('first');
-// Asked whether it is fit, the agent has a shell ready that will be the second one.
-await agent.fitness(resource('application', {}, { name: 'other' }), context);
-await until('a shell waits', () =>
-  works('pgrep', '--parent', String(process.pid), '--exact', 'sh'),
-);
 await live('second');
 process.exit(0);

@@ -1,17 +1,13 @@
 /**
- * The whole environment that an OCF agent may count on, as Pacemaker gives it, so that agents need
- * not know who runs them.
+ * The environment of an OCF agent, as Pacemaker sets it. Without OCF_RA_VERSION_MAJOR, the shell functions of
+ * `resource-agents` would take the caller for an init script.
  *
- * OCF_RA_VERSION_MAJOR must be there, or the shell functions of `resource-agents` take the caller for
- * an init script. A probe is a monitor with the interval 0. Messages go to standard error, and the
- * reason of a failure comes with a prefix there.
- *
- * Reference: OCF Resource Agent API 1.1, "Environment Variables"; Pacemaker Administration, "Resource
- * Agents"; /usr/lib/ocf/lib/heartbeat/ocf-directories.
+ * Reference: OCF Resource Agent API 1.1, "Environment Variables"; Pacemaker Administration, "Resource Agents";
+ * /usr/lib/ocf/lib/heartbeat/ocf-directories.
  */
 import type { Millis } from '../../../lib/ids.ts';
 
-export type OcfAction = 'start' | 'stop' | 'monitor' | 'validate-all' | 'meta-data';
+export type OcfVerb = 'start' | 'stop' | 'monitor' | 'validate-all' | 'meta-data';
 
 export type OcfCall = {
   readonly root: string;
@@ -19,10 +15,10 @@ export type OcfCall = {
   readonly type: string;
   readonly instance: string;
   readonly node: string;
-  readonly action: OcfAction;
+  readonly action: OcfVerb;
   readonly parameters: Readonly<Record<string, string>>;
   readonly timeoutMs: Millis;
-  /** 0 for everything but a recurring monitor: a probe. */
+  /** 0 except for a recurring monitor. A monitor with the interval 0 is a probe. */
   readonly intervalMs: Millis;
   readonly checkLevel: number;
 };

@@ -1,37 +1,23 @@
 /**
- * What an OCF agent says of itself: which parameters it takes and which actions it offers. The daemon
- * asks before it starts anything, so that a misspelt parameter is an answer and not a surprise at
- * three in the morning: agents ignore what they do not know.
- *
- * Texts for people (longdesc) are not kept.
+ * Reads which parameters and actions an OCF agent offers. Agents ignore unknown parameters, so the daemon checks for
+ * misspelt ones before a start.
  *
  * Reference: OCF Resource Agent API 1.1, "Resource Agent Meta-data"; `ra-api.rng` beside it.
  */
 import { XMLParser } from 'fast-xml-parser';
 import { z } from 'zod';
 import { HoldfastError } from '../../../lib/error.ts';
-import type { Millis } from '../../../lib/ids.ts';
-import { parseOcfDuration } from './duration.ts';
 
 export type OcfParameter = {
   readonly name: string;
   readonly required: boolean;
   readonly type: string;
-  readonly fallback: string | null;
-};
-
-export type OcfAction = {
-  readonly name: string;
-  readonly timeoutMs: Millis | null;
-  readonly intervalMs: Millis | null;
-  /** OCF_CHECK_LEVEL for which it is meant. */
-  readonly depth: number;
 };
 
 export type OcfMetaData = {
   readonly name: string;
   readonly parameters: readonly OcfParameter[];
-  readonly actions: readonly OcfAction[];
+  readonly actions: readonly string[];
 };
 
 const parser = new XMLParser({
@@ -39,7 +25,7 @@ const parser = new XMLParser({
   attributeNamePrefix: '',
   parseTagValue: false,
   isArray: (name) => name === 'parameter' || name === 'action',
-  // Agents print no entities of their own; whoever does is not followed.
+  // Agents need no entities, and expanding them is a risk.
   processEntities: false,
 });
 
@@ -47,13 +33,7 @@ const text = z.string();
 const parameter = z.object({
   name: text,
   required: text.optional(),
-  content: z.object({ type: text.optional(), default: text.optional() }).optional(),
-});
-const action = z.object({
-  name: text,
-  timeout: text.optional(),
-  interval: text.optional(),
-  depth: text.optional(),
+  content: z.object({ type: text.optional() }).optional(),
 });
 /** An element without content is an empty text to the parser. */
 const listOf = <T extends z.ZodType>(key: string, item: T) =>
@@ -68,7 +48,7 @@ const document = z.object({
   'resource-agent': z.object({
     name: text,
     parameters: listOf('parameter', parameter),
-    actions: listOf('action', action),
+    actions: listOf('action', z.object({ name: text })),
   }),
 });
 
@@ -86,14 +66,8 @@ export function parseMetaData(xml: string): OcfMetaData {
       name,
       required: required === '1' || required === 'true',
       type: content?.type ?? 'string',
-      fallback: content?.default ?? null,
     })),
-    actions: agent.actions.map(({ name, timeout, interval, depth }) => ({
-      name,
-      timeoutMs: parseOcfDuration(timeout),
-      intervalMs: parseOcfDuration(interval),
-      depth: Number(depth ?? 0) || 0,
-    })),
+    actions: agent.actions.map(({ name }) => name),
   };
 }
 
@@ -106,7 +80,7 @@ function quietly(xml: string): unknown {
   }
 }
 
-/** What is wrong with the values that somebody gave for the parameters; empty when nothing is. */
+/** Lists the faults of the given parameters. It never repeats a value. */
 export function faultsOf(
   { name, parameters }: OcfMetaData,
   given: Readonly<Record<string, string>>,
@@ -125,11 +99,14 @@ export function faultsOf(
   return [...unknown, ...missing, ...wrong];
 }
 
+/** As Pacemaker writes a duration: `20`, `20s`, `500ms`, `2min`, `1h`. */
+const DURATION = /^\d+\s*(ms|msec|s|sec|m|min|h|hr)?$/i;
+
 function fits(value: string, type: string): boolean {
   switch (type) {
     case 'integer':
     case 'second':
-      return /^[+-]?\d+$/.test(value) || parseOcfDuration(value) !== null;
+      return /^[+-]?\d+$/.test(value) || DURATION.test(value.trim());
     case 'boolean':
       return /^(1|0|true|false|yes|no|on|off|ja|nein)$/i.test(value);
     default:

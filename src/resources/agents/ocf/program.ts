@@ -1,11 +1,7 @@
 /**
- * One OCF agent as a program on this node: where it lies, what it says of itself, and calls of it that
- * start nothing (meta-data, monitor, validate-all). `start` and `stop` go through `application-run.ts`,
- * so that what they leave behind can be found again.
+ * Finds an OCF agent on this node, and runs the actions that start nothing: meta-data, monitor and validate-all.
  *
- * `heartbeat:IPaddr2` is the agent of that provider below OCF_ROOT; a name without a colon is an agent
- * of one's own in the agents directory. One's own must belong to root (or to whoever runs the daemon)
- * and be writable for nobody else: it runs with all rights.
+ * `heartbeat:IPaddr2` names an agent below OCF_ROOT. A name without a colon is a program in the agents directory.
  *
  * Reference: OCF Resource Agent API 1.1, "Locating resource agents".
  */
@@ -35,7 +31,7 @@ export class OcfProgram {
   readonly type: string;
   readonly #root: string;
   readonly #isOwn: boolean;
-  /** By change of the file: what it says of itself changes only with it. */
+  /** Cached until the file changes. */
   #known: { readonly changedMs: number; readonly metaData: OcfMetaData } | null = null;
 
   constructor(name: string, { root, agentsDirectory }: OcfPlaces) {
@@ -58,7 +54,6 @@ export class OcfProgram {
   async metaData(signal: AbortSignal): Promise<OcfMetaData> {
     const changedMs = await this.#check();
     if (this.#known?.changedMs === changedMs) return this.#known.metaData;
-    const bound = { signal, timeoutMs: META_DATA_TIMEOUT_MS };
     const { stdout } = await this.call(
       {
         action: 'meta-data',
@@ -69,14 +64,14 @@ export class OcfProgram {
         checkLevel: 0,
         timeoutMs: META_DATA_TIMEOUT_MS,
       },
-      bound.signal,
+      signal,
     );
     const metaData = parseMetaData(stdout);
     this.#known = { changedMs, metaData };
     return metaData;
   }
 
-  /** Runs the agent beside everything else; its status is the answer. */
+  /** Runs the agent outside the resource's control group. */
   async call(
     call: Omit<OcfCall, 'root' | 'provider' | 'type'>,
     signal: AbortSignal,
@@ -101,7 +96,7 @@ export class OcfProgram {
 }
 
 /**
- * What runs with all rights must not be written by others: neither the file nor its directory.
+ * An agent runs with the daemon's rights. So no other user may write its file or its directory.
  *
  * @throws HoldfastError AGENT_NOT_TRUSTED
  */

@@ -1,15 +1,11 @@
 /**
- * What an exit status of an OCF agent means, and for whom: may it be tried again here, not on this
- * node, or nowhere?
+ * Turns the exit status of an OCF agent into an outcome.
  *
- * Reference: OCF Resource Agent API 1.1, "exit status codes"; Pacemaker Administration, "How are OCF
- * Return Codes Interpreted" (soft, hard, fatal).
+ * Reference: OCF Resource Agent API 1.1, "exit status codes"; Pacemaker Administration, "How are OCF Return Codes
+ * Interpreted" (soft, hard, fatal).
  */
 import type { ProblemCode } from '../../../lib/problems.ts';
 import type { OcfStatus, Outcome } from '../../agent.ts';
-
-/** Soft: again, here too. Hard: not on this node. Fatal: nowhere until the definition changes. */
-export type FailureClass = 'soft' | 'hard' | 'fatal';
 
 type Meaning = { readonly code: ProblemCode | null; readonly words: string };
 
@@ -19,19 +15,14 @@ const MEANINGS: Readonly<Record<OcfStatus, Meaning>> = {
   2: { code: 'OCF_ARGUMENTS', words: 'cannot use its parameters on this node' },
   3: { code: 'OCF_UNIMPLEMENTED', words: 'does not offer this action' },
   4: { code: 'OCF_PERMISSION', words: 'lacks permissions' },
-  5: { code: 'OCF_NOT_INSTALLED', words: 'misses a program or a file on this node' },
-  6: { code: 'OCF_NOT_CONFIGURED', words: 'cannot be used as it is defined, on no node' },
+  5: { code: 'OCF_NOT_INSTALLED', words: 'lacks a program or a file on this node' },
+  6: { code: 'OCF_NOT_CONFIGURED', words: 'cannot run on any node with these parameters' },
   7: { code: null, words: 'is not running' },
   8: { code: null, words: 'runs as the promoted one' },
   9: { code: 'OCF_FAILED', words: 'has failed as the promoted one' },
   190: { code: 'OCF_DEGRADED', words: 'runs, but is degraded' },
   191: { code: 'OCF_DEGRADED', words: 'runs promoted, but is degraded' },
 };
-
-export function failureClass(status: OcfStatus): FailureClass {
-  if (status === 6) return 'fatal';
-  return status >= 2 && status <= 5 ? 'hard' : 'soft';
-}
 
 /** `said`: the agent's own reason, from its standard error. A status outside the standard is a failure. */
 export function outcomeOfStatus(status: number, agent: string, said: string): Outcome {

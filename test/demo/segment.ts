@@ -11,8 +11,8 @@
 import { once } from 'node:events';
 import { chmodSync, rmSync } from 'node:fs';
 import { createConnection, createServer, type Server, type Socket } from 'node:net';
-import { lines } from '../../system/lines.ts';
-import type { SegmentReply, SegmentRequest } from '../../system/network/segment-client.ts';
+import { lines } from '../../src/system/lines.ts';
+import type { SegmentReply, SegmentRequest } from '../../src/system/network/segment-client.ts';
 
 export type FloatingEndpoint = {
   readonly address: string;

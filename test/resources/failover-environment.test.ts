@@ -6,10 +6,7 @@ import type { ClusterState } from '../../src/cluster/state.ts';
 import { GroupRun } from '../../src/failover/group-run/group-run.ts';
 import type { RunEffect } from '../../src/failover/group-run/run-types.ts';
 import { RESOURCE_CLASSES } from '../../src/resources/agent.ts';
-import {
-  circumstancesOf,
-  failoverEnvironment,
-} from '../../src/resources/agents/failover-environment.ts';
+import { failoverEnvironment } from '../../src/resources/agents/failover-environment.ts';
 import { applyAll, assign, definition, founded, group } from '../cluster/a-cluster.ts';
 import { contextOf, resource } from './support/definitions.ts';
 
@@ -88,9 +85,7 @@ function given(state: ClusterState, node: string): ClusterState {
 
 function toldNext(state: ClusterState): string | undefined {
   const context = contextOf(leftBehind(state, group(state)));
-  return failoverEnvironment(resource('application', {}), context, circumstancesOf(context))[
-    'HOLDFAST_CLEAN'
-  ];
+  return failoverEnvironment({ ...resource('application', {}), ...context })['HOLDFAST_CLEAN'];
 }
 
 describe('the next owner', () => {
