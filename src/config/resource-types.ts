@@ -52,7 +52,7 @@ const identity = parsed((value) => {
 }, 'the identity of VPD page 83h (such as naa.6001405…), never a device name');
 
 /** SPC-4 numbers. Types 7 and 8 are left out: they make every registrant a holder. */
-const RESERVATION_TYPES: Readonly<Record<string, number>> = {
+const RESERVATION_TYPES: Readonly<Record<string, 1 | 3 | 5 | 6>> = {
   '1': 1,
   'write-exclusive': 1,
   '3': 3,
@@ -75,7 +75,7 @@ const EMULATED = /^emulated:[^#\s]+#[A-Za-z0-9._-]{1,64}$/;
 /** One path or several to the same disk; an emulated disk is one device `emulated:SOCKET#LUN`. */
 const devices = z.union([z.string().transform((one) => [one]), z.array(z.string()).min(1)]);
 
-const disk = z
+export const diskSchema = z
   .strictObject({
     identity: identity.optional(),
     device: devices.optional(),
@@ -88,6 +88,7 @@ const disk = z
     const refuse = (key: string, message: string): void =>
       context.addIssue({ code: 'custom', path: [key], message });
     const type = given['reservation-type'];
+    // With types 5 and 6, a REGISTER that arrives late gives a fenced node the right to write.
     if (adapter === 'sg-persist' && (type === 5 || type === 6)) {
       refuse(
         'adapter',
@@ -286,7 +287,7 @@ const times = (start: Millis, stop: Millis, interval: Millis, monitor: Millis): 
 
 export const RESOURCE_TYPES: Readonly<Record<string, ResourceType>> = {
   disk: {
-    schema: disk,
+    schema: diskSchema,
     perNode: ['device'],
     refersTo: {},
     times: times(15_000, 5_000, 2_000, 4_000),

@@ -37,35 +37,6 @@ export function parametersOf<S extends ParameterSchema>(
   throw misconfigured(definition, String(issue?.path[0] ?? 'parameters'), reason);
 }
 
-/** @throws HoldfastError RESOURCE_MISCONFIGURED when it is missing or no text. */
-export function requiredText(definition: ResourceDefinition, name: string): string {
-  const value = optionalText(definition, name);
-  if (value === null) throw misconfigured(definition, name, 'is missing');
-  return value;
-}
-
-/** @throws HoldfastError RESOURCE_MISCONFIGURED when it is there and no text. */
-export function optionalText(definition: ResourceDefinition, name: string): string | null {
-  const value = definition.parameters[name];
-  if (value === undefined) return null;
-  if (typeof value !== 'string' || value === '')
-    throw misconfigured(definition, name, 'is no text');
-  return value;
-}
-
-/**
- * A list of words; a missing one is empty, a single text is a list of one.
- *
- * @throws HoldfastError RESOURCE_MISCONFIGURED
- */
-export function words(definition: ResourceDefinition, name: string): readonly string[] {
-  const value = definition.parameters[name];
-  if (value === undefined) return [];
-  if (typeof value === 'string') return [value];
-  if (typeof value !== 'object') throw misconfigured(definition, name, 'is no list of words');
-  return value;
-}
-
 export function misconfigured(
   { name, type }: Pick<ResourceDefinition, 'name' | 'type'>,
   parameter: string,

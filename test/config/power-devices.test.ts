@@ -1,7 +1,8 @@
 /** The devices that cut power, as a file names them and as they are committed. */
 import { describe, expect, it } from 'vitest';
 import { powerFence } from '../../src/config/power-devices.ts';
-import { powerParameters } from '../../src/resources/agents/power-fence-parameters.ts';
+import { committedPowerSchema } from '../../src/resources/agents/power-fence.ts';
+import { parametersOf } from '../../src/resources/parameters.ts';
 
 const device = {
   node: 'node1',
@@ -24,7 +25,9 @@ describe('a device', () => {
       monitorTimeoutMs: 1,
     };
     const definition = { name: 'power', type: 'power-fence', needs: [], ...times };
-    expect(powerParameters({ ...definition, parameters: parameters as never })).toEqual({
+    expect(
+      parametersOf({ ...definition, parameters: parameters as never }, committedPowerSchema),
+    ).toEqual({
       action: 'reboot',
       policy: 'required',
       devices: [

@@ -369,7 +369,7 @@ describe('bad parameters', () => {
     const agent = agentOf('node1');
     const missing = definition({ device: '/dev/no-such-disk', identity: 'naa.1' });
     expect(code(await agent.validateAll(missing, context(1, 1)))).toBe('DISK_DEVICE_INVALID');
-    const nowhere = definition({ device: [], identity: 'naa.nowhere' });
+    const nowhere = { ...definition(), parameters: { identity: 'naa.nowhere' } };
     expect(code(await agent.validateAll(nowhere, context(1, 1)))).toBe('DISK_NOT_FOUND');
   });
 });

@@ -59,7 +59,7 @@ const CLAUSES = RESOURCE_AGENT_CONTRACT.filter(({ name }) => !name.includes('tel
 describe('a power fence', () => {
   it('keeps the contract of agents', async () => {
     expect(CLAUSES).toHaveLength(RESOURCE_AGENT_CONTRACT.length - 1);
-    expect(agent.teardown()).toEqual([]);
+    expect(agent.teardown(definition(), context())).toEqual([]);
     const lab: AgentLab = {
       agent,
       definition: definition(),

@@ -1,107 +1,89 @@
 /**
- * Agent `power-fence`: the machine of the previous owner is off before what needs this resource
- * starts. For groups without a disk, which otherwise rest on time alone, and as a second layer for
- * others.
- *
- * It acts in a failover only: an owner that stopped in order, that moved the group, or that is this
- * node itself is not fenced. With `policy: required` nothing above it starts unless a device says
- * that the machine is off; with `best-effort` what went wrong is told, and the group goes on.
- *
- * It does not decide who is dead and does not shorten a lease. Reference: DESIGN §8 (last words);
- * `fencing/power/plan.ts`.
+ * Agent `power-fence`: in a failover, it switches off the previous owner's machine before dependent resources start.
+ * With `policy: best-effort`, the group also starts if every device fails. See `fencing/power/README.md`.
  */
-import type { ResourceDefinition } from '../../cluster/definition.ts';
+import { z } from 'zod';
 import { askAgent, isInstalled } from '../../fencing/power/fence-agent.ts';
 import { type PowerOutcome, powerFence } from '../../fencing/power/power-fence.ts';
 import type { Clock } from '../../lib/clock.ts';
 import type { Epoch } from '../../lib/ids.ts';
-import type { ActionContext, Outcome, ResourceAgent } from '../agent.ts';
-import { NOT_RUNNING, OK } from '../agent.ts';
-import { failed, outcomeOf } from '../outcome.ts';
-import { type PowerParameters, powerParameters } from './power-fence-parameters.ts';
+import { type ActionContext, NOT_RUNNING, OK, type Outcome } from '../agent.ts';
+import { type Action, BaseAgent, keyOf } from '../base-agent.ts';
+import { failed } from '../outcome.ts';
 
-export class PowerFenceAgent implements ResourceAgent {
+const amount = z.number().min(0);
+const deviceSchema = z.object({
+  node: z.string(),
+  program: z.string(),
+  options: z.record(z.string(), z.string()),
+  level: amount,
+  delayMs: amount,
+  retries: amount,
+  retryDelayMs: amount,
+  timeoutMs: amount,
+  verify: z.boolean(),
+});
+
+/** A definition holds only scalars and lists of strings. So `config/power-devices.ts` commits each device as JSON. */
+export const committedPowerSchema = z.object({
+  action: z.enum(['off', 'reboot']).default('off'),
+  policy: z.enum(['required', 'best-effort']).default('required'),
+  devices: z.array(z.string().transform(parseJson).pipe(deviceSchema)).min(1),
+});
+type PowerAction = Action<typeof committedPowerSchema>;
+
+export class PowerFenceAgent extends BaseAgent<typeof committedPowerSchema> {
+  protected readonly schema = committedPowerSchema;
   readonly #clock: Clock;
   readonly #log: (line: string) => void;
-  /** By group and resource: the epoch for which it was done. */
+  /** The epoch for which each resource has started. */
   readonly #done = new Map<string, Epoch>();
 
   constructor(options: { readonly clock: Clock; readonly log: (line: string) => void }) {
+    super();
     this.#clock = options.clock;
     this.#log = options.log;
   }
 
   /** Each agent is asked for its metadata, which needs no device. */
-  validateAll(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
-    return outcomeOf(async () => {
-      for (const device of powerParameters(definition).devices) {
-        const { status, said } = await askAgent(device, 'metadata', context.signal);
-        if (status !== 0) return failed('POWER_FENCE_FAILED', `${device.program}: ${said}`);
-      }
-      return OK;
-    });
-  }
-
-  fitness(definition: ResourceDefinition, _context: ActionContext): Promise<Outcome> {
-    return outcomeOf(async () => {
-      const { devices } = powerParameters(definition);
-      for (const program of new Set(devices.map((device) => device.program))) {
-        if (!(await isInstalled(program))) return failed('COMMAND_NOT_FOUND', program);
-      }
-      return OK;
-    });
-  }
-
-  async prepare(): Promise<Outcome> {
+  protected override async onValidateAll({ parameters, signal }: PowerAction): Promise<Outcome> {
+    for (const device of parameters.devices) {
+      const { status, said } = await askAgent(device, 'metadata', signal);
+      if (status !== 0) return failed('POWER_FENCE_FAILED', `${device.program}: ${said}`);
+    }
     return OK;
   }
 
-  start(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
-    return outcomeOf(async () => {
-      const parameters = powerParameters(definition);
-      const name = nameOf(definition, context);
-      if (this.#done.get(name) === context.epoch) return OK;
-      const victim = victimOf(context);
-      const told = victim === null ? OK : await this.#fence(victim, parameters, context);
-      if (told.status === 0) this.#done.set(name, context.epoch);
-      return told;
-    });
-  }
-
-  async stop(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
-    this.#done.delete(nameOf(definition, context));
+  protected async onFitness({ parameters }: PowerAction): Promise<Outcome> {
+    for (const program of new Set(parameters.devices.map((device) => device.program))) {
+      if (!(await isInstalled(program))) return failed('COMMAND_NOT_FOUND', program);
+    }
     return OK;
   }
 
-  kill(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
-    return this.stop(definition, context);
+  protected async onStart(action: PowerAction): Promise<Outcome> {
+    if (this.#done.get(keyOf(action)) === action.epoch) return OK;
+    const victim = victimOf(action);
+    const outcome = victim === null ? OK : await this.#fence(victim, action);
+    if (outcome.status === 0) this.#done.set(keyOf(action), action.epoch);
+    return outcome;
   }
 
-  async suspend(): Promise<Outcome> {
+  protected async onStop(action: PowerAction): Promise<Outcome> {
+    this.#done.delete(keyOf(action));
     return OK;
   }
 
-  async resume(): Promise<Outcome> {
-    return OK;
+  protected async onMonitor(action: PowerAction): Promise<Outcome> {
+    return this.#done.get(keyOf(action)) === action.epoch ? OK : NOT_RUNNING;
   }
 
-  async monitor(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
-    return this.#done.get(nameOf(definition, context)) === context.epoch ? OK : NOT_RUNNING;
-  }
-
-  watch(): void {
-    // What was cut off is not watched: who comes back asks the cluster before it does anything.
-  }
-
-  teardown(): readonly [] {
+  protected onTeardown(): readonly [] {
     return [];
   }
 
-  async #fence(
-    victim: string,
-    { action, policy, devices }: PowerParameters,
-    { signal }: ActionContext,
-  ): Promise<Outcome> {
+  async #fence(victim: string, { parameters, signal }: PowerAction): Promise<Outcome> {
+    const { action, policy, devices } = parameters;
     const mine = devices.filter(({ node }) => node === victim);
     const goal = { action, devices: mine };
     const outcome: PowerOutcome =
@@ -118,13 +100,17 @@ export class PowerFenceAgent implements ResourceAgent {
   }
 }
 
-/** Whose machine has to be off; null when nobody's. */
+/** The node to switch off, or null. */
 function victimOf(context: ActionContext): string | null {
   const { reason, stoppedInOrder, previousOwner, node } = context;
   if (reason !== 'failover' || stoppedInOrder === true || previousOwner === node) return null;
   return previousOwner;
 }
 
-function nameOf(definition: ResourceDefinition, { group }: ActionContext): string {
-  return `${group}/${definition.name}`;
+function parseJson(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return null; // The schema refuses it.
+  }
 }
