@@ -12,13 +12,8 @@
 import { fileURLToPath } from 'node:url';
 import { assertDefined } from '../src/lib/assert.ts';
 import { seededRandom } from '../src/lib/random.ts';
-import {
-  type GatheredEvent,
-  RaftCore,
-  type RaftEvent,
-  type RaftMessage,
-  type Ready,
-} from '../src/raft/index.ts';
+import { RaftCore } from '../src/raft/core.ts';
+import type { GatheredEvent, RaftEvent, RaftMessage, Ready } from '../src/raft/types.ts';
 
 const NODES = ['a', 'b', 'c'];
 const BATCH = 256;

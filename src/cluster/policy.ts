@@ -8,17 +8,13 @@ import type { GroupDefinition } from './definition.ts';
 const count = z.int().min(0).max(1_000_000);
 const minute = z.int().min(0).max(1_439);
 
-/** At most `count` times within the window that ends now. */
-const limitSchema = fields({ count, windowMs: finite });
-export type Limit = z.infer<typeof limitSchema>;
-
 /** Minutes of the day, UTC. A window that ends before it starts runs over midnight. */
 const dailyWindowSchema = fields({ fromMinute: minute, toMinute: minute });
 export type DailyWindow = z.infer<typeof dailyWindowSchema>;
 
 export const policySchema = fields({
   /** How often the owner restarts a dead application before the group fails over. */
-  restarts: limitSchema,
+  restarts: fields({ count, windowMs: finite }),
   /**
    * A failure is forgotten after `windowMs`. A group with `count` failures stays stopped until one is
    * forgotten or an operator sets it online. With null, the group is tried for ever, with pauses.

@@ -40,11 +40,6 @@ export function membersInOrder(state: ClusterState): readonly MemberState[] {
   return Object.values(state.members).sort((a, b) => a.member.number - b.member.number);
 }
 
-/** The groups that this node owns, whatever their phase. */
-export function groupsOf(state: ClusterState, node: NodeId): readonly GroupState[] {
-  return Object.values(state.groups).filter((group) => group.owner === node);
-}
-
 /** A group that still counts on this node: owned by it, on its way to it, or not proven down there. */
 export function heldBy(state: ClusterState, node: NodeId): GroupState | null {
   const holds = (group: GroupState): boolean =>

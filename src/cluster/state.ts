@@ -48,7 +48,6 @@ export type Invitation = z.infer<typeof invitationSchema>;
 
 /** A former member. */
 const tombstoneSchema = fields({ node: name, number: memberNumberSchema, peerId: name });
-export type Tombstone = z.infer<typeof tombstoneSchema>;
 
 /** An epoch that was given out and is not proven down. Its lease may still run. */
 const unfinishedEpochSchema = fields({ epoch, node: name, secretHash: name.nullable() });

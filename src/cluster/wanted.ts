@@ -9,7 +9,7 @@ import { apply } from './apply.ts';
 import type { Command } from './command.ts';
 import type { GroupDefinition } from './definition.ts';
 import { differenceOf, interrupts } from './difference.ts';
-import { groupOf, membersInOrder } from './queries.ts';
+import { groupOf, isInUse, membersInOrder } from './queries.ts';
 import type { ClusterState } from './state.ts';
 
 export type Wanted = {
@@ -92,7 +92,7 @@ function defining(state: ClusterState, definition: GroupDefinition, by: string):
 function deleting(state: ClusterState, name: GroupId, by: string): readonly Change[] {
   const group = groupOf(state, name);
   if (group === null) return [];
-  const used = group.owner !== null || group.unfinished.length > 0;
+  const used = isInUse(group);
   const words = group.owner === null ? [] : [`owned by ${group.owner}, which stops it first`];
   const command = { kind: 'delete-group', group: name, by } as const;
   return [{ subject: 'group', name, what: 'delete', words, interrupts: used, command }];

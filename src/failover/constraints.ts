@@ -1,11 +1,12 @@
 /** What holds a group back, or pulls it somewhere, whoever owned it before. */
+
+import { OWNER_RESTARTED } from '../cluster/apply-ownership.ts';
 import { policyOf } from '../cluster/policy.ts';
-import { groupOf } from '../cluster/queries.ts';
+import { groupOf, isInUse } from '../cluster/queries.ts';
 import type { ClusterState, GroupState } from '../cluster/state.ts';
 import type { NodeId } from '../lib/ids.ts';
 import { lasts } from '../lib/problems.ts';
 import { type Decision, expire, waiting } from './decision.ts';
-import { OWNER_RESTARTED } from './placement.ts';
 import { ageOf, type PlannerInput } from './planner-input.ts';
 
 /** A group that starts after others waits until these are served; null: it need not wait. */
@@ -49,7 +50,6 @@ export function preferredLocation({ locationPreference, failures }: GroupState):
 /** Every lease of a group that nobody is to serve has run out: that ends its epochs. */
 export function endOf(input: PlannerInput, group: GroupState, why: string): Decision | null {
   const { appliedOwnTerm, ledger, now } = input;
-  if (!appliedOwnTerm) return null;
-  if (group.owner === null && group.unfinished.length === 0) return null;
+  if (!appliedOwnTerm || !isInUse(group)) return null;
   return ledger.remainderMs(group, now) === 0 ? expire(group, why) : null;
 }

@@ -1,5 +1,5 @@
 /** What a rule of the planner answers for one group: a command, nothing, or a reason to wait. */
-import type { Command, Evidence, Reason } from '../cluster/command.ts';
+import type { Command, CommandOf, Evidence, Reason } from '../cluster/command.ts';
 import type { GroupState } from '../cluster/state.ts';
 import type { Millis, NodeId } from '../lib/ids.ts';
 import type { PhaseStamp } from '../lib/phases.ts';
@@ -8,19 +8,22 @@ import type { Proposal } from './bootstrap.ts';
 import { type Candidate, explain } from './placement.ts';
 import { ageOf, type PlannerInput } from './planner-input.ts';
 
+export type Wait = {
+  readonly kind: 'wait';
+  readonly code: ProblemCode;
+  readonly why: string;
+  /** When time alone changes the answer; null: only an event does. */
+  readonly untilMs: Millis | null;
+};
+
 export type Decision =
   | { readonly kind: 'nothing' }
-  | { readonly kind: 'propose'; readonly proposal: Proposal }
-  | {
-      readonly kind: 'wait';
-      readonly code: ProblemCode;
-      readonly why: string;
-      readonly untilMs: Millis | null;
-    };
+  | ({ readonly kind: 'propose' } & Proposal)
+  | Wait;
 
 export const nothing: Decision = { kind: 'nothing' };
 
-export function waiting(code: ProblemCode, why: string, untilMs: Millis | null = null): Decision {
+export function waiting(code: ProblemCode, why: string, untilMs: Millis | null = null): Wait {
   return { kind: 'wait', code, why, untilMs };
 }
 
@@ -59,10 +62,7 @@ export function assign(input: PlannerInput, group: GroupState, assignment: Assig
   const stamps = silentMs === null ? [] : detection(input, silentMs, lostMs);
   const guard = { group: name, expectedEpoch: group.epoch } as const;
   const what = { node, reason, evidence, leaseRemainderMs, stamps } as const;
-  return {
-    kind: 'propose',
-    proposal: { key: `assign:${name}`, command: { kind: 'assign', ...guard, ...what } },
-  };
+  return { kind: 'propose', key: `assign:${name}`, command: { kind: 'assign', ...guard, ...what } };
 }
 
 export function release(
@@ -72,17 +72,12 @@ export function release(
   by: string,
 ): Decision {
   const name = group.definition.group;
-  const guard = { group: name, expectedEpoch: group.epoch } as const;
-  return {
-    kind: 'propose',
-    proposal: { key: `release:${name}`, command: { kind: 'release', ...guard, to, reason, by } },
-  };
+  const what = { group: name, expectedEpoch: group.epoch, to, reason, by };
+  return { kind: 'propose', key: `release:${name}`, command: { kind: 'release', ...what } };
 }
 
 /** From the moment at which one of these is proposed, no lease of the group may be granted. */
-export function endsLeases(
-  command: Command,
-): command is Extract<Command, { readonly kind: 'assign' | 'expired' }> {
+export function endsLeases(command: Command): command is CommandOf<'assign' | 'expired'> {
   return command.kind === 'assign' || command.kind === 'expired';
 }
 
@@ -90,7 +85,7 @@ export function endsLeases(
 export function expire(group: GroupState, detail: string): Decision {
   const name = group.definition.group;
   const command = { kind: 'expired', group: name, expectedEpoch: group.epoch, detail } as const;
-  return { kind: 'propose', proposal: { key: `expire:${name}`, command } };
+  return { kind: 'propose', key: `expire:${name}`, command };
 }
 
 /** What was to be defined as soon as the group is down. */
@@ -99,7 +94,7 @@ export function adopt(
   { definition, by }: NonNullable<GroupState['pending']>,
 ): Decision {
   const command = { kind: 'define-group', definition, expectedRevision: revision, by } as const;
-  return { kind: 'propose', proposal: { key: `define:${group}`, command } };
+  return { kind: 'propose', key: `define:${group}`, command };
 }
 
 /**

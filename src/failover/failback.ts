@@ -6,14 +6,14 @@
  *
  * A node that failed with this group, or is in quarantine, is no place to go back to.
  */
-import { policyOf } from '../cluster/policy.ts';
+import { type DailyWindow, policyOf } from '../cluster/policy.ts';
 import { groupOf } from '../cluster/queries.ts';
 import type { GroupState } from '../cluster/state.ts';
 import type { Millis, NodeId } from '../lib/ids.ts';
 import { type Decision, nothing, release, waiting } from './decision.ts';
 import { placingOrder, rivalsOf, whereabouts } from './neighbours.ts';
-import { type Candidate, explain, preference, ranking } from './placement.ts';
-import { maxFitnessAgeMs, type PlannerInput } from './planner-input.ts';
+import { candidatesFor, explain, preference } from './placement.ts';
+import type { PlannerInput } from './planner-input.ts';
 
 const MINUTE_MS = 60_000;
 const DAY_MINUTES = 1_440;
@@ -33,8 +33,8 @@ function follow(input: PlannerInput, group: GroupState, owner: NodeId): Decision
     const leader = groupOf(input.state, name);
     const at = leader === null ? null : whereabouts(leader);
     if (at === null || at === owner) continue;
-    const [best, ...others] = candidates(input, group, null);
-    if (best?.eligible === true) return release(group, best.node, 'move', `to be with ${name}`);
+    const [best, ...others] = candidatesFor(input, group);
+    if (best?.eligible) return release(group, best.node, 'move', `to be with ${name}`);
     const why = `runs on ${owner} and not with ${name}`;
     return waiting('NOT_WITH_GROUP', `${why}: ${explain(best ? [best, ...others] : [])}`);
   }
@@ -50,10 +50,9 @@ function keepApart(input: PlannerInput, group: GroupState, owner: NodeId): Decis
   const rival = rivals.find((one) => order.indexOf(one.definition.group) < order.indexOf(name));
   if (rival === undefined) return nothing;
   const { group: other } = rival.definition;
-  const all = candidates(input, group, null);
+  const all = candidatesFor(input, group);
   const [best] = all;
-  if (best?.eligible === true)
-    return release(group, best.node, 'move', `to be apart from ${other}`);
+  if (best?.eligible) return release(group, best.node, 'move', `to be apart from ${other}`);
   return waiting('APART_FROM_GROUP', `runs together with ${other} on ${owner}: ${explain(all)}`);
 }
 
@@ -62,7 +61,7 @@ function failBack(input: PlannerInput, group: GroupState, owner: NodeId): Decisi
   if (failback === 'never') return nothing;
   if (failback !== 'now' && !isWithin(failback, input.wallMs ?? null)) return nothing;
   const movedTo = group.locationPreference?.node ?? null;
-  const all = candidates(input, group, movedTo);
+  const all = candidatesFor(input, group, { first: movedTo });
   const best = all.find((one) => one.eligible && one.failures === 0 && !one.quarantined);
   if (best === undefined || movedTo === owner) return nothing;
   const better =
@@ -73,23 +72,10 @@ function failBack(input: PlannerInput, group: GroupState, owner: NodeId): Decisi
 }
 
 /** Minutes of the day, UTC; a window may run over midnight. */
-function isWithin(
-  { fromMinute, toMinute }: { readonly fromMinute: number; readonly toMinute: number },
-  wallMs: Millis | null,
-): boolean {
+function isWithin({ fromMinute, toMinute }: DailyWindow, wallMs: Millis | null): boolean {
   if (wallMs === null) return false;
   const minute = Math.floor(wallMs / MINUTE_MS) % DAY_MINUTES;
   return fromMinute <= toMinute
     ? minute >= fromMinute && minute < toMinute
     : minute >= fromMinute || minute < toMinute;
-}
-
-function candidates(
-  input: PlannerInput,
-  group: GroupState,
-  first: NodeId | null,
-): readonly Candidate[] {
-  const { state, view } = input;
-  const question = { state, view, group, maxFitnessAgeMs: maxFitnessAgeMs(input) };
-  return ranking({ ...question, first, last: null });
 }

@@ -10,8 +10,8 @@ import { nodeView } from '../failure-detection/view.ts';
 import type { Epoch, Millis } from '../lib/ids.ts';
 import { lasts } from '../lib/problems.ts';
 import type { Proposal } from './bootstrap.ts';
+import { QUARANTINE } from './placement.ts';
 import { ageOf, type PlannerInput } from './planner-input.ts';
-import { QUARANTINE } from './quarantine.ts';
 
 const BY = 'expiry';
 

@@ -11,19 +11,7 @@ import type { ProblemCode } from '../lib/problems.ts';
 import { failure, type Result, success } from '../lib/result.ts';
 import { explain, ranking } from './placement.ts';
 
-export type MoveRefused = {
-  readonly code: Extract<
-    ProblemCode,
-    | 'UNKNOWN_GROUP'
-    | 'UNKNOWN_NODE'
-    | 'ALREADY_OWNER'
-    | 'WRONG_PHASE'
-    | 'IN_MAINTENANCE'
-    | 'GROUP_STANDBY'
-    | 'NODE_NOT_ELIGIBLE'
-  >;
-  readonly detail: string;
-};
+export type MoveRefused = { readonly code: ProblemCode; readonly detail: string };
 
 export type MoveQuestion = {
   readonly state: ClusterState;

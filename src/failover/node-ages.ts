@@ -10,20 +10,14 @@ export type NodeAgesAt = Readonly<Record<NodeId, readonly Millis[]>>;
 
 export class NodeAges {
   private known: ReadonlyMap<NodeId, ReadonlyMap<Epoch, Millis>> = new Map();
-  /** What was observed last, and what came of it. */
-  private seen: ClusterState['members'] | null = null;
-  private ages: NodeAgesAt = {};
 
   observe(state: ClusterState, now: Millis): NodeAgesAt {
-    if (state.members === this.seen) return this.ages;
-    this.seen = state.members;
-    const observed = Object.entries(state.members).map(([node, { losses = [] }]) => {
+    const observed = Object.entries(state.members).map(([node, { losses }]) => {
       const before = this.known.get(node);
       const since = losses.map((epoch) => [epoch, before?.get(epoch) ?? now] as const);
       return [node, new Map(since)] as const;
     });
     this.known = new Map(observed);
-    this.ages = Object.fromEntries(observed.map(([node, since]) => [node, [...since.values()]]));
-    return this.ages;
+    return Object.fromEntries(observed.map(([node, since]) => [node, [...since.values()]]));
   }
 }

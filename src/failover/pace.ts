@@ -43,7 +43,7 @@ export class Pace {
   /** The decision, or a reason to wait for the next batch. */
   hold(decision: Decision, group: GroupState): Decision {
     if (decision.kind !== 'propose') return decision;
-    const node = whoActs(decision.proposal.command, group);
+    const node = whoActs(decision.command, group);
     if (node === null) return decision;
     const begun = this.#proposed + (this.#begun.get(node) ?? 0);
     const { view, now } = this.#input;

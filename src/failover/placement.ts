@@ -13,7 +13,7 @@
  * There is no score: each rule decides before the next one is asked, so `why` can name it.
  */
 import { OWNER_RESTARTED } from '../cluster/apply-ownership.ts';
-import { homeOf, inMaintenance, membersInOrder } from '../cluster/queries.ts';
+import { homeOf, inMaintenance, memberOf, membersInOrder } from '../cluster/queries.ts';
 import type { ClusterState, GroupState, MemberState, TakeoverFailure } from '../cluster/state.ts';
 import {
   fitnessFor,
@@ -25,7 +25,7 @@ import {
 import type { Millis, NodeId } from '../lib/ids.ts';
 import { lasts } from '../lib/problems.ts';
 import { followersOf, loadOf, objection } from './neighbours.ts';
-import { isQuarantined } from './quarantine.ts';
+import { maxFitnessAgeMs, type PlannerInput } from './planner-input.ts';
 
 export type Candidate = {
   readonly node: NodeId;
@@ -51,7 +51,22 @@ export type PlacementQuestion = {
   readonly last: NodeId | null;
 };
 
-export { OWNER_RESTARTED };
+export const QUARANTINE = { losses: 3, windowMs: 600_000 } as const;
+
+/** A node that died often as an owner ranks last. It stays eligible, since a doubtful node is better than none. */
+export function isQuarantined(state: ClusterState, node: NodeId): boolean {
+  return (memberOf(state, node)?.losses.length ?? 0) >= QUARANTINE.losses;
+}
+
+/** The ranking as the planner sees it. */
+export function candidatesFor(
+  input: PlannerInput,
+  group: GroupState,
+  { first = null, last = null }: Partial<Pick<PlacementQuestion, 'first' | 'last'>> = {},
+): readonly Candidate[] {
+  const { state, view } = input;
+  return ranking({ state, view, group, maxFitnessAgeMs: maxFitnessAgeMs(input), first, last });
+}
 
 /**
  * All members, eligible ones first, each with its reason. Of a group under maintenance only the node that
@@ -102,14 +117,8 @@ function judge(question: PlacementQuestion, { member, mode, role }: MemberState)
   );
   const failures = faults.length;
   const quarantined = isQuarantined(question.state, node);
-  const no = (code: string, why: string): Candidate => ({
-    node,
-    eligible: false,
-    code,
-    why,
-    failures,
-    quarantined,
-  });
+  const known = { node, failures, quarantined };
+  const no = (code: string, why: string): Candidate => ({ ...known, eligible: false, code, why });
   if (role === 'leaving') return no('NODE_LEAVING', 'leaving the cluster');
   if (mode === 'standby') return no('NODE_STANDBY', 'in standby');
   if (mode === 'maintenance' && !inMaintenance(question.state, question.group)) {
@@ -132,7 +141,7 @@ function judge(question: PlacementQuestion, { member, mode, role }: MemberState)
     ...(quarantined ? ['is in quarantine: it was lost several times lately'] : []),
   ];
   const why = buts.length === 0 ? 'fit' : `fit, but ${buts.join(', and ')}`;
-  return { node, eligible: true, code: null, why, failures, quarantined };
+  return { ...known, eligible: true, code: null, why };
 }
 
 /** Why the group is not tried on this node any more, until something changes; null: it may be tried. */

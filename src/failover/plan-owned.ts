@@ -3,15 +3,14 @@ import type { Reason } from '../cluster/command.ts';
 import { inMaintenance, memberOf, modeOf } from '../cluster/queries.ts';
 import type { GroupState } from '../cluster/state.ts';
 import { localGroup, nodeView } from '../failure-detection/view.ts';
-import type { Millis, NodeId } from '../lib/ids.ts';
+import type { NodeId } from '../lib/ids.ts';
 import { endOf, preferredLocation, waitForLeaders } from './constraints.ts';
 import { assign, type Decision, noNode, nothing, release, waiting } from './decision.ts';
 import { goElsewhere } from './failback.ts';
 import { stopBudgetMs } from './group-run/stop-budget.ts';
 import { dependentsOf } from './neighbours.ts';
-import { type Candidate, ranking } from './placement.ts';
-import { ageOf, maxFitnessAgeMs, type PlannerInput } from './planner-input.ts';
-import { isQuarantined } from './quarantine.ts';
+import { candidatesFor, isQuarantined } from './placement.ts';
+import { ageOf, type PlannerInput } from './planner-input.ts';
 import { judgeOwner, type OwnerVerdict } from './recovery.ts';
 
 type Gone = Extract<OwnerVerdict, { readonly kind: 'gone' }>;
@@ -19,7 +18,7 @@ type Gone = Extract<OwnerVerdict, { readonly kind: 'gone' }>;
 /** `taking-over | serving`: the owner is asked for, unless it is gone or unwanted. */
 export function planOwned(input: PlannerInput, group: GroupState, owner: NodeId): Decision {
   const verdict = judgeOwner(input, group, owner);
-  if (verdict.kind === 'wait') return waiting(verdict.code, verdict.why, verdict.untilMs);
+  if (verdict.kind === 'wait') return verdict;
   if (verdict.kind === 'gone') return failOver(input, group, owner, verdict);
   if (stateAt(input, group, owner) === 'stopping') {
     const why = `${owner} stops it by itself: its daemon ends, or something of the group has failed`;
@@ -37,33 +36,16 @@ export function planOwned(input: PlannerInput, group: GroupState, owner: NodeId)
 export function planReleasing(input: PlannerInput, group: GroupState, owner: NodeId): Decision {
   const verdict = judgeOwner(input, group, owner);
   if (verdict.kind === 'gone') return failOver(input, group, owner, verdict);
-  if (verdict.kind === 'wait') {
-    return waiting('OWNER_STOPPING', `${owner} has not stopped the group yet`, verdict.untilMs);
-  }
-  const overdueMs = stopDeadlineMs(input, group);
-  if (input.now < overdueMs) {
-    return waiting('OWNER_STOPPING', `${owner} has not stopped the group yet`, overdueMs);
-  }
-  return overdue(input, group, owner, input.now - overdueMs);
-}
-
-function stopDeadlineMs(input: PlannerInput, group: GroupState): Millis {
-  const { changedMs } = ageOf(input, group.definition.group);
-  const askedMs = Math.max(changedMs, input.leaderSinceMs);
-  return askedMs + stopBudgetMs(group.definition, input.times.teardownMs ?? 0);
-}
-
-function overdue(input: PlannerInput, group: GroupState, owner: NodeId, lateMs: Millis): Decision {
-  const late = `${owner} should have stopped the group ${Math.round(lateMs)} ms ago, by force`;
+  const why = `${owner} has not stopped the group yet`;
+  if (verdict.kind === 'wait') return waiting('OWNER_STOPPING', why, verdict.untilMs);
+  const { now, self: observer, leaderSinceMs, times } = input;
+  const askedMs = Math.max(ageOf(input, group.definition.group).changedMs, leaderSinceMs);
+  const dueMs = askedMs + stopBudgetMs(group.definition, times.teardownMs ?? 0);
+  if (now < dueMs) return waiting('OWNER_STOPPING', why, dueMs);
+  const late = `${owner} should have stopped the group ${Math.round(now - dueMs)} ms ago, by force`;
   const detail = `${late}; its lease is not renewed, its disks are fenced`;
-  const evidence = {
-    kind: 'reported',
-    observer: input.self,
-    perInterconnectMs: {},
-    detail,
-  } as const;
-  const verdict: Gone = { kind: 'gone', evidence, silentMs: null };
-  const decision = failOver(input, group, owner, verdict);
+  const evidence = { kind: 'reported', observer, perInterconnectMs: {}, detail } as const;
+  const decision = failOver(input, group, owner, { kind: 'gone', evidence, silentMs: null });
   return decision.kind === 'propose' ? decision : waiting('OWNER_STOP_OVERDUE', late);
 }
 
@@ -81,19 +63,16 @@ function failOver(input: PlannerInput, group: GroupState, owner: NodeId, verdict
     const why = `stopped on purpose; ${owner} did not say that it stopped`;
     return endOf(input, group, why) ?? waiting('GROUP_STANDBY', why);
   }
-  if (group.pending != null) {
+  if (group.pending !== null) {
     const why = `to be defined anew; ${owner} did not say that it stopped`;
-    const ended = endOf(input, group, why);
-    return (
-      ended ??
-      waiting('OWNER_STOPPING', why, input.now + input.ledger.remainderMs(group, input.now))
-    );
+    const untilMs = input.now + input.ledger.remainderMs(group, input.now);
+    return endOf(input, group, why) ?? waiting('OWNER_STOPPING', why, untilMs);
   }
   const held = waitForLeaders(input.state, group);
   if (held !== null) return held;
   const failed = verdict.evidence.kind === 'reported' && stateAt(input, group, owner) === 'failed';
   const sticky = group.phase === 'serving' && !failed && !isQuarantined(input.state, owner);
-  const candidates = ranked(input, group, {
+  const candidates = candidatesFor(input, group, {
     first: group.releaseTo ?? preferredLocation(group) ?? (sticky ? owner : null),
     last: sticky ? null : owner,
   });
@@ -119,10 +98,10 @@ function reasonFor(group: GroupState, { evidence }: Gone): Reason {
  */
 function moveOff(input: PlannerInput, group: GroupState, owner: NodeId): Decision {
   const decision = wantedOff(input, group, owner);
-  if (decision.kind !== 'propose' || decision.proposal.command.kind !== 'release') return decision;
+  if (decision.kind !== 'propose' || decision.command.kind !== 'release') return decision;
   const { group: name } = group.definition;
   const first = dependentsOf(input.state, name).find((one) => {
-    if (one.owner === null || one.owner !== owner) return false;
+    if (one.owner !== owner) return false;
     if (one.phase === 'releasing') return true;
     return wantedOff(input, one, one.owner).kind === 'propose';
   });
@@ -137,23 +116,14 @@ function wantedOff(input: PlannerInput, group: GroupState, owner: NodeId): Decis
     const whose = input.state.mode === 'standby' ? 'the cluster' : 'the group';
     return release(group, null, 'boot', `standby of ${whose}`);
   }
-  if (group.pending != null) {
+  if (group.pending !== null) {
     return release(group, null, 'restart', `${group.pending.by}, to be defined anew`);
   }
   const member = memberOf(input.state, owner);
   const leaves = member?.role === 'leaving';
   if (member?.mode !== 'standby' && !leaves) return goElsewhere(input, group, owner);
-  const candidates = ranked(input, group, { first: null, last: owner });
+  const candidates = candidatesFor(input, group, { last: owner });
   const best = candidates[0];
   if (best === undefined || !best.eligible) return noNode(group, candidates);
   return release(group, best.node, 'move', `${leaves ? 'leave' : 'standby'} of ${owner}`);
-}
-
-function ranked(
-  input: PlannerInput,
-  group: GroupState,
-  order: { readonly first: NodeId | null; readonly last: NodeId | null },
-): readonly Candidate[] {
-  const { state, view } = input;
-  return ranking({ state, view, group, maxFitnessAgeMs: maxFitnessAgeMs(input), ...order });
 }

@@ -2,40 +2,35 @@
  * Rules for a group that nobody owns: at boot, after an orderly release, after a takeover that
  * failed, after an owner that stopped by itself.
  */
+
+import { OWNER_RESTARTED } from '../cluster/apply-ownership.ts';
 import type { Evidence, Reason } from '../cluster/command.ts';
 import type { ClusterState, GroupState } from '../cluster/state.ts';
 import { fitnessFor, nodeView } from '../failure-detection/view.ts';
 import type { Millis, NodeId } from '../lib/ids.ts';
 import { failoversSpent, preferredLocation, waitForLeaders } from './constraints.ts';
 import { assign, type Decision, noNode, waiting } from './decision.ts';
-import { type Candidate, explain, OWNER_RESTARTED, placementOrder, ranking } from './placement.ts';
 import {
-  ageOf,
-  BOOT_GRACE_DETECTIONS,
-  maxFitnessAgeMs,
-  type PlannerInput,
-  toAppearMs,
-} from './planner-input.ts';
-import { isQuarantined } from './quarantine.ts';
+  type Candidate,
+  candidatesFor,
+  explain,
+  isQuarantined,
+  placementOrder,
+} from './placement.ts';
+import { ageOf, BOOT_GRACE_DETECTIONS, type PlannerInput, toAppearMs } from './planner-input.ts';
 
 /** When every eligible node has failed: 1 s, 2 s, 4 s … up to this. */
 const FIRST_BACK_OFF_MS = 1_000;
 const LONGEST_BACK_OFF_MS = 60_000;
 
 export function planUnowned(input: PlannerInput, group: GroupState): Decision {
-  const { state, view } = input;
+  const { state } = input;
   const held = failoversSpent(input, group) ?? waitForLeaders(state, group);
   if (held !== null) return held;
   const back = comesBack(state, group) ? group.previousOwner : null;
   const first = group.releaseTo ?? preferredLocation(group) ?? back;
-  const candidates = ranking({
-    state,
-    view,
-    group,
-    maxFitnessAgeMs: maxFitnessAgeMs(input),
-    first,
-    last: back !== null || group.releaseReason === 'boot' ? null : group.previousOwner,
-  });
+  const last = back !== null || group.releaseReason === 'boot' ? null : group.previousOwner;
+  const candidates = candidatesFor(input, group, { first, last });
   const best = candidates[0];
   const graceMs = bootGraceMs(input, group, best);
   if (graceMs !== null) {
@@ -108,21 +103,13 @@ function lastFailureMs(input: PlannerInput, group: GroupState): Millis {
 
 /** Stopped to be defined anew, or by a daemon that was started anew: where it was it is as good as ever. */
 function comesBack(state: ClusterState, group: GroupState): boolean {
-  const { previousOwner, releaseReason } = group;
+  const { previousOwner, releaseReason, failures } = group;
   if (previousOwner === null || isQuarantined(state, previousOwner)) return false;
   if (releaseReason === 'restart') return true;
-  return restarted(group) && !hadFailed(group);
-}
-
-/** The owner's daemon was started anew and gave the group back: it is as good as it was before. */
-function restarted(group: GroupState): boolean {
-  const last = group.failures.at(-1);
-  return last?.epoch === group.epoch && last.code === OWNER_RESTARTED;
-}
-
-/** It had failed before it was started anew: it is as bad as it was before, too. */
-function hadFailed({ failures, previousOwner }: GroupState): boolean {
-  return failures.some(({ node, code }) => node === previousOwner && code !== OWNER_RESTARTED);
+  const last = failures.at(-1);
+  if (last?.epoch !== group.epoch || last.code !== OWNER_RESTARTED) return false;
+  // A restart does not make up for the node's earlier failures.
+  return !failures.some(({ node, code }) => node === previousOwner && code !== OWNER_RESTARTED);
 }
 
 function reasonFor(group: GroupState, node: NodeId): Reason {
@@ -132,22 +119,16 @@ function reasonFor(group: GroupState, node: NodeId): Reason {
 }
 
 function evidence({ self }: PlannerInput, group: GroupState): Evidence {
+  const { epoch, releaseReason } = group;
   const last = group.failures.at(-1);
-  const failed = last?.epoch === group.epoch ? last : null;
-  const down = !group.unfinished.some(({ epoch }) => epoch === group.epoch);
+  const seen = { observer: self, perInterconnectMs: {} };
+  if (last?.epoch === epoch)
+    return { kind: 'reported', ...seen, detail: `${last.node}: ${last.code}` };
+  if (releaseReason === 'boot') return { kind: 'boot', ...seen, detail: 'the group was not owned' };
+  const down = !group.unfinished.some((one) => one.epoch === epoch);
   const fate = down ? 'has stopped the group' : 'is gone, and did not say that it stopped';
-  const words = `${group.previousOwner} ${fate}`;
-  const because: Readonly<Record<Reason, Pick<Evidence, 'kind' | 'detail'>>> = {
-    boot: { kind: 'boot', detail: 'the group was not owned' },
-    move: { kind: 'operator', detail: words },
-    failover: { kind: 'reported', detail: words },
-    restart: { kind: 'reported', detail: words },
-  };
-  const { kind, detail } =
-    failed === null
-      ? because[group.releaseReason]
-      : ({ kind: 'reported', detail: `${failed.node}: ${failed.code}` } as const);
-  return { kind, observer: self, perInterconnectMs: {}, detail };
+  const kind = releaseReason === 'move' ? 'operator' : 'reported';
+  return { kind, ...seen, detail: `${group.previousOwner} ${fate}` };
 }
 
 function backOffMs(failures: number): Millis {

@@ -10,7 +10,7 @@
  */
 import { apply } from '../cluster/apply.ts';
 import { groupOf, inMaintenance, modeOf } from '../cluster/queries.ts';
-import type { ClusterState, GroupState } from '../cluster/state.ts';
+import type { GroupState } from '../cluster/state.ts';
 import type { GroupId, Millis } from '../lib/ids.ts';
 import { bootstrap, type Proposal } from './bootstrap.ts';
 import { endOf } from './constraints.ts';
@@ -40,55 +40,48 @@ export type PlannerOutput = {
   readonly proposals: readonly Proposal[];
   readonly waiting: readonly Waiting[];
   /** What a rule wants and the state refuses: a contradiction in the configuration, for the log. */
-  readonly refused: readonly Refused[];
+  readonly refused: readonly RefusedProposal[];
   /** Groups whose owner is gone, for `GroupAges.lost`. */
   readonly lost: readonly GroupId[];
 };
 
-export type Refused = { readonly key: string; readonly code: string; readonly detail: string };
+type RefusedProposal = { readonly key: string; readonly code: string; readonly detail: string };
 
 /** Called on the leader only. */
 export function plan(input: PlannerInput): PlannerOutput {
-  const first = tried(input.state, bootstrap(input));
-  const pending = first.proposals;
-  const groups = planGroups({ ...input, state: first.state }, input.state, pending.length > 0);
-  const chores = tried(groups.state, pending.length > 0 ? [] : housekeeping(input));
-  const all = [...pending, ...groups.proposals, ...chores.proposals];
-  return {
-    proposals: all.filter(({ key }) => !input.inFlight.has(key)),
-    waiting: groups.waiting,
-    refused: [...first.refused, ...groups.refused, ...chores.refused],
-    lost: lostGroups(input),
-  };
-}
-
-/** One after the other, so that each sees where those before it go. Answers in the order of `known`. */
-function planGroups(
-  input: PlannerInput,
-  known: ClusterState,
-  bootstrapping: boolean,
-): Tried & Pick<PlannerOutput, 'waiting'> {
   let { state } = input;
   const proposals: Proposal[] = [];
-  const refused: Refused[] = [];
-  const waits = new Map<GroupId, readonly Waiting[]>();
-  const pace = new Pace({ ...input, state: known });
-  for (const name of placingOrder(Object.values(known.groups))) {
+  const refused: RefusedProposal[] = [];
+  /** Applies a proposal to the copy of the state, so that later rules see its result. */
+  const attempt = ({ key, command }: Proposal): Decision => {
+    const { state: next, outcome } = apply(state, 0, command);
+    state = next;
+    if (outcome.ok) proposals.push({ key, command });
+    else refused.push({ key, code: outcome.code, detail: outcome.detail });
+    return outcome.ok ? nothing : waiting(outcome.code, outcome.detail);
+  };
+
+  for (const proposal of bootstrap(input)) attempt(proposal);
+  const bootstrapping = proposals.length > 0;
+
+  const waits = new Map<GroupId, Waiting>();
+  const pace = new Pace(input);
+  for (const name of placingOrder(Object.values(input.state.groups))) {
     const group = groupOf(state, name);
     if (group === null) continue;
-    const decision = pace.hold(planGroup({ ...input, state }, group, bootstrapping), group);
-    const wanted = decision.kind === 'propose' ? [decision.proposal] : [];
-    const result = tried(state, wanted);
-    state = result.state;
-    proposals.push(...result.proposals);
-    refused.push(...result.refused);
-    waits.set(name, waitOf(name, decision, result.refused));
+    const wanted = pace.hold(planGroup({ ...input, state }, group, bootstrapping), group);
+    const decision = wanted.kind === 'propose' ? attempt(wanted) : wanted;
+    if (decision.kind !== 'wait') continue;
+    const { code, why, untilMs } = decision;
+    waits.set(name, { group: name, code, why, untilMs });
   }
+
+  if (!bootstrapping) for (const proposal of housekeeping(input)) attempt(proposal);
   return {
-    state,
-    proposals,
+    proposals: proposals.filter(({ key }) => !input.inFlight.has(key)),
+    waiting: Object.keys(input.state.groups).flatMap((name) => waits.get(name) ?? []),
     refused,
-    waiting: Object.keys(known.groups).flatMap((name) => waits.get(name) ?? []),
+    lost: lostGroups(input),
   };
 }
 
@@ -98,23 +91,6 @@ function lostGroups(input: PlannerInput): readonly GroupId[] {
     const gone = judgeOwner(input, group, group.owner).kind === 'gone';
     return gone ? [group.definition.group] : [];
   });
-}
-
-/** A rule waits, or the state refuses what it wants: an operator must read either. */
-function waitOf(
-  group: GroupId,
-  decision: Decision,
-  refused: PlannerOutput['refused'],
-): readonly Waiting[] {
-  if (decision.kind === 'wait') {
-    const { code, why, untilMs } = decision;
-    return [{ group, code, why, untilMs }];
-  }
-  if (decision.kind !== 'propose') return [];
-  const refusal = refused.find(({ key }) => key === decision.proposal.key);
-  return refusal === undefined
-    ? []
-    : [{ group, code: refusal.code, why: refusal.detail, untilMs: null }];
 }
 
 /** While one of these is on its way for a group, nothing else is asked for it. */
@@ -137,7 +113,7 @@ function planByOwner(input: PlannerInput, group: GroupState, bootstrapping: bool
 
 function planOwnerless(input: PlannerInput, group: GroupState, bootstrapping: boolean): Decision {
   if (bootstrapping) return waiting('BOOT_GRACE', 'the cluster is being written down first');
-  if (group.pending != null) {
+  if (group.pending !== null) {
     if (group.unfinished.length === 0) return adopt(group, group.pending);
     const why = 'to be defined anew; nobody said that it is down, and its last lease has run out';
     return endOf(input, group, why) ?? waiting('OWNER_STOPPING', `not proven down: ${why}`);
@@ -147,23 +123,4 @@ function planOwnerless(input: PlannerInput, group: GroupState, bootstrapping: bo
     return endOf(input, group, why) ?? waiting('GROUP_STANDBY', 'stopped on purpose');
   }
   return planUnowned(input, group);
-}
-
-type Tried = Pick<PlannerOutput, 'proposals' | 'refused'> & { readonly state: ClusterState };
-
-/** The proposals that would be accepted, one after the other, and the state that they would leave. */
-function tried(start: ClusterState, wanted: readonly Proposal[]): Tried {
-  let state = start;
-  const proposals: Proposal[] = [];
-  const refused: Refused[] = [];
-  for (const proposal of wanted) {
-    const change = apply(state, 0, proposal.command);
-    state = change.state;
-    if (change.outcome.ok) proposals.push(proposal);
-    else {
-      const { code, detail } = change.outcome;
-      refused.push({ key: proposal.key, code, detail });
-    }
-  }
-  return { state, proposals, refused };
 }

@@ -13,33 +13,27 @@ import type { Evidence } from '../cluster/command.ts';
 import type { GroupState } from '../cluster/state.ts';
 import { isHeardBy, localGroup, type NodeView, nodeView } from '../failure-detection/view.ts';
 import type { Millis, NodeId } from '../lib/ids.ts';
-import type { ProblemCode } from '../lib/problems.ts';
-import type { PlannerInput } from './planner-input.ts';
-import { ageOf, BOOT_GRACE_DETECTIONS, toAppearMs } from './planner-input.ts';
+import { type Wait, waiting } from './decision.ts';
+import { ageOf, BOOT_GRACE_DETECTIONS, type PlannerInput, toAppearMs } from './planner-input.ts';
 
 export type OwnerVerdict =
   | { readonly kind: 'fine' }
   /** `silentMs`: since its last sign of life; null when it lives, or was never heard. */
   | { readonly kind: 'gone'; readonly evidence: Evidence; readonly silentMs: Millis | null }
-  | {
-      readonly kind: 'wait';
-      readonly code: ProblemCode;
-      readonly why: string;
-      readonly untilMs: Millis | null;
-    };
+  | Wait;
 
 const FINE: OwnerVerdict = { kind: 'fine' };
 
 export function judgeOwner(input: PlannerInput, group: GroupState, owner: NodeId): OwnerVerdict {
   const seen = nodeView(input.view, owner);
-  if (seen === null) return wait('OWNER_SUSPECT', `${owner} is not watched yet`, null);
+  if (seen === null) return waiting('OWNER_SUSPECT', `${owner} is not watched yet`);
   if (seen.state === 'alive') return judgeLiving(input, group, seen);
   if (seen.proofOfDeath) {
     const words = 'connections closed and new ones refused on every interconnect';
     return gone(input, seen, 'proof-of-death', words);
   }
   if (seen.state === 'suspect') {
-    return wait('OWNER_SUSPECT', `${owner} is silent for ${millis(seen.silentMs)}`, null);
+    return waiting('OWNER_SUSPECT', `${owner} is silent for ${millis(seen.silentMs)}`);
   }
   return judgeSilent(input, group, seen);
 }
@@ -49,12 +43,12 @@ function judgeSilent(input: PlannerInput, group: GroupState, seen: NodeView): Ow
   if (seen.silentMs === null) {
     // This daemon is young and has never heard the owner: perhaps it is about to.
     const untilMs = leaderSinceMs + BOOT_GRACE_DETECTIONS * times.detectionMs;
-    if (now < untilMs) return wait('BOOT_GRACE', `${seen.node} was never heard here`, untilMs);
+    if (now < untilMs) return waiting('BOOT_GRACE', `${seen.node} was never heard here`, untilMs);
   }
   const leaseMs = ledger.remainderMs(group, now);
   if (seen.heardByOthers && leaseMs > 0) {
     const words = `${seen.node} is heard by another node; its lease may last ${millis(leaseMs)}`;
-    return wait('OWNER_HEARD_BY_OTHERS', words, now + leaseMs);
+    return waiting('OWNER_HEARD_BY_OTHERS', words, now + leaseMs);
   }
   const witnesses = seen.heardByOthers
     ? 'another node hears it, but its lease has run out'
@@ -71,34 +65,24 @@ function judgeLiving(input: PlannerInput, group: GroupState, seen: NodeView): Ow
     return gone(input, seen, 'reported', `${seen.node} reports that the group failed`);
   }
   if (local?.epoch === group.epoch && local.state !== 'stopped') {
-    return isBeyondReach(input, group, seen, local.state) ? cutOff(input, seen) : FINE;
+    // An owner that does not hear the leader cannot get a new lease. Waiting for its hard expiry serves no client.
+    const isCutOff = local.state === 'frozen' && !isHeardBy(input.view, seen);
+    if (!isCutOff || input.ledger.remainderMs(group, now) > 0) return FINE;
+    const words = `${seen.node} is frozen without a lease and does not hear ${input.self}`;
+    return gone(input, seen, 'reported', words);
   }
   const { changedMs, idleSinceMs } = ageOf(input, name);
   const sinceMs = Math.max(changedMs, leaderSinceMs, idleSinceMs ?? now);
   const untilMs = sinceMs + patienceMs(input, group, local !== null && local.state !== 'stopped');
   if (now < untilMs) {
-    return wait('OWNER_NOT_RUNNING', `${seen.node} does not run epoch ${group.epoch} yet`, untilMs);
+    return waiting(
+      'OWNER_NOT_RUNNING',
+      `${seen.node} does not run epoch ${group.epoch} yet`,
+      untilMs,
+    );
   }
   const words = `${seen.node} lives (incarnation ${seen.incarnation}) but does not run the group`;
   return gone(input, seen, 'reported', `${words} in epoch ${group.epoch}`);
-}
-
-/**
- * Its lease has run out, so it is not seen and stands still; and it does not hear us, so it cannot have
- * another one. It would give up by itself at the hard expiry; nobody is served until then.
- */
-function isBeyondReach(
-  { view, ledger, now }: PlannerInput,
-  group: GroupState,
-  seen: NodeView,
-  state: string,
-): boolean {
-  return state === 'frozen' && !isHeardBy(view, seen) && ledger.remainderMs(group, now) === 0;
-}
-
-function cutOff(input: PlannerInput, seen: NodeView): OwnerVerdict {
-  const words = `${seen.node} is frozen without a lease and does not hear ${input.self}`;
-  return gone(input, seen, 'reported', words);
 }
 
 /**
@@ -124,10 +108,6 @@ function gone(
   const perInterconnectMs = Object.fromEntries(silences);
   const silentMs = kind === 'reported' ? null : seen.silentMs;
   return { kind: 'gone', evidence: { kind, observer: self, perInterconnectMs, detail }, silentMs };
-}
-
-function wait(code: ProblemCode, why: string, untilMs: Millis | null): OwnerVerdict {
-  return { kind: 'wait', code, why, untilMs };
 }
 
 function millis(value: Millis | null): string {

@@ -77,7 +77,7 @@ export type DetectorEffect =
 
 type HeartbeatEvent = Extract<DetectorEvent, { readonly kind: 'heartbeat' }>;
 
-type Told = {
+type Reported = {
   state: LinkState;
   proof: boolean;
   /** By others; of the living it is not asked. */
@@ -94,14 +94,12 @@ export class FailureDetector {
   private readonly options: DetectorOptions;
   private readonly peers = new Map<NodeId, PeerWatch>();
   /** What the driver knows of each peer. */
-  private readonly told = new Map<NodeId, Told>();
+  private readonly told = new Map<NodeId, Reported>();
   /** Nobody is accused before this time: we have to catch up first. */
   private holdUntilMs: Millis = Number.NEGATIVE_INFINITY;
   private nextDeadlineMs: Millis = Number.POSITIVE_INFINITY;
   /** Every link is alive, and the driver knows it. */
   private allWell = false;
-  /** Until a link changes. */
-  private currentHears: View['hears'] | null = null;
   private effects: DetectorEffect[] = [];
 
   constructor(options: DetectorOptions, now: Millis) {
@@ -147,11 +145,6 @@ export class FailureDetector {
 
   /** The part of the view that a heartbeat carries. */
   hears(): View['hears'] {
-    this.currentHears ??= this.listHeard();
-    return this.currentHears;
-  }
-
-  private listHeard(): View['hears'] {
     const heard: { node: NodeId; interconnect: Interconnect }[] = [];
     for (const peer of this.peers.values()) {
       for (const [over, link] of peer.links) {
@@ -271,7 +264,6 @@ export class FailureDetector {
   /** Says what is different from what was told last: nothing but a step changes anything. */
   private tell(now: Millis): void {
     this.allWell = true;
-    this.currentHears = null;
     for (const peer of this.peers.values()) {
       const told = assertDefined(this.told.get(peer.node), peer.node);
       for (const [over, { state }] of peer.links) {

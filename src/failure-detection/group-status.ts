@@ -12,7 +12,7 @@
 import type { Millis } from '../lib/ids.ts';
 import type { Fitness, Heartbeat, LocalGroup, Piece } from './heartbeat.ts';
 
-export type GroupWords = Pick<Heartbeat, 'fitness' | 'groups'>;
+export type GroupStatus = Pick<Heartbeat, 'fitness' | 'groups'>;
 
 /** Entries of each kind; with the longest names that there are they fit into one heartbeat. */
 const PIECE_LENGTH = 100;
@@ -25,7 +25,7 @@ export class GroupStatusSender {
   private round = 0;
   private at = 0;
   private of = 0;
-  private told: GroupWords = { fitness: [], groups: [] };
+  private told: GroupStatus = { fitness: [], groups: [] };
   private toldMs: Millis = 0;
   private roundsDue = ROUNDS_OF_NEWS;
   private silentBeats = 0;
@@ -36,7 +36,7 @@ export class GroupStatusSender {
   }
 
   /** What the next heartbeat says. */
-  next(words: GroupWords, now: Millis): GroupWords & { readonly piece: Piece } {
+  next(words: GroupStatus, now: Millis): GroupStatus & { readonly piece: Piece } {
     if (!isSame(this.told, words)) this.roundsDue = ROUNDS_OF_NEWS;
     if (this.at === this.of) {
       this.silentBeats += 1;
@@ -56,12 +56,12 @@ export class GroupStatusSender {
   }
 
   /** For a heartbeat that not everybody gets. */
-  nothing(): GroupWords & { readonly piece: Piece } {
+  nothing(): GroupStatus & { readonly piece: Piece } {
     return { fitness: [], groups: [], piece: { round: this.round, at: 0, of: 0 } };
   }
 
   /** Words that change all the time do not interrupt a round, or none would ever be complete. */
-  private begin(words: GroupWords, now: Millis): void {
+  private begin(words: GroupStatus, now: Millis): void {
     this.roundsDue = Math.max(0, this.roundsDue - 1);
     this.told = words;
     this.toldMs = now;
@@ -95,20 +95,20 @@ export class GroupStatusReceiver {
     const before = at === 0 ? { fitness: [], groups: [], round, next: 0 } : this.building;
     this.building = null;
     if (before === null || before.round !== round || before.next !== at) return false;
-    const so = {
+    const soFar = {
       fitness: [...before.fitness, ...said.fitness],
       groups: [...before.groups, ...said.groups],
     };
     if (at + 1 < of) {
-      this.building = { ...so, round, next: at + 1 };
+      this.building = { ...soFar, round, next: at + 1 };
       return false;
     }
-    const isNews = !isSame(this.known, so);
-    this.known = so;
+    const isNews = !isSame(this.known, soFar);
+    this.known = soFar;
     return isNews;
   }
 
-  words(now: Millis): GroupWords {
+  words(now: Millis): GroupStatus {
     const { fitness, groups } = this.known;
     return {
       fitness: fitness.map(({ verifiedMs, ...one }) => ({ ...one, ageMs: now - verifiedMs })),

@@ -27,17 +27,17 @@ const MAX_PROBES = 5;
 export class LinkWatch {
   private readonly options: LinkOptions;
   /** Never heard yet: not known to live, and not yet confirmed dead. */
-  private currentState: LinkState = 'suspect';
-  private lastHeardMs: Millis | null = null;
+  state: LinkState = 'suspect';
+  heardMs: Millis | null = null;
   /** Silence is counted from here: the last heartbeat, or the beginning of the watch. */
   private sinceMs: Millis;
   private suspectedMs: Millis;
-  /** Own lateness since `#sinceMs`. */
+  /** Own lateness since `sinceMs`. */
   private creditMs: Millis = 0;
   private sequence = -1;
   private meanMs: Millis;
   private deviationMs: Millis = 0;
-  private isConnected = false;
+  connected = false;
   private openedMs: Millis = Number.NEGATIVE_INFINITY;
   private isRefused = false;
   private resetAsked = false;
@@ -54,31 +54,19 @@ export class LinkWatch {
     this.probeAtMs = now + options.detectionMs;
   }
 
-  get state(): LinkState {
-    return this.currentState;
-  }
-
-  get connected(): boolean {
-    return this.isConnected;
-  }
-
   /** No connection, and the host says that nobody listens. */
   get provenDead(): boolean {
-    return !this.isConnected && this.isRefused;
+    return !this.connected && this.isRefused;
   }
 
   /** Since when there has been a connection; Infinity when there is none. */
   get connectedSinceMs(): Millis {
-    return this.isConnected ? this.openedMs : Number.POSITIVE_INFINITY;
+    return this.connected ? this.openedMs : Number.POSITIVE_INFINITY;
   }
 
   /** When there was a sign of life last: a heartbeat, or a connection that opened. */
   get signMs(): Millis {
-    return Math.max(this.openedMs, this.lastHeardMs ?? Number.NEGATIVE_INFINITY);
-  }
-
-  get heardMs(): Millis | null {
-    return this.lastHeardMs;
+    return Math.max(this.openedMs, this.heardMs ?? Number.NEGATIVE_INFINITY);
   }
 
   silentMs(now: Millis): Millis {
@@ -95,12 +83,12 @@ export class LinkWatch {
   /** Any state -> alive. False: a copy or a straggler that says nothing new. */
   heard(sequence: number, now: Millis): boolean {
     if (sequence <= this.sequence) return false;
-    if (this.currentState === 'alive') this.learn(now - this.sinceMs - this.creditMs);
+    if (this.state === 'alive') this.learn(now - this.sinceMs - this.creditMs);
     this.sequence = sequence;
-    this.lastHeardMs = now;
+    this.heardMs = now;
     this.sinceMs = now;
     this.creditMs = 0;
-    this.currentState = 'alive';
+    this.state = 'alive';
     this.isRefused = false;
     this.resetAsked = false;
     this.probes = 0;
@@ -116,23 +104,23 @@ export class LinkWatch {
   }
 
   opened(now: Millis): void {
-    this.isConnected = true;
+    this.connected = true;
     this.openedMs = now;
     this.isRefused = false;
   }
 
   /** alive -> suspect: at once, since nothing can arrive any more; a redial may bring it back. */
   closed(now: Millis): void {
-    if (this.isConnected && !this.resetAsked) this.closedMs = now;
-    this.isConnected = false;
-    if (this.currentState === 'alive') this.suspect(now);
+    if (this.connected && !this.resetAsked) this.closedMs = now;
+    this.connected = false;
+    if (this.state === 'alive') this.suspect(now);
   }
 
   /** suspect -> dead: the host is there and the daemon is not. */
   refused(now: Millis, connectionGone: boolean): void {
     if (connectionGone) this.closed(now);
     this.isRefused = true;
-    if (!this.isConnected) this.currentState = 'dead';
+    if (!this.connected) this.state = 'dead';
   }
 
   /**
@@ -154,15 +142,15 @@ export class LinkWatch {
   /** One transition at most: alive -> suspect, or suspect -> dead one heartbeat interval later. */
   tick(now: Millis): void {
     if (now < this.nextChangeMs) return;
-    if (this.currentState === 'alive') this.suspect(now);
-    else if (this.currentState === 'suspect') this.currentState = 'dead';
+    if (this.state === 'alive') this.suspect(now);
+    else if (this.state === 'suspect') this.state = 'dead';
   }
 
   /** When `tick` would change the state; Infinity when only events can. */
   get nextChangeMs(): Millis {
     const deadline = this.sinceMs + this.creditMs + this.timeoutMs;
-    if (this.currentState === 'alive') return deadline;
-    if (this.currentState === 'dead') return Number.POSITIVE_INFINITY;
+    if (this.state === 'alive') return deadline;
+    if (this.state === 'dead') return Number.POSITIVE_INFINITY;
     return Math.max(deadline, this.suspectedMs) + this.options.heartbeatMs;
   }
 
@@ -174,7 +162,7 @@ export class LinkWatch {
   }
 
   get nextResetMs(): Millis {
-    const wanted = this.currentState !== 'alive' && this.isConnected && !this.resetAsked;
+    const wanted = this.state !== 'alive' && this.connected && !this.resetAsked;
     return wanted ? this.openedMs + this.timeoutMs : Number.POSITIVE_INFINITY;
   }
 
@@ -187,12 +175,12 @@ export class LinkWatch {
   }
 
   get nextProbeMs(): Millis {
-    const wanted = this.currentState !== 'alive' && !this.isRefused && this.probes < MAX_PROBES;
+    const wanted = this.state !== 'alive' && !this.isRefused && this.probes < MAX_PROBES;
     return wanted ? this.probeAtMs : Number.POSITIVE_INFINITY;
   }
 
   private suspect(now: Millis): void {
-    this.currentState = 'suspect';
+    this.state = 'suspect';
     this.suspectedMs = now;
     this.probeAtMs = now;
   }

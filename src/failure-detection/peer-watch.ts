@@ -10,7 +10,7 @@ import { type LinkOptions, LinkWatch } from './link-watch.ts';
 import { PeerClock } from './peer-clock.ts';
 import type { LinkView, NodeView } from './view.ts';
 
-export type HeartbeatEvent = 'stale' | 'heard' | 'said' | 'new-life';
+export type Hearing = 'stale' | 'heard' | 'said' | 'new-life';
 
 /** Earlier lives of a daemon whose stragglers may still arrive. */
 const REMEMBERED_LIVES = 8;
@@ -19,9 +19,9 @@ export class PeerWatch {
   readonly node: NodeId;
   readonly links: ReadonlyMap<Interconnect, LinkWatch>;
   private readonly heartbeatMs: Millis;
-  private currentClock: PeerClock;
+  clock: PeerClock;
   private earlierLives: readonly number[] = [];
-  private currentIncarnation: number | null = null;
+  incarnation: number | null = null;
   private newest: Heartbeat | null = null;
   private groups = new GroupStatusReceiver();
 
@@ -33,12 +33,8 @@ export class PeerWatch {
   ) {
     this.node = node;
     this.heartbeatMs = options.heartbeatMs;
-    this.currentClock = new PeerClock(options.heartbeatMs);
+    this.clock = new PeerClock(options.heartbeatMs);
     this.links = new Map(interconnects.map((over) => [over, new LinkWatch(options, now)]));
-  }
-
-  get clock(): PeerClock {
-    return this.currentClock;
   }
 
   get state(): LinkState {
@@ -55,21 +51,17 @@ export class PeerWatch {
     return this.links.size > 0;
   }
 
-  get incarnation(): number | null {
-    return this.currentIncarnation;
-  }
-
   /**
    * What became of a heartbeat: `stale` ones come from an earlier life, or were heard already; with
    * others something new was `said` of the groups. Two lives
    * that are mixed up on arrival are told apart by which one goes on: when the newer one has fallen
    * silent, an earlier one is listened to again.
    */
-  heard(over: Interconnect, heartbeat: Heartbeat, now: Millis): HeartbeatEvent {
+  heard(over: Interconnect, heartbeat: Heartbeat, now: Millis): Hearing {
     const { incarnation, sequence } = heartbeat;
     if (this.earlierLives.includes(incarnation) && this.state === 'alive') return 'stale';
-    const newLife = this.currentIncarnation !== null && this.currentIncarnation !== incarnation;
-    if (this.currentIncarnation !== incarnation) this.begin(incarnation);
+    const newLife = this.incarnation !== null && this.incarnation !== incarnation;
+    if (this.incarnation !== incarnation) this.begin(incarnation);
     if (!assertDefined(this.links.get(over), over).heard(sequence, now)) return 'stale';
     if (this.newest === null || this.newest.sequence < sequence) {
       this.newest = heartbeat;
@@ -104,7 +96,7 @@ export class PeerWatch {
       node: this.node,
       state: this.state,
       proofOfDeath: this.proofOfDeath,
-      incarnation: this.currentIncarnation,
+      incarnation: this.incarnation,
       links,
       silentMs: this.silentMs(now),
       heardByOthers,
@@ -115,14 +107,14 @@ export class PeerWatch {
   }
 
   private begin(incarnation: number): void {
-    if (this.currentIncarnation !== null) {
+    if (this.incarnation !== null) {
       const earlier = this.earlierLives.filter((life) => life !== incarnation);
-      this.earlierLives = [...earlier, this.currentIncarnation].slice(-REMEMBERED_LIVES);
+      this.earlierLives = [...earlier, this.incarnation].slice(-REMEMBERED_LIVES);
       for (const link of this.links.values()) link.reborn();
     }
-    this.currentIncarnation = incarnation;
+    this.incarnation = incarnation;
     this.newest = null;
     this.groups = new GroupStatusReceiver();
-    this.currentClock = new PeerClock(this.heartbeatMs);
+    this.clock = new PeerClock(this.heartbeatMs);
   }
 }

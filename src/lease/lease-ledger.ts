@@ -16,7 +16,7 @@
 import { groupOf } from '../cluster/queries.ts';
 import type { ClusterState, GroupState } from '../cluster/state.ts';
 import type { Epoch, GroupId, Millis, NodeId } from '../lib/ids.ts';
-import type { ProblemCode } from '../lib/problems.ts';
+import { getOrInsert } from '../lib/map.ts';
 import { failure, type Result, success } from '../lib/result.ts';
 
 /** L, ρ, and ε: what rounding and timer resolution may add. */
@@ -27,10 +27,7 @@ export type LedgerOptions = {
 };
 
 export type GrantRefused = {
-  readonly code: Extract<
-    ProblemCode,
-    'NOT_LEADER' | 'UNKNOWN_GROUP' | 'STALE_EPOCH' | 'NOT_OWNER' | 'ASSIGN_PENDING'
-  >;
+  readonly code: 'NOT_LEADER' | 'UNKNOWN_GROUP' | 'STALE_EPOCH' | 'NOT_OWNER' | 'ASSIGN_PENDING';
   /** The group's epoch as this node knows it; 0 when it knows no such group. */
   readonly newestEpoch: Epoch;
 };
@@ -86,10 +83,9 @@ export class LeaseLedger {
 
   /** `receivedMs`: when the request came, on this node's clock; the owner asked no later. */
   granted(group: GroupId, epoch: Epoch, receivedMs: Millis): void {
-    const ofGroup = this.grants.get(group) ?? new Map<Epoch, Millis>();
+    const ofGroup = getOrInsert(this.grants, group, () => new Map<Epoch, Millis>());
     ofGroup.set(epoch, Math.max(receivedMs, ofGroup.get(epoch) ?? Number.NEGATIVE_INFINITY));
     this.forget(ofGroup, receivedMs);
-    this.grants.set(group, ofGroup);
   }
 
   /** When the latest granted request for this epoch had come; null: this node granted none lately. */

@@ -234,12 +234,7 @@ export class OwnerLease {
 
   private earliest(): Millis {
     if (this.final || this.state === 'idle') return Number.POSITIVE_INFINITY;
-    const expiry =
-      this.state === 'serving'
-        ? this.serveUntilMs
-        : this.state === 'suspended'
-          ? this.hardMs
-          : Number.POSITIVE_INFINITY;
-    return Math.min(this.nextRequestMs, expiry);
+    const expiryMs = this.state === 'serving' ? this.serveUntilMs : this.hardMs;
+    return Math.min(this.nextRequestMs, expiryMs);
   }
 }

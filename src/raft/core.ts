@@ -15,7 +15,6 @@ import type { Random } from '../lib/random.ts';
 import { dropRemovedPeers, leaveJoint, proposeChange } from './change.ts';
 import { ConfigurationHistory, isSameConfiguration } from './configuration.ts';
 import { countOwnVote, onElectionDeadline, onForgetLeader } from './election.ts';
-import { forkOf, imageOf } from './fork.ts';
 import {
   advanceCommit,
   leaderDeadlineMs,
@@ -135,18 +134,6 @@ export class RaftCore {
     if (state.role.kind === 'leader') lead(state, state.role);
     stepDownWhenRemoved(state);
     return ready(state, installed);
-  }
-
-  /** A twin that goes its own way from here; `edit` may break it, for controls (see fork.ts). */
-  fork(edit?: (state: State) => void): RaftCore {
-    const state = forkOf(this.state);
-    edit?.(state);
-    return new RaftCore(state);
-  }
-
-  /** All that decides how it goes on, as plain data that must not be changed (see fork.ts). */
-  image(): object {
-    return imageOf(this.state);
   }
 
   status(): RaftStatus {
@@ -302,21 +289,15 @@ function onRead(state: State, readId: number): void {
 }
 
 function ready(state: State, installed: Snapshot | null): Ready {
-  const collected = state.outbox.take();
+  const collected = state.outbox;
+  state.outbox = new Outbox();
   const persist = nextPersist(state, installed);
   const committed = state.log.slice(state.deliveredIndex + 1, state.commitIndex);
   state.deliveredIndex = state.commitIndex;
   return {
-    sendNow: collected.sendNow,
+    ...collected,
     persist,
-    sendAfterPersist: collected.sendAfterPersist,
-    restore: collected.restore,
     committed,
-    reads: collected.reads,
-    readsRejected: collected.readsRejected,
-    rejected: collected.rejected,
-    accepted: collected.accepted,
-    transferEnded: collected.transferEnded,
     role: state.role.kind,
     leader: state.leader,
     term: state.term,

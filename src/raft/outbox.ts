@@ -12,20 +12,6 @@ export type Body<M = RaftMessage> = M extends unknown ? Omit<M, 'from' | 'to' | 
 
 type Mutable<T> = T extends readonly (infer E)[] ? E[] : never;
 
-/** What an outbox holds at the end of a step. */
-export type Collected = Pick<
-  Ready,
-  | 'sendNow'
-  | 'sendAfterPersist'
-  | 'restore'
-  | 'reads'
-  | 'readsRejected'
-  | 'rejected'
-  | 'accepted'
-  | 'transferEnded'
-  | 'horizonMs'
->;
-
 export class Outbox {
   readonly sendNow: Mutable<Ready['sendNow']> = [];
   readonly sendAfterPersist: Mutable<Ready['sendAfterPersist']> = [];
@@ -44,29 +30,4 @@ export class Outbox {
   ): void {
     this.rejected.push({ proposalId, code, leader });
   }
-
-  /** Hands everything over and is empty again. Most lists stay empty in most steps and cost nothing. */
-  take(): Collected {
-    const collected = {
-      sendNow: taken(this.sendNow),
-      sendAfterPersist: taken(this.sendAfterPersist),
-      restore: this.restore,
-      reads: taken(this.reads),
-      readsRejected: taken(this.readsRejected),
-      rejected: taken(this.rejected),
-      accepted: taken(this.accepted),
-      transferEnded: this.transferEnded,
-      horizonMs: this.horizonMs,
-    };
-    this.restore = null;
-    this.transferEnded = null;
-    this.horizonMs = null;
-    return collected;
-  }
-}
-
-const NOTHING: readonly never[] = [];
-
-function taken<T>(list: T[]): readonly T[] {
-  return list.length === 0 ? NOTHING : list.splice(0);
 }

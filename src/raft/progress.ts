@@ -51,31 +51,6 @@ export class Progress {
     this.contactMs = now;
   }
 
-  /** A progress that goes its own way from here; see fork.ts. */
-  fork(): Progress {
-    const twin = new Progress(this.nextIndex, this.contactMs);
-    twin.currentState = this.currentState;
-    twin.matchIndex = this.matchIndex;
-    twin.inflight = [...this.inflight];
-    twin.probing = this.probing;
-    twin.currentTransmission =
-      this.currentTransmission === null ? null : { ...this.currentTransmission };
-    twin.echoedRound = this.echoedRound;
-    twin.toldCommit = this.toldCommit;
-    return twin;
-  }
-
-  /** All that decides how it goes on, as plain data. */
-  image(): object {
-    const [state, match, next] = [this.currentState, this.matchIndex, this.nextIndex];
-    const [inflight, probing, transmission] = [
-      this.inflight,
-      this.probing,
-      this.currentTransmission,
-    ];
-    return { ...this, state, match, next, inflight, probing, transmission };
-  }
-
   get state(): ProgressState {
     return this.currentState;
   }

@@ -63,7 +63,7 @@ export type Leadership = {
 export type RoleState = { readonly kind: 'follower' } | Campaign | Leadership;
 
 /** An acknowledgement: which round it echoed, and up to where the logs agree. A term has one leader. */
-export type Told = {
+export type Acknowledgement = {
   readonly term: number;
   readonly round: number;
   readonly matchIndex: number;
@@ -85,7 +85,7 @@ export type State = {
   /** Of the step that is being taken. */
   now: Millis;
   random: Random;
-  readonly outbox: Outbox;
+  outbox: Outbox;
 
   role: RoleState;
   term: number;
@@ -102,7 +102,7 @@ export type State = {
   /** When this node last acknowledged any leader, itself included; its start at the earliest. */
   acknowledgedMs: Millis;
   /** What a leader was told last without a refusal; null: nothing in this life. */
-  told: Told | null;
+  told: Acknowledgement | null;
   /** The driver says that a write does not come back; nobody to lead the cluster. */
   diskStalled: boolean;
   incoming: Incoming | null;

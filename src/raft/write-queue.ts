@@ -26,29 +26,14 @@ export class WriteQueue {
   private readonly outstanding: Written[] = [];
   private nextMark = 1;
   /** What the newest write carries, durable or not. */
-  private issuedMark: HardState;
+  private lastIssued: HardState;
   private durable: HardState;
   private currentDurableIndex: number;
 
   constructor(hardState: HardState, lastIndex: number) {
-    this.issuedMark = hardState;
+    this.lastIssued = hardState;
     this.durable = hardState;
     this.currentDurableIndex = lastIndex;
-  }
-
-  /** A queue that goes its own way from here; see fork.ts. */
-  fork(): WriteQueue {
-    const twin = new WriteQueue(this.durable, this.currentDurableIndex);
-    twin.outstanding.push(...this.outstanding.map((write) => ({ ...write })));
-    twin.nextMark = this.nextMark;
-    twin.issuedMark = this.issuedMark;
-    return twin;
-  }
-
-  /** All that decides how it goes on, as plain data. */
-  image(): object {
-    const [outstanding, nextMark, issued] = [this.outstanding, this.nextMark, this.issuedMark];
-    return { outstanding, nextMark, issued, durable: this.durable, upTo: this.currentDurableIndex };
   }
 
   /** Everything up to here is on the disk and is what the log in memory holds. */
@@ -66,7 +51,7 @@ export class WriteQueue {
   }
 
   get issued(): HardState {
-    return this.issuedMark;
+    return this.lastIssued;
   }
 
   get isIdle(): boolean {
@@ -76,7 +61,7 @@ export class WriteQueue {
   issue(hardState: HardState, lastIndex: number): number {
     const mark = this.nextMark;
     this.nextMark += 1;
-    this.issuedMark = hardState;
+    this.lastIssued = hardState;
     this.outstanding.push({ mark, hardState, lastIndex });
     return mark;
   }

@@ -1,7 +1,6 @@
 /** One core on a bench: events in, messages out, with the disk in the test's hand. */
 import { seededRandom } from '../../src/lib/random.ts';
 import { RaftCore } from '../../src/raft/core.ts';
-import { checkStep } from '../../src/raft/invariants.ts';
 import type {
   Configuration,
   Entry,
@@ -12,6 +11,7 @@ import type {
   Ready,
   Restored,
 } from '../../src/raft/types.ts';
+import { checkStep } from './invariants.ts';
 
 export type Kind = RaftMessage['kind'];
 export type Of<K extends Kind> = Extract<RaftMessage, { kind: K }>;

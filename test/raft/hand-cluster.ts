@@ -10,7 +10,6 @@
 import type { NodeId } from '../../src/lib/ids.ts';
 import { type Random, seededRandom } from '../../src/lib/random.ts';
 import { RaftCore } from '../../src/raft/core.ts';
-import { ClusterChecker, checkStep } from '../../src/raft/invariants.ts';
 import { tally } from '../../src/raft/quorum.ts';
 import type {
   ChangeTarget,
@@ -27,6 +26,7 @@ import type {
 } from '../../src/raft/types.ts';
 import { appended, compacted } from '../storage/memory-log-store.ts';
 import { configuration, OPTIONS } from './bench.ts';
+import { ClusterChecker, checkStep } from './invariants.ts';
 
 type Write = {
   readonly persist: Persist | null;

@@ -1,9 +1,9 @@
 /** Negative controls: each invariant reports the violation that it is there for. */
 import { expect, test } from 'vitest';
 import type { RaftCore } from '../../src/raft/core.ts';
-import { ClusterChecker, checkStep } from '../../src/raft/invariants.ts';
 import type { RaftStatus, Ready } from '../../src/raft/types.ts';
 import { Bench, command, configuration } from './bench.ts';
+import { ClusterChecker, checkStep } from './invariants.ts';
 
 const status = (parts: Partial<RaftStatus>): RaftStatus => ({
   ...new Bench({ terms: [1, 1, 2], term: 4, commitIndex: 2 }).status,

@@ -27,12 +27,8 @@ export function canSetRole(
     return failure({ code: 'UNKNOWN_NODE', detail: `node ${node}` });
   }
   const voters = membersInOrder(state)
-    .map(({ member, role: present }) => ({
-      ...member,
-      role: member.node === node ? role : present,
-    }))
-    .filter((one) => one.role === 'voter')
-    .map((one) => one.node);
+    .filter((one) => (one.member.node === node ? role : one.role) === 'voter')
+    .map((one) => one.member.node);
   if (voters.length === 0) return failure({ code: 'LAST_VOTER', detail: `node ${node}` });
   if (isMajority(voters, alive)) return success(null);
   const heard = voters.filter((one) => alive.has(one));

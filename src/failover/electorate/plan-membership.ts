@@ -17,8 +17,7 @@
  *
  * Reference: Raft §6; thesis §4.2 (availability), §3.10 (transfer).
  */
-import type { Command } from '../../cluster/command.ts';
-import { heldBy, lookup, membersInOrder } from '../../cluster/queries.ts';
+import { heldBy, memberOf, membersInOrder } from '../../cluster/queries.ts';
 import type { ClusterState } from '../../cluster/state.ts';
 import type { NodeId } from '../../lib/ids.ts';
 import type { ProblemCode } from '../../lib/problems.ts';
@@ -71,7 +70,6 @@ const NOTHING: ElectorateStep = { kind: 'nothing' };
 /** Called on the leader only, when it has applied an entry of its own term. */
 export function planMembership(input: ElectorateInput): ElectorateOutput {
   const { settled, transferring } = input;
-  if (isAsWanted(input)) return AS_WANTED;
   const attempts = settled && !transferring ? voterChanges(input) : [];
   const step =
     settled && !transferring ? (learnerChange(input) ?? chosen(input, attempts)) : NOTHING;
@@ -80,19 +78,6 @@ export function planMembership(input: ElectorateInput): ElectorateOutput {
     proposals: settled ? removals(input) : [],
     waiting: [...behind(input), ...holding(input), ...unsafe(attempts)],
   };
-}
-
-const AS_WANTED: ElectorateOutput = { step: NOTHING, proposals: [], waiting: [] };
-
-/** Most of the time: every member is a voter, and there is no other one. */
-function isAsWanted({ state, configuration }: ElectorateInput): boolean {
-  const { voters, learners } = configuration;
-  const members = Object.values(state.members);
-  return (
-    learners.length === 0 &&
-    voters.length === members.length &&
-    members.every(({ member, role }) => role === 'voter' && voters.includes(member.node))
-  );
 }
 
 /** Learners come and go in one step, since they do not count for any majority. */
@@ -117,7 +102,7 @@ function voterChanges(input: ElectorateInput): readonly Attempt[] {
     return { node, target, safe: isMajority(target.voters, alive) };
   };
   const promotions = learners
-    .filter((node) => lookup(state.members, node)?.role === 'voter')
+    .filter((node) => memberOf(state, node)?.role === 'voter')
     .filter((node) => alive.has(node) && caughtUp.has(node))
     .map((node) =>
       attempt(node, {
@@ -126,7 +111,7 @@ function voterChanges(input: ElectorateInput): readonly Attempt[] {
       }),
     );
   const departures = voters
-    .filter((node) => isToGo(state, node) || lookup(state.members, node)?.role === 'learner')
+    .filter((node) => isToGo(state, node) || memberOf(state, node)?.role === 'learner')
     .map((node) =>
       attempt(node, {
         voters: voters.filter((one) => one !== node),
@@ -150,7 +135,7 @@ function chosen(input: ElectorateInput, attempts: readonly Attempt[]): Electorat
 
 /** Leaving, or removed behind our back, and nothing counts on it any more. */
 function isToGo(state: ClusterState, node: NodeId): boolean {
-  const member = lookup(state.members, node);
+  const member = memberOf(state, node);
   if (member === null) return state.usedNames.includes(node);
   return member.role === 'leaving' && heldBy(state, node) === null;
 }
@@ -165,12 +150,8 @@ function removals({ state, configuration, inFlight }: ElectorateInput): readonly
   return leavers(state)
     .filter((node) => !voters.includes(node) && !learners.includes(node))
     .filter((node) => heldBy(state, node) === null)
-    .map((node) => ({ key: `remove:${node}`, command: removeMember(node) }))
+    .map((node) => ({ key: `remove:${node}`, command: { kind: 'remove-member', node } as const }))
     .filter(({ key }) => !inFlight.has(key));
-}
-
-function removeMember(node: NodeId): Command {
-  return { kind: 'remove-member', node };
 }
 
 function leavers(state: ClusterState): readonly NodeId[] {
@@ -187,14 +168,10 @@ function holding({ state }: ElectorateInput): readonly MemberWaiting[] {
   });
 }
 
-function behind({
-  state,
-  configuration,
-  alive,
-  caughtUp,
-}: ElectorateInput): readonly MemberWaiting[] {
+function behind(input: ElectorateInput): readonly MemberWaiting[] {
+  const { state, configuration, alive, caughtUp } = input;
   return configuration.learners
-    .filter((node) => lookup(state.members, node)?.role === 'voter')
+    .filter((node) => memberOf(state, node)?.role === 'voter')
     .filter((node) => !alive.has(node) || !caughtUp.has(node))
     .map((node) => ({
       node,

@@ -40,14 +40,13 @@ import type {
   RunResourceState,
 } from './run-types.ts';
 
-function failureOf(verb: ActionVerb): 'STOP_FAILED' | 'START_FAILED' {
-  return verb === 'stop' || verb === 'kill' ? 'STOP_FAILED' : 'START_FAILED';
-}
-
 export class GroupRun {
   readonly group: GroupId;
   readonly epoch: Epoch;
-  private readonly options: Pick<RunOptions, 'node' | 'incarnation' | 'restarts' | 'killTimeoutMs'>;
+  private readonly options: Omit<
+    RunOptions,
+    'resources' | 'classOf' | 'overlaps' | 'visibleFromMs'
+  >;
   private readonly slots: Slots;
   private currentPhase: RunPhase = 'starting';
   private leaseValid = false;
@@ -65,8 +64,8 @@ export class GroupRun {
   constructor(options: RunOptions) {
     this.group = options.group;
     this.epoch = options.epoch;
-    const { node, incarnation, restarts, killTimeoutMs } = options;
-    this.options = { node, incarnation, restarts, killTimeoutMs };
+    const { group, epoch, node, incarnation, restarts, killTimeoutMs } = options;
+    this.options = { group, epoch, node, incarnation, restarts, killTimeoutMs };
     this.slots = new Slots(options);
     this.visibleFromMs = options.visibleFromMs;
   }
@@ -126,7 +125,7 @@ export class GroupRun {
         break;
     }
     this.mayBeSeen ||= now >= this.visibleFromMs;
-    this.advance(now);
+    this.advance();
     return this.effects;
   }
 
@@ -136,11 +135,11 @@ export class GroupRun {
 
   private actionDone(slot: Slot, verb: ActionVerb, end: ActionEnd): void {
     if (slot.state !== WAITING_FOR[verb]) return; // a late answer to a question that is settled
-    slot.code = end.ok ? null : (end.code ?? failureOf(verb));
     if (!end.ok) {
       this.actionFailed(slot, verb, end);
       return;
     }
+    slot.code = null;
     switch (verb) {
       case 'prepare':
         slot.prepared = true;
@@ -169,8 +168,8 @@ export class GroupRun {
   private actionFailed(slot: Slot, verb: ActionVerb, end: ActionEnd): void {
     slot.state = 'failed';
     if (verb === 'kill') this.killFailed(slot, end);
-    const code = end.code ?? failureOf(verb);
-    this.kill(code, `${verb} of ${slot.definition.name}: ${end.detail}`);
+    slot.code = end.code ?? (verb === 'stop' || verb === 'kill' ? 'STOP_FAILED' : 'START_FAILED');
+    this.kill(slot.code, `${verb} of ${slot.definition.name}: ${end.detail}`);
   }
 
   private started(slot: Slot, end: ActionEnd): void {
@@ -180,7 +179,7 @@ export class GroupRun {
     const again = slot.proof === 'asked';
     slot.proof = 'given';
     if (again) return;
-    this.stamps.set(slot.definition.name, stampsOf(this.reporter(), slot.class, end));
+    this.stamps.set(slot.definition.name, stampsOf(this.options, slot.class, end));
     if (slot.class === 'disk') this.report({ kind: 'fenced', disk: slot.definition.name });
     // The lease went while the start was under way: what became visible goes silent at once.
     if (this.isSuspended && this.runs && isVisible(slot)) this.act(slot, 'suspend');
@@ -250,8 +249,8 @@ export class GroupRun {
   }
 
   /** Starts or stops everything that the graph allows now. */
-  private advance(now: Millis): void {
-    if (this.currentPhase === 'starting') this.startWhatMay(now);
+  private advance(): void {
+    if (this.currentPhase === 'starting') this.startWhatMay();
     if (this.currentPhase === 'stopping') this.stopWhatMay();
     if (this.currentPhase === 'killing') this.killWhatMay();
     const ending = this.currentPhase === 'stopping' || this.currentPhase === 'killing';
@@ -272,7 +271,7 @@ export class GroupRun {
     }
   }
 
-  private startWhatMay(now: Millis): void {
+  private startWhatMay(): void {
     this.proveStorage();
     const proven = this.slots.storage.every(({ proof }) => proof === 'given');
     for (const slot of this.slots.all) {
@@ -287,14 +286,12 @@ export class GroupRun {
       if (slot.class === 'application' && !proven) continue;
       this.act(slot, 'start');
     }
-    if (this.slots.every('started') && this.mayShow()) this.serving(now);
+    if (this.slots.every('started') && this.mayShow()) this.serving();
   }
 
-  private serving(now: Millis): void {
+  private serving(): void {
     this.enter('serving', '');
     this.report({ kind: 'serving', stamps: [...this.stamps.values()].flat() });
-    const { windowMs } = this.options.restarts;
-    this.restartedMs = this.restartedMs.filter((at) => now - at < windowMs);
   }
 
   private mayShow(overlaps = false): boolean {
@@ -390,11 +387,6 @@ export class GroupRun {
   }
 
   private report(report: Report): void {
-    this.effects.push({ kind: 'propose', command: reportOf(this.reporter(), report) });
-  }
-
-  private reporter() {
-    const { node, incarnation } = this.options;
-    return { group: this.group, epoch: this.epoch, node, incarnation };
+    this.effects.push({ kind: 'propose', command: reportOf(this.options, report) });
   }
 }

@@ -1,15 +1,10 @@
 /** What a run tells the cluster: its commands, and the phases that it has measured (DESIGN §2). */
 import type { Command } from '../../cluster/command.ts';
-import type { Epoch, GroupId, Millis, NodeId } from '../../lib/ids.ts';
+import type { Millis } from '../../lib/ids.ts';
 import type { Phase, PhaseStamp } from '../../lib/phases.ts';
-import type { ActionEnd, RunClass } from './run-types.ts';
+import type { ActionEnd, RunClass, RunOptions } from './run-types.ts';
 
-export type Reporter = {
-  readonly group: GroupId;
-  readonly epoch: Epoch;
-  readonly node: NodeId;
-  readonly incarnation: number;
-};
+type Reporter = Pick<RunOptions, 'group' | 'epoch' | 'node' | 'incarnation'>;
 
 export type Report =
   | { readonly kind: 'fenced'; readonly disk: string }
@@ -37,16 +32,7 @@ export function stampsOf(
     startedMs: fromMs,
     durationMs: toMs - fromMs,
   });
-  switch (kind) {
-    case 'disk':
-      return [stamp('fence', startedMs, endedMs)];
-    case 'mount':
-      return [stamp('mount', startedMs, endedMs)];
-    case 'address':
-      return [stamp('address', startedMs, endedMs)];
-    case 'application': {
-      const ranMs = spawnedMs ?? endedMs;
-      return [stamp('application', startedMs, ranMs), stamp('serve', ranMs, endedMs)];
-    }
-  }
+  if (kind !== 'application') return [stamp(kind === 'disk' ? 'fence' : kind, startedMs, endedMs)];
+  const ranMs = spawnedMs ?? endedMs;
+  return [stamp('application', startedMs, ranMs), stamp('serve', ranMs, endedMs)];
 }

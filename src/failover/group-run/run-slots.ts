@@ -64,19 +64,18 @@ export class Slots {
     this.group = group;
     this.all = resources.map((definition) => {
       const kind = classOf(definition);
-      const prepared = !needsPreparation(kind);
-      const blank = {
+      return {
+        definition,
+        class: kind,
+        overlaps: kind === 'application' && overlaps(definition),
+        state: 'stopped',
+        prepared: !needsPreparation(kind),
         touched: false,
         killed: false,
         failures: 0,
         code: null,
         paused: false,
-      } as const;
-      const early = kind === 'application' && overlaps(definition);
-      return {
-        ...{ definition, class: kind, overlaps: early, prepared },
-        ...{ state: 'stopped', proof: 'given' },
-        ...blank,
+        proof: 'given',
       };
     });
   }

@@ -16,34 +16,28 @@ export type Supposition =
   | { readonly kind: 'group-stops' | 'group-fails'; readonly group: GroupId }
   | { readonly kind: 'group-moves'; readonly group: GroupId; readonly to: NodeId };
 
-export type Refused = {
+export type BadSupposition = {
   readonly code: Extract<ProblemCode, 'UNKNOWN_NODE' | 'UNKNOWN_GROUP' | 'BAD_SUPPOSITION'>;
   readonly detail: string;
 };
 
 const NAME = '([A-Za-z0-9][A-Za-z0-9._-]*)';
-const FORMS: readonly (readonly [RegExp, (a: string, b: string) => Supposition])[] = [
-  [new RegExp(`^(?:node )?${NAME} (?:dies|is dead)$`), (node) => ({ kind: 'node-dies', node })],
-  [
-    new RegExp(`^(?:node )?${NAME} (?:goes to |in )?standby$`),
-    (node) => ({ kind: 'node-standby', node }),
-  ],
-  [new RegExp(`^(?:node )?${NAME} returns$`), (node) => ({ kind: 'node-returns', node })],
-  [new RegExp(`^group ${NAME} stops$`), (group) => ({ kind: 'group-stops', group })],
-  [new RegExp(`^group ${NAME} fails$`), (group) => ({ kind: 'group-fails', group })],
-  [
-    new RegExp(`^(?:group )?${NAME} moves to ${NAME}$`),
-    (group, to) => ({ kind: 'group-moves', group, to }),
-  ],
+const FORMS: readonly (readonly [pattern: string, (a: string, b: string) => Supposition])[] = [
+  [`(?:node )?${NAME} (?:dies|is dead)`, (node) => ({ kind: 'node-dies', node })],
+  [`(?:node )?${NAME} (?:goes to |in )?standby`, (node) => ({ kind: 'node-standby', node })],
+  [`(?:node )?${NAME} returns`, (node) => ({ kind: 'node-returns', node })],
+  [`group ${NAME} stops`, (group) => ({ kind: 'group-stops', group })],
+  [`group ${NAME} fails`, (group) => ({ kind: 'group-fails', group })],
+  [`(?:group )?${NAME} moves to ${NAME}`, (group, to) => ({ kind: 'group-moves', group, to })],
 ];
 
 export const SUPPOSITIONS =
   '`NODE dies`, `NODE returns`, `NODE standby`, `group GROUP stops`, `group GROUP fails`, `GROUP moves to NODE`';
 
-export function parseSupposition(text: string): Result<Supposition, Refused> {
+export function parseSupposition(text: string): Result<Supposition, BadSupposition> {
   const plain = text.trim().replace(/\s+/g, ' ');
   for (const [pattern, make] of FORMS) {
-    const match = pattern.exec(plain);
+    const match = new RegExp(`^${pattern}$`).exec(plain);
     if (match !== null) return success(make(match[1] ?? '', match[2] ?? ''));
   }
   const detail = `${JSON.stringify(plain)} is none of ${SUPPOSITIONS}`;
@@ -53,7 +47,8 @@ export function parseSupposition(text: string): Result<Supposition, Refused> {
 /** What is committed and what is seen, as they would be. */
 export type Supposed = { readonly state: ClusterState; readonly view: View };
 
-export function suppose({ state, view }: Supposed, what: Supposition): Result<Supposed, Refused> {
+export function suppose(before: Supposed, what: Supposition): Result<Supposed, BadSupposition> {
+  const { state, view } = before;
   if ('node' in what && memberOf(state, what.node) === null) {
     return failure({ code: 'UNKNOWN_NODE', detail: `node ${what.node}` });
   }
@@ -67,34 +62,22 @@ export function suppose({ state, view }: Supposed, what: Supposition): Result<Su
       return success({ state, view: withNode(view, what.node, (node) => back(node, state)) });
     case 'node-standby': {
       const subject = { kind: 'node', node: what.node } as const;
-      return success(
-        after({ state, view }, { kind: 'set-mode', subject, mode: 'standby', by: IF }),
-      );
+      return success(after(before, { kind: 'set-mode', subject, mode: 'standby', by: IF }));
     }
     case 'group-stops': {
       const subject = { kind: 'group', group: what.group } as const;
-      return success(
-        after({ state, view }, { kind: 'set-mode', subject, mode: 'standby', by: IF }),
-      );
+      return success(after(before, { kind: 'set-mode', subject, mode: 'standby', by: IF }));
     }
     case 'group-moves': {
       const { group, to } = what;
       if (memberOf(state, to) === null) {
         return failure({ code: 'UNKNOWN_NODE', detail: `node ${to}` });
       }
-      const expectedEpoch = groupOf(state, group)?.epoch ?? 0;
-      const release = {
-        kind: 'release',
-        group,
-        expectedEpoch,
-        to,
-        reason: 'move',
-        by: IF,
-      } as const;
-      return success(after({ state, view }, release));
+      const guard = { group, expectedEpoch: groupOf(state, group)?.epoch ?? 0 };
+      return success(after(before, { kind: 'release', ...guard, to, reason: 'move', by: IF }));
     }
     case 'group-fails':
-      return success(failed({ state, view }, what.group));
+      return success(failed(before, what.group));
   }
 }
 

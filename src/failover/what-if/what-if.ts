@@ -16,10 +16,10 @@ import type { NodeView, View } from '../../failure-detection/view.ts';
 import type { GroupId, Millis, NodeId } from '../../lib/ids.ts';
 import { failure, type Result, success } from '../../lib/result.ts';
 import { GroupAges } from '../group-ages.ts';
-import { ranking } from '../placement.ts';
+import { candidatesFor } from '../placement.ts';
 import { type PlannerOutput, plan, type Waiting } from '../planner.ts';
-import { maxFitnessAgeMs, type PlannerInput, type PlannerTimes } from '../planner-input.ts';
-import { parseSupposition, type Refused, type Supposed, suppose } from './suppositions.ts';
+import type { PlannerInput, PlannerTimes } from '../planner-input.ts';
+import { type BadSupposition, parseSupposition, type Supposed, suppose } from './suppositions.ts';
 
 /** Everything that the answer depends on; plain data, so that it can be kept and asked later. */
 export type Basis = {
@@ -57,7 +57,7 @@ const NOW_MS = 3_600_000;
 const ROUND_MS = 60_000;
 
 /** `texts` none: what the cluster is about to do as it is. */
-export function whatIf(basis: Basis, texts: readonly string[]): Result<WhatIf, Refused> {
+export function whatIf(basis: Basis, texts: readonly string[]): Result<WhatIf, BadSupposition> {
   let supposed: Supposed = { state: { ...basis.state, history: [] }, view: basis.view };
   for (const text of texts) {
     const what = parseSupposition(text);
@@ -91,7 +91,7 @@ function unfold(basis: Basis, start: Supposed): Omit<WhatIf, 'noQuorum'> {
   let output: PlannerOutput | null = null;
   const rounds = ROUNDS + Object.keys(state.groups).length;
   for (let round = 0; round < rounds; round += 1) {
-    const input = inputOf(basis, { state, view, ages, now: NOW_MS + round * ROUND_MS });
+    const input = inputOf(basis, { state, view }, ages, NOW_MS + round * ROUND_MS);
     output = plan(input);
     const known = output.proposals.filter(({ command }) => command.kind !== 'set-level');
     for (const { command } of known) {
@@ -125,14 +125,10 @@ function seenBy(view: View): View {
 
 function inputOf(
   { times, wallMs }: Basis,
-  at: {
-    readonly state: ClusterState;
-    readonly view: View;
-    readonly ages: GroupAges;
-    readonly now: Millis;
-  },
+  { state, view }: Supposed,
+  ages: GroupAges,
+  now: Millis,
 ): PlannerInput {
-  const { state, view, ages, now } = at;
   return {
     state,
     self: view.self,
@@ -190,16 +186,18 @@ function stepOf(input: PlannerInput, command: Command): Step {
   const group = 'group' in command ? command.group : null;
   const known = group === null ? null : groupOf(input.state, group);
   const from = known?.owner ?? known?.previousOwner ?? null;
+  const nodes = (): Step['nodes'] =>
+    known === null ? [] : candidatesFor(input, known).map(({ node, why }) => ({ node, why }));
   switch (command.kind) {
     case 'assign': {
       const { node, reason, evidence } = command;
       const place = from === null || from === node ? '' : ` from ${from}`;
       const what = `${group} goes${place} to ${node}, as ${reason}`;
-      return { group, what, why: evidence.detail, nodes: nodesOf(input, command.group) };
+      return { group, what, why: evidence.detail, nodes: nodes() };
     }
     case 'release': {
       const what = `${group} is stopped on ${from}${command.to === null ? '' : ` for ${command.to}`}`;
-      return { group, what, why: command.by, nodes: nodesOf(input, command.group) };
+      return { group, what, why: command.by, nodes: nodes() };
     }
     case 'expired':
       return { group, what: `the last lease of ${group} runs out`, why: command.detail, nodes: [] };
@@ -211,12 +209,4 @@ function stepOf(input: PlannerInput, command: Command): Step {
     default:
       return { group, what: command.kind, why: 'by' in command ? command.by : '', nodes: [] };
   }
-}
-
-function nodesOf(input: PlannerInput, name: GroupId): Step['nodes'] {
-  const group = groupOf(input.state, name);
-  if (group === null) return [];
-  const { state, view } = input;
-  const question = { state, view, group, maxFitnessAgeMs: maxFitnessAgeMs(input) };
-  return ranking({ ...question, first: null, last: null }).map(({ node, why }) => ({ node, why }));
 }

@@ -4,9 +4,9 @@
  * read sees all that was committed before it was asked, and equal applied indexes mean equal states.
  */
 import type { NodeId } from '../../../src/lib/ids.ts';
-import { ClusterChecker, checkStep } from '../../../src/raft/invariants.ts';
 import { tally } from '../../../src/raft/quorum.ts';
 import type { RaftMessage, RaftStatus, Ready } from '../../../src/raft/types.ts';
+import { ClusterChecker, checkStep } from '../../raft/invariants.ts';
 import type { Machine } from './machine.ts';
 import { isOnDisk } from './notation.ts';
 

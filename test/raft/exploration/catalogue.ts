@@ -11,6 +11,7 @@ import type { NodeId } from '../../../src/lib/ids.ts';
 import type { RaftMessage } from '../../../src/raft/types.ts';
 import { PairMap } from '../../exploration/tables.ts';
 import { fingerprint } from './fingerprint.ts';
+import { imageOf } from './fork.ts';
 import {
   type Action,
   diskChain,
@@ -230,10 +231,10 @@ export class Catalogue {
   /** Local, and therefore checked once for each state of a node: what counts as durable, is. */
   #durableIsOnDisk(node: Node, { memory, disk }: Sketch): readonly Violation[] {
     const { chains } = this.setting;
-    const { writes } = node.core.image() as { readonly writes: WritesImage };
+    const { writes } = imageOf(node.core) as { readonly writes: WritesImage };
     const { term, votedFor } = writes.durable;
     const { hardState } = node.disk;
-    const log = chains.upTo(memory, writes.upTo) === chains.upTo(disk, writes.upTo);
+    const log = chains.upTo(memory, writes.currentDurableIndex) === chains.upTo(disk, writes.currentDurableIndex);
     const identity = term === hardState.term && votedFor === hardState.votedFor;
     if (log && identity) return [];
     const what = log ? 'vote or term' : 'entries';
@@ -266,7 +267,7 @@ export class Catalogue {
 
 type WritesImage = {
   readonly durable: { readonly term: number; readonly votedFor: NodeId | null };
-  readonly upTo: number;
+  readonly currentDurableIndex: number;
 };
 
 export function actionNumber(kind: number, which = 0): number {
@@ -276,7 +277,7 @@ export function actionNumber(kind: number, which = 0): number {
 /** Everything in a node that can make a difference. */
 export function keyOf(node: Node): string {
   const { core, disk, now, writes, applied } = node;
-  const { now: _now, ...image } = core.image() as {
+  const { now: _now, ...image } = imageOf(core) as {
     now: number;
     leader: NodeId | null;
     leaderContactMs: number;

@@ -5,7 +5,7 @@
  * small as possible: a promise is forgotten when nothing can break it any more, since the term has
  * passed on the disk, and a core whose term falls behind its disk is a violation by itself.
  *
- * The properties are those of `ClusterChecker` (src/raft/invariants.ts), whose memory cannot be
+ * The properties are those of `ClusterChecker` (test/raft/invariants.ts), whose memory cannot be
  * forked; a control for each shows that it is found here, too.
  *
  * Reference: Raft figure 3.

@@ -18,6 +18,7 @@ import type {
   SnapshotMeta,
 } from '../../../src/raft/types.ts';
 import { type Chains, EMPTY } from './chain.ts';
+import { imageOf } from './fork.ts';
 import type { Sabotage } from './sabotage.ts';
 
 /** Deadlines may come in any order, so the ranks are equal and nothing is left to chance. */
@@ -123,7 +124,7 @@ export function diskChain(chains: Chains, { snapshot, entries }: Restored): numb
 type LogImage = { readonly snapshot: { readonly state: Uint8Array } | null };
 
 function snapshotOf(core: RaftCore, disk: Restored): Uint8Array {
-  const { log } = core.image() as { readonly log: LogImage };
+  const { log } = imageOf(core) as { readonly log: LogImage };
   const snapshot = log.snapshot ?? disk.snapshot;
   if (snapshot === null) throw new Error('a log that begins late without a snapshot');
   return snapshot.state;
@@ -143,7 +144,7 @@ export function stateChain([high = 0, low = 0]: Uint8Array): number {
 export function isSticky({ core, now }: Node): boolean {
   const { configuration, followers, leader, role } = core.status();
   if (leader === null) return false;
-  const { leaderContactMs } = core.image() as { readonly leaderContactMs: Millis };
+  const { leaderContactMs } = imageOf(core) as { readonly leaderContactMs: Millis };
   const contacts = new Map(followers.map(({ node, contactMs }) => [node, contactMs]));
   const heardMs =
     role === 'leader'

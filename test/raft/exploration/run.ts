@@ -5,7 +5,6 @@
 import type { Millis, NodeId } from '../../../src/lib/ids.ts';
 import type { Random } from '../../../src/lib/random.ts';
 import { RaftCore } from '../../../src/raft/core.ts';
-import { checkStep } from '../../../src/raft/invariants.ts';
 import type {
   Configuration,
   GatheredEvent,
@@ -17,7 +16,9 @@ import type {
   Restored,
 } from '../../../src/raft/types.ts';
 import { appended, compacted } from '../../storage/memory-log-store.ts';
+import { checkStep } from '../invariants.ts';
 import { EMPTY } from './chain.ts';
+import { forkOf, imageOf } from './fork.ts';
 import {
   type Action,
   type Moved,
@@ -51,7 +52,7 @@ export function booted(setting: Setting, id: NodeId, disk: Restored): Moved {
 }
 
 export function moved(setting: Setting, node: Node, action: Action): Moved {
-  const run = new Run(setting, { ...node, core: node.core.fork() });
+  const run = new Run(setting, { ...node, core: forkOf(node.core) });
   run.act(action);
   if (setting.instantDisk) run.sync();
   return run.end();
@@ -300,6 +301,6 @@ class Run {
 type Reads = { readonly reads: readonly { readonly readId: number }[] };
 
 function readsOf(core: RaftCore): Reads {
-  const { role } = core.image() as { readonly role: Partial<Reads> };
+  const { role } = imageOf(core) as { readonly role: Partial<Reads> };
   return { reads: role.reads ?? [] };
 }

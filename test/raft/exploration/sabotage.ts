@@ -9,6 +9,7 @@ import type { RaftCore } from '../../../src/raft/core.ts';
 import { quorumValue } from '../../../src/raft/quorum.ts';
 import { commitUpTo, type State } from '../../../src/raft/state.ts';
 import type { Configuration, RaftMessage, RaftStatus } from '../../../src/raft/types.ts';
+import { forkOf } from './fork.ts';
 
 export const SABOTAGES = {
   none: 'nothing is broken',
@@ -48,12 +49,12 @@ export function spoilt(sabotage: Sabotage, before: RaftStatus | null, core: Raft
       const { role, term } = core.status();
       const steppedDown = before !== null && before.role !== 'follower' && before.role !== role;
       if (!steppedDown || role === 'leader' || role === 'candidate') return core;
-      return before.term !== term ? core : core.fork(forgetVote);
+      return before.term !== term ? core : forkOf(core, forgetVote);
     }
     case 'prior-term-commit':
       return core.status().role === 'leader' ? committedByCounting(core) : core;
     case 'one-half-of-joint':
-      return core.status().configuration.outgoing.length > 0 ? core.fork(dropOldHalf) : core;
+      return core.status().configuration.outgoing.length > 0 ? forkOf(core, dropOldHalf) : core;
     default:
       return core;
   }
@@ -64,7 +65,7 @@ function forgetVote(state: State): void {
 }
 
 function committedByCounting(core: RaftCore): RaftCore {
-  const after = core.fork(commitByCounting);
+  const after = forkOf(core, commitByCounting);
   return after.status().commitIndex === core.status().commitIndex ? core : after;
 }
 

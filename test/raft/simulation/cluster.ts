@@ -7,7 +7,6 @@
 import type { NodeId } from '../../../src/lib/ids.ts';
 import { type Random, seededRandom } from '../../../src/lib/random.ts';
 import type { RaftCore } from '../../../src/raft/core.ts';
-import { ClusterChecker, checkStep } from '../../../src/raft/invariants.ts';
 import type { Body } from '../../../src/raft/outbox.ts';
 import { tally } from '../../../src/raft/quorum.ts';
 import type {
@@ -21,6 +20,7 @@ import type {
   Ready,
   Restored,
 } from '../../../src/raft/types.ts';
+import { ClusterChecker, checkStep } from '../invariants.ts';
 import { Host, type Sabotage } from './host.ts';
 import { Network } from './network.ts';
 import { Timeline } from './timeline.ts';

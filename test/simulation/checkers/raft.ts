@@ -4,8 +4,8 @@
  */
 
 import type { RaftCore } from '../../../src/raft/core.ts';
-import { ClusterChecker, checkStep, type Violation } from '../../../src/raft/invariants.ts';
 import type { RaftMessage, Ready } from '../../../src/raft/types.ts';
+import { ClusterChecker, checkStep, type Violation } from '../../raft/invariants.ts';
 import type { Report } from './report.ts';
 
 export class RaftChecker {

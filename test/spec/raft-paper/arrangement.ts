@@ -9,7 +9,6 @@
 import type { NodeId } from '../../../src/lib/ids.ts';
 import { type Random, seededRandom } from '../../../src/lib/random.ts';
 import { RaftCore } from '../../../src/raft/core.ts';
-import { ClusterChecker, checkStep, type Violation } from '../../../src/raft/invariants.ts';
 import type {
   ChangeTarget,
   Configuration,
@@ -23,6 +22,7 @@ import type {
   Restored,
 } from '../../../src/raft/types.ts';
 import { configuration, entriesOf, OPTIONS } from '../../raft/bench.ts';
+import { ClusterChecker, checkStep, type Violation } from '../../raft/invariants.ts';
 
 export type Disk = Pick<Restored, 'hardState' | 'snapshot' | 'entries'>;
 

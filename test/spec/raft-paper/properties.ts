@@ -1,6 +1,6 @@
 /**
  * The five properties of Raft figure 3, over what a test recorded. Written apart from
- * src/raft/invariants.ts, and checked against made-up histories that break them: two opinions.
+ * test/raft/invariants.ts, and checked against made-up histories that break them: two opinions.
  */
 import type { NodeId } from '../../../src/lib/ids.ts';
 

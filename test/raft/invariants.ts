@@ -1,7 +1,7 @@
 /**
  * The properties that Raft promises, as checks that can run after every step.
  *
- * `checkStep` sees one node and is cheap enough for production. `ClusterChecker` sees all nodes of a
+ * `checkStep` sees one node. `ClusterChecker` sees all nodes of a
  * test or a simulation; it remembers the whole history, so that a promise which is broken across a
  * crash is still noticed. Log Matching is checked by induction: if equal (index, term) always means
  * equal content and equal predecessor, then equal prefixes follow.
@@ -10,10 +10,10 @@
  *
  * Reference: Raft figure 3; LogCabin `RaftConsensusInvariants.cc`.
  */
-import type { NodeId } from '../lib/ids.ts';
-import { isSameSet } from './configuration.ts';
-import type { RaftCore } from './core.ts';
-import type { Entry, RaftMessage, RaftStatus, Ready } from './types.ts';
+import type { NodeId } from '../../src/lib/ids.ts';
+import { isSameSet } from '../../src/raft/configuration.ts';
+import type { RaftCore } from '../../src/raft/core.ts';
+import type { Entry, RaftMessage, RaftStatus, Ready } from '../../src/raft/types.ts';
 
 export type Violation = {
   readonly invariant:

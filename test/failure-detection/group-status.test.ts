@@ -1,16 +1,16 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
+  type GroupStatus,
   GroupStatusReceiver,
   GroupStatusSender,
-  type GroupWords,
 } from '../../src/failure-detection/group-status.ts';
 import type { Heartbeat } from '../../src/failure-detection/heartbeat.ts';
 import { encodeHeartbeat } from '../../src/mesh/wire/codec.ts';
 
 const BEAT_MS = 20;
 
-function words(count: number, epoch = 1): GroupWords {
+function words(count: number, epoch = 1): GroupStatus {
   const names = Array.from({ length: count }, (_, i) => `group${i}`);
   return {
     fitness: names.map((group) => ({ group, fit: true, code: null, ageMs: 0 })),
@@ -26,7 +26,7 @@ function beat(said: Partial<Heartbeat>): Heartbeat {
   };
 }
 
-const epochs = ({ groups }: GroupWords): readonly number[] => [
+const epochs = ({ groups }: GroupStatus): readonly number[] => [
   ...new Set(groups.map(({ epoch }) => epoch)),
 ];
 
