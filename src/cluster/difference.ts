@@ -1,8 +1,4 @@
-/**
- * What differs between two definitions of one group, in words, and whether an owner must be stopped for
- * it. Values of parameters are not repeated: the definitions
- * stand in the history.
- */
+/** Describes how two definitions of a group differ. It omits parameter values, since the history has both. */
 import type { GroupDefinition, ResourceDefinition } from './definition.ts';
 import { resolveGroup } from './parameters.ts';
 import { type GroupPolicy, policyOf } from './policy.ts';
@@ -24,10 +20,7 @@ export function differenceOf(
   ];
 }
 
-/**
- * Whether somebody who runs the group, or may still run it, has to stop what it started first: its
- * resources differ as that node reads them.
- */
+/** Whether the resources change for a node that runs the group or may still run it. */
 export function interrupts(group: GroupState, after: GroupDefinition): boolean {
   const users = [group.owner, ...group.unfinished.map(({ node }) => node)];
   return users.some((node) => {

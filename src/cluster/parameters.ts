@@ -2,9 +2,8 @@
  * Parameters that differ from node to node. What is committed must be the same everywhere, so a
  * definition holds the values of *all* nodes, and each node reads its own just before it acts.
  *
- * `device@node2` is the value of `device` on node2; a plain `device` holds wherever no such value
- * stands. Parameter names never contain `@`. Agents see resolved definitions only and know nothing
- * of this rule: whoever calls them resolves first.
+ * `device@node2` is the value of `device` on node2; a plain `device` holds wherever no such value stands. Parameter
+ * names never contain `@`. Agents see only resolved definitions.
  */
 import type { NodeId } from '../lib/ids.ts';
 import type { GroupDefinition, Parameter, ResourceDefinition } from './definition.ts';

@@ -1,7 +1,4 @@
-/**
- * What the log tells the next owner of a group about the one before it. The history is bounded: where
- * it no longer reaches back, the careful answer is given.
- */
+/** What the history tells a new owner about earlier owners. If the history is too short, the answer is cautious. */
 import type { Epoch, GroupId, NodeId } from '../lib/ids.ts';
 import type { ClusterState, GroupState, HistoryEntry } from './state.ts';
 

@@ -1,7 +1,4 @@
-/**
- * Questions that many ask of the replicated state. Reads only. Names come from operators and peers,
- * so tables are asked for their own entries only: no group is called `constructor` by accident.
- */
+/** Read-only questions about the replicated state. */
 import type { Epoch, GroupId, NodeId } from '../lib/ids.ts';
 import type { Mode } from './command.ts';
 import type {
@@ -12,7 +9,7 @@ import type {
   UnfinishedEpoch,
 } from './state.ts';
 
-/** The entry of a table under exactly this name. */
+/** Finds only the table's own entries, since an operator may call a group `constructor`. */
 export function lookup<T>(table: Readonly<Record<string, T>>, name: string): T | null {
   return Object.hasOwn(table, name) ? (table[name] ?? null) : null;
 }
@@ -59,10 +56,7 @@ export function unfinishedEpoch(group: GroupState, epoch: Epoch): UnfinishedEpoc
   return group.unfinished.find((one) => one.epoch === epoch) ?? null;
 }
 
-/**
- * What holds for a group: the strictest of its own mode and the cluster's. Maintenance beats standby,
- * since whoever says maintenance wants to see no change at all.
- */
+/** The stricter of the group's mode and the cluster's. Maintenance beats standby, because it forbids any change. */
 export function modeOf(state: ClusterState, group: GroupState): Mode {
   const modes = [state.mode, group.mode];
   if (modes.includes('maintenance')) return 'maintenance';
@@ -90,7 +84,7 @@ export function homeOf(state: ClusterState, group: GroupState): NodeId | null {
   return releaseReason === 'boot' ? null : (releaseTo ?? owner ?? previousOwner);
 }
 
-/** By name, the resources that are under maintenance; that of the group, its owner or the cluster is one of all. */
+/** The resources in maintenance. Maintenance of the group, its owner or the cluster covers all of them. */
 export function pausedIn(state: ClusterState, group: GroupState): readonly string[] {
   if (!inMaintenance(state, group)) return group.paused;
   return group.definition.resources.map(({ name }) => name);

@@ -1,6 +1,6 @@
 /**
- * From what is to what an operator wants: each change in words, with the command that makes it, and
- * whether somebody who is served now notices. Nothing is done here.
+ * Compares the state with the definitions that an operator wants. Each change has a description and a command, and
+ * says whether it interrupts service.
  *
  * Groups that are not named stay as they are, unless everything unnamed is to go (`prune`).
  */
@@ -29,7 +29,7 @@ export type Change = {
   readonly command: Command;
 };
 
-/** In the order in which they are to be made; what is as it is wanted is left out. */
+/** The changes in the order in which they must be made. */
 export function changesFor(state: ClusterState, wanted: Wanted, by: string): readonly Change[] {
   const named = new Set(wanted.groups.map(({ group }) => group));
   const others = Object.keys(state.groups).filter((name) => !named.has(name));
@@ -72,7 +72,7 @@ function defining(state: ClusterState, definition: GroupDefinition, by: string):
   const { group: name } = definition;
   const before = groupOf(state, name);
   const words = differenceOf(before?.definition ?? null, definition);
-  // The definition that it has takes a waiting one back.
+  // Applying the current definition cancels a pending one.
   const recalls = before?.pending != null && words.length === 0;
   if (words.length === 0 && !recalls) return [];
   const stops = before !== null && interrupts(before, definition);

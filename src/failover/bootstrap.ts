@@ -1,10 +1,6 @@
 /**
- * The first leader of a cluster writes down what every node's configuration says: that the cluster
- * exists, who belongs to it, which groups there are. From then on the log is the truth, and the
- * bootstrap list only fills in groups that the cluster has never known.
- *
- * A member that was removed, or a group that was deleted, is not brought back by an old file: numbers
- * are never given twice, and deletions are remembered.
+ * The first leader commits what the configuration file says: the cluster, its members and its groups. Later the
+ * file only adds groups that the cluster has never known. It brings back no removed member or deleted group.
  */
 import type { Command } from '../cluster/command.ts';
 import { FEATURE_LEVEL } from '../cluster/level.ts';
@@ -47,10 +43,7 @@ function admitMembers({ state, bootstrapMembers }: PlannerInput): readonly Propo
     }));
 }
 
-/**
- * A cluster that is founded by this release begins at its level, so that the groups of the file may say
- * all that they can. A member that is heard and does not know the level speaks against it.
- */
+/** A new cluster starts at this release's level, unless a live member announces a lower one. */
 function foundLevel({ state, view, bootstrapMembers }: PlannerInput): readonly Proposal[] {
   if (state.lastEpoch >= state.firstEpoch || state.level >= FEATURE_LEVEL) return [];
   const known = bootstrapMembers.map(({ node }) => nodeView(view, node));

@@ -1,7 +1,4 @@
-/**
- * Holds a failover against what its group allows it: each phase that has a budget, and the whole. What
- * was not measured exceeds nothing.
- */
+/** Compares a failover with its group's budgets. A phase that was not measured exceeds no budget. */
 import type { GroupPolicy } from '../cluster/policy.ts';
 import type { Millis } from '../lib/ids.ts';
 import { PHASES, type Phase } from '../lib/phases.ts';

@@ -1,4 +1,4 @@
-/** What holds a group back, or pulls it somewhere, whoever owned it before. */
+/** Rules that delay a group or prefer a node for it. They apply with and without an owner. */
 
 import { OWNER_RESTARTED } from '../cluster/apply-ownership.ts';
 import { policyOf } from '../cluster/policy.ts';
@@ -20,7 +20,7 @@ export function waitForLeaders(state: ClusterState, { definition }: GroupState):
   return null;
 }
 
-/** It has failed as often as its policy allows: until the oldest failure is forgotten, or mended. */
+/** A group that has used up its failovers waits until the oldest failure is forgotten. */
 export function failoversSpent(input: PlannerInput, group: GroupState): Decision | null {
   const { count, windowMs } = policyOf(group.definition).failovers;
   if (count === null) return null;
@@ -29,7 +29,7 @@ export function failoversSpent(input: PlannerInput, group: GroupState): Decision
     .map((failure, at) => ({ ...failure, sinceMs: failuresSinceMs[at] ?? input.now }))
     .filter(({ code, epoch, sinceMs }) => {
       if (code === OWNER_RESTARTED) return false;
-      // Never forgotten by its age, so it is judged by it; and no more tries follow where a node is given up.
+      // A lasting failure is never forgotten. It counts while it is recent, unless its node is given up anyway.
       const isOld = input.now - sinceMs >= windowMs;
       return !lasts(code) || (!isOld && epoch <= group.servedEpoch);
     });
@@ -47,7 +47,7 @@ export function preferredLocation({ locationPreference, failures }: GroupState):
   return failures.some(({ node }) => node === preferred) ? null : preferred;
 }
 
-/** Every lease of a group that nobody is to serve has run out: that ends its epochs. */
+/** Ends the epochs of a group that must stay down, when all its leases have run out. */
 export function endOf(input: PlannerInput, group: GroupState, why: string): Decision | null {
   const { appliedOwnTerm, ledger, now } = input;
   if (!appliedOwnTerm || !isInUse(group)) return null;

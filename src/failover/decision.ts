@@ -53,7 +53,7 @@ export type Assignment = {
   readonly silentMs: Millis | null;
 };
 
-/** A new owner; whatever an earlier one may still be seen for is waited out by the new one. */
+/** Proposes a new owner, which must wait for the rest of the earlier leases. */
 export function assign(input: PlannerInput, group: GroupState, assignment: Assignment): Decision {
   const { node, reason, evidence, silentMs } = assignment;
   const name = group.definition.group;
@@ -81,14 +81,14 @@ export function endsLeases(command: Command): command is CommandOf<'assign' | 'e
   return command.kind === 'assign' || command.kind === 'expired';
 }
 
-/** Nobody said `stopped`, and nothing can be seen any more: every lease has run out. */
+/** The owner did not report `stopped`, but every lease has run out. */
 export function expire(group: GroupState, detail: string): Decision {
   const name = group.definition.group;
   const command = { kind: 'expired', group: name, expectedEpoch: group.epoch, detail } as const;
   return { kind: 'propose', key: `expire:${name}`, command };
 }
 
-/** What was to be defined as soon as the group is down. */
+/** Proposes the pending definition of a group that is down. */
 export function adopt(
   { definition: { group }, revision }: GroupState,
   { definition, by }: NonNullable<GroupState['pending']>,
@@ -98,9 +98,9 @@ export function adopt(
 }
 
 /**
- * `detect` and `elect`, both on this node's clock and together exactly the time from the last sign
- * of life to the moment at which the owner was known to be gone. What comes after that, while nobody
- * was fit, is no detection. An election counts when it was won after that sign of life.
+ * `detect` and `elect`, both on this node's clock and together exactly the time from the last sign of life to the
+ * moment at which the owner was known to be gone. Waiting for a fit node is not included. An election counts when
+ * it was won after that sign of life.
  */
 function detection(
   { self, incarnation, now, leaderSinceMs, electionMs }: PlannerInput,

@@ -1,10 +1,7 @@
 /**
- * May a group that is served well go somewhere else all the same? Only on somebody's word: to a node
- * that is more wanted, when the policy lets it go back; to the group beside which it must be; away from
- * one from which it keeps apart. Without such a word it stays (stickiness), and what an operator has
- * moved stays where it was put until the wish expires or is undone.
- *
- * A node that failed with this group, or is in quarantine, is no place to go back to.
+ * A serving group stays where it is, unless its policy moves it: `with`, `apart` or `failback`. A location
+ * preference overrides `preferred` for failback. A group never fails back to a node where it failed, or to one in
+ * quarantine.
  */
 import { type DailyWindow, policyOf } from '../cluster/policy.ts';
 import { groupOf } from '../cluster/queries.ts';
@@ -41,7 +38,7 @@ function follow(input: PlannerInput, group: GroupState, owner: NodeId): Decision
   return nothing;
 }
 
-/** Of two that are together and should not be, the one that chooses later goes. */
+/** If two groups must part, the one that is placed later moves. */
 function keepApart(input: PlannerInput, group: GroupState, owner: NodeId): Decision {
   const { group: name } = group.definition;
   const rivals = rivalsOf(input.state, group).filter((one) => whereabouts(one) === owner);

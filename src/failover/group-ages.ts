@@ -1,8 +1,4 @@
-/**
- * What a pure planner cannot know from one moment alone: since when a group has been as it is, and
- * since when its owner, although alive, has not said that it runs it. Kept by the leader between two
- * plans and handed to the planner as a value.
- */
+/** The leader remembers here since when each group has been in its state. The planner gets the result as a value. */
 import type { ClusterState, GroupState } from '../cluster/state.ts';
 import { localGroup, nodeView, type View } from '../failure-detection/view.ts';
 import type { Epoch, GroupId, Millis } from '../lib/ids.ts';

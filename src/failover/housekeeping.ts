@@ -1,7 +1,6 @@
 /**
- * What becomes true by time alone, and is committed so that every node says the same: failures and
- * losses that are old enough to be forgotten, wishes that have expired, and the feature level that
- * every member knows. Ages are those that this leader has seen; a new one counts from its beginning.
+ * The leader commits what time makes true: it forgets old failures and losses, clears expired location preferences,
+ * and raises the feature level. A new leader counts ages from its election.
  */
 import { FEATURE_LEVEL } from '../cluster/level.ts';
 import { policyOf } from '../cluster/policy.ts';

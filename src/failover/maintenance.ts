@@ -1,11 +1,8 @@
 /**
- * A group under maintenance: what runs is left alone, and only the node that had the group starts it again.
+ * Explains what maintenance holds back. The ordinary rules decide, but `placement.ts` offers only the home node.
  *
- * The ordinary rules decide (`plan-owned.ts`, `plan-unowned.ts`); `placement.ts` leaves them that one node.
- * The fear: an orderly restart of the daemon stops the group, and nothing starts it before an operator
- * remembers the maintenance. The other fear: a node takes over on which the operator has not worked yet.
- *
- * It does not know whether an operator has stopped an application by hand: a start of the group starts it too.
+ * That node must start the group again, or a restart of the daemon would leave it down. No other node may, since
+ * the operator may not have prepared it. A start also starts applications that the operator stopped by hand.
  */
 import { homeOf } from '../cluster/queries.ts';
 import type { ClusterState, GroupState } from '../cluster/state.ts';

@@ -1,8 +1,4 @@
-/**
- * May an operator move this group there? Asked on any node, before a `release` is proposed, so that
- * the answer comes at once and with its reason; and by the leader before it takes the command, since it
- * is the leader who assigns. The planner looks again then.
- */
+/** Checks an operator's move. The asked node checks it for a quick answer, and the leader checks it again. */
 import { groupOf, inMaintenance, memberOf, modeOf } from '../cluster/queries.ts';
 import type { ClusterState } from '../cluster/state.ts';
 import type { View } from '../failure-detection/view.ts';

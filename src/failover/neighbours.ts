@@ -1,7 +1,4 @@
-/**
- * What groups mean to each other where they are placed: who must be beside whom, who keeps away from
- * whom, what a node has room for, and how much it carries already.
- */
+/** How groups affect each other's placement: `with`, `apart`, `after`, capacity and load. */
 import { leadersOf, policyOf } from '../cluster/policy.ts';
 import { groupOf, memberOf } from '../cluster/queries.ts';
 import type { ClusterState, GroupState } from '../cluster/state.ts';
@@ -11,7 +8,7 @@ import type { ProblemCode } from '../lib/problems.ts';
 
 export type Objection = { readonly code: ProblemCode; readonly why: string };
 
-/** Where it will be, as far as that is known; null: nobody has it. */
+/** The node that has the group or will get it; null: none. */
 export function whereabouts(group: GroupState): NodeId | null {
   return group.phase === 'releasing' || group.owner === null ? group.releaseTo : group.owner;
 }
@@ -90,10 +87,7 @@ export function dependentsOf(state: ClusterState, group: GroupId): readonly Grou
   return mapOf(state).dependents.get(group) ?? [];
 }
 
-/**
- * Names in the order in which places are given out: higher priority first, and whoever another group
- * waits for, or must be beside, before that group.
- */
+/** Groups with a higher priority are placed first. A group is placed after the groups that it depends on. */
 export function placingOrder(groups: readonly GroupState[]): readonly GroupId[] {
   const byPriority = groups
     .toSorted((a, b) => policyOf(b.definition).priority - policyOf(a.definition).priority)
@@ -110,7 +104,7 @@ export function placingOrder(groups: readonly GroupState[]): readonly GroupId[] 
   return [...order];
 }
 
-/** Who is beside whom, in the order of the state. */
+/** Indexes over the groups, in the order of the state. */
 type Neighbourhood = {
   readonly at: ReadonlyMap<NodeId, ReadonlyMap<GroupId, GroupState>>;
   readonly followers: ReadonlyMap<GroupId, readonly GroupState[]>;
@@ -120,10 +114,7 @@ type Neighbourhood = {
 
 const maps = new WeakMap<ClusterState['groups'], Neighbourhood>();
 
-/**
- * Drawn once for each state: a node that dies with a thousand groups makes each of them ask about all the
- * others, for every node, and the leader would do nothing else for longer than it takes to be deposed.
- */
+/** Built once for each state. Otherwise a plan for a thousand groups would outlast the election timeout. */
 function mapOf({ groups }: ClusterState): Neighbourhood {
   const drawn = maps.get(groups);
   if (drawn !== undefined) return drawn;

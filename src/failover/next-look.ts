@@ -1,10 +1,8 @@
 /**
- * When is the planner asked again if nothing happens meanwhile? What it decides follows from events (a
- * node falls silent, says something new of its groups, a command is applied), each of which asks it at once,
- * and from times that its own answers name. What remains is a matter of minutes, and looked at now and then.
+ * Says when the planner runs again if no event comes. Events start a plan at once, and most waits name their end.
  *
- * The fear: a rule that waits for something which nobody tells. While a node is suspect, a group is frozen,
- * or a wait names no time, the next look comes with the next heartbeat.
+ * Some changes bring no event. So the planner runs with every heartbeat while a node is suspect, a group is frozen,
+ * or a wait names no time.
  */
 import type { Millis } from '../lib/ids.ts';
 import type { PlannerInput, PlannerOutput } from './planner.ts';
@@ -12,7 +10,7 @@ import type { PlannerInput, PlannerOutput } from './planner.ts';
 /** Heartbeats between two looks while nothing happens. */
 const CALM_BEATS = 8;
 
-/** What only a command ends. */
+/** Waits that only a command ends. */
 const BY_COMMAND: readonly string[] = ['GROUP_STANDBY', 'IN_MAINTENANCE'];
 
 export function nextLookMs(input: PlannerInput, output: PlannerOutput): Millis {
@@ -27,7 +25,7 @@ export function nextLookMs(input: PlannerInput, output: PlannerOutput): Millis {
   return nextMs;
 }
 
-/** Whatever changes the answer comes as an event, or at a time that is known. */
+/** Whether every change of the plan comes with an event or at a known time. */
 function isTold({ view, appliedOwnTerm }: PlannerInput, output: PlannerOutput): boolean {
   return (
     appliedOwnTerm &&

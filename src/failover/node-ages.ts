@@ -1,7 +1,4 @@
-/**
- * When each loss of a node that is committed was first seen by this leader: the state machine knows no
- * clock, and a loss is forgotten after a while. A new leader counts from its beginning.
- */
+/** When this leader first saw each loss of a node. Losses expire, but the replicated state has no clock. */
 import type { ClusterState } from '../cluster/state.ts';
 import type { Epoch, Millis, NodeId } from '../lib/ids.ts';
 

@@ -1,13 +1,9 @@
 /**
- * How much one node is asked to begin at once. A node that dies with a hundred groups leaves a hundred
- * takeovers; begun in one moment they take the processor from what keeps the cluster together, leases
- * run out, and groups that were served a moment ago are taken down and begun anew, without end.
+ * Limits how many groups a node starts or stops at once. A hundred simultaneous takeovers would starve the
+ * heartbeats; leases would run out and cause more takeovers.
  *
- * So a node is given groups in batches, the most important first (`neighbours.ts`, `placingOrder`), and
- * smaller ones while it says that its own loop runs late. It is a rate and not a number of groups that may
- * be starting: an application that takes minutes to come up keeps nobody waiting.
- *
- * Known elsewhere as `batch-limit` and `node-action-limit` (Pacemaker's cluster options).
+ * A node gets groups in batches, and smaller batches while its event loop is late. The limit is a rate, so a slow
+ * application delays no other group. Compare Pacemaker's `batch-limit` and `node-action-limit`.
  */
 import type { Command } from '../cluster/command.ts';
 import type { GroupState } from '../cluster/state.ts';

@@ -1,16 +1,9 @@
 /**
- * Where a group may go: every member with the reason for and against it, best first.
+ * Ranks the members for a group, best first, each with its reason. `judge` decides whether a node is eligible, and
+ * `rankOf` orders the nodes. There is no score: each rule decides before the next, so `why` can name it.
  *
- * A node is eligible when it is online and stays in the cluster, is alive, hears us (an assignment
- * that does not arrive helps nobody) and has verified lately that it reaches every disk of the group
- * and holds nothing of it (DESIGN §7, §8), and no other group speaks against it (`neighbours.ts`).
- * A node is given up when the group failed there for a reason that only an operator can change
- * (`lasts`), until the group has been served elsewhere, is defined anew or is set online.
- * Among eligible nodes the one that was asked for comes first; nodes in quarantine come last; then
- * those that failed least, those that its followers can go to, those that did not just give it up,
- * the operator's order, and of equals whoever carries fewest groups.
- *
- * There is no score: each rule decides before the next one is asked, so `why` can name it.
+ * An eligible node must hear the leader, or the assignment would not arrive. It must also have verified recently
+ * that it reaches the group's disks and holds none of its resources (src/README.md, "Fencing").
  */
 import { OWNER_RESTARTED } from '../cluster/apply-ownership.ts';
 import { homeOf, inMaintenance, memberOf, membersInOrder } from '../cluster/queries.ts';
@@ -68,10 +61,7 @@ export function candidatesFor(
   return ranking({ state, view, group, maxFitnessAgeMs: maxFitnessAgeMs(input), first, last });
 }
 
-/**
- * All members, eligible ones first, each with its reason. Of a group under maintenance only the node that
- * had it (`homeOf`), or none.
- */
+/** All members, eligible ones first. For a group in maintenance, at most its home node (`homeOf`). */
 export function ranking(question: PlacementQuestion): readonly Candidate[] {
   const { state, group } = question;
   const order = placementOrder(state, group);
@@ -86,10 +76,7 @@ export function ranking(question: PlacementQuestion): readonly Candidate[] {
     .map(({ candidate }) => candidate);
 }
 
-/**
- * Members as the operator wants them: the preferred ones, then the others; of these whoever carries
- * fewest groups, by number.
- */
+/** Orders the members by the `preferred` list, then by fewest groups, then by number. */
 export function placementOrder(state: ClusterState, group: GroupState): readonly MemberState[] {
   const { group: name } = group.definition;
   const rank = ({ member: { node } }: MemberState): readonly number[] => [
@@ -99,7 +86,7 @@ export function placementOrder(state: ClusterState, group: GroupState): readonly
   return membersInOrder(state).toSorted((a, b) => compare(rank(a), rank(b)));
 }
 
-/** 0 is wanted most; nodes that nobody named are equal. */
+/** 0 is best. Nodes that are not listed are equal. */
 export function preference({ definition: { preferred } }: GroupState, node: NodeId): number {
   const index = preferred.indexOf(node);
   return index < 0 ? preferred.length : index;
@@ -144,7 +131,10 @@ function judge(question: PlacementQuestion, { member, mode, role }: MemberState)
   return { ...known, eligible: true, code: null, why };
 }
 
-/** Why the group is not tried on this node any more, until something changes; null: it may be tried. */
+/**
+ * A failure that only an operator can repair. It excludes the node until the group is served elsewhere, redefined
+ * or set online.
+ */
 export function lastingFailure(
   { failures, servedEpoch }: GroupState,
   node: NodeId,

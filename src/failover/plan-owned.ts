@@ -15,7 +15,7 @@ import { judgeOwner, type OwnerVerdict } from './recovery.ts';
 
 type Gone = Extract<OwnerVerdict, { readonly kind: 'gone' }>;
 
-/** `taking-over | serving`: the owner is asked for, unless it is gone or unwanted. */
+/** `taking-over | serving`: the owner keeps the group, unless it is gone or the group must move. */
 export function planOwned(input: PlannerInput, group: GroupState, owner: NodeId): Decision {
   const verdict = judgeOwner(input, group, owner);
   if (verdict.kind === 'wait') return verdict;
@@ -29,9 +29,8 @@ export function planOwned(input: PlannerInput, group: GroupState, owner: NodeId)
 }
 
 /**
- * `releasing`: nobody else comes before the owner has stopped, or is gone. An owner that has not
- * stopped when even force must have had its effect is treated as one that is gone: its lease is not
- * renewed, and whoever comes next fences its disks.
+ * `releasing`: the group waits until the owner has stopped or is gone. An owner that exceeds its stop budget counts
+ * as gone: the leader stops renewing its lease, and the next owner fences its disks.
  */
 export function planReleasing(input: PlannerInput, group: GroupState, owner: NodeId): Decision {
   const verdict = judgeOwner(input, group, owner);
@@ -55,8 +54,8 @@ function stateAt({ view }: PlannerInput, group: GroupState, owner: NodeId): stri
 }
 
 /**
- * Whoever a release was meant for comes first; an owner that served and was started anew is as good as
- * it was before. One that does not even begin what it was given is not asked again before the others.
+ * The target of a release ranks first, then the location preference, then a restarted owner that had served. Any
+ * other owner ranks last.
  */
 function failOver(input: PlannerInput, group: GroupState, owner: NodeId, verdict: Gone): Decision {
   if (modeOf(input.state, group) === 'standby') {
@@ -91,11 +90,7 @@ function reasonFor(group: GroupState, { evidence }: Gone): Reason {
     : 'failover';
 }
 
-/**
- * A group in standby is stopped, and so is one that is to be defined anew; a node in standby, or one
- * that leaves the cluster, gives its groups away, if somebody takes them. Groups that start after this
- * one go first where they go as well.
- */
+/** Releases a group that must stop or move. Groups that start after it go first, if they must go too. */
 function moveOff(input: PlannerInput, group: GroupState, owner: NodeId): Decision {
   const decision = wantedOff(input, group, owner);
   if (decision.kind !== 'propose' || decision.command.kind !== 'release') return decision;

@@ -1,7 +1,4 @@
-/**
- * Rules for a group that nobody owns: at boot, after an orderly release, after a takeover that
- * failed, after an owner that stopped by itself.
- */
+/** Rules for a group without an owner: at boot, after a release, after a failure, or after its owner stopped. */
 
 import { OWNER_RESTARTED } from '../cluster/apply-ownership.ts';
 import type { Evidence, Reason } from '../cluster/command.ts';
@@ -52,9 +49,8 @@ export function planUnowned(input: PlannerInput, group: GroupState): Decision {
 }
 
 /**
- * Until when a group that is started for the first time waits for a better node; null: no longer. As
- * soon as the most wanted node is fit, or everybody has spoken, nothing is to be waited for. A leader
- * that is new waits for every member; later, a group that is new waits for the nodes that are there.
+ * Until when a first start waits for a better node; null: no longer. The wait ends when the best node is fit or all
+ * nodes have reported. A new leader waits for every member; later, a new group waits only for live nodes.
  */
 function bootGraceMs(
   input: PlannerInput,
@@ -80,8 +76,8 @@ function bootGraceMs(
 }
 
 /**
- * A group that was only stopped to be defined anew goes back to where it was. That node has just let go
- * of it, so the others can say earlier that they are fit. Until when it is waited for; null: no longer.
+ * Until when a redefined group waits for its previous owner; null: no longer. That node has just stopped the group,
+ * so it reports its fitness later than the others.
  */
 function returnGraceMs(
   input: PlannerInput,
@@ -101,7 +97,7 @@ function lastFailureMs(input: PlannerInput, group: GroupState): Millis {
   return failuresSinceMs.at(-1) ?? changedMs;
 }
 
-/** Stopped to be defined anew, or by a daemon that was started anew: where it was it is as good as ever. */
+/** A group returns to its previous owner after a new definition or a restart of the daemon. */
 function comesBack(state: ClusterState, group: GroupState): boolean {
   const { previousOwner, releaseReason, failures } = group;
   if (previousOwner === null || isQuarantined(state, previousOwner)) return false;

@@ -1,7 +1,4 @@
-/**
- * What the planner is told: the committed state, what the leader sees, what it has granted, and how
- * patient the cluster is. A value; one plan needs nothing else.
- */
+/** All that one plan depends on: the committed state, the leader's view, its grants, and the configured times. */
 import type { GroupDefinition, Member } from '../cluster/definition.ts';
 import type { ClusterState } from '../cluster/state.ts';
 import type { View } from '../failure-detection/view.ts';
@@ -10,7 +7,7 @@ import type { GroupId, Millis, NodeId } from '../lib/ids.ts';
 import type { GroupAge, GroupAgesAt } from './group-ages.ts';
 import type { NodeAgesAt } from './node-ages.ts';
 
-/** The times of DESIGN §7 that placement depends on. */
+/** The configured times that placement depends on. */
 export type PlannerTimes = {
   readonly heartbeatMs: Millis;
   readonly detectionMs: Millis;
@@ -56,7 +53,7 @@ export function maxFitnessAgeMs({ times }: { readonly times: PlannerTimes }): Mi
   return FITNESS_INTERVALS * times.fitnessIntervalMs + times.detectionMs;
 }
 
-/** What a living node does not say for so long, it does not do. */
+/** How long a live node may take to report a change in its heartbeats. */
 export function toAppearMs({ times }: PlannerInput): Millis {
   return 2 * times.detectionMs + times.heartbeatMs;
 }

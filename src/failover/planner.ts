@@ -1,12 +1,10 @@
 /**
- * What the cluster should do next, decided on the leader: for each group one small rule says "this
- * command", "nothing", or "wait, because". Asked again after every change, it must be idempotent:
- * what is proposed already is not proposed twice, and a plan that was made on a state that is gone
- * is refused when it is applied (every command names the epoch that it expects).
+ * The leader decides here what happens next. For each group, a rule returns a command, a wait, or nothing.
  *
- * The planner neither executes nor remembers. Each command is tried on the state first, so nothing
- * is written to the log that is known to be refused. References: DESIGN §7; Pacemaker's scheduler
- * (state in, transition out); Oxide's reconfigurator (plan, then act).
+ * The planner keeps no state and runs after every change. It skips proposals that are in flight. It tries each
+ * command on a copy of the state, so it proposes nothing that is known to be refused.
+ *
+ * References: src/README.md, "Ownership and lease"; Pacemaker's scheduler; Oxide's reconfigurator.
  */
 import { apply } from '../cluster/apply.ts';
 import { groupOf, inMaintenance, modeOf } from '../cluster/queries.ts';

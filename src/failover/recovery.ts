@@ -1,13 +1,10 @@
 /**
- * Is the owner of a group still its owner in fact? Fine, gone, or not yet known.
+ * Judges the owner of a group: fine, gone, or not known yet.
  *
- * The intuition: a proof of death is believed at once; silence only when it holds on every
- * interconnect and nobody whom we hear contradicts it; and a living owner is believed about itself.
- * Where others still hear the owner, its lease is the judge: while one may be valid the owner may be
- * serving, afterwards it cannot be.
+ * - A proof of death counts at once, and so does a live owner's own report of a failure.
+ * - Silence counts only on all interconnects. If another node still hears the owner, its lease must run out first.
  *
- * A wrong "gone" costs an interruption, never data: the disk is fenced and the lease is waited for
- * whatever is said here.
+ * A wrong "gone" interrupts service but never costs data: the next owner still fences and waits for the lease.
  */
 import type { Evidence } from '../cluster/command.ts';
 import type { GroupState } from '../cluster/state.ts';

@@ -1,13 +1,8 @@
 /**
- * The timelines of past failovers, drawn from the history: who, why, and how long each phase took.
+ * Builds the timelines of past failovers from the history (src/README.md, "Phases of a failover").
  *
- * The intuition: clocks of two nodes are never subtracted (DESIGN §2). Stamps of one clock (a node in
- * one life) are laid beside each other as they were; the clocks follow one another by cause, since
- * the new owner begins when the leader has committed. So the total is the sum, over the clocks, of
- * the time from the first to the last stamp, and phases that ran in parallel are counted once.
- *
- * What lies between two clocks (the commit index on its way to the owner) is measured by none and
- * not in the total; what a client saw is measured by a client.
+ * Clocks of two nodes are never subtracted. The total adds up, for each clock, the time from its first to its last
+ * stamp. So parallel phases count once, and the commit's way from the leader to the owner is not included.
  */
 import type { Evidence, Reason } from '../cluster/command.ts';
 import type { HistoryEntry } from '../cluster/state.ts';

@@ -1,16 +1,12 @@
 /**
- * The failure detector: who is alive, over which interconnect, as seen from here.
+ * The failure detector says which nodes are alive, and on which interconnects.
  *
- * The intuition: accuse late, believe proof at once, and doubt yourself first. Silence on one
- * interconnect is an event for the operator; only silence on all of them makes a node suspect, and
- * one more heartbeat interval makes it dead. A closed connection whose redial is refused by a living
- * host needs no patience. A node whose own loop ran late has not listened, so for that time it
- * accuses nobody (Lifeguard's local health), and a node whose peers' clocks ran ahead was paused
- * and must not trust a lease.
+ * - Silence on all interconnects makes a node suspect. One heartbeat interval later it is dead.
+ * - A node is dead at once if its connections are closed and its host refuses new ones.
+ * - Time in which the local event loop did not run is not counted as silence.
+ * - If a peer's clock ran ahead, this node was paused and must not trust its leases.
  *
- * It does not decide what follows from a death; a wrong suspicion costs service, never data. Time is
- * an argument. References: DESIGN §6; SWIM (Das et al., 2002) for the states, Lifeguard (Dadgar et
- * al., 2017) for local health, BFD (RFC 5880) for the three-way handshake.
+ * A wrong suspicion interrupts service but never costs data. See src/README.md, "Failure detection".
  */
 import type { Evidence } from '../cluster/command.ts';
 import { assertDefined } from '../lib/assert.ts';
@@ -20,7 +16,7 @@ import type { LinkWatch } from './link-watch.ts';
 import { PeerWatch } from './peer-watch.ts';
 import type { NodeView, View } from './view.ts';
 
-/** H and D of DESIGN §7. */
+/** `heartbeatMs` is H and `detectionMs` is D in README.md. */
 export type DetectorOptions = {
   readonly self: NodeId;
   readonly interconnects: readonly Interconnect[];
@@ -29,7 +25,7 @@ export type DetectorOptions = {
 };
 
 export type DetectorEvent =
-  /** The members, whatever order; those that left are forgotten. This node may be among them. */
+  /** The members, in any order; those that left are forgotten. This node may be among them. */
   | { readonly kind: 'peers'; readonly peers: readonly NodeId[] }
   | { readonly kind: 'heartbeat'; readonly over: Interconnect; readonly heartbeat: Heartbeat }
   | {
@@ -63,16 +59,16 @@ export type DetectorEffect =
       readonly proof: boolean;
       readonly evidence: Evidence;
     }
-  /** We have no sign of life of it, and now nobody that we hear has one. */
+  /** The last live peer that still heard this silent node no longer does. */
   | { readonly kind: 'unheard'; readonly node: NodeId }
-  /** Its words about its groups are others than before. */
+  /** The node's report about its groups has changed. */
   | { readonly kind: 'said'; readonly node: NodeId }
   /** Abort the connection and dial again; once for each silence. */
   | { readonly kind: 'reset-link'; readonly node: NodeId; readonly over: Interconnect }
   | { readonly kind: 'probe'; readonly node: NodeId; readonly over: Interconnect }
   /** We were paused, our clock with us: a peer's ran ahead by `byMs`. Leases are void. */
   | { readonly kind: 'paused'; readonly byMs: Millis }
-  /** The last connection was lost, but for such as are new. Leases are void. */
+  /** The last established connection was lost. Leases are void. */
   | { readonly kind: 'alone' };
 
 type HeartbeatEvent = Extract<DetectorEvent, { readonly kind: 'heartbeat' }>;
@@ -80,12 +76,12 @@ type HeartbeatEvent = Extract<DetectorEvent, { readonly kind: 'heartbeat' }>;
 type Reported = {
   state: LinkState;
   proof: boolean;
-  /** By others; of the living it is not asked. */
+  /** Another peer hears it. Always false while it is alive. */
   heard: boolean;
   readonly links: Map<Interconnect, LinkState>;
 };
 
-/** A peer's clock that ran ahead by more heartbeat intervals than this shows a pause (DESIGN §7). */
+/** A peer's clock that ran ahead by more heartbeat intervals than this shows a pause. */
 const PAUSE_INTERVALS = 3;
 /** After a gap: time for every living peer to be heard once, wherever in its interval it is. */
 const HOLD_INTERVALS = 2;
@@ -95,7 +91,7 @@ export class FailureDetector {
   private readonly peers = new Map<NodeId, PeerWatch>();
   /** What the driver knows of each peer. */
   private readonly told = new Map<NodeId, Reported>();
-  /** Nobody is accused before this time: we have to catch up first. */
+  /** Silence is not judged before this time, since this node must catch up first. */
   private holdUntilMs: Millis = Number.NEGATIVE_INFINITY;
   private nextDeadlineMs: Millis = Number.POSITIVE_INFINITY;
   /** Every link is alive, and the driver knows it. */
@@ -123,10 +119,7 @@ export class FailureDetector {
     return { effects: this.effects, nextDeadlineMs: this.nextDeadlineMs };
   }
 
-  /**
-   * Nearly every heartbeat says that all is as it was. It moves deadlines away, and one that is too early
-   * costs a look. Its own link's may have come nearer: patience is learnt.
-   */
+  /** Most heartbeats change no state, and an early deadline is harmless. Only this link's timeout may have shrunk. */
   private changesNothing({ over, heartbeat }: HeartbeatEvent, now: Millis): boolean {
     if (!this.allWell || now >= this.nextDeadlineMs || this.effects.length > 0) return false;
     const changeMs = this.link(heartbeat.from, over)?.nextChangeMs ?? Number.POSITIVE_INFINITY;
@@ -219,10 +212,9 @@ export class FailureDetector {
   }
 
   /**
-   * With the last connection the leases go: nobody is left who could renew them, and a machine that is paused
-   * now, its clock with it, would show what it has for the rest of a lease that is long over. Where peers
-   * closed it, they may have given us up: *we* were away, and listen before we accuse. They come back one by
-   * one: a new connection does not count unless the lost one has given a sign since it opened.
+   * Leases end with the last connection: this node can neither renew them nor detect a pause of its own clock. The
+   * peers may have given this node up, so it listens before it suspects them. Peers reconnect one by one, so a new
+   * connection counts only if the lost one showed life after it opened.
    */
   private lostConnection(lost: LinkWatch, now: Millis): void {
     const oldMs = Math.max(lost.signMs, now - HOLD_INTERVALS * this.options.heartbeatMs);
@@ -261,7 +253,7 @@ export class FailureDetector {
     }
   }
 
-  /** Says what is different from what was told last: nothing but a step changes anything. */
+  /** Emits an effect for each difference from the last report. */
   private tell(now: Millis): void {
     this.allWell = true;
     for (const peer of this.peers.values()) {

@@ -1,13 +1,8 @@
 /**
- * What a node says of the groups, without saying it in every heartbeat.
+ * Sends a node's report about its groups in rounds, so that most heartbeats stay small.
  *
- * The intuition: heartbeats are many and the groups seldom change. A hundred groups in each would cost
- * every member a tenth of a processor to read, and a thousand more than there is. So the words go out in
- * rounds: two when something changed, one now and then for whoever missed it, in pieces that fit into a
- * heartbeat. Between rounds a heartbeat says that there is nothing new.
- *
- * A piece that is lost spoils its round and nothing else: what was known before holds until a round is
- * complete. Pure: the clock is an argument.
+ * A round is cut into pieces that fit a heartbeat. Two rounds follow each change, and one more comes now and then.
+ * The receiver replaces a report only by a newer, complete one, so a lost piece spoils only its round.
  */
 import type { Millis } from '../lib/ids.ts';
 import type { Fitness, Heartbeat, LocalGroup, Piece } from './heartbeat.ts';
@@ -30,7 +25,7 @@ export class GroupStatusSender {
   private roundsDue = ROUNDS_OF_NEWS;
   private silentBeats = 0;
 
-  /** Somebody is there who may know nothing. */
+  /** Repeats the report for a peer that may not know it. */
   again(): void {
     this.roundsDue = ROUNDS_OF_NEWS;
   }
@@ -55,12 +50,12 @@ export class GroupStatusSender {
     };
   }
 
-  /** For a heartbeat that not everybody gets. */
+  /** An empty piece, for a heartbeat that goes to only some peers. */
   nothing(): GroupStatus & { readonly piece: Piece } {
     return { fitness: [], groups: [], piece: { round: this.round, at: 0, of: 0 } };
   }
 
-  /** Words that change all the time do not interrupt a round, or none would ever be complete. */
+  /** A change does not interrupt a round, or frequent changes would let no round finish. */
   private begin(words: GroupStatus, now: Millis): void {
     this.roundsDue = Math.max(0, this.roundsDue - 1);
     this.told = words;
@@ -73,7 +68,7 @@ export class GroupStatusSender {
   }
 }
 
-/** An older release says everything, each time. */
+/** A heartbeat without a piece carries the whole report. */
 const WHOLE: Piece = { round: 0, at: 0, of: 1 };
 
 type Verified = Omit<Fitness, 'ageMs'> & { readonly verifiedMs: Millis };
@@ -84,7 +79,7 @@ export class GroupStatusReceiver {
   private known: Known = { fitness: [], groups: [] };
   private building: (Known & { readonly round: number; readonly next: number }) | null = null;
 
-  /** Answers whether something is known now that was not. */
+  /** Returns whether the report has changed. */
   hear({ fitness, groups, piece = WHOLE }: Heartbeat, now: Millis): boolean {
     const { round, at, of } = piece;
     if (of === 0) return false;
@@ -122,7 +117,7 @@ type Ageless = {
   readonly groups: readonly LocalGroup[];
 };
 
-/** But for the ages, which always grow. */
+/** Ignores the ages, which always grow. */
 function isSame(one: Ageless, other: Ageless): boolean {
   return (
     one.fitness.length === other.fitness.length &&

@@ -1,13 +1,8 @@
 /**
- * One interconnect to one peer: how long it has been silent, how long a silence is normal there, and
- * whether a connection stands behind it.
+ * Watches one interconnect to one peer. Only its own methods change its fields.
  *
- * The intuition: a link is believed for `timeoutMs` after its last heartbeat. The timeout follows the
- * arrival jitter as TCP's retransmission timer follows the round trip time (RFC 6298 §2: mean plus
- * four deviations), within [D, 2D]: a noisy link is given more time, never less than D, and never so
- * much that a dead one goes unnoticed. Time in which our own loop did not run is no silence.
- *
- * It knows one link only; what silence on several links means is the detector's.
+ * A link is alive for `timeoutMs` after its last heartbeat. The timeout follows the arrival jitter as TCP's
+ * retransmission timer does (RFC 6298 §2), within [D, 2D]. Delays of the local event loop are not silence.
  */
 import type { Millis } from '../lib/ids.ts';
 import type { LinkState } from './heartbeat.ts';
@@ -54,7 +49,7 @@ export class LinkWatch {
     this.probeAtMs = now + options.detectionMs;
   }
 
-  /** No connection, and the host says that nobody listens. */
+  /** No connection, and the host says that no daemon listens. */
   get provenDead(): boolean {
     return !this.connected && this.isRefused;
   }
@@ -124,9 +119,8 @@ export class LinkWatch {
   }
 
   /**
-   * Somebody accepts connections: no proof of life (a frozen process does), but none of death. A process that
-   * ends closes its connections before its door, so where one was closed it is asked again soon: after
-   * as long as that is ago.
+   * An accepted probe proves nothing, since a frozen process accepts too. A dying process closes its connections
+   * before its listening socket. So after a close, the next probe comes soon, with a doubling pause.
    */
   accepted(now: Millis): void {
     this.isRefused = false;

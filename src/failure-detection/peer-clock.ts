@@ -1,25 +1,19 @@
 /**
- * Finds out that *we* stood still. A machine that was paused may not see it on its own clock: the
- * clock was paused as well. But a peer's clock went on, and its heartbeats carry it.
+ * Detects a pause of this machine that stopped its clock too. A peer's clock went on, and heartbeats carry it.
  *
- * The intuition: arrival time minus send time is the (unknown) offset of two clocks plus the
- * transport delay. Delay only ever adds, so the smallest difference of the last while is close to
- * the offset, and a heartbeat cannot come *earlier* than that, unless our clock lost time. Minima of
- * two windows are kept, so that the slow drift of two good clocks does not add up.
+ * Arrival time minus send time is the clock offset plus the network delay. The recent minimum is close to the
+ * offset, so a much smaller sample shows that the local clock lost time. Minima expire, so drift does not add up.
  *
- * The heartbeats that a peer sent during a pause wait outside, and come in a burst when it is over: each is
- * only one interval ahead of the last one. So a sample counts as a minimum only when our own clock has gone
- * on for a while, and the burst is measured against what was before it. Of a peer that is new there is no such
- * minimum yet: its first heartbeats count when they came at their pace, since those of a burst do not.
- *
- * It does not compare clocks of two nodes in any other way, and nothing is decided by an offset.
+ * After a pause, the queued heartbeats arrive in a burst, each only one interval ahead of the last. So a sample
+ * enters the minimum only after `BURST_MS`. A new peer has no minimum yet; its first heartbeats count if they
+ * arrive at the normal pace.
  */
 import type { Millis } from '../lib/ids.ts';
 
 const WINDOW_MS = 10_000;
-/** A minimum of fewer may be one slow packet. More are not to be had of a peer that has just been started anew. */
+/** A single sample may be a slow packet. A peer that has just started offers no more than two. */
 const MIN_SAMPLES = 2;
-/** A burst is read in less. */
+/** Reading a burst takes less time than this. */
 const BURST_MS = 100;
 
 export class PeerClock {

@@ -1,7 +1,4 @@
-/**
- * One peer over all interconnects: its links, what its newest heartbeat said, and which of its lives
- * speaks. A node is as alive as its best link.
- */
+/** Watches one peer on all interconnects. A node is as alive as its best link. Only its methods change its fields. */
 import { assertDefined } from '../lib/assert.ts';
 import type { Interconnect, Millis, NodeId } from '../lib/ids.ts';
 import { GroupStatusReceiver } from './group-status.ts';
@@ -52,10 +49,8 @@ export class PeerWatch {
   }
 
   /**
-   * What became of a heartbeat: `stale` ones come from an earlier life, or were heard already; with
-   * others something new was `said` of the groups. Two lives
-   * that are mixed up on arrival are told apart by which one goes on: when the newer one has fallen
-   * silent, an earlier one is listened to again.
+   * `stale`: a duplicate, or from an earlier incarnation. `said`: the report about the groups has changed.
+   * Incarnations may arrive out of order, so an earlier one is accepted again when the newer one falls silent.
    */
   heard(over: Interconnect, heartbeat: Heartbeat, now: Millis): Hearing {
     const { incarnation, sequence } = heartbeat;

@@ -1,7 +1,4 @@
-/**
- * What one node believes about the others at one moment: a value, made by the failure detector and
- * read by the planner, the operator interface and the next heartbeat. It decides nothing.
- */
+/** What one node believes about the others at one moment. The detector makes it; the planner and `status` read it. */
 import type { GroupId, Interconnect, Millis, NodeId } from '../lib/ids.ts';
 import type { Fitness, Heartbeat, LinkState, LocalGroup } from './heartbeat.ts';
 
@@ -30,7 +27,7 @@ export type NodeView = {
   readonly fitness: readonly Fitness[];
   readonly groups: readonly LocalGroup[];
   readonly lateMs: Millis;
-  /** The highest feature level that it knows; undefined: it has not said one. */
+  /** The highest feature level that it knows; undefined: it was never heard. */
   readonly level?: number | undefined;
 };
 
@@ -58,7 +55,7 @@ export function fitnessFor(seen: NodeView | null, name: GroupId): Fitness | null
 
 const indexes = new WeakMap<readonly object[], ReadonlyMap<GroupId, object>>();
 
-/** For each of a thousand groups its own line is looked for, all the time. */
+/** Uses an index, since each plan looks up every group in every node's list. */
 function of<T extends { readonly group: GroupId }>(list: readonly T[], name: GroupId): T | null {
   let index = indexes.get(list) as ReadonlyMap<GroupId, T> | undefined;
   if (index === undefined) {
@@ -68,10 +65,7 @@ function of<T extends { readonly group: GroupId }>(list: readonly T[], name: Gro
   return index.get(name) ?? null;
 }
 
-/**
- * The view with this node in it, as its own heartbeat describes it: whoever chooses among all nodes
- * must not forget itself. A node hears itself.
- */
+/** Adds this node to the view, as its own heartbeat describes it. Placement must consider this node too. */
 export function withSelf(view: View, heartbeat: Heartbeat): View {
   const self: NodeView = {
     node: view.self,

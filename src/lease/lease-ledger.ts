@@ -1,17 +1,14 @@
 /**
- * The leader's side of the owners' leases: to whom may one be granted, and how long can an earlier one
- * still run (DESIGN §7)?
+ * The leader's side of the leases: which node may get one, and how long an earlier one can still run.
  *
- * The intuition: the leader needs no list of what earlier leaders granted. A leader grants only after
- * a quorum round, and the quorum that elected this leader shares a voter with that round; so no grant
- * of an earlier leader is younger than the moment at which the last of our voters heard from it: the
- * horizon. From the horizon, or from our own latest grant, an owner's lease runs for at most L on its
- * clock, which is L(1 + 2ρ) + ε on ours: one ρ for the owner's clock, one for that of the next owner,
- * who counts the last part of the wait.
+ * A new leader needs no list of earlier grants. Each grant follows a quorum round, and that quorum shares a voter
+ * with the quorum of this election. So no earlier grant is newer than the horizon: the last moment at which one of
+ * these voters heard an earlier leader.
  *
- * It does not know whether a quorum round was made, or which proposals were accepted: the driver
- * asks `mayGrant` when a request comes *and again* before it answers, writes `granted` before the
- * answer leaves, and calls `close` in the same step in which it proposes an `assign`.
+ * A lease runs for at most L(1 + 2ρ) + ε after the horizon or this leader's latest grant. One ρ covers the owner's
+ * clock. The other covers the clock of the next owner, which counts the last part of the wait.
+ *
+ * The driver makes the quorum round; README.md lists its duties.
  */
 import { groupOf } from '../cluster/queries.ts';
 import type { ClusterState, GroupState } from '../cluster/state.ts';
@@ -104,7 +101,7 @@ export class LeaseLedger {
     return this.remainderOfMs(group, group.unfinished, now);
   }
 
-  /** The same for its present owner, of whom nobody has to be afraid. */
+  /** How long the current owner must still wait for earlier owners. */
   predecessorsMs(group: GroupState, now: Millis): Millis {
     const earlier = group.unfinished.filter(({ epoch }) => epoch < group.epoch);
     return this.remainderOfMs(group, earlier, now);
@@ -123,7 +120,7 @@ export class LeaseLedger {
     return Math.max(0, latest + this.longestLeaseMs - now);
   }
 
-  /** What has run out long ago bounds nothing any more. */
+  /** A lease that ran out long ago no longer limits a wait. */
   private forget(ofGroup: Map<Epoch, Millis>, now: Millis): void {
     for (const [epoch, receivedMs] of ofGroup) {
       if (now - receivedMs > 2 * this.longestLeaseMs) ofGroup.delete(epoch);

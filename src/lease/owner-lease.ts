@@ -1,25 +1,22 @@
 /**
- * The owner's side of the lease for one (group, epoch): until when may this node be seen as the owner
- * (DESIGN §7)?
+ * The owner's side of the lease for one group and epoch. It says until when clients may see this node.
  *
- * The intuition: the lease is counted from the moment of *asking*, on the owner's own clock. Whatever
- * happens between asking and hearing the grant (a slow network, a slow leader, a frozen process) only
- * shortens it. Asked at t, the owner may be seen until t + L − W and is down by t + L, and a grant
- * counts only when the guardian has acknowledged that deadline, since the guardian is who keeps it
- * when this process cannot.
+ * The owner counts the lease from the moment of its request, on its own clock. So any delay only shortens it. After
+ * a request at t, the owner may be visible until t + L − W and is down by t + L. A grant counts only when the
+ * guardian has acknowledged that deadline, because the guardian enforces it if this process hangs.
  *
- * Expiry has two steps. Soft: `suspend`, undone by a later grant of the same epoch. Hard: `lost`, when
- * what clients see has to be down; the grace beyond that is for what has fallen silent by then. When
- * the soft step comes late, because this process stood still, the hard one waits its full time from
- * then on: after a gap nothing is torn down before the lease has been asked for anew.
+ * Expiry has two steps:
+ * - Soft (`suspend`): the owner falls silent. A later grant for the same epoch undoes it.
+ * - Hard (`lost`): the resources go down. An owner that is already silent gets an extra grace period.
  *
- * It neither sends nor blocks anything: it says what to send and when to be silent. The leader's side
- * is `failover/lease-ledger.ts`. Reference: Gray and Cheriton, "Leases" (SOSP 1989).
+ * If a pause delays the soft step, the hard step still waits its full time. So the owner first asks again.
+ *
+ * References: src/README.md, "Ownership and lease"; Gray and Cheriton, "Leases" (SOSP 1989).
  */
 import { assert } from '../lib/assert.ts';
 import type { Epoch, GroupId, Millis } from '../lib/ids.ts';
 
-/** L, R, W of DESIGN §7 and the time from soft to hard expiry. */
+/** L (lease), R (renewal interval), W (teardown), and the grace period of a silent owner. */
 export type LeaseOptions = {
   readonly leaseMs: Millis;
   readonly leaseRenewMs: Millis;
@@ -33,7 +30,7 @@ export type LeaseEvent =
   | { readonly kind: 'refused'; readonly requestId: number; readonly newestEpoch: Epoch }
   /** The guardian has acknowledged the deadline of this grant. */
   | { readonly kind: 'armed'; readonly requestId: number }
-  /** We were paused, or cannot know: nothing that was asked before counts any more. */
+  /** This node may have been paused, so earlier requests no longer count. */
   | { readonly kind: 'void' }
   /** The suspension has succeeded: nothing that clients can see is up, or coming up. */
   | { readonly kind: 'silent' }
@@ -91,8 +88,8 @@ export class OwnerLease {
   }
 
   /**
-   * `nextDeadlineMs`: call with `deadline` then; Infinity when only events can change anything. Every
-   * step looks at the clock first, so an expiry is told before whatever the event brings.
+   * `nextDeadlineMs`: call with `deadline` then; Infinity when only events can change anything. Every step looks at
+   * the clock first, so an expiry is reported before the event's own effects.
    */
   step(
     event: LeaseEvent,
@@ -149,7 +146,7 @@ export class OwnerLease {
         this.requests = [];
         break;
       case 'heartbeat':
-        // Asked between two heartbeats, it would outlive the last sign of life, and a successor wait for that.
+        // Ask with the heartbeat. A later request would make a successor wait longer after the last sign of life.
         if (this.nextRequestMs < now + event.againInMs) this.nextRequestMs = now;
         break;
       case 'deadline':
@@ -199,7 +196,7 @@ export class OwnerLease {
     else if (this.state === 'suspended' && now >= this.hardMs) this.lose('not renewed in time');
   }
 
-  /** On time, this is down-by; late or early, it is that much counted from now. */
+  /** The hard expiry comes W after the suspension, even if the suspension is early or late. */
   private suspend(now: Millis): void {
     this.state = 'suspended';
     this.suspendedMs = now;

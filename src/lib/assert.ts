@@ -1,7 +1,4 @@
-/**
- * Programmers' errors. A state that the types cannot forbid but the design does is checked here and
- * crashes the process: a cluster member that is wrong about itself must stop, the others take over.
- */
+/** Assertions find programming errors and crash the process. The other members then take over. */
 export class AssertionFailure extends Error {
   override readonly name = 'AssertionFailure';
 }

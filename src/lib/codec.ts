@@ -1,9 +1,9 @@
 /**
  * Values to bytes and back: MessagePack, the one encoding of log entries, snapshots and frames.
  *
- * Records and shared structures of msgpackr are off: they make the bytes depend on what was encoded
- * before, and the same value must give the same bytes on every node and in every replay. Object keys
- * keep their order. Nothing is validated here: see `shape.ts` for that.
+ * Records and shared structures of msgpackr are off: they make the bytes depend on what was encoded before, and the
+ * same value must give the same bytes on every node and in every replay. Object keys keep their order. Nothing is
+ * validated here: see `schema.ts` for that.
  *
  * Reference: https://github.com/msgpack/msgpack/blob/master/spec.md
  */
@@ -32,7 +32,7 @@ export function decode(bytes: Uint8Array): unknown {
 
 export type NotDecodable = { readonly code: 'NOT_DECODABLE'; readonly detail: string };
 
-/** `decode` for bytes that nobody vouches for: garbage is a value, not an exception. */
+/** `decode` for untrusted bytes. Returns a failure instead of throwing. */
 export function tryDecode(bytes: Uint8Array): Result<unknown, NotDecodable> {
   try {
     return success(decode(bytes));

@@ -1,4 +1,4 @@
-/** What the map has for the key; where it has nothing, what `make` answers is kept and answered. */
+/** Returns the value of the key. If there is none, stores and returns the result of `make`. */
 export function getOrInsert<K, V>(map: Map<K, V>, key: K, make: () => V): V {
   const known = map.get(key);
   if (known !== undefined) return known;
@@ -7,7 +7,7 @@ export function getOrInsert<K, V>(map: Map<K, V>, key: K, make: () => V): V {
   return made;
 }
 
-/** Drops what was put in first, until no more than `most` are left: for answers that may never come. */
+/** Drops the oldest entries until at most `most` are left. */
 export function keepNewest<K>(all: Map<K, unknown> | Set<K>, most: number): void {
   for (const oldest of all.keys()) {
     if (all.size <= most) return;

@@ -8,8 +8,7 @@
  * leaders could each hold a configuration that the other does not know, with majorities that do not
  * meet (Ongaro on raft-dev, 2015).
  *
- * Does not wait until a new member has caught up, and does not know why it is changed: that is for
- * whoever asks.
+ * The caller decides on a change and waits for a new member to catch up.
  *
  * Reference: Raft §6; thesis §4.1–§4.3.
  */
@@ -93,10 +92,7 @@ function appendConfiguration(state: State, lead: Leadership, configuration: Conf
   }
 }
 
-/**
- * Whoever was removed still gets the entry that says so, and the news that it is committed; then it
- * is served no more. Called when everything of the step has been sent.
- */
+/** A removed node still gets the entry that removes it, and its commit. Call this after the step's last send. */
 export function dropRemovedPeers(state: State, lead: Leadership): void {
   const { commitIndex, configurations } = state;
   if (commitIndex < configurations.index) return;

@@ -5,7 +5,7 @@
  * force is the last one in the log. Truncation takes it back and its predecessor returns; a snapshot
  * replaces everything, since the entries that held the older ones are gone.
  *
- * Does not judge whether a change of configuration is lawful: that belongs to whoever proposes one.
+ * `change.ts` decides whether a change is allowed.
  *
  * Reference: Raft §6, thesis §4.1.
  */

@@ -3,9 +3,8 @@
  * record of what must be made durable, what may be sent and when, and what is committed. The same
  * events at the same times with the same random numbers give the same answers, so a trace replays.
  *
- * It performs nothing and waits for nothing: time passes, messages are lost and the disk is slow only
- * in the events that it is given. Before the driver reports a `deadline` it has to hand in what has
- * arrived, or a process that was stopped for a while would accuse nodes whose messages it holds.
+ * The core performs no IO. The driver must deliver all received messages before it reports a `deadline`. Otherwise
+ * a paused process would suspect nodes whose messages it holds.
  *
  * Reference: Raft (extended version, 2014); thesis (Ongaro, 2014); etcd-io/raft `doc.go`.
  */
@@ -111,9 +110,8 @@ export class RaftCore {
   }
 
   /**
-   * Takes what has arrived meanwhile, in its order, and answers once: one write for all of it, one
-   * append to each follower for all proposals. Whatever was answered in between leaves after that
-   * write, as if the network had held it back so long.
+   * Takes several events in order and answers once: one write, and one append to each follower. Replies to the
+   * earlier events wait for that write, as if the network had delayed them.
    */
   stepAll(events: readonly GatheredEvent[], now: Millis, random: Random): Ready {
     this.begin(now, random);

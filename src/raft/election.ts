@@ -73,7 +73,7 @@ export function countOwnVote(state: State): void {
   decide(state);
 }
 
-/** The leader's process is known to be gone; see DESIGN §4, `forgetLeader`. */
+/** The leader's process is known to be gone (src/README.md, "Consensus"). */
 export function onForgetLeader(state: State): void {
   const { configurations, leader, now, options, role } = state;
   if (role.kind !== 'follower' || leader === null) return;
@@ -89,7 +89,7 @@ export function onForgetLeader(state: State): void {
     );
 }
 
-/** Same checks as a real vote, so that whoever wins the pre-vote can win the vote (NuRaft#134). */
+/** Same checks as a real vote, so that the winner of the pre-vote can win the vote (NuRaft#134). */
 export function onPreVote(state: State, message: VoteRequest): void {
   const granted =
     // A vote that cannot be written is never sent; to promise it would only let terms rise.

@@ -1,5 +1,5 @@
 /**
- * A leader's own deeds: taking office, appending, committing, its deadlines, leaving office.
+ * What a leader does: it takes office, appends, commits, keeps its deadlines and steps down.
  *
  * A new leader appends a no-op, since it may commit entries of earlier terms only through one of its
  * own (Raft §5.4.2, figure 8). Proposals that came while the election was open follow it in the same
@@ -56,8 +56,8 @@ export function becomeLeader(state: State, campaign: Campaign): void {
 }
 
 /**
- * DESIGN §7: every quorum of an earlier leader shares a voter with the one that elected us, so no
- * earlier leader heard a quorum after the latest moment at which one of these voters acknowledged.
+ * Every quorum of an earlier leader shares a voter with the one that elected us, so no earlier leader heard a
+ * quorum after the latest moment at which one of these voters acknowledged.
  */
 function horizonOf(state: State, campaign: Campaign): Millis {
   let horizonMs = Number.NEGATIVE_INFINITY;
@@ -157,8 +157,8 @@ export function stepDownWhenRemoved(state: State): void {
 }
 
 /**
- * leader -> follower, and the best of the others need not wait for a timeout. For a leader that was
- * removed, and for one whose log cannot be written (DESIGN §4).
+ * leader -> follower, and the best of the others need not wait for a timeout. For a leader that was removed, and
+ * for one whose log cannot be written.
  */
 export function stepDownInFavour(state: State, lead: Leadership): void {
   const successor = bestSuccessor(state, lead);

@@ -1,9 +1,4 @@
-/**
- * Collects what one step wants done, in the three orders that matter: messages that may leave now,
- * messages that must wait for the disk, and everything that the driver hears of.
- *
- * Decides nothing.
- */
+/** Collects the messages and results of one step. Each step has a new outbox. */
 import type { Millis, NodeId } from '../lib/ids.ts';
 import type { RaftMessage, Ready } from './types.ts';
 

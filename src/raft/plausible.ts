@@ -1,9 +1,6 @@
 /**
- * Whether a message can have been sent by a sound node at all.
- *
- * The mesh vouches for a message's shape and for who sent it; its values are whatever the sender's
- * memory held. What fails here is dropped unread, so that the rules may rely on order and range.
- * Messages that are merely old, repeated or from strangers pass: the rules are made for those.
+ * Drops messages that no correct node can have sent, so that the rules can rely on order and range. The mesh checks
+ * only the shape and the sender. Old and repeated messages pass, and so do those of non-members.
  */
 import type { Entry, RaftMessage } from './types.ts';
 

@@ -5,9 +5,9 @@
  *   replicate  optimistically, up to a window of unanswered appends
  *   snapshot   the follower needs entries that are gone: chunks, one at a time
  *
- * A new leader starts every follower in *replicate*, one place before its own first entry: most
- * followers agree there, so what is proposed right after the election need not wait for an answer.
- * Whoever does not agree says so and is probed.
+ * A new leader starts every follower in *replicate*, one place before its own first entry: most followers agree
+ * there, so what is proposed right after the election need not wait for an answer. A follower that disagrees
+ * refuses and is probed.
  *
  * Sends nothing itself.
  *

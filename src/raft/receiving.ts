@@ -1,6 +1,5 @@
 /**
- * The rules about terms, which come before every other rule, and the way of each message to the
- * file that knows what it means.
+ * Applies the rules about terms to a message, then passes it to the rule for its kind.
  *
  * Appends, snapshots and vote requests are taken from any sender: it may belong to a configuration
  * that we have not received yet (Raft §6). Replies only count from those that we ask.
@@ -49,7 +48,7 @@ function acceptTerm(state: State, message: RaftMessage): boolean {
       return true;
     case 'pre-vote-reply':
       if (message.granted) {
-        // Granted for the term that we would campaign in; nobody is in that term yet.
+        // Granted for the term that we would campaign in; no node is in that term yet.
         onVoteReply(state, message);
         return false;
       }

@@ -1,15 +1,14 @@
 /**
  * What a leader sends to a follower: entries, heartbeats, new commit indexes, chunks of a snapshot.
  *
- * `flush` runs at the end of each step, so that whatever happened in the step (new entries, a new
- * commit index, room in a window) leaves at once and in one place. Heartbeats carry no entries: a
- * follower answers them without waiting for its disk, which keeps CheckQuorum and reads apart from
- * slow writes.
+ * `flush` runs at the end of each step, so that the result of the step (new entries, a new commit index, room in a
+ * window) leaves at once and in one place. Heartbeats carry no entries: a follower answers them without waiting for
+ * its disk, which keeps CheckQuorum and reads apart from slow writes.
  *
- * What followers far behind need is bulk, and bulk must not delay heartbeats (DESIGN §5). Snapshots go
- * one chunk at a time to each, and to all together no more than a few chunks in a heartbeat's time;
- * whoever is silent gets none, so that it takes nothing from those who listen. Entries that are
- * committed already go in a small window.
+ * Catching up must not delay heartbeats:
+ * - A follower gets one snapshot chunk at a time, and a silent follower gets none.
+ * - All followers together get only a few chunks in each heartbeat interval.
+ * - Committed entries use a small window.
  *
  * Interprets no reply.
  *
@@ -27,7 +26,7 @@ const CHUNKS_PER_HEARTBEAT = 4;
 /** Unanswered appends to a follower that still needs entries which are committed already. */
 const CATCHING_UP_APPENDS = 2;
 
-/** Sends each follower whatever it may get now. */
+/** Sends each follower what it may get now. */
 export function flush(state: State, lead: Leadership): void {
   for (const [peer, progress] of lead.peers) {
     sendEntries(state, lead, peer, progress);
@@ -75,7 +74,7 @@ function windowOf({ commitIndex, options }: State, progress: Progress): number {
   return Math.min(CATCHING_UP_APPENDS, maxInflightAppends);
 }
 
-/** DESIGN §7: a new commit index is told at once and does not wait for the next heartbeat. */
+/** A new commit index is sent at once and does not wait for the next heartbeat. */
 function pushCommit(state: State, lead: Leadership, peer: NodeId, progress: Progress): void {
   if (progress.state !== 'replicate' || progress.toldCommit >= state.commitIndex) return;
   sendAppend(state, lead, peer, progress, []);

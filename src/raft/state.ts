@@ -55,7 +55,7 @@ export type Leadership = {
   reads: PendingRead[];
   transfer: Transfer | null;
   heartbeatDeadlineMs: Millis;
-  /** Chunks of snapshots that were sent, to whomever, since a moment not long ago. */
+  /** Snapshot chunks sent to all followers since `sinceMs`. */
   readonly bulk: { sinceMs: Millis; chunks: number };
   uncommittedBytes: number;
 };
@@ -101,9 +101,9 @@ export type State = {
   leaderContactMs: Millis;
   /** When this node last acknowledged any leader, itself included; its start at the earliest. */
   acknowledgedMs: Millis;
-  /** What a leader was told last without a refusal; null: nothing in this life. */
+  /** The last acknowledgement that this node sent; null: none since its start. */
   told: Acknowledgement | null;
-  /** The driver says that a write does not come back; nobody to lead the cluster. */
+  /** A write hangs, so this node must not lead. */
   diskStalled: boolean;
   incoming: Incoming | null;
 };

@@ -100,10 +100,7 @@ export type RaftMessage = Readonly<z.infer<typeof raftMessageSchema>>;
 export type RaftEvent =
   | { readonly kind: 'message'; readonly message: RaftMessage }
   | { readonly kind: 'deadline' }
-  /**
-   * The caller is late, and what has come meanwhile is not read yet: a leader asks its followers when it is time,
-   * and nobody draws a conclusion from a silence.
-   */
+  /** The driver is late and has unread messages. A leader sends due heartbeats, but no timeout fires. */
   | { readonly kind: 'beat' }
   | { readonly kind: 'propose'; readonly proposalId: number; readonly data: Uint8Array }
   /** Answered in `accepted` or `rejected`; over when a simple configuration is committed (§6). */
@@ -125,10 +122,9 @@ export type RaftEvent =
 export type GatheredEvent = Extract<RaftEvent, { kind: 'message' | 'propose' | 'durable' }>;
 
 /**
- * How a transfer ended without a new leader: nobody was asked, or the target said no (`refused`); the
- * bound passed (`timed-out`); a transfer to another node took its place (`replaced`). In all of them
- * but the last, proposals are taken again. Success, and every other end of a leadership, shows in
- * `role` and `leader`.
+ * How a transfer ended without a new leader: no node was asked, or the target said no (`refused`); the bound passed
+ * (`timed-out`); a transfer to another node took its place (`replaced`). In all of them but the last, proposals are
+ * taken again. Success, and every other end of a leadership, shows in `role` and `leader`.
  */
 export type TransferEnded = {
   readonly to: NodeId;
@@ -188,8 +184,8 @@ export type Ready = {
   readonly term: number;
   readonly commitIndex: number;
   /**
-   * Set in the step in which this node becomes leader: the latest moment, on this node's clock, at
-   * which an earlier leader can have heard a quorum (DESIGN §7). Otherwise null.
+   * Set in the step in which this node becomes leader: the latest moment, on this node's clock, at which an earlier
+   * leader can have heard a quorum. Otherwise null.
    */
   readonly horizonMs: Millis | null;
   /** Call `step({kind: 'deadline'})` at this time at the latest. */

@@ -1,7 +1,7 @@
 /**
  * What operators have, on one running cluster: reasons, the picture of a failover, the look at the
  * machine, what Prometheus reads, events that are taken up on another node, answers as described,
- * groups as a file wants them and the way back, what would happen, drills and wishes, notifications,
+ * groups as a file wants them and the way back, what would happen, drills and preferences, notifications,
  * and a cluster that begins with `init` and grows by `join`.
  */
 import { spawn } from 'node:child_process';
@@ -281,7 +281,7 @@ describe('groups as they are to be', () => {
     expect(await calmOf(cluster)).toEqual(before);
   });
 
-  test('a drill is held against the budget, leaves no wish, and goes back', async () => {
+  test('a drill is held against the budget, leaves no preference, and goes back', async () => {
     const before = await calmOf(cluster);
     const target = NODES.find((node) => node !== before.owner) ?? '';
     const { status, stdout } = await on(target, 'drill', GROUP, target, '--back');
@@ -292,7 +292,7 @@ describe('groups as they are to be', () => {
     expect((await cluster.group(target))?.locationPreference ?? null).toBeNull();
   });
 
-  test('a move leaves a wish that is shown, and unmove takes it back', async () => {
+  test('a move leaves a preference that is shown, and unmove takes it back', async () => {
     const before = await calmOf(cluster);
     const target = NODES.find((node) => node !== before.owner) ?? '';
     expect((await on(before.owner, 'move', GROUP, target, '--for', '1h')).status).toBe(EXIT.ok);
@@ -302,7 +302,7 @@ describe('groups as they are to be', () => {
     expect((await on(bystander, 'unmove', GROUP)).status).toBe(EXIT.ok);
     const gone = async () =>
       ((await cluster.group(owner))?.locationPreference ?? null) === null || undefined;
-    await until(gone, { what: 'no wish any more', limitMs: PATIENCE_MS, intervalMs: 50 });
+    await until(gone, { what: 'no preference any more', limitMs: PATIENCE_MS, intervalMs: 50 });
     expect(await calmOf(cluster)).toMatchObject({ owner: target, epoch: before.epoch + 1 });
   });
 

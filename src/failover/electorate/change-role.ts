@@ -1,7 +1,6 @@
 /**
- * May an operator give a member this role? Asked on any node before `set-role` is proposed, so that
- * the answer comes at once and with its reason. All wishes that are committed count, also those that
- * Raft's configuration has not followed yet. The leader looks again before it begins each change.
+ * Checks a new role before `set-role` is proposed. All committed roles count, even if Raft's configuration has not
+ * followed them yet. The leader checks again before each change.
  */
 import type { MemberRole } from '../../cluster/command.ts';
 import { memberOf, membersInOrder } from '../../cluster/queries.ts';

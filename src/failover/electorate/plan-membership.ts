@@ -1,19 +1,14 @@
 /**
- * What the operators want the members to be is committed; this says which one thing the leader does
- * next so that Raft's configuration becomes it. Asked again after every step, it remembers nothing:
- * a refused or lost attempt is simply found undone.
+ * Chooses the leader's next step to bring Raft's configuration in line with the committed roles. It keeps no state,
+ * so a lost attempt is planned again.
  *
- * - Who is a member and not in the configuration becomes a learner first, whatever it is to become.
- * - A learner that is to vote does so when it has caught up (`catch-up.ts`).
- * - A voter that is to be a learner, and whoever is leaving and holds nothing, goes out.
- * - A leader that goes out itself hands leadership over before, where somebody is fit for it.
- * - Whoever is leaving, is out and holds nothing is struck off the list of members.
+ * - A new member first becomes a learner. It votes when it has caught up (`catch-up.ts`).
+ * - A leaving member goes out of the configuration when it holds no group. Then it is removed.
+ * - A leader that must stop voting first hands over, if another voter is fit to lead.
+ * - Founders that vote but are not committed as members yet are left alone.
  *
- * The fear: a change whose new voters cannot form a majority can be neither finished nor taken back.
- * So none is begun unless a majority of the new voters is alive, however much it is wanted; and
- * voters change one at a time, so that each step can be judged by itself.
- *
- * Nodes of the bootstrap list that vote and are not written down yet are left alone.
+ * A change without a live majority of the new voters can be neither finished nor undone, so none is begun. Voters
+ * change one at a time, so each step can be judged alone.
  *
  * Reference: Raft §6; thesis §4.2 (availability), §3.10 (transfer).
  */
@@ -57,7 +52,7 @@ export type MemberWaiting = {
 
 export type ElectorateOutput = {
   readonly step: ElectorateStep;
-  /** `remove-member` for everybody who is out and holds nothing. */
+  /** `remove-member` for each member that is out and holds nothing. */
   readonly proposals: readonly Proposal[];
   readonly waiting: readonly MemberWaiting[];
 };
@@ -118,7 +113,7 @@ function voterChanges(input: ElectorateInput): readonly Attempt[] {
         learners: isToGo(state, node) ? learners : [...learners, node],
       }),
     );
-  // Whoever is gone already goes first: that makes the others safer. The leader goes last.
+  // Dead voters go first: that makes the others safer. The leader goes last.
   const place = ({ node }: Attempt): number => (node === self ? 2 : alive.has(node) ? 1 : 0);
   return [...promotions, ...departures.toSorted((a, b) => place(a) - place(b))];
 }

@@ -1,20 +1,16 @@
 /**
- * One ownership of one group on one node: from "committed: you own it in epoch e" to "serving", and
- * from any reason to stop to "everything is down".
+ * Runs one group on its owner for one epoch: from the assignment to `serving`, and then until all is down.
  *
- * The intuition: a run belongs to one epoch and is never reused. It starts the resources as their
- * graph allows, everything at once that may go at once. What touches the disk waits for nothing but
- * the graph, since the reservation guards the disk; what clients can see (`address`, `application`)
- * also waits for a valid lease and for the rest of the predecessor's lease (DESIGN §7), but for an
- * application that may overlap (`resources/overlap.ts`). Stopping has
- * three forms: orderly (reverse of the graph), suspended (soft expiry: addresses silent, application
- * frozen, undone by a renewal) and killed (addresses first, then application, then mounts).
+ * Resources start in parallel, as their dependencies allow. Disks and mounts need no lease, because the reservation
+ * guards them. Addresses and applications wait for a valid lease and for the end of the predecessor's lease. An
+ * application that may overlap skips the second wait (src/README.md, "Ownership and lease").
  *
- * The fear: an answer that comes late. So each slot waits for the answer to one question at a time,
- * and an answer that it does not wait for changes nothing.
+ * A run stops its resources in one of three ways:
+ * - Stop: in the reverse order of the dependencies.
+ * - Suspend, at soft expiry: addresses fall silent and applications freeze. A renewal undoes it.
+ * - Kill: addresses and applications first, then mounts, then disks.
  *
- * It does not act: it answers with effects, each for (group, epoch), and is told how they ended. It
- * does not decide where the group goes next; it only says what happened here.
+ * Each resource waits for one answer at a time and ignores late ones. The driver performs the effects.
  */
 import type { Epoch, GroupId, Millis } from '../../lib/ids.ts';
 import type { PhaseStamp } from '../../lib/phases.ts';
@@ -78,7 +74,7 @@ export class GroupRun {
     return this.isSuspended;
   }
 
-  /** Nothing that clients can see is up: whoever waits for that need not wait any longer. */
+  /** No resource that clients can see is up. */
   get silent(): boolean {
     return this.slots.silent;
   }
@@ -188,7 +184,7 @@ export class GroupRun {
   private killFailed(slot: Slot, end: ActionEnd): void {
     slot.failures += 1;
     const { name } = slot.definition;
-    // What hangs on a fenced disk harms nobody; an address does, or an application without one.
+    // A process that hangs on a fenced disk is harmless. An address, or an application without a disk, is not.
     const harms = isVisible(slot) && !this.slots.isFenced(slot);
     const next =
       slot.failures < MAX_KILLS
@@ -206,9 +202,9 @@ export class GroupRun {
   }
 
   private broken(slot: Slot, code: string, detail: string, now: Millis): void {
-    // Whatever is being changed was not watched any more when this was said.
+    // A resource that is being changed is not watched, so this report is stale.
     if (slot.state !== 'started' || !this.runs) return;
-    // Whatever else is done about it under maintenance, a disk that another node has taken is lost.
+    // A disk that another node has taken is lost, even in maintenance.
     if (slot.paused && code !== 'DISK_FENCED') return;
     const { count, windowMs } = this.options.restarts;
     this.restartedMs = this.restartedMs.filter((at) => now - at < windowMs);
@@ -221,8 +217,8 @@ export class GroupRun {
     this.restartedMs.push(now);
     for (const one of affected) this.stamps.delete(one.definition.name);
     this.enter('starting', `restart of ${slot.definition.name}: ${detail}`);
-    // It may have ended because a write failed, or because the disk was taken away. What the page cache
-    // then holds was never written, and whoever starts on it would serve it as durable (P3).
+    // It may have ended because a write failed, or because the disk was taken away. What the page cache then holds
+    // was never written, and a new process would serve it as durable (P3).
     for (const one of this.slots.storage) if (one.state === 'started') one.proof = 'due';
     // It may only have stopped to answer: a `start` would find it running and change nothing.
     for (const one of affected) if (one.touched && !isOver(one)) this.act(one, 'kill');
@@ -242,8 +238,7 @@ export class GroupRun {
         if (slot.state === 'started' || slot.state === 'resuming') this.act(slot, 'suspend');
       }
     } else {
-      // What is still being suspended has its answer first: a lease that comes and goes while an application
-      // is slow to stand still would leave a queue of resumptions, each cut short by the next suspension.
+      // A running suspension finishes first. Otherwise a flapping lease would queue up resumptions.
       for (const slot of order.reverse()) if (slot.state === 'suspended') this.act(slot, 'resume');
     }
   }
@@ -258,8 +253,8 @@ export class GroupRun {
   }
 
   /**
-   * `start` of what is up only asks: a disk whether it is still ours, then a mount whether every write
-   * has reached it. Nothing that could still write may live by then.
+   * `start` of a running disk checks that it is still reserved. `start` of a mount checks that every write arrived.
+   * All writers must be dead before that.
    */
   private proveStorage(): void {
     if (this.slots.all.some(({ state }) => state === 'killing')) return;

@@ -1,4 +1,4 @@
-/** What a run tells the cluster: its commands, and the phases that it has measured (DESIGN §2). */
+/** The commands and phase stamps that a run reports to the cluster. */
 import type { Command } from '../../cluster/command.ts';
 import type { Millis } from '../../lib/ids.ts';
 import type { Phase, PhaseStamp } from '../../lib/phases.ts';

@@ -1,7 +1,4 @@
-/**
- * The resources of one run and the rules that hold between them: who needs whom, what clients can
- * see, and in which order a lost lease takes things down. It decides nothing about phases.
- */
+/** The resources of one run: their states, their dependencies, and the order in which they are killed. */
 import type { ResourceDefinition } from '../../cluster/definition.ts';
 import { assert } from '../../lib/assert.ts';
 import type { ActionVerb, RunClass, RunOptions, RunResourceState } from './run-types.ts';
@@ -94,7 +91,7 @@ export class Slots {
     return slot.definition.needs.every((name) => holds(this.named(name)));
   }
 
-  /** An address that is prepared can be bound to, although nobody outside can reach it yet. */
+  /** An address that is prepared can be bound to, although no client can reach it yet. */
   mayLeanOn(slot: Slot): boolean {
     return this.needsAre(slot, (need) => {
       return (
@@ -104,9 +101,9 @@ export class Slots {
   }
 
   /**
-   * Every disk of the group is ours, so that what is on one cannot get ahead of the others: a takeover
-   * that got some disks of a group mounts none (DESIGN §8). A disk that needs this slot, such as an
-   * image on its mount, is not waited for.
+   * Every disk of the group is ours, so that what is on one cannot get ahead of the others: a takeover that got
+   * some disks of a group mounts none. A disk that needs this slot, such as an image on its mount, is not waited
+   * for.
    */
   disksAreOurs(slot: Slot): boolean {
     const missing = this.all.filter((one) => one.class === 'disk' && one.state !== 'started');
@@ -130,10 +127,7 @@ export class Slots {
     return [...found];
   }
 
-  /**
-   * What it does from here on harms nobody: it works on a disk of the group, and the next owner takes
-   * that disk away from it. An address or an application without a disk is another matter.
-   */
+  /** Whether fencing makes the resource harmless: it needs a disk of the group, which the next owner takes away. */
   isFenced(slot: Slot): boolean {
     if (slot.class === 'address') return false;
     return this.all.some(

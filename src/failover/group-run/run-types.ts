@@ -1,7 +1,4 @@
-/**
- * The words between a run (`group-run.ts`) and whoever carries it out: what happened, and what is to
- * be done. Plain data, so a trace of a run can be written down and fed back.
- */
+/** The events and effects of a `GroupRun`. They are plain data, so a trace can record and replay them. */
 import type { Command } from '../../cluster/command.ts';
 import type { ResourceDefinition } from '../../cluster/definition.ts';
 import type { Epoch, GroupId, Millis, NodeId } from '../../lib/ids.ts';
@@ -58,7 +55,7 @@ export type RunEvent =
   | { readonly kind: 'stop' }
   /** Under maintenance now, by name: not watched, and what is found broken changes nothing. */
   | { readonly kind: 'paused'; readonly resources: readonly string[] }
-  /** A newer epoch of the group is known: not ours any more, whoever has it. */
+  /** A newer epoch of the group exists. */
   | { readonly kind: 'superseded' }
   /** From then on nothing of an earlier epoch can be seen; of several moments the earliest is in force. */
   | { readonly kind: 'predecessors'; readonly untilMs: Millis }
@@ -86,7 +83,7 @@ export type RunOptions = {
   readonly incarnation: number;
   readonly resources: readonly ResourceDefinition[];
   readonly classOf: (resource: ResourceDefinition) => RunClass;
-  /** An application that may start before that: on fenced disks, and heard by nobody yet. */
+  /** Whether an application may start before `visibleFromMs`: its disks are fenced, and no client can reach it. */
   readonly overlaps?: (resource: ResourceDefinition) => boolean;
   /** Nothing visible outside before this time on the local clock, or an earlier one that is told later. */
   readonly visibleFromMs: Millis;

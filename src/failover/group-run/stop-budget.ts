@@ -1,8 +1,6 @@
 /**
- * How long an owner may take to bring a group down, by the deadlines of its resources: in order first,
- * then by force, rank by rank, each kill so often. An owner that needs longer does not answer for
- * itself any more: `group-run.ts` would have left behind what its disk's fence covers, and reset the
- * machine for anything else.
+ * The longest time that an owner needs to bring a group down: an orderly stop, then every kill with its retries. By
+ * then a working owner has stopped each resource, left it to fencing, or reset its machine.
  */
 import type { GroupDefinition } from '../../cluster/definition.ts';
 import type { Millis } from '../../lib/ids.ts';

@@ -87,7 +87,7 @@ function after({ state, view }: Supposed, ...commands: readonly Command[]): Supp
   return { state: commands.reduce((before, one) => apply(before, 0, one).state, state), view };
 }
 
-/** Whoever owns it stops it in order and gives it up. */
+/** The owner stops it in order and gives it up. */
 function failed(supposed: Supposed, group: GroupId): Supposed {
   const known = groupOf(supposed.state, group);
   if (known === null || known.owner === null) return supposed;
@@ -105,7 +105,7 @@ function withNode(view: View, node: NodeId, change: (seen: NodeView) => NodeView
   return { ...view, nodes: { ...view.nodes, [node]: change(seen) } };
 }
 
-/** Long enough that nobody doubts it, and every lease has run out. */
+/** Long enough that the node counts as dead, and every lease has run out. */
 const SILENT_MS = 600_000;
 
 function gone(seen: NodeView): NodeView {

@@ -1,12 +1,7 @@
 /**
- * What would happen, and why: the planner is asked again and again on a copy of what is committed and
- * what is seen, and everybody is supposed to do at once what it is given. Nothing is touched.
+ * Predicts what the cluster would do. It runs the planner on a copy and assumes that every takeover succeeds.
  *
- * With a thousand groups this takes a second and more, since each step is a state of its own. So the
- * process that asks computes it, and never a daemon.
- *
- * It does not know what a takeover would meet: that a disk which was reached a moment ago is still
- * reached then is supposed, and said by the age of what each node has verified.
+ * A thousand groups take a second or more. So the asking process computes this, and never a daemon.
  */
 import { apply } from '../../cluster/apply.ts';
 import type { Command } from '../../cluster/command.ts';
@@ -108,7 +103,7 @@ function unfold(basis: Basis, start: Supposed): Omit<WhatIf, 'noQuorum'> {
   return { steps, waiting, owners: Object.fromEntries(owners) };
 }
 
-/** Somebody who lives decides; where the leader is supposed dead, the next one sees the same. */
+/** If the leader is supposed dead, another live node decides with the same view. */
 function seenBy(view: View): View {
   if (view.nodes[view.self]?.state === 'alive') return view;
   const heir = Object.values(view.nodes).find(({ state }) => state === 'alive');
@@ -164,7 +159,7 @@ function obey(start: ClusterState, view: View): ClusterState {
   }, start);
 }
 
-/** What runs somewhere is said there; what does not run any more could be taken again. */
+/** Each live node reports the groups that it owns, and is fit for those that it has stopped. */
 function reporting(view: View, { groups }: ClusterState): View {
   const nodes = Object.values(view.nodes).map((seen): [NodeId, NodeView] => {
     if (seen.state !== 'alive') return [seen.node, seen];

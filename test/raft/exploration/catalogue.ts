@@ -234,7 +234,9 @@ export class Catalogue {
     const { writes } = imageOf(node.core) as { readonly writes: WritesImage };
     const { term, votedFor } = writes.durable;
     const { hardState } = node.disk;
-    const log = chains.upTo(memory, writes.currentDurableIndex) === chains.upTo(disk, writes.currentDurableIndex);
+    const log =
+      chains.upTo(memory, writes.currentDurableIndex) ===
+      chains.upTo(disk, writes.currentDurableIndex);
     const identity = term === hardState.term && votedFor === hardState.votedFor;
     if (log && identity) return [];
     const what = log ? 'vote or term' : 'entries';

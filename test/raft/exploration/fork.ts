@@ -30,7 +30,12 @@ function copy(value: unknown): unknown {
 export function imageOf(core: RaftCore): object {
   const { options: _options, random: _random, outbox: _outbox, ...image } = stateOf(core);
   const { log, configurations, writes, role } = image;
-  const plain = { ...image, log: { ...log }, configurations: { ...configurations }, writes: { ...writes } };
+  const plain = {
+    ...image,
+    log: { ...log },
+    configurations: { ...configurations },
+    writes: { ...writes },
+  };
   if (role.kind !== 'leader') return plain;
   const peers = new Map(Array.from(role.peers, ([peer, progress]) => [peer, { ...progress }]));
   return { ...plain, role: { ...role, peers } };
