@@ -1,271 +1,200 @@
 /**
- * The shapes of the answers, as `api.ts` has their types: from these the OpenAPI document is made, and
- * against these a test holds what the server answers. They are not in the way of an answer: what the
- * daemon says is sent as it is.
+ * The answers of the operator interface. The types and the OpenAPI document both come from these schemas.
  *
- * `satisfies` holds each schema to its type: a key that is missing here is an error in the test, which
- * reads strictly; a key that is wrong here is an error of the compiler.
+ * The server does not check its answers at run time; tests do. A daemon loads this file only for `/v1/openapi.json`.
  */
 import { z } from 'zod';
-import type { GroupDefinition } from '../cluster/definition.ts';
-import type { HistoryEntry } from '../cluster/state.ts';
+import {
+  invitationFields,
+  modeSchema,
+  reasonSchema,
+  roleSchema,
+  stampSchema,
+} from '../cluster/command.ts';
+import * as state from '../cluster/state.ts';
 import { PHASES } from '../lib/phases.ts';
+import { counter, epoch, fields, name, table } from '../lib/schema.ts';
 import { LOG_PROBLEMS } from '../raft/log-store.ts';
-import type {
-  ClusterEvent,
-  ClusterStatus,
-  Explanation,
-  GroupStatus,
-  InvitationStatus,
-  InviteAnswer,
-  LatencyStatus,
-  MemberStatus,
-  MoveAnswer,
-  RoleAnswer,
-  Timeline,
-} from './operator.ts';
 
-const name = z.string();
-const counter = z.int().min(0);
+const text = z.string();
+const list = <T>(element: z.ZodType<T>): z.ZodType<readonly T[]> => z.array(element);
 const millis = z.number().describe('milliseconds');
-const mode = z.enum(['online', 'standby', 'maintenance']);
-const role = z.enum(['voter', 'learner', 'leaving']);
-const reason = z.enum(['boot', 'failover', 'move', 'restart']);
 const linkState = z.enum(['alive', 'suspect', 'dead']);
+const logProblem = z.enum(LOG_PROBLEMS).nullable().describe("a problem of this node's log disk");
 
-const logProblem = z
-  .enum(LOG_PROBLEMS)
-  .nullable()
-  .describe('what is wrong with the disk of the log of the node that answers');
+const envelope = fields({
+  clusterId: name,
+  answeredBy: name,
+  stale: z.boolean().describe('true: no majority answered in time, so the data may be out of date'),
+  appliedIndex: counter,
+  data: z.unknown(),
+});
+export type Answer<T> = Omit<z.infer<typeof envelope>, 'data'> & { readonly data: T };
 
-const linkStatus = z.strictObject({
+const linkStatus = fields({
   interconnect: name,
   state: linkState,
   silentMs: millis.nullable().describe('since the last heartbeat; null: never heard'),
 });
+export type LinkStatus = z.infer<typeof linkStatus>;
 
-const memberStatus = z.strictObject({
+const memberStatus = fields({
   node: name,
   number: counter,
-  peerId: z.string(),
-  addresses: z.record(z.string(), z.string()),
-  mode,
-  role,
-  raft: z.enum(['voter', 'joining', 'outgoing', 'learner', 'none']),
-  lag: counter
-    .nullable()
-    .describe('entries of the log that it lacks; null: not asked of the leader'),
-  waits: z.string(),
+  peerId: text,
+  addresses: table(text),
+  mode: modeSchema,
+  role: roleSchema.describe('the role that operators requested'),
+  raft: z
+    .enum(['voter', 'joining', 'outgoing', 'learner', 'none'])
+    .describe(
+      'the actual role; `joining` votes only among the new voters, `outgoing` among the old',
+    ),
+  lag: counter.nullable().describe('log entries that it lacks; null unless the leader answers'),
+  waits: text.describe('on the leader: why it does not have its requested role yet, or empty'),
   self: z.boolean(),
   leader: z.boolean(),
   state: linkState,
-  links: z.array(linkStatus),
-}) satisfies z.ZodType<MemberStatus>;
+  links: list(linkStatus),
+});
+export type MemberStatus = z.infer<typeof memberStatus>;
 
-const groupStatus = z.strictObject({
+const groupStatus = fields({
   group: name,
-  mode,
-  phase: z.enum(['unowned', 'taking-over', 'serving', 'releasing']),
+  mode: modeSchema,
+  phase: state.groupPhaseSchema,
   owner: name.nullable(),
-  epoch: counter,
+  epoch,
   previousOwner: name.nullable(),
-  reason,
-  why: z.string().describe('why it is not served, or empty'),
-  local: z.strictObject({
-    state: z.string(),
-    epoch: counter,
+  reason: reasonSchema,
+  why: text.describe('why it is not served, or empty'),
+  local: fields({
+    state: text,
+    epoch,
     leaseRemainingMs: millis.nullable(),
-    resources: z.array(
-      z.strictObject({
-        resource: name,
-        type: name,
-        state: z.string(),
-        code: z.string().nullable(),
-      }),
-    ),
-  }),
-  failures: z.array(
-    z.strictObject({ epoch: counter, node: name, code: z.string(), detail: z.string() }),
-  ),
-  fitness: z.array(z.strictObject({ node: name, fit: z.boolean(), code: z.string().nullable() })),
-  locationPreference: z
-    .strictObject({ node: name, expiresAtMs: millis, by: z.string() })
-    .nullable()
-    .optional(),
-  paused: z.array(name).optional().describe('resources under maintenance'),
-}) satisfies z.ZodType<GroupStatus>;
+    resources: list(fields({ resource: name, type: name, state: text, code: text.nullable() })),
+  }).describe('what this node does for the group'),
+  failures: list(state.takeoverFailureSchema),
+  fitness: list(fields({ node: name, fit: z.boolean(), code: text.nullable() })),
+  locationPreference: state.locationPreferenceSchema.nullish().describe('set by a move'),
+  paused: list(name).optional().describe('the resources in maintenance'),
+});
+export type GroupStatus = z.infer<typeof groupStatus>;
 
-const clusterStatus = z.strictObject({
+const clusterStatus = fields({
   node: name,
-  version: z.string(),
+  version: text,
   incarnation: counter,
   quorate: z.boolean(),
-  why: z.string().describe('why nothing is served, or empty'),
+  why: text.describe('why nothing is served, or empty'),
   leader: name.nullable(),
-  role: z.string(),
+  role: text,
   term: counter,
   commitIndex: counter,
-  logStalled: z.boolean(),
+  logStalled: z.boolean().describe('a write to the log hangs, so this node cannot lead'),
   logProblem: logProblem.optional(),
-  mode,
-  members: z.array(memberStatus),
-  groups: z.array(groupStatus),
-  refused: z
-    .array(z.strictObject({ key: z.string(), code: z.string(), detail: z.string() }))
-    .optional(),
-}) satisfies z.ZodType<ClusterStatus>;
-
-const phaseStamp = z.strictObject({
-  phase: z.enum(PHASES),
-  node: name,
-  startedMs: millis.describe("on that node's own monotonic clock"),
-  durationMs: millis,
-  incarnation: counter,
+  mode: modeSchema,
+  members: list(memberStatus),
+  groups: list(groupStatus),
+  refused: list(fields({ key: text, code: text, detail: text }))
+    .optional()
+    .describe('on the leader: parts of the configuration file that the cluster refused'),
 });
+export type ClusterStatus = z.infer<typeof clusterStatus>;
 
-const timeline = z.strictObject({
+const overrun = fields({ phase: z.enum([...PHASES, 'total']), tookMs: millis, budgetMs: millis });
+const timeline = fields({
   group: name,
-  epoch: counter,
+  epoch,
   from: name.nullable(),
   to: name,
-  reason,
-  evidence: z.string(),
-  stamps: z.array(phaseStamp),
+  reason: reasonSchema,
+  evidence: text,
+  stamps: list(stampSchema).describe('each on the monotonic clock of its own node'),
   totalMs: millis,
   phasesMs: z.partialRecord(z.enum(PHASES), millis),
-  overruns: z
-    .array(
-      z.strictObject({ phase: z.enum([...PHASES, 'total']), tookMs: millis, budgetMs: millis }),
-    )
-    .optional(),
-}) satisfies z.ZodType<Timeline>;
+  overruns: list(overrun).optional().describe("phases that exceeded the group's current budgets"),
+});
+export type Timeline = z.infer<typeof timeline>;
 
-/** Its keys are those of the configuration's groups, as `cluster/definition.ts` has them. */
-const groupDefinition = z.looseObject({ group: name }) as unknown as z.ZodType<GroupDefinition>;
-
-const historyEntry = z.strictObject({
-  index: counter,
-  group: name.nullable(),
-  epoch: counter,
-  event: z.enum([
-    ...(['created', 'member-admitted', 'member-removed', 'invited', 'invitation-revoked'] as const),
-    ...(['role', 'recovered', 'defined', 'deleted', 'assigned', 'released', 'stopped'] as const),
-    ...(['fenced', 'serving', 'takeover-failed', 'mode', 'level', 'forgotten'] as const),
-    ...(['location-preference', 'capacity', 'expired', 'to-be-defined'] as const),
-  ]),
-  node: name.nullable(),
-  from: name.nullable(),
-  reason: reason.nullable(),
-  evidence: z
-    .strictObject({
-      kind: z.enum(['silence', 'proof-of-death', 'reported', 'operator', 'boot']),
-      observer: name,
-      perInterconnectMs: z.record(z.string(), millis),
-      detail: z.string(),
-    })
-    .nullable(),
-  stamps: z.array(phaseStamp),
-  detail: z.string(),
-  defined: z
-    .strictObject({ revision: counter, definition: groupDefinition })
-    .optional()
-    .describe('`defined`, `deleted`: the definition that came, or went'),
-  clean: z.boolean().optional().describe('`stopped`: everything in order, not by force'),
-  atMs: millis.optional().describe('when, by the wall clock of the leader of then, since 1970'),
-}) satisfies z.ZodType<HistoryEntry>;
-
-const latencyStatus = z.strictObject({
+const latencyStatus = fields({
   node: name,
   interconnect: name,
-  roundTripMs: millis.nullable().describe('null: no answer within a second'),
-}) satisfies z.ZodType<LatencyStatus>;
+  roundTripMs: millis.nullable().describe('of a TCP connect; null: no answer within a second'),
+});
+export type LatencyStatus = z.infer<typeof latencyStatus>;
 
-const explanation = z.strictObject({
+const sentence = fields({
+  text,
+  index: counter.nullable().describe('the log entry that proves it; null: a current observation'),
+  atMs: millis.optional().describe('when that entry was committed, in milliseconds since 1970'),
+});
+export type Sentence = z.infer<typeof sentence>;
+
+const explanation = fields({
   kind: z.enum(['group', 'node']),
   name,
-  sentences: z.array(
-    z.strictObject({
-      text: z.string(),
-      index: counter.nullable().describe('the log entry that proves it; null: merely seen now'),
-      atMs: millis.optional().describe('when it was committed, since 1970'),
-    }),
-  ),
-  remedies: z.array(z.string()),
-}) satisfies z.ZodType<Explanation>;
+  sentences: list(sentence),
+  remedies: list(text).describe('what to do about each current problem'),
+});
+export type Explanation = z.infer<typeof explanation>;
 
-const moveAnswer = z.strictObject({
-  group: name,
-  from: name.nullable(),
-  to: name.nullable(),
-}) satisfies z.ZodType<MoveAnswer>;
+const moveAnswer = fields({ group: name, from: name.nullable(), to: name.nullable() });
+export type MoveAnswer = z.infer<typeof moveAnswer>;
 
-const roleAnswer = z.strictObject({
-  node: name,
-  from: role,
-  to: role,
-}) satisfies z.ZodType<RoleAnswer>;
+const roleAnswer = fields({ node: name, from: roleSchema, to: roleSchema });
+export type RoleAnswer = z.infer<typeof roleAnswer>;
 
-const invitation = z.strictObject({
-  peerId: z.string(),
-  node: name.nullable(),
-  role: z.enum(['voter', 'learner']),
-  expiresAtMs: z.number().describe('wall clock, milliseconds since 1970'),
-  by: z.string(),
-  usedBy: name.nullable(),
-}) satisfies z.ZodType<InvitationStatus>;
+const token = text.describe('a secret that lets one node join; the cluster does not store it');
+const inviteAnswer = fields({ ...invitationFields, usedBy: name.nullable(), token });
+export type InviteAnswer = z.infer<typeof inviteAnswer>;
+export type InvitationStatus = state.Invitation;
 
-const inviteAnswer = invitation.extend({
-  token: z.string().describe('said once and kept nowhere'),
-}) satisfies z.ZodType<InviteAnswer>;
+const change = fields({
+  subject: z.enum(['group', 'node']),
+  name,
+  what: z.enum(['create', 'change', 'delete']),
+  words: list(text),
+  interrupts: z.boolean().describe('the cluster must stop the group for this change'),
+});
+const applyAnswer = fields({ changes: list(change), done: z.boolean() });
+export type ApplyAnswer = z.infer<typeof applyAnswer>;
 
-const clusterEvent = z.discriminatedUnion('kind', [
-  z.strictObject({ kind: z.literal('log-problem'), problem: logProblem }),
-  z.strictObject({ kind: z.literal('history'), entry: historyEntry }),
-  z.strictObject({ kind: z.literal('leader'), leader: name.nullable(), term: counter }),
-  z.strictObject({
-    kind: z.literal('configuration'),
-    voters: z.array(name),
-    outgoing: z.array(name),
-    learners: z.array(name),
-  }),
-  z.strictObject({
-    kind: z.literal('link'),
-    node: name,
-    interconnect: name,
-    state: linkState,
-  }),
-  z.strictObject({
-    kind: z.literal('local'),
-    group: name,
-    epoch: counter,
-    state: z.string(),
-    detail: z.string(),
-  }),
-]) satisfies z.ZodType<ClusterEvent>;
+const nodes = list(name);
+const clusterEvent = z.union([
+  fields({ kind: z.literal('log-problem'), problem: logProblem }),
+  fields({ kind: z.literal('history'), entry: state.historyEntrySchema }),
+  fields({ kind: z.literal('leader'), leader: name.nullable(), term: counter }),
+  // `outgoing` is empty unless the voters are changing.
+  fields({ kind: z.literal('configuration'), voters: nodes, outgoing: nodes, learners: nodes }),
+  fields({ kind: z.literal('link'), node: name, interconnect: name, state: linkState }),
+  fields({ kind: z.literal('local'), group: name, epoch, state: text, detail: text }),
+]);
+export type ClusterEvent = z.infer<typeof clusterEvent>;
+/** `lost` counts the events that a client missed. It is null if the history no longer has them. */
+export type WatchedEvent = ClusterEvent | { readonly kind: 'lost'; readonly lost: number | null };
 
-/** By the names under which the OpenAPI document has them. */
+const rfc9457 = { type: text, title: text, status: counter, detail: text };
+const problem = { code: text, cause: text, remedy: text, context: table(z.unknown()) };
+
+/** The keys are the names in the OpenAPI document. */
 export const SCHEMAS = {
+  Answer: envelope,
+  Problem: z.object(rfc9457).partial().extend(problem),
   ClusterStatus: clusterStatus,
   MemberStatus: memberStatus,
   GroupStatus: groupStatus,
   Timeline: timeline,
-  HistoryEntry: historyEntry,
+  HistoryEntry: state.historyEntrySchema,
   LatencyStatus: latencyStatus,
   Explanation: explanation,
   MoveAnswer: moveAnswer,
   RoleAnswer: roleAnswer,
-  InvitationStatus: invitation,
+  InvitationStatus: state.invitationSchema,
   InviteAnswer: inviteAnswer,
+  ApplyAnswer: applyAnswer,
+  Basis: z.looseObject({}).describe("the committed state and this node's view; not a stable form"),
+  Nothing: z.null(),
   ClusterEvent: clusterEvent,
-} as const;
-
-/** The schema of `data` by its words in the list of routes: `Timeline`, `list of Timeline`, `null`. */
-export function dataSchema(words: string): z.ZodType | null {
-  if (words === 'null') return z.null();
-  const [, list, key = ''] = /^(list of )?(\w+)$/.exec(words) ?? [];
-  const schema: z.ZodType | undefined = Object.hasOwn(SCHEMAS, key)
-    ? SCHEMAS[key as keyof typeof SCHEMAS]
-    : undefined;
-  if (schema === undefined) return null;
-  return list === undefined ? schema : z.array(schema);
-}
+};
+export type SchemaName = keyof typeof SCHEMAS;

@@ -2,16 +2,11 @@
  * The dashboard's HTTP server on 127.0.0.1. It serves the page, and passes `/v1/…` unchanged to the operator
  * socket. It runs in the operator's own process, with the operator's rights.
  */
-import {
-  createServer,
-  type IncomingMessage,
-  type OutgoingHttpHeaders,
-  request,
-  type Server,
-  type ServerResponse,
-} from 'node:http';
+import { once } from 'node:events';
+import { createServer, type IncomingMessage, request, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { HoldfastError } from '../lib/error.ts';
+import { send, sendProblem } from '../operator/http.ts';
 import { listenProblem } from '../system/network/listen-problem.ts';
 import { assetAt } from './assets.ts';
 import { Entrance } from './entrance.ts';
@@ -26,7 +21,7 @@ export type DashboardOptions = {
 };
 
 /** The policy forbids content from other origins, inline code and framing. */
-const HEADERS: OutgoingHttpHeaders = {
+const HEADERS = {
   'content-security-policy':
     "default-src 'none'; script-src 'self'; style-src 'self'; img-src data:; connect-src 'self'; " +
     "base-uri 'none'; form-action 'none'; frame-ancestors 'none'",
@@ -35,29 +30,25 @@ const HEADERS: OutgoingHttpHeaders = {
   'cache-control': 'no-store',
 };
 const PASSED: readonly string[] = ['content-type', 'last-event-id', 'x-holdfast-reason'];
+const ORIGIN = 'http://127.0.0.1';
 const MAX_CONNECTIONS = 64;
 
 export class Dashboard {
   readonly #options: DashboardOptions;
-  readonly #server: Server;
+  readonly #server = createServer((incoming, response) => this.#answer(incoming, response));
   #entrance: Entrance | null = null;
 
   constructor(options: DashboardOptions) {
     this.#options = options;
-    this.#server = createServer((incoming, response) => this.#answer(incoming, response));
     this.#server.maxConnections = MAX_CONNECTIONS;
   }
 
   /** Resolves with the link for the browser. @throws {HoldfastError} PORT_IN_USE, LISTEN_FAILED */
   async start(): Promise<string> {
     const { port } = this.#options;
-    await new Promise<void>((resolve, reject) => {
-      this.#server.once('error', (cause: NodeJS.ErrnoException) =>
-        reject(
-          new HoldfastError(listenProblem(cause.code), { port, reason: cause.message }, { cause }),
-        ),
-      );
-      this.#server.listen(port, '127.0.0.1', resolve);
+    await once(this.#server.listen(port, '127.0.0.1'), 'listening').catch((cause) => {
+      const context = { port, reason: cause.message };
+      throw new HoldfastError(listenProblem(cause.code), context, { cause });
     });
     this.#entrance = new Entrance((this.#server.address() as AddressInfo).port);
     return this.#entrance.link;
@@ -71,13 +62,14 @@ export class Dashboard {
 
   #answer(incoming: IncomingMessage, response: ServerResponse): void {
     const method = incoming.method ?? 'GET';
-    const url = new URL(incoming.url ?? '/', 'http://127.0.0.1');
+    const url = URL.parse(incoming.url ?? '/', ORIGIN) ?? new URL('/malformed', ORIGIN);
+    response.setHeaders(new Map(Object.entries(HEADERS)));
     const entry = this.#entrance?.judge(method, url, incoming.headers);
     if (entry === undefined || entry.kind === 'refused') {
       const why = entry?.why ?? 'token';
-      sendProblem(response, 403, new HoldfastError('DASHBOARD_LINK', { why }));
+      sendProblem(response, new HoldfastError('DASHBOARD_LINK', { why }), 403);
     } else if (entry.kind === 'first') {
-      response.writeHead(303, { ...HEADERS, 'set-cookie': entry.cookie, location: '/' }).end();
+      response.writeHead(303, { 'set-cookie': entry.cookie, location: '/' }).end();
     } else if (url.pathname.startsWith('/v1/')) {
       this.#pass(incoming, response, `${url.pathname}${url.search}`);
     } else {
@@ -95,14 +87,14 @@ export class Dashboard {
     const method = incoming.method ?? 'GET';
     const outgoing = request({ socketPath, method, path, headers, agent: false }, (answer) => {
       const type = answer.headers['content-type'] ?? 'application/json';
-      response.writeHead(answer.statusCode ?? 502, { ...HEADERS, 'content-type': type });
+      response.writeHead(answer.statusCode ?? 502, { 'content-type': type });
       answer.pipe(response);
     });
     outgoing.on('error', (cause) => {
       const detail = cause.message;
       const problem = new HoldfastError('DAEMON_UNREACHABLE', { socket: socketPath, detail });
       if (response.headersSent) response.destroy();
-      else sendProblem(response, 502, problem);
+      else sendProblem(response, problem, 502);
     });
     response.on('close', () => outgoing.destroy());
     incoming.pipe(outgoing);
@@ -111,15 +103,6 @@ export class Dashboard {
 
 function sendAsset(response: ServerResponse, method: string, path: string): void {
   const asset = method === 'GET' ? assetAt(path) : null;
-  if (asset === null) {
-    sendProblem(response, 404, new HoldfastError('UNKNOWN_ROUTE', { method, path }));
-    return;
-  }
-  response.writeHead(200, { ...HEADERS, 'content-type': asset.type }).end(asset.body);
-}
-
-function sendProblem(response: ServerResponse, status: number, error: HoldfastError): void {
-  const body = JSON.stringify(error.toProblem());
-  const type = 'application/problem+json; charset=utf-8';
-  response.writeHead(status, { ...HEADERS, 'content-type': type }).end(body);
+  if (asset === null) sendProblem(response, new HoldfastError('UNKNOWN_ROUTE', { method, path }));
+  else send(response, asset.type, asset.body);
 }

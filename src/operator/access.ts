@@ -1,12 +1,13 @@
 /**
- * Who may do what: decided by the uid and the groups that the kernel noted for the connection, never
- * by what a request says of itself.
+ * Decides what a user may do. It uses the uid and the groups that the kernel recorded for the connection, and
+ * nothing from the request.
  *
- * Where no groups are configured, the permissions of the socket are the whole rule, as they are for
- * any local daemon: whoever can connect may do everything. With groups, root and the daemon's own user
- * may do everything, the members of one group everything, those of the other ask only.
+ * Without configured groups, every user who can connect may do everything. With groups, root, the daemon's own user
+ * and the admin group may do everything. The read-only group may only ask.
  */
+
 import type { PeerCredentials } from '../system/host/peer-credentials.ts';
+import type { SocketRights } from './socket.ts';
 
 export type Access = 'admin' | 'read-only' | 'none';
 
@@ -26,11 +27,8 @@ export function accessOf(peer: PeerCredentials, rules: AccessRules, ownUid: numb
   return readOnlyGroup !== null && peer.groups.includes(readOnlyGroup) ? 'read-only' : 'none';
 }
 
-/** Owner, group and permissions of the socket: who may connect at all. */
-export function socketRights({ adminGroup, readOnlyGroup }: AccessRules): {
-  readonly group: number | null;
-  readonly mode: number;
-} {
-  // Two groups cannot stand on one file: then anybody may connect, and each request is judged.
+/** The group and the mode of the socket, which decide who can connect. */
+export function socketRights({ adminGroup, readOnlyGroup }: AccessRules): SocketRights {
+  // A file has only one group. With a second group, all users may connect, and `accessOf` alone decides.
   return { group: adminGroup, mode: readOnlyGroup === null ? 0o660 : 0o666 };
 }

@@ -1,13 +1,12 @@
 /**
- * Who ordered something and why, as the history keeps it: `alice (uid 1000), because the fan is loud`.
- * The uid is the kernel's word. The name and the reason are the client's, kept to what is harmless in
- * a log and bounded.
+ * Names the author of an order for the history: `alice (uid 1000), because the fan is loud`. The uid comes from the
+ * kernel. The name and the reason come from the client, so they are cleaned and shortened.
  */
 import type { IncomingHttpHeaders } from 'node:http';
 
 /** Both in percent-encoded UTF-8: a header holds ASCII only. */
-export const REASON_HEADER = 'x-holdfast-reason';
-export const OPERATOR_HEADER = 'x-holdfast-operator';
+const REASON_HEADER = 'x-holdfast-reason';
+const OPERATOR_HEADER = 'x-holdfast-operator';
 
 const MAX_NAME = 64;
 const MAX_REASON = 200;
@@ -23,13 +22,12 @@ function decoded(header: string | readonly string[] | undefined): string {
   try {
     return decodeURIComponent(header);
   } catch {
-    // Not encoded, or cut in the middle: what it says is kept as it is.
+    // The text is not encoded, or was cut inside an escape.
     return header;
   }
 }
 
 /** No control characters: a history is printed on terminals. */
-function clean(said: string | readonly string[] | undefined, limit: number): string {
-  if (typeof said !== 'string') return '';
-  return said.replace(/\p{C}/gu, '').trim().slice(0, limit);
+function clean(text: string, limit: number): string {
+  return text.replace(/\p{C}/gu, '').trim().slice(0, limit);
 }

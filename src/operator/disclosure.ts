@@ -1,9 +1,8 @@
 /**
- * What an answer shows to whom. Any parameter of a resource may hold a password, so only those who may give
- * orders see its value: they need it to define a group anew. A reader sees which parameters there are.
+ * Hides the values of resource parameters from read-only users, because any parameter may hold a password.
  *
- * The server writes every answer and event with this, so a new route needs nothing of its own. It does not
- * search texts: a program that prints a password before it fails shows it to all readers.
+ * The server writes every answer and event through this file, so a new route is covered too. Free text is not
+ * searched: if a program prints a password before it fails, all readers see it.
  */
 import type { Access } from './access.ts';
 
@@ -11,13 +10,12 @@ export const HIDDEN = '(hidden)';
 
 export type Writer = (answer: unknown) => string;
 
-/** What is text already (`/metrics`) stays as it is. */
 export function writerFor(access: Access): Writer {
   const shown = access === 'admin' ? undefined : withoutValues;
-  return (answer) => (typeof answer === 'string' ? answer : JSON.stringify(answer, shown));
+  return (answer) => JSON.stringify(answer, shown);
 }
 
-/** For JSON.stringify. Definitions keep what an agent is told under `parameters`. */
+/** A replacer for JSON.stringify. */
 function withoutValues(key: string, value: unknown): unknown {
   if (key !== 'parameters' || typeof value !== 'object' || value === null) return value;
   if (Array.isArray(value)) return value;

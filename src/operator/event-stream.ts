@@ -1,41 +1,37 @@
 /**
- * One client that follows the events (server-sent events, WHATWG HTML §9.2). A client that reads
- * slower than things happen must not make the daemon remember without end: its queue is bounded,
- * the oldest events go first, and it is told how many it missed.
+ * Sends server-sent events (WHATWG HTML §9.2) to one client. The queue of a slow client is bounded: the oldest
+ * events are dropped, and the client learns how many.
  *
- * Entries of the history carry their log index as `id`. It is the same on every node and after every
- * restart, so a client that comes back anywhere (`Last-Event-ID`) misses none and hears none twice.
- * What is no entry of the history (links, local states) is not repeated: the status has it.
+ * A history entry carries its log index as `id`, which is the same on every node. So a client can resume on any
+ * node with `Last-Event-ID`, and gets each entry exactly once. Other events are not repeated.
  */
 import type { ServerResponse } from 'node:http';
-import type { ClusterEvent } from '../api/operator.ts';
-import type { HistoryEntry } from '../cluster/state.ts';
+import type { ClusterEvent, WatchedEvent } from '../api/operator.ts';
+import { HISTORY_LIMIT, type HistoryEntry } from '../cluster/state.ts';
 import type { Writer } from './disclosure.ts';
 
-export type EventStreamOptions = {
-  readonly response: ServerResponse;
-  /** Makes JSON of an event, with what this client may see. */
-  readonly write: Writer;
-  readonly maxWaiting: number;
-  /** A comment now and then: proxies keep the line open, and a dead client is noticed. */
-  readonly keepAliveMs: number;
-};
+/** A regular comment keeps proxies from closing the connection, and reveals a dead client. */
+const KEEP_ALIVE_MS = 10_000;
 
 export class EventStream {
-  readonly #options: EventStreamOptions;
+  readonly #response: ServerResponse;
+  readonly #write: Writer;
+  readonly #maxWaiting: number;
   readonly #waiting: string[] = [];
-  /** What happens while the past is looked up; null: nothing is held back. */
+  /** The events that arrive between `hold` and `resume`; otherwise null. */
   #held: ClusterEvent[] | null = null;
   #lastIndex = 0;
   #lost = 0;
-  #keepAlive: NodeJS.Timeout | null = null;
+  #keepAlive: NodeJS.Timeout | undefined;
 
-  constructor(options: EventStreamOptions) {
-    this.#options = options;
+  constructor(response: ServerResponse, write: Writer, maxWaiting: number) {
+    this.#response = response;
+    this.#write = write;
+    this.#maxWaiting = maxWaiting;
   }
 
   start(ended: () => void): void {
-    const { response, keepAliveMs } = this.#options;
+    const response = this.#response;
     response.writeHead(200, {
       'content-type': 'text/event-stream; charset=utf-8',
       'cache-control': 'no-store',
@@ -46,24 +42,21 @@ export class EventStream {
       this.stop();
       ended();
     });
-    // A client that vanished shows as `close`; there is nobody to tell about the write that failed.
+    // `close` follows every error, and cleans up.
     response.on('error', () => undefined);
     this.#keepAlive = setInterval(() => {
       if (!response.writableNeedDrain) response.write(': alive\n\n');
-    }, keepAliveMs);
-    this.#keepAlive.unref();
+    }, KEEP_ALIVE_MS).unref();
   }
 
-  /** From now on events wait, until `resume` has told what came before them. */
+  /** Holds new events back until `resume` has sent the older ones. */
   hold(): void {
     this.#held = [];
   }
 
-  /**
-   * Sends what came after the entry `lastIndex`, then what was held back. `history`: the newest
-   * entries, oldest first. Where it begins later than that, some are forgotten, and that is said.
-   */
-  resume(lastIndex: number, history: readonly HistoryEntry[], complete: boolean): void {
+  /** Sends the entries after `lastIndex`, then the held events. Reports a gap if the history begins later. */
+  resume(lastIndex: number, history: readonly HistoryEntry[]): void {
+    const complete = history.length < HISTORY_LIMIT || (history[0]?.index ?? 0) <= lastIndex;
     this.#lastIndex = lastIndex;
     if (!complete) this.#waiting.push(this.#frame({ kind: 'lost', lost: null }));
     for (const entry of history) this.#push({ kind: 'history', entry });
@@ -74,26 +67,19 @@ export class EventStream {
   }
 
   send(event: ClusterEvent): void {
-    if (this.#held !== null) {
-      this.#held.push(event);
-      if (this.#held.length > this.#options.maxWaiting) {
-        this.#held.shift();
-        this.#lost += 1;
-      }
-      return;
-    }
-    this.#push(event);
-    if (this.#waiting.length > this.#options.maxWaiting) {
-      this.#waiting.shift();
+    if (this.#held === null) this.#push(event);
+    else this.#held.push(event);
+    const queue = this.#held ?? this.#waiting;
+    if (queue.length > this.#maxWaiting) {
+      queue.shift();
       this.#lost += 1;
     }
     this.#drain();
   }
 
   stop(): void {
-    if (this.#keepAlive !== null) clearInterval(this.#keepAlive);
-    this.#keepAlive = null;
-    this.#options.response.end();
+    clearInterval(this.#keepAlive);
+    this.#response.end();
   }
 
   #push(event: ClusterEvent): void {
@@ -104,13 +90,13 @@ export class EventStream {
     this.#waiting.push(this.#frame(event));
   }
 
-  #frame(event: Told): string {
+  #frame(event: WatchedEvent): string {
     const id = event.kind === 'history' ? `id: ${event.entry.index}\n` : '';
-    return `${id}event: ${event.kind}\ndata: ${this.#options.write(event)}\n\n`;
+    return `${id}event: ${event.kind}\ndata: ${this.#write(event)}\n\n`;
   }
 
   #drain(): void {
-    const { response } = this.#options;
+    const response = this.#response;
     while (!response.writableNeedDrain && !response.writableEnded && this.#waiting.length > 0) {
       if (this.#lost > 0) {
         response.write(this.#frame({ kind: 'lost', lost: this.#lost }));
@@ -121,6 +107,3 @@ export class EventStream {
     }
   }
 }
-
-/** `lost` null: how many is not known, since the history has forgotten them. */
-type Told = ClusterEvent | { readonly kind: 'lost'; readonly lost: number | null };

@@ -1,47 +1,37 @@
 /**
- * How long a packet takes to each member and back over each interconnect, measured when somebody asks:
- * the time until the kernel of the other host has answered a TCP connect. It says nothing of the
- * daemon there; whether that lives is the failure detector's business.
- *
- * Many may ask at once, and each answer costs connections: one measurement serves all for a second.
+ * Measures the round trip to each member over each interconnect, as the duration of a TCP connect. The other host's
+ * kernel answers it, so the result says nothing about the daemon there.
  */
-
-import type { ClusterStatus, LatencyStatus, MemberStatus } from '../api/operator.ts';
+import type { Answer, Daemon, LatencyStatus, MemberStatus } from '../api/operator.ts';
 import { parseAddress, sourceAddress } from '../mesh/address.ts';
 import { probeTcp } from '../mesh/libp2p/tcp-probe.ts';
 
 const LIMIT_MS = 1_000;
 const GOOD_FOR_MS = 1_000;
 
-export class LatencyDesk {
-  #measured: Promise<readonly LatencyStatus[]> | null = null;
-  #measuredMs = Number.NEGATIVE_INFINITY;
+/** Each measurement costs connections, so all clients of a daemon share it for a second. */
+const newest = new WeakMap<Daemon, { atMs: number; links: Promise<LatencyStatus[]> }>();
 
-  /** All links of the node that `status` is of. */
-  async ask(status: ClusterStatus): Promise<readonly LatencyStatus[]> {
-    const now = performance.now();
-    if (this.#measured === null || now - this.#measuredMs > GOOD_FOR_MS) {
-      this.#measured = measure(status.members);
-      this.#measuredMs = now;
-    }
-    return await this.#measured;
+export async function latencies(daemon: Daemon): Promise<Answer<readonly LatencyStatus[]>> {
+  const status = await daemon.status({ current: false });
+  let measured = newest.get(daemon);
+  if (measured === undefined || performance.now() - measured.atMs > GOOD_FOR_MS) {
+    measured = { atMs: performance.now(), links: measure(status.data.members) };
+    newest.set(daemon, measured);
   }
+  return { ...status, data: await measured.links };
 }
 
-async function measure(members: readonly MemberStatus[]): Promise<readonly LatencyStatus[]> {
+function measure(members: readonly MemberStatus[]): Promise<LatencyStatus[]> {
   const own = members.find(({ self }) => self)?.addresses ?? {};
-  const links = members
-    .filter(({ self }) => !self)
-    .flatMap(({ node, addresses }) =>
-      Object.entries(addresses).map(([interconnect, address]) => ({ node, interconnect, address })),
-    );
-  return await Promise.all(
-    links.map(async ({ node, interconnect, address }) => {
-      const here = own[interconnect];
-      const roundTripMs = await connectMs(address, here ?? null);
+  const others = members.filter(({ self }) => !self);
+  const links = others.flatMap(({ node, addresses }) =>
+    Object.entries(addresses).map(async ([interconnect, address]) => {
+      const roundTripMs = await connectMs(address, own[interconnect] ?? null);
       return { node, interconnect, roundTripMs };
     }),
   );
+  return Promise.all(links);
 }
 
 /** null: nothing answered within a second. A refusal is an answer too. */

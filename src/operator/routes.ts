@@ -1,207 +1,187 @@
 /**
- * The list of what can be asked, once: the server answers from it and the OpenAPI document is made
- * from it. Queries and bodies are checked strictly; what is not understood does nothing.
- *
- * Routes hold no logic of the cluster: they translate, and the daemon decides.
+ * The routes of the operator interface. The server answers from this list, and `openapi.ts` describes it.
+ * A route only checks and translates a request. The daemon decides.
  */
 import { z } from 'zod';
-import type { Daemon } from '../api/operator.ts';
+import type { Daemon, SchemaName } from '../api/operator.ts';
+import * as requests from '../api/requests.ts';
+import { checkCommand } from '../cluster/codec.ts';
+import type { GroupDefinition } from '../cluster/definition.ts';
 import { HISTORY_LIMIT } from '../cluster/state.ts';
-import { LatencyDesk } from './latency.ts';
-import { POLICY_ROUTES } from './policy-routes.ts';
-import { name, type Route, route } from './route.ts';
-import { why } from './why.ts';
+import { HoldfastError } from '../lib/error.ts';
+import { whyGroup, whyNode } from '../observability/story/why.ts';
+import { badRequest, checked } from './http.ts';
+import { latencies } from './latency.ts';
 
-export type { RawRequest, Route } from './route.ts';
+/** `name` is the value of the path's placeholder. `by` names the operator, for the history. */
+type Asked<Query, Body> = Readonly<{ name: string; query: Query; body: Body; by: string }>;
 
-/** A token that is good for longer than a week is one that was forgotten, and so is a wish. */
-const MAX_LIFETIME_MS = 7 * 24 * 3_600_000;
-const DEFAULT_PREFERENCE_MS = 8 * 3_600_000;
-const MODES = ['online', 'standby', 'maintenance'] as const;
+type Definition<Query, Body> = {
+  readonly summary: string;
+  /** The schema of the answer's `data`. */
+  readonly data: SchemaName | `${SchemaName}[]`;
+  /** Missing: any query is refused. */
+  readonly query?: z.ZodType<Query>;
+  /** Missing: the body is ignored. */
+  readonly body?: z.ZodType<Body>;
+  readonly maxBodyBytes?: number;
+  readonly run: (daemon: Daemon, asked: Asked<Query, Body>) => Promise<unknown>;
+};
 
-const statusQuery = z.strictObject({
-  current: z
-    .enum(['true', 'false'])
-    .default('false')
-    .describe('true: ask a majority first; `stale` says whether it answered'),
-});
-const groupQuery = z.strictObject({ group: name.optional() });
-const historyQuery = z.strictObject({
-  limit: z
-    .string()
-    .regex(/^[1-9][0-9]{0,3}$/, 'expected a number from 1 to 9999')
-    .default('50')
-    .describe('how many of the newest entries'),
-  group: name.optional().describe('only what is about this group'),
-  node: name.optional().describe('only what this node did or lost'),
-});
-const moveBody = z.strictObject({
-  to: name.nullable().default(null).describe('null: wherever the cluster thinks best'),
-  locationPreferenceMs: z
-    .int()
-    .min(0)
-    .max(MAX_LIFETIME_MS)
-    .default(DEFAULT_PREFERENCE_MS)
-    .describe('how long the group is wanted there, unless `unmove` undoes it; 0: not at all'),
-});
-const roleBody = z.strictObject({
-  role: z.enum(['voter', 'learner', 'leaving']),
-  force: z
-    .boolean()
-    .default(false)
-    .describe('true: also when no majority of the voters that would be left is heard'),
-});
-const modeBody = z.strictObject({
-  subject: z.discriminatedUnion('kind', [
-    z.strictObject({ kind: z.literal('node'), node: name }),
-    z.strictObject({ kind: z.literal('group'), group: name }),
-    z.strictObject({ kind: z.literal('cluster') }),
-    z.strictObject({ kind: z.literal('resource'), group: name, resource: name }),
-  ]),
-  mode: z.enum(MODES),
-});
+export type Route = ReturnType<typeof route>;
 
-const inviteBody = z.strictObject({
-  node: name.nullable().default(null).describe('the only name that it is good for; null: any'),
-  role: z.enum(['voter', 'learner']).default('voter'),
-  lifetimeMs: z.int().min(1_000).max(MAX_LIFETIME_MS).default(3_600_000),
-});
+/** `holdfast apply` reads up to 1 MiB. The defaults, written out, make that up to four times as long. */
+const MAX_APPLY_BYTES = 4 << 20;
+/** Each group is one log entry, which must fit into a frame that another member can relay. */
+const MAX_DEFINITION_BYTES = 48 * 1024;
+const NO_QUERY = z.strictObject({});
 
-/** One for each daemon, so that all who ask it share a measurement. */
-const latencies = new WeakMap<Daemon, LatencyDesk>();
+/** Makes a route that checks query and body before it runs. `path` has at most one placeholder. */
+function route<Query, Body>(method: string, path: string, definition: Definition<Query, Body>) {
+  const run = (daemon: Daemon, raw: Asked<unknown, unknown>): Promise<unknown> => {
+    const query = checked<unknown>(definition.query ?? NO_QUERY, raw.query, 'query') as Query;
+    const body = (definition.body && checked(definition.body, raw.body, 'body')) as Body;
+    return definition.run(daemon, { ...raw, query, body });
+  };
+  return { ...definition, method, path, run };
+}
 
 export const ROUTES: readonly Route[] = [
-  route({
-    method: 'GET',
-    path: '/v1/status',
-    summary: 'Everything at a glance: quorum, leader, members, groups, and why nothing is served',
+  route('GET', '/v1/status', {
+    summary: 'Quorum, leader, members and groups',
     data: 'ClusterStatus',
-    query: statusQuery,
+    query: requests.statusQuery,
     run: (daemon, { query }) => daemon.status({ current: query.current === 'true' }),
   }),
-  route({
-    method: 'GET',
-    path: '/v1/members',
-    summary: 'Members with the state of each interconnect, as this node sees them',
-    data: 'list of MemberStatus',
-    query: statusQuery,
-    run: async (daemon, { query }) => {
-      const answer = await daemon.status({ current: query.current === 'true' });
-      return { ...answer, data: answer.data.members };
-    },
+  route('GET', '/v1/members', {
+    summary: 'The members and their interconnects, as this node sees them',
+    data: 'MemberStatus[]',
+    query: requests.statusQuery,
+    run: (daemon, { query }) => partOfStatus(daemon, 'members', query.current === 'true'),
   }),
-  route({
-    method: 'GET',
-    path: '/v1/groups',
-    summary: 'Failover groups: owner, epoch, phase, and why one is not served',
-    data: 'list of GroupStatus',
-    query: statusQuery,
-    run: async (daemon, { query }) => {
-      const answer = await daemon.status({ current: query.current === 'true' });
-      return { ...answer, data: answer.data.groups };
-    },
+  route('GET', '/v1/groups', {
+    summary: 'The failover groups: owner, epoch, phase, and the reason if one is not served',
+    data: 'GroupStatus[]',
+    query: requests.statusQuery,
+    run: (daemon, { query }) => partOfStatus(daemon, 'groups', query.current === 'true'),
   }),
-  route({
-    method: 'GET',
-    path: '/v1/timeline',
-    summary: 'The failovers that the history remembers, with the duration of each phase',
-    data: 'list of Timeline',
-    query: groupQuery,
+  route('GET', '/v1/timeline', {
+    summary: 'The failovers in the history, with the duration of each phase',
+    data: 'Timeline[]',
+    query: requests.timelineQuery,
     run: (daemon, { query }) => daemon.timelines({ group: query.group ?? null }),
   }),
-  route({
-    method: 'GET',
-    path: '/v1/history',
+  route('GET', '/v1/history', {
     summary: 'The newest entries of the replicated history',
-    data: 'list of HistoryEntry',
-    query: historyQuery,
-    run: async (daemon, { query }) => {
-      const { limit, group, node } = query;
+    data: 'HistoryEntry[]',
+    query: requests.historyQuery,
+    run: async (daemon, { query: { limit, group, node } }) => {
       const all = group === undefined && node === undefined;
       const answer = await daemon.history({ limit: all ? Number(limit) : HISTORY_LIMIT });
-      const data = answer.data.filter(
-        (entry) =>
-          (group === undefined || entry.group === group) &&
-          (node === undefined || entry.node === node || entry.from === node),
-      );
+      const data = answer.data
+        .filter((entry) => group === undefined || entry.group === group)
+        .filter((entry) => node === undefined || entry.node === node || entry.from === node);
       return { ...answer, data: data.slice(-Number(limit)) };
     },
   }),
-  route({
-    method: 'POST',
-    path: '/v1/groups/{group}/move',
-    summary: 'Hands a group over in order: stopped where it is, then started elsewhere',
+  route('POST', '/v1/groups/{group}/move', {
+    summary: 'Stops a group cleanly and starts it on another node',
     data: 'MoveAnswer',
-    body: moveBody,
-    bodyMayBeMissing: true,
-    run: (daemon, { params, body, by }) =>
-      daemon.move({ group: params['group'] ?? '', ...body }, by),
+    body: requests.moveBody,
+    run: (daemon, { name, body, by }) => daemon.move({ group: name, ...body }, by),
   }),
-  route({
-    method: 'GET',
-    path: '/v1/latency',
-    summary: 'The round trip to each member over each interconnect, measured now',
-    data: 'list of LatencyStatus',
-    run: async (daemon) => {
-      const status = await daemon.status({ current: false });
-      const desk = latencies.get(daemon) ?? new LatencyDesk();
-      latencies.set(daemon, desk);
-      return { ...status, data: await desk.ask(status.data) };
-    },
+  route('GET', '/v1/latency', {
+    summary: 'Measures the round trip to each member over each interconnect',
+    data: 'LatencyStatus[]',
+    run: latencies,
   }),
-  route({
-    method: 'GET',
-    path: '/v1/groups/{group}/why',
-    summary: 'Why a group is where it is, in sentences from committed evidence',
+  route('GET', '/v1/groups/{group}/why', {
+    summary: 'Explains where a group runs, from the committed history',
     data: 'Explanation',
-    run: (daemon, { params }) => why(daemon, 'group', params['group'] ?? ''),
+    run: (daemon, { name }) => why(daemon, 'group', name),
   }),
-  route({
-    method: 'GET',
-    path: '/v1/members/{node}/why',
-    summary: 'Why a node is what it is, in sentences from committed evidence',
+  route('GET', '/v1/members/{node}/why', {
+    summary: 'Explains the state of a node, from the committed history',
     data: 'Explanation',
-    run: (daemon, { params }) => why(daemon, 'node', params['node'] ?? ''),
+    run: (daemon, { name }) => why(daemon, 'node', name),
   }),
-  route({
-    method: 'GET',
-    path: '/v1/invitations',
-    summary: 'Invitations that are open, or were used and have not expired',
-    data: 'list of InvitationStatus',
+  route('GET', '/v1/invitations', {
+    summary: 'The invitations that have not expired, open or used',
+    data: 'InvitationStatus[]',
     run: (daemon) => daemon.invitations(),
   }),
-  route({
-    method: 'POST',
-    path: '/v1/invitations',
-    summary: 'Makes an invitation; its token is in this answer and nowhere else',
+  route('POST', '/v1/invitations', {
+    summary: 'Makes an invitation. Only this answer contains its token',
     data: 'InviteAnswer',
-    body: inviteBody,
-    bodyMayBeMissing: true,
+    body: requests.inviteBody,
     run: (daemon, { body, by }) => daemon.invite(body, by),
   }),
-  route({
-    method: 'POST',
-    path: '/v1/invitations/{peer}/revoke',
-    summary: 'Takes an invitation back',
-    data: 'null',
-    run: (daemon, { params, by }) => daemon.revokeInvitation(params['peer'] ?? '', by),
+  route('POST', '/v1/invitations/{peer}/revoke', {
+    summary: 'Revokes an invitation',
+    data: 'Nothing',
+    run: (daemon, { name, by }) => daemon.revokeInvitation(name, by),
   }),
-  route({
-    method: 'POST',
-    path: '/v1/members/{node}/role',
-    summary: 'Lets a member vote, only receive the log, or leave the cluster',
+  route('POST', '/v1/members/{node}/role', {
+    summary: 'Makes a member a voter or a learner, or removes it from the cluster',
     data: 'RoleAnswer',
-    body: roleBody,
-    run: (daemon, { params, body, by }) =>
-      daemon.setRole({ node: params['node'] ?? '', ...body }, by),
+    body: requests.roleBody,
+    run: (daemon, { name, body, by }) => daemon.setRole({ node: name, ...body }, by),
   }),
-  route({
-    method: 'POST',
-    path: '/v1/mode',
-    summary: 'Sets a node, a group or the cluster online, to standby or under maintenance',
-    data: 'null',
-    body: modeBody,
+  route('POST', '/v1/mode', {
+    summary: 'Sets the mode of a node, a group, a resource or the cluster',
+    data: 'Nothing',
+    body: requests.modeBody,
     run: (daemon, { body, by }) => daemon.setMode(body.subject, body.mode, by),
   }),
-  ...POLICY_ROUTES,
+  route('GET', '/v1/plan/basis', {
+    summary: 'The input from which `holdfast plan` computes what would happen',
+    data: 'Basis',
+    run: (daemon) => daemon.basis(),
+  }),
+  route('POST', '/v1/apply', {
+    summary: 'Creates, changes and deletes groups. It stops no group without `yes`',
+    data: 'ApplyAnswer',
+    body: requests.applyBody,
+    maxBodyBytes: MAX_APPLY_BYTES,
+    run: (daemon, { body, by }) =>
+      daemon.apply({ ...body, groups: body.groups.map(definitionOf) }, by),
+  }),
+  route('POST', '/v1/groups/{group}/rollback', {
+    summary: 'Restores an earlier definition of a group',
+    data: 'ApplyAnswer',
+    body: requests.rollbackBody,
+    run: (daemon, { name, body, by }) => daemon.rollback({ group: name, ...body }, by),
+  }),
+  route('POST', '/v1/groups/{group}/unmove', {
+    summary: 'Clears the location preference that a move has set',
+    data: 'Nothing',
+    run: (daemon, { name, by }) => daemon.unmove(name, by),
+  }),
 ];
+
+async function partOfStatus(daemon: Daemon, part: 'members' | 'groups', current: boolean) {
+  const answer = await daemon.status({ current });
+  return { ...answer, data: answer.data[part] };
+}
+
+async function why(daemon: Daemon, kind: 'group' | 'node', name: string) {
+  const [status, history] = await Promise.all([
+    daemon.status({ current: false }),
+    daemon.history({ limit: HISTORY_LIMIT }),
+  ]);
+  const data = (kind === 'group' ? whyGroup : whyNode)(status.data, history.data, name);
+  if (data !== null) return { ...status, data };
+  throw new HoldfastError(kind === 'group' ? 'UNKNOWN_GROUP' : 'UNKNOWN_NODE', { [kind]: name });
+}
+
+/** @throws {HoldfastError} BODY_TOO_LARGE, or BAD_REQUEST with the place of the first mismatch */
+function definitionOf(definition: { readonly group: string }): GroupDefinition {
+  const bytes = Buffer.byteLength(JSON.stringify(definition));
+  if (bytes > MAX_DEFINITION_BYTES) {
+    const { group } = definition;
+    throw new HoldfastError('BODY_TOO_LARGE', { group, bytes, limit: MAX_DEFINITION_BYTES });
+  }
+  const result = checkCommand({ kind: 'define-group', definition, expectedRevision: 0, by: '' });
+  if (result.ok && result.value.kind === 'define-group') return result.value.definition;
+  throw badRequest('body.groups', result.ok ? '' : result.error.detail);
+}

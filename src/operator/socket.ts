@@ -1,19 +1,17 @@
 /**
- * The Unix socket that operators talk to. Its permissions decide who can connect; where groups are
- * configured, `access.ts` judges each request beyond that.
- *
- * The fear: two daemons on one path, or a configuration slip that makes us delete somebody's file.
- * So a path is freed only when it is a socket and nobody answers on it (Litestream does the same).
+ * Creates the operator's Unix socket. It removes an existing path only if that is a socket on which no process
+ * listens. So a second daemon cannot take the socket, and a wrong path in the configuration deletes no file.
  */
+import { once } from 'node:events';
 import { chmod, chown, lstat, mkdir, unlink } from 'node:fs/promises';
 import { connect, type Server } from 'node:net';
 import { dirname } from 'node:path';
-import { HoldfastError } from '../lib/error.ts';
+import { HoldfastError, messageOf } from '../lib/error.ts';
 
 const DIRECTORY_MODE = 0o755;
-/** What `bind` must not grant, for the moment until chmod: everything but owner and group. */
+/** Limits the socket to its owner and group between `bind` and `chmod`. */
 const BIND_UMASK = 0o117;
-/** A live daemon accepts at once; one that is stopped still has its backlog, and that counts too. */
+/** A daemon that does not accept within this time still holds the socket. */
 const PROBE_LIMIT_MS = 1_000;
 
 export type SocketRights = {
@@ -40,12 +38,12 @@ export async function listenOn(
   } catch (error) {
     if (error instanceof HoldfastError) throw error;
     if (codeOf(error) === 'EADDRINUSE') throw new HoldfastError('SOCKET_IN_USE', { socket: path });
-    const detail = error instanceof Error ? error.message : String(error);
+    const detail = messageOf(error);
     throw new HoldfastError('SOCKET_UNUSABLE', { socket: path, detail }, { cause: error });
   }
 }
 
-/** One level only: /run/holdfast below an existing /run; a misspelt path is not made real. */
+/** Creates one level only, such as /run/holdfast. So a misspelt path fails. */
 async function createDirectory(path: string): Promise<void> {
   await mkdir(path, { mode: DIRECTORY_MODE }).catch((error: unknown) => {
     if (codeOf(error) !== 'EEXIST') throw error;
@@ -64,44 +62,30 @@ async function removeDeadSocket(path: string): Promise<void> {
 }
 
 /** Anything but a refusal means that a process still holds the socket. */
-function isAnswered(path: string): Promise<boolean> {
-  return new Promise((resolve, reject) => {
-    const probe = connect(path);
-    probe.setTimeout(PROBE_LIMIT_MS, () => {
-      probe.destroy();
-      resolve(true);
-    });
-    probe.once('connect', () => {
-      probe.destroy();
-      resolve(true);
-    });
-    probe.once('error', (error) => {
-      const code = codeOf(error);
-      if (code === 'ECONNREFUSED' || code === 'ENOENT') resolve(false);
-      else if (code === 'EAGAIN') resolve(true);
-      else reject(error);
-    });
-  });
+async function isAnswered(path: string): Promise<boolean> {
+  const probe = connect(path);
+  try {
+    await once(probe, 'connect', { signal: AbortSignal.timeout(PROBE_LIMIT_MS) });
+    return true;
+  } catch (error) {
+    const code = codeOf(error);
+    if (code === 'ECONNREFUSED' || code === 'ENOENT') return false;
+    if (code === 'EAGAIN' || code === 'ABORT_ERR') return true;
+    throw error;
+  } finally {
+    probe.destroy();
+  }
 }
 
-function bind(server: Server, path: string): Promise<void> {
-  return new Promise((resolve, reject) => {
-    server.once('error', reject);
-    // A path is bound inside this call, so the mask of the process changes for that long only.
-    const before = process.umask(BIND_UMASK);
-    try {
-      server.listen(path, () => {
-        server.off('error', reject);
-        resolve();
-      });
-    } finally {
-      process.umask(before);
-    }
-  });
+async function bind(server: Server, path: string): Promise<void> {
+  // `listen` binds before it returns, so no other code runs with this mask.
+  const before = process.umask(BIND_UMASK);
+  try {
+    server.listen(path);
+  } finally {
+    process.umask(before);
+  }
+  await once(server, 'listening');
 }
 
-function codeOf(error: unknown): string {
-  return error instanceof Error && 'code' in error && typeof error.code === 'string'
-    ? error.code
-    : '';
-}
+const codeOf = (error: unknown) => (error as NodeJS.ErrnoException).code;

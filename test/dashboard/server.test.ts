@@ -65,6 +65,11 @@ async function cookie(): Promise<string> {
   return String(headers['set-cookie']).split(';')[0] ?? '';
 }
 
+it('a target that is no URL is refused, and the dashboard goes on', async () => {
+  expect((await ask('//')).status).toBe(403);
+  expect((await ask('//', { headers: { cookie: await cookie() } })).status).toBe(404);
+});
+
 describe('whoever has the link', () => {
   it('is let in, and the token leaves the address line', async () => {
     const { status, headers } = await ask(`${link.pathname}${link.search}`);

@@ -4,6 +4,7 @@
  * groups as a file wants them and the way back, what would happen, drills and preferences, notifications,
  * and a cluster that begins with `init` and grows by `join`.
  */
+
 import { spawn } from 'node:child_process';
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer, get } from 'node:http';
@@ -11,7 +12,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { parse, stringify } from 'yaml';
 import type { GroupStatus } from '../../src/api/operator.ts';
-import { dataSchema, SCHEMAS } from '../../src/api/schemas.ts';
+import { SCHEMAS } from '../../src/api/schemas.ts';
 import { EXIT } from '../../src/cli/exit-codes.ts';
 import type { GroupDefinition } from '../../src/cluster/definition.ts';
 import type { HistoryEntry } from '../../src/cluster/state.ts';
@@ -19,6 +20,7 @@ import { ROUTES } from '../../src/operator/routes.ts';
 import { type EmbeddedCluster, PATIENCE_MS } from '../demo/embedded-cluster.ts';
 import { GROUP, NODES } from '../demo/embedded-config.ts';
 import { until } from '../lab/kernel/index.ts';
+import { dataSchema } from '../operator/data-schema.ts';
 import { ask } from '../operator/unix-client.ts';
 import { calmOf } from './support/calm.ts';
 import { type Ended, holdfast, LIMIT_MS, workspace } from './support/workspace.ts';
@@ -50,7 +52,7 @@ test('every answer of a real daemon is as the interface describes it', async () 
   const seen: string[] = [];
   for (const { method, path, data } of ROUTES) {
     const schema = dataSchema(data);
-    if (method !== 'GET' || schema === null) continue;
+    if (method !== 'GET') continue;
     const real = path.replace('{group}', GROUP).replace('{node}', owner);
     const { status, json } = await ask(cluster.config.socketOf(owner), 'GET', real);
     expect(status, real).toBe(200);

@@ -1,12 +1,14 @@
 /** The description of the interface against the server that it describes. */
+
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { dataSchema, SCHEMAS } from '../../src/api/schemas.ts';
+import { SCHEMAS } from '../../src/api/schemas.ts';
 import { openApiDocument } from '../../src/operator/openapi.ts';
 import { ROUTES } from '../../src/operator/routes.ts';
 import { createOperatorServer, type OperatorServer } from '../../src/operator/server.ts';
+import { dataSchema } from './data-schema.ts';
 import { FakeDaemon, INQUORATE, QUORATE } from './fake-daemon.ts';
 import { HISTORY } from './fake-history.ts';
 import { ask } from './unix-client.ts';
@@ -34,10 +36,9 @@ const BODIES: Readonly<Record<string, unknown>> = {
   '/v1/mode': { subject: { kind: 'cluster' }, mode: 'standby' },
   '/v1/invitations': { node: 'node4' },
 };
-const described = ROUTES.filter(({ data }) => dataSchema(data) !== null);
 
 describe('every answer', () => {
-  it.each(described.map((route) => [route.method, route.path, route.data] as const))(
+  it.each(ROUTES.map((route) => [route.method, route.path, route.data] as const))(
     '%s %s is %s, with no key more and none less',
     async (method, path, data) => {
       const real = path.replace('{group}', 'ledger').replace('{node}', 'node1');
@@ -47,13 +48,14 @@ describe('every answer', () => {
         daemon.clusterStatus = status;
         const reply = await ask(socketPath, method, real.replace('{peer}', '12D3'), options);
         expect(reply.status).toBe(200);
-        expect(dataSchema(data)?.safeParse(reply.json['data']).error?.issues ?? []).toEqual([]);
+        expect(SCHEMAS.Answer.safeParse(reply.json).error?.issues ?? []).toEqual([]);
+        expect(dataSchema(data).safeParse(reply.json['data']).error?.issues ?? []).toEqual([]);
       }
     },
   );
 
   it('that is known today has a schema', () => {
-    const known = new Set(described.map(({ path }) => path));
+    const known = new Set(ROUTES.map(({ path }) => path));
     for (const path of ['/v1/status', '/v1/members', '/v1/groups', '/v1/timeline', '/v1/history']) {
       expect(known).toContain(path);
     }
@@ -68,7 +70,6 @@ describe('every answer', () => {
     expect(schema.safeParse({ ...group, surprise: 1 }).success).toBe(false);
     expect(schema.safeParse(without).success).toBe(false);
     expect(schema.safeParse({ ...group, owner: 7 }).success).toBe(false);
-    expect(dataSchema('list of Nonsense')).toBeNull();
   });
 
   it('of the events is described as well', () => {

@@ -284,6 +284,24 @@ describe('a request that is refused does nothing:', () => {
     expect(daemon.asked).toEqual([]);
   });
 
+  it('a body that is too large and does not announce its length', async () => {
+    await serve();
+    const headers = { 'transfer-encoding': 'chunked' };
+    const reply = await ask(socketPath, 'POST', move, {
+      body: `{}${' '.repeat(1 << 20)}`,
+      headers,
+    });
+    expect(reply.json).toMatchObject({ code: 'BODY_TOO_LARGE', status: 413 });
+    expect(daemon.asked).toEqual([]);
+  });
+
+  it('a prototype that is escaped, in a table that takes any key', async () => {
+    await serve();
+    const body = '{"capacities":{"\\u005f_proto__":{"memory":1}}}';
+    expect((await ask(socketPath, 'POST', '/v1/apply', { body })).status).toBe(400);
+    expect(daemon.asked).toEqual([]);
+  });
+
   it('bytes that are no HTTP', async () => {
     await serve();
     const reply = await sendBytes(socketPath, Buffer.from([0x16, 3, 1, 0, 0xff, 13, 10, 13, 10]));

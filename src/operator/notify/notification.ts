@@ -1,6 +1,6 @@
 /**
- * What is told to people who do not look: an entry of the history that somebody may have to know, with
- * how much it matters. Its id is the same on every node, so that whoever gets one twice can tell.
+ * Makes notifications from history entries and from a node's own problems. The id of a history entry's notification
+ * is the same on every node, so a receiver can drop duplicates.
  */
 import type { HistoryEntry } from '../../cluster/state.ts';
 import { SEVERITIES } from '../../config/types.ts';
@@ -18,17 +18,17 @@ export type Notification = {
   /** Which node sends it. */
   readonly from: NodeId;
   readonly severity: Severity;
-  /** Same subject, same kind of event: what repeats within minutes is held back and counted. */
+  /** The kind of event and its subject. The outbox counts repeats of a topic instead of sending them. */
   readonly topic: string;
   readonly text: string;
   readonly group: string | null;
   readonly node: NodeId | null;
   readonly epoch: number;
-  /** Of the history; null: it is about the sender and stands in no history. */
+  /** The log index. It is null for a problem of the sender itself. */
   readonly index: number | null;
 };
 
-/** Of an event that is not here nobody is told: it is a step of one that is. */
+/** Other events are steps of these, and cause no notification. */
 const SEVERITY_OF: Partial<Readonly<Record<HistoryEntry['event'], Severity>>> = {
   created: 'info',
   'member-admitted': 'info',
@@ -43,7 +43,7 @@ const SEVERITY_OF: Partial<Readonly<Record<HistoryEntry['event'], Severity>>> = 
 
 type Sender = { readonly cluster: string; readonly from: NodeId };
 
-/** null: nobody need know. */
+/** Returns null for an event that needs no notification. */
 export function notificationOf(
   entry: HistoryEntry,
   { cluster, from }: Sender,
@@ -67,44 +67,32 @@ export function notificationOf(
   };
 }
 
-/** Each node says for itself that it is cut off: nobody leads who could say it for all. */
+/** Each node reports this itself, since no leader can report it. */
 export function leaderlessOf({ cluster, from }: Sender, term: number): Notification {
-  return {
-    id: `${cluster}/${from}/leaderless/${term}`,
+  const id = `${cluster}/${from}/leaderless/${term}`;
+  const text = `${cluster}: ${from} knows no leader; without a majority nothing is served`;
+  return aboutSender({
+    id,
     cluster,
     from,
     severity: 'critical',
     topic: `leaderless/${from}`,
-    text: `${cluster}: ${from} knows no leader; without a majority nothing is served`,
-    group: null,
-    node: from,
-    epoch: 0,
-    index: null,
-  };
+    text,
+  });
 }
 
-/** Each node says for itself what is wrong with its disk. `atMs` tells one time from the next. */
-export function logProblemOf(
-  { cluster, from }: Sender,
-  problem: LogProblem | null,
-  atMs: Millis,
-): Notification {
-  const { cause, remedy } =
-    problem === null
-      ? { cause: 'the disk of the log has room again', remedy: 'nothing is to be done' }
-      : PROBLEMS[problem];
-  return {
-    id: `${cluster}/${from}/log/${Math.round(atMs)}`,
-    cluster,
-    from,
-    severity: problem === null ? 'info' : SEVERITY_OF_PROBLEM[problem],
-    topic: `log/${from}/${problem}`,
-    text: `${cluster}: ${from}: ${cause}; ${remedy}`,
-    group: null,
-    node: from,
-    epoch: 0,
-    index: null,
-  };
+/** Each node reports the problems of its own log disk. `atMs` gives each occurrence its own id. */
+export function logProblemOf({ cluster, from }: Sender, problem: LogProblem | null, atMs: Millis) {
+  const over = { cause: 'the disk of the log has room again', remedy: 'no action is needed' };
+  const { cause, remedy } = problem === null ? over : PROBLEMS[problem];
+  const id = `${cluster}/${from}/log/${Math.round(atMs)}`;
+  const severity = problem === null ? 'info' : SEVERITY_OF_PROBLEM[problem];
+  const text = `${cluster}: ${from}: ${cause}; ${remedy}`;
+  return aboutSender({ id, cluster, from, severity, topic: `log/${from}/${problem}`, text });
+}
+
+function aboutSender(own: Omit<Notification, 'group' | 'node' | 'epoch' | 'index'>): Notification {
+  return { ...own, group: null, node: own.from, epoch: 0, index: null };
 }
 
 const SEVERITY_OF_PROBLEM: Readonly<Record<LogProblem, Severity>> = {

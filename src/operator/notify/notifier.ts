@@ -1,13 +1,10 @@
 /**
- * Tells people who do not look. Every node hears of everything, and one of them speaks: the leader.
- * What was committed just before a leader died may have been told by nobody; so a new leader repeats
- * what it has heard in the last moments. The id says which ones were told before: at least once, and a
- * receiver can make it exactly once.
+ * Decides which node sends a notification. Every node sees every history entry, but only the leader sends. A leader
+ * may die before it has sent an entry, so a new leader repeats the recent entries with the same ids.
  *
- * What a daemon hears in its first moments is the past, read back from its log: nobody is told that.
- * A node that knows no leader for a while says so itself, and so does one whose log runs out of disk.
+ * A follower ignores the entries of its first seconds, because it reads those back from its log. Each node itself
+ * reports a missing leader and a full log disk.
  */
-
 import type { ClusterEvent } from '../../api/operator.ts';
 import type { Clock } from '../../lib/clock.ts';
 import type { Millis, NodeId } from '../../lib/ids.ts';
@@ -60,11 +57,6 @@ export class Notifier {
     this.#unsubscribe();
     this.#leaderless?.abort();
     for (const outbox of this.#outboxes) outbox.stop();
-  }
-
-  /** Resolves when nothing waits to be delivered. */
-  async idle(): Promise<void> {
-    await Promise.all(this.#outboxes.map((outbox) => outbox.idle()));
   }
 
   #heard(event: ClusterEvent): void {

@@ -1,11 +1,9 @@
 /**
- * What waits to be told to one receiver: in order, one at a time, again after a while when it fails,
- * and not for ever. A receiver that is down costs a bounded queue and nothing else.
+ * The bounded queue of one receiver. It delivers in order, one notification at a time, and retries for an hour.
  *
- * Nobody is told the same thing twice: an id is sent once, and what repeats on one topic within
- * minutes (a group that goes round) is held back and counted in the next one that is sent.
+ * It sends each id once. It holds back repeats of a topic for five minutes, and counts them in the next
+ * notification. So a group that fails again and again does not flood the receiver.
  */
-
 import type { Clock } from '../../lib/clock.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
@@ -16,17 +14,14 @@ export type Receiver = {
   /** For the log. */
   readonly name: string;
   readonly least: Severity;
-  /**
-   * Rejects when it was not delivered; with NOTIFICATION_REFUSED it will never be, and is not tried
-   * again.
-   */
+  /** Rejects if the delivery failed. After NOTIFICATION_REFUSED the outbox does not try again. */
   readonly deliver: (notification: Notification, signal: AbortSignal) => Promise<void>;
 };
 
 export type OutboxOptions = {
   readonly receiver: Receiver;
   readonly clock: Clock;
-  /** What was given up, and why. */
+  /** Called for each notification that the outbox gives up. */
   readonly failed: (notification: Notification, error: unknown) => void;
 };
 
@@ -66,12 +61,7 @@ export class Outbox {
     this.#sending ??= this.#send();
   }
 
-  /** Resolves when nothing waits any more. */
-  async idle(): Promise<void> {
-    while (this.#sending !== null) await this.#sending;
-  }
-
-  /** What waits is lost. */
+  /** Drops the waiting notifications. */
   stop(): void {
     this.#ended.abort();
   }
@@ -83,7 +73,7 @@ export class Outbox {
     return false;
   }
 
-  /** null: it is one of many, and is counted only. */
+  /** Returns null for a repeat, which is only counted. */
   #counted(notification: Notification, now: Millis): Notification | null {
     for (const [topic, { sentMs }] of this.#topics) {
       if (now - sentMs > 2 * QUIET_MS) this.#topics.delete(topic);
@@ -110,7 +100,7 @@ export class Outbox {
     this.#sending = null;
   }
 
-  /** Until it is delivered, refused or too old. */
+  /** Retries until the notification is delivered, refused or too old. */
   async #deliver({ notification, sinceMs }: Waiting): Promise<void> {
     const { receiver, clock, failed } = this.#options;
     const { signal } = this.#ended;

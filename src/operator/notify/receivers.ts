@@ -1,7 +1,5 @@
-/**
- * Where notifications go: an HTTP address, a program, or the system's log. Each says whether it was
- * delivered; waiting and repeating are the outbox's.
- */
+/** Delivers one notification to a webhook, a program or syslog. The outbox does the retries. */
+import http from 'node:http';
 import type { NotificationConfig } from '../../config/types.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import { readSecretFile } from '../../system/host/secret-file.ts';
@@ -31,25 +29,30 @@ export function receiverOf({ target, least }: NotificationConfig): Receiver {
   }
 }
 
-/** What the other side will never take is not sent again; what it could not take now is. */
+/** These client errors are temporary. Any other 4xx status is final. */
 const TRY_AGAIN: readonly number[] = [408, 425, 429];
 
 function webhook(url: string, token: string | null): Receiver['deliver'] {
   return async (notification, signal) => {
-    const response = await fetch(url, {
+    // The first `fetch` would load a large library into the event loop that renews the leases.
+    const { request } = new URL(url).protocol === 'https:' ? await import('node:https') : http;
+    const options = {
       method: 'POST',
-      redirect: 'error',
+      agent: false,
       signal: AbortSignal.any([signal, AbortSignal.timeout(WEBHOOK_LIMIT_MS)]),
       headers: {
         'content-type': 'application/json',
+        'user-agent': 'holdfast',
         'idempotency-key': notification.id,
         ...(token === null ? {} : { authorization: `Bearer ${token}` }),
       },
-      body: JSON.stringify(notification),
+    };
+    const response = await new Promise<http.IncomingMessage>((resolve, reject) => {
+      request(url, options, resolve).on('error', reject).end(JSON.stringify(notification));
     });
-    await response.body?.cancel();
-    const { status, ok } = response;
-    if (ok) return;
+    response.destroy();
+    const status = response.statusCode ?? 0;
+    if (status >= 200 && status < 300) return;
     const never = status >= 400 && status < 500 && !TRY_AGAIN.includes(status);
     const code = never ? 'NOTIFICATION_REFUSED' : 'NOTIFICATION_FAILED';
     throw new HoldfastError(code, { status });
@@ -58,17 +61,11 @@ function webhook(url: string, token: string | null): Receiver['deliver'] {
 
 /** The notification comes on standard input, as one line of JSON. */
 function command(argv: readonly string[]): Receiver['deliver'] {
-  return async (notification, signal) => {
-    const input = `${JSON.stringify(notification)}\n`;
-    const options = { signal, input, timeoutMs: COMMAND_LIMIT_MS };
-    const { status, stderr } = await run([...withoutRights(), ...argv], options);
-    if (status !== 0) {
-      throw new HoldfastError('NOTIFICATION_FAILED', { status, stderr: stderr.slice(0, 200) });
-    }
-  };
+  return (notification, signal) =>
+    execute([...withoutRights(), ...argv], { signal, input: `${JSON.stringify(notification)}\n` });
 }
 
-/** syslog(3): `daemon`, since the program is one. */
+/** Facility and level, as in syslog(3). */
 const PRIORITIES: Readonly<Record<Severity, string>> = {
   info: 'daemon.notice',
   warning: 'daemon.warning',
@@ -78,9 +75,11 @@ const PRIORITIES: Readonly<Record<Severity, string>> = {
 async function syslog(notification: Notification, signal: AbortSignal): Promise<void> {
   const { severity, text, id } = notification;
   const argv = ['logger', '--tag', 'holdfast', '--priority', PRIORITIES[severity], '--'];
-  const options = { signal, timeoutMs: COMMAND_LIMIT_MS };
-  const { status, stderr } = await run([...argv, `${text} [${id}]`], options);
-  if (status !== 0) {
-    throw new HoldfastError('NOTIFICATION_FAILED', { status, stderr: stderr.slice(0, 200) });
-  }
+  await execute([...argv, `${text} [${id}]`], { signal });
+}
+
+async function execute(argv: readonly string[], options: { signal: AbortSignal; input?: string }) {
+  const { status, stderr } = await run(argv, { ...options, timeoutMs: COMMAND_LIMIT_MS });
+  if (status === 0) return;
+  throw new HoldfastError('NOTIFICATION_FAILED', { status, stderr: stderr.slice(0, 200) });
 }

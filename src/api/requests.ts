@@ -1,0 +1,76 @@
+/** The queries and bodies that the operator interface accepts. The server checks each request with them. */
+import { z } from 'zod';
+import { invitationFields, modeSchema, roleSchema } from '../cluster/command.ts';
+import type { Wanted } from '../cluster/wanted.ts';
+
+const HOUR_MS = 3_600_000;
+/** An invitation or a location preference that lasts longer than a week would be forgotten. */
+const lifetime = z.int().max(7 * 24 * HOUR_MS);
+const flag = (meaning: string) => z.boolean().default(false).describe(meaning);
+
+export const name = z.string().min(1).max(64);
+
+export const statusQuery = z.strictObject({
+  current: z.enum(['true', 'false']).default('false').describe('true: ask a majority first'),
+});
+export const timelineQuery = z.strictObject({ group: name.optional() });
+
+const count = z.string().regex(/^[1-9][0-9]{0,3}$/, 'expected a number from 1 to 9999');
+export const historyQuery = z.strictObject({
+  limit: count.default('50').describe('the number of entries, counted from the newest'),
+  group: name.optional().describe('only entries about this group'),
+  node: name.optional().describe('only entries about this node'),
+});
+
+export const moveBody = z.strictObject({
+  to: name.nullable().default(null).describe('null: the cluster chooses the node'),
+  locationPreferenceMs: lifetime
+    .min(0)
+    .default(8 * HOUR_MS)
+    .describe('how long the group prefers that node; 0: no preference'),
+});
+export type MoveRequest = z.infer<typeof moveBody> & { readonly group: string };
+
+export const roleBody = z.strictObject({
+  role: roleSchema,
+  force: flag('accept it even if no majority of the remaining voters is reachable'),
+});
+export type RoleRequest = z.infer<typeof roleBody> & { readonly node: string };
+
+const modeSubject = z.discriminatedUnion('kind', [
+  z.strictObject({ kind: z.literal('node'), node: name }),
+  z.strictObject({ kind: z.literal('group'), group: name }),
+  z.strictObject({ kind: z.literal('cluster') }),
+  z.strictObject({ kind: z.literal('resource'), group: name, resource: name }),
+]);
+export const modeBody = z.strictObject({ subject: modeSubject, mode: modeSchema });
+export type ModeSubject = z.infer<typeof modeSubject>;
+
+export const inviteBody = z.strictObject({
+  node: name.nullable().default(null).describe('the name that the new node must have; null: any'),
+  role: invitationFields.role.default('voter'),
+  lifetimeMs: lifetime.min(1_000).default(HOUR_MS),
+});
+export type InviteRequest = z.infer<typeof inviteBody>;
+
+const safety = {
+  dryRun: flag('only list the changes'),
+  yes: flag('allow changes that stop a running group'),
+};
+/** The route checks the rest of each definition, after its size. */
+const definition = z.looseObject({ group: name }).describe('a GroupDefinition');
+
+export const applyBody = z.strictObject({
+  groups: z.array(definition).max(1_024).default([]),
+  gone: z.array(name).default([]).describe('the groups to delete'),
+  capacities: z.record(name, z.record(name, z.number().min(0))).default({}),
+  prune: flag('delete all groups that are not named'),
+  ...safety,
+});
+export type ApplyRequest = Wanted & Omit<z.infer<typeof applyBody>, keyof Wanted>;
+
+export const rollbackBody = z.strictObject({
+  revision: z.int().min(1).nullable().default(null).describe('null: the previous revision'),
+  ...safety,
+});
+export type RollbackRequest = z.infer<typeof rollbackBody> & { readonly group: string };
