@@ -44,7 +44,7 @@ profile: fast
 # log:
 #   level: info                          # debug, info, warn, error
 #   file: /var/log/holdfast.log          # without it: stderr, one JSON object a line
-#   trace: /var/lib/holdfast/trace.ndjson  # every event, for replay; bounded
+#   trace: /var/lib/holdfast/trace  # for `holdfast replay`: a ring of about 64 MiB; or `off`
 
 # The last resort: the watchdog resets the machine if the guardian cannot stop a group in time.
 # Without a hardware watchdog, run `modprobe softdog nowayout=0`. No other program (systemd, sbd) may use the device.

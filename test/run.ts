@@ -108,7 +108,7 @@ const PARTS: readonly Part[] = [
       long ? '' : '; disk verify, multipath, PostgreSQL: --long'
     }`,
     budgetSeconds: long ? 7_200 : 1_500,
-    commands: [[...vitest('lab'), 'test/fencing', 'test/resources', 'test/demo']],
+    commands: [[...vitest('lab'), 'test/fencing', 'test/resources', 'test/demo', 'test/node']],
     environment: long ? { VITEST_LAB: '1', HOLDFAST_LONG: '1' } : { VITEST_LAB: '1' },
     unavailable: notRoot,
   },

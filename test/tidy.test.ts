@@ -53,6 +53,7 @@ const PURE: readonly string[] = [
   'src/lease/',
   'src/failover/',
   'src/fencing/protocol/',
+  ...['driver.ts', 'consensus/', 'peers/', 'leader/', 'owner/'].map((part) => `src/node/${part}`),
 ];
 
 const IMPURITIES: readonly (readonly [RegExp, string])[] = [

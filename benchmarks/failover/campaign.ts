@@ -35,7 +35,6 @@ export type CampaignOptions = {
   /** The logs of a run that takes longer are kept. */
   readonly slowMs: number;
   /** Every event of every daemon is kept with them. */
-  readonly trace: boolean;
   /** No run begins after this. */
   readonly end: AbortSignal;
   /** Nor is one that is under way waited for. */
@@ -66,7 +65,7 @@ export class Campaign {
   }
 
   static async start(options: CampaignOptions): Promise<Campaign> {
-    const { lab, profile, startMs, prestart, overlap, trace, say } = options;
+    const { lab, profile, startMs, prestart, overlap, say } = options;
     const programs = await build(lab);
     const command = [programs.answerer, FLOATING_IP, String(LEDGER_PORT), MOUNT_POINT];
     const application = {
@@ -81,7 +80,7 @@ export class Campaign {
       },
     };
     const all = await FailoverLab.start({
-      ...{ lab, say, profile, application, trace },
+      ...{ lab, say, profile, application },
       // What is measured is a restart and not how many of them are allowed.
       policy: { restarts: { count: 1_000, within: '1min' } },
       clients: false,

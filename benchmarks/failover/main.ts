@@ -16,12 +16,12 @@ import { keep } from './pieces.ts';
 
 const USAGE = `usage: npm run bench -- failover [--fault NAME[,NAME…]] [--lab native|kernel] [--runs N]
     [--profile fast|safe] [--start-ms N] [--prestart] [--overlap] [--label TEXT] [--json]
-    [--add] [--seconds N] [--slow MS] [--trace]
+    [--add] [--seconds N] [--slow MS]
 ${FAULTS.map(({ name, about }) => `  ${name.padEnd(18)} ${about}`).join('\n')}
 
   --add        adds to the runs that results/ has of the same name
   --seconds N  begins no run after this, and takes the floor then
-  --slow MS    keeps the logs of runs that take longer; with --trace every event of the daemons too
+  --slow MS    keeps the logs and traces of runs that take longer
 `;
 
 type Options = {
@@ -36,7 +36,6 @@ type Options = {
   readonly add: boolean;
   readonly seconds: number;
   readonly slowMs: number;
-  readonly trace: boolean;
 };
 
 function read(): Options {
@@ -54,7 +53,6 @@ function read(): Options {
       add: { type: 'boolean', default: false },
       seconds: { type: 'string', default: '36000' },
       slow: { type: 'string', default: '700' },
-      trace: { type: 'boolean', default: false },
       help: { type: 'boolean', default: false },
     },
   });
@@ -66,9 +64,9 @@ function read(): Options {
   if (values.help || !known || !Number.isSafeInteger(runs) || runs < 1 || !(startMs >= 0)) {
     throw new LabError('USAGE', USAGE);
   }
-  const { lab, profile, label, prestart, overlap, add, trace } = values;
+  const { lab, profile, label, prestart, overlap, add } = values;
   const times = { seconds: Number(values.seconds), slowMs: Number(values.slow) };
-  return { lab, profile, runs, startMs, prestart, overlap, label, faults, add, trace, ...times };
+  return { lab, profile, runs, startMs, prestart, overlap, label, faults, add, ...times };
 }
 
 function machine(): string {

@@ -120,7 +120,7 @@ async function holdfast(profile: Profile, runs: number): Promise<object> {
     const load = { before: loadAverage(), after: '' };
     const campaign = await Campaign.start({
       ...{ lab, say, profile, startMs: 20, prestart: false, overlap: true },
-      ...{ slowMs: Infinity, trace: false, end: never, now: never },
+      ...{ slowMs: Infinity, end: never, now: never },
     });
     const fault = assertDefined(FAULTS[0], 'power-loss');
     const seen = await campaign.run(fault, runs);

@@ -102,7 +102,7 @@ async function tryAddresses(
 ): Promise<void> {
   const { Endpoint } = await import('../mesh/libp2p/endpoint.ts');
   const { parseAddress } = await import('../mesh/address.ts');
-  const { UdpEvidenceListener } = await import('../node/peers/evidence-listener.ts');
+  const { UdpEvidenceListener } = await import('../node/adapters/evidence-listener.ts');
   const guardians = new UdpEvidenceListener(Object.values(addresses));
   await guardians.start(() => undefined);
   await guardians.stop();

@@ -57,7 +57,7 @@ function addLocal(program: Command, act: Act, daemon: LoadDaemon): void {
     .option('--node <name>', 'which member this is, when one file serves all nodes')
     .option('--data-directory <path>', 'in place of `data-directory:`')
     .option('--log-file <path>', 'in place of stderr')
-    .option('--trace <path>', 'write every event there, for replay')
+    .option('--trace <directory>', 'keep the trace there, and not in the data directory; or: off')
     .action(async (options: RunOptions) => {
       const globals = program.opts<GlobalOptions>();
       const { run } = await import('./local.ts');
@@ -72,11 +72,12 @@ function addLocal(program: Command, act: Act, daemon: LoadDaemon): void {
     );
   program
     .command('replay')
-    .description('step through a trace: of a daemon (`run --trace`), or of the simulation')
-    .argument('<file>')
-    .option('--all', 'also heartbeats, appends, and what else comes all the time')
-    .option('--node <name>', 'only this node')
-    .option('--from <ms>', 'begin there', Number)
+    .description('play a trace again, and show the first effect that differs')
+    .argument('<trace>', 'a directory such as /var/lib/holdfast/trace, or one of its files')
+    .option('--list', 'print the events and their effects')
+    .option('--all', 'print heartbeats and other routine events too')
+    .option('--node <name>', 'replay only this node')
+    .option('--from <ms>', 'print from this time on', Number)
     .action((file: string, options: ReplayOptions) =>
       act(async (context) => (await import('./replay.ts')).replay(context, file, options)),
     );

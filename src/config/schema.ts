@@ -32,7 +32,7 @@ export const LOG_KEYS_PER_NODE = ['file', 'trace'] as const;
 export const logSchema = z.strictObject({
   level: z.enum(LOG_LEVELS).default('info'),
   file: absolutePath.optional(),
-  trace: absolutePath.optional(),
+  trace: z.union([z.literal('off'), absolutePath], 'an absolute path, or off').optional(),
 });
 
 /** The kernel counts whole seconds. The guardian feeds the watchdog five times in each timeout. */

@@ -45,7 +45,7 @@ export type LogConfig = {
   readonly level: (typeof LOG_LEVELS)[number];
   /** null: stderr. */
   readonly file: string | null;
-  /** Where every event of the driver is written for replay; null: nowhere. */
+  /** The directory of the trace, or `off`. Null: `trace` in the data directory. */
   readonly trace: string | null;
 };
 
@@ -83,7 +83,7 @@ export type NodeConfig = {
   readonly groups: readonly GroupDefinition[];
   /** The guardian stops feeding it if it cannot tear a group down. The machine is then reset. */
   readonly watchdog?: { readonly device: string; readonly timeoutMs: Millis } | undefined;
-  /** Missing: level `info` to stderr, no trace. */
+  /** Missing: level `info` to stderr, and the trace in the data directory. */
   readonly log?: LogConfig | undefined;
   /** Missing: every user who can open the socket may do everything. */
   readonly operators?: OperatorsConfig | undefined;

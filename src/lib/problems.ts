@@ -1017,7 +1017,7 @@ export const PROBLEMS = {
   },
   TRACE_UNREADABLE: {
     cause: 'the file of the trace cannot be read',
-    remedy: 'give a file that `holdfast run --trace` has written',
+    remedy: 'give the folder `trace` of a data directory, and use the release that wrote it',
   },
   // node
   RECOVER_NOT_FORCED: {

@@ -22,14 +22,14 @@ export const controlMessageSchema = z.discriminatedUnion('kind', [
     kind: z.literal('lease-round-reply'),
     refused: list(leaseRefusal),
     /** For each group in a takeover: how much longer its former owner may still serve. */
-    waits: list(z.tuple([id, millis]).readonly()).optional(),
+    waits: list(z.tuple([id, millis]).readonly()),
   }),
   z.object({ ...header, kind: z.literal('propose'), command: commandSchema }),
   z.object({
     ...header,
     kind: z.literal('propose-refused'),
     code: id,
-    detail: z.string().max(1_000).optional(),
+    detail: z.string().max(1_000),
   }),
   /** ReadIndex for a node that does not lead. */
   z.object({ ...header, kind: z.literal('read') }),
@@ -38,7 +38,6 @@ export const controlMessageSchema = z.discriminatedUnion('kind', [
     kind: z.literal('read-reply'),
     /** null: refused, because the sender does not lead. */
     index: counter.nullable(),
-    beganMs: millis,
   }),
 ]);
 export type ControlMessage = Readonly<z.infer<typeof controlMessageSchema>>;

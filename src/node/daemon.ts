@@ -1,55 +1,54 @@
 /**
- * Puts a daemon together out of real parts and starts it in written order: data before network,
- * guardian before anything that it guards, the operator's socket last. Stopping is the reverse; the
- * groups are stopped in order first, so that another node takes them over without waiting.
+ * Builds a daemon from real components, and starts them in order: data before network, the guardian before
+ * any group, the operator's socket last. They stop in reverse. The groups stop while the mesh still runs,
+ * so another node takes them over at once.
  */
 import { randomBytes, randomInt } from 'node:crypto';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
-import type { Member } from '../cluster/definition.ts';
 import type { NodeConfig } from '../config/types.ts';
-import { assertDefined } from '../lib/assert.ts';
 import { HoldfastError } from '../lib/error.ts';
 import type { Millis } from '../lib/ids.ts';
-import { seededRandom } from '../lib/random.ts';
 import { loadIdentity } from '../mesh/identity.ts';
 import { Libp2pMesh } from '../mesh/libp2p/libp2p-mesh.ts';
-import { encodeToken } from '../mesh/wire/join-token.ts';
+import { encodeToken, type JoinToken } from '../mesh/wire/join-token.ts';
 import type { Logger } from '../observability/logger.ts';
 import { createMetrics } from '../observability/metrics.ts';
-import { openTrace } from '../observability/trace.ts';
-import { isVoter } from '../raft/configuration.ts';
+import { TraceRing } from '../observability/trace.ts';
 import { noteFirstStart, refuseForgottenLog } from '../storage/first-start.ts';
 import { LevelLogStore } from '../storage/level-log-store.ts';
-import { monotonicClock, wallMs } from '../system/clock.ts';
+import { monotonicClock as clock, wallMs } from '../system/clock.ts';
+import { withDeadline } from '../system/deadline.ts';
 import { isLoaded } from '../system/host/pressure.ts';
 import type { Supervisor } from '../system/host/sd-notify.ts';
+import { UdpEvidenceListener } from './adapters/evidence-listener.ts';
+import { GuardianClient } from './adapters/guardian-client.ts';
+import { productionAgents } from './adapters/production-agents.ts';
+import { selfFence } from './adapters/self-fence.ts';
 import { checkFormats } from './consensus/replica.ts';
 import { Driver } from './driver.ts';
 import { Lifecycle } from './lifecycle.ts';
 import { AdmissionServer } from './operator/admission-server.ts';
-import { observe, observeEvent } from './operator/observe.ts';
+import { observe } from './operator/observe.ts';
 import { OperatorView } from './operator/operator-view.ts';
 import { serviceSummary } from './operator/status.ts';
-import { GuardianClient } from './owner/guardian-client.ts';
-import { productionAgents } from './owner/production-agents.ts';
-import { selfFence } from './owner/self-fence.ts';
-import { UdpEvidenceListener } from './peers/evidence-listener.ts';
+import { Runtime } from './runtime.ts';
 import { SystemdWatchdog } from './systemd-watchdog.ts';
+import { Recorder } from './trace/recorder.ts';
 import type { World } from './world.ts';
 
 export type DaemonOptions = {
   readonly config: NodeConfig;
   readonly logger: Logger;
   readonly version: string;
-  /** Writes every event of the driver, for replay; null: no trace. */
+  /** The directory of the trace, or `off`. Null: `trace` in the data directory. */
   readonly tracePath: string | null;
-  /** Starts what answers operators; given by the layer above. */
+  /** Builds the operator's socket, which belongs to the layer above. */
   readonly serve: (view: OperatorView) => {
     readonly start: () => Promise<void>;
     readonly stop: () => Promise<void>;
   };
-  /** Whoever started the daemon and watches it; null: nobody does. */
+  /** Null: systemd did not start this daemon. */
   readonly supervisor: Supervisor | null;
   /** The daemon cannot go on. */
   readonly crash: (error: unknown) => void;
@@ -61,15 +60,15 @@ export type RunningDaemon = {
 
 /** Largest incarnation + 1: fits exactly into a double. */
 const INCARNATIONS = 2 ** 47;
-/** Shorter than a newcomer waits, so that it hears that there is no majority. */
-const JOIN_LIMIT_MS: Millis = 8_000;
 const LEAVE_LIMIT_MS: Millis = 60_000;
-const LEAVE_POLL_MS: Millis = 20;
+/** A daemon that ends waits this long for its last steps to reach the trace. */
+const TRACE_END_LIMIT_MS: Millis = 200;
 
 export async function startDaemon(options: DaemonOptions): Promise<RunningDaemon> {
   const { config, logger, version } = options;
   const incarnation = randomInt(1, INCARNATIONS);
-  const self = selfOf(config);
+  const self = config.members.find((member) => member.node === config.node);
+  if (self === undefined) throw new HoldfastError('NODE_NOT_IN_MEMBERS', { node: config.node });
   const identity = await loadIdentity(config.dataDirectory);
   if (identity.peerId !== self.peerId) {
     throw new HoldfastError('IDENTITY_MISMATCH', {
@@ -83,14 +82,16 @@ export async function startDaemon(options: DaemonOptions): Promise<RunningDaemon
   await refuseForgottenLog(config.dataDirectory, directory);
   const log = await LevelLogStore.open({ directory, clusterId, node });
   const lifecycle = new Lifecycle(logger);
-  await lifecycle.start([{ name: 'log', start: () => undefined, stop: () => log.close() }]);
+  await lifecycle.start([{ name: 'log', stop: () => log.close() }]);
   await noteFirstStart(config.dataDirectory);
-  const trace = options.tracePath === null ? null : await openTrace({ path: options.tracePath });
-  const agents = await productionAgents(config, logger);
-  const late: { view: OperatorView | null; desk: AdmissionServer | null } = {
-    view: null,
-    desk: null,
-  };
+  const restored = await log.load();
+  checkFormats(restored);
+  const driver = new Driver(
+    { config, incarnation, restored, seed: randomInt(2 ** 31) },
+    clock.now(),
+  );
+  const tracePath = options.tracePath ?? join(config.dataDirectory, 'trace');
+  const trace = tracePath === 'off' ? null : new TraceRing({ directory: tracePath, clock, logger });
   const mesh = new Libp2pMesh({
     clusterId,
     self,
@@ -100,130 +101,89 @@ export async function startDaemon(options: DaemonOptions): Promise<RunningDaemon
     leaseMs: config.times.leaseMs,
     redialMs: config.times.heartbeatMs * 2,
     connectTimeoutMs: Math.max(1_000, config.times.detectionMs * 2),
-    clock: monotonicClock,
-    onJoin: (request) =>
-      assertDefined(late.desk, 'the driver runs before the mesh').answer(request),
+    clock,
+    onJoin: (request) => new AdmissionServer(runtime, config).answer(request),
   });
-  const { watchdog } = config;
-  const guardian = new GuardianClient({ clock: monotonicClock, logger, clusterId, watchdog });
+  const guardian = new GuardianClient({ clock, logger, clusterId, watchdog: config.watchdog });
   const metrics = createMetrics({ build: { version, node, cluster: clusterId } });
-  const world: World = {
-    clock: monotonicClock,
+  const runtime: Runtime = new Runtime(driver, {
+    clock,
     wallMs,
-    random: seededRandom(randomInt(2 ** 31)),
     log,
     mesh,
-    agents,
+    agents: await productionAgents(config, logger),
     guardian,
     logger,
     isLoaded,
     secret: () => randomBytes(32).toString('hex'),
-    record: (event) => {
-      observeEvent(event, metrics);
-      trace?.record({ atMs: monotonicClock.now(), node: config.node, event });
+    record: trace === null ? () => undefined : recording(driver, trace, version),
+    observe: (news) => {
+      observe(news, metrics, logger);
+      view.publish(news);
     },
     selfFence: (cause) => selfFence(cause, logger),
-  };
-  const restored = await log.load();
-  checkFormats(restored);
-  const driver = new Driver({
-    config,
-    world,
-    incarnation,
-    restored,
-    news: (news) => {
-      observe(news, metrics, logger);
-      late.view?.news(news);
-    },
-    crash: options.crash,
+    crash: (error) => void endTrace(trace).then(() => options.crash(error)),
   });
-  const view = new OperatorView({
-    driver,
-    metrics,
-    version,
-    incarnation,
-    now: () => monotonicClock.now(),
-    wallMs,
-    after: (ms, signal) => monotonicClock.after(ms, signal),
-    issueToken: (token) => encodeToken(token, identity),
-  });
-  late.view = view;
-  late.desk = joinDesk(config, driver);
-  const evidence = new UdpEvidenceListener(Object.values(self.addresses));
+  const issueToken = (token: JoinToken) => encodeToken(token, identity);
+  const view = new OperatorView(runtime, { metrics, version, issueToken });
+  const listener = new UdpEvidenceListener(Object.values(self.addresses));
   const operator = options.serve(view);
-  const life = new SystemdWatchdog({
-    supervisor: options.supervisor,
-    clock: monotonicClock,
-    inLoop: (run) => driver.request('sign of life', run),
-    summary: () => serviceSummary(driver),
-  });
+  const summary = () => serviceSummary(driver);
+  const systemd = new SystemdWatchdog({ supervisor: options.supervisor, clock, runtime, summary });
   logger.info('starting', { node, clusterId, host: hostname(), incarnation, version });
   await lifecycle.start([
+    { name: 'trace', start: () => trace?.start(), stop: () => endTrace(trace) },
     {
       name: 'guardian',
-      start: () => guardian.start((message) => driver.post({ kind: 'guardian', message })),
+      start: () => guardian.start((message) => runtime.guardian.receive(message)),
       stop: () => guardian.stop(),
     },
     {
       name: 'evidence',
-      start: () => evidence.start((word) => driver.post({ kind: 'evidence', evidence: word })),
-      stop: () => evidence.stop(),
+      start: () => listener.start((evidence) => runtime.post({ kind: 'evidence', evidence })),
+      stop: () => listener.stop(),
     },
-    // The driver listens to the mesh before the mesh can say anything.
-    { name: 'driver', start: () => driver.start(), stop: () => driver.stop() },
+    // The runtime starts before the mesh, so that it misses no message.
+    { name: 'runtime', start: () => runtime.start(), stop: () => runtime.stop() },
     {
       name: 'room for the log',
       start: () =>
-        log.keepReserve({ changed: (problem) => driver.post({ kind: 'log-problem', problem }) }),
-      stop: () => undefined,
+        log.keepReserve({ changed: (problem) => runtime.post({ kind: 'log-problem', problem }) }),
     },
-    { name: 'signs of life', start: () => life.start(), stop: () => life.stop() },
+    { name: 'signs of life', start: () => systemd.start(), stop: () => systemd.stop() },
     { name: 'mesh', start: () => mesh.start(), stop: () => mesh.stop() },
-    { name: 'groups', start: () => undefined, stop: () => leave(driver, logger) },
+    { name: 'groups', stop: () => leave(runtime) },
     { name: 'operator', start: () => operator.start(), stop: () => operator.stop() },
-    { name: 'service manager', start: () => life.ready(), stop: () => life.stopping() },
+    { name: 'service manager', start: () => systemd.ready(), stop: () => systemd.stopping() },
   ]);
   logger.info('running', { node });
-  return {
-    stop: async () => {
-      await lifecycle.stop();
-      await trace?.close();
-      logger.flush();
-    },
+  return { stop: () => lifecycle.stop().then(() => logger.flush()) };
+}
+
+/** The trace leaves the last free space to Raft's log, and a fault in the trace never ends the daemon. */
+function recording(driver: Driver, trace: TraceRing, version: string): World['record'] {
+  const recorder = new Recorder(driver, trace, version);
+  return (step) => {
+    try {
+      if (driver.raft.logProblem === null) recorder.record(step);
+      else trace.pause();
+    } catch (error) {
+      trace.pause(error);
+    }
   };
 }
 
-function joinDesk(config: NodeConfig, driver: Driver): AdmissionServer {
-  return new AdmissionServer({
-    config,
-    state: () => driver.replica.state,
-    wallMs,
-    votes: (node) => isVoter(driver.raft.core.status().configuration, node),
-    inLoop: (run) => driver.request('join', run),
-    submit: (command, settled) =>
-      driver.submit(command, monotonicClock.now() + JOIN_LIMIT_MS, settled),
-  });
+function endTrace(trace: TraceRing | null): Promise<void> {
+  const work = async () => await trace?.stop();
+  return withDeadline({ clock, timeoutMs: TRACE_END_LIMIT_MS, work, late: () => undefined });
 }
 
-/** Stops the groups in order and says so to the cluster; bounded, since there may be no cluster. */
-async function leave(driver: Driver, logger: Logger): Promise<void> {
-  driver.request('leave', () => driver.groups.leave(monotonicClock.now()));
-  const stopped = await until(() => driver.groups.idle, LEAVE_LIMIT_MS);
-  if (!stopped) logger.error('groups did not stop in time; the guardian ends them');
-  await until(() => driver.quiet, driver.config.times.leaseMs);
-}
-
-async function until(holds: () => boolean, limitMs: Millis): Promise<boolean> {
-  const endMs = monotonicClock.now() + limitMs;
-  const never = new AbortController().signal;
-  while (!holds() && monotonicClock.now() < endMs) {
-    await monotonicClock.after(LEAVE_POLL_MS, never);
+/** Stops the groups in order, and tells the cluster. Both waits are bounded, because a majority may be missing. */
+async function leave(runtime: Runtime): Promise<void> {
+  const { groups, proposals, config } = runtime.driver;
+  runtime.post({ kind: 'leave' });
+  if (!(await runtime.until(() => groups.idle, LEAVE_LIMIT_MS))) {
+    runtime.world.logger.error('groups did not stop in time; the guardian ends them');
   }
-  return holds();
-}
-
-function selfOf(config: NodeConfig): Member {
-  const self = config.members.find((member) => member.node === config.node);
-  if (self === undefined) throw new HoldfastError('NODE_NOT_IN_MEMBERS', { node: config.node });
-  return self;
+  await runtime.until(() => proposals.idle, config.times.leaseMs);
 }

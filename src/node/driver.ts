@@ -1,394 +1,315 @@
 /**
- * The driver: the one place where events of every kind meet the pure parts, and where their effects
- * are handed to the world. It decides nothing itself; which part decides what stands in the layers
- * below (raft: order, membership: who lives, failover: who owns, group-run: what starts).
+ * The driver joins the parts of a node: `step(event, now) → outputs`. It has two switches.
  *
- * Every step is synchronous. What takes time is begun here and comes back as an event.
+ * - `deliver` gives each event to the parts that need it.
+ * - `route` gives each effect of a part to the next part, or to the outputs.
+ *
+ * The driver is pure, and so is each part. It decides nothing and performs nothing: the parts decide,
+ * and `runtime.ts` performs. The same events at the same times always give the same outputs.
  */
-import type { Applied } from '../cluster/apply.ts';
-import type { Command, CommandEnvelope } from '../cluster/command.ts';
-import type { ClusterState } from '../cluster/state.ts';
-import type { NodeConfig } from '../config/types.ts';
+import { unreachable } from '../lib/assert.ts';
 import type { Millis } from '../lib/ids.ts';
-import type { ControlMessage } from '../mesh/control.ts';
-import type { MeshEvent } from '../mesh/mesh.ts';
-import { RaftCore } from '../raft/core.ts';
-import { LeaderClient } from './consensus/leader-client.ts';
-import { type Leadership, RaftLoop } from './consensus/raft-loop.ts';
+import { seededRandom } from '../lib/random.ts';
+import type { Restored } from '../raft/types.ts';
+import { Proposals } from './consensus/proposals.ts';
+import { RaftLoop } from './consensus/raft-loop.ts';
 import { bootstrapConfiguration, raftOptions } from './consensus/raft-options.ts';
+import { Reads } from './consensus/reads.ts';
 import { Replica } from './consensus/replica.ts';
-import type { DriverOptions } from './driver-options.ts';
+import type { DriverConfig, NodeContext } from './context.ts';
+import { type Effect, log, type Output } from './effects.ts';
+import type { NodeEvent, OfKind } from './events.ts';
 import { Leader } from './leader/leader.ts';
-import type { NodeEvent } from './node-event.ts';
-import { FitnessCheck } from './owner/fitness.ts';
+import { LeaseGranter, ledgerFor } from './leader/lease-granter.ts';
+import { Fitness } from './owner/fitness.ts';
+import { LeaseRounds } from './owner/lease-rounds.ts';
 import { LocalGroups } from './owner/local-groups.ts';
 import { admissionsIn } from './peers/admission.ts';
 import { Detection } from './peers/detection.ts';
-import { Members } from './peers/members.ts';
+import { HeartbeatSender } from './peers/heartbeat-sender.ts';
+import { Members, rankOf } from './peers/members.ts';
 import { TeardownEvidence } from './peers/teardown-evidence.ts';
-import { Reactor } from './reactor.ts';
-import type { World } from './world.ts';
 
-export class Driver {
-  readonly config: NodeConfig;
-  readonly replica: Replica;
+export type DriverOptions = {
+  readonly config: DriverConfig;
+  readonly incarnation: number;
+  /** What the log store found on the disk. */
+  readonly restored: Restored;
+  /** Seeds the jitter of elections and heartbeats. */
+  readonly seed: number;
+  /** Entries between two snapshots. */
+  readonly compactEvery?: number | undefined;
+};
+
+export class Driver implements NodeContext {
+  readonly config: DriverConfig;
+  readonly incarnation: number;
   readonly raft: RaftLoop;
-  readonly groups: LocalGroups;
-  readonly leader: Leader;
-  readonly detection: Detection;
+  readonly replica: Replica;
+  readonly proposals = new Proposals(this);
+  readonly reads = new Reads(this);
   readonly members: Members;
-  readonly #options: DriverOptions;
-  readonly #world: World;
-  readonly #reactor: Reactor;
-  readonly #exchange: LeaderClient;
-  readonly #fitnessCheck: FitnessCheck;
-  readonly #lastWords: TeardownEvidence;
-  /** The core is there and can be asked. */
-  #ready = false;
-  /** A snapshot of the leader took the place of what we had. */
-  #stateReplaced = false;
+  readonly detection: Detection;
+  readonly heartbeats: HeartbeatSender;
+  readonly evidence = new TeardownEvidence(this);
+  readonly leader: Leader;
+  readonly leaseGranter: LeaseGranter;
+  readonly groups = new LocalGroups(this);
+  readonly leaseRounds = new LeaseRounds(this);
+  readonly fitness = new Fitness(this);
+  /** The time and the outputs of the current step. */
+  private now: Millis = 0;
+  private readonly outputs: Output[] = [];
 
-  constructor(options: DriverOptions) {
-    const { config, world, incarnation, restored } = options;
-    const now = world.clock.now();
-    this.#options = options;
-    this.config = config;
-    this.#world = world;
-    this.replica = new Replica({
-      applied: (...what) => this.#applied(...what),
-      ...(options.compactEvery === undefined ? {} : { compactEvery: options.compactEvery }),
-    });
-    const snapshot = restored.snapshot;
-    if (snapshot !== null) this.replica.restore(snapshot.meta, snapshot.state);
-    this.members = this.#membersPart();
-    const raft = raftOptions(config, () => this.members.rank());
-    const first = bootstrapConfiguration(config);
-    const core = RaftCore.restore(raft, restored, first, now, world.random);
-    this.raft = this.#raftLoop(core, now);
-    this.#ready = true;
-    this.#exchange = new LeaderClient({
-      ...config.times,
-      self: config.node,
-      incarnation,
-      leader: () => this.raft.leader,
-      appliedIndex: () => this.replica.appliedIndex,
-      step: (event) => this.#step(event),
-      gather: (event) => this.raft.gather(event),
-      takeGathered: () => this.raft.takeGathered(world.clock.now()),
-      send: (message) => this.#sendControl(message),
-      now: () => world.clock.now(),
-      refuses: (command, forwarded) => this.leader.refuses(command, forwarded),
-      coming: (command) => this.leader.coming(command),
-      dated: () => Math.round(world.wallMs()),
-    });
-    this.groups = this.#localGroups();
-    this.leader = this.#leaderPart();
-    this.detection = this.#detectionPart();
-    this.#lastWords = new TeardownEvidence({
-      clusterId: config.clusterId,
-      state: () => this.replica.state,
-      submit: (command, settled) =>
-        this.submit(command, world.clock.now() + config.times.leaseMs * 4, settled),
-    });
-    this.#fitnessCheck = new FitnessCheck({
-      config,
-      world,
-      state: () => this.replica.state,
-      runsHere: (group) => this.groups.owned(group) !== undefined,
-      busy: (group) => this.groups.busy(group),
-      report: (fitness) => this.post({ kind: 'fitness', fitness }),
-    });
-    this.#reactor = new Reactor({
-      clock: world.clock,
-      handle: (event, at) => this.#handle(event, at),
-      settle: (at) => this.#settle(at),
-      due: (at) => {
-        this.groups.due(at, this.detection.beats(at));
-        for (const part of [this.detection, this.raft, this.leader]) part.due(at);
-      },
-      beat: (at) => {
-        for (const part of [this.detection, this.raft]) part.beat(at);
-      },
-      nextDeadlineMs: () => this.#nextDeadlineMs(),
-      lateMs: Math.max(20, config.times.heartbeatMs / 2),
-      crash: options.crash,
-    });
+  /** @throws HoldfastError CORRUPT_SNAPSHOT, DATA_FORMAT_UNKNOWN */
+  constructor({ config, incarnation, restored, seed, compactEvery }: DriverOptions, now: Millis) {
+    const { clusterId, node, times, interconnects, members, groups, invited = false } = config;
+    this.config = { clusterId, node, times, interconnects, members, groups, invited };
+    this.incarnation = incarnation;
+    const random = seededRandom(seed);
+    const options = raftOptions(config, rankOf(node, members));
+    const bootstrap = bootstrapConfiguration(config);
+    this.raft = new RaftLoop({ options, restored, bootstrap, random }, now);
+    this.replica = new Replica(this, compactEvery);
+    if (restored.snapshot !== null) this.replica.step({ kind: 'restore', ...restored.snapshot });
+    this.members = new Members(this, admissionsIn(restored.entries));
+    this.detection = new Detection(this, now);
+    this.heartbeats = new HeartbeatSender(this, random);
+    const ledger = ledgerFor(times);
+    this.leader = new Leader(this, ledger);
+    this.leaseGranter = new LeaseGranter(this, ledger);
   }
 
-  start(): void {
-    this.#world.mesh.events((event) => this.post({ kind: 'mesh', event }));
-    this.#world.guardian.onExit(() => this.post({ kind: 'guardian-exit' }));
-    this.members.refresh();
-    this.#reactor.start();
-    this.#exchange.reads.begin(Infinity, () => this.groups.confirmed(this.#world.clock.now()));
-    this.#fitnessCheck.run().catch(this.#options.crash);
+  /**
+   * `now`: monotonic milliseconds. The caller performs the outputs in their order, before the next step.
+   * @throws HoldfastError CORRUPT_ENTRY or an AssertionFailure. The driver is unusable afterwards.
+   */
+  step(event: NodeEvent, now: Millis): readonly Output[] {
+    this.now = now;
+    this.deliver(event);
+    return this.outputs.splice(0);
   }
 
-  stop(): void {
-    this.#fitnessCheck.stop();
-    this.groups.stop();
-    this.#reactor.stop();
-  }
-
-  post(event: NodeEvent): void {
-    this.#reactor.post(event);
-  }
-
-  /** Runs inside the loop, so that it sees and changes one consistent state. */
-  request(name: string, run: () => void): void {
-    this.post({ kind: 'request', name, run });
-  }
-
-  submit(command: Command, deadlineMs: Millis, settled?: (outcome: Applied | null) => void): void {
-    this.#exchange.proposals.submit(command, deadlineMs, settled);
-  }
-
-  read(deadlineMs: Millis, settled: (current: boolean) => void): void {
-    this.#exchange.reads.begin(deadlineMs, settled);
-  }
-
-  /** Nothing that this node has to tell the cluster is still on its way. */
-  get quiet(): boolean {
-    return this.#exchange.proposals.idle;
-  }
-
-  #membersPart(): Members {
-    return new Members({
-      config: this.config,
-      state: () => this.replica.state,
-      raft: () => (this.#ready ? this.raft.core.membership() : null),
-      logged: admissionsIn(this.#options.restored.entries),
-      changed: ({ members, guests, configuration }) => {
-        this.#world.mesh.admit(members, guests);
-        if (configuration !== null) this.#options.news({ kind: 'configuration', configuration });
-        const peers = this.members.peers();
-        this.detection.step({ kind: 'peers', peers }, this.#world.clock.now());
-      },
-    });
-  }
-
-  #raftLoop(core: RaftCore, now: Millis): RaftLoop {
-    const { log, random, mesh } = this.#world;
-    return new RaftLoop(core, {
-      log,
-      random,
-      now,
-      checkQuorumMs: this.config.times.checkQuorumMs,
-      hooks: {
-        send: (message) => mesh.sendRaft(message),
-        post: (event) => this.post(event),
-        restore: (meta, state) => {
-          this.replica.restore(meta, state);
-          this.#stateReplaced = true;
-        },
-        apply: (entries) => {
-          this.replica.apply(entries);
-          const snapshot = this.replica.snapshot((index) => this.raft.core.snapshotMeta(index));
-          if (snapshot !== null) this.raft.compact(snapshot.meta, snapshot.state);
-        },
-        read: (readId, index) => {
-          if (!this.#exchange.reads.confirmed(readId, index)) this.leader.desk.confirmed(readId);
-        },
-        readRejected: (readId) => {
-          if (!this.#exchange.reads.rejected(readId)) this.leader.desk.rejected(readId);
-        },
-        rejected: (proposalId, code) => this.#exchange.proposals.rejectedByCore(proposalId, code),
-        leadership: (change, at) => this.#leadership(change, at),
-        logProblem: (problem) => this.#options.news({ kind: 'log-problem', problem }),
-      },
-    });
-  }
-
-  #localGroups(): LocalGroups {
-    return new LocalGroups({
-      config: this.config,
-      world: this.#world,
-      incarnation: this.#options.incarnation,
-      state: () => this.replica.state,
-      post: (event) => this.post(event),
-      propose: (command, settled) => this.submit(command, Infinity, settled),
-      leader: () => this.raft.leader,
-      send: (message) => this.#sendControl(message),
-      changed: (group, epoch, state, detail) => {
-        this.leader.wake();
-        // When it is forgotten here as well, which is the end of this event.
-        if (state === 'down') this.request('fitness', () => this.#fitnessCheck.again(group));
-        this.#options.news({ kind: 'local', group, epoch, state, detail });
-      },
-    });
-  }
-
-  #leaderPart(): Leader {
-    return new Leader({
-      config: this.config,
-      incarnation: this.#options.incarnation,
-      state: () => this.replica.state,
-      raft: () => this.raft,
-      appliedTerm: () => this.replica.appliedTerm,
-      view: (now) => this.detection.viewWithSelf(now),
-      send: (message) => this.#sendControl(message),
-      submit: (...what) => this.#exchange.proposals.submitBound(...what),
-      world: this.#world,
-    });
-  }
-
-  #detectionPart(): Detection {
-    return new Detection({
-      config: this.config,
-      world: this.#world,
-      incarnation: this.#options.incarnation,
-      peers: () => this.members.peers(),
-      post: (event) => this.post(event),
-      mayOffer: () => this.groups.ready && !this.groups.leaving && !this.members.removed,
-      hindrance: () => (this.raft.logProblem === 'DATA_DISK_FULL' ? 'DATA_DISK_FULL' : null),
-      groups: () => this.groups.groups(),
-      linkChanged: (node, over, state) => this.#options.news({ kind: 'link', node, over, state }),
-      nodeChanged: ({ node, state, proof }) => {
-        this.#world.logger.info(`node ${node} is ${state}`, { proof });
-        if (state === 'suspect') this.#fitnessCheck.silent(node);
-        if (proof && node === this.raft.leader) this.#step({ kind: 'forget-leader' });
-        this.leader.wake();
-      },
-      newsOfPeer: () => this.leader.wake(),
-      leasesAreVoid: () => this.groups.voidLeases(this.#world.clock.now()),
-    });
-  }
-
-  /** To ourselves a message does not travel: it comes back as an event. */
-  #sendControl(message: ControlMessage): void {
-    if (message.to === this.config.node)
-      this.post({ kind: 'mesh', event: { kind: 'control', message } });
-    else this.#world.mesh.sendControl(message);
-  }
-
-  #step(event: Parameters<RaftLoop['step']>[0]): void {
-    this.raft.step(event, this.#world.clock.now());
-  }
-
-  #handle(event: NodeEvent, now: Millis): void {
-    this.#world.record(event);
+  private deliver(event: NodeEvent): void {
     switch (event.kind) {
-      case 'mesh':
-        this.#mesh(event.event, now);
+      // The event loop.
+      case 'start':
+        this.tell(this.members, event);
+        this.tell(this.reads, { kind: 'begin', asker: event, deadlineMs: Infinity });
         break;
-      case 'durable':
-      case 'compacted':
-      case 'log-problem':
-        this.raft.heardOfLog(event, now);
+      case 'deadline':
+        // Leases come first, so that a heartbeat never reports an expired group as serving.
+        this.tell(this.groups, this.heartbeats.isDue(this.now) ? { kind: 'heartbeat-due' } : event);
+        this.tell(this.heartbeats, event);
+        this.tell(this.detection, event);
+        this.tell(this.raft, event);
+        this.tell(this.fitness, event);
+        this.tell(this.leader, event);
         break;
-      case 'log-failed':
-        this.#world.logger.error('the log cannot be written', { detail: event.detail });
-        this.raft.step({ kind: 'disk-stalled', sinceMs: now }, now);
-        this.#options.crash(new Error(event.detail));
-        break;
-      case 'probe-done':
-        this.detection.step({ ...event, kind: 'probe' }, now);
-        break;
-      case 'fitness':
-        this.detection.verified(event.fitness);
-        break;
-      case 'evidence':
-        this.#lastWords.heard(event.evidence);
-        break;
-      case 'request':
-        event.run();
+      case 'beat':
+        this.tell(this.heartbeats, event);
+        this.tell(this.raft, event);
         break;
       case 'woke-late':
-        this.#wokeLate(event.byMs, now);
+        this.tell(this.groups, event);
+        this.tell(this.detection, event);
+        this.outputs.push(event);
         break;
-      default:
-        this.groups.handle(event, now);
-    }
-  }
+      case 'turn-ended':
+        this.endTurn(event);
+        break;
 
-  #mesh(event: MeshEvent, now: Millis): void {
-    switch (event.kind) {
-      case 'raft':
-        this.raft.gather({ kind: 'message', message: event.message });
-        break;
-      case 'control':
-        this.#control(event.message, now);
-        break;
+      // Peers.
       case 'heartbeat':
+        this.tell(this.groups, event);
+        this.tell(this.detection, event);
+        break;
       case 'link':
-        if (event.kind === 'heartbeat') this.groups.heard(event.heartbeat.groups, now);
-        this.detection.step(event, now);
+        this.tell(this.detection, event);
+        this.tell(this.heartbeats, event);
+        break;
+      case 'probe':
+        this.tell(this.detection, event);
         break;
       case 'refusal':
-        this.#world.logger.warn('refused', { code: event.code, detail: event.detail });
-        if (event.code === 'REMOVED') this.members.toldRemoved();
+        this.tell(this.members, event);
         break;
-    }
-  }
+      case 'evidence':
+        this.tell(this.evidence, event);
+        break;
 
-  #control(message: ControlMessage, now: Millis): void {
-    switch (message.kind) {
-      case 'lease-round': {
-        const readId = this.leader.desk.request(message, now, () => this.#exchange.reads.nextId());
-        if (readId !== null) this.raft.step({ kind: 'read', readId }, now);
+      // Consensus.
+      case 'message':
+      case 'durable':
+      case 'compacted':
+      case 'transfer':
+      case 'log-problem':
+        this.tell(this.raft, event);
+        break;
+      case 'propose':
+        this.tell(this.proposals, event);
+        this.tell(this.leader, event);
+        break;
+      case 'propose-refused':
+        this.tell(this.proposals, event);
+        break;
+      case 'read':
+      case 'read-reply':
+        this.tell(this.reads, event);
+        break;
+
+      // Leases, and the groups that run here.
+      case 'lease-round':
+        this.tell(this.leaseGranter, event);
+        break;
+      case 'lease-round-reply':
+        this.tell(this.leaseRounds, event);
+        break;
+      case 'guarded':
+      case 'armed':
+      case 'torn-down':
+      case 'action-done':
+      case 'broken':
+      case 'health':
+        this.tell(this.groups, event);
+        break;
+      case 'fitness-checked':
+        this.tell(this.fitness, event);
+        break;
+
+      // Operators.
+      case 'command':
+      case 'confirm-read': {
+        const asker = { kind: 'operator', requestId: event.requestId } as const;
+        if (event.kind === 'command') this.route({ ...event, kind: 'submit', asker });
+        else this.tell(this.reads, { ...event, kind: 'begin', asker });
         break;
       }
-      case 'lease-round-reply':
-        this.groups.lease(message, now);
+      case 'leave':
+        this.tell(this.groups, event);
         break;
       default:
-        this.#exchange.take(message, now);
+        unreachable(event);
     }
   }
 
-  /** Leases are void only where others had the time to give this node up: a long collection silences nothing. */
-  #wokeLate(byMs: Millis, now: Millis): void {
-    this.groups.due(now, false);
-    this.detection.wokeLate(byMs, now);
-    if (byMs >= this.config.times.detectionMs) this.groups.voidLeases(now);
-  }
+  private route(effect: Effect): void {
+    switch (effect.kind) {
+      // On the way into the log.
+      case 'submit':
+        this.tell(this.proposals, effect);
+        this.tell(this.leader, effect);
+        break;
+      case 'raft':
+        this.tell(this.raft, effect.event);
+        break;
+      case 'proposal-rejected':
+        this.tell(this.proposals, effect);
+        break;
 
-  #leadership(change: Leadership, now: Millis): void {
-    this.leader.leadership(change, now);
-    this.#exchange.leaderChanged();
-    this.#options.news({ kind: 'leadership', leader: change.leader, term: change.term });
-  }
+      // Out of the log.
+      case 'committed':
+        this.tell(this.replica, effect);
+        break;
+      case 'applied':
+        this.tell(this.leader, effect);
+        this.tell(this.proposals, effect);
+        this.tell(this.fitness, effect);
+        this.tell(this.groups, effect);
+        this.outputs.push(effect);
+        break;
+      case 'restore':
+        this.tell(this.replica, effect);
+        this.tell(this.proposals, effect);
+        this.tell(this.groups, effect);
+        break;
+      case 'read-index':
+        this.tell(this.reads, effect);
+        this.tell(this.leaseGranter, effect);
+        break;
+      case 'settled':
+        this.answer(effect);
+        break;
+      case 'leadership':
+        this.tell(this.proposals, effect);
+        this.tell(this.reads, effect);
+        this.tell(this.leaseGranter, effect);
+        this.tell(this.leader, effect);
+        this.outputs.push(effect);
+        break;
 
-  #applied(envelope: CommandEnvelope, outcome: Applied, before: ClusterState): void {
-    const after = this.replica.state;
-    const now = this.#world.clock.now();
-    if (after !== before) this.leader.applied(envelope, before, after, now);
-    this.#exchange.applied(envelope, outcome);
-    const { command, origin } = envelope;
-    if (!outcome.ok && origin === this.config.node) {
-      const { code, detail } = outcome;
-      this.#world.logger.info('a command was refused', { kind: command.kind, code, detail });
+      // Peers.
+      case 'admit':
+        this.outputs.push(effect);
+        this.tell(this.raft, { kind: 'rank', rank: this.members.rank() });
+        this.tell(this.detection, { kind: 'peers', peers: this.members.peers });
+        this.tell(this.leader, { kind: 'wake' });
+        break;
+      case 'node-changed':
+        this.outputs.push(
+          log('info', `node ${effect.node} is ${effect.state}`, { proof: effect.proof }),
+        );
+        this.tell(this.fitness, effect);
+        this.tell(this.raft, effect);
+        this.tell(this.leader, { kind: 'wake' });
+        break;
+      case 'unheard':
+      case 'said':
+        this.tell(this.leader, { kind: 'wake' });
+        break;
+
+      // Leases, and the groups that run here.
+      case 'ask-lease':
+        this.tell(this.leaseRounds, effect);
+        break;
+      case 'lease-answer':
+      case 'paused':
+      case 'alone':
+        this.tell(this.groups, effect);
+        break;
+      case 'local':
+        this.tell(this.leader, { kind: 'wake' });
+        this.outputs.push(effect);
+        break;
+      case 'group-ended':
+        this.tell(this.fitness, effect);
+        this.tell(this.groups, effect);
+        break;
+      default:
+        this.outputs.push(effect);
     }
-    if (after === before) return;
-    const only = 'group' in command ? command.group : null;
-    this.#fitnessCheck.applied(before, after, only);
-    this.groups.reconcile(now, only);
-    this.#options.news({ kind: 'applied', before, after });
   }
 
-  /** At the end of every turn: what was collected leaves, and what became possible is done. */
-  #settle(now: Millis): void {
-    this.raft.takeGathered(now);
-    this.#exchange.settleLeader();
-    if (this.#stateReplaced) {
-      this.#stateReplaced = false;
-      this.#exchange.proposals.restored();
-      this.groups.reconcile(now);
-    }
-    if (this.members.refresh()) this.leader.wake();
-    if (this.members.removed) this.groups.stopAll(now);
-    this.groups.flush();
-    this.leader.plan(now);
-    this.#exchange.flush(now);
+  /** Steps one part, and routes its effects in their order. */
+  private tell<Event>(
+    part: { readonly step: (event: Event, now: Millis) => readonly Effect[] },
+    event: NoInfer<Event>,
+  ): void {
+    for (const effect of part.step(event, this.now)) this.route(effect);
   }
 
-  #nextDeadlineMs(): Millis {
-    return Math.min(
-      this.raft.nextDeadlineMs,
-      this.groups.nextDeadlineMs,
-      this.detection.nextDeadlineMs,
-      this.leader.nextDeadlineMs,
-      this.#exchange.nextDeadlineMs,
-    );
+  private answer({ asker, outcome }: OfKind<Effect, 'settled'>): void {
+    if (asker.kind === 'operator') this.outputs.push({ ...asker, kind: 'answer', outcome });
+    if (asker.kind === 'planner') this.tell(this.leader, { ...asker, kind: 'settled', outcome });
+    if (asker.kind === 'evidence') this.tell(this.evidence, { ...asker, kind: 'settled' });
+    if (asker.kind === 'start') this.tell(this.groups, { kind: 'caught-up' });
+  }
+
+  /** The parts send what they collected in this turn. Each part may give work to the parts after it. */
+  private endTurn(event: OfKind<NodeEvent, 'turn-ended'>): void {
+    this.tell(this.raft, event);
+    this.tell(this.replica, event);
+    this.tell(this.members, event);
+    this.tell(this.groups, event);
+    this.tell(this.leaseRounds, event);
+    this.tell(this.leader, event);
+    this.tell(this.reads, event);
+    this.tell(this.proposals, event);
+    // Once more, so that all proposals of the turn share one write.
+    this.tell(this.raft, event);
+    const { raft, proposals, reads, detection, heartbeats, leader, groups, fitness } = this;
+    const parts = [raft, proposals, reads, detection, heartbeats, leader, groups, fitness];
+    const atMs = Math.min(...parts.map((part) => part.nextDeadlineMs));
+    this.outputs.push({ kind: 'wake-at', atMs });
   }
 }

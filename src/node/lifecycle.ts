@@ -1,13 +1,13 @@
 /**
- * Starts the parts of a daemon in written order and stops them in reverse. Nothing is started
- * half-way: when a step fails, what stands is taken down again and the error goes to the caller.
+ * Starts the components of a daemon in their written order, and stops them in reverse. If one fails to
+ * start, the earlier ones are stopped, and the caller gets the error.
  */
 import type { Logger } from '../observability/logger.ts';
 
 export type LifecycleStep = {
   readonly name: string;
-  readonly start: () => Promise<void> | void;
-  readonly stop: () => Promise<void> | void;
+  readonly start?: () => Promise<void> | void;
+  readonly stop?: () => Promise<void> | void;
 };
 
 export class Lifecycle {
@@ -21,7 +21,7 @@ export class Lifecycle {
   async start(steps: readonly LifecycleStep[]): Promise<void> {
     for (const step of steps) {
       try {
-        await step.start();
+        await step.start?.();
         this.#started.push(step);
       } catch (error) {
         await this.stop();
@@ -30,11 +30,11 @@ export class Lifecycle {
     }
   }
 
-  /** Every step is stopped, whatever the others do; failures are told, not thrown. */
+  /** Stops every component, also after a failure. It logs failures, and never throws. */
   async stop(): Promise<void> {
     for (let step = this.#started.pop(); step !== undefined; step = this.#started.pop()) {
       try {
-        await step.stop();
+        await step.stop?.();
       } catch (error) {
         this.#logger.error('a part did not stop', { part: step.name, error: String(error) });
       }

@@ -1,153 +1,141 @@
 /**
- * The one event loop of a daemon: a queue of events and one timer for the earliest deadline.
+ * The event loop of a daemon: one queue of events, and one timer. A turn handles all queued events,
+ * then `deadline` if the timer has fired, and ends with `turn-ended`.
  *
- * The fear: a machine that was paused, or a loop that was starved, wakes with a timer long due and
- * with the news of the meantime still unread in its sockets. Deciding on the timer first is how
- * healthy leaders get deposed and how old owners answer. So a late timer first says that it was late
- * (leases expire at once on that word), then lets the sockets drain, and only then fires. What only tells the
- * others that this node lives does not wait for that: a round takes long when the loop is starved.
+ * A paused or starved process wakes with an overdue timer and with unread messages in its sockets. If it
+ * acted on the timer first, it would declare healthy peers dead. So a late timer takes three steps:
  *
- * It knows nothing of what the events mean.
+ * 1. `woke-late` comes before any other event, and expired leases end at once.
+ * 2. The sockets get a few rounds of Node's event loop. Each round has a `beat`, so heartbeats go on.
+ * 3. `deadline` comes last.
  */
-import type { AlarmClock } from '../lib/clock.ts';
 import type { Millis } from '../lib/ids.ts';
-import type { NodeEvent } from './node-event.ts';
+import type { NodeEvent } from './events.ts';
+import type { World } from './world.ts';
 
-export type ReactorOptions = {
-  readonly clock: AlarmClock;
-  readonly handle: (event: NodeEvent, now: Millis) => void;
-  /** Called once when all that had come was handled: what was collected leaves now. */
-  readonly settle: (now: Millis) => void;
-  /** Does what is due; called when the earliest deadline has come. */
-  readonly due: (now: Millis) => void;
-  /** Signs of life, and nothing that is decided: called in each round that a late timer waits for. */
-  readonly beat: (now: Millis) => void;
-  readonly nextDeadlineMs: () => Millis;
-  /** A timer that fires later than this was starved or paused. */
+export type ReactorOptions = Pick<World, 'clock' | 'wallMs' | 'crash'> & {
+  readonly step: (event: NodeEvent) => void;
+  /** A timer that is later than this shows a pause. */
   readonly lateMs: Millis;
-  /** Rounds of the host's event loop that a late timer leaves to the sockets; 3 unless told. */
+  /** Rounds that a late timer leaves to the sockets. Default: 3. */
   readonly drainRounds?: number;
-  readonly crash: (error: unknown) => void;
 };
+
+type Timer = { readonly atMs: Millis; readonly cancel: () => void; isLate: boolean };
 
 const LONGEST_WAIT_MS = 1_000;
 const DRAIN_ROUNDS = 3;
-/** A microtask for much less than `queueMicrotask`, which makes a resource for `async_hooks`. */
-const SOON = Promise.resolve();
 
 export class Reactor {
   readonly #options: ReactorOptions;
   readonly #queue: NodeEvent[] = [];
-  #scheduled = false;
-  #stopped = true;
-  /** Withdraws the timer that is set. */
-  #timer: (() => void) | null = null;
-  #timerAtMs: Millis = Infinity;
-  /** The timer whose lateness was told. */
-  #lateTimer: (() => void) | null = null;
-  /** The earliest deadline has come: what is due is done in the next turn. */
+  #isRunning = false;
+  #isScheduled = false;
+  /** The timer has fired, so the next turn has a `deadline`. */
   #isDue = false;
-  #turnBeganMs: Millis = 0;
+  #timer: Timer | null = null;
+  #wakeAtMs: Millis = Infinity;
 
   constructor(options: ReactorOptions) {
     this.#options = options;
   }
 
+  get isRunning(): boolean {
+    return this.#isRunning;
+  }
+
   start(): void {
-    this.#stopped = false;
+    this.#isRunning = true;
+    this.#step({ kind: 'start' });
     this.#schedule();
   }
 
   stop(): void {
-    this.#stopped = true;
-    this.#timer?.();
+    this.#isRunning = false;
+    this.#timer?.cancel();
     this.#queue.length = 0;
   }
 
+  /** Stops the loop, and reports the first error. */
+  fail(error: unknown): void {
+    if (!this.#isRunning) return;
+    this.stop();
+    this.#options.crash(error);
+  }
+
   post(event: NodeEvent): void {
-    if (this.#stopped) return;
+    if (!this.#isRunning) return;
     this.#queue.push(event);
     this.#schedule();
   }
 
-  #schedule(): void {
-    if (this.#scheduled) return;
-    this.#scheduled = true;
-    SOON.then(this.#takeTurn);
+  /** Sets the time of the next `deadline`. It takes effect at the end of the turn. */
+  wakeAt(atMs: Millis): void {
+    this.#wakeAtMs = atMs;
   }
 
-  readonly #takeTurn = (): void => {
-    this.#scheduled = false;
-    if (!this.#stopped) this.#guarded(() => this.#turn());
-  };
+  #schedule(): void {
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
+    void Promise.resolve().then(() => this.#turn());
+  }
 
   #turn(): void {
-    const { clock, settle, due } = this.#options;
-    this.#tellLateness();
-    this.#handleAll();
-    if (this.#isDue && !this.#stopped) {
+    const beganMs = this.#options.clock.now();
+    this.#reportLateness();
+    this.#emptyQueue();
+    if (this.#isDue) {
       this.#isDue = false;
-      due(clock.now());
-      this.#handleAll();
+      this.#step({ kind: 'deadline' });
+      this.#emptyQueue();
     }
-    if (this.#stopped) return;
-    settle(clock.now());
-    if (this.#stopped) return;
-    this.#arm();
+    this.#isScheduled = false;
+    this.#endTurn();
+    // A deadline before this turn means "at once". It must not count as lateness.
+    if (this.#isRunning) this.#setTimer(Math.max(this.#wakeAtMs, beganMs));
   }
 
-  #handleAll(): void {
-    const { clock, handle } = this.#options;
-    while (!this.#stopped) {
-      const event = this.#queue.shift();
-      if (event === undefined) return;
-      handle(event, clock.now());
+  #emptyQueue(): void {
+    for (let event = this.#queue.shift(); event !== undefined; event = this.#queue.shift()) {
+      this.#step(event);
     }
   }
 
-  /** Once for each timer, before anything else: mail may reach a thawed process before its timers do. */
-  #tellLateness(): boolean {
-    const { clock, lateMs, handle, settle } = this.#options;
-    const byMs = clock.now() - this.#timerAtMs;
-    if (this.#timer === null || byMs <= lateMs) return false;
-    if (this.#lateTimer === this.#timer) return true;
-    this.#lateTimer = this.#timer;
-    handle({ kind: 'woke-late', byMs }, clock.now());
-    settle(clock.now());
-    return true;
+  #endTurn(): void {
+    this.#step({ kind: 'turn-ended', wallMs: this.#options.wallMs() });
   }
 
-  /**
-   * Waits for the earliest deadline; an earlier one replaces the wait, a later one needs nothing. What
-   * was due before this turn ("at once" is written as 0) is no lateness: the loop was running.
-   */
-  #arm(): void {
-    const { clock } = this.#options;
+  /** Each turn checks, because a message may reach a thawed process before its timer does. */
+  #reportLateness(): void {
+    const timer = this.#timer;
+    if (timer === null || timer.isLate) return;
+    const byMs = this.#options.clock.now() - timer.atMs;
+    if (byMs <= this.#options.lateMs) return;
+    timer.isLate = true;
+    this.#step({ kind: 'woke-late', byMs });
+    this.#endTurn();
+  }
+
+  /** An earlier deadline replaces the timer. A later one waits until the timer has fired. */
+  #setTimer(wantedMs: Millis): void {
+    const { clock, drainRounds = DRAIN_ROUNDS } = this.#options;
     const now = clock.now();
-    const earliestMs = Math.max(this.#options.nextDeadlineMs(), this.#turnBeganMs);
-    const at = Math.min(earliestMs, now + LONGEST_WAIT_MS);
-    if (this.#timer !== null && this.#timerAtMs <= at) return;
-    this.#timer?.();
-    const timer = clock.alarm(Math.max(0, at - now), () => this.#ring(timer));
-    this.#timer = timer;
-    this.#timerAtMs = at;
-  }
-
-  /** What came together with the timer is handled in the same turn, before what is due. */
-  #ring(timer: () => void): void {
-    if (this.#timer !== timer || this.#stopped) return;
-    let late = false;
-    this.#guarded(() => {
-      late = this.#tellLateness();
+    const atMs = Math.min(wantedMs, now + LONGEST_WAIT_MS);
+    if (this.#timer !== null && this.#timer.atMs <= atMs) return;
+    this.#timer?.cancel();
+    const cancel = clock.alarm(Math.max(0, atMs - now), () => {
+      this.#reportLateness();
+      this.#drain(timer, timer.isLate ? drainRounds : 0);
     });
-    this.#drained(timer, late ? (this.#options.drainRounds ?? DRAIN_ROUNDS) : 0);
+    const timer: Timer = { atMs, cancel, isLate: false };
+    this.#timer = timer;
   }
 
-  #drained(timer: () => void, roundsLeft: number): void {
-    if (this.#timer !== timer || this.#stopped) return;
+  #drain(timer: Timer, roundsLeft: number): void {
+    if (this.#timer !== timer || !this.#isRunning) return;
     if (roundsLeft > 0) {
-      this.#guarded(() => this.#options.beat(this.#options.clock.now()));
-      this.#options.clock.alarm(0, () => this.#drained(timer, roundsLeft - 1));
+      this.#step({ kind: 'beat' });
+      this.#options.clock.alarm(0, () => this.#drain(timer, roundsLeft - 1));
       return;
     }
     this.#timer = null;
@@ -155,13 +143,11 @@ export class Reactor {
     this.#schedule();
   }
 
-  #guarded(work: () => void): void {
-    this.#turnBeganMs = this.#options.clock.now();
+  #step(event: NodeEvent): void {
     try {
-      work();
+      if (this.#isRunning) this.#options.step(event);
     } catch (error) {
-      this.#stopped = true;
-      this.#options.crash(error);
+      this.fail(error);
     }
   }
 }

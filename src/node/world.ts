@@ -1,52 +1,59 @@
 /**
- * Everything that the driver may touch. Production builds one out of real parts, the simulation
- * another; nothing in `node/` reads a clock, a socket or a process in any other way.
+ * The ports of a node. The daemon builds a world from real parts, and the simulation builds another.
+ * Only the runtime and its adapters use them. The driver never does.
  */
-
-import type { FromGuardian, GuardianEvidence, ToGuardian } from '../guardian/messages.ts';
+import type { FromGuardian, ToGuardian } from '../guardian/messages.ts';
 import type { AlarmClock } from '../lib/clock.ts';
 import type { Millis } from '../lib/ids.ts';
-import type { Random } from '../lib/random.ts';
 import type { Mesh } from '../mesh/mesh.ts';
 import type { Logger } from '../observability/logger.ts';
 import type { LogStore } from '../raft/log-store.ts';
 import type { ResourceAgent } from '../resources/agent.ts';
-import type { NodeEvent } from './node-event.ts';
+import type { NodeContext } from './context.ts';
+import type { News, Output } from './effects.ts';
+import type { NodeEvent } from './events.ts';
 
-/**
- * Port: the guardian process. `send` is answered by `armed`/`disarmed`; when the process is gone a
- * new one is started and everything is armed again. A lease that is not acknowledged does not count.
- */
+/** Port: the guardian process. If the process dies, the port starts a new one. */
 export type Guardian = {
   start(handler: (message: FromGuardian) => void): Promise<void>;
+  /** A message may be lost. It counts only when the guardian has acknowledged it. */
   send(message: ToGuardian): void;
-  /** Called when the process ended without being asked. */
+  /** The handler runs when a new process has replaced a dead one. */
   onExit(handler: () => void): void;
   stop(): Promise<void>;
 };
 
-/** Port: words of other nodes' guardians, which are no peers of the mesh any more. */
-export type EvidenceListener = {
-  start(handler: (evidence: GuardianEvidence) => void): Promise<void>;
-  stop(): Promise<void>;
+/** One step of the driver. `outputs` is null if the step threw. */
+export type Step = {
+  readonly atMs: Millis;
+  readonly event: NodeEvent;
+  readonly outputs: readonly Output[] | null;
 };
 
 export type World = {
   readonly clock: AlarmClock;
-  /** Wall clock, milliseconds since 1970: for the expiry of invitations, and for nothing else. */
-  wallMs(): Millis;
-  readonly random: Random;
+  /** Milliseconds since 1970. Dates and expiry of invitations use it; leases never do. */
+  readonly wallMs: () => Millis;
   readonly log: LogStore;
   readonly mesh: Mesh;
   readonly agents: ReadonlyMap<string, ResourceAgent>;
   readonly guardian: Guardian;
   readonly logger: Logger;
-  /** Whether this host is short of processors; absent where nobody can say. */
-  isLoaded?(): boolean;
-  /** 32 random bytes in hex: the secret of an epoch. Not `random`, which is no source of secrets. */
-  secret(): string;
-  /** Writes one line of the trace; bounded, never throws. */
-  record(event: NodeEvent): void;
-  /** Resets the machine; does not come back. */
-  selfFence(cause: string): void;
+  /** Whether this host is short of processor time. */
+  readonly isLoaded?: () => boolean;
+  /** Returns the secret of a new epoch: 32 random bytes in hex. */
+  readonly secret: () => string;
+  /** Gets each step before its outputs are performed. Never throws. */
+  readonly record: (step: Step) => void;
+  readonly observe: (news: News) => void;
+  /** Resets the machine. */
+  readonly selfFence: (cause: string) => void;
+  /** The node cannot go on, and its process must end. */
+  readonly crash: (error: unknown) => void;
+};
+
+/** What an adapter gets: the ports, the node to read, and the queue for its results. */
+export type Ports = World & {
+  readonly node: NodeContext;
+  readonly post: (event: NodeEvent) => void;
 };

@@ -1,7 +1,4 @@
-/**
- * Facts as JSON can carry them: errors keep code and cause, reservation keys (bigint) stay readable,
- * bytes can be read back. Used by the log and by the trace, which must never fail on a value.
- */
+/** Converts facts for the log into values that JSON can carry. An error keeps its code and its causes. */
 import { HoldfastError } from '../lib/error.ts';
 
 const MAX_CAUSES = 4;
@@ -29,26 +26,6 @@ export function readable(this: unknown, key: string, value: unknown): unknown {
   return original instanceof Uint8Array ? `${original.length} bytes` : value;
 }
 
-/** For JSON.stringify: what `revive` turns back into the same value. Functions are left out. */
-export function preserve(this: unknown, key: string, value: unknown): unknown {
-  if (typeof value === 'bigint') return { $bigint: value.toString() };
-  if (value instanceof Error) return plainError(value);
-  const original = held(this, key);
-  if (!(original instanceof Uint8Array)) return value;
-  return { $bytes: Buffer.from(original).toString('base64') };
-}
-
 function held(holder: unknown, key: string): unknown {
   return typeof holder === 'object' && holder !== null ? Reflect.get(holder, key) : undefined;
-}
-
-type Marked = { readonly $bytes?: unknown; readonly $bigint?: unknown };
-
-/** For JSON.parse: the inverse of `preserve`. */
-export function revive(_key: string, value: unknown): unknown {
-  if (typeof value !== 'object' || value === null) return value;
-  const { $bytes, $bigint }: Marked = value;
-  if (typeof $bytes === 'string') return new Uint8Array(Buffer.from($bytes, 'base64'));
-  if (typeof $bigint === 'string') return BigInt($bigint);
-  return value;
 }

@@ -1,151 +1,204 @@
 /**
- * The trace: every event that the driver was told, one JSON object a line, so that a run can be
- * looked at, or fed back, afterwards. Values survive the way there and back (`parseTraceLine`).
+ * The trace on the disk: a ring of files with gzipped lines. Each file begins with a checkpoint, so it can
+ * be replayed alone. `node/trace/` writes and interprets the lines.
  *
- * It is bounded three ways: what waits for the disk, the size of a file, and the number of files.
- * What does not fit into the queue is dropped and counted in the trace itself, since a slow disk
- * must not slow the cluster. It is not durable: after a power loss its end may be missing.
+ * Files in which nothing notable happened have their own, smaller budget. So the heartbeats of a quiet
+ * night never push out the incident before it.
+ *
+ * The trace never makes the daemon wait. If the disk is slow or full, the current file ends, and a new one
+ * begins later. Nothing is synced, so a kill or a power loss may cost the end of the trace.
  */
-import { mkdir, open, rename, stat } from 'node:fs/promises';
-import { dirname } from 'node:path';
+import { createReadStream } from 'node:fs';
+import { appendFile, mkdir, readdir, rename, rm, stat } from 'node:fs/promises';
+import { basename, join } from 'node:path';
+import { pipeline } from 'node:stream';
+import { promisify } from 'node:util';
+import { constants, createGunzip, gzip } from 'node:zlib';
+import type { Clock } from '../lib/clock.ts';
 import { HoldfastError } from '../lib/error.ts';
-import { preserve, revive } from './plain-data.ts';
+import { KeyedMutex } from '../system/keyed-mutex.ts';
+import type { Logger } from './logger.ts';
+
+/** Port: takes the lines of a trace. No method throws or waits. */
+export type TraceSink = {
+  /** The sink has a checkpoint, and has lost no line since. */
+  readonly isOpen: boolean;
+  readonly wantsCheckpoint: boolean;
+  begin(checkpoint: string): void;
+  append(step: string, isNotable: boolean): void;
+};
+
+const LIMITS = {
+  /** Of the steps in one file, before compression. */
+  fileBytes: 8 << 20,
+  notableBytes: 48 << 20,
+  quietBytes: 16 << 20,
+  /** Of the steps that wait for the disk. */
+  waitingBytes: 4 << 20,
+};
+const BATCH_BYTES = 48 << 10;
+const BATCH_MS = 1_000;
+const PAUSE_MS = 10_000;
+/** A running number, and the time of the checkpoint in UTC. */
+const FILE_NAME = /^\d{8}-\d{8}T\d{6}Z(\.quiet)?\.ndjson\.gz$/;
 
 export type TraceOptions = {
-  readonly path: string;
-  /** A file that has grown past this is renamed to `path.1`, `path.1` to `path.2` … */
-  readonly maxFileBytes?: number;
-  /** How many of them are kept, the current one included. */
-  readonly maxFiles?: number;
-  readonly maxWaitingBytes?: number;
+  readonly directory: string;
+  readonly clock: Pick<Clock, 'now'>;
+  readonly logger: Pick<Logger, 'warn'>;
+  readonly limits?: Partial<typeof LIMITS>;
 };
 
-export type Trace = {
-  /** Never throws and never waits. */
-  record(event: object): void;
-  /** Resolves when what has been recorded so far is handed to the kernel. */
-  flush(): Promise<void>;
-  close(): Promise<void>;
-};
+type TraceFile = { readonly stem: string; bytes: number; isNotable: boolean; hasFailed: boolean };
 
-/** Events hold the definitions of groups, and those may hold passwords. */
-const MODE = 0o600;
-const MAX_FILE_BYTES = 64 << 20;
-const MAX_FILES = 4;
-const MAX_WAITING_BYTES = 4 << 20;
-
-/** @throws {HoldfastError} LOG_UNWRITABLE when the file cannot be opened. */
-export async function openTrace(options: TraceOptions): Promise<Trace> {
-  const trace = new TraceFile(options);
-  await trace.open();
-  return trace;
-}
-
-/** One line of a trace, with bytes and reservation keys as they were. */
-export function parseTraceLine(line: string): unknown {
-  return JSON.parse(line, revive);
-}
-
-class TraceFile implements Trace {
-  readonly #options: Required<TraceOptions>;
-  #waiting: string[] = [];
+export class TraceRing implements TraceSink {
+  readonly #options: TraceOptions;
+  readonly #limits: typeof LIMITS;
+  readonly #disk = new KeyedMutex();
+  #file: TraceFile | null = null;
+  #lastNumber = 0;
+  #batch = '';
+  #batchSinceMs = 0;
   #waitingBytes = 0;
-  #lost = 0;
-  #fileBytes = 0;
-  #writing: Promise<void> | null = null;
-  #file: Awaited<ReturnType<typeof open>> | null = null;
+  #pausedUntilMs = -Infinity;
 
   constructor(options: TraceOptions) {
-    this.#options = {
-      path: options.path,
-      maxFileBytes: options.maxFileBytes ?? MAX_FILE_BYTES,
-      maxFiles: options.maxFiles ?? MAX_FILES,
-      maxWaitingBytes: options.maxWaitingBytes ?? MAX_WAITING_BYTES,
-    };
+    this.#options = options;
+    this.#limits = { ...LIMITS, ...options.limits };
   }
 
-  async open(): Promise<void> {
-    const { path } = this.#options;
+  /** @throws HoldfastError LOG_UNWRITABLE */
+  async start(): Promise<void> {
+    const { directory } = this.#options;
     try {
-      await createDirectory(dirname(path));
-      this.#file = await open(path, 'a', MODE);
-      this.#fileBytes = (await stat(path)).size;
-    } catch (error) {
-      throw new HoldfastError('LOG_UNWRITABLE', { file: path }, { cause: error });
-    }
-  }
-
-  record(event: object): void {
-    if (this.#file === null) return;
-    const line = `${encode(event)}\n`;
-    if (this.#waitingBytes + line.length > this.#options.maxWaitingBytes) {
-      this.#lost += 1;
-      return;
-    }
-    this.#waiting.push(line);
-    this.#waitingBytes += line.length;
-    this.#writing ??= this.#drain();
-  }
-
-  async flush(): Promise<void> {
-    while (this.#writing !== null) await this.#writing;
-  }
-
-  async close(): Promise<void> {
-    await this.flush();
-    const file = this.#file;
-    this.#file = null;
-    await file?.close();
-  }
-
-  /** Ends when nothing waits. A write that fails loses its lines; they are counted like others. */
-  async #drain(): Promise<void> {
-    while (this.#waiting.length > 0) {
-      const lines = this.#waiting;
-      const lost = this.#lost;
-      this.#waiting = [];
-      this.#waitingBytes = 0;
-      this.#lost = 0;
-      const note = lost === 0 ? '' : `${JSON.stringify({ kind: 'trace-lost', lines: lost })}\n`;
-      const text = note + lines.join('');
-      try {
-        await this.#file?.appendFile(text);
-        this.#fileBytes += Buffer.byteLength(text);
-        if (this.#fileBytes >= this.#options.maxFileBytes) await this.#rotate();
-      } catch {
-        // A full disk costs the trace and nothing else; the note tells how much is missing.
-        this.#lost += lost + lines.length;
-      }
-    }
-    this.#writing = null;
-  }
-
-  async #rotate(): Promise<void> {
-    const { path, maxFiles } = this.#options;
-    for (let age = maxFiles - 1; age >= 1; age -= 1) {
-      const from = age === 1 ? path : `${path}.${age - 1}`;
-      await rename(from, `${path}.${age}`).catch(() => {
-        // Younger generations are missing until there have been so many rotations.
+      // One level only: a recursive mkdir would hide a misspelt path.
+      await mkdir(directory, 0o700).catch((error: NodeJS.ErrnoException) => {
+        if (error.code !== 'EEXIST') throw error;
       });
+      this.#lastNumber = Number.parseInt((await namesIn(directory)).at(-1) ?? '0', 10);
+    } catch (cause) {
+      throw new HoldfastError('LOG_UNWRITABLE', { file: directory }, { cause });
     }
-    const full = this.#file;
-    this.#file = await open(path, maxFiles === 1 ? 'w' : 'a', MODE);
-    this.#fileBytes = 0;
-    await full?.close();
+  }
+
+  /** Ends the current file. Resolves when the kernel has all lines. */
+  async stop(): Promise<void> {
+    this.pause();
+    await this.#disk.run('trace', async () => undefined);
+  }
+
+  get isOpen(): boolean {
+    return this.#file !== null;
+  }
+
+  get wantsCheckpoint(): boolean {
+    if (this.#file !== null) return this.#file.bytes >= this.#limits.fileBytes;
+    return this.#waitingBytes === 0 && this.#options.clock.now() >= this.#pausedUntilMs;
+  }
+
+  begin(checkpoint: string): void {
+    this.#endFile();
+    const number = String(++this.#lastNumber).padStart(8, '0');
+    const time = new Date().toISOString().replace(/[-:]|\.\d+/g, '');
+    const stem = join(this.#options.directory, `${number}-${time}`);
+    this.#file = { stem, bytes: 0, isNotable: false, hasFailed: false };
+    this.#enqueue(this.#file, () => this.#prune());
+    void this.#write(this.#file, `${checkpoint}\n`);
+  }
+
+  append(step: string, isNotable: boolean): void {
+    const file = this.#file;
+    if (file === null) return;
+    const now = this.#options.clock.now();
+    if (this.#batch === '') this.#batchSinceMs = now;
+    this.#batch += `${step}\n`;
+    file.bytes += step.length;
+    file.isNotable ||= isNotable;
+    if (this.#batch.length >= BATCH_BYTES || now - this.#batchSinceMs >= BATCH_MS)
+      this.#flush(file);
+    if (this.#waitingBytes > this.#limits.waitingBytes) this.pause('the disk is too slow');
+  }
+
+  /** Ends the current file, and asks for the next checkpoint ten seconds later. It logs `why`. */
+  pause(why?: unknown): void {
+    if (why !== undefined) this.#options.logger.warn('the trace has a gap', { why: String(why) });
+    this.#pausedUntilMs = this.#options.clock.now() + PAUSE_MS;
+    this.#endFile();
+  }
+
+  #endFile(): void {
+    const file = this.#file;
+    if (file === null) return;
+    this.#flush(file);
+    this.#file = null;
+    if (file.isNotable) return;
+    this.#enqueue(file, () => rename(`${file.stem}.ndjson.gz`, `${file.stem}.quiet.ndjson.gz`));
+  }
+
+  #flush(file: TraceFile): void {
+    const { length } = this.#batch;
+    this.#waitingBytes += length;
+    void this.#write(file, this.#batch).then(() => {
+      this.#waitingBytes -= length;
+    });
+    this.#batch = '';
+  }
+
+  /** Each write is a gzip member of its own, so a torn file is readable up to the tear. */
+  #write(file: TraceFile, text: string): Promise<void> {
+    return this.#enqueue(file, async () => {
+      const bytes = await promisify(gzip)(text, { level: 2 });
+      await appendFile(`${file.stem}.ndjson.gz`, bytes, { mode: 0o600 });
+    });
+  }
+
+  /** After one failure the file gets nothing more, because a replay cannot skip a step. */
+  #enqueue(file: TraceFile, work: () => Promise<void>): Promise<void> {
+    return this.#disk.run('trace', async () => {
+      try {
+        if (!file.hasFailed) await work();
+      } catch (error) {
+        file.hasFailed = true;
+        this.pause(error);
+      }
+    });
+  }
+
+  async #prune(): Promise<void> {
+    const { directory } = this.#options;
+    const left = { ...this.#limits };
+    for (const name of (await namesIn(directory)).reverse()) {
+      const budget = name.includes('.quiet.') ? 'quietBytes' : 'notableBytes';
+      // An empty file takes room too.
+      left[budget] -= Math.max(4_096, (await stat(join(directory, name))).size);
+      if (left[budget] < 0) await rm(join(directory, name));
+    }
   }
 }
 
-/** One level only: a recursive mkdir of Node 24 never returns below /proc, and hides misspellings. */
-async function createDirectory(path: string): Promise<void> {
-  await mkdir(path).catch((error: NodeJS.ErrnoException) => {
-    if (error.code !== 'EEXIST') throw error;
-  });
+/** The files of all rings below a directory, each ring oldest first; or the one file that `path` names. */
+export async function traceFiles(path: string): Promise<readonly string[]> {
+  if (!(await stat(path)).isDirectory()) return [path];
+  return (await namesIn(path, { recursive: true })).map((name) => join(path, name));
 }
 
-function encode(event: object): string {
-  try {
-    return JSON.stringify(event, preserve);
-  } catch (error) {
-    return JSON.stringify({ kind: 'trace-unprintable', detail: String(error) });
+/** The complete lines of one file, gzipped or plain. A torn last line is left out. */
+export async function* traceLines(file: string): AsyncGenerator<string> {
+  const bytes = createReadStream(file);
+  // An error of either stream reaches the loop below.
+  const unzip = () =>
+    pipeline(bytes, createGunzip({ finishFlush: constants.Z_SYNC_FLUSH }), () => undefined);
+  let rest = '';
+  for await (const text of (file.endsWith('.gz') ? unzip() : bytes).setEncoding('utf8')) {
+    const [first = '', ...others] = String(text).split('\n');
+    const lines = [rest + first, ...others];
+    rest = lines.pop() ?? '';
+    yield* lines;
   }
+}
+
+async function namesIn(directory: string, options = { recursive: false }): Promise<string[]> {
+  return (await readdir(directory, options))
+    .filter((name) => FILE_NAME.test(basename(name)))
+    .sort();
 }

@@ -16,7 +16,7 @@ import type { Entry, Persist, Restored, SnapshotMeta } from './types.ts';
 export type Snapshot = { readonly meta: SnapshotMeta; readonly state: Uint8Array };
 
 /** Entries below an own snapshot that stay in memory for followers that lag a little. */
-const RETAINED_ENTRIES = 256;
+export const RETAINED_ENTRIES = 256;
 /** What an entry costs apart from its data, so that empty ones are bounded too. */
 const ENTRY_OVERHEAD_BYTES = 64;
 

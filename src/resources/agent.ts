@@ -74,7 +74,10 @@ export type ResourceAgent = {
     changed: (outcome: Outcome) => void,
   ): void;
   /** What the guardian must undo when the daemon cannot: plain data, in the order to do it. */
-  teardown(definition: ResourceDefinition, context: ActionContext): readonly Teardown[];
+  teardown(
+    definition: ResourceDefinition,
+    context: Omit<ActionContext, 'signal'>,
+  ): readonly Teardown[];
 };
 
 /** Decides when a resource may start: `address` and `application` wait until the old lease has run out. */

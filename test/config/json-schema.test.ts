@@ -85,7 +85,7 @@ describe('the annotated example', () => {
       operators: { adminGroup: 'holdfast' },
       metrics: { host: '0.0.0.0', port: 9413 },
       notifications: [{}, {}, {}],
-      log: { trace: '/var/lib/holdfast/trace.ndjson' },
+      log: { trace: '/var/lib/holdfast/trace' },
     });
     expect(complaints(text)).toEqual([]);
   });

@@ -41,8 +41,6 @@ export type FailoverLabOptions = {
   readonly disk?: Readonly<Record<string, string | number>> | undefined;
   /** Called when the LUN is formatted and no daemon runs yet. */
   readonly prepare?: () => Promise<void>;
-  /** Every event of every daemon goes to `trace.ndjson` in the share of its node. */
-  readonly trace?: boolean;
   /** Shell words before the command of each daemon, such as `env NAME=value`. */
   readonly before?: string;
   /** False: whoever asks brings clients of their own. */
@@ -116,10 +114,10 @@ export class FailoverLab {
     await options.prepare?.();
     say('making a key for every node');
     const peerIds = await makeIdentities(lab);
-    const { profile, application, mount, groups, more, policy, watchdog, trace = false } = options;
+    const { profile, application, mount, groups, more, policy, watchdog } = options;
     const config = labConfig(
       {
-        ...{ lab, disks, filesystem, sabotage, stamps, trace },
+        ...{ lab, disks, filesystem, sabotage, stamps },
         ...{ profile, application, mount, groups, more, policy, watchdog },
       },
       peerIds,

@@ -42,7 +42,6 @@ export type LabConfigOptions = {
   readonly policy?: object | undefined;
   /** The owner writes stamps to every LUN. */
   readonly stamps: boolean;
-  readonly trace?: boolean;
   /** The machine's watchdog, which the guardian feeds. */
   readonly watchdog?: { readonly device: string; readonly timeout: string } | undefined;
   /** All groups; without: one with a disk, a mount, an address and the application. */
@@ -105,7 +104,8 @@ export function labConfig(
     socket: daemonFiles.socket,
     ...(profile === undefined ? STRETCHED : { profile }),
     ...(watchdog === undefined ? {} : { watchdog }),
-    ...(options.trace ? { log: { trace: '/lab/trace.ndjson' } } : {}),
+    // In the share, so that the host can read it.
+    log: { trace: '/lab/trace' },
     interconnects: ['lan-a', 'lan-b'],
     members,
     groups: options.groups ?? [

@@ -11,13 +11,18 @@
 
 import { parseArgs } from 'node:util';
 import { appendPiece, sumOf } from '../simulation/pieces.ts';
+import { keepTraces } from './keep-traces.ts';
 import { LabError } from './kernel/index.ts';
 import type { Lab } from './lab.ts';
 import { isLabKind, type LabKind, openLab } from './open-lab.ts';
 import { Report, type Scenario, type ScenarioReport } from './scenario.ts';
 import { scenarios } from './scenarios/index.ts';
 
-type Run = ScenarioReport & { readonly run: number; readonly error?: string };
+type Run = ScenarioReport & {
+  readonly run: number;
+  readonly trace: string | null;
+  readonly error?: string;
+};
 
 const SYNOPSIS =
   'usage: npm run lab -- SCENARIO [--lab kernel|native] [--json] [--runs N] [--minutes N] [--fault WHICH] ' +
@@ -38,6 +43,12 @@ async function runOnce(scenario: Scenario, run: number, options: Options): Promi
   const report = new Report(say);
   const wanted = { nodes: 3, luns: 1, ...scenario.lab };
   let lab: Lab | undefined;
+  const keepTrace = (): string | null => {
+    if (lab === undefined) return null;
+    const directory = keepTraces(lab, scenario.name);
+    report.say(`to play it again: holdfast replay ${directory}`);
+    return directory;
+  };
   try {
     lab = await report.time('up', () =>
       openLab(options.lab, { ...wanted, keep: options.keep, say: (text) => report.say(text) }),
@@ -54,10 +65,10 @@ async function runOnce(scenario: Scenario, run: number, options: Options): Promi
       runs,
       endAfterMs,
     });
-    return { run, ...done };
+    return { run, trace: keepTrace(), ...done };
   } catch (error) {
     report.check('the scenario came to its end', false, String(error));
-    return { run, ...report.done(), error: String(error) };
+    return { run, trace: keepTrace(), ...report.done(), error: String(error) };
   } finally {
     await lab?.down();
   }
@@ -124,7 +135,12 @@ async function main(): Promise<number> {
   const ok = all.every((run) => run.ok);
   if (values.out !== undefined) appendPiece(values.out, pieceOf(all, ok));
   if (values.json) {
-    const facts = { ok, scenario: scenario.name, sabotage: sabotage ?? null };
+    const facts = {
+      ok,
+      scenario: scenario.name,
+      sabotage: sabotage ?? null,
+      trace: all.at(-1)?.trace,
+    };
     const [{ summary, checks, measures, error } = {}] = all as readonly Partial<Run>[];
     const told =
       scenario.repeatsItself === true

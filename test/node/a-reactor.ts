@@ -1,15 +1,20 @@
-/** A reactor of which a test says only what it is about; what is left out does nothing, and a crash is thrown. */
+/** A reactor with one deadline, and the events that it gave. */
+import type { NodeEvent } from '../../src/node/events.ts';
 import { Reactor, type ReactorOptions } from '../../src/node/reactor.ts';
 import type { VirtualClock } from '../simulation/virtual-clock.ts';
 
+/** It is started. `handled` leaves out `start` and `turn-ended`. */
 export function aReactor(
-  options: Partial<ReactorOptions> & Pick<ReactorOptions, 'clock' | 'handle'>,
-): Reactor {
-  return new Reactor({
-    settle: () => undefined,
-    due: () => undefined,
-    beat: () => undefined,
-    nextDeadlineMs: () => Infinity,
+  options: Partial<ReactorOptions> & Pick<ReactorOptions, 'clock'>,
+  deadlineMs = Infinity,
+) {
+  const handled: NodeEvent[] = [];
+  const reactor: Reactor = new Reactor({
+    step: (event) => {
+      if (event.kind === 'deadline') reactor.wakeAt(Infinity);
+      if (event.kind !== 'start' && event.kind !== 'turn-ended') handled.push(event);
+    },
+    wallMs: () => 0,
     lateMs: 20,
     drainRounds: 0,
     crash: (error) => {
@@ -17,6 +22,9 @@ export function aReactor(
     },
     ...options,
   });
+  reactor.wakeAt(deadlineMs);
+  reactor.start();
+  return { reactor, handled };
 }
 
 /**
@@ -29,26 +37,13 @@ export async function thawed(
   { mail = false, beats = false } = {},
 ): Promise<readonly string[]> {
   const host = clock.host();
-  const did: string[] = [];
-  let nextMs = clock.now() + 100;
-  const reactor = aReactor({
-    clock: host.clock,
-    handle: ({ kind }) => did.push(kind),
-    due: () => {
-      did.push('due');
-      nextMs = Infinity;
-    },
-    ...(beats ? { beat: () => did.push('beat') } : {}),
-    nextDeadlineMs: () => nextMs,
-    drainRounds,
-  });
-  reactor.start();
+  const { reactor, handled } = aReactor({ clock: host.clock, drainRounds }, clock.now() + 100);
   await clock.advance(50);
   host.freeze();
   await clock.advance(500);
-  if (mail) host.run(() => clock.schedule(0, () => reactor.post({ kind: 'guardian-exit' })));
+  if (mail) host.run(() => clock.schedule(0, () => reactor.post({ kind: 'leave' })));
   host.thaw();
   await clock.advance(50);
   reactor.stop();
-  return did;
+  return handled.map(({ kind }) => kind).filter((kind) => beats || kind !== 'beat');
 }

@@ -65,9 +65,7 @@ function tellOfEpoch(owner: string, epoch: number): void {
     fitness: [],
     groups: [{ group: 'g', epoch, state: 'serving' }],
   } as const;
-  cluster
-    .host(owner)
-    .driver.post({ kind: 'mesh', event: { kind: 'heartbeat', over: 'lan-a', heartbeat } });
+  cluster.host(owner).runtime.post({ kind: 'heartbeat', over: 'lan-a', heartbeat });
 }
 
 describe('a cluster of three', () => {
@@ -189,10 +187,7 @@ describe('a cluster of three', () => {
     const name = leader?.name ?? '';
     if (name === 'node1') {
       // The owner leads: let another lead first, by a short cut-off that costs no lease.
-      leader?.driver.raft.step(
-        { kind: 'transfer', to: 'node2', timeoutMs: 1_000 },
-        cluster.clock.now(),
-      );
+      leader?.runtime.post({ kind: 'transfer', to: 'node2', timeoutMs: 1_000 });
       await cluster.clock.until(() => cluster.leader()?.name === 'node2', 5_000);
     }
     const leading = cluster.leader()?.name ?? '';
@@ -219,37 +214,32 @@ describe('a cluster of three', () => {
     return (knownMs.get('assigned') ?? 0) - (knownMs.get('stopped') ?? 0);
   }
 
-  it('a move costs one round of the cluster: the next owner stands behind the word of the one before', async () => {
+  it('a move assigns after the stop is committed, and the next owner waits for no lease', async () => {
     await boot();
     const from = cluster.serving() ?? '';
-    const { driver } = cluster.leader() ?? cluster.host(from);
+    const { driver, runtime } = cluster.leader() ?? cluster.host(from);
     const { epoch = 0 } = driver.replica.state.groups['g'] ?? {};
     const release = { kind: 'release', group: 'g', expectedEpoch: epoch, to: null } as const;
-    const move = () => driver.submit({ ...release, reason: 'move', by: 'a test' }, Infinity);
-    expect(await betweenStopAndAssignment(move)).toBe(0);
+    const move = () => void runtime.submit({ ...release, reason: 'move', by: 'a test' }, Infinity);
+    expect(await betweenStopAndAssignment(move)).toBeGreaterThan(0);
     const assignedMs = cluster.clock.now();
-    // Planned while the owner's word could still come to nothing: so its lease would have been waited for,
-    const { leaseRemainderMs = 0 } = driver.replica.state.groups['g'] ?? {};
-    expect(leaseRemainderMs).toBeGreaterThan(0);
-    // and is not, since it did not.
+    expect(driver.replica.state.groups['g']?.leaseRemainderMs).toBe(0);
     await servedByAnother(from);
-    expect(cluster.clock.now() - assignedMs).toBeLessThan(leaseRemainderMs);
+    expect(cluster.clock.now() - assignedMs).toBeLessThan(driver.config.times.leaseMs / 2);
   });
 
   it('a stop that nobody asked for is judged when all that is said of it is known', async () => {
     await boot();
     const owner = cluster.host(cluster.serving() ?? '');
-    const leave = () =>
-      owner.driver.request('leave', () => owner.driver.groups.leave(cluster.clock.now()));
+    const leave = () => owner.runtime.post({ kind: 'leave' });
     expect(await betweenStopAndAssignment(leave)).toBeGreaterThan(0);
   });
 
   it('nobody is told that a node could take the group which has died since it said so', async () => {
     await boot();
-    const { driver } = cluster.host(cluster.serving() ?? '');
+    const { runtime } = cluster.host(cluster.serving() ?? '');
     const named = () => {
-      const now = cluster.clock.now();
-      const [group] = clusterStatus({ driver, version: '1', incarnation: 1, now }).groups;
+      const [group] = clusterStatus(runtime, '1').groups;
       return group?.fitness.map(({ node }) => node).join();
     };
     expect(await cluster.clock.until(() => named() === 'node2,node3', 20_000), named()).toBe(true);
@@ -384,8 +374,7 @@ describe('things that happen at a bad moment', () => {
 
 /** As an operator would, on a node that runs. */
 function submit(command: Command): void {
-  const { driver } = cluster.host('node2');
-  driver.request('operator', () => driver.submit(command, cluster.clock.now() + 1_000));
+  void cluster.host('node2').runtime.submit(command, 1_000);
 }
 
 /** Its disk is full: what it writes waits until there is room. */
@@ -402,7 +391,7 @@ describe('an owner whose log cannot be written', () => {
   async function hasNoRoom(): Promise<void> {
     const { log, driver } = cluster.host('node1');
     log.syncMs = NO_ROOM_MS;
-    driver.post({ kind: 'log-problem', problem: 'DATA_DISK_FULL' });
+    cluster.host('node1').runtime.post({ kind: 'log-problem', problem: 'DATA_DISK_FULL' });
     await anotherLeads();
     const isStalled = (): boolean => driver.raft.core.status().diskStalled;
     expect(await cluster.clock.until(isStalled, 5_000), story()).toBe(true);
@@ -413,9 +402,7 @@ describe('an owner whose log cannot be written', () => {
     const leader = cluster.leader();
     const to = leader?.name === 'node2' ? 'node3' : 'node2';
     const transfer = { kind: 'transfer', to, timeoutMs: 500 } as const;
-    leader?.driver.request('transfer', () =>
-      leader.driver.raft.step(transfer, cluster.clock.now()),
-    );
+    leader?.runtime.post(transfer);
     const leads = (): boolean => cluster.leader()?.name === to;
     expect(await cluster.clock.until(leads, 5_000), story()).toBe(true);
   }
@@ -442,10 +429,10 @@ describe('an owner whose log cannot be written', () => {
     await hasNoRoom();
     let owner = 'node1';
     for (let i = 0; i < 3; i += 1) {
-      const { driver } = cluster.leader() ?? cluster.host('node2');
+      const { driver, runtime } = cluster.leader() ?? cluster.host('node2');
       const { epoch = 0 } = driver.replica.state.groups['g'] ?? {};
       const release = { kind: 'release', group: 'g', expectedEpoch: epoch, to: null } as const;
-      driver.submit({ ...release, reason: 'move', by: 'a test' }, Infinity);
+      void runtime.submit({ ...release, reason: 'move', by: 'a test' }, Infinity);
       owner = await servedByAnother(owner, 60_000);
       expect(owner).not.toBe('node1');
     }

@@ -1,8 +1,8 @@
 /** One machine of a cluster in memory: what it keeps over a restart, and its daemon of the moment. */
 import type { GuardianEvidence } from '../../src/guardian/messages.ts';
-import { seededRandom } from '../../src/lib/random.ts';
 import { Driver } from '../../src/node/driver.ts';
-import type { DriverNews } from '../../src/node/driver-news.ts';
+import type { News } from '../../src/node/effects.ts';
+import { Runtime } from '../../src/node/runtime.ts';
 import type { World } from '../../src/node/world.ts';
 import { MemoryMesh } from '../mesh/memory/memory-mesh.ts';
 import type { FreezableClock } from '../simulation/freezable-clock.ts';
@@ -15,7 +15,7 @@ const TYPES = ['disk', 'filesystem', 'floating-ip', 'application'] as const;
 
 type Daemon = {
   readonly clock: FreezableClock;
-  readonly driver: Driver;
+  readonly runtime: Runtime;
   readonly mesh: MemoryMesh;
   readonly guardian: MemoryGuardian;
   readonly agent: StageAgent;
@@ -25,7 +25,7 @@ export class Host {
   readonly name: string;
   readonly log = new DurableLog();
   behaviour: Behaviour = wellBehaved();
-  news: DriverNews[] = [];
+  news: News[] = [];
   readonly #cluster: MemoryCluster;
   #machine: FreezableClock;
   #daemon: Daemon | null = null;
@@ -39,8 +39,12 @@ export class Host {
   }
 
   get driver(): Driver {
+    return this.runtime.driver;
+  }
+
+  get runtime(): Runtime {
     if (this.#daemon === null) throw new Error(`${this.name} does not run`);
-    return this.#daemon.driver;
+    return this.#daemon.runtime;
   }
 
   get agent(): StageAgent | null {
@@ -79,25 +83,13 @@ export class Host {
     const mesh = new MemoryMesh({ network, clusterId, self, incarnation, interconnects, ...times });
     const guardian = this.#guardian(clock);
     const agent = this.#agent(clock);
-    const driver = new Driver({
-      config,
-      world: this.#world({ clock, mesh, guardian, agent, seed: random.below(2 ** 31) }),
-      incarnation,
-      restored: this.log.restored(),
-      compactEvery: this.#cluster.compactEvery,
-      news: (news) => {
-        this.news.push(news);
-        if (news.kind === 'local') {
-          const { group, epoch, state, detail } = news;
-          this.#cluster.note(this.name, `${group} in epoch ${epoch} is ${state} ${detail}`);
-        }
-        this.#cluster.heard(this.name, news);
-      },
-      crash: (error) => this.#crashed(error),
-    });
-    this.#daemon = { clock, driver, mesh, guardian, agent };
-    guardian.start((message) => driver.post({ kind: 'guardian', message })).catch(this.#crashed);
-    driver.start();
+    const { compactEvery } = this.#cluster;
+    const start = { config, incarnation, compactEvery, restored: this.log.restored() };
+    const driver = new Driver({ ...start, seed: random.below(2 ** 31) }, clock.now());
+    const runtime = new Runtime(driver, this.#world({ clock, mesh, guardian, agent }));
+    this.#daemon = { clock, runtime, mesh, guardian, agent };
+    guardian.start((message) => runtime.guardian.receive(message)).catch(this.#crashed);
+    runtime.start();
     mesh.start().catch(this.#crashed);
   }
 
@@ -156,7 +148,7 @@ export class Host {
 
   hear(evidence: GuardianEvidence): void {
     const daemon = this.#daemon;
-    daemon?.clock.run(() => daemon.driver.post({ kind: 'evidence', evidence }));
+    daemon?.clock.run(() => daemon.runtime.post({ kind: 'evidence', evidence }));
   }
 
   end(): void {
@@ -169,7 +161,7 @@ export class Host {
     if (daemon === null) return;
     this.#daemon = null;
     this.log.end(kept);
-    daemon.driver.stop();
+    daemon.runtime.stop();
     daemon.mesh.stop().catch(this.#crashed);
     daemon.clock.end();
   }
@@ -206,7 +198,6 @@ export class Host {
     readonly mesh: MemoryMesh;
     readonly guardian: MemoryGuardian;
     readonly agent: StageAgent;
-    readonly seed: number;
   }): World {
     const quiet = (): void => undefined;
     const say = (event: string, facts: object = {}): void =>
@@ -215,14 +206,22 @@ export class Host {
     return {
       clock: parts.clock,
       wallMs: () => parts.clock.now() + this.#cluster.wallSkewMs,
-      random: seededRandom(parts.seed),
+      observe: (news) => {
+        this.news.push(news);
+        if (news.kind === 'local') {
+          const { group, epoch, state, detail } = news;
+          this.#cluster.note(this.name, `${group} in epoch ${epoch} is ${state} ${detail}`);
+        }
+        this.#cluster.heard(this.name, news);
+      },
+      crash: (error) => this.#crashed(error),
       log: this.log.open(parts.clock),
       mesh: parts.mesh,
       agents: new Map(TYPES.map((type) => [type, parts.agent])),
       guardian: parts.guardian,
       logger: { debug: quiet, info: say, warn: say, error: say, flush: quiet },
       secret: () => `${this.name}-${this.#lives}-${++secrets}`,
-      record: (event) => this.#cluster.trace(this.name, event),
+      record: (step) => this.#cluster.traced?.(this, step),
       selfFence: (cause) => {
         this.#cluster.note(this.name, `resets itself: ${cause}`);
         this.powerOff();

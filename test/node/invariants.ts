@@ -5,7 +5,7 @@
  * has one leader (Raft §5.2).
  */
 import type { ClusterState, HistoryEntry } from '../../src/cluster/state.ts';
-import type { DriverNews } from '../../src/node/driver-news.ts';
+import type { News } from '../../src/node/effects.ts';
 import type { MemoryCluster } from './memory-cluster.ts';
 
 export class Invariants {
@@ -27,11 +27,10 @@ export class Invariants {
     return [...crashes, ...stage.violations, ...this.#violations];
   }
 
-  #heard(node: string, news: DriverNews): void {
+  #heard(node: string, news: News): void {
     if (news.kind === 'leadership') this.leads(news.leader, news.term);
     if (news.kind !== 'applied') return;
-    const index = this.#cluster.host(node).driver.replica.appliedIndex;
-    this.state(node, index, news.after);
+    this.state(node, news.index, news.after);
     const seen = news.before.history.at(-1)?.index ?? 0;
     for (const entry of news.after.history.slice(-4)) {
       if (entry.index > seen && entry.event === 'assigned') {

@@ -24,8 +24,7 @@ function story(): string {
 }
 
 function submit(command: Command): void {
-  const { driver } = cluster.host('node2');
-  driver.request('operator', () => driver.submit(command, cluster.clock.now() + 1_000));
+  void cluster.host('node2').runtime.submit(command, 1_000);
 }
 
 afterEach(() => {
@@ -43,8 +42,7 @@ describe('under maintenance', () => {
     [
       'whose daemon is started anew in order',
       async () => {
-        const { driver } = cluster.host('node1');
-        driver.request('leave', () => driver.groups.leave(cluster.clock.now()));
+        cluster.host('node1').runtime.post({ kind: 'leave' });
         await nobodyServes();
         startAnew('node1');
       },
@@ -83,9 +81,7 @@ describe('under maintenance', () => {
     submit({ kind: 'set-mode', subject: { kind: 'cluster' }, mode: 'maintenance', by: 't' });
     await cluster.clock.advance(200);
     const whyAt = (name: string) => {
-      const { driver } = cluster.host(name);
-      const now = cluster.clock.now();
-      return clusterStatus({ driver, version: '1', incarnation: 1, now }).groups[0]?.why ?? '';
+      return clusterStatus(cluster.host(name).runtime, '1').groups[0]?.why ?? '';
     };
     expect(NAMES.map(whyAt)).toEqual(['', '', '']);
     cluster.host('node1').powerOff();

@@ -87,20 +87,19 @@ export class MembershipCluster extends MemoryCluster {
   #submit(command: Command, settled: (outcome: Applied | null) => void): boolean {
     const via = this.#member();
     if (via === undefined) return false;
-    const deadlineMs = this.clock.now() + COMMAND_MS;
     let told = false;
     const tell = (outcome: Applied | null): void => {
       if (!told) settled(outcome);
       told = true;
     };
-    via.driver.request('operator', () => via.driver.submit(command, deadlineMs, tell));
+    void via.runtime.submit(command, COMMAND_MS).then(tell);
     // A daemon that dies meanwhile answers nobody.
     this.clock.schedule(COMMAND_MS + 100, () => tell(null));
     return true;
   }
 
   #member(): Host | undefined {
-    return this.hosts.find((host) => host.awake && !host.driver.members.removed);
+    return this.hosts.find((host) => host.awake && !host.driver.members.isRemoved);
   }
 }
 
@@ -157,19 +156,20 @@ class RegisterWriter implements Writer {
 
   #write(expected: number): void {
     if (this.#stopped) return;
-    const awake = this.#cluster.hosts.filter((host) => host.awake && !host.driver.members.removed);
+    const awake = this.#cluster.hosts.filter(
+      (host) => host.awake && !host.driver.members.isRemoved,
+    );
     const via = awake[this.#turn % Math.max(1, awake.length)];
     this.#turn += 1;
     if (via === undefined) this.#later(expected);
     else {
-      const { driver } = via;
-      const deadlineMs = this.#cluster.clock.now() + COMMAND_MS;
+      const { runtime } = via;
       let answered = false;
       const answer = (outcome: Applied | null): void => {
         if (!answered) this.#answered(expected, outcome);
         answered = true;
       };
-      driver.request('write', () => driver.submit(define(expected), deadlineMs, answer));
+      void runtime.submit(define(expected), COMMAND_MS).then(answer);
       // A daemon that dies meanwhile answers nobody.
       this.#cluster.clock.schedule(COMMAND_MS + 100, () => answer(null));
     }

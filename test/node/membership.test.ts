@@ -24,8 +24,7 @@ function story(): string {
 }
 
 function statusOf(node: string): ClusterStatus {
-  const { driver } = cluster.host(node);
-  return clusterStatus({ driver, version: 'test', incarnation: 1, now: cluster.clock.now() });
+  return clusterStatus(cluster.host(node).runtime, '1');
 }
 
 async function settles(holds: () => boolean): Promise<void> {

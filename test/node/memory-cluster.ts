@@ -11,7 +11,8 @@ import { defaultTimes } from '../../src/config/times.ts';
 import type { NodeConfig } from '../../src/config/types.ts';
 import type { GuardianEvidence } from '../../src/guardian/messages.ts';
 import { seededRandom } from '../../src/lib/random.ts';
-import type { DriverNews } from '../../src/node/driver-news.ts';
+import type { News } from '../../src/node/effects.ts';
+import type { Step } from '../../src/node/world.ts';
 import { VirtualClock } from '../simulation/virtual-clock.ts';
 import { FreezableNetwork } from './freezable-network.ts';
 import { Host } from './host.ts';
@@ -69,9 +70,9 @@ export class MemoryCluster {
   /** How far the wall clocks of all machines are from the true time. */
   wallSkewMs = 0;
   /** For those who compare whole histories. */
-  traced: ((line: string) => void) | null = null;
+  traced: ((host: Host, step: Step) => void) | null = null;
   /** For those who watch every step of every state machine. */
-  watched: ((node: string, news: DriverNews) => void) | null = null;
+  watched: ((node: string, news: News) => void) | null = null;
   readonly #options: MemoryClusterOptions;
   readonly #machines: readonly Member[];
   readonly #cuts = new Set<string>();
@@ -145,11 +146,7 @@ export class MemoryCluster {
     if (this.log.length > 2 * LOG_LINES) this.log.splice(0, LOG_LINES);
   }
 
-  trace(node: string, event: object): void {
-    this.traced?.(`${this.clock.now()} ${node} ${JSON.stringify(event)}`);
-  }
-
-  heard(node: string, news: DriverNews): void {
+  heard(node: string, news: News): void {
     this.watched?.(node, news);
   }
 

@@ -47,9 +47,8 @@ export class MemberOperator {
     return `${node} to ${role}, asked on ${via.name}`;
   }
 
-  #submit({ driver }: Host, command: Command): void {
-    const deadlineMs = this.#cluster.clock.now() + LIMIT_MS;
-    driver.request('operator', () => driver.submit(command, deadlineMs));
+  #submit({ runtime }: Host, command: Command): void {
+    void runtime.submit(command, LIMIT_MS);
   }
 
   #via(): Host | null {

@@ -239,12 +239,7 @@ export class Nemesis {
           const leader = this.#cluster.leader();
           const { name: to } = this.#oneOf(this.#cluster.hosts);
           if (leader?.awake !== true || leader.name === to) return 'to nobody';
-          leader.driver.request('transfer', () =>
-            leader.driver.raft.step(
-              { kind: 'transfer', to, timeoutMs: 500 },
-              this.#cluster.clock.now(),
-            ),
-          );
+          leader.runtime.post({ kind: 'transfer', to, timeoutMs: 500 });
           return `from ${leader.name} to ${to}`;
         },
       },
@@ -296,9 +291,8 @@ export class Nemesis {
     }
   }
 
-  #submit({ driver }: Host, command: Command): void {
-    const deadlineMs = this.#cluster.clock.now() + OPERATOR_LIMIT_MS;
-    driver.request('operator', () => driver.submit(command, deadlineMs));
+  #submit({ runtime }: Host, command: Command): void {
+    void runtime.submit(command, OPERATOR_LIMIT_MS);
   }
 
   #latency(from: string, to: string, latencyMs: number): void {

@@ -42,7 +42,8 @@ export async function randomRun({
   const spare = members ? 1 + random.below(3) : 0;
   const options = { nodes, spare, groups, seed, compactEvery };
   const cluster = new MemoryCluster({ ...options, noFence });
-  cluster.traced = trace ?? null;
+  cluster.traced = ({ name }, { atMs, event }) =>
+    trace?.(`${atMs} ${name} ${JSON.stringify(event)}`);
   const invariants = new Invariants(cluster);
   const nemesis = new Nemesis(cluster, random, { members });
   const startMs = cluster.clock.now();

@@ -8,13 +8,11 @@ const WATCHDOG_MS = 3_000;
 function stage(watchdogMs: number | null) {
   const clock = new VirtualClock();
   const told: SupervisedState[] = [];
-  const loop = { turns: true, summary: 'follower, no leader; serves nothing' };
+  const loop = { isRunning: true, summary: 'follower, no leader; serves nothing' };
   const life = new SystemdWatchdog({
     supervisor: { watchdogMs, tell: (state) => told.push(state) },
     clock,
-    inLoop: (run) => {
-      if (loop.turns) run();
-    },
+    runtime: loop,
     summary: () => loop.summary,
   });
   const signs = (): number => told.filter((state) => 'WATCHDOG' in state).length;
@@ -35,7 +33,7 @@ it('does not come when the loop stands still, although time goes on', async () =
   await clock.advance(WATCHDOG_MS);
   const before = signs();
   expect(before).toBeGreaterThan(0);
-  loop.turns = false;
+  loop.isRunning = false;
   await clock.advance(WATCHDOG_MS * 10);
   expect(signs()).toBe(before);
 });
@@ -74,7 +72,11 @@ it('is given to nobody where nobody listens', async () => {
   const life = new SystemdWatchdog({
     supervisor: null,
     clock,
-    inLoop: () => expect.unreachable('nobody asked for a sign'),
+    runtime: {
+      get isRunning() {
+        return expect.unreachable('no sign was asked for');
+      },
+    },
     summary: () => '',
   });
   life.start();

@@ -6,6 +6,7 @@ import { observe, observeStatus } from '../../src/node/operator/observe.ts';
 import { silentLogger } from '../../src/observability/logger.ts';
 import { createMetrics } from '../../src/observability/metrics.ts';
 import { founded } from '../cluster/a-cluster.ts';
+import { applied } from '../node/a-node.ts';
 import { QUORATE } from '../operator/fake-daemon.ts';
 
 const read = (name: string): string =>
@@ -125,7 +126,11 @@ it('nothing is told of a group that was deleted', async () => {
   metrics.observeLease('web', 250);
   expect(await metrics.text()).toContain('group="web"');
   const after = { ...founded, groups: {} };
-  observe({ kind: 'applied', before: founded, after }, metrics, silentLogger);
+  observe(
+    applied({ before: founded, after, history: after.history.slice(founded.history.length) }),
+    metrics,
+    silentLogger,
+  );
   expect(await metrics.text()).not.toContain('group="web"');
 });
 

@@ -1,88 +1,107 @@
-import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+/** The ring stays within its bounds, and no file has a hole in it. */
+import { mkdirSync, mkdtempSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { openTrace, parseTraceLine } from '../../src/observability/trace.ts';
+import { afterEach, beforeEach, expect, it } from 'vitest';
+import {
+  type TraceOptions,
+  TraceRing,
+  traceFiles,
+  traceLines,
+} from '../../src/observability/trace.ts';
 
 let directory = '';
+let now = 0;
+let warnings: unknown[] = [];
 beforeEach(() => {
   directory = mkdtempSync(join(tmpdir(), 'holdfast-trace-'));
+  warnings = [];
 });
 afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
-const linesOf = (file: string): unknown[] =>
-  readFileSync(file, 'utf8')
-    .split('\n')
-    .filter((line) => line !== '')
-    .map(parseTraceLine);
+async function aRing(options: Partial<TraceOptions> = {}): Promise<TraceRing> {
+  const logger = { warn: (_text: string, facts?: object) => void warnings.push(facts) };
+  const ring = new TraceRing({ directory, clock: { now: () => now }, logger, ...options });
+  await ring.start();
+  return ring;
+}
 
-describe('openTrace', () => {
-  it('what was recorded comes back as it was, bytes and reservation keys included', async () => {
-    const path = join(directory, 'traces', 'node1.ndjson');
-    const trace = await openTrace({ path });
-    const events = [
-      { kind: 'durable', mark: 7 },
-      { kind: 'compacted', state: new Uint8Array([0, 255]), key: 0xffff_ffff_ffff_ffffn },
-    ];
-    for (const event of events) trace.record(event);
-    await trace.close();
-    expect(linesOf(path)).toEqual(events);
+/** One text for each file. */
+async function contents(): Promise<string[]> {
+  const files = (await traceFiles(directory)).map(async (file) => {
+    const lines: string[] = [];
+    for await (const line of traceLines(file)) lines.push(line);
+    return lines.join(' ');
   });
+  return await Promise.all(files);
+}
 
-  it('a Buffer comes back as its bytes', async () => {
-    const path = join(directory, 'trace');
-    const trace = await openTrace({ path });
-    trace.record({ data: Buffer.from('ab') });
-    await trace.close();
-    expect(linesOf(path)).toEqual([{ data: new Uint8Array([97, 98]) }]);
-  });
+it('a full file asks for a checkpoint, and a new daemon continues the ring', async () => {
+  for (const name of ['first', 'second']) {
+    const ring = await aRing({ limits: { fileBytes: 4 } });
+    expect([ring.isOpen, ring.wantsCheckpoint]).toEqual([false, true]);
+    ring.begin(name);
+    expect([ring.isOpen, ring.wantsCheckpoint]).toEqual([true, false]);
+    ring.append('step', true);
+    expect(ring.wantsCheckpoint).toBe(true);
+    await ring.stop();
+  }
+  expect(await contents()).toEqual(['first step', 'second step']);
+  expect((await traceFiles(directory)).map((file) => statSync(file).mode & 0o777)).toEqual([
+    0o600, 0o600,
+  ]);
+});
 
-  it('a full file is put aside, and no more than the allowed number is kept', async () => {
-    const path = join(directory, 'trace');
-    const trace = await openTrace({ path, maxFileBytes: 100, maxFiles: 3 });
-    for (let n = 0; n < 50; n += 1) {
-      trace.record({ n, text: 'x'.repeat(40) });
-      await trace.flush();
-    }
-    await trace.close();
-    const files = readdirSync(directory).sort();
-    expect(files).toEqual(['trace', 'trace.1', 'trace.2']);
-    // What was committed is in them, passwords among it.
-    const modes = files.map((file) => statSync(join(directory, file)).mode & 0o777);
-    expect(modes).toEqual([0o600, 0o600, 0o600]);
-    const newest = linesOf(`${path}.1`).concat(linesOf(path));
-    expect(newest.at(-1)).toMatchObject({ n: 49 });
-  });
+it('quiet files do not push an incident out, and other files are left alone', async () => {
+  writeFileSync(join(directory, 'notes'), 'mine');
+  const ring = await aRing({ limits: { quietBytes: 4_096, notableBytes: 8_192 } });
+  for (let n = 0; n < 20; n += 1) {
+    ring.begin(`${n}`);
+    ring.append(n < 5 ? 'incident' : 'beat', n < 5);
+  }
+  await ring.stop();
+  expect(await contents()).toEqual(['3 incident', '4 incident', '18 beat', '19 beat']);
+  expect(statSync(join(directory, 'notes')).size).toBe(4);
+});
 
-  it('what does not fit into the queue is dropped, and the trace says how much', async () => {
-    const path = join(directory, 'trace');
-    const trace = await openTrace({ path, maxWaitingBytes: 64 });
-    for (let n = 0; n < 100; n += 1) trace.record({ n, text: 'y'.repeat(20) });
-    await trace.flush();
-    trace.record({ n: 100 });
-    await trace.close();
-    const lines = linesOf(path) as { kind?: string; lines?: number }[];
-    const lost = lines.filter((line) => line.kind === 'trace-lost');
-    const total = lost.reduce((sum, line) => sum + (line.lines ?? 0), 0);
-    expect(total).toBeGreaterThan(0);
-    expect(lines.length - lost.length + total).toBe(101);
-  });
+it('a disk that is too slow ends the file, and the trace begins again later', async () => {
+  const ring = await aRing({ limits: { waitingBytes: 6 } });
+  ring.begin('checkpoint');
+  for (let n = 0; n < 100; n += 1, now += 1_000) ring.append(`${n}`, true);
+  expect([ring.isOpen, ring.wantsCheckpoint]).toEqual([false, false]);
+  await ring.stop();
+  expect(await contents()).toEqual(['checkpoint 0 1 2 3']);
+  expect(warnings).toEqual([{ why: 'the disk is too slow' }]);
+  now += 10_000;
+  expect(ring.wantsCheckpoint).toBe(true);
+});
 
-  it('an event that cannot be written down costs its line only', async () => {
-    const path = join(directory, 'trace');
-    const trace = await openTrace({ path });
-    const circle: { self?: object } = {};
-    circle.self = circle;
-    trace.record(circle);
-    trace.record({ n: 1 });
-    await trace.close();
-    expect(linesOf(path)).toMatchObject([{ kind: 'trace-unprintable' }, { n: 1 }]);
-  });
+it('a failed write costs one file and one warning', async () => {
+  const ring = await aRing();
+  rmSync(directory, { recursive: true });
+  for (const name of ['lost', 'kept']) {
+    ring.begin(name);
+    ring.append('step', true);
+    await ring.stop();
+    mkdirSync(directory, { recursive: true });
+  }
+  expect(await contents()).toEqual(['kept step']);
+  expect(warnings).toEqual([{ why: expect.stringContaining('ENOENT') }]);
+});
 
-  it('a path that cannot be created is refused with its name', async () => {
-    await expect(openTrace({ path: '/proc/none/trace' })).rejects.toMatchObject({
-      code: 'LOG_UNWRITABLE',
-      context: { file: '/proc/none/trace' },
-    });
+it('a torn file is read up to its last complete line', async () => {
+  const ring = await aRing();
+  ring.begin('checkpoint');
+  ring.append('the last step', true);
+  await ring.stop();
+  const [file = ''] = await traceFiles(directory);
+  truncateSync(file, statSync(file).size - 14);
+  expect(await contents()).toEqual(['checkpoint']);
+});
+
+it('a directory that cannot be made is refused with its name', async () => {
+  await expect(aRing({ directory: '/proc/none/trace' })).rejects.toMatchObject({
+    code: 'LOG_UNWRITABLE',
+    context: { file: '/proc/none/trace' },
   });
 });

@@ -61,17 +61,12 @@ beforeEach(async () => {
   cluster = new LocalCluster({ nodes: 3, groups: [secretive] });
   cluster.start();
   const { clock } = cluster;
-  const { driver } = cluster.host('node1');
+  const { driver, runtime } = cluster.host('node1');
   const isServed = (): boolean => driver.replica.state.groups['g']?.phase === 'serving';
   expect(await clock.until(isServed, 20_000), cluster.log.join('\n')).toBe(true);
-  const daemon = new OperatorView({
-    driver,
+  const daemon = new OperatorView(runtime, {
     metrics: createMetrics({ build: { version: '1', node: 'node1', cluster: 'memory' } }),
     version: '1',
-    incarnation: 1,
-    now: () => clock.now(),
-    wallMs: () => clock.now(),
-    after: (ms, signal) => clock.after(ms, signal),
     issueToken: async () => '',
   });
   server = createOperatorServer({ daemon, socketPath, access: ACCESS });

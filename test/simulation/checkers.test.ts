@@ -164,7 +164,13 @@ describe('what clients see', () => {
     const when = { now: 1_400, isExcused: false, slowMs: 0 };
     const answer = { what: 'answer', group: 'g', epoch: 5 } as const;
     const asked = { from: 'node1', to: 'node2', requestId: 1, incarnation: 3 };
-    const answered = { ...asked, from: 'node2', to: 'node1', kind: 'lease-round-reply' } as const;
+    const answered = {
+      ...asked,
+      from: 'node2',
+      to: 'node1',
+      kind: 'lease-round-reply',
+      waits: [],
+    } as const;
     const subjects = [['g', 5]] as const;
     lease.asked('node1', { ...asked, kind: 'lease-round', subjects }, 1_000);
     lease.act('node1', answer, { ...when, now: 1_100 });

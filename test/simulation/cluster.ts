@@ -11,9 +11,8 @@ import type { GuardianEvidence } from '../../src/guardian/messages.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
 import type { Epoch, Interconnect, Millis } from '../../src/lib/ids.ts';
 import { type Random, seededRandom } from '../../src/lib/random.ts';
-import type { DriverNews } from '../../src/node/driver-news.ts';
-import type { NodeEvent } from '../../src/node/node-event.ts';
-import { preserve } from '../../src/observability/plain-data.ts';
+import type { News } from '../../src/node/effects.ts';
+import type { NodeEvent } from '../../src/node/events.ts';
 import { Checkers } from './checkers/index.ts';
 import type { Act } from './checkers/lease.ts';
 import { Client } from './client.ts';
@@ -223,31 +222,27 @@ export class Cluster {
   }
 
   recorded(machine: Machine, event: NodeEvent): void {
+    if (event.kind === 'turn-ended' || event.kind === 'deadline' || event.kind === 'beat') return;
     this.handled += 1;
     machine.handles();
     const { name } = machine;
-    const atMs = this.clock.now();
-    this.score.trace?.(JSON.stringify({ atMs, node: name, event }, preserve));
-    if (event.kind !== 'mesh') return;
-    if (event.event.kind === 'heartbeat') machine.standstills.heard(event.event.heartbeat, atMs);
-    if (event.event.kind !== 'control') return;
-    const { message } = event.event;
-    this.checkers.lease.answered(name, message);
-    // Of a leader to itself: it did not travel, and was asked in the same moment.
-    if (message.from === name) this.checkers.lease.asked(name, message, machine.hostNow);
+    if (event.kind === 'heartbeat') machine.standstills.heard(event.heartbeat, this.clock.now());
+    if (event.kind === 'lease-round-reply') this.checkers.lease.answered(name, event);
+    // A leader's request to itself does not pass the mesh, and arrives at once.
+    if (event.kind === 'lease-round' && event.from === name) {
+      this.checkers.lease.asked(name, event, machine.hostNow);
+    }
   }
 
-  heard(machine: Machine, news: DriverNews): void {
+  heard(machine: Machine, news: News): void {
     if (news.kind === 'local') {
       const { group, epoch, state, detail } = news;
       this.score.note(machine.name, `${group}/${epoch} ${state} ${detail}`);
     } else if (news.kind === 'leadership') {
       if (news.leader === machine.name) this.score.note(machine.name, `leads term ${news.term}`);
     } else if (news.kind === 'applied') {
-      const index = machine.daemon?.driver.replica.appliedIndex;
-      if (index === undefined) return; // while it is put together it replays what it has
       const before = this.checkers.ownership.assignments;
-      this.checkers.ownership.applied(machine.name, index, news.before, news.after);
+      this.checkers.ownership.applied(machine.name, news.index, news.before, news.after);
       const known = news.before.history.at(-1)?.index ?? 0;
       this.checkers.placement.told(historySince(news.after, known));
       if (this.checkers.ownership.assignments > before) this.#assigned(news);
@@ -352,7 +347,7 @@ export class Cluster {
     return leaseMs === undefined ? times : { ...times, leaseMs };
   }
 
-  #assigned({ after }: Extract<DriverNews, { kind: 'applied' }>): void {
+  #assigned({ after }: Extract<News, { kind: 'applied' }>): void {
     const entry = after.history.findLast(({ event }) => event === 'assigned');
     if (entry === undefined) return;
     const { group, epoch, node, reason } = entry;

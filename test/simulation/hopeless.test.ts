@@ -37,8 +37,7 @@ it('a group that cannot start is tried once on each node, and again when it is m
   expect(driver.raft.commitIndex).toBeLessThanOrEqual(others + 10 + NODES * ENTRIES_OF_A_TRY);
   for (const { name, daemon } of cluster.machines) {
     if (daemon === null) continue; // a spare
-    const now = cluster.clock.now();
-    const seen = clusterStatus({ driver: daemon.driver, version: '1', incarnation: 1, now });
+    const seen = clusterStatus(daemon.runtime, '1');
     expect(seen.groups[0]?.why, name).toMatch(/^GIVEN_UP: failed with USER_UNKNOWN on node/);
   }
 

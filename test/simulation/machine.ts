@@ -7,6 +7,7 @@ import type { GuardianEvidence } from '../../src/guardian/messages.ts';
 import type { Millis } from '../../src/lib/ids.ts';
 import { type Random, seededRandom } from '../../src/lib/random.ts';
 import { Driver } from '../../src/node/driver.ts';
+import { Runtime } from '../../src/node/runtime.ts';
 import { healthy, type Illness } from './agents.ts';
 import { AFTER_THAW_MS } from './checkers/visible.ts';
 import type { Cluster } from './cluster.ts';
@@ -22,6 +23,7 @@ import { worldOf } from './world.ts';
 export type Daemon = {
   readonly clock: FreezableClock;
   readonly driver: Driver;
+  readonly runtime: Runtime;
   readonly mesh: ObservedMesh;
   readonly guardian: GuardianProcess;
 };
@@ -147,19 +149,23 @@ export class Machine {
       publish: (evidence) => cluster.publish(this.name, evidence),
       said: (line) => cluster.score.note(this.name, `guardian: ${line}`),
     });
-    const driver = new Driver({
-      config,
-      world: worldOf({ machine: this, kernel, clock, mesh, guardian, random: this.#random }),
-      incarnation,
-      restored: this.log.restored(),
-      compactEvery: cluster.options.compactEvery,
-      news: (news) => cluster.heard(this, news),
+    const random = this.#random;
+    const { compactEvery } = cluster.options;
+    const start = { config, incarnation, compactEvery, restored: this.log.restored() };
+    const driver = new Driver({ ...start, seed: random.below(2 ** 31) }, clock.now());
+    const recorder = cluster.score.recorderOf(driver);
+    const runtime = new Runtime(driver, {
+      ...worldOf({ machine: this, kernel, clock, mesh, guardian, random }),
+      record: (step) => {
+        recorder?.record(step);
+        cluster.recorded(this, step.event);
+      },
       crash: (error) => this.#crashed(error),
     });
     cluster.checkers.raft.attach(this.name, driver.raft.core);
-    this.#daemon = { clock, driver, mesh, guardian };
-    guardian.start((message) => driver.post({ kind: 'guardian', message }));
-    driver.start();
+    this.#daemon = { clock, driver, runtime, mesh, guardian };
+    guardian.start((message) => runtime.guardian.receive(message));
+    runtime.start();
     mesh.start();
   }
 
@@ -168,7 +174,7 @@ export class Machine {
     this.log.full = isFull;
     const daemon = this.#daemon;
     const problem = isFull ? 'DATA_DISK_FULL' : null;
-    daemon?.clock.run(() => daemon.driver.post({ kind: 'log-problem', problem }));
+    daemon?.clock.run(() => daemon.runtime.post({ kind: 'log-problem', problem }));
   }
 
   /** kill -9 of the daemon. */
@@ -275,7 +281,7 @@ export class Machine {
 
   hear(evidence: GuardianEvidence): void {
     const daemon = this.#daemon;
-    daemon?.clock.run(() => daemon.driver.post({ kind: 'evidence', evidence }));
+    daemon?.clock.run(() => daemon.runtime.post({ kind: 'evidence', evidence }));
   }
 
   /** The daemon resets the machine. */
@@ -298,7 +304,7 @@ export class Machine {
     if (daemon === null) return;
     this.#daemon = null;
     this.log.end(kept);
-    daemon.driver.stop();
+    daemon.runtime.stop();
     daemon.mesh.stop();
     daemon.clock.end();
   }

@@ -3,6 +3,9 @@
  * world in between. Only the last lines are kept; a seed tells the rest again.
  */
 import type { Millis } from '../../src/lib/ids.ts';
+import type { Driver } from '../../src/node/driver.ts';
+import { Recorder } from '../../src/node/trace/recorder.ts';
+import { LineSink } from '../node/trace/line-sink.ts';
 import type { VirtualClock } from './virtual-clock.ts';
 
 type Line = {
@@ -24,6 +27,11 @@ export class Score {
 
   constructor(clock: VirtualClock) {
     this.#clock = clock;
+  }
+
+  /** Null: no trace was asked for. */
+  recorderOf(driver: Driver): Recorder | null {
+    return this.trace && new Recorder(driver, new LineSink(this.trace), 'simulation');
   }
 
   note(who: string, words: string, facts: object | null = null): void {

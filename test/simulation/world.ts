@@ -2,7 +2,6 @@
 
 import { IdleProof } from '../../src/fencing/idle-proof.ts';
 import type { Random } from '../../src/lib/random.ts';
-import { seededRandom } from '../../src/lib/random.ts';
 import { failure, success } from '../../src/lib/result.ts';
 import type { Mesh } from '../../src/mesh/mesh.ts';
 import type { Guardian, World } from '../../src/node/world.ts';
@@ -27,15 +26,14 @@ export type Parts = {
   readonly random: Random;
 };
 
-export function worldOf(parts: Parts): World {
-  const { machine, clock, mesh, guardian, random } = parts;
+export function worldOf(parts: Parts): Omit<World, 'record' | 'crash'> {
+  const { machine, clock, mesh, guardian } = parts;
   const { cluster, name, life } = machine;
   const quiet = (): void => undefined;
   const say = (event: string, facts: object = {}): void => cluster.score.note(name, event, facts);
   let secrets = 0;
   return {
     clock,
-    random: seededRandom(random.below(2 ** 31)),
     log: machine.log.open(clock),
     mesh,
     agents: agentsOf(parts),
@@ -43,7 +41,7 @@ export function worldOf(parts: Parts): World {
     logger: { debug: quiet, info: say, warn: say, error: say, flush: quiet },
     secret: () => `${name}-${life}-${++secrets}`,
     wallMs: () => EPOCH_MS + cluster.clock.now(),
-    record: (event) => cluster.recorded(machine, event),
+    observe: (news) => cluster.heard(machine, news),
     selfFence: (cause) => machine.selfFence(cause),
   };
 }

@@ -10,10 +10,11 @@ import { decodeEnvelope, encodeState } from '../../src/cluster/codec.ts';
 import { emptyState } from '../../src/cluster/state.ts';
 import { encode } from '../../src/lib/codec.ts';
 import { HoldfastError } from '../../src/lib/error.ts';
-import { checkFormats, Replica } from '../../src/node/consensus/replica.ts';
+import { checkFormats } from '../../src/node/consensus/replica.ts';
 import { DATA_FORMATS, type DataFormats } from '../../src/storage/data-format.ts';
 import { LevelLogStore } from '../../src/storage/level-log-store.ts';
 import { printOf } from '../e2e/support/directory-print.ts';
+import { AReplica } from '../node/consensus/a-replica.ts';
 import { batch, command } from './entries.ts';
 
 let directory: string;
@@ -111,15 +112,15 @@ describe('what a newer leader has sent', () => {
   });
 
   test('is no damage when it is applied, and says so', async () => {
-    const replica = new Replica({ applied: () => undefined });
+    const replica = new AReplica();
     const entry = { kind: 'command', index: 1, term: 1, data: newer } as const;
-    expect(await codeOf(() => replica.apply([entry]))).toBe('DATA_FORMAT_UNKNOWN');
+    expect(await codeOf(() => replica.commit([entry]))).toBe('DATA_FORMAT_UNKNOWN');
     const broken = { ...entry, data: encode([1, { said: 'nothing' }]) };
-    expect(await codeOf(() => replica.apply([broken]))).toBe('CORRUPT_ENTRY');
+    expect(await codeOf(() => replica.commit([broken]))).toBe('CORRUPT_ENTRY');
   });
 
   test('a snapshot is no damage either', async () => {
-    const replica = new Replica({ applied: () => undefined });
+    const replica = new AReplica();
     const configuration = { voters: ['a'], outgoing: [], learners: [] };
     const meta = { index: 1, term: 1, configuration };
     const bytes = encode([DATA_FORMATS.state + 1, {}]);

@@ -1,37 +1,25 @@
-/** Translates the times of a cluster into the consensus core's options. */
-import type { NodeConfig } from '../../config/types.ts';
+/** Derives the options of the Raft core from the configuration of a node. */
 import type { Configuration, RaftOptions } from '../../raft/types.ts';
+import type { DriverConfig } from '../context.ts';
 
-const MAX_INFLIGHT_APPENDS = 64;
-const MAX_APPEND_BYTES = 256 * 1024;
-const MAX_UNCOMMITTED_BYTES = 4 * 1024 * 1024;
-/** At most 64 KiB, since bulk on the CPU delays heartbeats on every connection (DESIGN §5). */
-const SNAPSHOT_CHUNK_BYTES = 48 * 1024;
-
-/** `rank` is asked for each time that it counts: voters come and go while a daemon runs. */
-export function raftOptions({ times, node }: NodeConfig, rank: () => number): RaftOptions {
+export function raftOptions({ times, node }: DriverConfig, rank: number): RaftOptions {
   return {
+    ...times,
     id: node,
-    heartbeatMs: times.heartbeatMs,
-    electionTimeoutMs: times.electionTimeoutMs,
-    electionGapMs: times.electionGapMs,
-    get rank() {
-      return rank();
-    },
-    checkQuorumMs: times.checkQuorumMs,
-    clockDrift: times.clockDrift,
-    maxInflightAppends: MAX_INFLIGHT_APPENDS,
-    maxAppendBytes: MAX_APPEND_BYTES,
-    maxUncommittedBytes: MAX_UNCOMMITTED_BYTES,
-    snapshotChunkBytes: SNAPSHOT_CHUNK_BYTES,
+    rank,
+    maxInflightAppends: 64,
+    maxAppendBytes: 256 * 1024,
+    maxUncommittedBytes: 4 * 1024 * 1024,
+    // Encrypting a larger chunk would delay the heartbeats of every connection.
+    snapshotChunkBytes: 48 * 1024,
   };
 }
 
 /**
- * Who votes before anything is committed: everybody on the list of the configuration. For a node
- * that was invited the list only says where the cluster is: it waits until the leader's log tells.
+ * The voters before the first commit: all members in the configuration file. An invited node starts
+ * without voters, and learns them from the leader's log.
  */
-export function bootstrapConfiguration({ members, invited }: NodeConfig): Configuration {
+export function bootstrapConfiguration({ members, invited }: DriverConfig): Configuration {
   const voters = invited === true ? [] : members.map(({ node }) => node);
   return { voters, outgoing: [], learners: [] };
 }

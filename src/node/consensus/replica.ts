@@ -1,11 +1,10 @@
 /**
- * The state machine's place in this node: applies committed entries to the cluster state, in order,
- * each exactly once, and decides when the log may be cut.
+ * This node's copy of the cluster state. The replica applies each committed entry once, in order, and
+ * asks for a snapshot when the log has grown.
  *
- * An entry that cannot be read is no operating failure: the same bytes lie on every node, so going
- * on would mean to guess. The process stops with CORRUPT_ENTRY.
+ * An unreadable entry stops the process with CORRUPT_ENTRY. Skipping it would split the replicas.
  */
-import { type Applied, applyEntry } from '../../cluster/apply.ts';
+import { applyEntry } from '../../cluster/apply.ts';
 import {
   type Corrupt,
   decodeEnvelope,
@@ -13,81 +12,71 @@ import {
   encodeState,
   isNewerEntry,
 } from '../../cluster/codec.ts';
-import type { CommandEnvelope } from '../../cluster/command.ts';
+import { historySince } from '../../cluster/queries.ts';
 import { type ClusterState, emptyState } from '../../cluster/state.ts';
 import { HoldfastError } from '../../lib/error.ts';
-import type { Entry, Restored, SnapshotMeta } from '../../raft/types.ts';
+import type { Entry, Restored } from '../../raft/types.ts';
+import type { NodeContext } from '../context.ts';
+import type { Effect } from '../effects.ts';
+import type { NodeEvent, OfKind } from '../events.ts';
 
-export type ReplicaHooks = {
-  /** Entries between two snapshots; missing: as many as suit a cluster of this kind. */
-  readonly compactEvery?: number;
-  readonly applied: (envelope: CommandEnvelope, outcome: Applied, before: ClusterState) => void;
-};
+type ReplicaEvent = OfKind<Effect, 'committed' | 'restore'> | OfKind<NodeEvent, 'turn-ended'>;
 
-/** Entries between two snapshots: membership and ownership change seldom, the log stays small. */
+/** Entries between two snapshots. */
 const COMPACT_EVERY = 2_000;
 
 export class Replica {
-  readonly #hooks: ReplicaHooks;
-  #state: ClusterState = emptyState;
-  #appliedIndex = 0;
-  #appliedTerm = 0;
-  #snapshotIndex = 0;
+  state: ClusterState = emptyState;
+  appliedIndex = 0;
+  appliedTerm = 0;
+  private readonly node: NodeContext;
+  private readonly compactEvery: number;
+  private snapshotIndex = 0;
 
-  constructor(hooks: ReplicaHooks) {
-    this.#hooks = hooks;
+  constructor(node: NodeContext, compactEvery = COMPACT_EVERY) {
+    this.node = node;
+    this.compactEvery = compactEvery;
   }
 
-  get state(): ClusterState {
-    return this.#state;
-  }
-
-  get appliedIndex(): number {
-    return this.#appliedIndex;
-  }
-
-  get appliedTerm(): number {
-    return this.#appliedTerm;
-  }
-
-  restore(meta: SnapshotMeta, bytes: Uint8Array): void {
-    const decoded = decodeState(bytes);
-    if (!decoded.ok) throw unreadable(decoded.error, meta.index);
-    this.#state = decoded.value;
-    this.#appliedIndex = meta.index;
-    this.#appliedTerm = meta.term;
-    this.#snapshotIndex = meta.index;
-  }
-
-  apply(entries: readonly Entry[]): void {
-    for (const entry of entries) {
-      this.#appliedIndex = entry.index;
-      this.#appliedTerm = entry.term;
-      if (entry.kind !== 'command') continue;
-      const decoded = decodeEnvelope(entry.data);
-      if (!decoded.ok) throw unreadable(decoded.error, entry.index);
-      const before = this.#state;
-      const { state, outcome } = applyEntry(before, entry.index, decoded.value);
-      this.#state = state;
-      this.#hooks.applied(decoded.value, outcome, before);
+  step(event: ReplicaEvent): readonly Effect[] {
+    switch (event.kind) {
+      case 'committed':
+        return this.apply(event.entry);
+      case 'restore': {
+        const decoded = decodeState(event.state);
+        if (!decoded.ok) throw unreadable(decoded.error, event.meta.index);
+        this.state = decoded.value;
+        this.appliedIndex = event.meta.index;
+        this.appliedTerm = event.meta.term;
+        this.snapshotIndex = event.meta.index;
+        return [];
+      }
+      case 'turn-ended': {
+        if (this.appliedIndex - this.snapshotIndex < this.compactEvery) return [];
+        this.snapshotIndex = this.appliedIndex;
+        const meta = this.node.raft.snapshotMeta(this.appliedIndex);
+        return [{ kind: 'compact', meta, state: encodeState(this.state) }];
+      }
     }
   }
 
-  /** What to save now, or null while the log is short. `metaAt` knows the configuration of then. */
-  snapshot(
-    metaAt: (index: number) => SnapshotMeta,
-  ): { meta: SnapshotMeta; state: Uint8Array } | null {
-    if (this.#appliedIndex - this.#snapshotIndex < (this.#hooks.compactEvery ?? COMPACT_EVERY))
-      return null;
-    this.#snapshotIndex = this.#appliedIndex;
-    return { meta: metaAt(this.#appliedIndex), state: encodeState(this.#state) };
+  private apply(entry: Entry): readonly Effect[] {
+    const { index } = entry;
+    this.appliedIndex = index;
+    this.appliedTerm = entry.term;
+    if (entry.kind !== 'command') return [];
+    const decoded = decodeEnvelope(entry.data);
+    if (!decoded.ok) throw unreadable(decoded.error, index);
+    const before = this.state;
+    const { state: after, outcome } = applyEntry(before, index, decoded.value);
+    this.state = after;
+    const history = historySince(after, before.history.at(-1)?.index ?? 0);
+    return [{ kind: 'applied', index, envelope: decoded.value, outcome, history, before, after }];
   }
 }
 
 /**
- * Before a daemon starts on what it finds: entries of a newer release that are not yet applied would
- * stop it later, in the middle of its work.
- *
+ * Refuses a log with entries of a newer release. They would stop the daemon later, while it serves.
  * @throws HoldfastError DATA_FORMAT_UNKNOWN
  */
 export function checkFormats({ entries }: Restored): void {

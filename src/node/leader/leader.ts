@@ -1,336 +1,257 @@
 /**
- * What only the leader does: hands out leases, asks the planner what the cluster should do next, and
- * lets Raft's configuration follow the members that the operators want.
- * The planner is pure and is asked again after every step; this part keeps what it asks for from
- * being proposed twice, and closes a group's leases the moment its next owner is proposed.
+ * Runs the planner while this node leads, and submits its commands. The leader plans at the end of a
+ * turn in which something changed, and plans from committed state only.
  *
- * Leadership of Raft moves no group: a new leader only goes on planning from what is committed.
+ * It submits no command twice. It closes the leases of a group in the same step that proposes the next
+ * owner. A change of leader moves no group.
  */
-import { type Applied, apply } from '../../cluster/apply.ts';
-import type { Command, CommandEnvelope } from '../../cluster/command.ts';
-import { isTooNew, levelNeeded } from '../../cluster/level.ts';
-import { lookup } from '../../cluster/queries.ts';
+import type { Applied } from '../../cluster/apply.ts';
+import type { Command } from '../../cluster/command.ts';
 import type { ClusterState } from '../../cluster/state.ts';
-import type { NodeConfig } from '../../config/types.ts';
+import type { Proposal } from '../../failover/bootstrap.ts';
 import { endsLeases } from '../../failover/decision.ts';
 import { GroupAges } from '../../failover/group-ages.ts';
 import { nextLookMs } from '../../failover/next-look.ts';
 import { NodeAges } from '../../failover/node-ages.ts';
-import { canMove, type PlannerInput, type PlannerOutput, plan } from '../../failover/planner.ts';
-import { maxFitnessAgeMs } from '../../failover/planner-input.ts';
-import type { View } from '../../failure-detection/view.ts';
-import { LeaseLedger } from '../../lease/lease-ledger.ts';
-import type { GroupId, Millis } from '../../lib/ids.ts';
-import type { PhaseStamp } from '../../lib/phases.ts';
-import type { ControlMessage } from '../../mesh/control.ts';
-import type { Refusal } from '../consensus/proposals.ts';
-import type { Leadership, RaftLoop } from '../consensus/raft-loop.ts';
-import type { World } from '../world.ts';
-import { expiredInvitations, lateAdmission } from './invitations.ts';
-import { LeaseGranter } from './lease-granter.ts';
+import { type PlannerInput, type PlannerOutput, plan } from '../../failover/planner.ts';
+import type { LeaseLedger } from '../../lease/lease-ledger.ts';
+import type { Epoch, GroupId, Millis } from '../../lib/ids.ts';
+import type { NodeContext } from '../context.ts';
+import { type Effect, log } from '../effects.ts';
+import type { NodeEvent, OfKind } from '../events.ts';
+import { expiredInvitations } from './invitations.ts';
 import { MembershipReconciler } from './membership-reconciler.ts';
 
-export type LeaderOptions = {
-  readonly config: NodeConfig;
-  readonly incarnation: number;
-  readonly state: () => ClusterState;
-  readonly raft: () => RaftLoop;
-  readonly appliedTerm: () => number;
-  /** With this node in it. */
-  readonly view: (now: Millis) => View;
-  readonly send: (message: ControlMessage) => void;
-  /** Bound to this term: what is decided here is true only here (`proposals.ts`). */
-  readonly submit: (
-    command: Command,
-    deadlineMs: Millis,
-    settled: (outcome: Applied | null) => void,
-  ) => void;
-  readonly world: Pick<World, 'logger' | 'wallMs' | 'clock'>;
+type Settled = {
+  readonly kind: 'settled';
+  readonly key: string;
+  readonly term: number;
+  readonly outcome: Applied | null;
 };
 
-/** Clocks are read in steps, messages are stamped late: a little slack on top of the drift. */
-const EPSILON_MS = 5;
+type LeaderEvent =
+  /** An input of the planner has changed. */
+  | { readonly kind: 'wake' }
+  | Settled
+  | OfKind<NodeEvent, 'deadline' | 'turn-ended' | 'propose'>
+  | OfKind<Effect, 'leadership' | 'applied' | 'submit'>;
 
-/** After a longer plan the leader does other things for this many times as long. */
-const LONG_PLAN_MS = 3;
-const REST = 3;
+/** What a leader remembers. All of it ends with the term. */
+type Term = {
+  readonly number: number;
+  readonly sinceMs: Millis;
+  readonly electionMs: Millis | null;
+  readonly groupAges: GroupAges;
+  readonly nodeAges: NodeAges;
+  readonly membership: MembershipReconciler;
+  /** Submitted and not yet settled, by the planner's key. */
+  readonly inFlight: Map<string, { readonly command: Command; readonly plannedMs: Millis }>;
+  /** When a `takeover-failed` arrived, until it is applied. */
+  readonly failing: Map<GroupId, Millis>;
+  lastPlan: PlannerOutput | null;
+  isAwake: boolean;
+  nextLookMs: Millis;
+  restsUntilMs: Millis;
+};
+
+/** A plan for 1000 groups takes 20 ms. A large cluster rests between plans, so that heartbeats get their turn. */
+const MANY_GROUPS = 50;
+const REST_PER_GROUP_MS = 0.08;
 
 export class Leader {
-  readonly desk: LeaseGranter;
-  readonly electorate: MembershipReconciler;
-  readonly #options: LeaderOptions;
-  readonly #ledger: LeaseLedger;
-  #ages = new GroupAges();
-  #nodeAges = new NodeAges();
-  #refused: PlannerOutput['refused'] = [];
-  readonly #inFlight = new Map<string, Millis>();
-  /** See `coming`. */
-  readonly #stopping = new Map<GroupId, Command>();
-  /** Of groups whose owner has said why they failed: when we heard it, until it is applied. */
-  readonly #failing = new Map<GroupId, Millis>();
-  #waiting: PlannerOutput['waiting'] = [];
-  #leaderSinceMs: Millis | null = null;
-  #electionBeganMs: Millis | null = null;
-  #electionMs: Millis | null = null;
-  #nextMs: Millis = Infinity;
-  /** Not before: a plan for a thousand groups takes 20 ms, and there is more to do. */
-  #restsUntilMs: Millis = 0;
-  #wake = false;
+  private readonly node: NodeContext;
+  private readonly ledger: LeaseLedger;
+  /** Null while this node does not lead. */
+  private term: Term | null = null;
+  private electionBeganMs: Millis | null = null;
 
-  constructor(options: LeaderOptions) {
-    const { config } = options;
-    this.#options = options;
-    this.#ledger = new LeaseLedger({
-      leaseMs: config.times.leaseMs,
-      clockDrift: config.times.clockDrift,
-      epsilonMs: EPSILON_MS,
-    });
-    this.electorate = new MembershipReconciler({
-      self: config.node,
-      times: config.times,
-      state: options.state,
-      raft: () => options.raft().core.status(),
-      step: (event, now) => options.raft().step(event, now),
-      log: (event, facts) => options.world.logger.info(event, facts),
-    });
-    this.desk = new LeaseGranter({
-      self: config.node,
-      ledger: this.#ledger,
-      leads: () => this.leads,
-      now: () => options.world.clock.now(),
-      state: options.state,
-      send: options.send,
-    });
+  constructor(node: NodeContext, ledger: LeaseLedger) {
+    this.node = node;
+    this.ledger = ledger;
   }
 
-  get leads(): boolean {
-    return this.#leaderSinceMs !== null;
+  step(event: LeaderEvent, now: Millis): readonly Effect[] {
+    if (event.kind === 'leadership') this.followRole(event, now);
+    const { term } = this;
+    if (term === null) return [];
+    switch (event.kind) {
+      case 'leadership':
+      case 'wake':
+        term.isAwake = true;
+        return [];
+      case 'deadline':
+        term.isAwake ||= now >= term.nextLookMs;
+        return [];
+      case 'propose':
+      case 'submit':
+        // A failed owner reports `stopped` first, and then the cause. A plan between the two would give
+        // the group back to the same node.
+        if (event.command.kind === 'takeover-failed') term.failing.set(event.command.group, now);
+        return [];
+      case 'applied':
+        return this.applied(term, event, now);
+      case 'settled':
+        if (event.term === term.number) this.settled(term, event);
+        return [];
+      case 'turn-ended':
+        return term.isAwake && now >= term.restsUntilMs ? this.plan(term, now, event.wallMs) : [];
+    }
   }
 
   get nextDeadlineMs(): Millis {
-    if (!this.leads) return Infinity;
-    return Math.max(this.#restsUntilMs, this.#wake ? 0 : this.#nextMs);
+    const { term } = this;
+    if (term === null) return Infinity;
+    return Math.max(term.restsUntilMs, term.isAwake ? 0 : term.nextLookMs);
   }
 
-  /** In words, for `status`: what the planner waits for. */
+  /** For `status`: what each group waits for. */
   get waiting(): PlannerOutput['waiting'] {
-    return this.leads ? this.#waiting : [];
+    return this.term?.lastPlan?.waiting ?? [];
   }
 
-  /** What a rule wants and the state refuses, for `status`: a contradiction in the configuration. */
+  /** For `status`: commands that the configuration asks for and the state refuses. */
   get refused(): PlannerOutput['refused'] {
-    return this.leads ? this.#refused : [];
+    return this.term?.lastPlan?.refused ?? [];
   }
 
-  wake(): void {
-    this.#wake = true;
+  /** For `status`: what each member waits for. */
+  get waitingMembers(): MembershipReconciler['waiting'] {
+    return this.term?.membership.waiting ?? [];
   }
 
-  due(now: Millis): void {
-    if (now >= this.#nextMs) this.#wake = true;
-  }
-
-  leadership(change: Leadership, now: Millis): void {
-    if (change.role === 'pre-candidate' || change.role === 'candidate') {
-      this.#electionBeganMs ??= now;
+  private followRole({ role, term, horizonMs }: OfKind<Effect, 'leadership'>, now: Millis): void {
+    if (role !== 'leader') this.term = null;
+    else if (horizonMs !== null) {
+      this.term = {
+        number: term,
+        sinceMs: now,
+        electionMs: this.electionBeganMs === null ? null : now - this.electionBeganMs,
+        groupAges: new GroupAges(),
+        nodeAges: new NodeAges(),
+        membership: new MembershipReconciler(this.node),
+        inFlight: new Map(),
+        failing: new Map(),
+        lastPlan: null,
+        isAwake: true,
+        nextLookMs: Infinity,
+        restsUntilMs: 0,
+      };
     }
-    if (change.role === 'leader' && change.horizonMs !== null) {
-      this.#ledger.becameLeader(change.horizonMs);
-      this.#leaderSinceMs = now;
-      this.#electionMs = this.#electionBeganMs === null ? null : now - this.#electionBeganMs;
-      this.#inFlight.clear();
-      this.#stopping.clear();
-      this.#failing.clear();
-      this.#ages = new GroupAges();
-      this.#nodeAges = new NodeAges();
-      this.electorate.becameLeader();
-      this.#wake = true;
-    }
-    if (change.role !== 'leader' && this.leads) {
-      this.#leaderSinceMs = null;
-      this.#ledger.lostLeadership();
-      this.desk.lostLeadership();
-      this.electorate.lostLeadership();
-    }
-    if (change.role === 'leader' || change.role === 'follower') this.#electionBeganMs = null;
+    const campaigns = role === 'pre-candidate' || role === 'candidate';
+    this.electionBeganMs = campaigns ? (this.electionBeganMs ?? now) : null;
   }
 
-  applied(envelope: CommandEnvelope, before: ClusterState, after: ClusterState, now: Millis): void {
-    this.#wake ||= isNewsForPlans(before, after);
-    const { command } = envelope;
-    if ('group' in command) this.#stopping.delete(command.group);
-    if (command.kind === 'takeover-failed') this.#failing.delete(command.group);
-    if (!endsLeases(command) || !this.leads) return;
+  private applied(term: Term, event: OfKind<Effect, 'applied'>, now: Millis): readonly Effect[] {
+    const { before, after } = event;
+    const { command } = event.envelope;
+    term.isAwake ||= changesPlans(before, after);
+    if (command.kind === 'takeover-failed') term.failing.delete(command.group);
+    if (!endsLeases(command)) return [];
     const group = after.groups[command.group];
-    if (group === undefined || group === before.groups[command.group]) return;
-    // The new epoch may ask for a lease; the older ones are refused by their number.
-    this.#ledger.reopen(command.group);
-    if (command.kind === 'assign') this.#reportDecision(command.group, group.epoch, now);
+    if (group === undefined || group === before.groups[command.group]) return [];
+    // The new epoch may have leases. The ledger refuses older epochs by their number.
+    this.ledger.reopen(command.group);
+    return command.kind === 'assign' ? this.report(term, command.group, group.epoch, now) : [];
   }
 
-  /** What the state machine cannot judge, since it knows no clock; null: nothing against it. */
-  refuses(command: Command, forwarded: boolean): Refusal | null {
-    const { world } = this.#options;
-    const state = this.#options.state();
-    if (isTooNew(state, command)) {
-      const needed = `needs feature level ${levelNeeded(command)}; this is ${state.level}`;
-      return { code: 'FEATURE_LEVEL_LOW', detail: needed };
+  private settled(term: Term, { key, outcome }: Settled): void {
+    const command = term.inFlight.get(key)?.command;
+    if (command === undefined) return;
+    term.inFlight.delete(key);
+    const isRefused = outcome?.ok === false;
+    term.isAwake ||= !isRefused || outcome.code !== 'TOO_MANY_UNCOMMITTED';
+    if (isRefused && endsLeases(command)) this.ledger.reopen(command.group);
+  }
+
+  private plan(term: Term, now: Millis, wallMs: Millis): readonly Effect[] {
+    const input = this.plannerInput(term, now, wallMs);
+    const output = plan(input);
+    term.groupAges.lost(output.lost, now);
+    const known = new Set(this.refused.map(({ key, code }) => `${key} ${code}`));
+    const warnings = output.refused
+      .filter(({ key, code }) => !known.has(`${key} ${code}`))
+      .map((refused) => log('warn', 'the state refuses what is wanted', refused));
+    const expired = expiredInvitations(input.state, wallMs).filter(
+      ({ key }) => !term.inFlight.has(key),
+    );
+    const submit = (proposal: Proposal) => this.propose(term, proposal, now);
+    const effects = [...warnings, ...[...output.proposals, ...expired].flatMap(submit)];
+    if (input.appliedOwnTerm) {
+      const inFlight = new Set(term.inFlight.keys());
+      const members = term.membership.step({ view: input.view, inFlight }, now);
+      // A change of Raft's configuration comes last, because it may end this term.
+      effects.push(...members.proposals.flatMap(submit), ...members.effects);
     }
-    const late = lateAdmission(state, command, world.wallMs());
-    if (late !== null) return { code: late, detail: 'by the clock of the leader' };
-    return forwarded ? this.#unfitMove(command) : null;
+    const groups = Object.keys(input.state.groups).length;
+    if (groups > MANY_GROUPS) term.restsUntilMs = now + groups * REST_PER_GROUP_MS;
+    const soonMs = now + this.node.config.times.heartbeatMs;
+    term.nextLookMs = term.membership.isSettled ? nextLookMs(input, output) : soonMs;
+    term.lastPlan = output;
+    term.isAwake = false;
+    return effects;
   }
 
-  /** Another node was asked for a move, and may see less than whoever assigns. */
-  #unfitMove(command: Command): Refusal | null {
-    if (command.kind !== 'release' || command.reason !== 'move') return null;
-    const { config, state, view, world } = this.#options;
-    const question = {
-      state: state(),
-      view: view(world.clock.now()),
-      maxFitnessAgeMs: maxFitnessAgeMs({ times: config.times }),
-    };
-    const may = canMove(question, command.group, command.to);
-    return may.ok ? null : may.error;
-  }
-
-  /**
-   * An owner has stopped in order, and says so in a command that no quorum has seen yet. What follows from it
-   * can go into the log right behind it: it comes true with it, or not at all.
-   *
-   * An owner that has failed says first that it has stopped, and then why. A plan between the two would
-   * give the group back to the node where it has just failed.
-   */
-  coming(command: Command): void {
-    if (!this.leads) return;
-    if (command.kind === 'takeover-failed') {
-      this.#failing.set(command.group, this.#options.world.clock.now());
-    }
-    if (command.kind !== 'stopped' || !command.clean) return;
-    const group = lookup(this.#options.state().groups, command.group);
-    if (group?.phase !== 'releasing' || group.epoch !== command.expectedEpoch) return;
-    this.#stopping.set(command.group, command);
-    this.#wake = true;
-  }
-
-  plan(now: Millis): void {
-    if (!this.#wake || this.#leaderSinceMs === null || now < this.#restsUntilMs) return;
-    this.#wake = false;
-    const { config, state, raft, appliedTerm, view, world } = this.#options;
-    const beganMs = world.clock.now();
-    const seen = view(now);
-    const input: PlannerInput = {
-      state: this.#soon(),
+  private plannerInput(term: Term, now: Millis, wallMs: Millis): PlannerInput {
+    const { config, incarnation, replica, detection } = this.node;
+    const { state } = replica;
+    const view = detection.view(now);
+    // A report that is not applied within one lease may be lost. It then delays no plan.
+    const failing = [...term.failing].flatMap(([group, heardMs]) =>
+      now - heardMs < config.times.leaseMs ? [`fail:${group}`] : [],
+    );
+    return {
+      state,
       self: config.node,
-      incarnation: this.#options.incarnation,
+      incarnation,
       now,
-      view: seen,
-      // By what is certain: should the owner's word come to nothing, its lease is waited for.
-      ledger: {
-        remainderMs: (group, at) =>
-          this.#ledger.remainderMs(lookup(state().groups, group.definition.group) ?? group, at),
-      },
-      leaderSinceMs: this.#leaderSinceMs,
-      appliedOwnTerm: appliedTerm() === raft().term,
+      wallMs,
+      view,
+      ledger: this.ledger,
+      leaderSinceMs: term.sinceMs,
+      appliedOwnTerm: replica.appliedTerm === term.number,
       clusterId: config.clusterId,
-      // The list of a newcomer says where the cluster is, and not who belongs to it.
+      // The list of an invited node only says where the cluster is.
       bootstrapMembers: config.invited === true ? [] : config.members,
       bootstrapGroups: config.groups,
-      inFlight: new Set([...this.#inFlight.keys(), ...this.#failingSince(now)]),
+      inFlight: new Set([...term.inFlight.keys(), ...failing]),
       times: config.times,
-      electionMs: this.#electionMs,
-      ages: this.#ages.observe(state(), seen, now),
-      nodeAges: this.#nodeAges.observe(state(), now),
-      wallMs: world.wallMs(),
+      electionMs: term.electionMs,
+      ages: term.groupAges.observe(state, view, now),
+      nodeAges: term.nodeAges.observe(state, now),
     };
-    const output = plan(input);
-    this.#ages.lost(output.lost, now);
-    this.#waiting = output.waiting;
-    this.#tellRefused(output.refused);
-    for (const { key, command } of output.proposals) this.#propose(key, command, now);
-    for (const { key, command } of expiredInvitations(state(), world.wallMs())) {
-      if (!this.#inFlight.has(key)) this.#propose(key, command, now);
-    }
-    if (appliedTerm() === raft().term) this.#reconcileMembers(seen, now);
-    this.#nextMs = this.electorate.settled
-      ? nextLookMs(input, output)
-      : now + config.times.heartbeatMs;
-    const endedMs = world.clock.now();
-    if (endedMs - beganMs > LONG_PLAN_MS) this.#restsUntilMs = endedMs + REST * (endedMs - beganMs);
   }
 
-  /** A word that is not applied within a lease may be lost: then it holds nothing up. */
-  #failingSince(now: Millis): readonly string[] {
-    const { leaseMs } = this.#options.config.times;
-    return [...this.#failing].flatMap(([group, heardMs]) =>
-      now - heardMs < leaseMs ? [`fail:${group}`] : [],
-    );
+  private propose(term: Term, { key, command }: Proposal, now: Millis): Effect[] {
+    term.inFlight.set(key, { command, plannedMs: now });
+    if (endsLeases(command)) this.ledger.close(command.group);
+    const submit = this.submit(term, { key, command }, now);
+    if (command.kind !== 'assign') return [submit];
+    const { group, node, evidence } = command;
+    const leaseRemainderMs = Math.round(command.leaseRemainderMs);
+    const facts = { group, node, evidence: evidence.kind, leaseRemainderMs };
+    return [log('info', 'a new owner is proposed', facts), submit];
   }
 
-  /** The state as it will be when those owners' words are committed. */
-  #soon(): ClusterState {
-    let state = this.#options.state();
-    for (const command of this.#stopping.values()) state = apply(state, 0, command).state;
-    return state;
+  /** Adds the phase `decide` to the history: the time from the plan to its commit. */
+  private report(term: Term, group: GroupId, epoch: Epoch, now: Millis): Effect[] {
+    const startedMs = term.inFlight.get(`assign:${group}`)?.plannedMs;
+    if (startedMs === undefined) return [];
+    const { config, incarnation } = this.node;
+    const { node } = config;
+    const durationMs = now - startedMs;
+    const stamps = [{ phase: 'decide', node, startedMs, durationMs, incarnation } as const];
+    const command = { kind: 'report', group, expectedEpoch: epoch, node, stamps } as const;
+    return [this.submit(term, { key: `report:${group}`, command }, now)];
   }
 
-  /** Once, not at each heartbeat. */
-  #tellRefused(refused: PlannerOutput['refused']): void {
-    const known = new Set(this.#refused.map(({ key, code }) => `${key} ${code}`));
-    for (const one of refused) {
-      if (known.has(`${one.key} ${one.code}`)) continue;
-      this.#options.world.logger.warn('the state refuses what is wanted', one);
-    }
-    this.#refused = refused;
-  }
-
-  /** Last: a change of the configuration is a step of its own, and may end our leadership. */
-  #reconcileMembers(view: View, now: Millis): void {
-    const inFlight = new Set(this.#inFlight.keys());
-    const proposals = this.electorate.reconcile({ now, view, inFlight });
-    for (const { key, command } of proposals) this.#propose(key, command, now);
-  }
-
-  #propose(key: string, command: Command, now: Millis): void {
-    this.#inFlight.set(key, now);
-    if (endsLeases(command)) this.#ledger.close(command.group);
-    if (command.kind === 'assign') {
-      this.#options.world.logger.info('a new owner is proposed', {
-        group: command.group,
-        node: command.node,
-        evidence: command.evidence.kind,
-        leaseRemainderMs: Math.round(command.leaseRemainderMs),
-      });
-    }
-    const deadlineMs = now + this.#options.config.times.leaseMs * 4;
-    this.#options.submit(command, deadlineMs, (outcome) => {
-      this.#inFlight.delete(key);
-      // Without an answer the term is over; the entry may still be committed, but not by this plan.
-      const refused = outcome !== null && !outcome.ok;
-      this.#wake ||= !refused || outcome.code !== 'TOO_MANY_UNCOMMITTED';
-      if (endsLeases(command) && refused) this.#ledger.reopen(command.group);
-    });
-  }
-
-  /** `decide`: from the plan to the committed entry, on this node's clock. */
-  #reportDecision(group: GroupId, epoch: number, now: Millis): void {
-    const plannedMs = this.#inFlight.get(`assign:${group}`);
-    if (plannedMs === undefined) return;
-    const { config, incarnation, submit } = this.#options;
-    const stamp: PhaseStamp = {
-      phase: 'decide',
-      node: config.node,
-      startedMs: plannedMs,
-      durationMs: now - plannedMs,
-      incarnation,
-    };
-    const report = { kind: 'report', group, expectedEpoch: epoch, node: config.node } as const;
-    submit({ ...report, stamps: [stamp] }, now + config.times.leaseMs * 4, () => undefined);
+  private submit(term: Term, { key, command }: Proposal, now: Millis): Effect {
+    const asker = { kind: 'planner', key, term: term.number } as const;
+    return { kind: 'submit', asker, command, deadlineMs: now + this.node.config.times.leaseMs * 4 };
   }
 }
 
-/** The history tells people what was; nothing is planned by it. */
-function isNewsForPlans(before: ClusterState, after: ClusterState): boolean {
+/** The planner does not read the history. */
+function changesPlans(before: ClusterState, after: ClusterState): boolean {
   const fields = Object.keys(after) as (keyof ClusterState)[];
   return fields.some((field) => field !== 'history' && after[field] !== before[field]);
 }

@@ -1,113 +1,106 @@
 /**
- * The leader's side of the owners' leases (DESIGN §7). A request is noted when it comes, a quorum
- * round begins after that, and only when that round is through is the grant written down and sent.
- * One request speaks for all groups of a node, and each of them is judged by itself.
+ * The leader's side of a lease round. One round asks for all groups of a node.
  *
- * It keeps no promise by itself: the ledger knows what was granted and what may be, and a desk whose
- * node does not lead refuses everything.
+ * 1. The granter notes when the request arrived, and asks Raft for a quorum round.
+ * 2. The quorum round proves that this node still led after that moment.
+ * 3. The granter checks each group again, writes the grants into the ledger, and replies.
+ *
+ * The rules are in `lease/lease-ledger.ts`. Reference: src/README.md, "Ownership and lease".
  */
 import { groupOf } from '../../cluster/queries.ts';
-import type { ClusterState } from '../../cluster/state.ts';
-import type { LeaseLedger } from '../../lease/lease-ledger.ts';
-import type { Millis, NodeId } from '../../lib/ids.ts';
-import type { ControlMessage, LeaseRefusal } from '../../mesh/control.ts';
+import type { Times } from '../../config/types.ts';
+import { LeaseLedger } from '../../lease/lease-ledger.ts';
+import type { Millis } from '../../lib/ids.ts';
+import type { NodeContext } from '../context.ts';
+import type { Effect } from '../effects.ts';
+import type { NodeEvent, OfKind } from '../events.ts';
 
-export type LeaseQuestion = ControlMessage & { readonly kind: 'lease-round' };
+type Round = OfKind<NodeEvent, 'lease-round'>;
+type Reply = OfKind<NodeEvent, 'lease-round-reply'>;
+type Waiting = { readonly round: Round; readonly receivedMs: Millis };
 
-export type LeaseGranterOptions = {
-  readonly self: NodeId;
-  readonly ledger: LeaseLedger;
-  readonly leads: () => boolean;
-  readonly now: () => Millis;
-  readonly state: () => ClusterState;
-  readonly send: (message: ControlMessage) => void;
-};
-
-type Waits = NonNullable<(ControlMessage & { readonly kind: 'lease-round-reply' })['waits']>;
+export type LeaseGranterEvent = Round | OfKind<Effect, 'read-index' | 'leadership'>;
 
 const MAX_WAITING = 4_096;
+/** Slack for the resolution of clocks and timers, on top of their drift. */
+const EPSILON_MS = 5;
+
+export function ledgerFor({ leaseMs, clockDrift }: Times): LeaseLedger {
+  return new LeaseLedger({ leaseMs, clockDrift, epsilonMs: EPSILON_MS });
+}
 
 export class LeaseGranter {
-  readonly #options: LeaseGranterOptions;
-  readonly #waiting = new Map<
-    number,
-    { readonly question: LeaseQuestion; readonly receivedMs: Millis }
-  >();
+  private readonly node: NodeContext;
+  /** Shared with `Leader`, which closes the leases of a group before it proposes the next owner. */
+  private readonly ledger: LeaseLedger;
+  /** By read id. */
+  private readonly waiting = new Map<number, Waiting>();
+  /** Counts down. `Reads` counts up, so their read ids never meet. */
+  private lastReadId = 0;
 
-  constructor(options: LeaseGranterOptions) {
-    this.#options = options;
+  constructor(node: NodeContext, ledger: LeaseLedger) {
+    this.node = node;
+    this.ledger = ledger;
   }
 
-  /** Answers a read id to ask the core for, or null when there was nothing to grant. */
-  request(question: LeaseQuestion, now: Millis, nextReadId: () => number): number | null {
-    const full = this.#waiting.size >= MAX_WAITING;
-    const refused = full ? refuseAll(question) : this.#refusals(question);
-    if (refused.length === question.subjects.length) {
-      this.#answer(question, refused);
-      return null;
+  step(event: LeaseGranterEvent, now: Millis): readonly Effect[] {
+    switch (event.kind) {
+      case 'lease-round': {
+        if (this.waiting.size >= MAX_WAITING) return [refuseAll(event)];
+        const refused = this.refusals(event);
+        if (refused.length === event.subjects.length) return [reply(event, refused, [])];
+        const readId = --this.lastReadId;
+        this.waiting.set(readId, { round: event, receivedMs: now });
+        return [{ kind: 'raft', event: { kind: 'read', readId } }];
+      }
+      case 'read-index': {
+        const waiting = this.waiting.get(event.readId);
+        if (waiting === undefined) return [];
+        this.waiting.delete(event.readId);
+        return [event.index === null ? refuseAll(waiting.round) : this.grant(waiting, now)];
+      }
+      case 'leadership':
+        this.waiting.clear();
+        if (event.role !== 'leader') this.ledger.lostLeadership();
+        else if (event.horizonMs !== null) this.ledger.becameLeader(event.horizonMs);
+        return [];
     }
-    const readId = nextReadId();
-    this.#waiting.set(readId, { question, receivedMs: now });
-    return readId;
   }
 
-  /** The quorum round of this read is through, and everything before it is applied. */
-  confirmed(readId: number): boolean {
-    const waiting = this.#waiting.get(readId);
-    if (waiting === undefined) return false;
-    this.#waiting.delete(readId);
-    const { question, receivedMs } = waiting;
-    // Asked again: a group may have been given away while the round was under way.
-    const refused = this.#refusals(question);
+  private grant({ round, receivedMs }: Waiting, now: Millis): Effect {
+    // The planner may have given a group away during the quorum round.
+    const refused = this.refusals(round);
     const without = new Set(refused.map(({ group }) => group));
-    for (const [group, epoch] of question.subjects) {
-      if (!without.has(group)) this.#options.ledger.granted(group, epoch, receivedMs);
+    for (const [group, epoch] of round.subjects) {
+      if (!without.has(group)) this.ledger.granted(group, epoch, receivedMs);
     }
-    this.#answer(question, refused, this.#waits(question));
-    return true;
+    return reply(round, refused, this.waits(round, now));
   }
 
-  rejected(readId: number): boolean {
-    const waiting = this.#waiting.get(readId);
-    this.#waiting.delete(readId);
-    if (waiting !== undefined) this.#answer(waiting.question, refuseAll(waiting.question));
-    return waiting !== undefined;
-  }
-
-  lostLeadership(): void {
-    this.#waiting.clear();
-  }
-
-  #refusals(question: LeaseQuestion): readonly LeaseRefusal[] {
-    const { ledger, state, leads } = this.#options;
-    if (!leads()) return refuseAll(question);
-    return question.subjects.flatMap(([group, epoch]) => {
-      const may = ledger.mayGrant(group, epoch, state(), question.from);
+  private refusals({ subjects, from }: Round): Reply['refused'] {
+    return subjects.flatMap(([group, epoch]) => {
+      const may = this.ledger.mayGrant(group, epoch, this.node.replica.state, from);
       return may.ok ? [] : { group, ...may.error };
     });
   }
 
-  #answer(question: LeaseQuestion, refused: readonly LeaseRefusal[], waits: Waits = []): void {
-    const { self, send } = this.#options;
-    const { requestId } = question;
-    const addressed = { from: self, to: question.from, requestId };
-    const { incarnation } = question;
-    const told = waits.length === 0 ? {} : { waits };
-    send({ ...addressed, kind: 'lease-round-reply', incarnation, refused, ...told });
-  }
-
-  /** The log says it as well, but as it was when the new owner was chosen. */
-  #waits(question: LeaseQuestion): Waits {
-    const { ledger, state, now } = this.#options;
-    return question.subjects.flatMap(([name, epoch]) => {
-      const group = groupOf(state(), name);
+  /** Tells a new owner how long its predecessor may still be visible. The figure in `assign` is older. */
+  private waits({ subjects }: Round, now: Millis): Reply['waits'] {
+    return subjects.flatMap(([name, epoch]) => {
+      const group = groupOf(this.node.replica.state, name);
       if (group?.phase !== 'taking-over' || group.epoch !== epoch) return [];
-      return [[name, ledger.predecessorsMs(group, now())] as const];
+      return [[name, this.ledger.predecessorsMs(group, now)] as const];
     });
   }
 }
 
-/** Whoever does not lead knows nothing about epochs. */
-function refuseAll(question: LeaseQuestion): readonly LeaseRefusal[] {
-  return question.subjects.map(([group]) => ({ group, code: 'NOT_LEADER', newestEpoch: 0 }));
+function reply(round: Round, refused: Reply['refused'], waits: Reply['waits']): Effect {
+  const { from: to, to: from, requestId, incarnation } = round;
+  const head = { from, to, requestId, incarnation };
+  return { kind: 'send', message: { kind: 'lease-round-reply', ...head, refused, waits } };
+}
+
+function refuseAll(round: Round): Effect {
+  const refused = round.subjects.map(([group]) => ({ group, code: 'NOT_LEADER', newestEpoch: 0 }));
+  return reply(round, refused, []);
 }

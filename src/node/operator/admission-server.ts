@@ -1,75 +1,58 @@
 /**
- * Answers the bearer of an invitation: proposes its admission, wherever the leader is, and says what
- * the new node has to know. Any member does this; none of them is asked for more than its own state.
+ * Answers a new node that presents an invitation. Any member can do this: it submits `admit-member`, and
+ * replies with the settings of the cluster.
  *
- * The same wish gets the same answer as long as the invitation is remembered, so that a newcomer whose
- * answer was lost asks again. Everything is decided when `admit-member` is applied; what is looked at
- * before is for a better word.
+ * The same request gets the same answer, so a new node can repeat it. The state machine decides. The checks
+ * here only give a clearer message.
  */
 
-import type { Applied } from '../../cluster/apply.ts';
-import type { Command } from '../../cluster/command.ts';
+import { checkCommand } from '../../cluster/codec.ts';
 import type { Member } from '../../cluster/definition.ts';
 import { invitationOf, memberOf, membersInOrder } from '../../cluster/queries.ts';
 import type { ClusterState, Invitation } from '../../cluster/state.ts';
 import type { NodeConfig } from '../../config/types.ts';
 import { HoldfastError } from '../../lib/error.ts';
-import type { Millis, NodeId } from '../../lib/ids.ts';
+import type { Millis } from '../../lib/ids.ts';
 import { failure, success } from '../../lib/result.ts';
 import { parseAddress } from '../../mesh/address.ts';
 import type { JoinRequest } from '../../mesh/libp2p/guest-connections.ts';
 import type { JoinReply, JoinWish } from '../../mesh/wire/join-protocol.ts';
+import { isVoter } from '../../raft/configuration.ts';
+import type { Runtime } from '../runtime.ts';
 
-export type AdmissionServerOptions = {
-  readonly config: NodeConfig;
-  readonly state: () => ClusterState;
-  readonly wallMs: () => Millis;
-  /** Whether the node votes in Raft's configuration. */
-  readonly votes: (node: NodeId) => boolean;
-  /** Runs inside the loop of the driver. */
-  readonly inLoop: (run: () => void) => void;
-  readonly submit: (command: Command, settled: (outcome: Applied | null) => void) => void;
-};
-
-/** Two newcomers at two members are given the same number; the later one asks for the next. */
+/** Two members may choose the same number for two new nodes. The later one tries the next number. */
 const MAX_TRIES = 8;
 const LAST_NUMBER = 65_535;
+/** Shorter than the new node waits, so that it hears NO_QUORUM. */
+const JOIN_LIMIT_MS: Millis = 8_000;
 
 export class AdmissionServer {
-  readonly #options: AdmissionServerOptions;
+  readonly #runtime: Runtime;
+  readonly #config: NodeConfig;
 
-  constructor(options: AdmissionServerOptions) {
-    this.#options = options;
+  constructor(runtime: Runtime, config: NodeConfig) {
+    this.#runtime = runtime;
+    this.#config = config;
   }
 
-  answer(request: JoinRequest): Promise<JoinReply> {
-    return new Promise((resolve) => {
-      this.#options.inLoop(() => this.#try(request, MAX_TRIES, resolve));
-    });
-  }
-
-  #try(request: JoinRequest, tries: number, reply: (reply: JoinReply) => void): void {
-    const state = this.#options.state();
-    const { wish } = request;
-    const invitation = invitationOf(state, request.invitation);
-    const known = this.#answerAtOnce(state, invitation, wish);
-    if (known !== null) {
-      reply(known);
-      return;
-    }
+  async answer(request: JoinRequest, triesLeft = MAX_TRIES): Promise<JoinReply> {
+    const { wish, invitation } = request;
+    const { state } = this.#runtime.driver.replica;
+    const known = this.#answerAtOnce(state, invitationOf(state, invitation), wish);
+    if (known !== null) return known;
     const { node, peerId, addresses } = wish;
     const member: Member = { node, number: nextNumber(state), peerId, addresses };
-    const command = { kind: 'admit-member', member, invitation: request.invitation } as const;
-    this.#options.submit(command, (outcome) => {
-      const again = outcome !== null && (outcome.ok || AGAIN.includes(outcome.code));
-      if (again && tries > 0) this.#try(request, tries - 1, reply);
-      else if (outcome === null) reply(refusal('NO_QUORUM', 'no majority admitted it in time'));
-      else if (!outcome.ok) reply(refusal(outcome.code, outcome.detail));
-      else reply(refusal('INTERNAL', 'it was admitted and is not there'));
-    });
+    const command = checkCommand({ kind: 'admit-member', member, invitation });
+    if (!command.ok) return refusal('BAD_REQUEST', command.error.detail);
+    const outcome = await this.#runtime.submit(command.value, JOIN_LIMIT_MS);
+    if (outcome === null) return refusal('NO_QUORUM', 'no majority admitted it in time');
+    if (outcome.ok || (AGAIN.includes(outcome.code) && triesLeft > 0)) {
+      return await this.answer(request, triesLeft - 1);
+    }
+    return refusal(outcome.code, outcome.detail);
   }
 
-  /** null: it has to be proposed first. */
+  /** Null: the admission must be committed first. */
   #answerAtOnce(
     state: ClusterState,
     invitation: Invitation | null,
@@ -80,12 +63,15 @@ export class AdmissionServer {
     if (usedBy !== null) {
       const came = memberOf(state, usedBy)?.member;
       const same = came !== undefined && isSame(came, wish);
-      if (same && !this.#options.votes(usedBy)) return this.#grant(state, came);
+      const votes = isVoter(this.#runtime.driver.raft.membership().configuration, usedBy);
+      if (same && !votes) return this.#grant(state, came);
       // A voter that asks again has lost its data, and with it what it had promised (Raft §5.1).
-      const more = same ? ' and votes already: whoever lost its data joins under another name' : '';
+      const more = same
+        ? ' and votes already: a node that lost its data must join under another name'
+        : '';
       return refusal('INVITATION_USED', `${usedBy} came in by it${more}`);
     }
-    if (expiresAtMs <= this.#options.wallMs()) {
+    if (expiresAtMs <= this.#runtime.world.wallMs()) {
       return refusal(
         'INVITATION_EXPIRED',
         `it was good until ${new Date(expiresAtMs).toISOString()}`,
@@ -100,7 +86,7 @@ export class AdmissionServer {
   }
 
   #addressFault({ addresses }: JoinWish): JoinReply | null {
-    const { interconnects } = this.#options.config;
+    const { interconnects } = this.#config;
     const wanted = `one address for each of ${interconnects.join(', ')}`;
     const named = Object.keys(addresses);
     const same = named.length === interconnects.length;
@@ -119,13 +105,13 @@ export class AdmissionServer {
   }
 
   #grant(state: ClusterState, { node, number }: Member): JoinReply {
-    const { clusterId, profile, times, interconnects } = this.#options.config;
+    const { clusterId, profile, times, interconnects } = this.#config;
     const members = membersInOrder(state).map(({ member }) => member);
     return success({ clusterId, node, number, profile, times, interconnects, members });
   }
 }
 
-/** Somebody else was quicker: the state has changed, and so may the answer. */
+/** Another admission came first, so the answer may be different now. */
 const AGAIN: readonly string[] = ['NUMBER_USED', 'INVITATION_USED'];
 
 function isSame(member: Member, { node, peerId, addresses }: JoinWish): boolean {

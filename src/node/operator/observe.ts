@@ -1,13 +1,12 @@
-/** Turns the driver's news into log lines and metrics. Watches only. */
+/** Turns the driver's news into log lines, metrics, and events for `holdfast watch`. */
 
-import type { ClusterStatus } from '../../api/operator.ts';
-import { historySince } from '../../cluster/queries.ts';
+import type { ClusterEvent, ClusterStatus } from '../../api/operator.ts';
 import { problem } from '../../lib/error.ts';
 import type { Logger } from '../../observability/logger.ts';
 import { type Metrics, ROLES } from '../../observability/metrics.ts';
-import type { DriverNews } from '../driver-news.ts';
+import type { News } from '../effects.ts';
 
-export function observe(news: DriverNews, metrics: Metrics, logger: Logger): void {
+export function observe(news: News, metrics: Metrics, logger: Logger): void {
   switch (news.kind) {
     case 'log-problem':
       if (news.problem === null) logger.info('the disk of the log has room again');
@@ -19,7 +18,10 @@ export function observe(news: DriverNews, metrics: Metrics, logger: Logger): voi
     case 'configuration':
       logger.info('members of Raft', news.configuration);
       break;
-    case 'link': {
+    case 'woke-late':
+      metrics.observeLateness(news.byMs);
+      break;
+    case 'link-changed': {
       const { node, over, state } = news;
       logger.info(`interconnect ${over} to ${node} is ${state}`);
       metrics.observeLink(node, over, state);
@@ -32,8 +34,7 @@ export function observe(news: DriverNews, metrics: Metrics, logger: Logger): voi
       break;
     }
     case 'applied': {
-      const seen = news.before.history.at(-1)?.index ?? 0;
-      for (const entry of historySince(news.after, seen)) {
+      for (const entry of news.history) {
         const { event, group, node, epoch, detail } = entry;
         logger.info(`history: ${event}`, { group, node, epoch, detail });
         for (const stamp of entry.stamps) metrics.observePhase(stamp);
@@ -48,7 +49,7 @@ export function observe(news: DriverNews, metrics: Metrics, logger: Logger): voi
   }
 }
 
-/** What is read when somebody asks, since it changes all the time: terms, indices, leases, links. */
+/** Sets the gauges that change all the time. It runs when Prometheus asks. */
 export function observeStatus(metrics: Metrics, status: ClusterStatus, appliedIndex: number): void {
   const {
     leader,
@@ -72,8 +73,20 @@ export function observeStatus(metrics: Metrics, status: ClusterStatus, appliedIn
   }
 }
 
-/** Every event of the driver comes by; how late the loop ran is in one of them. */
-export function observeEvent(event: object, metrics: Metrics): void {
-  const late = 'kind' in event && event.kind === 'woke-late' && 'byMs' in event;
-  if (late && typeof event.byMs === 'number') metrics.observeLateness(event.byMs);
+export function eventsOf(news: News): readonly ClusterEvent[] {
+  switch (news.kind) {
+    case 'applied':
+      return news.history.map((entry) => ({ kind: 'history', entry }));
+    case 'leadership':
+      return [{ kind: 'leader', leader: news.leader, term: news.term }];
+    case 'configuration':
+      return [{ kind: 'configuration', ...news.configuration }];
+    case 'link-changed':
+      return [{ kind: 'link', node: news.node, interconnect: news.over, state: news.state }];
+    case 'local':
+    case 'log-problem':
+      return [news];
+    case 'woke-late':
+      return [];
+  }
 }

@@ -1,316 +1,250 @@
 /**
- * The daemon as its operator sees it: implements the port of `operator/api.ts`. Reads are answered
- * from what this node has applied and say so; with `current` a majority is asked first (P8).
+ * The daemon as an operator sees it: the port `Daemon` of `api/operator.ts`.
+ *
+ * A question reads the driver directly, and its answer says whether it may be stale (P8). An order
+ * becomes a `command` event, and waits until the command is applied.
  */
-
-import type {
-  Answer,
-  ClusterEvent,
-  ClusterStatus,
-  Daemon,
-  InvitationStatus,
-  InviteAnswer,
-  InviteRequest,
-  MoveAnswer,
-  MoveRequest,
-  RoleAnswer,
-  RoleRequest,
-  Timeline,
-} from '../../api/operator.ts';
-import type { Applied } from '../../cluster/apply.ts';
-import type { Command, Mode } from '../../cluster/command.ts';
+import type { Answer, ClusterEvent, Daemon } from '../../api/operator.ts';
+import { checkCommand } from '../../cluster/codec.ts';
+import type { Command } from '../../cluster/command.ts';
 import { isTooNew } from '../../cluster/level.ts';
 import { policyOf } from '../../cluster/policy.ts';
-import { historySince, membersInOrder } from '../../cluster/queries.ts';
-import type { HistoryEntry } from '../../cluster/state.ts';
+import { groupOf, membersInOrder } from '../../cluster/queries.ts';
+import type { ClusterState } from '../../cluster/state.ts';
+import { type Change, changesFor, tryChanges } from '../../cluster/wanted.ts';
 import { overruns } from '../../failover/budget.ts';
 import { canSetRole } from '../../failover/electorate/change-role.ts';
 import { canMove } from '../../failover/planner.ts';
 import { maxFitnessAgeMs } from '../../failover/planner-input.ts';
 import { timelines } from '../../failover/timeline.ts';
-import type { Basis } from '../../failover/what-if/what-if.ts';
+import type { View } from '../../failure-detection/view.ts';
 import { HoldfastError, isProblemCode } from '../../lib/error.ts';
-import type { Millis } from '../../lib/ids.ts';
+import type { GroupId } from '../../lib/ids.ts';
 import { type JoinToken, oneTimeKey } from '../../mesh/wire/join-token.ts';
 import type { Metrics } from '../../observability/metrics.ts';
-import type { Driver } from '../driver.ts';
-import type { DriverNews } from '../driver-news.ts';
+import type { News } from '../effects.ts';
 import { aliveIn } from '../leader/membership-reconciler.ts';
-import { observeStatus } from './observe.ts';
-import { OperatorPolicy } from './operator-policy.ts';
+import type { Runtime } from '../runtime.ts';
+import { eventsOf, observeStatus } from './observe.ts';
 import { clusterStatus } from './status.ts';
 
 export type OperatorViewOptions = {
-  readonly driver: Driver;
   readonly metrics: Metrics;
   readonly version: string;
-  readonly incarnation: number;
-  readonly now: () => Millis;
-  readonly wallMs: () => Millis;
-  readonly after: (ms: Millis, signal: AbortSignal) => Promise<void>;
-  /** Signs with the key of this node, which stays with whoever makes the view. */
+  /** Signs a token with the key of this node. */
   readonly issueToken: (token: JoinToken) => Promise<string>;
 };
 
 const READ_LIMIT_MS = 2_000;
 const COMMAND_LIMIT_MS = 10_000;
+/** A group must stop before it is deleted. If it takes longer, the operator repeats the command. */
+const STOP_LIMIT_MS = 12_000;
+/** Each change is checked against all groups. Heartbeats get their turn after this many. */
+export const TRIED_AT_ONCE = 32;
 
 export class OperatorView implements Daemon {
+  readonly #runtime: Runtime;
   readonly #options: OperatorViewOptions;
-  readonly #policy: OperatorPolicy;
   readonly #listeners = new Set<(event: ClusterEvent) => void>();
 
-  constructor(options: OperatorViewOptions) {
+  constructor(runtime: Runtime, options: OperatorViewOptions) {
+    this.#runtime = runtime;
     this.#options = options;
-    const { driver, after } = options;
-    this.#policy = new OperatorPolicy({
-      state: () => driver.replica.state,
-      inLoop: (name, read) => this.#inLoop(name, read),
-      command: (command) => this.#command(command),
-      answer: (data) => this.#answer(data),
-      subscribe: (listener) => this.subscribe(listener),
-      after,
+  }
+
+  readonly status: Daemon['status'] = async ({ current }) => {
+    const isConfirmed = current && (await this.#runtime.confirmRead(READ_LIMIT_MS));
+    const data = clusterStatus(this.#runtime, this.#options.version);
+    return { ...this.#answer(data), stale: current ? !isConfirmed : !data.quorate };
+  };
+
+  readonly timelines: Daemon['timelines'] = async ({ group }) => {
+    const all = timelines(this.#state.history).map((one) => {
+      const definition = groupOf(this.#state, one.group)?.definition;
+      const budgets = definition === undefined ? {} : policyOf(definition).budgetsMs;
+      return { ...one, overruns: overruns(one, budgets) };
     });
-  }
+    return this.#answer(group === null ? all : all.filter((one) => one.group === group));
+  };
 
-  async status({ current }: { readonly current: boolean }): Promise<Answer<ClusterStatus>> {
-    const { driver, version, incarnation, now } = this.#options;
-    const confirmed = current ? await this.#confirm() : null;
-    return await this.#inLoop('status', () => {
-      const data = clusterStatus({ driver, version, incarnation, now: now() });
-      return this.#answer(data, confirmed === null ? !data.quorate : !confirmed);
+  readonly history: Daemon['history'] = async ({ limit }) =>
+    this.#answer(this.#state.history.slice(-Math.max(0, limit)));
+
+  readonly invitations: Daemon['invitations'] = async () => this.#answer(this.#state.invitations);
+
+  readonly basis: Daemon['basis'] = async () =>
+    this.#answer({
+      state: { ...this.#state, history: [] },
+      view: this.#view(),
+      times: this.#runtime.driver.config.times,
+      wallMs: this.#runtime.world.wallMs(),
     });
-  }
 
-  async timelines({
-    group,
-  }: {
-    readonly group: string | null;
-  }): Promise<Answer<readonly Timeline[]>> {
-    const { driver } = this.#options;
-    return await this.#inLoop('timelines', () => {
-      const { history, groups } = driver.replica.state;
-      const all = timelines(history).map((one) => {
-        const definition = groups[one.group]?.definition;
-        const budgets = definition === undefined ? {} : policyOf(definition).budgetsMs;
-        return { ...one, overruns: overruns(one, budgets) };
-      });
-      return this.#answer(group === null ? all : all.filter((one) => one.group === group));
-    });
-  }
+  readonly metrics: Daemon['metrics'] = async () => {
+    const { data, appliedIndex } = await this.status({ current: false });
+    observeStatus(this.#options.metrics, data, appliedIndex);
+    return await this.#options.metrics.text();
+  };
 
-  async history({ limit }: { readonly limit: number }): Promise<Answer<readonly HistoryEntry[]>> {
-    const { driver } = this.#options;
-    return await this.#inLoop('history', () =>
-      this.#answer(driver.replica.state.history.slice(-Math.max(0, limit))),
-    );
-  }
-
-  async basis(): Promise<Answer<Basis>> {
-    const { driver, now, wallMs } = this.#options;
-    return await this.#inLoop('basis', () =>
-      this.#answer({
-        state: { ...driver.replica.state, history: [] },
-        view: driver.detection.viewWithSelf(now()),
-        times: driver.config.times,
-        wallMs: wallMs(),
-      }),
-    );
-  }
-
-  async move(
-    { group, to, locationPreferenceMs }: MoveRequest,
-    by: string,
-  ): Promise<Answer<MoveAnswer>> {
-    const { driver, now, wallMs } = this.#options;
-    const { from, node } = await this.#inLoop('move', () => {
-      const { state } = driver.replica;
-      const view = driver.detection.viewWithSelf(now());
-      const question = { state, view, maxFitnessAgeMs: maxFitnessAgeMs(driver.config) };
-      const may = canMove(question, group, to);
-      // Who is fit is the leader's to say: it may hear more than this node does, and it assigns.
-      const left = !may.ok && may.error.code === 'NODE_NOT_ELIGIBLE' && !driver.leader.leads;
-      if (!may.ok && !left) {
-        throw refusal(may.error.code, { group, to: to ?? 'any', detail: may.error.detail });
-      }
-      return { from: state.groups[group], node: may.ok ? may.value : to };
-    });
-    const expectedEpoch = from?.epoch ?? 0;
+  readonly move: Daemon['move'] = async ({ group, to, locationPreferenceMs }, by) => {
+    const { driver, world } = this.#runtime;
+    const state = this.#state;
+    const about = { group, to: to ?? 'any' };
+    const question = { state, view: this.#view(), maxFitnessAgeMs: maxFitnessAgeMs(driver.config) };
+    const may = canMove(question, group, to);
+    // A follower leaves fitness to the leader, which may hear more nodes.
+    if (!may.ok && (may.error.code !== 'NODE_NOT_ELIGIBLE' || driver.raft.role === 'leader')) {
+      throw refusal(may.error, about);
+    }
+    const node = may.ok ? may.value : to;
+    const { owner: from = null, epoch: expectedEpoch = 0 } = groupOf(state, group) ?? {};
     const release = { kind: 'release', group, expectedEpoch, reason: 'move', by } as const;
-    const context = { group, to: to ?? 'any' };
-    const expiresAtMs = wallMs() + locationPreferenceMs;
+    const expiresAtMs = world.wallMs() + locationPreferenceMs;
     const stays = node !== null && locationPreferenceMs > 0;
     const preference = stays ? { locationPreference: { node, expiresAtMs } } : {};
-    // Whoever is named gets ready while the owner stops. Where any will do, another may have to.
-    await this.#command({ ...release, ...preference, to: node }, context).catch(
-      async (error: unknown) => {
-        const another = node !== to && isNotEligible(error);
-        if (!another) throw error;
-        await this.#command({ ...release, to }, context);
-      },
-    );
-    return this.#answer({ group, from: from?.owner ?? null, to });
-  }
+    try {
+      // A named node gets ready while the owner stops.
+      await this.#order({ ...release, ...preference, to: node }, about);
+    } catch (error) {
+      const isUnfit = error instanceof HoldfastError && error.code === 'NODE_NOT_ELIGIBLE';
+      if (node === to || !isUnfit) throw error;
+      // The operator named no node, and the leader rejects this node's choice. The leader chooses.
+      await this.#order({ ...release, to }, about);
+    }
+    return this.#answer({ group, from, to });
+  };
 
-  apply = (...asked: Parameters<Daemon['apply']>): ReturnType<Daemon['apply']> =>
-    this.#policy.apply(...asked);
-  rollback = (...asked: Parameters<Daemon['rollback']>): ReturnType<Daemon['rollback']> =>
-    this.#policy.rollback(...asked);
-  unmove = (...asked: Parameters<Daemon['unmove']>): ReturnType<Daemon['unmove']> =>
-    this.#policy.unmove(...asked);
+  readonly unmove: Daemon['unmove'] = (group, by) =>
+    this.#order({ kind: 'clear-location-preference', group, by });
 
-  async setMode(
-    subject: Parameters<Daemon['setMode']>[0],
-    mode: Mode,
-    by: string,
-  ): Promise<Answer<null>> {
-    await this.#command({ kind: 'set-mode', subject, mode, by });
-    return this.#answer(null);
-  }
+  readonly setMode: Daemon['setMode'] = (subject, mode, by) =>
+    this.#order({ kind: 'set-mode', subject, mode, by });
 
-  async setRole({ node, role, force }: RoleRequest, by: string): Promise<Answer<RoleAnswer>> {
-    const { driver, now } = this.#options;
-    if (!(await this.#confirm())) throw new HoldfastError('NO_QUORUM', { command: 'set-role' });
-    const from = await this.#inLoop('role', () => {
-      const { state } = driver.replica;
-      const alive = aliveIn(driver.detection.viewWithSelf(now()));
-      const may = canSetRole(state, alive, node, role);
-      const kept = !may.ok && may.error.code === 'WOULD_LOSE_QUORUM' && force;
-      if (!may.ok && !kept) throw refusal(may.error.code, { node, detail: may.error.detail });
-      return state.members[node]?.role ?? role;
-    });
-    await this.#command({ kind: 'set-role', node, role, by });
+  readonly setRole: Daemon['setRole'] = async ({ node, role, force }, by) => {
+    const isCurrent = await this.#runtime.confirmRead(READ_LIMIT_MS);
+    if (!isCurrent) throw new HoldfastError('NO_QUORUM', { command: 'set-role' });
+    const may = canSetRole(this.#state, aliveIn(this.#view()), node, role);
+    if (!may.ok && !(force && may.error.code === 'WOULD_LOSE_QUORUM'))
+      throw refusal(may.error, { node });
+    const from = this.#state.members[node]?.role ?? role;
+    await this.#order({ kind: 'set-role', node, role, by });
     return this.#answer({ node, from, to: role });
-  }
+  };
 
-  async invite(request: InviteRequest, by: string): Promise<Answer<InviteAnswer>> {
-    const { driver, wallMs, issueToken } = this.#options;
-    const { node, role, lifetimeMs } = request;
+  readonly invite: Daemon['invite'] = async ({ node, role, lifetimeMs }, by) => {
     const { seed, peerId } = await oneTimeKey();
-    const expiresAtMs = wallMs() + lifetimeMs;
-    await this.#command({ kind: 'invite', peerId, node, role, expiresAtMs, by });
-    const peers = await this.#inLoop('invite', () =>
-      membersInOrder(driver.replica.state)
-        .filter((one) => one.role !== 'leaving')
-        .map(({ member }) => member),
+    const terms = { node, role, expiresAtMs: this.#runtime.world.wallMs() + lifetimeMs };
+    const { clusterId } = await this.#order({ kind: 'invite', peerId, ...terms, by });
+    const peers = membersInOrder(this.#state)
+      .filter((one) => one.role !== 'leaving')
+      .map(({ member: { number: _number, ...peer } }) => peer);
+    const token = await this.#options.issueToken({ clusterId, seed, ...terms, peers });
+    return this.#answer({ peerId, ...terms, by, usedBy: null, token });
+  };
+
+  readonly revokeInvitation: Daemon['revokeInvitation'] = (peerId, by) =>
+    this.#order({ kind: 'revoke-invitation', peerId, by });
+
+  readonly apply: Daemon['apply'] = async (request, by) => {
+    const planned = changesFor(this.#state, request, by);
+    await this.#refuseImpossible(planned);
+    const changes = planned.map(({ command: _command, ...change }) => change);
+    if (request.dryRun) return this.#answer({ changes, done: false });
+    const groups = changes.filter(({ interrupts }) => interrupts).map(({ name }) => name);
+    if (groups.length > 0 && !request.yes)
+      throw new HoldfastError('WOULD_INTERRUPT', { groups, changes });
+    for (const { name, what, interrupts, command } of planned) {
+      if (what === 'delete' && interrupts) await this.#stop(name, by);
+      await this.#order(command);
+    }
+    return this.#answer({ changes, done: true });
+  };
+
+  /** Without a revision, it takes the one before the current one, or the last one of a deleted group. */
+  readonly rollback: Daemon['rollback'] = async ({ group, revision, dryRun, yes }, by) => {
+    const known = this.#state.history.flatMap(
+      (line) => (line.group === group && line.defined) || [],
     );
-    const { clusterId } = driver.config;
-    const token = await issueToken({
-      clusterId,
-      seed,
-      node,
-      role,
-      expiresAtMs,
-      peers: peers.map(({ node: name, peerId: key, addresses }) => {
-        return { node: name, peerId: key, addresses };
-      }),
-    });
-    return this.#answer({ peerId, node, role, expiresAtMs, by, usedBy: null, token });
-  }
+    const current = groupOf(this.#state, group);
+    if (known.length === 0 && current === null) throw new HoldfastError('UNKNOWN_GROUP', { group });
+    const found = known.findLast((one) =>
+      revision === null
+        ? one.revision < (current?.revision ?? Infinity)
+        : one.revision === revision,
+    );
+    if (found === undefined) {
+      throw new HoldfastError('REVISION_UNKNOWN', {
+        group,
+        revision: revision ?? 'an earlier one',
+      });
+    }
+    const wanted = { groups: [found.definition], gone: [], capacities: {}, prune: false };
+    return await this.apply({ ...wanted, dryRun, yes }, by);
+  };
 
-  async invitations(): Promise<Answer<readonly InvitationStatus[]>> {
-    const { driver } = this.#options;
-    return await this.#inLoop('invitations', () => this.#answer(driver.replica.state.invitations));
-  }
-
-  async revokeInvitation(peerId: string, by: string): Promise<Answer<null>> {
-    await this.#command({ kind: 'revoke-invitation', peerId, by });
-    return this.#answer(null);
-  }
-
-  async metrics(): Promise<string> {
-    const { driver, metrics, version, incarnation, now } = this.#options;
-    await this.#inLoop('metrics', () => {
-      const status = clusterStatus({ driver, version, incarnation, now: now() });
-      observeStatus(metrics, status, driver.replica.appliedIndex);
-    });
-    return await metrics.text();
-  }
-
-  subscribe(listener: (event: ClusterEvent) => void): () => void {
+  readonly subscribe: Daemon['subscribe'] = (listener) => {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
+  };
+
+  /** Passes news of the driver on to the subscribers. */
+  publish(news: News): void {
+    for (const event of eventsOf(news)) for (const listener of this.#listeners) listener(event);
   }
 
-  /** What the driver tells becomes events for whoever watches. */
-  news(news: DriverNews): void {
-    for (const event of this.#events(news)) {
-      for (const listener of this.#listeners) listener(event);
+  get #state(): ClusterState {
+    return this.#runtime.driver.replica.state;
+  }
+
+  #view(): View {
+    return this.#runtime.driver.detection.view(this.#runtime.world.clock.now());
+  }
+
+  #answer<T>(data: T): Answer<T> {
+    const { config, raft, replica } = this.#runtime.driver;
+    const { clusterId, node: answeredBy } = config;
+    const { appliedIndex } = replica;
+    return { clusterId, answeredBy, stale: raft.leader === null, appliedIndex, data };
+  }
+
+  /** `about` goes into the context of a refusal. */
+  async #order(command: Command, about: object = {}): Promise<Answer<null>> {
+    const checked = checkCommand(command);
+    if (!checked.ok) throw refusal({ ...checked.error, code: 'BAD_REQUEST' }, about);
+    // An older leader would drop the fields that it does not know, and commit the rest.
+    if (isTooNew(this.#state, command)) throw new HoldfastError('FEATURE_LEVEL_LOW');
+    const outcome = await this.#runtime.submit(command, COMMAND_LIMIT_MS);
+    if (outcome === null) throw new HoldfastError('NO_QUORUM', { command: command.kind });
+    if (!outcome.ok) throw refusal(outcome, about);
+    return this.#answer(null);
+  }
+
+  /** Tries all changes on a copy of the state, so that a bad one stops the whole request. */
+  async #refuseImpossible(changes: readonly Change[]): Promise<void> {
+    let state = this.#state;
+    for (let at = 0; at < changes.length; at += TRIED_AT_ONCE) {
+      if (at > 0) await this.#runtime.world.clock.after(0);
+      const tried = tryChanges(state, changes.slice(at, at + TRIED_AT_ONCE));
+      if (tried.refused !== null) throw refusal(tried.refused, { name: tried.refused.name });
+      state = tried.state;
     }
   }
 
-  #events(news: DriverNews): readonly ClusterEvent[] {
-    switch (news.kind) {
-      case 'applied': {
-        const seen = news.before.history.at(-1)?.index ?? 0;
-        return historySince(news.after, seen).map((entry) => ({ kind: 'history', entry }));
-      }
-      case 'leadership':
-        return [{ kind: 'leader', leader: news.leader, term: news.term }];
-      case 'configuration':
-        return [{ kind: 'configuration', ...news.configuration }];
-      case 'link': {
-        const { node, over: interconnect, state } = news;
-        return [{ kind: 'link', node, interconnect, state }];
-      }
-      case 'local':
-      case 'log-problem':
-        return [news];
-    }
-  }
-
-  #answer<T>(data: T, stale?: boolean): Answer<T> {
-    const { driver } = this.#options;
-    return {
-      clusterId: driver.config.clusterId,
-      answeredBy: driver.config.node,
-      stale: stale ?? driver.raft.leader === null,
-      appliedIndex: driver.replica.appliedIndex,
-      data,
+  async #stop(group: GroupId, by: string): Promise<void> {
+    await this.setMode({ kind: 'group', group }, 'standby', by);
+    const isDown = (): boolean => {
+      const known = groupOf(this.#state, group);
+      return known === null || (known.owner === null && known.unfinished.length === 0);
     };
-  }
-
-  #confirm(): Promise<boolean> {
-    const { driver, now } = this.#options;
-    return new Promise((resolve) => {
-      driver.request('read', () => driver.read(now() + READ_LIMIT_MS, resolve));
-    });
-  }
-
-  /** `about` is told with a refusal. */
-  #command(command: Command, about: Readonly<Record<string, unknown>> = {}): Promise<void> {
-    const { driver, now } = this.#options;
-    return new Promise((resolve, reject) => {
-      const settled = (outcome: Applied | null): void => {
-        if (outcome === null) reject(new HoldfastError('NO_QUORUM', { command: command.kind }));
-        else if (outcome.ok) resolve();
-        else reject(refusal(outcome.code, { ...about, detail: outcome.detail }));
-      };
-      driver.request(command.kind, () => {
-        // An older leader would drop what it does not know, and commit the rest.
-        if (isTooNew(driver.replica.state, command)) reject(refusal('FEATURE_LEVEL_LOW', {}));
-        else driver.submit(command, now() + COMMAND_LIMIT_MS, settled);
-      });
-    });
-  }
-
-  #inLoop<T>(name: string, read: () => T): Promise<T> {
-    return new Promise((resolve, reject) => {
-      this.#options.driver.request(name, () => {
-        try {
-          resolve(read());
-        } catch (error) {
-          reject(error);
-        }
-      });
-    });
+    if (await this.#runtime.until(isDown, STOP_LIMIT_MS)) return;
+    const detail = `${group} is in standby and not proven down yet; repeat the command`;
+    throw new HoldfastError('GROUP_OWNED', { group, detail });
   }
 }
 
-function refusal(code: string, context: Readonly<Record<string, unknown>>): HoldfastError {
-  return new HoldfastError(isProblemCode(code) ? code : 'INTERNAL', { ...context, code });
-}
-
-function isNotEligible(error: unknown): boolean {
-  return error instanceof HoldfastError && error.code === 'NODE_NOT_ELIGIBLE';
+function refusal(
+  { code, detail }: { readonly code: string; readonly detail: string },
+  about: object,
+) {
+  return new HoldfastError(isProblemCode(code) ? code : 'INTERNAL', { ...about, detail, code });
 }

@@ -1,9 +1,7 @@
 /**
- * Puts together what an operator reads: the committed truth, what this node sees of the others, what
- * it does itself, and in words why something is not served. Computes, keeps nothing.
+ * Builds the answer to `holdfast status` from the committed state, the view of the peers, and the local groups.
  *
- * The driver's loop waits for it, so its cost grows with the number of groups and not with its square:
- * each list is read once (`GroupFacts`) and never searched for each group.
+ * The event loop waits meanwhile. So each list is indexed once (`GroupFacts`), and never searched for each group.
  */
 
 import type { ClusterStatus, GroupStatus, MemberStatus } from '../../api/operator.ts';
@@ -16,27 +14,27 @@ import { PROBLEMS } from '../../lib/problems.ts';
 import { votersOf } from '../../raft/configuration.ts';
 import { tally } from '../../raft/quorum.ts';
 import type { Configuration, RaftStatus } from '../../raft/types.ts';
-import type { Driver } from '../driver.ts';
+import type { NodeContext } from '../context.ts';
+import type { Runtime } from '../runtime.ts';
 import { type SeenGroups, whyNotServed } from './why-not-served.ts';
 
-export type StatusFacts = {
-  readonly driver: Driver;
-  readonly version: string;
-  readonly incarnation: number;
-  readonly now: Millis;
-};
-
-export function clusterStatus({ driver, version, incarnation, now }: StatusFacts): ClusterStatus {
+export function clusterStatus(runtime: Runtime, version: string): ClusterStatus {
+  const { driver, watcher } = runtime;
+  const now = runtime.world.clock.now();
   const view = driver.detection.view(now);
   const { state } = driver.replica;
-  const raft = driver.raft.core.status();
-  const quorum = quorumOf(driver, view, raft.configuration);
+  const raft = driver.raft.status();
+  const noQuorum = whyNoQuorum(driver, view, raft.configuration);
+  const local = byGroup(nodeView(view, driver.config.node)?.groups ?? []);
+  const fitness = byGroup(driver.fitness.verdicts());
+  const waiting = byGroup(driver.leader.waiting);
+  const facts = { driver, watcher, view, now, noQuorum, local, fitness, waiting };
   return {
     node: driver.config.node,
     version,
-    incarnation,
-    quorate: quorum.why === '',
-    why: quorum.why,
+    incarnation: driver.incarnation,
+    quorate: noQuorum === '',
+    why: noQuorum,
     leader: driver.raft.leader,
     role: driver.raft.role,
     term: driver.raft.term,
@@ -46,12 +44,12 @@ export function clusterStatus({ driver, version, incarnation, now }: StatusFacts
     mode: state.mode,
     members: driver.members.all.map((member) => memberStatus(driver, { view, raft }, member.node)),
     refused: driver.leader.refused,
-    groups: groupStatuses(driver, quorum.why, now),
+    groups: Object.values(state.groups).map((group) => groupStatus(facts, group)),
   };
 }
 
 /** One line for the service manager: "follower, leader node2; serves ledger". */
-export function serviceSummary(driver: Driver): string {
+export function serviceSummary(driver: NodeContext): string {
   const { raft, replica, config } = driver;
   const leader = raft.leader === null ? 'no leader' : `leader ${raft.leader}`;
   const served = Object.entries(replica.state.groups).flatMap(([group, { owner, phase }]) =>
@@ -60,21 +58,18 @@ export function serviceSummary(driver: Driver): string {
   return `${raft.role}, ${leader}; serves ${served.length === 0 ? 'nothing' : served.join(', ')}`;
 }
 
-function quorumOf(
-  driver: Driver,
-  view: View,
-  configuration: Configuration,
-): { readonly why: string } {
+/** Empty if this node is quorate. */
+function whyNoQuorum(driver: NodeContext, view: View, configuration: Configuration): string {
   const { cause, remedy } = PROBLEMS.REMOVED;
-  if (driver.members.removed) return { why: `REMOVED: ${cause}; ${remedy}` };
+  if (driver.members.isRemoved) return `REMOVED: ${cause}; ${remedy}`;
   const alive = (node: NodeId): boolean =>
     node === driver.config.node || view.nodes[node]?.state === 'alive';
   if (votersOf(configuration).length === 0) {
-    return { why: 'this node has joined and waits for the log of the cluster' };
+    return 'this node has joined and waits for the log of the cluster';
   }
-  if (tally(configuration, alive) !== 'won') return { why: noMajority(configuration, alive) };
-  if (driver.raft.leader === null) return { why: 'no leader yet: an election is under way' };
-  return { why: '' };
+  if (tally(configuration, alive) !== 'won') return noMajority(configuration, alive);
+  if (driver.raft.leader === null) return 'no leader yet: an election is under way';
+  return '';
 }
 
 /** While voters change, both halves need a majority; the one that lacks it is named. */
@@ -94,14 +89,14 @@ function noMajority(configuration: Configuration, alive: (node: NodeId) => boole
 }
 
 function memberStatus(
-  driver: Driver,
+  driver: NodeContext,
   { view, raft }: { readonly view: View; readonly raft: RaftStatus },
   node: NodeId,
 ): MemberStatus {
   const member = driver.members.all.find((candidate) => candidate.node === node);
   const self = node === driver.config.node;
   const seen = view.nodes[node];
-  const waits = driver.leader.electorate.waiting.find((one) => one.node === node);
+  const waits = driver.leader.waitingMembers.find((one) => one.node === node);
   return {
     node,
     number: member?.number ?? 0,
@@ -142,7 +137,7 @@ function lagOf(
   return follower === undefined ? null : lastIndex - follower.matchIndex;
 }
 
-function links(driver: Driver, seen: NodeView | undefined): MemberStatus['links'] {
+function links(driver: NodeContext, seen: NodeView | undefined): MemberStatus['links'] {
   return driver.config.interconnects.map((interconnect) => ({
     interconnect,
     state: seen?.links[interconnect]?.state ?? 'dead',
@@ -153,19 +148,11 @@ function links(driver: Driver, seen: NodeView | undefined): MemberStatus['links'
 /** What this node knows of each group, by name. */
 type GroupFacts = SeenGroups & {
   readonly now: Millis;
+  readonly watcher: Runtime['watcher'];
   readonly noQuorum: string;
   readonly local: ReadonlyMap<GroupId, LocalGroup>;
   readonly fitness: ReadonlyMap<GroupId, Pick<Fitness, 'fit' | 'code'>>;
 };
-
-function groupStatuses(driver: Driver, noQuorum: string, now: Millis): readonly GroupStatus[] {
-  const view = driver.detection.viewWithSelf(now);
-  const local = byGroup(nodeView(view, driver.config.node)?.groups ?? []);
-  const fitness = byGroup(driver.detection.fitness());
-  const waiting = byGroup(driver.leader.waiting);
-  const facts = { driver, view, now, noQuorum, local, fitness, waiting };
-  return Object.values(driver.replica.state.groups).map((group) => groupStatus(facts, group));
-}
 
 function byGroup<T extends { readonly group: GroupId }>(list: readonly T[]): Map<GroupId, T> {
   return new Map(list.map((one) => [one.group, one]));
@@ -176,9 +163,9 @@ function groupStatus(facts: GroupFacts, group: GroupState): GroupStatus {
   const name = group.definition.group;
   const owned = driver.groups.owned(name);
   const mine = facts.fitness.get(name);
-  const fitness = driver.members.peers().flatMap((node) => {
+  const fitness = driver.members.peers.flatMap((node) => {
     const seen = nodeView(view, node);
-    // What a node said before it died is no answer to who could take the group now.
+    // The last report of a dead node does not count.
     const told = seen?.state === 'dead' ? null : fitnessFor(seen, name);
     return told === null ? [] : [{ node, fit: told.fit, code: told.code }];
   });
@@ -198,12 +185,12 @@ function groupStatus(facts: GroupFacts, group: GroupState): GroupStatus {
     local: {
       state: facts.local.get(name)?.state ?? 'stopped',
       epoch: owned?.run.epoch ?? 0,
-      leaseRemainingMs: owned?.remainingMs(now) ?? null,
+      leaseRemainingMs: owned?.lease.remainingMs(now) ?? null,
       resources: (owned?.run.resources() ?? []).map((resource) => ({
         resource: resource.name,
         type: resource.type,
         state: resource.state,
-        code: resource.code ?? driver.groups.degraded(name, resource.name)?.code ?? null,
+        code: resource.code ?? facts.watcher.degraded(name, resource.name)?.code ?? null,
       })),
     },
     failures: group.failures,

@@ -1,6 +1,6 @@
 /**
- * Why a group is not served, in words; empty: it is. The leader knows best, since it plans. Any other node
- * asks the same rules on what it sees itself, so that a group which rests has its reason everywhere.
+ * Says why a group is not served; empty if it is served. The leader takes the reason from its last plan.
+ * A follower applies the planner's rules to its own view.
  */
 import { inMaintenance } from '../../cluster/queries.ts';
 import type { GroupState } from '../../cluster/state.ts';
@@ -11,10 +11,10 @@ import type { Waiting } from '../../failover/planner.ts';
 import { maxFitnessAgeMs } from '../../failover/planner-input.ts';
 import { localGroup, nodeView, type View } from '../../failure-detection/view.ts';
 import type { GroupId } from '../../lib/ids.ts';
-import type { Driver } from '../driver.ts';
+import type { NodeContext } from '../context.ts';
 
 export type SeenGroups = {
-  readonly driver: Driver;
+  readonly driver: NodeContext;
   /** With this node in it (`withSelf`). */
   readonly view: View;
   /** Of the leader; empty on any other node. */
@@ -23,7 +23,6 @@ export type SeenGroups = {
 
 export function whyNotServed(seen: SeenGroups, group: GroupState): string {
   const isMaintained = inMaintenance(seen.driver.replica.state, group);
-  // Left alone is not down.
   if (isMaintained && isServed(seen, group)) return '';
   const waits = seen.waiting.get(group.definition.group);
   if (waits !== undefined) return `${waits.code}: ${waits.why}`;
@@ -48,7 +47,7 @@ function whyUnowned({ driver, view }: SeenGroups, group: GroupState): string | n
   return told.kind === 'wait' ? `${told.code}: ${told.why}` : null;
 }
 
-/** As its owner says, and not only as it was committed. */
+/** By the owner's heartbeat, which is newer than the committed state. */
 function isServed({ view }: SeenGroups, { definition, owner, epoch }: GroupState): boolean {
   const seen = owner === null ? null : nodeView(view, owner);
   const said = seen?.state === 'alive' ? localGroup(seen, definition.group) : null;

@@ -1,388 +1,174 @@
 /**
- * The owner's side: compares what is committed with what runs here and brings the two together.
+ * Makes the groups that run on this node follow the committed state. It creates an `OwnedGroup` for each
+ * `assign` to this node, and passes events on to it. It never chooses an owner.
  *
- * A group runs here only because of an `assign` that was committed during this life of the daemon.
- * What an earlier life was given is not taken up again: nobody can know what that life left behind,
- * so it is given back (`takeover-failed`, OWNER_RESTARTED) and comes again under a new epoch.
- *
- * It does not choose owners and does not judge whether the cluster is right to take a group away.
+ * A daemon does not continue an epoch of an earlier daemon, because it cannot know what that one left
+ * behind. It gives the group back (OWNER_RESTARTED), and the leader assigns a new epoch.
  */
-import type { Applied } from '../../cluster/apply.ts';
-import type { Command } from '../../cluster/command.ts';
-import { resolveParameters } from '../../cluster/parameters.ts';
-import { hashOfSecret } from '../../cluster/pledge.ts';
-import { leftBehind } from '../../cluster/predecessor.ts';
-import { lookup, pausedIn } from '../../cluster/queries.ts';
-import type { ClusterState, GroupState } from '../../cluster/state.ts';
-import type { NodeConfig } from '../../config/types.ts';
-import type { RunEffect } from '../../failover/group-run/run-types.ts';
+import { groupOf, pausedIn } from '../../cluster/queries.ts';
+import type { GroupState } from '../../cluster/state.ts';
+import type { GroupRun } from '../../failover/group-run/group-run.ts';
 import type { LocalGroup } from '../../failure-detection/heartbeat.ts';
-import type { FromGuardian } from '../../guardian/messages.ts';
-import { assertDefined } from '../../lib/assert.ts';
-import type { Epoch, GroupId, Millis, NodeId } from '../../lib/ids.ts';
-import type { ControlMessage } from '../../mesh/control.ts';
-import { type Outcome, RESOURCE_CLASSES } from '../../resources/agent.ts';
-import type { NodeEvent } from '../node-event.ts';
-import type { World } from '../world.ts';
-import { Executor } from './executor.ts';
-import { LeaseRounds } from './lease-rounds.ts';
-import { OwnedGroup } from './owned-group.ts';
-import { Watcher } from './watcher.ts';
+import type { Epoch, GroupId, Millis } from '../../lib/ids.ts';
+import type { NodeContext } from '../context.ts';
+import { type Effect, log } from '../effects.ts';
+import type { NodeEvent, OfKind, OwnershipEvent } from '../events.ts';
+import { OwnedGroup, type OwnedGroupEvent, report } from './owned-group.ts';
 
-export type LocalGroupsOptions = {
-  readonly config: NodeConfig;
-  readonly world: World;
-  readonly incarnation: number;
-  readonly state: () => ClusterState;
-  readonly post: (event: NodeEvent) => void;
-  readonly propose: (command: Command, settled?: (outcome: Applied | null) => void) => void;
-  readonly leader: () => NodeId | null;
-  readonly send: (message: ControlMessage) => void;
-  readonly changed: (group: GroupId, epoch: Epoch, state: string, detail: string) => void;
-};
+type LocalGroupsEvent =
+  | OwnershipEvent
+  | OfKind<OwnedGroupEvent, 'heartbeat-due' | 'lease-answer'>
+  | OfKind<NodeEvent, 'deadline' | 'woke-late' | 'turn-ended' | 'heartbeat' | 'leave'>
+  | OfKind<Effect, 'applied' | 'restore' | 'group-ended' | 'paused' | 'alone'>
+  /** The replica holds every entry that was committed before this daemon started. */
+  | { readonly kind: 'caught-up' };
 
 export class LocalGroups {
-  readonly #options: LocalGroupsOptions;
-  readonly #owned = new Map<GroupId, OwnedGroup>();
-  readonly #executor: Executor;
-  readonly #watcher: Watcher;
-  readonly #rounds: LeaseRounds;
-  /** Epochs up to here belong to an earlier life; null until a quorum has told how far that goes. */
-  #earlierLife: Epoch | null = null;
-  /** The newest epoch that ran here, for each group: an epoch runs once. */
-  readonly #ran = new Map<GroupId, Epoch>();
-  #leaving = false;
+  private readonly node: NodeContext;
+  private readonly running = new Map<GroupId, OwnedGroup>();
+  /** The newest epoch of each group that has run here. An epoch runs once. */
+  private readonly lastRun = new Map<GroupId, Epoch>();
+  /** Epochs up to this one belong to earlier daemons. Infinity until `caught-up`. */
+  private lastEpochAtStart: Epoch = Infinity;
+  private isLeaving = false;
 
-  constructor(options: LocalGroupsOptions) {
-    this.#options = options;
-    const { clock, agents, isLoaded } = options.world;
-    this.#executor = new Executor({
-      clock,
-      agents,
-      newestEpoch: (group) => options.state().groups[group]?.epoch ?? 0,
-      done: ({ group, epoch, definition, verb }, end) =>
-        options.post({ kind: 'action-done', group, epoch, resource: definition.name, verb, end }),
-    });
-    this.#rounds = new LeaseRounds({
-      self: options.config.node,
-      incarnation: options.incarnation,
-      leader: options.leader,
-      send: options.send,
-      guardian: options.world.guardian,
-    });
-    this.#watcher = new Watcher({
-      clock,
-      agents,
-      broken: ({ group, definition, context }, code, detail) => {
-        const { epoch } = context;
-        options.post({ kind: 'broken', group, epoch, resource: definition.name, code, detail });
-      },
-      degraded: ({ group, definition, context }, outcome) => {
-        const word = outcome === null ? 'well' : 'degraded';
-        const why = outcome === null ? '' : `: ${outcome.code ?? outcome.status} ${outcome.detail}`;
-        options.changed(group, context.epoch, word, `${definition.name}${why}`);
-      },
-      ...(isLoaded === undefined ? {} : { isLoaded }),
-    });
+  constructor(node: NodeContext) {
+    this.node = node;
   }
 
-  get ready(): boolean {
-    return this.#earlierLife !== null;
+  step(event: LocalGroupsEvent, now: Millis): readonly Effect[] {
+    switch (event.kind) {
+      case 'caught-up':
+        return this.giveBack();
+      case 'applied': {
+        const { command } = event.envelope;
+        if (event.after === event.before) return [];
+        return 'group' in command ? this.reconcile(command.group, now) : this.reconcileAll(now);
+      }
+      case 'restore':
+        return this.reconcileAll(now);
+      case 'group-ended':
+        return this.reconcile(event.group, now);
+      case 'heartbeat':
+        // A peer runs a newer epoch. A machine whose clock stood still may have no other sign of its pause.
+        return event.heartbeat.groups.flatMap(({ group, epoch }) => {
+          const isNewer = epoch > (this.owned(group)?.run.epoch ?? Infinity);
+          return isNewer ? this.tell(group, { kind: 'superseded' }, now) : [];
+        });
+      case 'deadline':
+      case 'heartbeat-due':
+        return this.tellAll(event, now);
+      case 'woke-late': {
+        const expired = this.tellAll({ kind: 'deadline' }, now);
+        // After a shorter delay, the peers cannot have declared this node dead.
+        if (event.byMs < this.node.config.times.detectionMs) return expired;
+        return [...expired, ...this.tellAll({ kind: 'void' }, now)];
+      }
+      case 'paused':
+        return this.voidLeases('this machine was paused', { byMs: Math.round(event.byMs) }, now);
+      case 'alone':
+        return this.voidLeases('the connections to all peers were lost', {}, now);
+      case 'leave':
+        this.isLeaving = true;
+        return this.tellAll({ kind: 'stop' }, now);
+      case 'turn-ended':
+        return this.node.members.isRemoved ? this.tellAll({ kind: 'superseded' }, now) : [];
+      default:
+        if (this.owned(event.group)?.run.epoch !== event.epoch) return [];
+        return this.tell(event.group, event, now);
+    }
   }
 
-  /** The daemon ends: nothing is to be given to this node any more. */
-  get leaving(): boolean {
-    return this.#leaving;
-  }
-
-  /** Something of an earlier epoch is still being made here, although nobody wants it. */
-  busy(group: GroupId): boolean {
-    return this.#executor.busy(group);
-  }
-
-  /** What is not as it should be with a resource that runs here. */
-  degraded(group: GroupId, resource: string): Outcome | null {
-    return this.#watcher.degraded(group, resource);
+  /** The leader may assign groups to this node. */
+  get acceptsGroups(): boolean {
+    return this.lastEpochAtStart !== Infinity && !this.isLeaving;
   }
 
   get idle(): boolean {
-    return this.#owned.size === 0;
+    return this.running.size === 0;
   }
 
-  owned(group: GroupId): OwnedGroup | undefined {
-    return this.#owned.get(group);
+  owned(group: GroupId): Pick<OwnedGroup, 'run' | 'lease'> | undefined {
+    return this.running.get(group);
   }
 
-  groups(): readonly LocalGroup[] {
-    return [...this.#owned.values()].map(({ run }) => ({
-      group: run.group,
+  states(): readonly LocalGroup[] {
+    return [...this.running].map(([group, { run }]) => ({
+      group,
       epoch: run.epoch,
-      state: localState(run.phase, run.suspended),
+      state: stateOf(run),
     }));
   }
 
   get nextDeadlineMs(): Millis {
     let next: Millis = Infinity;
-    for (const owned of this.#owned.values()) next = Math.min(next, owned.nextDeadlineMs);
+    for (const owned of this.running.values()) next = Math.min(next, owned.nextDeadlineMs);
     return next;
   }
 
-  due(now: Millis, beats: boolean): void {
-    for (const owned of [...this.#owned.values()]) owned.due(now, beats);
-    this.#drop();
+  private giveBack(): readonly Effect[] {
+    const { node } = this.node.config;
+    const { groups, lastEpoch } = this.node.replica.state;
+    this.lastEpochAtStart = lastEpoch;
+    const why = { code: 'OWNER_RESTARTED', detail: 'the daemon was started anew' };
+    return Object.entries(groups)
+      .filter(([, { owner, epoch }]) => owner === node && epoch > 0)
+      .map(([group, { epoch }]) =>
+        report({ kind: 'takeover-failed', group, expectedEpoch: epoch, node, ...why }),
+      );
   }
 
-  /** A quorum has confirmed what is committed: everything up to here was given to an earlier life. */
-  confirmed(now: Millis): void {
-    if (this.#earlierLife !== null) return;
-    const state = this.#options.state();
-    this.#earlierLife = state.lastEpoch;
-    for (const group of Object.values(state.groups)) {
-      if (group.owner !== this.#options.config.node || group.epoch === 0) continue;
-      this.#options.propose({
-        kind: 'takeover-failed',
-        group: group.definition.group,
-        expectedEpoch: group.epoch,
-        node: this.#options.config.node,
-        code: 'OWNER_RESTARTED',
-        detail: 'the daemon was started anew',
-      });
+  private reconcileAll(now: Millis): readonly Effect[] {
+    const names = new Set([...this.running.keys(), ...Object.keys(this.node.replica.state.groups)]);
+    return [...names].flatMap((name) => this.reconcile(name, now));
+  }
+
+  private reconcile(name: GroupId, now: Millis): readonly Effect[] {
+    const { config, replica } = this.node;
+    const group = groupOf(replica.state, name);
+    const run = this.owned(name)?.run;
+    if (group?.owner !== config.node || (run !== undefined && run.epoch !== group.epoch)) {
+      return this.tell(name, { kind: 'superseded' }, now);
     }
-    this.reconcile(now);
-  }
-
-  /** Brings what runs here into line with what is committed: of all groups, or of the one that has changed. */
-  reconcile(now: Millis, only: GroupId | null = null): void {
-    const { groups } = this.#options.state();
-    for (const name of only === null ? [...this.#owned.keys()] : [only]) {
-      const owned = this.#owned.get(name);
-      if (owned !== undefined) this.#follow(owned, lookup(groups, name), now);
+    const resources = pausedIn(replica.state, group);
+    const events: OwnedGroupEvent[] = [{ kind: 'paused', resources }];
+    if (run === undefined) {
+      if (!this.mayBegin(group)) return [];
+      this.lastRun.set(name, group.epoch);
+      this.running.set(name, new OwnedGroup(this.node, group, now));
+      events.push({ kind: 'begin' });
     }
-    this.#drop();
-    if (this.#earlierLife === null || this.#leaving) return;
-    for (const name of only === null ? Object.keys(groups) : [only]) {
-      const group = lookup(groups, name);
-      if (group !== null) this.#begin(group, this.#earlierLife, now);
-    }
+    const isStarting = run === undefined || run.phase === 'starting';
+    const arePredecessorsDown = group.unfinished.every(({ epoch }) => epoch >= group.epoch);
+    if (group.phase === 'releasing') events.push({ kind: 'stop' });
+    else if (isStarting && arePredecessorsDown) events.push({ kind: 'predecessors', untilMs: now });
+    return events.flatMap((event) => this.tell(name, event, now));
   }
 
-  #follow(owned: OwnedGroup, group: GroupState | null, now: Millis): void {
-    const { config, state } = this.#options;
-    if (group?.owner !== config.node || group.epoch !== owned.run.epoch) {
-      owned.step({ kind: 'superseded' }, now);
-      return;
-    }
-    owned.pause(pausedIn(state(), group), now);
-    if (group.phase === 'releasing') owned.step({ kind: 'stop' }, now);
-    else if (predecessorsDown(owned, group))
-      owned.step({ kind: 'predecessors', untilMs: now }, now);
+  private mayBegin({ definition, phase, epoch }: GroupState): boolean {
+    const usedEpoch = Math.max(this.lastEpochAtStart, this.lastRun.get(definition.group) ?? 0);
+    return !this.isLeaving && phase === 'taking-over' && epoch > usedEpoch;
   }
 
-  /** The daemon is asked to end: everything is stopped in order, and `stopped` is proposed. */
-  leave(now: Millis): void {
-    this.#leaving = true;
-    for (const owned of [...this.#owned.values()]) owned.step({ kind: 'stop' }, now);
-    this.#drop();
+  /** This node's clock cannot be trusted, so each lease needs a new grant. */
+  private voidLeases(why: string, facts: object, now: Millis): readonly Effect[] {
+    return [...this.tellAll({ kind: 'void' }, now), log('warn', why, facts)];
   }
 
-  /** This node is no member any more: nothing of it may be seen, whatever it believes to own. */
-  stopAll(now: Millis): void {
-    if (this.#owned.size === 0) return;
-    for (const owned of [...this.#owned.values()]) owned.step({ kind: 'superseded' }, now);
-    this.#drop();
+  private tellAll(event: OwnedGroupEvent, now: Millis): readonly Effect[] {
+    return [...this.running.keys()].flatMap((group) => this.tell(group, event, now));
   }
 
-  /** An answer of the leader. */
-  lease(message: ControlMessage, now: Millis): void {
-    for (const news of this.#rounds.answered(message)) {
-      this.#of(news.group, news.epoch)?.answered(news, now);
-    }
-  }
-
-  /** What this turn has to ask of the leader, and to tell the guardian, for all groups together. */
-  flush(): void {
-    this.#rounds.flush();
-  }
-
-  /**
-   * What runs on another node: a newer epoch than ours was committed, although we have not heard of it. A
-   * machine whose clock stood still, and whose peers are all new to it, learns by nothing else that it was away.
-   */
-  heard(elsewhere: readonly LocalGroup[], now: Millis): void {
-    for (const { group, epoch } of elsewhere) {
-      const owned = this.#owned.get(group);
-      if (owned !== undefined && epoch > owned.run.epoch) owned.step({ kind: 'superseded' }, now);
-    }
-  }
-
-  /** We were paused, or have lost everybody: no lease counts before it is renewed. */
-  voidLeases(now: Millis): void {
-    for (const owned of this.#owned.values()) owned.lease({ kind: 'void' }, now);
-  }
-
-  handle(event: NodeEvent, now: Millis): void {
-    switch (event.kind) {
-      case 'action-done': {
-        const { resource, verb, end } = event;
-        this.#of(event.group, event.epoch)?.step({ kind: 'action-done', resource, verb, end }, now);
-        break;
-      }
-      case 'broken': {
-        const { resource, code, detail } = event;
-        this.#of(event.group, event.epoch)?.step({ kind: 'broken', resource, code, detail }, now);
-        break;
-      }
-      case 'guardian-exit':
-        for (const owned of this.#owned.values()) owned.rearm();
-        break;
-      case 'guardian':
-        this.#guardianSaid(event.message, now);
-        break;
-      default:
-        break;
-    }
-    this.#drop();
-  }
-
-  stop(): void {
-    this.#watcher.stop();
-  }
-
-  #guardianSaid(message: FromGuardian, now: Millis): void {
-    if (message.kind === 'torn-down') {
-      this.#of(message.group, message.epoch)?.step({ kind: 'lease', state: 'lost' }, now);
-      return;
-    }
-    if (message.kind === 'ready') return;
-    const { kind, requestId } = message;
-    const names = this.#rounds.toldWith(requestId);
-    if (kind === 'disarmed') return;
-    const refused = kind === 'renewed' ? new Set(message.refused) : null;
-    for (const name of names) {
-      const owned = this.#owned.get(name);
-      if (kind === 'refused' || refused?.has(name) === true) owned?.refused(requestId);
-      else owned?.acknowledged(requestId, now);
-    }
-  }
-
-  #begin(group: GroupState, earlierLife: Epoch, now: Millis): void {
-    const { config, world } = this.#options;
-    const name = group.definition.group;
-    if (group.owner !== config.node || group.epoch <= earlierLife) return;
-    if (group.phase !== 'taking-over' || this.#owned.has(name)) return;
-    if (group.epoch <= (this.#ran.get(name) ?? 0)) return;
-    this.#ran.set(name, group.epoch);
-    const secret = world.secret();
-    const owned = new OwnedGroup(this.#optionsFor(group, secret, now), now);
-    this.#owned.set(name, owned);
-    const secretHash = hashOfSecret(secret);
-    const guard = { group: name, expectedEpoch: group.epoch, node: config.node };
-    this.#options.propose({ kind: 'pledge', ...guard, secretHash });
-    owned.pause(pausedIn(this.#options.state(), group), now);
-    owned.step({ kind: 'begin' }, now);
-    if (predecessorsDown(owned, group)) owned.step({ kind: 'predecessors', untilMs: now }, now);
-  }
-
-  #optionsFor(
-    group: GroupState,
-    secret: string,
-    now: Millis,
-  ): ConstructorParameters<typeof OwnedGroup>[0] {
-    const { config, world, incarnation, state } = this.#options;
-    const name = group.definition.group;
-    const definition = {
-      ...group.definition,
-      resources: group.definition.resources.map((r) => resolveParameters(r, config.node)),
-    };
-    const context = {
-      group: name,
-      node: config.node,
-      nodeNumber: numberOf(state(), config.node),
-      clusterId: config.clusterId,
-      epoch: group.epoch,
-      reason: group.reason,
-      previousOwner: group.previousOwner,
-      resources: definition.resources,
-      ...leftBehind(state(), group),
-      lastEpoch: state().lastEpoch,
-    };
-    return {
-      definition,
-      context,
-      incarnation,
-      times: config.times,
-      visibleFromMs: now + group.leaseRemainderMs,
-      secret,
-      agents: world.agents,
-      classOf: (resource) => RESOURCE_CLASSES[resource.type] ?? 'application',
-      publishTo: Object.values(state().members).flatMap(({ member }) =>
-        Object.values(member.addresses),
-      ),
-      guardian: world.guardian,
-      nextGuardianRequest: () => this.#rounds.tell(name),
-      renew: (until) => this.#rounds.renew(name, group.epoch, until),
-      requestLease: (requestId) => this.#rounds.ask(name, group.epoch, requestId),
-      effect: (owned, effect) => this.#effect(owned, effect),
-    };
-  }
-
-  #effect(owned: OwnedGroup, effect: Exclude<RunEffect, { kind: 'lease' }>): void {
-    const { group, epoch } = owned.run;
-    switch (effect.kind) {
-      case 'act': {
-        const { verb, timeoutMs } = effect;
-        const definition = owned.resource(effect.resource);
-        const context = owned.context;
-        this.#executor.perform({ group, epoch, definition, verb, timeoutMs, context });
-        break;
-      }
-      case 'watch': {
-        const definition = owned.resource(effect.resource);
-        this.#watcher.watch({ group, definition, context: owned.context });
-        break;
-      }
-      case 'unwatch':
-        this.#watcher.unwatch(group, effect.resource);
-        break;
-      case 'propose':
-        this.#options.propose(effect.command);
-        break;
-      case 'self-fence':
-        this.#options.world.selfFence(effect.cause);
-        break;
-      case 'state':
-        this.#options.changed(group, epoch, effect.phase, effect.detail);
-        break;
-    }
-  }
-
-  /** A run that is down has said so; the next epoch may begin. */
-  #drop(): void {
-    for (const [name, owned] of this.#owned) {
-      if (owned.run.phase !== 'down') continue;
-      this.#owned.delete(name);
-      const run = (): void => this.reconcile(this.#options.world.clock.now(), name);
-      this.#options.post({ kind: 'request', name: 'reconcile', run });
-    }
-  }
-
-  #of(group: GroupId, epoch: Epoch): OwnedGroup | undefined {
-    const owned = this.#owned.get(group);
-    return owned?.run.epoch === epoch ? owned : undefined;
+  private tell(group: GroupId, event: OwnedGroupEvent, now: Millis): readonly Effect[] {
+    const owned = this.running.get(group);
+    const effects = owned?.step(event, now) ?? [];
+    if (owned?.run.phase !== 'down') return effects;
+    this.running.delete(group);
+    return [...effects, { kind: 'group-ended', group }];
   }
 }
 
-/** By the same rule as the leader's own: nothing unfinished, nothing to wait for. */
-function predecessorsDown({ run }: OwnedGroup, group: GroupState): boolean {
-  return run.phase === 'starting' && group.unfinished.every(({ epoch }) => epoch >= run.epoch);
-}
-
-function localState(phase: string, suspended: boolean): LocalGroup['state'] {
+function stateOf({ phase, suspended }: GroupRun): LocalGroup['state'] {
   if (phase === 'serving') return suspended ? 'frozen' : 'serving';
-  if (phase === 'starting') return 'starting';
-  return phase === 'down' ? 'stopped' : 'stopping';
-}
-
-function numberOf(state: ClusterState, node: NodeId): number {
-  return assertDefined(state.members[node], `member ${node}`).member.number;
+  return phase === 'starting' ? phase : 'stopping';
 }

@@ -1,272 +1,231 @@
 /**
- * One group that this node owns in one epoch: the run (what starts and stops), the lease (until
- * when it may be seen), and the guardian's instructions (what is undone when this process cannot).
+ * One group that this node owns, in one epoch. It joins three things:
  *
- * Order matters here: what the guardian must undo is told *before* it is done, a lease counts only
- * when the guardian has acknowledged its end, and a suspension that succeeded buys the time between
- * soft and hard expiry (DESIGN §7).
+ * - The run says which resource starts or stops next (`failover/group-run/group-run.ts`).
+ * - The lease says until when clients may see the group (`lease/owner-lease.ts`).
+ * - The guardian tears the group down if this process cannot.
+ *
+ * The guardian learns what to undo before the first action begins. A grant counts only after the
+ * guardian has acknowledged its deadlines. Reference: src/README.md, "Ownership and lease".
  */
-
-import type { GroupDefinition, ResourceDefinition } from '../../cluster/definition.ts';
+import type { Command } from '../../cluster/command.ts';
+import { resolveGroup } from '../../cluster/parameters.ts';
 import { policyOf } from '../../cluster/policy.ts';
-import type { Times } from '../../config/types.ts';
+import { leftBehind } from '../../cluster/predecessor.ts';
+import type { GroupState } from '../../cluster/state.ts';
 import { GroupRun } from '../../failover/group-run/group-run.ts';
-import type { RunClass, RunEffect, RunEvent } from '../../failover/group-run/run-types.ts';
+import type { RunEffect, RunEvent } from '../../failover/group-run/run-types.ts';
 import { killTimeoutMs } from '../../failover/group-run/stop-budget.ts';
-import type { ToGuardian } from '../../guardian/messages.ts';
 import { type LeaseEffect, type LeaseEvent, OwnerLease } from '../../lease/owner-lease.ts';
-import { assertDefined } from '../../lib/assert.ts';
+import { assert, assertDefined } from '../../lib/assert.ts';
 import type { Millis } from '../../lib/ids.ts';
-import { keepNewest } from '../../lib/map.ts';
-import type { ActionContext, ResourceAgent } from '../../resources/agent.ts';
+import { RESOURCE_CLASSES } from '../../resources/agent.ts';
 import { mayOverlap } from '../../resources/overlap.ts';
-import type { Teardown } from '../../system/teardown.ts';
-import type { Deadlines, LeaseNews } from './lease-rounds.ts';
+import type { NodeContext } from '../context.ts';
+import type { Deadlines, Effect, GroupContext } from '../effects.ts';
+import type { OfKind, Ownership, OwnershipEvent } from '../events.ts';
 
-export type OwnedGroupOptions = {
-  readonly definition: GroupDefinition;
-  readonly context: Omit<ActionContext, 'signal'>;
-  readonly incarnation: number;
-  readonly times: Times;
-  readonly visibleFromMs: Millis;
-  readonly secret: string;
-  readonly agents: ReadonlyMap<string, ResourceAgent>;
-  readonly classOf: (resource: ResourceDefinition) => RunClass;
-  readonly publishTo: readonly string[];
-  readonly guardian: { send(message: ToGuardian): void };
-  readonly nextGuardianRequest: () => number;
-  /** New deadlines alone, told together with those of other groups; answers the request's number. */
-  readonly renew: (until: Deadlines) => number;
-  readonly requestLease: (requestId: number) => void;
-  readonly effect: (group: OwnedGroup, effect: Exclude<RunEffect, { kind: 'lease' }>) => void;
-};
+export type OwnedGroupEvent =
+  | OwnershipEvent
+  | OfKind<Effect, 'lease-answer'>
+  | OfKind<RunEvent, 'begin' | 'stop' | 'superseded' | 'paused' | 'predecessors' | 'deadline'>
+  | OfKind<LeaseEvent, 'void'>
+  /** A `deadline` at which this node sends a heartbeat. The lease is renewed with it. */
+  | { readonly kind: 'heartbeat-due' };
 
-/** Addresses first, then applications, then mounts: what clients see goes first. */
-const TEARDOWN_ORDER: readonly RunClass[] = ['address', 'application', 'mount', 'disk'];
-/** Nobody interrupts a list that is only put together. */
-const NEVER = new AbortController().signal;
-/** Before the first lease nothing is visible: only the end of this process calls for a teardown. */
+/** Before the first lease nothing is visible. Only the death of this process calls for a teardown. */
 const UNLEASED_MS = 86_400_000;
-/** More than a lease has requests under way. */
-const MAX_ARMING = 64;
 
 export class OwnedGroup {
   readonly run: GroupRun;
-  readonly #options: OwnedGroupOptions;
-  readonly #lease: OwnerLease;
-  /** Guardian's request id → the lease's request id; null for a change of the list only. */
-  readonly #arming = new Map<number, number | null>();
-  #armed: Deadlines | null = null;
-  /** As text, what this guardian has been told to undo. */
-  #toldTeardown: string | null = null;
-  #leaseDeadlineMs: Millis = Infinity;
-  #ended = false;
-  /** The guardian was told, in this suspension, that it may wait until the hard expiry. */
-  #extended = false;
+  readonly lease: OwnerLease;
+  private readonly node: NodeContext;
+  private readonly ownership: Ownership;
+  private readonly context: GroupContext;
+  private readonly effects: Effect[] = [];
+  private leaseDeadlineMs: Millis = Infinity;
+  /** The soft expiry that the guardian was told last. Null while the guardian is not armed. */
+  private serveUntilMs: Millis | null = null;
+  /** The guardian knows that it may wait for the hard expiry of the current suspension. */
+  private hasGrace = false;
 
-  constructor(options: OwnedGroupOptions, now: Millis) {
-    const { definition, context, times } = options;
-    this.#options = options;
+  constructor(node: NodeContext, group: GroupState, now: Millis) {
+    const { config, incarnation, replica } = node;
+    this.node = node;
+    this.ownership = { group: group.definition.group, epoch: group.epoch };
+    this.context = { ...contextOf(node, group), ...leftBehind(replica.state, group) };
+    const { resources, nodeNumber } = this.context;
+    assert(nodeNumber > 0, 'an owner is a member');
     this.run = new GroupRun({
-      group: context.group,
-      epoch: context.epoch,
-      node: context.node,
-      incarnation: options.incarnation,
-      resources: definition.resources,
-      classOf: options.classOf,
-      overlaps: (resource) => mayOverlap(resource, definition.resources),
-      visibleFromMs: options.visibleFromMs,
-      restarts: policyOf(definition).restarts,
-      killTimeoutMs: killTimeoutMs(times.teardownMs),
+      ...this.ownership,
+      node: config.node,
+      incarnation,
+      resources,
+      classOf: ({ type }) => RESOURCE_CLASSES[type] ?? 'application',
+      overlaps: (resource) => mayOverlap(resource, resources),
+      visibleFromMs: now + group.leaseRemainderMs,
+      restarts: policyOf(group.definition).restarts,
+      killTimeoutMs: killTimeoutMs(config.times.teardownMs),
     });
-    this.#lease = new OwnerLease(context.group, context.epoch, times, now);
+    this.lease = new OwnerLease(group.definition.group, group.epoch, config.times, now);
   }
 
-  get definition(): GroupDefinition {
-    return this.#options.definition;
-  }
-
-  get context(): Omit<ActionContext, 'signal'> {
-    return this.#options.context;
+  step(event: OwnedGroupEvent, now: Millis): readonly Effect[] {
+    const { config } = this.node;
+    switch (event.kind) {
+      case 'heartbeat-due':
+        this.stepLease({ kind: 'heartbeat', againInMs: config.times.heartbeatMs }, now);
+        this.checkDeadlines(now);
+        break;
+      case 'deadline':
+        this.checkDeadlines(now);
+        break;
+      case 'lease-answer':
+        if (event.waitMs !== null) {
+          this.stepRun({ kind: 'predecessors', untilMs: now + event.waitMs }, now);
+        }
+        this.stepLease(event.answer, now);
+        break;
+      case 'armed':
+      case 'void':
+        this.stepLease(event, now);
+        break;
+      case 'torn-down':
+        this.stepRun({ kind: 'lease', state: 'lost' }, now);
+        break;
+      case 'guarded': {
+        const { group, epoch: expectedEpoch, secretHash } = event;
+        return [report({ kind: 'pledge', group, expectedEpoch, node: config.node, secretHash })];
+      }
+      case 'health':
+        return [{ ...event, kind: 'local' }];
+      case 'action-done':
+        if (event.verb === 'start' || event.verb === 'prepare') {
+          this.effects.push({ kind: 'update-teardown', ...this.ownership });
+        }
+        this.stepRun(event, now);
+        break;
+      case 'paused': {
+        const before = this.run.resources().flatMap(({ name, paused }) => (paused ? [name] : []));
+        if (before.sort().join() !== event.resources.toSorted().join()) this.stepRun(event, now);
+        break;
+      }
+      default:
+        this.stepRun(event, now);
+    }
+    return this.effects.splice(0);
   }
 
   get nextDeadlineMs(): Millis {
-    return Math.min(this.run.nextDeadlineMs, this.#ended ? Infinity : this.#leaseDeadlineMs);
+    return Math.min(this.run.nextDeadlineMs, this.leaseDeadlineMs);
   }
 
-  remainingMs(now: Millis): Millis | null {
-    return this.#ended ? null : this.#lease.remainingMs(now);
+  private checkDeadlines(now: Millis): void {
+    if (now >= this.leaseDeadlineMs) this.stepLease({ kind: 'deadline' }, now);
+    if (now >= this.run.nextDeadlineMs) this.stepRun({ kind: 'deadline' }, now);
   }
 
-  resource(name: string): ResourceDefinition {
-    return assertDefined(
-      this.definition.resources.find((candidate) => candidate.name === name),
-      `resource ${name}`,
-    );
+  private stepLease(event: LeaseEvent, now: Millis): void {
+    const { effects, nextDeadlineMs } = this.lease.step(event, now);
+    this.leaseDeadlineMs = nextDeadlineMs;
+    for (const effect of effects) this.followLease(effect, now);
   }
 
-  /** By name, which resources are under maintenance now; nothing happens where nothing has changed. */
-  pause(resources: readonly string[], now: Millis): void {
-    const before = this.run.resources().flatMap(({ name, paused }) => (paused ? [name] : []));
-    if (before.toSorted().join() === resources.toSorted().join()) return;
-    this.step({ kind: 'paused', resources }, now);
-  }
-
-  step(event: RunEvent, now: Millis): void {
-    for (const effect of this.run.step(event, now)) this.#perform(effect, now);
-    this.#extend(now);
-    // What started, early or not, has something to undo that was not known before (a pid, a device).
-    const made =
-      event.kind === 'action-done' && (event.verb === 'start' || event.verb === 'prepare');
-    if (made) this.#tellMade();
-  }
-
-  /** What the leader says. */
-  answered({ event, waitMs }: Pick<LeaseNews, 'event' | 'waitMs'>, now: Millis): void {
-    if (waitMs !== undefined) this.step({ kind: 'predecessors', untilMs: now + waitMs }, now);
-    this.lease(event, now);
-  }
-
-  lease(event: LeaseEvent, now: Millis): void {
-    if (this.#ended) return;
-    const { effects, nextDeadlineMs } = this.#lease.step(event, now);
-    this.#leaseDeadlineMs = nextDeadlineMs;
-    for (const effect of effects) this.#leaseEffect(effect, now);
-  }
-
-  /** `beats`: a heartbeat leaves now. What is asked for with it serves all leases of this node together. */
-  due(now: Millis, beats: boolean): void {
-    const againInMs = this.#options.times.heartbeatMs;
-    if (beats) this.lease({ kind: 'heartbeat', againInMs }, now);
-    else if (!this.#ended && now >= this.#leaseDeadlineMs) this.lease({ kind: 'deadline' }, now);
-    if (now >= this.run.nextDeadlineMs) this.step({ kind: 'deadline' }, now);
-  }
-
-  /** The guardian acknowledged a request, which may be none of ours. */
-  acknowledged(requestId: number, now: Millis): void {
-    const leaseRequest = this.#arming.get(requestId) ?? null;
-    this.#arming.delete(requestId);
-    if (leaseRequest !== null) this.lease({ kind: 'armed', requestId: leaseRequest }, now);
-  }
-
-  /** Not acknowledged is not armed, and the lease runs out; the next renewal brings the whole list again. */
-  refused(requestId: number): void {
-    if (this.#arming.delete(requestId)) this.#toldTeardown = null;
-  }
-
-  /** What is to be undone has changed, or there is a new guardian. */
-  rearm(): void {
-    this.#toldTeardown = null;
-    if (this.#armed !== null && !this.#ended) this.#arm(this.#armed, null);
-  }
-
-  /** Most of what starts has nothing to undo that the guardian was not told when it was prepared. */
-  #tellMade(): void {
-    if (this.#armed === null || this.#ended) return;
-    if (JSON.stringify(this.#teardown()) !== this.#toldTeardown) this.#arm(this.#armed, null);
-  }
-
-  #leaseEffect(effect: LeaseEffect, now: Millis): void {
+  private followLease(effect: LeaseEffect, now: Millis): void {
     switch (effect.kind) {
       case 'request':
-        this.#options.requestLease(effect.requestId);
+        this.effects.push({ kind: 'ask-lease', ...this.ownership, requestId: effect.requestId });
         break;
       case 'arm':
-        this.#arm(effect, effect.requestId);
+        this.arm(effect, effect.requestId);
         break;
-      case 'serve':
-        this.step({ kind: 'lease', state: 'serve' }, now);
-        break;
-      case 'resume':
-        this.step({ kind: 'lease', state: 'resume' }, now);
-        break;
-      case 'suspend':
-        this.#extended = false;
-        this.step({ kind: 'lease', state: 'suspend' }, now);
-        break;
-      case 'lost':
-        this.step({ kind: 'lease', state: 'lost' }, now);
-        break;
+      default:
+        if (effect.kind === 'suspend') this.hasGrace = false;
+        this.stepRun({ kind: 'lease', state: effect.kind }, now);
     }
   }
 
-  /** Everything visible is silent and still: the hard expiry has time, here and with the guardian. */
-  #extend(now: Millis): void {
-    const { times } = this.#options;
-    if (!this.run.suspended || !this.run.silent || this.#extended || this.#armed === null) return;
-    this.#extended = true;
-    this.lease({ kind: 'silent' }, now);
-    const { serveUntilMs } = this.#armed;
-    const downByMs = serveUntilMs + times.teardownMs + times.quorumLossGraceMs + times.teardownMs;
-    this.#arm({ serveUntilMs, downByMs }, null);
+  private stepRun(event: RunEvent, now: Millis): void {
+    for (const effect of this.run.step(event, now)) this.followRun(effect, now);
+    if (this.run.suspended && this.run.silent && !this.hasGrace) this.beginGrace(now);
   }
 
-  #arm({ serveUntilMs, downByMs }: Deadlines, leaseRequest: number | null): void {
-    const { context, secret, publishTo, guardian } = this.#options;
-    this.#armed = { serveUntilMs, downByMs };
-    const until = { serveUntilMs, downByMs };
-    const teardown = this.#teardown();
-    const text = JSON.stringify(teardown);
-    if (text === this.#toldTeardown) {
-      this.#expect(this.#options.renew(until), leaseRequest);
-      return;
-    }
-    this.#toldTeardown = text;
-    const requestId = this.#options.nextGuardianRequest();
-    this.#expect(requestId, leaseRequest);
-    guardian.send({
-      kind: 'arm',
-      requestId,
-      group: context.group,
-      epoch: context.epoch,
-      ...until,
-      addresses: addressesIn(teardown),
-      teardown,
-      secret,
-      publishTo,
-    });
-  }
-
-  /** What is refused is never acknowledged, and a guardian that has died says nothing. */
-  #expect(requestId: number, leaseRequest: number | null): void {
-    this.#arming.set(requestId, leaseRequest);
-    keepNewest(this.#arming, MAX_ARMING);
-  }
-
-  #teardown(): readonly Teardown[] {
-    const { agents, classOf, context } = this.#options;
-    return TEARDOWN_ORDER.flatMap((wanted) =>
-      this.definition.resources
-        .filter((resource) => classOf(resource) === wanted)
-        .flatMap(
-          (resource) =>
-            agents.get(resource.type)?.teardown(resource, { ...context, signal: NEVER }) ?? [],
-        ),
-    );
-  }
-
-  #perform(effect: RunEffect, now: Millis): void {
-    if (effect.kind === 'lease') {
-      if (effect.verb === 'end') this.#end(now);
-      else {
-        // Mounts need no lease, but somebody must undo them should this process die before there is one.
-        this.#arm({ serveUntilMs: now, downByMs: now + UNLEASED_MS }, null);
-        this.lease({ kind: 'begin' }, now);
+  private followRun(effect: RunEffect, now: Millis): void {
+    const { effects, context, ownership } = this;
+    switch (effect.kind) {
+      case 'act':
+      case 'watch': {
+        const definition = context.resources.find(({ name }) => name === effect.resource);
+        effects.push({ ...effect, definition: assertDefined(definition, 'resource'), context });
+        break;
       }
-      return;
+      case 'unwatch':
+        effects.push({ ...effect, group: ownership.group });
+        break;
+      case 'propose':
+        effects.push(report(effect.command));
+        break;
+      case 'state':
+        effects.push({ kind: 'local', ...ownership, state: effect.phase, detail: effect.detail });
+        break;
+      case 'self-fence':
+        effects.push(effect);
+        break;
+      case 'lease':
+        if (effect.verb === 'begin') this.beginLease(now);
+        else this.endLease(now);
     }
-    this.#options.effect(this, effect);
   }
 
-  #end(now: Millis): void {
-    this.lease({ kind: 'end' }, now);
-    this.#ended = true;
-    const { group, epoch } = this.#options.context;
-    const requestId = this.#options.nextGuardianRequest();
-    this.#options.guardian.send({ kind: 'disarm', requestId, group, epoch });
+  /** Mounts need no lease, but the guardian must undo them if this process dies before the first grant. */
+  private beginLease(now: Millis): void {
+    const members = Object.values(this.node.replica.state.members);
+    const publishTo = members.flatMap(({ member }) => Object.values(member.addresses));
+    this.effects.push({ kind: 'guard', context: this.context, publishTo });
+    this.arm({ serveUntilMs: now, downByMs: now + UNLEASED_MS }, null);
+    this.stepLease({ kind: 'begin' }, now);
+  }
+
+  private endLease(now: Millis): void {
+    this.stepLease({ kind: 'end' }, now);
+    this.serveUntilMs = null;
+    this.effects.push({ kind: 'disarm', ...this.ownership });
+  }
+
+  /** The suspended group is silent and frozen. So the lease and the guardian may wait for a renewal. */
+  private beginGrace(now: Millis): void {
+    const { serveUntilMs } = this;
+    if (serveUntilMs === null) return;
+    const { teardownMs, quorumLossGraceMs } = this.node.config.times;
+    this.hasGrace = true;
+    this.stepLease({ kind: 'silent' }, now);
+    const downByMs = serveUntilMs + teardownMs + quorumLossGraceMs + teardownMs;
+    this.arm({ serveUntilMs, downByMs }, null);
+  }
+
+  private arm({ serveUntilMs, downByMs }: Deadlines, requestId: number | null): void {
+    this.serveUntilMs = serveUntilMs;
+    this.effects.push({ kind: 'arm', ...this.ownership, serveUntilMs, downByMs, requestId });
   }
 }
 
-function addressesIn(teardown: readonly Teardown[]): readonly string[] {
-  return teardown.flatMap((item) => (item.kind === 'block-address' ? [item.address] : []));
+/** An owner repeats its report until the report is applied. */
+export function report(command: Command): Effect {
+  return { kind: 'submit', asker: { kind: 'owner' }, command, deadlineMs: Infinity };
+}
+
+/** What the agents on this node are told about a group. It assumes nothing about earlier owners. */
+export function contextOf({ config, replica }: NodeContext, group: GroupState): GroupContext {
+  return {
+    group: group.definition.group,
+    node: config.node,
+    nodeNumber: replica.state.members[config.node]?.member.number ?? 0,
+    clusterId: config.clusterId,
+    epoch: group.epoch,
+    reason: group.reason,
+    previousOwner: group.previousOwner,
+    resources: resolveGroup(group.definition, config.node).resources,
+    predecessorFenced: false,
+    lastEpoch: replica.state.lastEpoch,
+  };
 }

@@ -1,16 +1,14 @@
 /**
- * Who counts as a member here, and is let in (P7).
+ * Decides which peers the mesh lets in (P7). The committed members always count. While the replica is
+ * behind, three more kinds count:
  *
- * The committed members do. Beside them, while the own state machine does not know better yet:
+ * - A node of Raft's configuration that an entry of the local log admits. A restarted daemon needs its
+ *   vote to learn that the entry is committed.
+ * - A node of Raft's configuration that the configuration file lists. The first leader commits that list
+ *   one member at a time.
+ * - Every node of that list, until this node finds itself among the members.
  *
- * - whoever is in Raft's configuration and was admitted by an entry of the own log. A daemon that
- *   starts anew may not know that the entry is committed, and would shut out the very nodes whose
- *   votes could tell it so. But a leader takes only members into the configuration, so that entry is;
- * - those of the bootstrap list who are in the configuration, since the list is written down one
- *   member at a time; and all of the list until this node finds itself among the members, since
- *   before that it cannot know who they are.
- *
- * Whoever was removed votes no more, and is let in no more.
+ * A removed node never counts.
  */
 import { decodeEnvelope } from '../../cluster/codec.ts';
 import type { Member } from '../../cluster/definition.ts';
@@ -45,13 +43,13 @@ export function admitted(question: AdmissionQuestion): readonly Member[] {
   return [...Object.values(state.members).map(({ member }) => member), ...vouched, ...listed];
 }
 
-/** Whom the entries admit, committed or not; the last word for each name. */
+/** The members that these entries admit, committed or not. The last entry for a name wins. */
 export function admissionsIn(entries: readonly Entry[]): readonly Member[] {
   const byName = new Map<NodeId, Member>();
   for (const entry of entries) {
     if (entry.kind !== 'command') continue;
     const decoded = decodeEnvelope(entry.data);
-    // What cannot be read is found when it is applied, and stops the daemon there.
+    // An unreadable entry stops the daemon later, when the replica applies it.
     if (!decoded.ok || decoded.value.command.kind !== 'admit-member') continue;
     const { member } = decoded.value.command;
     byName.set(member.node, member);

@@ -1,61 +1,49 @@
 /**
- * Sends this node's heartbeats: to every peer over every interconnect, a little jittered so that the
- * nodes of a cluster do not beat together, and one at once over a connection that has just opened.
- * What a heartbeat says is put together by the driver.
+ * Sends this node's heartbeats to every peer over every interconnect. Jitter keeps the nodes from
+ * sending at the same moment.
+ *
+ * A new connection gets a heartbeat at once. A paused machine compares the clock in it with its own, and
+ * so notices the pause (P4).
  */
-
-import type { Heartbeat } from '../../failure-detection/heartbeat.ts';
-import type { Interconnect, Millis, NodeId } from '../../lib/ids.ts';
+import { GroupStatusSender } from '../../failure-detection/group-status.ts';
+import type { Millis } from '../../lib/ids.ts';
 import type { Random } from '../../lib/random.ts';
-import type { Mesh } from '../../mesh/mesh.ts';
+import type { NodeContext } from '../context.ts';
+import type { Effect } from '../effects.ts';
+import type { NodeEvent, OfKind } from '../events.ts';
 
-export type HeartbeatSenderOptions = {
-  readonly mesh: Mesh;
-  readonly random: Random;
-  readonly interconnects: readonly Interconnect[];
-  readonly heartbeatMs: Millis;
-  readonly peers: () => readonly NodeId[];
-  /** `forAll`: every peer gets it. */
-  readonly compose: (sequence: number, forAll: boolean, now: Millis) => Heartbeat;
-};
-
-/** Share of the interval that is drawn at random (BFD, RFC 5880 §6.8.7 asks for up to a quarter). */
+/** Jitter shortens the interval by up to an eighth. BFD allows a quarter (RFC 5880 §6.8.7). */
 const JITTER_DIVISOR = 8;
 
 export class HeartbeatSender {
-  readonly #options: HeartbeatSenderOptions;
-  #sequence = 0;
-  #nextMs: Millis = 0;
+  nextDeadlineMs: Millis = 0;
+  private readonly node: NodeContext;
+  private readonly random: Random;
+  private readonly groupStatus = new GroupStatusSender();
+  private sequence = 0;
 
-  constructor(options: HeartbeatSenderOptions) {
-    this.#options = options;
+  constructor(node: NodeContext, random: Random) {
+    this.node = node;
+    this.random = random;
   }
 
-  get nextDeadlineMs(): Millis {
-    return this.#nextMs;
-  }
-
-  due(now: Millis): void {
-    if (now < this.#nextMs) return;
-    const { mesh, random, interconnects, heartbeatMs, peers } = this.#options;
-    const heartbeat = this.#next(true, now);
-    for (const node of peers()) {
-      for (const over of interconnects) mesh.sendHeartbeat(node, over, heartbeat);
+  step(event: OfKind<NodeEvent, 'deadline' | 'beat' | 'link'>, now: Millis): readonly Effect[] {
+    const { config, detection, members } = this.node;
+    if (event.kind === 'link' ? event.state !== 'open' : !this.isDue(now)) return [];
+    const report = { ...detection.ownReport(now), sequence: ++this.sequence };
+    if (event.kind === 'link') {
+      this.groupStatus.again();
+      const heartbeat = { ...report, ...this.groupStatus.nothing() };
+      return [{ kind: 'send-heartbeat', to: [event.node], over: [event.over], heartbeat }];
     }
-    const jitter = random.below(Math.max(1, Math.floor(heartbeatMs / JITTER_DIVISOR)));
-    this.#nextMs = now + heartbeatMs - jitter;
+    const { heartbeatMs } = config.times;
+    const jitterMs = this.random.below(Math.max(1, Math.floor(heartbeatMs / JITTER_DIVISOR)));
+    this.nextDeadlineMs = now + heartbeatMs - jitterMs;
+    const heartbeat = { ...report, ...this.groupStatus.next(report, now) };
+    return [{ kind: 'send-heartbeat', to: members.peers, over: config.interconnects, heartbeat }];
   }
 
-  /**
-   * Whoever is back hears at once how our clock went on: a machine that was paused finds out by that
-   * (P4), and a node that was dead to it is alive one interval sooner.
-   */
-  greet(node: NodeId, over: Interconnect, now: Millis): void {
-    this.#options.mesh.sendHeartbeat(node, over, this.#next(false, now));
-  }
-
-  #next(forAll: boolean, now: Millis): Heartbeat {
-    this.#sequence += 1;
-    return this.#options.compose(this.#sequence, forAll, now);
+  isDue(now: Millis): boolean {
+    return now >= this.nextDeadlineMs;
   }
 }

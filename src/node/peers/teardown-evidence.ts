@@ -1,41 +1,45 @@
 /**
- * The last words of guardians: a secret whose hash was pledged proves that its epoch was torn down
- * (DESIGN §7). They come many times, over every interconnect and to every member, and are worth one
- * command; from a stranger they are worth nothing. Who speaks is not asked, what is said is checked.
+ * Turns a guardian's proof of a teardown into a `stopped` command. The next owner then need not wait for
+ * the old lease.
+ *
+ * The proof is a secret whose hash the owner has committed, so the sender needs no authentication. The
+ * proof arrives many times, and gives one command. Reference: src/README.md, "Ownership and lease".
  */
-import type { Applied } from '../../cluster/apply.ts';
-import type { Command } from '../../cluster/command.ts';
 import { hashOfSecret } from '../../cluster/pledge.ts';
 import { unfinishedOf } from '../../cluster/queries.ts';
-import type { ClusterState } from '../../cluster/state.ts';
-import type { GuardianEvidence } from '../../guardian/messages.ts';
+import type { Millis } from '../../lib/ids.ts';
+import type { NodeContext } from '../context.ts';
+import type { Effect } from '../effects.ts';
+import type { NodeEvent, OfKind } from '../events.ts';
 
-export type TeardownEvidenceOptions = {
-  readonly clusterId: string;
-  readonly state: () => ClusterState;
-  readonly submit: (command: Command, settled: (outcome: Applied | null) => void) => void;
-};
+type EvidenceEvent =
+  | OfKind<NodeEvent, 'evidence'>
+  | { readonly kind: 'settled'; readonly key: string };
 
 export class TeardownEvidence {
-  readonly #options: TeardownEvidenceOptions;
-  /** (group, epoch) on their way into the log; bounded by the unfinished epochs that there are. */
-  readonly #underWay = new Set<string>();
+  private readonly node: NodeContext;
+  /** At most one key for each unfinished epoch. */
+  private readonly submitted = new Set<string>();
 
-  constructor(options: TeardownEvidenceOptions) {
-    this.#options = options;
+  constructor(node: NodeContext) {
+    this.node = node;
   }
 
-  heard({ clusterId, group: name, epoch, secret }: GuardianEvidence): void {
-    const { state, submit } = this.#options;
-    const key = `${name}/${epoch}`;
-    if (clusterId !== this.#options.clusterId || this.#underWay.has(key)) return;
-    const unfinished = unfinishedOf(state(), name).find((one) => one.epoch === epoch);
-    if (unfinished === undefined || unfinished.secretHash !== hashOfSecret(secret)) return;
-    const { node } = unfinished;
-    const guard = { group: name, expectedEpoch: epoch, node } as const;
-    this.#underWay.add(key);
-    submit({ kind: 'stopped', ...guard, clean: false, proof: 'guardian', secret }, () =>
-      this.#underWay.delete(key),
-    );
+  step(event: EvidenceEvent, now: Millis): readonly Effect[] {
+    if (event.kind === 'settled') {
+      this.submitted.delete(event.key);
+      return [];
+    }
+    const { config, replica } = this.node;
+    const { clusterId, group, epoch, secret } = event.evidence;
+    const key = `${group}/${epoch}`;
+    if (clusterId !== config.clusterId || this.submitted.has(key)) return [];
+    const unfinished = unfinishedOf(replica.state, group).find((one) => one.epoch === epoch);
+    if (unfinished === undefined || unfinished.secretHash !== hashOfSecret(secret)) return [];
+    this.submitted.add(key);
+    const guard = { group, expectedEpoch: epoch, node: unfinished.node };
+    const command = { kind: 'stopped', ...guard, clean: false, proof: 'guardian', secret } as const;
+    const deadlineMs = now + config.times.leaseMs * 4;
+    return [{ kind: 'submit', asker: { kind: 'evidence', key }, command, deadlineMs }];
   }
 }

@@ -149,14 +149,15 @@ export function everyControlMessage(pair: Pair): readonly ControlMessage[] {
     {
       ...asked,
       kind: 'lease-round-reply',
+      waits: [],
       refused: [{ group: 'db', code: 'STALE_EPOCH', newestEpoch: 4 }],
     },
     { ...asked, kind: 'lease-round-reply', refused: [], waits: [['db', 91.25]] },
     ...everyCommand().map((command) => ({ ...asked, kind: 'propose' as const, command })),
     { ...asked, kind: 'propose-refused', code: 'NOT_LEADER', detail: 'node1 does not lead' },
     { ...asked, kind: 'read' },
-    { ...asked, kind: 'read-reply', index: null, beganMs: 0 },
-    { ...asked, kind: 'read-reply', index: 17, beganMs: 123.456 },
+    { ...asked, kind: 'read-reply', index: null },
+    { ...asked, kind: 'read-reply', index: 17 },
   ];
 }
 

@@ -1,8 +1,8 @@
-/** What starts and stops when: src/failover/group-run/group-run.ts, src/node/owner/executor.ts, the planner. */
+/** What starts and stops when: src/failover/group-run/group-run.ts, src/node/adapters/executor.ts, the planner. */
 import type { SystemMutant } from './system-mutant.ts';
 
 const run = 'src/failover/group-run/group-run.ts';
-const executor = 'src/node/owner/executor.ts';
+const executor = 'src/node/adapters/executor.ts';
 const placement = 'src/failover/placement.ts';
 
 export const GROUPS: readonly SystemMutant[] = [
@@ -75,7 +75,7 @@ export const GROUPS: readonly SystemMutant[] = [
       },
       {
         file: executor,
-        find: "if (!isStop(verb) && verb !== 'suspend' && epoch < newest) {",
+        find: 'if (makes(verb) && epoch < newest) {',
         replace: 'if (epoch < 0 * newest) {',
       },
     ],
@@ -122,11 +122,8 @@ export const GROUPS: readonly SystemMutant[] = [
   {
     name: 'acknowledged-before-it-is-durable',
     file: 'src/node/consensus/raft-loop.ts',
-    find: '    if (ready.persist !== null) this.#persist(ready.persist, ready.sendAfterPersist, now);',
-    replace: `    if (ready.persist !== null) this.#persist(ready.persist, [], now);
-    const early = ready.persist === null ? [] : ready.sendAfterPersist;
-    for (const message of early) this.#hooks.send(message);
-    if (ready.persist !== null) void early;`,
+    find: 'this.sendWhenDurable(ready.sendAfterPersist);',
+    replace: "this[ready.persist === null ? 'sendWhenDurable' : 'send'](ready.sendAfterPersist);",
     breaks: 'Consensus: term, vote and entries are durable before what depends on them is sent',
     scenario: 'forgetful voters',
     within: 8,
@@ -134,10 +131,9 @@ export const GROUPS: readonly SystemMutant[] = [
   {
     name: 'acknowledged-on-a-full-disk',
     file: 'src/node/consensus/raft-loop.ts',
-    find: '    this.#waiting.push({ mark: batch.mark, sinceMs: now, messages: after });',
-    replace: `    const early = this.#logProblem === 'DATA_DISK_FULL' ? after : [];
-    for (const message of early) this.#hooks.send(message);
-    this.#waiting.push({ mark: batch.mark, sinceMs: now, messages: after });`,
+    find: 'if (newest === undefined) this.send(messages);',
+    replace:
+      "if (newest === undefined || this.logProblem === 'DATA_DISK_FULL') this.send(messages);",
     breaks:
       'Consensus: a node that cannot write its log acknowledges nothing and votes for no node',
     scenario: 'full voters',

@@ -2,7 +2,7 @@
 import type { SystemMutant } from './system-mutant.ts';
 
 const ledger = 'src/lease/lease-ledger.ts';
-const desk = 'src/node/leader/lease-granter.ts';
+const granter = 'src/node/leader/lease-granter.ts';
 const guardian = 'src/guardian/guardian.ts';
 const owned = 'src/node/owner/owned-group.ts';
 
@@ -27,10 +27,9 @@ export const LEASES: readonly SystemMutant[] = [
   },
   {
     name: 'grant-without-a-quorum',
-    file: desk,
-    find: '    this.#waiting.set(readId, { question, receivedMs: now });\n    return readId;',
-    replace:
-      '    this.#waiting.set(readId, { question, receivedMs: now });\n    this.confirmed(readId);\n    return readId;',
+    file: granter,
+    find: "return [{ kind: 'raft', event: { kind: 'read', readId } }];",
+    replace: "return this.step({ kind: 'read-index', readId, index: 0 }, now);",
     breaks:
       'Ownership and lease: a lease is granted after a quorum round that began later than the request',
     scenario: 'leases',
@@ -38,7 +37,7 @@ export const LEASES: readonly SystemMutant[] = [
   },
   {
     name: 'stale-visible-from',
-    file: 'src/node/owner/local-groups.ts',
+    file: owned,
     find: 'visibleFromMs: now + group.leaseRemainderMs,',
     replace: 'visibleFromMs: now + 0 * group.leaseRemainderMs,',
     breaks:
@@ -96,9 +95,9 @@ export const LEASES: readonly SystemMutant[] = [
   {
     name: 'renewal-without-the-guardian',
     file: owned,
-    find: 'this.#arm(effect, effect.requestId);',
+    find: 'this.arm(effect, effect.requestId);',
     replace:
-      "this.#arm(effect, effect.requestId); this.lease({ kind: 'armed', requestId: effect.requestId }, now);",
+      "this.arm(effect, effect.requestId);\nthis.stepLease({ ...effect, kind: 'armed' }, now);",
     breaks: 'Ownership and lease: no acknowledgement of the guardian, no renewal',
     scenario: 'guardians',
     within: 40,
@@ -106,8 +105,8 @@ export const LEASES: readonly SystemMutant[] = [
   {
     name: 'guardian-told-a-later-deadline',
     file: owned,
-    find: 'const until = { serveUntilMs, downByMs }',
-    replace: 'const until = { serveUntilMs, downByMs: downByMs + 2_000 }',
+    find: 'serveUntilMs, downByMs, requestId }',
+    replace: 'serveUntilMs, downByMs: downByMs + 2_000, requestId }',
     breaks: 'Ownership and lease: everything is down by t + L, also when the daemon stands still',
     scenario: 'guardians',
     within: 12,
@@ -143,7 +142,7 @@ export const LEASES: readonly SystemMutant[] = [
   },
   {
     name: 'suspended-application-not-frozen',
-    file: 'src/node/owner/executor.ts',
+    file: 'src/node/adapters/executor.ts',
     find: '    if (!makes(verb)) return await agent[verb](',
     replace: `    const frozen = verb === 'suspend' && definition.type === 'application';
     if (!makes(verb)) return await agent[frozen ? 'monitor' : verb](`,

@@ -1,9 +1,11 @@
-/** Commands on their way to a leader that may be anybody, or nobody, or somebody else than a moment ago. */
+/** Commands on their way to a leader that may change or be missing. */
 import { describe, expect, it } from 'vitest';
 import { decodeEnvelope } from '../../../src/cluster/codec.ts';
-import type { Command, CommandEnvelope } from '../../../src/cluster/command.ts';
-import type { ControlMessage } from '../../../src/mesh/control.ts';
-import { Proposals } from '../../../src/node/consensus/proposals.ts';
+import type { Command } from '../../../src/cluster/command.ts';
+import { Proposals, type ProposalsEvent } from '../../../src/node/consensus/proposals.ts';
+import type { Asker, Effect } from '../../../src/node/effects.ts';
+import { applyAll, serving } from '../../cluster/a-cluster.ts';
+import { aNode, applied, elect, messages, OPERATOR, ofKind, TURN_ENDED } from '../a-node.ts';
 
 const STANDBY: Command = {
   kind: 'set-mode',
@@ -11,251 +13,188 @@ const STANDBY: Command = {
   mode: 'standby',
   by: 'test',
 };
-const OK = { ok: true, epoch: null } as const;
+const PLANNER = { kind: 'planner', key: 'k', term: 1 } as const;
+const INVITE = { kind: 'invite', peerId: 'key', node: null, role: 'voter', by: 'op' } as const;
 
-function aNode(leader: string | null = 'node1') {
-  const world = {
-    leader,
-    sent: [] as ControlMessage[],
-    logged: [] as CommandEnvelope[],
-    /** Numbers of the proposals that the core refuses when they are handed in. */
-    refused: [] as number[],
-  };
-  const proposals = new Proposals({
-    self: 'node1',
-    incarnation: 7,
-    retryMs: 100,
-    leader: () => world.leader,
-    send: (message) => world.sent.push(message),
-    proposeLocally: (_id, data) => {
-      const decoded = decodeEnvelope(data);
-      if (decoded.ok) world.logged.push(decoded.value);
-    },
-    proposed: () => {
-      for (const id of world.refused) proposals.rejectedByCore(id, 'TOO_MANY_UNCOMMITTED');
-    },
-  });
-  return { world, proposals };
-}
-
-function from(node: string, requestId: number, command: Command = STANDBY) {
+function aProposer(leader: string | null = 'node1') {
+  const state = applyAll(serving, { ...INVITE, expiresAtMs: TURN_ENDED.wallMs });
+  const node = aNode({ raft: { leader }, replica: { state } });
+  const proposals = new Proposals(node);
+  const effects: Effect[] = [];
+  const step = (event: ProposalsEvent, now = 0) => effects.push(...proposals.step(event, now));
   return {
-    kind: 'propose',
-    from: node,
-    to: 'node1',
-    requestId,
-    incarnation: 3,
-    command,
-  } as const;
+    proposals,
+    step,
+    submit: (deadlineMs = Infinity, asker: Asker = OPERATOR, command: Command = STANDBY) =>
+      step({ kind: 'submit', command, asker, deadlineMs }),
+    receive: (from: string, requestId: number, command: Command = STANDBY) =>
+      step({ kind: 'propose', from, to: 'node1', requestId, incarnation: 3, command }),
+    endTurn: (now: number) => step(TURN_ENDED, now),
+    elect: (next: string) => step(elect(node, next)),
+    sent: () => messages(effects),
+    outcomes: () => ofKind(effects, 'settled').map(({ outcome }) => outcome),
+    /** The request ids of the entries that went to Raft. */
+    logged: () =>
+      ofKind(effects, 'raft').map(({ event }) => {
+        const decoded = event.kind === 'propose' ? decodeEnvelope(event.data) : null;
+        return decoded?.ok ? decoded.value.requestId : null;
+      }),
+  };
 }
 
 describe('a command of this node', () => {
   it('is put into its own log once, however long the commit takes', () => {
-    const { world, proposals } = aNode();
-    proposals.submit(STANDBY, Infinity);
-    for (const now of [0, 200, 400]) proposals.flush(now);
-    expect(world.logged).toHaveLength(1);
+    const one = aProposer();
+    one.submit();
+    for (const now of [0, 500, 1_000]) one.endTurn(now);
+    expect(one.logged()).toEqual([1]);
   });
 
   it('goes to the next leader, and is settled once, by the first copy that is applied', () => {
-    const { world, proposals } = aNode('node2');
-    const outcomes: unknown[] = [];
-    proposals.submit(STANDBY, Infinity, (outcome) => outcomes.push(outcome));
-    proposals.flush(0);
-    world.leader = 'node3';
-    proposals.leaderChanged();
-    proposals.flush(1);
-    expect(world.sent.map((message) => message.to)).toEqual(['node2', 'node3']);
+    const one = aProposer('node2');
+    one.submit();
+    one.endTurn(0);
+    one.elect('node3');
+    one.endTurn(1);
+    expect(one.sent().map(({ to }) => to)).toEqual(['node2', 'node3']);
     const envelope = { origin: 'node1', incarnation: 7, requestId: 1, command: STANDBY };
-    proposals.applied(envelope, OK);
-    proposals.applied(envelope, { ok: false, code: 'STALE_EPOCH', detail: '' });
-    expect(outcomes).toEqual([OK]);
+    one.step(applied({ envelope }));
+    one.step(applied({ envelope, outcome: { ok: false, code: 'STALE_EPOCH', detail: '' } }));
+    expect(one.outcomes()).toEqual([{ ok: true, epoch: null }]);
   });
 
-  it('is asked anew after a snapshot, since whoever saw it applied would not take it again', () => {
-    const { world, proposals } = aNode('node2');
-    proposals.submit(STANDBY, Infinity);
-    proposals.flush(0);
-    proposals.restored();
-    proposals.flush(1);
-    const ids = world.sent.map((message) => 'requestId' in message && message.requestId);
-    expect(ids).toEqual([1, 2]);
+  it('gets a new id after a snapshot, because the leader may have seen the old one applied', () => {
+    const one = aProposer('node2');
+    one.submit();
+    one.endTurn(0);
+    const meta = { index: 9, term: 1, configuration: { voters: [], outgoing: [], learners: [] } };
+    one.step({ kind: 'restore', meta, state: new Uint8Array() });
+    one.endTurn(1);
+    expect(one.sent().map(({ requestId }) => requestId)).toEqual([1, 2]);
   });
 
-  it('is given up at its deadline, and nobody knows how it ended', () => {
-    const { proposals } = aNode(null);
-    const outcomes: unknown[] = [];
-    proposals.submit(STANDBY, 50, (outcome) => outcomes.push(outcome));
-    proposals.flush(10);
-    proposals.flush(60);
-    expect(outcomes).toEqual([null]);
-    expect(proposals.idle).toBe(true);
+  it('is given up at its deadline, with an unknown result', () => {
+    const one = aProposer(null);
+    one.submit(50);
+    one.endTurn(10);
+    one.endTurn(60);
+    expect(one.outcomes()).toEqual([null]);
+    expect(one.proposals.idle).toBe(true);
   });
 
   it('that the core refused among others that it took is tried again, and the others are not', () => {
-    const { world, proposals } = aNode();
-    proposals.submit(STANDBY, Infinity);
-    proposals.submit(STANDBY, Infinity);
-    world.refused = [2];
-    proposals.flush(0);
-    world.refused = [];
-    proposals.flush(200);
-    expect(world.logged.map(({ requestId }) => requestId)).toEqual([1, 2, 2]);
+    const one = aProposer();
+    one.submit();
+    one.submit();
+    one.endTurn(0);
+    one.step({ kind: 'proposal-rejected', proposalId: 2, code: 'TOO_MANY_UNCOMMITTED' });
+    one.endTurn(500);
+    expect(one.logged()).toEqual([1, 2, 2]);
   });
 
   it('is refused when too many wait', () => {
-    const { proposals } = aNode(null);
-    const outcomes: unknown[] = [];
-    for (let i = 0; i <= 1_024; i += 1) proposals.submit(STANDBY, 50, (one) => outcomes.push(one));
-    expect(outcomes).toEqual([expect.objectContaining({ code: 'TOO_MANY_UNCOMMITTED' })]);
+    const one = aProposer(null);
+    for (let i = 0; i <= 1_024; i += 1) one.submit(50);
+    expect(one.outcomes()).toMatchObject([{ code: 'TOO_MANY_UNCOMMITTED' }]);
   });
 });
 
-describe('what a leader decides from its own grants', () => {
-  it('is dropped when its term ends, and never handed to another leader', () => {
-    const { world, proposals } = aNode();
-    const outcomes: unknown[] = [];
-    proposals.submitBound(STANDBY, 1_000, (outcome) => outcomes.push(outcome));
-    proposals.flush(0);
-    world.leader = 'node2';
-    proposals.leaderChanged();
-    proposals.flush(1);
-    world.leader = 'node1';
-    proposals.leaderChanged();
-    proposals.flush(2);
-    expect(outcomes).toEqual([null]);
-    expect(world.sent).toEqual([]);
-    expect(world.logged).toHaveLength(1);
+describe('a command of the planner', () => {
+  it.each(['node2', 'node1'])('ends with its term, when %s leads the next one', (next) => {
+    const one = aProposer();
+    one.submit(1_000, PLANNER);
+    one.endTurn(0);
+    one.elect(next);
+    one.endTurn(1);
+    one.elect('node1');
+    one.endTurn(2);
+    expect([one.outcomes(), one.sent(), one.logged()]).toEqual([[null], [], [1]]);
   });
 
   it('is not given up while it stands in the log', () => {
-    const { proposals } = aNode();
-    const outcomes: unknown[] = [];
-    proposals.submitBound(STANDBY, 50, (outcome) => outcomes.push(outcome));
-    proposals.flush(0);
-    proposals.flush(60);
-    expect(outcomes).toEqual([]);
+    const one = aProposer();
+    one.submit(50, PLANNER);
+    one.endTurn(0);
+    one.endTurn(60);
+    expect(one.outcomes()).toEqual([]);
   });
 
   it('is refused, not unknown, when the core never took it', () => {
-    const { proposals } = aNode();
-    const outcomes: unknown[] = [];
-    proposals.submitBound(STANDBY, 50, (outcome) => outcomes.push(outcome));
-    proposals.flush(60);
-    expect(outcomes).toEqual([expect.objectContaining({ ok: false })]);
+    const one = aProposer();
+    one.submit(50, PLANNER);
+    one.endTurn(60);
+    expect(one.outcomes()).toMatchObject([{ ok: false }]);
   });
 });
 
-describe('a command that another node hands over', () => {
+describe('a command that another node forwards', () => {
   it('is logged once, though it arrives again and again', () => {
-    const { world, proposals } = aNode();
+    const one = aProposer();
     for (const now of [0, 1]) {
-      proposals.arrived(from('node2', 5));
-      proposals.flush(now);
+      one.receive('node2', 5);
+      one.endTurn(now);
     }
-    expect(world.logged).toHaveLength(1);
+    expect(one.logged()).toEqual([5]);
   });
 
   it('is not taken up again when a copy of it comes long after it was applied', () => {
-    const { world, proposals } = aNode('node2');
-    const envelope = { origin: 'node2', incarnation: 3, requestId: 5, command: STANDBY };
-    proposals.applied(envelope, OK);
-    world.leader = 'node1';
-    proposals.leaderChanged();
-    proposals.arrived(from('node2', 5));
-    proposals.flush(9_000);
-    expect(world.logged).toEqual([]);
+    const one = aProposer('node2');
+    one.step(
+      applied({ envelope: { origin: 'node2', incarnation: 3, requestId: 5, command: STANDBY } }),
+    );
+    one.elect('node1');
+    one.receive('node2', 5);
+    one.endTurn(9_000);
+    expect(one.logged()).toEqual([]);
   });
 
-  it('is sent back by who does not lead, and an assignment by everybody', () => {
-    const { world, proposals } = aNode('node2');
-    proposals.arrived(from('node3', 1));
-    world.leader = 'node1';
-    const evidence = {
-      kind: 'boot',
-      observer: 'node3',
-      perInterconnectMs: {},
-      detail: '',
-    } as const;
-    const guard = { group: 'g', expectedEpoch: 1, node: 'node3', reason: 'boot' } as const;
-    const assign: Command = {
-      kind: 'assign',
-      ...guard,
-      evidence,
-      leaseRemainderMs: 0,
-      stamps: [],
-    };
-    proposals.arrived(from('node3', 2, assign));
-    proposals.flush(0);
-    expect(world.sent.map(({ kind }) => kind)).toEqual(['propose-refused', 'propose-refused']);
-    expect(world.logged).toEqual([]);
+  const evidence = { kind: 'boot', observer: 'node3', perInterconnectMs: {}, detail: '' } as const;
+  const guard = { group: 'g', expectedEpoch: 1, node: 'node3', reason: 'boot' } as const;
+  it.each<[string, string, Command]>([
+    ['by a follower', 'node2', STANDBY],
+    [
+      'if it assigns',
+      'node1',
+      { kind: 'assign', ...guard, evidence, leaseRemainderMs: 0, stamps: [] },
+    ],
+    ['if it recovers', 'node1', { kind: 'recover', survivors: ['node2'], epochJump: 1, by: 'x' }],
+  ])('is refused %s', (_name, leader, command) => {
+    const one = aProposer(leader);
+    one.receive('node3', 1, command);
+    one.endTurn(0);
+    expect(one.sent()).toMatchObject([{ kind: 'propose-refused', code: 'NOT_LEADER' }]);
+    expect(one.logged()).toEqual([]);
   });
 });
 
-describe('what the leader knows and the state machine does not', () => {
-  const LATE: Command = {
-    kind: 'admit-member',
-    member: { node: 'n', number: 9, peerId: 'peer', addresses: {} },
-    invitation: 'key',
-  };
+describe('an objection of the leader', () => {
+  const member = { node: 'n', number: 9, peerId: 'peer', addresses: {} };
+  const LATE: Command = { kind: 'admit-member', member, invitation: 'key' };
+  const said = { code: 'INVITATION_EXPIRED', detail: 'by the clock of the leader' } as const;
 
-  function judging(leader: string) {
-    const world = { sent: [] as ControlMessage[], logged: 0 };
-    const proposals = new Proposals({
-      self: 'node1',
-      incarnation: 7,
-      retryMs: 100,
-      leader: () => leader,
-      send: (message) => world.sent.push(message),
-      proposeLocally: () => {
-        world.logged += 1;
-      },
-      proposed: () => undefined,
-      refuses: ({ kind }) =>
-        kind === 'admit-member' ? { code: 'INVITATION_EXPIRED', detail: 'since noon' } : null,
-    });
-    return { world, proposals };
-  }
-
-  it('keeps its own command out of the log, and says so at once', () => {
-    const { world, proposals } = judging('node1');
-    const outcomes: unknown[] = [];
-    proposals.submit(LATE, Infinity, (outcome) => outcomes.push(outcome));
-    proposals.submit(STANDBY, Infinity);
-    proposals.flush(0);
-    const refused = { ok: false, code: 'INVITATION_EXPIRED', detail: 'since noon' };
-    expect(outcomes).toEqual([refused]);
-    expect(world.logged).toBe(1);
+  it('keeps its own command out of the log, and settles it at once', () => {
+    const one = aProposer();
+    one.submit(Infinity, OPERATOR, LATE);
+    one.submit();
+    one.endTurn(0);
+    expect(one.outcomes()).toEqual([{ ok: false, ...said }]);
+    expect(one.logged()).toEqual([2]);
   });
 
-  it('is told to whoever handed the command over, who does not ask again', () => {
-    const { world, proposals } = judging('node1');
-    proposals.arrived(from('node2', 5, LATE));
-    proposals.flush(0);
-    expect(world.logged).toBe(0);
-    const said = { code: 'INVITATION_EXPIRED', detail: 'since noon' } as const;
-    expect(world.sent).toMatchObject([{ kind: 'propose-refused', ...said }]);
+  it('goes to the sender, which does not try again', () => {
+    const leader = aProposer();
+    leader.receive('node2', 5, LATE);
+    leader.endTurn(0);
+    expect(leader.logged()).toEqual([]);
+    expect(leader.sent()).toMatchObject([{ kind: 'propose-refused', ...said }]);
 
-    const refused = { kind: 'propose-refused', from: 'node2', to: 'node1' } as const;
-    // An earlier release says no words.
-    for (const detail of [said.detail, undefined]) {
-      const asker = judging('node2');
-      const outcomes: unknown[] = [];
-      asker.proposals.submit(LATE, Infinity, (outcome) => outcomes.push(outcome));
-      asker.proposals.flush(0);
-      asker.proposals.refused({ ...refused, ...said, detail, requestId: 1, incarnation: 7 }, 1);
-      asker.proposals.flush(1_000);
-      expect(outcomes).toEqual([{ ok: false, ...said, detail: detail ?? 'by the leader node2' }]);
-      expect(asker.world.sent).toHaveLength(1);
-    }
-  });
-
-  it('includes that recovery is never handed in: it is written while no daemon runs', () => {
-    const { world, proposals } = judging('node1');
-    const recover = { kind: 'recover', survivors: ['node2'], epochJump: 1, by: 'x' } as const;
-    proposals.arrived(from('node2', 6, recover));
-    proposals.flush(0);
-    expect(world.logged).toBe(0);
-    expect(world.sent).toMatchObject([{ kind: 'propose-refused', code: 'NOT_LEADER' }]);
+    const sender = aProposer('node2');
+    sender.submit(Infinity, OPERATOR, LATE);
+    sender.endTurn(0);
+    const head = { from: 'node2', to: 'node1', requestId: 1, incarnation: 7 };
+    sender.step({ kind: 'propose-refused', ...head, ...said });
+    sender.endTurn(1_000);
+    expect(sender.outcomes()).toEqual([{ ok: false, ...said }]);
+    expect(sender.sent()).toHaveLength(1);
   });
 });

@@ -1,105 +1,84 @@
-/** Leases are granted by who leads, to who owns, after a quorum round; and asked again before the answer. */
+/** The leader grants a lease to the owner after a quorum round, and checks again before it replies. */
 import { expect, it } from 'vitest';
 import { emptyState, firstState } from '../../../src/cluster/state.ts';
-import { LeaseLedger } from '../../../src/lease/lease-ledger.ts';
-import type { ControlMessage } from '../../../src/mesh/control.ts';
-import { LeaseGranter } from '../../../src/node/leader/lease-granter.ts';
+import { LeaseGranter, ledgerFor } from '../../../src/node/leader/lease-granter.ts';
+import { aNode, elect, messages, TIMES } from '../a-node.ts';
 import { groupNamed } from '../memory-cluster.ts';
 
-const REQUEST = {
+const HEAD = { requestId: 1, incarnation: 9 };
+const ROUND = {
   kind: 'lease-round',
-  from: 'node1',
-  to: 'node2',
-  incarnation: 9,
+  from: 'node2',
+  to: 'node1',
+  ...HEAD,
   subjects: [['g', 5]],
-  requestId: 1,
 } as const;
+const CONFIRMED = { kind: 'read-index', readId: -1, index: 3 } as const;
 
-function aDesk(phase: 'serving' | 'taking-over' = 'serving') {
-  const world = { leads: true, now: 0, sent: [] as ControlMessage[] };
-  const ledger = new LeaseLedger({ leaseMs: 360, clockDrift: 0.001, epsilonMs: 5 });
-  ledger.becameLeader(0);
+function aGranter(phase: 'serving' | 'taking-over' = 'serving') {
   const unfinished = [4, 5].map((epoch) => ({ epoch, node: 'node3', secretHash: null }));
-  const served = { phase, owner: 'node1', epoch: 5, unfinished } as const;
-  const group = { ...firstState(groupNamed('g', [])), ...served };
-  const desk = new LeaseGranter({
-    self: 'node2',
-    ledger,
-    leads: () => world.leads,
-    now: () => world.now,
-    state: () => ({ ...emptyState, groups: { g: group } }),
-    send: (message) => world.sent.push(message),
-  });
-  return { world, ledger, desk };
+  const g = { ...firstState(groupNamed('g', [])), phase, owner: 'node2', epoch: 5, unfinished };
+  const node = aNode({ replica: { state: { ...emptyState, groups: { g } } } });
+  const ledger = ledgerFor(TIMES);
+  const granter = new LeaseGranter(node, ledger);
+  granter.step(elect(node, 'node1'), 0);
+  return { node, ledger, granter };
 }
 
+const refusedWith = (code: string) => [{ kind: 'send', message: { refused: [{ code }] } }];
+
 it('a grant is noted from when the request came, and sent only after the round', () => {
-  const { world, ledger, desk } = aDesk();
-  expect(desk.request(REQUEST, 100, () => 7)).toBe(7);
-  expect(world.sent).toEqual([]);
-  expect(desk.confirmed(7)).toBe(true);
+  const { ledger, granter } = aGranter();
+  expect(granter.step(ROUND, 100)).toEqual([{ kind: 'raft', event: { kind: 'read', readId: -1 } }]);
+  expect(messages(granter.step(CONFIRMED, 110))).toMatchObject([{ to: 'node2', refused: [] }]);
   expect(ledger.lastGrantMs('g', 5)).toBe(100);
-  expect(world.sent).toMatchObject([{ refused: [], to: 'node1', requestId: 1 }]);
 });
 
 it('a group that was given away while the round was under way gets no lease', () => {
-  const { world, ledger, desk } = aDesk();
-  desk.request(REQUEST, 100, () => 7);
+  const { ledger, granter } = aGranter();
+  granter.step(ROUND, 100);
   ledger.close('g');
-  desk.confirmed(7);
+  expect(granter.step(CONFIRMED, 110)).toMatchObject(refusedWith('ASSIGN_PENDING'));
   expect(ledger.lastGrantMs('g', 5)).toBe(null);
-  expect(world.sent).toMatchObject([{ refused: [{ code: 'ASSIGN_PENDING' }] }]);
 });
 
-it('an old epoch, a stranger, and a desk that does not lead are refused at once', () => {
-  const { world, desk } = aDesk();
-  expect(desk.request({ ...REQUEST, subjects: [['g', 4]] }, 100, () => 7)).toBe(null);
-  expect(desk.request({ ...REQUEST, from: 'node3' }, 100, () => 7)).toBe(null);
-  world.leads = false;
-  expect(desk.request(REQUEST, 100, () => 7)).toBe(null);
-  const codes = world.sent.map((message) => 'refused' in message && message.refused[0]?.code);
-  expect(codes).toEqual(['STALE_EPOCH', 'NOT_OWNER', 'NOT_LEADER']);
+it('an old epoch, a stranger, and a request to a follower are refused at once', () => {
+  const { node, granter } = aGranter();
+  expect(granter.step({ ...ROUND, subjects: [['g', 4]] }, 100)).toMatchObject(
+    refusedWith('STALE_EPOCH'),
+  );
+  expect(granter.step({ ...ROUND, from: 'node3' }, 100)).toMatchObject(refusedWith('NOT_OWNER'));
+  granter.step(elect(node, 'node3'), 100);
+  expect(granter.step(ROUND, 100)).toMatchObject(refusedWith('NOT_LEADER'));
+});
+
+it('a round that Raft rejects grants nothing', () => {
+  const { granter } = aGranter();
+  granter.step(ROUND, 100);
+  expect(granter.step({ ...CONFIRMED, index: null }, 110)).toMatchObject(refusedWith('NOT_LEADER'));
 });
 
 it('a round that ends after leadership was lost grants nothing', () => {
-  const { world, desk } = aDesk();
-  desk.request(REQUEST, 100, () => 7);
-  desk.lostLeadership();
-  expect(desk.confirmed(7)).toBe(false);
-  expect(world.sent).toEqual([]);
+  const { node, granter } = aGranter();
+  granter.step(ROUND, 100);
+  granter.step(elect(node, 'node3'), 105);
+  expect(granter.step(CONFIRMED, 110)).toEqual([]);
 });
 
-it('a round of questions is answered as one, each group by itself', () => {
-  const { world, ledger, desk } = aDesk();
-  const subjects = [
-    ['g', 5],
-    ['gone', 3],
-  ] as const;
-  const round = { ...REQUEST, subjects } as const;
-  expect(desk.request(round, 100, () => 7)).toBe(7);
-  desk.confirmed(7);
-  expect(ledger.lastGrantMs('g', 5)).toBe(100);
-  expect(ledger.lastGrantMs('gone', 3)).toBe(null);
-  expect(world.sent).toEqual([
-    {
-      kind: 'lease-round-reply',
-      from: 'node2',
-      to: 'node1',
-      requestId: 1,
-      incarnation: 9,
-      refused: [{ group: 'gone', code: 'UNKNOWN_GROUP', newestEpoch: 0 }],
-    },
+it('a round gets one reply, which judges each group by itself', () => {
+  const { ledger, granter } = aGranter();
+  granter.step({ ...ROUND, subjects: [...ROUND.subjects, ['gone', 3]] }, 100);
+  const refused = [{ group: 'gone', code: 'UNKNOWN_GROUP', newestEpoch: 0 }];
+  expect(messages(granter.step(CONFIRMED, 110))).toEqual([
+    { kind: 'lease-round-reply', from: 'node1', to: 'node2', ...HEAD, refused, waits: [] },
   ]);
-  // Nothing left to grant: no quorum is asked.
-  expect(desk.request({ ...round, subjects: [['gone', 3]] }, 200, () => 8)).toBe(null);
+  expect([ledger.lastGrantMs('g', 5), ledger.lastGrantMs('gone', 3)]).toEqual([100, null]);
 });
 
 it('a group that is being taken over is told for how long an earlier owner may still be seen', () => {
-  const { world, ledger, desk } = aDesk('taking-over');
+  const { ledger, granter } = aGranter('taking-over');
   ledger.granted('g', 4, 50);
-  const round = { ...REQUEST } as const;
-  desk.request({ ...round, subjects: [['g', 5]] }, 100, () => 7);
-  world.now = 110;
-  desk.confirmed(7);
-  expect(world.sent).toMatchObject([{ waits: [['g', 50 + ledger.longestLeaseMs - 110]] }]);
+  granter.step(ROUND, 100);
+  const waits = [['g', 50 + ledger.longestLeaseMs - 110]];
+  expect(messages(granter.step(CONFIRMED, 110))).toMatchObject([{ waits }]);
 });

@@ -5,15 +5,10 @@ import type { Command } from '../../../src/cluster/command.ts';
 import type { ClusterState } from '../../../src/cluster/state.ts';
 import type { NodeConfig } from '../../../src/config/types.ts';
 import type { JoinReply } from '../../../src/mesh/wire/join-protocol.ts';
-import {
-  expiredInvitations,
-  guestsOf,
-  lateAdmission,
-} from '../../../src/node/leader/invitations.ts';
-import {
-  AdmissionServer,
-  type AdmissionServerOptions,
-} from '../../../src/node/operator/admission-server.ts';
+import { expiredInvitations, lateAdmission } from '../../../src/node/leader/invitations.ts';
+import { AdmissionServer } from '../../../src/node/operator/admission-server.ts';
+import { guestsOf } from '../../../src/node/peers/members.ts';
+import type { Runtime } from '../../../src/node/runtime.ts';
 import { applyAll, serving } from '../../cluster/a-cluster.ts';
 
 const NOW = 1_000_000;
@@ -55,32 +50,31 @@ function commit(command: Command): Applied {
   return change.outcome;
 }
 
-function desk(changes: Partial<AdmissionServerOptions> = {}): AdmissionServer {
+type Changes = { readonly wallMs?: () => number; readonly voters?: readonly string[] };
+
+function aServer({ wallMs = () => NOW, voters = [] }: Changes = {}): AdmissionServer {
   const config = {
     clusterId: 'lab',
     profile: 'safe',
     times: {},
     interconnects: ['net-a', 'net-b'],
   } as unknown as NodeConfig;
-  return new AdmissionServer({
-    config,
-    state: () => state,
-    wallMs: () => NOW,
-    votes: () => false,
-    inLoop: (run) => run(),
-    submit: (command, settled) => {
-      proposed.push(command);
-      settled(leader(command));
+  const membership = () => ({ configuration: { voters, outgoing: [], learners: [] } });
+  const runtime = {
+    get driver() {
+      return { replica: { state }, raft: { membership } };
     },
-    ...changes,
-  });
+    world: { wallMs },
+    submit: async (command: Command) => {
+      proposed.push(command);
+      return leader(command);
+    },
+  };
+  return new AdmissionServer(runtime as unknown as Runtime, config);
 }
 
-const ask = (
-  changes: object = {},
-  options: Partial<AdmissionServerOptions> = {},
-): Promise<JoinReply> =>
-  desk(options).answer({ invitation: 'key', over: 'net-a', wish: wish(changes) });
+const ask = (changes: object = {}, options: Changes = {}): Promise<JoinReply> =>
+  aServer(options).answer({ invitation: 'key', over: 'net-a', wish: wish(changes) });
 
 const codeOf = (reply: JoinReply): string => (reply.ok ? 'granted' : reply.error.code);
 
@@ -108,7 +102,7 @@ describe('a newcomer', () => {
 
   test('that votes already has lost its data, and must not come back as the same node', async () => {
     await ask();
-    expect(codeOf(await ask({}, { votes: (node) => node === 'n4' }))).toBe('INVITATION_USED');
+    expect(codeOf(await ask({}, { voters: ['n4'] }))).toBe('INVITATION_USED');
   });
 
   test('whose number was given to another one meanwhile gets the next', async () => {
@@ -137,7 +131,7 @@ describe('a newcomer', () => {
   test.each([
     [
       'an unknown invitation',
-      () => desk().answer({ invitation: 'x', over: 'a', wish: wish() }),
+      () => aServer().answer({ invitation: 'x', over: 'a', wish: wish() }),
       'INVITATION_UNKNOWN',
     ],
     ['an expired one', () => ask({}, { wallMs: () => NOW + 1_000 }), 'INVITATION_EXPIRED'],

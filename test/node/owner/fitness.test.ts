@@ -1,93 +1,78 @@
-/** Before a takeover: what may be looked at ahead is looked at when the owner falls silent or lets go. */
+/** When a standby checks a group, and when its agents may look ahead. */
 import { expect, it } from 'vitest';
-import {
-  type ClusterState,
-  emptyState,
-  firstState,
-  type GroupState,
-} from '../../../src/cluster/state.ts';
-import { defaultTimes } from '../../../src/config/times.ts';
-import { FitnessCheck } from '../../../src/node/owner/fitness.ts';
-import { OK, type ResourceAgent } from '../../../src/resources/agent.ts';
-import { VirtualClock } from '../../simulation/virtual-clock.ts';
+import { emptyState, firstState, type GroupState } from '../../../src/cluster/state.ts';
+import { Fitness } from '../../../src/node/owner/fitness.ts';
+import type { OwnedGroup } from '../../../src/node/owner/owned-group.ts';
+import { aNode, applied, TIMES } from '../a-node.ts';
 import { groupNamed } from '../memory-cluster.ts';
 
 const SERVED: GroupState = {
   ...firstState(groupNamed('g', [])),
   phase: 'serving',
-  owner: 'node1',
+  owner: 'node2',
   epoch: 5,
 };
+const stateOf = (changes: Partial<GroupState> = {}) => ({
+  ...emptyState,
+  lastEpoch: 5,
+  groups: { g: { ...SERVED, ...changes } },
+});
+const RELEASED = applied({ before: stateOf(), after: stateOf({ phase: 'releasing' }) });
+const EXPECTED = [{ kind: 'expect-start', group: 'g' }];
+const CHECK = [{ kind: 'check-fitness', group: 'g' }];
 
-function stateOf(group: GroupState): ClusterState {
-  return { ...emptyState, groups: { g: group } };
+const checked = (code: string | null) => ({ kind: 'fitness-checked', group: 'g', code }) as const;
+
+function suspect(node: string) {
+  const evidence = { kind: 'boot', observer: 'node1', perInterconnectMs: {}, detail: '' } as const;
+  return { kind: 'node-changed', node, state: 'suspect', proof: false, evidence } as const;
 }
 
-function aCheck(runsHere: boolean) {
-  const expected: string[] = [];
-  const disk = {
-    fitness: async () => OK,
-    expect: ({ name }: { readonly name: string }) => void expected.push(name),
-  };
-  const check = new FitnessCheck({
-    config: { node: 'node2', clusterId: 'c', times: defaultTimes('fast') },
-    world: { clock: new VirtualClock(), agents: new Map([['disk', disk]]) },
-    state: () => stateOf(SERVED),
-    runsHere: () => runsHere,
-    busy: () => false,
-    report: () => undefined,
-  });
-  return { check, expected };
+/** Its first check is under way. */
+function aStandby() {
+  const node = aNode({ replica: { state: stateOf() }, groups: { owned: () => undefined } });
+  const fitness = new Fitness(node);
+  expect(fitness.step({ kind: 'deadline' }, 0)).toEqual(CHECK);
+  return { node, fitness, codes: () => fitness.verdicts().map(({ code }) => code) };
 }
 
-it('the silence of an owner is a word to whoever may follow, and that of others is not', () => {
-  const { check, expected } = aCheck(false);
-  check.silent('node3');
-  expect(expected).toEqual([]);
-  check.silent('node1');
-  expect(expected).toEqual(['lun']);
+it('the agents look ahead when the owner is silent or lets go, and not for another node', () => {
+  const { fitness } = aStandby();
+  expect(fitness.step(suspect('node3'), 1)).toEqual([]);
+  expect(fitness.step(suspect('node2'), 1)).toEqual(EXPECTED);
+  expect(fitness.step(RELEASED, 1)).toEqual(EXPECTED);
 });
 
-it('so is an owner that lets go', () => {
-  const { check, expected } = aCheck(false);
-  check.applied(stateOf(SERVED), stateOf({ ...SERVED, phase: 'releasing' }), 'g');
-  expect(expected).toEqual(['lun']);
+it('a group that runs here is neither checked nor expected', () => {
+  const groups = { owned: () => ({}) as OwnedGroup };
+  const fitness = new Fitness(aNode({ replica: { state: stateOf() }, groups }));
+  const events = [{ kind: 'deadline' } as const, suspect('node2'), RELEASED];
+  expect(events.flatMap((event) => fitness.step(event, 0))).toEqual([]);
 });
 
-it('nothing is expected of what runs here', () => {
-  const { check, expected } = aCheck(true);
-  check.silent('node1');
-  check.applied(stateOf(SERVED), stateOf({ ...SERVED, phase: 'releasing' }), 'g');
-  expect(expected).toEqual([]);
+it('an answer about an earlier definition does not count', () => {
+  const { node, fitness, codes } = aStandby();
+  node.replica.state = stateOf({ revision: SERVED.revision + 1 });
+  expect(fitness.step(checked(null), 1)).toEqual(CHECK);
+  expect(codes()).toEqual([]);
 });
 
-it.each([
-  ['is heard of at last', 6, true],
-  ['is never heard of', 5, false],
-])('a newer key on the disk whose assignment %s', async (_, learnt, fit) => {
-  const clock = new VirtualClock();
-  let lastEpoch = 5;
-  const told: string[] = [];
-  // The disk has the key of epoch 6.
-  const disk: Pick<ResourceAgent, 'fitness'> = {
-    fitness: async (_, context) =>
-      context.lastEpoch < 6 ? { status: 1, code: 'STATE_ROLLED_BACK', detail: '' } : OK,
-  };
-  const agents = new Map(SERVED.definition.resources.map(({ type }) => [type, disk]));
-  const check = new FitnessCheck({
-    config: { node: 'node2', clusterId: 'c', times: defaultTimes('fast') },
-    world: { clock, agents },
-    state: () => ({ ...stateOf(SERVED), lastEpoch }),
-    runsHere: () => false,
-    busy: () => false,
-    report: (all) => void told.push(...all.map((one) => one.code ?? 'fit')),
-  });
-  check.again('g');
-  await clock.advance(30);
-  expect(told).toEqual([]);
-  const before = { ...stateOf(SERVED), lastEpoch };
-  lastEpoch = learnt;
-  check.applied(before, { ...before, lastEpoch }, 'g');
-  await clock.advance(fit ? 1 : 200);
-  expect(told).toEqual([fit ? 'fit' : 'STATE_ROLLED_BACK']);
+it('a newer key on the disk is checked again when its assignment arrives', () => {
+  const { node, fitness, codes } = aStandby();
+  fitness.step(checked('STATE_ROLLED_BACK'), 1);
+  node.replica.state = { ...stateOf(), lastEpoch: 6 };
+  expect(fitness.step(applied({ before: stateOf(), after: node.replica.state }), 30)).toEqual(
+    CHECK,
+  );
+  expect(codes()).toEqual([]);
+  fitness.step(checked(null), 31);
+  expect(codes()).toEqual([null]);
+});
+
+it('a newer key whose assignment never arrives makes the node unfit', () => {
+  const { fitness, codes } = aStandby();
+  fitness.step(checked('STATE_ROLLED_BACK'), 1);
+  expect([codes(), fitness.nextDeadlineMs]).toEqual([[], 1 + TIMES.detectionMs]);
+  fitness.step({ kind: 'deadline' }, fitness.nextDeadlineMs);
+  expect(codes()).toEqual(['STATE_ROLLED_BACK']);
 });

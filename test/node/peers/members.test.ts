@@ -1,22 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import type { ClusterState } from '../../../src/cluster/state.ts';
-import { defaultTimes } from '../../../src/config/times.ts';
-import type { NodeConfig } from '../../../src/config/types.ts';
-import { Members } from '../../../src/node/peers/members.ts';
+import { Members, rankOf } from '../../../src/node/peers/members.ts';
 import type { RaftStatus } from '../../../src/raft/types.ts';
 import { applyAll, founded, member } from '../../cluster/a-cluster.ts';
-
-const config = (node: string): NodeConfig => ({
-  clusterId: 'lab',
-  node,
-  dataDirectory: '/nowhere',
-  socketPath: '/nowhere/socket',
-  profile: 'fast',
-  times: defaultTimes('fast'),
-  interconnects: ['net-a', 'net-b'],
-  members: [3, 1, 2].map(member),
-  groups: [],
-});
+import { aNode, TURN_ENDED } from '../a-node.ts';
 
 function raft(voters: readonly string[], change: Partial<RaftStatus> = {}): RaftStatus {
   return {
@@ -38,15 +25,17 @@ function raft(voters: readonly string[], change: Partial<RaftStatus> = {}): Raft
   };
 }
 
-function membersOn(node: string, state: ClusterState, status: RaftStatus | null): Members {
-  const members = new Members({
-    config: config(node),
-    state: () => state,
-    raft: () => status,
-    logged: [],
-    changed: () => undefined,
-  });
-  members.refresh();
+const LISTED = [3, 1, 2].map(member);
+const REFUSED = { kind: 'refusal', code: 'REMOVED', detail: '' } as const;
+
+function contextOn(node: string, state: ClusterState, status: RaftStatus) {
+  const raft = { leader: status.leader, membership: () => status };
+  return aNode({ config: { node, members: LISTED }, replica: { state }, raft });
+}
+
+function membersOn(...where: Parameters<typeof contextOn>): Members {
+  const members = new Members(contextOn(...where), []);
+  members.step(TURN_ENDED);
   return members;
 }
 
@@ -60,56 +49,48 @@ describe('the rank of a node', () => {
   });
 
   test('is that of the list while there is no core to ask', () => {
-    expect(membersOn('n2', founded, null).rank()).toBe(1);
+    expect(rankOf('n2', LISTED)).toBe(1);
   });
 });
 
 describe('a node was removed', () => {
   test('when it was leaving and is committed out of the configuration', () => {
-    expect(membersOn('n2', leaving, raft(['n1', 'n3'])).removed).toBe(true);
-    expect(membersOn('n2', leaving, raft(['n1', 'n2', 'n3'])).removed).toBe(false);
-    expect(membersOn('n2', leaving, raft(['n1', 'n3'], { commitIndex: 3 })).removed).toBe(false);
+    expect(membersOn('n2', leaving, raft(['n1', 'n3'])).isRemoved).toBe(true);
+    expect(membersOn('n2', leaving, raft(['n1', 'n2', 'n3'])).isRemoved).toBe(false);
+    expect(membersOn('n2', leaving, raft(['n1', 'n3'], { commitIndex: 3 })).isRemoved).toBe(false);
   });
 
   test('when it is struck off the list', () => {
     const gone = applyAll(leaving, { kind: 'remove-member', node: 'n2' });
-    expect(membersOn('n2', gone, raft(['n1', 'n3'])).removed).toBe(true);
+    expect(membersOn('n2', gone, raft(['n1', 'n3'])).isRemoved).toBe(true);
   });
 
   test('not while it is about to come in', () => {
-    expect(membersOn('n2', founded, raft(['n1', 'n3'])).removed).toBe(false);
-    expect(membersOn('n9', founded, raft(['n1', 'n3'])).removed).toBe(false);
-    expect(membersOn('n9', founded, raft([])).removed).toBe(false);
-    expect(membersOn('n9', founded, null).removed).toBe(false);
+    expect(membersOn('n2', founded, raft(['n1', 'n3'])).isRemoved).toBe(false);
+    expect(membersOn('n9', founded, raft(['n1', 'n3'])).isRemoved).toBe(false);
+    expect(membersOn('n9', founded, raft([])).isRemoved).toBe(false);
   });
 
   test('when others say so, unless a leader talks to it', () => {
     const told = membersOn('n2', founded, raft(['n1', 'n2', 'n3']));
-    told.toldRemoved();
-    expect(told.removed).toBe(true);
+    told.step(REFUSED);
+    expect(told.isRemoved).toBe(true);
     const led = membersOn('n2', founded, raft(['n1', 'n2', 'n3'], { leader: 'n1' }));
-    led.toldRemoved();
-    expect(led.removed).toBe(false);
+    led.step(REFUSED);
+    expect(led.isRemoved).toBe(false);
   });
 });
 
-test('who is told of a change, and only then', () => {
-  let state = founded;
-  const told: string[] = [];
-  const members: Members = new Members({
-    config: config('n1'),
-    state: () => state,
-    raft: () => RAFT,
-    logged: [],
-    changed: ({ members: all, configuration }) =>
-      told.push([...all.map(({ node }) => node), configuration === null ? '' : 'anew'].join(' ')),
-  });
-  expect([members.refresh(), members.refresh()]).toEqual([true, false]);
-  state = applyAll(leaving, { kind: 'remove-member', node: 'n2' });
-  expect([members.refresh(), members.refresh()]).toEqual([true, false]);
-  expect(told).toEqual(['n1 n2 n3 anew', 'n1 n3 ']);
-  expect(members.peers()).toEqual(['n3']);
+test('the mesh hears of a change, and only of a change', () => {
+  const node = contextOn('n1', founded, raft(['n1', 'n3']));
+  const members = new Members(node, []);
+  expect(members.step(TURN_ENDED)).toMatchObject([
+    { members: [1, 2, 3].map(member) },
+    { kind: 'configuration' },
+  ]);
+  expect(members.step(TURN_ENDED)).toEqual([]);
+  node.replica.state = applyAll(leaving, { kind: 'remove-member', node: 'n2' });
+  expect(members.step(TURN_ENDED)).toMatchObject([{ members: [1, 3].map(member) }]);
+  expect(members.step(TURN_ENDED)).toEqual([]);
+  expect(members.peers).toEqual(['n3']);
 });
-
-/** One object: a configuration that did not change is the same one. */
-const RAFT = raft(['n1', 'n3']);

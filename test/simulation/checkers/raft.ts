@@ -32,6 +32,8 @@ export class RaftChecker {
     };
     core.step = (...what) => watched(step(...what));
     core.stepAll = (...what) => watched(stepAll(...what));
+    // A checkpoint must not see these functions.
+    Object.defineProperties(core, { step: { enumerable: false }, stepAll: { enumerable: false } });
   }
 
   sent(message: RaftMessage): void {

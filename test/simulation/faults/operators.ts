@@ -10,10 +10,9 @@ const LIMIT_MS = 1_000;
 type Mode = Extract<Command, { kind: 'set-mode' }>;
 
 export function ask(machine: Machine, command: Command): void {
-  const { daemon, hostNow, isAwake } = machine;
+  const { daemon, isAwake } = machine;
   if (daemon === null || !isAwake) return;
-  const { driver } = daemon;
-  driver.request('operator', () => driver.submit(command, hostNow + LIMIT_MS));
+  void daemon.runtime.submit(command, LIMIT_MS);
 }
 
 export function setMode(machine: Machine, subject: Mode['subject'], mode: Mode['mode']): void {
@@ -37,7 +36,7 @@ const LEAST_VOTERS = 3;
 
 /** An invitation, the admission by it, and the first start of its daemon. */
 function join(via: Machine, spare: Machine): void {
-  const { daemon, hostNow, cluster } = via;
+  const { daemon, cluster } = via;
   if (daemon === null) return;
   const { name: node, number } = spare;
   const peerId = `invitation-${node}`;
@@ -50,15 +49,10 @@ function join(via: Machine, spare: Machine): void {
     by: 'simulation',
   };
   const admission: Command = { kind: 'admit-member', member: memberOf(number), invitation: peerId };
-  const { driver } = daemon;
-  driver.request('join', () =>
-    driver.submit(invite, hostNow + LIMIT_MS, (invited) => {
-      if (invited?.ok !== true) return;
-      driver.submit(admission, via.hostNow + LIMIT_MS, (admitted) => {
-        if (admitted?.ok === true) cluster.admit(node);
-      });
-    }),
-  );
+  const { runtime } = daemon;
+  void runtime.submit(invite, LIMIT_MS).then(async (invited) => {
+    if (invited?.ok && (await runtime.submit(admission, LIMIT_MS))?.ok) cluster.admit(node);
+  });
 }
 
 export const operatorFaults: readonly Fault[] = [
@@ -150,10 +144,7 @@ export const operatorFaults: readonly Fault[] = [
       const leader = cluster.leader();
       if (leader?.daemon == null || !leader.isAwake) return undefined;
       const to = leader === machine ? other.name : machine.name;
-      const { driver } = leader.daemon;
-      driver.request('transfer', () =>
-        driver.raft.step({ kind: 'transfer', to, timeoutMs: 500 }, leader.hostNow),
-      );
+      leader.daemon.runtime.post({ kind: 'transfer', to, timeoutMs: 500 });
       return undefined;
     },
   },

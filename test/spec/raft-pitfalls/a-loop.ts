@@ -1,77 +1,55 @@
 /** The driver's Raft loop of node1 in a cluster of three, with a log whose writes end when told to. */
 import { seededRandom } from '../../../src/lib/random.ts';
-import { RaftLoop } from '../../../src/node/consensus/raft-loop.ts';
-import type { NodeEvent } from '../../../src/node/node-event.ts';
-import { RaftCore } from '../../../src/raft/core.ts';
+import { RaftLoop, type RaftLoopEvent } from '../../../src/node/consensus/raft-loop.ts';
+import type { Effect } from '../../../src/node/effects.ts';
 import type { RaftMessage } from '../../../src/raft/types.ts';
+import { ofKind, TURN_ENDED } from '../../node/a-node.ts';
 import { configuration, type Incoming, OPTIONS } from '../../raft/bench.ts';
 import { EMPTY_DISK } from '../../raft/hand-cluster.ts';
 
 export class ALoop {
   readonly loop: RaftLoop;
   readonly sent: RaftMessage[] = [];
-  /** Ends the oldest write. */
-  readonly writes: (() => void)[] = [];
+  /** The marks of the writes that are not yet durable. */
+  readonly writes: number[] = [];
   now = 1_000;
-  readonly #posted: NodeEvent[] = [];
 
-  constructor() {
-    const random = seededRandom(1);
-    const voters = configuration(['node1', 'node2', 'node3']);
+  constructor(voters = ['node1', 'node2', 'node3']) {
     const options = { ...OPTIONS, id: 'node1' };
-    const core = RaftCore.restore(options, EMPTY_DISK, voters, this.now, random);
-    const nothing = (): void => undefined;
-    this.loop = new RaftLoop(core, {
-      random,
-      now: this.now,
-      checkQuorumMs: options.checkQuorumMs,
-      log: {
-        load: () => Promise.resolve(EMPTY_DISK),
-        append: () => new Promise((resolve) => this.writes.push(resolve)),
-        compact: () => Promise.resolve(),
-        close: () => Promise.resolve(),
-      },
-      hooks: {
-        send: (message) => this.sent.push(message),
-        post: (event) => this.#posted.push(event),
-        restore: nothing,
-        apply: nothing,
-        read: nothing,
-        readRejected: nothing,
-        rejected: nothing,
-        leadership: nothing,
-        logProblem: nothing,
-      },
-    });
+    const start = { options, restored: EMPTY_DISK, bootstrap: configuration(voters) };
+    this.loop = new RaftLoop({ ...start, random: seededRandom(1) }, this.now);
+  }
+
+  step(event: RaftLoopEvent): readonly Effect[] {
+    const effects = this.loop.step(event, this.now);
+    this.sent.push(...ofKind(effects, 'send-raft').map(({ message }) => message));
+    this.writes.push(...ofKind(effects, 'persist').map(({ batch }) => batch.mark));
+    return effects;
   }
 
   receive(message: Incoming): void {
-    const whole = { ...message, to: 'node1' } as RaftMessage;
-    this.loop.step({ kind: 'message', message: whole }, this.now);
+    this.step({ kind: 'message', message: { ...message, to: 'node1' } as RaftMessage });
+    this.step(TURN_ENDED);
   }
 
   /** Everything that was written so far is on the disk, and the loop hears of it. */
-  async sync(): Promise<void> {
-    for (const end of this.writes.splice(0)) end();
-    await new Promise((resolve) => setImmediate(resolve));
-    for (const event of this.#posted.splice(0)) {
-      if (event.kind === 'durable') this.loop.durable(event.mark, this.now);
-    }
+  sync(): void {
+    for (const mark of this.writes.splice(0)) this.step({ kind: 'durable', mark });
   }
 
   /** Time passes, and the loop does what is due. */
   elapse(ms: number): void {
     for (const until = this.now + ms; this.now < until; ) {
       this.now = Math.min(until, Math.max(this.now + 1, this.loop.nextDeadlineMs));
-      this.loop.due(this.now);
+      this.step({ kind: 'deadline' });
     }
   }
 
-  async lead(): Promise<void> {
+  lead(): void {
     this.elapse(500);
     const granted = { from: 'node2', term: 1, granted: true, quietMs: 500 } as const;
     this.receive({ kind: 'pre-vote-reply', ...granted });
-    await this.sync();
+    this.sync();
     this.receive({ kind: 'vote-reply', ...granted });
     if (this.loop.role !== 'leader') throw new Error(`is ${this.loop.role}`);
     this.sent.length = 0;

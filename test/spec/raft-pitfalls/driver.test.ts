@@ -2,10 +2,10 @@
 import { afterEach, describe, expect, test } from 'vitest';
 import { encodeEnvelope } from '../../../src/cluster/codec.ts';
 import type { Command } from '../../../src/cluster/command.ts';
-import { Replica } from '../../../src/node/consensus/replica.ts';
 import type { Entry } from '../../../src/raft/types.ts';
 import { assign, definition, member } from '../../cluster/a-cluster.ts';
 import { thawed } from '../../node/a-reactor.ts';
+import { AReplica } from '../../node/consensus/a-replica.ts';
 import { INTERCONNECTS, MemoryCluster } from '../../node/memory-cluster.ts';
 import { command, configuration } from '../../raft/bench.ts';
 import { VirtualClock } from '../../simulation/virtual-clock.ts';
@@ -17,16 +17,16 @@ describe('pitfall 12: a loop that stood still reads its mail before it judges by
   test('pitfall 12: mail that waits in the sockets comes before the timer (d-engine#352, nomad#10437)', async () => {
     expect(await thawed(new VirtualClock(), 3, { mail: true })).toEqual([
       'woke-late',
-      'guardian-exit',
-      'due',
+      'leave',
+      'deadline',
     ]);
   });
 
   test('pitfall 12: control: a loop that does not wait for it judges first (d-engine#352)', async () => {
     expect(await thawed(new VirtualClock(), 0, { mail: true })).toEqual([
       'woke-late',
-      'due',
-      'guardian-exit',
+      'deadline',
+      'leave',
     ]);
   });
 
@@ -66,7 +66,7 @@ describe('pitfall 14: the disk is part of a leader’s fitness, and its clock do
 
   test('pitfall 14: heartbeats go out while a write hangs, until it is stalled (hashicorp/raft#612)', async () => {
     const one = new ALoop();
-    await one.lead();
+    one.lead();
     const beats: number[] = [];
     const began = one.now;
     for (let i = 0; i < 60 && one.loop.role === 'leader'; i += 1) {
@@ -84,7 +84,7 @@ describe('pitfall 14: the disk is part of a leader’s fitness, and its clock do
 
   test('pitfall 14: CheckQuorum goes on while a write hangs, so two leaders are not seen (etcd#13527)', async () => {
     const one = new ALoop();
-    await one.lead();
+    one.lead();
     one.elapse(400);
     expect(one.writes).toHaveLength(1);
     expect(one.loop.role).toBe('follower');
@@ -100,7 +100,7 @@ describe('pitfall 16: the driver lets nothing leave that rests on an unwritten v
     const place = { prevIndex: 0, prevTerm: 0, commitIndex: 0, readId: 1 } as const;
     one.receive({ kind: 'append', from: 'node2', term: 1, entries, ...place });
     expect(one.sent).toEqual([]);
-    await one.sync();
+    one.sync();
     expect(one.sent.map(({ kind }) => kind)).toEqual(['vote-reply', 'append-reply']);
   });
 });
@@ -119,23 +119,22 @@ describe('pitfall 21: what was applied is known from the state itself', () => {
     return { index: i + 1, term: 1, kind: 'command', data: encodeEnvelope(envelope) };
   });
   const aReplica = () => {
-    const applied: number[] = [];
-    const replica = new Replica({ compactEvery: 1, applied: () => applied.push(0) });
-    return { replica, applied };
+    const replica = new AReplica(1);
+    return { replica, applied: replica.applied };
   };
 
   test('pitfall 21: each snapshot and the log behind it give the same state (etcd#13967, etcd#13766)', () => {
     const { replica: whole } = aReplica();
     const snapshots = entries.map((entry) => {
-      whole.apply([entry]);
-      return whole.snapshot((index) => ({ index, term: 1, configuration: configuration() }));
+      whole.commit([entry]);
+      return whole.snapshot();
     });
     for (const [i, snapshot] of snapshots.entries()) {
       const { replica, applied } = aReplica();
       expect(snapshot?.meta.index).toBe(i + 1);
       if (snapshot !== null) replica.restore(snapshot.meta, snapshot.state);
       expect(replica.appliedIndex).toBe(i + 1);
-      replica.apply(entries.slice(i + 1));
+      replica.commit(entries.slice(i + 1));
       expect(applied).toHaveLength(entries.length - i - 1);
       expect(replica.state).toEqual(whole.state);
     }
@@ -183,11 +182,7 @@ describe('pitfall 15: where plain Raft can elect nobody, members that hear both 
     };
     const submit = (mode: 'standby' | 'online'): void => {
       const subject = { kind: 'node', node: 'node5' } as const;
-      const { driver } = star.host('node2');
-      const deadline = star.clock.now() + 20_000;
-      driver.request('operator', () =>
-        driver.submit({ kind: 'set-mode', subject, mode, by: 't' }, deadline),
-      );
+      void star.host('node2').runtime.submit({ kind: 'set-mode', subject, mode, by: 't' }, 20_000);
     };
     star.host('node3').freeze();
     const before = applied();

@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { LeaseLedger } from '../../../src/lease/lease-ledger.ts';
 import { OwnerLease } from '../../../src/lease/owner-lease.ts';
 import { Reads } from '../../../src/node/consensus/reads.ts';
+import { aNode, messages, OPERATOR, TURN_ENDED } from '../../node/a-node.ts';
 import { Bench, configuration } from '../../raft/bench.ts';
 import { commits, led } from './a-cluster.ts';
 
@@ -86,20 +87,12 @@ describe('pitfall 34: only an answer to a question that was put after the read c
 
   test('pitfall 34: each attempt of a read has an id of its own (etcd#21399)', () => {
     const asked: number[] = [];
-    const reads = new Reads({
-      self: 'a',
-      incarnation: 1,
-      retryMs: 100,
-      leader: () => 'b',
-      appliedIndex: () => 0,
-      readLocally: () => undefined,
-      send: (message) => {
-        if (message.kind === 'read') asked.push(message.requestId);
-      },
-      now: () => 0,
-    });
-    for (let i = 0; i < 3; i += 1) reads.begin(Infinity, () => undefined);
-    for (let now = 0; now < 2_000; now += 100) reads.flush(now);
+    const reads = new Reads(aNode({ raft: { leader: 'node2' } }));
+    for (let i = 0; i < 3; i += 1)
+      reads.step({ kind: 'begin', asker: OPERATOR, deadlineMs: Infinity }, 0);
+    for (let now = 0; now < 2_000; now += 100) {
+      asked.push(...messages(reads.step(TURN_ENDED, now)).map(({ requestId }) => requestId));
+    }
     expect(asked).toHaveLength(60);
     expect(new Set(asked).size).toBe(60);
   });

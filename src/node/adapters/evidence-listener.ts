@@ -1,17 +1,24 @@
 /**
- * Hears the last words of other nodes' guardians: a datagram that carries the secret of a torn-down
- * epoch. Whoever sends it is no peer any more, so nothing of it is believed but the secret, whose
- * hash was committed while its daemon lived (DESIGN §7). Anything else is dropped unread.
+ * Receives the UDP datagrams in which guardians publish the secret of a torn-down epoch. Any host can send
+ * one. `peers/teardown-evidence.ts` believes only a secret whose hash is committed.
  */
 import { createSocket, type Socket } from 'node:dgram';
+import { z } from 'zod';
 import type { GuardianEvidence } from '../../guardian/messages.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import { listenProblem } from '../../system/network/listen-problem.ts';
-import type { EvidenceListener } from '../world.ts';
 
 const MAX_DATAGRAM_BYTES = 1_024;
 
-export class UdpEvidenceListener implements EvidenceListener {
+const datagram = z.object({
+  kind: z.literal('torn-down'),
+  clusterId: z.string(),
+  group: z.string(),
+  epoch: z.int(),
+  secret: z.string(),
+});
+
+export class UdpEvidenceListener {
   readonly #addresses: readonly string[];
   readonly #sockets: Socket[] = [];
 
@@ -67,21 +74,8 @@ function listen(address: string, handler: (evidence: GuardianEvidence) => void):
 function parse(bytes: Uint8Array): GuardianEvidence | null {
   if (bytes.length > MAX_DATAGRAM_BYTES) return null;
   try {
-    const value: unknown = JSON.parse(new TextDecoder().decode(bytes));
-    return isEvidence(value) ? value : null;
+    return datagram.parse(JSON.parse(new TextDecoder().decode(bytes)));
   } catch {
-    return null; // not JSON: a stranger's datagram
+    return null; // A stranger's datagram.
   }
-}
-
-function isEvidence(value: unknown): value is GuardianEvidence {
-  if (typeof value !== 'object' || value === null) return false;
-  const { kind, clusterId, group, epoch, secret } = value as Record<string, unknown>;
-  return (
-    kind === 'torn-down' &&
-    typeof clusterId === 'string' &&
-    typeof group === 'string' &&
-    typeof secret === 'string' &&
-    Number.isSafeInteger(epoch)
-  );
 }

@@ -1,6 +1,6 @@
 /** What is broken is reported once, by whoever finds out first; what hangs is broken too. */
 import { expect, it } from 'vitest';
-import { Watcher } from '../../../src/node/owner/watcher.ts';
+import { Watcher } from '../../../src/node/adapters/watcher.ts';
 import { NOT_RUNNING, OK, type Outcome, type ResourceAgent } from '../../../src/resources/agent.ts';
 import { SILENCES } from '../../../src/resources/patience.ts';
 import { VirtualClock } from '../../simulation/virtual-clock.ts';
@@ -34,11 +34,13 @@ function aWatcher(
   const watcher = new Watcher({
     clock,
     agents: new Map([['disk', agent]]),
-    broken: (_watched, code, detail) => {
-      broken.push(code);
-      details.push(detail);
+    post: (event) => {
+      if (event.kind === 'health')
+        degraded.push(event.state === 'well' ? 'well' : event.detail.replace(/^lun: \w+ /, ''));
+      if (event.kind !== 'broken') return;
+      broken.push(event.code);
+      details.push(event.detail);
     },
-    degraded: (_watched, outcome) => degraded.push(outcome?.detail ?? 'well'),
     isLoaded,
   });
   const context = {
@@ -53,7 +55,7 @@ function aWatcher(
     predecessorFenced: true,
     lastEpoch: 1,
   } as const;
-  watcher.watch({ group: 'g', definition, context });
+  watcher.watch({ kind: 'watch', definition, context });
   return { clock, broken, details, degraded, told, watcher };
 }
 

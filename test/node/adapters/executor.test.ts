@@ -1,9 +1,11 @@
 /** One action of a resource at a time, each with an end, and nothing old begins. */
 import { describe, expect, it } from 'vitest';
+import { emptyState, type GroupState } from '../../../src/cluster/state.ts';
 import type { ActionEnd, ActionVerb } from '../../../src/failover/group-run/run-types.ts';
-import { type Action, Executor } from '../../../src/node/owner/executor.ts';
+import { type Action, Executor } from '../../../src/node/adapters/executor.ts';
 import { OK, type ResourceAgent } from '../../../src/resources/agent.ts';
 import { VirtualClock } from '../../simulation/virtual-clock.ts';
+import { aNode } from '../a-node.ts';
 
 const never = new AbortController().signal;
 
@@ -32,8 +34,10 @@ function anExecutor(change: (clock: VirtualClock, done: string[]) => Partial<Res
   const executor = new Executor({
     clock,
     agents: new Map([['thing', agent]]),
-    newestEpoch: () => 5,
-    done: ({ verb }, end) => ends.push([verb, end]),
+    node: aNode({
+      replica: { state: { ...emptyState, groups: { g: { epoch: 5 } as GroupState } } },
+    }),
+    post: (event) => event.kind === 'action-done' && ends.push([event.verb, event.end]),
   });
   const perform = (verb: ActionVerb, epoch = 5): void => executor.perform(action(verb, epoch));
   return { clock, did, ends, executor, perform };
@@ -62,7 +66,7 @@ function action(verb: ActionVerb, epoch: number): Action {
     predecessorFenced: true,
     lastEpoch: 5,
   } as const;
-  return { group: 'g', epoch, definition, verb, timeoutMs: 1_000, context };
+  return { kind: 'act', definition, verb, timeoutMs: 1_000, context };
 }
 
 describe('an old epoch', () => {

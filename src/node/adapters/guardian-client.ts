@@ -1,9 +1,6 @@
 /**
- * The daemon's end of the guardian: starts the process, speaks newline-delimited JSON with it over
- * its pipes, and starts another one when it ends unasked. What must be armed again is told by
- * `onExit`; until the new guardian has acknowledged, no lease counts, so nothing is served unguarded.
- *
- * It holds no deadline itself. The guardian acts when this process is gone; that is its purpose.
+ * Starts the guardian process, and exchanges lines of JSON with it over its pipes. If the process dies, the
+ * client starts another one. No lease is renewed until the new guardian acknowledges it.
  */
 import { createInterface } from 'node:readline';
 import type { NodeConfig } from '../../config/types.ts';
@@ -13,6 +10,7 @@ import type { Clock } from '../../lib/clock.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import type { Logger } from '../../observability/logger.ts';
+import { withDeadline } from '../../system/deadline.ts';
 import { type LongLived, startLongLived } from '../../system/process/long-lived.ts';
 import type { Guardian } from '../world.ts';
 
@@ -59,28 +57,28 @@ export class GuardianClient implements Guardian {
     await this.#launch();
   }
 
-  /** What cannot be sent is not acknowledged, and what is not acknowledged does not count. */
+  /** A lost message gets no acknowledgement, so it does not count. */
   send(message: ToGuardian): void {
     const input = this.#process?.pipes?.input;
     if (input?.writable === true) input.write(`${JSON.stringify(message)}\n`);
   }
 
   /**
-   * Closes the pipe: whatever is still armed is torn down, then the guardian ends. One that hangs is
-   * left to itself, and not killed: it may have something to tear down as soon as it runs again.
+   * Closes the pipe. The guardian tears down all that is armed, and ends. A hanging guardian is not
+   * killed, because it may still have something to tear down.
    */
   async stop(): Promise<void> {
     this.#stopping.abort();
     const running = this.#process;
     if (running === null) return;
     running.pipes?.input.end();
-    const limit = new AbortController();
-    const late = this.#options.clock.after(END_LIMIT_MS, limit.signal).then(
-      () => this.#options.logger.error('the guardian does not end', { pid: running.mark.pid }),
-      () => undefined, // it ended
-    );
-    await Promise.race([running.ended, late]);
-    limit.abort();
+    const { clock, logger } = this.#options;
+    await withDeadline<unknown>({
+      clock,
+      timeoutMs: END_LIMIT_MS,
+      work: () => running.ended,
+      late: () => logger.error('the guardian does not end', { pid: running.mark.pid }),
+    });
   }
 
   async #launch(): Promise<void> {
@@ -102,16 +100,18 @@ export class GuardianClient implements Guardian {
         else this.#handler(message);
       });
     });
+    const reason = await withDeadline({
+      clock,
+      timeoutMs: READY_LIMIT_MS,
+      work: () => Promise.race([ready.then(() => null), started.ended.then(() => 'gone')]),
+      late: () => 'late',
+    });
+    if (reason !== null) {
+      pipes.input.end();
+      throw new HoldfastError('GUARDIAN_NOT_STARTED', { reason });
+    }
+    // Only now, because the caller repeats a failed launch itself.
     started.ended.then((ending) => this.#ended(started, ending));
-    const limit = new AbortController();
-    const late = clock.after(READY_LIMIT_MS, limit.signal).then(
-      () => 'late' as const,
-      () => 'withdrawn' as const,
-    );
-    const gone = started.ended.then(() => 'gone' as const);
-    const first = await Promise.race([ready.then(() => 'ready' as const), late, gone]);
-    limit.abort();
-    if (first !== 'ready') throw new HoldfastError('GUARDIAN_NOT_STARTED', { reason: first });
   }
 
   #ended(process: LongLived, ending: { readonly status: number | null }): void {

@@ -1,7 +1,6 @@
 /**
- * The last resort: resets this machine at once, without flushing anything, because something that
- * clients can see cannot be brought down (DESIGN §7). Only root of a real machine can; otherwise the
- * process ends, which closes the guardian's pipe and lets the packet filter run out.
+ * The last resort when a visible resource cannot be stopped: resets this machine at once, without a sync.
+ * If the reset is not permitted, the daemon exits. The guardian then tears down, and the packet filter expires.
  */
 import { writeFileSync } from 'node:fs';
 import type { Logger } from '../../observability/logger.ts';

@@ -1,0 +1,59 @@
+/** Asks the agents of a group whether this node could take it over. `owner/fitness.ts` says when. */
+import { groupOf } from '../../cluster/queries.ts';
+import { WITHDRAWN } from '../../lib/clock.ts';
+import type { GroupId } from '../../lib/ids.ts';
+import type { GroupContext } from '../effects.ts';
+import { contextOf } from '../owner/owned-group.ts';
+import type { Ports } from '../world.ts';
+import { callAgent } from './call-agent.ts';
+import type { Executor } from './executor.ts';
+
+/** A check may take this many intervals. Then the node counts as unfit. */
+const PATIENCE = 5;
+
+export class FitnessProbe {
+  readonly #ports: Ports;
+  readonly #executor: Executor;
+  readonly #stop = new AbortController();
+
+  constructor(ports: Ports, executor: Executor) {
+    this.#ports = ports;
+    this.#executor = executor;
+  }
+
+  /** Always ends with a `fitness-checked` event. */
+  async check(group: GroupId): Promise<void> {
+    const code = this.#executor.busy(group) ? 'RESOURCE_HELD' : await this.#hindrance(group);
+    this.#ports.post({ kind: 'fitness-checked', group, code });
+  }
+
+  expect(group: GroupId): void {
+    for (const resource of this.#context(group)?.resources ?? []) {
+      this.#ports.agents.get(resource.type)?.expect?.(resource);
+    }
+  }
+
+  stop(): void {
+    this.#stop.abort(WITHDRAWN);
+  }
+
+  async #hindrance(group: GroupId): Promise<string | null> {
+    const context = this.#context(group);
+    if (context === null) return 'UNKNOWN_GROUP';
+    const calls = context.resources.map((resource) =>
+      callAgent(this.#ports, {
+        type: resource.type,
+        timeoutMs: this.#ports.node.config.times.fitnessIntervalMs * PATIENCE,
+        outer: this.#stop.signal,
+        work: (agent, signal) => agent.fitness(resource, { ...context, signal }),
+      }),
+    );
+    const bad = (await Promise.all(calls)).find(({ status }) => status !== 0);
+    return bad === undefined ? null : (bad.code ?? 'NODE_NOT_ELIGIBLE');
+  }
+
+  #context(name: GroupId): GroupContext | null {
+    const group = groupOf(this.#ports.node.replica.state, name);
+    return group === null ? null : contextOf(this.#ports.node, group);
+  }
+}

@@ -1,0 +1,141 @@
+/**
+ * Translates between the driver and the guardian. It adds two things that the driver must not hold: the
+ * secret of each epoch, and the teardown list, which comes from the agents.
+ *
+ * The guardian gets the whole list (`arm`) only when the list has changed. Otherwise it gets new deadlines
+ * (`renew`), in one message for all groups of a turn.
+ */
+import { hashOfSecret } from '../../cluster/pledge.ts';
+import type { FromGuardian } from '../../guardian/messages.ts';
+import type { GroupId } from '../../lib/ids.ts';
+import { keepNewest } from '../../lib/map.ts';
+import { RESOURCE_CLASSES, type ResourceClass } from '../../resources/agent.ts';
+import type { Teardown } from '../../system/teardown.ts';
+import type { GroupContext, GuardianOutput } from '../effects.ts';
+import type { OfKind, Ownership } from '../events.ts';
+import type { Ports } from '../world.ts';
+
+type Arm = OfKind<GuardianOutput, 'arm'>;
+type LinkPorts = Pick<Ports, 'agents' | 'secret' | 'post'> & {
+  readonly guardian: Pick<Ports['guardian'], 'send'>;
+};
+
+type Guarded = OfKind<GuardianOutput, 'guard'> & {
+  readonly secret: string;
+  lastArm: Arm | null;
+  /** The list that the guardian has, as JSON. Null: it has none. */
+  sentTeardown: string | null;
+};
+
+/** What clients can see goes first. */
+const TEARDOWN_ORDER: readonly ResourceClass[] = ['address', 'application', 'mount', 'disk'];
+/** A dead guardian answers nothing. This is enough for several messages about each of 1000 groups. */
+const MAX_UNANSWERED = 10_000;
+
+export class GuardianLink {
+  readonly #ports: LinkPorts;
+  readonly #guarded = new Map<GroupId, Guarded>();
+  /** Collected in this turn. */
+  readonly #renewals: Arm[] = [];
+  /** By the request id of the message. */
+  readonly #unanswered = new Map<number, readonly Arm[]>();
+  #lastRequestId = 0;
+
+  constructor(ports: LinkPorts) {
+    this.#ports = ports;
+  }
+
+  perform(output: GuardianOutput): void {
+    if (output.kind === 'guard') {
+      const { group, epoch } = output.context;
+      const secret = this.#ports.secret();
+      this.#guarded.set(group, { ...output, secret, lastArm: null, sentTeardown: null });
+      this.#ports.post({ kind: 'guarded', group, epoch, secretHash: hashOfSecret(secret) });
+      return;
+    }
+    const guarded = this.#find(output);
+    if (guarded === undefined) return;
+    switch (output.kind) {
+      case 'arm':
+        guarded.lastArm = output;
+        if (!this.#sendChangedList(guarded, output.requestId)) this.#renewals.push(output);
+        break;
+      case 'update-teardown':
+        this.#sendChangedList(guarded, null);
+        break;
+      case 'disarm':
+        this.#guarded.delete(output.group);
+        this.#ports.guardian.send({ ...output, requestId: ++this.#lastRequestId });
+        break;
+    }
+  }
+
+  /** Sends the renewals of this turn: one message for each pair of deadlines. */
+  flush(): void {
+    if (this.#renewals.length === 0) return;
+    const deadlines = (arm: Arm): string => `${arm.serveUntilMs} ${arm.downByMs}`;
+    for (const arms of Map.groupBy(this.#renewals.splice(0), deadlines).values()) {
+      const [{ serveUntilMs, downByMs }] = arms as [Arm];
+      const subjects = arms.map(({ group, epoch }) => [group, epoch] as const);
+      const requestId = this.#awaitAnswer(arms);
+      this.#ports.guardian.send({ kind: 'renew', requestId, serveUntilMs, downByMs, subjects });
+    }
+  }
+
+  receive(message: FromGuardian): void {
+    const { post } = this.#ports;
+    if (message.kind === 'ready') return;
+    if (message.kind === 'torn-down') {
+      post({ kind: 'torn-down', group: message.group, epoch: message.epoch });
+      return;
+    }
+    const refused = new Set(message.kind === 'renewed' ? message.refused : []);
+    for (const { group, epoch, requestId } of this.#unanswered.get(message.requestId) ?? []) {
+      const guarded = this.#find({ group, epoch });
+      if (guarded === undefined) continue;
+      // A refused grant does not count. The next one brings the whole list again.
+      if (message.kind === 'refused' || refused.has(group)) guarded.sentTeardown = null;
+      else if (requestId !== null) post({ kind: 'armed', group, epoch, requestId });
+    }
+    this.#unanswered.delete(message.requestId);
+  }
+
+  /** A new guardian knows nothing, so it gets every list. */
+  restarted(): void {
+    for (const guarded of this.#guarded.values()) {
+      guarded.sentTeardown = null;
+      this.#sendChangedList(guarded, null);
+    }
+  }
+
+  /** False: the guardian has the current list, and nothing was sent. */
+  #sendChangedList(guarded: Guarded, leaseRequestId: number | null): boolean {
+    const { lastArm, secret, publishTo } = guarded;
+    const teardown = this.#teardown(guarded.context);
+    const text = JSON.stringify(teardown);
+    if (lastArm === null || text === guarded.sentTeardown) return false;
+    guarded.sentTeardown = text;
+    const requestId = this.#awaitAnswer([{ ...lastArm, requestId: leaseRequestId }]);
+    const addresses = teardown.flatMap((one) => (one.kind === 'block-address' ? one.address : []));
+    this.#ports.guardian.send({ ...lastArm, requestId, addresses, teardown, secret, publishTo });
+    return true;
+  }
+
+  #teardown(context: GroupContext): readonly Teardown[] {
+    return TEARDOWN_ORDER.flatMap((wanted) =>
+      context.resources
+        .filter(({ type }) => (RESOURCE_CLASSES[type] ?? 'application') === wanted)
+        .flatMap((one) => this.#ports.agents.get(one.type)?.teardown(one, context) ?? []),
+    );
+  }
+
+  #awaitAnswer(arms: readonly Arm[]): number {
+    keepNewest(this.#unanswered.set(++this.#lastRequestId, arms), MAX_UNANSWERED);
+    return this.#lastRequestId;
+  }
+
+  #find({ group, epoch }: Ownership): Guarded | undefined {
+    const guarded = this.#guarded.get(group);
+    return guarded?.context.epoch === epoch ? guarded : undefined;
+  }
+}

@@ -1,0 +1,33 @@
+/**
+ * What a part may read of the node. The driver itself is the context, and this type hides every way to
+ * change it. A part that wants a change returns an effect.
+ */
+import type { NodeConfig } from '../config/types.ts';
+import type { RaftLoop } from './consensus/raft-loop.ts';
+import type { Replica } from './consensus/replica.ts';
+import type { Leader } from './leader/leader.ts';
+import type { Fitness } from './owner/fitness.ts';
+import type { LocalGroups } from './owner/local-groups.ts';
+import type { Detection } from './peers/detection.ts';
+import type { Members } from './peers/members.ts';
+
+/** The part of the configuration that decisions depend on. No other part reaches a trace. */
+export type DriverConfig = Pick<
+  NodeConfig,
+  'clusterId' | 'node' | 'times' | 'interconnects' | 'members' | 'invited' | 'groups'
+>;
+
+type Readable<Part> = Readonly<Omit<Part, 'step' | 'core'>>;
+
+export type NodeContext = {
+  readonly config: DriverConfig;
+  /** Tells this run of the daemon from earlier ones. */
+  readonly incarnation: number;
+  readonly replica: Readable<Replica>;
+  readonly raft: Readable<RaftLoop>;
+  readonly members: Readable<Members>;
+  readonly detection: Readable<Detection>;
+  readonly leader: Readable<Leader>;
+  readonly groups: Readable<LocalGroups>;
+  readonly fitness: Readable<Fitness>;
+};

@@ -1,0 +1,153 @@
+/**
+ * Everything that a part can ask for. Effects are plain data, and there are two sorts:
+ *
+ * - An inner effect is for another part. `Driver.route` delivers it within the same step.
+ * - An output leaves the driver. `Runtime` performs it, and replay compares it.
+ */
+import type { Applied } from '../cluster/apply.ts';
+import type { Command, CommandEnvelope } from '../cluster/command.ts';
+import type { Member, ResourceDefinition } from '../cluster/definition.ts';
+import type { ClusterState, HistoryEntry } from '../cluster/state.ts';
+import type { ActionVerb } from '../failover/group-run/run-types.ts';
+import type { DetectorEffect } from '../failure-detection/detector.ts';
+import type { Heartbeat } from '../failure-detection/heartbeat.ts';
+import type { LeaseEvent } from '../lease/owner-lease.ts';
+import type { GroupId, Interconnect, Millis, NodeId } from '../lib/ids.ts';
+import type { ControlMessage } from '../mesh/control.ts';
+import type { Guests } from '../mesh/mesh.ts';
+import type {
+  Configuration,
+  Entry,
+  Persist,
+  RaftEvent,
+  RaftMessage,
+  Role,
+  SnapshotMeta,
+} from '../raft/types.ts';
+import type { ActionContext } from '../resources/agent.ts';
+import type { NodeEvent, OfKind, Ownership } from './events.ts';
+
+/** The sender of a command or a read. The driver delivers the result there. */
+export type Asker =
+  | { readonly kind: 'operator'; readonly requestId: number }
+  /** A command of the planner is valid in its own term only. */
+  | { readonly kind: 'planner'; readonly key: string; readonly term: number }
+  | { readonly kind: 'evidence'; readonly key: string }
+  /** The first read of a daemon. */
+  | { readonly kind: 'start' }
+  /** An owner's report. The owner follows the committed state, and needs no result. */
+  | { readonly kind: 'owner' };
+
+/** What a resource agent is told, without the signal of one action. */
+export type GroupContext = Omit<ActionContext, 'signal'>;
+
+/** The two ends of a lease: silent after `serveUntilMs`, torn down by `downByMs`. */
+export type Deadlines = { readonly serveUntilMs: Millis; readonly downByMs: Millis };
+
+type InnerEffect =
+  | { readonly kind: 'raft'; readonly event: RaftEvent }
+  | { readonly kind: 'committed'; readonly entry: Entry }
+  /** The leader's snapshot replaces the state. */
+  | { readonly kind: 'restore'; readonly meta: SnapshotMeta; readonly state: Uint8Array }
+  /** `index` null: Raft could not confirm that this node leads. */
+  | { readonly kind: 'read-index'; readonly readId: number; readonly index: number | null }
+  | { readonly kind: 'proposal-rejected'; readonly proposalId: number; readonly code: string }
+  | {
+      readonly kind: 'submit';
+      readonly asker: Asker;
+      readonly command: Command;
+      /** Infinity: the command is repeated until it is applied. */
+      readonly deadlineMs: Millis;
+    }
+  /** `outcome` null: no majority answered in time. A command may still be committed. */
+  | { readonly kind: 'settled'; readonly asker: Asker; readonly outcome: Applied | null }
+  | (Ownership & { readonly kind: 'ask-lease'; readonly requestId: number })
+  | (Ownership & {
+      readonly kind: 'lease-answer';
+      readonly answer: OfKind<LeaseEvent, 'granted' | 'refused'>;
+      /** An earlier owner may be visible for this long; null: the leader did not say. */
+      readonly waitMs: Millis | null;
+    })
+  /** Nothing of the group's last epoch runs here any more. */
+  | { readonly kind: 'group-ended'; readonly group: GroupId }
+  | OfKind<DetectorEffect, 'node-changed' | 'unheard' | 'said' | 'paused' | 'alone'>;
+
+/** Outputs for observers: the log, the metrics, `holdfast watch`. */
+export type News =
+  | {
+      readonly kind: 'applied';
+      readonly index: number;
+      readonly envelope: CommandEnvelope;
+      readonly outcome: Applied;
+      /** The lines that this entry added. */
+      readonly history: readonly HistoryEntry[];
+      readonly before: ClusterState;
+      readonly after: ClusterState;
+    }
+  | {
+      readonly kind: 'leadership';
+      readonly role: Role;
+      readonly leader: NodeId | null;
+      readonly term: number;
+      /** Set when this node has just become leader: no earlier leader heard a quorum after this time. */
+      readonly horizonMs: Millis | null;
+    }
+  /** Raft uses this configuration now, committed or not. */
+  | { readonly kind: 'configuration'; readonly configuration: Configuration }
+  | (Ownership & { readonly kind: 'local'; readonly state: string; readonly detail: string })
+  | OfKind<DetectorEffect, 'link-changed'>
+  | OfKind<NodeEvent, 'log-problem' | 'woke-late'>;
+
+/** Outputs for `adapters/guardian-link.ts`. */
+export type GuardianOutput =
+  /** An epoch begins here. `publishTo`: the addresses that get the proof of a teardown. */
+  | {
+      readonly kind: 'guard';
+      readonly context: GroupContext;
+      readonly publishTo: readonly string[];
+    }
+  /** New deadlines. An `armed` event repeats `requestId`, unless it is null. */
+  | (Ownership & Deadlines & { readonly kind: 'arm'; readonly requestId: number | null })
+  /** An action may have made something new that the guardian must undo. */
+  | (Ownership & { readonly kind: 'update-teardown' })
+  | (Ownership & { readonly kind: 'disarm' });
+
+type OnResource = { readonly definition: ResourceDefinition; readonly context: GroupContext };
+
+export type Output =
+  | News
+  | GuardianOutput
+  | { readonly kind: 'send-raft'; readonly message: RaftMessage }
+  | { readonly kind: 'send'; readonly message: ControlMessage }
+  | {
+      readonly kind: 'send-heartbeat';
+      readonly to: readonly NodeId[];
+      readonly over: readonly Interconnect[];
+      readonly heartbeat: Heartbeat;
+    }
+  | { readonly kind: 'admit'; readonly members: readonly Member[]; readonly guests: Guests }
+  | OfKind<DetectorEffect, 'reset-link' | 'probe'>
+  | { readonly kind: 'persist'; readonly batch: Persist }
+  | { readonly kind: 'compact'; readonly meta: SnapshotMeta; readonly state: Uint8Array }
+  | (OnResource & { readonly kind: 'act'; readonly verb: ActionVerb; readonly timeoutMs: Millis })
+  | (OnResource & { readonly kind: 'watch' })
+  | { readonly kind: 'unwatch'; readonly group: GroupId; readonly resource: string }
+  | { readonly kind: 'check-fitness'; readonly group: GroupId }
+  /** The group may have to start here soon. Its agents may look ahead. */
+  | { readonly kind: 'expect-start'; readonly group: GroupId }
+  | { readonly kind: 'self-fence'; readonly cause: string }
+  | { readonly kind: 'answer'; readonly requestId: number; readonly outcome: Applied | null }
+  | {
+      readonly kind: 'log';
+      readonly level: 'info' | 'warn';
+      readonly text: string;
+      readonly facts: object;
+    }
+  /** The last output of each turn: the earliest deadline of all parts. */
+  | { readonly kind: 'wake-at'; readonly atMs: Millis };
+
+export type Effect = InnerEffect | Output;
+
+export function log(level: 'info' | 'warn', text: string, facts: object = {}): Output {
+  return { kind: 'log', level, text, facts };
+}

@@ -1,0 +1,74 @@
+/**
+ * Everything that can happen to a node. Events are plain data: the trace records them, and replay feeds
+ * them back. `Driver.step` says which part gets each one.
+ */
+import type { Command } from '../cluster/command.ts';
+import type { RunEvent } from '../failover/group-run/run-types.ts';
+import type { DetectorEvent } from '../failure-detection/detector.ts';
+import type { GuardianEvidence } from '../guardian/messages.ts';
+import type { Epoch, GroupId, Millis } from '../lib/ids.ts';
+import type { ControlMessage } from '../mesh/control.ts';
+import type { MeshEvent } from '../mesh/mesh.ts';
+import type { LogProblem } from '../raft/log-store.ts';
+import type { RaftEvent } from '../raft/types.ts';
+
+/** The members of a union that have one of these kinds. */
+export type OfKind<Union extends { readonly kind: string }, Kind extends Union['kind']> = Extract<
+  Union,
+  { readonly kind: Kind }
+>;
+
+/** One group in one epoch. */
+export type Ownership = { readonly group: GroupId; readonly epoch: Epoch };
+
+/** From the event loop (`reactor.ts`). */
+type LoopEvent =
+  | { readonly kind: 'start' }
+  /** The time of the last `wake-at` effect has come. */
+  | { readonly kind: 'deadline' }
+  /** The process was paused or starved. */
+  | { readonly kind: 'woke-late'; readonly byMs: Millis }
+  /** A late loop still reads its sockets. The node sends signs of life and decides nothing. */
+  | { readonly kind: 'beat' }
+  /** The queue is empty. `wallMs`: milliseconds since 1970. */
+  | { readonly kind: 'turn-ended'; readonly wallMs: Millis };
+
+/** From an operator. An `answer` effect repeats the `requestId`. */
+type RequestEvent =
+  | {
+      readonly kind: 'command';
+      readonly requestId: number;
+      readonly command: Command;
+      readonly deadlineMs: Millis;
+    }
+  /** Asks a majority whether the replica is current. */
+  | { readonly kind: 'confirm-read'; readonly requestId: number; readonly deadlineMs: Millis }
+  /** The daemon is about to end. Its groups stop in order. */
+  | { readonly kind: 'leave' };
+
+/** From the resource agents and the guardian, about a group that runs here. */
+export type OwnershipEvent = Ownership &
+  (
+    | OfKind<RunEvent, 'action-done' | 'broken'>
+    /** A resource runs, but not as it should; or it is well again. */
+    | { readonly kind: 'health'; readonly state: 'degraded' | 'well'; readonly detail: string }
+    /** The guardian holds a secret with this hash. The secret itself never reaches the driver. */
+    | { readonly kind: 'guarded'; readonly secretHash: string }
+    /** The guardian has acknowledged the deadlines of this lease request. */
+    | { readonly kind: 'armed'; readonly requestId: number }
+    | { readonly kind: 'torn-down' }
+  );
+
+export type NodeEvent =
+  | LoopEvent
+  | RequestEvent
+  | OwnershipEvent
+  | ControlMessage
+  | OfKind<MeshEvent, 'heartbeat' | 'link' | 'refusal'>
+  | OfKind<DetectorEvent, 'probe'>
+  | OfKind<RaftEvent, 'message' | 'durable' | 'compacted' | 'transfer'>
+  | { readonly kind: 'log-problem'; readonly problem: LogProblem | null }
+  /** `code` says why this node cannot take the group; null: it can. */
+  | { readonly kind: 'fitness-checked'; readonly group: GroupId; readonly code: string | null }
+  /** A guardian has published the secret of an epoch that it tore down. */
+  | { readonly kind: 'evidence'; readonly evidence: GuardianEvidence };

@@ -1,0 +1,209 @@
+/**
+ * The runtime connects the pure driver to a world. It turns what the ports report into events, and it
+ * performs the driver's outputs. Slow work is only begun here, and its result comes back as an event.
+ *
+ * The daemon and the simulation use the same runtime with different worlds. Replay needs none.
+ */
+import type { Applied } from '../cluster/apply.ts';
+import type { Command } from '../cluster/command.ts';
+import type { Millis } from '../lib/ids.ts';
+import type { MeshEvent } from '../mesh/mesh.ts';
+import { withDeadline } from '../system/deadline.ts';
+import { Executor } from './adapters/executor.ts';
+import { FitnessProbe } from './adapters/fitness-probe.ts';
+import { GuardianLink } from './adapters/guardian-link.ts';
+import { Watcher } from './adapters/watcher.ts';
+import type { Driver } from './driver.ts';
+import type { Output } from './effects.ts';
+import type { NodeEvent, OfKind } from './events.ts';
+import { Reactor } from './reactor.ts';
+import type { World } from './world.ts';
+
+const POLL_MS: Millis = 20;
+
+export class Runtime {
+  /** Steps are synchronous, so other code can read the driver at any time and see one state. */
+  readonly driver: Driver;
+  readonly world: World;
+  readonly guardian: GuardianLink;
+  readonly watcher: Watcher;
+  readonly #executor: Executor;
+  readonly #fitness: FitnessProbe;
+  readonly #reactor: Reactor;
+  /** Requests of operators that wait for their `answer`. */
+  readonly #requests = new Map<number, (outcome: Applied | null) => void>();
+  #lastRequestId = 0;
+
+  constructor(driver: Driver, world: World) {
+    this.driver = driver;
+    this.world = world;
+    const ports = { ...world, node: driver, post: (event: NodeEvent) => this.post(event) };
+    this.guardian = new GuardianLink(ports);
+    this.watcher = new Watcher(ports);
+    this.#executor = new Executor(ports);
+    this.#fitness = new FitnessProbe(ports, this.#executor);
+    this.#reactor = new Reactor({
+      ...world,
+      step: (event) => this.#step(event),
+      lateMs: Math.max(20, driver.config.times.heartbeatMs / 2),
+    });
+  }
+
+  /** False before the start, after the stop and after a crash. */
+  get isRunning(): boolean {
+    return this.#reactor.isRunning;
+  }
+
+  start(): void {
+    this.world.mesh.events((event) => this.post(fromMesh(event)));
+    this.world.guardian.onExit(() => this.guardian.restarted());
+    this.#reactor.start();
+  }
+
+  stop(): void {
+    this.#reactor.stop();
+    this.#fitness.stop();
+    this.watcher.stop();
+  }
+
+  post(event: NodeEvent): void {
+    this.#reactor.post(event);
+  }
+
+  /** Resolves with the state machine's answer. Null: no majority answered, and the result is unknown. */
+  submit(command: Command, timeoutMs: Millis): Promise<Applied | null> {
+    const { answer, ...request } = this.#request(timeoutMs);
+    this.post({ kind: 'command', command, ...request });
+    return answer;
+  }
+
+  /** True: the replica now holds every entry that was committed before the call. */
+  async confirmRead(timeoutMs: Millis): Promise<boolean> {
+    const { answer, ...request } = this.#request(timeoutMs);
+    this.post({ kind: 'confirm-read', ...request });
+    return (await answer) !== null;
+  }
+
+  /** Waits until a condition on the driver holds. False: the time ran out first. */
+  async until(holds: () => boolean, timeoutMs: Millis): Promise<boolean> {
+    const { clock } = this.world;
+    const endMs = clock.now() + timeoutMs;
+    while (!holds() && clock.now() < endMs) await clock.after(POLL_MS);
+    return holds();
+  }
+
+  #request(timeoutMs: Millis) {
+    const { promise: answer, resolve } = Promise.withResolvers<Applied | null>();
+    const requestId = ++this.#lastRequestId;
+    this.#requests.set(requestId, resolve);
+    return { answer, requestId, deadlineMs: this.world.clock.now() + timeoutMs };
+  }
+
+  #step(event: NodeEvent): void {
+    const atMs = this.world.clock.now();
+    let outputs: readonly Output[] | null = null;
+    try {
+      outputs = this.driver.step(event, atMs);
+    } finally {
+      this.world.record({ atMs, event, outputs });
+    }
+    for (const output of outputs) if (this.isRunning) this.#perform(output);
+  }
+
+  #perform(output: Output): void {
+    const { mesh, log, logger } = this.world;
+    switch (output.kind) {
+      case 'send-raft':
+        mesh.sendRaft(output.message);
+        break;
+      case 'send':
+        if (output.message.to === this.driver.config.node) this.post(output.message);
+        else mesh.sendControl(output.message);
+        break;
+      case 'send-heartbeat':
+        for (const to of output.to) {
+          for (const over of output.over) mesh.sendHeartbeat(to, over, output.heartbeat);
+        }
+        break;
+      case 'admit':
+        mesh.admit(output.members, output.guests);
+        break;
+      case 'reset-link':
+        mesh.reset(output.node, output.over);
+        break;
+      case 'probe':
+        void this.#probe(output);
+        break;
+      case 'persist':
+        this.#afterWrite(log.append(output.batch), { kind: 'durable', mark: output.batch.mark });
+        break;
+      case 'compact':
+        this.#afterWrite(log.compact(output.meta, output.state), { ...output, kind: 'compacted' });
+        break;
+      case 'guard':
+      case 'arm':
+      case 'update-teardown':
+      case 'disarm':
+        this.guardian.perform(output);
+        break;
+      case 'act':
+        this.#executor.perform(output);
+        break;
+      case 'watch':
+        this.watcher.watch(output);
+        break;
+      case 'unwatch':
+        this.watcher.unwatch(output.group, output.resource);
+        break;
+      case 'check-fitness':
+        void this.#fitness.check(output.group);
+        break;
+      case 'expect-start':
+        this.#fitness.expect(output.group);
+        break;
+      case 'self-fence':
+        this.world.selfFence(output.cause);
+        break;
+      case 'answer':
+        this.#requests.get(output.requestId)?.(output.outcome);
+        this.#requests.delete(output.requestId);
+        break;
+      case 'log':
+        logger[output.level](output.text, output.facts);
+        break;
+      case 'wake-at':
+        this.guardian.flush();
+        this.#reactor.wakeAt(output.atMs);
+        break;
+      default:
+        this.world.observe(output);
+    }
+  }
+
+  /** A failed write ends the daemon, because the content of the log is unknown afterwards. */
+  #afterWrite(write: Promise<void>, done: NodeEvent): void {
+    write.then(
+      () => this.post(done),
+      (error: unknown) => {
+        this.world.logger.error('the log cannot be written', { detail: String(error) });
+        this.#reactor.fail(error);
+      },
+    );
+  }
+
+  async #probe({ node, over }: OfKind<Output, 'probe'>): Promise<void> {
+    const silent = () => 'silent' as const;
+    const result = await withDeadline({
+      clock: this.world.clock,
+      timeoutMs: this.driver.config.times.detectionMs,
+      work: (signal) => this.world.mesh.probe(node, over, signal).catch(silent),
+      late: silent,
+    });
+    this.post({ kind: 'probe', node, over, result });
+  }
+}
+
+function fromMesh(event: MeshEvent): NodeEvent {
+  if (event.kind === 'raft') return { kind: 'message', message: event.message };
+  return event.kind === 'control' ? event.message : event;
+}

@@ -1,0 +1,62 @@
+/** The context of one part under test. The test sets what the part reads, and may change it between steps. */
+import { type ClusterState, emptyState } from '../../src/cluster/state.ts';
+import { defaultTimes } from '../../src/config/times.ts';
+import type { ControlMessage } from '../../src/mesh/control.ts';
+import type { NodeContext } from '../../src/node/context.ts';
+import type { Effect } from '../../src/node/effects.ts';
+import type { OfKind } from '../../src/node/events.ts';
+
+type Parts = { readonly [Name in keyof NodeContext]?: Partial<NodeContext[Name]> };
+type Changeable = {
+  readonly raft: { leader: string | null; term: number };
+  readonly replica: { state: ClusterState; appliedIndex: number };
+};
+
+export const TIMES = defaultTimes('fast');
+export const TURN_ENDED = { kind: 'turn-ended', wallMs: 1_000_000 } as const;
+export const OPERATOR = { kind: 'operator', requestId: 1 } as const;
+
+/** node1 in incarnation 7, unless `parts` says otherwise. */
+export function aNode(parts: Parts = {}): NodeContext & Changeable {
+  return {
+    incarnation: 7,
+    ...parts,
+    config: { node: 'node1', clusterId: 'lab', times: TIMES, members: [], ...parts.config },
+    raft: { leader: null, term: 1, ...parts.raft },
+    replica: { state: emptyState, appliedIndex: 0, ...parts.replica },
+  } as NodeContext & Changeable;
+}
+
+/** Gives the node a new leader in the next term. Returns the event that tells a part so. */
+export function elect(
+  node: NodeContext & Changeable,
+  leader: string,
+): OfKind<Effect, 'leadership'> {
+  node.raft.leader = leader;
+  const term = ++node.raft.term;
+  const role = leader === node.config.node ? 'leader' : 'follower';
+  return { kind: 'leadership', role, leader, term, horizonMs: role === 'leader' ? 0 : null };
+}
+
+export function ofKind<Kind extends Effect['kind']>(effects: readonly Effect[], kind: Kind) {
+  return effects.filter((effect): effect is OfKind<Effect, Kind> => effect.kind === kind);
+}
+
+export function messages(effects: readonly Effect[]): readonly ControlMessage[] {
+  return ofKind(effects, 'send').map(({ message }) => message);
+}
+
+/** An applied entry about the group `g`. */
+export function applied(changes: Partial<OfKind<Effect, 'applied'>>): OfKind<Effect, 'applied'> {
+  const command = { kind: 'clear-location-preference', group: 'g', by: 'test' } as const;
+  return {
+    kind: 'applied',
+    index: 1,
+    envelope: { origin: 'node9', incarnation: 1, requestId: 1, command },
+    outcome: { ok: true, epoch: null },
+    history: [],
+    before: emptyState,
+    after: emptyState,
+    ...changes,
+  };
+}
