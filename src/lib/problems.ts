@@ -941,7 +941,7 @@ export const PROBLEMS = {
   },
   MODULE_AGENT_INVALID: {
     cause: 'an agent module cannot be loaded, or lacks a required action',
-    remedy: 'read the reason in the message; src/resources/README.md says what it must export',
+    remedy: 'read the reason in the message; config/resources.md says what it must export',
   },
   NFS_SERVER_DOWN: {
     cause: 'the NFS server of this node does not run, so nothing can be exported here',

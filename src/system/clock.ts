@@ -1,7 +1,6 @@
 /**
- * The clock of production: CLOCK_MONOTONIC, in milliseconds with a fraction. It counts from the boot
- * of the host, so all processes of one host (daemon, guardian) read the same value; it stands still
- * while the machine is suspended and is never set. It is never sent to another host as a time.
+ * The production clock: CLOCK_MONOTONIC, in milliseconds. Daemon and guardian read the same value. It means nothing on
+ * another host, and it stops while the machine is suspended.
  *
  * Reference: libuv `uv_hrtime` (CLOCK_MONOTONIC), clock_gettime(2).
  */
@@ -43,10 +42,7 @@ export const monotonicClock: AlarmClock = {
   },
 };
 
-/**
- * The wall clock, milliseconds since 1970. It may jump, and another machine's differs: for what people
- * write in hours, such as the expiry of an invitation, and for nothing that keeps a promise.
- */
+/** Milliseconds since 1970. It may jump, so no safety rule may depend on it. */
 export function wallMs(): Millis {
   return Date.now();
 }

@@ -1,7 +1,6 @@
 /**
- * Closes a descriptor on another thread. The last one that holds a file system which is off the tree already, or
- * a disk, makes the kernel write what is left and wait for it: on a fenced disk that is a second and more, and
- * the heartbeats must not wait too.
+ * Closes a descriptor on another thread. The last close of a disk or a detached mount waits for pending writes. On a
+ * fenced disk that takes a second or more, and heartbeats must not wait.
  */
 import { close } from 'node:fs';
 

@@ -24,10 +24,11 @@ export async function withDeadline<T>(options: DeadlineOptions<T>): Promise<T> {
   try {
     return await new Promise<T>((resolve, reject) => {
       const timeUp = (): void => {
+        // First, so that work which rejects on the abort cannot overtake this answer.
+        resolve(Promise.resolve().then(late));
         inner.abort(new HoldfastError('ACTION_TIMED_OUT', { timeoutMs: Math.round(timeoutMs) }));
-        resolve(late());
       };
-      clock.after(Math.max(0, timeoutMs), timer.signal).then(timeUp).catch(reject);
+      clock.after(Math.max(0, timeoutMs), timer.signal).then(timeUp, () => {}); // withdrawn
       work(inner.signal).then(resolve, reject);
     });
   } finally {
@@ -44,4 +45,22 @@ export function abortable<T>(work: Promise<T>, signal: AbortSignal): Promise<T> 
     signal.addEventListener('abort', aborted, { once: true });
     work.then(resolve, reject).finally(() => signal.removeEventListener('abort', aborted));
   });
+}
+
+export type Bound = {
+  readonly clock: Clock;
+  readonly timeoutMs: Millis;
+  readonly signal?: AbortSignal | undefined;
+};
+
+const LONGEST_PAUSE_MS: Millis = 5;
+
+/** Polls for a state that the kernel reaches within milliseconds. False at the deadline. */
+export async function pollUntil(bound: Bound, settled: () => boolean): Promise<boolean> {
+  const untilMs = bound.clock.now() + bound.timeoutMs;
+  for (let pauseMs = 1; !settled(); pauseMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS)) {
+    if (bound.clock.now() >= untilMs) return false;
+    await bound.clock.after(pauseMs, bound.signal);
+  }
+  return true;
 }

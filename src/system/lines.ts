@@ -1,7 +1,4 @@
-/**
- * Cuts a byte stream into lines of text, one at a time: the next one is read when the last one was
- * dealt with. A line without end is an error and not a memory that grows.
- */
+/** Splits a byte stream into lines, with backpressure and a limit on the length of a line. */
 import { HoldfastError } from '../lib/error.ts';
 
 /**
@@ -16,7 +13,7 @@ export async function* lines(
   for await (const together of linesTogether(stream, longest)) yield* together;
 }
 
-/** The same; those that have arrived together are one piece. */
+/** Like `lines`, but yields the lines of one chunk together. */
 export async function* linesTogether(
   stream: AsyncIterable<Buffer | string>,
   longest: number,

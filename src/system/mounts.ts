@@ -1,9 +1,5 @@
 /**
- * The mount table of this process's mount namespace, read from the kernel each time: nothing that is
- * remembered about mounts can be trusted when a disk changes hands.
- *
- * It does not see other namespaces. A container that still holds a mount shows as a device that
- * cannot be opened exclusively (see the disk's fitness), not here.
+ * The mount table of this process's namespace. Each call reads it from the kernel again.
  *
  * Reference: proc(5) `/proc/pid/mountinfo`.
  */
@@ -35,9 +31,14 @@ export function mountAt(directory: string): Mount | null {
   return mounts().findLast((mount) => mount.directory === directory) ?? null;
 }
 
-/** All mounts of the device `major:minor`. */
-export function mountsOf(device: string): readonly Mount[] {
-  return mounts().filter((mount) => mount.device === device);
+/** The mount on which the path lies: the deepest one, and of several on one directory the last. */
+export function mountOver<M extends Pick<Mount, 'directory'>>(path: string, table: readonly M[]) {
+  const above = table.filter(({ directory }) => isWithin(path, directory));
+  return above.sort((a, b) => a.directory.length - b.directory.length).at(-1) ?? null;
+}
+
+export function isWithin(path: string, directory: string): boolean {
+  return path === directory || path.startsWith(directory === '/' ? '/' : `${directory}/`);
 }
 
 export function isReadOnly(mount: Mount): boolean {

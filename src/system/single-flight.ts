@@ -1,8 +1,4 @@
-/**
- * Questions to something that may hang: one at a time for each name. Whoever asks while one is out waits
- * for *its* answer, instead of being told at once that there is none: silence counts by the time that
- * it lasts, not by how often one asks. So a dead disk takes one thread, and a slow one is no dead one.
- */
+/** Callers with the same name share one running call. So a dead disk blocks one thread, however often it is asked. */
 export class SingleFlight<T> {
   readonly #out = new Map<string, Promise<T>>();
 

@@ -15,13 +15,13 @@ export type Teardown =
       readonly startTicks: number;
     }
   | { readonly kind: 'unmount-lazily'; readonly path: string }
-  /** For what only a program can undo; it ends with status 0 when all is down. K=V in `environment`. */
+  /** A command that exits with 0 when the resource is down. `environment` holds NAME=value words. */
   | {
       readonly kind: 'run-command';
       readonly argv: readonly string[];
       readonly environment: readonly string[];
     }
-  /** What a unit of systemd was told for one ownership; `reload` makes systemd read the unit anew. */
+  /** Removes the drop-in of a systemd unit. The command `reload` makes systemd read the unit again. */
   | { readonly kind: 'remove-drop-in'; readonly path: string; readonly reload: readonly string[] }
   /** Embedded demo only: withdraw a port from the emulated network segment. */
   | {

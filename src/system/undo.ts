@@ -1,16 +1,9 @@
-/**
- * Undoes one thing that a node did for a group. The guardian runs this when the daemon cannot, and the
- * agents run it in their own `kill`: there is one way down, and it is tested once.
- *
- * Every step is idempotent (what is already gone is a success) and bounded. A step that fails throws,
- * and whoever runs the list goes on with the next one.
- */
+/** Executes one teardown step, for the guardian. Each step is idempotent and has a deadline. */
 import { existsSync } from 'node:fs';
 import { rm, rmdir } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import type { Clock } from '../lib/clock.ts';
 import { HoldfastError } from '../lib/error.ts';
-import type { Millis } from '../lib/ids.ts';
+import type { Bound } from './deadline.ts';
 import { trustedPath } from './host/trusted-path.ts';
 import { mountAt } from './mounts.ts';
 import { deleteAddress, deleteLink } from './network/network.ts';
@@ -20,14 +13,10 @@ import { askSegment } from './network/segment-client.ts';
 import { killCgroup } from './process/cgroup.ts';
 import { killGroup } from './process/process.ts';
 import { run } from './process/run.ts';
+import { variablesIn } from './process/variables.ts';
 import type { Teardown } from './teardown.ts';
 
-export type UndoOptions = {
-  readonly filter: PacketFilter;
-  readonly clock: Clock;
-  readonly timeoutMs: Millis;
-  readonly signal?: AbortSignal | undefined;
-};
+export type UndoOptions = Bound & { readonly filter: PacketFilter };
 
 /**
  * @throws HoldfastError with the code of what could not be undone; the signal's reason when it aborts.
@@ -60,18 +49,12 @@ export async function undo(item: Teardown, options: UndoOptions): Promise<void> 
 }
 
 /**
- * Takes every mount off this directory, whoever uses it: forced, and detached from the tree at once.
- * What still writes to it meets the disk's fence. Nothing mounted there is a success.
- *
- * A success does not say that the device is free, or that everything was written: a process or another namespace may
- * still hold the file system. So whoever calls this must not report an orderly stop.
+ * Detaches every mount on this directory by force. The disk's fence stops later writes. The device may still be held
+ * and data may be unwritten, so the caller must not report an orderly stop.
  *
  * @throws HoldfastError UNMOUNT_FAILED, PATH_NOT_TRUSTED; the signal's reason when it aborts.
  */
-export async function unmountLazily(
-  path: string,
-  options: Omit<UndoOptions, 'filter'>,
-): Promise<void> {
+export async function unmountLazily(path: string, options: Bound): Promise<void> {
   const untilMs = options.clock.now() + options.timeoutMs;
   // The mount table names no links.
   const directory = await trustedPath(path);
@@ -84,14 +67,14 @@ export async function unmountLazily(
       (error: unknown) => String(error),
     );
     options.signal?.throwIfAborted();
-    // Off the tree is what counts: a `umount` that then hangs flushes to a disk that is fenced.
+    // Only the detachment counts. `umount` may hang afterwards, flushing to a fenced disk.
     if (failure !== null && mountAt(directory) !== null) {
       throw new HoldfastError('UNMOUNT_FAILED', { path, reason: failure });
     }
   }
 }
 
-/** With its directory, which may hold drop-ins of others. systemd knows it until the next reload. */
+/** Also removes the directory if it is empty. systemd keeps the drop-in until the next reload. */
 export async function removeDropIn(path: string): Promise<void> {
   await rm(path, { force: true });
   await rmdir(dirname(path)).catch(() => {}); // Not empty, or gone.
@@ -101,12 +84,7 @@ async function runCommand(
   { argv, environment }: Omit<Extract<Teardown, { kind: 'run-command' }>, 'kind'>,
   { timeoutMs, signal }: UndoOptions,
 ): Promise<void> {
-  const added = Object.fromEntries(
-    environment.map((entry) => {
-      const at = entry.indexOf('=');
-      return [entry.slice(0, at), entry.slice(at + 1)];
-    }),
-  );
+  const added = variablesIn(environment);
   const { status, stderr } = await run(argv, { timeoutMs, signal, environment: added });
   if (status === 0) return;
   const context = { command: argv.join(' '), status, stderr: stderr.trim().slice(-300) };

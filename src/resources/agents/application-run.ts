@@ -245,8 +245,7 @@ export class ApplicationRun {
   async #require(argv: Command): Promise<void> {
     const { directory, environment: own, prefix } = this.surroundings;
     const environment = { ...commandEnvironment(), ...own };
-    const program = { argv, environment, directory, byAnother: true };
-    if (prefix.length > 0) await requireProgram(program);
+    if (prefix.length > 0) await requireProgram({ argv, environment, directory }, true);
   }
 
   /** Returns the file for the output of the next program. */

@@ -1,8 +1,4 @@
-/**
- * The variables that tell a resource's programs where and why they run. See `config/resources.md`.
- *
- * Reference: DESIGN §9.
- */
+/** The variables that tell the programs of a resource where and why they run. See `config/resources.md`. */
 import type { Variables } from '../../system/process/variables.ts';
 import type { Action } from '../base-agent.ts';
 

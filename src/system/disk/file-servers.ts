@@ -1,14 +1,10 @@
 /**
- * Does a path lie where its content may change without this machine: on a file server, or below a place
- * where one belongs that is not mounted now? What is missing there may come by itself; what is missing
- * elsewhere only an operator can bring.
- *
- * It asks tables only. It never touches the path, since a file server that is gone does not answer.
+ * Tells whether a missing path may appear without an operator: it lies on a file server, or below an fstab entry that
+ * is not mounted yet. Reads only tables, because a dead file server would not answer.
  *
  * Reference: fstab(5), autofs(5), proc(5) `/proc/pid/mountinfo`.
  */
-
-import { type Mount, mounts } from '../mounts.ts';
+import { isWithin, type Mount, mountOver, mounts } from '../mounts.ts';
 import { textOf } from './kernel-files.ts';
 
 const OF_SERVERS = /^(nfs4?|cifs|smb3|ceph|lustre|afs|9p|gfs2|ocfs2|autofs|fuse(\..+)?)$/;
@@ -21,18 +17,14 @@ export type MountTables = {
 
 export function mayComeByItself(
   path: string,
-  tables: MountTables = tablesOfThisMachine(),
+  { mounted, wanted }: MountTables = { mounted: mounts(), wanted: textOf('/etc/fstab') },
 ): boolean {
-  const { mounted, wanted } = tables;
-  const isAbove = (directory: string): boolean =>
-    directory === '/' || path === directory || path.startsWith(`${directory}/`);
-  const above = mounted.filter(({ directory }) => isAbove(directory));
-  const nearest = above.toSorted((a, b) => a.directory.length - b.directory.length).at(-1);
+  const nearest = mountOver(path, mounted);
   // The root of a machine or container is there as long as this program runs, wherever it comes from.
-  const isRoot = nearest === undefined || nearest.directory === '/';
+  const isRoot = nearest === null || nearest.directory === '/';
   if (!isRoot && OF_SERVERS.test(nearest.type)) return true;
   return directoriesIn(wanted).some(
-    (directory) => isAbove(directory) && !above.some((mount) => mount.directory === directory),
+    (place) => isWithin(path, place) && !mounted.some(({ directory }) => directory === place),
   );
 }
 
@@ -41,8 +33,4 @@ function directoriesIn(fstab: string): readonly string[] {
     const [source = '#', directory = ''] = line.trim().split(/\s+/);
     return source.startsWith('#') || !directory.startsWith('/') ? [] : [directory];
   });
-}
-
-function tablesOfThisMachine(): MountTables {
-  return { mounted: mounts(), wanted: textOf('/etc/fstab') };
 }

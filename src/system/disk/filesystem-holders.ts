@@ -1,25 +1,20 @@
 /**
- * What keeps a file system alive in the kernel although it was unmounted: copies of its mount, what stands on its
- * files, and processes that use any of these.
+ * Finds what keeps an unmounted file system alive, in every mount namespace:
+ * - bind mounts and copies, also in a namespace that only a file or a descriptor keeps;
+ * - overlays with a layer on it, loop devices over its files, and their mounts;
+ * - processes, by open files, mapped files, working directory and root;
+ * - swap files, and foreign mounts below it.
  *
- * The kernel gives each mount a number that is unique on the machine. An open file names the number of its mount, and
- * a mount table names the device of each mount. So one look finds holders in every mount namespace, whatever the
- * directories are called there, and asks no disk: a dead one would not answer.
+ * An open file names its mount ID, and a mount table names the device of that ID. So the scan never touches the disk,
+ * which may be dead.
  *
- * It finds:
- * - bind mounts and copies in other namespaces, also in a namespace that only a file or a descriptor keeps;
- * - overlay file systems with a layer on it, and loop devices over its files, with what is mounted from them;
- * - processes by open and mapped files, working directory and root;
- * - swap files, and strangers mounted below it.
- *
- * It does not find a process that only stands in a directory of a mount that is off every tree; nor, on Btrfs, loop
- * devices and files of such a mount. The kernel's claim on the device (`isFree` in `block-device.ts`) is the proof;
- * this list only says whom to end.
+ * It misses a process whose working directory lies in a detached mount. On Btrfs it also misses loop devices and files
+ * of such a mount. So only `isFree` in `block-device.ts` proves that the device is free.
  *
  * Reference: proc(5) `mountinfo`, `fdinfo`, `maps`; mount_namespaces(7).
  */
 import { readFile, stat } from 'node:fs/promises';
-import { type Mount, mounts, parseMountInfo } from '../mounts.ts';
+import { isWithin, type Mount, mountOver, mounts, parseMountInfo } from '../mounts.ts';
 import { markOf, type ProcessMark, processStat } from '../process/process.ts';
 import { Slices } from '../process/slices.ts';
 import { loopDevices, numberBelowLoop, numberOf, partitions, processes } from './block-device.ts';
@@ -42,7 +37,7 @@ export type Holders = {
   readonly loops: readonly string[];
   /** Never this process itself. */
   readonly users: readonly FilesystemUser[];
-  /** What is not ended by a signal or an unmount, in words. */
+  /** Descriptions of the holders that no signal or unmount can end. */
   readonly others: readonly string[];
 };
 
@@ -59,17 +54,14 @@ export type MountedFilesystem = {
   readonly directory: string;
 };
 
-/**
- * The kernel gives numbers of devices and mounts anew as soon as they are free. So each look begins without those of
- * the look before, and no stranger is taken for a holder.
- */
+/** The kernel reuses device numbers and mount IDs at once. So each scan collects them again. */
 export class FilesystemHolders {
   readonly #subject: MountedFilesystem;
-  /** Of the file system, and of all that stands on its files. */
+  /** The device numbers of the file system, and of the overlays and loop devices on it. */
   #numbers = new Set<string>();
   /** Overlay file systems on it, by the options that name their layers, which no other one has. */
   readonly #overlays = new Set<string>();
-  /** Device numbers of mounts that stand in no table, as the look before has asked for them. */
+  /** The device numbers of detached mounts, as the previous scan requested them. */
   #detached = new Map<number, string>();
 
   constructor(subject: MountedFilesystem) {
@@ -113,7 +105,7 @@ export class FilesystemHolders {
     return this.#numbers.has(device);
   }
 
-  /** Answers the loop devices. What stands on it may carry something in its turn. */
+  /** Collects overlays and loop devices, also stacked ones. Returns the loop devices. */
   async #addWhatStandsOnIt(
     here: readonly Mount[],
     all: readonly Mount[],
@@ -157,7 +149,7 @@ export class FilesystemHolders {
     return this.#isOurs(mount) || wasThere;
   }
 
-  /** An open file whose mount stands in no table: it was taken off every tree. */
+  /** Whether the open file lies in a detached mount of this file system. */
   #isDetached({ link, fd, mountId }: OpenFile, detached: ReadonlyMap<number, string>): boolean {
     if (!link.startsWith('/') || mountId === null) return false;
     if (!asked.has(mountId)) {
@@ -188,7 +180,7 @@ export class FilesystemHolders {
     return wanted.some((number) => text.includes(number));
   }
 
-  /** What is mounted below its directory and is none of ours: it has to go first. */
+  /** Foreign mounts below its directory. They block the unmount. */
   #strangersBelow(here: readonly Mount[]): readonly string[] {
     const below = `${this.#subject.directory}/`;
     return here
@@ -240,7 +232,7 @@ async function livingNamespaces(slices: Slices): Promise<ReadonlyMap<string, Nam
   return found;
 }
 
-/** Mounts in no table that any look asks for their device now. A dead one costs one thread, not one for each stop. */
+/** Detached mounts with a running stat(2). A dead one blocks only one thread. */
 const asked = new Set<number>();
 
 type Descriptor = { readonly pid: number; readonly fd: string };
@@ -287,28 +279,14 @@ function layersOf({ type, superOptions }: Mount): readonly string[] {
   });
 }
 
-/** The mount on which the path lies: the deepest one, and of several on one directory the last. */
-function mountOver(path: string, table: readonly Mount[]): Mount | null {
-  let over: Mount | null = null;
-  for (const mount of table) {
-    if (!isWithin(path, mount.directory)) continue;
-    if (over === null || mount.directory.length >= over.directory.length) over = mount;
-  }
-  return over;
-}
-
-function isWithin(path: string, directory: string): boolean {
-  return path === directory || path.startsWith(directory === '/' ? '/' : `${directory}/`);
-}
-
 async function commandOf(pid: number): Promise<string> {
   const words = (await memoryText(pid, 'cmdline')).split('\0').join(' ').trim();
   return words.slice(0, 200) || textOf(`/proc/${pid}/comm`);
 }
 
 /**
- * A file of `/proc` for which the kernel locks the memory of the process. A process that waits for a dead disk may hold
- * that lock for ever, and is not asked; one that waits for a moment is asked by the next look.
+ * Reading these files locks the memory of the process. A process that waits for a disk may hold that lock for ever, so
+ * this scan skips it.
  */
 async function memoryText(pid: number, name: 'maps' | 'cmdline'): Promise<string> {
   const threads = namesIn(`/proc/${pid}/task`);
@@ -317,7 +295,7 @@ async function memoryText(pid: number, name: 'maps' | 'cmdline'): Promise<string
 }
 
 /** As `maps` writes a device number: `7:0` is `07:00` there. */
-function inHexadecimal(number: string): string {
+export function inHexadecimal(number: string): string {
   return number
     .split(':')
     .map((part) => Number(part).toString(16).padStart(2, '0'))

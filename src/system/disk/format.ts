@@ -1,15 +1,11 @@
 /**
- * Makes a file system for a failover group: ext4 or XFS, with a journal that is replayed quickly,
- * and says what a disk carries already.
- *
- * A journal is read and replayed on each failover while everybody waits; the default of a large disk
- * (a gibibyte for ext4, two for XFS) buys throughput that few services need. Barriers stay, and an
- * error makes ext4 read-only, which the agent watches.
+ * Says what a disk contains, and makes an ext4 or XFS on it. The journal is small, because each failover waits for its
+ * replay. An error makes ext4 read-only, which the monitor notices.
  *
  * Reference: mke2fs(8), mkfs.xfs(8), wipefs(8).
  */
-import { constants } from 'node:fs';
-import { open } from 'node:fs/promises';
+import { createReadStream } from 'node:fs';
+import { buffer } from 'node:stream/consumers';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { run } from '../process/run.ts';
@@ -31,7 +27,7 @@ const LOOK_TIMEOUT_MS: Millis = 30_000;
 /** A large disk is discarded first, which some arrays do slowly. */
 const FORMAT_TIMEOUT_MS: Millis = 30 * 60_000;
 
-/** The command line; what was on the disk was asked about before. */
+/** The command overwrites without asking. Call `contentOf` first. */
 export function formatCommand({ device, type, label, bytes }: Format): readonly string[] {
   const named = label === null ? [] : ['-L', label];
   if (type === 'xfs') return ['mkfs.xfs', '-q', '-f', '-l', 'size=64m', ...named, device];
@@ -65,18 +61,8 @@ export async function contentOf(device: string, signal: AbortSignal): Promise<re
 
 async function isZero(device: string): Promise<boolean> {
   try {
-    const handle = await open(device, constants.O_RDONLY);
-    try {
-      const { buffer, bytesRead } = await handle.read(
-        Buffer.alloc(ZERO_CHECK_BYTES),
-        0,
-        ZERO_CHECK_BYTES,
-        0,
-      );
-      return buffer.subarray(0, bytesRead).every((byte) => byte === 0);
-    } finally {
-      await handle.close();
-    }
+    const first = await buffer(createReadStream(device, { end: ZERO_CHECK_BYTES - 1 }));
+    return first.every((byte) => byte === 0);
   } catch (cause) {
     throw new HoldfastError('DEVICE_UNREADABLE', { device }, { cause });
   }
@@ -93,7 +79,7 @@ export async function format(what: Format, signal: AbortSignal): Promise<void> {
 
 /** Bytes of a block device, or of a file. @throws HoldfastError DEVICE_UNREADABLE */
 export async function sizeOf(device: string): Promise<number> {
-  const bound = { signal: AbortSignal.timeout(LOOK_TIMEOUT_MS), timeoutMs: LOOK_TIMEOUT_MS };
+  const bound = { timeoutMs: LOOK_TIMEOUT_MS };
   const { status, stdout } = await run(['blockdev', '--getsize64', device], bound);
   const bytes = Number(stdout.trim());
   if (status !== 0 || !Number.isSafeInteger(bytes)) {

@@ -1,15 +1,10 @@
 /**
- * mount(2) and umount2(2) without a process: a process start is what a loaded machine does worst, and a takeover
- * waits for it. The call runs on a thread of its own, since replaying a journal takes time, and is
- * over when the kernel says so: no signal shortens it.
+ * Calls mount(2) and umount2(2) on a thread of the pool, which saves a takeover the start of a process. No signal
+ * interrupts them. After a refusal the caller runs mount(8), which gives a reason and knows more options.
  *
- * A refusal while a child is being born (`births.ts`) may be for the child's sake, and is asked about again.
- *
- * It knows no reasons: what the kernel refuses is left to mount(8), which says why and knows options
- * that the kernel does not. Reference: mount(2), umount(2), mount(8) "FILESYSTEM-INDEPENDENT MOUNT OPTIONS".
+ * Reference: mount(2), umount(2), mount(8) "FILESYSTEM-INDEPENDENT MOUNT OPTIONS".
  */
-
-import { callInThreadPool, cLibrary, type LibC } from '../native.ts';
+import { callInThreadPool, cLibrary } from '../native.ts';
 import { retryAfterForks } from '../process/pending-forks.ts';
 
 export type MountCall = {
@@ -36,14 +31,11 @@ const FLAGS: Readonly<Record<string, number>> = {
   lazytime: 0x200_0000,
 };
 
-/** What is a link by now is not followed. */
+/** Do not follow a link that has replaced the directory. */
 const UMOUNT_NOFOLLOW = 8;
 
 /** Options in the kernel's terms. */
-export function mountArguments(options: readonly string[]): {
-  readonly flags: number;
-  readonly data: string;
-} {
+export function mountArguments(options: readonly string[]): { flags: number; data: string } {
   const own = options.filter((option) => FLAGS[option] === undefined);
   const flags = options.reduce((sum, option) => sum | (FLAGS[option] ?? 0), 0);
   return { flags, data: own.join(',') };
@@ -51,37 +43,20 @@ export function mountArguments(options: readonly string[]): {
 
 /** False: the kernel refused, or cannot be called from here; nothing was mounted. */
 export async function mountDirectly(wanted: MountCall): Promise<boolean> {
-  const mount = native()?.mount;
-  if (mount === undefined) return false;
   const { device, directory, type, options } = wanted;
   const { flags, data } = mountArguments(options);
-  return await succeeds(() => callInThreadPool(mount, device, directory, type, flags, data));
+  return await succeeds(() =>
+    callInThreadPool(cLibrary().mount, device, directory, type, flags, data),
+  );
 }
 
-/**
- * False: the kernel refused, or cannot be called from here. With much to write it takes as long as that, and
- * with a disk that is gone it may never come back: whoever waits does so with a limit.
- */
+/** False as above. It may never return if the disk is gone, so the caller needs a deadline. */
 export async function unmountDirectly(directory: string): Promise<boolean> {
-  const unmount = native()?.umount2;
-  if (unmount === undefined) return false;
-  return await succeeds(() => callInThreadPool(unmount, directory, UMOUNT_NOFOLLOW));
+  return await succeeds(() => callInThreadPool(cLibrary().umount2, directory, UMOUNT_NOFOLLOW));
 }
 
 /** A call that could not be made is a refusal as well. */
 function succeeds(call: () => Promise<number>): Promise<boolean> {
-  return retryAfterForks(() =>
-    call().then(
-      (status) => status === 0,
-      () => false,
-    ),
-  );
-}
-
-function native(): LibC | null {
-  try {
-    return cLibrary();
-  } catch {
-    return null; // mount(8) and umount(8) do the same, later
-  }
+  const attempt = async () => (await call()) === 0;
+  return retryAfterForks(() => attempt().catch(() => false));
 }

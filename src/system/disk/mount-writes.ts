@@ -1,13 +1,9 @@
 /**
- * Whether every write to a mounted file system has reached its disk.
+ * Tells whether every write to a mounted file system has reached its disk.
  *
- * The intuition: when the kernel cannot write a page back it says so once, to whoever calls fsync on
- * that file, and keeps the page as if it had been written. A process that is started afterwards reads
- * it, calls fsync, hears nothing of it and believes that it is durable. The kernel also counts such
- * losses for the whole file system and tells every descriptor that was open when they happened; so
- * one is kept from the mount on.
- *
- * The descriptor holds the mount: `close` comes before `umount`. A process that dies lets go of it.
+ * After a failed writeback the kernel keeps the page as if it were written. A process that starts later gets no error
+ * from fsync. But syncfs reports the loss to each descriptor that was open at the time. So this class holds one from
+ * the mount on. It keeps the mount busy: call `close` before `umount`.
  *
  * Reference: syncfs(2) (errors are reported since Linux 5.8), linux/Documentation/errseq.rst.
  */
@@ -28,8 +24,7 @@ export class MountWrites {
   }
 
   /**
-   * Writes what is not written yet, and says whether any write has been lost since this was opened;
-   * once false it stays false. It takes as long as the disk takes.
+   * Syncs. False, and false from then on, if a write was lost since the descriptor was opened.
    *
    * @throws HoldfastError NATIVE_CALLS_UNAVAILABLE
    */
@@ -44,11 +39,7 @@ export class MountWrites {
     return this.#asked;
   }
 
-  /**
-   * Resolves when it does not hold the mount any more; at once when a question is under way, which holds it until
-   * it is answered. For whoever waits: of a mount that is off the tree already this is the end, and takes as long
-   * as its disk takes.
-   */
+  /** Closes the descriptor. During a sync it returns at once, and closes when the sync ends. */
   async close(): Promise<void> {
     if (this.#closed) return;
     this.#closed = true;

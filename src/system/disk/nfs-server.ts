@@ -1,17 +1,16 @@
 /**
- * What the kernel's NFS server holds of a file system that it does not export any more, and how it lets go: it
- * would keep the file system from being unmounted.
- *
- * - Locks (NFSv3), and open files of clients for a whole lease after they were last heard (NFSv4).
- * - What it remembers of its exports, each with a reference to the mount. That is dropped with each run of
- *   exportfs(8), but every run within one second moves the moment at which the kernel really does so one
- *   second on (`write_flush` in net/sunrpc/cache.c), and then nobody tells it that the moment has come.
+ * Makes the kernel's NFS server release a file system after its export is gone. Two things keep the mount busy:
+ * - locks (NFSv3) and open files (NFSv4) of clients;
+ * - the server's cache of exports. Several runs of exportfs(8) in one second postpone its flush, and nothing triggers
+ *   it later (`write_flush` in net/sunrpc/cache.c).
  *
  * Reference: Linux Documentation/filesystems/nfs/rpc-cache.rst; nfsctl in fs/nfsd.
  */
 import { readdir, readFile, stat, writeFile } from 'node:fs/promises';
 import type { Clock } from '../../lib/clock.ts';
 import type { Millis } from '../../lib/ids.ts';
+import { inHexadecimal } from './filesystem-holders.ts';
+import { numberIn } from './superblock.ts';
 
 export type NfsServerPlaces = {
   /** /proc/fs/nfsd */
@@ -66,7 +65,5 @@ function octal(character: string): string {
 /** How the server's list of states names the file system of a directory. */
 async function superblockMark(directory: string): Promise<string> {
   const { dev } = await stat(directory).catch(() => ({ dev: 0 }));
-  const major = ((dev >>> 8) & 0xfff).toString(16).padStart(2, '0');
-  const minor = ((dev & 0xff) | ((dev >>> 12) & 0xfff00)).toString(16).padStart(2, '0');
-  return `superblock: "${major}:${minor}:`;
+  return `superblock: "${inHexadecimal(numberIn(dev))}:`;
 }

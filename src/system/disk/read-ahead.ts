@@ -1,22 +1,18 @@
 /**
- * Reads the journal of an ext3 or ext4 into the kernel's page cache while the kernel replays it. A mount reads
- * one small piece after the other, each as long as the disk is away, and finds them in memory instead.
+ * Reads the journal of an ext3 or ext4 into the page cache, while the mount replays it. The mount alone reads one
+ * small piece at a time. Use it only on a fenced disk whose stale pages were dropped.
  *
- * It reads beside the mount and not before it, since ext4 changes the block size of the device twice, and each
- * change empties the cache. So the size is set to the first of the two before, and the reading begins when
- * the second is there. It ends where the log ends (`log-blocks.ts`): the rest of a journal of 64 MB would keep a
- * slow link busy while the application starts.
+ * It cannot read before the mount: ext4 sets the block size of the device twice, and each change empties the cache. So
+ * this code sets the first size itself, and begins when it sees the second. It stops at the end of the log. Afterwards
+ * it drops the pages, because journal writes bypass them.
  *
- * Only for a disk that is fenced and whose stale pages were dropped: what is read earlier is worth nothing.
- * What lies in memory when the mount has returned is forgotten, because the journal is written past it.
  * Reference: Linux fs/ext4/super.c (ext4_load_super), block/bdev.c (set_blocksize), fs/jbd2/recovery.c.
  */
 import { once } from 'node:events';
 import { type FileHandle, open } from 'node:fs/promises';
 import { type Clock, WITHDRAWN } from '../../lib/clock.ts';
 import type { Millis } from '../../lib/ids.ts';
-import { cLibrary } from '../native.ts';
-import { type Log, logOf, showsEnd } from './log-blocks.ts';
+import { callInThreadPool, cLibrary } from '../native.ts';
 import { ioctl } from './sg-io.ts';
 import { type Extent, readBlock } from './superblock.ts';
 
@@ -37,7 +33,7 @@ const SIZE_BYTES = 8;
 const WILL_NEED = 3;
 const DO_NOT_NEED = 4;
 
-/** What becomes of the mount. What cannot be read or set here is left to it, and it says so. */
+/** Returns the result of `mount`. A failed read-ahead only makes the mount slower. */
 export async function withJournalInMemory<T>(
   device: string,
   replay: readonly Extent[],
@@ -49,7 +45,7 @@ export async function withJournalInMemory<T>(
   await setBlockBytes(handle, FIRST_BLOCK_BYTES);
   const mounted = new AbortController();
   const reading = readBeside(mounted.signal, handle, device, replay, clock);
-  reading.catch(() => {}).finally(() => handle.close()); // as said above
+  reading.catch(() => {}).finally(() => handle.close()); // the mount reports real errors
   return await mount().finally(() => mounted.abort(WITHDRAWN));
 }
 
@@ -71,7 +67,7 @@ async function readBeside(
   for (const extent of replay) await advise(handle.fd, extent, DO_NOT_NEED);
 }
 
-/** The same bytes, those behind the first `skipped` ones first: a journal is a ring. */
+/** Rotates the extents by `skipped` bytes, because the journal is a ring. */
 export function turned(extents: readonly Extent[], skipped: number): readonly Extent[] {
   const before: Extent[] = [];
   const after: Extent[] = [];
@@ -115,9 +111,8 @@ async function read(
   }
 }
 
-function advise(fd: number, { offset, length }: Extent, advice: number): Promise<void> {
-  const { posixFadvise } = cLibrary();
-  return new Promise((resolve) => posixFadvise.async(fd, offset, length, advice, () => resolve()));
+function advise(fd: number, { offset, length }: Extent, advice: number): Promise<number> {
+  return callInThreadPool(cLibrary().posixFadvise, fd, offset, length, advice);
 }
 
 async function setBlockBytes({ fd }: FileHandle, bytes: number): Promise<void> {
@@ -126,9 +121,42 @@ async function setBlockBytes({ fd }: FileHandle, bytes: number): Promise<void> {
   await ioctl(fd, BLKBSZSET, size);
 }
 
-/** Infinite where nobody can say: then there is nothing to wait for. */
+/** Infinite if the size is unknown, so that the caller does not wait. */
 async function blockBytesOf({ fd }: FileHandle): Promise<number> {
   const size = Buffer.alloc(SIZE_BYTES);
   const status = await ioctl(fd, BLKBSZGET, size);
   return status < 0 ? Number.POSITIVE_INFINITY : size.readUInt32LE();
+}
+
+export type Log = {
+  readonly blockBytes: number;
+  /** From the beginning of the journal. */
+  readonly startBytes: number;
+  /** Of its first transaction; they are counted modulo 2³². */
+  readonly sequence: number;
+};
+
+/** JBD2_MAGIC_NUMBER: descriptor, commit and revocation blocks begin with it, and both superblocks. */
+const MAGIC = 0xc03b_3998;
+/** Blocktype. */
+const SUPERBLOCKS: readonly number[] = [3, 4];
+
+/** From the journal's own superblock; null: that is none. */
+export function logOf(block: Buffer): Log | null {
+  if (block.readUInt32BE(0) !== MAGIC || !SUPERBLOCKS.includes(block.readUInt32BE(4))) return null;
+  const blockBytes = block.readUInt32BE(0x0c);
+  const startBytes = block.readUInt32BE(0x1c) * blockBytes;
+  return { blockBytes, startBytes, sequence: block.readUInt32BE(0x18) };
+}
+
+/** Whether the log ends in `piece`. Blocks behind its end have older sequence numbers, or were never written. */
+export function showsEnd(piece: Buffer, { blockBytes, sequence }: Log): boolean {
+  // All zeros: never written. Comparing the piece with itself needs no second buffer.
+  if (!piece[0] && piece.subarray(1).equals(piece.subarray(0, -1))) return true;
+  for (let at = 0; at + blockBytes <= piece.length; at += blockBytes) {
+    if (piece.readUInt32BE(at) !== MAGIC || SUPERBLOCKS.includes(piece.readUInt32BE(at + 4)))
+      continue;
+    if (((piece.readUInt32BE(at + 8) - sequence) | 0) < 0) return true;
+  }
+  return false;
 }

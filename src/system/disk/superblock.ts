@@ -1,12 +1,9 @@
 /**
- * What file system a device carries, read past every cache (O_DIRECT): a page that was read before the
- * disk was fenced may be stale.
+ * Reads the type of a file system and the place of its journal. Uses O_DIRECT, because a page that was cached before
+ * the fence may be stale.
  *
- * Only what a failover must know: the type, whether there is a journal to replay, and where it lies.
- * It repairs nothing and reads no more than one block, or two.
- *
- * Reference: Linux Documentation/filesystems/ext4/super.rst, ifork.rst; XFS Algorithms & Data
- * Structures, §13.1; btrfs.readthedocs.io, "On-disk format: superblock".
+ * Reference: Linux Documentation/filesystems/ext4/super.rst, ifork.rst; XFS Algorithms & Data Structures, §13.1;
+ * btrfs.readthedocs.io, "On-disk format: superblock".
  */
 import { constants, statSync } from 'node:fs';
 import { open } from 'node:fs/promises';

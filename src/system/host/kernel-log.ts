@@ -1,6 +1,5 @@
 /**
- * One line into the kernel's log: it reaches the console and whatever the kernel keeps over a reset, when
- * no reader of this process is left and nothing is written to a disk any more.
+ * Writes a line to the kernel's log. It reaches the console even when no disk can be written any more.
  *
  * Reference: Linux Documentation/ABI/testing/dev-kmsg; printk levels.
  */
@@ -10,7 +9,7 @@ const KMSG = '/dev/kmsg';
 /** Level 2, critical: shown on the console of a quiet kernel too. */
 const CRITICAL = '<2>';
 
-/** Best effort: who may not write there is no worse off. @param line one line, without its end */
+/** Best effort. `line` has no newline. */
 export function tellKernel(line: string, path: string = KMSG): void {
   try {
     writeFileSync(path, `${CRITICAL}holdfast: ${line}\n`);

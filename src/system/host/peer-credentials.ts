@@ -1,6 +1,5 @@
 /**
- * Who is at the other end of a Unix socket, as the kernel noted it when the connection was made: no
- * word of the peer's own is needed, and none can change it.
+ * The user and groups at the other end of a Unix socket. The kernel records them, so the peer cannot lie.
  *
  * Reference: unix(7), SO_PEERCRED; socket(7), SO_PEERGROUPS (Linux 4.13).
  */

@@ -1,9 +1,5 @@
 /**
- * What the service manager wants to hear: that the daemon is ready, that it lives, what it does, that
- * it is stopping. One datagram each, to the socket that systemd names in the environment; a manager
- * that does not listen is no fault of ours, and nothing here ever waits or throws.
- *
- * The variables are taken out of the environment, so that an application does not speak in our name.
+ * Reports the daemon's state to systemd, one datagram at a time. It never waits and never throws.
  *
  * Reference: sd_notify(3), sd_watchdog_enabled(3), unix(7).
  */
@@ -28,7 +24,7 @@ export class Supervisor {
   readonly #address: Buffer;
   /** Without a sign of life for so long the manager ends the daemon; null: it does not watch. */
   readonly watchdogMs: Millis | null;
-  /** Why the newest word was not delivered; '' when it was. */
+  /** Why the last message was not delivered; empty if it was. */
   fault = '';
 
   private constructor(address: Buffer, watchdogMs: Millis | null) {
@@ -36,7 +32,7 @@ export class Supervisor {
     this.watchdogMs = watchdogMs;
   }
 
-  /** null when nobody wants to hear. Takes the variables out of `environment`. */
+  /** Null without a service manager. Removes its variables from `environment`, so applications cannot use them. */
   static of(environment: Record<string, string | undefined>, pid: number): Supervisor | null {
     const path = environment['NOTIFY_SOCKET'] ?? '';
     const watchdogMs = Number(environment['WATCHDOG_USEC'] ?? '') / 1_000;

@@ -1,7 +1,4 @@
-/**
- * A secret that is kept in a file: read only when nobody but its owner can, since a secret that others
- * read is none, and whoever set it up should hear that at once.
- */
+/** Reads a secret from a file. Refuses a file that other users can read or write. */
 import { closeSync, constants, fstatSync, openSync, readFileSync, type Stats } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { HoldfastError } from '../../lib/error.ts';

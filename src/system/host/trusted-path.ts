@@ -1,8 +1,6 @@
 /**
- * Where a path leads, as realpath(3) says it, but only by links that root or this process' own user has made.
- *
- * The fear: root mounts a file system at a path below a directory that an application owns. The application replaces
- * the last part by a link to `/etc`, and its own files become the machine's configuration.
+ * Resolves a path like realpath(3), but follows only links of root or of this process's user. Otherwise an application
+ * could replace a mount point by a link to `/etc`, and have its own files mounted there.
  *
  * Reference: symlink(7); sysctl `fs.protected_symlinks`, which covers sticky directories only.
  */

@@ -1,10 +1,6 @@
 /**
- * systemd's word, by D-Bus, that the properties of a unit have changed. Only that: what changed is asked
- * of systemd itself, so a signal that somebody else sends does no harm.
- *
- * The ear is `busctl monitor`, which is there wherever systemd is; it ends with the daemon. systemd speaks
- * while anybody has subscribed, as logind has. Where nothing can be heard nobody is disturbed: whoever asks
- * polls as well.
+ * Reports that a systemd unit has changed, by running `busctl monitor`. The caller asks systemd what changed, so a
+ * forged signal does no harm. The caller also polls: systemd sends signals only while a client has subscribed.
  *
  * Reference: org.freedesktop.systemd1(5), busctl(1); D-Bus specification, "PropertiesChanged".
  */
@@ -40,7 +36,7 @@ export async function watchUnit(options: UnitEventsOptions): Promise<void> {
   void ear.ended.then(() => {
     gone = true;
   });
-  // Not yet reaped where nobody has told that it ended: the number is still its own.
+  // The pid cannot be reused before `ended` resolves.
   const end = (): void => {
     if (!gone) process.kill(ear.mark.pid, 'SIGKILL');
   };

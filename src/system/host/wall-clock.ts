@@ -1,5 +1,5 @@
 /**
- * What the kernel knows of its wall clock: whether somebody disciplines it, and how wrong it may be.
+ * Whether the wall clock is synchronized, and its largest possible error.
  *
  * Reference: adjtimex(2); struct timex on 64-bit Linux.
  */

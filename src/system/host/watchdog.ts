@@ -1,17 +1,14 @@
 /**
- * The kernel's watchdog: once it is open somebody has to feed it, or the machine is reset.
+ * The kernel's watchdog. Once open, it resets the machine unless it is fed, even if no process runs any more. It stops
+ * only if the letter V is written before the close. The guardian decides when to feed it.
  *
- * The intuition: it is the one mechanism that works when no process of this machine runs any more,
- * the kernel's timer or a chip on the board. It is closed with the letter V, and only then does it
- * stop; a feeder that dies without it has the machine reset.
- *
- * When to feed is decided above (`guardian/feeder.ts`). Reference: Linux
- * Documentation/watchdog/watchdog-api.rst.
+ * Reference: Linux Documentation/watchdog/watchdog-api.rst.
  */
-import { closeSync, openSync, readFileSync, writeSync } from 'node:fs';
+import { closeSync, openSync, writeSync } from 'node:fs';
 import { basename } from 'node:path';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
+import { textOf } from '../disk/kernel-files.ts';
 import { ioctl } from '../disk/sg-io.ts';
 
 export type Watchdog = {
@@ -25,7 +22,7 @@ export type Watchdog = {
   readonly noWayOut: boolean;
   /** Never waits: a driver's write returns at once. @throws HoldfastError WATCHDOG_FAILED */
   feed(): void;
-  /** Closes it in order: nobody has to feed it any more. Idempotent. */
+  /** Stops the watchdog and closes it. Idempotent. */
   disarm(): void;
 };
 
@@ -52,10 +49,13 @@ export async function openWatchdog(options: WatchdogOptions): Promise<Watchdog> 
   const { path, timeoutMs } = options;
   const control = options.control ?? ioctl;
   const fd = open(path);
-  const disarm = once(() => {
+  let isArmed = true;
+  const disarm = (): void => {
+    if (!isArmed) return;
+    isArmed = false;
     writeSync(fd, 'V');
     closeSync(fd);
-  });
+  };
   try {
     const info = Buffer.alloc(INFO_BYTES);
     const wanted = Buffer.alloc(4);
@@ -95,22 +95,9 @@ function open(path: string): number {
 /** `/dev/watchdog` is another name of the first one. False where the kernel does not tell. */
 function hasNoWayOut(path: string): boolean {
   const name = basename(path) === 'watchdog' ? 'watchdog0' : basename(path);
-  try {
-    return readFileSync(`/sys/class/watchdog/${name}/nowayout`, 'utf8').trim() === '1';
-  } catch {
-    return false; // a driver that does not use the kernel's common part
-  }
+  return textOf(`/sys/class/watchdog/${name}/nowayout`) === '1';
 }
 
 function failed(device: string, call: string): HoldfastError {
   return new HoldfastError('WATCHDOG_FAILED', { device, failed: call });
-}
-
-function once(work: () => void): () => void {
-  let done = false;
-  return () => {
-    if (done) return;
-    done = true;
-    work();
-  };
 }

@@ -1,9 +1,5 @@
-/**
- * An IP address with the length of its network's prefix, as it goes to the kernel and into packet
- * filter scripts. Text that is not an address ends here: nothing else of the host's configuration is
- * built out of unchecked words.
- */
-import { BlockList, isIP } from 'node:net';
+/** Parses an IP address with its prefix length. Only parsed addresses reach the kernel or a filter script. */
+import { isIP } from 'node:net';
 import { HoldfastError } from '../../lib/error.ts';
 
 export type Address = {
@@ -42,13 +38,6 @@ export function familyNumber({ family }: Address): number {
   return family === 4 ? AF_INET : AF_INET6;
 }
 
-/** Whether both stand for the same host, however they are written. */
-export function sameAddress(one: Address, other: Address): boolean {
-  const list = new BlockList();
-  list.addAddress(one.text, one.family === 4 ? 'ipv4' : 'ipv6');
-  return list.check(other.text, other.family === 4 ? 'ipv4' : 'ipv6');
-}
-
 function bytesOf4(host: string): Uint8Array {
   return Uint8Array.from(host.split('.'), Number);
 }
@@ -66,11 +55,6 @@ function bytesOf6(host: string): Uint8Array {
   const front = groups(head);
   const back = tail === undefined ? [] : groups(tail);
   const zeros = Array<string>(8 - front.length - back.length).fill('0');
-  const bytes = new Uint8Array(16);
-  [...front, ...zeros, ...back].forEach((group, i) => {
-    const value = Number.parseInt(group, 16);
-    bytes[2 * i] = value >> 8;
-    bytes[2 * i + 1] = value & 0xff;
-  });
-  return bytes;
+  const digits = [...front, ...zeros, ...back].map((group) => group.padStart(4, '0'));
+  return Uint8Array.from(Buffer.from(digits.join(''), 'hex'));
 }

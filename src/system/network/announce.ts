@@ -1,16 +1,15 @@
 /**
- * Tells the neighbours of a device where an address is now, and asks whether somebody else has it.
- * Frames go straight to the device (AF_PACKET): microseconds each, where `arping` is a process that
- * waits. The socket for sending stays open, since closing one makes the kernel wait until all processors
- * have let go of it (10 ms); the probe's sockets are closed by another thread for the same reason.
+ * Announces and probes addresses through packet sockets. The frames bypass the packet filter, so the caller must ask
+ * the filter first.
  *
- * Such frames pass below the packet filter, so whoever calls this has asked the filter first.
+ * Closing a packet socket blocks for about 10 ms. So the sending socket stays open, and another thread closes those of
+ * probes.
  *
  * Reference: packet(7); the frames are in `announcement-frames.ts`.
  */
-import type { Clock } from '../../lib/clock.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
+import type { Bound } from '../deadline.ts';
 import { cLibrary, lastError } from '../native.ts';
 import { type Address, parseAddress } from './address.ts';
 import {
@@ -22,7 +21,7 @@ import {
   neighbourQuestion,
   presence,
 } from './announcement-frames.ts';
-import { type Link, link, macBytes } from './network.ts';
+import { type Link, link, macBytes, macText } from './network.ts';
 
 const AF_PACKET = 17;
 const SOCK_RAW = 3;
@@ -34,8 +33,7 @@ const LOOK_EVERY_MS: Millis = 5;
 const FRAMES_A_TURN = 64;
 
 /**
- * Sends the announcement once, from the device's own MAC address. At once: between the filter's word that the
- * address may speak and this there is nothing to wait for.
+ * Sends one announcement. It is synchronous, so no wait comes between the filter's answer and the frame.
  *
  * @throws HoldfastError NETWORK_CHANGE_REFUSED, FLOATING_ADDRESS_INVALID
  */
@@ -54,19 +52,16 @@ export function announcePresence(through: Link): void {
   transmit(sender(), presence(macBytes(through.mac)), through);
 }
 
-type Asking = { readonly clock: Clock; readonly timeoutMs: Millis; readonly signal: AbortSignal };
-
 /**
- * Asks the wire who has the address; answers the MAC address of the first that claims it within
- * `timeoutMs`, or null. This node's own answer is not counted.
+ * The MAC address of the first other host that claims the address within `timeoutMs`, or null.
  *
- * @throws HoldfastError DEVICE_NOT_FOUND, NETWORK_CHANGE_REFUSED, FLOATING_ADDRESS_INVALID; the
- *   signal's reason when it aborts.
+ * @throws HoldfastError DEVICE_NOT_FOUND, NETWORK_CHANGE_REFUSED, FLOATING_ADDRESS_INVALID; the signal's reason when
+ *   it aborts.
  */
 export async function probeDuplicate(
   device: string,
   address: string,
-  options: Asking,
+  options: Bound,
 ): Promise<string | null> {
   const parsed = parseAddress(address);
   const through = await link(device);
@@ -75,15 +70,14 @@ export async function probeDuplicate(
 }
 
 /**
- * Asks a neighbour, in the name of `own`, for its MAC address; null when it does not answer within
- * `timeoutMs`. Whoever answers is alive and can be reached.
+ * Asks a neighbour for its MAC address, with `own` as the sender. Null without an answer in time.
  *
  * @throws HoldfastError as `probeDuplicate`
  */
 export async function probeNeighbour(
   device: string,
   { own, neighbour }: { readonly own: string; readonly neighbour: string },
-  options: Asking,
+  options: Bound,
 ): Promise<string | null> {
   const [from, to] = [parseAddress(own), parseAddress(neighbour)];
   const through = await link(device);
@@ -91,12 +85,12 @@ export async function probeNeighbour(
   return await askWire(through, question, to, options);
 }
 
-/** Sends the question, and reads what comes until somebody else speaks for the address. */
+/** Sends the question, and reads frames until another host claims the address. */
 async function askWire(
   through: Link,
   question: Buffer,
   wanted: Address,
-  options: Asking,
+  options: Bound,
 ): Promise<string | null> {
   const mac = macBytes(through.mac);
   const fd = open(through, wanted.family === 4 ? ETHERTYPE_ARP : ETHERTYPE_IPV6);
@@ -107,9 +101,7 @@ async function askWire(
       await options.clock.after(LOOK_EVERY_MS, options.signal);
       for (const frame of received(fd)) {
         const claiming = claimant(frame, wanted);
-        if (claiming !== null && !claiming.equals(mac)) {
-          return claiming.toString('hex').replace(/(..)(?=.)/g, '$1:');
-        }
+        if (claiming !== null && !claiming.equals(mac)) return macText(claiming);
       }
     }
     return null;
@@ -122,20 +114,21 @@ let sending: number | null = null;
 
 /** A socket that hears nothing, for any device. */
 function sender(): number {
-  if (sending !== null) return sending;
+  sending ??= packetSocket('any');
+  return sending;
+}
+
+function packetSocket(device: string): number {
   const fd = cLibrary().socket(AF_PACKET, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-  if (fd < 0) throw refused('socket', 'any');
-  sending = fd;
+  if (fd < 0) throw refused('socket', device);
   return fd;
 }
 
 /** A socket that hears this protocol on this device. */
 function open(through: Link, protocol: number): number {
   const libc = cLibrary();
-  const type = SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK;
   // Created deaf and made to listen by bind, or it would hear every device in between.
-  const fd = libc.socket(AF_PACKET, type, 0);
-  if (fd < 0) throw refused('socket', through.name);
+  const fd = packetSocket(through.name);
   const address = deviceAddress(through, protocol);
   if (libc.bind(fd, address, address.length) < 0) {
     const error = refused('bind', through.name);

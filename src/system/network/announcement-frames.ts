@@ -1,13 +1,9 @@
 /**
- * The Ethernet frames by which a node says "this address is here now", and asks "has anybody got it?".
- * Only bytes; `announce.ts` puts them on a wire.
+ * Builds the Ethernet frames that announce or probe an address. Gratuitous ARP goes out as a request and as a reply,
+ * because some equipment learns from only one of them.
  *
- * Gratuitous ARP goes out in both forms, as a request and as a reply, since equipment exists that
- * learns from only one of them. IPv6 uses an unsolicited neighbour advertisement with the override
- * flag.
- *
- * Reference: RFC 826, RFC 903, RFC 5227 §2.1.1 (ARP probe) and §3 (announcement), RFC 4861 §4.3, §4.4, §7.2.6,
- * RFC 4862 §5.4.2 (duplicate probe), RFC 9131.
+ * Reference: RFC 826, RFC 903, RFC 5227 §2.1.1 (ARP probe) and §3 (announcement), RFC 4861 §4.3, §4.4, §7.2.6, RFC
+ * 4862 §5.4.2 (duplicate probe), RFC 9131.
  */
 import type { Address } from './address.ts';
 
@@ -33,41 +29,28 @@ export function announcements(mac: Uint8Array, address: Address): readonly Buffe
   if (address.family === 6) return [neighbourAdvertisement(mac, address)];
   const { bytes } = address;
   return [
-    arp({
-      operation: ARP_REQUEST,
-      mac,
-      sender: bytes,
-      target: bytes,
-      targetMac: new Uint8Array(6),
-    }),
+    arp({ operation: ARP_REQUEST, mac, sender: bytes, target: bytes }),
     arp({ operation: ARP_REPLY, mac, sender: bytes, target: bytes, targetMac: BROADCAST }),
   ];
 }
 
-/**
- * "This MAC address is at this port now", for switches and for whoever speaks to it without IP: a reverse
- * ARP request, as hypervisors send it when a machine has moved. It changes no table of addresses.
- */
+/** A reverse ARP request, as hypervisors send after a migration. It teaches switches the port of the MAC address. */
 export function presence(mac: Uint8Array): Buffer {
   const none = new Uint8Array(4);
   const fields = { operation: RARP_REQUEST, mac, sender: none, target: none, targetMac: mac };
   return arp(fields, ETHERTYPE_RARP);
 }
 
-/** The question to which only a holder of the address answers; it changes nobody's table. */
+/** Only a holder of the address answers this probe. It changes no neighbour table. */
 export function duplicateProbe(mac: Uint8Array, address: Address): Buffer {
   if (address.family === 6) return neighbourSolicitation(mac, address);
-  const nobody = new Uint8Array(4);
-  const targetMac = new Uint8Array(6);
-  return arp({ operation: ARP_REQUEST, mac, sender: nobody, target: address.bytes, targetMac });
+  return arp({ operation: ARP_REQUEST, mac, sender: new Uint8Array(4), target: address.bytes });
 }
 
 /** "Who has `target`? Tell me": the everyday question of a neighbour, in the name of `own`. */
 export function neighbourQuestion(mac: Uint8Array, own: Address, target: Address): Buffer {
   if (own.family === 6) return neighbourSolicitation(mac, target, own);
-  const targetMac = new Uint8Array(6);
-  const [sender, asked] = [own.bytes, target.bytes];
-  return arp({ operation: ARP_REQUEST, mac, sender, target: asked, targetMac });
+  return arp({ operation: ARP_REQUEST, mac, sender: own.bytes, target: target.bytes });
 }
 
 /** The MAC address that speaks for `address` in this frame, or null when the frame is about others. */
@@ -103,7 +86,7 @@ function arp(
     readonly mac: Uint8Array;
     readonly sender: Uint8Array;
     readonly target: Uint8Array;
-    readonly targetMac: Uint8Array;
+    readonly targetMac?: Uint8Array;
   },
   type = ETHERTYPE_ARP,
 ): Buffer {
@@ -115,7 +98,7 @@ function arp(
   payload.writeUInt16BE(fields.operation, 6);
   payload.set(fields.mac, 8);
   payload.set(fields.sender, 14);
-  payload.set(fields.targetMac, 18);
+  payload.set(fields.targetMac ?? [], 18);
   payload.set(fields.target, 24);
   return ethernet(BROADCAST, fields.mac, type, payload);
 }

@@ -1,11 +1,6 @@
 /**
- * Tells at once when something about network devices or addresses of this host changes: the kernel says
- * so to whoever listens (rtnetlink), here through `ip monitor`, since a socket of that kind cannot wait
- * in the event loop of Node. One listener for all who are interested, which stays until this process ends: a node
- * that may be given an address has it ready (`listenForLinks`), and starts no process in the middle of a takeover.
- *
- * It only says that something happened; whoever is interested looks for himself (30 µs). Where `ip` is
- * missing or ends, nothing is told, and everybody's own regular look must do.
+ * Reports that a network device or an address has changed. It runs one `ip monitor` for all listeners, because Node's
+ * event loop cannot wait on a netlink socket. Listeners also poll, since `ip` may be missing.
  *
  * Reference: ip-monitor(8), rtnetlink(7) RTNLGRP_LINK.
  */
@@ -13,7 +8,7 @@ import type { Millis } from '../../lib/ids.ts';
 import { monotonicClock } from '../clock.ts';
 import { startLongLived } from '../process/long-lived.ts';
 
-/** It dies with this process: nothing listens for nobody. */
+/** `setpriv` ends it together with this process. */
 const ARGV = ['setpriv', '--pdeathsig', 'KILL', 'ip', '-o', 'monitor', 'link', 'address'];
 const AGAIN_AFTER_MS: Millis = 5_000;
 const TOGETHER_MS: Millis = 10;
@@ -21,13 +16,10 @@ const TOGETHER_MS: Millis = 10;
 const listeners = new Set<() => void>();
 let listens = false;
 let triedMs: Millis = -Infinity;
-/** Since a moment ago. */
+/** What happened in the last `TOGETHER_MS`. */
 let news: 'none' | 'told' | 'more' = 'none';
 
-/**
- * Calls `changed` after each change that is news to the listener, until the signal aborts: nearly all that
- * happens is somebody else's business. Also when that cannot be said: whoever is told looks, and says why.
- */
+/** Calls `changed` after each event for which `isNews` is true or fails, until the signal aborts. */
 export function watchLinks(
   signal: AbortSignal,
   isNews: () => Promise<boolean>,
@@ -46,7 +38,7 @@ export function watchLinks(
   listenForLinks();
 }
 
-/** Somebody may be interested soon. */
+/** Starts `ip monitor` early, so that a takeover need not start it. */
 export function listenForLinks(): void {
   const now = monotonicClock.now();
   if (listens || now - triedMs < AGAIN_AFTER_MS) return;
@@ -55,7 +47,7 @@ export function listenForLinks(): void {
   void listen();
 }
 
-/** The first change at once; what follows closely upon it, such as a hundred new addresses, together. */
+/** Reports the first event at once, and batches those that follow closely. */
 function tell(): void {
   const waiting = news !== 'none';
   news = waiting ? 'more' : 'told';

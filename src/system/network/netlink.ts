@@ -1,9 +1,6 @@
 /**
- * The wire form of route netlink: one request, its answer. Messages are little blocks of native
- * endianness, aligned to four bytes; attributes are length, type, value.
- *
- * Everything about addresses and devices goes through here and not through `ip`, because a request
- * takes 30 µs and a process start several milliseconds, many more on a loaded machine.
+ * Sends one rtnetlink request and reads its answer. That takes 30 µs, and running `ip` takes milliseconds. Messages
+ * have native byte order and are aligned to four bytes.
  *
  * Reference: netlink(7), rtnetlink(7), linux/netlink.h.
  */
@@ -47,8 +44,7 @@ export type NetlinkAnswer = {
 };
 
 /**
- * Asked from another thread. The kernel lets one at a time look at or change the network of the whole machine:
- * a question of 30 µs waits as long as somebody else removes a device, and the heartbeats must not wait too.
+ * Runs on another thread. The kernel serializes all such requests, and heartbeats must not wait for its lock.
  *
  * @throws HoldfastError NETWORK_CHANGE_REFUSED when netlink itself cannot be used.
  */
@@ -123,10 +119,7 @@ function encode({ type, flags, body }: NetlinkRequest): Buffer {
   return message;
 }
 
-/**
- * Used again and again: an answer is read in one go, and what is kept of it is copied. Room of its own for each
- * made a hundred addresses' daily looks 20 MB a second, and a full collection of garbage every half of one.
- */
+/** Receive buffers are reused. With a hundred addresses, new ones would make 20 MB of garbage a second. */
 const chunks: Buffer[] = [];
 
 async function receive(

@@ -1,9 +1,6 @@
 /**
- * Devices and addresses as they are now, asked for once for all who ask in one turn of the event loop. One
- * change of an address wakes everybody who watches one (`link-events.ts`), and with a hundred of them
- * each would read the whole list of the others.
- *
- * What this process itself has changed meanwhile is seen at once. Whoever changes something looks for himself.
+ * Shares queries for devices and addresses within one turn of the event loop. Otherwise one link event would make a
+ * hundred watchers read the same list. An address change by this process invalidates the shared answers.
  */
 import {
   type Addresses,

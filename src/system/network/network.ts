@@ -1,13 +1,11 @@
 /**
- * Network devices and addresses of this host: look, add, remove. Adding what is there and removing
- * what is gone are successes, so that every action above can be repeated.
- *
- * Only devices and floating addresses; bridges, bonds and all other addresses belong to the administrator.
+ * Queries, adds and removes network devices and floating addresses. Each change is idempotent.
  *
  * Reference: rtnetlink(7), linux/if_link.h, linux/if_addr.h.
  */
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, writeFileSync } from 'node:fs';
 import { HoldfastError } from '../../lib/error.ts';
+import { textOf } from '../disk/kernel-files.ts';
 import { type Address, familyNumber, parseAddress } from './address.ts';
 import {
   ask,
@@ -73,7 +71,7 @@ export type Link = {
 
 let changes = 0;
 
-/** Grows with each address that this process adds or removes: whatever was seen before is old. */
+/** Counts the address changes of this process, so that a cache can tell that it is stale. */
 export function addressChanges(): number {
   return changes;
 }
@@ -95,16 +93,12 @@ export async function link(name: string): Promise<Link> {
 }
 
 /**
- * Adds a floating address, or gives one that is there a new lifetime. As long as the node has another address that
- * fits, its own connections do not leave from this one:
+ * Adds a floating address or renews its lifetime, and returns its device. The node's own connections must not use it
+ * as their source:
+ * - IPv4: it is added as /32, with a last-resort route to its network. Exception: see `arpNeedsNetwork`.
+ * - IPv6: it is deprecated from the start (RFC 4862 §5.5.4; RFC 6724 §5, rule 3).
  *
- * - IPv4: the kernel takes the first address of a network. This one never is: it is a host's own (/32), and a route
- *   of the last resort leads to its network. Exception: it keeps its network where ARP needs it (`arpNeedsNetwork`).
- * - IPv6: the address is deprecated from the beginning (RFC 4862 §5.5.4; RFC 6724 §5, rule 3).
- *
- * One of IPv6 is usable at once: whether somebody else has it was asked before (duplicate probe), and the
- * kernel's own test would take a second. After `lifetimeS` (whole seconds; for ever without it) the kernel
- * removes it by itself. Answers the device, by which it can be announced.
+ * IPv6 skips the kernel's duplicate detection, which takes a second. The agent has probed already.
  *
  * @throws HoldfastError DEVICE_NOT_FOUND, FLOATING_ADDRESS_INVALID, NETWORK_CHANGE_REFUSED
  */
@@ -156,7 +150,7 @@ async function addNetworkOf({ text: source, prefix }: Address, on: Link): Promis
   if (answer.refusal !== 'EEXIST') accept(answer, { route: destination, device: on.name });
 }
 
-/** Nobody relies on what he saw before it, nor on what he sees while it happens. */
+/** Invalidates cached addresses before and after the change. */
 async function change(request: NetlinkRequest): Promise<NetlinkAnswer> {
   changes += 1;
   try {
@@ -176,7 +170,7 @@ export async function deleteAddress(device: string, address: string): Promise<vo
   const parsed = parseAddress(address);
   const found = await findLink(device);
   if (found === null) return;
-  // Of IPv4 the address alone names it, whatever its prefix is.
+  // An IPv4 address is deleted without regard to its prefix.
   const body = Buffer.concat([
     addressHeader(parsed, found.index),
     attribute(IFA_LOCAL, parsed.bytes),
@@ -190,7 +184,7 @@ export async function deleteAddress(device: string, address: string): Promise<vo
   }
 }
 
-/** `duplicate`: the kernel found that somebody else has it (IPv6 only) and does not use it. */
+/** `duplicate`: the kernel found the address on another host and does not use it (IPv6 only). */
 export type AddressState = 'absent' | 'usable' | 'duplicate';
 
 export async function addressState(device: string, address: string): Promise<AddressState> {
@@ -281,11 +275,7 @@ export async function setLinkUp({ name, index }: Link, up: boolean): Promise<voi
 export async function deleteLink(name: string): Promise<void> {
   const found = await findLink(name);
   if (found === null) return;
-  const answer = await ask({
-    type: RTM_DELLINK,
-    flags: 0,
-    body: linkHeader(found.index, 0, 0),
-  });
+  const answer = await ask({ type: RTM_DELLINK, flags: 0, body: linkHeader(found.index, 0, 0) });
   if (answer.refusal !== 'ENODEV') accept(answer, { delete: name });
 }
 
@@ -309,12 +299,8 @@ export function setIpv6Option(device: string, name: string, value: number): void
   if (existsSync('/proc/sys/net/ipv6')) setOption(`ipv6/conf/${deviceName(device)}/${name}`, value);
 }
 
-function option(path: string): string | null {
-  try {
-    return readFileSync(`/proc/sys/net/${path}`, 'utf8').trim();
-  } catch {
-    return null; // not known to this kernel
-  }
+function option(path: string): string {
+  return textOf(`/proc/sys/net/${path}`);
 }
 
 function setOption(path: string, value: number): void {

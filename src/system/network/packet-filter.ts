@@ -1,18 +1,12 @@
 /**
- * The lease as the kernel holds it. The intuition: a frozen process cannot take its address back, so
- * the permission to speak must run out by itself. A packet to or from a *guarded* address passes only
- * while the address is also *live*; being live is an element of a set with a timeout in milliseconds,
- * renewed together with the lease. No process need run for an address to fall silent.
+ * Makes the kernel enforce the lease, because a frozen process cannot remove its own address.
  *
- * Fail closed: guarding comes first and has no timeout; a lost live element is silence. If somebody
- * flushes the whole rule set, the next renewal fails, builds the table again and renews.
+ * A packet to or from a *guarded* address passes only while the address is also *live*. "Live" is a set element with a
+ * timeout, which each lease renews. "Guarded" has no timeout, so the filter fails closed. If the rule set is flushed,
+ * the next renewal rebuilds it.
  *
- * What is covered: IP (also forwarded, so that a published container port obeys), ARP answers and the
- * neighbour advertisements of IPv6, whose source is the address itself. Not covered: frames that are
- * written to the device below the IP layer. The announcer does that, and asks `isLive` before each.
- *
- * It does not decide how long; that is the lease (DESIGN §7). All methods can be called by daemon and
- * guardian alike: the state is in the kernel, and every script is one atomic transaction.
+ * The filter covers IP (also forwarded), ARP and IPv6 neighbour advertisements. It does not cover packet sockets:
+ * their users ask `isLive` first. All state is in the kernel, so both daemon and guardian can call each method.
  *
  * Reference: nft(8) "SETS" timeout, "RULESET"; netfilter hooks of families inet and arp.
  */
@@ -22,17 +16,13 @@ import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { type Address, parseAddress } from './address.ts';
 import { type Nftables, nftables } from './nftables.ts';
-import {
-  dead,
-  type FilterLayout,
-  guarding,
-  installation,
-  living,
-  mainFamily,
-  probe,
-  removal,
-  unguarding,
-} from './packet-filter-rules.ts';
+
+/**
+ * - `layers`: the families inet and arp, which see every packet of this machine. The ordinary case.
+ * - `bridge`: only the family bridge, for user-mode Linux. It guards only addresses on a bridge.
+ */
+type FilterLayout = 'layers' | 'bridge';
+type Place = { readonly table: string; readonly layout: FilterLayout };
 
 export type PacketFilterOptions = {
   readonly clusterId: string;
@@ -41,10 +31,7 @@ export type PacketFilterOptions = {
   readonly nftables?: Nftables;
 };
 
-type Lines = (
-  place: { readonly table: string; readonly layout: FilterLayout },
-  addresses: readonly Address[],
-) => readonly string[];
+type Lines = (place: Place, addresses: readonly Address[]) => readonly string[];
 
 /** An element may outlive the asked moment by this much; a machine that stood still is caught by it. */
 const OVERSHOOT_MS: Millis = 5;
@@ -54,15 +41,14 @@ export class PacketFilter {
   /** Name of the tables, one for each of the families inet and arp. */
   readonly table: string;
   readonly #clock: Clock;
-  readonly #given: Nftables | undefined;
-  #engine: Nftables | null = null;
+  #engine: Nftables | undefined;
   #layout: FilterLayout | null = null;
 
   constructor(options: PacketFilterOptions) {
     const tag = createHash('sha256').update(options.clusterId).digest('hex').slice(0, 8);
     this.table = `holdfast_${tag}`;
     this.#clock = options.clock;
-    this.#given = options.nftables;
+    this.#engine = options.nftables;
   }
 
   /**
@@ -77,11 +63,8 @@ export class PacketFilter {
   }
 
   /**
-   * Guards the addresses and lets them speak until `untilMs` (monotonic). A moment that has passed
-   * closes them. Answers whether they are open.
-   *
-   * A machine that stood still between the reading of the clock and the kernel's would give away
-   * that time on top, so the call measures itself and corrects.
+   * Guards the addresses and opens them until `untilMs` (monotonic). Returns whether they are open. A stall during the
+   * call would lengthen the timeout, so the call measures itself and corrects.
    *
    * @throws HoldfastError PACKET_FILTER_FAILED
    */
@@ -161,7 +144,107 @@ export class PacketFilter {
   }
 
   #nftables(): Nftables {
-    this.#engine ??= this.#given ?? nftables();
+    this.#engine ??= nftables();
     return this.#engine;
   }
+}
+
+/** Family whose table holds the sets that are asked whether an address is live. */
+function mainFamily(layout: FilterLayout): string {
+  return layout === 'layers' ? 'inet' : 'bridge';
+}
+
+function familiesOf(layout: FilterLayout): readonly string[] {
+  return layout === 'layers' ? ['inet', 'arp'] : ['bridge'];
+}
+
+/** One line for each family, however many addresses: a line costs more than what stands in it. */
+function elements(
+  { table, layout }: Place,
+  addresses: readonly Address[],
+  verb: 'add' | 'delete',
+  set: 'guarded' | 'live',
+  timeout = '',
+): readonly string[] {
+  return ([4, 6] as const).flatMap((family) => {
+    const texts = addresses.flatMap((one) => (one.family === family ? one.text + timeout : []));
+    if (texts.length === 0) return [];
+    const list = [...new Set(texts)].join(', ');
+    const families = family === 4 ? familiesOf(layout) : [mainFamily(layout)];
+    return families.map((name) => `${verb} element ${name} ${table} ${set}${family} { ${list} }`);
+  });
+}
+
+const guarding = (place: Place, addresses: readonly Address[]) =>
+  elements(place, addresses, 'add', 'guarded');
+
+const unguarding = (place: Place, addresses: readonly Address[]) => [
+  ...guarding(place, addresses),
+  ...elements(place, addresses, 'delete', 'guarded'),
+];
+
+/** The first line makes the second one succeed whether or not the element was there. */
+const dead = (place: Place, addresses: readonly Address[]) => [
+  ...elements(place, addresses, 'add', 'live', ' timeout 1s'),
+  ...elements(place, addresses, 'delete', 'live'),
+];
+
+/** Adding an element that is there leaves its old timeout; so it goes and comes in one transaction. */
+const living = (place: Place, addresses: readonly Address[], timeoutMs: Millis) => [
+  ...dead(place, addresses),
+  ...elements(place, addresses, 'add', 'live', ` timeout ${timeoutMs}ms`),
+];
+
+/** Succeeds where the kernel has every family of the layout, and leaves nothing. */
+function probe({ table, layout }: Place): string {
+  return removal({ table: `${table}_probe`, layout });
+}
+
+function removal({ table, layout }: Place): string {
+  return familiesOf(layout)
+    .map((family) => `add table ${family} ${table}\ndelete table ${family} ${table}`)
+    .join('\n');
+}
+
+/**
+ * Idempotent: what is there stays, the rules are replaced in the same transaction.
+ *
+ * Hooks: `prerouting` before and `postrouting` after any address translation, so that the floating
+ * address is still (already) in the packet. An ARP request that comes from a guarded address is let
+ * in: it is the announcement of the address's new owner.
+ */
+function installation({ table, layout }: Place): string {
+  const ip = mainFamily(layout);
+  const arp = layout === 'layers' ? 'arp' : 'bridge';
+  const frame = `
+${sets(ip, table)}
+${chains(ip, table, 'prerouting', 'postrouting')}
+add rule ${ip} ${table} arriving ip daddr @guarded4 ip daddr != @live4 drop
+add rule ${ip} ${table} arriving ip6 daddr @guarded6 ip6 daddr != @live6 drop
+add rule ${ip} ${table} leaving ip saddr @guarded4 ip saddr != @live4 drop
+add rule ${ip} ${table} leaving ip6 saddr @guarded6 ip6 saddr != @live6 drop`;
+  const own =
+    layout === 'layers' ? `\n${sets(arp, table)}\n${chains(arp, table, 'input', 'output')}` : '';
+  return `${frame}${own}
+add rule ${arp} ${table} arriving arp daddr ip @guarded4 arp daddr ip != @live4 arp saddr ip != @guarded4 drop
+add rule ${arp} ${table} leaving arp saddr ip @guarded4 arp saddr ip != @live4 drop`.trim();
+}
+
+function sets(family: string, table: string): string {
+  const kinds = family === 'arp' ? ['4'] : ['4', '6'];
+  return [
+    `add table ${family} ${table}`,
+    ...kinds.flatMap((kind) => [
+      `add set ${family} ${table} guarded${kind} { type ipv${kind}_addr; }`,
+      `add set ${family} ${table} live${kind} { type ipv${kind}_addr; flags timeout; }`,
+    ]),
+  ].join('\n');
+}
+
+function chains(family: string, table: string, into: string, outOf: string): string {
+  const late = family === 'arp' ? -300 : 300;
+  return `add chain ${family} ${table} arriving { type filter hook ${into} priority -300; policy accept; }
+add chain ${family} ${table} leaving { type filter hook ${outOf} priority ${late}; policy accept; }
+flush chain ${family} ${table} arriving
+flush chain ${family} ${table} leaving`;
 }

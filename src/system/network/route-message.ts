@@ -1,6 +1,5 @@
 /**
- * A route as the kernel is told of it. Ours carry protocol numbers of their own, so that nobody takes
- * them for the administrator's (`ip route show proto 212`).
+ * Encodes a route for rtnetlink. Holdfast's routes have their own protocol numbers (`ip route show proto 212`).
  *
  * Reference: rtnetlink(7), linux/rtnetlink.h.
  */

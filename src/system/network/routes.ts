@@ -1,7 +1,6 @@
 /**
- * Routes of this host: add, remove, look. Adding what is there and removing what is gone are
- * successes. A route goes before one of the administrator to the same network, and never replaces it: that
- * one counts again when ours is gone.
+ * Adds, removes and finds routes. Each change is idempotent. A route takes precedence over the administrator's route
+ * to the same network, and never replaces it.
  *
  * Reference: rtnetlink(7), ip-route(8) "prepend".
  */

@@ -1,11 +1,9 @@
-/**
- * Speaks to the emulated network segment of the embedded demonstration: one line of JSON there, one
- * line back. It lives here, below the resources, because the guardian withdraws what a dead daemon
- * announced.
- */
+/** The client of the demo's emulated network segment: one line of JSON in each direction. */
 import { createConnection, type Socket } from 'node:net';
+import { addAbortSignal } from 'node:stream';
 import { HoldfastError } from '../../lib/error.ts';
-import type { Millis } from '../../lib/ids.ts';
+import type { Bound } from '../deadline.ts';
+import { lines } from '../lines.ts';
 
 export type SegmentRequest =
   /** Like a gratuitous ARP: from now on the address's traffic goes to `target` (`host:port`). */
@@ -30,37 +28,31 @@ const LONGEST_REPLY = 4_096;
  *
  * @throws HoldfastError SEGMENT_UNREACHABLE; the signal's reason when it aborts.
  */
-export function askSegment(
+export async function askSegment(
   segment: string,
   request: SegmentRequest,
-  options: { readonly timeoutMs: Millis; readonly signal?: AbortSignal | undefined },
+  { timeoutMs, signal }: Omit<Bound, 'clock'>,
 ): Promise<SegmentReply> {
-  return new Promise((resolve, reject) => {
-    const connection = connect(segment);
-    let reply = '';
-    const conclude = (act: () => void) => {
-      options.signal?.removeEventListener('abort', aborted);
-      connection.destroy();
-      act();
-    };
-    const fail = (reason: string, errno = '') =>
-      conclude(() => reject(new HoldfastError('SEGMENT_UNREACHABLE', { segment, reason, errno })));
-    const aborted = () => conclude(() => reject(options.signal?.reason));
-    if (options.signal?.aborted) return aborted();
-    options.signal?.addEventListener('abort', aborted, { once: true });
-    connection.setTimeout(options.timeoutMs, () => fail('no answer in time'));
-    connection.on('error', (error: NodeJS.ErrnoException) => fail(error.message, error.code));
-    connection.on('close', () => fail('closed without an answer'));
-    connection.on('data', (chunk) => {
-      reply += chunk.toString('utf8');
-      if (reply.includes('\n')) {
-        const answer = parseReply(reply);
-        if (answer === null) fail('an answer that cannot be read');
-        else conclude(() => resolve(answer));
-      } else if (reply.length > LONGEST_REPLY) fail('an answer without end');
-    });
-    connection.write(`${JSON.stringify(request)}\n`);
-  });
+  signal?.throwIfAborted();
+  const connection = connect(segment);
+  if (signal !== undefined) addAbortSignal(signal, connection);
+  connection.setTimeout(timeoutMs, () =>
+    connection.destroy(new HoldfastError('ACTION_TIMED_OUT', { timeoutMs })),
+  );
+  connection.write(`${JSON.stringify(request)}\n`);
+  try {
+    // Leaving the loop closes the connection.
+    for await (const line of lines(connection, LONGEST_REPLY)) {
+      const reply: SegmentReply = JSON.parse(line);
+      if ('ok' in reply) return reply;
+      break;
+    }
+  } catch (error) {
+    signal?.throwIfAborted();
+    const { message: reason, code: errno } = error as NodeJS.ErrnoException;
+    throw new HoldfastError('SEGMENT_UNREACHABLE', { segment, reason, errno });
+  }
+  throw new HoldfastError('SEGMENT_UNREACHABLE', { segment, reason: 'it sent no valid answer' });
 }
 
 function connect(segment: string): Socket {
@@ -68,16 +60,4 @@ function connect(segment: string): Socket {
   if (endpoint === null) return createConnection(segment);
   const host = endpoint[1] ?? endpoint[2] ?? '';
   return createConnection({ host, port: Number(endpoint[3]) });
-}
-
-function parseReply(line: string): SegmentReply | null {
-  try {
-    const value: unknown = JSON.parse(line);
-    return typeof value === 'object' && value !== null && 'ok' in value
-      ? (value as SegmentReply)
-      : null;
-  } catch {
-    // Not JSON: the caller says so.
-    return null;
-  }
 }

@@ -1,30 +1,22 @@
 /**
- * A control group (version 2) for each application: the one way to freeze and to kill everything that
- * an application ever started, whatever sessions and groups it made.
- *
- * Where no version 2 hierarchy is mounted and none can be, callers use the process group instead.
- * Nothing is limited or accounted here: no controller is enabled.
+ * Control groups (version 2). They can freeze and kill all processes of an application, also those that left its
+ * session. No controller is enabled. Without control groups, callers use the process group.
  *
  * Reference: Linux Documentation/admin-guide/cgroup-v2.rst, cgroup.freeze, cgroup.kill (Linux 5.14).
  */
 import { mkdirSync, readFileSync, rmdirSync, watch, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Clock } from '../../lib/clock.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
+import { type Bound, pollUntil } from '../deadline.ts';
+import { textOf } from '../disk/kernel-files.ts';
 import { mounts } from '../mounts.ts';
+import { sendSignal } from './process.ts';
 import { run } from './run.ts';
 
 /** Where a hierarchy is mounted when the machine has none. */
 const OWN_MOUNT = '/run/holdfast/cgroup';
-const LOOK_EVERY_MS: Millis = 5;
 const MOUNT_TIMEOUT_MS: Millis = 5_000;
-
-type Bound = {
-  readonly clock: Clock;
-  readonly timeoutMs: Millis;
-  readonly signal?: AbortSignal | undefined;
-};
 
 /**
  * The directory below which this process may make groups, or null. Its own group is used, so that a
@@ -57,7 +49,7 @@ export const thawCgroup = (path: string, bound: Bound) => setFrozen(path, false,
 
 async function setFrozen(path: string, frozen: boolean, bound: Bound): Promise<void> {
   attempt(path, 'freeze', () => writeFileSync(join(path, 'cgroup.freeze'), frozen ? '1' : '0'));
-  const settled = await until(bound, () => eventOf(path, 'frozen') === (frozen ? 1 : 0));
+  const settled = await pollUntil(bound, () => eventOf(path, 'frozen') === (frozen ? 1 : 0));
   if (!settled) throw new HoldfastError('CGROUP_FAILED', { path, what: 'freeze', frozen });
 }
 
@@ -70,34 +62,23 @@ async function setFrozen(path: string, frozen: boolean, bound: Bound): Promise<v
 export async function killCgroup(path: string, bound: Bound): Promise<void> {
   if (eventOf(path, 'populated') === null) return;
   attempt(path, 'kill', () => writeFileSync(join(path, 'cgroup.kill'), '1'));
-  const empty = await until(bound, () => (eventOf(path, 'populated') ?? 0) === 0);
+  const empty = await pollUntil(bound, () => (eventOf(path, 'populated') ?? 0) === 0);
   if (!empty) {
     const left = readFileSync(join(path, 'cgroup.procs'), 'utf8').trim().split('\n');
     throw new HoldfastError('PROCESS_NOT_KILLED', { path, left });
   }
-  removeCgroup(path);
-}
-
-/** Sends the signal to every process of the group, as it is listed now: these. */
-export function signalCgroup(path: string, signal: NodeJS.Signals): readonly number[] {
-  const pids = members(path);
-  for (const pid of pids) {
-    try {
-      process.kill(pid, signal);
-    } catch {
-      // It ended between the look and the signal.
-    }
-  }
-  return pids;
-}
-
-/** Removes an empty group; one that is in use or gone is left as it is. */
-export function removeCgroup(path: string): void {
   try {
     rmdirSync(path);
   } catch {
-    // An empty directory of the hierarchy costs nothing and is used again by the next start.
+    // An empty group costs nothing, and the next start uses it again.
   }
+}
+
+/** Signals the current members of the group, and returns their pids. */
+export function signalCgroup(path: string, signal: NodeJS.Signals): readonly number[] {
+  const pids = members(path);
+  for (const pid of pids) sendSignal(pid, signal);
+  return pids;
 }
 
 /** Whether the process has entered the group: it does so by itself, a moment after it was started. */
@@ -107,13 +88,8 @@ export function isMember(path: string, pid: number): boolean {
 
 /** Pids 0 are processes of another pid namespace: they cannot be named from here. */
 function members(path: string): readonly number[] {
-  try {
-    const lines = readFileSync(join(path, 'cgroup.procs'), 'utf8').split('\n');
-    return lines.map(Number).filter((pid) => pid > 1);
-  } catch {
-    // No such group.
-    return [];
-  }
+  const lines = textOf(join(path, 'cgroup.procs')).split('\n');
+  return lines.map(Number).filter((pid) => pid > 1);
 }
 
 /** Whether any process lives in the group; null when there is no such group. */
@@ -122,10 +98,7 @@ export function isPopulated(path: string): boolean | null {
   return populated === null ? null : populated === 1;
 }
 
-/**
- * Calls `emptied` when the last process of the group has ended, once, at once: the kernel tells of it.
- * A group that is gone, or was empty when this was asked, is no news. Until the signal aborts.
- */
+/** Calls `emptied` once when the last process exits. Does nothing for a group that is already empty or gone. */
 export function watchUntilEmpty(path: string, signal: AbortSignal, emptied: () => void): void {
   if (signal.aborted || isPopulated(path) !== true) return;
   const look = () => {
@@ -140,22 +113,8 @@ export function watchUntilEmpty(path: string, signal: AbortSignal, emptied: () =
 }
 
 function eventOf(path: string, event: 'populated' | 'frozen'): number | null {
-  try {
-    const events = readFileSync(join(path, 'cgroup.events'), 'utf8');
-    return Number(new RegExp(`^${event} (\\d)`, 'm').exec(events)?.[1] ?? 0);
-  } catch {
-    // No such group.
-    return null;
-  }
-}
-
-async function until(bound: Bound, settled: () => boolean): Promise<boolean> {
-  const untilMs = bound.clock.now() + bound.timeoutMs;
-  for (let pauseMs = 1; !settled(); pauseMs = Math.min(2 * pauseMs, LOOK_EVERY_MS)) {
-    if (bound.clock.now() >= untilMs) return false;
-    await bound.clock.after(pauseMs, bound.signal);
-  }
-  return true;
+  const events = textOf(join(path, 'cgroup.events'));
+  return events === '' ? null : Number(events.includes(`${event} 1`));
 }
 
 function mountedHierarchy(): string | null {

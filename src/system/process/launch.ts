@@ -1,21 +1,16 @@
 /**
- * Starts a process without holding up this one.
+ * Starts a process without blocking the event loop.
  *
- * The fear: a daemon that starts an application stands still meanwhile. Node forks on its main thread:
- * the kernel copies the page tables of a large process, and then the thread waits until the child,
- * which is in the ordinary scheduling class, was given a processor and has become its program. On a
- * busy machine that took 20 to 290 ms; no heartbeat left in that time, and the leader was voted out
- * in the middle of a takeover. So the kernel is asked from a thread of the pool, by posix_spawn(3),
- * which shares memory with the child instead of copying it; only that thread waits.
+ * Node's `spawn` forks on the main thread and waits for the exec. On a busy machine that stops the heartbeats long
+ * enough to lose the leadership. So a thread of the pool calls posix_spawn(3). Node's `spawn` is the fallback.
  *
- * The child gets a session of its own, ordinary signals, and no descriptor but its three. Its end is
- * learnt from SIGCHLD; once a second it is asked for as well, should a signal have been lost.
- *
- * Where the C library cannot be called it is Node that forks. It restarts and kills nothing.
+ * The child gets its own session, default signals and only three descriptors. SIGCHLD reports its exit, and a poll
+ * each second covers a lost signal.
  *
  * Reference: posix_spawn(3), waitpid(2), signal(7), pipe(2).
  */
 import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { accessSync, constants, statSync } from 'node:fs';
 import { access, stat } from 'node:fs/promises';
 import { Socket } from 'node:net';
@@ -28,16 +23,21 @@ import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import type { ProblemCode } from '../../lib/problems.ts';
 import { mayComeByItself } from '../disk/file-servers.ts';
+import { cLibrary } from '../native.ts';
 import { SingleFlight } from '../single-flight.ts';
-import { beingBorn } from './pending-forks.ts';
+import { trackFork } from './pending-forks.ts';
 import { type ProcessMark, processStat } from './process.ts';
 import { type SpawnCalls, spawnCalls } from './spawn-calls.ts';
+import { assignments } from './variables.ts';
 
-export type Launch = {
+type Program = {
   readonly argv: readonly string[];
-  /** All of it: nothing is inherited beside it. */
+  /** The complete environment. Nothing else is inherited. */
   readonly environment: Readonly<Record<string, string | undefined>>;
   readonly directory: string | null;
+};
+
+export type Launch = Program & {
   readonly input: 'pipe' | 'nothing';
   /** Pipes to this process, or a descriptor for both outputs, which stays the caller's. */
   readonly output: 'pipes' | number;
@@ -61,7 +61,6 @@ export type Pipe = NodeJS.ReadableStream & { destroy(): void };
 type Child = { readonly pid: number; readonly end: (ending: Ending) => void; holds: boolean };
 
 const LOOK_EVERY_MS: Millis = 1_000;
-const NOTHING = '/dev/null';
 const { ENOEXEC } = machine.errno;
 const children = new Map<number, Child>();
 let looking: NodeJS.Timeout | null = null;
@@ -94,25 +93,14 @@ function codeOfMissing(places: readonly string[]): ProblemCode {
 }
 
 /**
- * Where it lies, as execvp(3) looks for it, in the path of the environment that the child will have.
+ * Finds the program as execvp(3) does, with the child's PATH. A thread checks an explicit path, because it may lie on
+ * a dead disk. `byAnother`: another user will run it, so this process need not have access.
  *
- * One that is named by its path may lie on a disk or a file server that has gone and never answers: a
- * thread looks, one only for each of them, and never this one.
- *
- * `byAnother`: another user may run it, whose programs may be hidden from this process. A file server hides them from
- * root as well.
- *
- * @throws HoldfastError COMMAND_NOT_FOUND; COMMAND_OUT_OF_REACH where it may come by itself; COMMAND_NOT_STARTED
- *   where its disk does not say
+ * @throws HoldfastError COMMAND_NOT_FOUND; COMMAND_OUT_OF_REACH where it may come by itself; COMMAND_NOT_STARTED where
+ *   its disk does not say
  */
-export async function requireProgram({
-  argv,
-  environment,
-  directory,
-  byAnother = false,
-}: Pick<Launch, 'argv' | 'environment' | 'directory'> & {
-  readonly byAnother?: boolean;
-}): Promise<string> {
+export async function requireProgram(program: Program, byAnother = false): Promise<string> {
+  const { argv, environment, directory } = program;
   const [file = ''] = argv;
   if (!file.includes('/')) {
     const places = (environment['PATH'] ?? '').split(':').map((place) => join(place, file));
@@ -129,14 +117,7 @@ export async function requireProgram({
   throw new HoldfastError(code, { command: file, reason });
 }
 
-const MISSING: ReadonlySet<string> = new Set([
-  'ENOENT',
-  'ENOTDIR',
-  'EACCES',
-  'ELOOP',
-  'EISDIR',
-  'ENAMETOOLONG',
-]);
+const MISSING = new Set(['ENOENT', 'ENOTDIR', 'EACCES', 'ELOOP', 'EISDIR', 'ENAMETOOLONG']);
 const looks = new SingleFlight<string | null>();
 
 /** The error code of the system, or null: it can be run. */
@@ -173,28 +154,18 @@ async function byKernel(calls: SpawnCalls, path: string, options: Launch): Promi
     errors: errors?.write ?? file,
   };
   const [, ...rest] = argv;
-  const words = Object.entries(environment).flatMap(([name, value]) =>
-    value === undefined ? [] : [`${name}=${value}`],
-  );
+  const words = assignments(environment);
   const start = (program: string, args: readonly string[]) =>
-    beingBorn(
-      calls.spawn({
-        ...{ program, argv: args, environment: words, directory, ...theirs },
-        none: NOTHING,
-      }),
-    );
+    trackFork(calls.spawn({ program, argv: args, environment: words, directory, ...theirs }));
   let answer = await start(path, argv);
-  // A script without a first line that says whose it is: the shell's.
+  // The shell runs a script that has no `#!` line.
   if (answer.error === ENOEXEC) answer = await start('/bin/sh', ['sh', path, ...rest]);
-  for (const fd of [input?.read, output?.write, errors?.write])
-    if (fd !== undefined) calls.close(fd);
+  closeAll(input?.read, output?.write, errors?.write);
   if (answer.error !== 0) {
-    for (const fd of [input?.write, output?.read, errors?.read]) {
-      if (fd !== undefined) calls.close(fd);
-    }
+    closeAll(input?.write, output?.read, errors?.read);
     throw notStarted(options, getSystemErrorName(-answer.error));
   }
-  // Not yet asked for its end: even a process that ended at once still has its entry and start time.
+  // The child is not reaped yet, so /proc has its start time even if it has exited.
   const mark = { pid: answer.pid, startTicks: processStat(answer.pid)?.startTicks ?? 0 };
   const reading = (fd: number) => new Socket({ fd, readable: true, writable: false });
   return {
@@ -206,23 +177,24 @@ async function byKernel(calls: SpawnCalls, path: string, options: Launch): Promi
   };
 }
 
-function openPipe(
-  calls: SpawnCalls,
-  argv: readonly string[],
-): { readonly read: number; readonly write: number } {
+function closeAll(...descriptors: readonly (number | undefined)[]): void {
+  for (const fd of descriptors) if (fd !== undefined) cLibrary().close(fd);
+}
+
+function openPipe(calls: SpawnCalls, argv: readonly string[]) {
   const pipe = calls.pipe();
   if (typeof pipe === 'string') throw notStarted({ argv, directory: null }, pipe);
   return pipe;
 }
 
-/** Until its end is known it is asked for: by everybody's SIGCHLD, and now and then without. */
+/** Watches the child until it is reaped. */
 function watched(pid: number): Pick<Launched, 'ended' | 'unref'> {
   const { promise, resolve: end } = Promise.withResolvers<Ending>();
   const child: Child = { pid, end, holds: true };
-  if (children.size === 0) process.on('SIGCHLD', lookAll);
+  if (children.size === 0) process.on('SIGCHLD', reapAll);
   children.set(pid, child);
   hold();
-  look(child);
+  reap(child);
   return {
     ended: promise,
     unref: () => {
@@ -232,15 +204,15 @@ function watched(pid: number): Pick<Launched, 'ended' | 'unref'> {
   };
 }
 
-function lookAll(): void {
-  for (const child of [...children.values()]) look(child);
+function reapAll(): void {
+  for (const child of [...children.values()]) reap(child);
 }
 
-function look(child: Child): void {
+function reap(child: Child): void {
   const ending = assertDefined(spawnCalls(), 'the calls that started it').endingOf(child.pid);
   if (ending === null) return;
   children.delete(child.pid);
-  if (children.size === 0) process.removeListener('SIGCHLD', lookAll);
+  if (children.size === 0) process.removeListener('SIGCHLD', reapAll);
   hold();
   const { status, signal } = ending;
   child.end({ status, signal: signal === null ? null : signalName(signal) });
@@ -251,14 +223,14 @@ function signalName(number: number): NodeJS.Signals {
   return (found?.[0] ?? 'SIGKILL') as NodeJS.Signals;
 }
 
-/** This process goes on as long as somebody waits for a child. */
+/** The timer keeps this process alive while it has a child that is not unref'ed. */
 function hold(): void {
   if (children.size === 0) {
     clearInterval(looking ?? undefined);
     looking = null;
     return;
   }
-  looking ??= setInterval(lookAll, LOOK_EVERY_MS);
+  looking ??= setInterval(reapAll, LOOK_EVERY_MS);
   if ([...children.values()].some(({ holds }) => holds)) looking.ref();
   else looking.unref();
 }
@@ -276,12 +248,8 @@ async function byNode(options: Launch): Promise<Launched> {
   const ended = new Promise<Ending>((done) => {
     child.once('exit', (status, signal) => done({ status, signal }));
   });
-  await new Promise<void>((started, failed) => {
-    child.once('spawn', started);
-    child.once('error', (error) => {
-      const reason = 'code' in error ? String(error.code) : 'unknown';
-      failed(notStarted(options, reason, error));
-    });
+  await once(child, 'spawn').catch((error: NodeJS.ErrnoException) => {
+    throw notStarted(options, error.code ?? 'unknown', error);
   });
   const pid = assertDefined(child.pid, 'the pid of a process that was started');
   return {

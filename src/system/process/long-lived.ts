@@ -1,27 +1,15 @@
 /**
- * Starts a process that stays: an application that is supervised, or the guardian. It gets a session
- * (and so a process group) of its own, so that a signal to the daemon's group does not reach it, and
- * everything it starts can be found again.
- *
- * It does not restart anything and does not decide when to kill; `process.ts` and `cgroup.ts` do the
- * killing. Short commands go through `run.ts`.
+ * Starts a long-running process: an application, or the guardian. It gets its own session, so a signal to the daemon's
+ * process group does not reach it. Short commands use `run.ts`.
  */
 import { closeSync, openSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Ending, type Launched, launch, requireProgram } from './launch.ts';
-import type { ProcessMark } from './process.ts';
+import { type Launched, launch, requireProgram } from './launch.ts';
 import { commandEnvironment } from './run.ts';
 
-export type LongLived = {
-  readonly mark: ProcessMark;
-  /** Resolves when the process has ended; its children may live on. */
-  readonly ended: Promise<Ending>;
+export type LongLived = Omit<Launched, 'output' | 'errors'> & {
   /** Null unless the pipes were asked for. */
   readonly pipes: Pipes | null;
-  /** Its standard input; null unless it was asked for. */
-  readonly input: NodeJS.WritableStream | null;
-  /** The daemon may end although this process goes on. */
-  unref(): void;
 };
 
 export type Pipes = {

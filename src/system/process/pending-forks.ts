@@ -1,29 +1,25 @@
 /**
- * Children of this process that do not run their own program yet. Such a child has a copy of every descriptor,
- * also of those that are closed here meanwhile: a disk that was claimed alone stays claimed, a mount stays in use.
- * That takes a fraction of a millisecond, and tens of them on a busy machine, where a child that was started for
- * an application is not as urgent as the takeover that it belongs to.
+ * Tracks children between fork and exec. Such a child holds a copy of every descriptor, also of those that this
+ * process closes meanwhile. So a disk or a mount can look busy for tens of milliseconds.
  *
  * Reference: fork(2), open(2) O_CLOEXEC (closed by execve, not by fork).
  */
-const births = new Set<Promise<unknown>>();
+const pending = new Set<Promise<unknown>>();
 
-/** Until the promise settles a child is being born. */
-export function beingBorn<T>(birth: Promise<T>): Promise<T> {
-  const over: Promise<unknown> = birth.then(
-    () => births.delete(over),
-    () => births.delete(over),
+/** The fork is pending until the promise settles. */
+export function trackFork<T>(fork: Promise<T>): Promise<T> {
+  const over: Promise<unknown> = fork.then(
+    () => pending.delete(over),
+    () => pending.delete(over),
   );
-  births.add(over);
-  return birth;
+  pending.add(over);
+  return fork;
 }
 
-/**
- * Asks again what was refused (null, or false) while children were being born: it may have been for their sake.
- */
+/** Repeats a refused call (null or false) once, after the pending forks that may have caused the refusal. */
 export async function retryAfterForks<T>(ask: () => Promise<T>): Promise<T> {
   const answer = await ask();
-  if (answer || births.size === 0) return answer;
-  await Promise.all(births);
+  if (answer || pending.size === 0) return answer;
+  await Promise.all(pending);
   return await ask();
 }

@@ -1,20 +1,14 @@
 /**
- * Processes as the kernel lists them, and ending a group of them for certain.
- *
- * The fear: a pid that was written down is given to somebody else, and the wrong process dies. So a
- * pid never goes alone; it goes with its start time in clock ticks, which no later process of this
- * boot can share together with the pid.
- *
- * A process group (and the session of the same number) is what can be reached without a control
- * group. A child that starts a session of its own escapes; `cgroup.ts` catches that one.
+ * Reads processes from /proc, and kills a process group. The kernel reuses pids, so a pid always goes with its start
+ * time. A child that starts its own session escapes; only `cgroup.ts` catches it.
  *
  * Reference: proc(5) `/proc/pid/stat`, setsid(2), kill(2).
  */
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import { assert } from '../../lib/assert.ts';
-import type { Clock } from '../../lib/clock.ts';
 import { HoldfastError } from '../../lib/error.ts';
-import type { Millis } from '../../lib/ids.ts';
+import { type Bound, pollUntil } from '../deadline.ts';
+import { textOf } from '../disk/kernel-files.ts';
 
 export type ProcessStat = {
   readonly pid: number;
@@ -28,19 +22,16 @@ export type ProcessStat = {
 /** A process that was seen once: the pid alone does not name it for ever. */
 export type ProcessMark = { readonly pid: number; readonly startTicks: number };
 
-const LOOK_EVERY_MS: Millis = 5;
+/** The fields after the program's name, which stands in brackets and may itself contain brackets. */
+function statFields(path: string): readonly string[] | null {
+  const line = textOf(path);
+  return line === '' ? null : line.slice(line.lastIndexOf(')') + 2).split(' ');
+}
 
 /** Null when there is no such process. */
 export function processStat(pid: number): ProcessStat | null {
-  let line: string;
-  try {
-    line = readFileSync(`/proc/${pid}/stat`, 'utf8');
-  } catch {
-    // The process is gone, which is what the answer says.
-    return null;
-  }
-  // The second field is the program's name in brackets and may contain anything, brackets included.
-  const fields = line.slice(line.lastIndexOf(')') + 2).split(' ');
+  const fields = statFields(`/proc/${pid}/stat`);
+  if (fields === null) return null;
   return {
     pid,
     state: fields[0] ?? '',
@@ -51,20 +42,14 @@ export function processStat(pid: number): ProcessStat | null {
 }
 
 /**
- * How far the first thread of a process has come, as words that change whenever it ran; null when it
- * does not want to run, or is gone. Two that are the same, one second apart: it was not let run.
+ * A text that changes each time the main thread runs; null if the thread is not runnable. Two equal texts mean that it
+ * got no processor in between.
  */
 export function waitingToRun(pid: number): string | null {
-  try {
-    const line = readFileSync(`/proc/${pid}/task/${pid}/stat`, 'utf8');
-    const fields = line.slice(line.lastIndexOf(')') + 2).split(' ');
-    if (fields[0] !== 'R') return null;
-    const status = readFileSync(`/proc/${pid}/task/${pid}/status`, 'utf8');
-    const switches = status.match(/^\w+_ctxt_switches:\s*\d+$/gm) ?? [];
-    return [fields[11], fields[12], ...switches].join();
-  } catch {
-    return null; // It is gone.
-  }
+  const fields = statFields(`/proc/${pid}/task/${pid}/stat`);
+  if (fields?.[0] !== 'R') return null;
+  const switches = textOf(`/proc/${pid}/task/${pid}/status`).match(/^\w+_ctxt_switches:\s*\d+$/gm);
+  return [fields[11], fields[12], ...(switches ?? [])].join();
 }
 
 /** The mark of a living process, or null. */
@@ -83,7 +68,7 @@ export function isRunning({ pid, startTicks }: ProcessMark): boolean {
  * given to another process: the kernel does that only after the group has died out.
  */
 export function groupMembers(leader: ProcessMark): readonly ProcessStat[] {
-  // 0 is what the kernel writes for groups of another namespace, and 1 is everybody's parent.
+  // The kernel writes 0 for groups of another pid namespace, and 1 is init.
   assert(Number.isInteger(leader.pid) && leader.pid > 1, `a group cannot be led by ${leader.pid}`);
   const founder = processStat(leader.pid);
   if (founder !== null && founder.startTicks !== leader.startTicks) return [];
@@ -96,14 +81,14 @@ export function groupMembers(leader: ProcessMark): readonly ProcessStat[] {
   });
 }
 
-/** Sends the signal to every living member, but those who have been `told`; answers how many there were. */
+/** Signals the living members that are not in `except`, and returns their number. */
 export function signalGroup(
   leader: ProcessMark,
   signal: NodeJS.Signals,
-  told: readonly number[] = [],
+  except: readonly number[] = [],
 ): number {
-  const members = groupMembers(leader).filter(({ pid }) => !told.includes(pid));
-  for (const { pid } of members) send(pid, signal);
+  const members = groupMembers(leader).filter(({ pid }) => !except.includes(pid));
+  for (const { pid } of members) sendSignal(pid, signal);
   return members.length;
 }
 
@@ -113,20 +98,8 @@ export function signalGroup(
  *
  * @throws HoldfastError PROCESS_NOT_KILLED when one is still there at the deadline.
  */
-export async function killGroup(
-  leader: ProcessMark,
-  options: {
-    readonly clock: Clock;
-    readonly timeoutMs: Millis;
-    readonly signal?: AbortSignal | undefined;
-  },
-): Promise<void> {
-  const untilMs = options.clock.now() + options.timeoutMs;
-  for (;;) {
-    if (signalGroup(leader, 'SIGKILL') === 0) return;
-    if (options.clock.now() >= untilMs) break;
-    await options.clock.after(LOOK_EVERY_MS, options.signal);
-  }
+export async function killGroup(leader: ProcessMark, bound: Bound): Promise<void> {
+  if (await pollUntil(bound, () => signalGroup(leader, 'SIGKILL') === 0)) return;
   const left = groupMembers(leader);
   if (left.length > 0) {
     throw new HoldfastError('PROCESS_NOT_KILLED', {
@@ -136,7 +109,7 @@ export async function killGroup(
   }
 }
 
-function send(pid: number, signal: NodeJS.Signals): void {
+export function sendSignal(pid: number, signal: NodeJS.Signals): void {
   try {
     process.kill(pid, signal);
   } catch {

@@ -1,13 +1,6 @@
 /**
- * The file to which programs of a resource write what they print.
- *
- * The fear: a program that talks without end fills the disk on which the daemon keeps its own log, and
- * takes its whole node out of the cluster; or that disk is full already, and nothing can be started any
- * more because nobody could read it. So a file that has grown too long is begun anew, with one older
- * part beside it, and where none can be written a program runs unheard.
- *
- * Programs hold the file open and append to it, so it is emptied, not replaced. What is written between
- * the copy and that moment is lost.
+ * The log file of a resource's programs. It must not fill the daemon's disk, so a long file is copied to `NAME.1` and
+ * truncated. Output between the copy and the truncation is lost.
  *
  * Reference: logrotate(8), copytruncate.
  */
@@ -35,7 +28,7 @@ export function whyUnwritable(path: string): string | null {
   }
 }
 
-/** How long it is now: what a program prints from here on is its own. 0 where there is none. */
+/** The size in bytes; 0 if there is no file. */
 export function lengthOf(path: string): number {
   return statSync(path, { throwIfNoEntry: false })?.size ?? 0;
 }
@@ -55,7 +48,7 @@ export async function tailOf(path: string, fromBytes: number, mostBytes: number)
 export async function boundLog(path: string, mostBytes: number = MOST_BYTES): Promise<void> {
   await shortening.ask(
     path,
-    () => shorten(path, mostBytes).catch(() => undefined), // there is none, or nobody can write it
+    () => shorten(path, mostBytes).catch(() => undefined), // it is missing or read-only
   );
 }
 

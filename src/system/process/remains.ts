@@ -1,13 +1,6 @@
 /**
- * Takes away what Holdfast may have left in the kernel of this machine, after its service has ended:
- *
- * - devices of a virtual MAC that are down: a daemon that ended before the kernel had removed them;
- * - tables of the packet filter: the daemon keeps them while it runs, also when they silence nothing.
- *
- * Both are found by name, so no list of a daemon is needed. A table stays while this machine has an address that the
- * table guards: the address could not be removed, or another daemon serves it.
- *
- * It does not end processes and removes no mounts and no addresses: see `undo.ts`.
+ * Removes what a stopped service left in the kernel: virtual MAC devices that are down, and packet filter tables. It
+ * finds both by name. A table stays while the machine has an address that the table guards.
  *
  * Reference: nft(8) "LISTING", netlink(7).
  */

@@ -1,20 +1,16 @@
 /**
- * Runs one short command to its end. Together with `long-lived.ts` it is the only place that starts a
- * process.
+ * Runs one short command to its end, without a shell.
  *
- * The fear: a command that touches a dead disk never returns, and cannot even be killed while it
- * sits in the kernel. So the caller gets its answer at the deadline whatever the child does; the
- * child's whole process group is killed, and nobody waits for it to be gone.
- *
- * It does not interpret the status (each tool has its own meaning), does not use a shell, and keeps
- * no output beyond a bound.
+ * A command that touches a dead disk may never return, and may not even be killable. So at the deadline `run` kills
+ * the process group and answers without waiting for it.
  */
 import { constants } from 'node:os';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
-import { CapturedOutput, type Keep } from './captured-output.ts';
-import { type Ending, type Launched, launch } from './launch.ts';
-import { processStat } from './process.ts';
+import { monotonicClock as clock } from '../clock.ts';
+import { abortable, withDeadline } from '../deadline.ts';
+import { type Launched, launch, type Pipe } from './launch.ts';
+import { processStat, sendSignal } from './process.ts';
 
 export type RunOptions = {
   /** Aborting kills the command; `run` then rejects with the signal's reason. */
@@ -26,9 +22,9 @@ export type RunOptions = {
   readonly timeoutMs: Millis;
   /** Where it runs; without: where the daemon does. */
   readonly directory?: string | null;
-  /** `end`: its status is the answer, and a program that talks a lot is not ended for it. */
-  readonly keep?: Keep;
-  /** What it left running in its process group ends with it. */
+  /** `all` (default) fails if the output is too long. `end` keeps only the end of it. */
+  readonly keep?: 'all' | 'end';
+  /** Kills the rest of its process group when it exits. */
   readonly alone?: boolean;
 };
 
@@ -39,13 +35,17 @@ export type Completion = {
   readonly stderr: string;
 };
 
-/** Who talks a lot is listened to slowly, so that the rest of this process has its time. */
+/** The limit of both outputs together, with `keep: 'all'`. */
+const ALL_BYTES = 4 * 1024 * 1024;
+/** So much is kept of each output, with `keep: 'end'`. */
+const END_BYTES = 64 * 1024;
+/** Output beyond `ALL_BYTES` is read slowly, so that it cannot starve the event loop. */
 const LISTEN_EVERY_MS: Millis = 5;
 
 /** A background child may keep the pipes open; what the command itself wrote is there at once. */
 const DRAIN_MS: Millis = 200;
 
-/** Messages in one language; tools of the administrator found even in a poor environment. */
+/** Sets English messages, and adds the sbin directories to PATH. */
 export function commandEnvironment(): Record<string, string | undefined> {
   const path = process.env['PATH'] ?? '';
   return {
@@ -56,15 +56,16 @@ export function commandEnvironment(): Record<string, string | undefined> {
 }
 
 /**
- * Runs `argv` (no shell) and answers its status and output, whatever the status is.
+ * Returns the status and the output. A status other than 0 is no error here.
  *
- * @throws HoldfastError COMMAND_NOT_FOUND, COMMAND_NOT_STARTED, COMMAND_TIMED_OUT,
- *   COMMAND_OUTPUT_TOO_LARGE; the signal's reason when it aborts.
+ * @throws HoldfastError COMMAND_NOT_FOUND, COMMAND_NOT_STARTED, COMMAND_TIMED_OUT, COMMAND_OUTPUT_TOO_LARGE; the
+ *   signal's reason when it aborts.
  */
 export async function run(argv: readonly string[], options: RunOptions): Promise<Completion> {
   options.signal?.throwIfAborted();
-  const { keep = 'all', alone = false } = options;
-  const heard = new CapturedOutput(keep);
+  const { timeoutMs, signal: outer } = options;
+  const mostBytes = options.keep === 'end' ? END_BYTES : ALL_BYTES;
+  const [stdout, stderr] = [new Tail(mostBytes), new Tail(mostBytes)];
   const context = { command: argv.join(' ') };
   const starting = launch({
     argv,
@@ -73,75 +74,71 @@ export async function run(argv: readonly string[], options: RunOptions): Promise
     input: options.input === undefined ? 'nothing' : 'pipe',
     output: 'pipes',
   });
-  return await new Promise<Completion>((resolve, reject) => {
-    const settle = (conclude: () => void) => {
-      clearTimeout(timer);
-      options.signal?.removeEventListener('abort', onAbort);
-      conclude();
-    };
-    const giveUp = (reason: unknown) =>
-      settle(() => {
-        starting.then(abandon, () => {}); // it never started
-        reject(reason);
-      });
-    const onAbort = () => giveUp(options.signal?.reason);
-    const timer = setTimeout(() => {
-      const { timeoutMs } = options;
-      const stderr = heard.stderr.trim().slice(-500);
-      giveUp(new HoldfastError('COMMAND_TIMED_OUT', { ...context, timeoutMs, stderr }));
-    }, options.timeoutMs);
-    options.signal?.addEventListener('abort', onAbort, { once: true });
-    const tooMuch = () => {
-      if (keep === 'all') giveUp(new HoldfastError('COMMAND_OUTPUT_TOO_LARGE', context));
-    };
-    starting
-      .then(async (child) => {
-        feed(child, options.input);
-        const status = await untilOver(child, heard, { tooMuch, alone });
-        const { stdout, stderr } = heard;
-        settle(() => resolve({ status, stdout, stderr }));
-      })
-      .catch(giveUp);
-  });
-}
-
-/** A command that ends without reading its input is no failure of ours: its status says enough. */
-function feed({ input }: Launched, text: string | undefined): void {
-  input?.on('error', () => {});
-  if (text === undefined) input?.end();
-  else input?.end(text);
-}
-
-/** Its end, and the end of its output, or a moment after its end. */
-async function untilOver(
-  child: Launched,
-  heard: CapturedOutput,
-  { tooMuch, alone }: { readonly tooMuch: () => void; readonly alone: boolean },
-): Promise<number> {
-  const closed = (['stdout', 'stderr'] as const).map((name) => {
-    const pipe = name === 'stdout' ? child.output : child.errors;
+  const { promise: status, resolve, reject } = Promise.withResolvers<number>();
+  const read = (pipe: Pipe | null, into: Tail) =>
     pipe?.on('data', (chunk: Buffer) => {
-      heard.add(name, chunk);
-      if (!heard.tooMuch) return;
-      tooMuch();
+      into.add(chunk);
+      if (stdout.seenBytes + stderr.seenBytes <= ALL_BYTES) return;
+      if (options.keep !== 'end') reject(new HoldfastError('COMMAND_OUTPUT_TOO_LARGE', context));
       pipe.pause();
       setTimeout(() => pipe.resume(), LISTEN_EVERY_MS);
     });
-    // A pipe that breaks has no more to say.
-    pipe?.on('error', () => {});
-    return new Promise<void>((resolve) => {
-      if (pipe === null) resolve();
-      else pipe.once('close', resolve);
-    });
-  });
-  const { status, signal }: Ending = await child.ended;
+  const attend = (child: Launched): Promise<number> => {
+    read(child.output, stdout);
+    read(child.errors, stderr);
+    return statusOf(child, options);
+  };
+  starting.then(attend).then(resolve, reject);
+  const work = (signal: AbortSignal) => abortable(status, signal);
+  const late = (): never => {
+    const printed = stderr.text.trim().slice(-500);
+    throw new HoldfastError('COMMAND_TIMED_OUT', { ...context, timeoutMs, stderr: printed });
+  };
+  try {
+    await withDeadline({ clock, timeoutMs, outer, work, late });
+    return { status: await status, stdout: stdout.text, stderr: stderr.text };
+  } catch (error) {
+    starting.then(abandon, () => {}); // it never started
+    throw error;
+  }
+}
+
+/** Keeps the last `mostBytes` of an output, rounded up to whole chunks. */
+class Tail {
+  seenBytes = 0;
+  readonly #chunks: Buffer[] = [];
+  #excessBytes: number;
+
+  constructor(mostBytes: number) {
+    this.#excessBytes = -mostBytes;
+  }
+
+  get text(): string {
+    return Buffer.concat(this.#chunks).toString('utf8');
+  }
+
+  add(chunk: Buffer): void {
+    this.#chunks.push(chunk);
+    this.seenBytes += chunk.length;
+    this.#excessBytes += chunk.length;
+    while (this.#excessBytes >= (this.#chunks[0]?.length ?? Infinity)) {
+      this.#excessBytes -= this.#chunks.shift()?.length ?? 0;
+    }
+  }
+}
+
+/** Writes the input, and waits for the exit and for the end of the output. */
+async function statusOf(child: Launched, { input = '', alone }: RunOptions): Promise<number> {
+  // A broken pipe is no failure here: the status says enough.
+  for (const pipe of [child.input, child.output, child.errors]) pipe?.on('error', () => {});
+  child.input?.end(input);
+  const closed = [child.output, child.errors].map(
+    (pipe) => pipe && new Promise((resolve) => pipe.once('close', resolve)),
+  );
+  const { status, signal } = await child.ended;
   if (alone) killGroupOf(child);
-  let drain: NodeJS.Timeout | undefined;
-  const patience = new Promise<void>((resolve) => {
-    drain = setTimeout(resolve, DRAIN_MS);
-  });
-  await Promise.race([Promise.all(closed), patience]);
-  clearTimeout(drain);
+  const work = () => Promise.all(closed);
+  await withDeadline({ clock, timeoutMs: DRAIN_MS, work, late: () => [] });
   release(child);
   return status ?? 128 + (signal === null ? 0 : constants.signals[signal]);
 }
@@ -156,11 +153,7 @@ function abandon(child: Launched): void {
 function killGroupOf(child: Launched): void {
   const { pid, startTicks } = child.mark;
   const founder = processStat(pid);
-  try {
-    if (founder === null || founder.startTicks === startTicks) process.kill(-pid, 'SIGKILL');
-  } catch {
-    // The group is already gone, which is what was wanted.
-  }
+  if (founder === null || founder.startTicks === startTicks) sendSignal(-pid, 'SIGKILL');
 }
 
 function release({ output, errors }: Launched): void {

@@ -1,7 +1,4 @@
-/**
- * A long look through `/proc`, cut into slices: the event loop has its turn after each of them. Several looks may be
- * under way, such as when many groups stop. Each turn of the loop has room for one slice of one of them.
- */
+/** Cuts long scans of /proc into slices. Each turn of the event loop runs one slice of one scan. */
 import { setImmediate as turn } from 'node:timers/promises';
 import type { Millis } from '../../lib/ids.ts';
 import { KeyedMutex } from '../keyed-mutex.ts';

@@ -4,8 +4,7 @@
  *
  * Reference: posix_spawn(3), posix_spawnattr_setflags(3), <spawn.h> of glibc, wait(2).
  */
-import type { KoffiFunc } from 'koffi';
-import { lastError, nativeModule } from '../native.ts';
+import { binder, callInThreadPool, lastError, nativeModule } from '../native.ts';
 
 export type SpawnRequest = {
   /** The file; nothing is searched. */
@@ -14,26 +13,13 @@ export type SpawnRequest = {
   /** `NAME=value` */
   readonly environment: readonly string[];
   readonly directory: string | null;
-  /** Descriptors that become 0, 1 and 2; null for `none`, a file that is opened instead. */
+  /** Descriptors that become 0, 1 and 2; a null input is /dev/null. */
   readonly input: number | null;
   readonly output: number;
   readonly errors: number;
-  readonly none: string;
 };
 
-export type SpawnCalls = {
-  /** `error` is an errno, or 0. On a thread of the pool. */
-  readonly spawn: (
-    request: SpawnRequest,
-  ) => Promise<{ readonly error: number; readonly pid: number }>;
-  /** Neither end is handed to a program. The name of an error where there is none. */
-  readonly pipe: () => { readonly read: number; readonly write: number } | string;
-  readonly close: (fd: number) => void;
-  /** Null while it runs. Asked again after its end it answers as if it had ended with status 0. */
-  readonly endingOf: (
-    pid: number,
-  ) => { readonly status: number | null; readonly signal: number | null } | null;
-};
+export type SpawnCalls = ReturnType<typeof bind>;
 
 /** glibc's own are 80, 336 and 128 bytes. */
 const ROOM_BYTES = 1_024;
@@ -43,7 +29,6 @@ const O_RDONLY = 0;
 const O_CLOEXEC = 0o2_000_000;
 const WNOHANG = 1;
 
-type Bytes = Uint8Array;
 let calls: SpawnCalls | null | undefined;
 
 /** Null where the C library cannot be called, or knows too little. */
@@ -58,53 +43,25 @@ export function spawnCalls(): SpawnCalls | null {
   return calls;
 }
 
-function bind(): SpawnCalls {
-  const library = nativeModule().load('libc.so.6');
-  const call = <T extends (...args: never[]) => number>(prototype: string): KoffiFunc<T> =>
-    library.func(prototype) as unknown as KoffiFunc<T>;
-  const spawn = call<
-    (
-      pid: Bytes,
-      path: string,
-      actions: Bytes,
-      attributes: Bytes,
-      argv: readonly (string | null)[],
-      environment: readonly (string | null)[],
-    ) => number
-  >('int posix_spawn(void *pid, str path, void *actions, void *attributes, str *argv, str *envp)');
-  const actionsInit = call<(actions: Bytes) => number>(
-    'int posix_spawn_file_actions_init(void *actions)',
+function bind() {
+  const call = binder(nativeModule().load('libc.so.6'));
+  const spawn = call(
+    'int posix_spawn(void *pid, str path, void *actions, void *attributes, str *argv, str *envp)',
   );
-  const actionsDestroy = call<(actions: Bytes) => number>(
-    'int posix_spawn_file_actions_destroy(void *actions)',
+  const actionsInit = call('int posix_spawn_file_actions_init(void *actions)');
+  const actionsDestroy = call('int posix_spawn_file_actions_destroy(void *actions)');
+  const addDup = call('int posix_spawn_file_actions_adddup2(void *actions, int fd, int as)');
+  const addOpen = call(
+    'int posix_spawn_file_actions_addopen(void *actions, int fd, str path, int flags, int mode)',
   );
-  const addDup = call<(actions: Bytes, fd: number, as: number) => number>(
-    'int posix_spawn_file_actions_adddup2(void *actions, int fd, int as)',
-  );
-  const addOpen = call<
-    (actions: Bytes, fd: number, path: string, flags: number, mode: number) => number
-  >('int posix_spawn_file_actions_addopen(void *actions, int fd, str path, int flags, int mode)');
-  const addDirectory = call<(actions: Bytes, path: string) => number>(
-    'int posix_spawn_file_actions_addchdir_np(void *actions, str path)',
-  );
-  const attributesInit = call<(attributes: Bytes) => number>(
-    'int posix_spawnattr_init(void *attributes)',
-  );
-  const setFlags = call<(attributes: Bytes, flags: number) => number>(
-    'int posix_spawnattr_setflags(void *attributes, short flags)',
-  );
-  const setDefaults = call<(attributes: Bytes, set: Bytes) => number>(
-    'int posix_spawnattr_setsigdefault(void *attributes, const void *set)',
-  );
-  const setMask = call<(attributes: Bytes, set: Bytes) => number>(
-    'int posix_spawnattr_setsigmask(void *attributes, const void *set)',
-  );
-  const fillSet = call<(set: Bytes) => number>('int sigfillset(void *set)');
-  const pipe2 = call<(ends: Bytes, flags: number) => number>('int pipe2(void *ends, int flags)');
-  const close = call<(fd: number) => number>('int close(int fd)');
-  const waitpid = call<(pid: number, status: Bytes, options: number) => number>(
-    'int waitpid(int pid, void *status, int options)',
-  );
+  const addDirectory = call('int posix_spawn_file_actions_addchdir_np(void *actions, str path)');
+  const attributesInit = call('int posix_spawnattr_init(void *attributes)');
+  const setFlags = call('int posix_spawnattr_setflags(void *attributes, short flags)');
+  const setDefaults = call('int posix_spawnattr_setsigdefault(void *attributes, const void *set)');
+  const setMask = call('int posix_spawnattr_setsigmask(void *attributes, const void *set)');
+  const fillSet = call('int sigfillset(void *set)');
+  const pipe2 = call('int pipe2(void *ends, int flags)');
+  const waitpid = call('int waitpid(int pid, void *status, int options)');
 
   const every = Buffer.alloc(ROOM_BYTES);
   fillSet(every);
@@ -115,34 +72,34 @@ function bind(): SpawnCalls {
   setMask(attributes, Buffer.alloc(ROOM_BYTES));
 
   return {
-    spawn: (request) => {
-      const { program, argv, environment, directory, input, output, errors, none } = request;
+    /** Runs on a thread of the pool. `error` is an errno, or 0. */
+    spawn: async (request: SpawnRequest) => {
+      const { program, argv, environment, directory, input, output, errors } = request;
       const actions = Buffer.alloc(ROOM_BYTES);
       const pid = Buffer.alloc(4);
       actionsInit(actions);
-      if (input === null) addOpen(actions, 0, none, O_RDONLY, 0);
+      if (input === null) addOpen(actions, 0, '/dev/null', O_RDONLY, 0);
       else addDup(actions, input, 0);
       addDup(actions, output, 1);
       addDup(actions, errors, 2);
       if (directory !== null) addDirectory(actions, directory);
       const args = [...argv, null];
       const words = [...environment, null];
-      return new Promise((resolve, reject) => {
-        const done = (failure: unknown, error: number): void => {
-          actionsDestroy(actions);
-          if (failure) reject(failure);
-          else resolve({ error, pid: pid.readInt32LE() });
-        };
-        spawn.async(pid, program, actions, attributes, args, words, done);
-      });
+      try {
+        const error = await callInThreadPool(spawn, pid, program, actions, attributes, args, words);
+        return { error, pid: pid.readInt32LE() };
+      } finally {
+        actionsDestroy(actions);
+      }
     },
+    /** Both ends are close-on-exec. Returns the name of the error if it fails. */
     pipe: () => {
       const ends = Buffer.alloc(8);
       if (pipe2(ends, O_CLOEXEC) < 0) return lastError();
       return { read: ends.readInt32LE(0), write: ends.readInt32LE(4) };
     },
-    close: (fd) => void close(fd),
-    endingOf: (pid) => {
+    /** Reaps the child; null while it runs. A second call after its end reports status 0. */
+    endingOf: (pid: number) => {
       const status = Buffer.alloc(4);
       const answer = waitpid(pid, status, WNOHANG);
       if (answer === 0) return null;

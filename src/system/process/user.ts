@@ -1,9 +1,6 @@
 /**
- * In whose name, and with which rights, a program of a resource runs: the words to put before its own. `setpriv`
- * becomes the program itself, so that the pid stays the same and signals arrive.
- *
- * The fear: an application that lifts the packet filter, or writes to a disk past the fence. A daemon that is not
- * root has the rights to do so as ambient capabilities, and every program that it starts would inherit them.
+ * The `setpriv` prefix that sets the user and the capabilities of a program. A daemon that is not root has ambient
+ * capabilities. An application must not inherit them, or it could lift the packet filter and bypass the fence.
  *
  * Reference: setpriv(1), id(1), nsswitch.conf(5), capabilities(7) "ambient".
  */
@@ -32,7 +29,8 @@ export async function asUser(user: string, bound: RunOptions): Promise<readonly 
       throw new HoldfastError(asksServers() ? 'USER_OUT_OF_REACH' : 'USER_UNKNOWN', { user });
     return stdout.trim();
   };
-  const identity = [`--reuid=${await number('-u')}`, `--regid=${await number('-g')}`];
+  const [uid, gid] = await Promise.all([number('-u'), number('-g')]);
+  const identity = [`--reuid=${uid}`, `--regid=${gid}`];
   const rights = handsRightsOn() ? NO_RIGHTS : [];
   return ['setpriv', ...identity, '--init-groups', ...rights, '--'];
 }
@@ -41,7 +39,7 @@ function handsRightsOn(): boolean {
   return !/^CapAmb:\s*0+$/m.test(readFileSync('/proc/self/status', 'utf8'));
 }
 
-/** LDAP, SSSD, NIS and the like: what they do not know now they may know when they answer again. */
+/** Whether users come from a server (LDAP, SSSD, NIS). Then an unknown user may become known later. */
 export function asksServers(nsswitch: string = textOf('/etc/nsswitch.conf')): boolean {
   const [, sources = ''] = /^\s*passwd:([^#\n]*)/m.exec(nsswitch) ?? [];
   const names = sources.replace(/\[.*?\]/g, ' ').split(/\s+/);

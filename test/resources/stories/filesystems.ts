@@ -8,7 +8,7 @@ import { FilesystemAgent } from '../../../src/resources/agents/filesystem.ts';
 import { monotonicClock as clock } from '../../../src/system/clock.ts';
 import { mountAt } from '../../../src/system/mounts.ts';
 import { startLongLived } from '../../../src/system/process/long-lived.ts';
-import { beingBorn } from '../../../src/system/process/pending-forks.ts';
+import { trackFork } from '../../../src/system/process/pending-forks.ts';
 import { destroy } from '../../guardian/support/guardian-process.ts';
 import { isAlive, until } from '../../system/support/until.ts';
 import { contextOf, deviceOf, filesystemOn } from '../support/definitions.ts';
@@ -98,7 +98,7 @@ export function filesystemStories(disks: DiskStage): readonly Story[] {
         const definition = on(disk, { type: 'ext4' });
         const copies = await open(disk, constants.O_RDONLY | constants.O_EXCL);
         equal((await filesystem.start(definition, context)).code, 'MOUNT_FAILED', 'claimed');
-        void beingBorn(clock.after(100, calm).then(() => copies.close()));
+        void trackFork(clock.after(100, calm).then(() => copies.close()));
         equal((await filesystem.start(definition, context)).status, 0);
         await filesystem.stop(definition, context);
       },

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { logOf, showsEnd } from '../../../src/system/disk/log-blocks.ts';
+import { logOf, showsEnd } from '../../../src/system/disk/read-ahead.ts';
 
 const BLOCK_BYTES = 1024;
 const MAGIC = 0xc03b_3998;

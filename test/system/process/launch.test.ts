@@ -156,7 +156,7 @@ describe.each([
 });
 
 test('a program waits for its child although nothing else keeps it, and not for one that it let go', () => {
-  const wait = `import { launch } from '${import.meta.dirname}/../../src/system/launch.ts';
+  const wait = `import { launch } from '${import.meta.dirname}/../../../src/system/process/launch.ts';
     const common = { environment: process.env, directory: null, input: 'nothing', output: 'pipes' };
     const child = await launch({ argv: ['sleep', '600'], ...common });
     for (const one of [child, child.output, child.errors]) one.unref();
@@ -185,12 +185,11 @@ describe.skipIf(process.getuid?.() !== 0)(
         argv: [program],
         environment: {},
         directory: null,
-        byAnother,
       });
       const script = `
       const { requireProgram } = await import(${module});
       process.seteuid(65534);
-      console.log(await requireProgram(${asked}).then(() => 'found', ({ code }) => code));`;
+      console.log(await requireProgram(${asked}, ${byAnother}).then(() => 'found', ({ code }) => code));`;
       const words = ['--input-type=module', '--eval', script];
       return execFileSync(process.execPath, words, { encoding: 'utf8' }).trim() === 'found';
     }
