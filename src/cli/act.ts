@@ -1,47 +1,39 @@
 /** The commands that change something: move, unmove, drain, leave, promote, demote, and modes. */
 
-import type { Answer, GroupStatus, MoveAnswer, RoleAnswer } from '../api/operator.ts';
+import type { Answer, GroupStatus, ModeSubject, MoveAnswer, RoleAnswer } from '../api/operator.ts';
 import type { MemberRole, Mode } from '../cluster/command.ts';
+import { durationText } from '../lib/duration.ts';
 import { HoldfastError } from '../lib/error.ts';
-import { type CommandContext, printAnswer } from './command.ts';
+import { type CommandContext, printResult } from './command.ts';
 import type { ExitCode } from './exit-codes.ts';
 import { waitFor } from './wait-for.ts';
 
 export async function move(
   context: CommandContext,
   group: string,
-  to: string | null,
-  locationPreferenceMs: number,
+  node: string | undefined,
+  { for: locationPreferenceMs }: { readonly for: number },
 ): Promise<ExitCode> {
   const path = `/v1/groups/${encodeURIComponent(group)}/move`;
-  const answer = await context.client.post<MoveAnswer>(path, { to, locationPreferenceMs });
-  const { from } = answer.data;
-  const source = from === null ? '' : ` from ${from}`;
-  const line = `${group} moves${source} to ${answer.data.to ?? 'another node'}`;
-  return printAnswer(context, answer, {
-    current: false,
-    render: () => [
-      `${line}; \`holdfast watch\` shows how it goes`,
-      ...(locationPreferenceMs === 0
-        ? []
-        : [`it is wanted there for a while; \`holdfast unmove ${group}\` undoes it`]),
-    ],
-  });
+  const answer = await context.client.post<MoveAnswer>(path, { to: node, locationPreferenceMs });
+  const source = answer.data.from === null ? '' : ` from ${answer.data.from}`;
+  const target = answer.data.to ?? 'another node';
+  const lines = [`${group} moves${source} to ${target}; \`holdfast watch\` shows the progress`];
+  if (locationPreferenceMs > 0) {
+    const time = durationText(locationPreferenceMs);
+    lines.push(`${group} prefers that node for ${time}; \`holdfast unmove ${group}\` ends that`);
+  }
+  return printResult(context, answer, lines);
 }
 
 export async function unmove(context: CommandContext, group: string): Promise<ExitCode> {
-  const path = `/v1/groups/${encodeURIComponent(group)}/unmove`;
-  const answer = await context.client.post<null>(path, {});
-  const line = `${group} is wanted nowhere in particular any more`;
-  return printAnswer(context, answer, { current: false, render: () => [line] });
+  const answer = await context.client.post(`/v1/groups/${encodeURIComponent(group)}/unmove`, {});
+  return printResult(context, answer, [`${group} has no location preference any more`]);
 }
 
-/** @throws {HoldfastError} REQUEST_TIMED_OUT with what the node still carries, in words. */
-export async function drain(
-  context: CommandContext,
-  node: string,
-  limitMs: number,
-): Promise<ExitCode> {
+/** @throws {HoldfastError} REQUEST_TIMED_OUT with the groups that the node still owns */
+export async function drain(context: CommandContext, node: string, options: { timeout: number }) {
+  const limitMs = options.timeout;
   await context.client.post<null>('/v1/mode', { subject: { kind: 'node', node }, mode: 'standby' });
   let left: readonly GroupStatus[] = [];
   const carried = async (): Promise<Answer<readonly GroupStatus[]> | null> => {
@@ -54,7 +46,7 @@ export async function drain(
   try {
     const answer = await waitFor(context, carried, limitMs);
     const line = `${node} is in standby and carries nothing; \`holdfast unstandby ${node}\` ends it`;
-    return printAnswer(context, answer, { current: false, render: () => [line] });
+    return printResult(context, answer, [line]);
   } catch (error) {
     if (!(error instanceof HoldfastError) || error.code !== 'REQUEST_TIMED_OUT') throw error;
     const facts = { node, limitMs, carries: left.map(inWords).join('; ') };
@@ -76,75 +68,59 @@ export async function setRole(
   context: CommandContext,
   role: MemberRole,
   node: string,
-  options: { readonly force?: boolean | undefined },
+  { force = false }: { readonly force?: boolean },
 ): Promise<ExitCode> {
   const path = `/v1/members/${encodeURIComponent(node)}/role`;
-  const force = options.force === true;
   const answer = await context.client.post<RoleAnswer>(path, { role, force });
   const { from, to } = answer.data;
-  const line =
-    from === to ? `${node} is wanted as ${to} already` : `${node} ${ROLE_WORDS[to]} (was ${from})`;
-  return printAnswer(context, answer, {
-    current: false,
-    render: () => [`${line}; \`holdfast members\` and \`holdfast watch\` show how it goes`],
-  });
+  const change = from === to ? `already has the role ${to}` : `${ROLE_WORDS[to]} (was ${from})`;
+  const line = `${node} ${change}; \`holdfast members\` and \`holdfast watch\` show the progress`;
+  return printResult(context, answer, [line]);
 }
 
-export type SubjectOptions = {
-  readonly group?: string | undefined;
-  readonly cluster?: boolean | undefined;
-  /** Of the group. */
-  readonly resource?: string | undefined;
-};
+type ModeOptions = { group?: string; resource?: string; cluster?: boolean; off?: boolean };
 
-/** @throws {HoldfastError} USAGE unless exactly one of node, group and cluster is named. */
 export async function setMode(
   context: CommandContext,
-  mode: Mode,
-  node: string | null,
-  options: SubjectOptions,
+  wanted: Mode,
+  node: string | undefined,
+  options: ModeOptions,
 ): Promise<ExitCode> {
-  const subjects = [
-    ...(node === null ? [] : [{ kind: 'node', node }]),
-    ...(options.group === undefined ? [] : [ofGroup(options.group, options.resource)]),
-    ...(options.cluster === true ? [{ kind: 'cluster' }] : []),
-  ];
-  const [subject] = subjects;
-  if (subject === undefined || subjects.length > 1 || isLost(options)) {
-    throw new HoldfastError('USAGE', {
-      detail: 'name a NODE, or --group GROUP (with --resource RESOURCE), or --cluster',
-    });
-  }
-  const answer = await context.client.post<null>('/v1/mode', { subject, mode });
-  const part = options.resource === undefined ? '' : `${options.resource} of `;
-  const named =
-    node ?? (options.group && `${part}${options.group}`) ?? `cluster ${answer.clusterId}`;
-  const more = mode === 'maintenance' ? whatARestartDoes(options, named) : [];
-  const lines = [`${named} is ${mode}`, ...more];
-  return printAnswer(context, answer, { current: false, render: () => lines });
+  const { group, resource, off = false } = options;
+  const mode = off ? 'online' : wanted;
+  const answer = await context.client.post('/v1/mode', { subject: subjectOf(node, options), mode });
+  const part = resource === undefined ? '' : `${resource} of `;
+  const name = part + (node ?? group ?? `cluster ${answer.clusterId}`);
+  const more = mode === 'maintenance' ? maintenanceWarning(options, name) : [];
+  const state = mode === 'online' ? mode : `in ${mode}`;
+  return printResult(context, answer, [`${name} is ${state}`, ...more]);
 }
 
-/** So that operators know it before they restart a daemon. */
-function whatARestartDoes({ group, resource }: SubjectOptions, named: string): readonly string[] {
-  if (resource !== undefined) {
-    return [
-      `it is not monitored; what fails of it is left as it is until \`holdfast online\``,
-      `a restart of the daemon moves ${group} to another node, and starts ${resource} there as well`,
-    ];
+/** @throws {HoldfastError} USAGE unless exactly one of node, group and cluster is named */
+function subjectOf(node: string | undefined, options: ModeOptions): ModeSubject {
+  const { group, resource, cluster } = options;
+  const named = [node, group, cluster].filter((one) => one !== undefined);
+  if (named.length !== 1 || (resource !== undefined && group === undefined)) {
+    const detail = 'name a NODE, or --group GROUP (with --resource RESOURCE), or --cluster';
+    throw new HoldfastError('USAGE', { detail });
   }
-  const stopped = group ?? `the groups of ${named}`;
-  return [
-    'what runs is left alone, and no other node takes it over until `holdfast online`',
-    `a restart of the daemon or of the machine stops ${stopped}; then the same node starts everything again,`,
-    'also what you have stopped by hand. To keep a group down: `holdfast standby --group GROUP`',
-  ];
-}
-
-function ofGroup(group: string, resource: string | undefined) {
+  if (node !== undefined) return { kind: 'node', node };
+  if (group === undefined) return { kind: 'cluster' };
   return resource === undefined ? { kind: 'group', group } : { kind: 'resource', group, resource };
 }
 
-/** A resource is one of a group. */
-function isLost({ group, resource }: SubjectOptions): boolean {
-  return resource !== undefined && group === undefined;
+/** Operators must know this before they restart a daemon. */
+function maintenanceWarning({ group, resource }: ModeOptions, name: string): readonly string[] {
+  if (resource !== undefined) {
+    return [
+      'Holdfast does not monitor or restart it until you run `holdfast online`',
+      `a restart of the daemon moves ${group} to another node, and starts ${resource} there as well`,
+    ];
+  }
+  const stopped = group ?? `the groups of ${name}`;
+  return [
+    `Holdfast does not monitor, stop or move ${stopped} until you run \`holdfast online\``,
+    `a restart of the daemon or of the machine stops ${stopped}; then the same node starts everything again,`,
+    'even resources that you stopped by hand. To keep a group down: `holdfast standby --group GROUP`',
+  ];
 }

@@ -1,24 +1,25 @@
-/** `holdfast apply`: groups as they are to be. The difference is shown before anything is done. */
+/** `holdfast apply` creates, changes and deletes groups. It prints the changes before it makes them. */
 
 import type { Answer, ApplyAnswer, MemberStatus } from '../api/operator.ts';
-import type { WantedGroups } from '../config/groups-file.ts';
+import { checkGroupsFile, type WantedGroups } from '../config/groups-file.ts';
+import { readConfigText } from '../config/source.ts';
 import { HoldfastError } from '../lib/error.ts';
-import { type CommandContext, printAnswer } from './command.ts';
-import { EXIT, type ExitCode, exitCodeOf } from './exit-codes.ts';
+import { type CommandContext, printResult } from './command.ts';
+import { EXIT, type ExitCode } from './exit-codes.ts';
 import { renderFaults } from './render-faults.ts';
 import { paint, type Terminal } from './terminal.ts';
 
 export type ApplyOptions = {
-  readonly file?: string | undefined;
-  readonly rollback?: string | undefined;
-  readonly revision?: number | undefined;
-  readonly prune?: boolean | undefined;
-  readonly dryRun?: boolean | undefined;
-  readonly yes?: boolean | undefined;
+  readonly file?: string;
+  readonly rollback?: string;
+  readonly revision?: number;
+  readonly prune?: boolean;
+  readonly dryRun?: boolean;
+  readonly yes?: boolean;
 };
 
 export async function apply(context: CommandContext, options: ApplyOptions): Promise<ExitCode> {
-  const { file, rollback, revision, yes = false, dryRun = false } = options;
+  const { file, rollback, revision, prune = false, yes = false, dryRun = false } = options;
   if ((file === undefined) === (rollback === undefined)) {
     throw new HoldfastError('USAGE', { detail: 'name a file with -f, or a group with --rollback' });
   }
@@ -27,21 +28,11 @@ export async function apply(context: CommandContext, options: ApplyOptions): Pro
     return await make(context, path, { revision: revision ?? null }, { yes, dryRun });
   }
   const wanted = await read(context, file ?? '');
-  if (wanted === null) return exitCodeOf(new HoldfastError('CONFIG_INVALID'));
-  return await make(
-    context,
-    '/v1/apply',
-    { ...wanted, prune: options.prune === true },
-    {
-      yes,
-      dryRun,
-    },
-  );
+  if (wanted === null) return EXIT.configuration;
+  return await make(context, '/v1/apply', { ...wanted, prune }, { yes, dryRun });
 }
 
 async function read(context: CommandContext, file: string): Promise<WantedGroups | null> {
-  const { checkGroupsFile } = await import('../config/groups-file.ts');
-  const { readConfigText } = await import('../config/source.ts');
   const text = await readConfigText(file);
   const { data } = await context.client.get<readonly MemberStatus[]>('/v1/members');
   const nodes = data.map(({ node }) => node);
@@ -51,7 +42,7 @@ async function read(context: CommandContext, file: string): Promise<WantedGroups
   return wanted;
 }
 
-/** First the difference, then the deed: what changed in between is refused by its revision. */
+/** Asks twice: first as a dry run, to print the changes, and then to make them. */
 async function make(
   context: CommandContext,
   path: string,
@@ -69,12 +60,12 @@ async function make(
   const answer = await context.client.post<ApplyAnswer>(path, { ...body, yes });
   const later = answer.data.changes.some(({ interrupts, what }) => interrupts && what === 'change');
   const line = later
-    ? 'done; groups that are in use are stopped, defined and started one after the other'
+    ? 'done; the cluster now restarts the running groups that changed, one after the other'
     : 'done';
-  return printAnswer(context, answer, { current: false, render: () => [line] });
+  return printResult(context, answer, [line]);
 }
 
-export function renderChanges(
+function renderChanges(
   terminal: Terminal,
   { data: { changes } }: Answer<ApplyAnswer>,
 ): readonly string[] {

@@ -1,4 +1,4 @@
-/** The commands that ask: status, members, groups, timeline, history, why. Nothing is changed by them. */
+/** The commands that only ask: status, members, groups, timeline, history and why. */
 import { writeFile } from 'node:fs/promises';
 import type {
   Answer,
@@ -14,81 +14,54 @@ import type { ProblemCode } from '../lib/problems.ts';
 import { titleOf } from '../observability/chart/timeline-chart.ts';
 import { timelineSvg } from '../observability/chart/timeline-svg.ts';
 import { renderTimeline } from './chart.ts';
-import { type CommandContext, printAnswer } from './command.ts';
+import { type CommandContext, printAnswer, printResult } from './command.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
 import { renderHistory } from './render-history.ts';
-import { renderGroups, renderMembers, renderStaleness, renderStatus } from './render-status.ts';
+import { renderGroups, renderMembers, renderStatus } from './render-status.ts';
 import { renderWhy } from './render-why.ts';
 
-export type CurrentOption = { readonly current?: boolean | undefined };
+type Current = { readonly current?: boolean };
 
-export async function status(context: CommandContext, options: CurrentOption): Promise<ExitCode> {
-  const current = options.current === true;
+export async function status(context: CommandContext, { current = false }: Current) {
   const answer = await context.client.get<ClusterStatus>(`/v1/status?current=${current}`);
-  return printAnswer(context, answer, {
-    current,
-    render: () => renderStatus(context.terminal, answer),
-  });
+  printResult(context, answer, renderStatus(context.terminal, answer));
+  return current && answer.stale ? EXIT.stale : EXIT.ok;
 }
 
-export async function members(context: CommandContext, options: CurrentOption): Promise<ExitCode> {
-  const current = options.current === true;
-  const path = `/v1/members?current=${current}`;
-  const answer = await context.client.get<readonly MemberStatus[]>(path);
-  const { terminal } = context;
-  return printAnswer(context, answer, {
-    current,
-    render: () => [...renderStaleness(terminal, answer), ...renderMembers(terminal, answer.data)],
-  });
+export async function members(context: CommandContext, { current = false }: Current) {
+  const answer = await context.client.get<MemberStatus[]>(`/v1/members?current=${current}`);
+  printAnswer(context, answer, renderMembers);
+  return current && answer.stale ? EXIT.stale : EXIT.ok;
 }
 
-export async function groups(context: CommandContext, options: CurrentOption): Promise<ExitCode> {
-  const current = options.current === true;
-  const path = `/v1/groups?current=${current}`;
-  const answer = await context.client.get<readonly GroupStatus[]>(path);
-  const { terminal } = context;
-  return printAnswer(context, answer, {
-    current,
-    render: () => [...renderStaleness(terminal, answer), ...renderGroups(terminal, answer.data)],
-  });
+export async function groups(context: CommandContext, { current = false }: Current) {
+  const answer = await context.client.get<GroupStatus[]>(`/v1/groups?current=${current}`);
+  printAnswer(context, answer, renderGroups);
+  return current && answer.stale ? EXIT.stale : EXIT.ok;
 }
 
-export type TimelineOptions = {
-  readonly last: number;
-  /** Where the newest one is drawn; `-`: to stdout. */
-  readonly svg?: string | undefined;
-};
-
-/** The newest `last` failovers, the oldest of them first. */
-export async function timeline(
-  context: CommandContext,
-  group: string | null,
-  { last, svg }: TimelineOptions,
-): Promise<ExitCode> {
-  const query = group === null ? '' : `?group=${encodeURIComponent(group)}`;
-  const full = await context.client.get<readonly Timeline[]>(`/v1/timeline${query}`);
-  const answer = { ...full, data: full.data.slice(-last) };
-  if (svg !== undefined) return await draw(context, svg, answer.data.at(-1));
-  const { terminal } = context;
-  return printAnswer(context, answer, {
-    current: false,
-    render: () => [
-      ...renderStaleness(terminal, answer),
-      ...(answer.data.length === 0 ? ['no failover is remembered'] : []),
-      ...answer.data.flatMap((each, index) => [
-        ...(index === 0 ? [] : ['']),
-        ...renderTimeline(terminal, each),
-      ]),
-    ],
-  });
+/** The options `limit`, `group` and `node` are the parameters of the query. */
+export async function history(context: CommandContext, options: Record<string, string>) {
+  const path = `/v1/history?${new URLSearchParams(options)}`;
+  return printAnswer(context, await context.client.get<HistoryEntry[]>(path), renderHistory);
 }
 
 export async function why(context: CommandContext, subject: string): Promise<ExitCode> {
-  const answer = await explanationOf(context, subject);
-  const { terminal } = context;
-  return printAnswer(context, answer, {
-    current: false,
-    render: () => [...renderStaleness(terminal, answer), ...renderWhy(terminal, answer.data)],
+  return printAnswer(context, await explanationOf(context, subject), renderWhy);
+}
+
+/** Prints the newest `last` failovers, oldest first. */
+export async function timeline(
+  context: CommandContext,
+  group: string | undefined,
+  { last, svg }: { readonly last: number; readonly svg?: string },
+): Promise<ExitCode> {
+  const query = group === undefined ? '' : `?group=${encodeURIComponent(group)}`;
+  const all = await context.client.get<readonly Timeline[]>(`/v1/timeline${query}`);
+  if (svg !== undefined) return await draw(context, svg, all.data.at(-1));
+  return printAnswer(context, { ...all, data: all.data.slice(-last) }, (terminal, timelines) => {
+    if (timelines.length === 0) return ['the history has no failover'];
+    return timelines.flatMap((one) => ['', ...renderTimeline(terminal, one)]).slice(1);
   });
 }
 
@@ -109,12 +82,10 @@ async function draw(
   } catch (cause) {
     throw new HoldfastError('FILE_UNWRITABLE', { path, detail: String(cause) }, { cause });
   }
-  if (context.json) context.printJson({ ok: true, path });
-  else context.print([`${titleOf(newest)}: drawn to ${path}`]);
-  return EXIT.ok;
+  return printResult(context, { ok: true, path }, [`${titleOf(newest)}: drawn to ${path}`]);
 }
 
-/** A name is that of a group or of a node; where both have it, the group is meant. */
+/** If a group and a node have the same name, this explains the group. */
 async function explanationOf(
   { client }: CommandContext,
   subject: string,
@@ -135,29 +106,4 @@ async function explanationOf(
 
 function isProblem(error: unknown, code: ProblemCode): boolean {
   return error instanceof HoldfastError && error.code === code;
-}
-
-export type HistoryOptions = {
-  readonly limit: number;
-  readonly group?: string | undefined;
-  readonly node?: string | undefined;
-};
-
-export async function history(
-  context: CommandContext,
-  { limit, ...only }: HistoryOptions,
-): Promise<ExitCode> {
-  const query = new URLSearchParams({ limit: String(limit), ...defined(only) });
-  const answer = await context.client.get<readonly HistoryEntry[]>(`/v1/history?${query}`);
-  const { terminal } = context;
-  return printAnswer(context, answer, {
-    current: false,
-    render: () => [...renderStaleness(terminal, answer), ...renderHistory(terminal, answer.data)],
-  });
-}
-
-function defined(options: Readonly<Record<string, string | undefined>>): Record<string, string> {
-  return Object.fromEntries(
-    Object.entries(options).flatMap(([key, value]) => (value === undefined ? [] : [[key, value]])),
-  );
 }

@@ -1,11 +1,8 @@
-/**
- * Talks to the daemon of this node over its Unix socket: plain HTTP, nothing else to install, and
- * quick to load. Each request has a deadline, each answer a bound.
- */
+/** The HTTP client for the daemon's Unix socket. Each request has a deadline, and each answer a size limit. */
 import { type IncomingMessage, request } from 'node:http';
 import { userInfo } from 'node:os';
-import type { Answer, ClusterEvent } from '../api/operator.ts';
-import { HoldfastError, isProblemCode } from '../lib/error.ts';
+import type { Answer, WatchedEvent } from '../api/operator.ts';
+import { HoldfastError, isProblemCode, messageOf } from '../lib/error.ts';
 
 export const DEFAULT_SOCKET = '/run/holdfast/holdfast.sock';
 
@@ -15,14 +12,12 @@ const MAX_ANSWER_BYTES = 32 << 20;
 /** The daemon sends a sign of life every ten seconds. */
 const SILENCE_LIMIT_MS = 35_000;
 
-export type WatchedEvent = ClusterEvent | { readonly kind: 'lost'; readonly lost: number | null };
-
 export class Client {
   readonly socketPath: string;
 
   readonly #reason: string;
 
-  /** `reason`: why something is ordered, for the history; empty: not said. */
+  /** `reason` goes into the history with each order. */
   constructor(socketPath: string, reason = '') {
     this.socketPath = socketPath;
     this.#reason = reason;
@@ -46,11 +41,10 @@ export class Client {
     seen: (event: WatchedEvent) => void,
     { signal, after = null }: { readonly signal: AbortSignal; readonly after?: number | null },
   ): Promise<void> {
-    let response: IncomingMessage | null = null;
     try {
       const headers = after === null ? {} : { 'last-event-id': String(after) };
       const limits = { limitMs: SILENCE_LIMIT_MS, signal, headers };
-      response = await this.#send('GET', '/v1/events', null, limits);
+      const response = await this.#send('GET', '/v1/events', null, limits);
       if (response.statusCode !== 200) throw refusal(await textOf(response));
       let rest = '';
       response.setEncoding('utf8');
@@ -99,10 +93,7 @@ export class Client {
     };
     const options = { socketPath: this.socketPath, method, path, headers, agent: false as const };
     return new Promise((resolve, reject) => {
-      const outgoing = request(
-        { ...options, ...(signal === undefined ? {} : { signal }) },
-        resolve,
-      );
+      const outgoing = request({ ...options, signal }, resolve);
       outgoing.setTimeout(limitMs, () => {
         outgoing.destroy(new HoldfastError('REQUEST_TIMED_OUT', { limitMs }));
       });
@@ -113,8 +104,7 @@ export class Client {
 
   #unreachable(error: unknown): HoldfastError {
     if (error instanceof HoldfastError) return error;
-    const detail = error instanceof Error ? error.message : String(error);
-    const context = { socket: this.socketPath, detail };
+    const context = { socket: this.socketPath, detail: messageOf(error) };
     return new HoldfastError('DAEMON_UNREACHABLE', context, { cause: error });
   }
 }
@@ -143,7 +133,7 @@ function parse(text: string): unknown {
   }
 }
 
-/** The daemon's problem document as the error that it was there. */
+/** Turns the daemon's problem document back into its error. */
 function refusal(text: string): HoldfastError {
   const problem = parse(text);
   const code: unknown = isRecord(problem) ? problem['code'] : undefined;

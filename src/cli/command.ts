@@ -1,80 +1,76 @@
-/**
- * What every command shares: where the daemon is, how to print, and what the exit status becomes.
- * A command is a function from this context to an exit code; it never ends the process itself.
- */
-
+/** The context that every command gets. A command returns its exit status, and does not end the process itself. */
 import type { Answer } from '../api/operator.ts';
 import { HoldfastError } from '../lib/error.ts';
 import { Client, DEFAULT_SOCKET } from './client.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
-import { type Terminal, terminalOf } from './terminal.ts';
+import { type Lines, paint, type Terminal, terminalOf } from './terminal.ts';
 
-export type GlobalOptions = {
-  readonly socket?: string | undefined;
-  readonly json?: boolean | undefined;
-  readonly because?: string | undefined;
-  /** false: `--no-color`. */
-  readonly color?: boolean | undefined;
-};
+type GlobalOptions = { socket?: string; json?: boolean; because?: string; color?: boolean };
 
-export type CommandContext = {
-  readonly json: boolean;
-  readonly terminal: Terminal;
-  readonly client: Client;
-  print(lines: readonly string[]): void;
-  printJson(value: unknown): void;
-  /** How far a long command is, on stderr; the same line is said once. Nothing with `--json`. */
-  progress(line: string): void;
-};
+export type CommandContext = ReturnType<typeof contextOf>;
 
-/** What a command does; its status is that of the process. */
-export type Action = (context: CommandContext) => Promise<ExitCode>;
-/** Runs an action with what the global options say. */
-export type Act = (action: Action) => Promise<void>;
-
-export function contextOf(options: GlobalOptions): CommandContext {
-  const json = options.json === true;
-  let said = '';
-  const socket = options.socket ?? process.env['HOLDFAST_SOCKET'] ?? DEFAULT_SOCKET;
+export function contextOf({ socket, json = false, because, color }: GlobalOptions) {
+  const { env, stdout, stderr } = process;
+  let lastProgress = '';
   return {
     json,
-    terminal: terminalOf(process.stdout, environmentOf(options)),
-    client: new Client(socket, options.because),
-    print: (lines) => {
-      process.stdout.write(lines.map((line) => `${line}\n`).join(''));
-    },
-    printJson: (value) => {
-      process.stdout.write(`${JSON.stringify(value)}\n`);
-    },
-    progress: (line) => {
-      if (json || line === said) return;
-      said = line;
-      process.stderr.write(`${line}\n`);
+    /** The value of `--socket`, without any default. */
+    socket,
+    terminal: terminalOf(stdout, color === false ? { ...env, NO_COLOR: '1' } : env),
+    client: new Client(socket ?? env['HOLDFAST_SOCKET'] ?? DEFAULT_SOCKET, because),
+    print: (lines: Lines): void => void stdout.write(lines.map((line) => `${line}\n`).join('')),
+    printJson: (value: unknown): void => void stdout.write(`${JSON.stringify(value)}\n`),
+    /** Writes to stderr, unless the line repeats the previous one or `--json` is set. */
+    progress(line: string): void {
+      if (!json && line !== lastProgress) stderr.write(`${line}\n`);
+      lastProgress = line;
     },
   };
 }
 
-/** `--no-color` says for one command what NO_COLOR says for all. */
-function environmentOf({ color }: GlobalOptions): NodeJS.ProcessEnv {
-  return color === false ? { ...process.env, NO_COLOR: '1' } : process.env;
+/** Prints `value` with `--json`, and `lines` without. */
+export function printResult(context: CommandContext, value: unknown, lines: Lines): ExitCode {
+  if (context.json) context.printJson(value);
+  else context.print(lines);
+  return EXIT.ok;
 }
 
-/** Prints an answer in the form that was asked for; stale only counts where `current` was asked. */
+/** Prints the answer to a question, after a warning if it is stale. */
 export function printAnswer<T>(
   context: CommandContext,
   answer: Answer<T>,
-  { current, render }: { readonly current: boolean; readonly render: () => readonly string[] },
+  render: (terminal: Terminal, data: T) => Lines,
 ): ExitCode {
+  const { terminal } = context;
   if (context.json) context.printJson(answer);
-  else context.print(render());
-  return current && answer.stale ? EXIT.stale : EXIT.ok;
+  else context.print([...renderStaleness(terminal, answer), ...render(terminal, answer.data)]);
+  return EXIT.ok;
 }
 
-/** What `--json` prints when a command fails: the problem, on one line. */
+export function renderStaleness(terminal: Terminal, answer: Answer<unknown>): Lines {
+  if (!answer.stale) return [];
+  return [
+    paint(terminal, 'alarm', `STALE: ${answer.answeredBy} cannot reach a majority of the cluster.`),
+    `This is its last known state (log index ${answer.appliedIndex}). It may be out of date.`,
+    '',
+  ];
+}
+
+/** The output of a failed command with `--json`. */
 export function problemOf(error: unknown): object {
-  const known =
-    error instanceof HoldfastError
-      ? error
-      : new HoldfastError('INTERNAL', { detail: String(error) }, { cause: error });
-  return { ok: false, problem: known.toProblem() };
+  if (error instanceof HoldfastError) return { ok: false, problem: error.toProblem() };
+  return problemOf(new HoldfastError('INTERNAL', { detail: String(error) }));
+}
+
+/** While `work` runs, Ctrl-C, SIGTERM and SIGHUP only abort its signal, so that it can clean up. */
+export async function interruptible<T>(work: (signal: AbortSignal) => Promise<T>): Promise<T> {
+  const ending = new AbortController();
+  const end = () => ending.abort();
+  const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
+  for (const signal of signals) process.on(signal, end);
+  try {
+    return await work(ending.signal);
+  } finally {
+    for (const signal of signals) process.off(signal, end);
+  }
 }

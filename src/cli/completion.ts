@@ -1,7 +1,6 @@
 /**
- * `holdfast completion bash|zsh|fish`: a script for the shell, made from the commands themselves, so
- * that it knows each option. Names of groups and nodes are asked of the daemon when TAB is pressed; a
- * shell whose daemon does not answer completes the rest.
+ * `holdfast completion bash|zsh|fish` generates a completion script from the commands of `program.ts`. The script
+ * asks the daemon for the names of groups and nodes when the user presses TAB.
  */
 import type { Command } from 'commander';
 import type { ClusterStatus } from '../api/operator.ts';
@@ -12,12 +11,12 @@ import { EXIT, type ExitCode } from './exit-codes.ts';
 export const SHELLS = ['bash', 'zsh', 'fish'] as const;
 type Shell = (typeof SHELLS)[number];
 
-/** One command: its words (`config check`), what it says of itself, and what may follow. */
+/** One command, such as `config check`, with its options and the kind of its first argument. */
 type Entry = {
   readonly words: string;
   readonly description: string;
   readonly options: readonly string[];
-  readonly names: 'groups' | 'nodes' | 'both' | 'files' | 'none';
+  readonly names: 'groups' | 'nodes' | 'all' | 'files' | 'none';
 };
 
 /** @throws {HoldfastError} USAGE */
@@ -34,7 +33,7 @@ export async function completion(
   return EXIT.ok;
 }
 
-/** Hidden: the names that the scripts ask for, one a line. Says nothing when nobody answers. */
+/** The hidden command that the scripts call. It prints one name a line, or nothing if no daemon answers. */
 export async function completeNames(context: CommandContext, kind: string): Promise<ExitCode> {
   const names = await context.client.get<ClusterStatus>('/v1/status').then(
     ({ data }) => namesIn(data, kind),
@@ -80,10 +79,10 @@ function entriesOf(command: Command, before: readonly string[]): readonly Entry[
 }
 
 function namesFor(argument: string): Entry['names'] {
-  if (argument === 'group-or-node') return 'both';
+  if (argument === 'group-or-node') return 'all';
   if (argument === 'group') return 'groups';
   if (argument === 'node') return 'nodes';
-  return argument === 'file' ? 'files' : 'none';
+  return argument === 'file' || argument === 'trace' ? 'files' : 'none';
 }
 
 function optionsOf(command: Command): readonly string[] {
@@ -94,13 +93,9 @@ function bash(entries: readonly Entry[], globals: readonly string[]): string {
   const first = [...new Set(entries.map(({ words }) => words.split(' ')[0]))].join(' ');
   const cases = entries.map(({ words, options, names }) => {
     const all = [...options, ...globals].join(' ');
-    const ask = {
-      groups: '$(holdfast complete-names groups 2>/dev/null)',
-      nodes: '$(holdfast complete-names nodes 2>/dev/null)',
-      both: '$(holdfast complete-names all 2>/dev/null)',
-      files: '$(compgen -f -- "$word")',
-      none: '',
-    }[names];
+    const local = names === 'files' ? '$(compgen -f -- "$word")' : '';
+    const isLocal = names === 'files' || names === 'none';
+    const ask = isLocal ? local : `$(holdfast complete-names ${names} 2>/dev/null)`;
     return `    "${words}"*) candidates="${all} ${ask}" ;;`;
   });
   const nested = Map.groupBy(
@@ -136,16 +131,10 @@ function fish(entries: readonly Entry[], globals: readonly string[]): string {
       second === undefined
         ? `complete -c holdfast -n __fish_use_subcommand -a ${head} -d ${quoted(description)}`
         : `complete -c holdfast -n '__fish_seen_subcommand_from ${head}' -a ${second} -d ${quoted(description)}`;
-    const kind = names === 'both' ? 'all' : names;
-    return [
-      offer,
-      ...options.map((option) => `complete -c holdfast ${seen} -l ${option.slice(2)}`),
-      ...(names === 'none'
-        ? []
-        : names === 'files'
-          ? [`complete -c holdfast ${seen} -F`]
-          : [`complete -c holdfast ${seen} -a '(holdfast complete-names ${kind} 2>/dev/null)'`]),
-    ];
+    const flags = options.map((option) => `-l ${option.slice(2)}`);
+    if (names === 'files') flags.push('-F');
+    else if (names !== 'none') flags.push(`-a '(holdfast complete-names ${names} 2>/dev/null)'`);
+    return [offer, ...flags.map((flag) => `complete -c holdfast ${seen} ${flag}`)];
   });
   const heads = [...new Set(entries.map(({ words }) => words.split(' ')[0] ?? ''))];
   const families = heads.filter((head) =>

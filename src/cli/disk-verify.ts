@@ -1,62 +1,65 @@
 /**
- * `holdfast disk verify` and its far side `holdfast disk attend`: what a disk does of what fencing
- * needs, as a table, before anybody trusts it. The second half wants a second initiator: another
- * node (by ssh, which starts the far side there) or another path of this machine.
+ * `holdfast disk verify` runs the tests of `fencing/verify` on a disk, and prints the findings.
  *
- * The judgements are made in `fencing/verify`; here they are brought together and printed.
+ * Half of the tests need a second initiator. That is another path of this machine, or another node on which ssh
+ * starts `holdfast disk attend`.
  */
+
 import { randomInt } from 'node:crypto';
 import { hostname } from 'node:os';
-import type { RemoteInitiator } from '../fencing/verify/initiators/remote.ts';
-import type { Subject } from '../fencing/verify/subject.ts';
-import type { Report, VerificationOptions } from '../fencing/verify/verification.ts';
+import { attend, MAX_LINE_BYTES } from '../fencing/verify/attend.ts';
+import { RemoteInitiator } from '../fencing/verify/initiators/remote.ts';
+import { verificationKeys } from '../fencing/verify/keys.ts';
+import { verdictOf } from '../fencing/verify/plan.ts';
+import { afterPowerLoss, beforePowerLoss } from '../fencing/verify/power-loss.ts';
+import { converse } from '../fencing/verify/release.ts';
+import { openSubject } from '../fencing/verify/subject.ts';
+import { type Report, verify } from '../fencing/verify/verification.ts';
 import type { Finding, Initiator, Outcome } from '../fencing/verify/words.ts';
 import { HoldfastError } from '../lib/error.ts';
+import { monotonicClock } from '../system/clock.ts';
+import { lines } from '../system/lines.ts';
 import { type CommandContext, problemOf } from './command.ts';
+import { withDisk } from './disk-upkeep.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
-import { untilInterrupted } from './interrupted.ts';
 import { renderTable } from './table.ts';
 import { paint, type Style, type Terminal } from './terminal.ts';
 
-export type VerifyWords = {
-  readonly with?: string | undefined;
-  readonly withCommand?: string | undefined;
-  readonly second?: string | undefined;
-  readonly scratch?: boolean | undefined;
-  readonly powerLoss?: 'begin' | 'end' | undefined;
+export type VerifyOptions = {
+  readonly with?: string;
+  readonly withCommand?: string;
+  readonly second?: string;
+  readonly scratch?: boolean;
+  readonly powerLoss?: 'begin' | 'end';
 };
-export type AttendWords = { readonly initiator: string };
 
 const MAX_RUN = 2 ** 24;
-/** It goes through a shell on the other node, and it is the disk that wrote it. */
+/** The identity comes from the disk and passes through a shell on the other node, so it must be harmless. */
 const PLAIN_IDENTITY = /^[A-Za-z0-9 .:_+-]+$/;
 
 /** @throws {HoldfastError} DISK_*, FOREIGN_RESERVATION, VERIFICATION_*: nothing is concluded. */
 export async function verifyDisk(
   context: CommandContext,
   device: string,
-  words: VerifyWords,
+  options: VerifyOptions,
 ): Promise<ExitCode> {
-  const { verify } = await import('../fencing/verify/verification.ts');
-  const ending = untilInterrupted();
-  const opened: { close(): Promise<void> }[] = [];
-  try {
-    const first = await open(device, 'verify-first', opened);
-    if (words.powerLoss !== undefined) {
-      const tried = await tryPowerLoss(words.powerLoss, first, ending.signal);
-      return tell(context, tried, [first]);
+  const disk = { device, initiator: 'verify-first' };
+  return await withDisk(disk, async ({ initiator: first }, signal) => {
+    const { powerLoss, scratch = false } = options;
+    if (powerLoss !== undefined) {
+      return printReport(context, await tryPowerLoss(powerLoss, first, signal), [first]);
     }
-    const second = await openSecond(words, first, opened, ending.signal);
-    const scratch = words.scratch === true;
-    const run = randomInt(MAX_RUN);
-    const { signal } = ending;
-    const found = ({ check, outcome }: Finding) => context.progress(`${check}: ${outcome}`);
-    const options: VerificationOptions = { first, second, scratch, run, signal, found };
-    return tell(context, await verify(options), [first, second]);
-  } finally {
-    for (const each of opened.toReversed()) await each.close();
-    ending.over();
-  }
+    const other = await openSecond(options, first, signal);
+    try {
+      const second = other?.initiator ?? null;
+      const run = randomInt(MAX_RUN);
+      const found = ({ check, outcome }: Finding) => context.progress(`${check}: ${outcome}`);
+      const report = await verify({ first, second, scratch, run, signal, found });
+      return printReport(context, report, [first, second]);
+    } finally {
+      await other?.release();
+    }
+  });
 }
 
 async function tryPowerLoss(
@@ -64,10 +67,6 @@ async function tryPowerLoss(
   initiator: Initiator,
   signal: AbortSignal,
 ): Promise<Report> {
-  const { afterPowerLoss, beforePowerLoss } = await import('../fencing/verify/power-loss.ts');
-  const { converse } = await import('../fencing/verify/release.ts');
-  const { verificationKeys } = await import('../fencing/verify/keys.ts');
-  const { verdictOf } = await import('../fencing/verify/plan.ts');
   const { first } = verificationKeys(randomInt(MAX_RUN));
   const talk = half === 'begin' ? beforePowerLoss(first) : afterPowerLoss(first);
   const identity = await identityOf(initiator, signal);
@@ -75,7 +74,7 @@ async function tryPowerLoss(
   return { identity, findings, verdict: verdictOf(findings) };
 }
 
-function tell(
+function printReport(
   context: CommandContext,
   report: Report,
   initiators: readonly (Initiator | null)[],
@@ -89,71 +88,43 @@ function tell(
 export async function attendDisk(
   context: CommandContext,
   device: string,
-  { initiator: port }: AttendWords,
+  { initiator: port }: { readonly initiator: string },
 ): Promise<ExitCode> {
-  const { openSubject } = await import('../fencing/verify/subject.ts');
-  const { attend, MAX_LINE_BYTES } = await import('../fencing/verify/attend.ts');
-  const { lines } = await import('../system/lines.ts');
-  const ending = untilInterrupted();
-  let subject: Subject | null = null;
   try {
-    subject = await openSubject({ device, initiator: port });
-    const { initiator } = subject;
-    await attend({
-      initiator,
-      identity: await identityOf(initiator, ending.signal),
-      node: hostname(),
-      lines: lines(process.stdin, MAX_LINE_BYTES),
-      write: (text) => process.stdout.write(text),
-      signal: ending.signal,
+    await withDisk({ device, initiator: port }, async ({ initiator }, signal) => {
+      const identity = await identityOf(initiator, signal);
+      const input = lines(process.stdin, MAX_LINE_BYTES);
+      const write = (text: string) => process.stdout.write(text);
+      await attend({ initiator, identity, node: hostname(), lines: input, write, signal });
     });
     return EXIT.ok;
   } catch (error) {
     context.printJson(problemOf(error));
     return EXIT.refused;
-  } finally {
-    await subject?.release();
-    ending.over();
   }
 }
 
-async function open(
-  device: string,
-  port: string,
-  opened: { close(): Promise<void> }[],
-): Promise<Initiator> {
-  const { openSubject } = await import('../fencing/verify/subject.ts');
-  const subject = await openSubject({ device, initiator: port });
-  opened.push({ close: () => subject.release() });
-  return subject.initiator;
-}
-
-async function openSecond(
-  words: VerifyWords,
-  first: Initiator,
-  opened: { close(): Promise<void> }[],
-  signal: AbortSignal,
-): Promise<Initiator | null> {
-  const ways = [words.with, words.withCommand, words.second].filter((way) => way !== undefined);
+async function openSecond(options: VerifyOptions, first: Initiator, signal: AbortSignal) {
+  const ways = [options.with, options.withCommand, options.second].filter(
+    (way) => way !== undefined,
+  );
   if (ways.length > 1) {
     const detail = 'give one of --with, --with-command and --second';
     throw new HoldfastError('USAGE', { detail });
   }
-  if (words.second !== undefined) return await open(words.second, 'verify-second', opened);
+  const { second: device } = options;
+  if (device !== undefined) return await openSubject({ device, initiator: 'verify-second' });
   if (ways.length === 0) return null;
-  const { RemoteInitiator: Remote } = await import('../fencing/verify/initiators/remote.ts');
-  const { monotonicClock } = await import('../system/clock.ts');
-  const argv = farCommand(words, await identityOf(first, signal));
+  const argv = farCommand(options, await identityOf(first, signal));
   const said = (line: string) => process.stderr.write(`${line}\n`);
-  const remote: RemoteInitiator = await Remote.start({ argv, clock: monotonicClock, said });
-  opened.push(remote);
-  return remote;
+  const initiator = await RemoteInitiator.start({ argv, clock: monotonicClock, said });
+  return { initiator, release: () => initiator.close() };
 }
 
 /** The far side finds the disk by its identity: names differ from node to node. */
-function farCommand(words: VerifyWords, identity: string): readonly string[] {
-  if (words.withCommand !== undefined) return ['sh', '-c', words.withCommand];
-  const node = words.with ?? '';
+function farCommand(options: VerifyOptions, identity: string): readonly string[] {
+  if (options.withCommand !== undefined) return ['sh', '-c', options.withCommand];
+  const node = options.with ?? '';
   if (node === '' || node.startsWith('-')) {
     throw new HoldfastError('USAGE', { detail: `--with wants the name of a node, not ${node}` });
   }
@@ -188,8 +159,8 @@ const VERDICTS = {
   unfit: { exit: EXIT.unfit, style: 'alarm', text: 'this disk must not carry a failover group' },
 } as const;
 
-/** The table, then what each line that is not as it should be means, then one sentence. */
-export function renderReport(
+/** Renders the table, then the meaning of each unusual result, then the verdict. */
+function renderReport(
   terminal: Terminal,
   { identity, verdict, findings }: Report,
   initiators: readonly ({ readonly name: string } | null)[],

@@ -1,32 +1,19 @@
-/**
- * What the exit status of `holdfast` means, in one table: scripts depend on it, so a meaning never
- * changes. The same table stands in README.md of this folder.
- */
+/** The exit statuses of `holdfast`. Scripts depend on them, so their meanings never change. */
 import { HoldfastError } from '../lib/error.ts';
 import type { ProblemCode } from '../lib/problems.ts';
 
 export const EXIT = {
-  /** Done, or answered. */
   ok: 0,
-  /** Refused by the cluster, or failed. */
   refused: 1,
-  /** The command line is not understood. */
   usage: 2,
-  /** No daemon answers on the socket. */
   unreachable: 3,
-  /** `--current` was asked, and no majority answered: what was printed may be out of date. */
   stale: 4,
-  /** The configuration is wrong. */
   configuration: 5,
-  /** Not now: no majority, no leader, or no answer in time. The same command may work in a moment. */
   tryAgain: 6,
-  /** `run`: the daemon did not start (socket or port in use, data directory of another cluster …). */
   notStarted: 7,
-  /** `disk verify`: the disk can carry a group, with less than everything, or not all was proven. */
   limited: 8,
-  /** `disk verify`: the disk must not carry a group. */
   unfit: 9,
-  /** A bug of the program (EX_SOFTWARE of sysexits.h). */
+  /** EX_SOFTWARE of sysexits.h. */
   internal: 70,
 } as const;
 
@@ -34,17 +21,17 @@ export type ExitCode = (typeof EXIT)[keyof typeof EXIT];
 
 /** As the help prints them. */
 export const EXIT_WORDS: Readonly<Record<ExitCode, string>> = {
-  0: 'done, or answered',
-  1: 'refused by the cluster, or failed',
-  2: 'the command line is not understood',
+  0: 'success',
+  1: 'the cluster refused the command, or the command failed',
+  2: 'the command line is wrong',
   3: 'no daemon answers on the socket',
-  4: '--current was asked and no majority answered: what was printed may be out of date',
+  4: '--current: no majority answered, so the output may be out of date',
   5: 'the configuration is wrong',
-  6: 'not now (no majority, no leader, no answer in time): it may work in a moment',
+  6: 'try again later: no majority, no leader, or no answer in time',
   7: 'run: the daemon did not start',
-  8: 'disk verify: the disk can carry a group, with limits; or not all was proven',
+  8: 'disk verify: the disk has limits, or some tests could not run',
   9: 'disk verify: the disk must not carry a group',
-  70: 'a bug of the program',
+  70: 'a bug in Holdfast',
 };
 
 const CODES: Partial<Readonly<Record<ProblemCode, ExitCode>>> = {

@@ -1,101 +1,92 @@
-/**
- * The deeper half of the help: after the options of each command what it does to the cluster, and how
- * it is used; after those of the program, exit statuses and environment. Kept to what a page holds.
- */
+/** The longer help: details and examples below the options of a command, and the end of `holdfast --help`. */
 import type { Command } from 'commander';
 import { EXIT_WORDS } from './exit-codes.ts';
 
-/** Words of the command → what stands below its options. */
-export const DEPTH: Readonly<Record<string, string>> = {
-  run: `Runs until SIGTERM or SIGINT; then its groups are handed over in order. Every key of the
-configuration that differs per machine can also be said by a flag, or by HOLDFAST_NODE,
-HOLDFAST_DATA_DIRECTORY, HOLDFAST_SOCKET, HOLDFAST_LOG_LEVEL; a flag counts most.
+export const LONG_HELP: Readonly<Record<string, string>> = {
+  run: `The daemon runs until SIGTERM or SIGINT. It hands its groups over before it exits.
+A flag overrides the environment (see \`holdfast --help\`), and the environment overrides the file.
 
   holdfast run --config /etc/holdfast/holdfast.yaml --node node1`,
-  init: `Writes the key and the configuration of a cluster of one. On a terminal it asks for what the flags
-do not say. With --start (the package's service) three machines are a cluster in three commands:
-this one, and the two that it prints, each with a token. Without, others come in with
-\`holdfast invite\` and \`holdfast join\`.
+  init: `Writes the key and the configuration of the first node. It needs at least two addresses.
+On a terminal it asks for missing values. Add nodes with --invite, or later with \`holdfast invite\`.
 
   holdfast init --cluster shop --node node1 --start --invite node2 node3 \\
     --address lan-a=10.1.0.1:7400 --address lan-b=10.2.0.1:7400`,
-  'config check': `Finds every fault in one pass, each with line, column, cause and remedy, and asks nothing of the
-machine. Exit status 5 when anything is wrong; warnings alone give 0.`,
-  status: `Without --current it answers at once from what this node knows, and says STALE when no majority
-was heard. A group that is not served says why; \`holdfast why GROUP\` says more.`,
-  why: `Each sentence names the entry of the history that proves it (#1036); "now" marks what this node
-merely sees. For a group that is not served the remedies follow.
+  'config check': `Prints each fault with line, column, cause and remedy. It reads only the file, so it runs anywhere.
+The exit status is 5 if the file has an error, and 0 if it has only warnings.`,
+  status: `Without --current, this node answers at once from its own state. The answer begins with STALE if
+the node cannot reach a majority. If a group is not served, run \`holdfast why GROUP\`.`,
+  why: `A number such as #1036 names the history entry that proves the sentence. "now" marks a current
+observation of this node. If a group is not served, the remedies follow.
 
   holdfast why ledger
   holdfast why node2`,
-  doctor: `Looks, changes nothing: clocks, interconnects (separate cards, subnets, switches), real-time
-scheduling, watchdog, ports, versions; with --config also the reservations of every disk on every
-path, journals and the data directory. Exit status 1 when anything fails.`,
-  timeline: `The clocks of two nodes are never compared: a phase on another node begins where its cause ended.
+  doctor: `Checks quorum, versions, clocks, real-time scheduling, watchdog, interconnects and ports.
+It changes nothing. The exit status is 1 if a check fails.`,
+  timeline: `The chart never compares the clocks of two nodes. The first phase on another node begins where the
+previous phase ended.
 
   holdfast timeline ledger --last 3
   holdfast timeline --svg failover.svg`,
-  history: `The newest 512 entries are kept, the same on every node. Orders carry who gave them (name and uid)
-and why (--because).
+  history: `Every node keeps the same newest 512 entries. An order is recorded with the operator's name, the uid
+and the reason from --because.
 
   holdfast history --group ledger --limit 20`,
-  watch: `--after INDEX begins with what the history has since that entry, on any node: nothing is missed and
-nothing comes twice. --status draws the status anew in place of a line for each event.`,
-  move: `The owner stops the group in order and the other node takes it over; clients are interrupted
-meanwhile. Refused, with the reason, where no node could take it.
+  watch: `With --after you can resume on any node. Each entry of the history comes exactly once.`,
+  plan: `The events for --if:
+  "NODE dies"          "NODE returns"       "NODE standby"
+  "group GROUP stops"  "group GROUP fails"  "GROUP moves to NODE"`,
+  move: `Clients are interrupted during the move. If you name no node, the cluster chooses one.
+The cluster refuses the move if no node can take the group.
 
   holdfast move ledger node2 --because 'new firmware on node1'`,
-  standby: `What it runs is handed over in order, and nothing is started there until \`holdfast online\`.
+  standby: `A node in standby hands its groups over and takes no new ones. A group in standby is stopped.
+\`holdfast online\` ends the standby.
 
   holdfast standby node1 --because 'new memory'
   holdfast standby --group ledger`,
-  maintenance: `Holdfast does not monitor, stop or move what runs, also when it fails. What you stop by hand stays
-down. No other node takes a group over, not even from a dead node. \`holdfast online\` ends it.
+  maintenance: `Holdfast does not monitor, stop or move the groups, even if they fail. A resource that you stop by
+hand stays down. No node takes a group over, not even from a dead node. \`holdfast online\` ends this.
 
-A restart of the daemon or of the machine stops its groups. Then the same node starts them again at
-once, also what you have stopped by hand. So:
+A restart of the daemon or of the machine stops its groups. The same node then starts them again,
+including the resources that you stopped by hand. So:
   to restart a daemon, move its groups away first:  holdfast drain node1
   to keep a group down over any restart:            holdfast standby --group ledger`,
-  leave: `Gives up its groups, then its vote, then its place. Its name and number are never given again.`,
-  invite: `The token works once, for one node, and is shown only now. The first machine that uses it joins.
+  leave: `The member gives up its groups, then its vote, and is then removed.
+The cluster never reuses its name or its number.`,
+  invite: `The token is shown only once. Keep it secret: the first machine that uses it becomes a member.
 
-  holdfast invite --node node4 --expires 15m`,
-  join: `Asks for the token, or finds it in a pipe. Then it asks the members to admit this machine, writes
-the configuration, and says how to start the daemon; --start (the package's service) starts it.
-A token is never an argument: every user of the machine can read those.
+  holdfast invite --node node4 --expires 15min`,
+  join: `Asks for the token, or reads it from a pipe. Then it asks the members to admit this machine, and
+writes the configuration. Never pass a token as an argument: all users of a machine can read those.
 
   holdfast join --start --address lan-a=10.1.0.4:7400 --address lan-b=10.2.0.4:7400
   ssh node1 holdfast invite --node node4 | holdfast join --start --address …`,
-  recover: `Only when the majority is lost for good: entries that only the lost nodes had are gone, and a lost
-node that comes back must not be started with its old data. Without --force nothing is done.`,
-  dashboard: `The first browser that opens the link can do what you can; for another browser, start it again.
-The page is reached on this machine only. From elsewhere: ssh -L 8080:127.0.0.1:8080 NODE, and
---port 8080.`,
-  problems: `The same table stands in src/lib/PROBLEMS.md.
-
-  holdfast problems NO_QUORUM`,
+  recover: `Use this only if the majority is lost for good. Log entries that only the lost nodes had are gone.
+Never start a lost node again with its old data. Without --force, the command changes nothing.`,
+  dashboard: `The first browser that opens the link gets your rights. Restart the dashboard for another browser.
+From another machine, use \`ssh -L 8080:127.0.0.1:8080 NODE\` and --port 8080.`,
+  problems: `  holdfast problems NO_QUORUM`,
   completion: `  bash: holdfast completion bash > /etc/bash_completion.d/holdfast
   zsh:  source <(holdfast completion zsh)      in ~/.zshrc, after compinit
   fish: holdfast completion fish > ~/.config/fish/completions/holdfast.fish`,
 };
 
 const ENVIRONMENT = `Environment:
-  HOLDFAST_SOCKET          socket of the daemon, where --socket is not given
+  HOLDFAST_SOCKET          the daemon's socket, if --socket is not given
   HOLDFAST_NODE            which member this is, for run, recover and config check
-  HOLDFAST_DATA_DIRECTORY  in place of data-directory:
-  HOLDFAST_LOG_LEVEL       in place of log: level:
-  NO_COLOR                 no colour`;
+  HOLDFAST_DATA_DIRECTORY  overrides data-directory: in the file
+  HOLDFAST_LOG_LEVEL       overrides log: level: in the file
+  NO_COLOR                 print no colours`;
 
-export function addDepth(program: Command): void {
-  const statuses = Object.entries(EXIT_WORDS).map(
-    ([status, words]) => `  ${status.padEnd(4)}${words}`,
-  );
+export function addLongHelp(program: Command): void {
+  const statuses = Object.entries(EXIT_WORDS).map(([code, words]) => `  ${code.padEnd(4)}${words}`);
   program.addHelpText('after', `\nExit status:\n${statuses.join('\n')}\n\n${ENVIRONMENT}`);
-  for (const command of program.commands) deepen(command, command.name());
+  for (const command of program.commands) addText(command, command.name());
 }
 
-function deepen(command: Command, words: string): void {
-  const text = DEPTH[words];
+function addText(command: Command, name: string): void {
+  const text = LONG_HELP[name];
   if (text !== undefined) command.addHelpText('after', `\n${text}`);
-  for (const one of command.commands) deepen(one, `${words} ${one.name()}`);
+  for (const one of command.commands) addText(one, `${name} ${one.name()}`);
 }

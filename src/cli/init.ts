@@ -1,12 +1,11 @@
 /**
- * `holdfast init`: the beginning of a cluster, on its first machine. Makes the key, writes a
- * configuration of one member, and says how the others come in. It starts and overwrites
- * nothing. What the flags do not say is asked for on a terminal. With `--start` it does start the
- * service, and with `--invite` it prints the command and the token that each other machine needs.
+ * `holdfast init` creates a cluster: it makes the key and the configuration of the first node, and overwrites
+ * nothing. `--start` starts the service. `--invite` prints a command and a token for each further machine.
  */
 
 import { hostname } from 'node:os';
 import { createInterface, type Interface } from 'node:readline/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { InviteAnswer } from '../api/operator.ts';
 import { foundedFileText, writeConfig } from '../config/new-file.ts';
 import { HoldfastError } from '../lib/error.ts';
@@ -17,43 +16,32 @@ import { type PlaceOptions, placeOf, prepare } from './new-node.ts';
 import { startService, USUAL_DIRECTORY } from './systemd-unit.ts';
 
 export type InitOptions = Partial<PlaceOptions> & {
-  readonly cluster?: string | undefined;
-  readonly node?: string | undefined;
-  readonly address?: readonly string[] | undefined;
-  readonly profile?: string | undefined;
-  /** With `start`: the names of those that come next. */
-  readonly invite?: readonly string[] | undefined;
+  readonly cluster?: string;
+  readonly node?: string;
+  readonly address?: readonly string[];
+  readonly profile?: string;
+  /** The names of the nodes to invite. */
+  readonly invite?: readonly string[];
 };
 
-type Answers = {
-  readonly cluster: string;
-  readonly node: string;
-  readonly address: readonly string[];
-  readonly profile: string;
-  readonly dataDirectory: string;
-};
+type Answers = Awaited<ReturnType<typeof complete>>;
 
-/** What another machine needs: a command without a secret in it, and the token for which it asks. */
+/** The command for another machine. It holds no secret, and asks for the token. */
 type Join = { readonly node: string; readonly command: string; readonly token: string };
 
-/** For one invitation of `--invite`: as long as somebody needs to walk to the other machines. */
 const INVITATION_MS = 3_600_000;
 const FOUNDING_TRIES = 100;
 const FOUNDING_PAUSE_MS = 100;
 
 /** @throws {HoldfastError} USAGE, what `new-node.ts` throws, and what the file is refused for. */
-export async function init(
-  context: CommandContext,
-  options: InitOptions,
-  socketPath: string | null,
-): Promise<ExitCode> {
+export async function init(context: CommandContext, options: InitOptions): Promise<ExitCode> {
   const { start = false, invite = [] } = options;
   if (invite.length > 0 && !start) {
-    throw new HoldfastError('USAGE', { detail: '--invite asks the daemon: say --start as well' });
+    throw new HoldfastError('USAGE', { detail: '--invite needs a running daemon: add --start' });
   }
   const answers = await complete(options);
-  const addresses = await addressesOf(answers.address);
-  const place = await placeOf({ ...options, ...answers }, socketPath);
+  const addresses = addressesOf(answers.address);
+  const place = await placeOf({ ...options, ...answers }, context.socket ?? null);
   const { peerId } = await prepare(place, addresses);
   const { cluster: clusterId, node, profile } = answers;
   const { path, ...here } = place;
@@ -67,7 +55,7 @@ export async function init(
   return EXIT.ok;
 }
 
-/** Starts the daemon, and answers what each machine that comes next needs. */
+/** Starts the daemon, and invites the other nodes. */
 async function begin(
   context: CommandContext,
   invited: readonly string[],
@@ -83,15 +71,15 @@ async function begin(
   return joins;
 }
 
-/** The first leader may not have written the beginning of the cluster yet: then it is asked again. */
+/** Retries until the first leader has committed the creation of the cluster. */
 async function invitation(context: CommandContext, node: string): Promise<string> {
-  const wish = { node, role: 'voter', lifetimeMs: INVITATION_MS };
+  const request = { node, role: 'voter', lifetimeMs: INVITATION_MS };
   for (let left = FOUNDING_TRIES; ; left -= 1) {
     try {
-      return (await context.client.post<InviteAnswer>('/v1/invitations', wish)).data.token;
+      return (await context.client.post<InviteAnswer>('/v1/invitations', request)).data.token;
     } catch (error) {
       if (left === 0 || (error as { code?: unknown }).code !== 'NO_CLUSTER') throw error;
-      await new Promise((resolve) => setTimeout(resolve, FOUNDING_PAUSE_MS));
+      await sleep(FOUNDING_PAUSE_MS);
     }
   }
 }
@@ -99,13 +87,13 @@ async function invitation(context: CommandContext, node: string): Promise<string
 function begun({ cluster, node }: Answers, joins: readonly Join[]): readonly string[] {
   const first = `${node} runs, and is the first member of cluster ${cluster}`;
   if (joins.length === 0) {
-    return [first, 'others come in with `holdfast invite` here and `holdfast join` there'];
+    return [first, 'to add a node, run `holdfast invite` here and `holdfast join` there'];
   }
   return [
     first,
-    'on each other machine, within an hour, with its own addresses:',
+    'within an hour, run one of these commands on each other machine, with its own addresses:',
     ...['', ...joins.map(({ command }) => command), ''],
-    'it asks for a token, which works once:',
+    'each command asks for its token, which works once:',
     ...joins.flatMap((join) => ['', `${join.node}:`, join.token]),
   ];
 }
@@ -115,15 +103,15 @@ function nextSteps({ cluster, node }: Answers, path: string): readonly string[] 
     `${node} is the first member of cluster ${cluster}; its configuration is in ${path}`,
     'start its daemon:',
     `  holdfast run --config ${path}`,
-    'then, for each further machine, a token here, and there a command that asks for it:',
+    'to add a node, run the first command here, and the second on the new machine:',
     '  holdfast invite --node NAME',
     '  holdfast join --address lan-a=HOST:PORT --address lan-b=HOST:PORT --data-directory DIR',
-    'three members bear the loss of one; groups are added with `holdfast apply`',
+    'three members survive the loss of one; add groups with `holdfast apply`',
   ];
 }
 
-/** Asks for what is missing. @throws {HoldfastError} USAGE where nobody can be asked. */
-async function complete(options: InitOptions): Promise<Answers> {
+/** Asks for missing values. @throws {HoldfastError} USAGE if stdin is no terminal */
+async function complete(options: InitOptions) {
   const { cluster, node, address = [], profile, dataDirectory } = options;
   const missing = [
     ...(cluster === undefined ? ['--cluster'] : []),

@@ -1,23 +1,21 @@
-/** Invitations: made, listed and taken back on a member; their bearer uses `holdfast join`. */
-
+/** `holdfast invite` makes, lists and revokes invitations. The new machine uses the token with `holdfast join`. */
 import type { InvitationStatus, InviteAnswer } from '../api/operator.ts';
 import { parseDuration } from '../config/values.ts';
 import { HoldfastError } from '../lib/error.ts';
-import { type CommandContext, printAnswer } from './command.ts';
+import { type CommandContext, printAnswer, printResult } from './command.ts';
 import type { ExitCode } from './exit-codes.ts';
-import { renderStaleness } from './render-status.ts';
 import { type Cell, renderTable } from './table.ts';
-import type { Terminal } from './terminal.ts';
+import type { Lines, Terminal } from './terminal.ts';
 
 export type InviteOptions = {
-  readonly node?: string | undefined;
-  readonly learner?: boolean | undefined;
-  readonly expires?: string | undefined;
-  readonly revoke?: string | undefined;
-  readonly list?: boolean | undefined;
+  readonly node?: string;
+  readonly learner?: boolean;
+  readonly expires?: string;
+  readonly revoke?: string;
+  readonly list?: boolean;
 };
 
-/** @throws {HoldfastError} USAGE; whatever the cluster says. */
+/** @throws {HoldfastError} USAGE, or the cluster's refusal */
 export async function invite(context: CommandContext, options: InviteOptions): Promise<ExitCode> {
   const { revoke, list } = options;
   if (list === true) return await listInvitations(context);
@@ -31,10 +29,7 @@ export async function invite(context: CommandContext, options: InviteOptions): P
     role: options.learner === true ? 'learner' : 'voter',
     lifetimeMs,
   });
-  return printAnswer(context, answer, {
-    current: false,
-    render: () => renderInvitation(answer.data),
-  });
+  return printResult(context, answer, renderInvitation(answer.data));
 }
 
 /** The token stands alone on its line, so that it can be copied. `join` finds it among the other words. */
@@ -43,26 +38,19 @@ function renderInvitation({ token, peerId, node, role, expiresAtMs }: InviteAnsw
   return [
     token,
     '',
-    `This token brings one node in as a ${role}, until ${timeText(expiresAtMs)}. The new machine asks for it:`,
+    `This token lets one node join as a ${role}, until ${timeText(expiresAtMs)}. On the new machine, run:`,
     `  holdfast join --node ${name} --address INTERCONNECT=HOST:PORT … --data-directory DIR`,
-    `Take it back with: holdfast invite --revoke ${peerId}`,
+    `To revoke it: holdfast invite --revoke ${peerId}`,
   ];
 }
 
-type Lines = readonly string[];
-
 async function listInvitations(context: CommandContext): Promise<ExitCode> {
-  const path = '/v1/invitations';
-  const answer = await context.client.get<readonly InvitationStatus[]>(path);
-  const { terminal } = context;
-  return printAnswer(context, answer, {
-    current: false,
-    render: () => [...renderStaleness(terminal, answer), ...renderList(terminal, answer.data)],
-  });
+  const answer = await context.client.get<readonly InvitationStatus[]>('/v1/invitations');
+  return printAnswer(context, answer, renderList);
 }
 
 function renderList(terminal: Terminal, invitations: readonly InvitationStatus[]): Lines {
-  if (invitations.length === 0) return ['no invitation is remembered'];
+  if (invitations.length === 0) return ['there are no invitations'];
   const rows = invitations.map((each): readonly Cell[] => [
     each.peerId,
     each.node ?? 'any name',
@@ -77,10 +65,7 @@ function renderList(terminal: Terminal, invitations: readonly InvitationStatus[]
 async function revokeInvitation(context: CommandContext, peerId: string): Promise<ExitCode> {
   const path = `/v1/invitations/${encodeURIComponent(peerId)}/revoke`;
   const answer = await context.client.post<null>(path, {});
-  return printAnswer(context, answer, {
-    current: false,
-    render: () => [`the invitation ${peerId} is taken back`],
-  });
+  return printResult(context, answer, [`the invitation ${peerId} is revoked`]);
 }
 
 function timeText(wallMs: number): string {

@@ -1,12 +1,12 @@
 /**
- * `holdfast join`: on a new machine, with a token that a member made. Asks the members to admit this
- * node, writes the configuration that it starts with, and says what to do next; `--start` does that.
+ * `holdfast join` asks the members to admit this machine, and writes its configuration.
  *
- * `new-node.ts` finds what is wrong on this machine before the members are asked, since an invitation works
- * once. What fails later is finished by the same command: the members answer the same to the same token, name,
- * key and addresses.
+ * An invitation works once, so `new-node.ts` checks this machine first. If a later step fails, the same command
+ * finishes the work: the members repeat their answer for the same token, name, key and addresses.
  */
+
 import { joinedFileText, writeConfig } from '../config/new-file.ts';
+import { isUnspecific, parseEndpoint } from '../config/values.ts';
 import { HoldfastError } from '../lib/error.ts';
 import type { JoinGrant } from '../mesh/wire/join-protocol.ts';
 import type { JoinToken } from '../mesh/wire/join-token.ts';
@@ -17,52 +17,46 @@ import { receiveToken, refuseArgument } from './receive-token.ts';
 import { startService } from './systemd-unit.ts';
 
 export type JoinOptions = PlaceOptions & {
-  readonly node?: string | undefined;
-  readonly address?: readonly string[] | undefined;
+  readonly node?: string;
+  readonly address?: readonly string[];
 };
 
 /** For one member on one interconnect; longer than the member itself waits for a majority. */
 const ASK_LIMIT_MS = 12_000;
 
-/**
- * `words`: what stands on the command line beside the options; nothing may.
- * @throws {HoldfastError} USAGE, TOKEN_*, INVITATION_*, JOIN_*, what `new-node.ts` throws, and the
- *   reason of a member that refuses
- */
+/** @throws {HoldfastError} USAGE, TOKEN_*, INVITATION_*, JOIN_*, an error of `new-node.ts`, or a refusal */
 export async function join(
   context: CommandContext,
-  words: readonly string[],
   options: JoinOptions,
-  socketPath: string | null,
+  { args: [word] }: { readonly args: readonly string[] },
 ): Promise<ExitCode> {
-  const [word] = words;
   if (word !== undefined) return await refuseArgument(word);
   const { start = false, address = [] } = options;
   if (address.length === 0) throw new HoldfastError('USAGE', { detail: '--address is missing' });
-  const addresses = await addressesOf(address);
-  const place = await placeOf(options, socketPath);
+  const addresses = addressesOf(address);
+  const place = await placeOf(options, context.socket ?? null);
   const text = await receiveToken(context);
   const token = await tokenOf(text);
   const node = nodeOf(token, options.node);
   const identity = await prepare(place, addresses);
   const { askToJoin } = await import('../mesh/libp2p/join-client.ts');
   const asking = (member: string) => context.progress(`asks ${member}`);
-  const wish = { token, node, identity, addresses, limitMs: ASK_LIMIT_MS };
-  const reply = await askToJoin({ ...wish, asking });
+  const request = { token, node, identity, addresses, limitMs: ASK_LIMIT_MS };
+  const reply = await askToJoin({ ...request, asking });
   if (!reply.ok) throw new HoldfastError(reply.error.code, { detail: reply.error.detail });
   const { value: grant } = reply;
   await writeConfig(place.path, joinedFileText({ ...grant, ...place })).catch((error) => {
     throw unfinished(error, node, text);
   });
-  // A member that is heard by the others: it has a leader.
+  // A node that knows a leader is connected to the cluster.
   if (start) await startService(context, ({ leader }) => leader !== null);
   const { path } = place;
   return report(context, grant, { peerId: identity.peerId, role: token.role, path, start });
 }
 
 /**
- * The members have admitted this node, and it has no configuration. The token is shown, since it may have come
- * through a pipe. It is no secret any more: it brings in nothing but the key of this node.
+ * The error for a node that was admitted but has no configuration. It shows the token, which may have come through
+ * a pipe. The token is no longer a secret, because it now works only with this node's key.
  */
 function unfinished(error: unknown, node: string, token: string): unknown {
   if (!(error instanceof HoldfastError)) return error;
@@ -86,10 +80,7 @@ function nodeOf({ node: made }: JoinToken, wanted: string | undefined): string {
   throw new HoldfastError('INVITATION_MISMATCH', { detail });
 }
 
-export async function addressesOf(
-  words: readonly string[],
-): Promise<Readonly<Record<string, string>>> {
-  const { isUnspecific, parseEndpoint } = await import('../config/values.ts');
+export function addressesOf(words: readonly string[]): Readonly<Record<string, string>> {
   const addresses = new Map<string, string>();
   for (const word of words) {
     const [over = '', address = ''] = word.split(/=(.*)/s);
@@ -129,7 +120,7 @@ function report(
           `its configuration is in ${path}; look at it, then start its daemon:`,
           `  holdfast run --config ${path} --node ${node}`,
         ]),
-    'it receives the log first; `holdfast members` on any member shows how it goes',
+    'it receives the log first; `holdfast members` on any member shows the progress',
   ]);
   return EXIT.ok;
 }

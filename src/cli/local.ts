@@ -1,18 +1,15 @@
-/**
- * The commands that need no daemon: `config check`, `identity`, and `run`, which is one. They load
- * what they need when they are called, so that `status` stays quick.
- */
+/** The commands that need no running daemon: `config check`, `config schema`, `identity`, and `run` itself. */
 import type { ConfigOverrides } from '../config/load.ts';
 import { HoldfastError } from '../lib/error.ts';
 import { type CommandContext, problemOf } from './command.ts';
 import { EXIT, type ExitCode, exitCodeOf, startExitCodeOf } from './exit-codes.ts';
 import { renderError, renderFaults } from './render-faults.ts';
 
-/** Every fault of the file, and whether a daemon would start with it as far as a file can tell. */
+/** Prints every fault of the file. The exit status is that of the first error. */
 export async function checkFile(
   context: CommandContext,
   file: string,
-  node: string | undefined,
+  { node }: { readonly node?: string },
 ): Promise<ExitCode> {
   const { checkConfig } = await import('../config/load.ts');
   const { readConfigText } = await import('../config/source.ts');
@@ -41,9 +38,9 @@ export async function printSchema(context: CommandContext): Promise<ExitCode> {
 }
 
 /** Makes the key of this node where there is none, and prints the peer id that `members:` wants. */
-export async function identity(context: CommandContext, dataDirectory: string): Promise<ExitCode> {
+export async function identity(context: CommandContext, options: { dataDirectory: string }) {
   const { loadOrCreateIdentity } = await import('../mesh/identity.ts');
-  const { peerId } = await loadOrCreateIdentity(dataDirectory);
+  const { peerId } = await loadOrCreateIdentity(options.dataDirectory);
   if (context.json) context.printJson({ peerId });
   else context.print([peerId]);
   return EXIT.ok;
@@ -57,7 +54,7 @@ export type RunOptions = {
   readonly trace?: string | undefined;
 };
 
-/** What `src/main.ts` is called with; it stands above this layer and is handed in. */
+/** The interface of `src/main.ts`. That file is in a higher layer, so the launcher passes it in. */
 export type DaemonEntry = {
   main(options: {
     readonly configPath: string;
@@ -69,18 +66,15 @@ export type DaemonEntry = {
 
 export type LoadDaemon = () => Promise<DaemonEntry>;
 
-/**
- * Starts the daemon in this process. Comes back when it runs; it then ends the process itself. What
- * could not start is said on stderr, and the process ends: nothing is left half-way.
- */
+/** Returns when the daemon runs. If the start fails, it prints the error and ends the process. */
 export async function run(
   context: CommandContext,
   options: RunOptions,
-  socketPath: string | undefined,
   daemon: LoadDaemon,
 ): Promise<void> {
   try {
     const { over, overridesOf } = await import('../config/environment.ts');
+    const { socket: socketPath } = context;
     const entry = await daemon();
     const { config: configPath, node, dataDirectory, logFile, trace } = options;
     await entry.main({
@@ -92,7 +86,6 @@ export async function run(
   } catch (error) {
     if (context.json) context.printJson(problemOf(error));
     else process.stderr.write(`${renderError(context.terminal, error).join('\n')}\n`);
-    const usage = error instanceof HoldfastError && error.code === 'USAGE';
-    process.exit(usage ? EXIT.usage : startExitCodeOf(error));
+    process.exit(startExitCodeOf(error));
   }
 }

@@ -1,7 +1,4 @@
-/**
- * `holdfast`: the command line. It only speaks to the operator socket of this node, except for the
- * commands that need no daemon, and `run`, which starts one.
- */
+/** The entry point of the command line. It runs one command, prints its error, and sets the exit status. */
 import { CommanderError } from 'commander';
 import { releaseVersion } from '../system/host/release.ts';
 import { problemOf } from './command.ts';

@@ -1,9 +1,6 @@
 /**
- * What a new node needs on this machine. `init` and `join` check and make all of it before they do anything that
- * cannot be undone: an invitation works once, and the name of a member is never given again.
- *
- * A trial does what the daemon will do later, and leaves nothing behind. This file does not write the
- * configuration: a new node learns most of it from the members.
+ * Prepares this machine for `init` and `join`. It tries everything that the daemon will need, before any step that
+ * cannot be undone: an invitation works once, and the name of a member is never reused.
  */
 import { randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
@@ -23,7 +20,7 @@ export type PlaceOptions = {
 
 export type Place = {
   readonly dataDirectory: string;
-  /** Of the configuration, which is not there yet. */
+  /** The path of the configuration file, which does not exist yet. */
   readonly path: string;
   /** null: the usual place. */
   readonly socketPath: string | null;
@@ -43,7 +40,7 @@ export async function placeOf(options: PlaceOptions, socketPath: string | null):
   const { start = false, config } = options;
   const dataDirectory = resolve(options.dataDirectory);
   const path = resolve(config ?? (start ? SERVICE_FILE : join(dataDirectory, 'holdfast.yaml')));
-  // Also a link that leads nowhere. What cannot be looked at is refused when it is tried.
+  // lstat also finds a dangling link. `prepare` reports a path that cannot be reached.
   const found = await lstat(path).catch(() => null);
   if (found !== null) throw new HoldfastError('CONFIG_EXISTS', { path });
   if (existsSync(join(dataDirectory, 'log', 'CURRENT'))) {

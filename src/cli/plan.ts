@@ -1,41 +1,32 @@
-/** `holdfast plan`: what would happen, and why. Nothing is touched. */
+/** `holdfast plan` shows what the cluster would do after some events, and why. It changes nothing. */
 import { readFile, writeFile } from 'node:fs/promises';
 import { z } from 'zod';
 import type { Answer } from '../api/operator.ts';
 import { decodeState, encodeState } from '../cluster/codec.ts';
-import type { Basis, WhatIf } from '../failover/what-if/what-if.ts';
-import { HoldfastError } from '../lib/error.ts';
+import { type Basis, type WhatIf, whatIf } from '../failover/what-if/what-if.ts';
+import { HoldfastError, messageOf } from '../lib/error.ts';
 import { type CommandContext, printAnswer } from './command.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
-import { renderStaleness } from './render-status.ts';
 import { paint, type Terminal } from './terminal.ts';
 
 export type PlanOptions = {
-  readonly if?: readonly string[] | undefined;
-  readonly from?: string | undefined;
-  readonly save?: string | undefined;
+  readonly if?: readonly string[];
+  readonly from?: string;
+  readonly save?: string;
 };
 
 /**
- * The daemon only says what it knows. The plan is computed here, since it can take seconds, and the
- * daemon's loop has heartbeats to send meanwhile.
- *
- * @throws HoldfastError BAD_SUPPOSITION, UNKNOWN_NODE, UNKNOWN_GROUP
+ * This process computes the plan, because that can take seconds and would delay the daemon's heartbeats.
+ * @throws {HoldfastError} BAD_SUPPOSITION, UNKNOWN_NODE, UNKNOWN_GROUP
  */
 export async function plan(context: CommandContext, options: PlanOptions): Promise<ExitCode> {
   const { if: texts = [], from, save } = options;
   const basis =
     from === undefined ? await context.client.get<Basis>('/v1/plan/basis') : await readBasis(from);
   if (save !== undefined) return await keep(context, basis, save);
-  const { whatIf } = await import('../failover/what-if/what-if.ts');
   const result = whatIf(basis.data, texts);
   if (!result.ok) throw new HoldfastError(result.error.code, { detail: result.error.detail });
-  const answer = { ...basis, data: result.value };
-  const { terminal } = context;
-  return printAnswer(context, answer, {
-    current: false,
-    render: () => [...renderStaleness(terminal, answer), ...renderPlan(terminal, answer.data)],
-  });
+  return printAnswer(context, { ...basis, data: result.value }, renderPlan);
 }
 
 async function keep(
@@ -46,7 +37,7 @@ async function keep(
   // It holds the definitions of the groups, which other users of this machine may not read.
   await writeFile(file, `${JSON.stringify(basis)}\n`, { mode: 0o600 });
   if (context.json) context.printJson({ ok: true, file });
-  else context.print([`${file}: ask it with \`holdfast plan --from ${file} --if "NODE dies"\``]);
+  else context.print([`saved; use it with \`holdfast plan --from ${file} --if "NODE dies"\``]);
   return EXIT.ok;
 }
 
@@ -79,14 +70,14 @@ async function readBasis(file: string): Promise<Answer<Basis>> {
     if (!checked.ok) throw new Error(checked.error.detail);
     return { ...kept, data: { ...kept.data, state: checked.value } };
   } catch (error) {
-    const detail = error instanceof Error ? error.message : String(error);
+    const detail = messageOf(error);
     const missing = error instanceof Error && 'code' in error && error.code === 'ENOENT';
     const code = missing ? 'CONFIG_NOT_FOUND' : 'CONFIG_INVALID';
     throw new HoldfastError(code, { place: file, detail }, { cause: error });
   }
 }
 
-export function renderPlan(
+function renderPlan(
   terminal: Terminal,
   { steps, waiting, owners, noQuorum }: WhatIf,
 ): readonly string[] {

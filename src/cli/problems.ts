@@ -1,16 +1,15 @@
-/** `holdfast problems [CODE]`: what a code means and what to do; without one, all of them. */
+/** `holdfast problems [CODE]` prints cause and remedy of one problem code, or of all. */
 import { HoldfastError, isProblemCode } from '../lib/error.ts';
 import { lasts, PROBLEMS, type ProblemCode } from '../lib/problems.ts';
 import type { CommandContext } from './command.ts';
 import { EXIT, type ExitCode, exitCodeOf } from './exit-codes.ts';
-import { paint, type Terminal } from './terminal.ts';
-import { wrapped } from './wrap.ts';
+import { paint, type Terminal, wrapped } from './terminal.ts';
 
 export type ProblemsOptions = { readonly markdown?: boolean | undefined };
 
 const CODES = Object.keys(PROBLEMS).filter(isProblemCode).toSorted();
 
-/** @throws {HoldfastError} USAGE for a code that there is not. */
+/** @throws {HoldfastError} USAGE for an unknown code */
 export async function problems(
   context: CommandContext,
   code: string | undefined,
@@ -47,8 +46,7 @@ function renderProblem(terminal: Terminal, code: ProblemCode): readonly string[]
 }
 
 const LASTS =
-  'a group that failed to start so is not tried again on that node until it is defined anew, set online, ' +
-  'or served elsewhere';
+  'the node does not try the group again until it is redefined, set online, or served elsewhere';
 
 const LASTING = CODES.filter(lasts)
   .map((code) => `\`${code}\``)
@@ -56,12 +54,12 @@ const LASTING = CODES.filter(lasts)
 
 const HEAD = `# Every code, what it means, and what to do
 
-Made by \`holdfast problems --markdown > src/lib/PROBLEMS.md\` and held to be current by a test.
+\`holdfast problems --markdown > src/lib/PROBLEMS.md\` generates this page. A test checks that it is current.
 
-The same words stand in every refusal of the command line (with \`--json\`: \`problem.code\`), in those of
-the API, and in the log. \`holdfast problems CODE\` shows one of them.
+The command line, the API and the log use the same codes. \`holdfast problems CODE\` explains one of them.
 
-Some reasons last: ${LASTS}. These are
+Some problems do not pass by themselves. After one of the following,
+${LASTS}:
 ${LASTING}.
 
 | Code | Cause | Remedy | Exit |

@@ -1,75 +1,246 @@
-/** The words of the command line. What a command does stands beside it and is loaded when it runs. */
-import { Command, InvalidArgumentError } from 'commander';
-import type { HistoryOptions, TimelineOptions } from './ask.ts';
-import { type Act, type Action, contextOf, type GlobalOptions } from './command.ts';
-import type { DoctorOptions } from './doctor/doctor.ts';
+/**
+ * All commands of `holdfast` with their options. `help.ts` adds the longer help texts.
+ *
+ * `act(file, 'name')` calls that function with the context, the arguments and the options. The file is loaded only
+ * then, so that `holdfast status` starts quickly and the daemon stays small.
+ */
+import { Command, InvalidArgumentError, Option } from 'commander';
+import { readDuration } from '../lib/duration.ts';
+import { type CommandContext, contextOf } from './command.ts';
 import type { ExitCode } from './exit-codes.ts';
-import { addDepth } from './help.ts';
-import type { InviteOptions } from './invite.ts';
-import type { JoinOptions } from './join.ts';
-import type { LoadDaemon, RunOptions } from './local.ts';
-import { addDisk } from './program-disk.ts';
-import { addPolicy } from './program-policy.ts';
-import { addTools } from './program-tools.ts';
-import type { RecoverOptions } from './recover.ts';
-import type { ReplayOptions } from './replay.ts';
+import { addLongHelp } from './help.ts';
+import type { LoadDaemon } from './local.ts';
 import { SERVICE_FILE, USUAL_DIRECTORY } from './systemd-unit.ts';
 
-const CURRENT = ['--current', 'ask a majority first; exit status 4 when none answers'] as const;
+type Action = (context: CommandContext, ...args: never[]) => Promise<ExitCode>;
+/** `first` are passed before the arguments from the command line. */
+type Act = <Name extends string>(
+  load: () => Promise<Record<NoInfer<Name>, Action>>,
+  name: Name,
+  ...first: unknown[]
+) => (...args: unknown[]) => Promise<void>;
 
-/** `ended` is told the exit status of the command that ran; `daemon` is what `run` starts. */
+const questions = () => import('./ask.ts');
+const orders = () => import('./act.ts');
+const local = () => import('./local.ts');
+
+const CONFIG = ['--config <file>', 'the configuration file'] as const;
+const NODE = ['--node <name>', 'which member this is, if one file serves all nodes'] as const;
+const DATA = ['--data-directory <path>', "the directory for this node's key and log"] as const;
+const DEVICE = ['<device>', '/dev/…, an identity (naa.6001405…), or emulated:SOCKET#LUN'] as const;
+
+/** `ended` receives the exit status of the command. `daemon` loads the code that `run` starts. */
 export function createProgram(
   version: string,
   ended: (code: ExitCode) => void,
   daemon: LoadDaemon,
 ): Command {
   const program = new Command('holdfast')
-    .description('A high-availability failover cluster: disks, addresses and applications')
+    .description('A high-availability failover cluster for disks, addresses and applications')
     .version(version)
-    .option(
-      '--socket <path>',
-      'socket of the daemon (default: HOLDFAST_SOCKET, or the usual place)',
-    )
+    .option('--socket <path>', "the daemon's socket (default: /run/holdfast/holdfast.sock)")
     .option('--json', 'print one line of JSON')
-    .option('--because <words>', 'why you do this; kept in the history with your name')
-    .option('--no-color', 'no colour, as with NO_COLOR in the environment')
+    .option('--because <words>', 'record this reason in the history, with your name')
+    .option('--no-color', 'print no colours')
     .showHelpAfterError('(see `holdfast --help`)')
     .exitOverride();
-  const act = async (action: Action): Promise<void> => {
-    ended(await action(contextOf(program.opts<GlobalOptions>())));
+  const act: Act = (load, name, ...first) => {
+    return async (...args) => {
+      const action = (await load())[name];
+      ended(await action(contextOf(program.opts()), ...([...first, ...args] as never[])));
+    };
   };
-  addLocal(program, act, daemon);
-  addQuestions(program, act);
-  addPolicy(program, act);
-  addActions(program, act);
-  addMembership(program, act);
-  addDisk(program, act);
-  addTools(program, act);
-  addDepth(program);
+  addQuestions(program.commandsGroup('Look at the cluster:'), act);
+  addGroups(program.commandsGroup('Define and move groups:'), act);
+  addModes(program.commandsGroup('Set modes:'), act);
+  addMembership(program.commandsGroup('Add and remove nodes:'), act);
+  addLocal(program.commandsGroup('Work on this machine:'), act, daemon);
+  addDisk(program.command('disk').description('test, release or format an unused disk'), act);
+  addHelp(program.commandsGroup('Get help:'), act);
+  addLongHelp(program);
   return program;
+}
+
+function addQuestions(program: Command, act: Act): void {
+  const overviews = [
+    ['status', 'show quorum, members and groups'],
+    ['members', 'show the members and the state of each interconnect'],
+    ['groups', 'show owner, epoch and phase of each failover group'],
+  ] as const;
+  for (const [name, description] of overviews) {
+    program
+      .command(name)
+      .description(description)
+      .option('--current', 'ask a majority first; exit with status 4 if none answers')
+      .action(act(questions, name));
+  }
+  program
+    .command('why <group-or-node>')
+    .description('explain the state of a group or a node')
+    .action(act(questions, 'why'));
+  program
+    .command('timeline [group]')
+    .description('draw the phases of the newest failovers as bar charts')
+    .option('--last <count>', 'the number of failovers', count, 1)
+    .option('--svg <file>', 'write the newest chart to an SVG file; - means stdout')
+    .action(act(questions, 'timeline'));
+  program
+    .command('history')
+    .description('show the newest entries of the replicated history')
+    .option('--limit <count>', 'the number of entries', count, 50)
+    .option('--group <group>', 'only entries about this group')
+    .option('--node <node>', 'only entries about this node')
+    .action(act(questions, 'history'));
+  program
+    .command('watch')
+    .description('print events as they happen')
+    .option('--after <index>', 'begin with the history entries after this log index', count)
+    .option('--status', 'redraw the whole status instead')
+    .action(act(() => import('./watch.ts'), 'watch'));
+  program
+    .command('dashboard')
+    .description('serve a live web page of the cluster on 127.0.0.1')
+    .option('--port <port>', 'the port; 0 means any free port', integer(0, 65_535), 0)
+    .action(act(() => import('./dashboard.ts'), 'dashboard'));
+  program
+    .command('plan')
+    .description('show what the cluster would do, without doing it')
+    .option('--if <event>', 'assume this event, such as "node2 dies"; can be repeated', collect)
+    .option('--save <file>', "save the cluster's state for --from")
+    .option('--from <file>', 'plan from a saved state, without a daemon')
+    .action(act(() => import('./plan.ts'), 'plan'));
+}
+
+function addGroups(program: Command, act: Act): void {
+  program
+    .command('apply')
+    .description('create, change or delete groups from a file')
+    .option('-f, --file <file>', 'a YAML file with `groups:`, `delete:` and `capacity:`')
+    .option('--prune', 'delete the groups that the file does not name')
+    .option('--rollback <group>', "instead of a file: restore the group's previous definition")
+    .option('--revision <number>', 'with --rollback: restore this revision', Number)
+    .option('--dry-run', 'only show the changes')
+    .option('--yes', 'allow changes that stop a running group')
+    .action(act(() => import('./apply.ts'), 'apply'));
+  program
+    .command('move <group> [node]')
+    .description('stop a group cleanly and start it on another node')
+    .addOption(durationOption('--for', 'how long it prefers that node; 0s: not at all', '8h'))
+    .action(act(orders, 'move'));
+  program
+    .command('unmove <group>')
+    .description('clear the location preference that a move has set')
+    .action(act(orders, 'unmove'));
+  program
+    .command('drill <group> [node]')
+    .description('move a group and check the time against its budgets')
+    .option('--within <duration>', "the total budget, instead of the group's own", duration)
+    .option('--back', 'move the group back afterwards')
+    .addOption(durationOption('--timeout', 'how long to wait', '5min'))
+    .action(act(() => import('./drill.ts'), 'drill'));
+}
+
+function addModes(program: Command, act: Act): void {
+  const modes = [
+    ['online', 'end standby or maintenance, and forget past failures'],
+    ['standby', "move a node's groups away, or stop a group"],
+    ['maintenance', 'keep groups running, but do not monitor or move them'],
+    ['unstandby', 'end standby; the same as `online`'],
+  ] as const;
+  for (const [name, description] of modes) {
+    const command = program
+      .command(`${name} [node]`)
+      .description(description)
+      .option('--group <group>', 'a group instead of a node')
+      .option('--cluster', 'the whole cluster')
+      .action(act(orders, 'setMode', name === 'unstandby' ? 'online' : name));
+    if (name === 'maintenance' || name === 'online') {
+      command.option('--resource <resource>', 'only this resource of the group');
+    }
+    if (name === 'standby' || name === 'maintenance') command.option('--off', `end ${name}`);
+  }
+  program
+    .command('drain <node>')
+    .description('set a node to standby, and wait until it owns no group')
+    .addOption(durationOption('--timeout', 'how long to wait', '5min'))
+    .action(act(orders, 'drain'));
+}
+
+function addMembership(program: Command, act: Act): void {
+  withNewNodeOptions(program.command('init'))
+    .description('create a cluster with this machine as its first node')
+    .option(...DATA)
+    .option('--cluster <name>', 'the name of the cluster')
+    .option('--profile <profile>', 'fast (for a LAN and real-time scheduling) or safe')
+    .option('--invite <node...>', 'with --start: print a join command and a token for each node')
+    .action(act(() => import('./init.ts'), 'init'));
+  program
+    .command('invite')
+    .description('make a token that lets one new node join')
+    .option('--node <name>', 'the name that the new node must have')
+    .option('--learner', 'the new node receives the log and may own groups, but does not vote')
+    .option('--expires <duration>', 'how long the token is valid (default: 1h, at most 168h)')
+    .option('--list', 'list the invitations instead')
+    .option('--revoke <invitation>', 'revoke an invitation, by the id that --list shows')
+    .action(act(() => import('./invite.ts'), 'invite'));
+  withNewNodeOptions(program.command('join'))
+    .description('add this machine to a cluster, with a token from `invite`')
+    .option(...DATA, USUAL_DIRECTORY)
+    // `join` itself refuses a token in the arguments, and says how to revoke it.
+    .allowExcessArguments()
+    .action(act(() => import('./join.ts'), 'join'));
+  const roles = [
+    ['leave', 'leaving', "move a member's groups away, then remove the member"],
+    ['promote', 'voter', 'make a member a voter, once it has the whole log'],
+    ['demote', 'learner', 'make a member a learner, which does not vote'],
+  ] as const;
+  for (const [name, role, description] of roles) {
+    program
+      .command(`${name} <node>`)
+      .description(description)
+      .option('--force', 'accept it even if no majority of the remaining voters is reachable')
+      .action(act(orders, 'setRole', role));
+  }
+  program
+    .command('recover')
+    .description('restart from one survivor after the majority is lost for good')
+    .requiredOption(...CONFIG)
+    .option(...NODE)
+    .option(...DATA)
+    .option('--show', "only show how far this node's log goes")
+    .option('--force', 'really recover; stop the daemon first')
+    .action(act(() => import('./recover.ts'), 'recover'));
+}
+
+function withNewNodeOptions(command: Command): Command {
+  return command
+    .option('--node <name>', 'the name of this node')
+    .option('--address <interconnect=host:port>', 'its address; one for each interconnect', collect)
+    .option('--config <file>', 'the file to write (default: holdfast.yaml in the data directory)')
+    .option('--start', `write ${SERVICE_FILE}, and start the systemd service`);
 }
 
 function addLocal(program: Command, act: Act, daemon: LoadDaemon): void {
   program
     .command('run')
     .description('run the daemon of this node in the foreground')
-    .requiredOption('--config <file>', 'configuration')
-    .option('--node <name>', 'which member this is, when one file serves all nodes')
-    .option('--data-directory <path>', 'in place of `data-directory:`')
-    .option('--log-file <path>', 'in place of stderr')
+    .requiredOption(...CONFIG)
+    .option(...NODE)
+    .option(...DATA)
+    .option('--log-file <path>', 'write the log to this file instead of stderr')
     .option('--trace <directory>', 'keep the trace there, and not in the data directory; or: off')
-    .action(async (options: RunOptions) => {
-      const globals = program.opts<GlobalOptions>();
-      const { run } = await import('./local.ts');
-      await run(contextOf(globals), options, globals.socket, daemon);
-    });
+    .action(async (options) => (await local()).run(contextOf(program.opts()), options, daemon));
+  program
+    .command('doctor')
+    .description('check everything that a failover needs on this machine')
+    .option('--config <file>', 'also check the disks, the journals and the data directory')
+    .option(...NODE)
+    .action(act(() => import('./doctor/doctor.ts'), 'doctor'));
   program
     .command('identity')
-    .description("make this node's key if there is none, and print its peer id")
-    .requiredOption('--data-directory <path>', 'data directory of this node')
-    .action(({ dataDirectory }: { readonly dataDirectory: string }) =>
-      act(async (context) => (await import('./local.ts')).identity(context, dataDirectory)),
-    );
+    .description("print this node's peer id; create its key if there is none")
+    .requiredOption(...DATA)
+    .action(act(local, 'identity'));
   program
     .command('replay')
     .description('play a trace again, and show the first effect that differs')
@@ -78,154 +249,86 @@ function addLocal(program: Command, act: Act, daemon: LoadDaemon): void {
     .option('--all', 'print heartbeats and other routine events too')
     .option('--node <name>', 'replay only this node')
     .option('--from <ms>', 'print from this time on', Number)
-    .action((file: string, options: ReplayOptions) =>
-      act(async (context) => (await import('./replay.ts')).replay(context, file, options)),
-    );
-  const config = program.command('config').description('configuration files');
+    .action(act(() => import('./replay.ts'), 'replay'));
+  const config = program.command('config').description('check a configuration file');
   config
-    .command('check')
-    .description('say everything that is wrong with a file')
-    .argument('<file>')
-    .option('--node <name>', 'check it for this member')
-    .action((file: string, { node }: { readonly node?: string }) =>
-      act(async (context) => (await import('./local.ts')).checkFile(context, file, node)),
-    );
+    .command('check <file>')
+    .description('list all faults of a configuration file')
+    .option('--node <name>', 'check the file for this member')
+    .action(act(local, 'checkFile'));
   config
     .command('schema')
     .description('print the JSON Schema of the file, for editors')
-    .action(() => act(async (context) => (await import('./local.ts')).printSchema(context)));
+    .action(act(local, 'printSchema'));
 }
 
-function addQuestions(program: Command, act: Act): void {
-  const questions = [
-    ['status', 'everything at a glance'],
-    ['members', 'members and the state of every interconnect'],
-    ['groups', 'failover groups: owner, epoch, phase, and why one is not served'],
-  ] as const;
-  for (const [name, description] of questions) {
-    program
-      .command(name)
-      .description(description)
-      .option(...CURRENT)
-      .action((options: { readonly current?: boolean }) =>
-        act(async (context) => (await import('./ask.ts'))[name](context, options)),
-      );
-  }
-  program
-    .command('why')
-    .description('why a group is where it is, or a node what it is: from committed evidence')
-    .argument('<group-or-node>')
-    .action((subject: string) =>
-      act(async (context) => (await import('./ask.ts')).why(context, subject)),
-    );
-  program
-    .command('doctor')
-    .description('look at all that a failover will need on this machine, and say what to do')
-    .option('--config <file>', 'also its disks, journals and data directory')
-    .option('--node <name>', 'which member this is, when one file serves all nodes')
-    .action((options: DoctorOptions) =>
-      act(async (context) => (await import('./doctor/doctor.ts')).doctor(context, options)),
-    );
-  program
-    .command('timeline')
-    .description('the phases of the newest failovers as bar charts')
-    .argument('[group]')
-    .option('--last <count>', 'how many', count, 1)
-    .option('--svg <file>', 'write the newest one as a picture; - writes it to stdout')
-    .action((group: string | undefined, options: TimelineOptions) =>
-      act(async (context) => (await import('./ask.ts')).timeline(context, group ?? null, options)),
-    );
-  program
-    .command('history')
-    .description('the newest entries of the replicated history')
-    .option('--limit <count>', 'how many', count, 50)
-    .option('--group <group>', 'only what is about this group')
-    .option('--node <node>', 'only what this node did or lost')
-    .action((options: HistoryOptions) =>
-      act(async (context) => (await import('./ask.ts')).history(context, options)),
-    );
-  program
-    .command('watch')
-    .description('print what happens as it happens')
-    .option('--after <index>', 'first what the history has after this entry', count)
-    .option('--status', 'draw the whole status anew instead')
-    .action((options: { readonly after?: number; readonly status?: boolean }) =>
-      act(async (context) =>
-        options.status === true
-          ? await (await import('./live.ts')).live(context)
-          : await (await import('./watch.ts')).watch(context, options),
-      ),
-    );
+function addDisk(disk: Command, act: Act): void {
+  const powerLoss = 'test only a power loss: `begin` leaves a reservation, `end` checks it';
+  disk
+    .command('verify')
+    .description('test whether a disk supports fencing; destroys no data')
+    .argument(...DEVICE)
+    .option('--with <node>', 'use this node, through ssh, as the second initiator')
+    .option('--with-command <command>', 'instead of ssh: a command that runs `disk attend` there')
+    .option('--second <device>', 'use another path of this machine as the second initiator')
+    .option('--scratch', 'the data do not matter: write test data, then restore the old data')
+    .addOption(new Option('--power-loss <half>', powerLoss).choices(['begin', 'end']))
+    .action(act(() => import('./disk-verify.ts'), 'verifyDisk'));
+  disk
+    .command('attend')
+    .description('act as the second initiator; `disk verify --with` starts this')
+    .argument(...DEVICE)
+    .option('--initiator <name>', 'the initiator port on an emulated disk', 'attend')
+    .action(act(() => import('./disk-verify.ts'), 'attendDisk'));
+  disk
+    .command('release')
+    .description('list the reservation keys of a disk; remove them with --force')
+    .argument(...DEVICE)
+    .option('--force', 'remove the keys; first make sure that no former owner can come back')
+    .action(act(() => import('./disk-upkeep.ts'), 'releaseDisk'));
+  disk
+    .command('format')
+    .description('make a file system with a small journal on an unused disk')
+    .argument('<device>', '/dev/…, or an identity')
+    .addOption(new Option('--type <type>', 'file system').choices(['ext4', 'xfs']).default('ext4'))
+    .option('--label <label>', 'the label of the file system, at most 12 characters')
+    .option('--force', 'format the disk even if it holds data')
+    .action(act(() => import('./disk-upkeep.ts'), 'formatDisk'));
 }
 
-function addActions(program: Command, act: Act): void {
-  const roles = [
-    ['leave', 'leaving', 'hand over what a member runs, and remove it from the cluster'],
-    ['promote', 'voter', 'let a member vote, as soon as it has the whole log'],
-    ['demote', 'learner', 'let a member receive the log without a vote'],
-  ] as const;
-  for (const [name, role, description] of roles) {
-    program
-      .command(name)
-      .description(description)
-      .argument('<node>')
-      .option('--force', 'keep the wish though no majority of the voters left is heard')
-      .action((node: string, options: { readonly force?: boolean }) =>
-        act(async (context) => (await import('./act.ts')).setRole(context, role, node, options)),
-      );
-  }
+function addHelp(program: Command, act: Act): void {
+  program
+    .helpCommand('help [command]', 'show the help of a command')
+    .command('problems [code]')
+    .description('explain a problem code, or all of them')
+    .option('--markdown', 'print a Markdown table')
+    .action(act(() => import('./problems.ts'), 'problems'));
+  program
+    .command('completion <shell>')
+    .description('print the completion script for bash, zsh or fish')
+    .action(act(() => import('./completion.ts'), 'completion', program));
+  program
+    .command('complete-names <kind>', { hidden: true })
+    .action(act(() => import('./completion.ts'), 'completeNames'));
 }
 
-/** Who belongs to the cluster: words of a member, of a newcomer, and of the last survivor. */
-function addMembership(program: Command, act: Act): void {
-  program
-    .command('invite')
-    .description('make a token that brings one new node in; or list and take back invitations')
-    .option('--node <name>', 'the only name that it is good for')
-    .option('--learner', 'the new node receives the log and may own groups, but does not vote')
-    .option('--expires <duration>', 'how long it is good (default: 1h, at most 168h)')
-    .option('--revoke <invitation>', 'take one back, by the peer id that `--list` shows')
-    .option('--list', 'show the invitations that are remembered')
-    .action((options: InviteOptions) =>
-      act(async (context) => (await import('./invite.ts')).invite(context, options)),
-    );
-  program
-    .command('join')
-    .description('bring this machine into a cluster; asks for the token of `holdfast invite`')
-    // A token is no argument. One that is given all the same is refused with what to do about it.
-    .allowExcessArguments()
-    .option('--node <name>', 'how this node is called from now on')
-    .option(
-      '--address <interconnect=host:port>',
-      'where it listens, once for each interconnect',
-      (one: string, before: readonly string[] = []) => [...before, one],
-    )
-    .option('--data-directory <path>', 'for its key and its log', USUAL_DIRECTORY)
-    .option('--config <file>', 'written for it (default: holdfast.yaml in its data directory)')
-    .option('--start', `start its service; the configuration is then ${SERVICE_FILE}`)
-    .action((options: JoinOptions, { args }: Command) =>
-      act(async (context) => {
-        const { socket } = program.opts<GlobalOptions>();
-        return (await import('./join.ts')).join(context, args, options, socket ?? null);
-      }),
-    );
-  program
-    .command('recover')
-    .description('make one survivor a cluster of its own when the majority is lost for good')
-    .requiredOption('--config <file>', 'configuration')
-    .option('--node <name>', 'which member this is, when one file serves all nodes')
-    .option('--data-directory <path>', 'in place of `data-directory:`')
-    .option('--show', 'only say how far the log of this node goes')
-    .option('--force', 'do it; the daemon must not run')
-    .action((options: RecoverOptions) =>
-      act(async (context) => (await import('./recover.ts')).recover(context, options)),
-    );
+const collect = (one: string, before: readonly string[] = []) => [...before, one];
+const count = integer(1, 9_999_999);
+
+function integer(least: number, most: number): (text: string) => number {
+  return (text) => {
+    if (/^\d+$/.test(text) && Number(text) >= least && Number(text) <= most) return Number(text);
+    throw new InvalidArgumentError(`expected a number from ${least} to ${most}`);
+  };
 }
 
-const MAX_COUNT = 9_999_999;
+function durationOption(flag: string, meaning: string, usual: string): Option {
+  const option = new Option(`${flag} <duration>`, meaning).argParser(duration);
+  return option.default(duration(usual), usual);
+}
 
-function count(text: string): number {
-  const value = Number(text);
-  if (Number.isInteger(value) && value >= 1 && value <= MAX_COUNT) return value;
-  throw new InvalidArgumentError(`expected a number from 1 to ${MAX_COUNT}`);
+function duration(text: string): number {
+  const ms = readDuration(text);
+  if (ms !== null) return ms;
+  throw new InvalidArgumentError('expected a duration such as 200ms, 2s, 1min or 8h');
 }

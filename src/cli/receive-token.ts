@@ -1,6 +1,6 @@
 /**
- * Where `join` has its token from: a question on the terminal, or a pipe. Every user of a machine can read the
- * arguments of every process, and the first one to use a token becomes a member. So an argument is refused.
+ * Reads the token for `join` from the terminal or from a pipe. A token in the arguments is refused: every user of
+ * the machine can read those, and the first user of a token becomes a member.
  */
 import { createInterface } from 'node:readline';
 import { Writable } from 'node:stream';
@@ -11,8 +11,8 @@ import type { CommandContext } from './command.ts';
 const TOKEN = /\bhf\d+\.[\w-]+/;
 
 /**
- * The first token that is pasted or piped. What was pasted in its place comes back as it is, to be refused.
- * @throws {HoldfastError} TOKEN_GARBLED: the pipe ended without a token
+ * Returns the first token on stdin. On a terminal it returns any first line, which the caller then checks.
+ * @throws {HoldfastError} TOKEN_GARBLED if the pipe ends without a token
  */
 export async function receiveToken(context: CommandContext): Promise<string> {
   const { stdin } = process;
@@ -35,10 +35,7 @@ export async function receiveToken(context: CommandContext): Promise<string> {
   throw new HoldfastError('TOKEN_GARBLED', { detail: 'no token came on stdin' });
 }
 
-/**
- * Says how to take back the invitation, where the word still tells which one it is.
- * @throws {HoldfastError} TOKEN_EXPOSED; USAGE when the word is no token
- */
+/** @throws {HoldfastError} TOKEN_EXPOSED with the command that revokes it; USAGE if the word is no token */
 export async function refuseArgument(word: string): Promise<never> {
   if (!TOKEN.test(word)) {
     const detail = 'join takes no argument: it asks for the token, or reads it from a pipe';

@@ -1,32 +1,30 @@
 /**
- * `holdfast recover`: the majority is lost for good, and one survivor is made a cluster of its own.
- * Offline, on the store of a node whose daemon does not run. Without `--force` nothing is changed,
- * and the operator reads what would be given up.
+ * `holdfast recover` makes one survivor a cluster of its own, after the majority is lost for good. It works on the
+ * data directory while the daemon is stopped. Without `--force` it only says what would be lost.
  */
-import { userInfo } from 'node:os';
+
 import { join } from 'node:path';
 import { membersInOrder } from '../cluster/queries.ts';
+import { over, overridesOf } from '../config/environment.ts';
+import { loadConfig } from '../config/load.ts';
 import { HoldfastError } from '../lib/error.ts';
 import { EPOCH_JUMP, recover as recoverStore, type Survey, survey } from '../storage/recovery.ts';
+import { operatorName } from './client.ts';
 import type { CommandContext } from './command.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
 import { renderTable } from './table.ts';
-import { paint, type Terminal } from './terminal.ts';
+import { type Lines, paint, type Terminal } from './terminal.ts';
 
 export type RecoverOptions = {
   readonly config: string;
-  readonly node?: string | undefined;
-  readonly dataDirectory?: string | undefined;
-  readonly show?: boolean | undefined;
-  readonly force?: boolean | undefined;
+  readonly node?: string;
+  readonly dataDirectory?: string;
+  readonly show?: boolean;
+  readonly force?: boolean;
 };
-
-type Lines = readonly string[];
 
 /** @throws {HoldfastError} RECOVER_*, DATA_DIRECTORY_LOCKED while the daemon runs. */
 export async function recover(context: CommandContext, options: RecoverOptions): Promise<ExitCode> {
-  const { over, overridesOf } = await import('../config/environment.ts');
-  const { loadConfig } = await import('../config/load.ts');
   const { node: wanted, dataDirectory } = options;
   const config = await loadConfig(
     options.config,
@@ -54,7 +52,7 @@ function print(context: CommandContext, found: Survey, lines: Lines): ExitCode {
   return EXIT.ok;
 }
 
-/** What a script compares between survivors: the greatest last term, then the greatest last index. */
+/** The output with `--json`. The best survivor has the greatest last term, then the greatest last index. */
 function facts(found: Survey) {
   const { clusterId, node, term, lastIndex, lastTerm, commitIndex, configuration, state } = found;
   const groups = Object.values(state.groups).map(({ definition, owner, epoch, phase }) => {
@@ -68,7 +66,7 @@ function facts(found: Survey) {
     lastIndex,
     commitIndex,
     configuration,
-    members: membersInOrder(state).map(({ member }) => member.node),
+    members: memberNames(state),
     lastEpoch: state.lastEpoch,
     mode: state.mode,
     groups,
@@ -88,10 +86,8 @@ function renderSurvey(terminal: Terminal, found: Survey): Lines {
   return [
     paint(terminal, 'bold', `what ${node} remembers of cluster ${clusterId}`),
     `  its log ends at term ${lastTerm}, index ${lastIndex}; its term is ${term}`,
-    `  it knows that everything up to index ${commitIndex} was committed; the rest may have been`,
-    `  members ${membersInOrder(state)
-      .map(({ member }) => member.node)
-      .join(', ')}; voters ${voters.join(', ')}; last epoch ${state.lastEpoch}`,
+    `  it knows that everything up to index ${commitIndex} was committed; later entries are uncertain`,
+    `  members ${memberNames(state).join(', ')}; voters ${voters.join(', ')}; last epoch ${state.lastEpoch}`,
     ...(groups.length === 0
       ? ['  no groups']
       : renderTable(terminal, ['  GROUP', 'PHASE', 'OWNER', 'EPOCH'], groups.map(indented))),
@@ -105,16 +101,14 @@ function indented([first = '', ...rest]: readonly string[]): readonly string[] {
 }
 
 function renderWarning(terminal: Terminal, { node, state, lastIndex }: Survey): Lines {
-  const lost = membersInOrder(state)
-    .map(({ member }) => member.node)
-    .filter((other) => other !== node);
+  const lost = memberNames(state).filter((other) => other !== node);
   const names = lost.join(', ');
   return [
     paint(terminal, 'alarm', `RECOVERY GIVES UP ${names}.`),
-    `- ${names} must be OFF FOR GOOD, unplugged or erased. If they only cannot be reached from here,`,
+    `- ${names} must be OFF FOR GOOD, unplugged or erased. If they are only unreachable,`,
     '  they go on serving, and there will be two clusters that do not know of each other.',
-    `- What they committed and ${node} never received is lost: everything behind index ${lastIndex}.`,
-    `- ${names} are removed: none of them comes back, but as a new node with a new invitation.`,
+    `- What they committed and ${node} never received is lost: everything after index ${lastIndex}.`,
+    `- ${names} are removed: each can come back only as a new node, with a new invitation.`,
     `- The epochs jump by ${EPOCH_JUMP}, so that no disk holds a reservation of a newer epoch.`,
     '- Nothing is served until you say so: the cluster will be under maintenance.',
   ];
@@ -127,18 +121,12 @@ function renderDone(terminal: Terminal, before: Survey, after: Survey): Lines {
     paint(terminal, 'bold', `${node} is a cluster of its own now`),
     `  term ${before.term} -> ${term}, index ${before.lastIndex} -> ${lastIndex}`,
     `  last epoch ${before.state.lastEpoch} -> ${state.lastEpoch}`,
-    'next: start its daemon, look at `holdfast status`, and when everything is as it should be:',
+    'next: start its daemon, and check `holdfast status`. If it is correct, run:',
     '  holdfast online --cluster',
     'then bring new nodes in: `holdfast invite` here, `holdfast join` there',
   ];
 }
 
-/** For the history. */
-function operatorName(): string {
-  try {
-    return process.env['SUDO_USER'] ?? userInfo().username;
-  } catch {
-    // A user without an entry in the password file has no name.
-    return `uid ${process.getuid?.() ?? 'unknown'}`;
-  }
+function memberNames(state: Survey['state']): readonly string[] {
+  return membersInOrder(state).map((one) => one.member.node);
 }

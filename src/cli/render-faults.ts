@@ -1,10 +1,8 @@
-/** Problems and faults of a configuration for people: what, where, why, what to do. */
-import type { Fault } from '../config/fault.ts';
+/** Renders errors and configuration faults, each with its cause and remedy. */
+import { type Fault, placeText } from '../config/fault.ts';
 import { HoldfastError } from '../lib/error.ts';
 import { PROBLEMS } from '../lib/problems.ts';
-import { paint, type Terminal } from './terminal.ts';
-
-type Lines = readonly string[];
+import { type Lines, paint, type Terminal } from './terminal.ts';
 
 /** Any error that ends a command. */
 export function renderError(terminal: Terminal, error: unknown): Lines {
@@ -22,8 +20,8 @@ export function renderError(terminal: Terminal, error: unknown): Lines {
 /** Each with its place first, as compilers write it, so that editors can jump there. */
 export function renderFaults(terminal: Terminal, faults: readonly Fault[]): Lines {
   return faults.flatMap((fault) => {
-    const { file, line, column, path, code, severity, detail } = fault;
-    const place = line === 0 ? file : `${file}:${line}:${column}`;
+    const { path, code, severity, detail } = fault;
+    const place = placeText(fault);
     const where = path === '' ? '' : `${path}: `;
     const mark = paint(terminal, severity === 'error' ? 'red' : 'yellow', `${severity} ${code}`);
     const { cause, remedy } = PROBLEMS[code];

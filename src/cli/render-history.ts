@@ -1,8 +1,9 @@
-/** What happened, in words: entries of the history, and events as they come. */
+/** Renders the history as a table, and an event as one line. */
+
+import type { WatchedEvent } from '../api/operator.ts';
 import type { HistoryEntry } from '../cluster/state.ts';
 import { PROBLEMS } from '../lib/problems.ts';
 import { entryText, localTime } from '../observability/story/entry.ts';
-import type { WatchedEvent } from './client.ts';
 import { type Cell, renderTable } from './table.ts';
 import type { Terminal } from './terminal.ts';
 
@@ -52,7 +53,7 @@ export function eventText(event: WatchedEvent): string {
     }
     case 'lost':
       return event.lost === null
-        ? '... what lies between is no longer in the history'
+        ? '... some entries are no longer in the history'
         : `... ${event.lost} events were missed: this terminal was too slow`;
   }
 }

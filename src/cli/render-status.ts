@@ -1,7 +1,4 @@
-/**
- * The status for somebody who was woken at three in the morning: first whether this can be believed,
- * then whether anything is wrong and why, then the tables.
- */
+/** Renders the status. The most urgent facts come first: a stale answer, then problems, then the tables. */
 
 import type {
   Answer,
@@ -12,10 +9,9 @@ import type {
 } from '../api/operator.ts';
 import { durationText } from '../lib/duration.ts';
 import { PROBLEMS } from '../lib/problems.ts';
+import { renderStaleness } from './command.ts';
 import { type Cell, renderTable } from './table.ts';
-import { paint, type Style, type Terminal } from './terminal.ts';
-
-type Lines = readonly string[];
+import { type Lines, paint, type Style, type Terminal } from './terminal.ts';
 
 export function renderStatus(terminal: Terminal, answer: Answer<ClusterStatus>): Lines {
   const { data } = answer;
@@ -26,17 +22,6 @@ export function renderStatus(terminal: Terminal, answer: Answer<ClusterStatus>):
     ...renderMembers(terminal, data.members),
     '',
     ...renderGroups(terminal, data.groups),
-  ];
-}
-
-/** Nothing when the answer is current. */
-export function renderStaleness(terminal: Terminal, answer: Answer<unknown>): Lines {
-  if (!answer.stale) return [];
-  const { answeredBy, appliedIndex } = answer;
-  return [
-    paint(terminal, 'alarm', `STALE: ${answeredBy} cannot reach a majority of the cluster.`),
-    `What follows is the last that it knew (log index ${appliedIndex}); others may have moved on.`,
-    '',
   ];
 }
 
@@ -57,7 +42,7 @@ function renderCluster(terminal: Terminal, clusterId: string, status: ClusterSta
   ];
 }
 
-/** A full disk stalls the log, too, and says more. */
+/** A full disk also stalls the log. Then only the more precise message is shown. */
 function renderLogDisk(terminal: Terminal, { node, logProblem, logStalled }: ClusterStatus): Lines {
   if (logProblem != null) {
     const { cause, remedy } = PROBLEMS[logProblem];
@@ -78,15 +63,7 @@ export function renderMembers(terminal: Terminal, members: readonly MemberStatus
     ...new Set(members.flatMap((member) => Object.keys(member.addresses))),
   ].toSorted();
   const led = members.some(({ lag }) => lag !== null);
-  const head = [
-    'MEMBER',
-    'NUMBER',
-    'STATE',
-    'MODE',
-    'ROLE',
-    ...(led ? ['LAG'] : []),
-    ...interconnects,
-  ];
+  const head = ['MEMBER', 'NUMBER', 'STATE', 'MODE', 'ROLE', ...(led ? ['LAG'] : [])];
   const rows = members.map((member): readonly Cell[] => [
     member.self ? `${member.node} (here)` : member.node,
     String(member.number),
@@ -99,10 +76,10 @@ export function renderMembers(terminal: Terminal, members: readonly MemberStatus
   const waits = members
     .filter((member) => member.waits !== '')
     .map((member) => paint(terminal, 'yellow', `  ${member.node} waits: ${member.waits}`));
-  return [...renderTable(terminal, head, rows), ...waits];
+  return [...renderTable(terminal, [...head, ...interconnects], rows), ...waits];
 }
 
-/** What it is in Raft's configuration, and where that leads when it is not what is wanted. */
+/** The actual role, with an arrow to the requested role if they differ. */
 function roleCell({ leader, role, raft }: MemberStatus): Cell {
   const is = leader ? 'leader' : raft;
   if (role === raft) return is;
@@ -147,7 +124,7 @@ function hereText({ local }: GroupStatus): string {
   return leaseRemainingMs === null ? state : `${state}, lease ${durationText(leaseRemainingMs)}`;
 }
 
-/** What a table has no room for: why, what runs here, who could not take over. */
+/** The details below the table: why the group is not served, failed takeovers, and the local resources. */
 function detail(terminal: Terminal, group: GroupStatus): Lines {
   const { local, failures, fitness } = group;
   const resources = local.resources.map((resource): readonly Cell[] => [
@@ -175,7 +152,7 @@ function failureLines(failures: GroupStatus['failures']): Lines {
   return [...alike.values()].flatMap((all) => {
     const last = all.at(-1);
     if (last === undefined) return [];
-    const often = all.length === 1 ? 'failed' : `failed, as ${all.length - 1} times before`;
+    const often = all.length === 1 ? 'failed' : `failed (${all.length} times in all)`;
     return [
       `  takeover by ${last.node} in epoch ${last.epoch} ${often}: ${last.code} ${last.detail}`,
     ];

@@ -1,9 +1,7 @@
-/** An explanation for people: each sentence, and the entry of the log that proves it. */
-
+/** Lays out the output of `holdfast why`. The daemon makes the sentences, in `observability/story/why.ts`. */
 import type { Explanation, Sentence } from '../api/operator.ts';
 import { placeInLog } from '../observability/story/entry.ts';
-import { paint, type Terminal } from './terminal.ts';
-import { wrapped } from './wrap.ts';
+import { paint, type Terminal, wrapped } from './terminal.ts';
 
 export function renderWhy(terminal: Terminal, explanation: Explanation): readonly string[] {
   const { sentences, remedies } = explanation;

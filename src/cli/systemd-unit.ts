@@ -1,8 +1,4 @@
-/**
- * `--start` of `init` and `join`: starts the service of this node and waits until its daemon answers.
- * The unit is looked at before anything is written: one that reads another file would start nothing.
- */
-
+/** Implements `--start` of `init` and `join`: starts the systemd service, and waits until its daemon answers. */
 import type { ClusterStatus } from '../api/operator.ts';
 import { HoldfastError } from '../lib/error.ts';
 import type { CommandContext } from './command.ts';
@@ -12,7 +8,7 @@ export const SERVICE_FILE = '/etc/holdfast/holdfast.yaml';
 export const USUAL_DIRECTORY = '/var/lib/holdfast';
 
 const UNIT = 'holdfast.service';
-/** A node of a large log reads it before it answers; systemd allows the unit as much. */
+/** A daemon reads its whole log before it answers. The unit allows the same time. */
 const START_LIMIT_MS = 180_000;
 const ANSWER_LIMIT_MS = 60_000;
 const ASK_EVERY_MS = 100;
@@ -31,14 +27,14 @@ export async function expectService(path: string): Promise<void> {
   throw new HoldfastError('USAGE', { detail });
 }
 
-/** Answers the first status that `wanted` holds of. @throws {HoldfastError} UNIT_FAILED, REQUEST_TIMED_OUT. */
+/** Returns the first status that `wanted` accepts. @throws {HoldfastError} UNIT_FAILED, REQUEST_TIMED_OUT */
 export async function startService(
   context: CommandContext,
   wanted: (status: ClusterStatus) => boolean,
 ): Promise<ClusterStatus> {
   context.progress(`starts ${UNIT}`);
   const { status, stderr } = await systemctl('enable', '--now', UNIT);
-  const afterwards = `the configuration is written; when this is mended: systemctl start ${UNIT}`;
+  const afterwards = `the configuration is written; fix the problem, then run: systemctl start ${UNIT}`;
   if (status !== 0) {
     throw new HoldfastError('UNIT_FAILED', { unit: UNIT, detail: stderr.trim(), afterwards });
   }

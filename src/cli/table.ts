@@ -1,14 +1,10 @@
-/**
- * Columns that stand under their heads; a cell's style does not count for its width. On a terminal a
- * table that is too wide is folded: the widest columns become narrower, and their cells longer.
- */
-import { paint, type Style, type Terminal } from './terminal.ts';
-import { wrapped } from './wrap.ts';
+/** Renders a table. If it is too wide for the terminal, the widest columns shrink and their cells wrap. */
+import { paint, type Style, type Terminal, wrapped } from './terminal.ts';
 
 export type Cell = string | { readonly text: string; readonly style: Style | null };
 
 const GAP = '  ';
-/** A column that is narrower than this is hard to read; then the table is left too wide. */
+/** No column shrinks below this, even if the table then stays too wide. */
 const LEAST_WIDTH = 12;
 
 export function renderTable(
@@ -29,12 +25,9 @@ function fitted(natural: readonly number[], width: number): readonly number[] {
   const widths = [...natural];
   const over = (): number => sum(widths) + GAP.length * (widths.length - 1) - width;
   while (over() > 0) {
-    const widest = widths.indexOf(Math.max(...widths));
-    const next = Math.max(...widths.map((each, column) => (column === widest ? 0 : each)));
-    const floor = Math.max(LEAST_WIDTH, next - 1);
-    const now = widths[widest] ?? 0;
-    if (now <= LEAST_WIDTH) break;
-    widths[widest] = Math.max(Math.min(floor, now - 1), now - over());
+    const widest = Math.max(...widths);
+    if (widest <= LEAST_WIDTH) break;
+    widths[widths.indexOf(widest)] = widest - 1;
   }
   return widths;
 }

@@ -1,14 +1,12 @@
-/**
- * What the terminal can show: colour, how wide, and whether block characters come out right. Output
- * that goes into a file or a pipe is plain (NO_COLOR, https://no-color.org).
- */
+/** The terminal's width, colours and character set. Output into a pipe has no colours (https://no-color.org). */
+export type Lines = readonly string[];
 export type Style = 'bold' | 'dim' | 'red' | 'green' | 'yellow' | 'alarm';
 
 export type Terminal = {
   readonly width: number;
   readonly colour: boolean;
   readonly unicode: boolean;
-  /** Whether a table is made to fit: somebody looks at it. In a pipe a row is one line. */
+  /** Whether tables are wrapped to fit the width. In a pipe, each row stays on one line. */
   readonly wraps: boolean;
 };
 
@@ -44,4 +42,26 @@ export function terminalOf(
 export function paint(terminal: Terminal, style: Style | null, text: string): string {
   if (style === null || !terminal.colour || text === '') return text;
   return `\u001b[${SEQUENCES[style]}m${text}\u001b[0m`;
+}
+
+/** Breaks text at blanks. A word that is wider than a line is cut. */
+export function wrapped(text: string, width: number): readonly string[] {
+  const most = Math.max(1, width);
+  const lines: string[] = [];
+  let line = '';
+  for (const word of text.split(' ').flatMap((each) => pieces(each, most))) {
+    const joined = line === '' ? word : `${line} ${word}`;
+    if (joined.length <= most) {
+      line = joined;
+    } else {
+      lines.push(line);
+      line = word;
+    }
+  }
+  return [...lines, line];
+}
+
+function pieces(word: string, most: number): readonly string[] {
+  if (word.length <= most) return [word];
+  return word.match(new RegExp(`.{1,${most}}`, 'gs')) ?? [word];
 }

@@ -1,11 +1,11 @@
-/** Waits until something is so: asked after each event of the cluster, not by the clock. */
+/** Waits for a condition of the cluster. It checks after each event, instead of polling. */
 import { HoldfastError } from '../lib/error.ts';
 import { KeyedMutex } from '../system/keyed-mutex.ts';
 import type { CommandContext } from './command.ts';
 
 /**
- * `ask` answers null while it is not so yet; it is never asked twice at a time.
- * @throws HoldfastError REQUEST_TIMED_OUT after `limitMs`, or what `ask` throws.
+ * `ask` returns null while the condition does not hold. Its calls never overlap.
+ * @throws {HoldfastError} REQUEST_TIMED_OUT after `limitMs`, or the error of `ask`
  */
 export async function waitFor<T>(
   context: CommandContext,
@@ -29,7 +29,7 @@ export async function waitFor<T>(
     });
   };
   try {
-    // What was so before the first event is asked for at once.
+    // The condition may hold before the first event.
     look();
     await context.client.watch(look, { signal: over.signal, after: null });
     await mutex.run(ask, async () => {}); // the last question has its answer

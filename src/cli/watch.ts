@@ -1,34 +1,71 @@
-/** `holdfast watch`: one line an event, until interrupted or until the daemon goes away. */
-import type { WatchedEvent } from './client.ts';
-import type { CommandContext } from './command.ts';
+/**
+ * `holdfast watch` prints one line for each event. With `--status` it redraws the status after each event and once
+ * a second. It does that on a terminal's alternate screen; into a pipe it prints one status after the other.
+ */
+import type { ClusterStatus, WatchedEvent } from '../api/operator.ts';
+import { type CommandContext, interruptible, printResult } from './command.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
 import { eventText } from './render-history.ts';
+import { renderStatus } from './render-status.ts';
 
 /** @throws {HoldfastError} DAEMON_UNREACHABLE when the daemon ends. */
 export async function watch(
   context: CommandContext,
-  { after }: { readonly after?: number | undefined },
+  { after = null, status = false }: { readonly after?: number | null; readonly status?: boolean },
 ): Promise<ExitCode> {
-  const interrupted = new AbortController();
-  const interrupt = (): void => interrupted.abort();
-  process.once('SIGINT', interrupt);
-  process.once('SIGTERM', interrupt);
   const seen = (event: WatchedEvent): void => {
-    if (context.json) context.printJson(event);
-    else context.print([`${clockText(new Date())}  ${eventText(event)}`]);
+    printResult(context, event, [`${clockText(new Date())}  ${eventText(event)}`]);
   };
-  try {
-    await context.client.watch(seen, { signal: interrupted.signal, after: after ?? null });
-  } finally {
-    process.off('SIGINT', interrupt);
-    process.off('SIGTERM', interrupt);
-  }
+  await interruptible((signal) =>
+    status ? watchStatus(context, signal) : context.client.watch(seen, { signal, after }),
+  );
   return EXIT.ok;
 }
 
-/** The wall clock of this terminal; events themselves carry none. */
+/** `17:05:09.042` on this machine's clock. Most events carry no time of their own. */
 function clockText(now: Date): string {
-  const two = (value: number): string => String(value).padStart(2, '0');
-  const time = [now.getHours(), now.getMinutes(), now.getSeconds()].map(two).join(':');
-  return `${time}.${String(now.getMilliseconds()).padStart(3, '0')}`;
+  return `${now.toTimeString().slice(0, 8)}.${String(now.getMilliseconds()).padStart(3, '0')}`;
+}
+
+const EVERY_MS = 1_000;
+const ENTER = '\u001b[?1049h\u001b[?25l';
+const LEAVE = '\u001b[?25h\u001b[?1049l';
+/** Home; each line is cleared to its end, and then the rest of the screen. */
+const HOME = '\u001b[H';
+const CLEAR_LINE = '\u001b[K';
+const CLEAR_REST = '\u001b[J';
+
+async function watchStatus(context: CommandContext, signal: AbortSignal): Promise<void> {
+  const screen = context.terminal.wraps && !context.json;
+  let drawing: Promise<void> | null = null;
+  const draw = (): Promise<void> => {
+    drawing ??= drawOnce(context, screen).finally(() => {
+      drawing = null;
+    });
+    return drawing;
+  };
+  if (screen) process.stdout.write(ENTER);
+  // A single request may fail. The stream of events reports a daemon that is gone.
+  const redraw = (): void => void draw().catch(() => undefined);
+  const timer = setInterval(redraw, EVERY_MS);
+  try {
+    await draw();
+    await context.client.watch(redraw, { signal });
+  } finally {
+    clearInterval(timer);
+    if (screen) process.stdout.write(LEAVE);
+  }
+}
+
+async function drawOnce(context: CommandContext, screen: boolean): Promise<void> {
+  const answer = await context.client.get<ClusterStatus>('/v1/status');
+  const lines = renderStatus(context.terminal, answer);
+  if (screen) process.stdout.write(frame(lines, process.stdout.rows));
+  else printResult(context, answer, [...lines, '']);
+}
+
+/** Cuts off the lines that do not fit, because a screen that scrolls cannot be redrawn. */
+export function frame(lines: readonly string[], rows: number): string {
+  const shown = lines.slice(0, Math.max(1, rows - 1));
+  return HOME + shown.map((line) => `${line}${CLEAR_LINE}\n`).join('') + CLEAR_REST;
 }

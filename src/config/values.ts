@@ -1,18 +1,15 @@
 /** Parsers and schemas for single values: durations, names, paths and addresses. Each says what it expects. */
+
 import { isIP, isIPv4, isIPv6 } from 'node:net';
 import { z } from 'zod';
 import { isName } from '../cluster/name.ts';
 import { LONGEST_TIMER_MS } from '../lib/clock.ts';
+import { readDuration } from '../lib/duration.ts';
 import type { Millis } from '../lib/ids.ts';
-
-const UNITS: Readonly<Record<string, number>> = { ms: 1, s: 1_000, min: 60_000, h: 3_600_000 };
-const DURATION = /^(\d+(?:\.\d+)?)\s*(ms|s|min|h)$/;
 
 /** `200ms`, `2s`, `1.5s`, `2min`, `1h`, or a number of milliseconds; null when it is none of them. */
 export function parseDuration(value: unknown): Millis | null {
-  const match = typeof value === 'string' ? DURATION.exec(value.trim()) : null;
-  const ms =
-    match === null ? value : Number(match[1] ?? Number.NaN) * (UNITS[match[2] ?? ''] ?? Number.NaN);
+  const ms = typeof value === 'string' ? readDuration(value) : value;
   return typeof ms === 'number' && ms > 0 && ms <= LONGEST_TIMER_MS ? ms : null;
 }
 

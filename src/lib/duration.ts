@@ -9,3 +9,12 @@ export function durationText(ms: Millis): string {
   if (minutes < 60) return `${minutes} min ${Math.floor((ms % 60_000) / 1_000)} s`;
   return `${Math.floor(minutes / 60)} h ${minutes % 60} min`;
 }
+
+const UNITS: Readonly<Record<string, number>> = { ms: 1, s: 1_000, min: 60_000, h: 3_600_000 };
+
+/** Reads `200ms`, `1.5s`, `2min` or `1h`. Returns null for any other text. */
+export function readDuration(text: string): Millis | null {
+  const [, amount, unit = ''] = /^(\d+(?:\.\d+)?)\s*(ms|s|min|h)$/.exec(text.trim()) ?? [];
+  const ms = Number(amount) * Number(UNITS[unit]);
+  return Number.isFinite(ms) ? ms : null;
+}

@@ -1,26 +1,23 @@
 /**
- * The log: one JSON object a line, for journald and whatever reads it. `event` says in words what
- * happened, `facts` holds the values, so that nobody has to parse prose.
+ * The daemon's log: one JSON object a line. `event` says what happened, and `facts` holds the values.
  *
- * Writing never blocks the event loop and never grows without bound: when the reader of stderr
- * stalls, lines beyond a megabyte are dropped and counted (a cluster must not fail over because a
- * log collector hangs). It does not rotate files: journald or logrotate do.
+ * Writing never blocks the event loop, so a hanging log collector cannot cause a failover. If more than a megabyte
+ * waits for the reader, further lines are dropped and counted.
  */
 import { openSync } from 'node:fs';
-import { type Logger as Pino, pino } from 'pino';
+import { pino } from 'pino';
 import { HoldfastError } from '../lib/error.ts';
 import { readable } from './plain-data.ts';
 
-export const LOG_LEVELS = ['debug', 'info', 'warn', 'error'] as const;
-export type LogLevel = (typeof LOG_LEVELS)[number];
+export type LogLevel = 'debug' | 'info' | 'warn' | 'error';
 
-/** Port of everything that tells operators something. Never throws, never waits. */
+/** No method throws. Only `flush` waits. */
 export type Logger = {
   debug(event: string, facts?: object): void;
   info(event: string, facts?: object): void;
   warn(event: string, facts?: object): void;
   error(event: string, facts?: object): void;
-  /** Writes what is waiting, synchronously; one write that is on its way already may end after it. */
+  /** Writes the waiting lines synchronously. A write that is already in progress may end later. */
   flush(): void;
 };
 
@@ -28,10 +25,8 @@ export type LoggerOptions = {
   readonly level: LogLevel;
   /** null: stderr. A file is opened for appending. */
   readonly file: string | null;
-  /** On every line: which node and cluster speaks. */
+  /** Fields for every line: the node and the cluster. */
   readonly identity: Readonly<Record<string, string>>;
-  /** Bytes that may wait for a slow reader. */
-  readonly maxWaitingBytes?: number;
 };
 
 const MAX_WAITING_BYTES = 1 << 20;
@@ -41,13 +36,13 @@ export function createLogger(options: LoggerOptions): Logger {
   const destination = pino.destination({
     fd: options.file === null ? 2 : openForAppending(options.file),
     sync: false,
-    maxLength: options.maxWaitingBytes ?? MAX_WAITING_BYTES,
+    maxLength: MAX_WAITING_BYTES,
   });
   let dropped = 0;
   destination.on('drop', () => {
     dropped += 1;
   });
-  // A reader that went away (EPIPE) must not take the daemon with it; there is nobody to tell.
+  // A reader that went away (EPIPE) must not end the daemon.
   destination.on('error', () => undefined);
   const lines = pino(
     {
@@ -66,7 +61,7 @@ export function createLogger(options: LoggerOptions): Logger {
       dropped = 0;
       lines.warn({ facts: { lost } }, 'lines of this log were lost: its reader was too slow');
     }
-    writeLine(lines, level, event, facts);
+    lines[level](facts === undefined ? {} : { facts: plain(facts) }, event);
   };
   return {
     debug: (event, facts) => write('debug', event, facts),
@@ -77,18 +72,13 @@ export function createLogger(options: LoggerOptions): Logger {
       try {
         destination.flushSync();
       } catch {
-        // Nobody reads any more; a process that ends must end all the same.
+        // The reader is gone, and the process must still be able to exit.
       }
     },
   };
 }
 
-function writeLine(lines: Pino, level: LogLevel, event: string, facts: object | undefined): void {
-  if (facts === undefined) lines[level](event);
-  else lines[level]({ facts: plain(facts) }, event);
-}
-
-/** Facts may hold errors, keys and bytes, even a circle by mistake: a log line is still written. */
+/** Facts may hold errors, keys, bytes or even a cycle. The line is written in any case. */
 function plain(facts: object): unknown {
   try {
     return JSON.parse(JSON.stringify(facts, readable));
@@ -104,12 +94,3 @@ function openForAppending(file: string): number {
     throw new HoldfastError('LOG_UNWRITABLE', { file }, { cause: error });
   }
 }
-
-/** A log that says nothing: for tools and tests that have their own voice. */
-export const silentLogger: Logger = {
-  debug: () => undefined,
-  info: () => undefined,
-  warn: () => undefined,
-  error: () => undefined,
-  flush: () => undefined,
-};

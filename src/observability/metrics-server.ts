@@ -1,17 +1,12 @@
 /**
- * Answers `GET /metrics` on a TCP port of its own, and nothing else.
+ * Answers `GET /metrics` on its own TCP port, and nothing else. Any host may reach this port, while an order on the
+ * operator socket runs commands as root. So the two servers share no routes.
  *
- * Strangers reach this port, while an order on the operator socket runs commands as root. So the two
- * share no code that knows a route: this module stands below `operator/` and cannot import it.
+ * Clients must not delay the event loop, which renews the leases. Node's HTTP server parses all pipelined requests
+ * of a connection at once. So this server reads one request, answers, and closes the connection. After ten
+ * connections it closes the port for the rest of the second.
  *
- * It runs in the event loop that keeps the leases, so each client must be cheap. Node's own HTTP
- * server is not: it parses at one stretch whatever a connection has sent, and twenty connections a
- * second, full of requests, held the loop for 100 ms and more. Here a connection is read up to the end
- * of one request, answered, and closed. After a number of connections the port is closed until the
- * second is over: the kernel refuses the others, and they cost the daemon nothing.
- *
- * A port that cannot be opened is logged and tried again. It never ends the daemon: monitoring is no
- * reason for a failover.
+ * If the port cannot be opened, the server logs that and tries again. Monitoring never ends the daemon.
  */
 import { createServer, type Server, type Socket } from 'node:net';
 import type { Millis } from '../lib/ids.ts';
@@ -33,14 +28,14 @@ export type MetricsServerOptions = {
 };
 
 const CONNECTIONS_PER_SECOND = 10;
-/** As long as Prometheus waits by itself. */
+/** The default scrape timeout of Prometheus. */
 const CONNECTION_LIMIT_MS: Millis = 10_000;
 const RETRY_MS: Millis = 10_000;
 /** Clients send a request in one piece; one with long headers may come in a few. */
 const MAX_PIECES = 8;
 const MAX_REQUEST_BYTES = 16_384;
 
-/** As it is sent. All who ask within a second share the bytes of the body. */
+/** A response. All clients within one second share the same body. */
 type Answer = { readonly head: string; readonly body: Buffer };
 
 function answer(status: string, text: string, header = 'content-type: text/plain'): Answer {
@@ -78,7 +73,7 @@ export class MetricsServer {
     this.#server.on('error', (error: NodeJS.ErrnoException) => this.#failed(error));
   }
 
-  /** Returns at once. Whether the port could be opened stands in the log. */
+  /** Returns at once. The log says whether the port could be opened. */
   start(): void {
     this.#running = true;
     this.#open();
@@ -148,7 +143,7 @@ export class MetricsServer {
       pieces += 1;
       const whole = request.includes('\r\n\r\n');
       if (!whole && pieces < MAX_PIECES && request.length < MAX_REQUEST_BYTES) return;
-      // What else it sends is never read.
+      // Further requests on this connection are never read.
       socket.pause();
       socket.removeAllListeners('data');
       void this.#answer(socket, whole ? request : '');

@@ -1,11 +1,8 @@
 /**
- * What Prometheus reads at `/metrics`: role, term and commit of this node, phase, owner and epoch of
- * each group, how long each phase of a failover took, the state of every interconnect, how late this
- * node's own loop runs, and what is left of each lease.
+ * The metrics for Prometheus: Raft, groups, failover phases, interconnects, leases and the lateness of the event
+ * loop. The node reports the values; this file measures nothing.
  *
- * States are one-hot gauges (1 for the state that holds, 0 for the others), so that an alert can be
- * written as an equation. Names follow the Prometheus naming rules: base units (seconds), `_total`
- * for counters. It measures nothing itself: the driver tells it.
+ * A state is a one-hot gauge: 1 for the current state, 0 for the others. Names follow the rules of Prometheus.
  */
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from 'prom-client';
 import type { GroupPhase } from '../cluster/state.ts';
@@ -22,7 +19,7 @@ export type RaftObservation = {
   readonly term: number;
   readonly commitIndex: number;
   readonly appliedIndex: number;
-  /** A write of the log does not come back. */
+  /** A write to the log hangs. */
   readonly logStalled: boolean;
   readonly logProblem: LogProblem | null;
 };
@@ -58,7 +55,7 @@ export const EXPOSITION_TYPE: string = Registry.PROMETHEUS_CONTENT_TYPE;
 export const ROLES: readonly Role[] = ['follower', 'pre-candidate', 'candidate', 'leader'];
 const GROUP_PHASES: readonly GroupPhase[] = ['unowned', 'taking-over', 'serving', 'releasing'];
 const LINK_STATES: readonly LinkState[] = ['alive', 'suspect', 'dead'];
-/** From a SCSI command to a slow application; the aims of DESIGN §2 lie in the lower half. */
+/** In seconds, from one SCSI command to the start of a slow application. */
 const PHASE_BUCKETS = [0.001, 0.003, 0.01, 0.03, 0.1, 0.2, 0.4, 0.8, 1.5, 3, 6, 12, 30, 60];
 const LATENESS_BUCKETS = [0.001, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 5];
 
@@ -76,8 +73,8 @@ export function createMetrics(options: Options = {}): Metrics {
 }
 
 /**
- * Node's own view of how late its loop is wakes it a hundred times a second to find out, which is most of
- * what an idle daemon would do; `holdfast_loop_lateness_seconds` knows it from timers that are there anyway.
+ * The default lag metrics wake an idle daemon a hundred times a second, so they are switched off.
+ * `holdfast_loop_lateness_seconds` gets the same information from existing timers.
  */
 function observeProcess(registry: Registry): void {
   collectDefaultMetrics({ register: registry, eventLoopMonitoringPrecision: LONGEST_TIMER_MS });

@@ -66,7 +66,7 @@ describe('holdfast disk release', () => {
     held(0xabcn);
     const { code, stdout, stderr } = await release();
     expect(code).toBe(1);
-    expect(stdout).toContain('0x0000000000000abc  whose is not known here, holds (type 1)');
+    expect(stdout).toContain('0x0000000000000abc  owner unknown without a daemon, holds (type 1)');
     expect(stderr).toContain('RELEASE_NOT_FORCED');
     expect(keys()).toEqual([0xabcn]);
   });
@@ -81,7 +81,10 @@ describe('holdfast disk release', () => {
   });
 
   it('of a disk without keys is done: status 0', async () => {
-    expect(await release()).toMatchObject({ code: 0, stdout: expect.stringContaining('nobody') });
+    expect(await release()).toMatchObject({
+      code: 0,
+      stdout: expect.stringContaining('no reservation keys'),
+    });
   });
 
   it('of a disk that a group of this cluster owns is refused, also with --force', async () => {

@@ -38,7 +38,7 @@ ledger  serving  node2  6      online  failover  stopped
   it('of a node that is alone: stale, and why nothing is served', () => {
     expect(`\n${renderStatus(plain, answer(INQUORATE, true)).join('\n')}\n`).toBe(`
 STALE: node3 cannot reach a majority of the cluster.
-What follows is the last that it knew (log index 1042); others may have moved on.
+This is its last known state (log index 1042). It may be out of date.
 
 cluster lab  NOT QUORATE  no leader  term 7  commit 1042
 seen by node3 (pre-candidate, version 0.1.0)
@@ -67,9 +67,9 @@ ledger:
     });
     const lines = renderStatus(plain, answer({ ...QUORATE, groups: [{ ...group, failures }] }));
     expect(lines.filter((line) => line.includes('takeover'))).toEqual([
-      '  takeover by node1 in epoch 58 failed, as 19 times before: MOUNT_FAILED exit 32',
-      '  takeover by node2 in epoch 59 failed, as 19 times before: MOUNT_FAILED exit 32',
-      '  takeover by node3 in epoch 60 failed, as 19 times before: MOUNT_FAILED exit 32',
+      '  takeover by node1 in epoch 58 failed (20 times in all): MOUNT_FAILED exit 32',
+      '  takeover by node2 in epoch 59 failed (20 times in all): MOUNT_FAILED exit 32',
+      '  takeover by node3 in epoch 60 failed (20 times in all): MOUNT_FAILED exit 32',
     ]);
   });
 

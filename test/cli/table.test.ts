@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { renderTable } from '../../src/cli/table.ts';
 import type { Terminal } from '../../src/cli/terminal.ts';
-import { wrapped } from '../../src/cli/wrap.ts';
+import { wrapped } from '../../src/cli/terminal.ts';
 
 const terminal: Terminal = { width: 40, colour: false, unicode: true, wraps: true };
 const rows = [

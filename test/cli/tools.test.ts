@@ -6,10 +6,10 @@ import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { completionScript } from '../../src/cli/completion.ts';
 import { EXIT, EXIT_WORDS } from '../../src/cli/exit-codes.ts';
-import { DEPTH } from '../../src/cli/help.ts';
-import { frame } from '../../src/cli/live.ts';
+import { LONG_HELP } from '../../src/cli/help.ts';
 import { problemTable } from '../../src/cli/problems.ts';
 import { createProgram } from '../../src/cli/program.ts';
+import { frame } from '../../src/cli/watch.ts';
 import { PROBLEMS } from '../../src/lib/problems.ts';
 import { freeEndpoints } from '../demo/loopback.ts';
 import { holdfast } from './holdfast.ts';
@@ -68,8 +68,8 @@ describe('the help', () => {
       command.name(),
       ...command.commands.map((one) => `${command.name()} ${one.name()}`),
     ]);
-    expect(Object.keys(DEPTH).filter((key) => !words.includes(key))).toEqual([]);
-    for (const text of Object.values(DEPTH)) {
+    expect(Object.keys(LONG_HELP).filter((key) => !words.includes(key))).toEqual([]);
+    for (const text of Object.values(LONG_HELP)) {
       for (const line of text.split('\n')) expect(line.length).toBeLessThanOrEqual(100);
     }
   });

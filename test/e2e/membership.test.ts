@@ -69,7 +69,7 @@ test('a demoted voter follows, asks a majority through the leader, and is promot
   const promoted = await on(asked, 'promote', node);
   expect(promoted).toMatchObject({ status: EXIT.ok, stderr: '' });
   expect(promoted.stdout).toBe(
-    `${node} will vote (was learner); \`holdfast members\` and \`holdfast watch\` show how it goes\n`,
+    `${node} will vote (was learner); \`holdfast members\` and \`holdfast watch\` show the progress\n`,
   );
   await becomes(asked, node, 'voter');
   await load.waitForAcknowledged(ANSWERS, PATIENCE_MS);

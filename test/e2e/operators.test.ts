@@ -247,7 +247,7 @@ describe('groups as they are to be', () => {
     const { status, stdout } = await on(bystander, 'apply', '-f', file, '--yes');
     expect({ status, last: stdout.trimEnd().split('\n').at(-1) }).toEqual({
       status: EXIT.ok,
-      last: 'done; groups that are in use are stopped, defined and started one after the other',
+      last: 'done; the cluster now restarts the running groups that changed, one after the other',
     });
     expect((await cluster.served({ after: epoch })).node).toBe(was);
     await calmOf(cluster);

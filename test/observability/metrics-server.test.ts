@@ -3,7 +3,6 @@ import { once } from 'node:events';
 import { get, METHODS } from 'node:http';
 import { connect, createServer, type Socket } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
-import { silentLogger } from '../../src/observability/logger.ts';
 import {
   MetricsServer,
   type MetricsServerOptions,
@@ -11,6 +10,7 @@ import {
 import { openApiDocument } from '../../src/operator/openapi.ts';
 import { freePorts } from '../mesh/support/free-ports.ts';
 import { until } from '../operator/unix-client.ts';
+import { silentLogger } from './silent-logger.ts';
 
 const HOST = '127.0.0.1';
 const TEXT = 'holdfast_raft_term 7\n';

@@ -3,11 +3,11 @@ import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { observe, observeStatus } from '../../src/node/operator/observe.ts';
-import { silentLogger } from '../../src/observability/logger.ts';
 import { createMetrics } from '../../src/observability/metrics.ts';
 import { founded } from '../cluster/a-cluster.ts';
 import { applied } from '../node/a-node.ts';
 import { QUORATE } from '../operator/fake-daemon.ts';
+import { silentLogger } from './silent-logger.ts';
 
 const read = (name: string): string =>
   readFileSync(new URL(`../../config/monitoring/${name}`, import.meta.url), 'utf8');
