@@ -31,10 +31,13 @@ const envelope = fields({
 });
 export type Answer<T> = Omit<z.infer<typeof envelope>, 'data'> & { readonly data: T };
 
+const refused = text.nullable().describe('the code with which this node refuses to connect');
+
 const linkStatus = fields({
   interconnect: name,
   state: linkState,
   silentMs: millis.nullable().describe('since the last heartbeat; null: never heard'),
+  refused,
 });
 export type LinkStatus = z.infer<typeof linkStatus>;
 
@@ -55,9 +58,13 @@ const memberStatus = fields({
   self: z.boolean(),
   leader: z.boolean(),
   state: linkState,
+  refused,
+  version: text.nullable().describe('at its last connection; null: it has not connected'),
   links: list(linkStatus),
 });
 export type MemberStatus = z.infer<typeof memberStatus>;
+
+const resources = list(fields({ resource: name, type: name, state: text, code: text.nullable() }));
 
 const groupStatus = fields({
   group: name,
@@ -67,12 +74,14 @@ const groupStatus = fields({
   epoch,
   previousOwner: name.nullable(),
   reason: reasonSchema,
-  why: text.describe('why it is not served, or empty'),
+  served: z.boolean().describe('the owner is alive, and reports that it answers clients'),
+  why: text.describe('why it is not served, or why it cannot move; or empty'),
+  resources: resources.describe('as the owner reports them; `unknown` while it is not heard'),
   local: fields({
     state: text,
     epoch,
     leaseRemainingMs: millis.nullable(),
-    resources: list(fields({ resource: name, type: name, state: text, code: text.nullable() })),
+    resources,
   }).describe('what this node does for the group'),
   failures: list(state.takeoverFailureSchema),
   fitness: list(fields({ node: name, fit: z.boolean(), code: text.nullable() })),
@@ -81,7 +90,25 @@ const groupStatus = fields({
 });
 export type GroupStatus = z.infer<typeof groupStatus>;
 
+const danger = fields({
+  level: z.enum(['warning', 'critical']),
+  kind: z.enum(['cluster', 'node', 'link', 'group']),
+  name: name.describe('of the node, the interconnect or the group; empty for the cluster'),
+  text,
+  command: text.describe('what to type next'),
+});
+export type Danger = z.infer<typeof danger>;
+
+const verdict = fields({
+  level: z.enum(['ok', 'warning', 'critical']),
+  served: text.describe('whether all groups are served'),
+  line: text.describe('`served` and the first warning'),
+  dangers: list(danger).describe('the critical ones come first'),
+});
+export type Verdict = z.infer<typeof verdict>;
+
 const clusterStatus = fields({
+  verdict,
   node: name,
   version: text,
   incarnation: counter,
@@ -161,14 +188,21 @@ const applyAnswer = fields({ changes: list(change), done: z.boolean() });
 export type ApplyAnswer = z.infer<typeof applyAnswer>;
 
 const nodes = list(name);
+const atMs = millis.optional().describe('when it happened, in milliseconds since 1970');
 const clusterEvent = z.union([
-  fields({ kind: z.literal('log-problem'), problem: logProblem }),
+  fields({ kind: z.literal('log-problem'), atMs, problem: logProblem }),
   fields({ kind: z.literal('history'), entry: state.historyEntrySchema }),
-  fields({ kind: z.literal('leader'), leader: name.nullable(), term: counter }),
+  fields({ kind: z.literal('leader'), atMs, leader: name.nullable(), term: counter }),
   // `outgoing` is empty unless the voters are changing.
-  fields({ kind: z.literal('configuration'), voters: nodes, outgoing: nodes, learners: nodes }),
-  fields({ kind: z.literal('link'), node: name, interconnect: name, state: linkState }),
-  fields({ kind: z.literal('local'), group: name, epoch, state: text, detail: text }),
+  fields({
+    kind: z.literal('configuration'),
+    atMs,
+    voters: nodes,
+    outgoing: nodes,
+    learners: nodes,
+  }),
+  fields({ kind: z.literal('link'), atMs, node: name, interconnect: name, state: linkState }),
+  fields({ kind: z.literal('local'), atMs, group: name, epoch, state: text, detail: text }),
 ]);
 export type ClusterEvent = z.infer<typeof clusterEvent>;
 /** `lost` counts the events that a client missed. It is null if the history no longer has them. */

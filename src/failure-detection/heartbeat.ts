@@ -1,6 +1,6 @@
 /** A heartbeat says that its sender is alive, which peers it hears, and which groups it could take. */
 import { z } from 'zod';
-import { counter, epoch, id, list, millis } from '../lib/schema.ts';
+import { counter, epoch, id, list, millis, name } from '../lib/schema.ts';
 
 export type LinkState = 'alive' | 'suspect' | 'dead';
 
@@ -19,6 +19,10 @@ const localGroup = z.object({
   group: id,
   epoch,
   state: z.enum(['stopped', 'starting', 'serving', 'frozen', 'stopping', 'failed']),
+  /** Only for `status`. Missing: all resources are started (`node/owner/resource-report.ts`). */
+  resources: z
+    .object({ states: list(z.int()), codes: list(z.object({ at: counter, code: name })) })
+    .optional(),
 });
 /** What a node really does for a group. The committed state may differ. */
 export type LocalGroup = Readonly<z.infer<typeof localGroup>>;

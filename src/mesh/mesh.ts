@@ -38,7 +38,12 @@ export type MeshEvent =
       readonly detail: string;
     };
 
+/** A peer's version at its last connection, and the code with which the mesh refuses it now. */
+export type Greeting = { readonly release: string | null; readonly refused: string | null };
+
 export type Mesh = {
+  /** Only `status` asks this. */
+  greeting?(node: NodeId, over: Interconnect): Greeting | undefined;
   start(): Promise<void>;
   stop(): Promise<void>;
   /** Every live interconnect carries a copy; relayed by one hop when none is live. Never throws. */

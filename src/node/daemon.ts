@@ -99,6 +99,7 @@ export async function startDaemon(options: DaemonOptions): Promise<RunningDaemon
     identity,
     interconnects,
     leaseMs: config.times.leaseMs,
+    release: version,
     redialMs: config.times.heartbeatMs * 2,
     connectTimeoutMs: Math.max(1_000, config.times.detectionMs * 2),
     clock,

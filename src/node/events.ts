@@ -51,7 +51,13 @@ export type OwnershipEvent = Ownership &
   (
     | OfKind<RunEvent, 'action-done' | 'broken'>
     /** A resource runs, but not as it should; or it is well again. */
-    | { readonly kind: 'health'; readonly state: 'degraded' | 'well'; readonly detail: string }
+    /** `code` says why a running resource is degraded. Null: it is well again. */
+    | {
+        readonly kind: 'health';
+        readonly resource: string;
+        readonly code: string | null;
+        readonly detail: string;
+      }
     /** The guardian holds a secret with this hash. The secret itself never reaches the driver. */
     | { readonly kind: 'guarded'; readonly secretHash: string }
     /** The guardian has acknowledged the deadlines of this lease request. */

@@ -13,6 +13,7 @@ import type {
   MemberStatus,
   Timeline,
 } from '../../src/api/operator.ts';
+import { verdictOf } from '../../src/api/verdict.ts';
 import { changesFor } from '../../src/cluster/wanted.ts';
 import type { Basis } from '../../src/failover/what-if/what-if.ts';
 import { HoldfastError } from '../../src/lib/error.ts';
@@ -36,12 +37,14 @@ const member = (
   raft: 'voter',
   lag: null,
   waits: '',
+  refused: null,
+  version: '0.1.0',
   self: false,
   leader: false,
   state: 'alive',
   links: [
-    { interconnect: 'lan-a', state: 'alive', silentMs: 12 },
-    { interconnect: 'lan-b', state: 'alive', silentMs: 9 },
+    { interconnect: 'lan-a', state: 'alive', silentMs: 12, refused: null },
+    { interconnect: 'lan-b', state: 'alive', silentMs: 9, refused: null },
   ],
   ...change,
 });
@@ -55,6 +58,11 @@ const group: GroupStatus = {
   previousOwner: 'node1',
   reason: 'failover',
   why: '',
+  served: true,
+  resources: [
+    { resource: 'disk', type: 'disk', state: 'started', code: null },
+    { resource: 'server', type: 'application', state: 'started', code: null },
+  ],
   local: { state: 'stopped', epoch: 0, leaseRemainingMs: null, resources: [] },
   failures: [],
   fitness: [
@@ -63,7 +71,11 @@ const group: GroupStatus = {
   ],
 };
 
-export const QUORATE: ClusterStatus = {
+export function withVerdict(status: Omit<ClusterStatus, 'verdict'>): ClusterStatus {
+  return { ...status, verdict: verdictOf(status) };
+}
+
+export const QUORATE = withVerdict({
   node: 'node3',
   version: '0.1.0',
   incarnation: 42,
@@ -80,18 +92,18 @@ export const QUORATE: ClusterStatus = {
     member('node1', 1, {
       state: 'dead',
       links: [
-        { interconnect: 'lan-a', state: 'dead', silentMs: 83_000 },
-        { interconnect: 'lan-b', state: 'dead', silentMs: 83_012 },
+        { interconnect: 'lan-a', state: 'dead', silentMs: 83_000, refused: null },
+        { interconnect: 'lan-b', state: 'dead', silentMs: 83_012, refused: null },
       ],
     }),
     member('node2', 2, { leader: true }),
     member('node3', 3, { self: true, links: [] }),
   ],
   groups: [group],
-};
+});
 
 /** Two of three nodes are gone. */
-export const INQUORATE: ClusterStatus = {
+export const INQUORATE = withVerdict({
   ...QUORATE,
   quorate: false,
   why: 'only 1 of 3 voters is heard; 2 are needed',
@@ -105,20 +117,22 @@ export const INQUORATE: ClusterStatus = {
           leader: false,
           state: 'dead',
           links: [
-            { interconnect: 'lan-a', state: 'dead', silentMs: 4_200 },
-            { interconnect: 'lan-b', state: 'dead', silentMs: null },
+            { interconnect: 'lan-a', state: 'dead', silentMs: 4_200, refused: null },
+            { interconnect: 'lan-b', state: 'dead', silentMs: null, refused: null },
           ],
         },
   ),
   groups: [
     {
       ...group,
+      served: false,
+      resources: group.resources.map((one) => ({ ...one, state: 'unknown' })),
       why: 'node2 owns it and is not heard; without a majority no other node may take it',
       fitness: [{ node: 'node3', fit: false, code: 'IDENTITY_MISMATCH' }],
       failures: [{ epoch: 5, node: 'node3', code: 'FOREIGN_RESERVATION', detail: 'key 0x99' }],
     },
   ],
-};
+});
 
 export const TOKEN = 'hf1.AAAA';
 export const INVITATION: InvitationStatus = {
@@ -154,7 +168,7 @@ export class FakeDaemon implements Daemon {
 
   status(options: { readonly current: boolean }): Promise<Answer<ClusterStatus>> {
     this.asked.push(['status', options]);
-    return this.#answer(this.clusterStatus);
+    return this.#answer(withVerdict(this.clusterStatus));
   }
 
   timelines(options: { readonly group: string | null }): Promise<Answer<readonly Timeline[]>> {

@@ -14,7 +14,7 @@ import type { RaftMessage } from '../../raft/types.ts';
 import { type Address, parseAddress, sourceAddress } from '../address.ts';
 import type { ControlMessage } from '../control.ts';
 import type { Identity } from '../identity.ts';
-import type { ConnectionState, Guests, Mesh, MeshEvent, ProbeResult } from '../mesh.ts';
+import type { ConnectionState, Greeting, Guests, Mesh, MeshEvent, ProbeResult } from '../mesh.ts';
 import { RefusalLog } from '../refusal-log.ts';
 import { Router, type Traffic, type Transmission } from '../routing/router.ts';
 import {
@@ -49,6 +49,8 @@ export type Libp2pMeshOptions = {
   readonly clock: Clock;
   /** The mesh refuses a peer that is configured with another lease. Missing: not compared. */
   readonly leaseMs?: Millis;
+  /** The version of Holdfast, which the peers show. */
+  readonly release?: string;
   /** Answers the bearer of an invitation. Missing: this node refuses each request to join. */
   readonly onJoin?: (request: JoinRequest) => Promise<JoinReply>;
   /** How long a guest may stay, its answer included. Missing: 15 s. */
@@ -143,6 +145,10 @@ export class Libp2pMesh implements Mesh {
     const frame = encodeHeartbeat(heartbeat);
     if (frame.byteLength <= MAX_HEARTBEAT_BYTES) link.send('heartbeat', frame);
     else this.#tooLarge(to, 'heartbeat', frame.byteLength);
+  }
+
+  greeting(node: NodeId, over: Interconnect): Greeting | undefined {
+    return this.#peers.get(node)?.links.get(over)?.greeting;
   }
 
   reset(node: NodeId, over: Interconnect): void {
@@ -269,11 +275,15 @@ export class Libp2pMesh implements Mesh {
 
   #peerLink(member: Member, over: Interconnect, address: Address): PeerLink {
     const { clusterId, self, incarnation, clock, redialMs, connectTimeoutMs } = this.#options;
-    const { versions = PROTOCOL_VERSIONS, leaseMs } = this.#options;
+    const { versions = PROTOCOL_VERSIONS, leaseMs, release } = this.#options;
     const endpoint = assertDefined(this.#endpoints.get(over), `endpoint ${over}`);
     const node = member.node;
     const here = { clusterId, interconnect: over, leaseMs };
-    return new PeerLink({
+    const refuse = (refusal: MeshRefusal): void => {
+      link.noteRefusal(refusal.code);
+      this.#refuse(node, refusal);
+    };
+    const link: PeerLink = new PeerLink({
       clock,
       redialMs,
       connectTimeoutMs,
@@ -281,20 +291,25 @@ export class Libp2pMesh implements Mesh {
       dial: (signal) =>
         endpoint.dial(member.peerId, address, signal).catch((error: unknown) => {
           const detail = `another key answers at ${address.host}:${address.port}`;
-          if (isForeignKey(error)) this.#refuse(node, { code: 'NOT_A_MEMBER', detail });
+          if (isForeignKey(error)) refuse({ code: 'NOT_A_MEMBER', detail });
           throw error;
         }),
       openStream: (connection, kind, signal) => endpoint.openStream(connection, kind, signal),
       probe: (signal) => this.#probe(address, over, signal),
       onState: (state) => this.#onState(node, over, state),
       link: {
-        greeting: encodeHello({ ...here, node: self.node, incarnation }, versions),
-        judge: (frame) => judgeHello(frame, { ...here, node }, versions),
+        greeting: encodeHello({ ...here, node: self.node, incarnation, release }, versions),
+        judge: (frame) => {
+          const hello = judgeHello(frame, { ...here, node }, versions);
+          if (hello.ok) link.noteRelease(hello.value.release);
+          return hello;
+        },
         onFrame: (kind, frame) =>
           kind === 'heartbeat' ? this.#onHeartbeat(node, over, frame) : this.#onFrame(node, frame),
-        onRefusal: (refusal) => this.#refuse(node, refusal),
+        onRefusal: refuse,
       },
     });
+    return link;
   }
 
   #probe(address: Address, over: Interconnect, signal: AbortSignal): Promise<ProbeResult> {

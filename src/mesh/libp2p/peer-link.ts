@@ -8,7 +8,7 @@
 import type { Connection, Stream } from '@libp2p/interface';
 import type { Clock } from '../../lib/clock.ts';
 import type { Millis } from '../../lib/ids.ts';
-import type { ConnectionState, ProbeResult } from '../mesh.ts';
+import type { ConnectionState, Greeting, ProbeResult } from '../mesh.ts';
 import { abortConnection } from './end-connection.ts';
 import { Link, type LinkOptions, type StreamKind } from './link.ts';
 import { isRefusal } from './tcp-probe.ts';
@@ -48,6 +48,8 @@ export class PeerLink {
   /** Probes in a row that found the peer listening, although it did not dial. */
   #ignored = 0;
   #asking = false;
+  #release: string | null = null;
+  #refusal = { code: '', untilMs: -Infinity };
   #loop: Promise<void> = Promise.resolve();
 
   constructor(options: PeerLinkOptions) {
@@ -56,6 +58,23 @@ export class PeerLink {
 
   get state(): ConnectionState {
     return this.#state;
+  }
+
+  get greeting(): Greeting {
+    const isRefused = this.#state === 'closed' && this.#options.clock.now() < this.#refusal.untilMs;
+    return { release: this.#release, refused: isRefused ? this.#refusal.code : null };
+  }
+
+  noteRelease(release: string | undefined): void {
+    // A terminal prints this text.
+    this.#release = release?.replace(/[^\w.+~-]/g, '?') ?? null;
+    this.#refusal.untilMs = -Infinity;
+  }
+
+  /** Each attempt to connect repeats a refusal. So the note expires soon after the peer is gone. */
+  noteRefusal(code: string): void {
+    const { clock, redialMs, connectTimeoutMs } = this.#options;
+    this.#refusal = { code, untilMs: clock.now() + 2 * (redialMs + connectTimeoutMs) };
   }
 
   start(): void {

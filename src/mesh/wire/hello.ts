@@ -27,6 +27,8 @@ const helloSchema = z.object({
   incarnation: counter,
   /** Must be equal on all nodes: a new owner that waits for a shorter lease would overlap with the old one. */
   leaseMs: millis.optional(),
+  /** The version of Holdfast, only for `status`. */
+  release: id.optional(),
 });
 export type Hello = Readonly<z.infer<typeof helloSchema>>;
 

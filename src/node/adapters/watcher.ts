@@ -107,9 +107,10 @@ export class Watcher {
     watch.degraded = outcome;
     if (before?.code === outcome?.code && before?.detail === outcome?.detail) return;
     const { group, epoch } = watch.context;
-    const state = outcome === null ? 'well' : 'degraded';
-    const why = outcome === null ? '' : `: ${outcome.code ?? outcome.status} ${outcome.detail}`;
-    this.#ports.post({ kind: 'health', group, epoch, state, detail: `${definition.name}${why}` });
+    const resource = definition.name;
+    const code = outcome === null ? null : String(outcome.code ?? outcome.status);
+    const detail = outcome === null ? resource : `${resource}: ${code} ${outcome.detail}`;
+    this.#ports.post({ kind: 'health', group, epoch, resource, code, detail });
   }
 
   #reportBroken({ definition, context, stop }: Watch, code: string, detail: string): void {

@@ -189,7 +189,11 @@ export class OperatorView implements Daemon {
 
   /** Passes news of the driver on to the subscribers. */
   publish(news: News): void {
-    for (const event of eventsOf(news)) for (const listener of this.#listeners) listener(event);
+    for (const event of eventsOf(news)) {
+      const dated =
+        event.kind === 'history' ? event : { ...event, atMs: this.#runtime.world.wallMs() };
+      for (const listener of this.#listeners) listener(dated);
+    }
   }
 
   get #state(): ClusterState {

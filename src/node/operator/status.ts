@@ -5,18 +5,20 @@
  */
 
 import type { ClusterStatus, GroupStatus, MemberStatus } from '../../api/operator.ts';
+import { verdictOf } from '../../api/verdict.ts';
 import type { GroupState } from '../../cluster/state.ts';
 import { lastingFailure } from '../../failover/placement.ts';
 import type { Fitness, LocalGroup } from '../../failure-detection/heartbeat.ts';
-import { fitnessFor, type NodeView, nodeView, type View } from '../../failure-detection/view.ts';
+import { fitnessFor, nodeView, type View } from '../../failure-detection/view.ts';
 import type { GroupId, Millis, NodeId } from '../../lib/ids.ts';
 import { PROBLEMS } from '../../lib/problems.ts';
 import { votersOf } from '../../raft/configuration.ts';
 import { tally } from '../../raft/quorum.ts';
 import type { Configuration, RaftStatus } from '../../raft/types.ts';
 import type { NodeContext } from '../context.ts';
+import { unpackResource } from '../owner/resource-report.ts';
 import type { Runtime } from '../runtime.ts';
-import { type SeenGroups, whyNotServed } from './why-not-served.ts';
+import { isServed, ownersReport, type SeenGroups, whyNotServed } from './why-not-served.ts';
 
 export function clusterStatus(runtime: Runtime, version: string): ClusterStatus {
   const { driver, watcher } = runtime;
@@ -29,7 +31,7 @@ export function clusterStatus(runtime: Runtime, version: string): ClusterStatus 
   const fitness = byGroup(driver.fitness.verdicts());
   const waiting = byGroup(driver.leader.waiting);
   const facts = { driver, watcher, view, now, noQuorum, local, fitness, waiting };
-  return {
+  const status = {
     node: driver.config.node,
     version,
     incarnation: driver.incarnation,
@@ -42,10 +44,13 @@ export function clusterStatus(runtime: Runtime, version: string): ClusterStatus 
     logStalled: raft.diskStalled,
     logProblem: driver.raft.logProblem,
     mode: state.mode,
-    members: driver.members.all.map((member) => memberStatus(driver, { view, raft }, member.node)),
+    members: driver.members.all.map((member) =>
+      memberStatus(runtime, { view, raft, version }, member.node),
+    ),
     refused: driver.leader.refused,
     groups: Object.values(state.groups).map((group) => groupStatus(facts, group)),
   };
+  return { verdict: verdictOf(status), ...status };
 }
 
 /** One line for the service manager: "follower, leader node2; serves ledger". */
@@ -89,14 +94,25 @@ function noMajority(configuration: Configuration, alive: (node: NodeId) => boole
 }
 
 function memberStatus(
-  driver: NodeContext,
-  { view, raft }: { readonly view: View; readonly raft: RaftStatus },
+  { driver, world }: Runtime,
+  { view, raft, version }: { readonly view: View; readonly raft: RaftStatus; version: string },
   node: NodeId,
 ): MemberStatus {
   const member = driver.members.all.find((candidate) => candidate.node === node);
   const self = node === driver.config.node;
   const seen = view.nodes[node];
   const waits = driver.leader.waitingMembers.find((one) => one.node === node);
+  const state = self ? 'alive' : (seen?.state ?? 'dead');
+  const links = (self ? [] : driver.config.interconnects).map((interconnect) => ({
+    interconnect,
+    state: seen?.links[interconnect]?.state ?? 'dead',
+    silentMs: seen?.links[interconnect]?.silentMs ?? null,
+    refused: world.mesh.greeting?.(node, interconnect)?.refused ?? null,
+  }));
+  // A link that was cut before an upgrade still knows the old version.
+  const [release = null] = links
+    .toSorted((a, b) => (a.silentMs ?? Infinity) - (b.silentMs ?? Infinity))
+    .flatMap(({ interconnect }) => world.mesh.greeting?.(node, interconnect)?.release ?? []);
   return {
     node,
     number: member?.number ?? 0,
@@ -109,8 +125,10 @@ function memberStatus(
     waits: waits === undefined ? '' : `${waits.code}: ${waits.why}`,
     self,
     leader: driver.raft.leader === node,
-    state: self ? 'alive' : (seen?.state ?? 'dead'),
-    links: self ? [] : links(driver, seen),
+    state,
+    refused: state === 'alive' ? null : (links.find((link) => link.refused)?.refused ?? null),
+    version: self ? version : release,
+    links,
   };
 }
 
@@ -135,14 +153,6 @@ function lagOf(
   const follower = followers.find((one) => one.node === node);
   if (self) return 0;
   return follower === undefined ? null : lastIndex - follower.matchIndex;
-}
-
-function links(driver: NodeContext, seen: NodeView | undefined): MemberStatus['links'] {
-  return driver.config.interconnects.map((interconnect) => ({
-    interconnect,
-    state: seen?.links[interconnect]?.state ?? 'dead',
-    silentMs: seen?.links[interconnect]?.silentMs ?? null,
-  }));
 }
 
 /** What this node knows of each group, by name. */
@@ -173,6 +183,7 @@ function groupStatus(facts: GroupFacts, group: GroupState): GroupStatus {
     ...(mine === undefined ? [] : [{ node: driver.config.node, fit: mine.fit, code: mine.code }]),
     ...fitness,
   ];
+  const report = ownersReport(view, group);
   return {
     group: name,
     mode: group.mode,
@@ -182,6 +193,12 @@ function groupStatus(facts: GroupFacts, group: GroupState): GroupStatus {
     previousOwner: group.previousOwner,
     reason: group.reason,
     why: facts.noQuorum === '' ? whyNotServed(facts, group) : facts.noQuorum,
+    served: facts.noQuorum === '' && isServed(facts, group),
+    resources: group.definition.resources.map(({ name: resource, type }, at) => ({
+      resource,
+      type,
+      ...(group.owner !== null ? unpackResource(report, at) : { state: 'stopped', code: null }),
+    })),
     local: {
       state: facts.local.get(name)?.state ?? 'stopped',
       epoch: owned?.run.epoch ?? 0,

@@ -23,16 +23,18 @@ export type SeenGroups = {
 
 export function whyNotServed(seen: SeenGroups, group: GroupState): string {
   const isMaintained = inMaintenance(seen.driver.replica.state, group);
-  if (isMaintained && isServed(seen, group)) return '';
+  if (isMaintained && ownersReport(seen.view, group)?.state === 'serving') return '';
   const waits = seen.waiting.get(group.definition.group);
   if (waits !== undefined) return `${waits.code}: ${waits.why}`;
   const { phase, owner } = group;
-  if (phase === 'serving' && !isMaintained) return '';
+  if (phase === 'serving' && !isMaintained) {
+    return isServed(seen, group) ? '' : `its owner, ${owner}, does not report that it serves`;
+  }
   const failure = group.failures.at(-1);
   const last = failure === undefined ? '' : `; last failure on ${failure.node}: ${failure.code}`;
   if (phase === 'taking-over') return `${owner} is taking the group over${last}`;
   if (phase === 'releasing') return `${owner} is handing the group over`;
-  return whyUnowned(seen, group) ?? `${owner ?? 'nobody'} owns the group${last}`;
+  return whyUnowned(seen, group) ?? `${owner ?? 'no node'} owns the group${last}`;
 }
 
 /** Null: a node could take it now. */
@@ -47,9 +49,20 @@ function whyUnowned({ driver, view }: SeenGroups, group: GroupState): string | n
   return told.kind === 'wait' ? `${told.code}: ${told.why}` : null;
 }
 
-/** By the owner's heartbeat, which is newer than the committed state. */
-function isServed({ view }: SeenGroups, { definition, owner, epoch }: GroupState): boolean {
+/** What the owner's heartbeat says about the current epoch. Null: nothing, or the owner is not alive. */
+export function ownersReport(view: View, { definition, owner, epoch }: GroupState) {
   const seen = owner === null ? null : nodeView(view, owner);
   const said = seen?.state === 'alive' ? localGroup(seen, definition.group) : null;
-  return said?.epoch === epoch && said.state === 'serving';
+  return said?.epoch === epoch ? said : null;
+}
+
+export function isServed({ view }: SeenGroups, group: GroupState): boolean {
+  const { phase, owner } = group;
+  const state = ownersReport(view, group)?.state;
+  if (state === 'serving') return true;
+  // The commit of `serving` may arrive before the heartbeat. And only this node may be cut off from the owner.
+  const seen = owner === null ? null : nodeView(view, owner);
+  const isHeardElsewhere = seen?.state !== 'alive' && seen?.heardByOthers === true;
+  const isEarly = seen?.state === 'alive' && (state === undefined || state === 'starting');
+  return phase === 'serving' && (isEarly || isHeardElsewhere);
 }

@@ -93,10 +93,11 @@ export class LocalGroups {
   }
 
   states(): readonly LocalGroup[] {
-    return [...this.running].map(([group, { run }]) => ({
+    return [...this.running].map(([group, { run, resourceReport }]) => ({
       group,
       epoch: run.epoch,
       state: stateOf(run),
+      ...resourceReport,
     }));
   }
 

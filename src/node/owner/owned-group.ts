@@ -24,6 +24,7 @@ import { mayOverlap } from '../../resources/overlap.ts';
 import type { NodeContext } from '../context.ts';
 import type { Deadlines, Effect, GroupContext } from '../effects.ts';
 import type { OfKind, Ownership, OwnershipEvent } from '../events.ts';
+import { packResources } from './resource-report.ts';
 
 export type OwnedGroupEvent =
   | OwnershipEvent
@@ -39,6 +40,10 @@ const UNLEASED_MS = 86_400_000;
 export class OwnedGroup {
   readonly run: GroupRun;
   readonly lease: OwnerLease;
+  /** What heartbeats say about the resources. */
+  resourceReport = packResources([]);
+  /** The complaint of each resource's monitor, as a code. */
+  private readonly degraded = new Map<string, string | null>();
   private readonly node: NodeContext;
   private readonly ownership: Ownership;
   private readonly context: GroupContext;
@@ -97,8 +102,14 @@ export class OwnedGroup {
         const { group, epoch: expectedEpoch, secretHash } = event;
         return [report({ kind: 'pledge', group, expectedEpoch, node: config.node, secretHash })];
       }
-      case 'health':
-        return [{ ...event, kind: 'local' }];
+      case 'health': {
+        const { resource, code, detail } = event;
+        this.degraded.set(resource, code);
+        this.updateReport();
+        return [
+          { kind: 'local', ...this.ownership, state: code === null ? 'well' : 'degraded', detail },
+        ];
+      }
       case 'action-done':
         if (event.verb === 'start' || event.verb === 'prepare') {
           this.effects.push({ kind: 'update-teardown', ...this.ownership });
@@ -148,6 +159,16 @@ export class OwnedGroup {
   private stepRun(event: RunEvent, now: Millis): void {
     for (const effect of this.run.step(event, now)) this.followRun(effect, now);
     if (this.run.suspended && this.run.silent && !this.hasGrace) this.beginGrace(now);
+    this.updateReport();
+  }
+
+  private updateReport(): void {
+    const byName = new Map(this.run.resources().map((one) => [one.name, one]));
+    const conditions = this.context.resources.map(({ name }) => {
+      const code = this.degraded.get(name) ?? null;
+      return code === null ? assertDefined(byName.get(name), name) : { state: 'degraded', code };
+    });
+    this.resourceReport = packResources(conditions);
   }
 
   private followRun(effect: RunEffect, now: Millis): void {
@@ -160,6 +181,7 @@ export class OwnedGroup {
         break;
       }
       case 'unwatch':
+        this.degraded.delete(effect.resource);
         effects.push({ ...effect, group: ownership.group });
         break;
       case 'propose':

@@ -36,7 +36,7 @@ function aWatcher(
     agents: new Map([['disk', agent]]),
     post: (event) => {
       if (event.kind === 'health')
-        degraded.push(event.state === 'well' ? 'well' : event.detail.replace(/^lun: \w+ /, ''));
+        degraded.push(event.code === null ? 'well' : event.detail.replace(/^lun: \w+ /, ''));
       if (event.kind !== 'broken') return;
       broken.push(event.code);
       details.push(event.detail);

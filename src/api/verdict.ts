@@ -1,0 +1,106 @@
+/**
+ * Sums up a status: is every group served, and what is in danger? The command line and the dashboard both show this.
+ *
+ * A danger is critical if clients get no answer, and no operator has asked for that. All others are warnings.
+ */
+import type { ClusterStatus, Danger, GroupStatus, MemberStatus, Verdict } from './operator.ts';
+
+type Facts = Omit<ClusterStatus, 'verdict'>;
+
+export function verdictOf(status: Facts): Verdict {
+  const { quorate, members, groups } = status;
+  const dangers = [
+    ...members.flatMap((member) => nodeDangers(member, quorate)),
+    ...linkDangers(members),
+    ...clusterDangers(status),
+    ...(quorate ? groups.flatMap((group) => groupDangers(group, members, status.mode)) : []),
+  ].sort((a, b) => Number(b.level === 'critical') - Number(a.level === 'critical'));
+  const served = servedText(status);
+  // `served` already says what is critical.
+  const [first, ...rest] = dangers.filter(({ level }) => level === 'warning');
+  const more = rest.length === 0 ? '' : ` (and ${rest.length} more)`;
+  const line = first === undefined ? served : `${served}; ${first.text}${more}`;
+  return { level: dangers[0]?.level ?? 'ok', served, line, dangers };
+}
+
+function servedText({ quorate, groups }: Facts): string {
+  // A node that is cut off cannot know whether the others serve.
+  if (!quorate) return 'no quorum: this node serves nothing';
+  if (groups.length === 0) return 'no groups';
+  const down = groups.filter(({ served }) => !served).map(({ group }) => group);
+  if (down.length === 0) return 'served';
+  return `not served: ${down.length > 3 ? `${down.length} of ${groups.length} groups` : down.join(', ')}`;
+}
+
+function about(kind: Danger['kind'], name: string) {
+  return (text: string, command: string, level: Danger['level'] = 'warning'): Danger[] => [
+    { level, kind, name, text, command: `holdfast ${command}` },
+  ];
+}
+
+function nodeDangers({ node, state, refused, mode, raft }: MemberStatus, quorate: boolean) {
+  const danger = about('node', node);
+  const lost = quorate && raft === 'voter' ? 'redundancy lost: ' : '';
+  if (refused !== null)
+    return danger(`${lost}${node} is refused: ${refused}`, `problems ${refused}`);
+  if (state !== 'alive') return danger(`${lost}${node} is ${state}`, `why ${node}`);
+  return mode === 'online' ? [] : danger(`${node} is in ${mode}`, `online ${node}`);
+}
+
+/** One danger for each interconnect. The links of a dead node do not count. */
+function linkDangers(members: readonly MemberStatus[]): Danger[] {
+  const cut = members
+    .filter(({ state }) => state === 'alive')
+    .flatMap(({ node, links }) => links.map((link) => ({ ...link, node })))
+    .filter(({ state }) => state === 'dead');
+  return [...Map.groupBy(cut, (link) => link.interconnect)].flatMap(([name, links]) => {
+    const nodes = links.map(({ node }) => node);
+    const text = `redundancy lost: ${name} does not reach ${nodes.join(', ')}`;
+    return about('link', name)(text, `why ${nodes[0]}`);
+  });
+}
+
+function clusterDangers(status: Facts): Danger[] {
+  const { node, quorate, why, mode, members, logProblem, logStalled, refused = [] } = status;
+  const danger = about('cluster', '');
+  const voters = members.filter(({ raft }) => raft !== 'learner' && raft !== 'none').length;
+  const versions = new Set(members.flatMap(({ version }) => version ?? []));
+  // A full disk also stalls the log, and its code says more.
+  const stalled = logStalled ? danger(`the log disk of ${node} does not answer`, 'doctor') : [];
+  return [
+    ...(quorate ? [] : danger(why, 'problems NO_QUORUM', 'critical')),
+    ...(logProblem ? danger(`${node} reports ${logProblem}`, `problems ${logProblem}`) : stalled),
+    ...(mode === 'online' ? [] : danger(`the cluster is in ${mode}`, 'online --cluster')),
+    ...(quorate && voters < 3 ? danger(`no redundancy: only ${voters} of 3 voters`, 'invite') : []),
+    ...(versions.size > 1 ? danger(`versions differ: ${[...versions].join(', ')}`, 'members') : []),
+    ...refused.flatMap(({ key, code }) => danger(`${key} is refused: ${code}`, `problems ${code}`)),
+  ];
+}
+
+function groupDangers(status: GroupStatus, members: Facts['members'], clusterMode: Facts['mode']) {
+  const { group, mode, served, owner, fitness, resources, paused = [] } = status;
+  const danger = about('group', group);
+  const [why, online] = [`why ${group}`, `online --group ${group}`];
+  const unusual = mode === 'online' ? [] : danger(`${group} is in ${mode}`, online);
+  if (mode === 'standby' || clusterMode === 'standby') return unusual;
+  if (!served) return [...danger(`${group} is not served`, why, 'critical'), ...unusual];
+  const hasSpare = members.some(
+    (one) =>
+      one.node !== owner &&
+      one.mode === 'online' &&
+      one.role !== 'leaving' &&
+      fitness.some(({ node, fit }) => fit && node === one.node),
+  );
+  return [
+    ...unusual,
+    ...(hasSpare ? [] : danger(`no other node can take ${group}`, why)),
+    ...resources.flatMap(({ resource, state, code }) => {
+      const subject = `${resource} of ${group} is`;
+      if (paused.includes(resource)) {
+        return danger(`${subject} in maintenance`, `${online} --resource ${resource}`);
+      }
+      if (state === 'started' || state === 'unknown') return [];
+      return danger(`${subject} ${state}${code === null ? '' : `: ${code}`}`, why);
+    }),
+  ];
+}

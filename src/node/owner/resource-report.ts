@@ -1,0 +1,35 @@
+/**
+ * Packs the states of a group's resources for the owner's heartbeat, so that every node can show them. A healthy
+ * group adds no byte. No decision reads the report, so a change waits for the next round of `group-status.ts`.
+ */
+import type { LocalGroup } from '../../failure-detection/heartbeat.ts';
+
+/** A heartbeat carries positions in this list. So add new states at the end. */
+const STATES = [
+  ...['started', 'degraded', 'stopped', 'preparing', 'prepared', 'starting'],
+  ...['suspending', 'suspended', 'resuming', 'stopping', 'killing', 'failed'],
+];
+/** With these limits, the reports of a hundred groups fit into one heartbeat. */
+const MAX = { states: 128, codes: 4, codeLength: 40 };
+
+type Condition = { readonly state: string; readonly code: string | null };
+
+/** `resources` are in the order of the group's definition. */
+export function packResources(resources: readonly Condition[]): Pick<LocalGroup, 'resources'> {
+  if (resources.every(({ state }) => state === 'started')) return {};
+  const states = resources.slice(0, MAX.states).map(({ state }) => STATES.indexOf(state));
+  const codes = resources.flatMap(({ state, code }, at) =>
+    code === null || state === 'started' ? [] : [{ at, code: code.slice(0, MAX.codeLength) }],
+  );
+  return { resources: { states, codes: codes.slice(0, MAX.codes) } };
+}
+
+/** `report` is null if the owner is not heard. */
+export function unpackResource(report: LocalGroup | null, at: number): Condition {
+  if (report?.resources === undefined) {
+    return { state: report?.state === 'serving' ? 'started' : 'unknown', code: null };
+  }
+  const { states, codes } = report.resources;
+  const code = codes.find((one) => one.at === at)?.code ?? null;
+  return { state: STATES[states[at] ?? -1] ?? 'unknown', code };
+}
