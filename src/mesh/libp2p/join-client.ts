@@ -54,7 +54,7 @@ const NOT_FINAL: readonly ProblemCode[] = ['NO_QUORUM', 'NOT_LEADER', 'TOO_MANY_
 /** The members' answer; INVITATION_NOT_OPEN or JOIN_UNREACHABLE where none gave one. */
 export async function askToJoin(options: AskOptions): Promise<JoinReply> {
   const bearer = await bearerOf(options.token);
-  const wish = await preferredLocation(options, bearer.peerId);
+  const wish = await signedWish(options, bearer.peerId);
   let last: JoinReply | null = null;
   let hungUp = '';
   const tried: string[] = [];
@@ -76,7 +76,7 @@ export async function askToJoin(options: AskOptions): Promise<JoinReply> {
   return failure({ code: 'JOIN_UNREACHABLE', detail });
 }
 
-async function preferredLocation(options: AskOptions, invitation: string): Promise<JoinWish> {
+async function signedWish(options: AskOptions, invitation: string): Promise<JoinWish> {
   const { token, node, identity, addresses } = options;
   const claim = { clusterId: token.clusterId, node, peerId: identity.peerId, addresses };
   return { ...claim, proof: await proofOf({ ...claim, invitation }, identity) };
