@@ -1,7 +1,7 @@
 /**
  * Holds the house rules that a compiler does not know: imports go down the layers, pure modules stay
- * pure, files and functions stay small, every module folder has its page. Each rule has a negative
- * control: a made-up file that breaks it must be reported.
+ * pure, files and functions stay small, every module has a short page that names only existing files.
+ * Each rule has a negative control: a made-up file that breaks it must be reported.
  */
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join, normalize, relative } from 'node:path';
@@ -190,6 +190,50 @@ function socketProblems({ path, text }: Source): string[] {
   return found === null ? [] : [`${path}: puts a Unix socket on a network: ${found[0]}`];
 }
 
+/** The name of a document that is not in the repository. */
+const OLD_DESIGN = /\bDESIG[N]\b/;
+
+function referenceProblems({ path, text }: Source): string[] {
+  return OLD_DESIGN.test(text)
+    ? [`${path}: refer to a section of src/README.md for the design`]
+    : [];
+}
+
+const MAX_PAGE_LINES = 80;
+
+/** `src/README.md` is the design, not the page of a module. */
+function pageLengthProblems({ path, text }: Source): string[] {
+  const lines = text.trimEnd().split('\n').length;
+  return /^src\/.+\/README\.md$/.test(path) && lines > MAX_PAGE_LINES
+    ? [`${path}: ${lines} lines, but a module page has at most ${MAX_PAGE_LINES}`]
+    : [];
+}
+
+/** Matches no pattern (`*.test.ts`), absolute path or URL. */
+const FILE_NAME = /(?<![\w./*>}-])(?:\.\.?\/)*\w[\w./-]*\.(?:ts|sh)\b/g;
+const LOCAL_LINK = /\]\((?!\w+:)([^)#\s]+)[^)]*\)/g;
+
+/** A link is relative to its page. A name may also be the end of a path, such as `raft/core.ts`. */
+function missingFileProblems({ path, text }: Source): string[] {
+  if (!path.endsWith('.md')) return [];
+  const isBeside = (name: string): boolean => existsSync(join(root, dirname(path), name));
+  const isInTree = (name: string): boolean =>
+    existsSync(join(root, name)) || sources.some((source) => source.endsWith(`/${name}`));
+  const links = [...text.matchAll(LOCAL_LINK)].map(([, target = '']) => target);
+  const names = (text.match(FILE_NAME) ?? []).filter((name) => !isInTree(name));
+  return [...new Set([...links, ...names])]
+    .filter((name) => !isBeside(name))
+    .map((name) => `${path}: names ${name}, which does not exist`);
+}
+
+const CHECKS_OF_ANY_FILE = [
+  workplaceProblems,
+  socketProblems,
+  referenceProblems,
+  pageLengthProblems,
+  missingFileProblems,
+] as const;
+
 const CHECKS = [
   directionProblems,
   purityProblems,
@@ -197,8 +241,7 @@ const CHECKS = [
   loopProblems,
   sizeProblems,
   styleProblems,
-  workplaceProblems,
-  socketProblems,
+  ...CHECKS_OF_ANY_FILE,
 ] as const;
 
 const CODE = /\.(ts|js|mjs)$/;
@@ -215,7 +258,7 @@ describe('the tree', () => {
       const source = read(path);
       if (path.startsWith('src/') && CODE.test(path))
         return CHECKS.flatMap((check) => check(source));
-      const always = [...workplaceProblems(source), ...socketProblems(source)];
+      const always = CHECKS_OF_ANY_FILE.flatMap((check) => check(source));
       return CODE.test(path) ? [...sizeProblems(source), ...always] : always;
     });
     expect(problems).toEqual([]);
@@ -279,6 +322,22 @@ describe('each rule reports a file that breaks it', () => {
       'a recipe that gives everybody root',
       { path: 'config/x.yaml', text: 'socat TCP-LISTEN:9413,fork UNIX-CONNECT:/run/x.sock' },
       /on a network: socat/,
+    ],
+    [
+      'a reference to a design outside the repository',
+      { path: 'test/x.ts', text: `/** ${'design'.toUpperCase()} §7 */` },
+      /refer to a section/,
+    ],
+    ['a long module page', { path: 'src/raft/README.md', text: 'x\n'.repeat(81) }, /81 lines/],
+    [
+      'a page that names a file in the wrong folder',
+      { path: 'src/raft/README.md', text: 'See `lease/election.ts`.' },
+      /names lease\/election.ts, which does not exist/,
+    ],
+    [
+      'a link that leads nowhere from its page',
+      { path: 'test/README.md', text: '[the planner](planner.ts#L1)' },
+      /names planner.ts, which does not exist/,
     ],
     ['a long file', { path: 'src/node/x.ts', text: `/** x */${'\n'.repeat(500)}` }, /split before/],
   ];
