@@ -414,7 +414,7 @@ export const PROBLEMS = {
   },
   DISK_PARAMETER_INVALID: {
     cause: 'a parameter of the disk resource is missing or invalid',
-    remedy: 'correct it; src/fencing/README.md lists the parameters of a disk',
+    remedy: 'correct it; config/resources.md lists the parameters of a disk',
     lasts: true,
   },
   DISK_MOUNTED: {
