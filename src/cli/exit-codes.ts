@@ -37,8 +37,10 @@ export const EXIT_WORDS: Readonly<Record<ExitCode, string>> = {
 const CODES: Partial<Readonly<Record<ProblemCode, ExitCode>>> = {
   USAGE: EXIT.usage,
   BAD_SUPPOSITION: EXIT.usage,
+  NAME_INVALID: EXIT.usage,
   TOKEN_EXPOSED: EXIT.usage,
   DAEMON_UNREACHABLE: EXIT.unreachable,
+  NOT_SET_UP: EXIT.unreachable,
   BAD_ANSWER: EXIT.unreachable,
   CONFIG_NOT_FOUND: EXIT.configuration,
   CONFIG_SYNTAX: EXIT.configuration,

@@ -8,6 +8,7 @@ A flag overrides the environment (see \`holdfast --help\`), and the environment 
 
   holdfast run --config /etc/holdfast/holdfast.yaml --node node1`,
   init: `Writes the key and the configuration of the first node. It needs at least two addresses.
+An IP address without a port gets port 7400.
 On a terminal it asks for missing values. Add nodes with --invite, or later with \`holdfast invite\`.
 
   holdfast init --cluster shop --node node1 --start --invite node2 node3 \\
@@ -59,9 +60,25 @@ The cluster never reuses its name or its number.`,
   holdfast invite --node node4 --expires 15min`,
   join: `Asks for the token, or reads it from a pipe. Then it asks the members to admit this machine, and
 writes the configuration. Never pass a token as an argument: all users of a machine can read those.
+On a terminal it also asks for missing addresses.
 
   holdfast join --start --address lan-a=10.1.0.4:7400 --address lan-b=10.2.0.4:7400
   ssh node1 holdfast invite --node node4 | holdfast join --start --address …`,
+  backup: `Run it as root on any node, and again after each change. It replaces an older
+backup, and needs a majority. The file has mode 0600, and may hold passwords.
+It holds no key of a node, no data of the disks, and no file that a group names.
+
+  holdfast backup /root/shop.backup`,
+  restore: `Run it on one new machine that sees the shared disks. --node names the old member
+that this machine replaces (default: the node that wrote the backup). The node
+keeps its old addresses, unless you give --address. With --start, the command
+invites the other members. Give each machine its old name.
+
+Do not release the disks. The restored cluster takes them from the old nodes.
+Without --force, the command changes nothing.
+
+  holdfast restore shop.backup --node node1 --start --force
+  holdfast online --cluster      when the other nodes have joined`,
   recover: `Use this only if the majority is lost for good. Log entries that only the lost nodes had are gone.
 Never start a lost node again with its old data. Without --force, the command changes nothing.`,
   dashboard: `The first browser that opens the link gets your rights. Restart the dashboard for another browser.

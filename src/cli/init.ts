@@ -3,19 +3,28 @@
  * nothing. `--start` starts the service. `--invite` prints a command and a token for each further machine.
  */
 
-import { hostname } from 'node:os';
-import { createInterface, type Interface } from 'node:readline/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { InviteAnswer } from '../api/operator.ts';
 import { foundedFileText, writeConfig } from '../config/new-file.ts';
+import { defaultTimes } from '../config/times.ts';
 import { HoldfastError } from '../lib/error.ts';
-import type { CommandContext } from './command.ts';
-import { EXIT, type ExitCode } from './exit-codes.ts';
-import { addressesOf } from './join.ts';
+import {
+  type Addresses,
+  addressesOf,
+  ask,
+  askAddresses,
+  askNode,
+  checkName,
+  expectAnswers,
+} from './answers.ts';
+import { type CommandContext, printResult } from './command.ts';
+import type { ExitCode } from './exit-codes.ts';
 import { type PlaceOptions, placeOf, prepare } from './new-node.ts';
-import { startService, USUAL_DIRECTORY } from './systemd-unit.ts';
+import { chooseProfile, findHypervisor, renderTimes } from './profile.ts';
+import { startService } from './systemd-unit.ts';
+import type { Lines } from './terminal.ts';
 
-export type InitOptions = Partial<PlaceOptions> & {
+export type InitOptions = PlaceOptions & {
   readonly cluster?: string;
   readonly node?: string;
   readonly address?: readonly string[];
@@ -24,7 +33,7 @@ export type InitOptions = Partial<PlaceOptions> & {
   readonly invite?: readonly string[];
 };
 
-type Answers = Awaited<ReturnType<typeof complete>>;
+type Invited = { readonly node: string; readonly role: string; readonly addresses: Addresses };
 
 /** The command for another machine. It holds no secret, and asks for the token. */
 type Join = { readonly node: string; readonly command: string; readonly token: string };
@@ -39,41 +48,43 @@ export async function init(context: CommandContext, options: InitOptions): Promi
   if (invite.length > 0 && !start) {
     throw new HoldfastError('USAGE', { detail: '--invite needs a running daemon: add --start' });
   }
-  const answers = await complete(options);
-  const addresses = addressesOf(answers.address);
-  const place = await placeOf({ ...options, ...answers }, context.socket ?? null);
+  const hypervisor = await findHypervisor();
+  const { profile, why } = chooseProfile(options.profile, hypervisor);
+  const place = await placeOf(options, context.socket ?? null);
+  const { clusterId, node, addresses } = await complete(options);
   const { peerId } = await prepare(place, addresses);
-  const { cluster: clusterId, node, profile } = answers;
-  const { path, ...here } = place;
+  const { path } = place;
   const interconnects = Object.keys(addresses);
   const members = [{ node, number: 1, peerId, addresses }];
-  const text = foundedFileText({ clusterId, node, profile, interconnects, members, ...here });
+  const text = foundedFileText({ clusterId, node, profile, interconnects, members, ...place });
   await writeConfig(path, text);
-  const joins = start ? await begin(context, invite, interconnects) : [];
-  if (context.json) context.printJson({ ok: true, clusterId, node, peerId, config: path, joins });
-  else context.print(start ? begun(answers, joins) : nextSteps(answers, path));
-  return EXIT.ok;
+  const unknown = Object.fromEntries(interconnects.map((over) => [over, 'HOST:PORT']));
+  const invited = invite.map((name) => ({ node: name, role: 'voter', addresses: unknown }));
+  const joins = start ? await begin(context, invited) : null;
+  const result = { ok: true, clusterId, node, peerId, profile, hypervisor, config: path };
+  return printResult(context, { ...result, joins: joins ?? [] }, [
+    `${node} is the first member of cluster ${clusterId}${start ? ', and it runs' : ''}.`,
+    `Its configuration is in ${path}.`,
+    ...renderTimes(profile, defaultTimes(profile), why),
+    ...nextSteps(path, joins),
+  ]);
 }
 
 /** Starts the daemon, and invites the other nodes. */
-async function begin(
-  context: CommandContext,
-  invited: readonly string[],
-  interconnects: readonly string[],
-): Promise<readonly Join[]> {
+export async function begin(context: CommandContext, invited: readonly Invited[]) {
   await startService(context, ({ quorate, leader }) => quorate && leader !== null);
-  const addresses = interconnects.map((over) => `--address ${over}=HOST:PORT`).join(' ');
   const joins: Join[] = [];
-  for (const node of invited) {
-    const command = `holdfast join --node ${node} --start ${addresses}`;
-    joins.push({ node, command, token: await invitation(context, node) });
+  for (const one of invited) {
+    const flags = Object.entries(one.addresses).map((pair) => `--address ${pair.join('=')}`);
+    const command = `holdfast join --node ${one.node} --start ${flags.join(' ')}`;
+    joins.push({ node: one.node, command, token: await invitation(context, one) });
   }
   return joins;
 }
 
 /** Retries until the first leader has committed the creation of the cluster. */
-async function invitation(context: CommandContext, node: string): Promise<string> {
-  const request = { node, role: 'voter', lifetimeMs: INVITATION_MS };
+async function invitation(context: CommandContext, { node, role }: Invited): Promise<string> {
+  const request = { node, role, lifetimeMs: INVITATION_MS };
   for (let left = FOUNDING_TRIES; ; left -= 1) {
     try {
       return (await context.client.post<InviteAnswer>('/v1/invitations', request)).data.token;
@@ -84,73 +95,41 @@ async function invitation(context: CommandContext, node: string): Promise<string
   }
 }
 
-function begun({ cluster, node }: Answers, joins: readonly Join[]): readonly string[] {
-  const first = `${node} runs, and is the first member of cluster ${cluster}`;
+/** Ends with the command to type. `joins` is null if the daemon was not started. */
+export function nextSteps(path: string, joins: readonly Join[] | null): Lines {
+  if (joins === null) {
+    return [
+      '',
+      'To add a node later: `holdfast invite` here, `holdfast join --address …` there.',
+      'Next, start the daemon:',
+      `  holdfast run --config ${path}`,
+    ];
+  }
   if (joins.length === 0) {
-    return [first, 'to add a node, run `holdfast invite` here and `holdfast join` there'];
+    const next = 'Three members survive the loss of one. Next, invite each other machine:';
+    return ['', next, '  holdfast invite --node NAME'];
   }
   return [
-    first,
-    'within an hour, run one of these commands on each other machine, with its own addresses:',
-    ...['', ...joins.map(({ command }) => command), ''],
-    'each command asks for its token, which works once:',
+    '',
+    'Each of these tokens works once, within an hour.',
     ...joins.flatMap((join) => ['', `${join.node}:`, join.token]),
+    '',
+    'Next, run one command on each machine, with its addresses, and paste its token:',
+    ...joins.map(({ command }) => command),
   ];
 }
 
-function nextSteps({ cluster, node }: Answers, path: string): readonly string[] {
-  return [
-    `${node} is the first member of cluster ${cluster}; its configuration is in ${path}`,
-    'start its daemon:',
-    `  holdfast run --config ${path}`,
-    'to add a node, run the first command here, and the second on the new machine:',
-    '  holdfast invite --node NAME',
-    '  holdfast join --address lan-a=HOST:PORT --address lan-b=HOST:PORT --data-directory DIR',
-    'three members survive the loss of one; add groups with `holdfast apply`',
-  ];
-}
-
-/** Asks for missing values. @throws {HoldfastError} USAGE if stdin is no terminal */
-async function complete(options: InitOptions) {
-  const { cluster, node, address = [], profile, dataDirectory } = options;
-  const missing = [
-    ...(cluster === undefined ? ['--cluster'] : []),
-    ...(node === undefined ? ['--node'] : []),
-    ...(address.length < 2 ? ['--address (at least twice)'] : []),
-  ];
-  if (missing.length > 0 && process.stdin.isTTY !== true) {
-    throw new HoldfastError('USAGE', { detail: `missing: ${missing.join(', ')}` });
-  }
-  const asked = missing.length === 0 ? null : createInterface(process.stdin, process.stderr);
-  try {
-    return {
-      cluster: cluster ?? (await ask(asked, 'name of the cluster', 'cluster')),
-      node: node ?? (await ask(asked, 'name of this node', hostname().split('.')[0] ?? 'node1')),
-      address: address.length >= 2 ? address : await askAddresses(asked, address),
-      profile: profile ?? 'fast',
-      dataDirectory:
-        dataDirectory ?? (await ask(asked, 'directory for its key and log', USUAL_DIRECTORY)),
-    };
-  } finally {
-    asked?.close();
-  }
-}
-
-async function ask(terminal: Interface | null, words: string, usual: string): Promise<string> {
-  const answer = (await terminal?.question(`${words} [${usual}]: `)) ?? '';
-  return answer.trim() === '' ? usual : answer.trim();
-}
-
-async function askAddresses(
-  terminal: Interface | null,
-  known: readonly string[],
-): Promise<readonly string[]> {
-  const addresses = [...known];
-  while (addresses.length < 2) {
-    const usual = `lan-${addresses.length === 0 ? 'a' : 'b'}`;
-    const name = await ask(terminal, `interconnect ${addresses.length + 1}`, usual);
-    const where = (await terminal?.question(`address of this node on ${name} (HOST:PORT): `)) ?? '';
-    addresses.push(`${name}=${where.trim()}`);
-  }
-  return addresses;
+/** Checks the flags, and then asks for missing values. @throws {HoldfastError} what `answers.ts` throws */
+async function complete({ cluster, node, address = [], invite = [] }: InitOptions) {
+  expectAnswers({ '--cluster': cluster, '--node': node, '--address (at least twice)': address[1] });
+  if (cluster !== undefined) checkName(cluster);
+  if (node !== undefined) checkName(node, invite);
+  for (const [at, name] of invite.entries()) checkName(name, invite.slice(0, at));
+  const given = await addressesOf(address);
+  const two = [...new Set([...Object.keys(given), 'lan-a', 'lan-b'])].slice(0, 2);
+  return {
+    clusterId: cluster ?? (await ask('Name of the cluster', 'cluster', checkName)),
+    node: node ?? (await askNode(invite)),
+    addresses: address.length >= 2 ? given : await askAddresses(two, given),
+  };
 }

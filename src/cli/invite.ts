@@ -39,7 +39,8 @@ function renderInvitation({ token, peerId, node, role, expiresAtMs }: InviteAnsw
     token,
     '',
     `This token lets one node join as a ${role}, until ${timeText(expiresAtMs)}. On the new machine, run:`,
-    `  holdfast join --node ${name} --address INTERCONNECT=HOST:PORT … --data-directory DIR`,
+    `  holdfast join --node ${name} --start`,
+    'It asks for the token and for the addresses of that machine.',
     `To revoke it: holdfast invite --revoke ${peerId}`,
   ];
 }

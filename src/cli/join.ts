@@ -6,13 +6,13 @@
  */
 
 import { joinedFileText, writeConfig } from '../config/new-file.ts';
-import { isUnspecific, parseEndpoint } from '../config/values.ts';
 import { HoldfastError } from '../lib/error.ts';
-import type { JoinGrant } from '../mesh/wire/join-protocol.ts';
 import type { JoinToken } from '../mesh/wire/join-token.ts';
-import type { CommandContext } from './command.ts';
-import { EXIT, type ExitCode } from './exit-codes.ts';
+import { addressesOf, askAddresses, askNode, checkName, expectAnswers } from './answers.ts';
+import { type CommandContext, printResult } from './command.ts';
+import type { ExitCode } from './exit-codes.ts';
 import { type PlaceOptions, placeOf, prepare } from './new-node.ts';
+import { findHypervisor, renderTimes, warnOfPauses } from './profile.ts';
 import { receiveToken, refuseArgument } from './receive-token.ts';
 import { startService } from './systemd-unit.ts';
 
@@ -32,12 +32,16 @@ export async function join(
 ): Promise<ExitCode> {
   if (word !== undefined) return await refuseArgument(word);
   const { start = false, address = [] } = options;
-  if (address.length === 0) throw new HoldfastError('USAGE', { detail: '--address is missing' });
-  const addresses = addressesOf(address);
+  expectAnswers({ '--address': address[0] });
+  if (options.node !== undefined) checkName(options.node);
   const place = await placeOf(options, context.socket ?? null);
+  const given = await addressesOf(address);
   const text = await receiveToken(context);
   const token = await tokenOf(text);
-  const node = nodeOf(token, options.node);
+  const node = await nodeOf(token, options.node);
+  const interconnects = Object.keys(token.peers[0]?.addresses ?? {});
+  const asks = process.stdin.isTTY === true && address.length < interconnects.length;
+  const addresses = asks ? await askAddresses(interconnects, given) : given;
   const identity = await prepare(place, addresses);
   const { askToJoin } = await import('../mesh/libp2p/join-client.ts');
   const asking = (member: string) => context.progress(`asks ${member}`);
@@ -50,8 +54,20 @@ export async function join(
   });
   // A node that knows a leader is connected to the cluster.
   if (start) await startService(context, ({ leader }) => leader !== null);
-  const { path } = place;
-  return report(context, grant, { peerId: identity.peerId, role: token.role, path, start });
+  const { clusterId, number, members, profile, times } = grant;
+  const hypervisor = await findHypervisor();
+  const why = ['All members use the times of the cluster.', ...warnOfPauses(profile, hypervisor)];
+  const member = { clusterId, node, number, peerId: identity.peerId, role: token.role };
+  return printResult(context, { ok: true, ...member, profile, hypervisor, config: place.path }, [
+    `${node} is member ${number} of cluster ${clusterId}, as a ${token.role}${start ? ', and it runs' : ''}.`,
+    `Its configuration is in ${place.path}.`,
+    ...renderTimes(profile, times, why),
+    '',
+    ...(members.length < 3 ? ['The cluster needs a third member to survive the loss of one.'] : []),
+    ...(start
+      ? ['Next, look at the cluster:', '  holdfast status']
+      : ['Next, start the daemon:', `  holdfast run --config ${place.path} --node ${node}`]),
+  ]);
 }
 
 /**
@@ -72,55 +88,10 @@ async function tokenOf(text: string): Promise<JoinToken> {
   throw new HoldfastError(token.error.code, { detail: token.error.detail });
 }
 
-function nodeOf({ node: made }: JoinToken, wanted: string | undefined): string {
-  const node = wanted ?? made;
-  if (node === null) throw new HoldfastError('USAGE', { detail: '--node is missing' });
+async function nodeOf({ node: made, peers }: JoinToken, wanted: string | undefined) {
+  expectAnswers({ '--node': made ?? wanted });
+  const node = wanted ?? made ?? (await askNode(peers.map((peer) => peer.node)));
   if (made === null || made === node) return node;
   const detail = `made for ${made}, not for ${node}`;
   throw new HoldfastError('INVITATION_MISMATCH', { detail });
-}
-
-export function addressesOf(words: readonly string[]): Readonly<Record<string, string>> {
-  const addresses = new Map<string, string>();
-  for (const word of words) {
-    const [over = '', address = ''] = word.split(/=(.*)/s);
-    const parsed = parseEndpoint(address);
-    if (over === '' || parsed === null || isUnspecific(parsed.host)) {
-      throw new HoldfastError('ADDRESS_INVALID', { address: word });
-    }
-    if (addresses.has(over)) throw new HoldfastError('DUPLICATE_NAME', { interconnect: over });
-    addresses.set(over, address);
-  }
-  return Object.fromEntries(addresses);
-}
-
-type Joined = {
-  readonly peerId: string;
-  readonly role: string;
-  readonly path: string;
-  readonly start: boolean;
-};
-
-function report(
-  context: CommandContext,
-  grant: JoinGrant,
-  { peerId, role, path, start }: Joined,
-): ExitCode {
-  const { clusterId, node, number, members } = grant;
-  if (context.json) {
-    context.printJson({ ok: true, clusterId, node, number, peerId, role, config: path });
-    return EXIT.ok;
-  }
-  const others = members.filter((member) => member.node !== node).map((member) => member.node);
-  context.print([
-    `${node} is member ${number} of cluster ${clusterId}, as a ${role}, beside ${others.join(', ')}`,
-    ...(start
-      ? [`it runs, with the configuration in ${path}`]
-      : [
-          `its configuration is in ${path}; look at it, then start its daemon:`,
-          `  holdfast run --config ${path} --node ${node}`,
-        ]),
-    'it receives the log first; `holdfast members` on any member shows the progress',
-  ]);
-  return EXIT.ok;
 }

@@ -6,6 +6,7 @@ import { EXIT, type ExitCode, exitCodeOf } from './exit-codes.ts';
 import type { LoadDaemon } from './local.ts';
 import { createProgram } from './program.ts';
 import { renderError } from './render-faults.ts';
+import { explainMissingDaemon } from './systemd-unit.ts';
 import { terminalOf } from './terminal.ts';
 
 /** Runs one command and sets the exit status; see exit-codes.ts. `daemon` is loaded by `run` alone. */
@@ -20,7 +21,7 @@ export async function runCommandLine(argv: readonly string[], daemon: LoadDaemon
   try {
     await createProgram(releaseVersion(), ended, daemon).parseAsync(argv, { from: 'user' });
   } catch (error) {
-    ended(report(error, argv));
+    ended(report(explainMissingDaemon(error), argv));
   }
 }
 

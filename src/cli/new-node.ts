@@ -1,6 +1,6 @@
 /**
- * Prepares this machine for `init` and `join`. It tries everything that the daemon will need, before any step that
- * cannot be undone: an invitation works once, and the name of a member is never reused.
+ * Prepares this machine for `init`, `join` and `restore`. It tries everything that the daemon will need, before any
+ * step that cannot be undone: an invitation works once, and the name of a member is never reused.
  */
 import { randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';

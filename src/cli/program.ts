@@ -54,6 +54,7 @@ export function createProgram(
   addGroups(program.commandsGroup('Define and move groups:'), act);
   addModes(program.commandsGroup('Set modes:'), act);
   addMembership(program.commandsGroup('Add and remove nodes:'), act);
+  addRecovery(program.commandsGroup('Prepare for a disaster, and recover:'), act);
   addLocal(program.commandsGroup('Work on this machine:'), act, daemon);
   addDisk(program.command('disk').description('test, release or format an unused disk'), act);
   addHelp(program.commandsGroup('Get help:'), act);
@@ -169,9 +170,8 @@ function addModes(program: Command, act: Act): void {
 function addMembership(program: Command, act: Act): void {
   withNewNodeOptions(program.command('init'))
     .description('create a cluster with this machine as its first node')
-    .option(...DATA)
     .option('--cluster <name>', 'the name of the cluster')
-    .option('--profile <profile>', 'fast (for a LAN and real-time scheduling) or safe')
+    .option('--profile <profile>', 'fast or safe (default: safe in a virtual machine, else fast)')
     .option('--invite <node...>', 'with --start: print a join command and a token for each node')
     .action(act(() => import('./init.ts'), 'init'));
   program
@@ -185,7 +185,6 @@ function addMembership(program: Command, act: Act): void {
     .action(act(() => import('./invite.ts'), 'invite'));
   withNewNodeOptions(program.command('join'))
     .description('add this machine to a cluster, with a token from `invite`')
-    .option(...DATA, USUAL_DIRECTORY)
     // `join` itself refuses a token in the arguments, and says how to revoke it.
     .allowExcessArguments()
     .action(act(() => import('./join.ts'), 'join'));
@@ -201,6 +200,18 @@ function addMembership(program: Command, act: Act): void {
       .option('--force', 'accept it even if no majority of the remaining voters is reachable')
       .action(act(orders, 'setRole', role));
   }
+}
+
+function addRecovery(program: Command, act: Act): void {
+  program
+    .command('backup <file>')
+    .description('save members, groups and settings in one file')
+    .option(...CONFIG, SERVICE_FILE)
+    .action(act(() => import('./backup.ts'), 'backup'));
+  withNewNodeOptions(program.command('restore <file>'))
+    .description('set a cluster up anew from a backup, after all nodes are lost')
+    .option('--force', 'really restore; first make sure that no old node can come back')
+    .action(act(() => import('./restore.ts'), 'restore'));
   program
     .command('recover')
     .description('restart from one survivor after the majority is lost for good')
@@ -216,6 +227,7 @@ function withNewNodeOptions(command: Command): Command {
   return command
     .option('--node <name>', 'the name of this node')
     .option('--address <interconnect=host:port>', 'its address; one for each interconnect', collect)
+    .option(...DATA, USUAL_DIRECTORY)
     .option('--config <file>', 'the file to write (default: holdfast.yaml in the data directory)')
     .option('--start', `write ${SERVICE_FILE}, and start the systemd service`);
 }

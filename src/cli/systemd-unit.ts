@@ -1,6 +1,8 @@
-/** Implements `--start` of `init` and `join`: starts the systemd service, and waits until its daemon answers. */
+/** The package's systemd service. `--start` starts it, and waits until its daemon answers. */
+import { existsSync } from 'node:fs';
 import type { ClusterStatus } from '../api/operator.ts';
 import { HoldfastError } from '../lib/error.ts';
+import { DEFAULT_SOCKET } from './client.ts';
 import type { CommandContext } from './command.ts';
 
 /** Where the package's service finds its configuration, and keeps key and log. */
@@ -45,6 +47,22 @@ export async function startService(
     await new Promise((resolve) => setTimeout(resolve, ASK_EVERY_MS));
   }
   throw new HoldfastError('REQUEST_TIMED_OUT', { limitMs: ANSWER_LIMIT_MS, afterwards });
+}
+
+/** Says how to begin if the usual socket is missing, and this machine has no configuration and no log. */
+export function explainMissingDaemon(
+  error: unknown,
+  exists: (path: string) => boolean = existsSync,
+): unknown {
+  if (!(error instanceof HoldfastError) || error.code !== 'DAEMON_UNREACHABLE') return error;
+  if (error.context['socket'] !== DEFAULT_SOCKET) return error;
+  const files = [SERVICE_FILE, `${USUAL_DIRECTORY}/holdfast.yaml`, `${USUAL_DIRECTORY}/log`];
+  if ([DEFAULT_SOCKET, ...files].some((path) => exists(path))) return error;
+  return new HoldfastError('NOT_SET_UP', {
+    'create one': 'holdfast init --start',
+    'join one': 'holdfast join --start',
+    'restore one': 'holdfast restore FILE --start',
+  });
 }
 
 async function systemctl(...words: readonly string[]) {

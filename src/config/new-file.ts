@@ -1,5 +1,5 @@
 /**
- * Writes the configuration of a new node, for `holdfast init` and `holdfast join`.
+ * Writes the configuration of a new node, for `holdfast init`, `join` and `restore`.
  *
  * The file holds no groups. They are in the replicated log, and a second copy could only contradict it.
  */
@@ -11,8 +11,9 @@ import { HoldfastError } from '../lib/error.ts';
 import type { Interconnect, NodeId } from '../lib/ids.ts';
 import { faultsToError } from './fault.ts';
 import { checkConfig } from './load.ts';
+import { Source } from './source.ts';
 import { FIGURES, TIMES_KEYS } from './times.ts';
-import type { Times } from './types.ts';
+import type { NodeConfig, Times } from './types.ts';
 
 type NewNode = {
   readonly clusterId: string;
@@ -29,7 +30,7 @@ export type Joined = NewNode & { readonly times: Times };
 const FOUNDED = `# Written by \`holdfast init\` for the first node of a cluster.
 #
 # Add nodes with \`holdfast invite\` and \`holdfast join\`. The cluster's log keeps members and groups.
-# config/three-nodes.yaml explains every key. \`holdfast config check\` checks this file.
+# /usr/share/holdfast/three-nodes.yaml explains every key. \`holdfast config check\` checks this file.
 `;
 const JOINED = `# Written by \`holdfast join\` for a node that joined a running cluster.
 #
@@ -41,8 +42,20 @@ export const foundedFileText = (founded: NewNode): string => fileText(FOUNDED, f
 
 /** An invited node forms no cluster, and does not vote until the cluster's log makes it a voter. */
 export function joinedFileText(joined: Joined): string {
-  const times = Object.fromEntries(FIGURES.map((one) => [TIMES_KEYS[one], joined.times[one]]));
-  return fileText(JOINED, joined, { invited: true, times });
+  return fileText(JOINED, joined, { invited: true, times: figuresOf(joined.times) });
+}
+
+/** Keeps the settings of the file `old`, such as watchdog and notifications. */
+export function restoredFileText(old: string, restored: Joined): string {
+  const raw = new Source('backup', old).value as { readonly times?: object };
+  const replaced = ['node', 'data-directory', 'socket', 'members', 'groups', 'invited'];
+  const kept = Object.fromEntries(Object.entries(raw).filter(([key]) => !replaced.includes(key)));
+  const times = { ...raw.times, ...figuresOf(restored.times) };
+  return fileText('# Written by `holdfast restore`.\n', restored, { ...kept, times });
+}
+
+function figuresOf(times: Times): object {
+  return Object.fromEntries(FIGURES.map((one) => [TIMES_KEYS[one], times[one]]));
 }
 
 function fileText(head: string, newNode: NewNode, more: object): string {
@@ -56,9 +69,15 @@ function fileText(head: string, newNode: NewNode, more: object): string {
 
 /** Writes nothing that the daemon would refuse. @throws {HoldfastError} as `loadConfig` and `writeNewFile` */
 export async function writeConfig(path: string, text: string): Promise<void> {
-  const { config, faults } = checkConfig(path, text);
-  if (config === null) throw faultsToError(faults);
+  checkedConfig(path, text);
   await writeNewFile(path, text);
+}
+
+/** @throws {HoldfastError} as `loadConfig` */
+export function checkedConfig(path: string, text: string, node?: NodeId): NodeConfig {
+  const { config, faults } = checkConfig(path, text, { node });
+  if (config === null) throw faultsToError(faults);
+  return config;
 }
 
 /** Creates and syncs a file with mode 0600. @throws {HoldfastError} CONFIG_EXISTS, CONFIG_UNWRITABLE */

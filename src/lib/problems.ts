@@ -330,7 +330,8 @@ export const PROBLEMS = {
   },
   STATE_ROLLED_BACK: {
     cause: 'the disk has a newer epoch than the cluster has ever committed',
-    remedy: 'do not serve from this cluster state: it was restored from an old copy',
+    remedy:
+      'erase these nodes; join the newer cluster, or `holdfast restore` with the disk attached',
   },
   TAKEOVER_SUPERSEDED: {
     cause: 'the disk has the key of a newer owner, so this node must not take it',
@@ -1020,6 +1021,30 @@ export const PROBLEMS = {
     remedy: 'give the folder `trace` of a data directory, and use the release that wrote it',
   },
   // node
+  NOT_SET_UP: {
+    cause: 'this machine belongs to no cluster yet',
+    remedy: 'run `init` as root on the first machine, and `join` on the others',
+  },
+  NAME_INVALID: {
+    cause: 'a cluster, a node or an interconnect cannot have this name',
+    remedy: 'choose a name such as shop, node1 or lan-a',
+  },
+  BACKUP_UNWRITABLE: {
+    cause: 'the backup could not be written',
+    remedy: 'name a new file or an older backup, in a directory that you may write to',
+  },
+  BACKUP_UNREADABLE: {
+    cause: 'the file is missing or damaged, or is not a backup that this release reads',
+    remedy: 'use an unchanged file from `holdfast backup`, and the same release or a newer one',
+  },
+  RESTORE_NOT_FORCED: {
+    cause: 'a restore gives up all old nodes, so it needs confirmation',
+    remedy: 'make sure that no old node can come back; then repeat the command with `--force`',
+  },
+  RESTORE_NODE_RUNS: {
+    cause: 'a program answers at the address of an old node, so the cluster may not be lost',
+    remedy: 'use `holdfast recover` on that node, or switch it off for good',
+  },
   RECOVER_NOT_FORCED: {
     cause: 'recovery discards changes that only the lost members had, so it needs confirmation',
     remedy: 'check the statements above; repeat the command with `--force` if all are true',

@@ -13,7 +13,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { apply } from '../cluster/apply.ts';
-import { decodeEnvelope, decodeState, encodeEnvelope } from '../cluster/codec.ts';
+import { decodeEnvelope, decodeState, encodeEnvelope, encodeState } from '../cluster/codec.ts';
 import type { Command } from '../cluster/command.ts';
 import { type ClusterState, emptyState } from '../cluster/state.ts';
 import { HoldfastError } from '../lib/error.ts';
@@ -78,6 +78,22 @@ export async function recover(options: LevelLogStoreOptions, by: string): Promis
     await store.append({ mark: 1, hardState, entries, snapshot: null });
     return surveyOf(await store.load(), options);
   });
+}
+
+/** For `holdfast restore`: creates a log that begins with a snapshot of `state`. This node is its only voter. */
+export async function createLog(
+  { dataDirectory, clusterId, node }: Record<'dataDirectory' | 'clusterId' | 'node', string>,
+  state: ClusterState,
+): Promise<void> {
+  const configuration = { voters: [node], outgoing: [], learners: [] };
+  const snapshot = { meta: { index: 1, term: 1, configuration }, state: encodeState(state) };
+  const hardState = { term: 1, votedFor: null, commitIndex: 1 };
+  const store = await LevelLogStore.open({
+    directory: join(dataDirectory, 'log'),
+    clusterId,
+    node,
+  });
+  await store.append({ mark: 1, hardState, entries: [], snapshot }).finally(() => store.close());
 }
 
 async function withStore<T>(

@@ -95,11 +95,13 @@ test('three commands, and three vote; no process shows a token', async () => {
   const commands = lines.filter((line) => line.startsWith('holdfast join'));
   const tokens = lines.filter((line) => line.startsWith('hf1.'));
   expect([commands.length, tokens.length]).toEqual([2, 2]);
+  expect(lines.at(-2)).toBe(commands[1]);
   for (const [i, command] of commands.entries()) {
     const node = NODES[i + 1] ?? '';
     const joined = on(node, command, { input: `${tokens[i]}\n` });
     expect(joined.status, joined.stdout + joined.stderr).toBe(EXIT.ok);
     expect(joined.stdout).toContain('it runs');
+    expect(joined.stdout).toMatch(/Times: profile safe.*\n {2}holdfast status\n$/s);
     const seen = readFileSync(join(directory, node, 'seen'), 'utf8');
     expect(seen).toContain(`join --node ${node} --start`);
     expect(seen).not.toContain(tokens[i]);

@@ -64,7 +64,11 @@ async function pathFacts(device: OpenDevice): Promise<readonly PathFacts[]> {
   return await Promise.all(
     paths.map(async (path): Promise<PathFacts> => {
       const signal = AbortSignal.timeout(LIMIT_MS);
-      const keys = await device.execute({ path, kind: 'read-keys' }, signal);
+      let keys = await device.execute({ path, kind: 'read-keys' }, signal);
+      // A disk first reports earlier resets and preemptions, one for each command.
+      while (keys.kind === 'unit-attention' && !signal.aborted) {
+        keys = await device.execute({ path, kind: 'read-keys' }, signal);
+      }
       const held = await device.execute({ path, kind: 'read-reservation' }, signal);
       if (keys.kind !== 'keys' || held.kind !== 'reservation') {
         const error = keys.kind === 'keys' ? held.kind : keys.kind;

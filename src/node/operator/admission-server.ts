@@ -41,7 +41,7 @@ export class AdmissionServer {
     const known = this.#answerAtOnce(state, invitationOf(state, invitation), wish);
     if (known !== null) return known;
     const { node, peerId, addresses } = wish;
-    const member: Member = { node, number: nextNumber(state), peerId, addresses };
+    const member: Member = { node, number: nextNumber(state, node), peerId, addresses };
     const command = checkCommand({ kind: 'admit-member', member, invitation });
     if (!command.ok) return refusal('BAD_REQUEST', command.error.detail);
     const outcome = await this.#runtime.submit(command.value, JOIN_LIMIT_MS);
@@ -120,9 +120,14 @@ function isSame(member: Member, { node, peerId, addresses }: JoinWish): boolean 
   return same && member.node === node && member.peerId === peerId;
 }
 
-/** Numbers are parts of reservation keys: the next one that was never given. */
-function nextNumber({ usedNumbers }: ClusterState): number {
-  const next = Math.max(0, ...usedNumbers) + 1;
+/**
+ * Numbers are parts of reservation keys: the next one that was never given. After a restore, a node gets the old number
+ * of its name. Its port may still be registered on a disk, and a node replaces only keys with its own number.
+ */
+function nextNumber({ usedNumbers, removed }: ClusterState, node: string): number {
+  const former = removed.findLast((one) => one.node === node);
+  if (former !== undefined && !usedNumbers.includes(former.number)) return former.number;
+  const next = Math.max(0, ...usedNumbers, ...removed.map(({ number }) => number)) + 1;
   if (next <= LAST_NUMBER) return next;
   const used = new Set(usedNumbers);
   for (let number = 1; number < LAST_NUMBER; number += 1) if (!used.has(number)) return number;

@@ -1,0 +1,115 @@
+/**
+ * `holdfast restore` makes this machine the first node of a lost cluster, from a backup. The other machines then
+ * join. It only reads the shared disks. `cluster/restored.ts` says why the old nodes can do no harm to them.
+ */
+import { lookup, membersInOrder } from '../cluster/queries.ts';
+import { restoredState } from '../cluster/restored.ts';
+import { checkedConfig, restoredFileText, writeConfig } from '../config/new-file.ts';
+import type { NodeConfig } from '../config/types.ts';
+import { clusterTag, isOurs, unpackKey } from '../fencing/protocol/key.ts';
+import { HoldfastError } from '../lib/error.ts';
+import { parseAddress } from '../mesh/address.ts';
+import { probeTcp } from '../mesh/libp2p/tcp-probe.ts';
+import { createLog } from '../storage/recovery.ts';
+import { addressesOf } from './answers.ts';
+import { type Backup, readBackup } from './backup.ts';
+import { operatorName } from './client.ts';
+import { type CommandContext, printResult } from './command.ts';
+import { diskFacts } from './doctor/disks.ts';
+import { begin, nextSteps } from './init.ts';
+import type { JoinOptions } from './join.ts';
+import { placeOf, prepare } from './new-node.ts';
+import type { Lines } from './terminal.ts';
+
+type RestoreOptions = JoinOptions & { readonly force?: boolean };
+
+/** @throws {HoldfastError} BACKUP_UNREADABLE, RESTORE_*, UNKNOWN_NODE, and what `init` throws */
+export async function restore(context: CommandContext, file: string, options: RestoreOptions) {
+  const saved = await readBackup(file);
+  const { node = saved.node, start = false } = options;
+  const members = membersInOrder(saved.state);
+  const old = lookup(saved.state.members, node)?.member;
+  if (old === undefined) {
+    throw new HoldfastError('UNKNOWN_NODE', { node, members: Object.keys(saved.state.members) });
+  }
+  const before = checkedConfig(file, saved.config, saved.node);
+  const place = await placeOf(options, context.socket ?? null);
+  await refuseRunning(saved);
+  const usual = Object.entries(old.addresses).map((pair) => pair.join('='));
+  const addresses = await addressesOf(options.address ?? usual);
+  const { diskEpoch, unread } = await readDisks(saved, { ...before, node });
+  if (!context.json) context.print(renderPlan(saved, node, unread));
+  if (options.force !== true) throw new HoldfastError('RESTORE_NOT_FORCED');
+
+  const { peerId } = await prepare(place, addresses);
+  if (members.some(({ member }) => member.peerId === peerId)) {
+    throw new HoldfastError('DATA_DIRECTORY_USED', { directory: place.dataDirectory });
+  }
+  const founder = { ...old, peerId, addresses };
+  const by = `${operatorName()}, from the backup of ${saved.takenAt}`;
+  const { state, outcome } = restoredState(saved.state, { founder, diskEpoch, by });
+  if (!outcome.ok) throw new HoldfastError(outcome.code, { detail: outcome.detail });
+  const text = restoredFileText(saved.config, { ...before, ...place, node, members: [founder] });
+  // The log comes first. With a configuration alone, the daemon would create an empty cluster.
+  await createLog(checkedConfig(place.path, text), state);
+  await writeConfig(place.path, text);
+
+  const invited = members
+    .filter(({ member, role }) => member.node !== node && role !== 'leaving')
+    .map(({ member, role }) => ({ ...member, role }));
+  const joins = start ? await begin(context, invited) : null;
+  const { clusterId, lastEpoch } = state;
+  const result = { ok: true, clusterId, node, config: place.path, lastEpoch, unread };
+  return printResult(context, { ...result, joins: joins ?? [] }, [
+    `Cluster ${clusterId} is restored. Its epochs continue after ${lastEpoch}.`,
+    `${place.path} has the settings of ${saved.node}. \`join\` copies only the times.`,
+    ...nextSteps(place.path, joins),
+    '',
+    'Last, check `holdfast status`, and start the groups:',
+    '  holdfast online --cluster',
+  ]);
+}
+
+async function refuseRunning({ state }: Backup): Promise<void> {
+  const probes = membersInOrder(state).flatMap(({ member: { node, addresses } }) =>
+    Object.values(addresses).map(async (address) => {
+      const found = await probeTcp({
+        address: parseAddress(address),
+        source: {},
+        timeoutMs: 2_000,
+      });
+      if (found === 'connected') throw new HoldfastError('RESTORE_NODE_RUNS', { node, address });
+    }),
+  );
+  await Promise.all(probes);
+}
+
+/** The disks know the epochs after the backup, including those of an earlier restore from the same file. */
+async function readDisks({ state }: Backup, config: NodeConfig) {
+  const groups = Object.values(state.groups).map(({ definition }) => definition);
+  const disks = await diskFacts({ ...config, groups }, null);
+  const epochs = disks
+    .flatMap(({ paths }) => paths.flatMap(({ keys }) => keys))
+    .filter((key) => isOurs(key, clusterTag(config.clusterId)))
+    .map((key) => unpackKey(key).epoch);
+  const unread = disks.filter(({ paths }) => paths.every(({ error }) => error !== null));
+  const diskEpoch = Math.max(0, ...epochs);
+  return { diskEpoch, unread: unread.map(({ group, disk }) => `${group}/${disk}`) };
+}
+
+function renderPlan({ takenAt, state }: Backup, node: string, unread: readonly string[]): Lines {
+  const limited = membersInOrder(state).filter((one) => one.capacity && one.member.node !== node);
+  return [
+    `Backup of cluster ${state.clusterId}, taken at ${takenAt}. This machine becomes ${node}.`,
+    `  members: ${Object.keys(state.members).join(', ')}`,
+    `  groups: ${Object.keys(state.groups).join(', ') || 'none'}`,
+    '- All old nodes must be OFF FOR GOOD, or erased. The disks will refuse them,',
+    '  but an old majority would serve the groups without a disk a second time.',
+    '- Changes after the backup are lost. If a node survives, use `holdfast recover`.',
+    ...unread.map((disk) => `- Disk ${disk} does not answer here. Attach it first, if it exists.`),
+    ...limited.map(({ member, capacity }) => {
+      return `- Apply again when ${member.node} has joined: capacity: {${member.node}: ${JSON.stringify(capacity)}}`;
+    }),
+    '',
+  ];
+}

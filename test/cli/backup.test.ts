@@ -1,0 +1,67 @@
+/** The file of `holdfast backup`, and the state that `restore` makes of it. `e2e/restore.test.ts` has the whole story. */
+import { chmodSync, existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { beforeEach, expect, it } from 'vitest';
+import { backup, readBackup } from '../../src/cli/backup.ts';
+import { contextOf } from '../../src/cli/command.ts';
+import { leftBehind } from '../../src/cluster/predecessor.ts';
+import { membersInOrder } from '../../src/cluster/queries.ts';
+import { restoredState } from '../../src/cluster/restored.ts';
+import { assertDefined } from '../../src/lib/assert.ts';
+import { HoldfastError } from '../../src/lib/error.ts';
+import { MAX_EPOCH } from '../../src/lib/ids.ts';
+import { answeringDaemon } from './answering.ts';
+
+const EXAMPLE = readFileSync(new URL('../../config/three-nodes.yaml', import.meta.url), 'utf8');
+const here = answeringDaemon();
+const config = () => join(here.directory, 'holdfast.yaml');
+const file = () => join(here.directory, 'backup');
+const save = (to = file()) =>
+  backup({ ...contextOf({ socket: here.socket }), print: () => undefined }, to, { config: config() });
+
+beforeEach(async () => {
+  const { clusterId } = await here.daemon.basis();
+  writeFileSync(config(), EXAMPLE.replace(/^cluster: .*/m, `cluster: ${clusterId}`));
+});
+
+it('replaces an older backup with a private file, and no other file', async () => {
+  await save();
+  chmodSync(file(), 0o644);
+  await save();
+  expect(statSync(file()).mode & 0o777).toBe(0o600);
+  await expect(save(config())).rejects.toThrow(/BACKUP_UNWRITABLE.*not a backup/);
+  const { state } = here.daemon.planBasis;
+  expect(await readBackup(file())).toMatchObject({ state, config: readFileSync(config(), 'utf8') });
+});
+
+it('writes nothing for another cluster, without a majority, or for a user who may not order', async () => {
+  writeFileSync(config(), EXAMPLE.replace(/^cluster: .*/m, 'cluster: another'));
+  await expect(save()).rejects.toThrow('CONFIG_INVALID');
+  here.daemon.stale = true;
+  await expect(save()).rejects.toThrow('NO_QUORUM');
+  here.daemon.refusal = new HoldfastError('NOT_PERMITTED');
+  await expect(save()).rejects.toThrow('NOT_PERMITTED');
+  expect(existsSync(file())).toBe(false);
+});
+
+it.each([
+  ['"lastEpoch": ', '"lastEpoch": 1', 'checksum'],
+  ['backup 1', 'backup 2', 'format'],
+  ['{', '', 'not complete JSON'],
+])('a file with %s changed is refused', async (from, to, words) => {
+  await save();
+  writeFileSync(file(), readFileSync(file(), 'utf8').replace(from, to));
+  await expect(readBackup(file())).rejects.toThrow(words);
+});
+
+it('a restored cluster refuses all old keys, and assumes nothing about the data', () => {
+  const { state: old } = here.daemon.planBasis;
+  const members = membersInOrder(old).map(({ member }) => member);
+  const founding = { founder: { ...assertDefined(members[0], 'a member'), peerId: 'new' }, by: '' };
+  const { state } = restoredState(old, { ...founding, diskEpoch: 0 });
+  expect(state.removed.map(({ peerId }) => peerId)).toEqual(members.map(({ peerId }) => peerId));
+  const group = assertDefined(Object.values(state.groups)[0], 'a group');
+  expect(leftBehind(state, group)).toMatchObject({ clean: null, predecessorFenced: false });
+  const { outcome } = restoredState(old, { ...founding, diskEpoch: MAX_EPOCH - 1 });
+  expect(outcome).toMatchObject({ code: 'EPOCHS_EXHAUSTED' });
+});
