@@ -1,4 +1,4 @@
-/** The file of `holdfast backup`, and the state that `restore` makes of it. `e2e/restore.test.ts` has the whole story. */
+/** The file of `holdfast backup`, and the state that `restore` makes of it. `e2e/restore.test.ts` has more. */
 import { chmodSync, existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, it } from 'vitest';
@@ -17,7 +17,9 @@ const here = answeringDaemon();
 const config = () => join(here.directory, 'holdfast.yaml');
 const file = () => join(here.directory, 'backup');
 const save = (to = file()) =>
-  backup({ ...contextOf({ socket: here.socket }), print: () => undefined }, to, { config: config() });
+  backup({ ...contextOf({ socket: here.socket }), print: () => undefined }, to, {
+    config: config(),
+  });
 
 beforeEach(async () => {
   const { clusterId } = await here.daemon.basis();
