@@ -6,7 +6,7 @@ const lab = process.env['VITEST_LAB'] === '1';
 /** `npm run containers` sets it, and where engine and image are. */
 const containers = process.env['VITEST_CONTAINERS'] === '1';
 const ELSEWHERE = ['test/**/*.lab.test.ts', 'test/**/*.containers.test.ts', 'node_modules/**'];
-/** What takes laboratory or containers for many minutes: `npm test -- --long`. */
+/** What takes minutes: `npm test -- --long`. */
 const LATER = process.env['HOLDFAST_LONG'] === '1' ? [] : ['test/**/*.long.*.test.ts'];
 /** Tests of what neither starts programs nor remembers anything: they share one load of the modules. */
 const PURE = [
@@ -27,7 +27,7 @@ const PURE = [
 /** One of the two parts of what needs nothing. */
 const part = (name: string, include: string[], exclude: string[], isolate: boolean) => ({
   extends: true as const,
-  test: { name, include, exclude: [...ELSEWHERE, ...exclude], isolate },
+  test: { name, include, exclude: [...ELSEWHERE, ...LATER, ...exclude], isolate },
 });
 
 /** A laboratory is four machines on two cores, and so is a cluster of containers: one at a time. */

@@ -1,17 +1,39 @@
 /**
  * `npm run build [-- DIRECTORY]`: the bundled program, into `dist/` or wherever else.
- * `npm run package [-- DIRECTORY]`: the Debian package, into the same place.
+ * `npm run package [-- DIRECTORY]`: the .deb and the .rpm, into the same place.
  */
+import { spawnSync } from 'node:child_process';
 import { resolve } from 'node:path';
 import { bundle, packageVersion, root } from './bundle.ts';
 
 const [what = 'build', directory = resolve(root, 'dist')] = process.argv.slice(2);
 const version = packageVersion();
 const outDirectory = resolve(directory);
-if (what === 'deb') {
+if (what === 'package') {
   const { buildDeb } = await import('./deb.ts');
-  console.log(await buildDeb({ version, outDirectory }));
+  const { buildRpm } = await import('./rpm.ts');
+  const formats = [
+    { ending: '.deb', tool: 'dpkg-deb', from: 'dpkg', build: buildDeb },
+    { ending: '.rpm', tool: 'rpmbuild', from: 'rpm', build: buildRpm },
+  ];
+  process.exitCode = 1;
+  for (const { ending, tool, from, build } of formats) {
+    if (await provide(tool, from)) {
+      console.log(await build({ version, outDirectory }));
+      process.exitCode = 0;
+    } else console.error(`No ${ending} was built. Install ${tool}, and repeat the command.`);
+  }
 } else {
   await bundle({ version, outDirectory });
   console.log(`holdfast ${version}: ${outDirectory}`);
+}
+
+/** Whether the tool is there. As root on Debian, it installs a missing one. */
+async function provide(tool: string, debianPackage: string): Promise<boolean> {
+  const isThere = (): boolean => spawnSync(tool, ['--version']).status === 0;
+  const { hasApt, installPackages } = await import('../../test/debian.ts');
+  if (!isThere() && hasApt() && process.getuid?.() === 0) {
+    await installPackages([debianPackage], console.error).catch(console.error);
+  }
+  return isThere();
 }

@@ -15,7 +15,9 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { gunzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { packageVersion } from '../../config/package/bundle.ts';
 import { buildDeb } from '../../config/package/deb.ts';
 import { type EmbeddedCluster, PATIENCE_MS } from '../demo/embedded-cluster.ts';
 import { until } from '../lab/kernel/index.ts';
@@ -95,6 +97,29 @@ test.skipIf(noDpkg !== null)('it installs, says its version, and is as it was pa
   expect(dpkg('--verify', 'holdfast')).toBe('');
 });
 
+test.skipIf(noDpkg !== null)('it has the files that README names, and manual pages', () => {
+  // Not the installed files: dpkg on a small system leaves documentation out.
+  const all = join(place, 'unpacked');
+  execFileSync('dpkg-deb', ['--extract', deb, all]);
+  const share = (path: string): string => join(all, 'usr/share', path);
+  const unzipped = (path: string): string => String(gunzipSync(readFileSync(share(path))));
+  const readme = readFileSync(share('doc/holdfast/README.md'), 'utf8');
+  const linked = readme.match(/(?<=\]\()(config\/(?!package|systemd)|src\/lib\/)[^)#]+/g) ?? [];
+  const named = [
+    ...linked.map((path) => `doc/holdfast/${path}`),
+    ...(readme.match(/(?<=\/usr\/share\/)(doc\/)?holdfast[\w/.-]*\w/g) ?? []),
+    ...['holdfast.schema.json', 'PROBLEMS.md', 'monitoring/alerts.yaml'].map(
+      (one) => `holdfast/${one}`,
+    ),
+    'bash-completion/completions/holdfast',
+  ];
+  expect(named.filter((path) => !existsSync(share(path)))).toEqual([]);
+  expect(unzipped('doc/holdfast/changelog.gz')).toContain(`holdfast (${packageVersion()})`);
+  expect(unzipped('man/man1/holdfast.1.gz')).toContain('Exit status');
+  expect(unzipped('man/man1/holdfast-disk-verify.1.gz')).toContain('\\-\\-scratch');
+  expect(unzipped('man/man7/holdfast-problems.7.gz')).toContain('NO_QUORUM');
+});
+
 test.skipIf(noDpkg !== null || noVerify !== null)(
   'systemd has nothing to say about its unit',
   () => {
@@ -168,10 +193,7 @@ test.skipIf(noDpkg !== null)('removed, it leaves the data; purged, it leaves not
 describe.skipIf(noMachine !== null)('the service, as its package comes and goes', () => {
   const INSTALL = 'dpkg --force-depends --install /holdfast.deb';
   let machine: PackageMachine;
-  /** What systemd was told to begin since the last question, and how the service stands. */
-  const service = (): string =>
-    machine.run(`cat /run/played/told 2>/dev/null; rm -f /run/played/told
-      systemctl is-enabled holdfast.service; systemctl is-active holdfast.service && echo active || echo inactive`);
+  const service = (): string => machine.service();
 
   beforeAll(async () => {
     mkdirSync(join(place, 'machine'));

@@ -1,11 +1,11 @@
 /**
- * A copy of this machine on which dpkg installs a package in earnest: this machine's files below a layer in memory
+ * A copy of this machine on which dpkg or rpm installs a package: this machine's files below a layer in memory
  * (overlayfs), and a network of its own. dpkg and Debian's helpers are the real ones; a script plays systemd. The
  * script knows one unit: whether it is enabled and active, and what began it.
  */
 import { type ChildProcess, execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { join } from 'node:path';
+import { extname, join } from 'node:path';
 
 const LAYER = `
 set -e
@@ -22,6 +22,7 @@ const SYSTEMCTL = `#!/bin/sh
 state=/run/played
 link=/etc/systemd/system/multi-user.target.wants/holdfast.service
 begin() { touch $state/active; echo "$1" >>$state/told; }
+case "$*" in *dashboard*) exit 1 ;; esac
 for word; do
   case $word in
   preset | enable) mkdir -p \${link%/*}; ln -sf /lib/systemd/system/holdfast.service $link; exit ;;
@@ -55,20 +56,31 @@ export class PackageMachine {
     return status === 0 ? null : 'needs unshare(1), nft(8) and overlayfs';
   }
 
-  /** `directory` is empty, and stays so for all others. The package is there as /holdfast.deb. */
-  static async start(directory: string, deb: string): Promise<PackageMachine> {
+  /** `directory` is empty, and stays so for all others. */
+  static async start(directory: string, file: string): Promise<PackageMachine> {
     const namespaces = ['--mount', '--net', '--propagation', 'private'];
     const holder = spawn('unshare', [...namespaces, 'sh', '-c', LAYER, 'sh', directory], {
       stdio: ['pipe', 'pipe', 'inherit'],
     });
     const machine = new PackageMachine(holder, join(directory, 'root'));
     await Promise.race([once(holder.stdout, 'data'), once(holder, 'exit')]);
-    machine.#enter(['cp', deb, join(directory, 'root/holdfast.deb')]);
+    machine.receive(file);
     machine.run('cat >/usr/bin/systemctl && chmod 755 /usr/bin/systemctl', SYSTEMCTL);
     machine.run(
       'rm -rf /run/systemd /usr/sbin/policy-rc.d && mkdir -p /run/systemd/system /run/played',
     );
     return machine;
+  }
+
+  /** Copies a package to /holdfast.deb or /holdfast.rpm. */
+  receive(file: string): void {
+    this.#enter(['cp', file, join(this.#root, `holdfast${extname(file)}`)]);
+  }
+
+  /** What systemd was told to begin since the last question, and how the service stands. */
+  service(): string {
+    return this.run(`cat /run/played/told 2>/dev/null; rm -f /run/played/told
+      systemctl is-enabled holdfast.service; systemctl is-active holdfast.service && echo active || echo inactive`);
   }
 
   /** Answers what the command printed. @throws Error when it fails */

@@ -1,0 +1,71 @@
+# rpm.ts builds the files, and defines holdfast_version and holdfast_stage. rpmbuild must not change the files.
+%global __os_install_post %{nil}
+%global debug_package %{nil}
+%global _build_id_links none
+%global _buildhost localhost
+
+Name: holdfast
+Version: %{holdfast_version}
+Release: 1
+Summary: High-availability failover cluster
+License: Apache-2.0
+# The libraries are named by their files, because their packages have other names in each distribution.
+AutoReqProv: no
+Requires: libc.so.6(GLIBC_2.28)(64bit), libstdc++.so.6()(64bit), libnftables.so.1()(64bit)
+Requires: coreutils, util-linux
+Recommends: nftables, openssl, (iproute or iproute2)
+Suggests: e2fsprogs, xfsprogs, sg3_utils
+
+%description
+Keeps disks, addresses and applications running on one of several nodes. Disks
+are owned by SCSI-3 persistent reservations, so a node that is frozen or cut
+off cannot write any more. Agreement is by Raft over encrypted interconnects.
+
+%install
+mkdir -p "%{buildroot}"
+cp -al "%{holdfast_stage}/usr" "%{buildroot}"
+
+%post
+# $1 counts the installed versions afterwards: 1 is an installation. The service waits for its configuration.
+[ "$1" != 1 ] || systemctl --quiet enable holdfast.service || true
+if [ -d /run/systemd/system ]; then
+  systemctl daemon-reload || true
+  if [ "$1" = 1 ]; then
+    systemctl start holdfast.service || true
+  else
+    systemctl try-restart holdfast.service || true
+    systemctl try-restart holdfast-dashboard.service || true
+  fi
+fi
+
+%preun
+# Before a removal the daemon hands its groups over. The guardian cleans up after a daemon that was started by hand.
+if [ "$1" = 0 ]; then
+  for unit in holdfast-dashboard.service holdfast.service; do
+    [ ! -d /run/systemd/system ] || systemctl stop "$unit" || true
+    systemctl --quiet disable "$unit" || true
+  done
+  systemctl is-active --quiet holdfast.service 2>/dev/null ||
+    /usr/lib/holdfast/guardian --undo /run/holdfast/left-over.json || true
+fi
+
+%postun
+# Key, log and configuration stay.
+if [ "$1" = 0 ]; then
+  umount --lazy /run/holdfast/cgroup 2>/dev/null || true
+  rm -rf --one-file-system /run/holdfast /var/cache/holdfast || true
+  [ ! -d /run/systemd/system ] || systemctl daemon-reload || true
+fi
+
+%files
+%defattr(-,root,root,-)
+/usr/bin/holdfast
+/usr/lib/holdfast
+/usr/lib/systemd/system/*
+/usr/share/holdfast
+/usr/share/bash-completion/completions/holdfast
+/usr/share/fish/vendor_completions.d/holdfast.fish
+/usr/share/zsh/site-functions/_holdfast
+%doc /usr/share/doc/holdfast
+%doc /usr/share/man/man*/*
+%license /usr/share/licenses/holdfast

@@ -1,0 +1,99 @@
+/**
+ * The files that both packages install. They bring their own Node, so that an upgrade of another Node does not change
+ * the cluster. Files that an operator copies are in /usr/share/holdfast, because small systems drop /usr/share/doc.
+ */
+import {
+  chmodSync,
+  cpSync,
+  lstatSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { dirname, join } from 'node:path';
+import { gzipSync } from 'node:zlib';
+import { completionScript } from '../../src/cli/completion.ts';
+import { createProgram } from '../../src/cli/program.ts';
+import { bundle, root } from './bundle.ts';
+import { manualPages } from './manual.ts';
+
+const LIBRARY = 'usr/lib/holdfast';
+const SHARED = 'usr/share/holdfast';
+export const DOCUMENTATION = 'usr/share/doc/holdfast';
+
+export type PackageOptions = {
+  readonly version: string;
+  readonly outDirectory: string;
+  /** 1: quick, for tests. 9: small. */
+  readonly compression?: number;
+};
+
+/** The directories that differ between distributions. */
+type Places = { readonly units: string; readonly zsh: string };
+
+export async function layOut(stage: string, version: string, places: Places): Promise<void> {
+  const at = (...parts: readonly string[]): string => join(stage, ...parts);
+  await bundle({ version, outDirectory: at(LIBRARY) });
+  copy('node_modules/node/bin/node', at(LIBRARY, 'node'));
+  for (const name of ['holdfast', 'guardian']) write(at(LIBRARY, name), launcher(name));
+  mkdirSync(at('usr/bin'));
+  symlinkSync('../lib/holdfast/holdfast', at('usr/bin/holdfast'));
+
+  for (const name of readdirSync(join(root, 'config'))) {
+    if (name !== 'package' && name !== 'systemd') copy(`config/${name}`, at(SHARED, name));
+  }
+  for (const name of readdirSync(join(root, 'config/systemd'))) {
+    const directory = name.endsWith('.service') ? places.units : `${SHARED}/systemd`;
+    copy(`config/systemd/${name}`, at(directory, name));
+  }
+  copy('src/lib/PROBLEMS.md', at(SHARED, 'PROBLEMS.md'));
+  copy('README.md', at(DOCUMENTATION, 'README.md'));
+  // With these, README's links to config/ and to the problem codes work.
+  symlinkSync('../../holdfast', at(DOCUMENTATION, 'config'));
+  mkdirSync(at(DOCUMENTATION, 'src/lib'), { recursive: true });
+  symlinkSync('../../../../holdfast/PROBLEMS.md', at(DOCUMENTATION, 'src/lib/PROBLEMS.md'));
+  const changelog = readFileSync(join(root, 'config/package/changelog'), 'utf8');
+  write(at(DOCUMENTATION, 'changelog.gz'), changelog);
+
+  const never = () => Promise.reject(new Error('the build runs no command'));
+  const program = createProgram(version, never, never);
+  for (const [name, text] of manualPages(program)) write(at('usr/share/man', `${name}.gz`), text);
+  const script = (shell: 'bash' | 'zsh' | 'fish') => `${completionScript(program, shell)}\n`;
+  write(at('usr/share/bash-completion/completions/holdfast'), script('bash'));
+  write(at('usr/share/fish/vendor_completions.d/holdfast.fish'), script('fish'));
+  // zsh loads this file at the first TAB. The last line answers that TAB.
+  write(
+    at(places.zsh, '_holdfast'),
+    `#compdef holdfast\n${script('zsh')}_bash_complete -F _holdfast\n`,
+  );
+}
+
+/** Makes the modes independent of the builder's umask. Only Node and scripts are executable. */
+export function setModes(path: string): void {
+  const found = lstatSync(path);
+  if (found.isDirectory()) {
+    chmodSync(path, 0o755);
+    for (const name of readdirSync(path)) setModes(join(path, name));
+  } else if (found.isFile()) {
+    const runs = path.endsWith('/node') || readFileSync(path, 'latin1').startsWith('#!/bin/sh');
+    chmodSync(path, runs ? 0o755 : 0o644);
+  }
+}
+
+export function copy(from: string, to: string): void {
+  mkdirSync(dirname(to), { recursive: true });
+  cpSync(join(root, from), to, { dereference: true, recursive: true });
+}
+
+function write(path: string, text: string): void {
+  mkdirSync(dirname(path), { recursive: true });
+  writeFileSync(path, path.endsWith('.gz') ? gzipSync(text, { level: 9 }) : text);
+}
+
+/** Finds its files beside itself, wherever the package was unpacked to. */
+function launcher(name: string): string {
+  const here = 'here=$(dirname "$(readlink -f "$0")")';
+  return ['#!/bin/sh', here, `exec "$here/node" "$here/${name}.js" "$@"`, ''].join('\n');
+}

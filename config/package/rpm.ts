@@ -1,0 +1,38 @@
+/** The RPM package: the files of `layout.ts`, packed by rpmbuild(8) with `holdfast.spec`. */
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { machine, tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { root } from './bundle.ts';
+import { copy, layOut, type PackageOptions, setModes } from './layout.ts';
+
+const PLACES = { units: 'usr/lib/systemd/system', zsh: 'usr/share/zsh/site-functions' };
+
+/** Returns the path of the package. */
+export async function buildRpm(options: PackageOptions): Promise<string> {
+  const { version, outDirectory, compression = 6 } = options;
+  const top = mkdtempSync(join(tmpdir(), 'holdfast-rpm-'));
+  try {
+    const stage = join(top, 'stage');
+    await layOut(stage, version, PLACES);
+    copy('LICENSE', join(stage, 'usr/share/licenses/holdfast/LICENSE'));
+    setModes(stage);
+    const name = `holdfast-${version}-1.${machine()}.rpm`;
+    const macros = {
+      holdfast_version: version.replaceAll('-', '~'),
+      holdfast_stage: stage,
+      _topdir: top,
+      _dbpath: join(top, 'database'),
+      _rpmdir: outDirectory,
+      _rpmfilename: name,
+      _binary_payload: `w${compression}.gzdio`,
+    };
+    const defines = Object.entries(macros).flatMap((macro) => ['--define', macro.join(' ')]);
+    mkdirSync(outDirectory, { recursive: true });
+    const spec = join(root, 'config/package/holdfast.spec');
+    execFileSync('rpmbuild', ['-bb', '--quiet', ...defines, spec], { stdio: 'pipe' });
+    return join(outDirectory, name);
+  } finally {
+    rmSync(top, { recursive: true, force: true });
+  }
+}
