@@ -4,14 +4,16 @@ import { isBundled } from '../system/host/release.ts';
 
 export type GuardianArguments = {
   readonly clusterId: string;
-  /** Fed by the guardian from its start on; left out: none. */
+  /** The watchdog that the guardian feeds, if any. */
   readonly watchdog?: { readonly device: string; readonly timeoutMs: number } | undefined;
 };
 
-/** The last of them as the daemon has them (`holdfast.js`): what it is there for happens once in months. */
+const SMALL = ['--optimize-for-size', '--max-opt=0', '--single-threaded'];
+/** The guardian trades speed for memory if its daemon does (`holdfast.js`). */
 const OPTIONS = [
   '--max-old-space-size=64',
-  ...['--no-lazy', '--no-lazy-feedback-allocation', '--no-flush-bytecode'],
+  '--no-flush-bytecode',
+  ...(process.execArgv.includes('--optimize-for-size') ? SMALL : []),
 ];
 
 export function guardianArgv({ clusterId, watchdog }: GuardianArguments): readonly string[] {
@@ -20,7 +22,7 @@ export function guardianArgv({ clusterId, watchdog }: GuardianArguments): readon
   return [process.execPath, ...OPTIONS, main, clusterId, ...last];
 }
 
-/** The arguments behind `main.ts`, read back; null when they are none. */
+/** Parses the arguments after `main.ts`. Returns null if they are wrong. */
 export function parseGuardianArguments(words: readonly string[]): GuardianArguments | null {
   const [clusterId, device, timeout, ...rest] = words;
   if (clusterId === undefined || rest.length > 0) return null;

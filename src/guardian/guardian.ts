@@ -1,32 +1,30 @@
 /**
- * Keeps the promise of the lease when the daemon cannot. The daemon tells it, before each thing it
- * does for a group, how that is undone and by when; the guardian acknowledges. When a deadline passes,
- * or the pipe closes because the daemon died, it undoes everything, and then publishes the group's
- * secret: the proof on which the cluster starts the group elsewhere without waiting for the lease.
+ * Stops a group at the end of its lease, even if the daemon is dead or hangs. Before the daemon starts a resource, it
+ * tells the guardian how to undo it, and by when. When that deadline passes, the guardian undoes everything and
+ * publishes the group's secret. The secret proves to the cluster that the group is down.
  *
- * The fear behind every line: to acknowledge what will not be done, or to publish what is not true.
- * So the packet filter is renewed *before* the acknowledgement, an epoch that was torn down is never
- * armed again, and the secret goes out only when every address and process is known to be down.
+ * Three rules keep acknowledgements and proofs true:
+ * - The guardian renews the packet filter before it acknowledges.
+ * - It never arms an epoch that has ended.
+ * - It publishes the secret only when every address and every process is down.
  *
- * It does not decide how long a lease is, never extends one by itself, and unmounts last: a mount that
- * hangs meets the disk's fence, so the proof does not wait for it.
- *
- * Reference: DESIGN §7 (lease, guardian).
+ * Reference: src/README.md, "Ownership and lease".
  */
+import { isDeepStrictEqual } from 'node:util';
 import { type Clock, WITHDRAWN } from '../lib/clock.ts';
 import type { Epoch, GroupId, Millis } from '../lib/ids.ts';
 import type { PacketFilter } from '../system/network/packet-filter.ts';
 import type { Teardown } from '../system/teardown.ts';
 import type { LeftOverGroup } from './left-over.ts';
 import type { FromGuardian, GuardianEvidence, ToGuardian } from './messages.ts';
-import { inOneGo } from './one-go.ts';
-import { endSilence } from './silence.ts';
 
 type Arm = Extract<ToGuardian, { kind: 'arm' }>;
 type Renew = Extract<ToGuardian, { kind: 'renew' }>;
-/** What one group would be armed with; null: it is not armed in this epoch. */
-type Wish = { readonly group: GroupId; readonly epoch: Epoch; readonly arm: Arm | null };
-type Refusal = { readonly group: GroupId; readonly reason: string };
+type Disarm = Extract<ToGuardian, { kind: 'disarm' }>;
+/** Why the guardian refuses, by group. */
+type Reasons = Map<GroupId, string>;
+type Overdue = Pick<Arm, 'group' | 'epoch' | 'downByMs'> & { readonly left: readonly string[] };
+type UndoFailure = { readonly item: Teardown; readonly reason: string };
 
 export type GuardianOptions = {
   readonly clusterId: string;
@@ -39,51 +37,44 @@ export type GuardianOptions = {
   readonly publish: (evidence: GuardianEvidence, to: readonly string[]) => Promise<void>;
   readonly tell: (message: FromGuardian) => void;
   readonly log: (line: string) => void;
-  /** Resolves when what was sent until now had its chance to be heard; without: at once. */
+  /** Resolves when the pipe has been read. */
   readonly caughtUp?: () => Promise<void>;
-  /** Told before anything of a new list may be done: what would be left if this process died. */
+  /** Stores the teardown lists before they are acknowledged, in case this process dies (`left-over.ts`). */
   readonly remember?: (groups: readonly LeftOverGroup[]) => void;
 };
 
-/** Something that resists (a process in the kernel) may give way later; until then no proof. */
+/** A step that fails may succeed later: a process that waits in the kernel dies late. */
 const ATTEMPTS = 50;
 const RETRY_AFTER_MS: Millis = 200;
 
 /**
- * Only these count for the proof. A fenced disk needs no unmount for the cluster to be safe. A device
- * without its address and with nobody left who would use it says nothing; and to remove it makes the
- * kernel wait for all processors, which took 200 ms on a busy machine. A drop-in of a unit that has stopped
- * does nothing.
+ * The steps that the proof waits for. The others can be slow, and what they remove is harmless: a mount of a fenced
+ * disk, a device without an address, a drop-in of a stopped unit.
  */
 const isEssential = ({ kind }: Teardown) =>
   kind !== 'unmount-lazily' && kind !== 'delete-link' && kind !== 'remove-drop-in';
-/** Silence first, of every address: all the rest can wait for a few milliseconds more. */
+/** Addresses are blocked first, because clients can see them. */
 const rankOf = ({ kind }: Teardown) => (kind === 'block-address' ? 0 : 1);
 
 export class Guardian {
   readonly #options: GuardianOptions;
   readonly #armed = new Map<GroupId, Arm>();
-  /** Renewals that are here and wait for their turn, the newest of each group. */
-  readonly #heard = new Map<GroupId, CapturedOutput>();
-  /** The newest epoch of each group that was torn down or disarmed, never armed again; and what is still silent. */
+  /** The newest renewal of each group that has arrived and is not answered yet. */
+  readonly #heard = new Map<GroupId, { epoch: Epoch; message: Arm | Renew }>();
+  /** The newest epoch of each group that was torn down or disarmed, and its addresses that are still blocked. */
   readonly #ended = new Map<GroupId, Pick<Arm, 'epoch' | 'addresses'>>();
   readonly #tearing = new Map<GroupId, Promise<void>>();
-  /**
-   * What this process must not end before, and no group waits for: proofs, which are repeated for a second, and
-   * the end of the silence of addresses that are gone.
-   */
-  readonly #underWay = new Set<Promise<void>>();
-  /** By group and epoch: what had to be down by when, and is not known to be. */
+  /** Work that no group waits for, but that must finish before this process ends. */
+  readonly #background = new Set<Promise<void>>();
+  /** By group and epoch: teardowns that have begun and have not succeeded. */
   readonly #overdue = new Map<string, Overdue>();
   /** Armed, or not yet undone. */
-  readonly #standing = new Map<GroupId, LeftOverGroup>();
-  /** The same as text, by which a renewal is told from a change. */
-  readonly #texts = new Map<GroupId, string>();
-  /** Why the last renewal was refused: said once, and not thirty times a second. */
+  readonly #remembered = new Map<GroupId, LeftOverGroup>();
+  /** Why the last renewal was refused. Each reason is logged once. */
   readonly #refused = new Map<GroupId, string>();
   #abort = new AbortController();
-  /** When the watch looks again. */
-  #looksAtMs: Millis = 0;
+  /** When `watch` checks the deadlines next. */
+  #wakesAtMs: Millis = 0;
 
   constructor(options: GuardianOptions) {
     this.#options = options;
@@ -96,68 +87,107 @@ export class Guardian {
     while (!signal.aborted) {
       if (this.#ranOut().length > 0) await this.#options.caughtUp?.();
       this.#tearDownOverdue();
-      const nextMs = Math.min(
-        ...[...this.#armed.values()].map((arm) => this.#dueMs(arm)),
-        Infinity,
-      );
+      const nextMs = Math.min(...[...this.#armed.values()].map((arm) => this.#dueMs(arm)));
       const delayMs = Math.max(0, Math.min(nextMs - this.#options.clock.now(), 60_000));
       this.#abort = new AbortController();
-      this.#looksAtMs = this.#options.clock.now() + delayMs;
+      this.#wakesAtMs = this.#options.clock.now() + delayMs;
       // An earlier deadline or the end of the watch ends the wait early; that is no failure.
       await this.#options.clock.after(delayMs, this.#abort.signal).catch(() => {});
     }
   }
 
   /**
-   * What has arrived, before it is received one by one. A guardian that was kept waiting finds the past and
-   * its renewals at the same time: what was renewed in time, until a moment that is still to come, stays up.
+   * Notes the deadlines of messages that `receive` gets next. A guardian that was delayed finds an expired deadline and
+   * its renewals at the same time. The group stays up if the newest deadline is still in the future.
    */
   hear(messages: readonly ToGuardian[]): void {
     for (const message of messages) {
       if (message.kind === 'disarm') continue;
-      const { downByMs } = message;
       for (const [group, epoch] of subjectsOf(message)) {
-        this.#heard.set(group, { epoch, downByMs, message });
+        this.#heard.set(group, { epoch, message });
       }
     }
   }
 
-  /**
-   * unarmed | armed -> armed | ended. As many messages as arrived together, in their order; the next ones
-   * after this resolved.
-   */
+  /** unarmed | armed -> armed | ended. The caller awaits each call before it makes the next. */
   async receive(...messages: readonly ToGuardian[]): Promise<void> {
-    for (const together of inOneGo(messages)) {
-      // What is overdue, and was not renewed in time, goes down before anything is renewed.
+    for (const batch of batches(messages)) {
+      // A late renewal must not save a group that is overdue.
       this.#tearDownOverdue();
-      if (together.kind === 'disarm') this.#disarm(together);
-      else await this.#take(together.kind === 'renew' ? [together] : [...together.arms.values()]);
+      if (Array.isArray(batch)) await this.#arm(batch);
+      else if (batch.kind === 'renew') await this.#arm([batch]);
+      else this.#disarm(batch);
     }
   }
 
-  async #take(messages: readonly [Renew] | readonly Arm[]): Promise<void> {
-    const refusals = new Map<GroupId, string>();
-    const wishes = messages.flatMap((one) =>
-      one.kind === 'arm' ? [{ ...one, arm: one }] : this.#renewed(one),
-    );
-    for (const { group, reason } of await this.#arm(wishes)) refusals.set(group, reason);
+  /** All `messages` have the same `serveUntilMs`. */
+  async #arm(messages: readonly (Arm | Renew)[]): Promise<void> {
+    const reasons: Reasons = new Map();
+    const arms = messages.flatMap((message) => this.#admit(message, reasons));
+    for (const arm of arms) {
+      // The new list applies at once. A later deadline applies only after the filter has accepted it.
+      const downByMs = Math.min(arm.downByMs, this.#armed.get(arm.group)?.downByMs ?? Infinity);
+      this.#armed.set(arm.group, { ...arm, downByMs });
+      this.#wakeWatchFor(arm);
+      this.#remember(arm);
+    }
+    await this.#openFilter(arms, reasons);
+    for (const arm of arms.filter(({ group }) => !reasons.has(group))) {
+      if (this.#armed.get(arm.group)?.epoch === arm.epoch) {
+        this.#armed.set(arm.group, arm);
+        this.#refused.delete(arm.group);
+        this.#wakeWatchFor(arm);
+      } else reasons.set(arm.group, 'torn down meanwhile');
+    }
     for (const message of messages) {
-      this.#answer(message, refusals);
+      this.#answer(message, reasons);
       for (const [group] of subjectsOf(message)) {
         if (this.#heard.get(group)?.message !== message) continue;
         this.#heard.delete(group);
-        // It may have been refused: then the earlier deadline is in force again.
+        // After a refusal the earlier deadline applies again.
         const armed = this.#armed.get(group);
-        if (armed !== undefined) this.#hasten(armed);
+        if (armed !== undefined) this.#wakeWatchFor(armed);
       }
     }
   }
 
-  #answer(message: Arm | Renew, refusals: ReadonlyMap<GroupId, string>): void {
+  /** The new state of each group that the message may arm. Adds the other groups to `reasons`. */
+  #admit(message: Arm | Renew, reasons: Reasons): readonly Arm[] {
+    const { serveUntilMs, downByMs } = message;
+    return subjectsOf(message).flatMap(([group, epoch]) => {
+      const refuse = (reason: string): [] => {
+        reasons.set(group, reason);
+        return [];
+      };
+      const armed = this.#armed.get(group);
+      const arm = message.kind === 'arm' ? message : armed;
+      if (epoch <= (this.#ended.get(group)?.epoch ?? 0)) return refuse('this epoch has ended here');
+      if (armed && epoch < armed.epoch) return refuse(`armed for epoch ${armed.epoch}`);
+      if (this.#tearing.has(group)) return refuse('an older epoch is still being torn down');
+      if (arm?.epoch !== epoch) return refuse('it is not armed in this epoch');
+      if (downByMs <= this.#options.clock.now()) return refuse('its deadline has passed');
+      return [{ ...arm, serveUntilMs, downByMs }];
+    });
+  }
+
+  /** One transaction for all groups. If it fails, one for each group finds the group at fault. */
+  async #openFilter(arms: readonly Arm[], reasons: Reasons): Promise<void> {
+    const [first] = arms;
+    if (first === undefined) return;
+    try {
+      const addresses = arms.flatMap((arm) => arm.addresses);
+      await this.#options.filter.open(addresses, first.serveUntilMs);
+    } catch (error) {
+      if (arms.length === 1) reasons.set(first.group, `packet filter: ${String(error)}`);
+      else for (const arm of arms) await this.#openFilter([arm], reasons);
+    }
+  }
+
+  #answer(message: Arm | Renew, reasons: Reasons): void {
     const { kind, requestId } = message;
-    const refused = subjectsOf(message).flatMap(([group]) => (refusals.has(group) ? [group] : []));
+    const refused = subjectsOf(message).flatMap(([group]) => (reasons.has(group) ? [group] : []));
     for (const group of refused) {
-      const reason = refusals.get(group) ?? '';
+      const reason = reasons.get(group) ?? '';
       if (this.#refused.get(group) === reason) continue;
       this.#refused.set(group, reason);
       this.#options.log(`${kind} of ${group} refused: ${reason}`);
@@ -165,82 +195,23 @@ export class Guardian {
     const [first] = refused;
     if (kind === 'renew') this.#options.tell({ kind: 'renewed', requestId, refused });
     else if (first === undefined) this.#options.tell({ kind: 'armed', requestId });
-    else this.#options.tell({ kind: 'refused', requestId, reason: refusals.get(first) ?? '' });
+    else this.#options.tell({ kind: 'refused', requestId, reason: reasons.get(first) ?? '' });
   }
 
-  #renewed({ subjects, serveUntilMs, downByMs }: Renew): readonly Wish[] {
-    return subjects.map(([group, epoch]) => {
-      const armed = this.#armed.get(group);
-      const arm = armed?.epoch === epoch ? { ...armed, serveUntilMs, downByMs } : null;
-      return { group, epoch, arm };
-    });
+  /** Wakes `watch` only if it would sleep past this deadline. */
+  #wakeWatchFor({ downByMs }: Arm): void {
+    if (downByMs < this.#wakesAtMs) this.#abort.abort(WITHDRAWN);
   }
 
-  /** All of one message, and so until the same moment. */
-  async #arm(wishes: readonly Wish[]): Promise<readonly Refusal[]> {
-    const refusals: Refusal[] = [];
-    const arms: Arm[] = [];
-    for (const { group, epoch, arm } of wishes) {
-      const reason = this.#whyStale(group, epoch, arm);
-      if (reason !== null) refusals.push({ group, reason });
-      else if (arm !== null) arms.push(arm);
-    }
-    for (const arm of arms) {
-      // From here on the list is known: whatever fails below, it is undone when its time comes.
-      const before = this.#armed.get(arm.group);
-      this.#armed.set(arm.group, before === undefined ? arm : cautious(before, arm));
-      this.#hasten(arm);
-      this.#stand(arm);
-    }
-    const closed = await this.#open(arms);
-    for (const arm of arms) {
-      const { group } = arm;
-      const reason =
-        closed.get(group) ??
-        (this.#armed.get(group)?.epoch === arm.epoch ? null : 'torn down meanwhile');
-      if (reason !== null) refusals.push({ group, reason });
-      else {
-        this.#armed.set(group, arm);
-        this.#refused.delete(group);
-        this.#hasten(arm);
-      }
-    }
-    return refusals;
-  }
-
-  /** Why addresses stay closed, by group. All in one transaction; where that fails, it is one group's fault. */
-  async #open(arms: readonly Arm[]): Promise<ReadonlyMap<GroupId, string>> {
-    const [first] = arms;
-    if (first === undefined) return new Map();
-    try {
-      const addresses = arms.flatMap((arm) => arm.addresses);
-      await this.#options.filter.open(addresses, first.serveUntilMs);
-      return new Map();
-    } catch (error) {
-      if (arms.length === 1) return new Map([[first.group, `packet filter: ${String(error)}`]]);
-      const each: (readonly [GroupId, string])[] = [];
-      for (const arm of arms) each.push(...(await this.#open([arm])));
-      return new Map(each);
-    }
-  }
-
-  /** Renewals come all the time, with later deadlines: the wait that is under way is early enough. */
-  #hasten({ downByMs }: Arm): void {
-    if (downByMs < this.#looksAtMs) this.#abort.abort(WITHDRAWN);
-  }
-
-  /** The daemon is gone: everything goes down, all groups at once. Resolves when all is done. */
+  /** Tears all groups down in parallel, after the death of the daemon. */
   async tearDownAll(): Promise<void> {
     for (const arm of [...this.#armed.values()]) this.#tearDown(arm);
     await Promise.all(this.#tearing.values());
     this.#endSilence([...this.#ended.values()].flatMap(({ addresses }) => addresses));
-    await Promise.all(this.#underWay);
+    await Promise.all(this.#background);
   }
 
-  /**
-   * In words: what serves although it must not, `graceMs` after its time; null when nothing does.
-   * What is left of a mount does not count: the disk is fenced.
-   */
+  /** Describes a group that is still up `graceMs` after its deadline; null if there is none. */
   trouble(graceMs: Millis): string | null {
     const now = this.#options.clock.now();
     const late = [...this.#overdue.values(), ...this.#armed.values()].find(
@@ -252,20 +223,11 @@ export class Guardian {
     return `group ${late.group} epoch ${late.epoch} had to be down: ${what}`;
   }
 
-  #whyStale(group: GroupId, epoch: Epoch, arm: Arm | null): string | null {
-    const current = this.#armed.get(group);
-    if (epoch <= (this.#ended.get(group)?.epoch ?? 0)) return 'this epoch has ended here';
-    if (current !== undefined && epoch < current.epoch) return `armed for epoch ${current.epoch}`;
-    if (this.#tearing.has(group)) return 'an older epoch is still being torn down';
-    if (arm === null) return 'it is not armed in this epoch';
-    return arm.downByMs <= this.#options.clock.now() ? 'its deadline has passed' : null;
-  }
-
-  #disarm({ requestId, group, epoch }: Extract<ToGuardian, { kind: 'disarm' }>): void {
+  #disarm({ requestId, group, epoch }: Disarm): void {
     const armed = this.#armed.get(group);
     if (armed?.epoch === epoch) {
       this.#end(armed);
-      this.#fall(group);
+      this.#forget(group);
     }
     const ended = this.#ended.get(group);
     if (ended?.epoch === epoch) {
@@ -286,7 +248,7 @@ export class Guardian {
 
   #dueMs({ group, epoch, downByMs }: Arm): Millis {
     const next = this.#heard.get(group);
-    return next?.epoch === epoch ? Math.max(downByMs, next.downByMs) : downByMs;
+    return next?.epoch === epoch ? Math.max(downByMs, next.message.downByMs) : downByMs;
   }
 
   #tearDown(arm: Arm): void {
@@ -304,22 +266,17 @@ export class Guardian {
     this.#ended.set(group, { epoch, addresses });
   }
 
-  /** Renewals come all the time and change nothing here. */
-  #stand({ group, epoch, teardown }: Arm): void {
-    const standing = this.#standing.get(group);
-    if (standing?.epoch === epoch && standing.teardown === teardown) return;
+  /** Writes only changes, so a renewal costs no write. */
+  #remember({ group, epoch, teardown }: Arm): void {
     const next = { group, epoch, teardown };
-    const text = JSON.stringify(next);
-    if (this.#texts.get(group) === text) return;
-    this.#texts.set(group, text);
-    this.#standing.set(group, next);
-    this.#options.remember?.([...this.#standing.values()]);
+    if (isDeepStrictEqual(this.#remembered.get(group), next)) return;
+    this.#remembered.set(group, next);
+    this.#options.remember?.([...this.#remembered.values()]);
   }
 
-  #fall(group: GroupId): void {
-    this.#standing.delete(group);
-    this.#texts.delete(group);
-    this.#options.remember?.([...this.#standing.values()]);
+  #forget(group: GroupId): void {
+    this.#remembered.delete(group);
+    this.#options.remember?.([...this.#remembered.values()]);
   }
 
   async #undoAll(arm: Arm): Promise<void> {
@@ -334,27 +291,33 @@ export class Guardian {
     const rest = await this.#undoOnce(arm.teardown.filter((item) => !isEssential(item)));
     const all = [...failures, ...rest].map(({ item, reason }) => `${item.kind}: ${reason}`);
     for (const failure of all) this.#options.log(`${group}: ${failure}`);
-    if (all.length === 0) this.#fall(group);
+    if (all.length === 0) this.#forget(group);
     this.#options.tell({ kind: 'torn-down', group, epoch, failures: all });
   }
 
   /**
-   * For a group that the daemon has disarmed, or a daemon that is dead. After a mere tear-down the daemon may thaw in
-   * the middle of a start, and add the address once more: it must be silent then.
+   * Unblocks addresses that have left this machine, so that other programs can use them. Call it only after `disarm` or
+   * the death of the daemon: a daemon that was frozen during a start may add the address again.
    */
   #endSilence(addresses: readonly string[]): void {
-    const { log } = this.#options;
-    const armed = () => [...this.#armed.values()].flatMap((arm) => arm.addresses);
-    const ended = endSilence(addresses, { ...this.#options, armed });
-    this.#finish(ended.catch((error: unknown) => log(`end of a silence: ${String(error)}`)));
+    const { filter, hasAddress } = this.#options;
+    this.#inBackground('end of a silence', async () => {
+      const gone: string[] = [];
+      for (const address of addresses) if (!(await hasAddress(address))) gone.push(address);
+      // No `await` before the transaction: a group that is armed meanwhile would lose its guard.
+      const guarded = new Set([...this.#armed.values()].flatMap((arm) => arm.addresses));
+      await filter.forget(gone.filter((address) => !guarded.has(address)));
+    });
   }
 
-  #finish(work: Promise<void>): void {
-    const done = work.finally(() => this.#underWay.delete(done));
-    this.#underWay.add(done);
+  #inBackground(what: string, work: () => Promise<void>): void {
+    const done = work()
+      .catch((error: unknown) => this.#options.log(`${what}: ${String(error)}`))
+      .finally(() => this.#background.delete(done));
+    this.#background.add(done);
   }
 
-  async #undoUntilDone(items: readonly Teardown[]): Promise<readonly Failure[]> {
+  async #undoUntilDone(items: readonly Teardown[]): Promise<readonly UndoFailure[]> {
     let failures = await this.#undoOnce(items);
     for (let attempt = 1; attempt < ATTEMPTS && failures.length > 0; attempt += 1) {
       await this.#options.clock.after(RETRY_AFTER_MS);
@@ -363,9 +326,9 @@ export class Guardian {
     return failures;
   }
 
-  /** In the written order, every step even when an earlier one failed. */
-  async #undoOnce(items: readonly Teardown[]): Promise<readonly Failure[]> {
-    const failures: Failure[] = [];
+  /** Tries every step in order, even after a failure. */
+  async #undoOnce(items: readonly Teardown[]): Promise<readonly UndoFailure[]> {
+    const failures: UndoFailure[] = [];
     for (const item of items) {
       await this.#options.undo(item).catch((error: unknown) => {
         failures.push({ item, reason: String(error) });
@@ -375,10 +338,9 @@ export class Guardian {
   }
 
   #publish({ group, epoch, secret, publishTo }: Arm): void {
-    const { clusterId, publish, log } = this.#options;
+    const { clusterId, publish } = this.#options;
     const proof = { kind: 'torn-down', clusterId, group, epoch, secret } as const;
-    const published = publish(proof, publishTo);
-    this.#finish(published.catch((error: unknown) => log(`proof of ${group}: ${String(error)}`)));
+    this.#inBackground(`proof of ${group}`, () => publish(proof, publishTo));
   }
 }
 
@@ -386,11 +348,19 @@ function subjectsOf(message: Arm | Renew): Renew['subjects'] {
   return message.kind === 'arm' ? [[message.group, message.epoch]] : message.subjects;
 }
 
-type CapturedOutput = Pick<Arm, 'epoch' | 'downByMs'> & { readonly message: ToGuardian };
-type Overdue = Pick<Arm, 'group' | 'epoch' | 'downByMs'> & { readonly left: readonly string[] };
-type Failure = { readonly item: Teardown; readonly reason: string };
-
-/** Until the new message holds: its list, since that is the newer truth, and the earlier deadline. */
-function cautious(before: Arm, next: Arm): Arm {
-  return { ...next, downByMs: Math.min(before.downByMs, next.downByMs) };
+/**
+ * Joins consecutive `arm` messages that fit into one transaction of the packet filter. Without this, a node that takes
+ * over a hundred groups loses its lease while it arms them.
+ */
+function batches(messages: readonly ToGuardian[]): readonly (Arm[] | Renew | Disarm)[] {
+  const compatible = (a: Arm, b: Arm) => a.serveUntilMs === b.serveUntilMs && a.group !== b.group;
+  const all: (Arm[] | Renew | Disarm)[] = [];
+  for (const message of messages) {
+    const last = all.at(-1);
+    if (message.kind !== 'arm') all.push(message);
+    else if (Array.isArray(last) && last.every((arm) => compatible(arm, message)))
+      last.push(message);
+    else all.push([message]);
+  }
+  return all;
 }

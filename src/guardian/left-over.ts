@@ -1,11 +1,7 @@
 /**
- * What would have to be undone, as a file of the service's runtime directory: for the one case that a
- * guardian cannot serve, its own death together with the daemon's. After the service has ended the
- * manager starts `main.ts --undo FILE` (systemd: ExecStopPost), which waits until the guardian is done
- * and then takes down whatever is still in the file. The file is gone with the next boot, as what it
- * names is.
- *
- * It is no proof for the cluster: nothing is published, and the next owner waits for the lease.
+ * Covers the case that daemon and guardian both die. The guardian keeps its teardown lists in a file of the service's
+ * runtime directory, which a reboot empties. After the service has ended, systemd runs `main.ts --undo FILE`.
+ * That publishes no proof, so the next owner waits for the lease.
  */
 import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -27,15 +23,13 @@ export type LeftOver = {
   readonly groups: readonly LeftOverGroup[];
 };
 
-const FILE = 'left-over.json';
-
-/** Where the service manager gave the service a directory; null where it gave none. */
+/** Returns null if the service has no runtime directory. */
 export function leftOverPath(environment: Record<string, string | undefined>): string | null {
   const [directory = ''] = (environment['RUNTIME_DIRECTORY'] ?? '').split(':');
-  return directory.startsWith('/') ? join(directory, FILE) : null;
+  return directory.startsWith('/') ? join(directory, 'left-over.json') : null;
 }
 
-/** Whole or not at all. @throws an error of the file system */
+/** Replaces the file atomically. @throws an error of the file system */
 export function writeLeftOver(path: string, leftOver: LeftOver): void {
   writeFileSync(`${path}.new`, JSON.stringify(leftOver), { mode: 0o600 });
   renameSync(`${path}.new`, path);
@@ -51,12 +45,13 @@ export type UndoLeftOverOptions = {
 const GUARDIAN_LIMIT_MS: Millis = 20_000;
 const LOOK_EVERY_MS: Millis = 50;
 
-/** Answers whether nothing is left. The file goes only then. */
+/** Waits for the guardian to end, and undoes the rest. If all steps succeed, removes the file and returns true. */
 export async function undoLeftOver(options: UndoLeftOverOptions): Promise<boolean> {
   const { path, log, undo } = options;
   const first = read(path);
   if (first === null) return true;
-  if (!(await gone(first.guardian, options))) log('the guardian does not end; what it holds goes');
+  if (!(await waitForEnd(first.guardian, options)))
+    log('the guardian does not end; what it holds goes');
   const { clusterId, groups } = read(path) ?? first;
   let whole = true;
   for (const { group, epoch, teardown } of groups) {
@@ -82,16 +77,16 @@ function read(path: string): LeftOver | null {
   }
 }
 
-async function gone(mark: ProcessMark, { clock }: UndoLeftOverOptions): Promise<boolean> {
+async function waitForEnd(mark: ProcessMark, { clock }: UndoLeftOverOptions): Promise<boolean> {
   const untilMs = clock.now() + GUARDIAN_LIMIT_MS;
-  while (isSame(mark)) {
+  while (isAlive(mark)) {
     if (clock.now() >= untilMs) return false;
     await clock.after(LOOK_EVERY_MS);
   }
   return true;
 }
 
-function isSame({ pid, startTicks }: ProcessMark): boolean {
+function isAlive({ pid, startTicks }: ProcessMark): boolean {
   const stat = processStat(pid);
   return stat !== null && stat.state !== 'Z' && stat.startTicks === startTicks;
 }

@@ -1,22 +1,19 @@
 /**
- * The guardian's process: `main.ts CLUSTER-ID [WATCHDOG TIMEOUT-MS]`, messages on standard input and
- * output, words for people on standard error. See `guardian.ts` for what it is for. `main.ts --undo
- * FILE` takes down what a guardian could not, because it died as well (`left-over.ts`).
+ * The guardian's process. It exchanges messages with the daemon on standard input and output, and logs to standard
+ * error. It treats an unreadable message or an error of its own like the death of the daemon: it tears everything down.
  *
- * It must outlive the daemon whatever happens to it. It has a session of its own, ignores the signals
- * by which a service is stopped, and asks not to be chosen when memory runs out. It comes first in the
- * ordinary scheduling class, since the real-time class can stand still (`starved-daemon.ts`). What it
- * cannot read, and what surprises it, it takes for the daemon's death.
- *
- * Exit status: 0 after the pipe closed and everything is down; 69 when the watchdog cannot be had; 70
- * when something surprised it (what was armed is down too), or when `--undo` left something; 64 for a
- * wrong command line.
+ * Exit status:
+ * - 0: the pipe closed, and the teardown has run.
+ * - 64: wrong command line.
+ * - 69: the watchdog cannot be opened.
+ * - 70: an unexpected error (the teardown has run), or a step of `--undo` failed.
  */
 import { flushCompileCache } from 'node:module';
 import { setImmediate as turn } from 'node:timers/promises';
 import { HoldfastError } from '../lib/error.ts';
 import { monotonicClock as clock } from '../system/clock.ts';
 import { tellKernel } from '../system/host/kernel-log.ts';
+import { shareMallocArenas } from '../system/host/malloc.ts';
 import {
   avoidOutOfMemoryKill,
   comeFirst,
@@ -33,7 +30,7 @@ import { clearRemains } from '../system/process/remains.ts';
 import type { Teardown } from '../system/teardown.ts';
 import { undo } from '../system/undo.ts';
 import { type GuardianArguments, parseGuardianArguments } from './argv.ts';
-import { Feeder } from './feeder.ts';
+import { feedWatchdog } from './feeder.ts';
 import { Guardian } from './guardian.ts';
 import { type LeftOverGroup, leftOverPath, undoLeftOver, writeLeftOver } from './left-over.ts';
 import { linger } from './linger.ts';
@@ -46,28 +43,28 @@ const UNDO_TIMEOUT_MS = 2_000;
 const LONGEST_LINE = 1_048_576;
 const EXIT_USAGE = 64;
 const EXIT_UNAVAILABLE = 69;
-const EXIT_SURPRISED = 70;
-/** A guardian before this one may still be bringing something down. */
+const EXIT_SOFTWARE = 70;
+/** The previous guardian may hold the watchdog until its teardown ends. */
 const WATCHDOG_ATTEMPTS = 40;
 const WATCHDOG_RETRY_MS = 500;
-/** After a deadline: what has to be down is then a matter of the watchdog. */
+/** How long a teardown may take before the guardian stops feeding the watchdog. */
 const OVERDUE_GRACE_MS = 2_000;
 
 function log(line: string): void {
   process.stderr.write(`guardian: ${line}\n`);
 }
 
-/** The daemon that reads us may be dead: why the machine is reset has to be found afterwards. */
-function logLastWords(line: string): void {
+/** Also writes to the kernel's log, because the daemon, which reads standard error, may be dead. */
+function logToKernel(line: string): void {
   log(line);
   tellKernel(`guardian: ${line}`);
 }
 
-function withstand(): void {
+function protectProcess(): void {
   for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP', 'SIGQUIT'] as const) {
     process.on(signal, () => log(`ignores ${signal}; it ends when the daemon closes its pipe`));
   }
-  // The daemon reads no more: its death is noticed on standard input.
+  // Writes fail when the daemon is dead. The end of standard input reports that.
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => {});
   avoidOutOfMemoryKill();
   const { allowed, reason } = comeFirst();
@@ -76,27 +73,27 @@ function withstand(): void {
 
 async function listen(guardian: Guardian): Promise<void> {
   for await (const together of linesTogether(process.stdin, LONGEST_LINE)) {
-    const messages = together.map(understood);
+    const messages = together.map(parseOrThrow);
     guardian.hear(messages);
     await guardian.receive(...messages);
   }
 }
 
 /** @throws HoldfastError PIPE_GARBLED */
-function understood(line: string): ToGuardian {
+function parseOrThrow(line: string): ToGuardian {
   const message = parseMessage(line);
   if (message === null) throw new HoldfastError('PIPE_GARBLED', { line: line.slice(0, 200) });
   return message;
 }
 
-/** Timers come before pipes in a round of the event loop; after the second the pipe was read. */
+/** The event loop runs timers before it reads pipes. After two turns it has read the pipe. */
 async function caughtUp(): Promise<void> {
   await turn();
   await turn();
 }
 
 /** @throws HoldfastError WATCHDOG_BUSY, WATCHDOG_FAILED */
-async function have(options: WatchdogOptions, signal?: AbortSignal): Promise<Watchdog> {
+async function waitForWatchdog(options: WatchdogOptions): Promise<Watchdog> {
   for (let attempt = 1; ; attempt += 1) {
     try {
       return await openWatchdog(options);
@@ -104,7 +101,7 @@ async function have(options: WatchdogOptions, signal?: AbortSignal): Promise<Wat
       const busy = error instanceof HoldfastError && error.code === 'WATCHDOG_BUSY';
       if (!busy || attempt >= WATCHDOG_ATTEMPTS) throw error;
     }
-    await clock.after(WATCHDOG_RETRY_MS, signal);
+    await clock.after(WATCHDOG_RETRY_MS);
   }
 }
 
@@ -112,7 +109,7 @@ function undoing(filter: PacketFilter): (item: Teardown) => Promise<void> {
   return (item) => undo(item, { filter, clock, timeoutMs: UNDO_TIMEOUT_MS });
 }
 
-/** A place that cannot be written is said; what is armed is undone by this process all the same. */
+/** A failed write is only logged: the guardian itself does not need the file. */
 function rememberIn(path: string, clusterId: string): (groups: readonly LeftOverGroup[]) => void {
   const startTicks = processStat(process.pid)?.startTicks ?? 0;
   const guardian = { pid: process.pid, startTicks };
@@ -126,9 +123,9 @@ function rememberIn(path: string, clusterId: string): (groups: readonly LeftOver
 }
 
 async function main({ clusterId, watchdog: wanted }: GuardianArguments): Promise<void> {
-  withstand();
-  const engine = nftables();
-  const filter = new PacketFilter({ clusterId, clock, nftables: engine });
+  protectProcess();
+  shareMallocArenas();
+  const filter = new PacketFilter({ clusterId, clock, nftables: nftables() });
   const path = leftOverPath(process.env);
   const guardian = new Guardian({
     clusterId,
@@ -143,23 +140,25 @@ async function main({ clusterId, watchdog: wanted }: GuardianArguments): Promise
     tell: (message) => process.stdout.write(`${JSON.stringify(message)}\n`),
   });
   const watchdog =
-    wanted === undefined ? null : await have({ path: wanted.device, timeoutMs: wanted.timeoutMs });
+    wanted === undefined
+      ? null
+      : await waitForWatchdog({ path: wanted.device, timeoutMs: wanted.timeoutMs });
   const over = new AbortController();
-  const fall = async (status: number, why: string) => {
+  const end = async (status: number, why: string) => {
     log(`${why}; everything that is armed goes down`);
     await guardian.tearDownAll();
     over.abort();
     const left = guardian.trouble(-Infinity);
-    // Nobody feeds it any more: with something left the machine is reset, else it is let go.
+    // Feeding has stopped. If a group is still up, the watchdog resets the machine.
     if (left === null) watchdog?.disarm();
-    else if (watchdog !== null) logLastWords(`the watchdog is left running: ${left}`);
+    else if (watchdog !== null) logToKernel(`the watchdog is left running: ${left}`);
     process.exit(status);
   };
-  const surprised = (error: unknown) => fall(EXIT_SURPRISED, String(error));
-  process.on('uncaughtException', surprised);
-  process.on('unhandledRejection', surprised);
+  const crash = (error: unknown) => end(EXIT_SOFTWARE, String(error));
+  process.on('uncaughtException', crash);
+  process.on('unhandledRejection', crash);
   const watching = guardian.watch(over.signal);
-  const daemon = process.ppid; // Whoever adopts this process later is not meant.
+  const daemon = process.ppid; // Read once: the parent changes when the daemon dies.
   void new StarvedDaemon({
     clock,
     progress: () => waitingToRun(daemon),
@@ -168,27 +167,26 @@ async function main({ clusterId, watchdog: wanted }: GuardianArguments): Promise
     log,
   })
     .watch(over.signal)
-    .catch(surprised);
+    .catch(crash);
   if (watchdog !== null) {
     const { identity, timeoutMs, magicClose } = watchdog;
     log(
       `feeds ${identity}, ${timeoutMs / 1000} s${magicClose ? '' : ', which has no magic close'}`,
     );
     const trouble = () => guardian.trouble(OVERDUE_GRACE_MS);
-    void new Feeder({ watchdog, clock, trouble, log: logLastWords })
-      .run(over.signal)
-      .catch(surprised);
+    feedWatchdog({ watchdog, clock, trouble, log: logToKernel }, over.signal).catch(crash);
   }
   process.stdout.write(`${JSON.stringify({ kind: 'ready', pid: process.pid })}\n`);
+  // Loads the packet filter's library now, so that the first takeover does not wait for it.
   void filter
     .layout()
-    .catch(() => {}) // What is missing here is said when it is needed.
-    .finally(() => flushCompileCache()); // It is never ended in order: this is its only chance.
+    .catch(() => {}) // The first `arm` reports the error.
+    .finally(() => flushCompileCache());
   const closed = async () => {
     await linger(guardian, clock);
-    await fall(0, 'the pipe was closed');
+    await end(0, 'the pipe was closed');
   };
-  await listen(guardian).then(closed, surprised);
+  await listen(guardian).then(closed, crash);
   await watching;
 }
 
@@ -200,10 +198,10 @@ async function undoFile(path: string): Promise<number> {
   try {
     const whole = await undoLeftOver({ path, clock, log, undo: undoItem });
     await clearRemains(engine);
-    return whole ? 0 : EXIT_SURPRISED;
+    return whole ? 0 : EXIT_SOFTWARE;
   } catch (error) {
     log(`${path}: ${String(error)}`);
-    return EXIT_SURPRISED;
+    return EXIT_SOFTWARE;
   }
 }
 

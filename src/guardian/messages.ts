@@ -1,15 +1,14 @@
 /**
- * The daemon's words to its guardian and back: newline-delimited JSON over a pipe. Times are
- * CLOCK_MONOTONIC of this host, which both processes share.
+ * The messages between the daemon and its guardian: one line of JSON each, over a pipe. Times are CLOCK_MONOTONIC,
+ * which both processes share.
  */
 import type { Epoch, GroupId, Millis } from '../lib/ids.ts';
 import type { Teardown } from '../system/teardown.ts';
 
 export type ToGuardian =
   /**
-   * New teardown list and/or a new deadline for (group, epoch). When `downByMs` passes, or the pipe
-   * closes, everything in `teardown` is undone, in order. `filter` names the addresses whose packet
-   * filter elements are refreshed to live until `serveUntilMs`.
+   * Sets the teardown list and the deadlines of a group. The packet filter lets `addresses` pass until `serveUntilMs`.
+   * The guardian runs `teardown` when `downByMs` passes or the pipe closes.
    */
   | {
       readonly kind: 'arm';
@@ -20,15 +19,12 @@ export type ToGuardian =
       readonly downByMs: Millis;
       readonly addresses: readonly string[];
       readonly teardown: readonly Teardown[];
-      /** Published after the teardown as proof for the leader (DESIGN §7). */
+      /** Published after the teardown as proof for the leader. */
       readonly secret: string;
       /** `host:port` (UDP) of the other members, on every interconnect. */
       readonly publishTo: readonly string[];
     }
-  /**
-   * New deadlines for groups that are armed, their lists unchanged: all that most renewals need, and one
-   * transaction of the packet filter for all of them.
-   */
+  /** Sets new deadlines for armed groups, in one transaction of the packet filter. Their lists stay. */
   | {
       readonly kind: 'renew';
       readonly requestId: number;

@@ -1,110 +1,81 @@
 /**
- * Reads what comes through the pipe. The daemon and its guardian are of one version, so anything that
- * does not fit is a daemon gone wrong: the answer is null, and the guardian then acts as if it died.
+ * Checks the lines that the daemon sends. Both processes are of one version, so a line that does not fit means a broken
+ * daemon. The checks use no schema library: the guardian has to stay small.
  */
-import type { Route } from '../system/network/route-message.ts';
 import type { Teardown } from '../system/teardown.ts';
 import type { ToGuardian } from './messages.ts';
 
-type Arm = Extract<ToGuardian, { kind: 'arm' }>;
-
-/** Fields of each teardown, by type; a kind that is missing here is not understood. */
-const TEARDOWN_FIELDS: { readonly [K in Teardown['kind']]: Readonly<Record<string, string>> } = {
-  'block-address': { group: 'string', address: 'string' },
-  'delete-address': { device: 'string', address: 'string' },
-  'delete-link': { device: 'string' },
-  'delete-route': {},
-  'kill-cgroup': { path: 'string' },
-  'kill-process-group': { pid: 'number', startTicks: 'number' },
-  'unmount-lazily': { path: 'string' },
-  'run-command': {},
-  'remove-drop-in': { path: 'string' },
-  'withdraw-port': { segment: 'string', address: 'string', node: 'string' },
+type Check = (value: unknown) => boolean;
+/** A check for each field of each kind. The compiler finds a missing one. */
+type Kinds<T extends { kind: string }> = {
+  [One in T as One['kind']]: Record<Exclude<keyof One, 'kind'>, Check>;
 };
 
-const DEADLINES = { serveUntilMs: 'number', downByMs: 'number' };
-const NAMED = { requestId: 'number', group: 'string', epoch: 'number' };
-const ARM_FIELDS = { ...DEADLINES, secret: 'string' };
+const text: Check = (value) => typeof value === 'string';
+const number: Check = Number.isFinite;
+const orNull = (check: Check) => (value: unknown) => value === null || check(value);
+const list = (check: Check) => (value: unknown) => Array.isArray(value) && value.every(check);
+const command: Check = (value) => Array.isArray(value) && value.length > 0 && value.every(text);
+/** A signal to the process group 0 would kill the guardian; one to the group 1 would kill every process. */
+const pid: Check = (value) => Number.isInteger(value) && Number(value) > 1;
+const subject: Check = (value) =>
+  Array.isArray(value) && value.length === 2 && text(value[0]) && Number.isInteger(value[1]);
 
-/** One line of the pipe, or null. */
+function fields(checks: Record<string, Check>): Check {
+  const all = Object.entries(checks);
+  return (value) => all.every(([name, check]) => check(Object(value)[name]));
+}
+
+function oneOf<T extends { kind: string }>(kinds: Kinds<T>): Check {
+  const all = Object.entries<Record<string, Check>>(kinds);
+  const byKind = new Map(all.map(([kind, checks]) => [kind, fields(checks)]));
+  return (value) => byKind.get(Object(value).kind)?.(value) ?? false;
+}
+
+const route = fields({
+  destination: text,
+  device: text,
+  metric: number,
+  gateway: orNull(text),
+  source: orNull(text),
+  table: orNull(number),
+});
+
+const teardown = oneOf<Teardown>({
+  'block-address': { group: text, address: text },
+  'delete-address': { device: text, address: text },
+  'delete-link': { device: text },
+  'delete-route': { route },
+  'kill-cgroup': { path: text },
+  'kill-process-group': { pid, startTicks: number },
+  'unmount-lazily': { path: text },
+  'run-command': { argv: command, environment: list(text) },
+  'remove-drop-in': { path: text, reload: command },
+  'withdraw-port': { segment: text, address: text, node: text },
+});
+
+const isMessage = oneOf<ToGuardian>({
+  arm: {
+    requestId: number,
+    group: text,
+    epoch: number,
+    serveUntilMs: number,
+    downByMs: number,
+    addresses: list(text),
+    teardown: list(teardown),
+    secret: text,
+    publishTo: list(text),
+  },
+  renew: { requestId: number, serveUntilMs: number, downByMs: number, subjects: list(subject) },
+  disarm: { requestId: number, group: text, epoch: number },
+});
+
+/** Returns null if the line is not a message. */
 export function parseMessage(line: string): ToGuardian | null {
-  let value: unknown;
   try {
-    value = JSON.parse(line);
+    const value: unknown = JSON.parse(line);
+    return isMessage(value) ? (value as ToGuardian) : null;
   } catch {
-    // Not JSON is one of the ways not to be a message.
     return null;
   }
-  if (isRenewal(value)) return value;
-  if (!has(value, NAMED)) return null;
-  if (value['kind'] === 'disarm') return value as ToGuardian;
-  return value['kind'] === 'arm' && isArm(value) ? value : null;
-}
-
-function isRenewal(value: unknown): value is Extract<ToGuardian, { kind: 'renew' }> {
-  if (!has(value, { ...DEADLINES, kind: 'string', requestId: 'number' })) return false;
-  const { kind, subjects } = value;
-  return kind === 'renew' && Array.isArray(subjects) && subjects.every(isSubject);
-}
-
-function isSubject(value: unknown): boolean {
-  return (
-    Array.isArray(value) &&
-    value.length === 2 &&
-    typeof value[0] === 'string' &&
-    Number.isInteger(value[1])
-  );
-}
-
-function isArm(value: Readonly<Record<string, unknown>>): value is Arm {
-  const { addresses, publishTo, teardown } = value;
-  return (
-    has(value, ARM_FIELDS) &&
-    areStrings(addresses) &&
-    areStrings(publishTo) &&
-    Array.isArray(teardown) &&
-    teardown.every(isTeardown)
-  );
-}
-
-function isTeardown(value: unknown): value is Teardown {
-  if (!has(value, { kind: 'string' })) return false;
-  const fields = Object.entries(TEARDOWN_FIELDS).find(([kind]) => kind === value['kind'])?.[1];
-  if (fields === undefined || !has(value, fields)) return false;
-  if (value['kind'] === 'run-command') {
-    const { argv, environment } = value;
-    return areWords(argv) && areStrings(environment);
-  }
-  if (value['kind'] === 'remove-drop-in') return areWords(value['reload']);
-  if (value['kind'] === 'delete-route') return isRoute(value['route']);
-  const pid: unknown = value['pid'];
-  return pid === undefined || (typeof pid === 'number' && Number.isInteger(pid) && pid > 1);
-}
-
-function isRoute(value: unknown): value is Route {
-  if (!has(value, { destination: 'string', device: 'string', metric: 'number' })) return false;
-  const orNull = (field: unknown, type: string) => field === null || typeof field === type;
-  const { gateway, source, table } = value;
-  return orNull(gateway, 'string') && orNull(source, 'string') && orNull(table, 'number');
-}
-
-/** A command. */
-function areWords(value: unknown): boolean {
-  return areStrings(value) && value.length > 0;
-}
-
-function areStrings(value: unknown): value is readonly string[] {
-  return Array.isArray(value) && value.every((item) => typeof item === 'string');
-}
-
-function has(
-  value: unknown,
-  fields: Readonly<Record<string, string>>,
-): value is Readonly<Record<string, unknown>> {
-  if (typeof value !== 'object' || value === null) return false;
-  const entries = new Map(Object.entries(value));
-  return Object.entries(fields).every(([name, type]) => {
-    const field: unknown = entries.get(name);
-    return typeof field === type && (type !== 'number' || Number.isFinite(field));
-  });
 }

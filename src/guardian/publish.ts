@@ -1,9 +1,6 @@
 /**
- * Publishes the proof of a teardown: a datagram to every other member on every interconnect, a few
- * times over a second, since a datagram may be lost and nobody answers.
- *
- * It needs no secrecy and no signature: the cluster holds the hash of the secret, so only the guardian
- * of that epoch can have sent it, and by then it is true (DESIGN §7).
+ * Sends the proof of a teardown to every other member on every interconnect. It repeats the datagram for a second,
+ * because UDP may lose it. The proof needs no signature: the log holds the hash of the secret.
  */
 import { createSocket } from 'node:dgram';
 import { isIPv6 } from 'node:net';
@@ -14,16 +11,11 @@ import type { GuardianEvidence } from './messages.ts';
 /** Pauses before each sending. */
 const PAUSES_MS: readonly Millis[] = [0, 20, 50, 100, 200, 300, 400];
 
-export type PublishOptions = {
-  readonly clock: Clock;
-  readonly log: (line: string) => void;
-};
-
-/** Resolves after the last repetition; what could not be sent is logged, since nobody else can act. */
+/** Resolves after the last repetition. Failures are only logged: the cluster then waits for the lease. */
 export async function publish(
   evidence: GuardianEvidence,
   to: readonly string[],
-  { clock, log }: PublishOptions,
+  { clock, log }: { readonly clock: Clock; readonly log: (line: string) => void },
 ): Promise<void> {
   const datagram = Buffer.from(JSON.stringify(evidence));
   const targets = to.flatMap((target) => parseTarget(target) ?? []);

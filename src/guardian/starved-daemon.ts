@@ -1,17 +1,11 @@
 /**
- * Gives a daemon that is not let run its processor back.
+ * Takes the daemon out of the real-time class while the kernel throttles that class.
  *
- * The fear: a real-time process that was running when a machine stood still is charged the whole gap, and
- * the kernel then lets nothing of that class run until the debt is paid, 0.95 seconds in each second: a
- * machine that was frozen for an hour runs on for another hour with a daemon that neither lets go of its
- * groups nor answers its operator. The guardian is in the ordinary class, where it undoes what is overdue;
- * here it also takes the daemon out of the real-time class until the debt is paid.
+ * If a machine freezes while a real-time process runs, Linux before 6.12 charges the whole gap to that class. No
+ * real-time process runs until the debt is paid: after a freeze of an hour, the daemon stands still for another hour.
+ * The guardian is an ordinary process. It acts when the daemon has been runnable for a second without running.
  *
- * It looks at what happens, not at why: the daemon wants to run and has not for a second. (The kernel's own
- * limit leaves a computing real-time process standing for 50 ms.) Kernels from 6.12 on do not do this.
- *
- * Reference: sched(7), "Limiting the CPU usage"; Linux 6.1 kernel/sched/rt.c, update_curr_rt() and
- * do_sched_rt_period_timer().
+ * Reference: sched(7), "Limiting the CPU usage"; Linux 6.1 kernel/sched/rt.c, update_curr_rt().
  */
 import type { Clock } from '../lib/clock.ts';
 import type { Millis } from '../lib/ids.ts';
@@ -21,14 +15,14 @@ export type StarvedDaemonOptions = {
   /** Changes whenever the daemon ran; null when it does not want to run. */
   readonly progress: () => string | null;
   readonly isRealTime: () => boolean;
-  /** Answers whether it is so now. */
+  /** Returns whether the change succeeded. */
   readonly setRealTime: (realTime: boolean) => boolean;
   readonly log: (line: string) => void;
 };
 
 const LOOK_EVERY_MS: Millis = 250;
 const STARVED_AFTER_MS: Millis = 1_000;
-/** Of every second that was charged, 0.95 are paid back in one. */
+/** The kernel takes 0.95 s off the debt in each second. */
 const PAID_BACK = 0.95;
 const LEAST_AWAY_MS: Millis = 10_000;
 
@@ -48,7 +42,7 @@ export class StarvedDaemon {
     const { clock } = this.#options;
     while (!signal.aborted) {
       const dueMs = clock.now() + LOOK_EVERY_MS;
-      await clock.after(LOOK_EVERY_MS, signal).catch(() => {}); // it ends
+      await clock.after(LOOK_EVERY_MS, signal).catch(() => {}); // Aborted.
       this.#look(clock.now(), clock.now() - dueMs);
     }
   }
@@ -61,7 +55,7 @@ export class StarvedDaemon {
       if (setRealTime(true)) log('the daemon is real-time again');
     }
     const seen = progress();
-    const stoodStill = lateMs >= STARVED_AFTER_MS; // Both did: nothing follows from what was seen before.
+    const stoodStill = lateMs >= STARVED_AFTER_MS; // The guardian too, so its last look proves nothing.
     if (seen === null || seen !== this.#progress || stoodStill) {
       if (seen === null && !stoodStill) this.#gapMs = 0;
       this.#progress = seen;

@@ -1,6 +1,6 @@
 /** The watchdog is fed as long as all is well, and not otherwise; a clock that is moved by hand. */
 import { describe, expect, it } from 'vitest';
-import { Feeder } from '../../src/guardian/feeder.ts';
+import { feedWatchdog } from '../../src/guardian/feeder.ts';
 import type { Clock } from '../../src/lib/clock.ts';
 
 /** A kernel with a watchdog: it counts, and resets the machine when nobody fed in time. */
@@ -41,7 +41,7 @@ class Machine {
     };
     const trouble = () => this.trouble;
     const log = (line: string) => void this.said.push(line);
-    this.running = new Feeder({ watchdog, clock, trouble, log }).run(this.#ended.signal);
+    this.running = feedWatchdog({ watchdog, clock, trouble, log }, this.#ended.signal);
   }
 
   /** Time passes in steps; a loop that hangs is not woken. */
