@@ -1,8 +1,9 @@
 /**
- * `npm run bench -- footprint`: what an idle cluster costs a node. For each number of members and of
- * groups: processor time, memory and packets of one node (not the leader's alone: the busiest), and
- * how long it takes until everything that the first node owned is served elsewhere. Each size is
- * bounded in time; one that is not reached is said, with what was, and the next one is measured.
+ * `npm run bench -- footprint`: what an idle node costs, for several numbers of members and of groups. The nodes run
+ * the bundle, as users do. Each figure is that of the node that needs most: processor time, packets and memory.
+ * At the end the first node loses power, and the benchmark times the failover of all its groups.
+ *
+ * `memoryMb` is the sum of the resident memory (`VmRSS`) of daemon and guardian. See `notes/memory.md`.
  */
 import { readFileSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -12,6 +13,7 @@ import { FailoverLab } from '../test/lab/failover-lab.ts';
 import { until } from '../test/lab/kernel/index.ts';
 import type { Machine } from '../test/lab/lab.ts';
 import { openLab } from '../test/lab/open-lab.ts';
+import { type MemoryParts, memoryParts } from './memory.ts';
 import { keepResults } from './results.ts';
 
 const { values } = parseArgs({
@@ -28,14 +30,47 @@ const say = (line: string): void => void process.stderr.write(`${line}\n`);
 /** `--members ''` measures none. */
 const numbers = (text: string): number[] => text.split(',').filter(Boolean).map(Number);
 
-type Cost = { readonly ticks: number; readonly packets: number; readonly memoryKb: number };
+type Cost = { readonly ticks: number; readonly packets: number };
+type Memory = { readonly daemon: MemoryParts; readonly guardian: MemoryParts };
+
+/** Patterns for `pgrep`. The brackets keep them from matching the shell that runs it. */
+const DAEMON = 'holdfast[.]js run';
+const GUARDIAN = 'guardian[.]js';
+const rounded = (value: number): number => Math.round(value * 10) / 10;
+const rssOf = ({ daemon, guardian }: Memory): number => daemon.rss + guardian.rss;
+
+async function memoryOf(machine: Machine): Promise<Memory> {
+  const of = async (pattern: string): Promise<MemoryParts> =>
+    memoryParts(await machine.ok(`cat /proc/$(pgrep -of '${pattern}')/smaps`));
+  return { daemon: await of(DAEMON), guardian: await of(GUARDIAN) };
+}
+
+const PARTS = [
+  ['nodeBinary', "Node's binary (shared)"],
+  ['libraries', 'libraries (shared)'],
+  ['v8Heap', 'V8 heap'],
+  ['otherPrivate', 'other private memory'],
+  ['rss', 'resident (VmRSS)'],
+] as const;
+
+function sayMemory({ daemon, guardian }: Memory): void {
+  const row = (title: string, cells: readonly string[]): void =>
+    say(title.padEnd(24) + cells.map((cell) => cell.padStart(10)).join(''));
+  row('MB', ['daemon', 'guardian', 'sum']);
+  for (const [part, title] of PARTS) {
+    const cells = [daemon[part], guardian[part], daemon[part] + guardian[part]];
+    row(
+      title,
+      cells.map((mb) => mb.toFixed(1)),
+    );
+  }
+}
 
 /** Of the daemon and its guardian. */
 async function cost(machine: Machine): Promise<Cost> {
   const text = await machine.ok(
-    `for p in $(pgrep -f 'src/holdfast.js run|src/guardian/main.ts'); do
+    `for p in $(pgrep -f '${DAEMON}|${GUARDIAN}'); do
        set -- $(sed 's/.*) //' /proc/$p/stat); echo "ticks $(( \${12} + \${13} ))"
-       echo "memory $(grep VmRSS /proc/$p/status | tr -dc 0-9)"
      done
      for d in eth1 eth2; do
        echo "packets $(cat /sys/class/net/$d/statistics/tx_packets)"
@@ -46,7 +81,7 @@ async function cost(machine: Machine): Promise<Cost> {
       (all, [, n]) => all + Number(n),
       0,
     );
-  return { ticks: sum('ticks'), packets: sum('packets'), memoryKb: sum('memory') };
+  return { ticks: sum('ticks'), packets: sum('packets') };
 }
 
 /** An address on its own: what a group costs without what it serves. */
@@ -78,6 +113,7 @@ async function measure(members: number, groups: number): Promise<object> {
       say,
       profile: 'fast',
       clients: false,
+      bundled: true,
       groups: Array.from({ length: groups }, (_, i) => group(i)),
     });
     let served = 0;
@@ -99,18 +135,25 @@ async function measure(members: number, groups: number): Promise<object> {
     const each = after.map((now, i) => ({
       cpuPercent: ((now.ticks - (before[i]?.ticks ?? 0)) / TICKS_PER_SECOND / seconds) * 100,
       packetsPerSecond: (now.packets - (before[i]?.packets ?? 0)) / seconds,
-      memoryMb: now.memoryKb / 1024,
     }));
     const most = (name: keyof (typeof each)[number]): number =>
-      Math.round(Math.max(...each.map((one) => one[name])) * 10) / 10;
+      rounded(Math.max(...each.map((one) => one[name])));
+    const memories = await Promise.all(lab.nodes.map(memoryOf));
+    const memory = memories.reduce((a, b) => (rssOf(a) >= rssOf(b) ? a : b));
+    const inMb = (parts: MemoryParts): object =>
+      Object.fromEntries(PARTS.map(([part]) => [part, rounded(parts[part])]));
+    sayMemory(memory);
     const began = performance.now();
     await lab.guest(1).powerOff();
     await wait('node1', 'everything is served elsewhere');
     const line = {
       members,
       groups,
+      optimize: process.env['HOLDFAST_OPTIMIZE'] ?? 'memory',
       cpuPercent: most('cpuPercent'),
-      memoryMb: most('memoryMb'),
+      memoryMb: rounded(rssOf(memory)),
+      daemonMb: inMb(memory.daemon),
+      guardianMb: inMb(memory.guardian),
       packetsPerSecond: most('packetsPerSecond'),
       failoverMs: Math.round(performance.now() - began),
       load: readFileSync('/proc/loadavg', 'utf8').trim(),

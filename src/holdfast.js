@@ -1,10 +1,10 @@
 #!/usr/bin/env node
 /**
- * The command `holdfast`. It is JavaScript so that any Node can read it: on an older one it looks
- * for the Node of the project (the npm package `node`) and goes on with that.
+ * The command `holdfast`. It is JavaScript, so that any Node can read it. On a Node that is too old, it restarts with
+ * the project's own Node (the npm package `node`). For `holdfast run`, it restarts with the daemon's V8 options.
  *
- * Node runs TypeScript as it is, but refuses to below node_modules; a package must be bundled. What
- * the bundler replaces (`config/package/bundle.ts`) is `HOLDFAST_BUNDLED_VERSION`.
+ * Node refuses to run TypeScript below node_modules, so an installed package must be bundled. The bundler
+ * (`config/package/bundle.ts`) defines `HOLDFAST_BUNDLED_VERSION`.
  */
 import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
@@ -15,33 +15,40 @@ const LEAST_NODE = 24;
 const UNAVAILABLE = 69;
 
 /**
- * Commands to disks and writes of the log share one pool of threads; a dead disk must not take the
- * log's turn. Read once by libuv, when the pool is first used.
+ * Disk commands and log writes share libuv's thread pool. The pool is large, so that a dead disk cannot block the log.
  */
 const THREADS = '32';
 process.env['UV_THREADPOOL_SIZE'] ??= THREADS;
 
-/**
- * V8 compiles a function when it is first called, and forgets it when nobody called it for a while. A daemon
- * waits for months and then takes over in a moment: it would do so with code that is compiled meanwhile. So
- * all is compiled when it is loaded, and kept. V8 reads this only when it starts.
- *
- * Nor may garbage keep it from speaking to the others. V8 looks for it on as many threads as there are, and each
- * is as urgent as the one that speaks (`system/scheduling.ts`): with one a processor remains. And what young
- * objects survive is copied in one go: the less room they have, the shorter that takes.
- */
-const READY = [
-  ...['--no-lazy', '--no-lazy-feedback-allocation', '--no-flush-bytecode'],
-  ...['--concurrent-marking-max-worker-num=1', '--max-semi-space-size=8'],
-];
-/** Whoever starts it with the first one has chosen the others as well. */
-const isReady =
-  process.argv[2] !== 'run' ||
-  typeof process.execve !== 'function' ||
-  process.execArgv.includes('--no-lazy');
-
-// Not defined, that is, in a checkout.
 const bundled = typeof HOLDFAST_BUNDLED_VERSION === 'string';
+/**
+ * An installed daemon mostly waits, so it trades speed for memory: a tight heap, and no optimizing compilers. A node
+ * with many groups needs the speed. So does a checkout, which strips types at each start.
+ */
+const savesMemory = bundled && process.env['HOLDFAST_OPTIMIZE'] !== 'speed';
+const SMALL = [
+  '--optimize-for-size',
+  '--max-opt=1',
+  '--no-wasm-tier-up',
+  '--no-wasm-dynamic-tiering',
+  '--v8-pool-size=1',
+];
+
+/** V8 reads these only when it starts. Measurements: benchmarks/notes/memory.md. */
+const DAEMON_OPTIONS = [
+  // Keeps the code of a takeover compiled, even if it has not run for months.
+  '--no-flush-bytecode',
+  // V8's threads are real-time too. With one marking thread, a processor remains for heartbeats.
+  '--concurrent-marking-max-worker-num=1',
+  // Both choices limit the young generation, which keeps the pauses of the garbage collector short.
+  ...(savesMemory ? SMALL : ['--max-semi-space-size=8']),
+];
+/** To choose other options, start Node with `--no-flush-bytecode` and those options. */
+const needsOptions =
+  process.argv[2] === 'run' &&
+  typeof process.execve === 'function' &&
+  !process.execArgv.includes('--no-flush-bytecode');
+
 const here = fileURLToPath(import.meta.url);
 const major = Number(process.versions.node.split('.')[0]);
 
@@ -50,14 +57,14 @@ if (!bundled && /[\\/]node_modules[\\/]/.test(here)) {
     'holdfast is installed below node_modules without being bundled, and Node does not run TypeScript there',
     'install a bundled package, or run it from a checkout: git clone, npm install, node src/holdfast.js',
   );
-} else if (major >= LEAST_NODE && !isReady) {
-  goOnWith(process.execPath, ...process.execArgv, ...READY);
+} else if (major >= LEAST_NODE && needsOptions) {
+  restartWith(process.execPath, ...process.execArgv, ...DAEMON_OPTIONS);
 } else if (major >= LEAST_NODE) {
   const { runCommandLine } = await import('./cli/main.ts');
   await runCommandLine(process.argv.slice(2), () => import('./main.ts'));
 } else {
   const node = fileURLToPath(new URL('../node_modules/node/bin/node', import.meta.url));
-  if (existsSync(node)) goOnWith(node);
+  if (existsSync(node)) restartWith(node);
   else {
     fail(
       `holdfast needs Node ${LEAST_NODE} or newer; this is ${process.versions.node}`,
@@ -70,9 +77,9 @@ if (!bundled && /[\\/]node_modules[\\/]/.test(here)) {
  * @param {string} node
  * @param {string[]} options
  */
-function goOnWith(node, ...options) {
+function restartWith(node, ...options) {
   const args = [...options, here, ...process.argv.slice(2)];
-  // Takes the place of this process, with its pid and signals, where this Node can do that.
+  // `execve` keeps the pid and does not return. An older Node needs a child process.
   if (typeof process.execve === 'function') process.execve(node, [node, ...args], process.env);
   const child = spawn(node, args, { stdio: 'inherit' });
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) {

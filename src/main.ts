@@ -1,6 +1,6 @@
 /**
  * The daemon's entry: reads the configuration, starts the node, and ends it in order on SIGTERM or
- * SIGINT. Everything that can be wrong before anything runs is said here, with code and remedy.
+ * SIGINT. An error of the configuration is reported before anything runs.
  */
 import { flushCompileCache } from 'node:module';
 import type { Daemon } from './api/operator.ts';
@@ -16,23 +16,27 @@ import { receiverOf } from './operator/notify/receivers.ts';
 import { monotonicClock } from './system/clock.ts';
 import { groupId } from './system/host/accounts.ts';
 import { lockFileMaps } from './system/host/locked-maps.ts';
+import { shareMallocArenas, trimMalloc } from './system/host/malloc.ts';
 import { releaseVersion } from './system/host/release.ts';
 import { enterRealTime } from './system/host/scheduling.ts';
 import { Supervisor } from './system/host/sd-notify.ts';
 
 export type MainOptions = {
   readonly configPath: string;
-  /** Which member this is, and whatever else the command line says in place of the file. */
+  /** Options of the command line that override the file, such as the name of this node. */
   readonly overrides: ConfigOverrides;
   readonly logFile?: string;
   readonly tracePath?: string;
 };
 
 /**
- * Resolves when the daemon runs. What can be wrong with the file is said before the rest is loaded.
+ * Resolves when the daemon runs. It checks the configuration before it loads the rest of the program.
  * @throws HoldfastError for everything an operator can mend.
  */
 export async function main(options: MainOptions): Promise<void> {
+  shareMallocArenas();
+  // One small buffer keeps its whole slab alive. With Node's slabs of 64 KB, heartbeats hold several MB.
+  Buffer.poolSize = 8_192;
   const supervisor = Supervisor.of(process.env, process.pid);
   const warnings: string[] = [];
   const config = await loadConfig(options.configPath, options.overrides, (fault) =>
@@ -45,20 +49,19 @@ export async function main(options: MainOptions): Promise<void> {
     identity: { node: config.node, cluster: config.clusterId },
   });
   for (const warning of warnings) logger.warn('configuration', { warning });
-  const lastWords = (event: string, error: unknown): void => {
+  const logFatal = (event: string, error: unknown): void => {
     const detail = error instanceof Error ? (error.stack ?? error.message) : String(error);
     const code = error instanceof HoldfastError ? error.code : 'INTERNAL';
     logger.error(event, { code, detail });
     logger.flush();
   };
   const crash = (error: unknown): void => {
-    lastWords('the daemon ends', error);
+    logFatal('the daemon ends', error);
     // The guardian sees its pipe close and tears down what was served.
     process.exit(70);
   };
   process.on('uncaughtException', crash);
   process.on('unhandledRejection', crash);
-  void lockFileMaps().then((locked) => logger.info('code locked in memory', { ...locked }));
   const { startDaemon } = await import('./node/daemon.ts');
   const { createOperatorServer } = await import('./operator/server.ts');
   const { MetricsServer } = await import('./observability/metrics-server.ts');
@@ -67,7 +70,7 @@ export async function main(options: MainOptions): Promise<void> {
   const receivers = (config.notifications ?? []).map(receiverOf);
   let running: RunningDaemon | null = null;
   let ending = false;
-  // From here on, since whoever is told that the daemon is ready may ask it to end at once.
+  // Installed before the start: systemd may send a signal as soon as the daemon reports that it is ready.
   const end = (signal: NodeJS.Signals): void => {
     if (ending) return;
     ending = true;
@@ -76,7 +79,7 @@ export async function main(options: MainOptions): Promise<void> {
       running.stop().then(() => process.exit(0), crash);
       return;
     }
-    // It has not begun to serve, and there is no order to end in: by the signal, as if nobody listened.
+    // The daemon serves nothing yet, so the signal's default action ends it.
     process.off(signal, end);
     process.kill(process.pid, signal);
   };
@@ -116,14 +119,16 @@ export async function main(options: MainOptions): Promise<void> {
     supervisor,
     crash,
   }).catch((error: unknown) => {
-    lastWords('the daemon does not start', error);
+    logFatal('the daemon does not start', error);
     throw error;
   });
   running = daemon;
+  logger.info('code locked in memory', { ...lockFileMaps() });
   // Not earlier: a start needs a second of processor time, which it must not take from other services.
   logger.info('scheduling', { ...enterRealTime() });
   // With NODE_COMPILE_CACHE the next start is quicker, also when this process is killed one day.
   flushCompileCache();
+  trimMalloc();
 }
 
 function notifierOf(

@@ -84,6 +84,7 @@ export class Campaign {
       // What is measured is a restart and not how many of them are allowed.
       policy: { restarts: { count: 1_000, within: '1min' } },
       clients: false,
+      bundled: true,
     });
     const campaign = new Campaign(options, all, programs);
     await campaign.#prober.waitFor(() => true, STEADY_ANSWERS, 'the client is answered');

@@ -110,7 +110,7 @@ async function main(): Promise<void> {
   const lab = await openLab(kind, { nodes: 3, luns: 1, say });
   try {
     const before = await hardships(lab);
-    const all = await FailoverLab.start({ lab, say, profile, before });
+    const all = await FailoverLab.start({ lab, say, profile, before, bundled: true });
     await pause(SETTLED_MS);
     const first = await all.served();
     const machinePauses = await watchMachine(lab);

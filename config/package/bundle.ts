@@ -53,8 +53,9 @@ const databaseBinding: Plugin = {
 };
 
 /**
- * Node's own modules are loaded by who needs them, when he does. As `import` they would all stand at the
- * top of the one file, and be loaded for `holdfast --version` as well; `node:http` alone brings a whole client.
+ * Loads each of Node's own modules together with the code that uses it. As imports at the top of the bundle, all of
+ * them would be loaded even for `holdfast --version`. The stand-in is an ES module: for CommonJS, the bundler would
+ * create a getter for each export in each importing file, 2 MB in all.
  */
 const lazyBuiltins: Plugin = {
   name: 'lazy-builtins',
@@ -63,8 +64,34 @@ const lazyBuiltins: Plugin = {
       kind === 'import-statement' && isBuiltin(path) ? { path, namespace: 'builtin' } : undefined,
     );
     onLoad({ filter: /.*/, namespace: 'builtin' }, ({ path }) => ({
-      contents: `module.exports = require('${path}')`,
+      contents: [
+        `const builtin = require('${path}'), pick = (name) => builtin[name];`,
+        'export default builtin;',
+        ...Object.keys(require(path)).map(
+          (name) =>
+            `const $${name} = /* @__PURE__ */ pick('${name}'); export { $${name} as ${name} };`,
+        ),
+      ].join('\n'),
     }));
+  },
+};
+
+/** With `import { z }` the bundler keeps all of zod, with its messages in fifty languages. */
+const smallZod: Plugin = {
+  name: 'small-zod',
+  setup({ onLoad }) {
+    onLoad({ filter: /\.ts$/ }, ({ path }) => ({
+      contents: readFileSync(path, 'utf8').replace('import { z } from', 'import * as z from'),
+      loader: 'ts',
+    }));
+  },
+};
+
+/** Holdfast uses neither prom-client's push gateway nor its aggregation. They would load TLS and `node:cluster`. */
+const smallPromClient: Plugin = {
+  name: 'small-prom-client',
+  setup({ onLoad }) {
+    onLoad({ filter: /prom-client.lib.(pushgateway|cluster)\.js$/ }, () => ({ contents: '' }));
   },
 };
 
@@ -101,7 +128,7 @@ export async function bundle({
     banner: { js: BANNER },
     define: { HOLDFAST_BUNDLED_VERSION: JSON.stringify(version) },
     external: [DATABASE_BINDING, 'koffi'],
-    plugins: [databaseBinding, lazyBuiltins, ...plugins],
+    plugins: [databaseBinding, lazyBuiltins, ...plugins, smallZod, smallPromClient],
   });
   chmodSync(join(outDirectory, 'holdfast.js'), 0o755);
   // Without it Node reads each file twice: first as what it is not.

@@ -15,14 +15,9 @@ export const daemonFiles = {
 /** Becomes the daemon: `exec`ed, so that the shell's pid is the daemon's. */
 export const daemonCommand = `node $HOLDFAST_ROOT/src/holdfast.js run --config ${daemonFiles.config}`;
 
-/**
- * The same by a bundle, in a guest, for which to begin twice and to compile what it may never call is half a
- * minute when the others do the same. The program wants to be started with the first three options, and
- * begins anew without; of two that say the opposite V8 takes the last.
- */
+/** The same with a bundle (`program.ts`). */
 export const bundledCommand = (program: string): string =>
-  `node --no-lazy --no-lazy-feedback-allocation --no-flush-bytecode --lazy --lazy-feedback-allocation \
-${program} run --config ${daemonFiles.config}`;
+  `node ${program} run --config ${daemonFiles.config}`;
 
 export const statusCommand = `node $HOLDFAST_ROOT/src/holdfast.js status --json --socket ${daemonFiles.socket}`;
 

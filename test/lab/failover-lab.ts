@@ -41,6 +41,8 @@ export type FailoverLabOptions = {
   readonly disk?: Readonly<Record<string, string | number>> | undefined;
   /** Called when the LUN is formatted and no daemon runs yet. */
   readonly prepare?: () => Promise<void>;
+  /** Runs the bundle, as users do, and not the sources. The kernel laboratory always does. */
+  readonly bundled?: boolean;
   /** Shell words before the command of each daemon, such as `env NAME=value`. */
   readonly before?: string;
   /** False: whoever asks brings clients of their own. */
@@ -124,9 +126,11 @@ export class FailoverLab {
     );
     const ofDaemon = sabotage !== undefined && !NOT_OF_THE_DAEMON.includes(sabotage);
     const mutant = ofDaemon ? `no-${sabotage}` : undefined;
-    const isBundled = lab.kind === 'kernel' || ofDaemon;
+    const isBundled = lab.kind === 'kernel' || ofDaemon || options.bundled === true;
     const run = isBundled ? bundledCommand(await bundledProgram(mutant)) : daemonCommand;
-    const command = `${options.before ?? ''} ${run}`.trimStart();
+    const optimize =
+      process.env['HOLDFAST_OPTIMIZE'] === 'speed' ? 'env HOLDFAST_OPTIMIZE=speed ' : '';
+    const command = `${options.before ?? ''} ${optimize}${run}`.trimStart();
     const cluster = new LabCluster(lab, { config, command });
     const all = new FailoverLab(lab, cluster, stamps ? 1 : 2);
     try {

@@ -1,15 +1,18 @@
 /**
- * Keeps the code of this process in memory. A failover runs code that has slept for months; on a
- * machine that is short of memory the kernel has dropped it, and reads it from a disk that is as busy
- * as the machine. So every map of a file that nobody writes (the runtime, its libraries) is locked.
+ * Keeps the code of this process in memory. A machine that is short of memory drops pages of files, and a failover
+ * would have to read them back from a busy disk. So the daemon locks its read-only maps of files.
  *
- * Never `mlockall`: it would take V8's own reservations along, and V8 aborts at its next garbage
- * collection. What the runtime allocates is kept from the swap by the unit (`MemorySwapMax=0`).
+ * A page is locked from its first use. More than half of Node's binary is never used, and a takeover needs almost no
+ * page that the start has not used (benchmarks/notes/memory.md).
+ *
+ * Never use `mlockall`: it would include V8's reservations, and V8 would abort at its next garbage collection.
  *
  * Reference: mlock2(2), proc_pid_maps(5).
  */
 import { readFileSync } from 'node:fs';
-import { callInThreadPool, cLibrary, lastError } from '../native.ts';
+import { cLibrary, lastError } from '../native.ts';
+
+const MLOCK_ONFAULT = 1;
 
 export type LockedMaps = {
   readonly allowed: boolean;
@@ -31,28 +34,19 @@ export function fileMaps(text: string): readonly FileMap[] {
   });
 }
 
-/** Reads in what is not there yet, on a thread of the pool: the caller goes on meanwhile. */
-export async function lockFileMaps(): Promise<LockedMaps> {
+/** `megabytes` is the size of the locked maps, including their unused pages. */
+export function lockFileMaps(): LockedMaps {
   let bytes = 0;
-  const said = (reason: string): LockedMaps => {
+  const result = (reason: string): LockedMaps => {
     return { allowed: reason === '', megabytes: Math.round(bytes / 2 ** 20), reason };
   };
   try {
-    for (const map of fileMaps(readFileSync('/proc/self/maps', 'utf8'))) {
-      if (!(await lock(map))) return said(whyNot(map));
-      bytes += map.length;
+    for (const { from, length } of fileMaps(readFileSync('/proc/self/maps', 'utf8'))) {
+      if (cLibrary().mlock2(from, length, MLOCK_ONFAULT) !== 0) return result(lastError());
+      bytes += length;
     }
-    return said('');
+    return result('');
   } catch (error) {
-    return said(String(error));
+    return result(String(error));
   }
-}
-
-async function lock({ from, length }: FileMap): Promise<boolean> {
-  return (await callInThreadPool(cLibrary().mlock2, from, length, 0)) === 0;
-}
-
-/** The error number is the thread's that made the call, so it is made once more here: it fails at once. */
-function whyNot({ from, length }: FileMap): string {
-  return cLibrary().mlock2(from, length, 0) === 0 ? 'EAGAIN' : lastError();
 }

@@ -10,7 +10,8 @@
  *
  * Reference: nft(8) "SETS" timeout, "RULESET"; netfilter hooks of families inet and arp.
  */
-import { createHash } from 'node:crypto';
+// Not `node:crypto`: the guardian would load it for this one hash.
+import { sha256 } from '@noble/hashes/sha2.js';
 import type { Clock } from '../../lib/clock.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
@@ -45,7 +46,9 @@ export class PacketFilter {
   #layout: FilterLayout | null = null;
 
   constructor(options: PacketFilterOptions) {
-    const tag = createHash('sha256').update(options.clusterId).digest('hex').slice(0, 8);
+    const tag = Buffer.from(sha256(Buffer.from(options.clusterId)))
+      .toString('hex')
+      .slice(0, 8);
     this.table = `holdfast_${tag}`;
     this.#clock = options.clock;
     this.#engine = options.nftables;

@@ -19,8 +19,8 @@ describe('maps of files', () => {
     ]);
   });
 
-  it('are locked, or the reason is said', async () => {
-    const { allowed, megabytes, reason } = await lockFileMaps();
+  it('are locked, or the reason is said', () => {
+    const { allowed, megabytes, reason } = lockFileMaps();
     const locked = Number(/VmLck:\s+(\d+)/.exec(readFileSync('/proc/self/status', 'utf8'))?.[1]);
     expect(allowed).toBe(reason === '');
     if (allowed) expect(locked / 1024).toBeGreaterThanOrEqual(megabytes - 1);
