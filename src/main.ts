@@ -40,7 +40,7 @@ export async function main(options: MainOptions): Promise<void> {
   const supervisor = Supervisor.of(process.env, process.pid);
   const warnings: string[] = [];
   const config = await loadConfig(options.configPath, options.overrides, (fault) =>
-    warnings.push(`${fault.code}: ${fault.detail}`),
+    warnings.push(`${fault.code}: ${fault.detail}; ${fault.remedy}`),
   );
   const { log } = config;
   const logger = createLogger({

@@ -11,6 +11,7 @@ import {
   roleSchema,
   stampSchema,
 } from '../cluster/command.ts';
+import { groupDefinitionSchema } from '../cluster/definition.ts';
 import * as state from '../cluster/state.ts';
 import { PHASES } from '../lib/phases.ts';
 import { counter, epoch, fields, name, table } from '../lib/schema.ts';
@@ -182,6 +183,7 @@ const change = fields({
   name,
   what: z.enum(['create', 'change', 'delete']),
   words: list(text),
+  definitions: fields({ before: groupDefinitionSchema, after: groupDefinitionSchema }).optional(),
   interrupts: z.boolean().describe('the cluster must stop the group for this change'),
 });
 const applyAnswer = fields({ changes: list(change), done: z.boolean() });

@@ -3,7 +3,9 @@
 import type { Answer, ApplyAnswer, MemberStatus } from '../api/operator.ts';
 import { checkGroupsFile, type WantedGroups } from '../config/groups-file.ts';
 import { readConfigText } from '../config/source.ts';
+import { changedValues } from '../config/written.ts';
 import { HoldfastError } from '../lib/error.ts';
+import { describeDisks, knownDisks } from '../system/disk/block-device.ts';
 import { type CommandContext, printResult } from './command.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
 import { renderFaults } from './render-faults.ts';
@@ -29,6 +31,7 @@ export async function apply(context: CommandContext, options: ApplyOptions): Pro
   }
   const wanted = await read(context, file ?? '');
   if (wanted === null) return EXIT.configuration;
+  await warnOfMissingDisks(context, wanted);
   return await make(context, '/v1/apply', { ...wanted, prune }, { yes, dryRun });
 }
 
@@ -40,6 +43,19 @@ async function read(context: CommandContext, file: string): Promise<WantedGroups
   if (context.json && wanted === null) context.printJson({ ok: false, faults });
   else if (!context.json) context.print(renderFaults(context.terminal, faults));
   return wanted;
+}
+
+/** Only warns, because a node that only votes needs no disk. */
+async function warnOfMissingDisks(context: CommandContext, { groups }: WantedGroups) {
+  const disks = await knownDisks();
+  const lines = groups.flatMap(({ group, resources }) =>
+    resources.flatMap(({ name, parameters: { identity, ...others } }) => {
+      const namesDevice = Object.keys(others).some((key) => key.startsWith('device'));
+      if (typeof identity !== 'string' || namesDevice || disks.has(identity)) return [];
+      return `warning: group ${group}, resource ${name}: this machine has no disk ${identity}`;
+    }),
+  );
+  if (lines.length > 0) context.progress([...lines, describeDisks(disks)].join('\n'));
 }
 
 /** Asks twice: first as a dry run, to print the changes, and then to make them. */
@@ -61,7 +77,7 @@ async function make(
   const later = answer.data.changes.some(({ interrupts, what }) => interrupts && what === 'change');
   const line = later
     ? 'done; the cluster now restarts the running groups that changed, one after the other'
-    : 'done';
+    : 'done; `holdfast status` shows which groups are served';
   return printResult(context, answer, [line]);
 }
 
@@ -71,8 +87,11 @@ function renderChanges(
 ): readonly string[] {
   if (changes.length === 0) return ['nothing differs'];
   const marks = { create: '+', change: '~', delete: '-' } as const;
-  return changes.flatMap(({ subject, name, what, words, interrupts }) => [
-    `${marks[what]} ${subject} ${name}${interrupts ? paint(terminal, 'red', '  INTERRUPTS SERVICE') : ''}`,
-    ...words.map((word) => `    ${word}`),
-  ]);
+  return changes.flatMap(({ subject, name, what, words, definitions, interrupts }) => {
+    const values = definitions ? changedValues(definitions.before, definitions.after) : [];
+    return [
+      `${marks[what]} ${subject} ${name}${interrupts ? paint(terminal, 'red', '  INTERRUPTS SERVICE') : ''}`,
+      ...(values.length > 0 ? values : words).map((line) => `    ${line}`),
+    ];
+  });
 }

@@ -1,33 +1,36 @@
 /** The commands that need no running daemon: `config check`, `config schema`, `identity`, and `run` itself. */
 import type { ConfigOverrides } from '../config/load.ts';
-import { HoldfastError } from '../lib/error.ts';
 import { type CommandContext, problemOf } from './command.ts';
-import { EXIT, type ExitCode, exitCodeOf, startExitCodeOf } from './exit-codes.ts';
-import { renderError, renderFaults } from './render-faults.ts';
+import { EXIT, type ExitCode, startExitCodeOf } from './exit-codes.ts';
+import { counted, renderError, renderFaults } from './render-faults.ts';
 
-/** Prints every fault of the file. The exit status is that of the first error. */
+/** Prints the faults of a node's file, or of a file for `holdfast apply`. */
 export async function checkFile(
   context: CommandContext,
   file: string,
   { node }: { readonly node?: string },
 ): Promise<ExitCode> {
-  const { checkConfig } = await import('../config/load.ts');
-  const { readConfigText } = await import('../config/source.ts');
+  const { checkConfig, hasGroupsOnly } = await import('../config/load.ts');
+  const { checkGroupsFile } = await import('../config/groups-file.ts');
+  const { readConfigText, Source } = await import('../config/source.ts');
   const text = await readConfigText(file);
   const { over, overridesOf } = await import('../config/environment.ts');
   const said = over({ node, anyNode: true }, overridesOf(process.env));
-  const { config, faults } = checkConfig(file, text, said);
+  const { config, wanted, faults } = hasGroupsOnly(new Source(file, text).value)
+    ? { config: null, ...checkGroupsFile(file, text, null) }
+    : { wanted: null, ...checkConfig(file, text, said) };
   const errors = faults.filter((fault) => fault.severity === 'error').length;
   const warnings = faults.length - errors;
-  if (context.json) context.printJson({ ok: config !== null, errors, warnings, faults });
+  if (context.json) context.printJson({ ok: errors === 0, errors, warnings, faults });
   else {
-    const members = config?.members.length ?? 0;
-    const good = `${file}: good for ${members} members, ${config?.groups.length ?? 0} groups`;
-    const bad = `${file}: ${errors} errors, ${warnings} warnings`;
-    context.print([...renderFaults(context.terminal, faults), config === null ? bad : good]);
+    const groups = counted((config ?? wanted)?.groups.length ?? 0, 'group');
+    const good = config
+      ? `good for ${counted(config.members.length, 'member')}, ${groups}`
+      : `good, ${groups}; \`holdfast apply --dry-run\` also checks nodes and disks`;
+    const summary = errors > 0 ? counted(errors, 'error') : good;
+    context.print([...renderFaults(context.terminal, faults), `${file}: ${summary}`]);
   }
-  const [first] = faults.filter((fault) => fault.severity === 'error');
-  return first === undefined ? EXIT.ok : exitCodeOf(new HoldfastError(first.code));
+  return errors === 0 ? EXIT.ok : EXIT.configuration;
 }
 
 /** For the editors of `holdfast.yaml`; the repository has it as `config/holdfast.schema.json`. */

@@ -114,6 +114,10 @@ function addQuestions(program: Command, act: Act): void {
 
 function addGroups(program: Command, act: Act): void {
   program
+    .command('show [group]')
+    .description('print one group, or all, as YAML that `apply` takes')
+    .action(act(() => import('./show.ts'), 'show'));
+  program
     .command('apply')
     .description('create, change or delete groups from a file')
     .option('-f, --file <file>', 'a YAML file with `groups:`, `delete:` and `capacity:`')
@@ -245,7 +249,7 @@ function addLocal(program: Command, act: Act, daemon: LoadDaemon): void {
   program
     .command('doctor')
     .description('check everything that a failover needs on this machine')
-    .option('--config <file>', 'also check the disks, the journals and the data directory')
+    .option('--config <file>', `this node's file (default: ${SERVICE_FILE})`)
     .option(...NODE)
     .action(act(() => import('./doctor/doctor.ts'), 'doctor'));
   program
@@ -265,7 +269,7 @@ function addLocal(program: Command, act: Act, daemon: LoadDaemon): void {
   const config = program.command('config').description('check a configuration file');
   config
     .command('check <file>')
-    .description('list all faults of a configuration file')
+    .description('list the mistakes in the file of a node, or in a file of groups')
     .option('--node <name>', 'check the file for this member')
     .action(act(local, 'checkFile'));
   config

@@ -20,12 +20,10 @@ export function renderError(terminal: Terminal, error: unknown): Lines {
 /** Each with its place first, as compilers write it, so that editors can jump there. */
 export function renderFaults(terminal: Terminal, faults: readonly Fault[]): Lines {
   return faults.flatMap((fault) => {
-    const { path, code, severity, detail } = fault;
-    const place = placeText(fault);
-    const where = path === '' ? '' : `${path}: `;
+    const { code, severity, subject, detail, remedy } = fault;
+    const where = subject === '' ? [] : [`  where: ${subject}`];
     const mark = paint(terminal, severity === 'error' ? 'red' : 'yellow', `${severity} ${code}`);
-    const { cause, remedy } = PROBLEMS[code];
-    return [`${place}: ${mark}`, `  ${where}${detail}`, `  cause: ${cause}`, `  remedy: ${remedy}`];
+    return [`${placeText(fault)}: ${mark}`, ...where, `  cause: ${detail}`, `  remedy: ${remedy}`];
   });
 }
 
@@ -36,3 +34,5 @@ function isFaults(value: unknown): value is readonly Fault[] {
 function plain(value: unknown): string {
   return typeof value === 'string' ? value : (JSON.stringify(value) ?? String(value));
 }
+
+export const counted = (count: number, noun: string) => `${count} ${noun}${count === 1 ? '' : 's'}`;

@@ -68,7 +68,8 @@ function keysThatDiffer(before: ResourceDefinition, after: ResourceDefinition): 
   };
   const [old, now] = [flat(before), flat(after)];
   const keys = [...new Set([...Object.keys(old), ...Object.keys(now)])];
-  return keys.filter((key) => textOf(old[key]) !== textOf(now[key]));
+  // As JSON, because ["a b"] and [a, b] are different commands.
+  return keys.filter((key) => JSON.stringify(old[key]) !== JSON.stringify(now[key]));
 }
 
 /** Tables in the order of their keys: two files that say the same do not differ. */

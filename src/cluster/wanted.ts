@@ -24,6 +24,8 @@ export type Change = {
   readonly name: string;
   readonly what: 'create' | 'change' | 'delete';
   readonly words: readonly string[];
+  /** Set if a group changes. Unlike `words`, it holds the values of parameters. */
+  readonly definitions?: { readonly before: GroupDefinition; readonly after: GroupDefinition };
   /** The group has to be stopped for it; the cluster does so. */
   readonly interrupts: boolean;
   readonly command: Command;
@@ -85,8 +87,9 @@ function defining(state: ClusterState, definition: GroupDefinition, by: string):
     ...(stops ? { whenDown: true as const } : {}),
   };
   const what = before === null ? 'create' : 'change';
-  const told = recalls ? ['what was to come when it is down does not come'] : words;
-  return [{ subject: 'group', name, what, words: told, interrupts: stops, command }];
+  const told = recalls ? ['the pending change is cancelled'] : words;
+  const both = before && { definitions: { before: before.definition, after: definition } };
+  return [{ subject: 'group', name, what, words: told, ...both, interrupts: stops, command }];
 }
 
 function deleting(state: ClusterState, name: GroupId, by: string): readonly Change[] {

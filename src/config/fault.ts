@@ -14,8 +14,11 @@ export type Fault = {
   readonly column: number;
   /** Such as `groups[0].resources[2].needs[0]`; empty for the file as a whole. */
   readonly path: string;
-  /** What is wrong in this case. Cause and remedy are those of the code. */
+  /** Such as `group db, resource data`. Empty outside of groups and members. */
+  readonly subject: string;
+  /** What is wrong in this case. */
   readonly detail: string;
+  readonly remedy: string;
 };
 
 /** `groups[0].resources[2].needs`; keys that are no plain words stand in quotes. */
@@ -42,8 +45,8 @@ export function faultsToError(faults: readonly Fault[]): HoldfastError {
     path: first.path,
     detail: first.detail,
     faults: ordered.map((fault) => {
-      const { cause, remedy } = PROBLEMS[fault.code];
-      return { ...fault, place: placeText(fault), cause, remedy };
+      const { cause } = PROBLEMS[fault.code];
+      return { ...fault, place: placeText(fault), cause };
     }),
   });
 }

@@ -2,9 +2,8 @@
 import type { GroupDefinition, Member, Parameter } from '../cluster/definition.ts';
 import { dependencyOrder } from '../cluster/dependency-order.ts';
 import { leadersOf } from '../cluster/policy.ts';
-import type { NodeId } from '../lib/ids.ts';
 import type { Path } from './fault.ts';
-import { checkNode } from './members.ts';
+import { checkNode, type Nodes } from './members.ts';
 import { readPolicy } from './policy.ts';
 import { checkDependencies, glance, type PlacedResource, readResource } from './resources.ts';
 import { groupSchema } from './schema.ts';
@@ -13,35 +12,43 @@ import type { Source } from './source.ts';
 import { Uses } from './uses.ts';
 import { parseCidr, parseEndpoint } from './values.ts';
 
-/** Returns the groups that could be read, and reports the others to `source`. `nodes` names all members. */
+/** Returns the groups that could be read, and reports the others to `source`. */
 export function readGroups(
   source: Source,
   uses: Uses,
   raw: readonly unknown[],
-  nodes: readonly NodeId[],
+  nodes: Nodes,
 ): readonly GroupDefinition[] {
   const groups = raw.flatMap((each, index): readonly GroupDefinition[] => {
     const path = ['groups', index];
+    const { name } = glance(each);
+    // A copied group would also repeat each disk and address.
+    if (name !== null && !uses.use('DUPLICATE_NAME', 'name', name, [...path, 'name'])) return [];
     const read = readPart(source, path, each, groupSchema);
     const resources = readResources(source, uses, path, { raw: listAt(each, 'resources'), nodes });
     if (read === null) return [];
-    uses.use('DUPLICATE_NAME', 'group', read.name, [...path, 'name']);
+    const preferred = new Uses(source);
     read.preferred.forEach((node, rank) => {
       const at = [...path, 'preferred', rank];
       checkNode(source, at, node, nodes);
-      uses.use('DUPLICATE_NAME', `preferred node of ${read.name}`, node, at);
+      preferred.use('DUPLICATE_NAME', 'preferred node', node, at);
     });
-    if (resources.length > 0 && !resources.some(({ definition }) => definition.type === 'disk')) {
-      const detail = `group ${read.name} has no disk: only the lease keeps two owners apart`;
-      source.warn(path, detail);
-    }
     const definitions = resources.map(({ definition }) => definition);
     const policy = readPolicy(read);
     const group = { group: read.name, resources: definitions, preferred: read.preferred };
+    if (isUnfenced(group)) {
+      const detail = `group ${name} has no disk, so no storage can shut out a frozen node`;
+      source.warn(path, detail, 'add a `power-fence`, or accept it');
+    }
     return [policy === null ? group : { ...group, policy }];
   });
   checkNeighbours(source, raw, groups);
   return groups;
+}
+
+/** Whether only the lease keeps two owners of the group apart. */
+export function isUnfenced({ resources }: GroupDefinition): boolean {
+  return resources.length > 0 && !resources.some(({ type }) => /^(disk|power-fence)$/.test(type));
 }
 
 /** Checks `with`, `apart` and `after`. The state machine applies the same rules. */
@@ -54,23 +61,26 @@ function checkNeighbours(
   const order = dependencyOrder(
     groups.map((one) => ({
       name: one.group,
-      needs: leadersOf(one).filter((leader) => groups.some(({ group }) => group === leader)),
+      needs: leadersOf(one).filter(
+        (leader) => leader !== one.group && groups.some(({ group }) => group === leader),
+      ),
     })),
   );
   if (!order.ok && order.error.code === 'CYCLIC_DEPENDENCY') {
     const detail = `groups wait for each other: ${order.error.cycle.join(' → ')}`;
-    source.error('CYCLIC_DEPENDENCY', ['groups'], detail);
+    source.error('CYCLIC_DEPENDENCY', ['groups'], detail, 'remove one `with` or `after`');
   }
   groups.forEach(({ group, policy }) => {
     const index = raw.findIndex((each) => glance(each).name === group);
     for (const key of ['with', 'apart', 'after'] as const) {
       policy?.[key].forEach((other, at) => {
         const path = ['groups', index, key, at];
-        if (other === group) source.error('CONFIG_INVALID', path, `${group} names itself`);
+        const refuse = (why: string) => source.error('CONFIG_INVALID', path, why, 'remove it here');
+        if (other === group) refuse(`\`${key}\` names the group itself`);
         else if (key === 'apart' && policy.with.includes(other)) {
-          source.error('CONFIG_INVALID', path, `${other} is in both \`with\` and \`apart\``);
+          refuse(`${other} is in both \`with\` and \`apart\``);
         } else if (!names.has(other)) {
-          source.warn(path, `no group of this file is called ${other}`);
+          source.warn(path, `this file has no group ${other}`, 'check that the cluster has it');
         }
       });
     }
@@ -81,13 +91,13 @@ function readResources(
   source: Source,
   uses: Uses,
   path: Path,
-  { raw, nodes }: { readonly raw: readonly unknown[]; readonly nodes: readonly NodeId[] },
+  { raw, nodes }: { readonly raw: readonly unknown[]; readonly nodes: Nodes },
 ): readonly PlacedResource[] {
   const own = new Uses(source);
   const resources = raw.flatMap((each, index): readonly PlacedResource[] => {
     const at = [...path, 'resources', index];
     const { name } = glance(each);
-    if (name !== null) own.use('DUPLICATE_NAME', 'resource', name, [...at, 'name']);
+    if (name !== null && !own.use('DUPLICATE_NAME', 'name', name, [...at, 'name'])) return [];
     const resource = readResource(source, at, each, nodes);
     return resource === null ? [] : [resource];
   });
@@ -109,22 +119,22 @@ function claim(source: Source, uses: Uses, own: Uses, { path, definition }: Plac
       once('disk', 'identity');
       claimDevices(uses, parameters['device'], at('device'));
       if (parameters['volatile-reservations'] === true) {
-        const detail = 'a target that loses power forgets who was fenced: P2 does not hold then';
-        source.warn(at('volatile-reservations'), detail);
+        const detail = 'a fenced node can write again after the storage has lost power';
+        source.warn(at('volatile-reservations'), detail, 'use storage with APTPL, or accept it');
       }
       if (parameters['accept-late-writes'] === true) {
-        const detail = 'a write that was in flight may reach the disk late: P2 does not hold then';
-        source.warn(at('accept-late-writes'), detail);
+        const detail = 'a write of the old owner may still reach the disk after a takeover';
+        source.warn(at('accept-late-writes'), detail, 'remove this key, or accept it');
       }
       break;
     case 'filesystem':
-      once('file system of disk', 'disk', own);
+      once('disk', 'disk', own);
       once('mount point', 'directory');
       break;
     case 'floating-ip': {
       const address = parseCidr(parameters['address'])?.address;
       if (address !== undefined) {
-        uses.use('DUPLICATE_ADDRESS', 'host address', address, at('address'));
+        uses.use('DUPLICATE_ADDRESS', 'IP address', address, at('address'));
       }
       break;
     }
@@ -158,7 +168,7 @@ export function claimHosts(uses: Uses, members: readonly Member[]): void {
     for (const [interconnect, address] of Object.entries(member.addresses)) {
       const host = parseEndpoint(address)?.host;
       if (host === undefined) continue;
-      uses.claim('host address', host, ['members', index, 'addresses', interconnect]);
+      uses.claim('IP address', host, ['members', index, 'addresses', interconnect]);
     }
   });
 }

@@ -3,6 +3,8 @@
  * read the file. Only `holdfast config check` checks how names, times and addresses fit together.
  */
 import { z } from 'zod';
+import { DESCRIPTIONS } from './descriptions.ts';
+import { groupsFileSchema } from './groups-file.ts';
 import { RESOURCE_TYPES, type ResourceType } from './resource-types.ts';
 import { PER_NODE } from './resources.ts';
 import {
@@ -21,28 +23,8 @@ import {
 
 type Json = { [key: string]: unknown };
 
-/** Shown beside the key; `config/three-nodes.yaml` says more. */
-const WORDS: Readonly<Record<string, string>> = {
-  cluster: 'Name of the cluster; its hash is part of every reservation key.',
-  node: 'Which member this file is for, where --node is not given.',
-  'data-directory': 'Log, term, vote and key of this node; never shared or copied.',
-  socket: 'The Unix socket through which the command line reaches the daemon.',
-  profile: 'fast: a LAN and real-time scheduling. safe: slow or virtual machines, wide networks.',
-  times: 'Single figures of the profile; they depend on each other.',
-  log: 'Level, file and trace of the log.',
-  watchdog: 'Resets the machine if the guardian cannot stop a group in time.',
-  operators:
-    'Groups of users. Members of admin-group are root on every node; those of read-only-group may ask.',
-  metrics: 'Where Prometheus reads /metrics of this node; without it no port is open.',
-  notifications: 'Receivers of messages about failovers, failed takeovers and lost majorities.',
-  interconnects: 'At least two, on networks that do not fail together.',
-  members: 'The nodes; an odd number.',
-  groups: 'Failover groups. The history keeps their definitions, so write no passwords here.',
-  invited: 'Written by `holdfast join`: the members in this file only say where to connect.',
-};
-
 export function configJsonSchema(): Json {
-  const file = plain(fileSchema);
+  const file = plain(fileSchema.extend(groupsFileSchema.shape));
   const properties = file['properties'] as Record<string, Json>;
   const parts: Readonly<Record<string, Json>> = {
     times: plain(timesSchema),
@@ -54,15 +36,30 @@ export function configJsonSchema(): Json {
     groups: list(groupJson()),
   };
   for (const [key, part] of Object.entries(parts)) properties[key] = part;
-  for (const [key, words] of Object.entries(WORDS)) {
-    if (properties[key] !== undefined) properties[key]['description'] = words;
-  }
-  const whole = withPerNode(file, FILE_KEYS_PER_NODE);
+  const { required: _, ...whole } = withPerNode(file, FILE_KEYS_PER_NODE);
+  describe(whole, '');
+  const only = ({ shape }: z.ZodObject) => ({ propertyNames: { enum: Object.keys(shape) } });
+  const ofNode = requiring(only(fileSchema), 'cluster', 'interconnects', 'members');
   return {
     $schema: 'https://json-schema.org/draft/2020-12/schema',
     title: 'Configuration of Holdfast',
-    ...requiring(whole, 'cluster', 'interconnects', 'members'),
+    ...whole,
+    anyOf: [ofNode, only(groupsFileSchema)],
   };
+}
+
+/** Gives each key its meaning, followed by the form of its value. A key without a meaning gets no description. */
+function describe(schema: unknown, parent: string): void {
+  if (typeof schema !== 'object' || schema === null) return;
+  const { properties = {}, ...rest } = schema as { properties?: Record<string, Json> };
+  for (const inner of Object.values(rest)) describe(inner, parent);
+  for (const [key, value] of Object.entries(properties)) {
+    const meaning = DESCRIPTIONS[`${parent}.${key}`] ?? DESCRIPTIONS[key];
+    const form = value['description'] === undefined ? '' : ` Write ${value['description']}.`;
+    const described = { ...structuredClone(value), description: meaning && meaning + form };
+    properties[key] = described;
+    describe(described, String(properties['type']?.['const'] ?? key));
+  }
 }
 
 function groupJson(): Json {

@@ -2,14 +2,15 @@
  * Turns a YAML file into the configuration of one daemon. One file can serve all nodes: `--node` or `node:` selects
  * the node, and values that differ are written as `{per-node: {…}}`.
  *
- * One pass finds all faults, each with its position. The check opens no device and no port, so it runs on any
+ * One mistake gives one fault, with its position. The check opens no device and no port, so it runs on any
  * machine.
  */
 import type { z } from 'zod';
+import { isName } from '../cluster/name.ts';
 import type { NodeId } from '../lib/ids.ts';
 import { type Fault, faultsToError, type Path } from './fault.ts';
 import { claimHosts, readGroups } from './groups.ts';
-import { checkInterconnects, checkNode, readMembers } from './members.ts';
+import { checkNode, readInterconnects, readMembers } from './members.ts';
 import { isMap, isPerNode, PER_NODE } from './resources.ts';
 import * as schemas from './schema.ts';
 import { listAt, readPart, textAt, valueAt } from './shape.ts';
@@ -49,36 +50,46 @@ export function checkConfig(file: string, text: string, overrides: ConfigOverrid
   return { config, faults };
 }
 
+/** Whether the content is meant for `holdfast apply`: it says nothing about the cluster itself. */
+export function hasGroupsOnly(raw: unknown): boolean {
+  return isMap(raw) && !['cluster', 'interconnects', 'members'].some((key) => key in raw);
+}
+
 function readFile(source: Source, overrides: ConfigOverrides): NodeConfig | null {
   const raw = source.value;
   if (!isMap(raw)) {
-    source.error('CONFIG_INVALID', [], 'expected a map of keys and values');
+    const remedy = 'begin it with `groups:`, or let `holdfast init` write the file of a node';
+    source.error('CONFIG_INVALID', [], 'the file has no keys at its top', remedy);
     return null;
   }
-  const names = listAt(raw, 'members').flatMap((member) => textAt(member, 'name') ?? []);
-  const standIn = overrides.anyNode === true ? names[0] : undefined;
-  const node = overrides.node ?? (textAt(raw, 'node') || standIn);
-  if (node === undefined) {
-    source.error('CONFIG_INVALID', ['node'], 'missing: which member this is (--node or `node:`)');
-  } else if (listAt(raw, 'members').length > 0) {
-    checkNode(source, ['node'], node, names);
+  if (hasGroupsOnly(raw)) {
+    const remedy = 'for a file with groups only, run `holdfast apply -f FILE --dry-run`';
+    source.error('CONFIG_INVALID', [], 'this file has no `members:`', remedy);
+    return null;
+  }
+  const names = listAt(raw, 'members').map((member) => textAt(member, 'name') ?? '');
+  const isSound = names.length > 0 && new Set(names.filter(isName)).size === names.length;
+  const nodes = isSound ? names : null;
+  const standIn = overrides.anyNode === true ? nodes?.[0] : undefined;
+  const named = overrides.node ?? (textAt(raw, 'node') || standIn);
+  const node = named !== undefined && checkNode(source, ['node'], named, nodes) ? named : undefined;
+  if (named === undefined && isSound) {
+    const detail = 'the file does not say which member this machine is';
+    source.error('CONFIG_INVALID', ['node'], detail, 'add `node: NAME`, or use --node');
   }
   const here = onNode(source, [], raw, { node, keys: schemas.FILE_KEYS_PER_NODE });
   const file = readPart(source, [], here, schemas.fileSchema);
   const log = levelled(readLog(source, raw, node), overrides.logLevel);
   const sections = readSections(source);
   const uses = new Uses(source);
-  const interconnects = listAt(raw, 'interconnects').filter((each) => typeof each === 'string');
-  if (Array.isArray(raw['interconnects'])) {
-    checkInterconnects(source, uses, interconnects);
-  }
+  const interconnects = readInterconnects(source, uses);
   const members = readMembers(source, uses, listAt(raw, 'members'), interconnects);
   claimHosts(uses, members);
   if (file?.metrics !== undefined) {
     const { host, port } = file.metrics;
     uses.use('DUPLICATE_ADDRESS', 'address', `${host} port ${port}`, ['metrics']);
   }
-  const groups = readGroups(source, uses, listAt(raw, 'groups'), names);
+  const groups = readGroups(source, uses, listAt(raw, 'groups'), nodes);
   const times = readTimes(source, Math.max(1, names.length));
   if (file === null || node === undefined || times === null) return null;
   const socketPath = overrides.socketPath ?? file.socket;
@@ -144,12 +155,16 @@ function readTimes(source: Source, voters: number): Times | null {
   };
   // An invited node must use the cluster's times. If the cluster has outgrown them, that is only a warning.
   const errors = checkTimes(times, valueAt(source.value, 'invited') === true ? 1 : voters, assumed);
-  for (const { figure, detail } of errors) {
-    source.error('TIMES_INCONSISTENT', ['times', TIMES_KEYS[figure]], detail);
+  // One wrong figure often breaks several rules.
+  for (const { figure, detail } of errors.slice(0, 1)) {
+    const key = TIMES_KEYS[figure];
+    const remedy = `on all nodes, change \`${key}\` or remove \`times:\``;
+    source.error('TIMES_INCONSISTENT', ['times', key], `this rule is broken: ${detail}`, remedy);
   }
   if (errors.length > 0) return null;
   for (const { figure, detail } of checkTimes(times, voters, assumed)) {
-    source.warn(['times', TIMES_KEYS[figure]], detail);
+    const key = TIMES_KEYS[figure];
+    source.warn(['times', key], `this rule is broken: ${detail}`, `raise \`${key}\` on all nodes`);
   }
   return times;
 }
@@ -169,7 +184,8 @@ const MAX_SOCKET_PATH_BYTES = 107;
 
 function checkSocketPath(source: Source, path: string): void {
   if (Buffer.byteLength(path) <= MAX_SOCKET_PATH_BYTES) return;
-  source.error('CONFIG_INVALID', ['socket'], `longer than ${MAX_SOCKET_PATH_BYTES} bytes`);
+  const detail = `the path of the socket is longer than ${MAX_SOCKET_PATH_BYTES} bytes`;
+  source.error('CONFIG_INVALID', ['socket'], detail, 'choose a shorter path');
 }
 
 /** The map at `path` with `{per-node: {…}}` under `keys` replaced by the value of `node`. */
@@ -185,7 +201,8 @@ function onNode(
       const own = node === undefined ? undefined : value[PER_NODE][node];
       if (own !== undefined) return [[key, own]];
       if (node !== undefined) {
-        source.error('CONFIG_INVALID', [...path, key, PER_NODE], `missing: a value for ${node}`);
+        const detail = `\`${key}\` has no value for ${node}`;
+        source.error('CONFIG_INVALID', [...path, key, PER_NODE], detail, 'add one to `per-node`');
       }
       return [];
     }),

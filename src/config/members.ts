@@ -4,24 +4,37 @@ import { isIP } from 'node:net';
 import type { Member } from '../cluster/definition.ts';
 import type { Interconnect, NodeId } from '../lib/ids.ts';
 import type { Path } from './fault.ts';
-import { memberSchema } from './schema.ts';
-import { readPart } from './shape.ts';
+import { fileSchema, memberSchema } from './schema.ts';
+import { choice, listAt, readPart, valueAt } from './shape.ts';
 import type { Source } from './source.ts';
 import type { Uses } from './uses.ts';
 import { isLoopback, isUnspecific, parseEndpoint } from './values.ts';
 
-export function checkInterconnects(
-  source: Source,
-  uses: Uses,
-  interconnects: readonly Interconnect[],
-): void {
-  interconnects.forEach((interconnect, index) => {
-    uses.use('DUPLICATE_NAME', 'interconnect', interconnect, ['interconnects', index]);
-  });
-  if (interconnects.length < 2) {
-    const detail = `${interconnects.length} of at least 2`;
-    source.error('TOO_FEW_INTERCONNECTS', ['interconnects'], detail);
-  }
+/** The names of all members. Null if they are not known: then every name of a node is accepted. */
+export type Nodes = readonly NodeId[] | null;
+
+/** Returns null if the list has a fault, so that the fault is not reported again for each member. */
+export function readInterconnects(source: Source, uses: Uses): readonly Interconnect[] | null {
+  const path = ['interconnects'];
+  const names = fileSchema.shape.interconnects.safeParse(
+    valueAt(source.value, 'interconnects'),
+  ).data;
+  if (!names?.every((one, at) => uses.use('DUPLICATE_NAME', 'interconnect', one, [...path, at])))
+    return null;
+  const used = listAt(source.value, 'members').map((member) =>
+    Object.keys(valueAt(member, 'addresses') ?? {})
+      .toSorted()
+      .join(', '),
+  );
+  const [common] = new Set(used).size === 1 && used.length > 1 ? used : [];
+  if (names.length < 2) {
+    const detail = `the file names ${names.length} of at least 2 interconnects`;
+    source.error('TOO_FEW_INTERCONNECTS', path, detail);
+  } else if (common && common !== names.toSorted().join(', ')) {
+    const detail = `all members have their addresses on ${common}, but this list differs`;
+    source.error('CONFIG_INVALID', path, detail, 'use the same names here and in `addresses:`');
+  } else return names;
+  return null;
 }
 
 /** Returns the members that could be read, and reports the others to `source`. */
@@ -29,18 +42,21 @@ export function readMembers(
   source: Source,
   uses: Uses,
   raw: readonly unknown[],
-  interconnects: readonly Interconnect[],
+  interconnects: readonly Interconnect[] | null,
 ): readonly Member[] {
   const members = raw.flatMap((each, index): readonly Member[] => {
     const path = ['members', index];
     const read = readPart(source, path, each, memberSchema);
     if (read === null) return [];
     const { name: node, number, 'peer-id': peerId, addresses } = read;
-    uses.use('DUPLICATE_NAME', 'member', node, [...path, 'name']);
+    if (!uses.use('DUPLICATE_NAME', 'member', node, [...path, 'name'])) return [];
     uses.use('DUPLICATE_NAME', 'number', number, [...path, 'number']);
     uses.use('DUPLICATE_NAME', 'peer id', peerId, [...path, 'peer-id']);
     const member = { node, number, peerId, addresses };
-    checkAddresses(source, uses, member, { path, interconnects });
+    checkAddresses(source, uses, member, {
+      path,
+      interconnects: interconnects ?? Object.keys(addresses),
+    });
     return [member];
   });
   warnOfVoters(source, raw.length);
@@ -53,29 +69,35 @@ function checkAddresses(
   { node, addresses }: Member,
   { path, interconnects }: { path: Path; interconnects: readonly Interconnect[] },
 ): void {
-  for (const interconnect of interconnects) {
-    if (addresses[interconnect] !== undefined) continue;
-    const detail = `missing: the address of ${node} on interconnect ${interconnect}`;
-    source.error('CONFIG_INVALID', [...path, 'addresses'], detail);
+  const missing = interconnects.filter((one) => addresses[one] === undefined);
+  if (missing.length > 0 && Object.keys(addresses).every((one) => interconnects.includes(one))) {
+    const detail = `${node} has no address on ${missing.join(', ')}`;
+    source.error('CONFIG_INVALID', [...path, 'addresses'], detail, 'add it as "host:port"');
   }
   const hosts = new Set<string>();
   for (const [interconnect, address] of Object.entries(addresses)) {
     const at = [...path, 'addresses', interconnect];
     if (!interconnects.includes(interconnect)) {
-      source.errorAtKey('CONFIG_UNKNOWN_KEY', at, `no interconnect is called ${interconnect}`);
+      const detail = `no interconnect is called ${interconnect}`;
+      source.errorAtKey(
+        'CONFIG_UNKNOWN_KEY',
+        at,
+        detail,
+        choice(interconnect, missing, 'remove it'),
+      );
     }
     const parsed = parseEndpoint(address);
     if (parsed === null) continue;
     const { host, port } = parsed;
     if (isUnspecific(host)) {
-      source.error('CONFIG_INVALID', at, `${host} is not the address of one machine`);
+      source.error('CONFIG_INVALID', at, `${host} names no machine`, `write ${node}'s own address`);
     }
     uses.use('DUPLICATE_ADDRESS', 'address', `${host} port ${port}`, at);
     if (isIP(host) === 0) {
-      source.warn(at, `${host} is a name: when the name service fails, so may the interconnect`);
+      source.warn(at, `${host} is a name, so the interconnect depends on DNS`, 'use an IP address');
     }
     if (hosts.has(host) && !isLoopback(host)) {
-      source.warn(at, `${node} has ${host} on two interconnects: they would fail together`);
+      source.warn(at, `two interconnects use ${host}, so they fail together`, 'use two networks');
     }
     hosts.add(host);
   }
@@ -83,21 +105,24 @@ function checkAddresses(
 
 function warnOfVoters(source: Source, voters: number): void {
   if (voters > 0 && voters < 3) {
-    source.warn(['members'], `with ${voters} voters no failure can be survived; use three`);
+    source.warn(['members'], 'fewer than three voters survive no failure', 'use three members');
   } else if (voters % 2 === 0 && voters > 0) {
-    const detail =
-      `${voters} voters survive no more failures than ${voters - 1}, ` +
-      'and an even split serves nothing on either side';
-    source.warn(['members'], detail);
+    const detail = `${voters} voters survive no more failures than ${voters - 1}`;
+    source.warn(['members'], detail, 'use an odd number: after an even split, no side serves');
   }
 }
 
-export function checkNode(
-  source: Source,
-  path: Path,
-  node: NodeId,
-  names: readonly NodeId[],
-): void {
-  if (names.includes(node)) return;
-  source.error('NODE_NOT_IN_MEMBERS', path, `${node} is not one of ${names.join(', ') || 'none'}`);
+/** Returns whether the node is a member. It reports each unknown name only once. */
+export function checkNode(source: Source, path: Path, node: NodeId, nodes: Nodes): boolean {
+  if (nodes === null || nodes.includes(node)) return true;
+  const detail = `${node} is not a member of the cluster`;
+  if (source.faults.some((fault) => fault.detail === detail)) return false;
+  const remedy = `add that node first, or use one of: ${nodes.join(', ')}`;
+  source[path.at(-1) === node ? 'errorAtKey' : 'error'](
+    'NODE_NOT_IN_MEMBERS',
+    path,
+    detail,
+    remedy,
+  );
+  return false;
 }

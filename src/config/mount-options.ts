@@ -13,7 +13,7 @@ const WITHOUT_JOURNAL: readonly string[] = ['ext2', 'vfat', 'msdos', 'exfat', 'm
 /** @throws as a fault: NO_JOURNAL, CONFIG_INVALID */
 export const filesystemType = z.string().superRefine((type, context) => {
   if (JOURNALED.includes(type)) return;
-  const message = `expected ${JOURNALED.join(' or ')}, not ${JSON.stringify(type)}`;
+  const message = `a failover cannot use ${JSON.stringify(type)}; use one with a journal: ${JOURNALED.join(', ')}`;
   const problem = WITHOUT_JOURNAL.includes(type) ? 'NO_JOURNAL' : null;
   const params = GONE.includes(type) ? { problem: 'FILESYSTEM_GONE' } : problem ? { problem } : {};
   context.addIssue({ code: 'custom', message, params });
@@ -39,8 +39,9 @@ export const mountOptions = optionList.superRefine((options, context) => {
   options.forEach((option, index) => {
     const fault = mountOptionFault(option);
     if (fault === null) return;
+    const message = `${fault.message}; remove this option`;
     const params = fault.problem === null ? {} : { problem: fault.problem };
-    context.addIssue({ code: 'custom', path: [index], message: fault.message, params });
+    context.addIssue({ code: 'custom', path: [index], message, params });
   });
 });
 

@@ -12,10 +12,10 @@ const options = z
     z.string().regex(/^[A-Za-z][\w-]*$/, 'expected the name of an option of the agent'),
     z.union([z.string().regex(/^[^\n\r]*$/, 'expected one line'), z.number(), z.boolean()]),
   )
-  .refine((given) => !('action' in given), 'the action is given by the cluster')
+  .refine((given) => !('action' in given), 'Holdfast sets the option `action`; remove it')
   .refine(
     (given) => !PASSWORDS.some((word) => word in given),
-    'a password would be readable for every node and operator: use `passwd_script`',
+    'every node would keep this password in its history; use `passwd_script`',
   )
   .transform((given) =>
     Object.fromEntries(Object.entries(given).map(([key, value]) => [key, String(value)])),

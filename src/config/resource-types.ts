@@ -43,13 +43,15 @@ export type ResourceType = {
   readonly times: ActionTimes;
 };
 
-const words = z.array(z.string()).min(1, 'expected at least one word');
+const words = z.array(z.string(), 'expected a list of words, such as [first, second]').min(1);
 
-/** VPD page 83h as text. A device name is refused: the kernel gives them out anew at each boot. */
+const IDENTITY = 'the identity (naa.6001405…) that `cat /sys/block/sdX/device/wwid` prints';
+
+/** VPD page 83h as text; `t10.…` has spaces. A device name is refused, because it can change at each boot. */
 const identity = parsed((value) => {
   const found = typeof value === 'string' ? value.trim() : '';
-  return /^[\x21-\x7e]{1,255}$/.test(found) && !found.startsWith('/') ? found : null;
-}, 'the identity of VPD page 83h (such as naa.6001405…), never a device name');
+  return /^[\x20-\x7e]{1,255}$/.test(found) && !found.startsWith('/') ? found : null;
+}, `${IDENTITY}, never a device name`);
 
 /** SPC-4 numbers. Types 7 and 8 are left out: they make every registrant a holder. */
 const RESERVATION_TYPES: Readonly<Record<string, 1 | 3 | 5 | 6>> = {
@@ -73,7 +75,10 @@ const reservationType = parsed(
 const EMULATED = /^emulated:[^#\s]+#[A-Za-z0-9._-]{1,64}$/;
 
 /** One path or several to the same disk; an emulated disk is one device `emulated:SOCKET#LUN`. */
-const devices = z.union([z.string().transform((one) => [one]), z.array(z.string()).min(1)]);
+const devices = z.union(
+  [z.string().transform((one) => [one]), words],
+  'expected a path, or a list of paths',
+);
 
 export const diskSchema = z
   .strictObject({
@@ -90,10 +95,7 @@ export const diskSchema = z
     const type = given['reservation-type'];
     // With types 5 and 6, a REGISTER that arrives late gives a fenced node the right to write.
     if (adapter === 'sg-persist' && (type === 5 || type === 6)) {
-      refuse(
-        'adapter',
-        'sg-persist takes types 1 and 3 only: a command that was killed may arrive late',
-      );
+      refuse('adapter', 'sg-persist is safe with types 1 and 3 only; use another adapter');
     }
     const emulated = adapter === 'emulated' || device.some((path) => path.startsWith('emulated:'));
     if (emulated) {
@@ -106,7 +108,7 @@ export const diskSchema = z
       }
       return;
     }
-    if (found === undefined) refuse('identity', 'missing: the identity of VPD page 83h');
+    if (found === undefined) refuse('identity', `missing: ${IDENTITY}`);
     if (!device.every((path) => path.startsWith('/dev/'))) {
       refuse('device', 'expected a path below /dev, or several');
     }
@@ -126,7 +128,10 @@ function oneOfDevices(
   context: z.RefinementCtx,
 ): void {
   if ((device === undefined) !== (on === undefined)) return;
-  const message = 'expected either `device` (a network device) or `on` (a virtual-mac resource)';
+  const message =
+    on === undefined
+      ? 'no network device is named; add `device: eth0`, or `on:` with the name of a virtual-mac'
+      : 'both `device` and `on` are set; remove one of them';
   context.addIssue({ code: 'custom', message });
 }
 
@@ -147,7 +152,7 @@ const environment = z
     z
       .string()
       .regex(/^[A-Za-z_][A-Za-z0-9_]*$/, 'expected the name of an environment variable')
-      .refine((key) => !key.startsWith('HOLDFAST_'), 'names with HOLDFAST_ are set by the cluster'),
+      .refine((key) => !key.startsWith('HOLDFAST_'), 'Holdfast sets HOLDFAST_…; use another name'),
     z.union([z.string(), z.number(), z.boolean()]),
   )
   .transform(assignments);
@@ -158,7 +163,7 @@ const probe = z.union(
     z
       .strictObject({
         http: z
-          .url({ protocol: /^https?$/ })
+          .url({ protocol: /^https?$/, error: 'expected an http or https URL' })
           .refine((url) => !/^\w+:\/\/[^/?#]*@/.test(url), 'expected a URL without a password'),
       })
       .transform(({ http }) => ['http', http]),
@@ -184,9 +189,7 @@ export const applicationSchema = z
     user: userName.optional(),
     directory: absolutePath.optional(),
     environment: environment.optional(),
-    'environment-file': absolutePath
-      .optional()
-      .describe('the place for passwords: NAME=VALUE lines, as for systemd; an absolute path'),
+    'environment-file': absolutePath.optional(),
     readiness: probe.optional(),
     monitor: probe.optional(),
   })
@@ -196,13 +199,13 @@ export const applicationSchema = z
     if ((command === undefined) === (start === undefined)) {
       refuse(
         'command',
-        'expected either `command` (a program that stays) or `start` (one that ends)',
+        'it needs either `command` or `start`; use only `command` if the program stays in the foreground',
       );
     } else if (start !== undefined && readiness === undefined) {
-      refuse('readiness', 'missing: nothing else tells that what `start` left behind runs');
+      refuse('readiness', 'missing: a probe such as {tcp: host:port}, which `start` needs');
     }
-    if (prestart === true && command === undefined) {
-      refuse('prestart', 'needs `command`: only a program that stays can wait for its turn');
+    if (prestart === true && command === undefined && start !== undefined) {
+      refuse('prestart', '`prestart` needs `command`; remove `prestart`, or use `command`');
     }
   });
 
@@ -253,7 +256,7 @@ export const nfsExportSchema = z.strictObject({
   clients: words,
   options: words.refine(
     (options) => options.some((option) => /(^|,)fsid=/.test(option)),
-    'expected fsid= among the options: a file handle must mean the same on every node',
+    'file handles would differ between the nodes; add an option such as fsid=1',
   ),
 });
 
@@ -265,7 +268,7 @@ const meetingPoint = parsed((value) => {
 
 export const emulatedAddressSchema = z.strictObject({
   segment: meetingPoint,
-  address: z.string().min(1),
+  address: z.string().min(1, 'expected a name'),
   target: meetingPoint,
 });
 

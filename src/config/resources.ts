@@ -6,12 +6,13 @@
  */
 import type { Parameter, ResourceDefinition } from '../cluster/definition.ts';
 import { dependencyOrder } from '../cluster/dependency-order.ts';
+import { isName } from '../cluster/name.ts';
 import { parameterOnNode } from '../cluster/parameters.ts';
-import type { NodeId } from '../lib/ids.ts';
 import type { Path } from './fault.ts';
+import { checkNode, type Nodes } from './members.ts';
 import { RESOURCE_TYPES, type ResourceType } from './resource-types.ts';
 import { resourceSchema } from './schema.ts';
-import { nearest, readPart, textAt, valueAt } from './shape.ts';
+import { choice, knownKeys, readPart, textAt, valueAt } from './shape.ts';
 import type { Source } from './source.ts';
 
 export const PER_NODE = 'per-node';
@@ -26,26 +27,43 @@ export function glance(raw: unknown): RawResource {
   return { name: textAt(raw, 'name'), type: textAt(raw, 'type') };
 }
 
+/** Our types for the names that users of Pacemaker try first. */
+const OTHER_NAMES = [
+  [/ipaddr|^v?ip$/i, 'floating-ip'],
+  [/^(service|systemd:|lsb)/, 'systemd'],
+  [/^(stonith|fence_)/, 'power-fence'],
+  [/exportfs/, 'nfs-export'],
+] as const;
+
 export function readResource(
   source: Source,
   path: Path,
   raw: unknown,
-  nodes: readonly NodeId[],
+  nodes: Nodes,
 ): PlacedResource | null {
-  const read = readPart(source, path, raw, resourceSchema);
-  const typeName = glance(raw).type;
-  if (typeName === null) return null;
+  const typeName = glance(raw).type ?? '';
   const type = Object.hasOwn(RESOURCE_TYPES, typeName) ? RESOURCE_TYPES[typeName] : undefined;
-  if (type === undefined) {
-    const known = Object.keys(RESOURCE_TYPES);
-    const guess = nearest(typeName, known);
-    const hint = guess === null ? `it is one of ${known.join(', ')}` : `did you mean ${guess}?`;
-    const detail = `${JSON.stringify(typeName)}; ${hint}`;
-    source.error('UNKNOWN_RESOURCE_TYPE', [...path, 'type'], detail);
+  const isStray = (key: string) =>
+    !(key in resourceSchema.shape) && valueAt(raw, key) !== undefined;
+  const stray = knownKeys(type?.schema).filter(isStray);
+  if (stray[0] !== undefined) {
+    const remedy = `indent ${stray.join(', ')} under \`parameters:\``;
+    const detail = `\`${stray[0]}\` is outside of \`parameters:\``;
+    source.errorAtKey('CONFIG_UNKNOWN_KEY', [...path, stray[0]], detail, remedy);
     return null;
   }
-  const at = [...path, 'parameters'];
-  const parameters = readParameters(source, at, valueAt(raw, 'parameters') ?? {}, type, nodes);
+  const read = readPart(source, path, raw, resourceSchema);
+  if (glance(raw).type === null) return null;
+  if (type === undefined) {
+    const meant = OTHER_NAMES.find(([pattern]) => pattern.test(typeName))?.[1] ?? typeName;
+    const remedy = choice(meant, Object.keys(RESOURCE_TYPES), 'use `ocf` for an OCF agent');
+    const detail = `Holdfast has no resource type \`${typeName}\``;
+    source.error('UNKNOWN_RESOURCE_TYPE', [...path, 'type'], detail, remedy);
+    return null;
+  }
+  const given = valueAt(raw, 'parameters') ?? read?.parameters;
+  if (!isMap(given)) return null;
+  const parameters = readParameters(source, [...path, 'parameters'], given, type, nodes);
   if (read === null || parameters === null) return null;
   const references = Object.keys(type.refersTo).flatMap((key) => parameters[key] ?? []);
   const needs = [...new Set([...read.needs, ...references.map(String)])];
@@ -70,19 +88,18 @@ type Parameters = Readonly<Record<string, Parameter>>;
 function readParameters(
   source: Source,
   path: Path,
-  raw: unknown,
+  raw: Raw,
   type: ResourceType,
-  nodes: readonly NodeId[],
+  nodes: Nodes,
 ): Parameters | null {
-  if (!isMap(raw)) {
-    source.error('CONFIG_INVALID', path, 'expected a map of parameters');
-    return null;
-  }
   const differing = Object.keys(raw).filter((key) => isPerNode(raw[key]));
   if (differing.length === 0) return readOnce(source, path, raw, type);
   if (!mayDiffer(source, path, raw, type, nodes)) return null;
   const common: Record<string, Parameter> = {};
-  for (const node of nodes) {
+  const named = Object.values(raw).flatMap((one) =>
+    isPerNode(one) ? Object.keys(one[PER_NODE]) : [],
+  );
+  for (const node of nodes ?? new Set(named.length > 0 ? named : ['any node'])) {
     const seen = Object.fromEntries(
       Object.entries(raw).flatMap(([key, value]) => {
         const own = isPerNode(value) ? value[PER_NODE][node] : value;
@@ -116,22 +133,18 @@ function mayDiffer(
   path: Path,
   raw: Raw,
   type: ResourceType,
-  nodes: readonly NodeId[],
+  nodes: Nodes,
 ): boolean {
-  const before = source.faults.length;
-  for (const [key, value] of Object.entries(raw)) {
-    if (!isPerNode(value)) continue;
-    if (!type.perNode.includes(key)) {
-      const allowed = type.perNode.length === 0 ? 'none' : type.perNode.join(', ');
-      const detail = `must be the same on every node (parameters that may differ: ${allowed})`;
-      source.error('CONFIG_INVALID', [...path, key], detail);
-    }
-    for (const node of Object.keys(value[PER_NODE])) {
-      if (nodes.includes(node)) continue;
-      source.errorAtKey('NODE_NOT_IN_MEMBERS', [...path, key, PER_NODE, node], node);
-    }
-  }
-  return source.faults.length === before;
+  return Object.entries(raw).every(([key, value]) => {
+    // The schema reports an unknown key.
+    if (!isPerNode(value) || !knownKeys(type.schema).includes(key)) return true;
+    const isMember = (node: string) =>
+      checkNode(source, [...path, key, PER_NODE, node], node, nodes);
+    if (type.perNode.includes(key)) return Object.keys(value[PER_NODE]).every(isMember);
+    const detail = `\`${key}\` must be the same on every node`;
+    source.error('CONFIG_INVALID', [...path, key], detail, 'write one value, without `per-node`');
+    return false;
+  });
 }
 
 export function isMap(value: unknown): value is Raw {
@@ -152,9 +165,11 @@ export function checkDependencies(
   resources: readonly PlacedResource[],
   all: readonly RawResource[],
 ): void {
-  // If a name occurs twice, the first one counts. The second is reported elsewhere.
-  const types = new Map(all.toReversed().map(({ name, type }) => [name, type]));
-  let known = true;
+  const types = new Map(all.map(({ name, type }) => [name ?? '', type]));
+  const names = [...types.keys()].filter(isName);
+  // A malformed or repeated name is a fault already, and a reference may mean that resource.
+  if (names.length < all.length) return;
+  const unknown = new Set<string>();
   for (const { path, definition } of resources) {
     const refersTo = RESOURCE_TYPES[definition.type]?.refersTo ?? {};
     for (const [key, type] of Object.entries(refersTo)) {
@@ -163,17 +178,25 @@ export function checkDependencies(
       // A resource whose own type is unknown is a fault already.
       if (found == null || found === type || !Object.hasOwn(RESOURCE_TYPES, found)) continue;
       const detail = `${target} is of type ${found}, not ${type}`;
-      source.error('UNKNOWN_DEPENDENCY', [...path, 'parameters', key], detail);
+      const remedy = `name a resource of type ${type}`;
+      source.error('UNKNOWN_DEPENDENCY', [...path, 'parameters', key], detail, remedy);
     }
-    for (const needed of definition.needs.filter((each) => !types.has(each))) {
-      known = false;
+    for (const needed of definition.needs.filter(
+      (each) => !types.has(each) && !unknown.has(each),
+    )) {
+      unknown.add(needed);
       const key = Object.keys(refersTo).find((each) => definition.parameters[each] === needed);
       const at = source.indexOf([...path, 'needs'], needed);
       const where = at ?? (key === undefined ? [...path, 'needs'] : [...path, 'parameters', key]);
-      source.error('UNKNOWN_DEPENDENCY', where, `${definition.name} needs ${needed}`);
+      const type = refersTo[key ?? ''];
+      const others = names.filter((one) =>
+        type ? types.get(one) === type : one !== definition.name,
+      );
+      const remedy = choice(needed, others, `add a ${type ?? 'resource'} named ${needed}`);
+      source.error('UNKNOWN_DEPENDENCY', where, `the group has no resource ${needed}`, remedy);
     }
   }
-  if (!known || resources.length < all.length) return;
+  if (unknown.size > 0 || resources.length < all.length) return;
   const order = dependencyOrder(resources.map(({ definition }) => definition));
   if (order.ok || order.error.code !== 'CYCLIC_DEPENDENCY') return;
   const [first = '', second = ''] = order.error.cycle;

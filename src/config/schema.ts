@@ -5,7 +5,7 @@ import { LOG_LEVELS, PROFILES, SEVERITIES } from './types.ts';
 import { absolutePath, duration, endpoint, listenAddress, name, peerId } from './values.ts';
 
 /** Lists whose items are read one by one, so that one bad item hides no other. */
-const items = z.array(z.unknown());
+const items = z.array(z.unknown(), 'expected a list in which each item begins with "- "');
 
 export const fileSchema = z.strictObject({
   cluster: name,
@@ -32,7 +32,7 @@ export const LOG_KEYS_PER_NODE = ['file', 'trace'] as const;
 export const logSchema = z.strictObject({
   level: z.enum(LOG_LEVELS).default('info'),
   file: absolutePath.optional(),
-  trace: z.union([z.literal('off'), absolutePath], 'an absolute path, or off').optional(),
+  trace: z.union([z.literal('off'), absolutePath], 'expected an absolute path, or off').optional(),
 });
 
 /** The kernel counts whole seconds. The guardian feeds the watchdog five times in each timeout. */
@@ -46,8 +46,9 @@ export const watchdogSchema = z.strictObject({
 });
 
 /** A group of the machine by its name (shadow's useradd(8) allows 32 characters) or its number. */
+const GROUP = 'expected the name or number of a Unix group';
 const groupName = z
-  .union([z.string().regex(/^[a-z0-9_][a-z0-9_-]{0,31}\$?$/), z.int().min(0)])
+  .union([z.string().regex(/^[a-z0-9_][a-z0-9_-]{0,31}\$?$/, GROUP), z.int().min(0)], GROUP)
   .transform(String);
 
 export const operatorsSchema = z.strictObject({
@@ -71,7 +72,7 @@ export const notificationSchema = z
     const targets = [one.webhook, one.command, one.syslog].filter((each) => each !== undefined);
     if (targets.length !== 1) refuse('expected exactly one of webhook, command and syslog');
     if (one['token-file'] !== undefined && one.webhook === undefined) {
-      refuse('token-file belongs to a webhook');
+      refuse('only a webhook uses `token-file`; remove it');
     }
   })
   .transform(({ webhook: url, 'token-file': tokenFile = null, command, least }) => {
@@ -99,7 +100,7 @@ export const groupSchema = z.strictObject({
 
 export const resourceSchema = z.strictObject({
   name,
-  type: z.string(),
+  type: z.string('expected a resource type, such as disk, filesystem, floating-ip or systemd'),
   needs: z.array(name).default([]),
   parameters: z.record(z.string(), z.unknown()).default({}),
   'start-timeout': duration.optional(),

@@ -6,6 +6,7 @@ import { z } from 'zod';
 import { isProblemCode } from '../lib/error.ts';
 import type { Path } from './fault.ts';
 import type { Source } from './source.ts';
+import { causeAndRemedy, expectation } from './wording.ts';
 
 /** Returns the parsed value, or reports faults to `source` and returns null. */
 export function readPart<S extends z.ZodType>(
@@ -14,40 +15,48 @@ export function readPart<S extends z.ZodType>(
   raw: unknown,
   schema: S,
 ): z.output<S> | null {
-  const result = schema.safeParse(raw);
+  const result = schema.safeParse(raw, { error: expectation });
   if (result.success) return result.data;
-  for (const issue of result.error.issues) reportIssue(source, path, raw, issue, knownKeys(schema));
+  const { issues } = result.error;
+  const hasUnknownKey = issues.some(({ code }) => code === 'unrecognized_keys');
+  for (const issue of issues) {
+    const inner = issue.path.filter((part) => typeof part !== 'symbol');
+    const at = [...path, ...inner];
+    if (issue.code === 'unrecognized_keys') {
+      for (const key of issue.keys) {
+        const remedy = choice(key, knownKeys(schema, inner), 'remove it');
+        source.errorAtKey('CONFIG_UNKNOWN_KEY', [...at, key], `unknown key \`${key}\``, remedy);
+      }
+      continue;
+    }
+    const isMissing = inner.reduce(valueAt, raw) === undefined;
+    // The unknown key is probably the missing one, misspelt.
+    if (hasUnknownKey && (isMissing || inner.length === 0)) continue;
+    const named: unknown = issue.code === 'custom' ? issue.params?.['problem'] : undefined;
+    const code = typeof named === 'string' && isProblemCode(named) ? named : 'CONFIG_INVALID';
+    const [detail = '', remedy] = causeAndRemedy(issue.message, at, isMissing);
+    source.error(code, at, detail, remedy);
+  }
   return null;
 }
 
-function knownKeys(schema: z.core.$ZodType): readonly string[] {
-  if (schema instanceof z.ZodPipe) return knownKeys(schema.in);
-  return schema instanceof z.ZodObject ? Object.keys(schema.shape) : [];
+/** The keys that `schema` allows at `path`. */
+export function knownKeys(schema: unknown, path: Path = []): readonly string[] {
+  const [next, ...rest] = path;
+  if (schema instanceof z.ZodPipe) return knownKeys(schema.in, path);
+  if (schema instanceof z.ZodOptional) return knownKeys(schema.unwrap(), path);
+  if (schema instanceof z.ZodArray) return knownKeys(schema.element, rest);
+  if (schema instanceof z.ZodRecord && schema.keyType instanceof z.ZodEnum)
+    return schema.keyType.options.map(String);
+  if (!(schema instanceof z.ZodObject)) return [];
+  return next === undefined ? Object.keys(schema.shape) : knownKeys(schema.shape[next], rest);
 }
 
-function reportIssue(
-  source: Source,
-  path: Path,
-  raw: unknown,
-  issue: z.core.$ZodIssue,
-  known: readonly string[],
-): void {
-  const inner = issue.path.filter((part) => typeof part !== 'symbol');
-  const at = [...path, ...inner];
-  if (issue.code === 'unrecognized_keys') {
-    for (const key of issue.keys) {
-      const guess = inner.length === 0 ? nearest(key, known) : null;
-      const hint = guess === null ? '' : `; did you mean ${JSON.stringify(guess)}?`;
-      source.errorAtKey('CONFIG_UNKNOWN_KEY', [...at, key], `${JSON.stringify(key)}${hint}`);
-    }
-    return;
-  }
-  const missing = inner.reduce(valueAt, raw) === undefined && issue.code !== 'custom';
-  const message = issue.message.replace(/^Invalid input: /, '');
-  const named: unknown = issue.code === 'custom' ? issue.params?.['problem'] : undefined;
-  const code = typeof named === 'string' && isProblemCode(named) ? named : 'CONFIG_INVALID';
-  const detail = missing ? `missing: ${message.replace(/, received undefined$/, '')}` : message;
-  source.error(code, at, detail);
+/** The remedy for an unknown word: the nearest known word, or else all of them. */
+export function choice(word: string, known: readonly string[], otherwise: string): string {
+  const guess = nearest(word, known);
+  if (guess !== null) return `write \`${guess}\` if you meant that, or ${otherwise}`;
+  return known.length === 0 ? otherwise : `${otherwise}, or use one of: ${known.join(', ')}`;
 }
 
 /** This function and the next two look into a part that may have failed its schema. */
@@ -66,7 +75,7 @@ export function textAt(raw: unknown, key: string): string | null {
 }
 
 /** Finds a known key that differs only by a typo, or by case, dashes or underscores. */
-export function nearest(key: string, known: readonly string[]): string | null {
+function nearest(key: string, known: readonly string[]): string | null {
   const plain = (text: string): string => text.toLowerCase().replace(/[-_]/g, '');
   const same = known.find((each) => plain(each) === plain(key));
   if (same !== undefined) return same;

@@ -7,8 +7,9 @@
 import { readFile, stat } from 'node:fs/promises';
 import { type Document, isMap, isNode, isScalar, isSeq, LineCounter, parseDocument } from 'yaml';
 import { HoldfastError, messageOf } from '../lib/error.ts';
-import type { ProblemCode } from '../lib/problems.ts';
+import { PROBLEMS, type ProblemCode } from '../lib/problems.ts';
 import { type Fault, type Path, pathText } from './fault.ts';
+import { subjectAt, syntaxFault } from './wording.ts';
 
 /** A configuration has a few kilobytes. A much larger file was named by mistake. */
 const MAX_FILE_BYTES = 1 << 20;
@@ -35,12 +36,16 @@ async function readRegularFile(file: string): Promise<string> {
   }
 }
 
-/** Parses the text and lets `read` interpret it. `value` is null after any error. Faults come in file order. */
+/**
+ * Parses the text and lets `read` interpret it. Faults come in file order. After an error, `value` is null and the
+ * warnings are left out, because the error may have caused them.
+ */
 export function checkText<T>(file: string, text: string, read: (source: Source) => T | null) {
   const source = new Source(file, text);
   const value = source.faults.length === 0 ? read(source) : null;
   const faults = source.faults.toSorted((a, b) => a.line - b.line || a.column - b.column);
-  return { value: faults.some(({ severity }) => severity === 'error') ? null : value, faults };
+  const errors = faults.filter(({ severity }) => severity === 'error');
+  return errors.length > 0 ? { value: null, faults: errors } : { value, faults };
 }
 
 export class Source {
@@ -61,9 +66,10 @@ export class Source {
       stringKeys: true,
       prettyErrors: false,
     });
-    for (const error of [...this.#document.errors, ...this.#document.warnings]) {
-      this.#report('CONFIG_SYNTAX', 'error', [], error.pos[0], error.message);
-    }
+    // The parser loses its way at the first error. Most later errors only follow from that one.
+    const first = this.#document.errors[0] ?? this.#document.warnings[0];
+    if (first !== undefined)
+      this.#report('CONFIG_SYNTAX', [], first.pos[0], syntaxFault(text, first));
     this.value = this.#faults.length === 0 ? this.#plain() : undefined;
   }
 
@@ -72,25 +78,28 @@ export class Source {
     return this.#faults;
   }
 
-  error(code: ProblemCode, path: Path, detail: string): void {
-    this.#report(code, 'error', path, this.#offset(path), detail);
+  /** Without `remedy`, the fault has the remedy of its code. */
+  error(code: ProblemCode, path: Path, detail: string, remedy?: string): void {
+    this.#report(code, path, this.#offset(path), { detail, remedy });
   }
 
-  warn(path: Path, detail: string): void {
-    this.#report('CONFIG_UNWISE', 'warning', path, this.#offset(path), detail);
+  warn(path: Path, detail: string, remedy: string): void {
+    this.error('CONFIG_UNWISE', path, detail, remedy);
   }
 
   /** As `error`, pointing to the key itself and not to its value. */
-  errorAtKey(code: ProblemCode, path: Path, detail: string): void {
+  errorAtKey(code: ProblemCode, path: Path, detail: string, remedy: string): void {
     const key = path.at(-1);
     const offset = key === undefined ? null : this.#keyOffset(path.slice(0, -1), key);
-    this.#report(code, 'error', path, offset ?? this.#offset(path), detail);
+    this.#report(code, path, offset ?? this.#offset(path), { detail, remedy });
   }
 
-  /** `line 12`, for messages that refer to another place. */
+  /** `line 12 (group db)`, for messages that refer to another place. */
   lineOf(path: Path): string {
     const offset = this.#offset(path);
-    return offset === null ? pathText(path) : `line ${this.#lines.linePos(offset).line}`;
+    const line = offset === null ? pathText(path) : `line ${this.#lines.linePos(offset).line}`;
+    const subject = subjectAt(this.#document, path);
+    return subject === '' ? line : `${line} (${subject})`;
   }
 
   /** Appends a remark to every fault found since there were `since` of them. */
@@ -114,22 +123,24 @@ export class Source {
       return this.#document.toJS({ maxAliasCount: MAX_ALIASES });
     } catch (error) {
       // Unresolved or excessive aliases.
-      const detail = messageOf(error);
-      this.#report('CONFIG_SYNTAX', 'error', [], 0, detail);
+      const remedy = 'write the value itself; if it begins with *, put it in quotes';
+      this.#report('CONFIG_SYNTAX', [], 0, { detail: messageOf(error), remedy });
       return undefined;
     }
   }
 
   #report(
     code: ProblemCode,
-    severity: Fault['severity'],
     path: Path,
     offset: number | null,
-    detail: string,
+    words: { detail: string; remedy?: string | undefined; subject?: string },
   ): void {
+    const { detail, remedy = PROBLEMS[code].remedy } = words;
+    const subject = words.subject ?? subjectAt(this.#document, path);
+    const severity = code === 'CONFIG_UNWISE' ? 'warning' : 'error';
     const at = offset === null ? { line: 0, col: 0 } : this.#lines.linePos(offset);
     const place = { file: this.file, line: at.line, column: at.col };
-    this.#faults.push({ code, severity, ...place, path: pathText(path), detail });
+    this.#faults.push({ code, severity, ...place, path: pathText(path), subject, detail, remedy });
   }
 
   /** The offset of the value. For a missing value, the offset of its nearest parent. */

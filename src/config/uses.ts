@@ -10,21 +10,23 @@ export class Uses {
     this.#source = source;
   }
 
-  /** Reports a fault if this `kind` and `value` were used before. Both appear in the message. */
+  /** Reports a fault if this `kind` and `value` were used before. Returns whether this is the first use. */
   use(
     code: 'DUPLICATE_NAME' | 'DUPLICATE_ADDRESS',
     kind: string,
     value: string | number,
     path: Path,
-  ): void {
+  ): boolean {
     const key = `${kind}\u0000${value}`;
     const first = this.#seen.get(key);
     if (first === undefined) {
       this.#seen.set(key, path);
-      return;
+      return true;
     }
     const where = this.#source.lineOf(first);
-    this.#source.error(code, path, `${kind} ${value} is already used in ${where}`);
+    const remedy = `change this ${kind}, or remove one of the two`;
+    this.#source.error(code, path, `${kind} ${value} is already used in ${where}`, remedy);
+    return false;
   }
 
   /** Marks a first use without complaint: several members may share one host. */

@@ -48,7 +48,7 @@ export const name = parsed(
 export const absolutePath = parsed((value) => {
   const path = text(value);
   return path?.startsWith('/') && !path.includes('\0') ? path : null;
-}, 'an absolute path');
+}, 'an absolute path, which begins with /');
 
 export type Endpoint = { readonly host: string; readonly port: number };
 
@@ -70,7 +70,7 @@ export function parseEndpoint(value: unknown): Endpoint | null {
 
 export const endpoint = parsed(
   (value) => (parseEndpoint(value) === null ? null : text(value)),
-  'host:port, an IPv6 address in brackets',
+  'host:port, such as 10.1.0.1:7400 or "[2001:db8::1]:7400"',
 );
 
 /** Where this node listens: an address of its own, or all of them. A name would need a name service at the start. */

@@ -52,7 +52,7 @@ export class StarvedDaemon {
     this.#gapMs = Math.max(this.#gapMs, lateMs);
     if (now >= this.#backAtMs) {
       this.#backAtMs = Infinity;
-      if (setRealTime(true)) log('the daemon is real-time again');
+      if (setRealTime(true)) log('The daemon has real-time priority again.');
     }
     const seen = progress();
     const stoodStill = lateMs >= STARVED_AFTER_MS; // The guardian too, so its last look proves nothing.
@@ -66,6 +66,7 @@ export class StarvedDaemon {
     const awayMs = this.#gapMs / PAID_BACK + LEAST_AWAY_MS;
     this.#backAtMs = now + awayMs;
     const seconds = Math.round(awayMs / 1000);
-    log(`the kernel lets no real-time process run: the daemon is an ordinary one for ${seconds} s`);
+    const taken = 'Real-time priority was taken away for now, because this machine paused.';
+    log(`${taken} It comes back by itself in ${seconds} s.`);
   }
 }

@@ -399,7 +399,7 @@ export const PROBLEMS = {
   DISK_NOT_FOUND: {
     cause: 'no disk of this machine has the identity that the group names',
     remedy:
-      'check the login to the storage; `sg_vpd --page=di DEVICE` prints the identity of a disk',
+      'check the login to the storage; `holdfast doctor` on that node lists the disks that it has',
   },
   DISK_IDENTITY_MISMATCH: {
     cause: 'the device is not the disk that the group names',

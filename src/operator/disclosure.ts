@@ -4,6 +4,7 @@
  * The server writes every answer and event through this file, so a new route is covered too. Free text is not
  * searched: if a program prints a password before it fails, all readers see it.
  */
+import type { GroupDefinition } from '../cluster/definition.ts';
 import type { Access } from './access.ts';
 
 export const HIDDEN = '(hidden)';
@@ -13,6 +14,10 @@ export type Writer = (answer: unknown) => string;
 export function writerFor(access: Access): Writer {
   const shown = access === 'admin' ? undefined : withoutValues;
   return (answer) => JSON.stringify(answer, shown);
+}
+
+export function hasHiddenValues({ resources }: GroupDefinition): boolean {
+  return resources.some(({ parameters }) => Object.values(parameters).includes(HIDDEN));
 }
 
 /** A replacer for JSON.stringify. */

@@ -292,7 +292,7 @@ describe('config check', () => {
   it('a good file', async () => {
     const { code, stdout } = await check(VALID);
     expect(code).toBe(0);
-    expect(stdout).toMatch(/lab\.yaml: good for 3 members, 1 groups\n$/);
+    expect(stdout).toMatch(/lab\.yaml: good for 3 members, 1 group\n$/);
   });
 
   it('a file that names no node is checked all the same', async () => {
@@ -305,21 +305,20 @@ describe('config check', () => {
     expect(stdout).toContain('NODE_NOT_IN_MEMBERS');
   });
 
-  it('every fault has place, path, cause and remedy', async () => {
+  it('every fault has place, cause and remedy', async () => {
     const text = edited('type: ext4', 'type: ext2', edited('profile: fast', 'profil: fast'));
     const { code, stdout } = await check(text);
     expect(code).toBe(5);
     expect(stdout.replaceAll(here.directory, '')).toBe(
       [
         '/lab.yaml:5:1: error CONFIG_UNKNOWN_KEY',
-        '  profil: "profil"; did you mean "profile"?',
-        '  cause: the configuration has an unknown key',
-        '  remedy: correct its spelling or remove it',
+        '  cause: unknown key `profil`',
+        '  remedy: write `profile` if you meant that, or remove it',
         '/lab.yaml:33:17: error NO_JOURNAL',
-        '  groups[0].resources[1].parameters.type: expected ext4 or xfs or ext3 or btrfs, not "ext2"',
-        '  cause: the file system has no journal to replay at mount time',
-        '  remedy: use ext4, XFS or Btrfs with its journal; a failover has no time for a full check',
-        '/lab.yaml: 2 errors, 0 warnings',
+        '  where: group ledger, resource data',
+        '  cause: a failover cannot use "ext2"',
+        '  remedy: use one with a journal: ext4, xfs, ext3, btrfs',
+        '/lab.yaml: 2 errors',
         '',
       ].join('\n'),
     );

@@ -1,10 +1,14 @@
 /** `plan`, `apply`, `drain` and `drill` with the words of a shell, against a daemon that is all answers. */
-import { readFileSync, statSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, vi } from 'vitest';
+import { nodeFile } from '../../src/cli/doctor/doctor.ts';
 import { exitCodeOf } from '../../src/cli/exit-codes.ts';
 import { createProgram } from '../../src/cli/program.ts';
+import { changesFor, tryChanges } from '../../src/cluster/wanted.ts';
 import { checkGroupsFile } from '../../src/config/groups-file.ts';
+import { writerFor } from '../../src/operator/disclosure.ts';
+import { VALID } from '../config/fixture.ts';
 import { QUORATE } from '../operator/fake-daemon.ts';
 import { answeringDaemon } from './answering.ts';
 
@@ -76,6 +80,116 @@ describe('plan', () => {
   });
 });
 
+describe('defined groups', () => {
+  const EXAMPLES = join(import.meta.dirname, '../../config/examples');
+  const ODD = `groups:
+  - name: "007"
+    preferred: [node2]
+    restarts: { count: 0, within: 1.5s }
+    failovers: { count: 3 }
+    failback: 23:30-01:05
+    uses: { memory: 0.5 }
+    priority: -1
+    budgets: { total: 1h }
+    resources:
+      - { name: disk, type: disk, parameters: { identity: "t10.ATA   Absent #1" } }
+      - name: power
+        type: power-fence
+        parameters: { devices: [{ node: node1, program: fence_x, delay: 2s, options: { plug: 4 } }] }
+      - name: app
+        type: application
+        stop-timeout: 9s
+        parameters:
+          command: [run it, "true", "", "a, b"]
+          monitor: { per-node: { node2: { command: [check, "1"] } } }
+          environment: { WORD: old-secret, EMPTY: "", SUM: a=b, LINES: "a\\n\\n" }
+`;
+
+  /** Commits the file to the daemon's state, and returns the definitions. */
+  function define(text: string) {
+    const { wanted, faults } = checkGroupsFile('f', text, ['node1', 'node2', 'node3']);
+    if (wanted === null) throw new Error(JSON.stringify(faults));
+    const empty = { ...here.daemon.planBasis.state, groups: {} };
+    const { state } = tryChanges(empty, changesFor(empty, { ...wanted, prune: false }, 'ada'));
+    here.daemon.planBasis = { ...here.daemon.planBasis, state };
+    return wanted.groups;
+  }
+
+  it.each(['odd values', ...readdirSync(EXAMPLES)])(
+    'pass through show and apply: %s',
+    async (name) => {
+      const groups = define(
+        name.endsWith('.yaml') ? readFileSync(join(EXAMPLES, name), 'utf8') : ODD,
+      );
+      const { stdout } = await ask('show', groups[0]?.group ?? '');
+      expect((await ask('show')).stdout).toBe(stdout);
+      expect((await ask('apply', '-f', file('g.yaml', stdout))).stdout).toMatch(
+        /nothing differs\n$/,
+      );
+      expect((await ask('config', 'check', file('g.yaml', stdout))).stdout).toContain(
+        'good, 1 group;',
+      );
+      expect(define(stdout)).toEqual(groups);
+    },
+  );
+
+  it('show refuses an unknown group', async () => {
+    expect((await ask('show', 'ghost')).stderr).toContain('UNKNOWN_GROUP');
+  });
+
+  it.each([
+    ['-1', '5', 'priority: -1 → 5'],
+    ['stop-timeout: 9s', '', 'resource app: stop-timeout: 9s → 15s'],
+    ['plug: 4', 'plug: 5', 'resource power: parameters.devices.0.options.plug: 4 → 5'],
+    ['SUM: a=b,', '', 'resource app: parameters.environment.SUM: a=b → (not set)'],
+    [
+      'run it',
+      'run, it',
+      'resource app: parameters.command: ["run it", true, "", "a, b"] → [run, it, true, "", "a, b"]',
+    ],
+  ])('apply shows the old and the new value of %s', async (from, to, line) => {
+    define(ODD);
+    const { stdout } = await ask('apply', '--dry-run', '-f', file('g.yaml', ODD.replace(from, to)));
+    expect(stdout).toBe(`~ group 007\n    ${line}\n`);
+  });
+
+  it('keep their values from readers', async () => {
+    define(ODD);
+    const path = file('g.yaml', ODD.replace('old-secret', 'new-secret'));
+    const answer = (await ask('apply', '--dry-run', '--json', '-f', path)).stdout;
+    expect(answer).toMatch(/old-secret.*new-secret/);
+    const forReader = writerFor('read-only');
+    expect(forReader(JSON.parse(answer))).not.toContain('secret');
+    here.daemon.planBasis = JSON.parse(forReader(here.daemon.planBasis));
+    const { stdout } = await ask('show');
+    expect(stdout).toMatch(/^# Only admins.*WORD: \(hidden\)/s);
+    expect((await ask('apply', '-f', file('g.yaml', stdout))).code).toBe(5);
+  });
+
+  it('with a missing disk: apply, doctor and disk verify say which disks are there', async () => {
+    define(ODD);
+    here.daemon.clusterStatus = {
+      ...QUORATE,
+      members: QUORATE.members.map((one) => ({ ...one, addresses: {} })),
+    };
+    const listed = /Absent.*this machine has (these disks|no SCSI)/s;
+    expect((await ask('apply', '-f', file('g.yaml', ODD))).stderr).toMatch(listed);
+    expect((await ask('doctor')).stdout).toMatch(listed);
+    expect((await ask('disk', 'verify', 't10.ATA Absent')).stderr).toMatch(listed);
+  });
+
+  it("doctor reads the service's file, if it belongs to the running cluster", async () => {
+    const usual = file('holdfast.yaml', VALID);
+    expect(await nodeFile({}, 'lab', usual)).toMatchObject({
+      config: { node: 'node1' },
+      found: [],
+    });
+    expect(await nodeFile({}, 'other', usual)).toMatchObject({ found: [{ level: 'unknown' }] });
+    writeFileSync(usual, 'cluster: [');
+    expect(await nodeFile({}, 'lab', usual)).toMatchObject({ found: [{ level: 'failure' }] });
+  });
+});
+
 describe('apply', () => {
   const NEW = 'groups:\n  - { name: mail, resources: [], preferred: [node1] }\n';
 
@@ -110,7 +224,8 @@ describe('apply', () => {
     const { code, stdout } = await ask('apply', '-f', file('g.yaml', NEW));
     expect({ code, stdout }).toEqual({
       code: 0,
-      stdout: '+ group mail\n    new, with no resources\ndone\n',
+      stdout:
+        '+ group mail\n    new, with no resources\ndone; `holdfast status` shows which groups are served\n',
     });
     const dry = here.daemon.asked.flatMap(([verb, asked]) =>
       verb === 'apply' ? [(asked as { dryRun: boolean }).dryRun] : [],
@@ -127,7 +242,9 @@ describe('apply', () => {
     const path = file('g.yaml', 'groups:\n  - { name: web, resources: [] }\n');
     const refused = await ask('apply', '-f', path);
     expect(refused.code).toBe(1);
-    expect(refused.stdout).toContain('~ group web  INTERRUPTS SERVICE\n    resource disk: gone\n');
+    expect(refused.stdout).toContain(
+      '~ group web  INTERRUPTS SERVICE\n    resource disk: removed, disk\n',
+    );
     expect(refused.stderr).toContain('WOULD_INTERRUPT');
     expect((await ask('apply', '-f', path, '--yes')).code).toBe(0);
   });
@@ -135,7 +252,7 @@ describe('apply', () => {
   it('says everything that is wrong with the file, and asks for nothing', async () => {
     const { code, stdout } = await ask('apply', '-f', file('g.yaml', 'groops: []\n'));
     expect(code).toBe(5);
-    expect(stdout).toContain('did you mean "groups"?');
+    expect(stdout).toContain('write `groups`');
     expect(verbs()).toEqual(['status']);
   });
 

@@ -22,19 +22,13 @@ const replaced: readonly Case[] = [
     'a parameter that nothing reads',
     'identity:',
     'identty:',
-    [
-      'CONFIG_UNKNOWN_KEY groups[0].resources[0].parameters.identty @ identty',
-      'CONFIG_INVALID groups[0].resources[0].parameters.identity @ identty',
-    ],
+    ['CONFIG_UNKNOWN_KEY groups[0].resources[0].parameters.identty @ identty'],
   ],
   [
     'a name with a blank',
     'name: node3',
     'name: "node 3"',
-    [
-      'CONFIG_INVALID members[2].name @ "node 3"',
-      'NODE_NOT_IN_MEMBERS groups[0].resources[2].parameters.parent.per-node.node3 @ node3',
-    ],
+    ['CONFIG_INVALID members[2].name @ "node 3"'],
   ],
   ['a member without a number', '    number: 2\n', '', ['CONFIG_INVALID members[1].number @ name']],
   [
@@ -53,11 +47,7 @@ const replaced: readonly Case[] = [
     'the name of a member twice',
     'name: node2',
     'name: node1',
-    [
-      'DUPLICATE_NAME members[1].name @ node1',
-      'NODE_NOT_IN_MEMBERS groups[0].preferred[1] @ node2',
-      'NODE_NOT_IN_MEMBERS groups[0].resources[2].parameters.parent.per-node.node2 @ node2',
-    ],
+    ['DUPLICATE_NAME members[1].name @ node1'],
   ],
   [
     'the number of a member twice',
@@ -93,14 +83,7 @@ const replaced: readonly Case[] = [
     'an address on an interconnect that is not defined',
     'interconnects: [lan-a, lan-b]',
     'interconnects: [lan-a, lan-c]',
-    [
-      'CONFIG_INVALID members[0].addresses @ { lan-a',
-      'CONFIG_UNKNOWN_KEY members[0].addresses.lan-b @ lan-b',
-      'CONFIG_INVALID members[1].addresses @ { lan-a',
-      'CONFIG_UNKNOWN_KEY members[1].addresses.lan-b @ lan-b',
-      'CONFIG_INVALID members[2].addresses @ { lan-a',
-      'CONFIG_UNKNOWN_KEY members[2].addresses.lan-b @ lan-b',
-    ],
+    ['CONFIG_INVALID interconnects @ [lan-a'],
   ],
   [
     'an address without a port',
@@ -157,10 +140,7 @@ const replaced: readonly Case[] = [
     'the name of a resource twice',
     'name: mac\n',
     'name: disk\n',
-    [
-      'DUPLICATE_NAME groups[0].resources[2].name @ disk',
-      'UNKNOWN_DEPENDENCY groups[0].resources[3].parameters.on @ mac',
-    ],
+    ['DUPLICATE_NAME groups[0].resources[2].name @ disk'],
   ],
   [
     'a type that does not exist',
@@ -369,7 +349,9 @@ describe('a configuration with one mistake is refused at its place:', () => {
       'DUPLICATE_ADDRESS groups[1].resources[2].parameters.mac @ "02:00:5e:10:00:01"',
       'DUPLICATE_ADDRESS groups[1].resources[3].parameters.address @ 192.0.2.10/24',
     ]);
-    expect(detailsOf(text)[0]).toBe('disk naa.6001405000000001 is already used in line 27');
+    expect(detailsOf(text)[0]).toBe(
+      'disk naa.6001405000000001 is already used in line 27 (group ledger, resource disk)',
+    );
   });
 
   it('a unit that another group uses, in two spellings', () => {

@@ -1,8 +1,10 @@
 /** The schema for editors against the files that the parser takes, and against those that it refuses. */
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { Ajv2020 } from 'ajv/dist/2020.js';
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
+import { DESCRIPTIONS } from '../../src/config/descriptions.ts';
+import { checkGroupsFile } from '../../src/config/groups-file.ts';
 import { configJsonSchema } from '../../src/config/json-schema.ts';
 import { checkConfig } from '../../src/config/load.ts';
 import { joinedFileText } from '../../src/config/new-file.ts';
@@ -54,14 +56,30 @@ describe('the schema for editors', () => {
     expect(complaints(text).length).toBeGreaterThan(0);
   });
 
-  it('has words for every key at the top, and every resource type', () => {
-    const properties = schema['properties'] as Record<string, { readonly description?: string }>;
-    for (const key of Object.keys(fileSchema.shape)) {
-      expect(properties[key]?.description, key).toMatch(/\w+/);
+  it('describes every key at every depth, and uses every description', () => {
+    const keys: [string, { description?: string }][] = [];
+    const text = JSON.stringify(schema, (key, value) => {
+      if (key === 'properties') keys.push(...Object.entries<object>(value));
+      return value;
+    });
+    expect(keys.length).toBeGreaterThan(200);
+    expect(keys.filter(([, { description }]) => !description).map(([key]) => key)).toEqual([]);
+    expect(Object.values(DESCRIPTIONS).filter((words) => !text.includes(words))).toEqual([]);
+  });
+});
+
+describe('config/examples', () => {
+  it.each(Object.keys(RESOURCE_TYPES))('shows the type %s', (type) => {
+    expect(file(`examples/${type}.yaml`)).toContain(` type: ${type}\n`);
+  });
+
+  it.each(readdirSync(new URL('../../config/examples', import.meta.url)))('%s is valid', (name) => {
+    const text = file(`examples/${name}`);
+    for (const nodes of [null, ['node1', 'node2', 'node3']]) {
+      const { faults } = checkGroupsFile(name, text, nodes);
+      expect(faults.filter(({ severity }) => severity === 'error')).toEqual([]);
     }
-    for (const type of Object.keys(RESOURCE_TYPES)) {
-      expect(JSON.stringify(schema)).toContain(`"type":{"const":"${type}"}`);
-    }
+    expect(complaints(text)).toEqual([]);
   });
 });
 

@@ -148,13 +148,13 @@ describe('loadConfig', () => {
       context: {
         place: `${file}:5:1`,
         path: 'profil',
-        detail: '"profil"; did you mean "profile"?',
+        detail: 'unknown key `profil`',
         faults: [
-          { code: 'CONFIG_UNKNOWN_KEY', remedy: expect.stringContaining('spelling') },
+          { code: 'CONFIG_UNKNOWN_KEY', remedy: expect.stringContaining('write `profile`') },
           {
             code: 'DUPLICATE_NAME',
             place: `${file}:13:13`,
-            detail: 'number 1 is already used in line 9',
+            detail: 'number 1 is already used in line 9 (member node1)',
           },
         ],
       },

@@ -81,7 +81,7 @@ test('two members on one address are refused, and both places are named', async 
 
 test('a node that is not among the members is refused', async () => {
   const argv = ['--node', 'node9'];
-  const says = 'node9 is not one of node1, node2, node3';
+  const says = 'node9 is not a member of the cluster';
   await refused(place, { code: 'NODE_NOT_IN_MEMBERS', status: EXIT.configuration, says }, { argv });
 });
 
@@ -135,6 +135,6 @@ test('a command line that is not understood is no matter of the configuration', 
 
 test('control: the same file without a fault is good', async () => {
   const { status, stdout } = await holdfast(place, ['config', 'check', changed(place)]);
-  expect(stdout).toContain('good for 3 members, 1 groups');
+  expect(stdout).toContain('good for 3 members, 1 group');
   expect(status).toBe(EXIT.ok);
 });

@@ -83,8 +83,7 @@ test('Prometheus has a port of its own, and a daemon that finds it in use serves
 });
 
 test('the doctor finds the reservation of the owner on its disk, and says what is not well', async () => {
-  const { path, dataOf } = cluster.config;
-  const words = ['doctor', '--config', path, '--node', owner, '--json'];
+  const words = ['doctor', '--json'];
   const { stdout } = await holdfast({ environment: { ...cluster.environment } }, [
     '--socket',
     cluster.config.socketOf(owner),
@@ -95,13 +94,14 @@ test('the doctor finds the reservation of the owner on its disk, and says what i
   };
   const told = findings.map(({ check, level, text }) => `${level} ${check}: ${text}`);
   expect(told.join('\n')).toMatch(
-    /good reservations: .* is held by its owner, member \d in epoch \d+, on all 1 paths/,
+    /good reservations: .* is held by its owner, member \d in epoch \d+, on 1 path/,
   );
   expect(told.join('\n')).toMatch(/good ports: all 6 ports/);
   expect(told.join('\n')).toMatch(/warning interconnects: .* runs over loopback/);
-  expect(told.join('\n')).toMatch(/good quorum: 3 of 3 voters are heard; 1 more may fail/);
+  expect(told.join('\n')).toMatch(/good quorum: 3 of 3 voters are alive; 1 more may fail/);
   for (const { level, advice } of findings) if (level !== 'good') expect(advice).not.toBe('');
-  expect(dataOf(owner)).toContain(owner);
+  const withFile = await on(owner, 'doctor', '--config', cluster.config.path, '--json');
+  expect(withFile.stdout).toContain('"check":"data"');
 });
 
 describe('after a failover', () => {
@@ -223,11 +223,13 @@ describe('groups as they are to be', () => {
       `~ node ${bystander}`,
       '    capacity: no bound → memory 8',
       `~ group ${GROUP}`,
-      '    budgetsMs: none → total 90000',
-      'done',
+      '    budgets.total: (not set) → 90s',
+      'done; `holdfast status` shows which groups are served',
       '',
     ]);
     expect(await calmOf(cluster)).toEqual(before);
+    expect((await on(owner, 'apply', '-f', file)).stdout).toBe('nothing differs\n');
+    writeFileSync(file, (await on(owner, 'show', GROUP)).stdout);
     expect((await on(owner, 'apply', '-f', file)).stdout).toBe('nothing differs\n');
   });
 
@@ -236,7 +238,7 @@ describe('groups as they are to be', () => {
     write((group) => ({ budgets: { total: '90s' }, ...slowServer(group) }));
     const { status, stdout, stderr } = await on(bystander, 'apply', '-f', file);
     expect(status).toBe(EXIT.refused);
-    const shown = `~ group ${GROUP}  INTERRUPTS SERVICE\n    resource server: other stopTimeoutMs\n`;
+    const shown = `~ group ${GROUP}  INTERRUPTS SERVICE\n    resource server: stop-timeout: 15s → 9s\n`;
     expect(stdout).toBe(shown);
     expect(stderr).toContain('WOULD_INTERRUPT');
     expect(await calmOf(cluster)).toEqual(before);
@@ -306,6 +308,24 @@ describe('groups as they are to be', () => {
       ((await cluster.group(owner))?.locationPreference ?? null) === null || undefined;
     await until(gone, { what: 'no preference any more', limitMs: PATIENCE_MS, intervalMs: 50 });
     expect(await calmOf(cluster)).toMatchObject({ owner: target, epoch: before.epoch + 1 });
+  });
+
+  test('apply shows changed values, but the log and the text of the history do not', async () => {
+    const before = await calmOf(cluster);
+    const wanted = parse((await on(bystander, 'show', GROUP)).stdout);
+    const { parameters } = wanted.groups[0].resources.find(
+      ({ name }: { name: string }) => name === 'server',
+    );
+    // A value for another node does not interrupt the owner.
+    const other = NODES.find((node) => node !== before.owner) ?? '';
+    parameters.recover = { 'per-node': { [other]: ['true', 'open-sesame'] } };
+    writeFileSync(file, stringify(wanted));
+    const { status, stdout } = await on(bystander, 'apply', '-f', file);
+    expect(status).toBe(EXIT.ok);
+    expect(stdout).toContain('(not set) → [true, open-sesame]');
+    const told = (await on(bystander, 'history')).stdout + cluster.logOf(bystander);
+    expect(told).toContain(`recover@${other}`);
+    expect(told).not.toContain('sesame');
   });
 
   // The last one: epochs are counted for all groups together.

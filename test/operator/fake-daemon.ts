@@ -210,7 +210,7 @@ export class FakeDaemon implements Daemon {
     );
     const stops = changes.filter(({ interrupts }) => interrupts).map(({ name }) => name);
     if (stops.length > 0 && !request.yes && !request.dryRun) {
-      throw new HoldfastError('WOULD_INTERRUPT', { groups: stops, changes });
+      throw new HoldfastError('WOULD_INTERRUPT', { groups: stops });
     }
     return await this.#answer({ changes, done: !request.dryRun });
   }

@@ -67,8 +67,8 @@ export function checkData(facts: DataFacts): Findings {
   const { directory, error, volatile, freeBytes, logBytes, mode, syncMs, assumedSyncMs } = facts;
   if (error !== null) return [unknown(`cannot examine ${directory}: ${error}`, 'run this as root')];
   const speed = `a synced write to ${directory} takes ${syncMs.toFixed(1)} ms`;
-  const slow = `${speed}, but the configuration assumes ${assumedSyncMs} ms at most`;
-  const faster = 'use a faster disk, or raise `times: assume: sync:` on all nodes';
+  const slow = `${speed}, but the profile assumes ${assumedSyncMs} ms at most`;
+  const faster = 'use a faster disk, or longer times on all nodes (`profile:`, `times:`)';
   const found = [syncMs > assumedSyncMs ? warning(slow, faster) : good(speed)];
   if (volatile) {
     const text = `${directory} is in memory: a power loss erases the log and the vote`;

@@ -12,22 +12,37 @@ import type { NodeConfig } from '../../config/types.ts';
 import { type OpenDevice, openFenceDevice } from '../../fencing/devices/choose.ts';
 import { clusterTag, formatKey, isOurs, unpackKey } from '../../fencing/protocol/key.ts';
 import { HoldfastError, messageOf } from '../../lib/error.ts';
+import { hasHiddenValues } from '../../operator/disclosure.ts';
 import { diskParameters } from '../../resources/agents/disk-parameters.ts';
-import { findByIdentity } from '../../system/disk/block-device.ts';
+import { describeDisks, findByIdentity, knownDisks } from '../../system/disk/block-device.ts';
 import { mountAt } from '../../system/mounts.ts';
 import { run } from '../../system/process/run.ts';
+import { counted } from '../render-faults.ts';
 import { type Finding, type Findings, findingsOf, mebibytes } from './finding.ts';
 
 const LIMIT_MS = 5_000;
 
-function resourcesOf({ groups, node }: NodeConfig, type: string) {
+export type Defined = Pick<NodeConfig, 'clusterId' | 'node' | 'groups'>;
+
+export async function examineDisks(defined: Defined | null, status: ClusterStatus | null) {
+  if (defined === null || (status === null && defined.groups.length === 0)) {
+    return [unknown('the groups and their disks are not known', 'start the daemon')];
+  }
+  if (defined.groups.some(hasHiddenValues)) {
+    return [unknown('the daemon names the disks only to admins', 'run this as root')];
+  }
+  const reservations = checkReservations(defined.clusterId, await diskFacts(defined, status));
+  return [...reservations, ...checkJournals(await journalFacts(defined))];
+}
+
+function resourcesOf({ groups, node }: Defined, type: string) {
   return groups.flatMap((definition) => {
     const { group, resources } = resolveGroup(definition, node);
     return resources.filter((one) => one.type === type).map((resource) => ({ group, resource }));
   });
 }
 
-export async function diskFacts(config: NodeConfig, status: ClusterStatus | null) {
+export async function diskFacts(config: Defined, status: ClusterStatus | null) {
   return await Promise.all(
     resourcesOf(config, 'disk').map(async ({ group, resource }): Promise<DiskFacts> => {
       const owner = ownerOf(status, group);
@@ -42,7 +57,8 @@ export async function diskFacts(config: NodeConfig, status: ClusterStatus | null
         const registered = paths.some(({ keys }) => keys.length > 0);
         return { ...common, error: null, paths, persistent: registered ? aptplActive : null };
       } catch (error) {
-        return { ...common, error: messageOf(error), paths: [], persistent: null };
+        const present = device === null ? `\n${describeDisks(await knownDisks())}` : '';
+        return { ...common, error: messageOf(error) + present, paths: [], persistent: null };
       } finally {
         await device?.close();
       }
@@ -87,7 +103,7 @@ function ownerOf(status: ClusterStatus | null, name: string): DiskFacts['owner']
   return { number: member.number, epoch: group.epoch };
 }
 
-export async function journalFacts(config: NodeConfig) {
+async function journalFacts(config: Defined) {
   return await Promise.all(
     resourcesOf(config, 'filesystem').map(async ({ group, resource }) => {
       const { type = 'ext4', directory } = resource.parameters;
@@ -151,10 +167,7 @@ export type DiskFacts = {
 const { good, unknown, warning, failure } = findingsOf('reservations');
 
 export function checkReservations(clusterId: string, disks: readonly DiskFacts[]): Findings {
-  if (disks.length === 0) {
-    const advice = 'name a file that has the groups: `holdfast doctor --config FILE`';
-    return [unknown('no disk is known from the configuration', advice)];
-  }
+  if (disks.length === 0) return [good('no group has a disk')];
   return disks.flatMap((disk) => checkDisk(clusterTag(clusterId), disk));
 }
 
@@ -162,7 +175,7 @@ function checkDisk(tag: number, facts: DiskFacts): Findings {
   const { group, disk, error, paths, persistent, accepted } = facts;
   const name = `${group}/${disk}`;
   if (error !== null) {
-    const advice = 'check cable, zoning and session; until then this node cannot take the group';
+    const advice = 'check `identity`, cable, zoning and login. This node cannot take the group now';
     return [failure(`${name} cannot be reached: ${error}`, advice)];
   }
   const lost = paths.filter((path) => path.error !== null);
@@ -171,7 +184,7 @@ function checkDisk(tag: number, facts: DiskFacts): Findings {
     failure(`${name}: path ${path} does not answer: ${why}`, 'check its cable and its session'),
   );
   if (persistent === false && !accepted.volatile) {
-    const text = `${name}: reservations do not outlive a power loss of the storage (PTPL_A is 0)`;
+    const text = `${name}: the storage forgets reservations when it loses power (PTPL_A is 0)`;
     found.push(failure(text, 'enable APTPL on the storage, then run `holdfast disk verify`'));
   }
   return answered.length === 0 ? found : [...found, checkHolder(tag, facts, answered)];
@@ -198,11 +211,11 @@ function checkHolder(tag: number, facts: DiskFacts, paths: readonly PathFacts[])
   }
   const parts = unpackKey(holder);
   const who = `member ${parts.node} in epoch ${parts.epoch}`;
-  if (owner === null) return good(`${name} is held by ${who} on ${paths.length} paths`);
+  if (owner === null) return good(`${name} is held by ${who} on ${counted(paths.length, 'path')}`);
   if (parts.epoch === owner.epoch && parts.node === owner.number) {
     const missing = paths.filter(({ keys }) => !keys.includes(holder)).map(({ path }) => path);
     if (missing.length === 0) {
-      return good(`${name} is held by its owner, ${who}, on all ${paths.length} paths`);
+      return good(`${name} is held by its owner, ${who}, on ${counted(paths.length, 'path')}`);
     }
     const advice = 'move the group once: the new epoch registers on all paths';
     return warning(`${name}: the owner is not registered on ${missing.join(', ')}`, advice);

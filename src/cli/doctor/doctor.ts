@@ -8,16 +8,21 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import type { ClusterStatus } from '../../api/operator.ts';
+import { isUnfenced } from '../../config/groups.ts';
 import { loadConfig } from '../../config/load.ts';
 import { ASSUMED } from '../../config/times.ts';
 import type { NodeConfig } from '../../config/types.ts';
+import type { Basis } from '../../failover/what-if/what-if.ts';
+import { HoldfastError } from '../../lib/error.ts';
 import { peerCredentials } from '../../system/host/peer-credentials.ts';
 import { releaseVersion } from '../../system/host/release.ts';
 import type { CommandContext } from '../command.ts';
 import { EXIT, type ExitCode } from '../exit-codes.ts';
+import { counted } from '../render-faults.ts';
+import { SERVICE_FILE } from '../systemd-unit.ts';
 import { paint, type Style, type Terminal, wrapped } from '../terminal.ts';
 import { checkData, dataFacts } from './data-directory.ts';
-import { checkJournals, checkReservations, diskFacts, journalFacts } from './disks.ts';
+import { type Defined, examineDisks } from './disks.ts';
 import type { Level } from './finding.ts';
 import { type Findings, findingsOf } from './finding.ts';
 import {
@@ -41,37 +46,60 @@ import {
   portFacts,
 } from './network.ts';
 
-export type DoctorOptions = { readonly config?: string; readonly node?: string };
+export type DoctorOptions = { readonly config?: string; readonly node?: string | undefined };
 
 export async function doctor(context: CommandContext, options: DoctorOptions): Promise<ExitCode> {
   // A daemon that does not answer is a finding, not an error.
   const answer = await context.client.get<ClusterStatus>('/v1/status').catch(() => null);
   const status = answer?.data ?? null;
-  const overrides = { node: options.node ?? status?.node, anyNode: true };
-  const config = options.config === undefined ? null : await loadConfig(options.config, overrides);
+  const { config, found } = await nodeFile({ node: status?.node, ...options }, answer?.clusterId);
+  const defined = status === null ? config : await askForGroups(context);
   const pid = status === null ? null : await daemonPid(context.client.socketPath);
-  const findings = await examine(status, config, pid);
+  const findings = [...found, ...(await examine(status, config, defined, pid))];
   const failures = findings.filter(({ level }) => level === 'failure').length;
   if (context.json) context.printJson({ ok: failures === 0, findings });
   else context.print(renderFindings(context.terminal, findings));
   return failures === 0 ? EXIT.ok : EXIT.refused;
 }
 
+/** Reads the named file, or else the file of the service. `running` is the cluster of the daemon that answers. */
+export async function nodeFile(options: DoctorOptions, running?: string, usual = SERVICE_FILE) {
+  const { unknown, failure } = findingsOf('configuration');
+  const load = (file: string) => loadConfig(file, { node: options.node, anyNode: true });
+  if (options.config !== undefined) return { config: await load(options.config), found: [] };
+  try {
+    const config = await load(usual);
+    if ((running ?? config.clusterId) === config.clusterId) return { config, found: [] };
+  } catch (error) {
+    if (!(error instanceof HoldfastError)) throw error;
+    const broken = failure(`${usual} has an error`, `run \`holdfast config check ${usual}\``);
+    if (error.code !== 'CONFIG_NOT_FOUND') return { config: null, found: [broken] };
+  }
+  const text = "cannot read this node's file, so the data directory is not checked";
+  return { config: null, found: [unknown(text, 'run this as root, or use --config FILE')] };
+}
+
+/** The file of a node does not have the groups that `holdfast apply` has defined. */
+async function askForGroups({ client }: CommandContext): Promise<Defined> {
+  const { clusterId, answeredBy: node, data } = await client.get<Basis>('/v1/plan/basis');
+  return { clusterId, node, groups: Object.values(data.state.groups).map((one) => one.definition) };
+}
+
 async function examine(
   status: ClusterStatus | null,
   config: NodeConfig | null,
+  defined: Defined | null,
   pid: number | null,
 ): Promise<Findings> {
   const members = status?.members ?? config?.members ?? [];
   const self = status?.node ?? config?.node;
   const own = members.find(({ node }) => node === self)?.addresses;
-  const groups = config?.groups ?? [];
+  const groups = defined?.groups ?? [];
   const types = groups.flatMap(({ resources }) => resources.map(({ type }) => type));
-  const unguarded = groups
-    .filter(({ resources }) => !resources.some(({ type }) => type === 'disk'))
-    .map(({ group }) => group);
+  const unguarded = groups.filter(isUnfenced).map(({ group }) => group);
   const version = releaseVersion();
   const arpIgnore = await kernelText('/proc/sys/net/ipv4/conf/all/arp_ignore');
+  const floating = types.includes('floating-ip');
   const general = [
     ...checkQuorum(quorumFacts(status)),
     ...checkVersions(await versionFacts(version, status?.version ?? null, types)),
@@ -80,17 +108,15 @@ async function examine(
     ...checkWatchdog(await watchdogFacts(pid, unguarded)),
     ...(own === undefined ? [] : checkInterconnects(await interconnectFacts(own))),
     ...checkPorts(await portFacts(members)),
+    ...checkAddresses({ floating, arpIgnore: arpIgnore === null ? null : Number(arpIgnore) }),
+    ...(await examineDisks(defined, status)),
   ];
-  if (config === null) return [...general, ...checkReservations('', [])];
+  if (config === null) return general;
   const { metrics, node } = config;
-  const floating = types.includes('floating-ip');
   return [
     ...general,
     ...(metrics === undefined ? [] : checkMetrics(await metricsFacts(metrics, node))),
-    ...checkAddresses({ floating, arpIgnore: arpIgnore === null ? null : Number(arpIgnore) }),
     ...checkData(await dataFacts(config.dataDirectory, ASSUMED[config.profile].syncMs)),
-    ...checkReservations(config.clusterId, await diskFacts(config, status)),
-    ...checkJournals(await journalFacts(config)),
   ];
 }
 
@@ -131,8 +157,10 @@ function renderFindings(terminal: Terminal, findings: Findings): readonly string
     findings
       .filter((one) => one.level === level)
       .flatMap(({ check, text, advice }) => {
-        const words = [text, ...(advice === '' ? [] : [`→ ${advice}`])];
-        const rows = words.flatMap((each) => wrapped(each, terminal.width - MARGIN));
+        // The lines after the first are a list of disks. Wrapping would change the spaces in an identity.
+        const [first = '', ...list] = text.split('\n');
+        const wrap = (words: string) => wrapped(words, terminal.width - MARGIN);
+        const rows = [...wrap(first), ...list, ...(advice === '' ? [] : wrap(`→ ${advice}`))];
         return rows.map((row, at) => {
           const mark = at === 0 ? level : '';
           const name = at === 0 ? check : '';
@@ -142,18 +170,19 @@ function renderFindings(terminal: Terminal, findings: Findings): readonly string
       }),
   );
   const count = (level: Level): number => findings.filter((one) => one.level === level).length;
-  const total = `${count('failure')} failures, ${count('warning')} warnings, ${count('unknown')} unknown`;
-  return [...lines, '', total];
+  const bad = (['failure', 'warning'] as const).map((level) => counted(count(level), level));
+  return [...lines, '', `${bad.join(', ')}, ${count('unknown')} unknown`];
 }
 
 export function checkQuorum({ cluster }: ReturnType<typeof quorumFacts>): Findings {
   const { good, unknown, warning, failure } = findingsOf('quorum');
-  if (cluster === null) return [unknown('no daemon answers', 'start it, and see its log')];
+  if (cluster === null) return [unknown('no daemon answers', 'run `systemctl status holdfast`')];
   const { voters, heard, quorate, why } = cluster;
-  if (!quorate) return [failure(`nothing is served: ${why}`, 'bring members back')];
+  if (!quorate) return [failure(`nothing is served: ${why}`, 'start or reconnect members')];
   const spare = heard - (Math.floor(voters / 2) + 1);
-  const text = `${heard} of ${voters} voters are heard; ${spare} more may fail`;
-  if (spare === 0) return [warning(text, 'bring members back, or add voters: use at least three')];
+  const text = `${heard} of ${voters} voters are alive; ${spare} more may fail`;
+  if (spare === 0)
+    return [warning(text, 'start the missing voters, or add more: use at least three')];
   return voters % 2 === 0
     ? [warning(`${text}; an even number of voters adds no safety`, 'add a voter')]
     : [good(text)];

@@ -92,14 +92,14 @@ function checkClass({ daemon, profile }: SchedulingFacts): Finding {
     const text = 'the daemon runs in SCHED_FIFO, in which several Node processes block each other';
     return failure(text, 'remove the setting from the unit; the daemon chooses SCHED_RR itself');
   }
-  const text = 'the daemon does not run in SCHED_RR: a busy machine delays its heartbeats';
+  const text = 'the daemon has no real-time priority (SCHED_RR), so load can delay its heartbeats';
   const advice =
     'give the service CAP_SYS_NICE or LimitRTPRIO=1, or use the profile `safe`. ' +
-    'After a freeze of the machine, the guardian also lowers the class for a while: see the log';
+    'If this machine paused, real-time priority was taken away for now. It comes back by itself';
   return profile === 'safe' ? warning(text, advice) : failure(text, advice);
 }
 
-/** `unguarded` names the groups without a disk. */
+/** `unguarded` names the groups without a disk or a power-fence. */
 export async function watchdogFacts(pid: number | null, unguarded: readonly string[]) {
   const devices: string[] = [];
   for (const name of await readdir('/sys/class/watchdog').catch(() => [])) {
@@ -115,7 +115,7 @@ export function checkWatchdog({ devices, serviceMs, unguarded }: WatchdogFacts):
   const { good, warning, failure } = findingsOf('watchdog');
   const service =
     serviceMs === null
-      ? warning('nothing restarts a daemon that hangs', 'run it as a service with WatchdogSec=')
+      ? warning('systemd does not restart a hung daemon', 'run it as a service with WatchdogSec=')
       : good(`systemd ends a daemon that is silent for ${serviceMs} ms`);
   const hard = devices.filter((identity) => !/software|softdog/i.test(identity));
   if (hard.length > 0) return [good(`the machine has a watchdog: ${hard.join(', ')}`), service];
@@ -123,7 +123,7 @@ export function checkWatchdog({ devices, serviceMs, unguarded }: WatchdogFacts):
   const text = devices.length > 0 ? soft : 'the machine has no watchdog';
   const advice = 'enable a hardware watchdog (iTCO, IPMI, i6300esb) and `RuntimeWatchdogSec=`';
   if (unguarded.length === 0) return [warning(text, advice), service];
-  const more = `${unguarded.join(', ')} has no disk, so only the lease keeps two owners apart`;
+  const more = `No disk or power-fence can shut out a frozen owner of ${unguarded.join(', ')}`;
   return [failure(`${text}. ${more}`, advice), service];
 }
 
@@ -162,7 +162,7 @@ export function checkVersions({ command, daemon, node, kernel, missing }: Versio
       ? warning(`Linux ${kernel}: cgroup.kill is missing`, 'use Linux 5.14 or newer')
       : good(`Linux ${kernel}`),
     ...missing.map(({ program, package: name }) =>
-      failure(`the program ${program} is missing`, `apt-get install ${name}`),
+      failure(`the program ${program} is missing`, `install the package ${name}`),
     ),
   ];
 }

@@ -201,7 +201,7 @@ function pair(a: InterconnectFacts, b: InterconnectFacts): Finding {
   const both = shared(a.switches, b.switches);
   if (both !== undefined) return failure(`${names} end at one switch (${both})`, TWO_SWITCHES);
   if (a.switches.length === 0 || b.switches.length === 0) {
-    const text = `${names} use separate devices; whether they use separate switches is not known`;
+    const text = `${names} use separate devices, but their switches are not known`;
     return unknown(text, 'install lldpd on the nodes, or turn one switch off and watch the status');
   }
   return good(`${names} use separate devices, subnets and switches`);
@@ -238,9 +238,9 @@ export function checkPorts(all: readonly PortFacts[]): Findings {
 /** No failover depends on the metrics, so this check only warns. */
 export function checkMetrics({ address, outcome }: MetricsFacts): Findings {
   const { good, warning } = findingsOf('metrics');
-  if (outcome === 'answered') return [good(`Prometheus can read them at ${address}`)];
+  if (outcome === 'answered') return [good(`Prometheus can read the metrics at ${address}`)];
   const start = 'start the daemon; if it runs, its log says why the port is not open';
-  if (outcome === 'silent') return [warning(`nothing answers at ${address}`, start)];
+  if (outcome === 'silent') return [warning(`no program answers at ${address}`, start)];
   const stop = 'stop it (`ss -lntp` names it); the daemon takes the port within ten seconds';
   return [warning(`another program, or another node, answers at ${address}`, stop)];
 }

@@ -3,8 +3,10 @@ import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import {
   type BlockDevice,
+  describeDisks,
   findBlockDevice,
   findByIdentity,
+  knownDisks,
   multipathMembers,
   scsiGeneric,
 } from '../../system/disk/block-device.ts';
@@ -92,6 +94,7 @@ async function idle(disk: BlockDevice): Promise<IdleProof> {
 
 async function byIdentity(identity: string): Promise<string> {
   const [path] = await findByIdentity(identity);
-  if (path === undefined) throw new HoldfastError('DISK_NOT_FOUND', { identity });
-  return path;
+  if (path !== undefined) return path;
+  const detail = describeDisks(await knownDisks());
+  throw new HoldfastError('DISK_NOT_FOUND', { identity, detail });
 }

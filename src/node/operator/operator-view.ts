@@ -151,8 +151,7 @@ export class OperatorView implements Daemon {
     const changes = planned.map(({ command: _command, ...change }) => change);
     if (request.dryRun) return this.#answer({ changes, done: false });
     const groups = changes.filter(({ interrupts }) => interrupts).map(({ name }) => name);
-    if (groups.length > 0 && !request.yes)
-      throw new HoldfastError('WOULD_INTERRUPT', { groups, changes });
+    if (groups.length > 0 && !request.yes) throw new HoldfastError('WOULD_INTERRUPT', { groups });
     for (const { name, what, interrupts, command } of planned) {
       if (what === 'delete' && interrupts) await this.#stop(name, by);
       await this.#order(command);

@@ -49,16 +49,31 @@ function kernelName(path: string): string {
 
 /** All paths with this identity. It uses the kernel's cached VPD page, so the caller must ask the disk again. */
 export async function findByIdentity(identity: string): Promise<readonly string[]> {
-  const names = await readdir('/sys/block').catch(() => []);
-  const found: string[] = [];
+  return (await knownDisks()).get(identity)?.map((name) => `/dev/${name}`) ?? [];
+}
+
+/** The kernel names of the paths to each identity. */
+export async function knownDisks(root = '/sys/block'): Promise<Map<string, string[]>> {
+  const names = await readdir(root).catch(() => []);
+  const found = new Map<string, string[]>();
   for (const name of names.toSorted()) {
-    const page = await readFile(`/sys/block/${name}/device/vpd_pg83`).catch(() => null);
+    const page = await readFile(`${root}/${name}/device/vpd_pg83`).catch(() => null);
     // A namespace of NVMe has no such page; the kernel writes its identity into `wwid`.
-    const wwid = await readFile(`/sys/block/${name}/wwid`, 'utf8').catch(() => '');
-    const known = page === null ? wwid.trim() : identityOf(page);
-    if (known === identity) found.push(`/dev/${name}`);
+    const wwid = await readFile(`${root}/${name}/wwid`, 'utf8').catch(() => '');
+    const identity = page === null ? wwid.trim() : identityOf(page);
+    if (identity) found.set(identity, [...(found.get(identity) ?? []), name]);
   }
   return found;
+}
+
+/** The answer to a missing disk: a heading, and one line for each disk that is there. */
+export function describeDisks(disks: Map<string, string[]>, root = '/sys/block'): string {
+  if (disks.size === 0) return 'this machine has no SCSI or NVMe disk with an identity';
+  const lines = [...disks].map(([identity, names]) => {
+    const gibibytes = (Number(textOf(`${root}/${names[0]}/size`)) * 512) / 2 ** 30;
+    return `    "${identity}"  ${gibibytes.toFixed(1)} GiB  ${names.join(', ')}`;
+  });
+  return ['this machine has these disks:', ...lines].join('\n');
 }
 
 /** The disk's sg node, such as `/dev/sg3`. Null without the sg module. */

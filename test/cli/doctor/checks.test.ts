@@ -51,7 +51,7 @@ describe('metrics', () => {
   it.each([
     ['answered', /^$/],
     ['stranger', /^warning: another program, or another node, answers at 10.1.0.1:9413$/],
-    ['silent', /^warning: nothing answers at 10.1.0.1:9413$/],
+    ['silent', /^warning: no program answers at 10.1.0.1:9413$/],
   ] as const)('%s', (outcome, expected) =>
     found(checkMetrics({ address: '10.1.0.1:9413', outcome }), expected),
   );
@@ -95,7 +95,7 @@ describe('interconnects', () => {
     ['one subnet', [a, { ...b, subnet: a.subnet }], /^failure: .* in one subnet, 10.1.0.0\/24/],
     ['one card', [a, { ...b, slots: a.slots }], /^warning: .* two ports of one card/],
     ['one switch', [a, { ...b, switches: ['sw1'] }], /^failure: .* end at one switch/],
-    ['no LLDP', [a, { ...b, switches: [] }], /^unknown: .* whether they use separate switches/],
+    ['no LLDP', [a, { ...b, switches: [] }], /^unknown: .* their switches are not known/],
     ['no carrier', [a, { ...b, carrier: false }], /^failure: lan-b: eth1 has no carrier/],
     ['no device', [a, { ...b, device: null }], /^failure: lan-b: no network device/],
     ['loopback', [a, { ...b, loopback: true }], /^warning: lan-b runs over loopback/],
@@ -114,7 +114,7 @@ describe('scheduling', () => {
   });
 
   it.each([
-    [{ daemon: { policy: 0, priority: 0 } }, /^failure: the daemon does not run in SCHED_RR/],
+    [{ daemon: { policy: 0, priority: 0 } }, /^failure: the daemon has no real-time priority/],
     [{ daemon: { policy: 0, priority: 0 }, profile: 'safe' as const }, /^warning: the daemon/],
     [{ daemon: { policy: 1, priority: 9 } }, /^failure: the daemon runs in SCHED_FIFO/],
     [{ daemon: null }, /^unknown: no daemon/],
@@ -132,8 +132,8 @@ describe('the watchdog', () => {
   it.each([
     [{ devices: [] }, /^warning: the machine has no watchdog/],
     [{ devices: ['Software Watchdog'] }, /^warning: the only watchdog is in the kernel/],
-    [{ devices: [], unguarded: ['web'] }, /^failure: .* web has no disk/],
-    [{ serviceMs: null }, /^warning: nothing restarts a daemon that hangs/],
+    [{ devices: [], unguarded: ['web'] }, /^failure: .* frozen owner of web/],
+    [{ serviceMs: null }, /^warning: systemd does not restart a hung daemon/],
   ])('%j', (change, expected) => found(checkWatchdog({ ...sound, ...change }), expected));
 });
 
@@ -170,7 +170,7 @@ describe('reservations', () => {
     ['another cluster', held(key(2, 6, 'other')), /^failure: .* reserved with a foreign key/],
     ['an older epoch', held(key(1, 5)), /^failure: .* member 1 in epoch 5, but member 2/],
     ['missing on a path', held(key(2, 6), []), /^warning: .* not registered on \/dev\/sda/],
-    ['volatile', { persistent: false }, /^failure: .* do not outlive a power loss/],
+    ['volatile', { persistent: false }, /^failure: .* forgets reservations/],
     [
       'a dead path',
       { paths: [path, { ...path, error: 'path-lost' }] },
@@ -183,7 +183,9 @@ describe('reservations', () => {
     ],
   ])('%s', (_name, change, expected) => found(check(change), expected));
 
-  it('of no disk are unknown', () => found(checkReservations('lab', []), /^unknown: no disk/));
+  it('of no disk are good', () => {
+    expect(checkReservations('lab', [])).toMatchObject([{ level: 'good' }]);
+  });
 });
 
 describe('the journal', () => {
@@ -266,7 +268,7 @@ describe('the quorum', () => {
   });
 
   it.each([
-    [{ heard: 2 }, /^warning: 2 of 3 voters are heard; 0 more may fail/],
+    [{ heard: 2 }, /^warning: 2 of 3 voters are alive; 0 more may fail/],
     [{ voters: 4, heard: 4 }, /^warning: .* even number/],
     [{ quorate: false, why: 'no majority' }, /^failure: nothing is served: no majority/],
   ])('%j', (change, expected) =>

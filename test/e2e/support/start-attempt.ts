@@ -6,6 +6,7 @@
 import { existsSync, lstatSync } from 'node:fs';
 import { expect } from 'vitest';
 import { type ExitCode, startExitCodeOf } from '../../../src/cli/exit-codes.ts';
+import type { Fault } from '../../../src/config/fault.ts';
 import { HoldfastError, problem } from '../../../src/lib/error.ts';
 import { PROBLEMS, type ProblemCode } from '../../../src/lib/problems.ts';
 import type { EmbeddedCluster } from '../../demo/embedded-cluster.ts';
@@ -58,7 +59,10 @@ export async function refused(
   if (say === 'JSON and words') {
     const inWords = await holdfast(place, run);
     expect(inWords.status).toBe(status);
-    for (const words of [code, PROBLEMS[code].cause, PROBLEMS[code].remedy, says]) {
+    // A fault in a file has a cause and a remedy of its own.
+    const [fault] = (problemIn(inJson.stdout).context['faults'] ?? []) as readonly Fault[];
+    const { cause, remedy } = fault ? { ...fault, cause: fault.detail } : PROBLEMS[code];
+    for (const words of [code, cause, remedy, says]) {
       expect(inWords.stderr).toContain(words);
     }
   }

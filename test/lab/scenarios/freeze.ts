@@ -27,7 +27,7 @@ const SPOKEN_AFTER_THAW_MS = 50;
 const COMPUTES = '/lab/computes';
 const COMPUTE = `(timeout -s KILL 20 chrt --rr 1 sh -c 'echo > ${COMPUTES}; while :; do :; done') >/dev/null 2>&1 &`;
 
-const FREED = /the kernel lets no real-time process run[^"]*/;
+const FREED = /Real-time priority was taken away[^"]*/;
 
 export const act: Act = freezing(0);
 

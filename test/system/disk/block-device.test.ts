@@ -2,14 +2,17 @@
  * The identity in a VPD page 83h, and the refusal of what is no disk. Claims: test/fencing/real-
  * disk.lab.test.ts.
  */
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { diskSchema } from '../../../src/config/resource-types.ts';
 import {
+  describeDisks,
   findBlockDevice,
   findByIdentity,
   identityOf,
+  knownDisks,
   readDirect,
 } from '../../../src/system/disk/block-device.ts';
 
@@ -41,6 +44,26 @@ describe('the identity of a disk', () => {
     expect(identityOf(Buffer.from([0, 0x80, 0, 4, 1, 2, 3, 4]))).toBeNull();
     expect(identityOf(page(NAA).subarray(0, 6))).not.toBe('naa.6001405ab00000000000000000000000');
   });
+});
+
+it('the disks of a machine are listed with identities that a file can name', async ({
+  onTestFinished,
+}) => {
+  const root = await mkdtemp(join(tmpdir(), 'holdfast-sys-'));
+  onTestFinished(() => rm(root, { recursive: true }));
+  const spaced = `0201000c${Buffer.from('ATA     X 1 ').toString('hex')}`;
+  for (const [name, designator] of Object.entries({ sda: NAA, sdb: spaced, sdc: NAA, sdd: PORT })) {
+    await mkdir(join(root, name, 'device'), { recursive: true });
+    await writeFile(join(root, name, 'device/vpd_pg83'), page(designator));
+    await writeFile(join(root, name, 'size'), '4194304\n');
+  }
+  const disks = await knownDisks(root);
+  expect(describeDisks(disks, root).split('\n')).toEqual([
+    'this machine has these disks:',
+    '    "naa.6001405ab00000000000000000000000"  2.0 GiB  sda, sdc',
+    '    "t10.ATA     X 1"  2.0 GiB  sdb',
+  ]);
+  for (const identity of disks.keys()) expect(diskSchema.parse({ identity })).toEqual({ identity });
 });
 
 describe('what is no disk', () => {

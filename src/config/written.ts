@@ -1,0 +1,103 @@
+/**
+ * Turns a committed definition back into the keys and values of a file, for `holdfast show` and `holdfast apply`.
+ * Reading the result gives the same definition again.
+ */
+import { isDeepStrictEqual } from 'node:util';
+import type { GroupDefinition, ResourceDefinition } from '../cluster/definition.ts';
+import { DEFAULT_POLICY, type GroupPolicy, policyOf } from '../cluster/policy.ts';
+import { type ActionTimes, asWritten, RESOURCE_TYPES } from './resource-types.ts';
+import { isMap, isPerNode, PER_NODE } from './resources.ts';
+
+type Written = Record<string, unknown>;
+
+/** Leaves out policy and timeouts that equal their defaults, unless `defaults` is set. */
+export function writtenGroup(definition: GroupDefinition, { defaults = false } = {}) {
+  const own = (all: Written, usual: Written): Written => {
+    const differs = ([key]: [string, unknown]) => !isDeepStrictEqual(all[key], usual[key]);
+    return defaults ? all : Object.fromEntries(Object.entries(all).filter(differs));
+  };
+  const resources = definition.resources.map((resource) => {
+    const { name, type, needs } = resource;
+    const usual = RESOURCE_TYPES[type]?.times;
+    const times = own(writtenTimes(resource), usual === undefined ? {} : writtenTimes(usual));
+    const parameters = writtenParameters(resource);
+    return { name, type, ...own({ needs }, { needs: [] }), ...times, parameters };
+  });
+  const { group: name, preferred } = definition;
+  const policy = own(writtenPolicy(policyOf(definition)), writtenPolicy(DEFAULT_POLICY));
+  return { name, ...own({ preferred }, { preferred: [] }), ...policy, resources };
+}
+
+function duration(ms: number): string {
+  if (ms % 60_000 === 0) return `${ms / 60_000}min`;
+  return ms % 1_000 === 0 ? `${ms / 1_000}s` : `${ms}ms`;
+}
+
+const writtenTimes = (times: ActionTimes): Written => ({
+  'start-timeout': duration(times.startTimeoutMs),
+  'stop-timeout': duration(times.stopTimeoutMs),
+  'monitor-interval': duration(times.monitorIntervalMs),
+  'monitor-timeout': duration(times.monitorTimeoutMs),
+});
+
+function writtenPolicy({ restarts, failovers, failback: back, budgetsMs, ...plain }: GroupPolicy) {
+  const clock = (minute: number) => new Date(minute * 60_000).toISOString().slice(11, 16);
+  return {
+    restarts: { count: restarts.count, within: duration(restarts.windowMs) },
+    failovers: { count: failovers.count ?? undefined, within: duration(failovers.windowMs) },
+    failback: typeof back === 'string' ? back : `${clock(back.fromMinute)}-${clock(back.toMinute)}`,
+    ...plain,
+    budgets: Object.fromEntries(Object.entries(budgetsMs).map(([key, ms]) => [key, duration(ms)])),
+  };
+}
+
+function writtenParameters({ type, parameters }: ResourceDefinition): Written {
+  const written: Written = {};
+  for (const [stored, value] of Object.entries(parameters)) {
+    const [key = '', node] = stored.split('@');
+    const isDevices = type === 'power-fence' && Array.isArray(value);
+    const one = isDevices ? value.map(writtenDevice) : asWritten(key, value);
+    const others = isPerNode(written[key]) ? written[key][PER_NODE] : {};
+    written[key] = node === undefined ? one : { [PER_NODE]: { ...others, [node]: one } };
+  }
+  return written;
+}
+
+function writtenDevice(json: string): Written {
+  const { delayMs, retryDelayMs, timeoutMs, ...plain } = JSON.parse(json);
+  const delay = delayMs > 0 ? duration(delayMs) : undefined;
+  return { ...plain, delay, 'retry-delay': duration(retryDelayMs), timeout: duration(timeoutMs) };
+}
+
+/** One line for each value that differs. The lines may hold passwords: never log or commit them. */
+export function changedValues(before: GroupDefinition, after: GroupDefinition): readonly string[] {
+  const { resources: old, ...oldGroup } = writtenGroup(before, { defaults: true });
+  const { resources: now, ...newGroup } = writtenGroup(after, { defaults: true });
+  const [oldNames = [], newNames = []] = [old, now].map((all) => all.map(({ name }) => name));
+  const resources = [...new Set([...newNames, ...oldNames])].flatMap((name) => {
+    const [was, is] = [old, now].map((all) => all.find((one) => one.name === name));
+    const lines =
+      was && is ? differences(was, is) : [`${is ? 'new' : 'removed'}, ${(is ?? was)?.type}`];
+    if (!was || !is) lines.push(...differences(was?.parameters, is?.parameters, ['parameters']));
+    return lines.map((line) => `resource ${name}: ${line}`);
+  });
+  const order = resources.length > 0 ? [] : differences(oldNames, newNames, ['resources']);
+  return [...differences(oldGroup, newGroup), ...order, ...resources];
+}
+
+function differences(old: unknown, now: unknown, path: readonly string[] = []): string[] {
+  if (isDeepStrictEqual(old, now)) return [];
+  const table = (one: unknown = {}) => (Array.isArray(one) && one.some(isMap) ? { ...one } : one);
+  const [a, b] = [table(old), table(now)];
+  if (isMap(a) && isMap(b)) {
+    return Object.keys({ ...a, ...b }).flatMap((key) =>
+      differences(a[key], b[key], [...path, key]),
+    );
+  }
+  return [`${path.join('.')}: ${valueText(old)} → ${valueText(now)}`];
+}
+
+function valueText(value: unknown): string {
+  if (Array.isArray(value)) return `[${value.map(valueText).join(', ')}]`;
+  return JSON.stringify(value)?.replace(/^"([\w./:@=-]+)"$/, '$1') ?? '(not set)';
+}

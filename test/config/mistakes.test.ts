@@ -1,0 +1,136 @@
+/** Typical mistakes. Each gives one message, which says where it is, what is wrong and what to do. */
+import { describe, expect, it } from 'vitest';
+import type { Fault } from '../../src/config/fault.ts';
+import { checkGroupsFile } from '../../src/config/groups-file.ts';
+import { checkConfig } from '../../src/config/load.ts';
+import { edited, VALID } from './fixture.ts';
+
+const NODE = VALID.slice(0, VALID.indexOf('groups:'));
+const DISK = `      - name: db-disk
+        type: disk
+        parameters:
+          identity: naa.6001
+`;
+const DB = `  - name: db
+    preferred: [node1, node2]
+    resources:
+${DISK}      - name: db-data
+        type: filesystem
+        parameters:
+          disk: db-disk
+          directory: /var/lib/postgresql
+          type: ext4
+          options: [noatime]
+      - name: db-ip
+        type: floating-ip
+        parameters:
+          address: 10.99.3.100/24
+          device: eth3
+      - name: postgresql
+        type: application
+        needs: [db-data, db-ip]
+        parameters:
+          command: [postgres, -i]
+`;
+const WEB = `  - name: web
+    resources:
+      - { name: ip, type: floating-ip, parameters: { address: 10.99.3.100/24, device: eth3 } }
+`;
+const GROUPS = `groups:\n${DB}`;
+
+const said = ({ faults }: { readonly faults: readonly Fault[] }) =>
+  faults.map(({ subject, detail, remedy }) => `${subject} | ${detail} | ${remedy}`);
+
+const IN_GROUPS = [
+  ['too little indentation', ' type: filesystem', 'type: filesystem'],
+  ['too much indentation', ' type: filesystem', '  type: filesystem'],
+  ['an item out of line', ' - name: db-ip', '- name: db-ip'],
+  ['a tab', '          disk:', '\tdisk:'],
+  ['no colon', ' directory:', ' directory'],
+  ['no dash', '- name: db-ip', '  name: db-ip'],
+  ['an open bracket', '[noatime]', '[noatime'],
+  ['an open quote', 'eth3', '"eth3'],
+  ['a misspelt key', 'preferred', 'prefered'],
+  ['a misspelt parameter', 'options', 'option'],
+  ['a misspelt required parameter', 'device', 'nic'],
+  ['a misspelt inner key', 'preferred: [node1, node2]', 'restarts: { cont: 1, within: 1s }'],
+  ['an unknown phase', 'preferred: [node1, node2]', 'budgets: { totl: 1s }'],
+  [
+    'parameters that are not indented',
+    '  address: 10.99.3.100/24\n  ',
+    'address: 10.99.3.100/24\n',
+  ],
+  ['one address in two groups', DB, DB + WEB],
+  ['no disk for the file system', DISK, ''],
+  ['no network device', '          device: eth3\n', ''],
+  ["Pacemaker's name for an address", 'floating-ip', 'IPaddr2'],
+  ["Pacemaker's name for a unit", 'application', 'service'],
+  ['a device name as identity', 'naa.6001', '/dev/sdb'],
+  ['a relative path', '/var/lib/postgresql', 'postgresql'],
+  ['a command as one text', '[postgres, -i]', 'postgres -i'],
+  ['a number in a command', '-i]', '-p, 5432]'],
+  ['a copied group', DB, DB + DB],
+  ['a copied resource', DISK, DISK + DISK],
+  ['a netmask', '/24', '/255.255.255.0'],
+  ['a misspelt need', 'db-data, db-ip', 'db-date, db-ip'],
+  ['a group after itself', 'preferred: [node1, node2]', 'after: [db]'],
+] as const;
+
+const IN_NODE = [
+  ['one interconnect', '[lan-a, lan-b]', '[lan-a]'],
+  ['a renamed interconnect', '[lan-a, lan-b]', '[lan-a, lan-c]'],
+  ['a renamed member', 'name: node1', 'name: one'],
+  ['a slow detection', 'profile: fast', 'times: { detection: 5s }'],
+  ['groups only, for a daemon', NODE, ''],
+] as const;
+
+describe('one mistake gives one message', () => {
+  it('control: both kinds of file are good', () => {
+    expect(said(checkConfig('f', NODE + GROUPS))).toEqual([]);
+    expect(said(checkGroupsFile('f', GROUPS, null))).toEqual([]);
+  });
+
+  it('in the words of mistakes.txt', async () => {
+    const texts = [...IN_GROUPS, ...IN_NODE].map(([name, from, to]) => {
+      const messages = said(checkConfig('f', edited(from, to, NODE + GROUPS)));
+      expect.soft(messages, name).toHaveLength(1);
+      return `${name}\n  ${messages}\n`;
+    });
+    await expect(texts.join('')).toMatchFileSnapshot('mistakes.txt');
+  });
+
+  it.each(IN_GROUPS)('in a file with groups only: %s', (_name, from, to) => {
+    const messages = said(checkGroupsFile('f', edited(from, to, GROUPS), null));
+    expect(messages).toEqual([expect.stringMatching(/^(after )?group (db|web)/)]);
+  });
+
+  it.each([
+    ['a misspelt key', /(?<=[a-z]):(?=\s)/g, 'x:'],
+    ['a tab', /^ +/gm, '\t'],
+    // The only key of a block may have any indentation.
+    ['one space less', /^ (?! *identity)/gm, ''],
+    ['a value of the wrong kind', /(?<=: )\S.*/g, '[[]]'],
+  ])('at any place of a file: %s', (_name, pattern, to) => {
+    for (const { index, 0: from } of VALID.matchAll(pattern)) {
+      const before = VALID.slice(0, index) + to;
+      const text = before + VALID.slice(index + from.length);
+      const messages = said(checkConfig('f', text, { anyNode: true }));
+      expect.soft(messages, `${before.slice(-30)}: ${messages}`).toHaveLength(1);
+    }
+  });
+
+  it("for a node's file given to apply", () => {
+    expect(said(checkGroupsFile('f', VALID, null))).toEqual([
+      expect.stringMatching(/file of a node/),
+    ]);
+  });
+});
+
+it('a group without a disk gets a warning, until it has a power-fence', () => {
+  expect(said(checkGroupsFile('f', `groups:\n${WEB}`, null))).toEqual([
+    'group web | group web has no disk, so no storage can shut out a frozen node | add a `power-fence`, or accept it',
+  ]);
+  const power =
+    '{ name: p, type: power-fence, parameters: { devices: [{ node: a, program: /x }] } }';
+  expect(said(checkGroupsFile('f', `groups:\n${WEB}      - ${power}`, null))).toEqual([]);
+});
