@@ -5,6 +5,7 @@
 import {
   chmodSync,
   cpSync,
+  globSync,
   lstatSync,
   mkdirSync,
   readdirSync,
@@ -37,6 +38,8 @@ export async function layOut(stage: string, version: string, places: Places): Pr
   const at = (...parts: readonly string[]): string => join(stage, ...parts);
   await bundle({ version, outDirectory: at(LIBRARY) });
   copy('node_modules/node/bin/node', at(LIBRARY, 'node'));
+  const licences = globSync('node_modules/node/node_modules/node-linux-*/LICENSE', { cwd: root });
+  for (const licence of licences) copy(licence, at(DOCUMENTATION, 'copyright.node'));
   for (const name of ['holdfast', 'guardian']) write(at(LIBRARY, name), launcher(name));
   mkdirSync(at('usr/bin'));
   symlinkSync('../lib/holdfast/holdfast', at('usr/bin/holdfast'));

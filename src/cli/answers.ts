@@ -25,10 +25,11 @@ export function expectAnswers(flags: Readonly<Record<string, unknown>>): void {
   throw new HoldfastError('USAGE', { detail: `missing: ${missing.join(', ')}` });
 }
 
-/** Asks until `check` accepts the answer. An empty answer means `usual`. @throws USAGE after Ctrl-C or Ctrl-D */
+/** Asks until `check` accepts the answer. An empty answer means `usual`. @throws USAGE after Ctrl-D */
 export async function ask<T>(words: string, usual: string, check: (answer: string) => T) {
   for (;;) {
     const terminal = createInterface(process.stdin, process.stderr);
+    terminal.on('SIGINT', () => process.kill(process.pid, 'SIGINT'));
     const prompt = usual === '' ? `${words}: ` : `${words} [${usual}]: `;
     const answer = await terminal.question(prompt).catch(() => null);
     terminal.close();
@@ -46,7 +47,8 @@ export async function ask<T>(words: string, usual: string, check: (answer: strin
 /** @throws {HoldfastError} NAME_INVALID, DUPLICATE_NAME */
 export function checkName(name: string, taken: readonly string[] = []): string {
   if (!isName(name)) throw new HoldfastError('NAME_INVALID', { name, detail: NAME_RULE });
-  if (taken.includes(name)) throw new HoldfastError('DUPLICATE_NAME', { name });
+  if (taken.includes(name))
+    throw new HoldfastError('DUPLICATE_NAME', { name, taken: taken.join(', ') });
   return name;
 }
 

@@ -213,7 +213,7 @@ function addRecovery(program: Command, act: Act): void {
     .option(...CONFIG, SERVICE_FILE)
     .action(act(() => import('./backup.ts'), 'backup'));
   withNewNodeOptions(program.command('restore <file>'))
-    .description('set a cluster up anew from a backup, after all nodes are lost')
+    .description('set a cluster up again from a backup, after all nodes are lost')
     .option('--force', 'really restore; first make sure that no old node can come back')
     .action(act(() => import('./restore.ts'), 'restore'));
   program
