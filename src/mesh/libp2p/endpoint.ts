@@ -21,15 +21,13 @@ import type { Identity } from '../identity.ts';
 import { abortConnection } from './end-connection.ts';
 import { STREAM_KINDS, type StreamKind } from './link.ts';
 import { silentLogger } from './silent-logger.ts';
-import { tune } from './tune.ts';
+import { tune, WINDOW_BYTES } from './tune.ts';
 
 /** Several nodes may share one source address (NAT, tests), and all redial at once after a cut. */
 const INBOUND_PER_SECOND = 200;
 const PENDING_INBOUND = 256;
 /** One for each protocol: the streams live as long as their connection. */
 const STREAM_LIMITS = { maxInboundStreams: 1, maxOutboundStreams: 1 };
-/** Yamux's window for a stream never grows, so a stream encrypts for about a millisecond at a time. */
-const WINDOW_BYTES = 256 * 1024;
 
 const protocolOf = (kind: StreamKind | 'join'): string => `/holdfast/${kind}/1`;
 

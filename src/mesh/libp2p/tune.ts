@@ -3,11 +3,14 @@
  * `HOLDFAST_TUNE=off` in the environment switches it off. Tuned and untuned nodes understand each other.
  *
  * Measurements: benchmarks/notes/mesh.md.
- * Reference: Noise for libp2p ("Wire Format").
+ * Reference: Noise for libp2p ("Wire Format"); Yamux specification ("Flow Control").
  */
 import type { Connection, MessageStream } from '@libp2p/interface';
 import { Uint8ArrayList } from 'uint8arraylist';
 import { assert } from '../../lib/assert.ts';
+
+/** The window of each Yamux stream. It bounds what a stream encrypts at once to about a millisecond of work. */
+export const WINDOW_BYTES = 256 * 1024;
 
 type NoiseStream = MessageStream & {
   readonly decoder: { lengthDecoder: (bytes: Uint8ArrayList) => number };
@@ -25,6 +28,7 @@ export function tune(connection: Connection): void {
   writeInOnePiece(socket);
   readLengthsWithoutThrowing(noise);
   gatherEachTurn(noise, socket);
+  holdWindowUpdates(noise);
 }
 
 /** libp2p would send the length and the body of a Noise message as two packets. */
@@ -63,5 +67,30 @@ function gatherEachTurn(noise: MessageStream, socket: MessageStream): void {
   socket.close = (options) => {
     flush();
     return close(options);
+  };
+}
+
+/** A Yamux header: version (1 byte), type (1), flags (2), stream id (4), length (4). */
+const HEADER = { bytes: 12, typeAt: 1, flagsAt: 2, streamAt: 4, lengthAt: 8 };
+const WINDOW_UPDATE = 1;
+
+/** Yamux would answer each frame with a window update. They are summed up to a quarter of the window. */
+function holdWindowUpdates(noise: MessageStream): void {
+  const send = noise.send.bind(noise);
+  const heldBytes = new Map<number, number>();
+  noise.send = (data) => {
+    const isHeader = data instanceof Uint8Array && data.byteLength === HEADER.bytes;
+    if (!isHeader || data[HEADER.typeAt] !== WINDOW_UPDATE) return send(data);
+    const header = new DataView(data.buffer, data.byteOffset, HEADER.bytes);
+    const stream = header.getUint32(HEADER.streamAt);
+    const bytes = (heldBytes.get(stream) ?? 0) + header.getUint32(HEADER.lengthAt);
+    // An update with a flag begins or ends a stream, and must not wait.
+    if (header.getUint16(HEADER.flagsAt) === 0 && bytes < WINDOW_BYTES / 4) {
+      heldBytes.set(stream, bytes);
+      return !noise.writableNeedsDrain;
+    }
+    heldBytes.delete(stream);
+    header.setUint32(HEADER.lengthAt, bytes);
+    return send(data);
   };
 }

@@ -12,8 +12,10 @@ import { multiaddrConnectionPair } from '@libp2p/utils';
 import { Uint8ArrayList } from 'uint8arraylist';
 import { describe, expect, test, vi } from 'vitest';
 import { silentLogger } from '../../../src/mesh/libp2p/silent-logger.ts';
-import { tune } from '../../../src/mesh/libp2p/tune.ts';
+import { tune, WINDOW_BYTES } from '../../../src/mesh/libp2p/tune.ts';
 
+/** A quarter of the window is 128 of these. */
+const UNIT = WINDOW_BYTES / 4 / 128;
 type Encrypter = ReturnType<typeof noise>;
 
 async function encrypter(): Promise<ConnectionEncrypter> {
@@ -66,6 +68,17 @@ function received(stream: MessageStream, bytes: number): Promise<Uint8Array> {
 const bytes = (length: number, seed: number) =>
   Uint8Array.from({ length }, (_, i) => (i * 31 + seed) & 0xff);
 
+/** A window update of Yamux without a flag, or with one. */
+function update(stream: number, length: number, flags = 0): Uint8Array {
+  const frame = new Uint8Array(12);
+  const view = new DataView(frame.buffer);
+  view.setUint8(1, 1);
+  view.setUint16(2, flags);
+  view.setUint32(4, stream);
+  view.setUint32(8, length * UNIT);
+  return frame;
+}
+
 const TUNED = '';
 const PLAIN = 'off';
 
@@ -98,6 +111,20 @@ test('what is said in one turn is one write, where libp2p alone makes two of eac
     await all;
     expect(writes).toEqual(expected);
   }
+});
+
+test('window updates wait until a quarter of the window is used up, for each stream by itself', async () => {
+  const { a, b } = await connected(TUNED, PLAIN);
+  const all = received(b, 3 * 12 + 1);
+  a.send(update(1, 88));
+  a.send(update(3, 88));
+  a.send(update(1, 50));
+  // A stream that begins or ends.
+  a.send(update(5, 0, 1));
+  a.send(update(3, 40));
+  a.send(Uint8Array.of(9));
+  const expected = new Uint8ArrayList(update(1, 138), update(5, 0, 1), update(3, 128));
+  expect([...(await all)]).toEqual([...expected.subarray(), 9]);
 });
 
 test.each(['a', 'socket'] as const)(
