@@ -38,6 +38,9 @@ const DAEMON = 'holdfast[.]js run';
 const GUARDIAN = 'guardian[.]js';
 const rounded = (value: number): number => Math.round(value * 10) / 10;
 const rssOf = ({ daemon, guardian }: Memory): number => daemon.rss + guardian.rss;
+/** An estimate: the guardian uses hardly a page of Node or of a library that the daemon does not use. */
+const occupiedBy = ({ daemon, guardian }: Memory): number =>
+  daemon.rss + guardian.v8Heap + guardian.otherPrivate;
 
 async function memoryOf(machine: Machine): Promise<Memory> {
   const of = async (pattern: string): Promise<MemoryParts> =>
@@ -64,6 +67,7 @@ function sayMemory({ daemon, guardian }: Memory): void {
       cells.map((mb) => mb.toFixed(1)),
     );
   }
+  row('shared pages only once', ['', '', occupiedBy({ daemon, guardian }).toFixed(1)]);
 }
 
 /** Of the daemon and its guardian. */
@@ -149,9 +153,10 @@ async function measure(members: number, groups: number): Promise<object> {
     const line = {
       members,
       groups,
-      optimize: process.env['HOLDFAST_OPTIMIZE'] ?? 'memory',
+      optimize: process.env['HOLDFAST_OPTIMIZE'] ?? 'speed',
       cpuPercent: most('cpuPercent'),
       memoryMb: rounded(rssOf(memory)),
+      occupiedMb: rounded(occupiedBy(memory)),
       daemonMb: inMb(memory.daemon),
       guardianMb: inMb(memory.guardian),
       packetsPerSecond: most('packetsPerSecond'),

@@ -21,11 +21,8 @@ const THREADS = '32';
 process.env['UV_THREADPOOL_SIZE'] ??= THREADS;
 
 const bundled = typeof HOLDFAST_BUNDLED_VERSION === 'string';
-/**
- * An installed daemon mostly waits, so it trades speed for memory: a tight heap, and no optimizing compilers. A node
- * with many groups needs the speed. So does a checkout, which strips types at each start.
- */
-const savesMemory = bundled && process.env['HOLDFAST_OPTIMIZE'] !== 'speed';
+/** A tight heap and no optimizing compilers: less memory, but slower takeovers and fewer groups. */
+const savesMemory = process.env['HOLDFAST_OPTIMIZE'] === 'memory';
 const SMALL = [
   '--optimize-for-size',
   '--max-opt=1',
@@ -41,7 +38,7 @@ const DAEMON_OPTIONS = [
   // V8's threads are real-time too. With one marking thread, a processor remains for heartbeats.
   '--concurrent-marking-max-worker-num=1',
   // Both choices limit the young generation, which keeps the pauses of the garbage collector short.
-  ...(savesMemory ? SMALL : ['--max-semi-space-size=8']),
+  ...(savesMemory ? SMALL : ['--max-semi-space-size=4']),
 ];
 /** To choose other options, start Node with `--no-flush-bytecode` and those options. */
 const needsOptions =

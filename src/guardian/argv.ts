@@ -9,12 +9,8 @@ export type GuardianArguments = {
 };
 
 const SMALL = ['--optimize-for-size', '--max-opt=0', '--single-threaded'];
-/** The guardian trades speed for memory if its daemon does (`holdfast.js`). */
-const OPTIONS = [
-  '--max-old-space-size=64',
-  '--no-flush-bytecode',
-  ...(process.execArgv.includes('--optimize-for-size') ? SMALL : []),
-];
+/** The guardian computes little, so it runs without compilers. A checkout needs them to strip its types. */
+const OPTIONS = ['--max-old-space-size=64', '--no-flush-bytecode', ...(isBundled ? SMALL : [])];
 
 export function guardianArgv({ clusterId, watchdog }: GuardianArguments): readonly string[] {
   const main = fileURLToPath(new URL(isBundled ? 'guardian.js' : 'main.ts', import.meta.url));

@@ -31,7 +31,10 @@ export abstract class BaseAgent<S extends ParameterSchema> implements ResourceAg
     this.onWatch?.(this.#action(definition, context), changed);
   }
 
-  teardown(definition: ResourceDefinition, context: ActionContext): readonly Teardown[] {
+  teardown(
+    definition: ResourceDefinition,
+    context: Omit<ActionContext, 'signal'>,
+  ): readonly Teardown[] {
     if (!this.#canStart(definition)) return [];
     return this.onTeardown(this.#action(definition, context));
   }
@@ -40,7 +43,7 @@ export abstract class BaseAgent<S extends ParameterSchema> implements ResourceAg
   protected abstract onStart(action: Action<S>): Promise<Outcome>;
   protected abstract onStop(action: Action<S>): Promise<Outcome>;
   protected abstract onMonitor(action: Action<S>): Promise<Outcome>;
-  protected abstract onTeardown(action: Action<S>): readonly Teardown[];
+  protected abstract onTeardown(action: Omit<Action<S>, 'signal'>): readonly Teardown[];
   protected onValidateAll?(action: Action<S>): Promise<Outcome>;
   protected onPrepare?(action: Action<S>): Promise<Outcome>;
   protected onKill?(action: Action<S>): Promise<Outcome>;
@@ -63,7 +66,7 @@ export abstract class BaseAgent<S extends ParameterSchema> implements ResourceAg
     return checkParameters(definition, this.schema).success;
   }
 
-  #action(definition: ResourceDefinition, context: ActionContext): Action<S> {
+  #action<Context>(definition: ResourceDefinition, context: Context) {
     return { ...context, ...definition, parameters: parametersOf(definition, this.schema) };
   }
 }

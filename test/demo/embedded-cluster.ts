@@ -59,7 +59,12 @@ export class EmbeddedCluster {
   /** For processes that belong to this cluster; Node keeps what it compiled for the next start. */
   get environment(): Readonly<Record<string, string | undefined>> {
     const compiled = join(this.directory, 'compiled');
-    return { NODE_COMPILE_CACHE: compiled, ...process.env, [MARK]: this.directory };
+    return {
+      NODE_COMPILE_CACHE: compiled,
+      ...process.env,
+      HOLDFAST_SELF_FENCE: 'exit',
+      [MARK]: this.directory,
+    };
   }
 
   async start(program = HOLDFAST): Promise<void> {
@@ -90,9 +95,9 @@ export class EmbeddedCluster {
   }
 
   /** `program` is another release of it, or the bundled one. */
-  startDaemon(node: string, program = HOLDFAST): ChildProcess {
+  startDaemon(node: string, program = HOLDFAST, more: readonly string[] = []): ChildProcess {
     const log = this.#openLog(node);
-    const argv = [program, ...this.runArguments(node)];
+    const argv = [program, ...this.runArguments(node), ...more];
     const stdio = ['ignore', log, log] as const;
     const child = spawn(process.execPath, argv, { stdio: [...stdio], env: this.environment });
     closeSync(log);

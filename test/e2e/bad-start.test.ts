@@ -286,7 +286,8 @@ test('a daemon that is asked to end while it starts leaves nothing behind', asyn
 describe('beside a daemon that runs', () => {
   beforeAll(async () => {
     await writeSoundLog(place);
-    place.startDaemon('node1');
+    // Without a trace its files stand still, so any change comes from the second daemon.
+    place.startDaemon('node1', undefined, ['--trace', 'off']);
     await until(async () => (await place.status('node1')) !== undefined, {
       what: 'a node alone answers',
       limitMs: 60_000,

@@ -128,9 +128,12 @@ export class FailoverLab {
     const mutant = ofDaemon ? `no-${sabotage}` : undefined;
     const isBundled = lab.kind === 'kernel' || ofDaemon || options.bundled === true;
     const run = isBundled ? bundledCommand(await bundledProgram(mutant)) : daemonCommand;
-    const optimize =
-      process.env['HOLDFAST_OPTIMIZE'] === 'speed' ? 'env HOLDFAST_OPTIMIZE=speed ' : '';
-    const command = `${options.before ?? ''} ${optimize}${run}`.trimStart();
+    const environment = [
+      `HOLDFAST_OPTIMIZE=${process.env['HOLDFAST_OPTIMIZE'] ?? ''}`,
+      // The nodes of the native laboratory share this machine's kernel, and must never reset it.
+      `HOLDFAST_SELF_FENCE=${lab.kind === 'kernel' ? 'reset' : 'exit'}`,
+    ];
+    const command = `${options.before ?? ''} env ${environment.join(' ')} ${run}`.trimStart();
     const cluster = new LabCluster(lab, { config, command });
     const all = new FailoverLab(lab, cluster, stamps ? 1 : 2);
     try {

@@ -226,6 +226,8 @@ describe('a cluster of three', () => {
     expect(driver.replica.state.groups['g']?.leaseRemainderMs).toBe(0);
     await servedByAnother(from);
     expect(cluster.clock.now() - assignedMs).toBeLessThan(driver.config.times.leaseMs / 2);
+    const assigned = driver.replica.state.history.findLast(({ event }) => event === 'assigned');
+    expect(assigned?.stamps.map(({ phase }) => phase)).toContain('decide');
   });
 
   it('a stop that nobody asked for is judged when all that is said of it is known', async () => {

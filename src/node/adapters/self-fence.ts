@@ -1,6 +1,8 @@
 /**
  * The last resort when a visible resource cannot be stopped: resets this machine at once, without a sync.
  * If the reset is not permitted, the daemon exits. The guardian then tears down, and the packet filter expires.
+ *
+ * `HOLDFAST_SELF_FENCE=exit` forbids the reset. It is for demonstrations, whose nodes share one machine.
  */
 import { writeFileSync } from 'node:fs';
 import type { Logger } from '../../observability/logger.ts';
@@ -10,6 +12,14 @@ const SYSRQ_ENABLE = '/proc/sys/kernel/sysrq';
 const SYSRQ_TRIGGER = '/proc/sysrq-trigger';
 
 export function selfFence(cause: string, logger: Logger): void {
+  if (process.env['HOLDFAST_SELF_FENCE'] === 'exit') {
+    logger.error('the daemon ends, because it may not reset this machine', { cause });
+  } else reset(cause, logger);
+  logger.flush();
+  process.exit(1);
+}
+
+function reset(cause: string, logger: Logger): void {
   logger.error('this machine resets itself', { cause });
   logger.flush();
   tellKernel(`this machine resets itself: ${cause}`);
@@ -18,7 +28,5 @@ export function selfFence(cause: string, logger: Logger): void {
     writeFileSync(SYSRQ_TRIGGER, 'b');
   } catch (error) {
     logger.error('it cannot be reset; the daemon ends instead', { error: String(error) });
-    logger.flush();
   }
-  process.exit(1);
 }

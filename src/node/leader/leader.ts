@@ -48,6 +48,8 @@ type Term = {
   readonly inFlight: Map<string, { readonly command: Command; readonly plannedMs: Millis }>;
   /** When a `takeover-failed` arrived, until it is applied. */
   readonly failing: Map<GroupId, Millis>;
+  /** Each waits for the new owner's `pledge`, so that both share one write during the takeover. */
+  readonly reports: Map<GroupId, Command>;
   lastPlan: PlannerOutput | null;
   isAwake: boolean;
   nextLookMs: Millis;
@@ -87,9 +89,10 @@ export class Leader {
         // A failed owner reports `stopped` first, and then the cause. A plan between the two would give
         // the group back to the same node.
         if (event.command.kind === 'takeover-failed') term.failing.set(event.command.group, now);
-        return [];
+        return event.command.kind === 'pledge' ? this.report(term, event.command.group, now) : [];
       case 'applied':
-        return this.applied(term, event, now);
+        this.applied(term, event, now);
+        return [];
       case 'settled':
         if (event.term === term.number) this.settled(term, event);
         return [];
@@ -131,6 +134,7 @@ export class Leader {
         membership: new MembershipReconciler(this.node),
         inFlight: new Map(),
         failing: new Map(),
+        reports: new Map(),
         lastPlan: null,
         isAwake: true,
         nextLookMs: Infinity,
@@ -141,17 +145,17 @@ export class Leader {
     this.electionBeganMs = campaigns ? (this.electionBeganMs ?? now) : null;
   }
 
-  private applied(term: Term, event: OfKind<Effect, 'applied'>, now: Millis): readonly Effect[] {
+  private applied(term: Term, event: OfKind<Effect, 'applied'>, now: Millis): void {
     const { before, after } = event;
     const { command } = event.envelope;
     term.isAwake ||= changesPlans(before, after);
     if (command.kind === 'takeover-failed') term.failing.delete(command.group);
-    if (!endsLeases(command)) return [];
+    if (!endsLeases(command)) return;
     const group = after.groups[command.group];
-    if (group === undefined || group === before.groups[command.group]) return [];
+    if (group === undefined || group === before.groups[command.group]) return;
     // The new epoch may have leases. The ledger refuses older epochs by their number.
     this.ledger.reopen(command.group);
-    return command.kind === 'assign' ? this.report(term, command.group, group.epoch, now) : [];
+    if (command.kind === 'assign') this.noteDecision(term, command.group, group.epoch, now);
   }
 
   private settled(term: Term, { key, outcome }: Settled): void {
@@ -232,15 +236,21 @@ export class Leader {
     return [log('info', 'a new owner is proposed', facts), submit];
   }
 
-  /** Adds the phase `decide` to the history: the time from the plan to its commit. */
-  private report(term: Term, group: GroupId, epoch: Epoch, now: Millis): Effect[] {
+  /** Measures the phase `decide` for the history: the time from the plan to its commit. */
+  private noteDecision(term: Term, group: GroupId, epoch: Epoch, now: Millis): void {
     const startedMs = term.inFlight.get(`assign:${group}`)?.plannedMs;
-    if (startedMs === undefined) return [];
+    if (startedMs === undefined) return;
     const { config, incarnation } = this.node;
     const { node } = config;
     const durationMs = now - startedMs;
     const stamps = [{ phase: 'decide', node, startedMs, durationMs, incarnation } as const];
-    const command = { kind: 'report', group, expectedEpoch: epoch, node, stamps } as const;
+    term.reports.set(group, { kind: 'report', group, expectedEpoch: epoch, node, stamps });
+  }
+
+  private report(term: Term, group: GroupId, now: Millis): Effect[] {
+    const command = term.reports.get(group);
+    if (command === undefined) return [];
+    term.reports.delete(group);
     return [this.submit(term, { key: `report:${group}`, command }, now)];
   }
 

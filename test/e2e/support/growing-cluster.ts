@@ -46,7 +46,12 @@ export class GrowingCluster {
 
   get environment(): Readonly<Record<string, string | undefined>> {
     const compiled = join(this.directory, 'compiled');
-    return { NODE_COMPILE_CACHE: compiled, ...process.env, [MARK]: this.directory };
+    return {
+      NODE_COMPILE_CACHE: compiled,
+      ...process.env,
+      HOLDFAST_SELF_FENCE: 'exit',
+      [MARK]: this.directory,
+    };
   }
 
   get founders(): readonly string[] {

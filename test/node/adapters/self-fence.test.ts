@@ -1,0 +1,26 @@
+/** The last resort resets the machine, unless the nodes of a demonstration share it. */
+import { writeFileSync } from 'node:fs';
+import { afterEach, expect, it, vi } from 'vitest';
+import { selfFence } from '../../../src/node/adapters/self-fence.ts';
+import type { Logger } from '../../../src/observability/logger.ts';
+
+vi.mock('node:fs', () => ({ writeFileSync: vi.fn() }));
+vi.mock('../../../src/system/host/kernel-log.ts', () => ({ tellKernel: vi.fn() }));
+
+afterEach(() => {
+  vi.unstubAllEnvs();
+  vi.clearAllMocks();
+});
+
+it.each([
+  [undefined, ['/proc/sysrq-trigger', 'b']],
+  ['exit', undefined],
+])('with HOLDFAST_SELF_FENCE=%s the last write is %j, and the daemon ends', (mode, write) => {
+  // Without the mock, this test would reset the machine.
+  expect(vi.isMockFunction(writeFileSync)).toBe(true);
+  vi.stubEnv('HOLDFAST_SELF_FENCE', mode);
+  const exit = vi.spyOn(process, 'exit').mockReturnValue(undefined as never);
+  selfFence('a test', { error: vi.fn(), flush: vi.fn() } as unknown as Logger);
+  expect(vi.mocked(writeFileSync).mock.lastCall).toEqual(write);
+  expect(exit).toHaveBeenCalledWith(1);
+});
