@@ -26,6 +26,7 @@ export type MainOptions = {
   /** Options of the command line that override the file, such as the name of this node. */
   readonly overrides: ConfigOverrides;
   readonly logFile?: string;
+  readonly logFormat?: 'text' | 'json' | undefined;
   readonly tracePath?: string;
 };
 
@@ -46,9 +47,10 @@ export async function main(options: MainOptions): Promise<void> {
   const logger = createLogger({
     level: log?.level ?? 'info',
     file: options.logFile ?? log?.file ?? null,
+    format: options.logFormat,
     identity: { node: config.node, cluster: config.clusterId },
   });
-  for (const warning of warnings) logger.warn('configuration', { warning });
+  for (const warning of warnings) logger.warn('check the configuration', { warning });
   const logFatal = (event: string, error: unknown): void => {
     const detail = error instanceof Error ? (error.stack ?? error.message) : String(error);
     const code = error instanceof HoldfastError ? error.code : 'INTERNAL';
@@ -96,7 +98,7 @@ export async function main(options: MainOptions): Promise<void> {
         socketPath: config.socketPath,
         version,
         access,
-        failed: (error) => logger.error('the operator socket', { error: String(error) }),
+        failed: (error) => logger.error('the operator socket has failed', { error: String(error) }),
       });
       const notifier = notifierOf(config, receivers, { view, logger });
       const metrics =
@@ -143,7 +145,11 @@ function notifierOf(
     clock: monotonicClock,
     subscribe: (listener) => view.subscribe(listener),
     failed: (receiver, { text }, error) =>
-      logger.error('a notification was given up', { receiver, text, error: String(error) }),
+      logger.error('a notification could not be delivered', {
+        receiver,
+        text,
+        error: String(error),
+      }),
   });
 }
 

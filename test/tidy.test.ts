@@ -234,7 +234,24 @@ const CHECKS_OF_ANY_FILE = [
   missingFileProblems,
 ] as const;
 
+/** Words that the product does not say, and what it says instead. */
+const FORBIDDEN: readonly (readonly [RegExp, string])[] = [
+  [/\b((no|some|any|every)body|whoever|whatever)\b/i, 'name the actor'],
+  [/\b(anew|mend)\b/i, 'say "again", "new" or "repair"'],
+  [/holdfast drain|unstandby/, 'the verbs are standby and online'],
+];
+const COMMENT_OR_STRING = /\/\*.*?\*\/|\/\/[^\n]*|(['"])(?:\\.|[^\\\n])*?\1|`(?:\\.|[^`\\])*`/gs;
+
+function wordProblems({ path, text }: Source): string[] {
+  const said = text.replace(COMMENT_OR_STRING, (found) => (found.startsWith('/') ? '' : found));
+  return FORBIDDEN.flatMap(([pattern, instead]) => {
+    const word = pattern.exec(said)?.[0];
+    return word === undefined ? [] : [`${path}: says "${word}" (${instead})`];
+  });
+}
+
 const CHECKS = [
+  wordProblems,
   directionProblems,
   purityProblems,
   nativeProblems,
@@ -338,6 +355,11 @@ describe('each rule reports a file that breaks it', () => {
       'a link that leads nowhere from its page',
       { path: 'test/README.md', text: '[the planner](planner.ts#L1)' },
       /names planner.ts, which does not exist/,
+    ],
+    [
+      'a sentence without an actor',
+      { path: 'src/cli/x.ts', text: "/** x */\nsay('see http://x: nobody leads');" },
+      /name the actor/,
     ],
     ['a long file', { path: 'src/node/x.ts', text: `/** x */${'\n'.repeat(500)}` }, /split before/],
   ];

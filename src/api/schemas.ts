@@ -67,6 +67,8 @@ export type MemberStatus = z.infer<typeof memberStatus>;
 
 const resources = list(fields({ resource: name, type: name, state: text, code: text.nullable() }));
 
+const hadServed = z.boolean().optional().describe('missing: the history no longer shows it');
+
 const groupStatus = fields({
   group: name,
   mode: modeSchema,
@@ -84,7 +86,7 @@ const groupStatus = fields({
     leaseRemainingMs: millis.nullable(),
     resources,
   }).describe('what this node does for the group'),
-  failures: list(state.takeoverFailureSchema),
+  failures: list(fields({ epoch, node: name, code: name, detail: text, hadServed })),
   fitness: list(fields({ node: name, fit: z.boolean(), code: text.nullable() })),
   locationPreference: state.locationPreferenceSchema.nullish().describe('set by a move'),
   paused: list(name).optional().describe('the resources in maintenance'),

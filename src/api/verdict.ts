@@ -38,12 +38,16 @@ function about(kind: Danger['kind'], name: string) {
   ];
 }
 
-function nodeDangers({ node, state, refused, mode, raft }: MemberStatus, quorate: boolean) {
+function nodeDangers({ node, state, refused, mode, raft, links }: MemberStatus, quorate: boolean) {
   const danger = about('node', node);
   const lost = quorate && raft === 'voter' ? 'redundancy lost: ' : '';
   if (refused !== null)
     return danger(`${lost}${node} is refused: ${refused}`, `problems ${refused}`);
-  if (state !== 'alive') return danger(`${lost}${node} is ${state}`, `why ${node}`);
+  const is =
+    links.some(({ silentMs }) => silentMs !== null) || raft === 'voter'
+      ? `is ${state}`
+      : 'has not connected';
+  if (state !== 'alive') return danger(`${lost}${node} ${is}`, `why ${node}`);
   return mode === 'online' ? [] : danger(`${node} is in ${mode}`, `online ${node}`);
 }
 

@@ -1,7 +1,10 @@
-/** The commands that change something: move, unmove, drain, leave, promote, demote, and modes. */
+/** The commands that change something: move, unmove, leave, promote, demote, and modes. */
 
-import type { Answer, GroupStatus, ModeSubject, MoveAnswer, RoleAnswer } from '../api/operator.ts';
+import type { GroupStatus, ModeSubject, MoveAnswer, RoleAnswer } from '../api/operator.ts';
 import type { MemberRole, Mode } from '../cluster/command.ts';
+import { policyOf } from '../cluster/policy.ts';
+import { groupOf } from '../cluster/queries.ts';
+import type { Basis } from '../failover/what-if/what-if.ts';
 import { durationText } from '../lib/duration.ts';
 import { HoldfastError } from '../lib/error.ts';
 import { type CommandContext, printResult } from './command.ts';
@@ -27,29 +30,33 @@ export async function move(
 }
 
 export async function unmove(context: CommandContext, group: string): Promise<ExitCode> {
+  const before = groupOf((await context.client.get<Basis>('/v1/plan/basis')).data.state, group);
   const answer = await context.client.post(`/v1/groups/${encodeURIComponent(group)}/unmove`, {});
-  return printResult(context, answer, [`${group} has no location preference any more`]);
+  if (!before?.locationPreference)
+    return printResult(context, answer, [`${group} has no preference from a move.`]);
+  const { owner, definition, locationPreference } = before;
+  const until = policyOf(definition).failback === 'never' ? '' : ' until a failback moves it';
+  const stays = owner === null ? '' : `${group} stays on ${owner}${until}. `;
+  return printResult(context, answer, [
+    `${stays}The preference for ${locationPreference.node} is removed.`,
+  ]);
 }
 
 /** @throws {HoldfastError} REQUEST_TIMED_OUT with the groups that the node still owns */
-export async function drain(context: CommandContext, node: string, options: { timeout: number }) {
-  const limitMs = options.timeout;
-  await context.client.post<null>('/v1/mode', { subject: { kind: 'node', node }, mode: 'standby' });
+async function waitUntilEmpty(context: CommandContext, node: string, limitMs: number) {
   let left: readonly GroupStatus[] = [];
-  const carried = async (): Promise<Answer<readonly GroupStatus[]> | null> => {
+  const isEmpty = async (): Promise<true | null> => {
     const answer = await context.client.get<readonly GroupStatus[]>('/v1/groups');
     left = answer.data.filter(({ owner }) => owner === node);
-    if (left.length === 0) return answer;
-    context.progress(`${node} still carries ${left.map(inWords).join(', ')}`);
+    if (left.length === 0) return true;
+    context.progress(`${node} still owns ${left.map(inWords).join(', ')}`);
     return null;
   };
   try {
-    const answer = await waitFor(context, carried, limitMs);
-    const line = `${node} is in standby and carries nothing; \`holdfast unstandby ${node}\` ends it`;
-    return printResult(context, answer, [line]);
+    await waitFor(context, isEmpty, limitMs);
   } catch (error) {
     if (!(error instanceof HoldfastError) || error.code !== 'REQUEST_TIMED_OUT') throw error;
-    const facts = { node, limitMs, carries: left.map(inWords).join('; ') };
+    const facts = { node, limitMs, owns: left.map(inWords).join('; ') };
     throw new HoldfastError('REQUEST_TIMED_OUT', facts, { cause: error });
   }
 }
@@ -78,17 +85,27 @@ export async function setRole(
   return printResult(context, answer, [line]);
 }
 
-type ModeOptions = { group?: string; resource?: string; cluster?: boolean; off?: boolean };
+type ModeOptions = {
+  group?: string;
+  resource?: string;
+  cluster?: boolean;
+  wait?: boolean;
+  timeout?: number;
+};
 
 export async function setMode(
   context: CommandContext,
-  wanted: Mode,
+  mode: Mode,
   node: string | undefined,
   options: ModeOptions,
 ): Promise<ExitCode> {
-  const { group, resource, off = false } = options;
-  const mode = off ? 'online' : wanted;
+  const { group, resource, wait, timeout = 0 } = options;
   const answer = await context.client.post('/v1/mode', { subject: subjectOf(node, options), mode });
+  if (node !== undefined && wait === true) {
+    await waitUntilEmpty(context, node, timeout);
+    const line = `${node} is in standby and owns no group; \`holdfast online ${node}\` brings it back`;
+    return printResult(context, answer, [line]);
+  }
   const part = resource === undefined ? '' : `${resource} of `;
   const name = part + (node ?? group ?? `cluster ${answer.clusterId}`);
   const more = mode === 'maintenance' ? maintenanceWarning(options, name) : [];

@@ -3,7 +3,7 @@ import type { Answer } from '../api/operator.ts';
 import { HoldfastError } from '../lib/error.ts';
 import { Client, DEFAULT_SOCKET } from './client.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
-import { type Lines, paint, type Terminal, terminalOf } from './terminal.ts';
+import { type Lines, paint, type Terminal, terminalOf, wrapped } from './terminal.ts';
 
 type GlobalOptions = { socket?: string; json?: boolean; because?: string; color?: boolean };
 
@@ -49,8 +49,9 @@ export function printAnswer<T>(
 
 export function renderStaleness(terminal: Terminal, answer: Answer<unknown>): Lines {
   if (!answer.stale) return [];
+  const alarm = `STALE: ${answer.answeredBy} cannot reach a majority of the cluster.`;
   return [
-    paint(terminal, 'alarm', `STALE: ${answer.answeredBy} cannot reach a majority of the cluster.`),
+    ...wrapped(alarm, terminal.width).map((line) => paint(terminal, 'alarm', line)),
     `This is its last known state (log index ${answer.appliedIndex}). It may be out of date.`,
     '',
   ];

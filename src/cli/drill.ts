@@ -49,7 +49,9 @@ async function failOver(
     async () => {
       const now = await groupOf(context, group);
       if (now.phase === 'serving' && now.epoch > epoch) return now;
-      context.progress(`${group}: ${now.phase} on ${now.owner ?? 'no node'}, epoch ${now.epoch}`);
+      context.progress(
+        `${group}: ${now.phase}${now.owner ? ` on ${now.owner}` : ''}, epoch ${now.epoch}`,
+      );
       return null;
     },
     limitMs,

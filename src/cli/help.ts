@@ -46,7 +46,7 @@ The cluster refuses the move if no node can take the group.
 
   holdfast move ledger node2 --because 'new firmware on node1'`,
   standby: `A node in standby hands its groups over and takes no new ones. A group in standby is stopped.
-\`holdfast online\` ends the standby.
+The command waits until the node owns no group. \`holdfast online\` brings it back.
 
   holdfast standby node1 --because 'new memory'
   holdfast standby --group ledger`,
@@ -55,7 +55,7 @@ hand stays down. No node takes a group over, not even from a dead node. \`holdfa
 
 A restart of the daemon or of the machine stops its groups. The same node then starts them again,
 including the resources that you stopped by hand. So:
-  to restart a daemon, move its groups away first:  holdfast drain node1
+  to restart a daemon, move its groups away first:  holdfast standby node1
   to keep a group down over any restart:            holdfast standby --group ledger`,
   leave: `The member gives up its groups, then its vote, and is then removed.
 The cluster never reuses its name or its number.`,
@@ -98,6 +98,7 @@ const ENVIRONMENT = `Environment:
   HOLDFAST_NODE            which member this is, for run, recover and config check
   HOLDFAST_DATA_DIRECTORY  overrides data-directory: in the file
   HOLDFAST_LOG_LEVEL       overrides log: level: in the file
+  HOLDFAST_LOG_FORMAT      text or json, if --log-format is not given
   NO_COLOR                 print no colours`;
 
 export function addLongHelp(program: Command): void {

@@ -54,6 +54,7 @@ export type RunOptions = {
   readonly node?: string | undefined;
   readonly dataDirectory?: string | undefined;
   readonly logFile?: string | undefined;
+  readonly logFormat?: 'text' | 'json' | undefined;
   readonly trace?: string | undefined;
 };
 
@@ -62,6 +63,7 @@ export type DaemonEntry = {
   main(options: {
     readonly configPath: string;
     readonly logFile?: string;
+    readonly logFormat?: RunOptions['logFormat'];
     readonly tracePath?: string;
     readonly overrides: ConfigOverrides;
   }): Promise<void>;
@@ -82,6 +84,7 @@ export async function run(
     const { config: configPath, node, dataDirectory, logFile, trace } = options;
     await entry.main({
       configPath,
+      logFormat: options.logFormat,
       ...(logFile === undefined ? {} : { logFile }),
       ...(trace === undefined ? {} : { tracePath: trace }),
       overrides: over({ node, dataDirectory, socketPath }, overridesOf(process.env)),

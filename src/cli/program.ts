@@ -64,8 +64,8 @@ export function createProgram(
 
 function addQuestions(program: Command, act: Act): void {
   const overviews = [
-    ['status', 'show quorum, members and groups'],
-    ['members', 'show the members and the state of each interconnect'],
+    ['status', 'show whether all is served, and what is in danger'],
+    ['members', 'show the members, their versions and their interconnects'],
     ['groups', 'show owner, epoch and phase of each failover group'],
   ] as const;
   for (const [name, description] of overviews) {
@@ -146,29 +146,19 @@ function addGroups(program: Command, act: Act): void {
 }
 
 function addModes(program: Command, act: Act): void {
-  const modes = [
-    ['online', 'end standby or maintenance, and forget past failures'],
-    ['standby', "move a node's groups away, or stop a group"],
-    ['maintenance', 'keep groups running, but do not monitor or move them'],
-    ['unstandby', 'end standby; the same as `online`'],
-  ] as const;
-  for (const [name, description] of modes) {
-    const command = program
+  const mode = (name: string, description: string): Command =>
+    program
       .command(`${name} [node]`)
       .description(description)
       .option('--group <group>', 'a group instead of a node')
       .option('--cluster', 'the whole cluster')
-      .action(act(orders, 'setMode', name === 'unstandby' ? 'online' : name));
-    if (name === 'maintenance' || name === 'online') {
-      command.option('--resource <resource>', 'only this resource of the group');
-    }
-    if (name === 'standby' || name === 'maintenance') command.option('--off', `end ${name}`);
-  }
-  program
-    .command('drain <node>')
-    .description('set a node to standby, and wait until it owns no group')
-    .addOption(durationOption('--timeout', 'how long to wait', '5min'))
-    .action(act(orders, 'drain'));
+      .action(act(orders, 'setMode', name));
+  const resource = ['--resource <resource>', 'only this resource of the group'] as const;
+  mode('standby', 'take a node out: move its groups away; or stop a group')
+    .option('--no-wait', 'do not wait until the node owns no group')
+    .addOption(durationOption('--timeout', 'how long to wait', '5min'));
+  mode('online', 'bring a node or a group back, and forget its past failures').option(...resource);
+  mode('maintenance', 'keep groups running, but do not monitor or move them').option(...resource);
 }
 
 function addMembership(program: Command, act: Act): void {
@@ -244,6 +234,11 @@ function addLocal(program: Command, act: Act, daemon: LoadDaemon): void {
     .option(...NODE)
     .option(...DATA)
     .option('--log-file <path>', 'write the log to this file instead of stderr')
+    .addOption(
+      new Option('--log-format <format>', 'default: text on stderr, json in a file')
+        .choices(['text', 'json'])
+        .env('HOLDFAST_LOG_FORMAT'),
+    )
     .option('--trace <directory>', 'keep the trace there, and not in the data directory; or: off')
     .action(async (options) => (await local()).run(contextOf(program.opts()), options, daemon));
   program

@@ -80,7 +80,7 @@ function renderSurvey(terminal: Terminal, found: Survey): Lines {
   const groups = Object.values(state.groups).map(({ definition, phase, owner, epoch }) => [
     definition.group,
     phase,
-    owner ?? 'nobody',
+    owner ?? 'none',
     String(epoch),
   ]);
   return [
@@ -110,7 +110,7 @@ function renderWarning(terminal: Terminal, { node, state, lastIndex }: Survey): 
     `- What they committed and ${node} never received is lost: everything after index ${lastIndex}.`,
     `- ${names} are removed: each can come back only as a new node, with a new invitation.`,
     `- The epochs jump by ${EPOCH_JUMP}, so that no disk holds a reservation of a newer epoch.`,
-    '- Nothing is served until you say so: the cluster will be under maintenance.',
+    '- The cluster will be under maintenance, and serves nothing until you set it online.',
   ];
 }
 

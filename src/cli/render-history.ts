@@ -36,9 +36,9 @@ export function eventText(event: WatchedEvent): string {
         : `cluster: ${event.leader} leads in term ${event.term}`;
     case 'configuration': {
       const { voters, outgoing, learners } = event;
-      const voting = voters.length === 0 ? 'nobody votes' : `${voters.join(', ')} vote`;
+      const voting = voters.length === 0 ? 'no node votes' : `${voters.join(', ')} vote`;
       const before = outgoing.length === 0 ? '' : `, together with ${outgoing.join(', ')}`;
-      const learning = learners.length === 0 ? '' : `; learning: ${learners.join(', ')}`;
+      const learning = learners.length === 0 ? '' : `; learners: ${learners.join(', ')}`;
       return `cluster: ${voting}${before}${learning}`;
     }
     case 'log-problem':
@@ -49,7 +49,7 @@ export function eventText(event: WatchedEvent): string {
       return `${event.node}: ${event.interconnect} is ${event.state}`;
     case 'local': {
       const { group, epoch, state, detail } = event;
-      return `${group} epoch ${epoch}: here ${state}${detail === '' ? '' : ` (${detail})`}`;
+      return `${group} epoch ${epoch}: ${state} on this node${detail === '' ? '' : ` (${detail})`}`;
     }
     case 'lost':
       return event.lost === null

@@ -1,82 +1,89 @@
-/** Renders the status. The most urgent facts come first: a stale answer, then problems, then the tables. */
+/**
+ * Renders the status. The most urgent facts come first: a stale answer, the verdict, the dangers, then the tables.
+ * No line is wider than the terminal, or than 80 columns in a pipe.
+ */
 
-import type {
-  Answer,
-  ClusterStatus,
-  GroupStatus,
-  LinkStatus,
-  MemberStatus,
-} from '../api/operator.ts';
+import type { Answer, ClusterStatus, GroupStatus, MemberStatus } from '../api/operator.ts';
 import { durationText } from '../lib/duration.ts';
 import { PROBLEMS } from '../lib/problems.ts';
+import { failureText, linkTroubles, waitText } from '../observability/story/entry.ts';
 import { renderStaleness } from './command.ts';
 import { type Cell, renderTable } from './table.ts';
-import { type Lines, paint, type Style, type Terminal } from './terminal.ts';
+import { type Lines, paint, type Style, type Terminal, wrapped } from './terminal.ts';
+
+const PIPE_WIDTH = 80;
+const LEVEL_STYLES = { ok: 'green', warning: 'yellow', critical: 'red' } as const;
+const STATE_STYLES = { alive: 'green', suspect: 'yellow', dead: 'red' } as const;
 
 export function renderStatus(terminal: Terminal, answer: Answer<ClusterStatus>): Lines {
-  const { data } = answer;
+  const { verdict, logProblem, members, groups } = answer.data;
   return [
-    ...renderStaleness(terminal, answer),
-    ...renderCluster(terminal, answer.clusterId, data),
+    ...renderStaleness(bounded(terminal), answer),
+    ...prose(terminal, verdict.line, LEVEL_STYLES[verdict.level]),
+    ...verdict.dangers.flatMap(({ level, text, command }) => {
+      const [danger, next] = [`  ${level}: ${text}`, `-> ${command}`];
+      const both = prose(terminal, `${danger} ${next}`);
+      return both.length === 1
+        ? both
+        : [danger, `    ${next}`].flatMap((one) => prose(terminal, one));
+    }),
+    ...(logProblem ? prose(terminal, `  to do: ${PROBLEMS[logProblem].remedy}`) : []),
     '',
-    ...renderMembers(terminal, data.members),
+    ...renderCluster(terminal, answer),
     '',
-    ...renderGroups(terminal, data.groups),
+    ...renderMembers(terminal, members),
+    '',
+    ...renderGroups(terminal, groups),
   ];
 }
 
-function renderCluster(terminal: Terminal, clusterId: string, status: ClusterStatus): Lines {
-  const { node, leader, role, term, commitIndex, mode, quorate } = status;
-  const quorum = quorate
-    ? paint(terminal, 'green', 'quorate')
-    : paint(terminal, 'alarm', 'NOT QUORATE');
-  const led = leader === null ? paint(terminal, 'red', 'no leader') : `leader ${leader}`;
-  const heading = paint(terminal, 'bold', `cluster ${clusterId}`);
-  const unusual = mode === 'online' ? '' : `  mode ${paint(terminal, 'yellow', mode)}`;
-  const raft = `term ${term}  commit ${commitIndex}`;
-  return [
-    `${heading}  ${quorum}  ${led}  ${raft}${unusual}`,
-    `seen by ${node} (${role}, version ${status.version})`,
-    ...renderLogDisk(terminal, status),
-    ...(status.why === '' ? [] : [paint(terminal, 'red', `nothing is served: ${status.why}`)]),
-  ];
+function bounded(terminal: Terminal): Terminal {
+  return terminal.wraps ? terminal : { ...terminal, wraps: true, width: PIPE_WIDTH };
 }
 
-/** A full disk also stalls the log. Then only the more precise message is shown. */
-function renderLogDisk(terminal: Terminal, { node, logProblem, logStalled }: ClusterStatus): Lines {
-  if (logProblem != null) {
-    const { cause, remedy } = PROBLEMS[logProblem];
-    return [paint(terminal, 'alarm', `${node}: ${logProblem}: ${cause}`), `to do: ${remedy}`];
-  }
-  if (!logStalled) return [];
-  return [paint(terminal, 'alarm', `the log disk of ${node} does not answer: it cannot lead`)];
+/** Wraps a text. Further lines are indented more than the first. */
+function prose(terminal: Terminal, text: string, style: Style | null = null): Lines {
+  const { width } = bounded(terminal);
+  const indent = ' '.repeat(text.length - text.trimStart().length);
+  if (text.length <= width) return [paint(terminal, style, text)];
+  return wrapped(text.trimStart(), width - indent.length - 2).map((line, at) =>
+    paint(terminal, style, `${indent}${at === 0 ? '' : '  '}${line}`),
+  );
 }
 
-const STATE_STYLES: Readonly<Record<MemberStatus['state'], Style>> = {
-  alive: 'green',
-  suspect: 'yellow',
-  dead: 'red',
-};
+function renderCluster(terminal: Terminal, { clusterId, data }: Answer<ClusterStatus>): Lines {
+  const quorum = data.quorate ? 'quorate' : 'NOT QUORATE';
+  const led = data.leader === null ? 'no leader' : `leader ${data.leader}`;
+  return prose(
+    terminal,
+    `cluster ${clusterId}  ${quorum}  ${led}  term ${data.term}  commit ${data.commitIndex}`,
+  );
+}
 
 export function renderMembers(terminal: Terminal, members: readonly MemberStatus[]): Lines {
-  const interconnects = [
-    ...new Set(members.flatMap((member) => Object.keys(member.addresses))),
-  ].toSorted();
   const led = members.some(({ lag }) => lag !== null);
-  const head = ['MEMBER', 'NUMBER', 'STATE', 'MODE', 'ROLE', ...(led ? ['LAG'] : [])];
-  const rows = members.map((member): readonly Cell[] => [
-    member.self ? `${member.node} (here)` : member.node,
-    String(member.number),
-    { text: member.state, style: STATE_STYLES[member.state] },
-    { text: member.mode, style: member.mode === 'online' ? null : 'yellow' },
-    roleCell(member),
-    ...(led ? [member.lag === null ? '' : String(member.lag)] : []),
-    ...interconnects.map((interconnect) => linkCell(member, interconnect)),
+  const head = ['MEMBER', 'STATE', 'MODE', 'ROLE', ...(led ? ['LAG'] : []), 'VERSION', 'LINKS'];
+  const rows = members.map((member): readonly Cell[] => {
+    const { node, self, state, refused, mode, lag, version, links } = member;
+    const up = links.filter((link) => link.state === 'alive').length;
+    return [
+      self ? `${node} (here)` : node,
+      { text: refused === null ? state : 'refused', style: STATE_STYLES[state] },
+      { text: mode, style: mode === 'online' ? null : 'yellow' },
+      roleCell(member),
+      ...(led ? [String(lag ?? '')] : []),
+      version ?? '-',
+      self ? '-' : { text: `${up}/${links.length} up`, style: up < links.length ? 'red' : null },
+    ];
+  });
+  const notes = members.flatMap((member) => [
+    ...linkTroubles(member).map((text) => `  ${member.node}: ${text}`),
+    ...(member.waits === '' ? [] : [`  ${waitText(member)}`]),
   ]);
-  const waits = members
-    .filter((member) => member.waits !== '')
-    .map((member) => paint(terminal, 'yellow', `  ${member.node} waits: ${member.waits}`));
-  return [...renderTable(terminal, [...head, ...interconnects], rows), ...waits];
+  return [
+    ...renderTable(bounded(terminal), head, rows),
+    ...notes.flatMap((one) => prose(terminal, one)),
+  ];
 }
 
 /** The actual role, with an arrow to the requested role if they differ. */
@@ -86,75 +93,62 @@ function roleCell({ leader, role, raft }: MemberStatus): Cell {
   return { text: `${is} -> ${role === 'leaving' ? 'out' : role}`, style: 'yellow' };
 }
 
-function linkCell(member: MemberStatus, interconnect: string): Cell {
-  if (member.self) return '-';
-  const link = member.links.find((each) => each.interconnect === interconnect);
-  if (link === undefined) return { text: 'unknown', style: 'yellow' };
-  return { text: linkText(link), style: link.state === 'alive' ? null : STATE_STYLES[link.state] };
-}
-
-function linkText({ state, silentMs }: LinkStatus): string {
-  if (silentMs === null) return `${state}, never heard`;
-  return state === 'alive' ? state : `${state}, silent ${durationText(silentMs)}`;
-}
-
 export function renderGroups(terminal: Terminal, groups: readonly GroupStatus[]): Lines {
-  if (groups.length === 0) return ['no groups are defined'];
-  const head = ['GROUP', 'PHASE', 'OWNER', 'EPOCH', 'MODE', 'REASON', 'HERE'];
-  const rows = groups.map((group): readonly Cell[] => [
-    group.group,
-    {
-      text: group.phase,
-      style: group.phase === 'serving' && group.why === '' ? 'green' : 'yellow',
-    },
-    group.owner ?? 'nobody',
-    String(group.epoch),
-    { text: group.mode, style: group.mode === 'online' ? null : 'yellow' },
-    group.reason,
-    hereText(group),
-  ]);
+  if (groups.length === 0) return ['no groups are defined; `holdfast apply -f FILE` defines them'];
+  const head = ['GROUP', 'PHASE', 'OWNER', 'EPOCH', 'MODE', 'REASON'];
+  const rows = groups.map(
+    ({ group, phase, served, owner, epoch, mode, reason }): readonly Cell[] => [
+      group,
+      {
+        text: phase === 'serving' && !served ? 'unconfirmed' : phase,
+        style: served ? 'green' : 'yellow',
+      },
+      owner ?? '-',
+      String(epoch),
+      { text: mode, style: mode === 'online' ? null : 'yellow' },
+      reason,
+    ],
+  );
   return [
-    ...renderTable(terminal, head, rows),
+    ...renderTable(bounded(terminal), head, rows),
     ...groups.flatMap((group) => detail(terminal, group)),
   ];
 }
 
-function hereText({ local }: GroupStatus): string {
-  const { state, leaseRemainingMs } = local;
-  return leaseRemainingMs === null ? state : `${state}, lease ${durationText(leaseRemainingMs)}`;
-}
-
-/** The details below the table: why the group is not served, failed takeovers, and the local resources. */
-function detail(terminal: Terminal, group: GroupStatus): Lines {
-  const { local, failures, fitness } = group;
-  const resources = local.resources.map((resource): readonly Cell[] => [
-    `    ${resource.resource}`,
-    resource.type,
-    { text: resource.state, style: resource.state === 'failed' ? 'red' : null },
-    resource.code ?? '',
+/** The details below the table: why the group is not served, its failures, and its resources. */
+function detail(terminal: Terminal, status: GroupStatus): Lines {
+  const { group, owner, epoch, served, why, local, fitness, resources } = status;
+  const rows = resources.map(({ resource, type, state, code }): readonly Cell[] => [
+    resource,
+    type,
+    { text: code === null ? state : `${state}: ${code}`, style: code === null ? null : 'red' },
   ]);
-  const lines = [
-    ...(group.why === '' ? [] : [paint(terminal, 'red', `  not served: ${group.why}`)]),
-    ...fitness
-      .filter((each) => !each.fit)
-      .map((each) => `  ${each.node} cannot take it: ${each.code ?? 'unknown'}`),
-    ...failureLines(failures),
-    ...(resources.length === 0
-      ? []
-      : renderTable(terminal, ['    RESOURCE', 'TYPE', 'STATE', 'CODE'], resources)),
+  const lease =
+    local.leaseRemainingMs === null || local.epoch !== epoch
+      ? ''
+      : ` (lease ${durationText(local.leaseRemainingMs)})`;
+  const isBehind = local.state !== 'stopped' && local.epoch !== epoch;
+  const notes = [
+    ...(why === '' ? [] : [`${served ? 'waits' : 'not served'}: ${why}`]),
+    ...(isBehind ? [`epoch ${local.epoch} is still ${local.state} on this node`] : []),
+    ...fitness.flatMap(({ node, fit, code }) =>
+      fit ? [] : `${node} cannot take it: ${code ?? 'unknown'}`,
+    ),
+    ...failureLines(status),
   ];
-  return lines.length === 0 ? [] : ['', `${group.group}:`, ...lines.map((line) => line.trimEnd())];
+  const indented = { ...bounded(terminal), width: bounded(terminal).width - 2 };
+  return [
+    '',
+    ...prose(terminal, `${group}${owner === null ? '' : ` on ${owner}`}${lease}:`),
+    ...notes.flatMap((one) => prose(terminal, `  ${one}`)),
+    ...renderTable(indented, ['RESOURCE', 'TYPE', 'STATE'], rows).map((line) => `  ${line}`),
+  ];
 }
 
 /** A line for each reason on each node, however often it was tried. */
-function failureLines(failures: GroupStatus['failures']): Lines {
+function failureLines({ group, failures }: GroupStatus): Lines {
   const alike = Map.groupBy(failures, ({ node, code }) => `${node} ${code}`);
-  return [...alike.values()].flatMap((all) => {
-    const last = all.at(-1);
-    if (last === undefined) return [];
-    const often = all.length === 1 ? 'failed' : `failed (${all.length} times in all)`;
-    return [
-      `  takeover by ${last.node} in epoch ${last.epoch} ${often}: ${last.code} ${last.detail}`,
-    ];
-  });
+  return [...alike.values()].flatMap((all) =>
+    all.slice(-1).map((last) => failureText({ ...last, group, times: all.length })),
+  );
 }

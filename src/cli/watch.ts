@@ -3,6 +3,7 @@
  * a second. It does that on a terminal's alternate screen; into a pipe it prints one status after the other.
  */
 import type { ClusterStatus, WatchedEvent } from '../api/operator.ts';
+import { localTime } from '../observability/story/entry.ts';
 import { type CommandContext, interruptible, printResult } from './command.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
 import { eventText } from './render-history.ts';
@@ -14,7 +15,7 @@ export async function watch(
   { after = null, status = false }: { readonly after?: number | null; readonly status?: boolean },
 ): Promise<ExitCode> {
   const seen = (event: WatchedEvent): void => {
-    printResult(context, event, [`${clockText(new Date())}  ${eventText(event)}`]);
+    printResult(context, event, [`${whenText(event)}  ${eventText(event)}`]);
   };
   await interruptible((signal) =>
     status ? watchStatus(context, signal) : context.client.watch(seen, { signal, after }),
@@ -22,9 +23,12 @@ export async function watch(
   return EXIT.ok;
 }
 
-/** `17:05:09.042` on this machine's clock. Most events carry no time of their own. */
-function clockText(now: Date): string {
-  return `${now.toTimeString().slice(0, 8)}.${String(now.getMilliseconds()).padStart(3, '0')}`;
+/** `Dec 18 17:05:09.042`: when the event happened, by the clock of the daemon that recorded it. */
+export function whenText(event: WatchedEvent): string {
+  const dated = event.kind === 'history' ? event.entry : event;
+  const atMs = 'atMs' in dated ? dated.atMs : undefined;
+  if (atMs === undefined) return '-'.padEnd(19);
+  return `${localTime(atMs)}.${String(Math.floor(atMs % 1_000)).padStart(3, '0')}`;
 }
 
 const EVERY_MS = 1_000;

@@ -95,7 +95,7 @@ function refuseInvitation(state: ClusterState, node: NodeId, key: string | null)
   const invitation = invitationOf(state, key);
   if (invitation === null) return refuse('INVITATION_UNKNOWN', key);
   if (invitation.usedBy !== null) {
-    return refuse('INVITATION_USED', `${invitation.usedBy} came in by it`);
+    return refuse('INVITATION_USED', `${invitation.usedBy} has used this invitation`);
   }
   if (invitation.node === null || invitation.node === node) return null;
   return refuse('INVITATION_MISMATCH', `made for ${invitation.node}, not for ${node}`);
@@ -133,7 +133,7 @@ export function removeMember(state: ClusterState, { node }: CommandOf<'remove-me
   if (one.role !== 'leaving') return refuse('MEMBER_NOT_LEAVING', `${node} is a ${one.role}`);
   const held = heldBy(state, node);
   if (held !== null) {
-    return refuse('MEMBER_IN_USE', `${node} still counts for ${held.definition.group}`);
+    return refuse('MEMBER_IN_USE', `${node} may still run ${held.definition.group}`);
   }
   return accept(withTombstone(state, one.member), { event: 'member-removed', node });
 }

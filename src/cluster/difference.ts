@@ -31,7 +31,7 @@ export function interrupts(group: GroupState, after: GroupDefinition): boolean {
 }
 
 function preferredDiffer(before: GroupDefinition, after: GroupDefinition): readonly string[] {
-  const [old, now] = [before, after].map(({ preferred }) => preferred.join(' ') || 'nobody');
+  const [old, now] = [before, after].map(({ preferred }) => preferred.join(' ') || 'none');
   return old === now ? [] : [`preferred: ${old} → ${now}`];
 }
 

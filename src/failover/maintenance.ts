@@ -13,11 +13,11 @@ export function maintained(state: ClusterState, group: GroupState, decision: Dec
   if (decision.kind === 'propose') return decision;
   const whose = whoseMaintenance(state, group);
   if (decision.kind === 'nothing') {
-    return waiting('IN_MAINTENANCE', `nothing is moved: ${whose}`);
+    return waiting('IN_MAINTENANCE', `the group stays where it is: ${whose}`);
   }
   const { group: name } = group.definition;
   const home = homeOf(state, group);
-  if (home === null) return waiting('IN_MAINTENANCE', `nothing starts ${name}: ${whose}`);
+  if (home === null) return waiting('IN_MAINTENANCE', `no node starts ${name}: ${whose}`);
   const code = decision.code === 'NO_FIT_NODE' ? '' : `${decision.code}, `;
   const why = `${whose}, so only ${home} may run ${name}; ${code}${decision.why}`;
   return waiting('IN_MAINTENANCE', why, decision.untilMs);

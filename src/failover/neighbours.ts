@@ -31,9 +31,10 @@ function objectionOfLeaders(
     const leader = groupOf(state, name);
     const at = leader === null ? null : whereabouts(leader);
     if (at === null) {
-      return { code: 'WAITS_FOR_GROUP', why: `only where ${name} runs, and nobody runs it` };
+      return { code: 'WAITS_FOR_GROUP', why: `must run beside ${name}, which has no owner` };
     }
-    if (at !== node) return { code: 'NOT_WITH_GROUP', why: `only where ${name} runs: on ${at}` };
+    if (at !== node)
+      return { code: 'NOT_WITH_GROUP', why: `must run beside ${name}, which is on ${at}` };
   }
   return null;
 }
@@ -42,7 +43,7 @@ function objectionOfRivals(state: ClusterState, group: GroupState, node: NodeId)
   const there = groupsAt(state, node);
   const rival = rivalsOf(state, group).find(({ definition }) => there.has(definition.group));
   if (rival === undefined) return null;
-  const why = `keeps apart from ${rival.definition.group}, which is there`;
+  const why = `must not run beside ${rival.definition.group}, which is there`;
   return { code: 'APART_FROM_GROUP', why };
 }
 

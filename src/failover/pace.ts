@@ -45,7 +45,7 @@ export class Pace {
     const { view, now } = this.#input;
     const isLate = (nodeView(view, node)?.lateMs ?? 0) > 0;
     if (begun >= (isLate ? SMALL_BATCH : BATCH)) {
-      const why = `${node} has begun ${begun} groups a moment ago${isLate ? ', and runs late' : ''}`;
+      const why = `${node} began ${begun} takeovers a moment ago${isLate ? ', and runs late' : ''}`;
       return waiting('NODE_BUSY', why, now + WINDOW_MS);
     }
     this.#count(node);

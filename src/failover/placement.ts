@@ -114,7 +114,7 @@ function judge(question: PlacementQuestion, { member, mode, role }: MemberState)
   const seen = nodeView(question.view, node);
   if (seen?.state !== 'alive') return no('NODE_DEAD', seen === null ? 'never seen' : 'not heard');
   if (!isHeardBy(question.view, seen)) {
-    return no('DOES_NOT_HEAR_LEADER', `heard, but does not hear ${question.view.self}`);
+    return no('DOES_NOT_HEAR_LEADER', `gets no heartbeat from ${question.view.self}`);
   }
   const unfit = unfitness(question, seen);
   if (unfit !== null) return no(unfit.code, unfit.why);
@@ -125,7 +125,7 @@ function judge(question: PlacementQuestion, { member, mode, role }: MemberState)
   const last = faults.at(-1);
   const buts = [
     ...(last === undefined ? [] : [`failed ${times(failures)} with ${last.code}`]),
-    ...(quarantined ? ['is in quarantine: it was lost several times lately'] : []),
+    ...(quarantined ? ['is in quarantine: it died several times lately'] : []),
   ];
   const why = buts.length === 0 ? 'fit' : `fit, but ${buts.join(', and ')}`;
   return { ...known, eligible: true, code: null, why };
@@ -154,7 +154,7 @@ function unfitness(
   seen: NodeView,
 ): { readonly code: string; readonly why: string } | null {
   const told = fitnessFor(seen, group.definition.group);
-  if (told === null) return { code: 'FITNESS_UNKNOWN', why: 'has not said whether it is fit' };
+  if (told === null) return { code: 'FITNESS_UNKNOWN', why: 'has not reported whether it is fit' };
   if (!told.fit) return { code: told.code ?? 'NODE_NOT_ELIGIBLE', why: told.code ?? 'not fit' };
   return told.ageMs <= maxFitnessAgeMs
     ? null

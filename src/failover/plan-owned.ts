@@ -21,7 +21,7 @@ export function planOwned(input: PlannerInput, group: GroupState, owner: NodeId)
   if (verdict.kind === 'wait') return verdict;
   if (verdict.kind === 'gone') return failOver(input, group, owner, verdict);
   if (stateAt(input, group, owner) === 'stopping') {
-    const why = `${owner} stops it by itself: its daemon ends, or something of the group has failed`;
+    const why = `${owner} is stopping the group, because its daemon ends or a resource has failed`;
     return waiting('OWNER_STOPPING', why);
   }
   const mayMove = input.appliedOwnTerm && !inMaintenance(input.state, group);
@@ -59,11 +59,11 @@ function stateAt({ view }: PlannerInput, group: GroupState, owner: NodeId): stri
  */
 function failOver(input: PlannerInput, group: GroupState, owner: NodeId, verdict: Gone): Decision {
   if (modeOf(input.state, group) === 'standby') {
-    const why = `stopped on purpose; ${owner} did not say that it stopped`;
+    const why = `stopped on purpose; ${owner} did not report a stop`;
     return endOf(input, group, why) ?? waiting('GROUP_STANDBY', why);
   }
   if (group.pending !== null) {
-    const why = `to be defined anew; ${owner} did not say that it stopped`;
+    const why = `the definition changes; ${owner} did not report a stop`;
     const untilMs = input.now + input.ledger.remainderMs(group, input.now);
     return endOf(input, group, why) ?? waiting('OWNER_STOPPING', why, untilMs);
   }
@@ -101,7 +101,7 @@ function moveOff(input: PlannerInput, group: GroupState, owner: NodeId): Decisio
     return wantedOff(input, one, one.owner).kind === 'propose';
   });
   if (first === undefined) return decision;
-  const why = `${first.definition.group} starts after it and is stopped before it`;
+  const why = `${first.definition.group} depends on it and must stop first`;
   return waiting('WAITS_FOR_GROUP', why);
 }
 
@@ -112,7 +112,7 @@ function wantedOff(input: PlannerInput, group: GroupState, owner: NodeId): Decis
     return release(group, null, 'boot', `standby of ${whose}`);
   }
   if (group.pending !== null) {
-    return release(group, null, 'restart', `${group.pending.by}, to be defined anew`);
+    return release(group, null, 'restart', `${group.pending.by}, for a new definition`);
   }
   const member = memberOf(input.state, owner);
   const leaves = member?.role === 'leaving';

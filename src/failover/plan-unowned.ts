@@ -31,11 +31,11 @@ export function planUnowned(input: PlannerInput, group: GroupState): Decision {
   const best = candidates[0];
   const graceMs = bootGraceMs(input, group, best);
   if (graceMs !== null) {
-    return waiting('BOOT_GRACE', `waiting for nodes to appear: ${explain(candidates)}`, graceMs);
+    return waiting('BOOT_GRACE', `waiting for nodes to connect: ${explain(candidates)}`, graceMs);
   }
   const returnsMs = first === back ? returnGraceMs(input, group, candidates) : null;
   if (returnsMs !== null) {
-    const why = `to go back to ${back}, which has not looked yet: ${explain(candidates)}`;
+    const why = `to go back to ${back}, which has not checked its fitness yet: ${explain(candidates)}`;
     return waiting('FITNESS_UNKNOWN', why, returnsMs);
   }
   if (best === undefined || !best.eligible) return noNode(group, candidates);
@@ -122,7 +122,7 @@ function evidence({ self }: PlannerInput, group: GroupState): Evidence {
     return { kind: 'reported', ...seen, detail: `${last.node}: ${last.code}` };
   if (releaseReason === 'boot') return { kind: 'boot', ...seen, detail: 'the group was not owned' };
   const down = !group.unfinished.some((one) => one.epoch === epoch);
-  const fate = down ? 'has stopped the group' : 'is gone, and did not say that it stopped';
+  const fate = down ? 'has stopped the group' : 'is gone, and did not report a stop';
   const kind = releaseReason === 'move' ? 'operator' : 'reported';
   return { kind, ...seen, detail: `${group.previousOwner} ${fate}` };
 }

@@ -110,14 +110,17 @@ function planByOwner(input: PlannerInput, group: GroupState, bootstrapping: bool
 }
 
 function planOwnerless(input: PlannerInput, group: GroupState, bootstrapping: boolean): Decision {
-  if (bootstrapping) return waiting('BOOT_GRACE', 'the cluster is being written down first');
+  if (bootstrapping)
+    return waiting('BOOT_GRACE', 'the leader is still committing the first configuration');
   if (group.pending !== null) {
     if (group.unfinished.length === 0) return adopt(group, group.pending);
-    const why = 'to be defined anew; nobody said that it is down, and its last lease has run out';
-    return endOf(input, group, why) ?? waiting('OWNER_STOPPING', `not proven down: ${why}`);
+    const why = 'the definition changes; no node reported a stop, but the last lease has run out';
+    return (
+      endOf(input, group, why) ?? waiting('OWNER_STOPPING', `its stop is not confirmed: ${why}`)
+    );
   }
   if (modeOf(input.state, group) === 'standby') {
-    const why = 'stopped on purpose; nobody said that it is down, and its last lease has run out';
+    const why = 'stopped on purpose; no node reported a stop, but the last lease has run out';
     return endOf(input, group, why) ?? waiting('GROUP_STANDBY', 'stopped on purpose');
   }
   return planUnowned(input, group);

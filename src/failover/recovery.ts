@@ -40,17 +40,18 @@ function judgeSilent(input: PlannerInput, group: GroupState, seen: NodeView): Ow
   if (seen.silentMs === null) {
     // This daemon is young and has never heard the owner: perhaps it is about to.
     const untilMs = leaderSinceMs + BOOT_GRACE_DETECTIONS * times.detectionMs;
-    if (now < untilMs) return waiting('BOOT_GRACE', `${seen.node} was never heard here`, untilMs);
+    if (now < untilMs)
+      return waiting('BOOT_GRACE', `${seen.node} has sent no heartbeat to the leader yet`, untilMs);
   }
   const leaseMs = ledger.remainderMs(group, now);
   if (seen.heardByOthers && leaseMs > 0) {
-    const words = `${seen.node} is heard by another node; its lease may last ${millis(leaseMs)}`;
+    const words = `${seen.node} still reaches another node; its lease may last ${millis(leaseMs)}`;
     return waiting('OWNER_HEARD_BY_OTHERS', words, now + leaseMs);
   }
   const witnesses = seen.heardByOthers
-    ? 'another node hears it, but its lease has run out'
-    : 'nobody that is heard here hears it';
-  return gone(input, seen, 'silence', `silent on every interconnect; ${witnesses}`);
+    ? 'though another node gets one; its lease has run out'
+    : 'and no other node gets one either';
+  return gone(input, seen, 'silence', `no heartbeat on any network, ${witnesses}`);
 }
 
 /** The owner lives; does it do what was committed? */
@@ -78,7 +79,7 @@ function judgeLiving(input: PlannerInput, group: GroupState, seen: NodeView): Ow
       untilMs,
     );
   }
-  const words = `${seen.node} lives (incarnation ${seen.incarnation}) but does not run the group`;
+  const words = `${seen.node} is alive (incarnation ${seen.incarnation}) but does not run the group`;
   return gone(input, seen, 'reported', `${words} in epoch ${group.epoch}`);
 }
 

@@ -202,7 +202,7 @@ export class FailureDetector {
     const what = peer.heard(over, heartbeat, now);
     if (what === 'stale') return;
     if (what === 'said') this.effects.push({ kind: 'said', node: peer.node });
-    if (what === 'new-life') this.nodeChanged(peer, 'a new daemon speaks there', now);
+    if (what === 'new-life') this.nodeChanged(peer, 'the daemon there has restarted', now);
     const aheadMs = peer.clock.observe(heartbeat.sentMs, now);
     if (aheadMs <= PAUSE_INTERVALS * this.options.heartbeatMs) return;
     // Our clock stood still, so it lost that time against every peer.

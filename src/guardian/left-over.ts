@@ -51,7 +51,7 @@ export async function undoLeftOver(options: UndoLeftOverOptions): Promise<boolea
   const first = read(path);
   if (first === null) return true;
   if (!(await waitForEnd(first.guardian, options)))
-    log('the guardian does not end; what it holds goes');
+    log('the guardian does not end, so its groups are torn down');
   const { clusterId, groups } = read(path) ?? first;
   let whole = true;
   for (const { group, epoch, teardown } of groups) {

@@ -68,7 +68,7 @@ function protectProcess(): void {
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => {});
   avoidOutOfMemoryKill();
   const { allowed, reason } = comeFirst();
-  if (!allowed) log(`does not come before other processes: ${reason}`);
+  if (!allowed) log(`has no real-time priority: ${reason}`);
 }
 
 async function listen(guardian: Guardian): Promise<void> {
@@ -145,7 +145,7 @@ async function main({ clusterId, watchdog: wanted }: GuardianArguments): Promise
       : await waitForWatchdog({ path: wanted.device, timeoutMs: wanted.timeoutMs });
   const over = new AbortController();
   const end = async (status: number, why: string) => {
-    log(`${why}; everything that is armed goes down`);
+    log(`${why}; the guardian tears down all groups`);
     await guardian.tearDownAll();
     over.abort();
     const left = guardian.trouble(-Infinity);

@@ -247,7 +247,11 @@ export class Driver implements NodeContext {
         break;
       case 'node-changed':
         this.outputs.push(
-          log('info', `node ${effect.node} is ${effect.state}`, { proof: effect.proof }),
+          log(
+            effect.state === 'dead' ? 'warn' : 'info',
+            `node ${effect.node} is ${effect.state}`,
+            effect.proof ? { proof: 'its host refuses connections' } : {},
+          ),
         );
         this.tell(this.fitness, effect);
         this.tell(this.raft, effect);

@@ -1,10 +1,11 @@
 /**
- * The daemon's log: one JSON object a line. `event` says what happened, and `facts` holds the values.
+ * The daemon's log: one line for each event, as text or as JSON. `event` says what happened, and `facts` holds the
+ * values. If a fact is named `sentence`, the text shows only that.
  *
  * Writing never blocks the event loop, so a hanging log collector cannot cause a failover. If more than a megabyte
  * waits for the reader, further lines are dropped and counted.
  */
-import { openSync } from 'node:fs';
+import { fstatSync, openSync } from 'node:fs';
 import { pino } from 'pino';
 import { HoldfastError } from '../lib/error.ts';
 import { readable } from './plain-data.ts';
@@ -25,16 +26,24 @@ export type LoggerOptions = {
   readonly level: LogLevel;
   /** null: stderr. A file is opened for appending. */
   readonly file: string | null;
-  /** Fields for every line: the node and the cluster. */
+  /** Default: text on stderr, JSON in a file. */
+  readonly format?: 'text' | 'json' | undefined;
+  /** Fields for every line of JSON: the node and the cluster. */
   readonly identity: Readonly<Record<string, string>>;
 };
 
 const MAX_WAITING_BYTES = 1 << 20;
+/** journald reads these prefixes as priorities, and removes them. See sd-daemon(3). */
+const PRIORITIES = { debug: '<7>', info: '<6>', warn: '<4>', error: '<3>' };
 
 /** @throws {HoldfastError} LOG_UNWRITABLE when the file cannot be opened. */
 export function createLogger(options: LoggerOptions): Logger {
+  const { file, format = file === null ? 'text' : 'json' } = options;
+  const fd = file === null ? 2 : openForAppending(file);
+  const { dev, ino } = fstatSync(fd, { bigint: true });
+  const isJournal = process.env['JOURNAL_STREAM'] === `${dev}:${ino}`;
   const destination = pino.destination({
-    fd: options.file === null ? 2 : openForAppending(options.file),
+    fd,
     sync: false,
     maxLength: MAX_WAITING_BYTES,
   });
@@ -54,14 +63,23 @@ export function createLogger(options: LoggerOptions): Logger {
     },
     destination,
   );
+  const emit = (level: LogLevel, event: string, facts: object | undefined): void => {
+    if (format === 'json') lines[level](facts === undefined ? {} : { facts: plain(facts) }, event);
+    else {
+      const head = isJournal
+        ? PRIORITIES[level]
+        : `${new Date().toISOString()} ${level.padEnd(5)} `;
+      destination.write(`${head}${textOf(event, plain(facts ?? {}))}\n`);
+    }
+  };
   const write = (level: LogLevel, event: string, facts: object | undefined): void => {
     if (!lines.isLevelEnabled(level)) return;
     if (dropped > 0) {
       const lost = dropped;
       dropped = 0;
-      lines.warn({ facts: { lost } }, 'lines of this log were lost: its reader was too slow');
+      emit('warn', 'lines of this log were lost: its reader was too slow', { lost });
     }
-    lines[level](facts === undefined ? {} : { facts: plain(facts) }, event);
+    emit(level, event, facts);
   };
   return {
     debug: (event, facts) => write('debug', event, facts),
@@ -78,8 +96,17 @@ export function createLogger(options: LoggerOptions): Logger {
   };
 }
 
+/** Facts may quote a program. So control characters become blanks, and cannot forge another line. */
+function textOf(event: string, { sentence, ...facts }: Record<string, unknown>): string {
+  const values = Object.entries(facts)
+    .filter(([, value]) => value !== null && value !== '')
+    .map(([key, value]) => `${key}: ${typeof value === 'string' ? value : JSON.stringify(value)}`);
+  const text = sentence ?? (values.length === 0 ? event : `${event} (${values.join(', ')})`);
+  return String(text).replace(/[^ -~\u00a0-\uffff]+/g, ' ');
+}
+
 /** Facts may hold errors, keys, bytes or even a cycle. The line is written in any case. */
-function plain(facts: object): unknown {
+function plain(facts: object): Record<string, unknown> {
   try {
     return JSON.parse(JSON.stringify(facts, readable));
   } catch (error) {

@@ -116,8 +116,8 @@ function observeCluster(registry: Registry): ClusterMetrics {
   const term = gauge('raft_term', 'Current term');
   const commit = gauge('raft_commit_index', 'Highest committed log index known');
   const applied = gauge('raft_applied_index', 'Highest log index applied');
-  const stalled = gauge('log_stalled', '1 while a write of the log does not come back');
-  const logDisk = gauge('log_problem', '1 for what is wrong with the disk of the log', 'state');
+  const stalled = gauge('log_stalled', '1 while a write to the log hangs');
+  const logDisk = gauge('log_problem', '1 for the current problem of the log disk', 'state');
   const quorate = gauge('quorate', '1 while a majority of the voters is heard');
   const phase = gauge('group_phase', '1 for the committed phase of the group', 'group', 'phase');
   const owner = gauge('group_owner', '1 for the node that owns the group', 'group', 'node');

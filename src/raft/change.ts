@@ -29,7 +29,7 @@ export function towards(
 ): Result<Configuration, ChangeFault> {
   const all = [...target.voters, ...target.learners];
   if (new Set(all).size !== all.length) return invalid('a node is named twice');
-  if (target.voters.length === 0) return invalid('nobody would vote');
+  if (target.voters.length === 0) return invalid('no voter would be left');
   const sameVoters = isSameSet(voters, target.voters);
   if (sameVoters && isSameSet(learners, target.learners)) return invalid('nothing would change');
   if (!sameVoters && !target.voters.some((node) => voters.includes(node))) {

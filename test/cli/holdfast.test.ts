@@ -82,7 +82,7 @@ describe('a stale answer', () => {
   it('is printed loudly, with the reason why nothing is served', async () => {
     const { code, stdout } = await ask('status');
     expect(stdout).toMatch(/^STALE: node3 cannot reach a majority/);
-    expect(stdout).toContain('nothing is served: only 1 of 3 voters is heard');
+    expect(stdout).toContain('critical: only 1 of 3 voters is heard');
     expect(code).toBe(0);
   });
 
@@ -114,15 +114,11 @@ describe('a command', () => {
       ['move', { group: 'ledger', to: 'node1', locationPreferenceMs: 0 }],
     ],
     [
-      ['unmove', 'ledger'],
-      ['unmove', 'ledger'],
+      ['standby', 'node2', '--no-wait'],
+      ['setMode', { kind: 'node', node: 'node2' }, 'standby'],
     ],
     [
-      ['standby', 'node1', '--off'],
-      ['setMode', { kind: 'node', node: 'node1' }, 'online'],
-    ],
-    [
-      ['unstandby', 'node1'],
+      ['online', 'node1'],
       ['setMode', { kind: 'node', node: 'node1' }, 'online'],
     ],
     [
@@ -130,7 +126,7 @@ describe('a command', () => {
       ['setMode', { kind: 'resource', group: 'ledger', resource: 'app' }, 'maintenance'],
     ],
     [
-      ['maintenance', '--cluster', '--off'],
+      ['online', '--cluster'],
       ['setMode', { kind: 'cluster' }, 'online'],
     ],
     [
@@ -255,13 +251,18 @@ describe('watch', () => {
     const emitted = new Set<number>();
     // The child says nothing before the first event, so it is told until it hears.
     await until(() => {
-      here.daemon.emit({ kind: 'leader', leader: 'node2', term: 8 });
+      here.daemon.emit({
+        kind: 'leader',
+        leader: 'node2',
+        term: 8,
+        atMs: new Date(2026, 11, 18, 17, 5, 9, 42).getTime(),
+      });
       emitted.add(emitted.size);
       return watching.stdout().includes('cluster: node2 leads in term 8\n');
     });
     here.daemon.emit({ kind: 'link', node: 'node1', interconnect: 'lan-a', state: 'dead' });
     await until(() => watching.stdout().includes('node1: lan-a is dead\n'));
-    expect(watching.stdout()).toMatch(/^\d\d:\d\d:\d\d\.\d{3} {2}cluster: node2 leads/);
+    expect(watching.stdout()).toMatch(/^Dec 18 17:05:09\.042 {2}cluster: node2 leads/);
     watching.kill('SIGINT');
     expect((await watching.ended).code).toBe(0);
   });

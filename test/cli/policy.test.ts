@@ -1,4 +1,4 @@
-/** `plan`, `apply`, `drain` and `drill` with the words of a shell, against a daemon that is all answers. */
+/** `plan`, `apply`, `standby` and `drill` with the words of a shell, against a daemon that is all answers. */
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, vi } from 'vitest';
@@ -267,26 +267,39 @@ describe('apply', () => {
   });
 });
 
-describe('drain', () => {
-  it('waits until the node carries nothing', async () => {
-    const { code, stdout } = await ask('drain', 'node3');
+it('unmove says where the group stays, and which preference is gone', async () => {
+  expect((await ask('unmove', 'web')).stdout).toBe('web has no preference from a move.\n');
+  const basis = structuredClone(here.daemon.planBasis);
+  Object.assign(basis.state.groups['web'] ?? {}, {
+    locationPreference: { node: 'n1', expiresAtMs: 1, by: 'ada' },
+  });
+  here.daemon.planBasis = basis;
+  expect((await ask('unmove', 'web')).stdout).toBe(
+    'web stays on n1. The preference for n1 is removed.\n',
+  );
+  expect(here.daemon.asked.at(-1)?.slice(0, 2)).toEqual(['unmove', 'web']);
+});
+
+describe('standby', () => {
+  it('waits until the node owns nothing', async () => {
+    const { code, stdout } = await ask('standby', 'node3');
     expect(code).toBe(0);
-    expect(stdout).toContain('node3 is in standby and carries nothing');
+    expect(stdout).toContain('node3 is in standby and owns no group; `holdfast online node3`');
   });
 
-  it('says what the node still carries when it takes too long', async () => {
+  it('says what the node still owns when it takes too long', async () => {
     here.daemon.clusterStatus = {
       ...QUORATE,
       groups: QUORATE.groups.map((one) => ({ ...one, why: 'NO_FIT_NODE: node3: in standby' })),
     };
-    const { code, stderr } = await ask('drain', 'node2', '--timeout', '500ms');
+    const { code, stderr } = await ask('standby', 'node2', '--timeout', '500ms');
     expect(code).toBe(6);
     expect(stderr).toContain('ledger (NO_FIT_NODE: node3: in standby)');
-    expect(stderr.split('\n').filter((line) => line.startsWith('node2 still carries'))).toEqual([
-      'node2 still carries ledger (NO_FIT_NODE: node3: in standby)',
+    expect(stderr.split('\n').filter((line) => line.startsWith('node2 still owns'))).toEqual([
+      'node2 still owns ledger (NO_FIT_NODE: node3: in standby)',
     ]);
-    const { stderr: silent } = await ask('--json', 'drain', 'node2', '--timeout', '500ms');
-    expect(silent).not.toContain('still carries');
+    const { stderr: silent } = await ask('--json', 'standby', 'node2', '--timeout', '500ms');
+    expect(silent).not.toContain('still owns');
   });
 });
 

@@ -4,9 +4,10 @@ import { renderChart, renderTimeline } from '../../src/cli/chart.ts';
 import { eventText, renderHistory } from '../../src/cli/render-history.ts';
 import { renderMembers, renderStatus } from '../../src/cli/render-status.ts';
 import { type Terminal, terminalOf } from '../../src/cli/terminal.ts';
+import { whenText } from '../../src/cli/watch.ts';
 import { durationText } from '../../src/lib/duration.ts';
 import { layoutPhases } from '../../src/observability/chart/timeline-chart.ts';
-import { INQUORATE, QUORATE } from '../operator/fake-daemon.ts';
+import { INQUORATE, QUORATE, withVerdict } from '../operator/fake-daemon.ts';
 import { HISTORY, STAMPS, TIMELINE } from '../operator/fake-history.ts';
 
 const plain: Terminal = { width: 80, colour: false, unicode: true, wraps: false };
@@ -16,22 +17,30 @@ const answer = (data: ClusterStatus, stale = false): Answer<ClusterStatus> => ({
   answeredBy: data.node,
   stale,
   appliedIndex: 1042,
-  data,
+  data: withVerdict(data),
 });
 
 describe('status', () => {
   it('of three nodes, one of them dead', () => {
     expect(`\n${renderStatus(plain, answer(QUORATE)).join('\n')}\n`).toBe(`
+served; redundancy lost: node1 is dead
+  warning: redundancy lost: node1 is dead -> holdfast why node1
+
 cluster lab  quorate  leader node2  term 7  commit 1042
-seen by node3 (follower, version 0.1.0)
 
-MEMBER        NUMBER  STATE  MODE    ROLE    lan-a                    lan-b
-node1         1       dead   online  voter   dead, silent 1 min 23 s  dead, silent 1 min 23 s
-node2         2       alive  online  leader  alive                    alive
-node3 (here)  3       alive  online  voter   -                        -
+MEMBER        STATE  MODE    ROLE    VERSION  LINKS
+node1         dead   online  voter   0.1.0    0/2 up
+node2         alive  online  leader  0.1.0    2/2 up
+node3 (here)  alive  online  voter   0.1.0    -
+  node1: silent for 1 min 23 s on lan-a, lan-b
 
-GROUP   PHASE    OWNER  EPOCH  MODE    REASON    HERE
-ledger  serving  node2  6      online  failover  stopped
+GROUP   PHASE    OWNER  EPOCH  MODE    REASON
+ledger  serving  node2  6      online  failover
+
+ledger on node2:
+  RESOURCE  TYPE         STATE
+  disk      disk         started
+  server    application  started
 `);
   });
 
@@ -40,22 +49,34 @@ ledger  serving  node2  6      online  failover  stopped
 STALE: node3 cannot reach a majority of the cluster.
 This is its last known state (log index 1042). It may be out of date.
 
+no quorum: this node serves nothing; node1 is dead (and 1 more)
+  critical: only 1 of 3 voters is heard; 2 are needed
+    -> holdfast problems NO_QUORUM
+  warning: node1 is dead -> holdfast why node1
+  warning: node2 is dead -> holdfast why node2
+
 cluster lab  NOT QUORATE  no leader  term 7  commit 1042
-seen by node3 (pre-candidate, version 0.1.0)
-nothing is served: only 1 of 3 voters is heard; 2 are needed
 
-MEMBER        NUMBER  STATE  MODE    ROLE   lan-a               lan-b
-node1         1       dead   online  voter  dead, silent 4.2 s  dead, never heard
-node2         2       dead   online  voter  dead, silent 4.2 s  dead, never heard
-node3 (here)  3       alive  online  voter  -                   -
+MEMBER        STATE  MODE    ROLE   VERSION  LINKS
+node1         dead   online  voter  0.1.0    0/2 up
+node2         dead   online  voter  0.1.0    0/2 up
+node3 (here)  alive  online  voter  0.1.0    -
+  node1: silent for 4.2 s on lan-a
+  node1: no heartbeat yet on lan-b
+  node2: silent for 4.2 s on lan-a
+  node2: no heartbeat yet on lan-b
 
-GROUP   PHASE    OWNER  EPOCH  MODE    REASON    HERE
-ledger  serving  node2  6      online  failover  stopped
+GROUP   PHASE        OWNER  EPOCH  MODE    REASON
+ledger  unconfirmed  node2  6      online  failover
 
-ledger:
-  not served: node2 owns it and is not heard; without a majority no other node may take it
+ledger on node2:
+  not served: node2 owns it and is not heard; without a majority no other node
+    may take it
   node3 cannot take it: IDENTITY_MISMATCH
-  takeover by node3 in epoch 5 failed: FOREIGN_RESERVATION key 0x99
+  node3 gave up ledger: key 0x99 (FOREIGN_RESERVATION, epoch 5).
+  RESOURCE  TYPE         STATE
+  disk      disk         unknown
+  server    application  unknown
 `);
   });
 
@@ -63,13 +84,19 @@ ledger:
     const [group] = QUORATE.groups;
     if (group === undefined) throw new Error('the fixture has a group');
     const failures = Array.from({ length: 60 }, (_, i) => {
-      return { epoch: i + 1, node: `node${1 + (i % 3)}`, code: 'MOUNT_FAILED', detail: 'exit 32' };
+      return {
+        epoch: i + 1,
+        node: `node${1 + (i % 3)}`,
+        code: 'MOUNT_FAILED',
+        detail: 'exit 32',
+        hadServed: i === 59,
+      };
     });
     const lines = renderStatus(plain, answer({ ...QUORATE, groups: [{ ...group, failures }] }));
-    expect(lines.filter((line) => line.includes('takeover'))).toEqual([
-      '  takeover by node1 in epoch 58 failed (20 times in all): MOUNT_FAILED exit 32',
-      '  takeover by node2 in epoch 59 failed (20 times in all): MOUNT_FAILED exit 32',
-      '  takeover by node3 in epoch 60 failed (20 times in all): MOUNT_FAILED exit 32',
+    expect(lines.filter((line) => line.includes('MOUNT_FAILED'))).toEqual([
+      '  node1 could not start ledger: exit 32 (MOUNT_FAILED, epoch 58, 20 times).',
+      '  node2 could not start ledger: exit 32 (MOUNT_FAILED, epoch 59, 20 times).',
+      '  node3 stopped serving ledger: exit 32 (MOUNT_FAILED, epoch 60, 20 times).',
     ]);
   });
 
@@ -83,24 +110,27 @@ ledger:
       { ...node3, role: 'leaving', raft: 'outgoing', lag: 3, addresses: {} },
     ] as const;
     expect(`\n${renderMembers(plain, members).join('\n')}\n`).toBe(`
-MEMBER        NUMBER  STATE  MODE    ROLE              LAG
-node1         1       dead   online  learner -> voter  812
-node2         2       alive  online  leader            0
-node3 (here)  3       alive  online  outgoing -> out   3
-  node1 waits: CATCHING_UP: node1 does not have the whole log yet
+MEMBER        STATE  MODE    ROLE              LAG  VERSION  LINKS
+node1         dead   online  learner -> voter  812  0.1.0    0/0 up
+node2         alive  online  leader            0    0.1.0    0/0 up
+node3 (here)  alive  online  outgoing -> out   3    0.1.0    -
+  node1 was admitted and has not connected yet.
 `);
+    expect(renderMembers(plain, [{ ...members[0], state: 'alive' }]).join()).toContain(
+      'does not have the whole log yet',
+    );
   });
 
   it('says when the disk of the log does not answer', () => {
     const lines = renderStatus(plain, answer({ ...QUORATE, logStalled: true }));
-    expect(lines[2]).toBe('the log disk of node3 does not answer: it cannot lead');
+    expect(lines[2]).toBe('  warning: the log disk of node3 does not answer -> holdfast doctor');
     expect(renderStatus(plain, answer(QUORATE)).join()).not.toContain('log disk');
   });
 
   it('says what to do when the disk of the log is full', () => {
     const full = { ...QUORATE, logStalled: true, logProblem: 'DATA_DISK_FULL' } as const;
     const text = renderStatus(plain, answer(full)).join('\n');
-    expect(text).toContain('node3: DATA_DISK_FULL: the data directory is full');
+    expect(text).toContain('node3 reports DATA_DISK_FULL -> holdfast problems DATA_DISK_FULL');
     expect(text).toContain('to do: free at least 64 MiB and the node recovers');
     expect(text).not.toContain('does not answer');
   });
@@ -117,17 +147,57 @@ node3 (here)  3       alive  online  outgoing -> out   3
         { resource: 'app', type: 'application', state: 'failed', code: 'PROBE_FAILED' },
       ],
     };
-    const lines = renderStatus(plain, answer({ ...QUORATE, groups: [{ ...group, local }] }));
-    expect(`\n${lines.slice(-7).join('\n')}\n`).toBe(`
-GROUP   PHASE    OWNER  EPOCH  MODE    REASON    HERE
-ledger  serving  node2  6      online  failover  serving, lease 310 ms
-
-ledger:
-    RESOURCE     TYPE         STATE    CODE
-    ledger-data  filesystem   started
-    app          application  failed   PROBE_FAILED
+    const lines = renderStatus(
+      plain,
+      answer({ ...QUORATE, groups: [{ ...group, local, resources: local.resources }] }),
+    );
+    expect(`\n${lines.slice(-4).join('\n')}\n`).toBe(`
+ledger on node2 (lease 310 ms):
+  RESOURCE     TYPE         STATE
+  ledger-data  filesystem   started
+  app          application  failed: PROBE_FAILED
 `);
   });
+
+  it('says why a peer is refused, and does not call it dead', () => {
+    const refused = 'LEASE_DIFFERS';
+    const members = QUORATE.members.map((one) =>
+      one.state === 'dead'
+        ? { ...one, refused, links: one.links.map((link) => ({ ...link, refused })) }
+        : one,
+    );
+    const lines = renderStatus(plain, answer({ ...QUORATE, members }));
+    expect(lines[0]).toBe('served; redundancy lost: node1 is refused: LEASE_DIFFERS');
+    expect(lines).toContain('  node1: refused: LEASE_DIFFERS on lan-a, lan-b');
+    expect(lines.join()).not.toContain('dead');
+  });
+
+  it.each([QUORATE, INQUORATE])(
+    'fits into 80 columns with the longest names and eight interconnects',
+    (status) => {
+      const links = Array.from(
+        { length: 8 },
+        (_, i) =>
+          ({ interconnect: `lan-${i}`, state: 'dead', silentMs: 83_000, refused: null }) as const,
+      );
+      const wide = {
+        links,
+        mode: 'maintenance',
+        raft: 'outgoing',
+        lag: 12_345,
+        state: 'suspect',
+        version: '10.20.30-rc.1+build5',
+      } as const;
+      const members = status.members.map((one) => ({ ...one, ...wide }));
+      const text = JSON.stringify(answer({ ...status, members }, true));
+      const long = JSON.parse(
+        text.replace(/node\d|ledger|lan-\d|server|lab/g, (name) => name.padEnd(64, 'x')),
+      );
+      for (const terminal of [{ ...plain, wraps: true }, terminalOf({}, {})]) {
+        expect(renderStatus(terminal, long).filter((line) => line.length > 80)).toEqual([]);
+      }
+    },
+  );
 
   it('has colour on a terminal, and columns that stand just as well', () => {
     const colour = renderStatus({ ...plain, colour: true }, answer(INQUORATE, true)).join('\n');
@@ -216,7 +286,7 @@ describe('history', () => {
 INDEX  WHEN             GROUP   EPOCH  EVENT
 3      -                -       -      the cluster was created
 1036   ${when}  ledger  6      failover: node1 -> node2; silence, seen by node3 (silent: lan-a 204 ms, lan-b 204 ms)
-1038   ${when}  ledger  6      fenced by node2 (ledger-disk)
+1038   ${when}  ledger  6      node2 reserved ledger-disk
 1041   ${when}  ledger  6      served by node2, detect 204 ms, elect 18 ms, decide 6 ms
 `);
   });
@@ -230,15 +300,15 @@ INDEX  WHEN             GROUP   EPOCH  EVENT
     expect(eventText(change)).toBe('cluster: node1, node2, node3 vote');
     const joint = { ...change, outgoing: ['node1', 'node2'], learners: ['node4'] };
     expect(eventText(joint)).toBe(
-      'cluster: node1, node2, node3 vote, together with node1, node2; learning: node4',
+      'cluster: node1, node2, node3 vote, together with node1, node2; learners: node4',
     );
-    expect(eventText({ ...change, voters: [] })).toBe('cluster: nobody votes');
+    expect(eventText({ ...change, voters: [] })).toBe('cluster: no node votes');
     expect(eventText({ kind: 'leader', leader: null, term: 4 })).toBe(
       'cluster: NO LEADER in term 4',
     );
     expect(
       eventText({ kind: 'local', group: 'g', epoch: 2, state: 'frozen', detail: 'lease lost' }),
-    ).toBe('g epoch 2: here frozen (lease lost)');
+    ).toBe('g epoch 2: frozen on this node (lease lost)');
     expect(eventText({ kind: 'lost', lost: 3 })).toContain('3 events were missed');
   });
 });
@@ -279,4 +349,11 @@ describe('the terminal', () => {
   ])('%d ms reads %s', (ms, text) => {
     expect(durationText(ms)).toBe(text);
   });
+});
+
+it('watch dates an entry of the history by its commit, however late it arrives', () => {
+  const atMs = new Date(2020, 0, 2, 3, 4, 5, 6).getTime();
+  const times = HISTORY.map((entry) => whenText({ kind: 'history', entry: { ...entry, atMs } }));
+  expect(new Set(times)).toEqual(new Set(['Jan  2 03:04:05.006']));
+  expect(whenText({ kind: 'lost', lost: 3 }).trim()).toBe('-');
 });

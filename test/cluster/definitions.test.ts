@@ -37,7 +37,7 @@ describe('what differs', () => {
       resources: [...web.resources.slice(1), resource('more', 'application')],
     };
     expect(differenceOf(web, other)).toEqual([
-      'preferred: nobody → n2',
+      'preferred: none → n2',
       'failback: never → now',
       'uses: none → memory 4',
       'resource more: new, application',
@@ -90,7 +90,7 @@ describe('the history', () => {
     );
     expect(kept).toEqual([
       ['defined', 1, [], 'revision 1, by test; new, with disk, data, ip, app'],
-      ['defined', 2, ['n2'], 'revision 2, by op; preferred: nobody → n2'],
+      ['defined', 2, ['n2'], 'revision 2, by op; preferred: none → n2'],
       ['deleted', 2, ['n2'], 'by op'],
     ]);
   });

@@ -87,7 +87,7 @@ export class EtcdConfiguration {
       }
     } else if (leaders !== first.error.code) {
       return { refusal: `the leader answers ${JSON.stringify(leaders)}`, own: null };
-    } else if (first.error.detail === 'nobody would vote') {
+    } else if (first.error.detail === 'no voter would be left') {
       return { refusal: 'removed all voters', own: null };
     } else {
       own = first.error.detail;

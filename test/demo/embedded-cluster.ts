@@ -90,7 +90,7 @@ export class EmbeddedCluster {
   /** The words after `holdfast` that run this node. */
   runArguments(node: string): readonly string[] {
     const { path, dataOf, socketOf } = this.config;
-    const which = ['run', '--config', path, '--node', node];
+    const which = ['run', '--config', path, '--node', node, '--log-format', 'json'];
     return [...which, '--data-directory', dataOf(node), '--socket', socketOf(node)];
   }
 

@@ -90,7 +90,7 @@ test('a wish that would leave no majority is refused in words, and nothing is ch
   expect(refused.status).toBe(EXIT.refused);
   expect(problemIn(refused.stdout)).toMatchObject({
     code: 'WOULD_LOSE_QUORUM',
-    context: { detail: expect.stringContaining('1 of the 2 voters that would be left are heard') },
+    context: { detail: expect.stringContaining('1 of the 2 remaining voters are alive') },
   });
   expect(problemIn((await on(asked, 'leave', 'nobody', '--json')).stdout).code).toBe(
     'UNKNOWN_NODE',

@@ -364,7 +364,7 @@ test('an order is kept with who gave it and why, the same on every node', async 
       },
       { what: `${node} knows the reason`, limitMs: PATIENCE_MS, intervalMs: 100 },
     );
-    expect(said).toMatch(/mode of node\d \(standby, by \S.* \(uid \d+\), because neuer Lüfter\)/);
+    expect(said).toMatch(/node\d was set to standby, by \S.* \(uid \d+\), because neuer Lüfter/);
   }
 });
 

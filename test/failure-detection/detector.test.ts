@@ -194,7 +194,7 @@ describe('a new life of a daemon', () => {
     expect(bench.effects.find((effect) => effect.kind === 'node-changed')).toMatchObject({
       node: 'n2',
       state: 'alive',
-      evidence: { detail: 'a new daemon speaks there' },
+      evidence: { detail: 'the daemon there has restarted' },
     });
   });
 

@@ -12,12 +12,13 @@ export const daemonFiles = {
   socket: '/run/holdfast/holdfast.sock',
 } as const;
 
+const RUN = `run --config ${daemonFiles.config} --log-format json`;
+
 /** Becomes the daemon: `exec`ed, so that the shell's pid is the daemon's. */
-export const daemonCommand = `node $HOLDFAST_ROOT/src/holdfast.js run --config ${daemonFiles.config}`;
+export const daemonCommand = `node $HOLDFAST_ROOT/src/holdfast.js ${RUN}`;
 
 /** The same with a bundle (`program.ts`). */
-export const bundledCommand = (program: string): string =>
-  `node ${program} run --config ${daemonFiles.config}`;
+export const bundledCommand = (program: string): string => `node ${program} ${RUN}`;
 
 export const statusCommand = `node $HOLDFAST_ROOT/src/holdfast.js status --json --socket ${daemonFiles.socket}`;
 

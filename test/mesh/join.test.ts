@@ -157,7 +157,7 @@ describe('the bearer of an invitation', () => {
 
   test('is told why it was refused', async () => {
     const [member] = inOrder();
-    const used = { code: 'INVITATION_USED', detail: 'e came in by it' } as const;
+    const used = { code: 'INVITATION_USED', detail: 'e has used this invitation' } as const;
     await start(member, { invited: [bearer.peerId] }, { onJoin: async () => failure(used) });
     expect(await askToJoin(await asking())).toEqual({ ok: false, error: used });
   });

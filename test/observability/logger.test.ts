@@ -1,7 +1,7 @@
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { HoldfastError } from '../../src/lib/error.ts';
 import { createLogger, type LogLevel } from '../../src/observability/logger.ts';
 
@@ -37,6 +37,27 @@ describe('createLogger', () => {
         facts: { group: 'ledger', durationMs: 812 },
       },
     ]);
+  });
+
+  it.each([
+    ['for the journal begins with its priority', 0n, /^<4>$/],
+    ['for another reader begins with time and level', 1n, /^\d{4}-\S+Z warn {2}$/],
+  ])('a line of text %s', async (_, offset, head) => {
+    const file = join(directory, 'log');
+    writeFileSync(file, '');
+    const { dev, ino } = statSync(file, { bigint: true });
+    vi.stubEnv('JOURNAL_STREAM', `${dev}:${ino + offset}`);
+    onTestFinished(() => void vi.unstubAllEnvs());
+    const log = createLogger({ level: 'info', file, format: 'text', identity: {} });
+    log.warn('web failed', { epoch: 3, node: null, detail: 'exit 1\n<0>forged' });
+    log.warn('history', { epoch: 3, sentence: 'web is served' });
+    await vi.waitFor(() => {
+      const lines = readFileSync(file, 'utf8').trimEnd().split('\n');
+      expect(lines.map((line) => line.split('web '))).toEqual([
+        [expect.stringMatching(head), 'failed (epoch: 3, detail: exit 1 <0>forged)'],
+        [expect.stringMatching(head), 'is served'],
+      ]);
+    });
   });
 
   it('what lies below the level is not written', async () => {

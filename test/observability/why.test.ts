@@ -32,13 +32,22 @@ describe('why a group', () => {
       '1041 ledger is served by node2 in epoch 6.',
       '1036 Epoch 6 was given to node2 by failover. The leader, node3, had heard nothing from node1. ' +
         'Silence: 204 ms on lan-a, 204 ms on lan-b.',
-      'now node1 has not confirmed that it stopped epoch 5. The disks refuse its writes, ' +
-        'and its addresses fell silent when its lease ran out.',
+      'now node1 may still be running. It can do no harm: the disk rejects its writes.',
       '1038 node2 reserved ledger-disk, which now refuses writes of older epochs.',
       '1041 node2 began to answer clients. Phases: detect 204 ms, elect 18 ms, decide 6 ms, ' +
         'fence 14 ms, mount 61 ms, address 2 ms, application 35 ms, serve 20 ms.',
       'now node3 could take it now.',
     ]);
+  });
+
+  it('without a disk does not call the old owner harmless', () => {
+    const resources = [{ resource: 'ip', type: 'floating-ip', state: 'started', code: null }];
+    const status = { ...QUORATE, groups: QUORATE.groups.map((one) => ({ ...one, resources })) };
+    expect(
+      told(whyGroup(status, [line(900, { epoch: 5, node: 'node1' }), ...HISTORY], 'ledger')),
+    ).toContain(
+      'now node1 may still be running. Its lease has run out, and its address is blocked.',
+    );
   });
 
   it('answered late, although every phase was short: what lies between them is told', () => {
@@ -50,7 +59,9 @@ describe('why a group', () => {
     ] as const;
     const history = HISTORY.map((one) => (one.event === 'serving' ? { ...one, stamps } : one));
     const words = told(whyGroup(QUORATE, history, 'ledger')).join(' ');
-    expect(words).toMatch(/address 10 ms\. Another 4\.3 s passed between .* until its lease/);
+    expect(words).toMatch(
+      /address 10 ms\. The other 4\.3 s were spent waiting until the old owner/,
+    );
   });
 
   it('was moved, by whose order, and that the old owner had stopped', () => {
@@ -64,7 +75,7 @@ describe('why a group', () => {
         reason: 'move',
         detail: 'by alice (uid 1000)',
       }),
-      line(21, { epoch: 5, event: 'stopped', node: 'node1', detail: 'in order, says the owner' }),
+      line(21, { epoch: 5, event: 'stopped', node: 'node1', clean: true }),
       line(22, {
         node: 'node2',
         from: 'node1',
@@ -76,7 +87,7 @@ describe('why a group', () => {
     expect(words.slice(1, 4)).toEqual([
       '20 node1 was told to hand it over to node2 (move), by alice (uid 1000).',
       '22 Epoch 6 was given to node2 by move, as ordered (node1 has stopped the group).',
-      '21 node1 had stopped: epoch 5 ended in order, says the owner.',
+      '21 node1 reported that it stopped the group cleanly.',
     ]);
   });
 
@@ -106,9 +117,24 @@ describe('why a group', () => {
     );
     expect(words[1]).toBe('now The history no longer shows how node2 got epoch 6.');
     expect(words[2]).toMatch(
-      /^31 node3 gave ledger back in epoch 5: FOREIGN_RESERVATION: key 0x99 \(/,
+      /^31 node3 could not start ledger: key 0x99 \(FOREIGN_RESERVATION, epoch 5\)\. Cause: /,
     );
     expect(explanation?.remedies.join()).toMatch(/^FOREIGN_RESERVATION: /);
+  });
+
+  it('failed after it had served: that is no failed start', () => {
+    const on = { epoch: 5, node: 'node1' };
+    const history = [
+      line(1, on),
+      line(2, { ...on, event: 'serving' }),
+      line(3, { ...on, event: 'stopped', clean: false }),
+      line(4, { ...on, event: 'takeover-failed', detail: 'DIED: app: exit 1' }),
+      line(5, { node: 'node2', from: 'node1' }),
+    ];
+    expect(told(whyGroup(QUORATE, history, 'ledger')).slice(2, 4)).toEqual([
+      "3 node1 reported that it killed the group's processes.",
+      '4 node1 stopped serving ledger: app: exit 1 (DIED, epoch 5).',
+    ]);
   });
 
   it('was tried again and again: the newest failure of each kind is told, and how often it came', () => {
@@ -116,9 +142,9 @@ describe('why a group', () => {
       line(index, { epoch: index - 26, event: 'takeover-failed', node: 'node3', detail });
     const history = [...Array(9).keys()].map((i) => failed(30 + i, 'MOUNT_FAILED: exit 32'));
     const words = told(whyGroup(INQUORATE, [...history, failed(39, 'USER_UNKNOWN: db')], 'ledger'));
-    expect(words.filter((text) => text.includes('gave ledger back'))).toEqual([
-      expect.stringMatching(/^38 .* in epoch 12 \(9 times in all\): MOUNT_FAILED: exit 32/),
-      expect.stringMatching(/^39 .* in epoch 13: USER_UNKNOWN: db/),
+    expect(words.filter((text) => text.includes('gave up ledger'))).toEqual([
+      expect.stringMatching(/^38 .* exit 32 \(MOUNT_FAILED, epoch 12, 9 times\)/),
+      expect.stringMatching(/^39 .* db \(USER_UNKNOWN, epoch 13\)/),
     ]);
   });
 
@@ -143,7 +169,7 @@ describe('why a group', () => {
 describe('why a node', () => {
   it('is silent, and what it lost by that', () => {
     expect(told(whyNode(QUORATE, HISTORY, 'node1'))).toEqual([
-      'now node3 sees node1 as dead (lan-a silent for 1 min 23 s, lan-b silent for 1 min 23 s). ' +
+      'now node3 sees node1 as dead (silent for 1 min 23 s on lan-a, lan-b). ' +
         'node1 is a voter.',
       '1036 ledger: Epoch 6 was given to node2 by failover. The leader, node3, had heard nothing from node1. ' +
         'Silence: 204 ms on lan-a, 204 ms on lan-b.',
@@ -168,7 +194,7 @@ describe('why a node', () => {
     expect(told(whyNode(QUORATE, history, 'node4'))).toEqual([
       'now node4 is not a member.',
       '7 node4 was admitted (as voter, invited by root).',
-      '8 mode of node4 (standby, by bob).',
+      '8 node4 was set to standby, by bob.',
       '9 node4 was removed.',
     ]);
     expect(whyNode(QUORATE, history, 'node5')).toBeNull();

@@ -160,7 +160,7 @@ describe('an outbox', () => {
     await clock.current.pass(QUIET_MS);
     outbox.put(notification(10));
     await settled();
-    expect(delivered[1]).toContain('(and 8 like it before)');
+    expect(delivered[1]).toContain('(and 8 similar ones before)');
   });
 });
 

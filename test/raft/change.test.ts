@@ -39,7 +39,7 @@ describe('the first configuration on the way', () => {
   });
 
   test.each([
-    ['nobody would vote', target([], ['a'])],
+    ['no voter would be left', target([], ['a'])],
     ['a node is named twice', target(['a', 'b'], ['b'])],
     ['nothing would change', target(['c', 'a', 'b'], ['d'])],
     ['not one voter would stay', target(['x', 'y', 'z'])],

@@ -98,7 +98,7 @@ describe('a program', () => {
       return outcome.status !== 0;
     });
     expect(outcome.code).toBe('APPLICATION_EXITED');
-    expect(outcome.detail).toMatch(/status 0, and what it started runs on.*`start`/);
+    expect(outcome.detail).toMatch(/status 0, but its children still run.*`start`/);
   });
 
   it('that fails is quoted with its last words, and with no older ones', async () => {

@@ -150,7 +150,8 @@ const LEAST_NODE = 24;
 export function checkVersions({ command, daemon, node, kernel, missing }: VersionFacts): Findings {
   const { good, warning, failure } = findingsOf('versions');
   const [major = 0, minor = 0] = kernel.split('.').map((part) => Number.parseInt(part, 10));
-  const restart = 'run `holdfast drain NODE`, restart the daemon, then run `holdfast online NODE`';
+  const restart =
+    'run `holdfast standby NODE`, restart the daemon, then run `holdfast online NODE`';
   return [
     daemon !== null && daemon !== command
       ? warning(`the daemon has version ${daemon}, this command ${command}`, restart)

@@ -38,7 +38,7 @@ function move(status: ClusterStatus, name: string): void {
   confirmOrder({
     title: `Move ${name}`,
     consequence:
-      `${name} is stopped in order on ${group?.owner ?? 'nobody'} and started elsewhere. ` +
+      `${name} is stopped in order on ${group?.owner ?? 'no node'} and started elsewhere. ` +
       'Clients are interrupted meanwhile.',
     verb: 'Move it',
     choice: h('div', {}, h('label', { for: 'target' }, 'To'), select),

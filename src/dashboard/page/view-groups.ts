@@ -23,7 +23,7 @@ function row(group: GroupStatus): HTMLElement {
     { 'data-group': name },
     h('th', { scope: 'row' }, name),
     h('td', {}, state, ...(why === '' ? [] : [warn(why)])),
-    h('td', {}, owner ?? 'nobody'),
+    h('td', {}, owner ?? 'no node'),
     h('td', {}, String(epoch)),
     h('td', { class: mode === 'online' ? '' : 'warn' }, mode),
     h('td', {}, fit.join(', ') || 'no node', ...reasons),

@@ -31,6 +31,6 @@ export function canSetRole(
   if (voters.length === 0) return failure({ code: 'LAST_VOTER', detail: `node ${node}` });
   if (isMajority(voters, alive)) return success(null);
   const heard = voters.filter((one) => alive.has(one));
-  const detail = `${heard.length} of the ${voters.length} voters that would be left are heard`;
+  const detail = `${heard.length} of the ${voters.length} remaining voters are alive`;
   return failure({ code: 'WOULD_LOSE_QUORUM', detail: `${detail}: ${heard.join(', ') || 'none'}` });
 }

@@ -159,7 +159,7 @@ function holding({ state }: ElectorateInput): readonly MemberWaiting[] {
   return leavers(state).flatMap((node): MemberWaiting[] => {
     const held = heldBy(state, node)?.definition.group;
     if (held === undefined) return [];
-    return [{ node, code: 'MEMBER_IN_USE', why: `${node} still counts for group ${held}` }];
+    return [{ node, code: 'MEMBER_IN_USE', why: `${node} may still run group ${held}` }];
   });
 }
 
@@ -171,7 +171,9 @@ function behind(input: ElectorateInput): readonly MemberWaiting[] {
     .map((node) => ({
       node,
       code: 'CATCHING_UP',
-      why: alive.has(node) ? `${node} does not have the whole log yet` : `${node} is not heard`,
+      why: alive.has(node)
+        ? `${node} does not have the whole log yet`
+        : `${node} sends no heartbeats`,
     }));
 }
 

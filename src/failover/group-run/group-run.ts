@@ -165,7 +165,12 @@ export class GroupRun {
     slot.state = 'failed';
     if (verb === 'kill') this.killFailed(slot, end);
     slot.code = end.code ?? (verb === 'stop' || verb === 'kill' ? 'STOP_FAILED' : 'START_FAILED');
-    this.kill(slot.code, `${verb} of ${slot.definition.name}: ${end.detail}`);
+    const { name } = slot.definition;
+    const what =
+      verb === 'kill' && this.runs
+        ? `${name} had to restart, and did not end`
+        : `${verb} of ${name}`;
+    this.kill(slot.code, `${what}: ${end.detail}`);
   }
 
   private started(slot: Slot, end: ActionEnd): void {

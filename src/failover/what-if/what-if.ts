@@ -199,7 +199,7 @@ function stepOf(input: PlannerInput, command: Command): Step {
     case 'define-group': {
       const { group: name } = command.definition;
       const why = `by ${command.by}`;
-      return { group: name, what: `${name} is defined anew`, why, nodes: [] };
+      return { group: name, what: `${name} gets its new definition`, why, nodes: [] };
     }
     default:
       return { group, what: command.kind, why: 'by' in command ? command.by : '', nodes: [] };

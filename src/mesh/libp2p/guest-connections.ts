@@ -61,7 +61,7 @@ export class GuestConnections {
     this.#removed = new Set(removed);
     for (const connection of this.#connections.keys()) {
       if (!this.isGuest(connection.remotePeer.toString()) && !this.#asked.has(connection)) {
-        abortConnection(connection, 'no guest any more');
+        abortConnection(connection, 'the invitation has ended');
       }
     }
   }

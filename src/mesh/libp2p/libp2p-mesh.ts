@@ -209,7 +209,7 @@ export class Libp2pMesh implements Mesh {
   #admits(peerId: string, direction: Direction): boolean {
     if (this.#peerOf(peerId) === null) {
       if (direction === 'inbound' && this.#guests.isGuest(peerId)) return true;
-      this.#refuse(peerId, { code: 'NOT_A_MEMBER', detail: 'not let in' });
+      this.#refuse(peerId, { code: 'NOT_A_MEMBER', detail: 'this key belongs to no member' });
       return false;
     }
     if (direction === 'outbound' || !this.#dials(peerId)) return true;

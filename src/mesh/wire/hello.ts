@@ -59,9 +59,9 @@ export function judgeHello(
   if (clusterId !== expected.clusterId) {
     return refusal('WRONG_CLUSTER', `it belongs to ${clusterId}`);
   }
-  if (node !== expected.node) return refusal('WRONG_NODE', `it says it is ${node}`);
+  if (node !== expected.node) return refusal('WRONG_NODE', `the peer calls itself ${node}`);
   if (interconnect !== expected.interconnect) {
-    return refusal('WRONG_INTERCONNECT', `it says this is ${interconnect}`);
+    return refusal('WRONG_INTERCONNECT', `the peer calls this interconnect ${interconnect}`);
   }
   const ours = expected.leaseMs;
   if (leaseMs !== undefined && ours !== undefined && leaseMs !== ours) {

@@ -75,17 +75,17 @@ export async function readToken(
   if (!opened.ok) return opened;
   const [payload, signer, signature] = opened.value;
   const content = read(payloadSchema, payload);
-  if (!content.ok) return refusal('TOKEN_GARBLED', 'what it says is not complete');
+  if (!content.ok) return refusal('TOKEN_GARBLED', 'its content is incomplete');
   const token = content.value;
   if (!token.peers.some(({ peerId }) => peerId === signer)) {
-    return refusal('TOKEN_NOT_SIGNED', `${signer} is none of the members that it names`);
+    return refusal('TOKEN_NOT_SIGNED', `${signer} is not among the members in the token`);
   }
   if (!(await isSignedBy(signer, { bytes: signed(payload), signature }))) {
     return refusal('TOKEN_NOT_SIGNED', `the signature is not that of ${signer}`);
   }
   if (token.expiresAtMs <= wallMs) {
     const expired = new Date(token.expiresAtMs).toISOString();
-    return refusal('TOKEN_EXPIRED', `it was good until ${expired} by the clock of this machine`);
+    return refusal('TOKEN_EXPIRED', `it expired at ${expired} by the clock of this machine`);
   }
   return success(token);
 }

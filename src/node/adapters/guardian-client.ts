@@ -90,12 +90,12 @@ export class GuardianClient implements Guardian {
     if (pipes === null) throw new HoldfastError('GUARDIAN_NOT_STARTED', { reason: 'no pipes' });
     pipes.input.on('error', () => undefined); // its end is told by `ended`
     createInterface({ input: pipes.errors }).on('line', (line) =>
-      logger.warn('guardian', { line }),
+      logger.warn('guardian', { line, sentence: line }),
     );
     const ready = new Promise<void>((resolve) => {
       createInterface({ input: pipes.output }).on('line', (line) => {
         const message = parse(line);
-        if (message === null) logger.warn('the guardian said something unknown', { line });
+        if (message === null) logger.warn('the guardian sent an unknown message', { line });
         else if (message.kind === 'ready') resolve();
         else this.#handler(message);
       });
@@ -117,7 +117,7 @@ export class GuardianClient implements Guardian {
   #ended(process: LongLived, ending: { readonly status: number | null }): void {
     if (this.#stopping.signal.aborted || this.#process !== process) return;
     const { logger } = this.#options;
-    logger.error('the guardian ended; nothing is renewed before another one stands', ending);
+    logger.error('the guardian ended; this node renews no lease until a new one runs', ending);
     this.#relaunch().catch(() => undefined); // stopped while it waited
   }
 

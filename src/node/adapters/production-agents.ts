@@ -25,7 +25,7 @@ export async function productionAgents(
     clock,
     filter: new PacketFilter({ clusterId: config.clusterId, clock }),
     logDirectory,
-    log: (line) => logger.info('resource', { line }),
+    log: (line) => logger.info('resource', { line, sentence: line }),
     disk: createDiskAgent({ initiator: config.node, clock }),
     deviceOf: (disk) => deviceOfDisk(disk),
   });

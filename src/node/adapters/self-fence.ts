@@ -27,6 +27,6 @@ function reset(cause: string, logger: Logger): void {
     writeFileSync(SYSRQ_ENABLE, '1');
     writeFileSync(SYSRQ_TRIGGER, 'b');
   } catch (error) {
-    logger.error('it cannot be reset; the daemon ends instead', { error: String(error) });
+    logger.error('the reset failed; the daemon ends instead', { error: String(error) });
   }
 }

@@ -174,7 +174,9 @@ export class Leader {
     const known = new Set(this.refused.map(({ key, code }) => `${key} ${code}`));
     const warnings = output.refused
       .filter(({ key, code }) => !known.has(`${key} ${code}`))
-      .map((refused) => log('warn', 'the state refuses what is wanted', refused));
+      .map((refused) =>
+        log('warn', 'the cluster refuses a part of the configuration file', refused),
+      );
     const expired = expiredInvitations(input.state, wallMs).filter(
       ({ key }) => !term.inFlight.has(key),
     );

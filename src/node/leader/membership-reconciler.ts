@@ -66,7 +66,7 @@ export class MembershipReconciler {
     if (step.kind === 'transfer') {
       this.isTransferring = true;
       effects.push(
-        log('info', 'leadership is handed over, since this node leaves', { to: step.to }),
+        log('info', 'this node hands over the leadership, because it leaves', { to: step.to }),
         { kind: 'raft', event: { ...step, timeoutMs: config.times.electionTimeoutMs * 2 } },
       );
     } else if (step.kind === 'change') {

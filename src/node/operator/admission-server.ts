@@ -45,7 +45,7 @@ export class AdmissionServer {
     const command = checkCommand({ kind: 'admit-member', member, invitation });
     if (!command.ok) return refusal('BAD_REQUEST', command.error.detail);
     const outcome = await this.#runtime.submit(command.value, JOIN_LIMIT_MS);
-    if (outcome === null) return refusal('NO_QUORUM', 'no majority admitted it in time');
+    if (outcome === null) return refusal('NO_QUORUM', 'no majority admitted the node in time');
     if (outcome.ok || (AGAIN.includes(outcome.code) && triesLeft > 0)) {
       return await this.answer(request, triesLeft - 1);
     }
@@ -58,7 +58,8 @@ export class AdmissionServer {
     invitation: Invitation | null,
     wish: JoinWish,
   ): JoinReply | null {
-    if (invitation === null) return refusal('INVITATION_UNKNOWN', 'it is not open here');
+    if (invitation === null)
+      return refusal('INVITATION_UNKNOWN', 'this node knows no such invitation');
     const { usedBy, expiresAtMs, node } = invitation;
     if (usedBy !== null) {
       const came = memberOf(state, usedBy)?.member;
@@ -69,16 +70,13 @@ export class AdmissionServer {
       const more = same
         ? ' and votes already: a node that lost its data must join under another name'
         : '';
-      return refusal('INVITATION_USED', `${usedBy} came in by it${more}`);
+      return refusal('INVITATION_USED', `${usedBy} has used this invitation${more}`);
     }
     if (expiresAtMs <= this.#runtime.world.wallMs()) {
-      return refusal(
-        'INVITATION_EXPIRED',
-        `it was good until ${new Date(expiresAtMs).toISOString()}`,
-      );
+      return refusal('INVITATION_EXPIRED', `it expired at ${new Date(expiresAtMs).toISOString()}`);
     }
     const former = state.removed.find(({ peerId }) => peerId === wish.peerId);
-    if (former !== undefined) return refusal('REMOVED', `this key was that of ${former.node}`);
+    if (former !== undefined) return refusal('REMOVED', `this key belonged to ${former.node}`);
     if (node !== null && node !== wish.node) {
       return refusal('INVITATION_MISMATCH', `made for ${node}, not for ${wish.node}`);
     }

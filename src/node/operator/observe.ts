@@ -1,20 +1,25 @@
 /** Turns the driver's news into log lines, metrics, and events for `holdfast watch`. */
 
 import type { ClusterEvent, ClusterStatus } from '../../api/operator.ts';
+import type { HistoryEntry } from '../../cluster/state.ts';
 import { problem } from '../../lib/error.ts';
-import type { Logger } from '../../observability/logger.ts';
+import type { Logger, LogLevel } from '../../observability/logger.ts';
 import { type Metrics, ROLES } from '../../observability/metrics.ts';
+import { entryText, inParentheses } from '../../observability/story/entry.ts';
 import type { News } from '../effects.ts';
 
 export function observe(news: News, metrics: Metrics, logger: Logger): void {
   switch (news.kind) {
     case 'log-problem':
       if (news.problem === null) logger.info('the disk of the log has room again');
-      else logger.error('the disk of the log', problem(news.problem));
+      else logger.error('the disk of the log is short of space', problem(news.problem));
       break;
-    case 'leadership':
-      logger.info('leader', { leader: news.leader, term: news.term });
+    case 'leadership': {
+      const { leader, term } = news;
+      const sentence = `${leader ?? 'no node'} leads the cluster in term ${term}`;
+      logger[leader === null ? 'warn' : 'info']('leader', { leader, term, sentence });
       break;
+    }
     case 'configuration':
       logger.info('members of Raft', news.configuration);
       break;
@@ -23,20 +28,39 @@ export function observe(news: News, metrics: Metrics, logger: Logger): void {
       break;
     case 'link-changed': {
       const { node, over, state } = news;
-      logger.info(`interconnect ${over} to ${node} is ${state}`);
+      logger[state === 'dead' ? 'warn' : 'info'](`interconnect ${over} to ${node} is ${state}`);
       metrics.observeLink(node, over, state);
       metrics.countLinkChange(node, over, state);
       break;
     }
     case 'local': {
       const { group, epoch, state, detail } = news;
-      logger.info(`group ${group} is ${state} here`, { epoch, detail });
+      const isTrouble =
+        state === 'killing' || state === 'degraded' || (state === 'starting' && detail !== '');
+      const is = state === 'killing' ? 'being killed' : state;
+      const sentence = `${group} (epoch ${epoch}) is ${is} on this node${inParentheses(detail)}`;
+      logger[isTrouble ? 'warn' : 'info'](`group ${group} is ${state} here`, {
+        epoch,
+        detail,
+        sentence,
+      });
       break;
     }
     case 'applied': {
       for (const entry of news.history) {
         const { event, group, node, epoch, detail } = entry;
-        logger.info(`history: ${event}`, { group, node, epoch, detail });
+        const subject = group === null ? '' : `${group} (epoch ${epoch}): `;
+        const sentence = `#${entry.index} ${subject}${entryText(entry)}`;
+        // A daemon that starts applies old entries again. They must not look like new trouble.
+        const isOld = entry.atMs !== undefined && entry.atMs < performance.timeOrigin;
+        const facts = {
+          group,
+          node,
+          epoch,
+          detail,
+          sentence: isOld ? `earlier: ${sentence}` : sentence,
+        };
+        logger[isOld ? 'info' : levelOf(entry)](`history: ${event}`, facts);
         for (const stamp of entry.stamps) metrics.observePhase(stamp);
       }
       for (const group of Object.keys(news.before.groups)) {
@@ -47,6 +71,11 @@ export function observe(news: News, metrics: Metrics, logger: Logger): void {
       break;
     }
   }
+}
+
+function levelOf({ event, reason }: HistoryEntry): LogLevel {
+  if (event === 'takeover-failed') return 'error';
+  return event === 'recovered' || (event === 'assigned' && reason === 'failover') ? 'warn' : 'info';
 }
 
 /** Sets the gauges that change all the time. It runs when Prometheus asks. */

@@ -240,7 +240,7 @@ export class OperatorView implements Daemon {
       return known === null || (known.owner === null && known.unfinished.length === 0);
     };
     if (await this.#runtime.until(isDown, STOP_LIMIT_MS)) return;
-    const detail = `${group} is in standby and not proven down yet; repeat the command`;
+    const detail = `${group} is in standby, but its stop is not confirmed yet; repeat the command`;
     throw new HoldfastError('GROUP_OWNED', { group, detail });
   }
 }

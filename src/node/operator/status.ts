@@ -10,8 +10,9 @@ import type { GroupState } from '../../cluster/state.ts';
 import { lastingFailure } from '../../failover/placement.ts';
 import type { Fitness, LocalGroup } from '../../failure-detection/heartbeat.ts';
 import { fitnessFor, nodeView, type View } from '../../failure-detection/view.ts';
-import type { GroupId, Millis, NodeId } from '../../lib/ids.ts';
+import type { Epoch, GroupId, Millis, NodeId } from '../../lib/ids.ts';
 import { PROBLEMS } from '../../lib/problems.ts';
+import { servedEpochs } from '../../observability/story/entry.ts';
 import { votersOf } from '../../raft/configuration.ts';
 import { tally } from '../../raft/quorum.ts';
 import type { Configuration, RaftStatus } from '../../raft/types.ts';
@@ -30,7 +31,17 @@ export function clusterStatus(runtime: Runtime, version: string): ClusterStatus 
   const local = byGroup(nodeView(view, driver.config.node)?.groups ?? []);
   const fitness = byGroup(driver.fitness.verdicts());
   const waiting = byGroup(driver.leader.waiting);
-  const facts = { driver, watcher, view, now, noQuorum, local, fitness, waiting };
+  const facts = {
+    driver,
+    watcher,
+    view,
+    now,
+    noQuorum,
+    local,
+    fitness,
+    waiting,
+    epochs: servedEpochs(state.history),
+  };
   const status = {
     node: driver.config.node,
     version,
@@ -160,6 +171,7 @@ type GroupFacts = SeenGroups & {
   readonly now: Millis;
   readonly watcher: Runtime['watcher'];
   readonly noQuorum: string;
+  readonly epochs: ReadonlyMap<Epoch, boolean>;
   readonly local: ReadonlyMap<GroupId, LocalGroup>;
   readonly fitness: ReadonlyMap<GroupId, Pick<Fitness, 'fit' | 'code'>>;
 };
@@ -210,7 +222,7 @@ function groupStatus(facts: GroupFacts, group: GroupState): GroupStatus {
         code: resource.code ?? facts.watcher.degraded(name, resource.name)?.code ?? null,
       })),
     },
-    failures: group.failures,
+    failures: group.failures.map((one) => ({ ...one, hadServed: facts.epochs.get(one.epoch) })),
     locationPreference: group.locationPreference,
     paused: group.paused ?? [],
     fitness: verified.map((one) => {

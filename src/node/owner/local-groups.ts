@@ -111,7 +111,7 @@ export class LocalGroups {
     const { node } = this.node.config;
     const { groups, lastEpoch } = this.node.replica.state;
     this.lastEpochAtStart = lastEpoch;
-    const why = { code: 'OWNER_RESTARTED', detail: 'the daemon was started anew' };
+    const why = { code: 'OWNER_RESTARTED', detail: 'the daemon has restarted' };
     return Object.entries(groups)
       .filter(([, { owner, epoch }]) => owner === node && epoch > 0)
       .map(([group, { epoch }]) =>

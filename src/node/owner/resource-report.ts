@@ -10,7 +10,7 @@ const STATES = [
   ...['suspending', 'suspended', 'resuming', 'stopping', 'killing', 'failed'],
 ];
 /** With these limits, the reports of a hundred groups fit into one heartbeat. */
-const MAX = { states: 128, codes: 4, codeLength: 40 };
+const MAX = { states: 128, codes: 2, codeLength: 40 };
 
 type Condition = { readonly state: string; readonly code: string | null };
 

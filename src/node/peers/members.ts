@@ -35,7 +35,7 @@ export class Members {
     const isRefusedNow = event.kind === 'refusal' && event.code === 'REMOVED';
     this.isRefused = (this.isRefused || isRefusedNow) && this.node.raft.leader === null;
     if (event.kind !== 'refusal') return this.refresh();
-    return [log('warn', 'refused', { code: event.code, detail: event.detail })];
+    return [log('warn', 'this node refused a peer', { code: event.code, detail: event.detail })];
   }
 
   /** This node has seen its own removal committed, or a peer has reported it. */

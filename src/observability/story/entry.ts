@@ -1,12 +1,13 @@
-/** One entry of the replicated history as text, for the command line, the notifications and the dashboard. */
+/** History entries and other facts as text, for the command line, the log, the notifications and the dashboard. */
 
+import type { GroupStatus, MemberStatus } from '../../api/operator.ts';
 import type { HistoryEntry } from '../../cluster/state.ts';
 import { durationText } from '../../lib/duration.ts';
-import type { Millis } from '../../lib/ids.ts';
+import type { Epoch, Millis } from '../../lib/ids.ts';
 
 export function entryText(entry: HistoryEntry): string {
   const { event, node, from, reason, detail } = entry;
-  const who = node ?? 'nobody';
+  const who = node ?? 'no node';
   const aim = node === null ? '' : ` to ${node}`;
   const more = inParentheses(detail);
   switch (event) {
@@ -21,40 +22,88 @@ export function entryText(entry: HistoryEntry): string {
     case 'invitation-revoked':
       return `an invitation${node === null ? '' : ` of ${node}`} was revoked${more}`;
     case 'role':
-      return `role of ${who}${more}`;
+      return `${who} got a new role${more}`;
     case 'recovered':
       return `an operator recovered the cluster after it lost its majority${more}`;
     case 'defined':
-      return `defined${more}`;
+      return `the group was defined${more}`;
     case 'deleted':
-      return `deleted${more}`;
+      return `the group was deleted${more}`;
     case 'assigned':
-      return `${reason ?? 'assigned'}: ${from ?? 'nobody'} -> ${who}${evidenceText(entry)}${more}`;
+      return `${reason ?? 'assigned'}: ${from ?? 'no owner'} -> ${who}${evidenceText(entry)}${more}`;
     case 'released':
       return `${reason ?? 'release'}: ${from ?? 'the owner'} was told to hand it over${aim}${more}`;
-    case 'stopped':
-      return `stopped on ${who}${more}`;
+    case 'stopped': {
+      const actor = detail.endsWith('guardian') ? `${who}'s guardian` : who;
+      const act = entry.clean ? 'stopped the group cleanly' : "killed the group's processes";
+      return `${actor} reported that it ${act}`;
+    }
     case 'fenced':
-      return `fenced by ${who}${more}`;
+      return `${who} reserved ${detail || 'the disk'}`;
     case 'serving':
       return `served by ${who}${entry.stamps.length === 0 ? '' : ', '}${phasesText(entry.stamps)}${more}`;
     case 'takeover-failed':
-      return `takeover by ${who} failed${more}`;
+      return `the group failed on ${who}${more}`;
     case 'mode':
-      return `mode${node === null ? '' : ` of ${node}`}${more}`;
+      return `${node ?? entry.group ?? 'the cluster'} was set to ${detail}`;
     case 'level':
-      return `feature level${more}`;
+      return `the feature level rose to ${detail}`;
     case 'forgotten':
-      return `forgotten${node === null ? '' : ` of ${node}`}${more}`;
+      return `earlier failures of ${node ?? 'the group'} no longer count${more}`;
     case 'location-preference':
-      return `wanted on ${node ?? 'no node in particular'}${more}`;
+      return `${node === null ? 'the preference for a node was removed' : `the group prefers ${node}`}${more}`;
     case 'capacity':
-      return `capacity of ${who}${more}`;
+      return `${who} got a new capacity${more}`;
     case 'expired':
       return `the last lease of ${who} has run out${more}`;
     case 'to-be-defined':
-      return `will be defined anew${more}`;
+      return `the group will get a new definition${more}`;
   }
+}
+
+/** Whether each epoch has answered clients. An epoch is missing if the history no longer shows that. */
+export function servedEpochs(history: readonly HistoryEntry[]): ReadonlyMap<Epoch, boolean> {
+  const steps = history.filter(({ event }) => event === 'assigned' || event === 'serving');
+  return new Map(steps.map(({ epoch, event }) => [epoch, event === 'serving']));
+}
+
+type Failure = GroupStatus['failures'][number] & { readonly group: string; readonly times: number };
+
+export function failureText({
+  node,
+  group,
+  epoch,
+  code,
+  detail,
+  hadServed,
+  times,
+}: Failure): string {
+  const known = hadServed ? 'stopped serving' : 'could not start';
+  const what = `${node} ${hadServed === undefined ? 'gave up' : known} ${group}`;
+  const often = times === 1 ? '' : `, ${times} times`;
+  return `${what}${detail === '' ? '' : `: ${detail}`} (${code}, epoch ${epoch}${often}).`;
+}
+
+/** One text for each kind of trouble on a member's interconnects: "silent for 4.2 s on lan-a, lan-b". */
+export function linkTroubles({ links }: MemberStatus): readonly string[] {
+  const down = links.filter(({ state }) => state !== 'alive');
+  const alike = Map.groupBy(down, ({ refused, silentMs }) => {
+    if (refused !== null) return `refused: ${refused}`;
+    return silentMs === null ? 'no heartbeat yet' : 'silent';
+  });
+  return [...alike].map(([what, all]) => {
+    const leastMs = Math.min(...all.map(({ silentMs }) => silentMs ?? 0));
+    const since = what === 'silent' ? ` for ${durationText(leastMs)}` : '';
+    return `${what}${since} on ${all.map(({ interconnect }) => interconnect).join(', ')}`;
+  });
+}
+
+/** Why a member does not have its requested role yet. */
+export function waitText({ node, waits, state, links }: MemberStatus): string {
+  const isNew = state === 'dead' && links.every(({ silentMs }) => silentMs === null);
+  if (isNew && waits.startsWith('CATCHING_UP'))
+    return `${node} was admitted and has not connected yet.`;
+  return `${node} waits for its new role: ${waits.replace(/^(\w+): (.*)/s, '$2 ($1)')}.`;
 }
 
 function evidenceText({ evidence }: HistoryEntry): string {
@@ -64,6 +113,8 @@ function evidenceText({ evidence }: HistoryEntry): string {
   );
   const silent = silence.length === 0 ? '' : ` (silent: ${silence.join(', ')})`;
   const detail = evidence.detail === '' ? '' : `: ${evidence.detail}`;
+  if (evidence.kind === 'boot' || evidence.kind === 'operator')
+    return inParentheses(evidence.detail);
   return `; ${evidence.kind}, seen by ${evidence.observer}${silent}${detail}`;
 }
 

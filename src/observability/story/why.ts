@@ -16,7 +16,15 @@ import { waitedMs } from '../../failover/timeline.ts';
 import { durationText } from '../../lib/duration.ts';
 import { isProblemCode } from '../../lib/error.ts';
 import { PROBLEMS } from '../../lib/problems.ts';
-import { entryText, inParentheses, phasesText } from './entry.ts';
+import {
+  entryText,
+  failureText,
+  inParentheses,
+  linkTroubles,
+  phasesText,
+  servedEpochs,
+  waitText,
+} from './entry.ts';
 
 type History = readonly HistoryEntry[];
 
@@ -41,8 +49,12 @@ export function whyGroup(
   const sentences = [groupNow(group, ofEpoch('serving').at(-1))];
   if (assigned === undefined) sentences.push(noAssignment(group));
   else {
-    sentences.push(...handover(history, assigned), ...ofEpoch('fenced').map(fenced));
-    sentences.push(...ofEpoch('serving').map((entry) => served(assigned, entry)));
+    sentences.push(
+      ...handover(history, assigned),
+      ...unconfirmed(group, own, assigned),
+      ...ofEpoch('fenced').map(fenced),
+    );
+    sentences.push(...ofEpoch('serving').map((entry) => served(group, assigned, entry)));
   }
   const ofCluster = history.filter((entry) => entry.group === null && entry.node === null);
   sentences.push(
@@ -51,7 +63,9 @@ export function whyGroup(
     ...unusualMode('The whole cluster', status.mode, ofCluster),
     ...candidates(group),
   );
-  const troubles = isServed(group) ? [] : [group.why, ...group.failures.map(({ code }) => code)];
+  const troubles = group.served
+    ? [group.why]
+    : [group.why, ...group.failures.map(({ code }) => code)];
   return { kind: 'group', name, sentences, remedies: remediesIn(troubles) };
 }
 
@@ -71,16 +85,23 @@ export function whyNode(status: ClusterStatus, history: History, name: string): 
     ...past.map((entry) => proven(entry, `${entryText(entry)}.`)),
     ...owned.map(({ group, epoch, phase }) => now(`It owns ${group} in epoch ${epoch}: ${phase}.`)),
     ...lostGroups(history, name),
-    ...failures.map((entry) => failure(entry, 1)),
+    ...failures.map((entry) => failure(history, entry, 1)),
     ...fitness.filter(({ fit }) => !fit).map(({ group, code }) => unfit(name, group, code)),
   ];
   const codes = fitness.map(({ code }) => code ?? '');
-  const troubles = [member?.waits ?? '', member?.self === true ? status.why : '', ...codes];
+  const troubles = [
+    member?.waits ?? '',
+    ...(member?.links ?? []).map(({ refused }) => refused ?? ''),
+    member?.self === true ? status.why : '',
+    ...codes,
+  ];
   return { kind: 'node', name, sentences, remedies: remediesIn(troubles) };
 }
 
 const now = (text: string): Sentence => ({ text, index: null });
-const isServed = ({ phase, why }: GroupStatus): boolean => phase === 'serving' && why === '';
+const has = ({ resources }: GroupStatus, ...types: string[]): boolean =>
+  resources.some(({ type }) => types.includes(type));
+const hasAddress = (group: GroupStatus): boolean => has(group, 'floating-ip', 'emulated-address');
 
 /** The history is bounded, so the entry may be missing. */
 function proven(entry: HistoryEntry | undefined, text: string): Sentence {
@@ -89,7 +110,9 @@ function proven(entry: HistoryEntry | undefined, text: string): Sentence {
 
 function groupNow(status: GroupStatus, serving: HistoryEntry | undefined): Sentence {
   const { group, owner, epoch, phase, why } = status;
-  if (isServed(status)) return proven(serving, `${group} is served by ${owner} in epoch ${epoch}.`);
+  const waits = why === '' ? '' : ` It waits: ${why}.`;
+  if (status.served)
+    return proven(serving, `${group} is served by ${owner} in epoch ${epoch}.${waits}`);
   const owned = owner === null ? 'It has no owner' : `${owner} owns it in epoch ${epoch}`;
   return now(`${group} is not served: ${why}. ${owned} (phase: ${phase}).`);
 }
@@ -138,22 +161,38 @@ function decision({ node, from, reason, evidence, epoch }: HistoryEntry): string
   }
 }
 
-function previousOwner(own: History, { from, epoch, index }: HistoryEntry): readonly Sentence[] {
+/** The previous owner's epoch, and its report that this epoch has stopped. */
+function previousEpoch(own: History, { from, epoch }: HistoryEntry) {
   const older = own.filter((entry) => entry.epoch < epoch);
   const last = older.findLast(({ event, node }) => event === 'assigned' && node === from);
-  if (from === null || last === undefined) return [];
-  const stopped = older.find((entry) => entry.event === 'stopped' && entry.epoch === last.epoch);
-  if (stopped === undefined) return [leaseRanOut(last)];
-  const when = stopped.index < index ? 'had stopped' : 'stopped only later';
-  return [proven(stopped, `${from} ${when}: epoch ${last.epoch} ended ${stopped.detail}.`)];
+  return {
+    last,
+    stopped: older.find((one) => one.event === 'stopped' && one.epoch === last?.epoch),
+  };
 }
 
-/** The previous owner never reported a stop, so its epoch ended with its lease. */
-function leaseRanOut({ node, epoch }: HistoryEntry): Sentence {
-  return now(
-    `${node} has not confirmed that it stopped epoch ${epoch}. The disks refuse its writes, ` +
-      'and its addresses fell silent when its lease ran out.',
-  );
+function previousOwner(own: History, assigned: HistoryEntry): readonly Sentence[] {
+  const { stopped } = previousEpoch(own, assigned);
+  if (stopped === undefined) return [];
+  return [
+    proven(stopped, `${stopped.index < assigned.index ? '' : 'Later, '}${entryText(stopped)}.`),
+  ];
+}
+
+/** The previous owner never reported a stop. The sentence names only the protections that this group has. */
+function unconfirmed(
+  group: GroupStatus,
+  own: History,
+  assigned: HistoryEntry,
+): readonly Sentence[] {
+  const { last, stopped } = previousEpoch(own, assigned);
+  if (last === undefined || stopped !== undefined || last.node === assigned.node) return [];
+  const doubt = `${last.node} may still be running.`;
+  if (!servedEpochs(own).get(assigned.epoch)) return [now(doubt)];
+  const protection = has(group, 'disk')
+    ? 'It can do no harm: the disk rejects its writes'
+    : 'Its lease has run out';
+  return [now(`${doubt} ${protection}${hasAddress(group) ? ', and its address is blocked' : ''}.`)];
 }
 
 function fenced(entry: HistoryEntry): Sentence {
@@ -161,15 +200,14 @@ function fenced(entry: HistoryEntry): Sentence {
   return proven(entry, `${node} reserved ${disk}, which now refuses writes of older epochs.`);
 }
 
-function served(assigned: HistoryEntry, serving: HistoryEntry): Sentence {
+function served(group: GroupStatus, assigned: HistoryEntry, serving: HistoryEntry): Sentence {
   const stamps = [...assigned.stamps, ...serving.stamps];
   const parts = [`${serving.node} began to answer clients.`];
   if (stamps.length > 0) parts.push(`Phases: ${phasesText(stamps)}.`);
   if (waitedMs(stamps) >= NOTABLE_WAIT_MS) {
-    parts.push(
-      `Another ${durationText(waitedMs(stamps))} passed between the phases.`,
-      'An address waits until the previous owner confirms its stop, or until its lease runs out.',
-    );
+    const until = `until the old owner could no longer ${hasAddress(group) ? 'use the address' : 'serve'}`;
+    const what = assigned.from === null ? 'between the phases' : until;
+    parts.push(`The other ${durationText(waitedMs(stamps))} were spent waiting ${what}.`);
   }
   return proven(serving, parts.join(' '));
 }
@@ -180,15 +218,24 @@ function recentFailures(own: History): readonly Sentence[] {
   const since = own.slice(0, -1).findLastIndex(({ event }) => event === 'serving');
   const failures = own.slice(since + 1).filter(({ event }) => event === 'takeover-failed');
   const alike = Map.groupBy(failures, ({ node, detail }) => `${node} ${detail.split(':')[0]}`);
-  return [...alike.values()].flatMap((all) => all.slice(-1).map((one) => failure(one, all.length)));
+  return [...alike.values()].flatMap((all) =>
+    all.slice(-1).map((one) => failure(own, one, all.length)),
+  );
 }
 
-function failure(entry: HistoryEntry, times: number): Sentence {
-  const { group, node, epoch, detail } = entry;
-  const [code = ''] = detail.split(':');
-  const cause = isProblemCode(code) ? ` (${PROBLEMS[code].cause})` : '';
-  const often = times === 1 ? '' : ` (${times} times in all)`;
-  return proven(entry, `${node} gave ${group} back in epoch ${epoch}${often}: ${detail}${cause}.`);
+function failure(history: History, entry: HistoryEntry, times: number): Sentence {
+  const { group, node, epoch } = entry;
+  const [code = '', ...rest] = entry.detail.split(': ');
+  const facts = {
+    group: group ?? '',
+    node: node ?? '',
+    epoch,
+    code,
+    detail: rest.join(': '),
+    times,
+  };
+  const text = failureText({ ...facts, hadServed: servedEpochs(history).get(epoch) });
+  return proven(entry, isProblemCode(code) ? `${text} Cause: ${PROBLEMS[code].cause}.` : text);
 }
 
 function unusualMode(subject: string, mode: string, own: History): readonly Sentence[] {
@@ -220,17 +267,14 @@ const RAFT_ROLES: Readonly<Record<MemberStatus['raft'], string>> = {
 };
 
 function nodeNow(member: MemberStatus, seenBy: string): readonly Sentence[] {
-  const { node, self, state, links, raft, role, leader, waits, lag } = member;
-  const down = links.filter((link) => link.state !== 'alive');
-  const silent = down.map(({ interconnect: over, silentMs }) =>
-    silentMs === null ? `${over} never heard` : `${over} silent for ${durationText(silentMs)}`,
-  );
-  const seen = self ? `${node} is this node` : `${seenBy} sees ${node} as ${state}`;
-  const parts = [`${seen}${inParentheses(silent.join(', '))}.`];
+  const { node, self, state, refused, raft, role, leader, waits, lag } = member;
+  const sees = refused === null ? `sees ${node} as ${state}` : `refuses ${node}`;
+  const seen = self ? `${node} is this node` : `${seenBy} ${sees}`;
+  const parts = [`${seen}${inParentheses(linkTroubles(member).join('; '))}.`];
   parts.push(`${node} is ${leader ? 'the leader' : RAFT_ROLES[raft]}.`);
   if (raft !== role && !leader) parts.push(`Its requested role is ${role}.`);
   if (lag !== null && lag > 0) parts.push(`It lacks ${lag} log entries.`);
-  return [now(parts.join(' ')), ...(waits === '' ? [] : [now(`It waits: ${waits}.`)])];
+  return [now(parts.join(' ')), ...(waits === '' ? [] : [now(waitText(member))])];
 }
 
 function lostGroups(history: History, name: string): readonly Sentence[] {

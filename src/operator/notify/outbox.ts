@@ -86,7 +86,7 @@ export class Outbox {
     this.#topics.set(notification.topic, { sentMs: now, heldBack: 0 });
     const heldBack = topic?.heldBack ?? 0;
     if (heldBack === 0) return notification;
-    return { ...notification, text: `${notification.text} (and ${heldBack} like it before)` };
+    return { ...notification, text: `${notification.text} (and ${heldBack} similar ones before)` };
   }
 
   async #send(): Promise<void> {

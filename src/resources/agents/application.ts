@@ -32,8 +32,8 @@ const ASK_EVERY_MS: Millis = 10;
 const PATIENCE = { command: 0.5, signal: 0.7 };
 /** Explains the most common mistake in the definition of an application. */
 const WENT_AWAY =
-  'and what it started runs on: a program that goes into the background is ' +
-  '`start` with `readiness`, not `command` (or has an option to stay in the foreground)';
+  'but its children still run. A program that goes into the background needs ' +
+  '`start` with `readiness`, not `command`, or an option that keeps it in the foreground';
 /** The share of a timeout that the agent uses. The rest leaves time to report why it failed. */
 const PART = 0.9;
 
@@ -183,7 +183,7 @@ export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
     const { clock } = this.#options;
     const cgroup = await this.#homes.make(action);
     if (cgroup === null && start !== undefined) {
-      const what = 'a start command whose processes could not be found again';
+      const what = 'Holdfast could not track the processes of a start command';
       throw new HoldfastError('CGROUP_FAILED', { what });
     }
     const bound = { signal: action.signal, timeoutMs: action.startTimeoutMs * PART };

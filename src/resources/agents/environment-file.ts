@@ -33,7 +33,7 @@ export async function readEnvironmentFile(
     if (IGNORED.test(line)) return [];
     const entry = entryIn(line);
     if (entry !== null) return [entry];
-    const why = `line ${at + 1} of ${path} is no NAME=VALUE (a backslash needs single quotes)`;
+    const why = `line ${at + 1} of ${path} is not NAME=VALUE (a backslash needs single quotes)`;
     throw misconfigured(resource, 'environment-file', why);
   });
   return Object.fromEntries(entries);

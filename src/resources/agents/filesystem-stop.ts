@@ -164,7 +164,7 @@ export class FilesystemStop {
     if (found !== null) story.push(`${device} is held by ${inWords(found)}`);
     if (isMounted) {
       await unmountLazily(directory, { clock, signal, timeoutMs });
-      story.push('taken off the tree by force');
+      story.push('unmounted by force');
     }
     return failed('UNMOUNT_FAILED', story.join('; '));
   }
@@ -192,5 +192,7 @@ function inWords({ copies, loops, users, others }: Holders): string {
     return directories?.map((directory) => `the mount ${directory}${where}`) ?? [];
   });
   const processes = users.map(({ pid, command }) => `${pid} (${command})`);
-  return [...mounts, ...processes, ...loops, ...others].join(', ') || 'something that /proc hides';
+  return (
+    [...mounts, ...processes, ...loops, ...others].join(', ') || 'a holder that /proc does not show'
+  );
 }

@@ -105,7 +105,7 @@ export class FilesystemAgent extends BaseAgent<typeof filesystemSchema> {
       this.#remember(wanted.directory, mountAt(directory));
       return (await this.#writesOf(wanted.directory, directory).allArrived())
         ? OK
-        : failed('WRITES_LOST', `${directory} has pages that its disk has not`);
+        : failed('WRITES_LOST', `${directory} has data that did not reach its disk`);
     }
     const { replay } = await superblock;
     this.#mounted.set(wanted.directory, { source: device, number, directory, id: null });

@@ -82,7 +82,7 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
     const found = (await glanceAtLink(through)) ?? (await link(through));
     if (!found.up || !found.carrier) return failed('LINK_DOWN', through);
     if ((await this.#options.filter.layout()) === 'bridge' && found.kind !== 'bridge') {
-      return failed('ADDRESS_UNGUARDED', `${through} is no bridge`);
+      return failed('ADDRESS_UNGUARDED', `${through} is not a bridge`);
     }
     if ((await glanceAtAddress(device, address)) !== 'absent') {
       return failed('ADDRESS_DUPLICATE', `${address} is still on ${device} of this node`);

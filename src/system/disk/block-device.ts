@@ -39,7 +39,7 @@ export async function findBlockDevice(path: string): Promise<BlockDevice> {
   } catch (cause) {
     throw new HoldfastError('DISK_DEVICE_INVALID', { device: path, found: 'nothing' }, { cause });
   }
-  throw new HoldfastError('DISK_DEVICE_INVALID', { device: path, found: 'no whole disk' });
+  throw new HoldfastError('DISK_DEVICE_INVALID', { device: path, found: 'not a whole disk' });
 }
 
 /** `/dev/mapper/x` may be a node of its own: the kernel calls it `dm-0`. */

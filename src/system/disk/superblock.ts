@@ -93,7 +93,7 @@ export function deviceNumber(device: string): string {
   } catch (cause) {
     throw new HoldfastError('DEVICE_UNREADABLE', { device }, { cause });
   }
-  throw new HoldfastError('DEVICE_UNREADABLE', { device, found: 'no block device' });
+  throw new HoldfastError('DEVICE_UNREADABLE', { device, found: 'not a block device' });
 }
 
 /** `major:minor` of a device number as stat(2) gives it. */

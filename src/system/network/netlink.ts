@@ -140,7 +140,9 @@ async function receive(
       at += (length + 3) & ~3;
     }
   }
-  throw new HoldfastError('NETWORK_CHANGE_REFUSED', { reason: 'an answer without end' });
+  throw new HoldfastError('NETWORK_CHANGE_REFUSED', {
+    reason: 'the answer of the kernel is incomplete',
+  });
 }
 
 function refusal(negative: number): string | null {

@@ -214,7 +214,7 @@ describe('what an operator is told beforehand', () => {
     expect(canSetRole(founded, alive('n1', 'n3'), 'n3', 'leaving')).toMatchObject({
       error: {
         code: 'WOULD_LOSE_QUORUM',
-        detail: '1 of the 2 voters that would be left are heard: n1',
+        detail: '1 of the 2 remaining voters are alive: n1',
       },
     });
   });

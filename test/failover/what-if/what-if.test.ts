@@ -116,7 +116,7 @@ describe('what would happen', () => {
       {
         group: 'db',
         code: 'NO_FIT_NODE',
-        why: 'n2: not heard; n3: DISK_NOT_FOUND; n1: has not said whether it is fit',
+        why: 'n2: not heard; n3: DISK_NOT_FOUND; n1: has not reported whether it is fit',
       },
     ]);
   });

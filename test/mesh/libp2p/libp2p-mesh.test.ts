@@ -345,3 +345,21 @@ describe('starting', () => {
     });
   });
 });
+
+test('both sides know why they refuse each other, and learn the version once they agree', async () => {
+  const [one, two] = inOrder();
+  const first = await cluster.start(name(one), { leaseMs: 260 });
+  const second = await cluster.start(name(two), { leaseMs: 2_100 });
+  const seen = () => [
+    first.mesh.greeting?.(two.node, 'red'),
+    second.mesh.greeting?.(one.node, 'red'),
+  ];
+  await cluster.until(
+    () => seen().every((each) => each?.refused === 'LEASE_DIFFERS'),
+    'both refuse',
+  );
+  await second.mesh.stop();
+  await cluster.start(name(two), { leaseMs: 260, release: '1.2.3\u001b' });
+  await cluster.until(() => seen()[0]?.release !== null, 'it has connected');
+  expect(seen()[0]).toEqual({ release: '1.2.3?', refused: null });
+});

@@ -159,7 +159,7 @@ export class MemoryMesh implements Mesh, Station {
   accept(wire: Wire, greeting: Uint8Array, peerId: string): boolean {
     const end = this.#ends.get(wire.dialler)?.get(wire.over);
     if (end === undefined || end.peer.peerId !== peerId) {
-      this.#refuse(peerId, { code: 'NOT_A_MEMBER', detail: 'not let in' });
+      this.#refuse(peerId, { code: 'NOT_A_MEMBER', detail: 'this key belongs to no member' });
       return false;
     }
     this.#carry(wire, 'greeting', this.#greeting(wire.over));

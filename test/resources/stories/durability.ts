@@ -155,7 +155,7 @@ export function injuryStories(disks: DiskStage): readonly Story[] {
         try {
           const outcome = await filesystem.stop(definition, context);
           equal(outcome.code, 'UNMOUNT_FAILED');
-          match(outcome.detail, /COMMAND_TIMED_OUT.*taken off the tree by force/);
+          match(outcome.detail, /COMMAND_TIMED_OUT.*unmounted by force/);
           equal(mountAt(directory), null);
         } finally {
           process.env['PATH'] = path;

@@ -134,7 +134,7 @@ export function flakyStories(disks: DiskStage): readonly Story[] {
           const outcome = await filesystem.stop(definition, context);
           ok(performance.now() - beganMs < STOP_MS + 2_000);
           equal(outcome.code, 'UNMOUNT_FAILED');
-          match(outcome.detail, /did not take all writes in time.*off the tree/);
+          match(outcome.detail, /did not take all writes in time.*unmounted by force/);
           equal(mountAt(directory), null);
         } finally {
           disk.answer();

@@ -37,14 +37,14 @@ function judge(opcode: WriteOpcode, own: Kind, strange: Kind): Judgement {
       return judged('works', `the disk refuses an unregistered node${holder}`);
     }
     const means = 'the owner could not use it: file systems that need it will fail';
-    return judged('limited', `the holder got ${own}`, means);
+    return judged('limited', `the disk answered "${own}" to the holder`, means);
   }
   if (strange === 'not-supported') return judged('works', 'the disk does not support it');
   if (opcode.startsWith('SYNCHRONIZE')) {
-    const seen = `an unregistered node got ${strange}`;
+    const seen = `the disk answered "${strange}" to an unregistered node`;
     return judged('differs', seen, 'no effect: a flush carries no data');
   }
-  const seen = `an unregistered node got ${strange}`;
+  const seen = `the disk answered "${strange}" to an unregistered node`;
   const basic = opcode.startsWith('WRITE (');
   return judged(
     'unfit',

@@ -18,8 +18,8 @@ const MEANINGS: Readonly<Record<OcfStatus, Meaning>> = {
   5: { code: 'OCF_NOT_INSTALLED', words: 'lacks a program or a file on this node' },
   6: { code: 'OCF_NOT_CONFIGURED', words: 'cannot run on any node with these parameters' },
   7: { code: null, words: 'is not running' },
-  8: { code: null, words: 'runs as the promoted one' },
-  9: { code: 'OCF_FAILED', words: 'has failed as the promoted one' },
+  8: { code: null, words: 'runs in the promoted role' },
+  9: { code: 'OCF_FAILED', words: 'has failed in the promoted role' },
   190: { code: 'OCF_DEGRADED', words: 'runs, but is degraded' },
   191: { code: 'OCF_DEGRADED', words: 'runs promoted, but is degraded' },
 };

@@ -21,7 +21,7 @@ import { CLUSTER_LABEL, NodeContainer } from './node-container.ts';
 export const PATIENCE_MS = 150_000;
 /** Each question starts a process in a container: more often would be load. */
 const ASK_EVERY_MS = 1_000;
-const RUNNING = /"event":"running"/;
+const RUNNING = / info +running \(/;
 const TOKEN_PATH = '/run/holdfast/token';
 const LEDGER_SOURCE = fileURLToPath(new URL('../../../demo/embedded-ledger.ts', import.meta.url));
 

@@ -39,7 +39,6 @@ const SAME: readonly (readonly [RegExp, string])[] = [
   [/\b(term|commit) \d+/g, '$1'],
   [/,? elect TIME\b/g, ''],
   [/\bleader node\d/g, 'leader'],
-  [/\b(seen by node\d) \((leader|follower)/g, '$1 (role'],
   [/\bThe leader, node\d,/g, 'The leader'],
   [/\b(seen by|and) node\d led\b/g, '$1 led'],
   // Only who leads says how far the others are behind.
