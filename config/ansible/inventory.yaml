@@ -1,0 +1,10 @@
+holdfast:
+  vars:
+    holdfast_cluster: shop
+  hosts:
+    node1:
+      holdfast_addresses: [lan-a=10.99.1.11:7400, lan-b=10.99.2.11:7400]
+    node2:
+      holdfast_addresses: [lan-a=10.99.1.12:7400, lan-b=10.99.2.12:7400]
+    node3:
+      holdfast_addresses: [lan-a=10.99.1.13:7400, lan-b=10.99.2.13:7400]
