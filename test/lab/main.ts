@@ -145,7 +145,7 @@ async function main(): Promise<number> {
     const told =
       scenario.repeatsItself === true
         ? { ...summary, ...facts, checks, measures, ...(error === undefined ? {} : { error }) }
-        : { ...facts, runs: all };
+        : { ...summary, ...facts, runs: all };
     console.log(JSON.stringify(told));
   } else console.log(ok ? 'every check held' : 'NOT every check held');
   return ok ? 0 : 1;

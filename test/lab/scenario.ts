@@ -13,7 +13,7 @@ export type ScenarioReport = {
   readonly checks: readonly Check[];
   /** Durations and counts worth keeping; the name ends in its unit. */
   readonly measures: Readonly<Record<string, number>>;
-  /** What the last line of `--json` says besides, of a scenario that repeats itself. */
+  /** What the last line of `--json` says besides. Of several runs, the first one says it. */
   readonly summary?: Readonly<Record<string, unknown>>;
 };
 export type ScenarioContext = {

@@ -13,6 +13,7 @@
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, mkdirSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { availableParallelism, cpus } from 'node:os';
 import { join } from 'node:path';
 import type { Answer, Machine } from '../lab.ts';
 import { CommandAgent } from './command-agent.ts';
@@ -30,6 +31,8 @@ export type GuestOptions = {
   readonly memoryMb: number;
   /** Image files on the host, in order: /dev/ubda is the guest's own disk, mounted at /var/lib/holdfast. */
   readonly disks: readonly string[];
+  /** /dev/ubda holds a whole system, and the guest does not see the host's files. */
+  readonly bootsFromDisk: boolean;
   /** Libraries to load into the guest's kernel process. */
   readonly preload: readonly string[];
 };
@@ -139,13 +142,16 @@ export class Guest implements Machine {
     const { id, namespace, directory, root, memoryMb, disks, preload } = this.#options;
     return [
       ...['netns', 'exec', namespace, 'setpriv', '--pdeathsig', 'KILL'],
+      ...(this.#options.bootsFromDisk ? onOneProcessor(id) : []),
       ...['unshare', '--pid', '--fork', '--kill-child'],
       ...(preload.length === 0
         ? []
         : ['env', `LD_PRELOAD=${preload.join(':')}`, `LAB_CLOCK_SHIFT=${this.#clockShift}`]),
       'linux.uml',
       ...[`mem=${memoryMb}M`, `uml_dir=${directory}/`, `umid=uml-${this.name}`],
-      ...['rootfstype=hostfs', 'rootflags=/', 'ro', `init=${root}/test/lab/kernel/guest/init.sh`],
+      ...(this.#options.bootsFromDisk
+        ? ['root=/dev/ubda', 'rw']
+        : ['rootfstype=hostfs', 'rootflags=/', 'ro', `init=${root}/test/lab/kernel/guest/init.sh`]),
       ...[`lab_share=${this.share}`, `lab_id=${id}`, `HOLDFAST_ROOT=${root}`],
       ...['con=null', 'con0=null,fd:1', 'ssl=null', 'ssl0=fd:0,fd:3', 'quiet', 'panic=1'],
       ...disks.map((image, i) => `ubd${i}=${image}`),
@@ -155,6 +161,12 @@ export class Guest implements Machine {
       ),
     ];
   }
+}
+
+/** A guest starts programs faster if its kernel and its processes share one processor. apt starts thousands. */
+function onOneProcessor(id: number): readonly string[] {
+  const count = cpus().length;
+  return count === availableParallelism() ? ['taskset', '--cpu-list', `${id % count}`] : [];
 }
 
 function signal(pid: number, name: 'SIGKILL' | 'SIGSTOP' | 'SIGCONT'): void {

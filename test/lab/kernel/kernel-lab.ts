@@ -13,6 +13,7 @@ import { join, resolve } from 'node:path';
 import { identityOf } from '../../../src/system/disk/block-device.ts';
 import type { Lab, Reservation } from '../lab.ts';
 import { Client } from './client.ts';
+import { debianImage } from './debian-image.ts';
 import { goBack, goFirst } from './go-first.ts';
 import { Guest } from './guest.ts';
 import { run } from './host.ts';
@@ -29,6 +30,8 @@ export type LabOptions = {
   readonly memoryMb?: number;
   /** The clocks of guests can be moved (`Guest.moveClock`). */
   readonly clocks?: boolean;
+  /** Each node is a fresh Debian with its own systemd. It is not logged in to the target. */
+  readonly systemd?: boolean;
   /** Leaves the run directory (consoles, logs, disk images) when the laboratory ends. */
   readonly keep?: boolean;
   readonly say?: (line: string) => void;
@@ -58,12 +61,14 @@ export class KernelLab implements Lab {
       lunSizeMb: 512,
       memoryMb: 512,
       clocks: false,
+      systemd: false,
       keep: false,
       say: () => {},
       ...options,
     };
     this.#options = all;
     await ensurePackages(all.say, all.clocks);
+    const system = all.systemd ? await debianImage(all.say) : null;
     await goFirst();
     const directory = new RunDirectory();
     await directory.open(all.keep);
@@ -72,7 +77,7 @@ export class KernelLab implements Lab {
       this.#network = new Network(directory.namespace);
       this.#client = new Client(directory.namespace);
       await this.#network.up(all.nodes);
-      this.#guests = await this.#makeGuests(directory, all);
+      this.#guests = await this.#makeGuests(directory, all, system);
       // The nodes boot while the target is set up; login waits for both.
       const storage = this.boot(0);
       await Promise.all(this.nodes.map(async (node) => this.#join(node, storage)));
@@ -158,14 +163,18 @@ export class KernelLab implements Lab {
   }
 
   async #join(guest: Guest, targetReady: Promise<void>): Promise<void> {
-    const { nodes, luns } = this.#up(this.#options);
+    const { nodes, luns, systemd } = this.#up(this.#options);
     await guest.boot();
     await targetReady;
     if (guest.id === 0) await guest.ok(`sh ${scripts}/storage.sh ${nodes} ${luns}`);
-    else await guest.ok(`sh ${scripts}/login.sh ${luns}`);
+    else if (!systemd) await guest.ok(`sh ${scripts}/login.sh ${luns}`);
   }
 
-  async #makeGuests(directory: RunDirectory, all: Required<LabOptions>): Promise<readonly Guest[]> {
+  async #makeGuests(
+    directory: RunDirectory,
+    all: Required<LabOptions>,
+    system: string | null,
+  ): Promise<readonly Guest[]> {
     mkdirSync(compileCache, { recursive: true });
     const disks = join(directory.path, 'disks');
     mkdirSync(disks);
@@ -184,7 +193,10 @@ export class KernelLab implements Lab {
     return Promise.all(
       Array.from({ length: all.nodes + 1 }, async (_, id) => {
         const own = image(`state${id}`, stateDiskMb);
-        await run(['mkfs.ext4', '-q', '-F', '-J', 'size=8', own]);
+        const bootsFromDisk = system !== null && id > 0;
+        if (bootsFromDisk)
+          await run(['cp', '--sparse=always', system, own], { timeoutMs: 300_000 });
+        else await run(['mkfs.ext4', '-q', '-F', '-J', 'size=8', own]);
         return new Guest({
           id,
           namespace: directory.namespace,
@@ -192,6 +204,7 @@ export class KernelLab implements Lab {
           root: repositoryRoot,
           memoryMb: id === 0 ? storageMemoryMb : all.memoryMb,
           disks: id === 0 ? [own, ...luns] : [own],
+          bootsFromDisk,
           preload,
         });
       }),

@@ -87,6 +87,15 @@ export async function ensurePackages(say: (line: string) => void, compiler = fal
   }
 }
 
+/** Installs the package only if the host lacks its program. */
+export async function ensureProgram(
+  program: string,
+  from: string,
+  say: (line: string) => void,
+): Promise<void> {
+  if (!directories.some((at) => existsSync(`${at}/${program}`))) await install([from], say);
+}
+
 /** @throws LabError PACKAGES_MISSING */
 export async function install(
   names: readonly string[],

@@ -3,6 +3,7 @@
 import type { Scenario } from '../scenario.ts';
 import { boot } from './boot.ts';
 import { daemonKill } from './daemon-kill.ts';
+import { firstHour } from './first-hour.ts';
 import { freeze, freezeForAnHour } from './freeze.ts';
 import { interconnectCut } from './interconnect-cut.ts';
 import { isolate } from './isolate.ts';
@@ -15,6 +16,7 @@ import { onePath } from './one-path.ts';
 import { pathsLost } from './paths-lost.ts';
 import { postgresql } from './postgresql.ts';
 import { powerLoss } from './power-loss.ts';
+import { secondDay } from './second-day.ts';
 import { stranger } from './stranger.ts';
 import { takeoverByHand } from './takeover-by-hand.ts';
 import { takeovers } from './takeovers.ts';
@@ -47,4 +49,6 @@ export const scenarios: readonly Scenario[] = [
   stopHangs,
   postgresql,
   mail,
+  firstHour,
+  secondDay,
 ];

@@ -1,0 +1,42 @@
+/** What can be said about README's commands without a laboratory. */
+import { execFileSync } from 'node:child_process';
+import { describe, expect, it } from 'vitest';
+import { checkGroupsFile } from '../../../src/config/groups-file.ts';
+import { leftBehind } from './inventory.ts';
+import { commandsUnder, THREE_NODES } from './readme.ts';
+
+describe('README\'s "Deploy it"', () => {
+  const commands = commandsUnder('Deploy it');
+
+  it('leads from apt on three nodes to a database in at most twelve commands', () => {
+    const installing = commands.filter(({ text }) => text.startsWith('apt install'));
+    expect(installing.map(({ on }) => on)).toEqual(THREE_NODES);
+    expect(commands.at(-1)?.shows.join()).toContain('accepting connections');
+    expect(commands.length).toBeLessThanOrEqual(12);
+  });
+
+  it('hides no second command in a line', () => {
+    for (const { text } of commands) expect(text.replace(/'.*?'/g, '')).not.toMatch(/[;&|`]|\$\(/);
+  });
+
+  it('fills in each value of the example, and the result has no fault', () => {
+    const sed = commands.find(({ text }) => text.startsWith('sed '))?.text ?? '';
+    const here = sed.replace('/usr/share/holdfast', 'config').replace(/>.*/, '');
+    const text = execFileSync('sh', ['-c', here], { encoding: 'utf8' });
+    const { wanted, faults } = checkGroupsFile('db.yaml', text, THREE_NODES);
+    expect(faults).toEqual([]);
+    expect(wanted?.groups.map(({ group }) => group)).toEqual(['db']);
+    expect(text).not.toMatch(/IDENTITY|192\.0\.2|eth0/);
+  });
+});
+
+it("a leftover is new or bears Holdfast's name, and is not the installer's own file", () => {
+  const before = ['file /etc/hosts', 'file /usr/bin/holdfast'];
+  const after = [
+    ...before,
+    'mount /srv/db',
+    'file /root/db.yaml',
+    'file /root/holdfast_1_amd64.deb',
+  ];
+  expect(leftBehind(before, after)).toEqual(['file /usr/bin/holdfast', 'mount /srv/db']);
+});

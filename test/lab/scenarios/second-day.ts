@@ -1,0 +1,101 @@
+/**
+ * The Ansible role sets up three fresh machines with two paths to the disk. Then their operator follows README to
+ * replace a dead server, and to restore a lost cluster.
+ */
+import { once } from 'node:events';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { Installer, LIMIT_MS } from '../first-hour/installer.ts';
+import { commandsUnder, THREE_NODES } from '../first-hour/readme.ts';
+import { LabError } from '../kernel/index.ts';
+import { repositoryRoot } from '../kernel/kernel-lab.ts';
+import { ensureProgram } from '../kernel/packages.ts';
+import { secondPortal } from '../multipath.ts';
+import type { Scenario, ScenarioContext } from '../scenario.ts';
+
+const SETTINGS = '/etc/postgresql-common/createcluster.d';
+const SURVIVORS = ['node1', 'node2', 'node4'];
+
+export const secondDay: Scenario = {
+  name: 'second-day',
+  about: "the Ansible role, and README's multipath, replacement of a server, backup and restore",
+  lab: { systemd: true, memoryMb: 900, nodes: 4 },
+  async run(context) {
+    const installer = new Installer(context.lab, context.report);
+    await story(context, installer).finally(() => installer.keepLogs());
+    return context.report.done();
+  },
+};
+
+async function story(context: ScenarioContext, installer: Installer): Promise<void> {
+  const { lab, report } = context;
+  await ensureProgram('ansible-playbook', 'ansible-core', (line) => report.say(line));
+  const all = lab.nodes.map(({ name }) => name);
+  const variables = {
+    holdfast_package: await installer.prepare(),
+    ansible_ssh_common_args: `-F ${installer.sshConfig}`,
+  };
+  await secondPortal(lab);
+  await installer.follow('Attach an iSCSI disk', all);
+  await play(context, variables);
+  await installer.voting(THREE_NODES);
+
+  await lab.guest(4).ok('apt-get install -y /root/holdfast_*.deb', LIMIT_MS);
+  // The user postgres gets another number on the new server. Debian's own instance would only cost time.
+  await lab.guest(4).ok('adduser --system --group earlier');
+  const postgresql = `mkdir -p ${SETTINGS}; echo 'create_main_cluster = false' > ${SETTINGS}/lab.conf
+    DEBIAN_FRONTEND=noninteractive apt-get install -y postgresql`;
+  await Promise.all(lab.nodes.map((node) => node.ok(postgresql, LIMIT_MS)));
+  for (const command of commandsUnder('Deploy it')) {
+    if (/^(holdfast disk|sed) /.test(command.text)) await installer.type(command);
+  }
+  await installer.follow('Use several paths', all);
+  const groups = join(lab.directory, 'db.yaml');
+  writeFileSync(groups, await lab.guest(1).ok('cat /root/db.yaml'));
+  const withGroups = { ...variables, holdfast_groups_file: groups };
+  report.check('Ansible defines the group', (await play(context, withGroups)) > 0);
+  const source = await (await installer.served()).ok(
+    'lsblk -dno TYPE $(findmnt -no SOURCE /srv/db)',
+  );
+  report.check('the owner has mounted the multipath map', source.trim() === 'mpath', source.trim());
+  report.check('another run changes nothing', (await play(context, withGroups)) === 0);
+  await installer.follow('Use it, and break it');
+
+  await lab.guest(3).powerOff();
+  await installer.checkOrder('without node3');
+  await installer.follow('Replace a dead server');
+  await installer.voting(SURVIVORS);
+  await lab.guest(1).ok('holdfast drill db node4', LIMIT_MS);
+  await installer.checkOrder('on the new server');
+
+  await installer.follow('Back up');
+  const lose = 'systemctl stop holdfast && rm -r /var/lib/holdfast /etc/holdfast';
+  await Promise.all(lab.nodes.filter(({ isOn }) => isOn).map((node) => node.ok(lose, LIMIT_MS)));
+  await installer.follow('Restore a lost cluster');
+  await installer.voting(SURVIVORS);
+  await installer.checkOrder('in the restored cluster');
+}
+
+/** Runs the example playbook with the example inventory. Answers how many tasks changed a machine. */
+async function play({ lab, report }: ScenarioContext, variables: object): Promise<number> {
+  const log = join(lab.directory, 'ansible.log');
+  // Ansible refuses the non-blocking pipes of Node.
+  const script =
+    'cd "$1" && timeout 600 ansible-playbook -i inventory.yaml -e "$2" site.yaml </dev/null >"$3" 2>&1';
+  const words = [join(repositoryRoot, 'config/ansible'), JSON.stringify(variables), log];
+  const environment = {
+    LC_ALL: 'C.UTF-8',
+    ANSIBLE_HOME: join(lab.directory, 'ansible'),
+    ANSIBLE_PIPELINING: '1',
+  };
+  const [status] = await once(
+    lab.client.spawn(['sh', '-c', script, 'sh', ...words], environment),
+    'exit',
+  );
+  const output = readFileSync(log, 'utf8');
+  const counts = [...output.matchAll(/ changed=(\d+)/g)].map(([, count]) => Number(count));
+  if (status !== 0 || counts.length !== THREE_NODES.length)
+    throw new LabError('COMMAND_FAILED', output);
+  report.say(output.slice(output.indexOf('PLAY RECAP')));
+  return counts.reduce((sum, count) => sum + count);
+}
