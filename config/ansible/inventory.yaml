@@ -1,5 +1,6 @@
 holdfast:
   vars:
+    ansible_user: root # or a user who may use sudo
     holdfast_cluster: shop
   hosts:
     node1:
