@@ -18,6 +18,7 @@ const LISTS = {
 const OF_OTHERS = [
   /^file \/root\/\w+\.yaml$/,
   /^file \/run\/(systemd\/(?!system\/)|udev|blkid|mount|lock\/iscsi)/,
+  /^file (\/var)?\/tmp\/systemd-private-\w+-systemd-/,
   /^file \/var\/(log\/journal|lib\/postgresql|cache\/apt)\//,
 ];
 
