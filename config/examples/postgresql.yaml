@@ -1,3 +1,5 @@
+# yaml-language-server: $schema=../holdfast.schema.json
+#
 # PostgreSQL on a shared disk, behind a floating address. Use it with `holdfast apply -f FILE`.
 #
 # Replace the values on the lines marked "yours". The first start creates an empty database in
