@@ -342,10 +342,10 @@ describe('the configuration', () => {
     ['{ least: info }', 'exactly one of'],
     ['{ webhook: "ftp://x", least: info }', 'http'],
     ['{ command: [a], syslog: true }', 'exactly one of'],
-    ['{ command: [a], token-file: /t }', 'belongs to a webhook'],
+    ['{ command: [a], token-file: /t }', 'only a webhook uses'],
   ])('%s is refused with its place', (line, words) => {
     const { faults } = read(line);
-    expect(faults.map(({ detail }) => detail).join()).toContain(words);
+    expect(faults.map(({ detail, remedy }) => [detail, remedy]).join()).toContain(words);
     expect(faults[0]?.path).toMatch(/^notifications\[0\]/);
     expect(faults[0]?.line).toBeGreaterThan(40);
   });
