@@ -32,6 +32,7 @@ import { AdmissionServer } from './operator/admission-server.ts';
 import { observe } from './operator/observe.ts';
 import { OperatorView } from './operator/operator-view.ts';
 import { serviceSummary } from './operator/status.ts';
+import { provenOwner } from './peers/teardown-evidence.ts';
 import { Runtime } from './runtime.ts';
 import { SystemdWatchdog } from './systemd-watchdog.ts';
 import { Recorder } from './trace/recorder.ts';
@@ -133,7 +134,16 @@ export async function startDaemon(options: DaemonOptions): Promise<RunningDaemon
   const systemd = new SystemdWatchdog({ supervisor: options.supervisor, clock, runtime, summary });
   logger.info('starting', { node, clusterId, host: hostname(), incarnation, version });
   await lifecycle.start([
-    { name: 'trace', start: () => trace?.start(), stop: () => endTrace(trace) },
+    {
+      name: 'trace',
+      start: () =>
+        trace?.start().catch((error: unknown) => {
+          // A configured path may be a mistake. The default one must not keep a node down.
+          if (options.tracePath !== null) throw error;
+          trace.pause(error);
+        }),
+      stop: () => endTrace(trace),
+    },
     {
       name: 'guardian',
       start: () => guardian.start((message) => runtime.guardian.receive(message)),
@@ -141,7 +151,11 @@ export async function startDaemon(options: DaemonOptions): Promise<RunningDaemon
     },
     {
       name: 'evidence',
-      start: () => listener.start((evidence) => runtime.post({ kind: 'evidence', evidence })),
+      start: () =>
+        listener.start((evidence) => {
+          // A stranger's datagrams must not reach the trace.
+          if (provenOwner(driver, evidence) !== null) runtime.post({ kind: 'evidence', evidence });
+        }),
       stop: () => listener.stop(),
     },
     // The runtime starts before the mesh, so that it misses no message.

@@ -100,6 +100,8 @@ export class Runtime {
   }
 
   #step(event: NodeEvent): void {
+    // Renewals must not wait for the planner, which runs at the end of the turn.
+    if (event.kind === 'turn-ended') this.guardian.flush();
     const atMs = this.world.clock.now();
     let outputs: readonly Output[] | null = null;
     try {

@@ -176,6 +176,8 @@ export class OwnedGroup {
     switch (effect.kind) {
       case 'act':
       case 'watch': {
+        // A new watch begins without a complaint.
+        if (effect.kind === 'watch') this.degraded.delete(effect.resource);
         const definition = context.resources.find(({ name }) => name === effect.resource);
         effects.push({ ...effect, definition: assertDefined(definition, 'resource'), context });
         break;

@@ -7,7 +7,8 @@
  */
 import { hashOfSecret } from '../../cluster/pledge.ts';
 import { unfinishedOf } from '../../cluster/queries.ts';
-import type { Millis } from '../../lib/ids.ts';
+import type { GuardianEvidence } from '../../guardian/messages.ts';
+import type { Millis, NodeId } from '../../lib/ids.ts';
 import type { NodeContext } from '../context.ts';
 import type { Effect } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
@@ -30,16 +31,24 @@ export class TeardownEvidence {
       this.submitted.delete(event.key);
       return [];
     }
-    const { config, replica } = this.node;
-    const { clusterId, group, epoch, secret } = event.evidence;
+    const { group, epoch, secret } = event.evidence;
     const key = `${group}/${epoch}`;
-    if (clusterId !== config.clusterId || this.submitted.has(key)) return [];
-    const unfinished = unfinishedOf(replica.state, group).find((one) => one.epoch === epoch);
-    if (unfinished === undefined || unfinished.secretHash !== hashOfSecret(secret)) return [];
+    const node = provenOwner(this.node, event.evidence);
+    if (node === null || this.submitted.has(key)) return [];
     this.submitted.add(key);
-    const guard = { group, expectedEpoch: epoch, node: unfinished.node };
+    const guard = { group, expectedEpoch: epoch, node };
     const command = { kind: 'stopped', ...guard, clean: false, proof: 'guardian', secret } as const;
-    const deadlineMs = now + config.times.leaseMs * 4;
+    const deadlineMs = now + this.node.config.times.leaseMs * 4;
     return [{ kind: 'submit', asker: { kind: 'evidence', key }, command, deadlineMs }];
   }
+}
+
+/** The owner of the unfinished epoch that this evidence ends. Null: it proves nothing new. */
+export function provenOwner(
+  { config, replica }: NodeContext,
+  { clusterId, group, epoch, secret }: GuardianEvidence,
+): NodeId | null {
+  const unfinished = unfinishedOf(replica.state, group).find((one) => one.epoch === epoch);
+  if (clusterId !== config.clusterId || unfinished === undefined) return null;
+  return unfinished.secretHash === hashOfSecret(secret) ? unfinished.node : null;
 }
