@@ -72,7 +72,7 @@ async function draw(
   newest: Timeline | undefined,
 ): Promise<ExitCode> {
   if (newest === undefined) throw new HoldfastError('NO_TIMELINE');
-  const picture = timelineSvg(newest, { standalone: true });
+  const picture = timelineSvg(newest);
   if (path === '-') {
     context.print([picture]);
     return EXIT.ok;

@@ -16,9 +16,11 @@ export class Client {
   readonly socketPath: string;
 
   readonly #reason: string;
+  readonly #operator: string | undefined;
 
-  /** `reason` goes into the history with each order. */
-  constructor(socketPath: string, reason = '') {
+  /** `reason` and `operator` go into the history with each order. */
+  constructor(socketPath: string, reason = '', operator?: string) {
+    this.#operator = operator;
     this.socketPath = socketPath;
     this.#reason = reason;
   }
@@ -87,7 +89,7 @@ export class Client {
   ): Promise<IncomingMessage> {
     const headers = {
       ...more,
-      'x-holdfast-operator': encodeURIComponent(operatorName()),
+      'x-holdfast-operator': encodeURIComponent(this.#operator ?? operatorName()),
       ...(this.#reason === '' ? {} : { 'x-holdfast-reason': encodeURIComponent(this.#reason) }),
       ...(body === null ? {} : { 'content-type': 'application/json' }),
     };

@@ -43,6 +43,8 @@ const CODES: Partial<Readonly<Record<ProblemCode, ExitCode>>> = {
   NOT_SET_UP: EXIT.unreachable,
   BAD_ANSWER: EXIT.unreachable,
   CONFIG_NOT_FOUND: EXIT.configuration,
+  DASHBOARD_SETTINGS: EXIT.configuration,
+  DASHBOARD_CERTIFICATE: EXIT.configuration,
   CONFIG_SYNTAX: EXIT.configuration,
   CONFIG_UNKNOWN_KEY: EXIT.configuration,
   CONFIG_INVALID: EXIT.configuration,

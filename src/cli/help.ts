@@ -85,8 +85,11 @@ Without --force, the command changes nothing.
   holdfast online --cluster      when the other nodes have joined`,
   recover: `Use this only if the majority is lost for good. Log entries that only the lost nodes had are gone.
 Never start a lost node again with its old data. Without --force, the command changes nothing.`,
-  dashboard: `The first browser that opens the link gets your rights. Restart the dashboard for another browser.
-From another machine, use \`ssh -L 8080:127.0.0.1:8080 NODE\` and --port 8080.`,
+  dashboard: `For yourself, now. The first browser that opens the link gets your rights:
+  holdfast dashboard --port 8080    # from afar: ssh -L 8080:127.0.0.1:8080 NODE
+For a team, on port 7443. The settings are in /etc/holdfast/dashboard.yaml:
+  holdfast dashboard account ada --look '*' --move db
+  systemctl enable --now holdfast-dashboard`,
   problems: `  holdfast problems NO_QUORUM`,
   completion: `  bash: holdfast completion bash > /etc/bash_completion.d/holdfast
   zsh:  source <(holdfast completion zsh)      in ~/.zshrc, after compinit

@@ -98,11 +98,7 @@ function addQuestions(program: Command, act: Act): void {
     .option('--after <index>', 'begin with the history entries after this log index', count)
     .option('--status', 'redraw the whole status instead')
     .action(act(() => import('./watch.ts'), 'watch'));
-  program
-    .command('dashboard')
-    .description('serve a live web page of the cluster on 127.0.0.1')
-    .option('--port <port>', 'the port; 0 means any free port', integer(0, 65_535), 0)
-    .action(act(() => import('./dashboard.ts'), 'dashboard'));
+  addDashboard(program.command('dashboard').description('show the cluster in a browser'), act);
   program
     .command('plan')
     .description('show what the cluster would do, without doing it')
@@ -110,6 +106,33 @@ function addQuestions(program: Command, act: Act): void {
     .option('--save <file>', "save the cluster's state for --from")
     .option('--from <file>', 'plan from a saved state, without a daemon')
     .action(act(() => import('./plan.ts'), 'plan'));
+}
+
+function addDashboard(dashboard: Command, act: Act): void {
+  const add = (name: 'local' | 'serve' | 'info' | 'account', description: string) =>
+    dashboard
+      .command(name, { isDefault: name === 'local' })
+      .description(description)
+      .option(...CONFIG, SERVICE_FILE)
+      .option(...DATA)
+      .action(act(() => import('./dashboard.ts'), name));
+  const port = ['--port <port>', 'the port; 0 means any free port'] as const;
+  add('local', 'print a link to a page on 127.0.0.1 (the default)').option(
+    ...port,
+    integer(0, 65_535),
+    0,
+  );
+  add('serve', 'serve the page on the network, with TLS and accounts').option(...NODE);
+  add('info', 'show the address, the fingerprint and the accounts').option(...NODE);
+  add('account', 'create, change or remove an account; new roles replace the old ones')
+    .argument('<name>')
+    .option(...NODE)
+    .option('--look <group...>', "may see these groups; '*' means all")
+    .option('--move <group...>', "may also move, stop and start them; with '*' also take nodes out")
+    .option('--define <group...>', 'may also edit them, and so run commands as root on every node')
+    .option('--new-password', 'replace the password with a random one')
+    .option('--password-stdin', 'read your own password from stdin')
+    .option('--remove', 'remove the account, and end its sessions');
 }
 
 function addGroups(program: Command, act: Act): void {

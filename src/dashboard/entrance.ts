@@ -1,74 +1,106 @@
 /**
- * Decides who may use the dashboard. It has the rights of the operator who started it, yet every user and every web
- * page on this machine can reach 127.0.0.1. Three rules protect it:
+ * Decides who may use the dashboard. A browser trades a link's token or a password for a session, and then sends
+ * the session in the header `Authorization`.
  *
- * - Only the first browser that follows the link gets in. All users can read the link in that browser's arguments,
- *   so later requests need a cookie with another secret.
- * - The host must be 127.0.0.1 or localhost. This stops DNS rebinding.
- * - The `Origin` of an order must be the page itself. This stops orders from other pages.
+ * A session is no cookie. A browser would send a cookie to every port of the node, and so to the applications there.
+ * It would also add a cookie to requests that other pages forge.
  */
-import { randomBytes, timingSafeEqual } from 'node:crypto';
-import type { IncomingHttpHeaders } from 'node:http';
+import { hash } from 'node:crypto';
+import { z } from 'zod';
+import { HoldfastError } from '../lib/error.ts';
+import { checked } from '../operator/http.ts';
+import { GuessLimit } from './guess-limit.ts';
+import { ALL, type User } from './page/roles.ts';
+import { isPassword, isSame, PASSWORD_LENGTH, randomSecret } from './password.ts';
+import type { Account } from './settings.ts';
 
-export type Entry =
-  | { readonly kind: 'welcome' }
-  /** The link was followed: the cookie is set, and the token leaves the address line. */
-  | { readonly kind: 'first'; readonly cookie: string }
-  | { readonly kind: 'refused'; readonly why: 'host' | 'token' | 'used' | 'origin' };
+export type Entrance = {
+  /** Returns a new session, or throws. `source` is the client's address. */
+  signIn(body: unknown, source: string): Promise<string>;
+  /** Returns the current rights. Throws if the session is unknown or has ended. */
+  userOf(session: string): User;
+  signOut(session: string): void;
+};
 
-const SECRET_BYTES = 24;
+/** For 127.0.0.1. The token works only once, because all users can read it in the browser's arguments. */
+export class LinkEntrance implements Entrance {
+  readonly token = randomSecret();
+  readonly #operator: string;
+  #session = randomSecret();
+  #isUsed = false;
 
-export class Entrance {
-  readonly #token = randomSecret();
-  readonly #session = randomSecret();
-  readonly #port: number;
-  #isFollowed = false;
-
-  constructor(port: number) {
-    this.#port = port;
+  constructor(operator: string) {
+    this.#operator = operator;
   }
 
-  /** What the browser is given. */
-  get link(): string {
-    return `http://127.0.0.1:${this.#port}/?token=${this.#token}`;
+  async signIn(body: unknown): Promise<string> {
+    const { token } = checked(z.strictObject({ token: z.string() }), body, 'body');
+    if (this.#isUsed || !isSame(token, this.token)) throw new HoldfastError('DASHBOARD_LINK');
+    this.#isUsed = true;
+    return this.#session;
   }
 
-  judge(method: string, url: URL, headers: IncomingHttpHeaders): Entry {
-    const hosts = [`127.0.0.1:${this.#port}`, `localhost:${this.#port}`];
-    if (!hosts.includes(headers.host ?? '')) return { kind: 'refused', why: 'host' };
-    const isKnown = isSame(this.#cookieIn(headers), this.#session);
-    const given = url.searchParams.get('token');
-    if (given !== null && method === 'GET') {
-      if (!isSame(given, this.#token)) return { kind: 'refused', why: 'token' };
-      if (this.#isFollowed && !isKnown) return { kind: 'refused', why: 'used' };
-      this.#isFollowed = true;
-      const cookie = `${this.#cookieName}=${this.#session}; HttpOnly; SameSite=Strict; Path=/`;
-      return { kind: 'first', cookie };
-    }
-    if (!isKnown) return { kind: 'refused', why: 'token' };
-    const own = hosts.map((host) => `http://${host}`);
-    if (method !== 'GET' && !own.includes(headers.origin ?? '')) {
-      return { kind: 'refused', why: 'origin' };
-    }
-    return { kind: 'welcome' };
+  /** The daemon still limits the rights to those of the operator's uid. */
+  userOf(session: string): User {
+    if (!isSame(session, this.#session)) throw new HoldfastError('DASHBOARD_LINK');
+    return { name: this.#operator, look: [], move: [], define: [ALL] };
   }
 
-  /** Cookies know no ports: two pages of one machine must not overwrite each other's. */
-  get #cookieName(): string {
-    return `holdfast-${this.#port}`;
-  }
-
-  #cookieIn({ cookie = '' }: IncomingHttpHeaders): string {
-    const pairs = cookie.split(';').map((pair) => pair.trim().split('='));
-    return pairs.find(([name]) => name === this.#cookieName)?.[1] ?? '';
+  signOut(): void {
+    this.#session = randomSecret();
   }
 }
 
-function randomSecret(): string {
-  return randomBytes(SECRET_BYTES).toString('base64url');
-}
+const SESSION_MS = 12 * 3_600_000;
+const SESSIONS_PER_ACCOUNT = 16;
+const credentials = z.strictObject({
+  name: z.string().max(64),
+  password: z.string().max(PASSWORD_LENGTH.most),
+});
 
-function isSame(given: string, secret: string): boolean {
-  const [a, b] = [Buffer.from(given), Buffer.from(secret)];
-  return a.length === b.length && timingSafeEqual(a, b);
+type Options = Readonly<{ accounts(): readonly Account[]; now(): number; log(line: string): void }>;
+
+/** For the network. A session ends after twelve hours, and when its account is removed or gets a new password. */
+export class AccountEntrance implements Entrance {
+  readonly #options: Options;
+  readonly #guesses = new GuessLimit();
+  /** Oldest first. The key is a digest, so the time of a lookup reveals nothing. */
+  readonly #sessions = new Map<string, { account: Account; untilMs: number }>();
+
+  constructor(options: Options) {
+    this.#options = options;
+  }
+
+  async signIn(body: unknown, source: string): Promise<string> {
+    const { accounts, now, log } = this.#options;
+    const { name, password } = checked(credentials, body, 'body');
+    const account = accounts().find((one) => one.name === name);
+    const attempt = { name, source, atMs: now() };
+    const isRight = await this.#guesses.run(attempt, () => isPassword(password, account?.password));
+    // An unknown name may be a password that was typed into the wrong field.
+    log(
+      `sign-in ${isRight ? 'accepted' : 'refused'} for ${account?.name ?? 'an unknown name'} from ${source}`,
+    );
+    if (!isRight || account === undefined) throw new HoldfastError('SIGN_IN_REFUSED');
+    const session = randomSecret();
+    this.#sessions.set(hash('sha256', session), { account, untilMs: now() + SESSION_MS });
+    const own = [...this.#sessions].filter(([, one]) => one.account.name === name);
+    for (const [key] of own.slice(0, -SESSIONS_PER_ACCOUNT)) this.#sessions.delete(key);
+    return session;
+  }
+
+  userOf(session: string): User {
+    const { accounts, now } = this.#options;
+    const known = this.#sessions.get(hash('sha256', session));
+    if (known !== undefined && now() < known.untilMs) {
+      for (const { password, ...user } of accounts()) {
+        if (user.name === known.account.name && password === known.account.password) return user;
+      }
+    }
+    throw new HoldfastError('SIGN_IN_NEEDED');
+  }
+
+  signOut(session: string): void {
+    this.#sessions.delete(hash('sha256', session));
+  }
 }

@@ -1,23 +1,36 @@
 /**
- * The dashboard's HTTP server on 127.0.0.1. It serves the page, and passes `/v1/…` unchanged to the operator
- * socket. It runs in the operator's own process, with the operator's rights.
+ * The dashboard's web server. It runs in a process of its own, never in the daemon.
+ *
+ * The page's files are public, and say nothing about the cluster. Everything below `/v1/` needs a session.
  */
 import { once } from 'node:events';
-import { createServer, type IncomingMessage, request, type ServerResponse } from 'node:http';
-import type { AddressInfo } from 'node:net';
-import { HoldfastError } from '../lib/error.ts';
-import { send, sendProblem } from '../operator/http.ts';
+import http, { type IncomingMessage, type ServerResponse } from 'node:http';
+import https from 'node:https';
+import type { AddressInfo, Socket } from 'node:net';
+import querystring from 'node:querystring';
+import type { ClusterEvent } from '../api/operator.ts';
+import { HoldfastError, messageOf } from '../lib/error.ts';
+import { writerFor } from '../operator/disclosure.ts';
+import { EventStream } from '../operator/event-stream.ts';
+import { readBody, send, sendProblem } from '../operator/http.ts';
 import { listenProblem } from '../system/network/listen-problem.ts';
 import { assetAt } from './assets.ts';
-import { Entrance } from './entrance.ts';
+import type { Certificate } from './certificate.ts';
+import type { Entrance } from './entrance.ts';
+import { sourceOf } from './guess-limit.ts';
+import { answer, maySee } from './routes.ts';
+import { type Connect, SharedDaemon } from './shared-daemon.ts';
 
 export type DashboardOptions = {
-  /** Of the daemon. */
-  readonly socketPath: string;
+  readonly connect: Connect;
+  readonly entrance: Entrance;
   /** 0: any free one. */
   readonly port: number;
-  /** The operator's name, for the history. */
-  readonly operator: string;
+  /** Missing: plain HTTP on 127.0.0.1. */
+  readonly network?: { readonly host: string; readonly certificate: Certificate };
+  /** Holds the output of programs. Null: this process cannot read it. */
+  readonly dataDirectory: string | null;
+  readonly log: (line: string) => void;
 };
 
 /** The policy forbids content from other origins, inline code and framing. */
@@ -26,83 +39,125 @@ const HEADERS = {
     "default-src 'none'; script-src 'self'; style-src 'self'; img-src data:; connect-src 'self'; " +
     "base-uri 'none'; form-action 'none'; frame-ancestors 'none'",
   'x-content-type-options': 'nosniff',
-  'referrer-policy': 'no-referrer',
+  'referrer-policy': 'same-origin',
   'cache-control': 'no-store',
 };
-const PASSED: readonly string[] = ['content-type', 'last-event-id', 'x-holdfast-reason'];
-const ORIGIN = 'http://127.0.0.1';
-const MAX_CONNECTIONS = 64;
+const MOST = { connections: 1_024, perSource: 64, bodyBytes: 128 << 10, waitingEvents: 256 };
+const TIMEOUTS = {
+  requestTimeout: 10_000,
+  headersTimeout: 10_000,
+  connectionsCheckingInterval: 1_000,
+};
+const TLS = { minVersion: 'TLSv1.3', handshakeTimeout: 10_000 } as const;
+/** Longer than the daemon's slowest answer, and than the pause between two signs of life in the events. */
+const IDLE_MS = 30_000;
+/** Hides the values of parameters from all roles. The role `define` gets them as YAML text. */
+const write = writerFor('read-only');
 
 export class Dashboard {
   readonly #options: DashboardOptions;
-  readonly #server = createServer((incoming, response) => this.#answer(incoming, response));
-  #entrance: Entrance | null = null;
+  readonly #daemon: SharedDaemon;
+  readonly #server: http.Server;
+  readonly #sources = new Map<Socket, string>();
 
   constructor(options: DashboardOptions) {
+    const { connect, network } = options;
     this.#options = options;
-    this.#server.maxConnections = MAX_CONNECTIONS;
+    this.#daemon = new SharedDaemon(connect);
+    this.#server = network
+      ? https.createServer({ ...TIMEOUTS, ...TLS, ...network.certificate })
+      : http.createServer(TIMEOUTS);
+    this.#server.maxConnections = MOST.connections;
+    this.#server.timeout = IDLE_MS;
+    this.#server.on('connection', (socket) => this.#admit(socket));
+    this.#server.on('request', (request, response) => {
+      this.#answer(request, response).catch((error) => this.#refuse(error, response));
+    });
   }
 
-  /** Resolves with the link for the browser. @throws {HoldfastError} PORT_IN_USE, LISTEN_FAILED */
-  async start(): Promise<string> {
-    const { port } = this.#options;
-    await once(this.#server.listen(port, '127.0.0.1'), 'listening').catch((cause) => {
-      const context = { port, reason: cause.message };
-      throw new HoldfastError(listenProblem(cause.code), context, { cause });
-    });
-    this.#entrance = new Entrance((this.#server.address() as AddressInfo).port);
-    return this.#entrance.link;
+  /** Resolves with the port. @throws {HoldfastError} PORT_IN_USE, ADDRESS_NOT_LOCAL, LISTEN_FAILED */
+  async start(): Promise<number> {
+    const { port, network } = this.#options;
+    await once(this.#server.listen(port, network?.host ?? '127.0.0.1'), 'listening').catch(
+      (cause) => {
+        const context = { port, reason: cause.message };
+        throw new HoldfastError(listenProblem(cause.code), context, { cause });
+      },
+    );
+    return (this.#server.address() as AddressInfo).port;
   }
 
   async stop(): Promise<void> {
     const closed = new Promise<void>((resolve) => this.#server.close(() => resolve()));
-    this.#server.closeAllConnections();
+    this.#daemon.stop();
+    for (const socket of this.#sources.keys()) socket.destroy();
     await closed;
   }
 
-  #answer(incoming: IncomingMessage, response: ServerResponse): void {
-    const method = incoming.method ?? 'GET';
-    const url = URL.parse(incoming.url ?? '/', ORIGIN) ?? new URL('/malformed', ORIGIN);
+  /** One address must not take all connections. */
+  #admit(socket: Socket): void {
+    const source = sourceOf(socket.remoteAddress);
+    const others = [...this.#sources.values()].filter((one) => one === source);
+    this.#sources.set(socket, source);
+    socket.once('close', () => this.#sources.delete(socket));
+    if (others.length >= MOST.perSource) socket.destroy();
+  }
+
+  async #answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    const { entrance, network, dataDirectory } = this.#options;
+    const { method = '', url = '', headers, socket } = request;
+    const [path = ''] = url.split('?');
+    const source = sourceOf(socket.remoteAddress);
+    const reply = (value: unknown) => send(response, 'application/json', write(value));
     response.setHeaders(new Map(Object.entries(HEADERS)));
-    const entry = this.#entrance?.judge(method, url, incoming.headers);
-    if (entry === undefined || entry.kind === 'refused') {
-      const why = entry?.why ?? 'token';
-      sendProblem(response, new HoldfastError('DASHBOARD_LINK', { why }), 403);
-    } else if (entry.kind === 'first') {
-      response.writeHead(303, { 'set-cookie': entry.cookie, location: '/' }).end();
-    } else if (url.pathname.startsWith('/v1/')) {
-      this.#pass(incoming, response, `${url.pathname}${url.search}`);
-    } else {
-      sendAsset(response, method, url.pathname);
+    this.#checkOrigin(request);
+    const asset = method === 'GET' ? assetAt(path) : null;
+    if (asset !== null) return send(response, asset.type, asset.body);
+    if (method === 'POST' && path === '/sign-in') {
+      return reply({ data: await entrance.signIn(await readBody(request), source) });
     }
+    const session = headers.authorization?.replace(/^Bearer /, '') ?? '';
+    const user = entrance.userOf(session);
+    switch (`${method} ${path}`) {
+      case 'GET /v1/user':
+        return reply({ data: user });
+      case 'GET /v1/events':
+        return this.#watch(response, session, user.name);
+      case 'POST /sign-out':
+        entrance.signOut(session);
+        return reply({ data: null });
+    }
+    const body = method === 'POST' ? await readBody(request, MOST.bodyBytes) : undefined;
+    const reason = querystring.unescape(String(headers['x-holdfast-reason'] ?? ''));
+    const author = { name: network ? `${user.name}@dashboard` : user.name, reason };
+    reply(await answer(method, path, { daemon: this.#daemon, user, author, body, dataDirectory }));
   }
 
-  #pass(incoming: IncomingMessage, response: ServerResponse, path: string): void {
-    const { socketPath, operator } = this.#options;
-    const named = PASSED.flatMap((name) => {
-      const value = incoming.headers[name];
-      return value === undefined ? [] : [[name, value] as const];
-    });
-    const headers = { ...Object.fromEntries(named), 'x-holdfast-operator': operator };
-    const method = incoming.method ?? 'GET';
-    const outgoing = request({ socketPath, method, path, headers, agent: false }, (answer) => {
-      const type = answer.headers['content-type'] ?? 'application/json';
-      response.writeHead(answer.statusCode ?? 502, { 'content-type': type });
-      answer.pipe(response);
-    });
-    outgoing.on('error', (cause) => {
-      const detail = cause.message;
-      const problem = new HoldfastError('DAEMON_UNREACHABLE', { socket: socketPath, detail });
-      if (response.headersSent) response.destroy();
-      else sendProblem(response, problem, 502);
-    });
-    response.on('close', () => outgoing.destroy());
-    incoming.pipe(outgoing);
+  /** Refuses orders from other pages. Without TLS it also refuses other host names, against DNS rebinding. */
+  #checkOrigin({ method, headers: { host = '', origin } }: IncomingMessage): void {
+    const { network } = this.#options;
+    const isOwnHost = network !== undefined || /^(127\.0\.0\.1|localhost)(:\d+)?$/.test(host);
+    const isOwnPage = method === 'GET' || origin === `${network ? 'https' : 'http'}://${host}`;
+    if (!isOwnHost || !isOwnPage) throw new HoldfastError('DASHBOARD_ORIGIN');
   }
-}
 
-function sendAsset(response: ServerResponse, method: string, path: string): void {
-  const asset = method === 'GET' ? assetAt(path) : null;
-  if (asset === null) sendProblem(response, new HoldfastError('UNKNOWN_ROUTE', { method, path }));
-  else send(response, asset.type, asset.body);
+  #watch(response: ServerResponse, session: string, name: string): void {
+    const stream = new EventStream(response, write, MOST.waitingEvents);
+    const seen = (event: ClusterEvent): void => {
+      try {
+        if (maySee(this.#options.entrance.userOf(session), event)) stream.send(event);
+      } catch {
+        // The session has ended since the stream began.
+        stream.stop();
+      }
+    };
+    stream.start(this.#daemon.watch({ name, seen, ended: () => stream.stop() }));
+  }
+
+  #refuse(error: unknown, response: ServerResponse): void {
+    const known = error instanceof HoldfastError;
+    if (!known) this.#options.log(`INTERNAL: ${messageOf(error)}`);
+    if (response.headersSent) response.destroy();
+    else sendProblem(response, known ? error : new HoldfastError('INTERNAL'));
+  }
 }

@@ -52,8 +52,38 @@ export const PROBLEMS = {
     remedy: 'repeat the command; before Linux 4.13 (SO_PEERGROUPS) only root may make changes',
   },
   DASHBOARD_LINK: {
-    cause: 'the dashboard link is missing or already used, or another page sent the request',
+    cause: 'the dashboard link is missing or already used',
     remedy: 'open the full link that `holdfast dashboard` printed; restart it for another browser',
+  },
+  DASHBOARD_ORIGIN: {
+    cause: 'another web page sent the request, or the host name is wrong',
+    remedy: 'open the dashboard at its own address; a proxy must keep the header Host',
+  },
+  DASHBOARD_SETTINGS: {
+    cause: 'dashboard.yaml is missing, wrong, or open to other users',
+    remedy:
+      'create it with `holdfast dashboard account`; keep mode 0600; check it with `holdfast dashboard info`',
+  },
+  DASHBOARD_CERTIFICATE: {
+    cause: 'the dashboard cannot read or make its TLS certificate',
+    remedy:
+      'run as root and install openssl, or name a matching certificate and key under `tls:` in dashboard.yaml',
+  },
+  SIGN_IN_NEEDED: {
+    cause: 'you are not signed in, or your session has ended',
+    remedy: 'sign in again',
+  },
+  SIGN_IN_REFUSED: {
+    cause: 'the name or the password is wrong',
+    remedy: 'try again, or ask for `holdfast dashboard account NAME --new-password` on this node',
+  },
+  ROLE_MISSING: {
+    cause: 'your account lacks the role for this group',
+    remedy: 'ask an administrator to grant it with `holdfast dashboard account`',
+  },
+  TOO_MANY_REQUESTS: {
+    cause: 'the dashboard got too many wrong passwords or too many orders',
+    remedy: 'wait five minutes, or use the command line on a node',
   },
   NOTIFICATION_FAILED: {
     cause: 'the daemon could not deliver a notification',

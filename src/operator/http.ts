@@ -11,6 +11,11 @@ const MAX_BODY_BYTES = 16_384;
 /** Any other code is 409: the state of the cluster forbids the request (RFC 9110 §15). */
 const STATUSES: Partial<Readonly<Record<ProblemCode, number>>> = {
   BAD_REQUEST: 400,
+  DASHBOARD_LINK: 401,
+  SIGN_IN_NEEDED: 401,
+  SIGN_IN_REFUSED: 401,
+  DASHBOARD_ORIGIN: 403,
+  ROLE_MISSING: 403,
   NOT_PERMITTED: 403,
   PEER_UNKNOWN: 403,
   BAD_SUPPOSITION: 400,
@@ -24,6 +29,8 @@ const STATUSES: Partial<Readonly<Record<ProblemCode, number>>> = {
   METHOD_NOT_ALLOWED: 405,
   BODY_TOO_LARGE: 413,
   UNSUPPORTED_MEDIA_TYPE: 415,
+  TOO_MANY_REQUESTS: 429,
+  DAEMON_UNREACHABLE: 502,
   NOT_LEADER: 503,
   NO_QUORUM: 503,
   NO_CLUSTER: 503,

@@ -2,8 +2,10 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { request } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { Client } from '../../src/cli/client.ts';
 import { assetAt } from '../../src/dashboard/assets.ts';
+import { LinkEntrance } from '../../src/dashboard/entrance.ts';
 import { Dashboard } from '../../src/dashboard/server.ts';
 import { createOperatorServer, type OperatorServer } from '../../src/operator/server.ts';
 import { FakeDaemon } from '../operator/fake-daemon.ts';
@@ -21,8 +23,15 @@ beforeEach(async () => {
   daemon = new FakeDaemon();
   server = createOperatorServer({ daemon, socketPath });
   await server.start();
-  dashboard = new Dashboard({ socketPath, port: 0, operator: 'ada' });
-  link = new URL(await dashboard.start());
+  const entrance = new LinkEntrance('ada');
+  dashboard = new Dashboard({
+    connect: (author) => new Client(socketPath, author?.reason, author?.name),
+    entrance,
+    port: 0,
+    dataDirectory: null,
+    log: console.error,
+  });
+  link = new URL(`http://127.0.0.1:${await dashboard.start()}/?token=${entrance.token}`);
 });
 
 afterEach(async () => {
@@ -60,31 +69,31 @@ function ask(
   });
 }
 
-async function cookie(): Promise<string> {
-  const { headers } = await ask(`${link.pathname}${link.search}`);
-  return String(headers['set-cookie']).split(';')[0] ?? '';
+function signIn(token = link.searchParams.get('token')): Promise<Reply> {
+  const headers = { origin: link.origin, 'content-type': 'application/json' };
+  return ask('/sign-in', { method: 'POST', headers, body: JSON.stringify({ token }) });
 }
 
+const session = async () => `Bearer ${JSON.parse((await signIn()).text).data}`;
+
 it('a target that is no URL is refused, and the dashboard goes on', async () => {
-  expect((await ask('//')).status).toBe(403);
-  expect((await ask('//', { headers: { cookie: await cookie() } })).status).toBe(404);
+  expect((await ask('//')).status).toBe(401);
+  expect((await ask('//', { headers: { authorization: await session() } })).status).toBe(404);
 });
 
 describe('whoever has the link', () => {
-  it('is let in, and the token leaves the address line', async () => {
-    const { status, headers } = await ask(`${link.pathname}${link.search}`);
-    expect(status).toBe(303);
-    expect(headers['location']).toBe('/');
-    const given = String(headers['set-cookie']);
-    expect(given).toMatch(/HttpOnly; SameSite=Strict/);
-    const page = await ask('/', { headers: { cookie: given.split(';')[0] ?? '' } });
+  it('is let in without a cookie, which other ports would get too', async () => {
+    const { status, headers } = await signIn();
+    expect(status).toBe(200);
+    expect(headers['set-cookie']).toBeUndefined();
+    const page = await ask(`/${link.search}`);
     expect(page).toMatchObject({ status: 200 });
     expect(page.text).toContain('<h1>Holdfast</h1>');
     expect(page.headers['content-security-policy']).toContain("default-src 'none'");
   });
 
   it('asks the daemon, and orders with name and reason', async () => {
-    const headers = { cookie: await cookie() };
+    const headers = { authorization: await session() };
     expect((await ask('/v1/status', { headers })).text).toContain('"clusterId":"lab"');
     const order = {
       ...headers,
@@ -106,21 +115,26 @@ describe('whoever has the link', () => {
   it('follows the events', async () => {
     const options = { host: '127.0.0.1', port: link.port, path: '/v1/events', agent: false };
     let text = '';
-    const outgoing = request({ ...options, headers: { cookie: await cookie() } }, (response) => {
-      response.setEncoding('utf8').on('data', (chunk: string) => {
-        text += chunk;
-      });
-      response.on('error', () => undefined);
-    });
+    const outgoing = request(
+      { ...options, headers: { authorization: await session() } },
+      (response) => {
+        response.setEncoding('utf8').on('data', (chunk: string) => {
+          text += chunk;
+        });
+        response.on('error', () => undefined);
+      },
+    );
     outgoing.on('error', () => undefined).end();
     await until(() => text.includes(': holdfast events'));
-    daemon.emit({ kind: 'leader', leader: 'node1', term: 9 });
-    await until(() => text.includes('"term":9'));
+    await vi.waitFor(() => {
+      daemon.emit({ kind: 'leader', leader: 'node1', term: 9 });
+      expect(text).toContain('"term":9');
+    }, 15_000);
     outgoing.destroy();
   });
 
   it('is told when no daemon answers', async () => {
-    const headers = { cookie: await cookie() };
+    const headers = { authorization: await session() };
     await server?.stop();
     const { status, text } = await ask('/v1/status', { headers });
     expect(status).toBe(502);
@@ -130,14 +144,11 @@ describe('whoever has the link', () => {
 
 describe('a link that a browser has followed', () => {
   it('lets that browser in again, and no other one', async () => {
-    const own = await cookie();
-    const path = `${link.pathname}${link.search}`;
-    expect(await ask(path, { headers: { cookie: own } })).toMatchObject({ status: 303 });
-    const other = await ask(path);
-    expect(other.status).toBe(403);
-    expect(other.text).toContain('"why":"used"');
-    const forged = `holdfast-${link.port}=${link.searchParams.get('token')}`;
-    expect(await ask('/', { headers: { cookie: forged } })).toMatchObject({ status: 403 });
+    const headers = { authorization: await session() };
+    expect(await signIn()).toMatchObject({ status: 401 });
+    expect(await ask('/v1/status', { headers })).toMatchObject({ status: 200 });
+    const authorization = `Bearer ${link.searchParams.get('token')}`;
+    expect(await ask('/v1/status', { headers: { authorization } })).toMatchObject({ status: 401 });
   });
 });
 
@@ -145,29 +156,35 @@ describe('is turned away, and nothing is done:', () => {
   const path = '/v1/groups/ledger/move';
 
   it.each<readonly [string, () => Promise<Reply>]>([
-    ['nobody in particular', () => ask('/')],
-    ['a wrong token', () => ask('/?token=wrong')],
-    ['a wrong cookie', () => ask('/', { headers: { cookie: `holdfast-${link.port}=wrong` } })],
+    ['nobody in particular', () => ask('/v1/status')],
+    ['a wrong token', () => signIn('wrong')],
+    ['a wrong session', () => ask('/v1/status', { headers: { authorization: 'Bearer wrong' } })],
     [
       'a name of a stranger that leads here',
-      async () => ask('/v1/status', { headers: { cookie: await cookie(), host: 'evil.example' } }),
+      async () =>
+        ask('/v1/status', { headers: { authorization: await session(), host: 'evil.example' } }),
     ],
-    ['an order without a cookie', () => ask(path, { method: 'POST', body: '{}' })],
+    [
+      'an order without a session',
+      () => ask(path, { headers: { origin: link.origin }, method: 'POST', body: '{}' }),
+    ],
     [
       'an order of another page',
       async () => {
-        const headers = { cookie: await cookie(), origin: 'http://evil.example' };
+        const headers = { authorization: await session(), origin: 'http://evil.example' };
         return ask(path, { method: 'POST', headers, body: '{}' });
       },
     ],
     [
       'an order of no page',
-      async () => ask(path, { method: 'POST', headers: { cookie: await cookie() }, body: '{}' }),
+      async () =>
+        ask(path, { method: 'POST', headers: { authorization: await session() }, body: '{}' }),
     ],
   ])('%s', async (_who, attempt) => {
     const { status, text } = await attempt();
-    expect(status).toBe(403);
-    expect(text).toContain('DASHBOARD_LINK');
+    expect(`${status} ${JSON.parse(text).code}`).toMatch(
+      /^(401 DASHBOARD_LINK|403 DASHBOARD_ORIGIN)$/,
+    );
     expect(daemon.asked).toEqual([]);
   });
 });

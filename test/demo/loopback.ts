@@ -8,7 +8,7 @@ import { createServer } from 'node:net';
 
 /** Below `net.ipv4.ip_local_port_range`, above what needs a privilege. */
 const FIRST_PORT = 7_400;
-let clusters = 0;
+let given = 0;
 
 /** `count` endpoints `host:port`, each once. */
 export async function freeEndpoints(count: number): Promise<readonly string[]> {
@@ -16,8 +16,8 @@ export async function freeEndpoints(count: number): Promise<readonly string[]> {
     return (await freePorts(count)).map((port) => `127.0.0.1:${port}`);
   }
   const host = ownHost(process.pid);
-  const first = FIRST_PORT + clusters * count;
-  clusters += 1;
+  const first = FIRST_PORT + given;
+  given += count;
   return Array.from({ length: count }, (_, i) => `${host}:${first + i}`);
 }
 

@@ -40,7 +40,7 @@ describe('the picture', () => {
     );
 
   it('draws each bar where the model has it', () => {
-    expect(rects(timelineSvg(TIMELINE, { standalone: true }))).toEqual([
+    expect(rects(timelineSvg(TIMELINE))).toEqual([
       'lost 190 273.5',
       'lost 463.5 24.2',
       'lost 487.7 8',
@@ -53,27 +53,23 @@ describe('the picture', () => {
   });
 
   it('names all phases in words, and has title and description for those who do not see it', () => {
-    const svg = timelineSvg(TIMELINE, { standalone: false });
+    const svg = timelineSvg(TIMELINE);
     for (const phase of PHASES) expect(svg).toContain(`>${phase}<`);
     expect(svg).toContain('role="img"');
     expect(svg).toMatch(/<title id="chart-title">ledger {2}epoch 6/);
     expect(svg).toMatch(/<desc id="chart-description">silence on lan-a/);
-    expect(svg).not.toContain('<style>');
   });
 
   it('fetches nothing and runs nothing, whatever names and words are in it', () => {
     const evil = '"><script>alert(1)</script>&\u0007';
-    const svg = timelineSvg(
-      { ...TIMELINE, group: evil, evidence: evil, to: evil },
-      { standalone: true },
-    );
+    const svg = timelineSvg({ ...TIMELINE, group: evil, evidence: evil, to: evil });
     expect(svg).not.toMatch(/<script|<image|href=|url\(/);
     expect(svg).not.toContain('\u0007');
     expect(svg.match(/</g)?.length).toBe(svg.match(/>/g)?.length);
   });
 
   it('of nothing says so', () => {
-    const svg = timelineSvg({ ...TIMELINE, stamps: [] }, { standalone: true });
+    const svg = timelineSvg({ ...TIMELINE, stamps: [] });
     expect(svg).toContain('no phase was measured');
   });
 });

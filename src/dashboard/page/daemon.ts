@@ -1,63 +1,52 @@
-/** The page's requests to the daemon, and its subscription to the events. */
-
-import type {
-  Answer,
-  ClusterEvent,
-  ClusterStatus,
-  Explanation,
-  LatencyStatus,
-  Timeline,
-} from '../../api/operator.ts';
-import type { HistoryEntry } from '../../cluster/state.ts';
+/** The page's session, its requests, and its subscription to the events. */
+import type { Answer } from '../../api/operator.ts';
 import type { Problem } from '../../lib/error.ts';
 
-/** A refusal becomes an error whose message has the code, the cause and the remedy. */
-async function ask<T>(path: string, init: RequestInit = {}): Promise<Answer<T>> {
-  const response = await fetch(path, init);
+/** Unlike a cookie, this storage belongs to one port. */
+const SESSION = 'holdfast-session';
+/** A node without power sends no refusal. The page must notice that soon, or it would stay green. */
+const LIMIT_MS = { question: 5_000, order: 25_000 };
+
+const authorization = () => ({ authorization: `Bearer ${localStorage.getItem(SESSION)}` });
+
+/** A refusal becomes an error with cause and remedy in its message. Its `name` is the problem code. */
+export async function ask<T>(path: string, init: RequestInit = {}): Promise<Answer<T>> {
+  const signal = AbortSignal.timeout(LIMIT_MS.question);
+  const response = await fetch(path, { headers: authorization(), signal, ...init }).catch(() => {
+    throw new Error('The dashboard does not answer. Try the dashboard of another node.');
+  });
   if (response.ok) return await response.json();
-  const { code, cause, remedy }: Problem = await response.json();
-  throw new Error(`${code}: ${cause}. ${remedy}`);
+  const { code, cause, remedy, context }: Problem = await response.json();
+  const issues = (context['issues'] ?? []) as { expected: string }[];
+  const [fault] = (context['faults'] ?? []) as { line: number; remedy: string }[];
+  const facts = [fault && `line ${fault.line}`, context['detail'], issues[0]?.expected].filter(
+    Boolean,
+  );
+  const lines = [`${cause} (${code})`, facts.join(': '), fault?.remedy ?? remedy].filter(Boolean);
+  throw Object.assign(new Error(lines.join('\n')), { name: code });
 }
 
-const PAGE_OF_HISTORY = 200;
-
-export const askStatus = () => ask<ClusterStatus>('/v1/status');
-export const askTimelines = () => ask<readonly Timeline[]>('/v1/timeline');
-export const askHistory = () =>
-  ask<readonly HistoryEntry[]>(`/v1/history?limit=${PAGE_OF_HISTORY}`);
-export const askLatencies = () => ask<readonly LatencyStatus[]>('/v1/latency');
-export const askWhy = (kind: 'groups' | 'members', name: string) =>
-  ask<Explanation>(`/v1/${kind}/${encodeURIComponent(name)}/why`);
-
-/** An order; `reason` goes into the history. */
-export async function order(path: string, body: object, reason: string): Promise<void> {
-  await ask(path, {
-    method: 'POST',
-    headers: {
-      'content-type': 'application/json',
-      ...(reason === '' ? {} : { 'x-holdfast-reason': encodeURIComponent(reason) }),
-    },
-    body: JSON.stringify(body),
-  });
+/** `reason` goes into the history. */
+export function order<T>(path: string, body: object, reason = ''): Promise<Answer<T>> {
+  const more = {
+    'content-type': 'application/json',
+    'x-holdfast-reason': encodeURIComponent(reason),
+  };
+  const headers = { ...authorization(), ...more };
+  const signal = AbortSignal.timeout(LIMIT_MS.order);
+  return ask(path, { method: 'POST', headers, signal, body: JSON.stringify(body) });
 }
 
-const KINDS = ['history', 'leader', 'configuration', 'link', 'local', 'log-problem'] as const;
+export async function signIn(credentials: object): Promise<void> {
+  localStorage.setItem(SESSION, (await order<string>('/sign-in', credentials)).data);
+}
 
-/** The browser reconnects by itself after a broken connection, and asks for the events that it missed. */
-export function follow(
-  seen: (event: ClusterEvent) => void,
-  connected: (is: boolean) => void,
-): void {
-  const source = new EventSource('/v1/events');
-  source.addEventListener('open', () => connected(true));
-  source.addEventListener('error', () => {
-    connected(false);
-    // The browser does not reconnect after an error status, which it gets while the daemon is down.
-    if (source.readyState === EventSource.CLOSED) setTimeout(() => follow(seen, connected), 1_000);
-  });
-  for (const kind of KINDS) {
-    source.addEventListener(kind, (event) => {
-      seen(JSON.parse((event as MessageEvent<string>).data) as ClusterEvent);
-    });
-  }
+export async function signOut(): Promise<void> {
+  await order('/sign-out', {}).finally(() => localStorage.removeItem(SESSION));
+}
+
+/** Calls `changed` whenever events arrive, until the stream ends. `EventSource` could not send the session. */
+export async function follow(changed: () => void, signal: AbortSignal): Promise<void> {
+  const { body } = await fetch('/v1/events', { headers: authorization(), signal });
+  await body?.pipeTo(new WritableStream({ write: changed }));
 }

@@ -21,15 +21,19 @@ function open(title: string, body: readonly Child[], buttons: readonly Child[]):
 const closing = (words: string): HTMLElement =>
   h('button', { type: 'submit', value: 'cancel', autofocus: true }, words);
 
+export function tell(title: string, ...body: readonly Child[]): void {
+  open(title, body, [closing('Close')]);
+}
+
 export function explain({ name, sentences, remedies }: Explanation): void {
   const told = sentences.map(({ text, index, atMs }) => {
     const place = index === null ? 'seen now' : placeInLog(index, atMs);
-    return h('li', {}, text, ' ', h('span', { class: 'quiet' }, place));
+    return h('li', {}, text, ' ', h('time', {}, place));
   });
   const advice = remedies.map((text) => h('li', {}, text));
   const body = [h('ul', {}, ...told)];
   if (advice.length > 0) body.push(h('h3', {}, 'What to do'), h('ul', {}, ...advice));
-  open(`Why ${name}`, body, [closing('Close')]);
+  tell(`Why ${name}`, ...body);
 }
 
 export type Question = {
@@ -40,7 +44,8 @@ export type Question = {
   readonly verb: string;
   /** An extra input, such as the target of a move. */
   readonly choice?: HTMLElement;
-  readonly run: (reason: string) => Promise<void>;
+  /** The dialog stays open if this resolves with false. */
+  readonly run: (reason: string) => Promise<unknown>;
 };
 
 export function confirmOrder({ title, consequence, verb, choice, run }: Question): void {
@@ -48,14 +53,12 @@ export function confirmOrder({ title, consequence, verb, choice, run }: Question
   const doIt = h('button', { type: 'button', class: 'order', id: 'confirm' }, verb);
   doIt.addEventListener('click', () => {
     doIt.toggleAttribute('disabled', true);
-    run((reason as HTMLInputElement).value).then(
-      () => dialog().close(),
-      (error: unknown) => {
-        doIt.toggleAttribute('disabled', false);
-        show(byId('dialog-error'), messageOf(error));
-      },
-    );
+    show(byId('dialog-error'));
+    run((reason as HTMLInputElement).value)
+      .then((result) => result === false || dialog().close())
+      .catch((error) => show(byId('dialog-error'), messageOf(error)))
+      .finally(() => doIt.toggleAttribute('disabled', false));
   });
-  const label = h('label', { for: 'reason' }, 'Reason, for the history (may be empty)');
-  open(title, [h('p', {}, consequence), choice ?? '', label, reason], [closing('Cancel'), doIt]);
+  const label = h('label', {}, 'Reason, for the history (may be empty)', reason);
+  open(title, [h('p', {}, consequence), choice ?? '', label], [closing('Cancel'), doIt]);
 }

@@ -15,16 +15,11 @@ export function h(tag: string, attributes: Attributes, ...children: readonly Chi
   return element;
 }
 
-export function table(head: readonly string[], rows: readonly Child[], caption = ''): HTMLElement {
-  const titles = h('thead', {}, h('tr', {}, ...head.map((one) => h('th', { scope: 'col' }, one))));
-  const captions = caption === '' ? [] : [h('caption', {}, caption)];
-  return h('table', {}, ...captions, titles, h('tbody', {}, ...rows));
-}
+export type Tone = 'good' | 'warn' | 'bad' | 'off' | 'unknown';
 
-/** A box that the keyboard can scroll. */
-export function scrollable(label: string, content: Child): HTMLElement {
-  return h('div', { class: 'scroll', tabindex: '0', role: 'group', 'aria-label': label }, content);
-}
+/** A state in words, after a coloured sign. */
+export const mark = (tone: Tone, words: string) => h('span', { class: `mark ${tone}` }, words);
+export const quiet = (words: string) => h('span', { class: 'quiet' }, words);
 
 /** Makes the buttons of one row. Each has the row's name as hidden text, for screen readers. */
 export function buttonsFor(kind: 'node' | 'group', name: string) {
@@ -64,13 +59,19 @@ function matchNode(here: Node, next: Node): boolean {
     if (here.data !== next.textContent) here.data = next.textContent ?? '';
     return true;
   }
-  if (!(here instanceof Element) || !(next instanceof Element)) return false;
+  if (!(here instanceof HTMLElement) || !(next instanceof HTMLElement)) return false;
+  if (here.isEqualNode(next)) return true;
   for (const { name, value } of [...next.attributes]) {
-    if (here.getAttribute(name) !== value) here.setAttribute(name, value);
+    // The content security policy forbids the attribute, but allows the property.
+    if (name === 'style') here.style.cssText = value;
+    else if (here.getAttribute(name) !== value) here.setAttribute(name, value);
   }
   for (const { name } of [...here.attributes]) {
     if (!next.hasAttribute(name)) here.removeAttribute(name);
   }
   matchChildren(here, next);
+  // An option that was chosen or moved ignores its attribute `selected`.
+  if (here instanceof HTMLSelectElement)
+    here.selectedIndex = [...here].findIndex((option) => option.hasAttribute('selected'));
   return true;
 }

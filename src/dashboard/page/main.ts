@@ -1,153 +1,117 @@
 /**
- * The page's entry point. It loads status and history, and loads them again after each event. Silence, leases and
- * round trips change without events, so a visible page also asks every second.
+ * The page's entry point. It loads the facts after each event. Silence and round trips change without events, so it
+ * also asks every second.
  */
-import type { Answer, ClusterStatus, LatencyStatus, Timeline } from '../../api/operator.ts';
-import type { HistoryEntry } from '../../cluster/state.ts';
+import type { LatencyStatus } from '../../api/operator.ts';
 import { messageOf } from '../../lib/error.ts';
-import { askHistory, askLatencies, askStatus, askTimelines, follow } from './daemon.ts';
+import { follow, signIn } from './daemon.ts';
+import { tell } from './dialog.ts';
 import { byId, h, show } from './dom.ts';
+import { type Facts, loadFacts, loadLatencies } from './facts.ts';
 import { act } from './orders.ts';
 import { followTheme } from './theme.ts';
-import { failoverOptions, failoverView } from './view-failover.ts';
 import { groupsView } from './view-groups.ts';
-import { announcement, historyView } from './view-history.ts';
+import { historyView } from './view-history.ts';
 import { nodesView } from './view-nodes.ts';
+import { dangersView, headline, lastView } from './view-verdict.ts';
 
 const EVERY_MS = 1_000;
 /** Events come in bursts. One request serves a whole burst. */
 const SETTLE_MS = 80;
+const SIGNED_OUT = ['SIGN_IN_NEEDED', 'DASHBOARD_LINK'];
 
-let status: Answer<ClusterStatus> | null = null;
-let timelines: readonly Timeline[] = [];
-let history: readonly HistoryEntry[] = [];
+let facts: Facts | null = null;
 let latencies: readonly LatencyStatus[] = [];
-/** The epoch whose chart is wanted; null: always the newest. */
-let chosen: string | null = null;
-let trouble = '';
+let trouble: Error | null = null;
+let events: AbortController | null = null;
+let isLoading = false;
+/** The open groups, each with the epoch of its chart. '' means the newest. */
+const opened = new Map<string, string>();
 
 function draw(): void {
-  show(byId('alarm'), alarm());
-  if (status === null) return;
-  const { data } = status;
-  show(byId('summary'), ...summary(status));
-  show(byId('nodes'), ...nodesView(data, latencies));
-  show(byId('groups'), ...groupsView(data));
-  show(byId('history'), ...historyView(history));
-}
-
-function drawFailover(): void {
-  const select = byId('failover') as HTMLSelectElement;
-  show(select, ...failoverOptions(timelines));
-  const wanted = timelines.find(({ epoch }) => String(epoch) === chosen) ?? timelines.at(-1);
-  if (wanted !== undefined) select.value = String(wanted.epoch);
-  show(byId('chart'), ...failoverView(wanted));
-}
-
-function summary({
-  clusterId,
-  data,
-  appliedIndex,
-}: Answer<ClusterStatus>): readonly (Node | string)[] {
-  const quorate = data.quorate
-    ? h('span', { class: 'good' }, 'quorate')
-    : h('span', { class: 'bad' }, 'not quorate');
-  const leader = data.leader === null ? 'no leader' : `leader ${data.leader}`;
-  const unusual = data.mode === 'online' ? '' : `, ${data.mode}`;
-  return [
-    `Cluster ${clusterId}: `,
-    quorate,
-    `, ${leader}${unusual}; seen by ${data.node}, version ${data.version}, log index ${appliedIndex}`,
-  ];
-}
-
-function alarm(): string {
-  if (trouble !== '') return trouble;
-  if (status === null) return '';
-  const { stale, answeredBy, data } = status;
-  if (stale) return `Stale: ${answeredBy} cannot reach a majority. This page may be out of date.`;
-  if (data.why !== '') return `Nothing is served: ${data.why}`;
-  const { node, logProblem } = data;
-  if (logProblem == null) return '';
-  return `${node}: ${logProblem}. \`holdfast problems ${logProblem}\` says what to do.`;
+  const asksPassword = trouble?.name === 'SIGN_IN_NEEDED';
+  const { tone, title, text } = headline(facts, trouble);
+  byId('sign-in').hidden = !asksPassword;
+  byId('verdict').hidden = asksPassword;
+  byId('verdict').className = tone;
+  show(byId('verdict'), h('h2', {}, title), h('p', {}, text));
+  document.title = `${asksPassword ? 'Sign in' : title} · Holdfast`;
+  // Old facts would look like the present.
+  byId('cluster').hidden = facts === null || trouble !== null;
+  byId('account').hidden = facts === null || location.protocol !== 'https:';
+  if (facts === null) return;
+  show(byId('cluster-name'), facts.status.clusterId);
+  show(byId('user'), facts.user.name);
+  show(byId('dangers'), dangersView(facts));
+  show(byId('last'), ...lastView(facts));
+  show(byId('groups'), ...groupsView(facts, opened));
+  show(byId('nodes'), ...nodesView(facts, latencies, byId('nodes').clientWidth));
+  show(byId('history'), historyView(facts.history.data, null));
 }
 
 async function refresh(): Promise<void> {
+  if (isLoading) return;
+  isLoading = true;
   try {
-    status = await askStatus();
-    trouble = '';
+    facts = await loadFacts(facts);
+    trouble = null;
   } catch (error) {
-    trouble = messageOf(error);
+    trouble = error as Error;
+    // A reload leaves nothing of the ended session in the page.
+    if (facts !== null && SIGNED_OUT.includes(trouble.name)) location.reload();
   }
+  isLoading = false;
   draw();
 }
 
-async function refreshPast(): Promise<void> {
-  try {
-    [{ data: history }, { data: timelines }] = await Promise.all([askHistory(), askTimelines()]);
-    draw();
-    drawFailover();
-  } catch (error) {
-    trouble = messageOf(error);
-    draw();
-  }
+async function tick(): Promise<void> {
+  if (SIGNED_OUT.includes(trouble?.name ?? '')) return;
+  await refresh();
+  // A browser has only six connections for all its tabs, so a hidden tab gives its stream up.
+  if (trouble !== null || document.hidden) return events?.abort();
+  if (events === null) void listen();
+  latencies = await loadLatencies();
 }
 
-async function refreshLatencies(): Promise<void> {
-  try {
-    ({ data: latencies } = await askLatencies());
-  } catch {
-    // The status already reports the failure. Old figures would mislead.
-    latencies = [];
-  }
+async function listen(): Promise<void> {
+  events = new AbortController();
+  // The next tick reports a failure, and connects again.
+  await follow(() => setTimeout(refresh, SETTLE_MS), events.signal).catch(() => undefined);
+  events = null;
 }
 
-let isSettling = false;
-
-function soon(): void {
-  if (isSettling) return;
-  isSettling = true;
-  setTimeout(() => {
-    isSettling = false;
-    void refresh();
-    void refreshPast();
-  }, SETTLE_MS);
+function clicked({ target }: Event): void {
+  const data = (target as Element).closest<HTMLElement>('button[data-action]')?.dataset;
+  if (data === undefined || facts === null) return;
+  const { action, group = '' } = data;
+  if (action !== 'open')
+    act(facts, data).catch((error) => tell('That failed', h('pre', {}, messageOf(error))));
+  else if (!opened.delete(group)) opened.set(group, '');
+  draw();
 }
 
-function start(): void {
+async function start(): Promise<void> {
   followTheme(byId('theme') as HTMLSelectElement);
-  byId('failover').addEventListener('change', (event) => {
-    const { value } = event.target as HTMLSelectElement;
-    chosen = value === String(timelines.at(-1)?.epoch) ? null : value;
-    drawFailover();
+  document.addEventListener('click', clicked);
+  window.addEventListener('resize', draw);
+  byId('groups').addEventListener('change', ({ target }) => {
+    const { name, value } = target as HTMLSelectElement;
+    opened.set(name, value);
+    draw();
   });
-  document.addEventListener('click', ({ target }) => {
-    const button = target instanceof Element ? target.closest<HTMLElement>('[data-action]') : null;
-    if (button === null || status === null) return;
-    act(status.data, button.dataset).catch((error: unknown) => {
-      trouble = messageOf(error);
-      draw();
-    });
+  byId('sign-in').addEventListener('submit', (event) => {
+    event.preventDefault();
+    signIn(Object.fromEntries(new FormData(event.target as HTMLFormElement))).then(
+      () => location.reload(),
+      (error) => show(byId('sign-in-error'), messageOf(error)),
+    );
   });
-  follow(
-    (event) => {
-      if (event.kind === 'history') {
-        const words = announcement(event.entry);
-        if (words !== null) show(byId('news'), words);
-      }
-      soon();
-    },
-    (connected) => {
-      document.body.dataset['live'] = String(connected);
-      soon();
-    },
-  );
-  setInterval(() => {
-    if (document.hidden) return;
-    void refresh();
-    void refreshLatencies();
-  }, EVERY_MS);
-  soon();
+  const token = new URLSearchParams(location.search).get('token');
+  history.replaceState(null, '', '/');
+  // A browser that follows its link again still has its session. Others get the refusal from the first tick.
+  if (token !== null) await signIn({ token }).catch(() => undefined);
+  setInterval(tick, EVERY_MS);
+  await tick();
 }
 
-start();
+void start();

@@ -1,67 +1,120 @@
 /** The actions of the buttons: the question before each order, and the request that it sends. */
-import type { ClusterStatus } from '../../api/operator.ts';
-import { askWhy, order } from './daemon.ts';
-import { confirmOrder, explain } from './dialog.ts';
-import { h } from './dom.ts';
+import type { ClusterStatus, Explanation } from '../../api/operator.ts';
+import { ask, order, signOut } from './daemon.ts';
+import { confirmOrder, explain, tell } from './dialog.ts';
+import { byId, h, show } from './dom.ts';
+import type { Facts } from './facts.ts';
 
-/** `action`, `node` and `group` are those of the button that was pressed. */
+/** `action`, and either `node` or `group`, come from the button. */
 export async function act(
-  status: ClusterStatus,
-  { action = '', node = '', group = '' }: DOMStringMap,
+  { status }: Facts,
+  { action, node = '', group = '' }: DOMStringMap,
 ): Promise<void> {
   switch (action) {
-    case 'why-group':
-      explain((await askWhy('groups', group)).data);
-      break;
-    case 'why-node':
-      explain((await askWhy('members', node)).data);
-      break;
+    case 'why':
+      return explain(
+        (await ask<Explanation>(`/v1/${node ? 'members' : 'groups'}/${node || group}/why`)).data,
+      );
     case 'move':
-      move(status, group);
-      break;
+      return move(status.data, group);
     case 'standby':
     case 'online':
-      setMode(status, node, action);
-      break;
+      return setMode(node, group, action);
+    case 'output':
+      return await output(status.data, group);
+    case 'edit':
+      return await edit(group);
+    case 'sign-out':
+      return await signOut();
   }
 }
 
 function move(status: ClusterStatus, name: string): void {
   const group = status.groups.find((one) => one.group === name);
   const fit = (group?.fitness ?? []).filter((one) => one.fit && one.node !== group?.owner);
+  const options = fit.map(({ node }) => h('option', { value: node }, node));
   const select = h(
     'select',
-    { id: 'target' },
-    h('option', { value: '' }, 'wherever is best'),
-    ...fit.map(({ node }) => h('option', { value: node }, node)),
+    {},
+    h('option', { value: '' }, 'the best node'),
+    ...options,
   ) as HTMLSelectElement;
   confirmOrder({
     title: `Move ${name}`,
-    consequence:
-      `${name} is stopped in order on ${group?.owner ?? 'no node'} and started elsewhere. ` +
-      'Clients are interrupted meanwhile.',
+    consequence: `${name} stops, and starts on another node. Clients are interrupted meanwhile.`,
     verb: 'Move it',
-    choice: h('div', {}, h('label', { for: 'target' }, 'To'), select),
-    run: (reason) =>
-      order(
-        `/v1/groups/${encodeURIComponent(name)}/move`,
-        { to: select.value === '' ? null : select.value },
-        reason,
-      ),
+    choice: h('label', {}, 'To', select),
+    run: (reason) => order(`/v1/groups/${name}/move`, { to: select.value || null }, reason),
   });
 }
 
-function setMode(status: ClusterStatus, node: string, mode: 'standby' | 'online'): void {
-  const owned = status.groups.filter(({ owner }) => owner === node).map(({ group }) => group);
-  const standby =
-    owned.length === 0
-      ? `${node} owns nothing; nothing will be started there.`
-      : `${node} hands over ${owned.join(', ')}, and nothing will be started there.`;
-  const online = `${node} may be used again. Nothing moves back by itself.`;
+const CONSEQUENCES = {
+  node: {
+    standby: 'hands its groups over, and takes no new ones.',
+    online: 'may take groups again.',
+  },
+  group: {
+    standby: 'stops. Clients get no answer until you set it online.',
+    online: 'runs and is monitored again.',
+  },
+};
+
+function setMode(node: string, group: string, mode: 'standby' | 'online'): void {
+  const [kind, name] = [node ? 'node' : 'group', node || group] as const;
   confirmOrder({
-    title: `${mode === 'standby' ? 'Standby' : 'Online'}: ${node}`,
-    consequence: mode === 'standby' ? standby : online,
+    title: `${mode === 'standby' ? 'Standby' : 'Online'}: ${name}`,
+    consequence: `${name} ${CONSEQUENCES[kind][mode]}`,
     verb: mode === 'standby' ? 'Set to standby' : 'Set online',
-    run: (reason) => order('/v1/mode', { subject: { kind: 'node', node }, mode }, reason),
+    run: (reason) => order('/v1/mode', { subject: { kind, [kind]: name }, mode }, reason),
   });
+}
+
+async function output({ node, groups }: ClusterStatus, group: string): Promise<void> {
+  const { data } = await ask<{ resource: string; text: string }[] | null>(
+    `/v1/groups/${group}/output`,
+  );
+  const owner = groups.find((one) => one.group === group)?.owner ?? node;
+  const notes = [
+    data === null &&
+      'The dashboard cannot read the data directory. Start it as root, with --config.',
+    data?.length === 0 && `The programs have printed nothing on ${node}.`,
+    owner !== node && `${group} now runs on ${owner}. The dashboard there has the newest output.`,
+  ];
+  const tails = (data ?? []).flatMap(({ resource, text }) => [
+    h('h3', {}, resource),
+    h('pre', {}, text),
+  ]);
+  tell(`Output of ${group} on ${node}`, h('p', {}, notes.filter(Boolean).join(' ')), ...tails);
+}
+
+/** The first click shows the changes. The second click applies them, if the text is still the same. */
+async function edit(group: string): Promise<void> {
+  const path = `/v1/groups/${group}/definition`;
+  const area = h(
+    'textarea',
+    { rows: '14', spellcheck: 'false' },
+    (await ask<string>(path)).data,
+  ) as HTMLTextAreaElement;
+  const changes = h('pre', { role: 'status' });
+  let shown = { text: '', interrupts: false };
+  area.addEventListener('input', () => show(byId('confirm'), 'Show changes'));
+  const run = async (reason: string) => {
+    const text = area.value;
+    const dryRun = text !== shown.text || byId('confirm').textContent !== 'Apply';
+    const body = { text, dryRun, yes: shown.interrupts };
+    const { lines, interrupts } = (
+      await order<{ lines: string[]; interrupts: boolean }>(path, body, reason)
+    ).data;
+    shown = { text, interrupts };
+    show(
+      changes,
+      lines.join('\n') || 'Nothing differs.',
+      interrupts ? `\nThis restarts ${group}, and interrupts its clients.` : '',
+    );
+    show(byId('confirm'), 'Apply');
+    return !dryRun;
+  };
+  const consequence = 'The commands in a definition run as root on every node.';
+  const choice = h('div', {}, h('label', {}, 'Definition', area), changes);
+  confirmOrder({ title: `Edit ${group}`, consequence, verb: 'Show changes', choice, run });
 }

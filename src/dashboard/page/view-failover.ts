@@ -1,35 +1,43 @@
-/** The chart of one failover, and the same figures as a table. */
-
+/** The phases of one takeover, as a table with bars. Unlike a scaled picture, it stays readable on a phone. */
 import type { Timeline } from '../../api/operator.ts';
 import { durationText } from '../../lib/duration.ts';
-import { timelineChart, titleOf } from '../../observability/chart/timeline-chart.ts';
-import { timelineSvg } from '../../observability/chart/timeline-svg.ts';
-import { type Child, h, table } from './dom.ts';
+import { timelineChart } from '../../observability/chart/timeline-chart.ts';
+import { type Child, h } from './dom.ts';
 
-/** The newest failover comes first. */
-export function failoverOptions(timelines: readonly Timeline[]): readonly Child[] {
-  if (timelines.length === 0) return [h('option', { value: '' }, 'none in the history')];
-  return timelines
-    .toReversed()
-    .map((one) => h('option', { value: String(one.epoch) }, titleOf(one)));
-}
-
-export function failoverView(timeline: Timeline | undefined): readonly Child[] {
-  if (timeline === undefined) return [];
-  const picture = new DOMParser().parseFromString(
-    timelineSvg(timeline, { standalone: false }),
-    'image/svg+xml',
-  ).documentElement;
-  return [document.adoptNode(picture), figures(timeline)];
-}
-
-function figures(timeline: Timeline): HTMLElement {
-  const { bars, description } = timelineChart(timeline);
-  const head = ['Phase', 'Node', 'Began after', 'Took'];
-  const rows = bars.map(({ phase, node, offsetMs, durationMs }) => {
-    const cells = [node, durationText(offsetMs), durationText(durationMs)];
-    return h('tr', {}, h('th', { scope: 'row' }, phase), ...cells.map((one) => h('td', {}, one)));
+/** `timelines` belong to one group. Shows the newest one unless `epoch` names another. */
+export function failoverView(timelines: readonly Timeline[], epoch: string): readonly Child[] {
+  const shown = timelines.find((one) => String(one.epoch) === epoch) ?? timelines.at(-1);
+  if (shown === undefined) return [h('p', {}, 'The history has no takeover of this group.')];
+  const options = timelines.toReversed().map((one, at) => {
+    const words = `${one.reason}${one.from === null ? ' on' : ` from ${one.from} to`} ${one.to}, epoch ${one.epoch}`;
+    return h(
+      'option',
+      { value: at === 0 ? '' : String(one.epoch), selected: one === shown },
+      words,
+    );
   });
-  const summary = h('summary', {}, 'The figures');
-  return h('details', {}, summary, h('p', {}, description), table(head, rows));
+  const { bars, endMs } = timelineChart(shown);
+  const row = (name: string, bar: Child, ms: number) =>
+    h('tr', {}, h('th', { scope: 'row' }, name), h('td', {}, bar), h('td', {}, durationText(ms)));
+  const rows = bars.map(({ phase, node, offsetMs, durationMs }) => {
+    const bar = h('div', {
+      class: 'bar',
+      role: 'img',
+      title: `on ${node}, began after ${durationText(offsetMs)}`,
+    });
+    bar.style.marginLeft = `${(100 * offsetMs) / endMs}%`;
+    bar.style.width = `${(100 * durationMs) / endMs}%`;
+    return row(phase, bar, durationMs);
+  });
+  // Most of this is the wait for the lease of the previous owner.
+  let [waitedMs, untilMs] = [0, 0];
+  for (const { offsetMs, durationMs } of bars) {
+    waitedMs += Math.max(0, offsetMs - untilMs);
+    untilMs = Math.max(untilMs, offsetMs + durationMs);
+  }
+  if (waitedMs > endMs / 10) rows.push(row('waiting', '', waitedMs));
+  return [
+    h('select', { name: shown.group, 'aria-label': `Takeover of ${shown.group}` }, ...options),
+    h('table', { class: 'chart' }, h('tbody', {}, ...rows, row('in all', '', shown.totalMs))),
+  ];
 }

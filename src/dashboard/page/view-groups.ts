@@ -1,32 +1,94 @@
-/** The table of failover groups: owner, phase, and the reason if a group is not served. */
-import type { ClusterStatus, GroupStatus } from '../../api/operator.ts';
-import { buttonsFor, type Child, h, scrollable, table } from './dom.ts';
+/** One line for each group. An open group also shows its resources, its measured times and its log. */
+import type { GroupStatus } from '../../api/operator.ts';
+import { buttonsFor, type Child, h, mark, quiet, type Tone } from './dom.ts';
+import type { Facts } from './facts.ts';
+import { may } from './roles.ts';
+import { failoverView } from './view-failover.ts';
+import { historyView } from './view-history.ts';
 
-const HEAD = ['Group', 'Phase', 'Owner', 'Epoch', 'Mode', 'Could take it', 'Orders'] as const;
+const TONES: Readonly<Record<string, Tone>> = {
+  started: 'good',
+  failed: 'bad',
+  stopped: 'off',
+  unknown: 'unknown',
+};
 
-export function groupsView({ groups }: ClusterStatus): readonly Child[] {
-  if (groups.length === 0) return [h('p', {}, 'No groups are defined.')];
-  return [scrollable('Failover groups', table(HEAD, groups.map(row)))];
+/** The order never depends on the state, so no button moves away under the pointer. */
+export function groupsView(facts: Facts, opened: ReadonlyMap<string, string>): readonly Child[] {
+  const { groups } = facts.status.data;
+  if (groups.length === 0)
+    return [h('p', {}, 'No groups. Define one with holdfast apply -f FILE.')];
+  return groups.map((status) => {
+    const { group, served, owner, mode, why } = status;
+    const epoch = opened.get(group);
+    const button = buttonsFor('group', group);
+    const opener = {
+      type: 'button',
+      'data-action': 'open',
+      'data-group': group,
+      'aria-expanded': String(opened.has(group)),
+    };
+    const down = mark(mode === 'standby' ? 'off' : 'bad', 'not served');
+    const next = mode === 'online' ? button('move', 'Move') : button('online', 'Online');
+    const line = [
+      h('h3', {}, h('button', opener, group)),
+      h(
+        'div',
+        {},
+        served ? mark('good', `served by ${owner}`) : down,
+        ' ',
+        quiet(mode === 'online' ? why : `in ${mode}`),
+      ),
+      h(
+        'div',
+        { class: 'buttons' },
+        button('why', 'Why'),
+        may(facts.user, 'move', group) ? next : '',
+      ),
+    ];
+    const inside = epoch === undefined ? '' : insideView(facts, status, epoch);
+    return h(
+      'div',
+      { class: 'group', 'data-group': group },
+      h('div', { class: 'line' }, ...line),
+      inside,
+    );
+  });
 }
 
-function row(group: GroupStatus): HTMLElement {
-  const { group: name, phase, owner, epoch, mode, why, fitness } = group;
-  const served = phase === 'serving' && why === '';
-  const fit = fitness.filter((one) => one.fit && one.node !== owner).map(({ node }) => node);
-  const warn = (text: string) => h('div', { class: 'warn' }, text);
-  const unfit = fitness.filter((one) => !one.fit);
-  const reasons = unfit.map(({ node, code }) => warn(`${node}: ${code ?? 'not fit'}`));
-  const state = h('span', { class: served ? 'good' : 'bad' }, phase);
-  const button = buttonsFor('group', name);
+function insideView({ user, history, timelines }: Facts, status: GroupStatus, epoch: string) {
+  const { group, mode, owner, paused = [] } = status;
+  const isOwn = (one: { group: string | null }) => one.group === group;
+  const part = (title: string, ...body: Child[]) => h('div', {}, h('h4', {}, title), ...body);
+  const resources = status.resources.map(({ resource, type, state, code }) => {
+    const words = [state, code, paused.includes(resource) && 'in maintenance'].filter(Boolean);
+    return h(
+      'li',
+      {},
+      h('span', {}, resource, ' ', quiet(type)),
+      mark(TONES[state] ?? 'warn', words.join(', ')),
+    );
+  });
+  const others = status.fitness.filter(({ node }) => node !== owner);
+  const spares = others.map(
+    ({ node, fit, code }) => `${node} ${fit ? 'is ready for it' : `cannot take it: ${code}`}.`,
+  );
+  const button = buttonsFor('group', group);
+  const buttons = [
+    may(user, 'move', group) ? button('output', 'Output') : '',
+    may(user, 'move', group) && mode === 'online' ? button('standby', 'Standby') : '',
+    may(user, 'define', group) ? button('edit', 'Edit') : '',
+  ];
   return h(
-    'tr',
-    { 'data-group': name },
-    h('th', { scope: 'row' }, name),
-    h('td', {}, state, ...(why === '' ? [] : [warn(why)])),
-    h('td', {}, owner ?? 'no node'),
-    h('td', {}, String(epoch)),
-    h('td', { class: mode === 'online' ? '' : 'warn' }, mode),
-    h('td', {}, fit.join(', ') || 'no node', ...reasons),
-    h('td', {}, button('why-group', 'Why'), button('move', 'Move')),
+    'div',
+    { class: 'inside' },
+    part(
+      'Resources',
+      h('ul', { class: 'resources' }, ...resources),
+      h('p', {}, quiet(spares.join(' '))),
+      h('div', { class: 'buttons' }, ...buttons),
+    ),
+    part('Measured times', ...failoverView(timelines.data.filter(isOwn), epoch)),
+    part('Log', historyView(history.data.filter(isOwn), group)),
   );
 }

@@ -1,27 +1,25 @@
 /** The history, newest entry first, in the same words as on the command line. */
 import type { HistoryEntry } from '../../cluster/state.ts';
-import { entryText, placeInLog } from '../../observability/story/entry.ts';
+import { entryText, localTime } from '../../observability/story/entry.ts';
 import { type Child, h } from './dom.ts';
 
-export function historyView(history: readonly HistoryEntry[]): readonly Child[] {
-  if (history.length === 0) return [h('p', {}, 'Nothing has happened yet.')];
-  const items = history
-    .toReversed()
-    .map((entry) =>
-      h(
-        'li',
-        {},
-        h('span', { class: 'quiet' }, placeInLog(entry.index, entry.atMs)),
-        h('span', {}, entry.group === null ? 'cluster' : `${entry.group}, epoch ${entry.epoch}`),
-        h('span', {}, entryText(entry)),
-      ),
+/** `group` is null for the whole cluster. The chart shows the phases, and "Why" shows the evidence. */
+export function historyView(history: readonly HistoryEntry[], group: string | null): Child {
+  const items = history.toReversed().map((entry) => {
+    const { index, atMs } = entry;
+    const when = h(
+      'time',
+      { title: `log index ${index}` },
+      atMs === undefined ? `#${index}` : localTime(atMs),
     );
-  return [h('ol', { class: 'history', tabindex: '0', 'aria-label': 'History' }, ...items)];
-}
-
-/** The sentence that a screen reader announces. Returns null for a minor event. */
-export function announcement(entry: HistoryEntry): string | null {
-  const loud: readonly HistoryEntry['event'][] = ['assigned', 'serving', 'takeover-failed', 'mode'];
-  if (!loud.includes(entry.event)) return null;
-  return `${entry.group ?? 'The cluster'}: ${entryText({ ...entry, stamps: [], evidence: null })}`;
+    const subject = entry.group === group ? '' : h('b', {}, `${entry.group}: `);
+    return h(
+      'li',
+      {},
+      when,
+      h('span', {}, subject, entryText({ ...entry, stamps: [], evidence: null })),
+    );
+  });
+  const label = `History of ${group ?? 'the cluster'}`;
+  return h('ol', { class: 'history', tabindex: '0', 'aria-label': label }, ...items);
 }

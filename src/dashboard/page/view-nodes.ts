@@ -1,60 +1,121 @@
-/** The table of nodes, with the state and the latency of each interconnect. */
-import type { ClusterStatus, LatencyStatus, LinkStatus, MemberStatus } from '../../api/operator.ts';
-import { durationText } from '../../lib/duration.ts';
-import { buttonsFor, type Child, h, scrollable, table } from './dom.ts';
+/**
+ * The picture of the wiring. Each node is a column. Each interconnect and each group's disks are a line across the
+ * columns, and a mark shows whether the node reaches that line. It is a table, so a screen reader can read it too.
+ */
+import type { GroupStatus, LatencyStatus, MemberStatus } from '../../api/operator.ts';
+import { buttonsFor, type Child, h, mark, quiet, type Tone } from './dom.ts';
+import type { Facts } from './facts.ts';
+import { ALL, may } from './roles.ts';
 
-const STYLES = { alive: 'good', suspect: 'warn', dead: 'bad' } as const;
+type Joint = readonly [Tone | 'holds', string];
+type Line = Readonly<{ kind: string; name: string; joint(member: MemberStatus): Joint }>;
 
+const TONES = { alive: 'good', suspect: 'warn', dead: 'bad' } as const;
+const MOST_DISKS = 6;
+const COLUMN_PX = 130;
+const DISK_PROBLEM = /^(DISK|DEVICE)_|RESERVATION/;
+
+/** If the nodes do not fit into `widthPx`, the picture continues below. */
 export function nodesView(
-  status: ClusterStatus,
+  { status, user }: Facts,
   latencies: readonly LatencyStatus[],
-): readonly Child[] {
-  const { members } = status;
-  const interconnects = [
-    ...new Set(members.flatMap(({ addresses }) => Object.keys(addresses))),
-  ].toSorted();
-  const head = ['Node', 'State', 'Role', 'Mode', ...interconnects, 'Orders'];
-  const rows = members.map((member) => row(member, interconnects, latencies));
-  const caption = `As ${status.node} sees them. Round trips are measured every second.`;
-  return [scrollable('Nodes', table(head, rows, caption))];
+  widthPx: number,
+): Child[] {
+  const { members, groups, node } = status.data;
+  const interconnects = new Set(members.flatMap(({ addresses }) => Object.keys(addresses)));
+  const isCut = ({ joint }: Line) => Number(members.some((one) => joint(one)[0] === 'bad'));
+  const disks = groups.flatMap(diskLine).sort((a, b) => isCut(b) - isCut(a));
+  const lines = [
+    ...[...interconnects].map((name) => networkLine(name, members, latencies)),
+    ...disks.slice(0, MOST_DISKS),
+  ];
+  const columns = Math.max(3, Math.floor(widthPx / COLUMN_PX) - 1);
+  const parts = Map.groupBy(members, (_, at) => Math.floor(at / columns));
+  const tables = [...parts.values()].map((part) => {
+    const cards = part.map((member) => card(member, may(user, 'move', ALL)));
+    const rows = lines.map(({ kind, name, joint }) => {
+      const cells = part
+        .map(joint)
+        .map(([tone, words]) => h('td', { class: tone }, h('span', {}, words)));
+      return h(
+        'tr',
+        { 'data-line': name },
+        h('th', { scope: 'row' }, quiet(kind), ' ', name),
+        ...cells,
+      );
+    });
+    return h(
+      'table',
+      { class: 'wiring' },
+      h('thead', {}, h('tr', {}, h('td', {}), ...cards)),
+      h('tbody', {}, ...rows),
+    );
+  });
+  const more =
+    disks.length > MOST_DISKS
+      ? ` It shows the disks of ${MOST_DISKS} of ${disks.length} groups, cut ones first.`
+      : '';
+  return [...tables, quiet(`This is the view from ${node}.${more}`)];
 }
 
-function row(
-  member: MemberStatus,
-  interconnects: readonly string[],
-  latencies: readonly LatencyStatus[],
-): HTMLElement {
-  const { node, self, state, mode, waits } = member;
+function card(member: MemberStatus, mayOrder: boolean): HTMLElement {
+  const { node, state, mode, refused, leader, raft, role, version } = member;
   const button = buttonsFor('node', node);
   const toggle = mode === 'online' ? button('standby', 'Standby') : button('online', 'Online');
+  const isOut = state === 'alive' && mode !== 'online';
+  const tone = isOut ? 'warn' : TONES[state];
+  const about = [leader ? 'leader' : raft, role === 'leaving' && role, version].filter(Boolean);
+  const content = [
+    h('b', {}, node),
+    mark(tone, isOut ? mode : refused === null ? state : `refused: ${refused}`),
+    quiet(about.join(', ')),
+    h('div', { class: 'buttons' }, button('why', 'Why'), mayOrder ? toggle : ''),
+  ];
   return h(
-    'tr',
-    { 'data-node': node },
-    h('th', { scope: 'row' }, self ? `${node} (here)` : node),
-    h('td', { class: STYLES[state] }, state),
-    h('td', {}, roleText(member), ...(waits === '' ? [] : [h('div', { class: 'warn' }, waits)])),
-    h('td', { class: mode === 'online' ? '' : 'warn' }, mode),
-    ...interconnects.map((over) => {
-      if (self) return h('td', { class: 'quiet' }, 'here');
-      const link = member.links.find(({ interconnect }) => interconnect === over);
-      const latency = latencies.find((one) => one.node === node && one.interconnect === over);
-      return linkCell(link, latency);
-    }),
-    h('td', {}, button('why-node', 'Why'), toggle),
+    'th',
+    { scope: 'col', 'data-node': node },
+    h('div', { class: `node ${tone}` }, ...content),
   );
 }
 
-function roleText({ leader, role, raft }: MemberStatus): string {
-  const is = leader ? 'leader' : raft;
-  return role === raft ? is : `${is}, ${role === 'leaving' ? 'leaving' : `becomes ${role}`}`;
+function networkLine(
+  name: string,
+  members: readonly MemberStatus[],
+  latencies: readonly LatencyStatus[],
+): Line {
+  const linkOf = ({ links }: MemberStatus) => links.find((one) => one.interconnect === name);
+  const isAlone =
+    members.length > 1 && members.every((one) => one.self || linkOf(one)?.state === 'dead');
+  const joint = (member: MemberStatus): Joint => {
+    if (member.self) return isAlone ? ['bad', 'alone'] : ['good', 'here'];
+    const link = linkOf(member);
+    if (link === undefined) return ['unknown', 'unknown'];
+    if (link.state === 'suspect') return ['warn', 'suspect'];
+    if (link.state === 'dead')
+      return ['bad', link.refused ? 'refused' : member.state === 'alive' ? 'cut' : 'silent'];
+    const ms = latencies.find(
+      (one) => one.node === member.node && one.interconnect === name,
+    )?.roundTripMs;
+    return ['good', ms == null ? 'alive' : `${ms.toFixed(1)} ms`];
+  };
+  return { kind: 'network', name, joint };
 }
 
-function linkCell(link: LinkStatus | undefined, latency: LatencyStatus | undefined): HTMLElement {
-  if (link === undefined) return h('td', { class: 'quiet' }, 'unknown');
-  const trip = latency?.roundTripMs ?? null;
-  const { silentMs } = link;
-  const silence = silentMs === null ? 'never heard' : `silent ${durationText(silentMs)}`;
-  const detail = link.state === 'alive' && trip !== null ? `${trip.toFixed(1)} ms` : silence;
-  const state = h('span', { class: STYLES[link.state] }, link.state);
-  return h('td', {}, state, ' ', h('span', { class: 'quiet' }, detail));
+/** A node reports only the first obstacle for a whole group. If that is no disk, the disks are unknown. */
+function diskLine({ group, owner, resources, fitness }: GroupStatus): Line[] {
+  const disks = resources.filter(({ type }) => type === 'disk');
+  const joint = ({ node }: MemberStatus): Joint => {
+    if (node === owner) {
+      const { state } = disks.find((one) => one.state !== 'started') ?? {};
+      if (state === undefined) return ['holds', 'holds it'];
+      return [state === 'unknown' ? state : state === 'failed' ? 'bad' : 'warn', state];
+    }
+    const { fit, code } = fitness.find((one) => one.node === node) ?? {};
+    if (fit) return ['good', 'ready'];
+    if (!DISK_PROBLEM.test(code ?? '')) return ['unknown', 'unknown'];
+    return ['bad', /NOT_FOUND|PATHS_LOST/.test(code ?? '') ? 'cut' : 'unusable'];
+  };
+  return disks.length === 0
+    ? []
+    : [{ kind: disks.length === 1 ? 'disk of' : 'disks of', name: group, joint }];
 }

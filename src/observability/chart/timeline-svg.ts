@@ -1,5 +1,5 @@
 /**
- * Draws the chart of a failover as SVG. Colours are CSS classes, so a page can be dark or light. Each bar also has
+ * Draws the chart of a failover as SVG. Colours are CSS classes, so the picture can be dark or light. Each bar also has
  * a label, so no information depends on colour.
  *
  * Reference: SVG 2; WAI-ARIA Graphics Module (role `img` with title and description).
@@ -30,8 +30,7 @@ const STYLE = `<style>
 .chart .lost { fill: var(--lost) } .chart .taken { fill: var(--taken) } .chart .up { fill: var(--up) }
 </style>`;
 
-/** `standalone` adds a style sheet and a background, which a file needs and the dashboard has already. */
-export function timelineSvg(timeline: Timeline, { standalone }: { standalone: boolean }): string {
+export function timelineSvg(timeline: Timeline): string {
   const chart = timelineChart(timeline);
   const bottom = TOP + Math.max(1, chart.bars.length) * ROW;
   const height = bottom + 26;
@@ -40,7 +39,8 @@ export function timelineSvg(timeline: Timeline, { standalone }: { standalone: bo
     ` aria-labelledby="chart-title chart-description">`,
     `<title id="chart-title">${text(chart.title)}</title>`,
     `<desc id="chart-description">${text(`${timeline.evidence} ${chart.description}`)}</desc>`,
-    ...(standalone ? [STYLE, `<rect class="paper" width="${WIDTH}" height="${height}"/>`] : []),
+    STYLE,
+    `<rect class="paper" width="${WIDTH}" height="${height}"/>`,
     `<text class="title" x="${PHASE_AT}" y="20">${text(chart.title)}</text>`,
     `<text x="${FIGURE_AT}" y="20" text-anchor="end">${durationText(timeline.totalMs)} in all</text>`,
     `<text x="${PHASE_AT}" y="40">${text(clipped(timeline.evidence))}</text>`,

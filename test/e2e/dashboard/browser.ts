@@ -50,3 +50,27 @@ export async function violationsOf(page: Page): Promise<readonly Violation[]> {
     });
   });
 }
+
+export const WIDTHS = { phone: 360, tablet: 768, desktop: 1100 };
+
+/** Sets the width. Returns the text of each element that leaves the screen, and of each date that breaks. */
+export async function misfitsOf(page: Page, width: number): Promise<readonly string[]> {
+  await page.setViewportSize({ width, height: 740 });
+  await page.evaluate('new Promise(requestAnimationFrame)');
+  return await page.evaluate(`[...document.querySelectorAll('body *')].filter((element) => {
+    const { left, right, height } = element.getBoundingClientRect();
+    return left < 0 || right > innerWidth || (element.localName === 'time' && height > 24);
+  }).map((element) => element.textContent)`);
+}
+
+/** With HOLDFAST_SCREENSHOTS=1, renews a picture beside this file. */
+export async function picture(page: Page, name: string): Promise<void> {
+  if (process.env['HOLDFAST_SCREENSHOTS'] !== '1') return;
+  await page.screenshot({ path: `${import.meta.dirname}/screenshots/${name}.png`, fullPage: true });
+}
+
+export async function signIn(page: Page, name: string, password: string): Promise<void> {
+  await page.getByLabel('Name').fill(name);
+  await page.getByLabel('Password').fill(password);
+  await page.keyboard.press('Enter');
+}

@@ -3,17 +3,28 @@
  * power is cut, what a keyboard can do, and what axe says. One story; each chapter leaves a whole
  * cluster to the next. With HOLDFAST_SCREENSHOTS=1 the pictures beside this file are taken anew.
  */
-import { type ChildProcess, spawn } from 'node:child_process';
-import { join } from 'node:path';
+import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Browser, Page } from 'playwright-core';
-import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { type EmbeddedCluster, HOLDFAST, PATIENCE_MS } from '../../demo/embedded-cluster.ts';
 import { GROUP, NODES } from '../../demo/embedded-config.ts';
+import { freeEndpoints } from '../../demo/loopback.ts';
 import { ask } from '../../operator/unix-client.ts';
 import { calmOf } from '../support/calm.ts';
 import { endOf, LIMIT_MS, workspace } from '../support/workspace.ts';
-import { browserWanted, launch, violationsOf, whyNoBrowser } from './browser.ts';
+import {
+  browserWanted,
+  launch,
+  misfitsOf,
+  picture,
+  signIn,
+  violationsOf,
+  WIDTHS,
+  whyNoBrowser,
+} from './browser.ts';
 
 vi.setConfig({ testTimeout: LIMIT_MS, hookTimeout: LIMIT_MS });
 
@@ -43,7 +54,7 @@ describe.runIf(browserWanted)('the dashboard', () => {
     });
     link = await firstLine(served);
     browser = await launch();
-    page = await browser.newPage({ viewport: { width: 1100, height: 930 } });
+    page = await browser.newPage({ viewport: { width: 1100, height: 740 } });
     page.setDefaultTimeout(PATIENCE_MS);
     page.on('request', (request) => requests.push(request.url()));
     page.on('pageerror', (error) => complaints.push(String(error)));
@@ -51,7 +62,7 @@ describe.runIf(browserWanted)('the dashboard', () => {
       if (message.type() === 'error') complaints.push(message.text());
     });
     await page.goto(link);
-    await page.getByRole('row', { name: new RegExp(`^${GROUP} serving`) }).waitFor();
+    await page.getByRole('heading', { name: 'Everything is served' }).waitFor();
   });
 
   afterAll(async () => {
@@ -73,45 +84,49 @@ describe.runIf(browserWanted)('the dashboard', () => {
     return await calmOf(cluster);
   }
 
-  async function picture(name: string, theme: 'light' | 'dark'): Promise<void> {
-    if (process.env['HOLDFAST_SCREENSHOTS'] !== '1') return;
-    await page.getByLabel('Colours').selectOption(theme);
-    await page.screenshot({ path: join(import.meta.dirname, 'screenshots', `${name}.png`) });
-  }
+  const toggleGroup = () => page.getByRole('button', { name: GROUP, exact: true }).click();
 
   test('shows who is there, over which interconnects, how far away, and who serves', async () => {
-    expect(await text('#summary')).toMatch(/quorate, leader node\d; seen by node\d/);
-    for (const node of NODES) await page.locator(`tr[data-node=${node}]`).waitFor();
-    const other = NODES.find((node) => node !== seenBy);
+    expect(page.url()).not.toContain('token');
+    await page.getByText('Nothing is in danger.').waitFor();
+    expect(await text('#nodes')).toContain('leader');
+    for (const node of NODES) await page.locator(`th[data-node=${node}]`).waitFor();
     await page
-      .locator(`tr[data-node=${other}]`)
+      .locator('[data-line=lan-b]')
       .getByText(/^\d+\.\d ms$/)
       .first()
       .waitFor();
-    expect(await text('#history')).toContain('served by');
-    expect(await page.locator('#chart svg rect').count()).toBeGreaterThan(0);
-    expect(await text('#alarm')).toBe('');
+    await toggleGroup();
+    expect(await page.locator('.resources .mark').allTextContents()).toEqual(
+      Array(3).fill('started'),
+    );
+    expect(await text('.inside .history')).toContain('served by');
+    expect(await page.locator('.chart .bar').count()).toBeGreaterThan(0);
+    for (const width of Object.values(WIDTHS)) expect(await misfitsOf(page, width)).toEqual([]);
   });
 
   test('says why a group is where it is', async () => {
     const { owner } = await calmOf(cluster);
-    await page.getByRole('button', { name: `Why ${GROUP}` }).click();
+    await page
+      .locator('#groups')
+      .getByRole('button', { name: `Why ${GROUP}` })
+      .click();
     await page.getByRole('dialog', { name: `Why ${GROUP}` }).waitFor();
     expect(await text('#dialog-body')).toContain(`${GROUP} is served by ${owner}`);
-    await picture('why', 'light');
+    for (const width of Object.values(WIDTHS)) expect(await misfitsOf(page, width)).toEqual([]);
     await page.keyboard.press('Escape');
     await page.getByRole('dialog').waitFor({ state: 'hidden' });
   });
 
   test.each(['light', 'dark'] as const)('has nothing that axe objects to, %s', async (theme) => {
     await page.getByLabel('Colours').selectOption(theme);
-    await page.getByText('The figures').click();
+    await page.getByText('Whole history').click();
     expect(await violationsOf(page)).toEqual([]);
     await page.getByRole('button', { name: `Move ${GROUP}` }).click();
     await page.getByRole('dialog').waitFor();
     expect(await violationsOf(page)).toEqual([]);
     await page.keyboard.press('Escape');
-    await page.getByText('The figures').click();
+    await page.getByText('Whole history').click();
   });
 
   test('control: axe finds a button without a name and words without contrast', async () => {
@@ -128,18 +143,21 @@ describe.runIf(browserWanted)('the dashboard', () => {
   test('shows a failover as it happens, and its chart', async () => {
     const { owner, epoch } = await ownedElsewhere();
     cluster.powerOff(owner);
-    await page.locator(`tr[data-node=${owner}]`).getByText('dead').first().waitFor();
-    await picture('failover', 'light');
+    await page.locator(`th[data-node=${owner}]`).getByText('dead').waitFor();
     const next = await cluster.served({ not: owner, after: epoch });
-    await page
-      .getByRole('row', { name: new RegExp(`^${GROUP} serving ${next.node} ${next.epoch} `) })
-      .waitFor();
-    await page
-      .locator('#chart svg', { hasText: `failover from ${owner} to ${next.node}` })
-      .waitFor();
-    await page.locator('#chart svg text', { hasText: /^serve$/ }).waitFor();
-    await page.locator('#history li', { hasText: 'failover:' }).first().waitFor();
-    await picture('after', 'dark');
+    await page.locator('.line', { hasText: `served by ${next.node}` }).waitFor();
+    await page.locator('#last', { hasText: `failed over from ${owner} to ${next.node}` }).waitFor();
+    expect(await text('#dangers')).toContain(`${owner} is dead`);
+    expect(await text('.inside option:checked')).toBe(
+      `failover from ${owner} to ${next.node}, epoch ${next.epoch}`,
+    );
+    await page.locator('.chart th', { hasText: /^serve$/ }).waitFor();
+    await page.locator('.inside li', { hasText: 'failover' }).first().waitFor();
+    await picture(page, 'after');
+    await page.getByLabel('Colours').selectOption('light');
+    await toggleGroup();
+    await picture(page, 'failover');
+    await page.getByText('Whole history').click();
     cluster.startDaemon(owner);
     await cluster.rejoined(owner);
   });
@@ -177,6 +195,59 @@ describe.runIf(browserWanted)('the dashboard', () => {
     await page.getByText(`served by ${next.node}`).first().waitFor();
   });
 
+  test('on the network, an account signs in, edits a group under its name, and signs out', async () => {
+    const { path, socketOf, dataOf } = cluster.config;
+    const place = ['--config', path, '--node', seenBy, '--data-directory', dataOf(seenBy)];
+    const argv = (...words: string[]) => [
+      HOLDFAST,
+      '--socket',
+      socketOf(seenBy),
+      'dashboard',
+      ...words,
+      ...place,
+    ];
+    const said = execFileSync(
+      process.execPath,
+      argv('account', 'ada', '--define', GROUP),
+    ).toString();
+    expect(said).toContain('as root on every node');
+    const file = join(dirname(path), 'dashboard.yaml');
+    const [address = ''] = await freeEndpoints(1);
+    writeFileSync(file, readFileSync(file, 'utf8').replace('0.0.0.0:7443', address));
+    const service = spawn(process.execPath, argv('serve', '--json'));
+    onTestFinished(() => void service.kill('SIGKILL'));
+    const remote = await browser.newPage({ ignoreHTTPSErrors: true });
+    const press = (name: string) => remote.getByRole('button', { name, exact: true }).click();
+    const response = await remote.goto(await firstLine(service));
+    expect(await response?.securityDetails()).toMatchObject({
+      subjectName: seenBy,
+      protocol: 'TLS 1.3',
+    });
+    await signIn(remote, 'ada', 'wrong');
+    await remote.getByText('SIGN_IN_REFUSED').waitFor();
+    expect(await violationsOf(remote)).toEqual([]);
+    await signIn(remote, 'ada', /^password.*: (.*)$/m.exec(said)?.[1] ?? '');
+    await press(GROUP);
+    await press(`Output ${GROUP}`);
+    await remote.getByRole('dialog', { name: `Output of ${GROUP} on ${seenBy}` }).waitFor();
+    await press('Close');
+    await press(`Edit ${GROUP}`);
+    const area = remote.getByLabel('Definition');
+    const before = await area.inputValue();
+    await area.fill(before.replace('preferred', 'prefered'));
+    await press('Show changes');
+    await remote.locator('#dialog-error', { hasText: /line \d+: .*prefered/ }).waitFor();
+    await area.fill(before.replace(/(preferred:\s+- )node1/, '$1node2'));
+    await press('Show changes');
+    await remote.locator('dialog pre', { hasText: /node1.*node2/ }).waitFor();
+    await press('Apply');
+    await remote.locator('.inside li', { hasText: 'by ada@dashboard' }).first().waitFor();
+    await press('Sign out');
+    await remote.getByLabel('Password').waitFor();
+    expect(await remote.content()).not.toContain(GROUP);
+    await remote.close();
+  });
+
   test('loads nothing from elsewhere, and the browser has nothing to complain about', () => {
     const origin = new URL(link).origin;
     expect(requests.length).toBeGreaterThan(10);
@@ -186,11 +257,11 @@ describe.runIf(browserWanted)('the dashboard', () => {
 
   test('says that the daemon is gone, and comes back with it', async () => {
     cluster.powerOff(seenBy);
-    await page.locator('#alarm', { hasText: 'DAEMON_UNREACHABLE' }).waitFor();
+    await page.locator('#verdict', { hasText: 'DAEMON_UNREACHABLE' }).waitFor();
+    expect(await page.locator('#groups').isVisible()).toBe(false);
     cluster.startDaemon(seenBy);
     await cluster.rejoined(seenBy);
-    await page.locator('#alarm:empty').waitFor({ state: 'attached' });
-    await page.getByRole('row', { name: new RegExp(`^${GROUP} serving`) }).waitFor();
+    await page.getByRole('heading', { name: 'Everything is served' }).waitFor();
   });
 
   test('ends when it is interrupted', async () => {

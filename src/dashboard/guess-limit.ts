@@ -1,0 +1,47 @@
+/**
+ * Limits the guessing of passwords, for each address and for each name. An address from which the account has
+ * signed in before has only its own limit, so strangers cannot lock an operator out.
+ *
+ * One check runs at a time. That bounds the processor time, the memory, and the list of failures.
+ */
+import { HoldfastError } from '../lib/error.ts';
+
+const WINDOW_MS = 5 * 60_000;
+const MOST = { perSource: 10, perName: 30, waiting: 16, familiar: 1_024 };
+
+type Attempt = Readonly<{ name: string; source: string; atMs: number }>;
+
+export class GuessLimit {
+  /** An attempt counts as failed until it succeeds, so parallel attempts gain nothing. */
+  #failed: readonly Attempt[] = [];
+  #familiar: readonly string[] = [];
+  #waiting = 0;
+  #turn: Promise<unknown> = Promise.resolve();
+
+  /** @throws {HoldfastError} TOO_MANY_REQUESTS, without calling `check` */
+  async run(attempt: Attempt, check: () => Promise<boolean>): Promise<boolean> {
+    const recent = this.#failed.filter(({ atMs }) => attempt.atMs - atMs < WINDOW_MS);
+    const count = (key: keyof Attempt) => recent.filter((one) => one[key] === attempt[key]).length;
+    const pair = `${attempt.source} ${attempt.name}`;
+    const isCrowded = count('name') >= MOST.perName || this.#waiting >= MOST.waiting;
+    if (count('source') >= MOST.perSource || (isCrowded && !this.#familiar.includes(pair))) {
+      throw new HoldfastError('TOO_MANY_REQUESTS');
+    }
+    this.#failed = [...recent, attempt];
+    this.#waiting += 1;
+    const result = this.#turn.then(check, check).finally(() => this.#waiting--);
+    this.#turn = result;
+    if (!(await result)) return false;
+    this.#failed = this.#failed.filter((one) => one !== attempt);
+    this.#familiar = [...new Set([pair, ...this.#familiar])].slice(0, MOST.familiar);
+    return true;
+  }
+}
+
+/** One machine can use all addresses of an IPv6 /64 network, so they count as one source. */
+export function sourceOf(address = ''): string {
+  if (/^(::ffff:)?[\d.]*$/.test(address)) return address.replace('::ffff:', '');
+  const [head = [], tail = []] = address.split('::').map((half) => half.split(':').filter(Boolean));
+  const zeros = Array.from({ length: 8 - head.length - tail.length }, () => '0');
+  return `${[...head, ...zeros, ...tail].slice(0, 4).join(':')}::/64`;
+}

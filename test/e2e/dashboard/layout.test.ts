@@ -1,0 +1,109 @@
+/** The page on a bad day, at three widths. A fake daemon provides more faults than one real story has time for. */
+import type { Browser, Page } from 'playwright-core';
+import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import type { GroupStatus, MemberStatus } from '../../../src/api/operator.ts';
+import { aDashboard, PASSWORD } from '../../dashboard/a-dashboard.ts';
+import { INQUORATE, QUORATE } from '../../operator/fake-daemon.ts';
+import { LIMIT_MS } from '../support/workspace.ts';
+import {
+  browserWanted,
+  launch,
+  misfitsOf,
+  picture,
+  signIn,
+  violationsOf,
+  WIDTHS,
+  whyNoBrowser,
+} from './browser.ts';
+
+vi.setConfig({ testTimeout: LIMIT_MS, hookTimeout: LIMIT_MS });
+
+if (whyNoBrowser !== null) process.stderr.write(`dashboard layout: not tried: ${whyNoBrowser}\n`);
+
+const [dead, leader, self] = QUORATE.members as [MemberStatus, MemberStatus, MemberStatus];
+const ledger = QUORATE.groups[0] as GroupStatus;
+const halfCut = { ...leader, links: [...leader.links.slice(0, 1), ...dead.links.slice(1)] };
+const BAD_DAY = {
+  ...QUORATE,
+  members: [dead, halfCut, self],
+  groups: [
+    { ...ledger, fitness: [{ node: 'node3', fit: false, code: 'DISK_PATHS_LOST' }] },
+    { ...ledger, group: 'mail', owner: 'node3' },
+  ],
+};
+
+describe.runIf(browserWanted)('the dashboard on a bad day', () => {
+  let the: Awaited<ReturnType<typeof aDashboard>>;
+  let browser: Browser;
+  let page: Page;
+
+  beforeAll(async () => {
+    [the, browser] = await Promise.all([aDashboard(), launch()]);
+    the.daemon.clusterStatus = BAD_DAY;
+    page = await browser.newPage({ ignoreHTTPSErrors: true });
+    await page.goto(the.origin);
+    await signIn(page, 'ada', PASSWORD);
+    await page.getByRole('button', { name: 'ledger', exact: true }).click();
+  });
+
+  afterAll(async () => {
+    await browser?.close();
+    await the?.stop();
+  });
+
+  test('answers in order, and shows what is cut', async () => {
+    const headings = await page.getByRole('heading', { level: 2 }).allTextContents();
+    expect(headings.slice(0, 4)).toEqual([
+      'Everything is served',
+      'Dangers',
+      'Last event',
+      'Groups',
+    ]);
+    const line = (name: string) => page.locator(`[data-line=${name}] td`).allTextContents();
+    expect(await line('lan-b')).toEqual(['silent', 'cut', 'alone']);
+    expect(await line('ledger')).toEqual(['unknown', 'holds it', 'cut']);
+    expect(await line('mail')).toEqual(['unknown', 'ready', 'holds it']);
+  });
+
+  test.each(Object.entries(WIDTHS))(
+    'fits a %s, and axe objects to nothing',
+    async (name, width) => {
+      await page.emulateMedia({ colorScheme: name === 'tablet' ? 'dark' : 'light' });
+      expect(await misfitsOf(page, width)).toEqual([]);
+      await picture(page, name);
+      expect(await violationsOf(page)).toEqual([]);
+    },
+  );
+
+  test('fits a phone with seven nodes and the longest names, and offers a reader no orders', async () => {
+    const more = [4, 5, 6, 7].map((at) => ({
+      ...dead,
+      node: `${at}`.padStart(64, 'n'),
+      refused: 'LEASE_DIFFERS',
+    }));
+    const groups = INQUORATE.groups.flatMap((one) => [one, { ...one, group: 'g'.repeat(64) }]);
+    the.grant({ look: ['*'] });
+    the.daemon.clusterStatus = { ...INQUORATE, groups, members: [...INQUORATE.members, ...more] };
+    await page.locator('#verdict.bad', { hasText: 'cannot reach a majority' }).waitFor();
+    await page
+      .getByRole('button', { name: /^(Move|Standby|Edit|Output) / })
+      .first()
+      .waitFor({ state: 'detached' });
+    expect(await page.locator('#nodes').textContent()).toContain('refused: LEASE_DIFFERS');
+    expect(await misfitsOf(page, WIDTHS.phone)).toEqual([]);
+  });
+
+  test('the browser objects only to the issuer of the certificate, which an operator can accept', async () => {
+    await expect((await browser.newPage()).goto(the.origin)).rejects.toThrow(
+      'ERR_CERT_AUTHORITY_INVALID',
+    );
+  });
+
+  test('control: a button outside the screen and a broken date are found', async () => {
+    const other = await browser.newPage();
+    await other.setContent(
+      '<button style="margin-left:500px">far</button><p style="width:9px"><time>Dec 1</time>',
+    );
+    expect(await misfitsOf(other, WIDTHS.phone)).toEqual(['far', 'Dec 1']);
+  });
+});
