@@ -99,7 +99,7 @@ async function examine(
   const unguarded = groups.filter(isUnfenced).map(({ group }) => group);
   const version = releaseVersion();
   const arpIgnore = await kernelText('/proc/sys/net/ipv4/conf/all/arp_ignore');
-  const floating = types.includes('floating-ip');
+  const floating = types.includes('floating-ip') && types.includes('virtual-mac');
   const general = [
     ...checkQuorum(quorumFacts(status)),
     ...checkVersions(await versionFacts(version, status?.version ?? null, types)),

@@ -5,6 +5,7 @@ import { release } from 'node:os';
 import { join } from 'node:path';
 import type { Profile } from '../../config/types.ts';
 import { wallClock } from '../../system/host/wall-clock.ts';
+import { nftablesLibrary } from '../../system/network/nftables.ts';
 import { commandEnvironment } from '../../system/process/run.ts';
 import { type Finding, type Findings, findingsOf } from './finding.ts';
 
@@ -139,10 +140,21 @@ export async function versionFacts(command: string, daemon: string | null, types
   const directories = (commandEnvironment()['PATH'] ?? '').split(':').filter((one) => one !== '');
   const missing: { program: string; package: string }[] = [];
   for (const needed of PROGRAMS.filter(({ type }) => types.includes(type))) {
+    if (needed.program === 'nft' && hasNftablesLibrary()) continue;
     const tries = directories.map((one) => access(join(one, needed.program), constants.X_OK));
     await Promise.any(tries).catch(() => missing.push(needed));
   }
   return { command, daemon, node: process.version, kernel: release(), missing };
+}
+
+/** The daemon calls `nft` only if it cannot load the library. */
+function hasNftablesLibrary(): boolean {
+  try {
+    nftablesLibrary();
+    return true;
+  } catch {
+    return false;
+  }
 }
 
 const LEAST_NODE = 24;
