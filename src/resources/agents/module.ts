@@ -16,7 +16,7 @@ import type { Teardown } from '../../system/teardown.ts';
 import type { ActionContext, ResourceAgent } from '../agent.ts';
 import type { Changed } from '../base-agent.ts';
 import { outcomeOf } from '../outcome.ts';
-import { parametersOf } from '../parameters.ts';
+import { checkParameters, parametersOf } from '../parameters.ts';
 import { refuseStrangers } from './ocf/program.ts';
 
 /** What a module is given. */
@@ -67,7 +67,11 @@ export class ModuleAgent implements ResourceAgent {
   }
 
   /** Empty until the module is loaded. The module cannot have started anything before that. */
-  teardown(definition: ResourceDefinition, context: ActionContext): readonly Teardown[] {
+  teardown(
+    definition: ResourceDefinition,
+    context: Omit<ActionContext, 'signal'>,
+  ): readonly Teardown[] {
+    if (!checkParameters(definition, moduleSchema).success) return [];
     return this.#loaded.get(nameOf(definition))?.teardown(ownView(definition), context) ?? [];
   }
 

@@ -33,7 +33,7 @@ import type { Teardown } from '../../system/teardown.ts';
 import { type ActionContext, OK, type Outcome } from '../agent.ts';
 import { type Action, BaseAgent } from '../base-agent.ts';
 import { failed, notRunning, outcomeOf } from '../outcome.ts';
-import { misconfigured, parametersOf } from '../parameters.ts';
+import { misconfigured } from '../parameters.ts';
 
 type Place = Pick<ActionContext, 'clusterId' | 'group'>;
 
@@ -51,8 +51,11 @@ export function devicesOf(action: Action<typeof floatingIpSchema | typeof routeS
   if (device !== undefined) return { device, through: device };
   const below = action.resources.find(({ name, type }) => name === on && type === 'virtual-mac');
   if (below === undefined) throw misconfigured(action, 'on', `no virtual-mac resource ${on}`);
-  const { parent } = parametersOf(below, virtualMacSchema);
-  return { device: virtualMacDevice(below.name, action), through: parent };
+  // The virtual MAC reports its own bad parameters. A teardown list must not fail on them.
+  return {
+    device: virtualMacDevice(below.name, action),
+    through: String(below.parameters['parent']),
+  };
 }
 
 /** `02:…`: locally administered, unicast. */

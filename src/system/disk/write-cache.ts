@@ -5,10 +5,9 @@
  * It asks the disk itself by MODE SENSE. A disk without a caching page counts as safe.
  * Reference: SPC-4 §6.13; SBC-3 §6.5.5 (WCE); Linux Documentation/ABI/stable/sysfs-block (write_cache).
  */
-import { existsSync, realpathSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, realpathSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import type { Millis } from '../../lib/ids.ts';
-import { namesIn, textOf } from './kernel-files.ts';
 import { SgDevice } from './sg-io.ts';
 import { deviceNumber } from './superblock.ts';
 
@@ -31,14 +30,20 @@ export async function hiddenCache(device: string, signal: AbortSignal): Promise<
 }
 
 async function hiddenBelow(place: string, signal: AbortSignal): Promise<string | null> {
-  for (const slave of namesIn(`${place}/slaves`)) {
+  for (const slave of entriesOf(`${place}/slaves`)) {
     const found = await hiddenBelow(realpathSync(`/sys/class/block/${slave}`), signal);
     if (found !== null) return found;
   }
-  if (textOf(`${place}/queue/write_cache`) !== 'write through') return null;
-  const [generic] = namesIn(`${place}/device/scsi_generic`);
+  const cache = `${place}/queue/write_cache`;
+  if (!existsSync(cache) || readFileSync(cache, 'utf8').trim() !== 'write through') return null;
+  const [generic] = entriesOf(`${place}/device/scsi_generic`);
   if (generic === undefined) return null;
   return (await hasCache(`/dev/${generic}`, signal)) ? basename(place) : null;
+}
+
+/** Unlike the readers of `kernel-files.ts`, it throws on a read error. An error must not mean "no cache". */
+function entriesOf(directory: string): readonly string[] {
+  return existsSync(directory) ? readdirSync(directory) : [];
 }
 
 async function hasCache(node: string, signal: AbortSignal): Promise<boolean> {
