@@ -92,13 +92,14 @@ export async function info(context: CommandContext, place: Place) {
 
 export async function account(context: CommandContext, name: string, options: AccountOptions) {
   const file = settingsAt(options);
-  const all = existsSync(file.path) ? file.read().accounts : [];
-  const old = all.find((one) => one.name === name);
-  const others = all.filter((one) => one !== old);
+  // Read again before the write, because another command may change the file while this one waits.
+  const all = () => (existsSync(file.path) ? file.read().accounts : []);
+  const old = all().find((one) => one.name === name);
+  const others = () => all().filter((one) => one.name !== name);
   if (options.remove) {
     if (old === undefined)
       throw usage(`there is no account ${name}; see \`holdfast dashboard info\``);
-    file.writeAccounts(others);
+    file.writeAccounts(others());
     return printResult(context, { removed: name }, [`account ${name} is removed from this node`]);
   }
   const roles = ROLES.some((role) => options[role]) ? options : old;
@@ -113,7 +114,7 @@ export async function account(context: CommandContext, name: string, options: Ac
   // Make the certificate now, so that the service and `info` cannot make two at once.
   const node = await loadConfig(options.config, options);
   await certificateFor(node, existsSync(file.path) ? file.read().tls : undefined);
-  file.writeAccounts([...others, { ...user, password: hash }]);
+  file.writeAccounts([...others(), { ...user, password: hash }]);
   const password = keeps || own !== null ? null : random;
   const { facts, lines } = await prepare(options);
   return printResult(context, { ...facts, ...user, password }, [

@@ -2,8 +2,10 @@
  * `holdfast restore` makes this machine the first node of a lost cluster, from a backup. The other machines then
  * join. It only reads the shared disks. `cluster/restored.ts` says why the old nodes can do no harm to them.
  */
+
+import { randomInt } from 'node:crypto';
 import { lookup, membersInOrder } from '../cluster/queries.ts';
-import { restoredState } from '../cluster/restored.ts';
+import { RESTORE_JUMP, restoredState } from '../cluster/restored.ts';
 import { checkedConfig, restoredFileText, writeConfig } from '../config/new-file.ts';
 import type { NodeConfig } from '../config/types.ts';
 import { clusterTag, isOurs, unpackKey } from '../fencing/protocol/key.ts';
@@ -47,7 +49,8 @@ export async function restore(context: CommandContext, file: string, options: Re
   }
   const founder = { ...old, peerId, addresses };
   const by = `${operatorName()}, from the backup of ${saved.takenAt}`;
-  const { state, outcome } = restoredState(saved.state, { founder, diskEpoch, by });
+  const spread = randomInt(RESTORE_JUMP);
+  const { state, outcome } = restoredState(saved.state, { founder, diskEpoch, spread, by });
   if (!outcome.ok) throw new HoldfastError(outcome.code, { detail: outcome.detail });
   const text = restoredFileText(saved.config, { ...before, ...place, node, members: [founder] });
   // The log comes first. With a configuration alone, the daemon would create an empty cluster.
@@ -105,6 +108,8 @@ function renderPlan({ takenAt, state }: Backup, node: string, unread: readonly s
     `  groups: ${Object.keys(state.groups).join(', ') || 'none'}`,
     '- All old nodes must be OFF FOR GOOD, or erased. The disks will refuse them,',
     '  but an old majority would serve the groups without a disk a second time.',
+    '  A `power-fence` does not switch them off. Restore on one machine only.',
+    '- Single resources that were under maintenance are watched again.',
     '- Changes after the backup are lost. If a node survives, use `holdfast recover`.',
     ...unread.map((disk) => `- Disk ${disk} does not answer here. Attach it first, if it exists.`),
     ...limited.map(({ member, capacity }) => {

@@ -9,7 +9,7 @@ import type { Member } from './definition.ts';
 import { membersInOrder } from './queries.ts';
 import { type ClusterState, firstState, type GroupState, TOMBSTONE_LIMIT } from './state.ts';
 
-/** One takeover a minute for two years. 32 bits allow four thousand such jumps. */
+/** One takeover a minute for two years. 32 bits allow at least two thousand restores. */
 export const RESTORE_JUMP = (MAX_EPOCH + 1) / 4_096;
 
 type Founding = {
@@ -17,11 +17,13 @@ type Founding = {
   readonly founder: Member;
   /** The newest epoch among this cluster's keys on the disks. */
   readonly diskEpoch: number;
+  /** Random, below RESTORE_JUMP. Without it, two restores of one backup would use the same reservation keys. */
+  readonly spread: number;
   readonly by: string;
 };
 
 /** The state at log index 1. It is under maintenance, and has only the founder. */
-export function restoredState(old: ClusterState, { founder, diskEpoch, by }: Founding) {
+export function restoredState(old: ClusterState, { founder, diskEpoch, spread, by }: Founding) {
   const { node } = founder;
   const former = membersInOrder(old).map(({ member: { addresses: _, ...tombstone } }) => tombstone);
   const others = former.filter((one) => one.node !== node);
@@ -29,7 +31,7 @@ export function restoredState(old: ClusterState, { founder, diskEpoch, by }: Fou
   const groups = Object.entries(old.groups).map(([name, one]) => [name, unowned(one, node)]);
   const state: ClusterState = {
     ...old,
-    lastEpoch: Math.max(old.lastEpoch, diskEpoch),
+    lastEpoch: Math.max(old.lastEpoch, diskEpoch) + spread,
     members: { [node]: { member: founder, mode: 'online', role: 'voter', losses: [], capacity } },
     invitations: [],
     // The old keys are refused. Names and numbers are free again, because the definitions and the disks refer to them.

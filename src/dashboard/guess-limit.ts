@@ -1,6 +1,6 @@
 /**
  * Limits the guessing of passwords, for each address and for each name. An address from which the account has
- * signed in before has only its own limit, so strangers cannot lock an operator out.
+ * signed in since this process started has only its own limit. Strangers can keep other addresses out.
  *
  * One check runs at a time. That bounds the processor time, the memory, and the list of failures.
  */

@@ -59,11 +59,17 @@ it.each([
 it('a restored cluster refuses all old keys, and assumes nothing about the data', () => {
   const { state: old } = here.daemon.planBasis;
   const members = membersInOrder(old).map(({ member }) => member);
-  const founding = { founder: { ...assertDefined(members[0], 'a member'), peerId: 'new' }, by: '' };
+  const founding = {
+    founder: { ...assertDefined(members[0], 'a member'), peerId: 'new' },
+    spread: 0,
+    by: '',
+  };
   const { state } = restoredState(old, { ...founding, diskEpoch: 0 });
   expect(state.removed.map(({ peerId }) => peerId)).toEqual(members.map(({ peerId }) => peerId));
   const group = assertDefined(Object.values(state.groups)[0], 'a group');
   expect(leftBehind(state, group)).toMatchObject({ clean: null, predecessorFenced: false });
+  const twin = restoredState(old, { ...founding, diskEpoch: 0, spread: 77 });
+  expect(twin.state.lastEpoch).toBe(state.lastEpoch + 77);
   const { outcome } = restoredState(old, { ...founding, diskEpoch: MAX_EPOCH - 1 });
   expect(outcome).toMatchObject({ code: 'EPOCHS_EXHAUSTED' });
 });

@@ -26,6 +26,7 @@ esac
 const directory = mkdtempSync(join(tmpdir(), 'holdfast-restore-'));
 const file = join(directory, 'shop.backup');
 let cluster: GrowingCluster;
+let restoredEpoch = 0;
 let lostEpoch = 0;
 
 beforeAll(async () => {
@@ -91,6 +92,8 @@ test('without --force, the restore explains itself and writes nothing', async ()
 test('the restored cluster admits the old names, and does not touch the disk yet', async () => {
   const done = await onNew('node4', ['restore', file, '--node', 'node1', '--start', '--force']);
   expect(done.status, done.stderr).toBe(0);
+  restoredEpoch = Number(/continue after (\d+)/.exec(done.stdout)?.[1]);
+  expect(restoredEpoch).toBeGreaterThanOrEqual(lostEpoch + RESTORE_JUMP);
   expect(done.stdout).toContain(`node3 --start ${cluster.addressWords('node3').join(' ')}`);
   expect(done.stdout).toMatch(/holdfast online --cluster\n$/);
   expect(readFileSync(cluster.fileOf('node4'), 'utf8')).toContain('/bin/true');
@@ -108,7 +111,7 @@ test('the new node3 takes the disk through the port that the old one left regist
   await cluster.data('node4', 'standby', 'node1');
   await cluster.data('node4', 'online', '--cluster');
   const epoch = await servedBy('node4', 'node3');
-  expect(epoch).toBe(lostEpoch + RESTORE_JUMP + 1);
+  expect(epoch).toBe(restoredEpoch + 1);
   expect(await keysOnDisk()).toMatchObject([{ node: 3, epoch }]);
 });
 
@@ -125,6 +128,6 @@ test('a majority of the old nodes comes back, and leaves the disk alone', async 
 
 test('a second restore from the same file begins above the first', async () => {
   const { stdout } = await onNew('node6', ['restore', file, '--force', '--json']);
-  const lastEpoch = lostEpoch + 2 * RESTORE_JUMP + 1;
-  expect(JSON.parse(stdout)).toMatchObject({ node: 'node2', lastEpoch, unread: [] });
+  expect(JSON.parse(stdout).lastEpoch).toBeGreaterThan(restoredEpoch + RESTORE_JUMP);
+  expect(JSON.parse(stdout)).toMatchObject({ node: 'node2', unread: [] });
 });
