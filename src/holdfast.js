@@ -28,17 +28,18 @@ const SMALL = [
   '--max-opt=1',
   '--no-wasm-tier-up',
   '--no-wasm-dynamic-tiering',
-  '--v8-pool-size=1',
 ];
+/** A node's first takeover must not wait for the compiler. A checkout has too much unused code for this. */
+const EAGER = bundled ? ['--no-lazy', '--no-lazy-feedback-allocation'] : [];
 
 /** V8 reads these only when it starts. Measurements: benchmarks/notes/memory.md. */
 const DAEMON_OPTIONS = [
   // Keeps the code of a takeover compiled, even if it has not run for months.
   '--no-flush-bytecode',
-  // V8's threads are real-time too. With one marking thread, a processor remains for heartbeats.
-  '--concurrent-marking-max-worker-num=1',
+  // V8's threads are real-time too. With only one of them, a processor remains for heartbeats.
+  '--v8-pool-size=1',
   // Both choices limit the young generation, which keeps the pauses of the garbage collector short.
-  ...(savesMemory ? SMALL : ['--max-semi-space-size=4']),
+  ...(savesMemory ? SMALL : ['--max-semi-space-size=8', ...EAGER]),
 ];
 /** To choose other options, start Node with `--no-flush-bytecode` and those options. */
 const needsOptions =
