@@ -134,6 +134,7 @@ export class Machine {
     }
     const { cluster } = this;
     this.#lives += 1;
+    this.standstills.daemonStarted();
     const incarnation = this.#lives * 1_000 + this.number;
     const slow = new SlowClock(kernel.clock, this.#random, cluster.effects);
     slow.slowMs = this.slowMs;

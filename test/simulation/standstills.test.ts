@@ -25,3 +25,12 @@ it.each([
 ] as const)('against %s', (_, heardMs, still, expected) => {
   expect(shows(heardMs, still)).toBe(expected);
 });
+
+it('a peer that only an earlier daemon has heard shows no pause', () => {
+  const [own, peer] = [new Standstills('node1'), new Standstills('node2')];
+  own.heard({ from: 'node2', incarnation: 1 } as Heartbeat, 100);
+  own.stoodStill({ fromMs: 1_000, untilMs: 2_000 });
+  expect(own.showAgainst(peer, 30)).toBe(true);
+  own.daemonStarted();
+  expect(own.showAgainst(peer, 30)).toBe(false);
+});

@@ -34,6 +34,11 @@ export class Standstills {
     this.#heard.set(from, { incarnation, sinceMs, lastMs: atMs });
   }
 
+  /** A new daemon has no sample of any peer's clock. */
+  daemonStarted(): void {
+    this.#heard.clear();
+  }
+
   stoodStill(still: Still): void {
     this.#stills = [...this.#stills, still];
   }
@@ -44,7 +49,9 @@ export class Standstills {
    */
   showAgainst(other: Standstills, heartbeatMs: Millis): boolean {
     const seenMs = SEEN_INTERVALS * heartbeatMs;
-    const { sinceMs, lastMs } = this.#heard.get(other.#name) ?? { sinceMs: 0, lastMs: 0 };
+    const known = this.#heard.get(other.#name);
+    if (known === undefined) return false;
+    const { sinceMs, lastMs } = known;
     const pausedMs = this.#stills.at(-1)?.fromMs ?? 0;
     if (pausedMs - sinceMs < seenMs) return false;
     const othersMs = other.#since(lastMs);
