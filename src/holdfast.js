@@ -39,7 +39,7 @@ const DAEMON_OPTIONS = [
   // V8's threads are real-time too. With only one of them, a processor remains for heartbeats.
   '--v8-pool-size=1',
   // Both choices limit the young generation, which keeps the pauses of the garbage collector short.
-  ...(savesMemory ? SMALL : ['--max-semi-space-size=8', ...EAGER]),
+  ...(savesMemory ? SMALL : ['--max-semi-space-size=4', ...EAGER]),
 ];
 /** To choose other options, start Node with `--no-flush-bytecode` and those options. */
 const needsOptions =

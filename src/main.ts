@@ -21,6 +21,12 @@ import { releaseVersion } from './system/host/release.ts';
 import { enterRealTime } from './system/host/scheduling.ts';
 import { Supervisor } from './system/host/sd-notify.ts';
 
+/**
+ * A new daemon is busy with handshakes, the log and V8's compilers. At real-time priority it would take two
+ * processors from the machine's other services, so it asks for that priority only after this time.
+ */
+const SETTLE_MS = 2_000;
+
 export type MainOptions = {
   readonly configPath: string;
   /** Options of the command line that override the file, such as the name of this node. */
@@ -126,11 +132,12 @@ export async function main(options: MainOptions): Promise<void> {
   });
   running = daemon;
   logger.info('code locked in memory', { ...lockFileMaps() });
-  // Not earlier: a start needs a second of processor time, which it must not take from other services.
-  logger.info('scheduling', { ...enterRealTime() });
   // With NODE_COMPILE_CACHE the next start is quicker, also when this process is killed one day.
   flushCompileCache();
-  trimMalloc();
+  monotonicClock.alarm(SETTLE_MS, () => {
+    trimMalloc();
+    logger.info('scheduling', { ...enterRealTime() });
+  });
 }
 
 function notifierOf(

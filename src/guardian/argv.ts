@@ -8,7 +8,7 @@ export type GuardianArguments = {
   readonly watchdog?: { readonly device: string; readonly timeoutMs: number } | undefined;
 };
 
-const SMALL = ['--optimize-for-size', '--max-opt=1', '--no-lazy', '--single-threaded'];
+const SMALL = ['--optimize-for-size', '--max-opt=0', '--no-lazy', '--single-threaded'];
 /** The guardian computes little, so it needs no optimizing compiler. A checkout needs one to strip its types. */
 const OPTIONS = ['--max-old-space-size=64', '--no-flush-bytecode', ...(isBundled ? SMALL : [])];
 

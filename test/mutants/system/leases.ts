@@ -32,7 +32,7 @@ export const LEASES: readonly SystemMutant[] = [
     replace: "return this.step({ kind: 'read-index', readId, index: 0 }, now);",
     breaks:
       'Ownership and lease: a lease is granted after a quorum round that began later than the request',
-    scenario: 'unheard owners',
+    scenario: 'epochs',
     within: 12,
   },
   {
