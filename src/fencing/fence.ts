@@ -27,6 +27,7 @@ import { admit, beginAdmission } from './protocol/admission.ts';
 import { beginDefence, type DefenceVerdict, defend } from './protocol/defence.ts';
 import { formatKey } from './protocol/key.ts';
 import type { ProtocolStep } from './protocol/protocol-step.ts';
+import type { Registrants } from './protocol/registrants.ts';
 import { begin, step } from './protocol/takeover.ts';
 import type { TakeoverState } from './protocol/takeover-state.ts';
 
@@ -81,6 +82,8 @@ export type TakeoverError = {
 export type Defend = {
   readonly device: FenceDevice;
   readonly held: Pick<Held, 'key' | 'type' | 'paths' | 'identity' | 'durable'>;
+  /** Only for the disk of a volume. */
+  readonly registrants?: Registrants;
   readonly signal: AbortSignal;
 };
 
@@ -165,7 +168,7 @@ export class Fence {
   }
 
   /** Checks key and reservation on every path, and preempts older keys. Gives `unreachable` at the deadline. */
-  async defend({ device, held, signal }: Defend): Promise<DefenceVerdict> {
+  async defend({ device, held, registrants, signal }: Defend): Promise<DefenceVerdict> {
     const late: DefenceVerdict = { kind: 'unreachable' };
     return await this.#mutex.take(held.identity, signal, late, async () => {
       const { key, type } = held;
@@ -173,7 +176,7 @@ export class Fence {
       const live = (await device.livePaths?.()) ?? [];
       const paths = [...new Set([...held.paths, ...live])];
       const ask = (command: PrCommand) => this.#ask(device, command, signal);
-      const first = beginDefence({ key, type, paths, aptpl: held.durable });
+      const first = beginDefence({ key, type, paths, aptpl: held.durable, registrants });
       const state = await runProtocol(first, defend, ask);
       if (signal.aborted || state.kind !== 'over') return late;
       const { verdict } = state;
@@ -185,6 +188,18 @@ export class Fence {
       ];
       return { ...verdict, silent: [...new Set(silent)] };
     });
+  }
+
+  /** Runs any protocol to its end. At the deadline, it returns the first state. */
+  async run<State>(
+    disk: { readonly device: FenceDevice; readonly identity: string; readonly signal: AbortSignal },
+    first: ProtocolStep<State>,
+    next: (state: State, reply: PrReply) => ProtocolStep<State>,
+  ): Promise<State> {
+    const { device, identity, signal } = disk;
+    return await this.#mutex.take(identity, signal, first.state, () =>
+      runProtocol(first, next, (command) => this.#ask(device, command, signal)),
+    );
   }
 
   /** Reads PTPL_A back, since a successful REGISTER with APTPL does not prove that the target set it. */

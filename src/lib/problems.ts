@@ -434,9 +434,21 @@ export const PROBLEMS = {
       'remove unused keys or raise the limit; a takeover needs one key per path of the old and the new owner',
   },
   RESERVATION_TYPE_UNSUPPORTED: {
-    cause: 'the reservation type does not suit the paths, or the disk has one of type 7 or 8',
+    cause: 'the reservation type does not suit the paths, or the disk is shared, as a volume is',
     remedy:
-      'use type 1 for one path and 5 for several; release a reservation of type 7 or 8 by hand',
+      'use type 1 for one path and 5 for several; free a former volume with `holdfast disk release`',
+  },
+  VOLUME_DISK_UNFIT: {
+    cause: 'a volume needs reservation type 7 and LOGICAL UNIT RESET, and this disk lacks one',
+    remedy: 'use a SCSI disk that passes `holdfast disk verify`; NVMe has no reset',
+  },
+  VOLUME_DISK_RESERVED: {
+    cause: 'the disk of the volume is reserved for a single owner',
+    remedy: 'if no group or other machine uses the disk, run `holdfast disk release`',
+  },
+  VOLUME_KEY_NEWER: {
+    cause: 'the disk of the volume has a key of an epoch that this node does not know yet',
+    remedy: 'if this lasts, the state was rolled back: see STATE_ROLLED_BACK',
   },
   DISK_USED_AT_BOOT: {
     cause:

@@ -3,7 +3,7 @@
  *
  * This machine may have been fenced a moment ago. A new registration would then let it write old dirty pages. So the
  * path is registered while nothing can use it. Afterwards three checks must pass:
- * - No newer key is registered.
+ * - No newer key is registered, unless the disk is a volume's.
  * - The reservation is ours.
  * - An old path, the witness, is still registered. Only a REGISTER on that path shows this, since keys name no path.
  *
@@ -18,8 +18,8 @@ import type {
   ReservationKey,
   ReservationType,
 } from '../fence-device.ts';
-import { standing } from './key.ts';
 import type { ProtocolStep } from './protocol-step.ts';
+import { isReservedFor, rivalAmong } from './registrants.ts';
 import { MAX_REPEATS } from './takeover.ts';
 
 export type AdmissionGoal = {
@@ -80,7 +80,7 @@ export function admit(state: AdmissionState, reply: PrReply): AdmissionStep {
     case 'keys':
       return emit(onKeys(state, reply.keys));
     case 'reservation':
-      return emit(onReservation(state, reply.holder));
+      return emit(onReservation(state, isReservedFor(state.facts.goal, reply)));
     case 'good':
       return emit(onGood(state));
     default:
@@ -122,12 +122,12 @@ function onConflict(state: Asking): AdmissionState {
 
 function onKeys(state: Asking, keys: readonly ReservationKey[]): AdmissionState {
   const { key } = state.facts.goal;
-  const fenced = keys.some((other) => standing(key, other) === 'rival') || !keys.includes(key);
+  const fenced = rivalAmong(state.facts.goal, keys) !== undefined || !keys.includes(key);
   return fenced ? refuse(state) : next(state, 'reading-reservation');
 }
 
-function onReservation(state: Asking, holder: ReservationKey | null): AdmissionState {
-  return holder === state.facts.goal.key ? next(state, 'touching-witness') : refuse(state);
+function onReservation(state: Asking, isOurs: boolean): AdmissionState {
+  return isOurs ? next(state, 'touching-witness') : refuse(state);
 }
 
 function next(state: Asking, kind: Asking['kind']): AdmissionState {

@@ -5,6 +5,8 @@
  * which a thawed machine may have registered late. It never adds a registration and never reserves: a mount must not
  * regain a right that it lost, since it would write old dirty pages.
  *
+ * A member of a volume runs the same check. It accepts the other members' keys, and preempts the dead ones.
+ *
  * Reference: src/README.md, "Fencing".
  */
 import { assert, assertDefined, unreachable } from '../../lib/assert.ts';
@@ -17,6 +19,7 @@ import type {
 } from '../fence-device.ts';
 import { standing } from './key.ts';
 import type { ProtocolStep } from './protocol-step.ts';
+import { isReservedFor, type Registrants, rivalAmong, roleOf } from './registrants.ts';
 import { MAX_REPEATS } from './takeover.ts';
 
 export type DefenceGoal = {
@@ -25,6 +28,8 @@ export type DefenceGoal = {
   /** The paths that the takeover verified. */
   readonly paths: readonly PathId[];
   readonly aptpl: boolean;
+  /** Only for the disk of a volume. */
+  readonly registrants?: Registrants | undefined;
 };
 
 export type DefenceVerdict =
@@ -92,7 +97,7 @@ export function defend(state: DefenceState, reply: PrReply): DefenceStep {
     case 'keys':
       return emit(onKeys(state.facts, reply.keys));
     case 'reservation':
-      return emit(onReservation(state.facts, reply.holder));
+      return emit(onReservation(state.facts, reply));
     case 'good':
       return emit(onGood(state));
     default:
@@ -113,7 +118,7 @@ function commandOf(state: Looking): PrCommand {
       return { kind: 'register', path, current: key, key, aptpl };
     case 'preempting':
       return {
-        kind: 'preempt-and-abort',
+        kind: goal.registrants === undefined ? 'preempt-and-abort' : 'preempt',
         path,
         key,
         victim: assertDefined(state.victims[0], 'a victim'),
@@ -125,18 +130,21 @@ function commandOf(state: Looking): PrCommand {
 }
 
 function onKeys(facts: Facts, keys: readonly ReservationKey[]): DefenceState {
-  const { key } = facts.goal;
-  const rival = keys.find((other) => standing(key, other) === 'rival');
+  const rival = rivalAmong(facts.goal, keys);
   if (rival !== undefined) return over({ kind: 'fenced', by: rival });
   const next = { ...facts, keys, repeats: 0 };
   // Our key may be gone; who took it stands in the reservation.
   return { kind: 'reading-reservation', facts: next };
 }
 
-function onReservation(facts: Facts, holder: ReservationKey | null): DefenceState {
+function onReservation(
+  facts: Facts,
+  found: Extract<PrReply, { kind: 'reservation' }>,
+): DefenceState {
+  const { holder } = found;
   const { key, paths } = facts.goal;
-  if (!facts.keys.includes(key) || holder !== key) {
-    return over({ kind: 'fenced', by: holder === key ? null : holder });
+  if (!facts.keys.includes(key) || !isReservedFor(facts.goal, found)) {
+    return over({ kind: 'fenced', by: holder === key || holder === 0n ? null : holder });
   }
   const next = { ...facts, repeats: 0 };
   // With several paths, only a REGISTER on each shows which one has lost its key.
@@ -162,7 +170,9 @@ function onConflict(state: Looking): DefenceState {
 }
 
 function preemptOlder(facts: Facts): DefenceState {
+  const { registrants } = facts.goal;
   const older = facts.keys.filter((key) => {
+    if (registrants !== undefined) return roleOf({ ...facts.goal, registrants }, key) === 'dead';
     const place = standing(facts.goal.key, key);
     return place === 'older' || place === 'own-older';
   });

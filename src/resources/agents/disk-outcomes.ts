@@ -4,6 +4,7 @@ import { type FenceDevice, type PrAnswer, pastAttentions } from '../../fencing/f
 import type { NotIdle } from '../../fencing/idle-proof.ts';
 import type { DefenceVerdict } from '../../fencing/protocol/defence.ts';
 import { clusterTag, formatKey, isOurs, unpackKey } from '../../fencing/protocol/key.ts';
+import { HoldfastError } from '../../lib/error.ts';
 import type { ProblemCode } from '../../lib/problems.ts';
 import { type ActionContext, OK, type Outcome } from '../agent.ts';
 
@@ -65,3 +66,20 @@ export async function checkKeys(
   const newer = reply.keys.find((key) => unpackKey(key).epoch > context.lastEpoch);
   return newer === undefined ? null : failed('STATE_ROLLED_BACK', `key ${formatKey(newer)}`);
 }
+
+/** Operating failures become outcomes; a programmer's error stays one. */
+export async function guarded(signal: AbortSignal, work: () => Promise<Outcome>): Promise<Outcome> {
+  try {
+    return await work();
+  } catch (error) {
+    if (!(error instanceof HoldfastError)) throw error;
+    if (signal.aborted) return LATE;
+    const status = error.code === 'COMMAND_NOT_FOUND' ? 5 : 1;
+    return { status, code: error.code, detail: error.message };
+  }
+}
+
+export const LATE: Outcome = failed(
+  'TAKEOVER_TIMED_OUT',
+  'the disk did not answer within the deadline',
+);

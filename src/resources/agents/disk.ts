@@ -24,7 +24,6 @@ import {
 } from '../../fencing/idle-proof.ts';
 import { clusterTag, packKey } from '../../fencing/protocol/key.ts';
 import type { Clock } from '../../lib/clock.ts';
-import { HoldfastError } from '../../lib/error.ts';
 import type { Epoch, Millis } from '../../lib/ids.ts';
 import type { Result } from '../../lib/result.ts';
 import { monotonicClock } from '../../system/clock.ts';
@@ -34,7 +33,15 @@ import { lookAheadForWriters } from '../../system/disk/raw-writers.ts';
 import { KeyedMutex } from '../../system/keyed-mutex.ts';
 import type { ActionContext, Outcome, ResourceAgent } from '../agent.ts';
 import { NOT_RUNNING, OK } from '../agent.ts';
-import { checkKeys, failed, notIdle, summary, verdictOutcome } from './disk-outcomes.ts';
+import {
+  checkKeys,
+  failed,
+  guarded,
+  LATE,
+  notIdle,
+  summary,
+  verdictOutcome,
+} from './disk-outcomes.ts';
 import { type DiskParameters, diskParameters, isRealDisk } from './disk-parameters.ts';
 import { whereabouts } from './disk-whereabouts.ts';
 
@@ -376,20 +383,6 @@ function samePaths(open: OpenDevice, devices: readonly string[]): boolean {
   const paths = (open.blockDevices ?? []).map((device) => device.path);
   return paths.length === devices.length && devices.every((device) => paths.includes(device));
 }
-
-/** Operating failures become outcomes; a programmer's error stays one. */
-async function guarded(signal: AbortSignal, work: () => Promise<Outcome>): Promise<Outcome> {
-  try {
-    return await work();
-  } catch (error) {
-    if (!(error instanceof HoldfastError)) throw error;
-    if (signal.aborted) return LATE;
-    const status = error.code === 'COMMAND_NOT_FOUND' ? 5 : 1;
-    return { status, code: error.code, detail: error.message };
-  }
-}
-
-const LATE: Outcome = failed('TAKEOVER_TIMED_OUT', 'the disk did not answer within the deadline');
 
 function nameOf(definition: ResourceDefinition, { group }: Pick<ActionContext, 'group'>): string {
   return `${group}/${definition.name}`;

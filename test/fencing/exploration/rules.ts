@@ -269,7 +269,7 @@ export const RULES: readonly Rule[] = [
       },
       {
         file: 'defence.ts',
-        find: 'if (!facts.keys.includes(key) || holder !== key)',
+        find: 'if (!facts.keys.includes(key) || !isReservedFor(facts.goal, found))',
         replace: 'if (false)',
       },
     ],
