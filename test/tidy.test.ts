@@ -18,6 +18,7 @@ const LAYERS: Readonly<Record<string, number>> = {
   'failure-detection': 1,
   lease: 1.5,
   failover: 2,
+  volume: 2.2,
   api: 2.5,
   system: 3,
   mesh: 3.5,
@@ -54,8 +55,11 @@ const PURE: readonly string[] = [
   'src/failure-detection/',
   'src/lease/',
   'src/failover/',
+  'src/volume/',
   'src/fencing/protocol/',
-  ...['driver.ts', 'consensus/', 'peers/', 'leader/', 'owner/'].map((part) => `src/node/${part}`),
+  ...['driver.ts', 'consensus/', 'peers/', 'leader/', 'owner/', 'volumes/'].map(
+    (part) => `src/node/${part}`,
+  ),
 ];
 
 const IMPURITIES: readonly (readonly [RegExp, string])[] = [
@@ -70,7 +74,11 @@ const IMPURITIES: readonly (readonly [RegExp, string])[] = [
 ];
 
 /** Files whose purpose is a port that adapters implement asynchronously. */
-const PORTS: ReadonlySet<string> = new Set(['src/lib/clock.ts', 'src/raft/log-store.ts']);
+const PORTS: ReadonlySet<string> = new Set([
+  'src/lib/clock.ts',
+  'src/raft/log-store.ts',
+  'src/volume/port.ts',
+]);
 
 type Source = { readonly path: string; readonly text: string };
 

@@ -12,6 +12,7 @@ import { leadersOf } from './policy.ts';
 import { groupCount, groupOf } from './queries.ts';
 import { accept, acceptGroup, type Ruling, refuse, without } from './ruling.ts';
 import { type ClusterState, DELETED_LIMIT, firstState, type GroupState } from './state.ts';
+import { volumeOf, volumesUsedBy } from './volume-queries.ts';
 
 export function defineGroup(state: ClusterState, command: CommandOf<'define-group'>): Ruling {
   const { definition, expectedRevision, by, whenDown } = command;
@@ -24,7 +25,10 @@ export function defineGroup(state: ClusterState, command: CommandOf<'define-grou
   const excess =
     before === null ? excessOfGroups(groupCount(state) + 1, state.timing?.wanted) : null;
   if (excess !== null) return refuse('TOO_MANY_GROUPS', excess);
-  const fault = faultOf(definition) ?? faultBetweenGroups(state, definition);
+  const fault =
+    faultOf(definition) ??
+    faultWithVolumes(state, definition) ??
+    faultBetweenGroups(state, definition);
   if (fault !== null) return refuse('INVALID_DEFINITION', `group ${name}: ${fault}`);
   const differences = differenceOf(before?.definition ?? null, definition);
   if (before !== null && interrupts(before, definition)) {
@@ -65,6 +69,12 @@ function redefined(before: GroupState, definition: GroupDefinition): GroupState 
   const paused = before.paused.filter((one) => names.has(one));
   const revision = before.revision + 1;
   return { ...before, definition, revision, fencedEpoch, paused, failures: [], pending: null };
+}
+
+function faultWithVolumes(state: ClusterState, definition: GroupDefinition): string | null {
+  if (volumeOf(state, definition.group) !== null) return 'a volume has this name';
+  const unknown = volumesUsedBy(definition).find((name) => volumeOf(state, name) === null);
+  return unknown === undefined ? null : `there is no volume ${unknown}`;
 }
 
 /** Groups must not wait for each other in a circle, nor be both together and apart. */

@@ -5,6 +5,7 @@
  */
 
 import { MAX_EPOCH, type NodeId } from '../lib/ids.ts';
+import { withoutMemberships } from './apply-generation.ts';
 import { disowned } from './apply-ownership.ts';
 import type { CommandOf } from './command.ts';
 import { MAX_MEMBER_NUMBER, type Member, memberNumberSchema } from './definition.ts';
@@ -14,6 +15,7 @@ import { heldBy, invitationOf, lastHolderOf, memberOf, membersInOrder } from './
 import { accept, type Refused, type Ruling, refuse, withMember, without } from './ruling.ts';
 import { type ClusterState, type GroupState, INVITATION_LIMIT, TOMBSTONE_LIMIT } from './state.ts';
 import { firstTiming } from './timing.ts';
+import { volumeHeldBy } from './volume-queries.ts';
 import { isWitnessAddress, WITNESS_RULE } from './witness-address.ts';
 
 export function createCluster(state: ClusterState, command: CommandOf<'create-cluster'>): Ruling {
@@ -179,6 +181,8 @@ export function removeMember(state: ClusterState, { node }: CommandOf<'remove-me
   if (held !== null) {
     return refuse('MEMBER_IN_USE', `${node} may still run ${held.definition.group}`);
   }
+  const volume = volumeHeldBy(state, node)?.definition.volume;
+  if (volume !== undefined) return refuse('MEMBER_IN_USE', `${node} has mounted ${volume}`);
   return accept(withTombstone(state, one.member), { event: 'member-removed', node });
 }
 
@@ -199,7 +203,7 @@ export function recover(state: ClusterState, command: CommandOf<'recover'>): Rul
     .map(({ member }) => member)
     .filter(({ node }) => !survivors.includes(node));
   const isLost = (name: NodeId | null): boolean => lost.some(({ node }) => node === name);
-  const reduced = lost.reduce(withTombstone, state);
+  const reduced = lost.reduce(withTombstone, withoutMemberships(state));
   const recovered: ClusterState = {
     ...reduced,
     members: mapValues(reduced.members, (one) => ({ ...one, role: 'voter' as const })),

@@ -19,6 +19,7 @@ import {
   LOSS_LIMIT,
   STAMP_LIMIT,
 } from './state.ts';
+import { missingVolume } from './volume-queries.ts';
 
 /** A restarted daemon gave its group back. That says nothing about the node's fitness. */
 export const OWNER_RESTARTED = 'OWNER_RESTARTED';
@@ -39,6 +40,8 @@ export function assign(
   if (ineligible !== null) return ineligible;
   const clash = clashFor(state, group, node);
   if (clash !== null) return refuse('INITIATOR_CLASH', clash);
+  const missing = missingVolume(state, group, node);
+  if (missing !== null) return refuse('VOLUME_NOT_MOUNTED', `${missing} on ${node}`);
   if (isMaintained && home === null) return refuse('IN_MAINTENANCE', command.group);
   if (state.lastEpoch >= MAX_EPOCH) {
     return refuse('EPOCHS_EXHAUSTED', `epoch ${state.lastEpoch} was the last one`);

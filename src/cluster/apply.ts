@@ -16,12 +16,14 @@ import * as ownership from './apply-ownership.ts';
 import * as policy from './apply-policy.ts';
 import { reboot } from './apply-reboot.ts';
 import * as settings from './apply-settings.ts';
+import { defineVolume, ruleOnVolume } from './apply-volumes.ts';
 import type { Command, CommandEnvelope } from './command.ts';
 import { setInitiators } from './initiators.ts';
 import { isTooNew, levelNeeded } from './level.ts';
 import { extensionOf, groupOf } from './queries.ts';
 import { clipped, type Refused, type Ruling, refuse } from './ruling.ts';
 import { type ClusterState, HISTORY_LIMIT, type HistoryEntry, STAMP_LIMIT } from './state.ts';
+import { unfencedOwners } from './volume-queries.ts';
 
 /** `epoch` is the group's epoch afterwards, or null if the command is not about one group. */
 export type Applied = { readonly ok: true; readonly epoch: Epoch | null } | Refused;
@@ -109,8 +111,10 @@ function rule(state: ClusterState, command: Command): Ruling {
       return extension.disarm(state, command);
     case 'arm':
       return extension.arm(state, command);
+    case 'define-volume':
+      return defineVolume(state, command);
     default:
-      return ruleOnGroup(state, command);
+      return 'volume' in command ? ruleOnVolume(state, command) : ruleOnGroup(state, command);
   }
 }
 
@@ -126,6 +130,11 @@ function ruleOnGroup(state: ClusterState, command: Extract<Command, { group: str
   // The leader may have planned these before the extension was applied.
   if ((command.kind === 'assign' || command.kind === 'expired') && extensionOf(group) !== null) {
     return refuse('LEASE_EXTENDED', `group ${command.group}`);
+  }
+  if (command.kind === 'assign' || command.kind === 'expired') {
+    const [writer] = unfencedOwners(state, group);
+    if (writer)
+      return refuse('VOLUME_NOT_FENCED', `${writer.node} can still write to ${writer.volume}`);
   }
   switch (command.kind) {
     case 'delete-group':

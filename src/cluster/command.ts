@@ -6,7 +6,12 @@
 import { z } from 'zod';
 import { PHASES, type PhaseStamp } from '../lib/phases.ts';
 import { counter, epoch, fields, finite, list, name, table, text } from '../lib/schema.ts';
-import { groupDefinitionSchema, MAX_MEMBER_NUMBER, memberSchema } from './definition.ts';
+import {
+  groupDefinitionSchema,
+  MAX_MEMBER_NUMBER,
+  memberSchema,
+  volumeDefinitionSchema,
+} from './definition.ts';
 import { wantedTimesSchema } from './timing.ts';
 
 /** In `standby` the subject runs nothing. In `maintenance` the cluster leaves the subject alone. */
@@ -93,6 +98,33 @@ function kind<K extends string, S extends z.ZodRawShape>(word: K, shape: S) {
 const aNode = kind('node', { node: name });
 const aGroup = kind('group', { group: name });
 const aResource = kind('resource', { group: name, resource: name });
+
+const volumeGuard = { volume: name, expectedGeneration: counter };
+const generation = counter;
+
+/** `code` says why the node cannot mount the volume. Null: this run of its daemon can, and holds nothing of it. */
+export const offerFields = { incarnation: counter, code: name.nullable(), detail: text };
+
+const memberReportSchema = z.discriminatedUnion('kind', [
+  // Its key is registered, and its lock manager grants nothing.
+  kind('stopped', { generation }),
+  // The disk refuses every former member.
+  kind('fenced', { generation, stamps }),
+  kind('recovered', { generation, stamps }),
+  // A new daemon has adopted the mount, and cannot continue this generation.
+  kind('stalled', { generation }),
+  // Its daemon ends.
+  kind('wants-to-leave', {}),
+  // It has unmounted in order.
+  kind('left', {}),
+  kind('failed', { code: name, detail: text }),
+  // No process uses the mount in this epoch again, so its lease needs no wait.
+  kind('paused', {}),
+  kind('extend', extensionFields),
+  kind('extension-held', { id: name }),
+  kind('end-extension', { id: name, detail: text }),
+]);
+export type MemberReport = Readonly<z.infer<typeof memberReportSchema>>;
 
 export const commandSchema = z.discriminatedUnion('kind', [
   kind('create-cluster', {
@@ -211,6 +243,23 @@ export const commandSchema = z.discriminatedUnion('kind', [
   // Gives members new addresses on one interconnect, which may be new. Null removes the interconnect.
   kind('set-interconnect', { interconnect: name, addresses: table(name).nullable(), by }),
   kind('set-capacity', { node: name, capacity: table(finite).nullable(), by }),
+  kind('define-volume', { definition: volumeDefinitionSchema, expectedRevision: counter, by }),
+  kind('delete-volume', { volume: name, by }),
+  kind('set-volume-mode', { volume: name, mode: modeSchema, by }),
+  kind('offer-mount', { volume: name, revision: counter, node: name, ...offerFields }),
+  // Each generation has one cause. `retry` keeps the members, and names one that has not recovered.
+  kind('begin-generation', {
+    ...volumeGuard,
+    change: z.enum(['join', 'remove', 'retry']),
+    node: name,
+    evidence: evidenceSchema,
+    stamps,
+  }),
+  // All members have stopped, the disk refuses the dead, and the leader has seen their leases run out.
+  kind('start-generation', volumeGuard),
+  kind('order-unmount', { ...volumeGuard, node: name }),
+  // About the member with this epoch.
+  kind('member-report', { volume: name, epoch, report: memberReportSchema }),
 ]);
 export type Command = Readonly<z.infer<typeof commandSchema>>;
 export type CommandOf<K extends Command['kind']> = Extract<Command, { readonly kind: K }>;

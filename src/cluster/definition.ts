@@ -1,4 +1,4 @@
-/** What an operator defines: members, failover groups and resources. `config/` parses files into these values. */
+/** What an operator defines: members, groups, resources and volumes. `config/` parses files into these values. */
 import { z } from 'zod';
 import { fields, finite, list, name, table, text } from '../lib/schema.ts';
 import { policySchema } from './policy.ts';
@@ -31,6 +31,21 @@ export const groupDefinitionSchema = fields({
   policy: policySchema.optional(),
 });
 export type GroupDefinition = z.infer<typeof groupDefinitionSchema>;
+
+/** A file system that several nodes mount at once. Volumes and groups share one name space. */
+export const volumeDefinitionSchema = fields({
+  volume: name,
+  /** Of type `disk`. Its monitor's interval and timeout are those of the defence. */
+  disk: resourceDefinitionSchema,
+  filesystem: fields({ type: z.enum(['gfs2']), directory: text, options: list(text) }),
+  /** The nodes that may mount it. Empty: all. */
+  nodes: list(name),
+  /** Carries the locks. */
+  interconnect: name,
+  /** An expelled member needs ten minutes to unmount. It waits for that, or resets its machine. */
+  onExpulsion: z.enum(['wait', 'reset']),
+});
+export type VolumeDefinition = z.infer<typeof volumeDefinitionSchema>;
 
 export const MAX_MEMBER_NUMBER = 65_535;
 export const memberNumberSchema = z.int().min(1).max(MAX_MEMBER_NUMBER);

@@ -1,7 +1,7 @@
 /** The result of the rule for one command: a refusal, or the next state with a line for the history. */
 import type { Epoch } from '../lib/ids.ts';
 import type { ProblemCode } from '../lib/problems.ts';
-import type { ClusterState, GroupState, HistoryEntry, MemberState } from './state.ts';
+import type { ClusterState, GroupState, HistoryEntry, MemberState, VolumeState } from './state.ts';
 
 export type Refused = { readonly ok: false; readonly code: ProblemCode; readonly detail: string };
 
@@ -32,6 +32,19 @@ export function acceptGroup(before: ClusterState, group: GroupState, line?: Line
   const isSame = before.groups[name] === group;
   const state = isSame ? before : { ...before, groups: { ...before.groups, [name]: group } };
   return { ok: true, state, epoch, line: line ? { group: name, epoch, ...line } : null };
+}
+
+/** Accepts a command about one volume. `volume` is the volume afterwards. */
+export function acceptVolume(before: ClusterState, volume: VolumeState, line?: Line): Ruling {
+  const { definition, generation } = volume;
+  return accept(
+    withVolume(before, volume),
+    line && { volume: definition.volume, generation, ...line },
+  );
+}
+
+export function withVolume(state: ClusterState, volume: VolumeState): ClusterState {
+  return { ...state, volumes: { ...state.volumes, [volume.definition.volume]: volume } };
 }
 
 export function withMember(state: ClusterState, one: MemberState): ClusterState {

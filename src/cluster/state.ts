@@ -13,6 +13,7 @@ import {
   invitationFields,
   locationPreferenceFields,
   modeSchema,
+  offerFields,
   reasonSchema,
   rebootStepSchema,
   roleSchema,
@@ -24,6 +25,8 @@ import {
   MAX_MEMBER_NUMBER,
   memberNumberSchema,
   memberSchema,
+  type VolumeDefinition,
+  volumeDefinitionSchema,
 } from './definition.ts';
 import { FIRST_LEVEL } from './level.ts';
 import { timingSchema } from './timing.ts';
@@ -133,6 +136,58 @@ export const groupStateSchema = fields({
 });
 export type GroupState = z.infer<typeof groupStateSchema>;
 
+const membershipFields = {
+  node: name,
+  number: memberNumberSchema,
+  /** From the cluster's counter. It is part of the member's key, and names its lease. */
+  epoch,
+  /** As they were at the join. */
+  addresses: table(name),
+  /** It has reported that no process uses its mount again. */
+  isPaused: z.boolean(),
+};
+
+const volumeMemberSchema = fields({
+  ...membershipFields,
+  /** `joining` until its first generation starts, and `mounting` until it has recovered for the first time. */
+  status: z.enum(['joining', 'mounting', 'mounted', 'leaving', 'left']),
+  /** Its last report in this generation. */
+  step: z.enum(['none', 'stopped', 'recovered', 'stalled']),
+  wantsToLeave: z.boolean(),
+  /** Why it must be expelled. */
+  failure: fields({ code: name, detail: text }).nullable(),
+  extension: extensionSchema.nullable(),
+});
+export type VolumeMember = z.infer<typeof volumeMemberSchema>;
+
+export const volumeStateSchema = fields({
+  definition: volumeDefinitionSchema,
+  /** The kernel names the volume by this number in each request for a file lock. */
+  lockspaceId: counter,
+  revision: counter,
+  mode: modeSchema,
+  generation: counter,
+  /**
+   * - `unmounted`: it has no member.
+   * - `stopping`: the members stop their lock managers, and `fencer` fences.
+   * - `recovering`: the members rebuild the locks, and replay the journals of the dead.
+   */
+  phase: z.enum(['unmounted', 'stopping', 'recovering', 'running']),
+  /** Oldest first. */
+  members: list(volumeMemberSchema),
+  /** Former members, until a recovery has ended. One that is not dead has unmounted in order. */
+  gone: list(fields({ ...membershipFields, isDead: z.boolean(), isFenced: z.boolean() })),
+  /** The epoch of the newest join. */
+  newestEpoch: epoch,
+  /** The member that must still fence in this generation. */
+  fencer: name.nullable(),
+  /** How often this recovery was begun again. */
+  retries: counter,
+  /** The last word of each node that is not a member. */
+  offers: table(fields(offerFields)),
+});
+export type VolumeState = z.infer<typeof volumeStateSchema>;
+
 export const historyEntrySchema = fields({
   /** The index of the log entry that made this line. */
   index: counter,
@@ -171,7 +226,20 @@ export const historyEntrySchema = fields({
     'owner-silent',
     'disarmed',
     'armed',
+    'volume-defined',
+    'volume-deleted',
+    'volume-mode',
+    'volume-joined',
+    'volume-left',
+    'volume-expelled',
+    'volume-retried',
+    'volume-fenced',
+    'volume-started',
+    'volume-running',
   ]),
+  /** Only in the events of a volume. `joined`, `left`, `expelled` and `retried` each begin a generation. */
+  volume: name.optional(),
+  generation: counter.optional(),
   node: name.nullable(),
   from: name.nullable(),
   reason: reasonSchema.nullable(),
@@ -206,10 +274,12 @@ export const stateSchema = fields({
   usedNumbers: list(memberNumberSchema, MAX_MEMBER_NUMBER),
   usedNames: list(name, MAX_MEMBER_NUMBER),
   groups: table(groupStateSchema),
+  /** Missing: there never was one. */
+  volumes: table(volumeStateSchema).optional(),
   history: list(historyEntrySchema, HISTORY_LIMIT),
   /** The committed feature level (`level.ts`). */
   level: counter,
-  /** Groups that were deleted and not defined again. No configuration file brings them back. */
+  /** Groups and volumes that were deleted and not defined again. No configuration file brings them back. */
   deleted: list(name, DELETED_LIMIT),
   /** An operator has recovered the cluster and has not set it online since. */
   recovered: z.boolean(),
@@ -255,5 +325,23 @@ export function firstState(definition: GroupDefinition): GroupState {
     pending: null,
     paused: [],
     servedEpoch: 0,
+  };
+}
+
+/** A volume before its first definition is applied. */
+export function firstVolumeState(definition: VolumeDefinition, lockspaceId: number): VolumeState {
+  return {
+    definition,
+    lockspaceId,
+    revision: 0,
+    mode: 'online',
+    generation: 0,
+    phase: 'unmounted',
+    members: [],
+    gone: [],
+    newestEpoch: 0,
+    fencer: null,
+    retries: 0,
+    offers: {},
   };
 }

@@ -1,6 +1,6 @@
 /** The configuration that a daemon starts with: this node, its cluster, and the timing. */
 
-import type { GroupDefinition, Member } from '../cluster/definition.ts';
+import type { GroupDefinition, Member, VolumeDefinition } from '../cluster/definition.ts';
 import type { Delays, Times } from '../cluster/timing.ts';
 import type { Interconnect, Millis, NodeId } from '../lib/ids.ts';
 
@@ -60,6 +60,7 @@ export type NodeConfig = {
   readonly witness?: string | undefined;
   /** Defined by the first leader when the cluster does not know them yet. */
   readonly groups: readonly GroupDefinition[];
+  readonly volumes?: readonly VolumeDefinition[] | undefined;
   /** The guardian stops feeding it if it cannot tear a group down. The machine is then reset. */
   readonly watchdog?: { readonly device: string; readonly timeoutMs: Millis } | undefined;
   /** Missing: level `info` to stderr, and the trace in the data directory. */

@@ -1362,6 +1362,48 @@ export const PROBLEMS = {
     cause: 'the guardian process did not start, and the node cannot serve without it',
     remedy: 'read its output in the log; check memory and process limits, and the watchdog device',
   },
+  // volumes
+  UNKNOWN_VOLUME: {
+    cause: 'no volume has this name',
+    remedy: '`holdfast volumes` lists the volumes',
+  },
+  VOLUME_IN_USE: {
+    cause: 'a node has mounted the volume, or a group uses it',
+    remedy: 'stop or move its groups, and put the volume in standby',
+  },
+  VOLUME_STANDBY: {
+    cause: 'an operator has put the volume or the cluster in standby',
+    remedy: 'set it online to mount it again',
+  },
+  VOLUME_NOT_MOUNTED: {
+    cause: 'the node is not a member of the volume, or is about to leave it',
+    remedy: '`holdfast why VOLUME` says what keeps the node out',
+  },
+  VOLUME_CHANGING: {
+    cause: 'the members of the volume are changing, and nodes join or leave one at a time',
+    remedy: 'wait; the leader restarts a recovery that does not end',
+  },
+  VOLUME_NOT_FENCED: {
+    cause: 'the disk of the volume may still accept writes of a former member or owner',
+    remedy: 'wait for a member to fence it; if the volume has no member left, reboot one node',
+  },
+  VOLUME_EXPELLED: {
+    cause:
+      'the other members went on without this node, and its kernel needs ten minutes to unmount',
+    remedy: 'wait or reboot the node; `on-expulsion: reset` resets it at once',
+  },
+  VOLUME_LEFT_OVER: {
+    cause: 'the node still holds a mount from a membership that has ended',
+    remedy: 'wait up to ten minutes for the unmount, or reboot the node',
+  },
+  VOLUME_TIMEOUT: {
+    cause: 'the disk of the volume or the kernel did not answer in time',
+    remedy: 'check the paths to the disk, and read the log of the kernel',
+  },
+  VOLUME_LOCKS_UNREACHABLE: {
+    cause: 'the node does not reach every member on the interconnect that carries the locks',
+    remedy: 'repair that interconnect; a bond protects it against the loss of one link',
+  },
   // local faults
   INTERNAL: {
     cause: 'the program reached a state that should be impossible',

@@ -10,6 +10,7 @@ import type { Mesh } from '../mesh/mesh.ts';
 import type { Logger } from '../observability/logger.ts';
 import type { LogStore } from '../raft/log-store.ts';
 import type { ResourceAgent } from '../resources/agent.ts';
+import type { Notify, VolumePort } from '../volume/port.ts';
 import type { Roster, WitnessStore } from '../witness/store.ts';
 import type { RollbackOptions } from './adapters/rollback-guard.ts';
 import type { NodeContext } from './context.ts';
@@ -41,6 +42,8 @@ export type World = {
   readonly mesh: Mesh;
   /** The store connects when it is first asked, and again after each failure. */
   readonly openWitness?: (address: string, roster: () => Roster) => Promise<WitnessStore>;
+  /** Called when the first volume needs the port. Missing: this world has no volumes. */
+  readonly openVolumes?: (notify: Notify) => Promise<VolumePort>;
   /** Missing: no disk of this world is ever put back. */
   readonly rollback?: RollbackOptions;
   readonly agents: ReadonlyMap<string, ResourceAgent>;

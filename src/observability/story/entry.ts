@@ -77,6 +77,26 @@ export function entryText(entry: HistoryEntry): string {
       return `${entry.group ?? 'the cluster'} was ${entry.event}${more}`;
     case 'to-be-defined':
       return `the group will get a new definition${more}`;
+    case 'volume-defined':
+      return `the volume was defined${more}`;
+    case 'volume-deleted':
+      return `the volume was deleted${more}`;
+    case 'volume-mode':
+      return `${entry.volume} was set to ${detail}`;
+    case 'volume-joined':
+      return `generation ${entry.generation}: ${who} joins`;
+    case 'volume-left':
+      return `generation ${entry.generation}: ${who} has unmounted`;
+    case 'volume-expelled':
+      return `generation ${entry.generation}: ${who} was expelled${evidenceText(entry)}`;
+    case 'volume-retried':
+      return `generation ${entry.generation}: the recovery begins again${more}`;
+    case 'volume-fenced':
+      return `${who} fenced ${detail}`;
+    case 'volume-started':
+      return 'all members have stopped, and now rebuild the locks';
+    case 'volume-running':
+      return `mounted on ${detail}`;
   }
 }
 

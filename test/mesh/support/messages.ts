@@ -6,6 +6,7 @@ import type { Heartbeat } from '../../../src/failure-detection/heartbeat.ts';
 import type { NodeId } from '../../../src/lib/ids.ts';
 import type { ControlMessage } from '../../../src/mesh/control.ts';
 import type { RaftMessage } from '../../../src/raft/types.ts';
+import { aVolume } from '../../volume/a-volume.ts';
 
 type Pair = { readonly from: NodeId; readonly to: NodeId };
 
@@ -169,6 +170,30 @@ export function everyCommand(): readonly Command[] {
       addresses: { b: '10.0.0.9:7400' },
       by: 'operator',
     },
+    { kind: 'define-volume', definition: aVolume(), expectedRevision: 0, by: 'operator' },
+    { kind: 'delete-volume', volume: 'v', by: 'operator' },
+    { kind: 'set-volume-mode', volume: 'v', mode: 'standby', by: 'operator' },
+    {
+      kind: 'offer-mount',
+      volume: 'v',
+      revision: 1,
+      node: 'b',
+      incarnation: 7,
+      code: null,
+      detail: '',
+    },
+    {
+      kind: 'begin-generation',
+      volume: 'v',
+      expectedGeneration: 0,
+      change: 'join',
+      node: 'b',
+      evidence: { kind: 'boot', observer: 'a', perInterconnectMs: {}, detail: '' },
+      stamps: [],
+    },
+    { kind: 'start-generation', volume: 'v', expectedGeneration: 1 },
+    { kind: 'order-unmount', volume: 'v', expectedGeneration: 1, node: 'b' },
+    { kind: 'member-report', volume: 'v', epoch: 3, report: { kind: 'stopped', generation: 1 } },
     { kind: 'set-capacity', node: 'b', capacity: { memory: 64 }, by: 'operator' },
     { ...guard, kind: 'expired', detail: 'its last lease has run out' },
   ];

@@ -1,0 +1,254 @@
+/**
+ * The life of a volume's generation: stopping -> recovering -> running. A new one may begin in any phase, and inherits
+ * the deaths whose recovery has not ended. A report about an earlier generation changes nothing.
+ *
+ * Reference: src/README.md, "Volumes".
+ */
+import { MAX_EPOCH, type NodeId } from '../lib/ids.ts';
+import type { CommandOf, MemberReport } from './command.ts';
+import { clashOf } from './initiators.ts';
+import { lookup, memberOf } from './queries.ts';
+import {
+  accept,
+  acceptVolume,
+  clipped,
+  type Line,
+  type Ruling,
+  refuse,
+  without,
+  withVolume,
+} from './ruling.ts';
+import type { ClusterState, VolumeMember, VolumeState } from './state.ts';
+import { allVolumes, groupsOn, isQuiet, membershipOf } from './volume-queries.ts';
+
+type Begin = CommandOf<'begin-generation'>;
+
+/** `any phase -> stopping`, or `unmounted` without members. */
+export function begin(state: ClusterState, volume: VolumeState, command: Begin): Ruling {
+  const { change, node } = command;
+  if (change === 'join') return join(state, volume, command);
+  const member = membershipOf(volume, node);
+  if (member === null) return refuse('VOLUME_NOT_MOUNTED', `${command.volume} on ${node}`);
+  if (change === 'retry') return next(state, volume, command, 'volume-retried');
+  if (member.extension !== null) return refuse('LEASE_EXTENDED', `${command.volume} on ${node}`);
+  const reduced = withoutMember(volume, member);
+  if (member.status === 'left') return next(state, reduced, command, 'volume-left');
+  const after = member.status === 'joining' ? state : failedEverywhere(state, command);
+  const cause = member.failure ?? {
+    code: 'VOLUME_EXPELLED',
+    detail: clipped(command.evidence.detail),
+  };
+  const offers = { ...volume.offers, [node]: { incarnation: 0, ...cause } };
+  return next(after, { ...reduced, offers }, command, 'volume-expelled');
+}
+
+function join(state: ClusterState, volume: VolumeState, command: Begin): Ruling {
+  const { node } = command;
+  if (!isQuiet(volume)) return refuse('WRONG_PHASE', `volume ${command.volume} is changing`);
+  const { number = 0, addresses = {} } = memberOf(state, node)?.member ?? {};
+  const address = lookup(addresses, volume.definition.interconnect);
+  if (address === null || lookup(volume.offers, node)?.code !== null)
+    return refuse('NODE_NOT_ELIGIBLE', `${node} cannot mount ${command.volume}`);
+  const clash = clashOf(state, node);
+  if (clash !== null) return refuse('INITIATOR_CLASH', clash);
+  if (state.lastEpoch >= MAX_EPOCH)
+    return refuse('EPOCHS_EXHAUSTED', `epoch ${state.lastEpoch} was the last one`);
+  const epoch = state.lastEpoch + 1;
+  const member: VolumeMember = {
+    node,
+    number,
+    epoch,
+    addresses,
+    isPaused: false,
+    status: 'joining',
+    step: 'none',
+    wantsToLeave: false,
+    failure: null,
+    extension: null,
+  };
+  const joined = {
+    ...volume,
+    members: [...volume.members, member],
+    offers: without(volume.offers, node),
+    newestEpoch: epoch,
+  };
+  return next({ ...state, lastEpoch: epoch }, joined, command, 'volume-joined');
+}
+
+function next(
+  state: ClusterState,
+  volume: VolumeState,
+  command: Begin,
+  event: Line['event'],
+): Ruling {
+  const { node, evidence, stamps, change } = command;
+  const begun: VolumeState = {
+    ...volume,
+    generation: volume.generation + 1,
+    phase: volume.members.length === 0 ? 'unmounted' : 'stopping',
+    members: volume.members.map((one) => ({ ...one, step: 'none' })),
+    fencer: fencerOf(volume, evidence.observer),
+    retries: change === 'retry' ? volume.retries + 1 : 0,
+  };
+  return acceptVolume(state, begun, { event, node, evidence, stamps, detail: evidence.detail });
+}
+
+/** A fence is due after a death, and before the first mount. The leader is best: its report needs no network. */
+function fencerOf({ members, gone }: VolumeState, leader: NodeId): NodeId | null {
+  const isFirst = members.every(({ status }) => status === 'joining');
+  if (!isFirst && gone.every(({ isDead, isFenced }) => !isDead || isFenced)) return null;
+  const best = members.find(({ node, status }) => node === leader && status === 'mounted');
+  return (best ?? members[0])?.node ?? null;
+}
+
+/** A joiner that was never started has no locks and no journal, so it does not count as dead. */
+function withoutMember(volume: VolumeState, member: VolumeMember): VolumeState {
+  const { node, number, epoch, addresses, isPaused, status } = member;
+  const members = volume.members.filter((one) => one.node !== node);
+  if (status === 'joining') return { ...volume, members };
+  const former = {
+    node,
+    number,
+    epoch,
+    addresses,
+    isPaused,
+    isDead: status !== 'left',
+    isFenced: false,
+  };
+  return { ...volume, members, gone: [...volume.gone.filter((one) => one.node !== node), former] };
+}
+
+/** The survivors close their connection to a dead node, and all lockspaces of a kernel share that connection. */
+function failedEverywhere(state: ClusterState, { node, volume }: Begin): ClusterState {
+  const failure = { code: 'VOLUME_EXPELLED', detail: `it was expelled from volume ${volume}` };
+  return allVolumes(state)
+    .filter((other) => membershipOf(other, node)?.failure === null)
+    .map((other) => withChangedMember(other, node, { failure }))
+    .reduce(withVolume, state);
+}
+
+/** For `recover`: the lost majority may have committed generations that the survivors never saw. */
+export function withoutMemberships(state: ClusterState): ClusterState {
+  const emptied = (volume: VolumeState): VolumeState => ({
+    ...volume.members.reduce(withoutMember, volume),
+    generation: volume.generation + 1,
+    phase: 'unmounted',
+    fencer: null,
+    offers: {},
+  });
+  return allVolumes(state).map(emptied).reduce(withVolume, state);
+}
+
+/** The members whose report the start of the generation waits for. */
+export function awaitedBeforeStart({ members, fencer }: VolumeState): readonly VolumeMember[] {
+  return members.filter(({ node, step }) => step !== 'stopped' || node === fencer);
+}
+
+/** `stopping -> recovering`. The leader vouches that the leases of the dead are over. */
+export function start(state: ClusterState, volume: VolumeState): Ruling {
+  if (volume.phase !== 'stopping' || awaitedBeforeStart(volume).length > 0)
+    return refuse('WRONG_PHASE', `volume ${volume.definition.volume} is not stopped and fenced`);
+  const members = volume.members.map(
+    (one): VolumeMember => (one.status === 'joining' ? { ...one, status: 'mounting' } : one),
+  );
+  return acceptVolume(
+    state,
+    { ...volume, phase: 'recovering', members },
+    { event: 'volume-started' },
+  );
+}
+
+/** `mounted -> leaving`. An unmount hangs in the middle of a recovery. */
+export function orderUnmount(
+  state: ClusterState,
+  volume: VolumeState,
+  { node, volume: name }: CommandOf<'order-unmount'>,
+): Ruling {
+  if (!isQuiet(volume)) return refuse('WRONG_PHASE', `volume ${name} is changing`);
+  const user = groupsOn(state, name).find(({ owner }) => owner === node);
+  if (user !== undefined)
+    return refuse('VOLUME_IN_USE', `group ${user.definition.group} runs on ${node}`);
+  return acceptVolume(state, withChangedMember(volume, node, { status: 'leaving' }));
+}
+
+export function memberReport(
+  state: ClusterState,
+  volume: VolumeState,
+  { epoch, report }: CommandOf<'member-report'>,
+): Ruling {
+  const member = volume.members.find((one) => one.epoch === epoch);
+  if (member === undefined) return accept(state);
+  if ('generation' in report && report.generation !== volume.generation) return accept(state);
+  const { node } = member;
+  switch (report.kind) {
+    case 'fenced': {
+      if (volume.fencer !== node) return accept(state);
+      const gone = volume.gone.map((one) => ({ ...one, isFenced: true }));
+      const dead = gone.flatMap((one) => (one.isDead ? one.node : []));
+      const line = {
+        event: 'volume-fenced',
+        node,
+        stamps: report.stamps,
+        detail: dead.join(', '),
+      } as const;
+      return acceptVolume(
+        state,
+        { ...volume, gone, fencer: null },
+        dead.length > 0 ? line : undefined,
+      );
+    }
+    case 'recovered': {
+      if (volume.phase !== 'recovering' || member.step !== 'stopped') return accept(state);
+      const status = member.status === 'mounting' ? 'mounted' : member.status;
+      const after = withChangedMember(volume, node, {
+        step: 'recovered',
+        status,
+      });
+      if (after.members.some(({ step }) => step !== 'recovered')) return acceptVolume(state, after);
+      const detail = after.members.map((one) => one.node).join(', ');
+      const line = { event: 'volume-running', node, stamps: report.stamps, detail } as const;
+      return acceptVolume(state, { ...after, phase: 'running', gone: [], retries: 0 }, line);
+    }
+    default:
+      return acceptVolume(state, withChangedMember(volume, node, changeOf(member, report)));
+  }
+}
+
+function changeOf(
+  { step, failure, extension }: VolumeMember,
+  report: Exclude<MemberReport, { kind: 'fenced' | 'recovered' }>,
+): Partial<VolumeMember> {
+  switch (report.kind) {
+    case 'stopped':
+      return step === 'none' ? { step: 'stopped' } : {};
+    case 'stalled':
+      return { step: 'stalled' };
+    case 'wants-to-leave':
+      return { wantsToLeave: true };
+    case 'left':
+      return { status: 'left', isPaused: true, extension: null };
+    case 'failed':
+      return { failure: failure ?? { code: report.code, detail: clipped(report.detail) } };
+    case 'paused':
+      return { isPaused: true, extension: null };
+    case 'extend': {
+      const { id, purpose, forMs } = report;
+      return { extension: extension ?? { id, purpose, forMs, isHeld: false, isSilent: false } };
+    }
+    case 'extension-held':
+      return extension?.id === report.id ? { extension: { ...extension, isHeld: true } } : {};
+    case 'end-extension':
+      return extension?.id === report.id ? { extension: null } : {};
+  }
+}
+
+export function withChangedMember(
+  volume: VolumeState,
+  node: NodeId,
+  change: Partial<VolumeMember>,
+): VolumeState {
+  return {
+    ...volume,
+    members: volume.members.map((one) => (one.node === node ? { ...one, ...change } : one)),
+  };
+}

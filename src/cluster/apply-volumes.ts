@@ -1,0 +1,118 @@
+/** The commands about volumes. This file defines and deletes them; `apply-generation.ts` changes their members. */
+import { unreachable } from '../lib/assert.ts';
+import * as generation from './apply-generation.ts';
+import type { Command, CommandOf } from './command.ts';
+import type { VolumeDefinition } from './definition.ts';
+import { isName, NAME_RULE } from './name.ts';
+import { groupOf, lookup, memberOf, membersInOrder } from './queries.ts';
+import { accept, acceptVolume, clipped, type Ruling, refuse, without } from './ruling.ts';
+import { type ClusterState, DELETED_LIMIT, firstVolumeState, type VolumeState } from './state.ts';
+import { allVolumes, membershipOf, volumeOf, volumesUsedBy } from './volume-queries.ts';
+
+export function defineVolume(state: ClusterState, command: CommandOf<'define-volume'>): Ruling {
+  const { definition, expectedRevision, by } = command;
+  const { volume: name } = definition;
+  const freeId = Math.max(0, ...allVolumes(state).map((one) => one.lockspaceId)) + 1;
+  const before = volumeOf(state, name) ?? firstVolumeState(definition, freeId);
+  if (before.revision !== expectedRevision) {
+    const detail = `volume ${name} has revision ${before.revision}, not ${expectedRevision}`;
+    return refuse('REVISION_MISMATCH', detail);
+  }
+  const fault = faultOf(state, definition);
+  if (fault !== null) return refuse('INVALID_DEFINITION', `volume ${name}: ${fault}`);
+  if (before.members.length > 0 && mountedPart(before.definition) !== mountedPart(definition)) {
+    const detail = `volume ${name} is mounted, so only \`nodes\` and \`on-expulsion\` can change`;
+    return refuse('VOLUME_IN_USE', detail);
+  }
+  const revision = before.revision + 1;
+  return acceptVolume(
+    { ...state, deleted: state.deleted.filter((one) => one !== name) },
+    { ...before, definition, revision, offers: {} },
+    { event: 'volume-defined', detail: `revision ${revision}, by ${by}` },
+  );
+}
+
+export function ruleOnVolume(
+  state: ClusterState,
+  command: Extract<Command, { volume: string }>,
+): Ruling {
+  const volume = volumeOf(state, command.volume);
+  if (volume === null) return refuse('UNKNOWN_VOLUME', `volume ${command.volume}`);
+  if ('expectedGeneration' in command && command.expectedGeneration !== volume.generation) {
+    return refuse('STALE_EPOCH', `volume ${command.volume} is in generation ${volume.generation}`);
+  }
+  switch (command.kind) {
+    case 'delete-volume':
+      return deleteVolume(state, volume, command);
+    case 'set-volume-mode': {
+      const { mode, by } = command;
+      return acceptVolume(
+        state,
+        { ...volume, mode },
+        { event: 'volume-mode', detail: `${mode}, by ${by}` },
+      );
+    }
+    case 'offer-mount':
+      return offerMount(state, volume, command);
+    case 'begin-generation':
+      return generation.begin(state, volume, command);
+    case 'start-generation':
+      return generation.start(state, volume);
+    case 'order-unmount':
+      return generation.orderUnmount(state, volume, command);
+    case 'member-report':
+      return generation.memberReport(state, volume, command);
+    default:
+      return unreachable(command);
+  }
+}
+
+function deleteVolume(
+  state: ClusterState,
+  { members }: VolumeState,
+  { volume, by }: CommandOf<'delete-volume'>,
+): Ruling {
+  const user = Object.values(state.groups)
+    .flatMap(({ definition, pending }) => [definition, pending?.definition ?? definition])
+    .find((definition) => volumesUsedBy(definition).includes(volume));
+  if (user !== undefined) return refuse('VOLUME_IN_USE', `group ${user.group} uses ${volume}`);
+  if (members[0] !== undefined)
+    return refuse('VOLUME_IN_USE', `${members[0].node} has mounted ${volume}`);
+  const deleted = [...state.deleted, volume].slice(-DELETED_LIMIT);
+  const after = { ...state, volumes: without(state.volumes ?? {}, volume), deleted };
+  return accept(after, { event: 'volume-deleted', volume, detail: `by ${by}` });
+}
+
+function offerMount(
+  state: ClusterState,
+  volume: VolumeState,
+  command: CommandOf<'offer-mount'>,
+): Ruling {
+  const { node, incarnation, code, revision } = command;
+  if (memberOf(state, node) === null) return refuse('UNKNOWN_NODE', `node ${node}`);
+  if (revision !== volume.revision || membershipOf(volume, node) !== null) return accept(state);
+  const offer = { incarnation, code, detail: clipped(command.detail) };
+  return acceptVolume(state, { ...volume, offers: { ...volume.offers, [node]: offer } });
+}
+
+function faultOf(state: ClusterState, { volume, interconnect }: VolumeDefinition): string | null {
+  if (!isName(volume)) return NAME_RULE;
+  if (groupOf(state, volume) !== null) return 'a group has this name';
+  if (membersInOrder(state).every(({ member }) => lookup(member.addresses, interconnect) === null))
+    return `there is no interconnect ${interconnect}`;
+  const other = allVolumes(state).find(
+    ({ definition, members }) =>
+      members.length > 0 &&
+      definition.volume !== volume &&
+      definition.interconnect !== interconnect,
+  )?.definition;
+  return other
+    ? `all volumes need one interconnect, and ${other.volume} uses ${other.interconnect}`
+    : null;
+}
+
+/** What a mount depends on, as a text in which the order of keys does not matter. */
+function mountedPart({ disk, filesystem, interconnect }: VolumeDefinition): string {
+  const sorted = (table: object) => Object.entries(table).sort(([a], [b]) => (a < b ? -1 : 1));
+  return JSON.stringify([sorted(disk.parameters), sorted(filesystem), interconnect]);
+}
