@@ -14,7 +14,7 @@ const { values } = parseArgs({
 });
 const stage = mkdtempSync(join(tmpdir(), 'holdfast-bench-'));
 try {
-  await layOutWitness(stage, '0.0.0');
+  await layOutWitness(stage, '0.0.0', { units: 'units' });
   const argv = ['sh', join(stage, 'usr/bin/holdfast-witness')];
   console.log(
     JSON.stringify(await witnessFootprint(argv, Number(values.clusters), Number(values.rounds))),

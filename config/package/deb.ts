@@ -28,13 +28,7 @@ const ARCHITECTURES: Readonly<Record<string, string>> = { x64: 'amd64', arm64: '
 
 const HOLDFAST = {
   name: 'holdfast',
-  async layOut(stage: string, version: string): Promise<void> {
-    await layOut(stage, version, PLACES);
-    copy(
-      'config/package/debian/lintian-overrides',
-      join(stage, 'usr/share/lintian/overrides/holdfast'),
-    );
-  },
+  layOut,
   scripts: ['debian/preinst', 'debian/postinst', 'debian/prerm', 'debian/postrm'],
   fields: [
     'Depends: libc6 (>= 2.28), libstdc++6, libnftables1, mount',
@@ -66,7 +60,11 @@ export async function buildDeb(options: PackageOptions, content = HOLDFAST): Pro
   const { version, outDirectory, compression = 6 } = options;
   const stage = mkdtempSync(join(tmpdir(), 'holdfast-deb-'));
   try {
-    await content.layOut(stage, version);
+    await content.layOut(stage, version, PLACES);
+    copy(
+      'config/package/debian/lintian-overrides',
+      join(stage, 'usr/share/lintian/overrides', content.name),
+    );
     copy(
       'config/package/debian/copyright',
       join(stage, 'usr/share/doc', content.name, 'copyright'),

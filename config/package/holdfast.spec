@@ -1,9 +1,4 @@
-# rpm.ts builds the files, and defines holdfast_version and holdfast_stage. rpmbuild must not change the files.
-%global __os_install_post %{nil}
-%global debug_package %{nil}
-%global _build_id_links none
-%global _buildhost localhost
-
+# rpm.ts builds the files, and defines holdfast_version and holdfast_stage.
 Name: holdfast
 Version: %{holdfast_version}
 Release: 1

@@ -60,8 +60,7 @@ export async function layOut(stage: string, version: string, places: Places): Pr
   symlinkSync('../../holdfast', at(DOCUMENTATION, 'config'));
   mkdirSync(at(DOCUMENTATION, 'src/lib'), { recursive: true });
   symlinkSync('../../../../holdfast/PROBLEMS.md', at(DOCUMENTATION, 'src/lib/PROBLEMS.md'));
-  const changelog = readFileSync(join(root, 'config/package/changelog'), 'utf8');
-  write(at(DOCUMENTATION, 'changelog.gz'), changelog);
+  copyChangelog(at(DOCUMENTATION));
 
   const never = () => Promise.reject(new Error('the build runs no command'));
   const program = createProgram(version, never, never);
@@ -77,7 +76,11 @@ export async function layOut(stage: string, version: string, places: Places): Pr
 }
 
 /** The package `holdfast-witness` shares no file with `holdfast`, so one machine may have both. */
-export async function layOutWitness(stage: string, version: string): Promise<void> {
+export async function layOutWitness(
+  stage: string,
+  version: string,
+  { units }: Pick<Places, 'units'>,
+): Promise<void> {
   const library = join(stage, `${LIBRARY}-witness`);
   const documentation = join(stage, `${DOCUMENTATION}-witness`);
   await bundle({ version, outDirectory: library, onlyWitness: true });
@@ -86,8 +89,14 @@ export async function layOutWitness(stage: string, version: string): Promise<voi
   mkdirSync(join(stage, 'usr/bin'));
   symlinkSync('../lib/holdfast-witness/witness', join(stage, 'usr/bin/holdfast-witness'));
   const unit = 'holdfast-witness.service';
-  copy(`config/package/witness/${unit}`, join(stage, 'lib/systemd/system', unit));
+  copy(`config/package/witness/${unit}`, join(stage, units, unit));
   copy('src/witness/README.md', join(documentation, 'README.md'));
+  copyChangelog(documentation);
+}
+
+function copyChangelog(documentation: string): void {
+  const changelog = readFileSync(join(root, 'config/package/changelog'), 'utf8');
+  write(join(documentation, 'changelog.gz'), changelog);
 }
 
 function copyNode(library: string, documentation: string): void {

@@ -11,11 +11,12 @@ const version = packageVersion();
 const outDirectory = resolve(directory);
 if (what === 'package') {
   const { buildDeb, buildWitnessDeb } = await import('./deb.ts');
-  const { buildRpm } = await import('./rpm.ts');
+  const { buildRpm, buildWitnessRpm } = await import('./rpm.ts');
   const formats = [
     { ending: '.deb', tool: 'dpkg-deb', from: 'dpkg', build: buildDeb },
     { ending: '.rpm', tool: 'rpmbuild', from: 'rpm', build: buildRpm },
     { ending: '.deb of the witness', tool: 'dpkg-deb', from: 'dpkg', build: buildWitnessDeb },
+    { ending: '.rpm of the witness', tool: 'rpmbuild', from: 'rpm', build: buildWitnessRpm },
   ];
   process.exitCode = 1;
   for (const { ending, tool, from, build } of formats) {

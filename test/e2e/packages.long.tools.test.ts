@@ -8,8 +8,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { packageVersion } from '../../config/package/bundle.ts';
-import { buildDeb } from '../../config/package/deb.ts';
-import { buildRpm } from '../../config/package/rpm.ts';
+import { buildDeb, buildWitnessDeb } from '../../config/package/deb.ts';
+import { buildRpm, buildWitnessRpm } from '../../config/package/rpm.ts';
 import { installPackages } from '../debian.ts';
 import { PackageMachine } from './support/package-machine.ts';
 
@@ -17,6 +17,15 @@ vi.setConfig({ testTimeout: 600_000, hookTimeout: 900_000 });
 
 const whyNot = PackageMachine.whyNot();
 if (whyNot !== null) process.stderr.write(`lintian and rpm are skipped: ${whyNot}\n`);
+
+/** Fails on an error, and returns the warnings. */
+function lint(deb: string): string {
+  const { status, stdout } = spawnSync('lintian', ['--fail-on', 'error', deb], {
+    encoding: 'utf8',
+  });
+  expect(status, stdout).toBe(0);
+  return stdout;
+}
 
 describe.skipIf(whyNot !== null)('the packages', () => {
   let place = '';
@@ -37,13 +46,13 @@ describe.skipIf(whyNot !== null)('the packages', () => {
     rmSync(place, { recursive: true, force: true });
   });
 
+  test('lintian finds no error in the witness', async () => {
+    lint(await buildWitnessDeb(options(packageVersion())));
+  });
+
   test('lintian finds no error, and no fault in a manual page', async () => {
     const deb = await buildDeb(options(packageVersion()));
-    const { status, stdout } = spawnSync('lintian', ['--fail-on', 'error', deb], {
-      encoding: 'utf8',
-    });
-    expect(status, stdout).toBe(0);
-    expect(stdout).not.toMatch(/manual-page|groff|whatis/);
+    expect(lint(deb)).not.toMatch(/manual-page|groff|whatis/);
   });
 
   test('rpm installs: the service is enabled and started', () => {
@@ -65,5 +74,18 @@ describe.skipIf(whyNot !== null)('the packages', () => {
     expect(machine.run('nft list ruleset')).toBe('');
     const left = machine.run("find /etc /run /usr /var/cache /var/lib -name '*holdfast*'");
     expect(left).toBe('/etc/holdfast\n/var/lib/holdfast');
+  });
+
+  test('rpm installs, upgrades and erases the witness', async () => {
+    machine.receive(await buildWitnessRpm(options('9.9.8')));
+    machine.run('rpm --nodeps --install /holdfast.rpm && rpm --nodeps --verify holdfast-witness');
+    expect(machine.service()).toBe('start\nenabled\nactive');
+    expect(machine.run('holdfast-witness --help')).toContain('--max-clusters');
+    machine.receive(await buildWitnessRpm(options('9.9.9')));
+    machine.run('rpm --nodeps --upgrade /holdfast.rpm');
+    expect(machine.service()).toBe('try-restart\nenabled\nactive');
+    machine.run('rpm --erase holdfast-witness');
+    expect(machine.service()).toBe('disabled\ninactive');
+    expect(machine.run("find /etc /usr -name 'holdfast-witness*'")).toBe('');
   });
 });

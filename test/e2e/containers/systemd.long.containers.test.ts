@@ -8,7 +8,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { buildDeb } from '../../../config/package/deb.ts';
+import { buildDeb, buildWitnessDeb } from '../../../config/package/deb.ts';
 import type { LeftOver } from '../../../src/guardian/left-over.ts';
 import { until } from '../../lab/kernel/index.ts';
 import { KNOCK } from '../../resources/support/network-stage.ts';
@@ -50,7 +50,8 @@ const UNIT_DIRECTORY = '/run/systemd/system/holdfast.service.d';
 beforeAll(async () => {
   const context = mkdtempSync(join(tmpdir(), 'holdfast-systemd-'));
   try {
-    const deb = await buildDeb({ version: '9.9.9', outDirectory: context, compression: 1 });
+    const options = { version: '9.9.9', outDirectory: context, compression: 1 };
+    const deb = await buildDeb(options);
     const packages = 'systemd nftables iproute2';
     const lines = [
       `FROM ${BASE}`,
@@ -76,6 +77,7 @@ beforeAll(async () => {
       ['running', 'degraded'].includes(inside('systemctl is-system-running || true')),
     );
     docker('cp', deb, `${NAME}:/root/holdfast.deb`);
+    docker('cp', await buildWitnessDeb(options), `${NAME}:/root/witness.deb`);
   } finally {
     rmSync(context, { recursive: true, force: true });
   }
@@ -211,4 +213,31 @@ test('removed, it is stopped and leaves its data; purged, it leaves nothing', ()
   expect(inside(`node -e "${KNOCK.replaceAll('\n', ' ')}" ${ADDRESS} && echo answers`)).toBe(
     'answers',
   );
+});
+
+test('the witness runs without rights, and keeps its key until it is purged', async () => {
+  const unit = 'holdfast-witness';
+  const said = () => inside(`journalctl -u ${unit} --no-pager -o cat`);
+  const ask = (question: string) => inside(`systemctl ${question} ${unit} || true`);
+  let starts = 0;
+  const addressAfter = (command: string) => {
+    inside(command);
+    const at = starts++;
+    const wait = { what: 'the witness listens', limitMs: 90_000, intervalMs: 500 };
+    return until(() => said().match(/:\d+\/\S{43}/g)?.[at], wait, said);
+  };
+  const install = 'dpkg --install /root/witness.deb';
+  const address = await addressAfter(install);
+  expect(ask('is-enabled')).toBe('enabled');
+  expect(inside(`stat -L -c %u /var/lib/${unit}/witness.key`)).not.toBe('0');
+  expect(await addressAfter(`systemctl kill --signal=KILL ${unit}`)).toBe(address);
+  inside(`dpkg --remove ${unit}`);
+  expect(ask('is-active')).toBe('inactive');
+  expect(await addressAfter(install)).toBe(address);
+
+  inside(`echo 'OPTIONS=--listen 7402' >/etc/default/${unit} && systemctl disable ${unit}`);
+  expect(await addressAfter(install)).toBe(address.replace(':7401', ':7402'));
+  expect(ask('is-enabled')).toBe('disabled');
+  inside(`dpkg --purge ${unit}`);
+  expect(inside(`find /etc/systemd /usr /var/lib -name '${unit}*'`)).toBe('');
 });
