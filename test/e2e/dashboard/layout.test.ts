@@ -75,6 +75,19 @@ describe.runIf(browserWanted)('the dashboard on a bad day', () => {
     },
   );
 
+  test('shows a witness that fails, and its remedy', async () => {
+    const problem = { code: 'WITNESS_UNREACHABLE', detail: 'no answer within 180 ms' };
+    const address = `witness.example.org:7401/${'k'.repeat(43)}`;
+    const witness = { address, votes: true, problem, countedBy: null };
+    the.daemon.clusterStatus = { ...QUORATE, members: [leader, self], witness };
+    const card = page.locator('.witness', { hasText: problem.code });
+    await card.waitFor();
+    expect(await misfitsOf(page, WIDTHS.phone)).toEqual([]);
+    await card.getByRole('button').click();
+    await page.getByText('keep both servers running').waitFor();
+    await page.keyboard.press('Escape');
+  });
+
   test('fits a phone with seven nodes and the longest names, and offers a reader no orders', async () => {
     const more = [4, 5, 6, 7].map((at) => ({
       ...dead,
