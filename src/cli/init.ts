@@ -56,7 +56,10 @@ export async function init(context: CommandContext, options: InitOptions): Promi
   const { profile, why } = chooseProfile(options.profile, hypervisor);
   const place = await placeOf(options, context.socket ?? null);
   const { clusterId, node, addresses } = await complete(options);
-  const witness = options.witness === undefined ? undefined : await testedAddress(options.witness);
+  const witness =
+    options.witness === undefined
+      ? undefined
+      : await testedAddress(options.witness, { mustBeBlank: true });
   const { peerId } = await prepare(place, addresses);
   const { path } = place;
   const interconnects = Object.keys(addresses);

@@ -74,7 +74,9 @@ export async function join(
     `Its configuration is in ${place.path}.`,
     ...renderTimes(profile, times, why),
     '',
-    ...(members.length < 3 ? ['The cluster needs a third member to survive the loss of one.'] : []),
+    ...(members.length < 3
+      ? ['To survive the loss of one, two servers need a witness or a third member.']
+      : []),
     ...(start
       ? ['Next, look at the cluster:', '  holdfast status']
       : ['Next, start the daemon:', `  holdfast run --config ${place.path} --node ${node}`]),

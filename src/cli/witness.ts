@@ -64,14 +64,18 @@ export async function verifyWitness(context: CommandContext, disk: string): Prom
  * Tries the witness from this machine. Returns its address, with the key of a network witness.
  * @throws HoldfastError USAGE, DISK_NOT_FOUND, WITNESS_*
  */
-export async function testedAddress(text: string): Promise<string> {
+export async function testedAddress(text: string, { mustBeBlank = false } = {}): Promise<string> {
   const address = parseWitnessAddress(text);
   if (address === null) {
     throw new HoldfastError('USAGE', {
       detail: `a witness is disk:IDENTITY or HOST:PORT, not ${text}`,
     });
   }
-  if (address.kind === 'disk') return await testDisk(address.disk).then(() => text);
+  if (address.kind === 'disk') {
+    const { hasRecord } = await testDisk(address.disk);
+    if (!(hasRecord && mustBeBlank)) return text;
+    throw new HoldfastError('WITNESS_FOREIGN', { detail: 'it holds the record of a cluster' });
+  }
   const key = await askForKey(address, AbortSignal.timeout(NETWORK_LIMIT_MS));
   if (address.key === null) return `${text}/${key}`;
   if (address.key === key) return text;

@@ -13,6 +13,7 @@ import { groupCount, groupOf } from './queries.ts';
 import { accept, acceptGroup, type Ruling, refuse, without } from './ruling.ts';
 import { type ClusterState, DELETED_LIMIT, firstState, type GroupState } from './state.ts';
 import { volumeOf, volumesUsedBy } from './volume-queries.ts';
+import { onWitnessDisk } from './witness-disk.ts';
 
 export function defineGroup(state: ClusterState, command: CommandOf<'define-group'>): Ruling {
   const { definition, expectedRevision, by, whenDown } = command;
@@ -30,6 +31,8 @@ export function defineGroup(state: ClusterState, command: CommandOf<'define-grou
     faultWithVolumes(state, definition) ??
     faultBetweenGroups(state, definition);
   if (fault !== null) return refuse('INVALID_DEFINITION', `group ${name}: ${fault}`);
+  const taken = onWitnessDisk(state.witness, definition.resources);
+  if (taken) return refuse('WITNESS_DISK_SHARED', `${taken.name} of group ${name}`);
   const differences = differenceOf(before?.definition ?? null, definition);
   if (before !== null && interrupts(before, definition)) {
     if (!whenDown) return refuse('GROUP_OWNED', `group ${name}: its resources cannot change now`);

@@ -15,8 +15,9 @@ import { heldBy, invitationOf, lastHolderOf, memberOf, membersInOrder } from './
 import { accept, type Refused, type Ruling, refuse, withMember, without } from './ruling.ts';
 import { type ClusterState, type GroupState, INVITATION_LIMIT, TOMBSTONE_LIMIT } from './state.ts';
 import { firstTiming } from './timing.ts';
-import { volumeHeldBy } from './volume-queries.ts';
+import { allVolumes, volumeHeldBy } from './volume-queries.ts';
 import { isWitnessAddress, WITNESS_RULE } from './witness-address.ts';
+import { onWitnessDisk } from './witness-disk.ts';
 
 export function createCluster(state: ClusterState, command: CommandOf<'create-cluster'>): Ruling {
   const { clusterId, firstEpoch } = command;
@@ -162,6 +163,13 @@ export function setWitness(state: ClusterState, { address, by }: CommandOf<'set-
   if (address !== null && !isWitnessAddress(address)) {
     return refuse('INVALID_DEFINITION', `witness ${address}: ${WITNESS_RULE}`);
   }
+  for (const { definition, pending } of Object.values(state.groups)) {
+    const resources = [...definition.resources, ...(pending?.definition.resources ?? [])];
+    const taken = onWitnessDisk(address, resources);
+    if (taken) return refuse('WITNESS_DISK_SHARED', `${taken.name} of group ${definition.group}`);
+  }
+  const volume = allVolumes(state).find((one) => onWitnessDisk(address, [one.definition.disk]));
+  if (volume) return refuse('WITNESS_DISK_SHARED', `volume ${volume.definition.volume}`);
   const detail = `${address ?? 'none'}, by ${by}`;
   return accept({ ...state, witness: address }, { event: 'witness', detail });
 }

@@ -8,6 +8,7 @@ import { groupOf, lookup, memberOf, membersInOrder } from './queries.ts';
 import { accept, acceptVolume, clipped, type Ruling, refuse, without } from './ruling.ts';
 import { type ClusterState, DELETED_LIMIT, firstVolumeState, type VolumeState } from './state.ts';
 import { allVolumes, membershipOf, volumeOf, volumesUsedBy } from './volume-queries.ts';
+import { onWitnessDisk } from './witness-disk.ts';
 
 export function defineVolume(state: ClusterState, command: CommandOf<'define-volume'>): Ruling {
   const { definition, expectedRevision, by } = command;
@@ -20,6 +21,8 @@ export function defineVolume(state: ClusterState, command: CommandOf<'define-vol
   }
   const fault = faultOf(state, definition);
   if (fault !== null) return refuse('INVALID_DEFINITION', `volume ${name}: ${fault}`);
+  if (onWitnessDisk(state.witness, [definition.disk]))
+    return refuse('WITNESS_DISK_SHARED', `volume ${name}`);
   if (before.members.length > 0 && mountedPart(before.definition) !== mountedPart(definition)) {
     const detail = `volume ${name} is mounted, so only \`nodes\` and \`on-expulsion\` can change`;
     return refuse('VOLUME_IN_USE', detail);

@@ -107,7 +107,11 @@ function warnOfVoters(source: Source, voters: number): void {
   // The cluster of an invited node may have a witness. `status` reports it if not.
   if (voters <= 2 && (valueAt(source.value, 'witness') || valueAt(source.value, 'invited'))) return;
   if (voters > 0 && voters < 3) {
-    source.warn(['members'], 'fewer than three voters survive no failure', 'use three members');
+    source.warn(
+      ['members'],
+      'fewer than three voters survive no failure',
+      'use three members, or two and a witness',
+    );
   } else if (voters % 2 === 0 && voters > 0) {
     const detail = `${voters} voters survive no more failures than ${voters - 1}`;
     source.warn(['members'], detail, 'use an odd number: after an even split, no side serves');

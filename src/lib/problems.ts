@@ -183,6 +183,10 @@ export const PROBLEMS = {
     cause: 'the witness holds other data, or the record of another cluster',
     remedy: "check the address; if the content is obsolete, zero the disk's first MiB",
   },
+  WITNESS_DISK_SHARED: {
+    cause: 'one disk cannot both be the witness and hold data',
+    remedy: 'check both identities; give the witness a LUN of its own, of 1 MiB or more',
+  },
   WITNESS_UNSUPPORTED: {
     cause: 'the disk does not carry out COMPARE AND WRITE correctly, so it cannot be a witness',
     remedy: 'turn that command on at the storage (often called ATS), or use a network witness',

@@ -30,10 +30,10 @@ export class Runtime {
   readonly world: World;
   readonly guardian: GuardianLink;
   readonly watcher: Watcher;
+  readonly witness: WitnessCaller;
   readonly rollbackGuard: RollbackGuard | undefined;
   readonly #executor: Executor;
   readonly #fitness: FitnessProbe;
-  readonly #witness: WitnessCaller;
   readonly #reactor: Reactor;
   /** Requests of operators that wait for their `answer`. */
   readonly #requests = new Map<number, (outcome: Applied | null) => void>();
@@ -49,7 +49,7 @@ export class Runtime {
     this.rollbackGuard = world.rollback && new RollbackGuard({ ...ports, crash }, world.rollback);
     this.#executor = new Executor(ports);
     this.#fitness = new FitnessProbe(ports, this.#executor);
-    this.#witness = new WitnessCaller(ports);
+    this.witness = new WitnessCaller(ports);
     this.#reactor = new Reactor({
       ...world,
       step: (event) => this.#step(event),
@@ -77,7 +77,7 @@ export class Runtime {
     this.#reactor.stop();
     this.#fitness.stop();
     this.watcher.stop();
-    this.#witness.use(null);
+    this.witness.use(null);
   }
 
   post(event: NodeEvent): void {
@@ -149,11 +149,11 @@ export class Runtime {
         void this.#probe(output);
         break;
       case 'use-witness':
-        this.#witness.use(output.address);
+        this.witness.use(output.address);
         break;
       case 'ask-witness':
         // With the witness's vote, an outdated daemon would commit entries, and so bar the healthy server.
-        if (!this.rollbackGuard?.isCondemned) void this.#witness.ask(output.command);
+        if (!this.rollbackGuard?.isCondemned) void this.witness.ask(output.command);
         break;
       case 'persist':
         this.#afterWrite(log.append(output.batch), () => {

@@ -53,6 +53,11 @@ test('init --witness and one join make a cluster that survives the loss of a ser
   expect(await said('doctor')).toMatch(/3 of 3 voters are alive.*good witness/);
   expect(await said('plan', '--if', 'the witness dies')).toContain('nothing would happen');
 
+  await said('witness', 'remove');
+  await cluster.seen(second, 'has no witness', (status) => status.witness === undefined);
+  expect(await said('witness', 'use', address)).toContain(printed);
+  await cluster.seen(second, 'has it again', ({ verdict }) => verdict.level === 'ok');
+
   cluster.powerOff(first);
   await cluster.seen(second, 'goes on', (status) => status.witness?.countedBy === second);
   expect(await said('status', '--current')).toContain(`gives ${second} its majority`);

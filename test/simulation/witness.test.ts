@@ -3,6 +3,7 @@
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { rebootWaitsFor } from '../../src/api/reboot-wait.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
+import { OperatorView, type OperatorViewOptions } from '../../src/node/operator/operator-view.ts';
 import { clusterStatus } from '../../src/node/operator/status.ts';
 import { Cluster } from './cluster.ts';
 import { ask, setRole } from './faults/operators.ts';
@@ -163,6 +164,37 @@ describe('two servers and a witness', () => {
     cluster.witness.hiddenFrom = null;
     await pass();
     expect(statusOf(first).verdict.line).toBe('served');
+  });
+
+  it('refuse a new witness that is silent or foreign, and take their own back', async () => {
+    const { cluster, first, second, pass } = await twoServers();
+    const view = new OperatorView(daemonOf(second).runtime, {} as OperatorViewOptions);
+    const use = async (address: string | null, withinMs = 200) => {
+      const code = view.setWitness(address, 'test').then(
+        () => 'accepted',
+        (error) => error.code,
+      );
+      await cluster.clock.advance(withinMs);
+      return await code;
+    };
+    expect(await use(null)).toBe('accepted');
+    const own = cluster.witness.text;
+    cluster.witness.text = own.replace(first.peerId, 'stranger');
+    expect(await use(WITNESS_ADDRESS)).toBe('WITNESS_FOREIGN');
+    cluster.witness.text = own;
+    cluster.witness.hiddenFrom = 'node2';
+    expect(await use(WITNESS_ADDRESS, 5_100)).toBe('WITNESS_UNREACHABLE');
+    expect(await use('nonsense')).toBe('INVALID_DEFINITION');
+    expect(statusOf(first).witness).toBeUndefined();
+
+    cluster.witness.hiddenFrom = 'node1';
+    expect(await use(WITNESS_ADDRESS, SETTLE_MS)).toBe('accepted');
+    const problem = { detail: expect.stringContaining('node1') };
+    expect(statusOf(second).witness).toMatchObject({ votes: false, problem });
+    expect((await view.basis()).data.isWitnessWell).toBe(false);
+    cluster.witness.hiddenFrom = null;
+    await pass();
+    expect(statusOf(second).witness).toMatchObject({ votes: true, problem: null });
   });
 
   it('lengthen measured times for a slow witness that does not vote yet', async () => {

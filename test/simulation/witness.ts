@@ -5,7 +5,7 @@ import type { WitnessStore } from '../../src/witness/store.ts';
 import type { FreezableClock } from './freezable-clock.ts';
 import type { San } from './san.ts';
 
-export const WITNESS_ADDRESS = 'disk:naa.6001';
+export const WITNESS_ADDRESS = 'disk:naa.600f';
 const KEPT_COPIES = 200;
 
 export class SimulatedWitness {

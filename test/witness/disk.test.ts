@@ -1,7 +1,9 @@
 /** The disk witness on faulty disks. `npm run lab -- two-servers` runs the contract on a real target. */
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { testedAddress } from '../../src/cli/witness.ts';
 import type { ScsiCommand, ScsiResult } from '../../src/system/disk/sg-io.ts';
 import { DiskWitness } from '../../src/witness/disk/disk-witness.ts';
+import { KERNEL_DISKS } from '../../src/witness/disk/swap-path.ts';
 import { verifyWitnessDisk } from '../../src/witness/disk/verify.ts';
 import { checkWitnessStore } from '../contract/witness-store.ts';
 
@@ -55,6 +57,7 @@ function aDisk(flaw: Flaw, size = 512) {
   const disks = { paths: async () => ['/dev/sda', '/dev/sdb'], open };
   return {
     medium,
+    disks,
     store: (disk = DISK) => new DiskWitness(disk, disks),
     verify: () => verifyWitnessDisk(DISK, signal, disks),
   };
@@ -70,6 +73,18 @@ describe('a disk witness', () => {
       expect(medium.some(Boolean)).toBe(false);
     },
   );
+
+  it('is refused for a new cluster if it holds a record', async () => {
+    const { disks, store } = aDisk('none');
+    vi.spyOn(KERNEL_DISKS, 'paths').mockImplementation(disks.paths);
+    vi.spyOn(KERNEL_DISKS, 'open').mockImplementation(disks.open);
+    onTestFinished(() => void vi.restoreAllMocks());
+    const address = `disk:${DISK}`;
+    expect(await testedAddress(address, { mustBeBlank: true })).toBe(address);
+    await store().swap({ expected: '', next: 'a record' }, signal);
+    await expect(testedAddress(address, { mustBeBlank: true })).rejects.toThrow('WITNESS_FOREIGN');
+    expect(await testedAddress(address)).toBe(address);
+  });
 
   it.each(['lacks the command', 'does not compare', 'is not atomic'] as const)(
     'is refused on a disk that %s',

@@ -201,7 +201,12 @@ export function checkQuorum({ cluster }: ReturnType<typeof quorumFacts>): Findin
   const spare = heard - (Math.floor(voters / 2) + 1);
   const text = `${heard} of ${voters} voters are alive; ${spare} more may fail`;
   if (spare === 0)
-    return [warning(text, 'start the missing voters, or add more: use at least three')];
+    return [
+      warning(
+        text,
+        'start the missing voters, or add more: use at least three, or two and a witness',
+      ),
+    ];
   return voters % 2 === 0
     ? [warning(`${text}; an even number of voters adds no safety`, 'add a voter')]
     : [good(text)];

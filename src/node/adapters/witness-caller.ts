@@ -1,10 +1,13 @@
 /** Performs the commands to the witness. Each command gets exactly one answer, at its deadline at the latest. */
 import { HoldfastError, messageOf } from '../../lib/error.ts';
+import type { Millis } from '../../lib/ids.ts';
 import type { WitnessCommand } from '../../raft/witness/proxy.ts';
 import { withDeadline } from '../../system/deadline.ts';
 import { parseRecord, recordText } from '../../witness/record-text.ts';
 import type { Roster, WitnessAnswer, WitnessStore } from '../../witness/store.ts';
 import type { Ports } from '../world.ts';
+
+const TRIAL_LIMIT_MS: Millis = 5_000;
 
 export class WitnessCaller {
   readonly #ports: Ports;
@@ -28,16 +31,26 @@ export class WitnessCaller {
   }
 
   async ask(command: WitnessCommand): Promise<void> {
-    const { clock, node, post } = this.#ports;
+    const { node, post } = this.#ports;
     // A later answer could not keep a leader in office.
-    const timeoutMs = node.config.times.checkQuorumMs;
-    const answer = await withDeadline({
-      clock,
+    const answer = await this.#answer(command, node.config.times.checkQuorumMs);
+    post({ kind: 'witness-answer', answer });
+  }
+
+  /** Reads another store once. The store in use stays open. */
+  async tryOut(address: string): Promise<WitnessAnswer> {
+    const other = new WitnessCaller(this.#ports);
+    other.use(address);
+    return await other.#answer({ kind: 'read' }, TRIAL_LIMIT_MS).finally(() => other.use(null));
+  }
+
+  #answer(command: WitnessCommand, timeoutMs: Millis): Promise<WitnessAnswer> {
+    return withDeadline({
+      clock: this.#ports.clock,
       timeoutMs,
       work: (signal) => this.#perform(command, signal).catch(failed),
       late: () => failed(`no answer within ${timeoutMs} ms`),
     });
-    post({ kind: 'witness-answer', answer });
   }
 
   async #perform(command: WitnessCommand, signal: AbortSignal): Promise<WitnessAnswer> {

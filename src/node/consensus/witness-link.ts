@@ -231,9 +231,13 @@ export class WitnessLink {
   }
 
   private problemIn(answer: WitnessAnswer): WitnessProblem | null {
+    if (this.voter === null || answer.kind === 'failed') return this.problemOfNew(answer);
+    return this.isLost ? { code: 'WITNESS_RECORD_LOST', detail: '' } : null;
+  }
+
+  /** Why the store that gave this answer cannot become the witness. */
+  problemOfNew(answer: WitnessAnswer): WitnessProblem | null {
     if (answer.kind === 'failed') return { code: answer.code, detail: answer.detail };
-    if (this.voter !== null)
-      return this.isLost ? { code: 'WITNESS_RECORD_LOST', detail: '' } : null;
     const record = answer.kind === 'read' ? answer.record : null;
     if (record === null || this.creatorOf(record) !== 'stranger') return null;
     return { code: 'WITNESS_FOREIGN', detail: 'it holds the record of another cluster' };

@@ -19,6 +19,7 @@ import {
 } from '../../cluster/queries.ts';
 import type { ClusterState, GroupState } from '../../cluster/state.ts';
 import { type Change, changesFor, tryChanges } from '../../cluster/wanted.ts';
+import { isWitnessAddress } from '../../cluster/witness-address.ts';
 import { overruns } from '../../failover/budget.ts';
 import { canSetRole } from '../../failover/electorate/change-role.ts';
 import { canMove } from '../../failover/planner.ts';
@@ -37,6 +38,7 @@ import type { Runtime } from '../runtime.ts';
 import { changeInterconnect } from './interconnect-change.ts';
 import { eventsOf, observeStatus } from './observe.ts';
 import { clusterStatus } from './status.ts';
+import { witnessStatus } from './witness-status.ts';
 
 export type OperatorViewOptions = {
   readonly metrics: Metrics;
@@ -86,7 +88,7 @@ export class OperatorView implements Daemon {
   readonly basis: Daemon['basis'] = async () =>
     this.#answer({
       state: { ...this.#state, history: [] },
-      isWitnessWell: this.#runtime.driver.witness.problem === null,
+      isWitnessWell: !witnessStatus(this.#runtime.driver, this.#view())?.problem,
       view: this.#view(),
       times: this.#runtime.driver.config.times,
       wallMs: this.#runtime.world.wallMs(),
@@ -162,8 +164,15 @@ export class OperatorView implements Daemon {
     return this.#answer({ node, from, to: role });
   };
 
-  readonly setWitness: Daemon['setWitness'] = (address, by) =>
-    this.#order({ kind: 'set-witness', address, by });
+  readonly setWitness: Daemon['setWitness'] = async (address, by) => {
+    const { driver, witness } = this.#runtime;
+    // The old witness stops voting before the new one begins. So a useless one would cost the redundancy.
+    if (address !== null && address !== driver.witness.address && isWitnessAddress(address)) {
+      const problem = driver.witness.problemOfNew(await witness.tryOut(address));
+      if (problem !== null) throw new HoldfastError(problem.code, { detail: problem.detail });
+    }
+    return await this.#order({ kind: 'set-witness', address, by });
+  };
 
   readonly invite: Daemon['invite'] = async ({ node, replace, lifetimeMs, ...asked }, by) => {
     const { role, ...replaced } = replace ? this.#placeOf(node ?? '', asked.role) : asked;

@@ -7,11 +7,11 @@ import type { NodeContext } from '../context.ts';
 export function witnessStatus(node: NodeContext, view: View): WitnessStatus | undefined {
   const { address, isVoter: votes, record } = node.witness;
   if (address === null) return undefined;
-  const problem = node.witness.problem ?? (votes ? problemOfPeer(node, view) : null);
+  const problem = node.witness.problem ?? problemOfPeer(node, view);
   return { address, votes, problem, countedBy: record?.countedBy ?? null };
 }
 
-/** The other server needs its own way to the witness when this one fails or reboots. */
+/** The other server needs its own way to the witness: to make it a voter, and to go on without this server. */
 function problemOfPeer({ raft }: NodeContext, view: View): WitnessStatus['problem'] {
   for (const voter of raft.membership().configuration.voters) {
     const seen = nodeView(view, voter);
