@@ -21,6 +21,8 @@ export type LeftOver = {
   /** The guardian that keeps the file; as long as it lives it undoes everything itself. */
   readonly guardian: ProcessMark;
   readonly groups: readonly LeftOverGroup[];
+  /** The lock tables of the guarded volumes. */
+  readonly volumes?: readonly string[];
   /** The guardian keeps the groups for the next daemon. */
   readonly isStaying?: boolean;
 };
@@ -86,15 +88,18 @@ export async function undoLeftOver(options: UndoLeftOverOptions): Promise<boolea
   const fate = await waitForEnd(first.guardian, options);
   if (fate === 'stays') return true;
   if (fate === 'hangs') log('the guardian does not end, so its groups are torn down');
-  const { clusterId, groups } = read(path) ?? first;
+  const { clusterId, groups, volumes = [] } = read(path) ?? first;
   let whole = true;
+  const attempt = (name: string, item: Teardown) =>
+    undo(clusterId, item).catch((error: unknown) => {
+      whole = false;
+      log(`${name}: ${item.kind}: ${String(error)}`);
+    });
+  for (const table of volumes) await attempt(table, { kind: 'pause-volume', table });
   for (const { group, epoch, teardown } of groups) {
     for (const item of teardown) {
       log(`left over of ${group} epoch ${epoch}: ${item.kind}`);
-      await undo(clusterId, item).catch((error: unknown) => {
-        whole = false;
-        log(`${group}: ${item.kind}: ${String(error)}`);
-      });
+      await attempt(group, item);
     }
   }
   if (whole) rmSync(path, { force: true });

@@ -12,6 +12,7 @@ import { flushCompileCache } from 'node:module';
 import { setImmediate as turn } from 'node:timers/promises';
 import { HoldfastError } from '../lib/error.ts';
 import { monotonicClock as clock } from '../system/clock.ts';
+import { holdDlmMonitor } from '../system/disk/gfs2.ts';
 import { tellKernel } from '../system/host/kernel-log.ts';
 import { shareMallocArenas } from '../system/host/malloc.ts';
 import {
@@ -34,11 +35,12 @@ import { feedWatchdog } from './feeder.ts';
 import { Guardian } from './guardian.ts';
 import { isAbandoned, LeftOverFile, leftOverPath, undoLeftOver } from './left-over.ts';
 import { linger } from './linger.ts';
-import type { FromGuardian, ToGuardian } from './messages.ts';
+import type { ArmedVolume, FromGuardian, ToGuardian, VolumeArmed } from './messages.ts';
 import { parseMessage } from './parse.ts';
 import { publish } from './publish.ts';
 import { StarvedDaemon } from './starved-daemon.ts';
 import { inheritGroups, offerGroups } from './succession.ts';
+import { VolumeGuard } from './volume-guard.ts';
 
 const UNDO_TIMEOUT_MS = 2_000;
 const LONGEST_LINE = 1_048_576;
@@ -72,16 +74,21 @@ function protectProcess(): void {
   if (!allowed) log(`has no real-time priority: ${reason}`);
 }
 
-async function listen(guardian: Guardian): Promise<void> {
+async function listen(guardian: Guardian, volumes: VolumeGuard): Promise<void> {
   for await (const together of linesTogether(process.stdin, LONGEST_LINE)) {
-    const messages = together.map(parseOrThrow);
+    const all = together.map(parseOrThrow);
+    for (const message of all.filter((one) => one.kind === 'arm-volume')) {
+      volumes.arm(message);
+      tell({ kind: 'volume-armed', requestId: message.requestId });
+    }
+    const messages = all.filter((one) => one.kind !== 'arm-volume');
     guardian.hear(messages);
     await guardian.receive(...messages);
   }
 }
 
 /** @throws HoldfastError PIPE_GARBLED */
-function parseOrThrow(line: string): ToGuardian {
+function parseOrThrow(line: string): ToGuardian | ArmedVolume {
   const message = parseMessage(line);
   if (message === null) throw new HoldfastError('PIPE_GARBLED', { line: line.slice(0, 200) });
   return message;
@@ -110,20 +117,38 @@ function undoing(filter: PacketFilter): (item: Teardown) => Promise<void> {
   return (item) => undo(item, { filter, clock, timeoutMs: UNDO_TIMEOUT_MS });
 }
 
-function tell(message: FromGuardian): void {
+function tell(message: FromGuardian | VolumeArmed): void {
   process.stdout.write(`${JSON.stringify(message)}\n`);
 }
 
-/** After the end of the daemon: resolves when no group waits for the next one any more. */
-async function stay(guardian: Guardian, path: string, file: LeftOverFile): Promise<void> {
-  if (!guardian.keepForNextDaemon()) return;
+/** After the end of the daemon: resolves when no group or volume waits for the next one any more. */
+async function stay(
+  guardian: Guardian,
+  volumes: VolumeGuard,
+  path: string,
+  file: LeftOverFile,
+): Promise<void> {
+  if (!guardian.keepForNextDaemon()) {
+    if (volumes.armed.length === 0) return;
+    for (const group of guardian.groups) guardian.tearDown(group);
+  }
   const listening = () => {
     file.update({ isStaying: true });
     tell({ kind: 'staying' });
   };
-  await offerGroups(guardian, { path, clock, listening, found: () => file.leave() }).catch(
+  await offerGroups(guardian, { path, clock, volumes, listening, found: () => file.leave() }).catch(
     (error: unknown) => logToKernel(`cannot wait for the next daemon: ${String(error)}`),
   );
+}
+
+function volumeGuard(filter: PacketFilter, file: LeftOverFile): VolumeGuard {
+  return new VolumeGuard({
+    clock,
+    log,
+    holdMonitor: holdDlmMonitor,
+    pause: (table) => undoing(filter)({ kind: 'pause-volume', table }),
+    remember: (volumes) => file.update({ volumes }),
+  });
 }
 
 async function main({ clusterId, watchdog: wanted, socketPath }: GuardianArguments): Promise<void> {
@@ -145,22 +170,23 @@ async function main({ clusterId, watchdog: wanted, socketPath }: GuardianArgumen
     publish: (evidence, to) => publish(evidence, to, { clock, log }),
     tell,
   });
+  const volumes = volumeGuard(filter, file);
   const over = new AbortController();
   const watching = guardian.watch(over.signal);
   // The earlier guardian lets go of the watchdog only after this.
-  if (socketPath !== undefined) await inheritGroups(guardian, socketPath, log);
+  if (socketPath !== undefined) await inheritGroups(guardian, socketPath, log, volumes);
   const watchdog =
     wanted === undefined
       ? null
       : await waitForWatchdog({ path: wanted.device, timeoutMs: wanted.timeoutMs }).catch(
           async (error: unknown) => {
-            await guardian.tearDownAll();
+            await Promise.all([guardian.tearDownAll(), volumes.pauseAll()]);
             throw error;
           },
         );
   const end = async (status: number, why: string) => {
     log(`${why}; the guardian tears down all groups`);
-    await guardian.tearDownAll();
+    await Promise.all([guardian.tearDownAll(), volumes.pauseAll()]);
     over.abort();
     const left = guardian.trouble(-Infinity);
     // Feeding has stopped. If a group is still up, the watchdog resets the machine.
@@ -197,10 +223,10 @@ async function main({ clusterId, watchdog: wanted, socketPath }: GuardianArgumen
     .finally(() => flushCompileCache());
   const closed = async () => {
     await linger(guardian, clock);
-    if (socketPath !== undefined) await stay(guardian, socketPath, file);
+    if (socketPath !== undefined) await stay(guardian, volumes, socketPath, file);
     await end(0, 'the pipe was closed');
   };
-  await listen(guardian).then(closed, crash);
+  await listen(guardian, volumes).then(closed, crash);
   await watching;
 }
 

@@ -47,6 +47,15 @@ export type ToGuardian =
 
 export type ArmedGroup = Extract<ToGuardian, { kind: 'arm' }>;
 
+/** The guardian pauses the mount with this lock table at `serveUntilMs`. Null ends the guard. */
+export type ArmedVolume = {
+  readonly kind: 'arm-volume';
+  readonly requestId: number;
+  readonly table: string;
+  readonly serveUntilMs: Millis | null;
+};
+export type VolumeArmed = { readonly kind: 'volume-armed'; readonly requestId: number };
+
 /** No group waits longer for a daemon: the kernel may drop a floating address after 40 s without one. */
 export const LONGEST_STAY_MS: Millis = 35_000;
 

@@ -3,7 +3,7 @@
  * daemon. The checks use no schema library: the guardian has to stay small.
  */
 import type { Teardown } from '../system/teardown.ts';
-import type { ToGuardian } from './messages.ts';
+import type { ArmedVolume, ToGuardian } from './messages.ts';
 
 type Check = (value: unknown) => boolean;
 /** A check for each field of each kind. The compiler finds a missing one. */
@@ -52,13 +52,15 @@ const teardown = oneOf<Teardown>({
   'seal-cgroup': { path: text },
   'kill-process-group': { pid, startTicks: number },
   'unmount-lazily': { path: text },
+  'pause-volume': { table: text },
   'remove-maps': { stem: text, disks: list(text) },
   'run-command': { argv: command, environment: list(text) },
   'remove-drop-in': { path: text, reload: command },
   'withdraw-port': { segment: text, address: text, node: text },
 });
 
-const isMessage = oneOf<ToGuardian>({
+const isMessage = oneOf<ToGuardian | ArmedVolume>({
+  'arm-volume': { requestId: number, table: text, serveUntilMs: orNull(number) },
   arm: {
     requestId: number,
     group: text,
@@ -78,10 +80,10 @@ const isMessage = oneOf<ToGuardian>({
 });
 
 /** Returns null if the line is not a message. */
-export function parseMessage(line: string): ToGuardian | null {
+export function parseMessage(line: string): ToGuardian | ArmedVolume | null {
   try {
     const value: unknown = JSON.parse(line);
-    return isMessage(value) ? (value as ToGuardian) : null;
+    return isMessage(value) ? (value as ToGuardian | ArmedVolume) : null;
   } catch {
     return null;
   }

@@ -2,7 +2,7 @@
  * A guardian whose daemon has ended hands its groups to the guardian of the next daemon. So each restart also replaces
  * the guardian, and a group is never without one. The two talk over a Unix socket, in lines:
  *
- * 1. The old guardian sends the `arm` message of each group, and an empty line.
+ * 1. The old guardian sends the `arm` message of each group and volume, and an empty line.
  * 2. The new one guards these groups with the same deadlines, and answers `taken`.
  * 3. The old one lets go. It sends the name of each group that it has not begun to tear down, and an empty line.
  *
@@ -16,7 +16,9 @@ import type { Clock } from '../lib/clock.ts';
 import { HoldfastError } from '../lib/error.ts';
 import type { Millis } from '../lib/ids.ts';
 import type { Guardian } from './guardian.ts';
+import { LONGEST_STAY_MS } from './messages.ts';
 import { parseMessage } from './parse.ts';
+import type { VolumeGuard } from './volume-guard.ts';
 
 const TAKEN = 'taken';
 const SILENCE_LIMIT_MS: Millis = 5_000;
@@ -25,6 +27,7 @@ const LOOK_EVERY_MS: Millis = 20;
 type Offer = {
   readonly path: string;
   readonly clock: Clock;
+  readonly volumes?: VolumeGuard;
   readonly listening: () => void;
   /** A successor has connected. */
   readonly found: () => void;
@@ -33,14 +36,17 @@ type Offer = {
 /** Resolves when each group is handed over or has run out of time. @throws an error of listen(2) */
 export async function offerGroups(
   guardian: Guardian,
-  { path, clock, listening, found }: Offer,
+  { path, clock, volumes, listening, found }: Offer,
 ): Promise<void> {
   const server = createServer((socket) => {
     found();
-    socket.write(paragraph(guardian.groups.map((arm) => JSON.stringify(arm))));
-    linesOf(socket).once('line', (line) =>
-      socket.end(line === TAKEN ? paragraph(guardian.release()) : ''),
+    socket.write(
+      paragraph([...guardian.groups, ...(volumes?.armed ?? [])].map((arm) => JSON.stringify(arm))),
     );
+    linesOf(socket).once('line', (line) => {
+      if (line === TAKEN) volumes?.release();
+      socket.end(line === TAKEN ? paragraph(guardian.release()) : '');
+    });
   });
   if (isOwnSocket(path)) rmSync(path);
   // The messages hold secrets, so no other user may connect.
@@ -49,7 +55,9 @@ export async function offerGroups(
   process.umask(mask);
   await once(server, 'listening');
   listening();
+  const untilMs = clock.now() + LONGEST_STAY_MS;
   await untilUnarmed(guardian, clock);
+  while (volumes?.armed.length && clock.now() < untilMs) await clock.after(LOOK_EVERY_MS);
   await once(server.close(), 'close');
 }
 
@@ -62,6 +70,7 @@ export async function inheritGroups(
   guardian: Guardian,
   path: string,
   log: (line: string) => void,
+  volumes?: VolumeGuard,
 ): Promise<void> {
   if (!isOwnSocket(path)) return;
   const socket = connect(path);
@@ -69,7 +78,10 @@ export async function inheritGroups(
   let confirmed: readonly string[] = [];
   try {
     // All or none: the old guardian must keep a list that this release cannot read.
-    for (const arm of (await readParagraph(lines)).map(parseArm)) guardian.inherit(arm);
+    for (const arm of (await readParagraph(lines)).map(parseArm)) {
+      if (arm.kind === 'arm') guardian.inherit(arm);
+      else volumes?.arm(arm);
+    }
     socket.write(`${TAKEN}\n`);
     confirmed = await readParagraph(lines);
   } catch (error) {
@@ -108,6 +120,6 @@ async function readParagraph(lines: AsyncIterator<string>): Promise<readonly str
 
 function parseArm(line: string) {
   const message = parseMessage(line);
-  if (message?.kind === 'arm') return message;
+  if (message?.kind === 'arm' || message?.kind === 'arm-volume') return message;
   throw new HoldfastError('PIPE_GARBLED', { line: 'an unknown format' });
 }

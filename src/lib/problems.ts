@@ -1400,6 +1400,31 @@ export const PROBLEMS = {
     cause: 'the node still holds a mount from a membership that has ended',
     remedy: 'wait up to ten minutes for the unmount, or reboot the node',
   },
+  VOLUME_MODULES_MISSING: {
+    cause: 'a volume needs the kernel modules gfs2 and dlm, with configfs and debugfs',
+    remedy: 'install a kernel that has them (cloud kernels do not), and try `modprobe gfs2`',
+  },
+  VOLUME_NOT_FORMATTED: {
+    cause: 'the disk of the volume holds no GFS2',
+    remedy:
+      'check the identity of the disk; format a new one with `holdfast disk format --type gfs2`',
+  },
+  VOLUME_LOCK_TABLE_WRONG: {
+    cause: 'the GFS2 was made for another cluster, for another volume, or for a single machine',
+    remedy: 'if no machine mounts it, run `tunegfs2 -o lockproto=lock_dlm,locktable=WANTED DEVICE`',
+  },
+  VOLUME_JOURNALS_MISSING: {
+    cause: 'each node that mounts the volume needs a journal, and the GFS2 has too few',
+    remedy: 'run `gfs2_jadd -j 1 DIRECTORY` on a member, once for each missing journal',
+  },
+  VOLUME_MOUNT_BROKEN: {
+    cause: 'the mount of the volume has failed or is gone',
+    remedy: 'read the log of the kernel; unmount a volume only with `holdfast standby`',
+  },
+  LOCK_MANAGER_REFUSED: {
+    cause: 'the lock manager of the kernel has refused a setting',
+    remedy: 'remove dlm_controld; reboot the node if its address, number or cluster has changed',
+  },
   VOLUME_TIMEOUT: {
     cause: 'the disk of the volume or the kernel did not answer in time',
     remedy: 'check the paths to the disk, and read the log of the kernel',

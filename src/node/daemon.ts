@@ -9,6 +9,7 @@ import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { Member } from '../cluster/definition.ts';
+import { volumeOf } from '../cluster/volume-queries.ts';
 import type { NodeConfig } from '../config/types.ts';
 import { HoldfastError } from '../lib/error.ts';
 import type { Millis } from '../lib/ids.ts';
@@ -28,6 +29,7 @@ import { thisMachine } from '../system/host/machine.ts';
 import { isLoaded } from '../system/host/pressure.ts';
 import type { Supervisor } from '../system/host/sd-notify.ts';
 import { cutLogs } from '../system/process/program-log.ts';
+import type { Notify, VolumePort } from '../volume/port.ts';
 import { UdpEvidenceListener } from './adapters/evidence-listener.ts';
 import { GuardianClient } from './adapters/guardian-client.ts';
 import { productionAgents } from './adapters/production-agents.ts';
@@ -150,6 +152,7 @@ export async function startDaemon(options: DaemonOptions): Promise<RunningDaemon
     },
     openWitness: async (address, roster) =>
       (await import('../witness/open.ts')).openWitness(address, { clusterId, identity, roster }),
+    openVolumes: (notify) => openVolumes(driver, guardian, { logger, notify }),
     agents: await productionAgents(config, logger),
     guardian,
     logger,
@@ -220,6 +223,24 @@ export async function startDaemon(options: DaemonOptions): Promise<RunningDaemon
     return extendLeases(runtime, withinMs).then(stop);
   };
   return { stop, restart };
+}
+
+async function openVolumes(
+  driver: Driver,
+  guardian: GuardianClient,
+  options: { readonly logger: Logger; readonly notify: Notify },
+): Promise<VolumePort> {
+  const { KernelVolumes } = await import('../cluster-filesystem/kernel-volumes.ts');
+  return new KernelVolumes({
+    ...options,
+    clock,
+    guard: (table, serveUntilMs) => guardian.guardVolume(table, serveUntilMs),
+    membersOf: (volume) => volumeOf(driver.replica.state, volume)?.members ?? [],
+    reaches: (node, interconnect) => {
+      const link = driver.detection.view(clock.now()).nodes[node]?.links[interconnect];
+      return link?.state === 'alive' && link.hearsUs;
+    },
+  });
 }
 
 /** A start at boot mostly waits for the disk. So the processor time of this start predicts the next one better. */

@@ -4,6 +4,8 @@ import { rm, rmdir } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { HoldfastError } from '../lib/error.ts';
 import type { Bound } from './deadline.ts';
+import { Gfs2 } from './disk/gfs2.ts';
+import { pauseMount } from './disk/gfs2-pause.ts';
 import { removeMapsLazily } from './disk/maps.ts';
 import { trustedPath } from './host/trusted-path.ts';
 import { mountAt } from './mounts.ts';
@@ -43,6 +45,8 @@ export async function undo(item: Teardown, options: UndoOptions): Promise<void> 
       return await killGroup(item, options);
     case 'unmount-lazily':
       return await unmountLazily(item.path, options);
+    case 'pause-volume':
+      return await pauseMount(new Gfs2(item.table));
     case 'remove-maps':
       return await removeMapsLazily(item, options);
     case 'run-command':

@@ -5,7 +5,12 @@
 import { createInterface } from 'node:readline';
 import type { NodeConfig } from '../../config/types.ts';
 import { guardianArgv } from '../../guardian/argv.ts';
-import type { FromGuardian, ToGuardian } from '../../guardian/messages.ts';
+import type {
+  ArmedVolume,
+  FromGuardian,
+  ToGuardian,
+  VolumeArmed,
+} from '../../guardian/messages.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
@@ -25,7 +30,10 @@ export type GuardianClientOptions = {
   readonly argv?: readonly string[];
 };
 
-const WORDS: readonly FromGuardian['kind'][] = [
+type Answer = FromGuardian | VolumeArmed;
+
+const WORDS: readonly Answer['kind'][] = [
+  'volume-armed',
   'ready',
   'staying',
   'armed',
@@ -35,6 +43,7 @@ const WORDS: readonly FromGuardian['kind'][] = [
   'torn-down',
 ];
 const READY_LIMIT_MS: Millis = 30_000;
+const ANSWER_LIMIT_MS: Millis = 2_000;
 const RESTART_DELAY_MS: Millis = 200;
 /** Longer than it tries to bring down what resists (`guardian.ts`). */
 const END_LIMIT_MS: Millis = 15_000;
@@ -43,6 +52,10 @@ export class GuardianClient implements Guardian {
   readonly #options: GuardianClientOptions;
   readonly #stopping = new AbortController();
   readonly #staying = Promise.withResolvers<void>();
+  /** By lock table: the last message, for a new guardian. */
+  readonly #volumes = new Map<string, ArmedVolume>();
+  readonly #unanswered = new Map<number, () => void>();
+  #lastRequestId = 0;
   #process: LongLived | null = null;
   #handler: (message: FromGuardian) => void = () => undefined;
   #exit: () => void = () => undefined;
@@ -62,9 +75,25 @@ export class GuardianClient implements Guardian {
   }
 
   /** A lost message gets no acknowledgement, so it does not count. */
-  send(message: ToGuardian): void {
+  send(message: ToGuardian | ArmedVolume): void {
     const input = this.#process?.pipes?.input;
     if (input?.writable === true) input.write(`${JSON.stringify(message)}\n`);
+  }
+
+  /** Resolves when the guardian has acknowledged. @throws HoldfastError VOLUME_TIMEOUT */
+  guardVolume(table: string, serveUntilMs: Millis | null): Promise<void> {
+    const requestId = ++this.#lastRequestId;
+    const message = { kind: 'arm-volume', requestId, table, serveUntilMs } as const;
+    this.#volumes.set(table, message);
+    this.send(message);
+    return withDeadline<void>({
+      clock: this.#options.clock,
+      timeoutMs: ANSWER_LIMIT_MS,
+      work: () => new Promise((resolve) => this.#unanswered.set(requestId, resolve)),
+      late: () => {
+        throw new HoldfastError('VOLUME_TIMEOUT', { detail: 'the guardian does not answer' });
+      },
+    }).finally(() => this.#unanswered.delete(requestId));
   }
 
   /**
@@ -101,6 +130,7 @@ export class GuardianClient implements Guardian {
         const message = parse(line);
         if (message === null) logger.warn('the guardian sent an unknown message', { line });
         else if (message.kind === 'staying') this.#staying.resolve();
+        else if (message.kind === 'volume-armed') this.#unanswered.get(message.requestId)?.();
         else this.#handler(message);
         if (message?.kind === 'ready') resolve();
       });
@@ -132,6 +162,7 @@ export class GuardianClient implements Guardian {
       await clock.after(RESTART_DELAY_MS, this.#stopping.signal);
       try {
         await this.#launch();
+        for (const message of this.#volumes.values()) this.send(message);
         this.#exit();
         return;
       } catch (error) {
@@ -141,7 +172,7 @@ export class GuardianClient implements Guardian {
   }
 }
 
-function parse(line: string): FromGuardian | null {
+function parse(line: string): Answer | null {
   try {
     const value: unknown = JSON.parse(line);
     return isFromGuardian(value) ? value : null;
@@ -150,7 +181,7 @@ function parse(line: string): FromGuardian | null {
   }
 }
 
-function isFromGuardian(value: unknown): value is FromGuardian {
+function isFromGuardian(value: unknown): value is Answer {
   if (typeof value !== 'object' || value === null) return false;
   const { kind } = value as { readonly kind?: unknown };
   return WORDS.some((word) => word === kind);

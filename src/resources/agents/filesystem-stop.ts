@@ -34,6 +34,8 @@ export type StopOptions = {
   readonly subject: MountedFilesystem;
   /** Closed by the stop; null when nothing was opened at the start. */
   readonly writes: MountWrites | null;
+  /** The kernel's unmount needs an answer of the daemon, so only a child process may call it. */
+  readonly waitsForDaemon?: boolean;
   readonly clock: Clock;
   readonly timeoutMs: Millis;
   readonly signal: AbortSignal;
@@ -66,7 +68,7 @@ export class FilesystemStop {
     const { subject, clock, signal } = this.#options;
     const { directory, source: device } = subject;
     const arrived = await this.#writeBack();
-    if (arrived !== null && mountOn(directory, subject) !== null) {
+    if (arrived !== null && !this.#options.waitsForDaemon && mountOn(directory, subject) !== null) {
       await this.#within(SIGKILL_FROM, unmountDirectly(directory));
     }
     let found: Holders | null = null;

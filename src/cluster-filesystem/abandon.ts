@@ -1,0 +1,82 @@
+/**
+ * Removes a mount whose membership has ended without an orderly unmount.
+ *
+ * The kernel waits for peers that no longer answer, so the lock manager must be told that it is alone. A lone GFS2 would
+ * replay the journals of the living and grant itself every lock. So it is withdrawn first, which forbids both. It may
+ * still write pages under locks that it holds. That is safe, because no peer gets these locks before the fence.
+ *
+ * A mount or unmount that is under way cannot be withdrawn. It is left alone only when the disk refuses this node.
+ */
+import type { Clock } from '../lib/clock.ts';
+import { HoldfastError } from '../lib/error.ts';
+import type { Millis } from '../lib/ids.ts';
+import { FilesystemHolders } from '../system/disk/filesystem-holders.ts';
+import type { Gfs2 } from '../system/disk/gfs2.ts';
+import { isRunning, sendSignal } from '../system/process/process.ts';
+import { run } from '../system/process/run.ts';
+import type { Mount } from '../volume/port.ts';
+import type { LockManager } from './lock-manager.ts';
+
+export type Abandoned = {
+  readonly mount: Mount;
+  readonly gfs2: Gfs2;
+  readonly locks: LockManager;
+  readonly clock: Clock;
+  readonly signal: AbortSignal;
+};
+
+const AGAIN_MS: Millis = 100;
+const UNFENCED_LIMIT_MS: Millis = 5_000;
+const COMMAND_LIMIT_MS: Millis = 5_000;
+
+/** Resolves when the kernel has left the lockspace. @throws HoldfastError VOLUME_NOT_FENCED */
+export async function leaveByForce(abandoned: Abandoned, isFenced: boolean): Promise<void> {
+  const { mount, gfs2, locks, clock, signal } = abandoned;
+  const { volume } = mount.definition;
+  const peers = locks.membersOf(volume).filter((number) => number !== mount.nodeNumber);
+  // First, because a withdrawal asks the peers to replay this node's journal, fenced or not.
+  await locks.connect(volume, [], peers);
+  const untilMs = clock.now() + UNFENCED_LIMIT_MS;
+  let isAlone = locks.membersOf(volume).length === 0;
+  let withdrawal: Promise<void> | null = null;
+  while (locks.lockspaces.includes(volume)) {
+    const isInService = gfs2.isInService;
+    if (isInService && !gfs2.isWithdrawn)
+      withdrawal ??= attempt('sh', '-c', 'echo 1 > "$0"', gfs2.pathOf('withdraw'));
+    if (!isAlone && (gfs2.isWithdrawn || (isFenced && !isInService))) {
+      await locks.stop(volume);
+      await locks.start(volume, [mount.nodeNumber]);
+      isAlone = true;
+    }
+    if (!isAlone && clock.now() > untilMs) throw new HoldfastError('VOLUME_NOT_FENCED', { volume });
+    gfs2.acceptWithdrawal();
+    await locks.answer(volume, false);
+    await locks.disconnectUnused();
+    await clock.after(AGAIN_MS, signal);
+  }
+}
+
+export async function killUsers(abandoned: Abandoned) {
+  const { directory } = abandoned.mount.definition.filesystem;
+  const number = abandoned.gfs2.device;
+  if (number === '') return null;
+  const holders = await new FilesystemHolders({ source: '', number, directory }).look();
+  for (const user of holders.users) if (isRunning(user)) sendSignal(user.pid, 'SIGKILL');
+  return holders;
+}
+
+/** Takes the mount out of every namespace. The last `umount` may stay in the kernel for ten minutes. */
+export async function detach(abandoned: Abandoned): Promise<void> {
+  const { copies = [], loops = [] } = (await killUsers(abandoned)) ?? {};
+  for (const loop of loops) await attempt('losetup', '--detach', loop);
+  for (const { namespace, directories } of copies) {
+    const where = namespace === null ? [] : ['--namespace', namespace];
+    if (directories !== null)
+      await attempt('umount', ...where, '--no-canonicalize', '--lazy', ...directories);
+  }
+}
+
+/** In a process of its own, because it may never return. The caller reads the result from the kernel. */
+async function attempt(...argv: readonly string[]): Promise<void> {
+  await run(argv, { timeoutMs: COMMAND_LIMIT_MS }).catch(() => {});
+}

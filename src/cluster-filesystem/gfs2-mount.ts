@@ -1,0 +1,269 @@
+/**
+ * The mount of one membership, with its lockspace. `mount` and `umount` wait in the kernel for the daemon's answers. So
+ * they run as child processes: a waiting thread would keep a killed daemon from ending.
+ *
+ * A pause and a recovery both hold locks back with the same switch. The daemon must not open it while a journal may be
+ * unreplayed. A file in /run marks that time, so that the next daemon knows it too.
+ */
+import { existsSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdir } from 'node:fs/promises';
+import type { Clock } from '../lib/clock.ts';
+import { HoldfastError } from '../lib/error.ts';
+import type { Millis } from '../lib/ids.ts';
+import { FilesystemStop } from '../resources/agents/filesystem-stop.ts';
+import { pollUntil } from '../system/deadline.ts';
+import { Gfs2, holdDlmMonitor } from '../system/disk/gfs2.ts';
+import { continueUsers, isPaused, pauseMount } from '../system/disk/gfs2-pause.ts';
+import { deviceNumber } from '../system/disk/superblock.ts';
+import { trustedPath } from '../system/host/trusted-path.ts';
+import { mountAt, mounts } from '../system/mounts.ts';
+import { run } from '../system/process/run.ts';
+import type { Generation, Mount, Notice, Peer } from '../volume/port.ts';
+import { detach, killUsers, leaveByForce } from './abandon.ts';
+import { lockCluster, lockTable } from './fitness.ts';
+import type { LockManager } from './lock-manager.ts';
+import { hostOn } from './lock-network.ts';
+import { openUevents } from './uevents.ts';
+
+export type Gfs2MountOptions = {
+  readonly mount: Mount;
+  readonly locks: LockManager;
+  readonly clock: Clock;
+  readonly notify: (notice: Notice) => void;
+};
+
+/** The cluster ends a mount or a recovery long before. */
+const KERNEL_LIMIT_MS: Millis = 900_000;
+/** Users get SIGTERM after a quarter of it, and SIGKILL after half. */
+const UNMOUNT_LIMIT_MS: Millis = 20_000;
+const FAREWELL_LIMIT_MS: Millis = 3_000;
+const DETACH_EVERY_MS: Millis = 5_000;
+
+export class Gfs2Mount {
+  readonly mount: Mount;
+  readonly gfs2: Gfs2;
+  readonly #options: Gfs2MountOptions;
+  readonly #name: string;
+  readonly #recoveryMark: string;
+  #state: 'idle' | 'waiting' | 'mounting' | 'mounted' | 'leaving' | 'left' | 'ended' = 'idle';
+  /** The started generation whose recovery has not ended. */
+  #recovery: { readonly generation: number; isReplayed: boolean } | null = null;
+  #mounting: Promise<void> | null = null;
+  readonly #mountAbort = new AbortController();
+
+  constructor(options: Gfs2MountOptions) {
+    this.#options = options;
+    this.mount = options.mount;
+    this.#name = this.mount.definition.volume;
+    this.gfs2 = new Gfs2(lockTable(this.mount.clusterId, this.#name));
+    this.#recoveryMark = `/run/holdfast-recovering-${this.gfs2.table}`;
+  }
+
+  /** Whether the kernel holds anything of the volume. */
+  get isThere(): boolean {
+    return this.gfs2.device !== '' || this.#hasLockspace;
+  }
+
+  get #hasLockspace(): boolean {
+    return this.#options.locks.lockspaces.includes(this.#name);
+  }
+
+  /** idle -> waiting */
+  async begin(device: string, { members }: Generation, signal: AbortSignal): Promise<void> {
+    const { locks, clock } = this.#options;
+    const { clusterId, definition, lockspaceId, node } = this.mount;
+    const directory = await trustedPath(definition.filesystem.directory);
+    if (mountAt(directory) !== null) throw broken(`${directory} has another mount`);
+    await mkdir(directory, { recursive: true });
+    for (const self of members.filter((one) => one.node === node))
+      await locks.configure(lockCluster(clusterId), this.#addressOf(self));
+    await locks.forget(this.#name);
+    this.#state = 'waiting';
+    let failure: unknown = null;
+    this.#mounting = this.#runMount(device, directory).catch((error: unknown) => {
+      failure = error;
+      this.fail(error);
+    });
+    const bound = { clock, signal, timeoutMs: KERNEL_LIMIT_MS };
+    await pollUntil(bound, () => failure !== null || locks.takesOrders(this.#name));
+    if (failure !== null) throw failure;
+    await locks.setId(this.#name, lockspaceId);
+  }
+
+  /** idle -> mounted */
+  adopt(device: string): { readonly isStopped: boolean } {
+    const { gfs2 } = this;
+    if (!gfs2.isMounted || gfs2.isWithdrawn || gfs2.device !== deviceNumber(device))
+      throw broken('the earlier daemon has left no working mount');
+    holdDlmMonitor();
+    this.#state = 'mounted';
+    return { isStopped: !this.#isRecovered };
+  }
+
+  async stop({ members, dead }: Generation): Promise<void> {
+    if (this.#state === 'left') return;
+    const { locks } = this.#options;
+    const isPeer = ({ node }: Peer) => node !== this.mount.node;
+    this.#recovery = null;
+    writeFileSync(this.#recoveryMark, '');
+    const peers = members.filter(isPeer).map((peer) => this.#addressOf(peer));
+    await Promise.all([
+      locks.stop(this.#name),
+      locks.connect(
+        this.#name,
+        peers,
+        dead.filter(isPeer).map(({ number }) => number),
+      ),
+    ]);
+    // The kernel does not block again if `unblock` came in the last moment of an interrupted recovery.
+    if (this.#state === 'mounted' || this.#state === 'leaving') this.gfs2.setBlocked(true);
+  }
+
+  /** waiting -> mounting, at the first start */
+  async start({ number, members }: Generation): Promise<void> {
+    if (this.#state === 'left') return;
+    const { locks } = this.#options;
+    await locks.start(
+      this.#name,
+      members.map((member) => member.number),
+    );
+    if (this.#state === 'waiting') {
+      this.#state = 'mounting';
+      await locks.answer(this.#name, true);
+    }
+    this.#awaitRecovery(number).catch((error: unknown) => this.fail(error));
+  }
+
+  /** GFS2 looks again only after a second if it has found another member replaying a journal. */
+  unblock({ number }: Generation): void {
+    if (this.#recovery?.generation === number) this.#recovery.isReplayed = true;
+  }
+
+  resume(): void {
+    if (this.#state === 'ended' || !isPaused(this.gfs2)) return;
+    if (this.#isRecovered) this.gfs2.setBlocked(false);
+    continueUsers(this.gfs2);
+  }
+
+  /** The regular look at a mount in service. */
+  inspect(): void {
+    if (this.#state !== 'mounted') return;
+    if (this.gfs2.isWithdrawn) this.fail(broken('GFS2 has withdrawn after an error'));
+    else if (!this.gfs2.isInService) this.fail(broken('another program has unmounted it'));
+  }
+
+  /** mounted -> leaving -> left */
+  async unmount(source: string, signal: AbortSignal): Promise<void> {
+    const { locks, clock } = this.#options;
+    const number = this.gfs2.device;
+    const { directory } =
+      mounts().find(({ device }) => device === number) ?? this.mount.definition.filesystem;
+    this.#state = 'leaving';
+    using events = openUevents();
+    const left = new AbortController();
+    const bound = { clock, signal: AbortSignal.any([signal, left.signal]) };
+    const stop = new FilesystemStop({
+      ...bound,
+      subject: { source, number, directory },
+      writes: null,
+      timeoutMs: UNMOUNT_LIMIT_MS,
+      waitsForDaemon: true,
+    });
+    // Only the kernel's event counts. It may come after the limit, if much is left to write.
+    stop.run().catch(() => {});
+    const isOver = () =>
+      events.read().includes(`offline@/kernel/dlm/${this.#name}`) || this.gfs2.isWithdrawn;
+    const hasEnded = await pollUntil({ ...bound, timeoutMs: KERNEL_LIMIT_MS }, isOver).finally(() =>
+      left.abort(),
+    );
+    if (!hasEnded || this.gfs2.isWithdrawn) throw broken('the unmount has not closed the journal');
+    this.#state = 'left';
+    this.#recovery = null;
+    await locks.stop(this.#name);
+    await locks.answer(this.#name, true);
+  }
+
+  /** any state -> ended. Afterwards no process can use the mount. */
+  async end(isFenced: boolean, signal: AbortSignal): Promise<void> {
+    const { locks, clock } = this.#options;
+    const abandoned = { ...this.#options, gfs2: this.gfs2, signal };
+    const hasLeft = this.#state === 'left';
+    this.close();
+    if (hasLeft) {
+      await locks.forget(this.#name);
+      await pollUntil({ clock, signal, timeoutMs: FAREWELL_LIMIT_MS }, () => !this.isThere);
+    }
+    this.#mountAbort.abort();
+    await this.#mounting;
+    await pauseMount(this.gfs2);
+    await killUsers(abandoned);
+    await leaveByForce(abandoned, isFenced);
+    await locks.forget(this.#name);
+    await detach(abandoned);
+  }
+
+  /** After `end`: resolves when the kernel has let go of the disk. */
+  async vanish(signal: AbortSignal): Promise<void> {
+    while (this.isThere) {
+      await this.#options.clock.after(DETACH_EVERY_MS, signal);
+      // A mount may have waited for that of another volume, and only now asks to join.
+      await this.end(false, signal);
+    }
+    continueUsers(this.gfs2);
+    rmSync(this.#recoveryMark, { force: true });
+  }
+
+  /** Ends the notices, and leaves the kernel as it is. */
+  close(): void {
+    this.#state = 'ended';
+    this.#recovery = null;
+  }
+
+  fail(error: unknown): void {
+    if (this.#state === 'ended') return;
+    this.close();
+    const { code, message } = error instanceof HoldfastError ? error : broken(String(error));
+    this.#options.notify({ kind: 'broken', code, detail: message });
+  }
+
+  get #isRecovered(): boolean {
+    return !existsSync(this.#recoveryMark) && this.#options.locks.isRunning(this.#name);
+  }
+
+  async #runMount(device: string, directory: string): Promise<void> {
+    const options = ['rw', ...this.mount.definition.filesystem.options].join();
+    const argv = ['mount', '--internal-only', '-t', 'gfs2', '-o', options, device, directory];
+    const { status, stderr } = await run(argv, {
+      timeoutMs: KERNEL_LIMIT_MS,
+      signal: this.#mountAbort.signal,
+    });
+    if (status !== 0) throw broken(stderr.trim());
+    if (this.#state === 'mounting') this.#state = 'mounted';
+  }
+
+  async #awaitRecovery(generation: number): Promise<void> {
+    const { locks, clock, notify } = this.#options;
+    const recovery = { generation, isReplayed: false };
+    this.#recovery = recovery;
+    const isOver = () =>
+      this.#recovery !== recovery ||
+      (this.#state !== 'mounting' &&
+        (recovery.isReplayed || !this.gfs2.isBlocked) &&
+        locks.isRunning(this.#name));
+    const hasEnded = await pollUntil({ clock, timeoutMs: KERNEL_LIMIT_MS }, isOver);
+    if (!hasEnded || this.#recovery !== recovery) return;
+    this.#recovery = null;
+    if (isPaused(this.gfs2)) pauseMount(this.gfs2).catch((error: unknown) => this.fail(error));
+    else this.gfs2.setBlocked(false);
+    rmSync(this.#recoveryMark, { force: true });
+    notify({ kind: 'recovered', generation });
+  }
+
+  #addressOf(peer: Peer) {
+    return { number: peer.number, host: hostOn(peer, this.mount.definition.interconnect) };
+  }
+}
+
+function broken(detail: string): HoldfastError {
+  return new HoldfastError('VOLUME_MOUNT_BROKEN', { detail });
+}

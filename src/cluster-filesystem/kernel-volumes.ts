@@ -1,0 +1,224 @@
+/**
+ * The port of `volume/port.ts` on Linux. It joins the disk (`resources/shared-disk.ts`), the mount, the guardian and the
+ * lock network of each volume. It decides nothing about membership.
+ */
+import { isIP } from 'node:net';
+import { isDeepStrictEqual } from 'node:util';
+import type { LeaseEnd } from '../lease/owner-lease.ts';
+import type { AlarmClock } from '../lib/clock.ts';
+import { HoldfastError } from '../lib/error.ts';
+import type { Millis } from '../lib/ids.ts';
+import type { ProblemCode } from '../lib/problems.ts';
+import type { Logger } from '../observability/logger.ts';
+import type { Outcome } from '../resources/agent.ts';
+import { deviceOfDisk } from '../resources/agents/disk-whereabouts.ts';
+import { SharedDisk, type SharedView } from '../resources/shared-disk.ts';
+import { abortable } from '../system/deadline.ts';
+import { pauseMount } from '../system/disk/gfs2-pause.ts';
+import { initiatorNames } from '../system/disk/initiator-names.ts';
+import { SingleFlight } from '../system/single-flight.ts';
+import type { Generation, Mount, Notice, Notify, Peer, VolumePort } from '../volume/port.ts';
+import { checkFormat, prepareKernel } from './fitness.ts';
+import { Gfs2Mount } from './gfs2-mount.ts';
+import { LockManager } from './lock-manager.ts';
+import { type Detours, detoursTo, hostOn, type Reaches, setDetours } from './lock-network.ts';
+
+export type KernelVolumesOptions = {
+  readonly clock: AlarmClock;
+  readonly logger: Pick<Logger, 'warn' | 'info'>;
+  readonly notify: Notify;
+  /** Resolves when the guardian has the deadline of this lock table. Null ends the guard. */
+  readonly guard: (table: string, serveUntilMs: Millis | null) => Promise<void>;
+  /** The committed members. */
+  readonly membersOf: (volume: string) => readonly Peer[];
+  readonly reaches: Reaches;
+};
+
+type Membership = {
+  readonly filesystem: Gfs2Mount;
+  /** Of the latest `arm`. Until the first one, the guardian keeps the deadline of the earlier daemon. */
+  serveUntilMs: Millis;
+};
+
+const WATCH_EVERY_MS: Millis = 100;
+const DEGRADED = 190;
+
+export class KernelVolumes implements VolumePort {
+  readonly #options: KernelVolumesOptions;
+  readonly #locks = new LockManager();
+  readonly #disks = new Map<string, { readonly definition: object; readonly disk: SharedDisk }>();
+  readonly #memberships = new Map<string, Membership>();
+  readonly #flights = new SingleFlight<void>();
+  /** Null: an earlier daemon may have left some. */
+  #detours: Detours | null = null;
+  #family = 0;
+
+  constructor(options: KernelVolumesOptions) {
+    this.#options = options;
+  }
+
+  async check(mount: Mount, signal: AbortSignal) {
+    const { volume, disk } = mount.definition;
+    await this.#flights.ask('modules', prepareKernel);
+    const { isThere, gfs2 } = this.#filesystemOf(mount);
+    if (isThere) throw new HoldfastError('VOLUME_LEFT_OVER', { volume });
+    demand(await this.#disk(mount).fitness(signal));
+    const wanted = { table: gfs2.table, journals: this.#options.membersOf(volume).length + 1 };
+    const read = async () => await checkFormat(await deviceOfDisk(disk), wanted);
+    await abortable(this.#flights.ask(gfs2.table, read), signal);
+    return { initiators: initiatorNames() };
+  }
+
+  async join(mount: Mount, generation: Generation, signal: AbortSignal): Promise<void> {
+    const disk = this.#disk(mount);
+    const { filesystem } = this.#membership(mount);
+    demand(await disk.join(viewOf(mount, generation), signal));
+    // Again, because a GFS2 that was changed to `lock_nolock` would mount at once.
+    await abortable(
+      checkFormat(disk.device, { table: filesystem.gfs2.table, journals: 1 }),
+      signal,
+    );
+    await filesystem.begin(disk.device, generation, signal);
+  }
+
+  async adopt(mount: Mount, signal: AbortSignal) {
+    const disk = this.#disk(mount);
+    const { filesystem } = this.#membership(mount);
+    if (!filesystem.isThere)
+      throw new HoldfastError('VOLUME_MOUNT_BROKEN', {
+        detail: 'the mount is gone, as after a reboot',
+      });
+    const members = this.#options.membersOf(mount.definition.volume);
+    // With epoch 0 as the newest, the check preempts no key.
+    demand(await disk.adopt(viewOf(mount, { members, newestEpoch: 0 }), signal));
+    return filesystem.adopt(disk.device);
+  }
+
+  stop(mount: Mount, generation: Generation, signal: AbortSignal): Promise<void> {
+    return abortable(this.#membership(mount).filesystem.stop(generation), signal);
+  }
+
+  async fence(mount: Mount, generation: Generation, signal: AbortSignal): Promise<void> {
+    demand(await this.#disk(mount).fence(viewOf(mount, generation), signal));
+  }
+
+  start(mount: Mount, generation: Generation, signal: AbortSignal): Promise<void> {
+    return abortable(this.#membership(mount).filesystem.start(generation), signal);
+  }
+
+  async unblock(mount: Mount, generation: Generation): Promise<void> {
+    this.#membership(mount).filesystem.unblock(generation);
+  }
+
+  async defend(mount: Mount, generation: Generation, signal: AbortSignal): Promise<void> {
+    demand(await this.#disk(mount).defend(viewOf(mount, generation), signal));
+  }
+
+  async arm(mount: Mount, { serveUntilMs }: LeaseEnd): Promise<void> {
+    const { clock, guard } = this.#options;
+    const membership = this.#membership(mount);
+    const { filesystem } = membership;
+    membership.serveUntilMs = serveUntilMs;
+    const guarded = guard(filesystem.gfs2.table, Math.max(0, serveUntilMs));
+    await Promise.all([guarded, serveUntilMs <= clock.now() && pauseMount(filesystem.gfs2)]);
+    if (clock.now() < Math.min(serveUntilMs, membership.serveUntilMs)) filesystem.resume();
+  }
+
+  unmount(mount: Mount, signal: AbortSignal): Promise<void> {
+    return this.#membership(mount).filesystem.unmount(this.#disk(mount).device, signal);
+  }
+
+  async clear(
+    mount: Mount,
+    known: { readonly isFenced: boolean },
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { filesystem } = this.#membership(mount);
+    await filesystem.end(known.isFenced, signal);
+    await this.#options.guard(filesystem.gfs2.table, null);
+    await filesystem.vanish(signal);
+    await this.#disk(mount).leave();
+    this.#memberships.delete(mount.definition.volume);
+    await this.#route();
+  }
+
+  close(): void {
+    for (const { filesystem } of this.#memberships.values()) filesystem.close();
+    this.#memberships.clear();
+    for (const { disk } of this.#disks.values()) disk.close();
+  }
+
+  #membership(mount: Mount): Membership {
+    const { volume } = mount.definition;
+    const known = this.#memberships.get(volume);
+    if (known?.filesystem.mount.epoch === mount.epoch) return known;
+    const membership = { filesystem: this.#filesystemOf(mount), serveUntilMs: Infinity };
+    this.#memberships.set(volume, membership);
+    this.#watch(membership).catch((error: unknown) => membership.filesystem.fail(error));
+    return membership;
+  }
+
+  #filesystemOf(mount: Mount): Gfs2Mount {
+    const notify = (notice: Notice) =>
+      this.#options.notify(mount.definition.volume, mount.epoch, notice);
+    return new Gfs2Mount({ mount, locks: this.#locks, clock: this.#options.clock, notify });
+  }
+
+  #disk({ definition: { volume, disk: definition }, node }: Mount): SharedDisk {
+    const known = this.#disks.get(volume);
+    if (known !== undefined && isDeepStrictEqual(known.definition, definition.parameters))
+      return known.disk;
+    known?.disk.close();
+    const disk = new SharedDisk(definition, { initiator: node, clock: this.#options.clock });
+    this.#disks.set(volume, { definition: definition.parameters, disk });
+    return disk;
+  }
+
+  async #watch(membership: Membership): Promise<void> {
+    const { clock } = this.#options;
+    const { filesystem } = membership;
+    while (this.#memberships.get(filesystem.mount.definition.volume) === membership) {
+      filesystem.inspect();
+      void this.#route();
+      await clock.after(WATCH_EVERY_MS);
+    }
+  }
+
+  /** Never rejects. Without a detour the locks wait for their interconnect. */
+  #route(): Promise<void> {
+    const { membersOf, reaches, logger } = this.#options;
+    return this.#flights.ask('routes', async () => {
+      const detours = {};
+      for (const [volume, { filesystem }] of this.#memberships) {
+        const { interconnect } = filesystem.mount.definition;
+        const peers = membersOf(volume).filter(({ node }) => node !== filesystem.mount.node);
+        for (const peer of peers) this.#family = isIP(hostOn(peer, interconnect));
+        Object.assign(detours, detoursTo(peers, interconnect, reaches));
+      }
+      if (this.#family === 0 || isDeepStrictEqual(detours, this.#detours)) return;
+      if (Object.keys(detours).length > 0)
+        logger.warn('the locks take another interconnect', detours);
+      else if (this.#detours !== null) logger.info('the locks need no detour any more', {});
+      this.#detours = detours;
+      await setDetours(this.#family, detours).catch((error: unknown) =>
+        logger.warn('the locks cannot take another interconnect', { detail: String(error) }),
+      );
+    });
+  }
+}
+
+function viewOf(
+  { clusterId, nodeNumber, epoch }: Mount,
+  { members, newestEpoch }: Pick<Generation, 'members' | 'newestEpoch'>,
+): SharedView {
+  return {
+    clusterId,
+    self: { node: nodeNumber, epoch },
+    members: members.map((member) => ({ node: member.number, epoch: member.epoch })),
+    lastEpoch: newestEpoch,
+  };
+}
+
+function demand({ status, code, detail }: Outcome): void {
+  if (status !== 0 && status !== DEGRADED) throw new HoldfastError(code as ProblemCode, { detail });
+}

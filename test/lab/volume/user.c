@@ -1,0 +1,83 @@
+/*
+ * user WAY FILE NAME: a program that uses a volume in one way, until it is killed or gets an error. For each success it
+ * prints "VALUE BEGAN ENDED", with times in milliseconds since 1970. It is C, because a guest runs several at once.
+ *
+ *   append           appends the line "NAME VALUE" and syncs it
+ *   flock, fcntl     the same under that lock, at the offset that was the end: two holders overwrite each other
+ *   read, map, path  reads the first digit: from an open file, from a mapping without an open file, or by its name
+ *   stamp            writes a counter to the last block of a device, past every cache; it ignores errors
+ */
+#define _GNU_SOURCE
+#include <err.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/mman.h>
+#include <time.h>
+#include <unistd.h>
+
+enum { BLOCK = 4096, PACE_US = 10000 };
+static const char *way, *file, *name;
+
+static int is(const char *one) { return strcmp(way, one) == 0; }
+
+static long must(long result) {
+  if (result < 0) err(1, "%s %s", way, file);
+  return result;
+}
+
+static long now(void) {
+  struct timespec time;
+  clock_gettime(CLOCK_REALTIME, &time);
+  return time.tv_sec * 1000 + time.tv_nsec / 1000000;
+}
+
+static void lock(int fd, int wanted) {
+  struct flock whole = {.l_type = wanted ? F_WRLCK : F_UNLCK};
+  if (is("flock")) must(flock(fd, wanted ? LOCK_EX : LOCK_UN));
+  if (is("fcntl")) must(fcntl(fd, F_SETLKW, &whole));
+}
+
+static long write_line(int fd, long count) {
+  char line[80];
+  int length = snprintf(line, sizeof line, "%s %ld\n", name, count);
+  lock(fd, 1);
+  if (!is("append")) must(lseek(fd, 0, SEEK_END));
+  if (must(write(fd, line, length)) != length) errx(1, "short write");
+  must(fsync(fd));
+  lock(fd, 0);
+  return count;
+}
+
+static long read_digit(int fd, const volatile char *mapping) {
+  if (is("map")) return *mapping - '0';
+  char digit;
+  if (is("path")) fd = must(open(file, O_RDONLY));
+  must(pread(fd, &digit, 1, 0));
+  if (is("path")) close(fd);
+  return digit - '0';
+}
+
+static long stamp(int fd, long count) {
+  static long block[BLOCK / sizeof(long)] __attribute__((aligned(BLOCK)));
+  block[0] = count;
+  return pwrite(fd, block, BLOCK, lseek(fd, 0, SEEK_END) - BLOCK) == BLOCK ? count : 0;
+}
+
+int main(int count, char **words) {
+  if (count != 4) errx(2, "usage: user WAY FILE NAME");
+  way = words[1], file = words[2], name = words[3];
+  int reads = is("read") || is("map") || is("path");
+  int flags = is("stamp") ? O_DIRECT : O_CREAT | (is("append") ? O_APPEND : 0);
+  int fd = must(open(file, reads ? O_RDONLY : O_WRONLY | flags, 0644));
+  char *mapping = is("map") ? mmap(NULL, 1, PROT_READ, MAP_SHARED, fd, 0) : NULL;
+  if (is("map") || is("path")) close(fd);
+  setlinebuf(stdout);
+  for (long next = 1;; usleep(PACE_US)) {
+    long began = now();
+    long value = reads ? read_digit(fd, mapping) : is("stamp") ? stamp(fd, next) : write_line(fd, next);
+    if (value > 0) next++;
+    printf("%ld %ld %ld\n", value, began, now());
+  }
+}
