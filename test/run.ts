@@ -108,7 +108,16 @@ const PARTS: readonly Part[] = [
       long ? '' : '; disk verify, multipath, PostgreSQL: --long'
     }`,
     budgetSeconds: long ? 7_200 : 1_500,
-    commands: [[...vitest('lab'), 'test/fencing', 'test/resources', 'test/demo', 'test/node']],
+    commands: [
+      [
+        ...vitest('lab'),
+        'test/fencing',
+        'test/resources',
+        'test/demo',
+        'test/node',
+        'test/cluster-filesystem',
+      ],
+    ],
     environment: long ? { VITEST_LAB: '1', HOLDFAST_LONG: '1' } : { VITEST_LAB: '1' },
     unavailable: notRoot,
   },

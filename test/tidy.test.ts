@@ -29,6 +29,7 @@ const LAYERS: Readonly<Record<string, number>> = {
   fencing: 3.5,
   resources: 3.5,
   witness: 3.7,
+  'cluster-filesystem': 3.7,
   node: 4,
   // Below the node, which speaks its language; it imports lib and system only.
   guardian: 3.8,

@@ -38,11 +38,13 @@ export async function leaveByForce(abandoned: Abandoned, isFenced: boolean): Pro
   await locks.connect(volume, [], peers);
   const untilMs = clock.now() + UNFENCED_LIMIT_MS;
   let isAlone = locks.membersOf(volume).length === 0;
-  let withdrawal: Promise<void> | null = null;
+  let isAsked = false;
   while (locks.lockspaces.includes(volume)) {
     const isInService = gfs2.isInService;
-    if (isInService && !gfs2.isWithdrawn)
-      withdrawal ??= attempt('sh', '-c', 'echo 1 > "$0"', gfs2.pathOf('withdraw'));
+    if (isInService && !gfs2.isWithdrawn && !isAsked) {
+      isAsked = true;
+      void attempt('sh', '-c', 'echo 1 > "$0"', gfs2.pathOf('withdraw'));
+    }
     if (!isAlone && (gfs2.isWithdrawn || (isFenced && !isInService))) {
       await locks.stop(volume);
       await locks.start(volume, [mount.nodeNumber]);

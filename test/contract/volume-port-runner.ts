@@ -1,0 +1,58 @@
+/** `volume-port-runner.ts IDENTITY`: the contract on a real GFS2, in guest 1. Prints each step that has held. */
+import { type ChildProcess, spawn } from 'node:child_process';
+import { writeFileSync } from 'node:fs';
+import { KernelVolumes } from '../../src/cluster-filesystem/kernel-volumes.ts';
+import { monotonicClock as clock } from '../../src/system/clock.ts';
+import { Gfs2 } from '../../src/system/disk/gfs2.ts';
+import { processStat } from '../../src/system/process/process.ts';
+import { until } from '../lab/kernel/until.ts';
+import { aVolume } from '../volume/a-volume.ts';
+import { volumePortContract } from './volume-port.ts';
+
+const FILE = '/srv/data/file';
+const gfs2 = new Gfs2('lab:data');
+const wait = (holds: () => boolean) => until(holds, { what: String(holds), limitMs: 60_000 });
+let readers: { readonly child: ChildProcess; lines: number }[] = [];
+
+function reader(way: string) {
+  const one = { child: spawn('/lab/user', [way, FILE, way]), lines: 0 };
+  one.child.stdout.on('data', () => one.lines++);
+  return one;
+}
+
+/** True when each reader has read again. False when each is stopped, dead, or waits for a lock that is held back. */
+async function isReadable(): Promise<boolean> {
+  const stateOf = ({ child }: (typeof readers)[number]) =>
+    processStat(child.pid ?? 0)?.state ?? 'Z';
+  if (readers.every((one) => stateOf(one) === 'Z')) {
+    writeFileSync(FILE, '1');
+    readers = ['read', 'map', 'path'].map(reader);
+  }
+  for (const one of readers) one.lines = 0;
+  const anyReads = () => readers.some(({ lines }) => lines > 50);
+  const allRead = () => readers.every(({ lines }) => lines > 5);
+  const noneRuns = () => gfs2.isBlocked && readers.every((one) => 'TDZ'.includes(stateOf(one)));
+  await wait(() => noneRuns() || (gfs2.isBlocked ? anyReads() : allRead()));
+  return !noneRuns();
+}
+
+const usual = aVolume({ volume: 'data' });
+const definition = {
+  ...usual,
+  disk: { ...usual.disk, parameters: { identity: process.argv[2] ?? '' } },
+  filesystem: { ...usual.filesystem, directory: '/srv/data' },
+};
+const alone = { guard: async () => {}, membersOf: () => [], reaches: () => true };
+const steps = volumePortContract({
+  mount: { clusterId: 'lab', definition, lockspaceId: 1, node: 'node1', nodeNumber: 1 },
+  addresses: { [definition.interconnect]: '10.99.1.11:7400' },
+  open: (notify) => new KernelVolumes({ ...alone, clock, logger: console, notify }),
+  now: () => clock.now(),
+  until: wait,
+  isReadable,
+});
+for await (const step of steps) {
+  if (step.includes('expelled')) await wait(() => !gfs2.isMounted);
+  console.log(`ok ${step}`);
+}
+process.exit(0);

@@ -1,0 +1,69 @@
+/** Runs `user.c` in a guest, and reads its notes on the host. They survive whatever happens to the guest. */
+import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { run } from '../kernel/host.ts';
+import { ensurePackages, ensureProgram } from '../kernel/packages.ts';
+import type { Lab, Machine } from '../lab.ts';
+
+export type Way = 'append' | 'flock' | 'fcntl' | 'read' | 'map' | 'path' | 'stamp';
+/** The times are the wall clock, which guests and host share. */
+export type Note = { readonly value: number; readonly beganAt: number; readonly endedAt: number };
+
+/** Installs the tools of GFS2, and gives each node `/lab/user`. */
+export async function installUser(lab: Lab, say: (line: string) => void): Promise<void> {
+  await ensurePackages(say, true);
+  await ensureProgram('mkfs.gfs2', 'gfs2-utils', say);
+  const program = join(lab.directory, 'user');
+  await run([
+    'gcc',
+    '-O2',
+    '-Wall',
+    '-Werror',
+    '-static',
+    '-o',
+    program,
+    join(import.meta.dirname, 'user.c'),
+  ]);
+  for (const { share } of lab.nodes) copyFileSync(program, join(share, 'user'));
+}
+
+let count = 0;
+
+export class User {
+  readonly guest: Machine;
+  readonly way: Way;
+  readonly file: string;
+  readonly name: string;
+
+  constructor(guest: Machine, way: Way, file: string) {
+    this.guest = guest;
+    this.way = way;
+    this.file = file;
+    this.name = `${guest.name}-${way}-${++count}`;
+  }
+
+  async start(): Promise<void> {
+    const { guest, way, file, name } = this;
+    writeFileSync(join(guest.share, name), '');
+    await guest.ok(`/lab/user ${way} ${file} ${name} >>/lab/${name} 2>&1 & echo $! >/run/${name}`);
+  }
+
+  async kill(): Promise<void> {
+    if (this.guest.isOn) await this.guest.exec(`read pid </run/${this.name} && kill -9 $pid`);
+  }
+
+  get output(): string {
+    return readFileSync(join(this.guest.share, this.name), 'utf8');
+  }
+
+  get notes(): readonly Note[] {
+    return Array.from(
+      this.output.matchAll(/^(\d+) (\d+) (\d+)\n/gm),
+      ([, value, began, ended]) => ({
+        value: Number(value),
+        beganAt: Number(began),
+        endedAt: Number(ended),
+      }),
+    );
+  }
+}
