@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { HoldfastError } from '../lib/error.ts';
 import type { Millis } from '../lib/ids.ts';
-import { DLM_MONITOR, GFS2_DEBUG } from '../system/disk/gfs2.ts';
+import { DLM_MONITOR } from '../system/disk/gfs2.ts';
 import { run } from '../system/process/run.ts';
 import { readGfs2Superblock } from './gfs2-superblock.ts';
 import { DLM_CONFIG } from './lock-manager.ts';
@@ -15,7 +15,6 @@ const PREPARATIONS = [
   [MODULES.gfs2, 'modprobe gfs2'],
   [MODULES.gfs2, 'systemctl start modprobe@gfs2.service'],
   [DLM_CONFIG, 'mount -t configfs none /sys/kernel/config'],
-  [GFS2_DEBUG, 'mount -t debugfs none /sys/kernel/debug'],
 ] as const;
 
 /** The cluster's name for the kernel. A name that `mkfs.gfs2` would refuse is replaced by its hash. */
@@ -39,9 +38,7 @@ export async function missingModules(): Promise<readonly string[]> {
 /** Loads the modules and mounts their controls. @throws HoldfastError VOLUME_MODULES_MISSING */
 export async function prepareKernel(): Promise<void> {
   for (const [path, command] of PREPARATIONS) if (!existsSync(path)) await succeeds(command);
-  const missing = [MODULES.gfs2, DLM_CONFIG, DLM_MONITOR, GFS2_DEBUG].find(
-    (path) => !existsSync(path),
-  );
+  const missing = [MODULES.gfs2, DLM_CONFIG, DLM_MONITOR].find((path) => !existsSync(path));
   if (missing !== undefined) throw new HoldfastError('VOLUME_MODULES_MISSING', { missing });
 }
 

@@ -1401,7 +1401,7 @@ export const PROBLEMS = {
     remedy: 'wait up to ten minutes for the unmount, or reboot the node',
   },
   VOLUME_MODULES_MISSING: {
-    cause: 'a volume needs the kernel modules gfs2 and dlm, with configfs and debugfs',
+    cause: 'a volume needs the kernel modules gfs2, dlm and configfs',
     remedy: 'install a kernel that has them (cloud kernels do not), and try `modprobe gfs2`',
   },
   VOLUME_NOT_FORMATTED: {

@@ -288,7 +288,7 @@ async function commandOf(pid: number): Promise<string> {
  * Reading these files locks the memory of the process. A process that waits for a disk may hold that lock for ever, so
  * this scan skips it.
  */
-async function memoryText(pid: number, name: 'maps' | 'cmdline'): Promise<string> {
+export async function memoryText(pid: number, name: 'maps' | 'cmdline'): Promise<string> {
   const threads = namesIn(`/proc/${pid}/task`);
   if (threads.some((thread) => processStat(Number(thread))?.state === 'D')) return '';
   return await readFile(`/proc/${pid}/${name}`, 'utf8').catch(() => '');

@@ -3,12 +3,12 @@
  * Programs get no error. They wait, and go on after the resume.
  *
  * 1. GFS2 holds newly granted locks back.
- * 2. It gives up the lock of each cached inode, as if a peer had asked for it. That drops the cached and mapped pages.
- *    So each later access needs a new lock, and waits.
- * 3. Processes with an open file get SIGSTOP. Step 2 cannot drop the pages of a changed file if the disk is gone or
- *    refuses this node, and a read of a cached page takes no lock.
+ * 2. It gives up the lock of each directory at which a path can begin: mount points and working directories. So each
+ *    access by name needs a new lock, and waits.
+ * 3. Processes with an open or mapped file get SIGSTOP, because a read of a cached page takes no lock.
  *
  * Daemon and guardian may both pause. A file in /run lists the stopped processes, so any daemon can continue them.
+ * The scan asks only /proc, because stat(2) would wait for a lock.
  *
  * Reference: Linux Documentation/filesystems/gfs2-glocks.rst; `cluster-filesystem/README.md`, "The pause".
  */
@@ -18,30 +18,31 @@ import {
   fstatSync,
   openSync,
   readFileSync,
-  readSync,
   rmSync,
   writeSync,
 } from 'node:fs';
-import { isRunning, processStat, sendSignal } from '../process/process.ts';
+import { dirname } from 'node:path';
+import { isWithin, type Mount, mountOver, parseMountInfo } from '../mounts.ts';
+import { isKernelThread, isRunning, processStat, sendSignal } from '../process/process.ts';
 import { Slices } from '../process/slices.ts';
-import { GFS2_DEBUG, type Gfs2 } from './gfs2.ts';
-import { namesIn, textOf } from './kernel-files.ts';
+import { inHexadecimal, memoryText } from './filesystem-holders.ts';
+import type { Gfs2 } from './gfs2.ts';
+import { linkOf, namesIn, textOf } from './kernel-files.ts';
 
 const COMPLETE = 'complete';
-/** Type 2 is an inode. The kernel keeps a lock with a holder of flag `e` until the unmount: its journal, for example. */
-const INODE_LOCK = /^G: +s:\w+ n:2\/(\w+) .*\n(?! H: s:\w+ f:\w*e)/gm;
-const CHUNK_BYTES = 16_384;
-const PASSES = 3;
+/** A process may fork, or finish an open(2), during the first pass. */
+const PASSES = 2;
+const O_PATH = 0o10_000_000;
 
 const listOf = ({ table }: Gfs2) => `/run/holdfast-paused-${table}`;
 
 /** Idempotent, and cheap if the pause still stands. The end of a recovery or of a mount needs another call. */
 export async function pauseMount(gfs2: Gfs2): Promise<void> {
-  if ((gfs2.isBlocked && textOf(listOf(gfs2)).endsWith(COMPLETE)) || !gfs2.isInService) return;
-  gfs2.setBlocked(true);
+  const stands = isPaused(gfs2) && gfs2.isBlocked && textOf(listOf(gfs2)).endsWith(COMPLETE);
+  if (stands || !gfs2.isInService) return;
   using list = opened(listOf(gfs2), 'a');
-  const steps = await Promise.allSettled([giveUpLocks(gfs2), stopUsers(gfs2, list.fd)]);
-  for (const step of steps) if (step.status === 'rejected') throw step.reason;
+  gfs2.setBlocked(true);
+  for (let pass = 0; pass < PASSES; pass += 1) await new Scan(gfs2, list.fd).run();
   writeSync(list.fd, `${COMPLETE}\n`);
 }
 
@@ -61,62 +62,103 @@ export function continueUsers(gfs2: Gfs2): void {
   }
 }
 
-async function giveUpLocks(gfs2: Gfs2): Promise<void> {
-  using locks = opened(`${GFS2_DEBUG}/${gfs2.table}/glocks`, 'r');
-  using requests = opened(gfs2.pathOf('demote_rq'), 'w');
-  const slices = new Slices();
-  const chunk = Buffer.alloc(CHUNK_BYTES);
-  let text = '';
-  for (let length = -1; length !== 0; ) {
-    length = readSync(locks.fd, chunk);
-    text += chunk.toString('latin1', 0, length);
-    const whole = length === 0 ? text.length : text.lastIndexOf('\nG:') + 1;
-    for (const [, number] of text.slice(0, whole).matchAll(INODE_LOCK))
-      writeSync(requests.fd, `2:${BigInt(`0x${number}`)} EX`);
-    text = text.slice(whole);
-    await slices.next();
-  }
-}
+class Scan {
+  readonly #gfs2: Gfs2;
+  readonly #device: string;
+  readonly #list: number;
+  readonly #slices = new Slices();
+  /** By mount namespace and root directory. */
+  readonly #tables = new Map<string, readonly Mount[]>();
+  readonly #mountIds = new Set<string>();
 
-async function stopUsers({ device }: Gfs2, list: number): Promise<void> {
-  const slices = new Slices();
-  const isResumed = () => fstatSync(list).nlink === 0;
-  // In the guardian, the parent is the daemon.
-  const seen = new Set([1, process.pid, process.ppid]);
-  // A process may fork before it is stopped. The newest come first, and the kernel's threads last.
-  for (let pass = 0; pass < PASSES; pass += 1) {
+  constructor(gfs2: Gfs2, list: number) {
+    this.#gfs2 = gfs2;
+    this.#device = gfs2.device;
+    this.#list = list;
+  }
+
+  async run(): Promise<void> {
+    this.#tableOf(process.pid);
+    // In the guardian, the parent is the daemon. The newest processes come first.
+    const spared = [Number.NaN, 1, process.pid, process.ppid];
     for (const pid of namesIn('/proc').map(Number).reverse()) {
-      if (Number.isNaN(pid) || seen.has(pid)) continue;
-      seen.add(pid);
-      const stat = (await hasOpenFile(pid, device, slices)) ? processStat(pid) : null;
-      if (stat === null || stat.state === 'T') continue;
-      writeSync(list, `${pid} ${stat.startTicks}\n`);
-      sendSignal(pid, 'SIGSTOP');
-      if (isResumed()) return sendSignal(pid, 'SIGCONT');
+      await this.#slices.next();
+      if (spared.includes(pid) || isKernelThread(pid)) continue;
+      const table = this.#tableOf(pid);
+      if ((await this.#hasOpenFile(pid)) || (await this.#hasMappedFile(pid))) this.#stop(pid);
+      else this.#closeWorkingDirectory(pid, table);
     }
   }
-}
 
-/** Asks only /proc, because stat(2) would wait for a lock. */
-async function hasOpenFile(pid: number, device: string, slices: Slices): Promise<boolean> {
-  await slices.next();
-  const files = namesIn(`/proc/${pid}/fdinfo`);
-  if (files.length === 0) return false;
-  // A process with a root of its own sees only a part of the table.
-  const tables = [pid, 'self'].map((one) => textOf(`/proc/${one}/mountinfo`)).join('\n');
-  const ids = Array.from(
-    tables.matchAll(new RegExp(`^(\\d+) \\d+ ${device} `, 'gm')),
-    ([, id]) => id,
-  );
-  for (const fd of files.toReversed()) {
-    if (ids.includes(/^mnt_id:\s*(\d+)/m.exec(textOf(`/proc/${pid}/fdinfo/${fd}`))?.[1]))
-      return true;
-    await slices.next();
+  /** Closes the mount points of a table when it first meets that table. */
+  #tableOf(pid: number): readonly Mount[] {
+    const name = linkOf(`/proc/${pid}/ns/mnt`) + linkOf(`/proc/${pid}/root`);
+    const known = this.#tables.get(name);
+    if (known !== undefined) return known;
+    const table = parseMountInfo(textOf(`/proc/${pid}/mountinfo`));
+    this.#tables.set(name, table);
+    for (const { id, device, directory } of table) {
+      if (device !== this.#device) continue;
+      this.#mountIds.add(String(id));
+      // The way through a paused volume would block this process.
+      const isBehindVolume = table.some(
+        (one) => one.type === 'gfs2' && isWithin(dirname(directory), one.directory),
+      );
+      const isRootOnVolume =
+        mountOver(linkOf(`/proc/${pid}/root`), this.#tableOf(process.pid))?.type === 'gfs2';
+      if (!isBehindVolume && !isRootOnVolume) this.#close(`/proc/${pid}/root${directory}`);
+    }
+    return table;
   }
-  return false;
+
+  /** A process whose root lies on the volume runs a program from there, and is stopped. */
+  #closeWorkingDirectory(pid: number, table: readonly Mount[]): void {
+    const link = `/proc/${pid}/cwd`;
+    if (mountOver(linkOf(link), table)?.device === this.#device) this.#close(link);
+  }
+
+  #close(directory: string): void {
+    const facts = factsOf(directory);
+    if (this.#isOurs(facts)) this.#gfs2.giveUpLock(/^ino:\s*(\d+)/m.exec(facts)?.[1] ?? '');
+  }
+
+  #isOurs(fdinfo: string): boolean {
+    return this.#mountIds.has(/^mnt_id:\s*(\d+)/m.exec(fdinfo)?.[1] ?? '');
+  }
+
+  async #hasOpenFile(pid: number): Promise<boolean> {
+    for (const fd of namesIn(`/proc/${pid}/fdinfo`).toReversed()) {
+      if (this.#isOurs(textOf(`/proc/${pid}/fdinfo/${fd}`))) return true;
+      await this.#slices.next();
+    }
+    return false;
+  }
+
+  async #hasMappedFile(pid: number): Promise<boolean> {
+    return (await memoryText(pid, 'maps')).includes(` ${inHexadecimal(this.#device)} `);
+  }
+
+  #stop(pid: number): void {
+    const stat = processStat(pid);
+    const isResumed = () => fstatSync(this.#list).nlink === 0;
+    if (stat === null || stat.state === 'T' || isResumed()) return;
+    writeSync(this.#list, `${pid} ${stat.startTicks}\n`);
+    sendSignal(pid, 'SIGSTOP');
+    if (isResumed()) sendSignal(pid, 'SIGCONT');
+  }
 }
 
-function opened(path: string, flags: 'r' | 'w' | 'a') {
+/** Mount and inode, without a lock. Empty if the directory or its process is gone. */
+function factsOf(directory: string): string {
+  try {
+    using handle = opened(directory, O_PATH);
+    return textOf(`/proc/self/fdinfo/${handle.fd}`);
+  } catch {
+    return '';
+  }
+}
+
+function opened(path: string, flags: string | number) {
   const fd = openSync(path, flags, 0o600);
   return { fd, [Symbol.dispose]: () => closeSync(fd) };
 }

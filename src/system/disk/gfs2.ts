@@ -9,7 +9,6 @@ import { mounts } from '../mounts.ts';
 import { textOf } from './kernel-files.ts';
 
 export const DLM_MONITOR = '/dev/dlm-monitor';
-export const GFS2_DEBUG = '/sys/kernel/debug/gfs2';
 
 let monitor: number | null = null;
 
@@ -55,6 +54,11 @@ export class Gfs2 {
     this.#write('lock_module/block', isBlocked ? '1' : '0');
   }
 
+  /** As if a peer wanted to change this inode. Type 2 is the lock of an inode. */
+  giveUpLock(inode: string): void {
+    this.#write('demote_rq', `2:${inode} EX`);
+  }
+
   /** A withdrawal waits for this answer. It may be given in advance. */
   acceptWithdrawal(): void {
     this.#write('lock_module/withdraw', '1');
@@ -68,7 +72,7 @@ export class Gfs2 {
   #write(attribute: string, value: string): void {
     const path = this.pathOf(attribute);
     try {
-      writeFileSync(path, value, { flag: 'r+' });
+      writeFileSync(path, value);
     } catch (cause) {
       if (existsSync(path)) throw new HoldfastError('LOCK_MANAGER_REFUSED', { path }, { cause });
     }

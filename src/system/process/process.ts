@@ -52,6 +52,12 @@ export function waitingToRun(pid: number): string | null {
   return [fields[11], fields[12], ...(switches ?? [])].join();
 }
 
+const PF_KTHREAD = 0x20_0000;
+
+export function isKernelThread(pid: number): boolean {
+  return (Number(statFields(`/proc/${pid}/stat`)?.[6]) & PF_KTHREAD) !== 0;
+}
+
 /** The mark of a living process, or null. */
 export function markOf(pid: number): ProcessMark | null {
   const stat = processStat(pid);
