@@ -178,3 +178,6 @@ groups:
       #   parameters:
       #     devices:
       #       - { node: node1, program: fence_ipmilan, options: { ip: 10.0.0.1, username: ha, passwd_script: /etc/holdfast/bmc1 } }
+
+# File systems that all nodes mount and write at once. volumes.md explains them, and examples/volume.yaml shows one.
+# volumes: []

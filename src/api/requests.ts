@@ -7,6 +7,7 @@ import {
   modeSchema,
   roleSchema,
 } from '../cluster/command.ts';
+import { volumeDefinitionSchema } from '../cluster/definition.ts';
 import { wantedTimesSchema } from '../cluster/timing.ts';
 import type { Wanted } from '../cluster/wanted.ts';
 
@@ -26,6 +27,7 @@ const count = z.string().regex(/^[1-9][0-9]{0,3}$/, 'expected a number from 1 to
 export const historyQuery = z.strictObject({
   limit: count.default('50').describe('the number of entries, counted from the newest'),
   group: name.optional().describe('only entries about this group'),
+  volume: name.optional().describe('only entries about this volume'),
   node: name.optional().describe('only entries about this node'),
 });
 
@@ -55,6 +57,7 @@ export const witnessBody = z.strictObject({
 const modeSubject = z.discriminatedUnion('kind', [
   z.strictObject({ kind: z.literal('node'), node: name }),
   z.strictObject({ kind: z.literal('group'), group: name }),
+  z.strictObject({ kind: z.literal('volume'), volume: name }),
   z.strictObject({ kind: z.literal('cluster') }),
   z.strictObject({ kind: z.literal('resource'), group: name, resource: name }),
 ]);
@@ -92,7 +95,8 @@ const definition = z.looseObject({ group: name }).describe('a GroupDefinition');
 
 export const applyBody = z.strictObject({
   groups: z.array(definition).max(1_024).default([]),
-  gone: z.array(name).default([]).describe('the groups to delete'),
+  volumes: z.array(volumeDefinitionSchema).max(64).optional(),
+  gone: z.array(name).default([]).describe('the groups and volumes to delete'),
   capacities: z.record(name, z.record(name, z.number().min(0))).default({}),
   times: wantedTimesSchema.optional(),
   interconnects: z.array(name).max(64).optional().describe('the whole list'),
@@ -100,7 +104,7 @@ export const applyBody = z.strictObject({
     .record(name, z.record(name, z.string()))
     .optional()
     .describe('`host:port` by node and interconnect'),
-  prune: flag('delete all groups that are not named'),
+  prune: flag('delete all groups that are not named; also volumes, if `volumes` is there'),
   ...safety,
 });
 export type ApplyRequest = Wanted & Omit<z.infer<typeof applyBody>, keyof Wanted>;

@@ -103,14 +103,44 @@ const groupStatus = fields({
   disarmed: state.disarmedSchema.optional().describe('set by `holdfast disarm`'),
   extension: state.extensionSchema.optional().describe('a long lease, which rules out a failover'),
   pinned: z.boolean().optional().describe('`only` or `never` allows no node but the owner'),
+  volumes: list(name).optional().describe('the volumes that it uses'),
   paused: list(name).optional().describe('the resources in maintenance'),
 });
 export type GroupStatus = z.infer<typeof groupStatus>;
 
+const mountStatus = fields({
+  node: name,
+  state: z
+    .enum(['unmounted', 'joining', 'mounted', 'leaving', 'expelled'])
+    .describe('`expelled`: the node lives, and cannot mount again before its old mount is gone'),
+  epoch: epoch.nullable().describe('of its membership'),
+  wanted: z.boolean().describe('false: an operator keeps the volume off this node'),
+  code: text.nullable().describe('what keeps it out'),
+  why: text,
+});
+export type MountStatus = z.infer<typeof mountStatus>;
+
+const volumeStatus = fields({
+  volume: name,
+  directory: text,
+  interconnect: name.describe('carries the locks'),
+  onExpulsion: z.enum(['wait', 'reset']),
+  mode: modeSchema,
+  phase: z.enum(['unmounted', 'stopping', 'recovering', 'running']),
+  generation: counter,
+  retries: counter.describe('how often the current recovery was begun again'),
+  served: z.boolean().describe('it is mounted, and no writer waits for a lost member'),
+  why: text.describe('why it is not served, or what its generation waits for; or empty'),
+  nodes: list(mountStatus),
+});
+export type VolumeStatus = z.infer<typeof volumeStatus>;
+
 const danger = fields({
   level: z.enum(['warning', 'critical']),
-  kind: z.enum(['cluster', 'node', 'link', 'group']),
-  name: name.describe('of the node, the interconnect or the group; empty for the cluster'),
+  kind: z.enum(['cluster', 'node', 'link', 'group', 'volume']),
+  name: name.describe(
+    'of the node, the interconnect, the group or the volume; empty for the cluster',
+  ),
   text,
   command: text.describe('what to type next'),
 });
@@ -151,6 +181,7 @@ const clusterStatus = fields({
   members: list(memberStatus),
   witness: witnessStatus.optional(),
   groups: list(groupStatus),
+  volumes: list(volumeStatus).optional().describe('missing: the cluster has none'),
   refused: list(fields({ key: text, code: text, detail: text }))
     .optional()
     .describe('on the leader: parts of the configuration file that the cluster refused'),
@@ -187,7 +218,7 @@ const sentence = fields({
 export type Sentence = z.infer<typeof sentence>;
 
 const explanation = fields({
-  kind: z.enum(['group', 'node', 'cluster']),
+  kind: z.enum(['group', 'volume', 'node', 'cluster']),
   name,
   sentences: list(sentence),
   remedies: list(text).describe('what to do about each current problem'),
@@ -206,7 +237,7 @@ export type InviteAnswer = z.infer<typeof inviteAnswer>;
 export type InvitationStatus = state.Invitation;
 
 const change = fields({
-  subject: z.enum(['group', 'node', 'interconnect', 'cluster']),
+  subject: z.enum(['group', 'volume', 'node', 'interconnect', 'cluster']),
   name,
   what: z.enum(['create', 'change', 'delete']),
   words: list(text),
@@ -248,6 +279,7 @@ export const SCHEMAS = {
   ClusterStatus: clusterStatus,
   MemberStatus: memberStatus,
   GroupStatus: groupStatus,
+  VolumeStatus: volumeStatus,
   Timeline: timeline,
   HistoryEntry: state.historyEntrySchema,
   LatencyStatus: latencyStatus,

@@ -1,4 +1,4 @@
-/** `holdfast apply` changes groups and the cluster's settings. It prints the changes before it makes them. */
+/** `holdfast apply` changes groups, volumes and the cluster's settings. It prints the changes before it makes them. */
 
 import type { Answer, ApplyAnswer, MemberStatus } from '../api/operator.ts';
 import { checkGroupsFile, type WantedGroups } from '../config/groups-file.ts';
@@ -55,15 +55,19 @@ async function read(context: CommandContext, file: string): Promise<WantedGroups
 }
 
 /** Only warns, because a node that only votes needs no disk. */
-async function warnOfMissingDisks(context: CommandContext, { groups }: WantedGroups) {
+async function warnOfMissingDisks(context: CommandContext, { groups, volumes = [] }: WantedGroups) {
   const disks = await knownDisks();
-  const lines = groups.flatMap(({ group, resources }) =>
-    resources.flatMap(({ name, parameters: { identity, ...others } }) => {
-      const namesDevice = Object.keys(others).some((key) => key.startsWith('device'));
-      if (typeof identity !== 'string' || namesDevice || disks.has(identity)) return [];
-      return `warning: group ${group}, resource ${name}: this machine has no disk ${identity}`;
-    }),
-  );
+  const named = [
+    ...groups.flatMap(({ group, resources }) =>
+      resources.map((one) => ({ ...one, name: `group ${group}, resource ${one.name}` })),
+    ),
+    ...volumes.map(({ volume, disk }) => ({ ...disk, name: `volume ${volume}` })),
+  ];
+  const lines = named.flatMap(({ name, parameters: { identity, ...others } }) => {
+    const namesDevice = Object.keys(others).some((key) => key.startsWith('device'));
+    if (typeof identity !== 'string' || namesDevice || disks.has(identity)) return [];
+    return `warning: ${name}: this machine has no disk ${identity}`;
+  });
   if (lines.length > 0) context.progress([...lines, describeDisks(disks)].join('\n'));
 }
 
@@ -83,7 +87,9 @@ async function make(
     return EXIT.ok;
   }
   const answer = await context.client.post<ApplyAnswer>(path, { ...body, yes });
-  const later = answer.data.changes.some(({ interrupts, what }) => interrupts && what === 'change');
+  const later = answer.data.changes.some(
+    ({ subject, interrupts, what }) => subject === 'group' && interrupts && what === 'change',
+  );
   const line = later
     ? 'done; the cluster now restarts the running groups that changed, one after the other'
     : 'done; `holdfast status` shows which groups are served';

@@ -45,8 +45,10 @@ export async function backup(context: CommandContext, file: string, options: { c
   const config = await readConfigText(options.config);
   await writeBackup(file, { takenAt: new Date().toISOString(), node, config, state: data.state });
   const groups = Object.keys(data.state.groups);
-  return printResult(context, { ok: true, file, clusterId, groups }, [
+  const volumes = Object.keys(data.state.volumes ?? {});
+  return printResult(context, { ok: true, file, clusterId, groups, volumes }, [
     `Saved cluster ${clusterId} in ${file}. Groups: ${groups.join(', ') || 'none'}.`,
+    ...(volumes.length > 0 ? [`Volumes: ${volumes.join(', ')}.`] : []),
     'The file may hold passwords. Keep it in a safe place outside the cluster.',
     'It holds no data of the shared disks. Back those up separately.',
     `If all nodes are lost, run on a new machine: holdfast restore ${file}`,

@@ -1,5 +1,5 @@
 /**
- * `holdfast disk release` removes all reservation keys from a disk. It refuses a disk that a group owns, if this
+ * `holdfast disk release` removes all reservation keys from a disk. It refuses a disk that a group or volume uses, if this
  * node's daemon answers.
  *
  * `holdfast disk format` makes a file system. It reserves the disk meanwhile, so two nodes cannot format it at
@@ -20,6 +20,7 @@ import { contentOf, type FilesystemType, format, sizeOf } from '../system/disk/f
 import { readSuperblock } from '../system/disk/superblock.ts';
 import { type CommandContext, interruptible, printResult } from './command.ts';
 import type { ExitCode } from './exit-codes.ts';
+import { type VolumeFormat, volumeFormat } from './volume-format.ts';
 
 /** Opens the disk for `work`, and closes it even after Ctrl-C. `initiator` names the port on an emulated disk. */
 export function withDisk<T>(
@@ -72,13 +73,20 @@ async function askDaemon(context: CommandContext): Promise<Known> {
   }
 }
 
-/** An epoch is given to one group only, so a key tells which group it serves. */
+/** An epoch is given out only once, so a key tells which group or volume it serves. */
 function refuseOwned({ keys }: OnDisk, known: Known): void {
   if (known === null) return;
-  for (const { group, owner, epoch } of known.status.groups) {
+  const { groups, volumes = [] } = known.status;
+  const users = [
+    ...groups.map(({ group, owner, epoch }) => ({ group, owner, epoch })),
+    ...volumes.flatMap(({ volume, nodes }) =>
+      nodes.map(({ node, epoch }) => ({ volume, owner: node, epoch })),
+    ),
+  ];
+  for (const { owner, epoch, ...user } of users) {
     const key = keys.find((each) => isOurs(each, known.tag) && unpackKey(each).epoch === epoch);
     if (owner === null || key === undefined) continue;
-    throw new HoldfastError('RELEASE_OWNED', { group, owner, epoch, key: formatKey(key) });
+    throw new HoldfastError('RELEASE_OWNED', { ...user, owner, epoch, key: formatKey(key) });
   }
 }
 
@@ -91,7 +99,7 @@ function describe(key: bigint, { holder, type }: OnDisk, known: Known): string {
   return `${formatKey(key)}  ${known === null ? 'owner unknown without a daemon' : whose}${holds}`;
 }
 
-type FormatOptions = { type: FilesystemType; label?: string; force?: boolean };
+type FormatOptions = VolumeFormat & { type: FilesystemType; label?: string; force?: boolean };
 
 /** XFS takes 12 letters, ext4 16. */
 const LABEL = /^[A-Za-z0-9._-]{1,12}$/;
@@ -100,8 +108,14 @@ const LABEL = /^[A-Za-z0-9._-]{1,12}$/;
 export async function formatDisk(
   context: CommandContext,
   device: string,
-  { type, label, force }: FormatOptions,
+  { type, label, force, ...given }: FormatOptions,
 ): Promise<ExitCode> {
+  if ((type === 'gfs2' ? label : (given.volume ?? given.cluster ?? given.journals)) !== undefined) {
+    throw new HoldfastError('USAGE', {
+      detail:
+        '--volume, --cluster and --journals are for --type gfs2, and --label is for the others',
+    });
+  }
   if (label !== undefined && !LABEL.test(label)) {
     throw new HoldfastError('USAGE', { detail: '--label is 1 to 12 letters, digits, . _ -' });
   }
@@ -109,7 +123,18 @@ export async function formatDisk(
     const { initiator } = subject;
     const path = await formattablePath(subject, { device, force: force === true, signal });
     const what = { device: path, type, label: label ?? null, bytes: await sizeOf(path) };
-    await reserved(initiator, signal, () => subject.lend(() => format(what, signal)));
+    const make = (more = {}) =>
+      reserved(initiator, signal, () => subject.lend(() => format({ ...what, ...more }, signal)));
+    if (type === 'gfs2') {
+      const told = await converse(ask('first', { kind: 'identity' }), initiator, signal);
+      const names = [path, device, told.kind === 'identity' ? told.identity : null];
+      const { cluster, volume, journals } = await volumeFormat(context, names, given);
+      await make({ label: `${cluster}:${volume}`, journals });
+      return printResult(context, { ok: true, device: path, type, cluster, volume, journals }, [
+        `${path}: gfs2 for volume ${volume} of cluster ${cluster}; journals: ${journals}, one for each node that mounts it`,
+      ]);
+    }
+    await make();
     const { uuid, journal } = await readSuperblock(path);
     const result = { ok: true, device: path, type, uuid, journal };
     return printResult(context, result, [`${path}: ${type}, uuid ${uuid}`]);

@@ -148,14 +148,17 @@ function addDashboard(dashboard: Command, act: Act): void {
 
 function addGroups(program: Command, act: Act): void {
   program
-    .command('show [group]')
-    .description('print one group, or all, as YAML that `apply` takes')
+    .command('show [group-or-volume]')
+    .description('print one group or volume, or all, as YAML that `apply` takes')
     .action(act(() => import('./show.ts'), 'show'));
   program
     .command('apply')
-    .description('change groups, times, interconnects or addresses from a file')
+    .description('change groups, volumes, times, interconnects or addresses from a file')
     .option('-f, --file <file>', 'a YAML file with the keys below')
-    .option('--prune', 'delete the groups that the file does not name')
+    .option(
+      '--prune',
+      'delete the groups that the file does not name; volumes too, if it has `volumes:`',
+    )
     .option('--rollback <group>', "instead of a file: restore the group's previous definition")
     .option('--revision <number>', 'with --rollback: restore this revision', Number)
     .option('--dry-run', 'only show the changes')
@@ -432,7 +435,16 @@ function addDisk(disk: Command, act: Act): void {
     .command('format')
     .description('make a file system with a small journal on an unused disk')
     .argument('<device>', '/dev/…, or an identity')
-    .addOption(new Option('--type <type>', 'file system').choices(['ext4', 'xfs']).default('ext4'))
+    .addOption(
+      new Option('--type <type>', 'file system').choices(['ext4', 'xfs', 'gfs2']).default('ext4'),
+    )
+    .option(
+      '--journals <count>',
+      'gfs2: one for each node that mounts (default: its nodes)',
+      integer(1, 64),
+    )
+    .option('--volume <volume>', 'gfs2: the name of the volume (default: the one with this disk)')
+    .option('--cluster <name>', "gfs2: the name of the cluster (default: this node's)")
     .option('--label <label>', 'the label of the file system, at most 12 characters')
     .option('--force', 'format the disk even if it holds data')
     .action(act(() => import('./disk-upkeep.ts'), 'formatDisk'));

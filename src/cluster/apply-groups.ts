@@ -2,6 +2,7 @@
  * Commands that define and delete groups. The resources that an owner runs never change under it,
  * because it must stop them by the definition that started them.
  */
+
 import type { CommandOf } from './command.ts';
 import type { GroupDefinition } from './definition.ts';
 import { type DependencyProblem, dependencyOrder } from './dependency-order.ts';
@@ -12,6 +13,7 @@ import { leadersOf } from './policy.ts';
 import { groupCount, groupOf } from './queries.ts';
 import { accept, acceptGroup, type Ruling, refuse, without } from './ruling.ts';
 import { type ClusterState, DELETED_LIMIT, firstState, type GroupState } from './state.ts';
+import { conflictWithVolumes } from './volume-conflicts.ts';
 import { volumeOf, volumesUsedBy } from './volume-queries.ts';
 import { onWitnessDisk } from './witness-disk.ts';
 
@@ -77,7 +79,8 @@ function redefined(before: GroupState, definition: GroupDefinition): GroupState 
 function faultWithVolumes(state: ClusterState, definition: GroupDefinition): string | null {
   if (volumeOf(state, definition.group) !== null) return 'a volume has this name';
   const unknown = volumesUsedBy(definition).find((name) => volumeOf(state, name) === null);
-  return unknown === undefined ? null : `there is no volume ${unknown}`;
+  if (unknown !== undefined) return `there is no volume ${unknown}`;
+  return conflictWithVolumes(state, { groups: [definition] });
 }
 
 /** Groups must not wait for each other in a circle, nor be both together and apart. */

@@ -8,6 +8,7 @@ import { groupCount, lookup, memberOf, membersInOrder } from './queries.ts';
 import { accept, type Ruling, refuse, withMember, without } from './ruling.ts';
 import type { ClusterState } from './state.ts';
 import { beginChange, MAX_TIME_MS, nextStep } from './timing.ts';
+import { allVolumes } from './volume-queries.ts';
 
 const CHANGED_MEANWHILE = refuse('REVISION_MISMATCH', 'the times have changed meanwhile');
 
@@ -41,6 +42,8 @@ export function setInterconnect(
   if (!isName(over)) return refuse('INVALID_DEFINITION', `interconnect ${over}: ${NAME_RULE}`);
   const stranger = Object.keys(moved ?? {}).find((node) => memberOf(state, node) === null);
   if (stranger !== undefined) return refuse('UNKNOWN_NODE', `node ${stranger}`);
+  const needed = whyLocksNeed(state, command);
+  if (needed !== null) return refuse('VOLUME_NEEDS_INTERCONNECT', needed);
   let after = state;
   for (const one of membersInOrder(state)) {
     const { node, addresses: before } = one.member;
@@ -60,4 +63,19 @@ export function setInterconnect(
   const what =
     moved === null ? ['removed'] : Object.entries(moved).map((pair) => pair.join(' at '));
   return accept(after, { event: 'interconnect', detail: `${over}: ${what.join(', ')}, by ${by}` });
+}
+
+/** The kernel keeps the address of a member until that member has unmounted. */
+function whyLocksNeed(
+  state: ClusterState,
+  { interconnect, addresses }: CommandOf<'set-interconnect'>,
+): string | null {
+  for (const { definition, members } of allVolumes(state)) {
+    if (definition.interconnect !== interconnect) continue;
+    const carries = `${interconnect} carries the locks of volume ${definition.volume}`;
+    if (addresses === null) return carries;
+    const moved = members.find(({ node }) => lookup(addresses, node) !== null);
+    if (moved !== undefined) return `${carries}, which ${moved.node} has mounted`;
+  }
+  return null;
 }

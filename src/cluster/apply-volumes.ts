@@ -1,4 +1,5 @@
 /** The commands about volumes. This file defines and deletes them; `apply-generation.ts` changes their members. */
+
 import { unreachable } from '../lib/assert.ts';
 import * as generation from './apply-generation.ts';
 import type { Command, CommandOf } from './command.ts';
@@ -7,6 +8,7 @@ import { isName, NAME_RULE } from './name.ts';
 import { groupOf, lookup, memberOf, membersInOrder } from './queries.ts';
 import { accept, acceptVolume, clipped, type Ruling, refuse, without } from './ruling.ts';
 import { type ClusterState, DELETED_LIMIT, firstVolumeState, type VolumeState } from './state.ts';
+import { conflictOf, lockNameFault, neighboursIn } from './volume-conflicts.ts';
 import { allVolumes, membershipOf, volumeOf, volumesUsedBy } from './volume-queries.ts';
 import { onWitnessDisk } from './witness-disk.ts';
 
@@ -19,7 +21,12 @@ export function defineVolume(state: ClusterState, command: CommandOf<'define-vol
     const detail = `volume ${name} has revision ${before.revision}, not ${expectedRevision}`;
     return refuse('REVISION_MISMATCH', detail);
   }
-  const fault = faultOf(state, definition);
+  const fault =
+    faultOf(state, definition) ??
+    lockNameFault('volume', name) ??
+    lockNameFault('cluster', state.clusterId ?? '') ??
+    conflictOf(definition, neighboursIn(state))?.detail ??
+    null;
   if (fault !== null) return refuse('INVALID_DEFINITION', `volume ${name}: ${fault}`);
   if (onWitnessDisk(state.witness, [definition.disk]))
     return refuse('WITNESS_DISK_SHARED', `volume ${name}`);

@@ -73,7 +73,7 @@ function keysThatDiffer(before: ResourceDefinition, after: ResourceDefinition): 
 }
 
 /** Tables in the order of their keys: two files that say the same do not differ. */
-function textOf(value: unknown): string {
+export function textOf(value: unknown): string {
   if (Array.isArray(value)) return value.length === 0 ? 'none' : value.map(textOf).join(' ');
   if (typeof value !== 'object' || value === null) return String(value);
   const entries = Object.entries(value).toSorted(([a], [b]) => (a < b ? -1 : 1));

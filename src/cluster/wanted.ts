@@ -8,22 +8,27 @@
 import type { GroupId, NodeId } from '../lib/ids.ts';
 import { apply } from './apply.ts';
 import type { Command } from './command.ts';
-import type { GroupDefinition } from './definition.ts';
+import type { GroupDefinition, VolumeDefinition } from './definition.ts';
 import { differenceOf, interrupts } from './difference.ts';
 import { allowsNode, policyOf } from './policy.ts';
 import { groupOf, isInUse, membersInOrder } from './queries.ts';
+import { without, withVolume } from './ruling.ts';
 import type { ClusterState } from './state.ts';
+import { volumeOf } from './volume-queries.ts';
 import { settingChanges, type WantedSettings } from './wanted-settings.ts';
+import { definedVolumes, deletedVolumes } from './wanted-volumes.ts';
 
 export type Wanted = WantedSettings & {
   readonly groups: readonly GroupDefinition[];
+  readonly volumes?: readonly VolumeDefinition[] | undefined;
+  /** Groups and volumes. */
   readonly gone: readonly GroupId[];
   readonly capacities: Readonly<Record<NodeId, Readonly<Record<string, number>>>>;
   readonly prune: boolean;
 };
 
 export type Change = {
-  readonly subject: 'group' | 'node' | 'interconnect' | 'cluster';
+  readonly subject: 'group' | 'volume' | 'node' | 'interconnect' | 'cluster';
   readonly name: string;
   readonly what: 'create' | 'change' | 'delete';
   readonly words: readonly string[];
@@ -42,8 +47,10 @@ export function changesFor(state: ClusterState, wanted: Wanted, by: string): rea
   return [
     ...settingChanges(state, wanted, by),
     ...capacities(state, wanted, by),
+    ...definedVolumes(state, wanted, by),
     ...wanted.groups.flatMap((definition) => defining(state, definition, by)),
     ...gone.flatMap((name) => deleting(state, name, by)),
+    ...deletedVolumes(state, wanted, by),
   ];
 }
 
@@ -61,10 +68,18 @@ export type Tried = {
 /** Tries the changes one after the other, on a copy. */
 export function tryChanges(state: ClusterState, changes: readonly Change[]): Tried {
   let after = state;
-  for (const { name, what, interrupts: later, command } of changes) {
-    // An owned group is deleted when it has been stopped.
-    if (what === 'delete' && later) continue;
-    const change = apply(after, 0, command);
+  for (const { name, command } of changes) {
+    // A group is stopped before it is deleted, and a volume is unmounted.
+    if (command.kind === 'delete-group') {
+      after = { ...after, groups: without(after.groups, name) };
+      continue;
+    }
+    const volume = command.kind === 'delete-volume' ? volumeOf(after, name) : null;
+    const change = apply(
+      volume ? withVolume(after, { ...volume, members: [] }) : after,
+      0,
+      command,
+    );
     if (!change.outcome.ok) {
       const { code, detail } = change.outcome;
       return { state: after, refused: { name, code, detail } };

@@ -75,3 +75,15 @@ export const diskSchema = z
     }
     for (const why of device.flatMap((path) => whyNoWholeDisk(path) ?? [])) refuse('device', why);
   });
+
+/** All members of a volume register, so the type of its reservation is fixed. */
+export const volumeDiskSchema = z
+  .strictObject(diskSchema.shape)
+  .omit({ 'reservation-type': true, 'accept-late-writes': true })
+  .extend({ adapter: z.enum(['scsi', 'multipath']).optional() })
+  .superRefine((given, context) => {
+    // Several paths need type 5 in a group. The other rules are the same.
+    const { error } = diskSchema.safeParse({ ...given, 'reservation-type': 5 });
+    for (const { path, message } of error?.issues ?? [])
+      context.addIssue({ code: 'custom', path, message });
+  });

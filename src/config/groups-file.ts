@@ -1,7 +1,7 @@
-/** Reads the file of `holdfast apply -f`: groups, capacities, times, interconnects and addresses. */
+/** Reads the file of `holdfast apply -f`: groups, volumes, capacities, times, interconnects and addresses. */
 
 import { z } from 'zod';
-import type { GroupDefinition } from '../cluster/definition.ts';
+import type { GroupDefinition, VolumeDefinition } from '../cluster/definition.ts';
 import { type Times, wantedOf } from '../cluster/timing.ts';
 import type { WantedSettings } from '../cluster/wanted-settings.ts';
 import type { NodeId } from '../lib/ids.ts';
@@ -13,9 +13,11 @@ import { readPart, valueAt } from './shape.ts';
 import { checkText, type Source } from './source.ts';
 import { Uses } from './uses.ts';
 import { endpoint, isUnspecific, name, parseEndpoint } from './values.ts';
+import { readVolumes } from './volumes.ts';
 
 export type WantedGroups = WantedSettings & {
   readonly groups: readonly GroupDefinition[];
+  readonly volumes?: readonly VolumeDefinition[] | undefined;
   readonly gone: readonly string[];
   readonly capacities: Readonly<Record<NodeId, Readonly<Record<string, number>>>>;
 };
@@ -27,6 +29,7 @@ const memberAddress = endpoint.refine(
 
 export const groupsFileSchema = z.strictObject({
   groups: z.array(z.unknown()).default([]),
+  volumes: fileSchema.shape.volumes,
   delete: z.array(name).default([]),
   capacity: z.record(name, z.record(name, z.number().min(0))).default({}),
   profile: fileSchema.shape.profile,
@@ -49,11 +52,14 @@ function read(source: Source, nodes: Nodes, current?: Times): WantedGroups | nul
   }
   const part = readPart(source, [], source.value ?? {}, groupsFileSchema);
   if (part === null) return null;
-  const groups = readGroups(source, new Uses(source), part.groups, nodes);
+  const uses = new Uses(source);
+  const groups = readGroups(source, uses, part.groups, nodes);
+  const volumes = readVolumes(source, uses, groups, nodes);
   for (const node of Object.keys(part.capacity)) checkNode(source, ['capacity', node], node, nodes);
-  part.delete.forEach((group, index) => {
-    if (!groups.some((one) => one.group === group)) return;
-    const detail = `the file both defines and deletes group ${group}`;
+  part.delete.forEach((gone, index) => {
+    const isVolume = volumes?.some((one) => one.volume === gone);
+    if (!isVolume && !groups.some((one) => one.group === gone)) return;
+    const detail = `the file both defines and deletes ${isVolume ? 'volume' : 'group'} ${gone}`;
     source.error('CONFIG_INVALID', ['delete', index], detail, 'remove one of the two');
   });
   const { interconnects, addresses } = part;
@@ -77,5 +83,5 @@ function read(source: Source, nodes: Nodes, current?: Times): WantedGroups | nul
     addresses,
   };
   checkGroupCount(source, groups.length, settings.times);
-  return { groups, gone: part.delete, capacities: part.capacity, ...settings };
+  return { groups, volumes, gone: part.delete, capacities: part.capacity, ...settings };
 }

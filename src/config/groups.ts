@@ -73,7 +73,9 @@ export function checkGroupCount(
 
 /** Whether only the lease keeps two owners of the group apart. */
 export function isUnfenced({ resources }: GroupDefinition): boolean {
-  return resources.length > 0 && !resources.some(({ type }) => /^(disk|power-fence)$/.test(type));
+  return (
+    resources.length > 0 && !resources.some(({ type }) => /^(disk|volume|power-fence)$/.test(type))
+  );
 }
 
 /** Checks `preferred`, `only` and `never`. */
@@ -179,14 +181,7 @@ function claim(source: Source, uses: Uses, { path, definition }: PlacedResource)
     case 'disk':
       once('disk', 'identity');
       claimDevices(uses, parameters['device'], at('device'));
-      if (parameters['volatile-reservations'] === true) {
-        const detail = 'a fenced node can write again after the storage has lost power';
-        source.warn(at('volatile-reservations'), detail, 'use storage with APTPL, or accept it');
-      }
-      if (parameters['accept-late-writes'] === true) {
-        const detail = 'a write of the old owner may still reach the disk after a takeover';
-        source.warn(at('accept-late-writes'), detail, 'remove this key, or accept it');
-      }
+      warnOfWeakFence(source, [...path, 'parameters'], parameters);
       break;
     case 'volume-group':
       once('volume group', 'name');
@@ -208,6 +203,22 @@ function claim(source: Source, uses: Uses, { path, definition }: PlacedResource)
     case 'emulated-address':
       once(`emulated address on ${parameters['segment']}`, 'address');
       break;
+  }
+}
+
+export function warnOfWeakFence(
+  source: Source,
+  path: Path,
+  parameters: Readonly<Record<string, Parameter>>,
+): void {
+  const at = (key: string): Path => [...path, key];
+  if (parameters['volatile-reservations'] === true) {
+    const detail = 'a fenced node can write again after the storage has lost power';
+    source.warn(at('volatile-reservations'), detail, 'use storage with APTPL, or accept it');
+  }
+  if (parameters['accept-late-writes'] === true) {
+    const detail = 'a write of the old owner may still reach the disk after a takeover';
+    source.warn(at('accept-late-writes'), detail, 'remove this key, or accept it');
   }
 }
 

@@ -5,7 +5,7 @@
 import { z } from 'zod';
 import { DESCRIPTIONS } from './descriptions.ts';
 import { groupsFileSchema } from './groups-file.ts';
-import { RESOURCE_TYPES, type ResourceType } from './resource-types.ts';
+import { RESOURCE_TYPES, type ResourceType, VOLUME_DISK } from './resource-types.ts';
 import { PER_NODE } from './resources.ts';
 import {
   FILE_KEYS_PER_NODE,
@@ -18,6 +18,7 @@ import {
   operatorsSchema,
   resourceSchema,
   timesSchema,
+  volumeSchema,
   watchdogSchema,
 } from './schema.ts';
 
@@ -33,6 +34,7 @@ export function configJsonSchema(): Json {
     operators: plain(operatorsSchema),
     notifications: list(plain(notificationSchema)),
     members: list(requiring(plain(memberSchema), 'name', 'number', 'peer-id', 'addresses')),
+    volumes: list(volumeJson()),
     groups: list(groupJson()),
   };
   for (const [key, part] of Object.entries(parts)) properties[key] = part;
@@ -68,6 +70,13 @@ function groupJson(): Json {
   const kinds = Object.entries(RESOURCE_TYPES).map(([type, kind]) => resourceJson(type, kind));
   properties['resources'] = list({ oneOf: kinds });
   return group;
+}
+
+function volumeJson(): Json {
+  const volume = requiring(plain(volumeSchema), 'name');
+  const properties = volume['properties'] as Record<string, Json>;
+  properties['disk'] = withPerNode(plain(VOLUME_DISK.schema), VOLUME_DISK.perNode);
+  return volume;
 }
 
 function resourceJson(type: string, { schema, perNode }: ResourceType): Json {

@@ -5,6 +5,7 @@
  * One mistake gives one fault, with its position. The check opens no device and no port, so it runs on any
  * machine.
  */
+
 import type { z } from 'zod';
 import { isName } from '../cluster/name.ts';
 import { wantedOf } from '../cluster/timing.ts';
@@ -19,6 +20,7 @@ import { listAt, readPart, textAt, valueAt } from './shape.ts';
 import { checkText, readConfigText, type Source } from './source.ts';
 import type { LogConfig, NodeConfig } from './types.ts';
 import { Uses } from './uses.ts';
+import { readVolumes } from './volumes.ts';
 
 /** Values from the command line or the environment. They take precedence over the file. */
 export type ConfigOverrides = {
@@ -91,6 +93,7 @@ function readFile(source: Source, overrides: ConfigOverrides): NodeConfig | null
     uses.use('DUPLICATE_ADDRESS', 'address', `${host} port ${port}`, ['metrics']);
   }
   const groups = readGroups(source, uses, listAt(raw, 'groups'), nodes);
+  const volumes = readVolumes(source, uses, groups, nodes);
   const times = readTimes(source, Math.max(1, names.length));
   if (file === null || node === undefined || times === null) return null;
   checkGroupCount(source, groups.length, wantedOf(times));
@@ -105,6 +108,7 @@ function readFile(source: Source, overrides: ConfigOverrides): NodeConfig | null
     interconnects: file.interconnects,
     members,
     groups,
+    volumes,
     witness: file.witness,
     invited: file.invited || undefined,
     log,

@@ -13,6 +13,13 @@ const WITHOUT_JOURNAL: readonly string[] = ['ext2', 'vfat', 'msdos', 'exfat', 'm
 /** @throws as a fault: NO_JOURNAL, CONFIG_INVALID */
 export const filesystemType = z.string().superRefine((type, context) => {
   if (JOURNALED.includes(type)) return;
+  if (type === 'gfs2') {
+    context.addIssue({
+      code: 'custom',
+      message: 'gfs2 belongs to no single group; define it under `volumes:`',
+    });
+    return;
+  }
   const message = `a failover cannot use ${JSON.stringify(type)}; use one with a journal: ${JOURNALED.join(', ')}`;
   const problem = WITHOUT_JOURNAL.includes(type) ? 'NO_JOURNAL' : null;
   const params = GONE.includes(type) ? { problem: 'FILESYSTEM_GONE' } : problem ? { problem } : {};
@@ -44,6 +51,25 @@ export const mountOptions = optionList.superRefine((options, context) => {
     const message = `${fault.message}; remove this option`;
     const params = fault.problem === null ? {} : { problem: fault.problem };
     context.addIssue({ code: 'custom', path: [index], message, params });
+  });
+});
+
+/** Options of GFS2 that a volume refuses (gfs2(5)). */
+const BREAKS_A_VOLUME = [
+  [
+    /^(lock_nolock|lockproto|locktable|hostdata|localcaching|ignore_local_fs)(=|$)/,
+    "may bypass the cluster's locks, which destroys the file system",
+  ],
+  [/^localflocks$/, 'lets two nodes hold the same file lock'],
+  [/^(spectator|meta)$/, 'does not mount the files for writing'],
+  [/^errors=panic$/, 'crashes an expelled node, and `on-expulsion` decides that'],
+] as const;
+
+export const volumeOptions = mountOptions.superRefine((options, context) => {
+  options.forEach((option, index) => {
+    const harm = BREAKS_A_VOLUME.find(([pattern]) => pattern.test(option))?.[1];
+    const message = `${JSON.stringify(option)} ${harm}; remove this option`;
+    if (harm !== undefined) context.addIssue({ code: 'custom', path: [index], message });
   });
 });
 

@@ -62,7 +62,16 @@ export function restoredFileText(old: string, restored: Joined): string {
 
 function settingsIn(text: string): { readonly times?: object | 'measured' } {
   const raw = Object.entries(new Source('the old file', text).value ?? {});
-  const replaced = ['node', 'data-directory', 'socket', 'profile', 'members', 'groups', 'invited'];
+  const replaced = [
+    'node',
+    'data-directory',
+    'socket',
+    'profile',
+    'members',
+    'groups',
+    'volumes',
+    'invited',
+  ];
   return Object.fromEntries(raw.filter(([key]) => !replaced.includes(key)));
 }
 

@@ -11,7 +11,7 @@ import { z } from 'zod';
 import type { Parameter } from '../cluster/definition.ts';
 import type { Millis } from '../lib/ids.ts';
 import { assignments, variablesIn } from '../system/process/variables.ts';
-import { diskSchema } from './disk-type.ts';
+import { diskSchema, volumeDiskSchema } from './disk-type.ts';
 import { nfsExportSchema, nfsServerSchema } from './nfs-types.ts';
 import { powerFence } from './power-devices.ts';
 import {
@@ -300,6 +300,14 @@ const times = (start: Millis, stop: Millis, interval: Millis, monitor: Millis): 
   monitorTimeoutMs: monitor,
 });
 
+/** The other members may wait for a member that has lost this disk, so its check runs often. */
+export const VOLUME_DISK: ResourceType = {
+  schema: volumeDiskSchema,
+  perNode: ['device'],
+  refersTo: {},
+  times: times(30_000, 60_000, 500, 4_000),
+};
+
 export const RESOURCE_TYPES: Readonly<Record<string, ResourceType>> = {
   disk: {
     schema: diskSchema,
@@ -331,10 +339,16 @@ export const RESOURCE_TYPES: Readonly<Record<string, ResourceType>> = {
     refersTo: { disk: ['disk', 'partition', 'volume-group', 'luks'] },
     times: times(60_000, 15_000, 2_000, 5_000),
   },
+  volume: {
+    schema: z.strictObject({ volume: name }),
+    perNode: [],
+    refersTo: {},
+    times: times(15_000, 15_000, 2_000, 5_000),
+  },
   bind: {
     schema: bindSchema,
     perNode: [],
-    refersTo: { filesystem: 'filesystem' },
+    refersTo: { filesystem: ['filesystem', 'volume'] },
     times: times(15_000, 15_000, 2_000, 5_000),
   },
   'virtual-mac': {

@@ -10,8 +10,8 @@ import { isName } from '../cluster/name.ts';
 import { parameterOnNode } from '../cluster/parameters.ts';
 import type { Path } from './fault.ts';
 import { checkNode, type Nodes } from './members.ts';
-import { RESOURCE_TYPES, type ResourceType } from './resource-types.ts';
-import { resourceSchema } from './schema.ts';
+import { type ActionTimes, RESOURCE_TYPES, type ResourceType } from './resource-types.ts';
+import { resourceSchema, type WrittenTimes } from './schema.ts';
 import { choice, knownKeys, readPart, textAt, valueAt } from './shape.ts';
 import type { Source } from './source.ts';
 
@@ -81,18 +81,24 @@ export function readResource(
       type: typeName,
       needs,
       parameters,
-      startTimeoutMs: read['start-timeout'] ?? type.times.startTimeoutMs,
-      stopTimeoutMs: read['stop-timeout'] ?? type.times.stopTimeoutMs,
-      monitorIntervalMs: read['monitor-interval'] ?? type.times.monitorIntervalMs,
-      monitorTimeoutMs: read['monitor-timeout'] ?? type.times.monitorTimeoutMs,
+      ...actionTimes(read, type),
     },
+  };
+}
+
+export function actionTimes(read: WrittenTimes, type: ResourceType): ActionTimes {
+  return {
+    startTimeoutMs: read['start-timeout'] ?? type.times.startTimeoutMs,
+    stopTimeoutMs: read['stop-timeout'] ?? type.times.stopTimeoutMs,
+    monitorIntervalMs: read['monitor-interval'] ?? type.times.monitorIntervalMs,
+    monitorTimeoutMs: read['monitor-timeout'] ?? type.times.monitorTimeoutMs,
   };
 }
 
 type Raw = Readonly<Record<string, unknown>>;
 type Parameters = Readonly<Record<string, Parameter>>;
 
-function readParameters(
+export function readParameters(
   source: Source,
   path: Path,
   raw: Raw,

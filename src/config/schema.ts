@@ -2,7 +2,9 @@
 
 import { z } from 'zod';
 import { isWitnessAddress, WITNESS_RULE } from '../cluster/witness-address.ts';
+import { volumeOptions } from './mount-options.ts';
 import { policyKeys } from './policy.ts';
+import { mountPoint } from './stack-types.ts';
 import { LOG_LEVELS, PROFILES, SEVERITIES } from './types.ts';
 import { absolutePath, duration, endpoint, listenAddress, name, peerId } from './values.ts';
 
@@ -24,6 +26,7 @@ export const fileSchema = z.strictObject({
   interconnects: z.array(name),
   members: items.min(1, 'expected at least one member'),
   witness: z.string(WITNESS_RULE).refine(isWitnessAddress, WITNESS_RULE).optional(),
+  volumes: items.optional(),
   groups: items.default([]),
   invited: z.boolean().default(false),
 });
@@ -101,15 +104,39 @@ export const groupSchema = z.strictObject({
   ...policyKeys,
 });
 
+const actionTimesSchema = z.object({
+  'start-timeout': duration.optional(),
+  'stop-timeout': duration.optional(),
+  'monitor-interval': duration.optional(),
+  'monitor-timeout': duration.optional(),
+});
+export type WrittenTimes = z.infer<typeof actionTimesSchema>;
+
 export const resourceSchema = z.strictObject({
   name,
   type: z.string('expected a resource type, such as disk, filesystem, floating-ip or systemd'),
   needs: z.array(name).default([]),
   parameters: z.record(z.string(), z.unknown()).default({}),
-  'start-timeout': duration.optional(),
-  'stop-timeout': duration.optional(),
-  'monitor-interval': duration.optional(),
-  'monitor-timeout': duration.optional(),
+  ...actionTimesSchema.shape,
+});
+
+export const clusterFilesystemSchema = z.strictObject({
+  type: z.literal('gfs2', 'a volume needs GFS2; write `type: gfs2`').default('gfs2'),
+  directory: mountPoint,
+  options: volumeOptions.optional(),
+});
+
+export const volumeSchema = z.strictObject({
+  name,
+  disk: z.record(z.string(), z.unknown(), 'expected one disk, such as {identity: naa.6001405…}'),
+  'cluster-filesystem': clusterFilesystemSchema,
+  interconnect: z.string('expected the name of the interconnect that carries the locks'),
+  nodes: z
+    .array(name)
+    .min(1, 'no node may mount the volume; remove `nodes` to allow all')
+    .optional(),
+  'on-expulsion': z.enum(['wait', 'reset']).default('wait'),
+  ...actionTimesSchema.shape,
 });
 
 const assumptionsSchema = z.strictObject({

@@ -16,7 +16,7 @@ const uuid = matching(
 );
 /** Only `holdfast disk prepare` reads it. */
 const size = matching(/^[1-9]\d{0,8}[MGT]iB$/, 'a size such as 512MiB, 20GiB or 2TiB');
-const mountPoint = absolutePath.refine(
+export const mountPoint = absolutePath.refine(
   (path) => /[^/.]/.test(path),
   'expected a directory of its own, not /',
 );

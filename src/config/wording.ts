@@ -6,7 +6,7 @@ import type { Path } from './fault.ts';
 /** Names the member, or the group and resource, that `path` leads into. */
 export function subjectAt(document: Document, path: Path): string {
   const names = path.slice(0, 4).flatMap((part, at) => {
-    const kind = /^(member|group|resource)s$/.exec(String(path[at - 1]))?.[1];
+    const kind = /^(member|group|volume|resource)s$/.exec(String(path[at - 1]))?.[1];
     if (kind === undefined || typeof part !== 'number') return [];
     const name = document.getIn([...path.slice(0, at + 1), 'name']);
     return `${kind} ${typeof name === 'string' ? name : `number ${part + 1}`}`;

@@ -3,19 +3,20 @@
  * Reading the result gives the same definition again.
  */
 import { isDeepStrictEqual } from 'node:util';
-import type { GroupDefinition, ResourceDefinition } from '../cluster/definition.ts';
+import type {
+  GroupDefinition,
+  ResourceDefinition,
+  VolumeDefinition,
+} from '../cluster/definition.ts';
 import { DEFAULT_POLICY, type GroupPolicy, policyOf } from '../cluster/policy.ts';
-import { type ActionTimes, asWritten, RESOURCE_TYPES } from './resource-types.ts';
+import { type ActionTimes, asWritten, RESOURCE_TYPES, VOLUME_DISK } from './resource-types.ts';
 import { isMap, isPerNode, PER_NODE } from './resources.ts';
 
 type Written = Record<string, unknown>;
 
 /** Leaves out policy and timeouts that equal their defaults, unless `defaults` is set. */
 export function writtenGroup(definition: GroupDefinition, { defaults = false } = {}) {
-  const own = (all: Written, usual: Written): Written => {
-    const differs = ([key]: [string, unknown]) => !isDeepStrictEqual(all[key], usual[key]);
-    return defaults ? all : Object.fromEntries(Object.entries(all).filter(differs));
-  };
+  const own = (all: Written, usual: Written): Written => (defaults ? all : unusual(all, usual));
   const resources = definition.resources.map((resource) => {
     const { name, type, needs } = resource;
     const usual = RESOURCE_TYPES[type]?.times;
@@ -26,6 +27,30 @@ export function writtenGroup(definition: GroupDefinition, { defaults = false } =
   const { group: name, preferred } = definition;
   const policy = own(writtenPolicy(policyOf(definition)), writtenPolicy(DEFAULT_POLICY));
   return { name, ...own({ preferred }, { preferred: [] }), ...policy, resources };
+}
+
+export function writtenVolume({
+  volume,
+  disk,
+  filesystem,
+  interconnect,
+  nodes,
+  onExpulsion,
+}: VolumeDefinition) {
+  return {
+    name: volume,
+    disk: writtenParameters(disk),
+    'cluster-filesystem': unusual(filesystem, { options: [] }),
+    interconnect,
+    ...unusual({ nodes, 'on-expulsion': onExpulsion }, { nodes: [], 'on-expulsion': 'wait' }),
+    ...unusual(writtenTimes(disk), writtenTimes(VOLUME_DISK.times)),
+  };
+}
+
+function unusual(all: Written, usual: Written): Written {
+  return Object.fromEntries(
+    Object.entries(all).filter(([key, value]) => !isDeepStrictEqual(value, usual[key])),
+  );
 }
 
 function duration(ms: number): string {

@@ -337,7 +337,7 @@ export const PROBLEMS = {
       'give the machines these addresses and open the port, or correct the file; then apply it again',
   },
   WOULD_INTERRUPT: {
-    cause: 'the change would stop a group that is in use',
+    cause: 'the change would stop a group that is in use, or unmount a volume',
     remedy: 'read the difference, and repeat the command with --yes if you accept the outage',
   },
   WAITS_FOR_GROUP: {
@@ -545,8 +545,8 @@ export const PROBLEMS = {
     remedy: 'make sure that no former owner can come back and write, then add `--force`',
   },
   RELEASE_OWNED: {
-    cause: 'a group of this cluster owns the disk',
-    remedy: 'stop it first: `holdfast standby --group GROUP`',
+    cause: 'a group or a volume of this cluster uses the disk',
+    remedy: 'stop it first: `holdfast standby --group GROUP`, or `--volume VOLUME`',
   },
   RELEASE_INCOMPLETE: {
     cause: 'keys came back during the release, so a machine still uses the disk',
@@ -1373,11 +1373,17 @@ export const PROBLEMS = {
   },
   VOLUME_IN_USE: {
     cause: 'a node has mounted the volume, or a group uses it',
-    remedy: 'stop or move its groups, and put the volume in standby',
+    remedy:
+      '`holdfast standby --volume VOLUME` unmounts it; delete its groups before you delete it',
+  },
+  VOLUME_NEEDS_INTERCONNECT: {
+    cause: 'the interconnect carries the locks of a volume',
+    remedy:
+      'put a node in standby before you change its address; give the volume another `interconnect` before you remove this one',
   },
   VOLUME_STANDBY: {
     cause: 'an operator has put the volume or the cluster in standby',
-    remedy: 'set it online to mount it again',
+    remedy: 'run `holdfast online --volume VOLUME`, or `holdfast online --cluster`',
   },
   VOLUME_NOT_MOUNTED: {
     cause: 'the node is not a member of the volume, or is about to leave it',

@@ -16,14 +16,15 @@ export function writerFor(access: Access): Writer {
   return (answer) => JSON.stringify(answer, shown);
 }
 
-export function hasHiddenValues({ resources }: GroupDefinition): boolean {
+export function hasHiddenValues({ resources }: Pick<GroupDefinition, 'resources'>): boolean {
   return resources.some(({ parameters }) => Object.values(parameters).includes(HIDDEN));
 }
 
 /** A replacer for JSON.stringify. */
-function withoutValues(key: string, value: unknown): unknown {
+function withoutValues(this: { readonly type?: unknown }, key: string, value: unknown): unknown {
   if (key !== 'parameters' || typeof value !== 'object' || value === null) return value;
-  if (Array.isArray(value)) return value;
+  // The only parameter of a `volume` is a name, and `holdfast plan` needs it.
+  if (Array.isArray(value) || this.type === 'volume') return value;
   return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, hidden(name, one)]));
 }
 

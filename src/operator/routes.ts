@@ -7,12 +7,12 @@ import { z } from 'zod';
 import type { Daemon, SchemaName } from '../api/operator.ts';
 import * as requests from '../api/requests.ts';
 import { checkCommand } from '../cluster/codec.ts';
-import type { GroupDefinition } from '../cluster/definition.ts';
+import type { GroupDefinition, VolumeDefinition } from '../cluster/definition.ts';
 import { HISTORY_LIMIT } from '../cluster/state.ts';
 import { HoldfastError } from '../lib/error.ts';
 import { whyGroup, whyNode } from '../observability/story/why.ts';
 import { whyTimes } from '../observability/story/why-times.ts';
-import { refusalOf } from '../resources/refusal.ts';
+import { refusalOf, refusalOfVolume } from '../resources/refusal.ts';
 import { badRequest, checked } from './http.ts';
 import { latencies } from './latency.ts';
 
@@ -51,7 +51,7 @@ function route<Query, Body>(method: string, path: string, definition: Definition
 
 export const ROUTES: readonly Route[] = [
   route('GET', '/v1/status', {
-    summary: 'Quorum, leader, members and groups',
+    summary: 'Quorum, leader, members, groups and volumes',
     data: 'ClusterStatus',
     query: requests.statusQuery,
     run: (daemon, { query }) => daemon.status({ current: query.current === 'true' }),
@@ -68,6 +68,12 @@ export const ROUTES: readonly Route[] = [
     query: requests.statusQuery,
     run: (daemon, { query }) => partOfStatus(daemon, 'groups', query.current === 'true'),
   }),
+  route('GET', '/v1/volumes', {
+    summary: 'The volumes: generation, members, and what keeps the other nodes out',
+    data: 'VolumeStatus[]',
+    query: requests.statusQuery,
+    run: (daemon, { query }) => partOfStatus(daemon, 'volumes', query.current === 'true'),
+  }),
   route('GET', '/v1/timeline', {
     summary: 'The failovers in the history, with the duration of each phase',
     data: 'Timeline[]',
@@ -78,11 +84,12 @@ export const ROUTES: readonly Route[] = [
     summary: 'The newest entries of the replicated history',
     data: 'HistoryEntry[]',
     query: requests.historyQuery,
-    run: async (daemon, { query: { limit, group, node } }) => {
-      const all = group === undefined && node === undefined;
+    run: async (daemon, { query: { limit, group, volume, node } }) => {
+      const all = (group ?? volume ?? node) === undefined;
       const answer = await daemon.history({ limit: all ? Number(limit) : HISTORY_LIMIT });
       const data = answer.data
         .filter((entry) => group === undefined || entry.group === group)
+        .filter((entry) => volume === undefined || entry.volume === volume)
         .filter((entry) => node === undefined || entry.node === node || entry.from === node);
       return { ...answer, data: data.slice(-Number(limit)) };
     },
@@ -147,7 +154,7 @@ export const ROUTES: readonly Route[] = [
     run: (daemon, { body, by }) => daemon.setWitness(body.address, by),
   }),
   route('POST', '/v1/mode', {
-    summary: 'Sets the mode of a node, a group, a resource or the cluster',
+    summary: 'Sets the mode of a node, a group, a resource, a volume or the cluster',
     data: 'Nothing',
     body: requests.modeBody,
     run: (daemon, { body, by }) => daemon.setMode(body.subject, body.mode, by),
@@ -158,12 +165,20 @@ export const ROUTES: readonly Route[] = [
     run: (daemon) => daemon.basis(),
   }),
   route('POST', '/v1/apply', {
-    summary: 'Changes groups, times, interconnects and addresses. It stops no group without `yes`',
+    summary:
+      'Changes groups, volumes, times, interconnects and addresses. It stops no group without `yes`',
     data: 'ApplyAnswer',
     body: requests.applyBody,
     maxBodyBytes: MAX_APPLY_BYTES,
     run: (daemon, { body, by }) =>
-      daemon.apply({ ...body, groups: body.groups.map(definitionOf) }, by),
+      daemon.apply(
+        {
+          ...body,
+          groups: body.groups.map(definitionOf),
+          volumes: body.volumes?.map(checkedVolume),
+        },
+        by,
+      ),
   }),
   route('POST', '/v1/groups/{group}/rollback', {
     summary: 'Restores an earlier definition of a group',
@@ -195,9 +210,13 @@ export const ROUTES: readonly Route[] = [
   }),
 ];
 
-async function partOfStatus(daemon: Daemon, part: 'members' | 'groups', current: boolean) {
+async function partOfStatus(
+  daemon: Daemon,
+  part: 'members' | 'groups' | 'volumes',
+  current: boolean,
+) {
   const answer = await daemon.status({ current });
-  return { ...answer, data: answer.data[part] };
+  return { ...answer, data: answer.data[part] ?? [] };
 }
 
 async function why(daemon: Daemon, kind: 'group' | 'node', name: string) {
@@ -212,11 +231,7 @@ async function why(daemon: Daemon, kind: 'group' | 'node', name: string) {
 
 /** @throws {HoldfastError} BODY_TOO_LARGE, or BAD_REQUEST with the place of the first mismatch */
 function definitionOf(definition: { readonly group: string }): GroupDefinition {
-  const bytes = Buffer.byteLength(JSON.stringify(definition));
-  if (bytes > MAX_DEFINITION_BYTES) {
-    const { group } = definition;
-    throw new HoldfastError('BODY_TOO_LARGE', { group, bytes, limit: MAX_DEFINITION_BYTES });
-  }
+  checkSize(definition, { group: definition.group });
   const result = checkCommand({ kind: 'define-group', definition, expectedRevision: 0, by: '' });
   if (!result.ok || result.value.kind !== 'define-group') {
     throw badRequest('body.groups', result.ok ? '' : result.error.detail);
@@ -224,4 +239,17 @@ function definitionOf(definition: { readonly group: string }): GroupDefinition {
   const refusal = refusalOf(result.value.definition);
   if (refusal !== null) throw badRequest('body.groups', refusal);
   return result.value.definition;
+}
+
+function checkedVolume(definition: VolumeDefinition): VolumeDefinition {
+  checkSize(definition, { volume: definition.volume });
+  const refusal = refusalOfVolume(definition);
+  if (refusal !== null) throw badRequest('body.volumes', refusal);
+  return definition;
+}
+
+function checkSize(definition: object, about: object): void {
+  const bytes = Buffer.byteLength(JSON.stringify(definition));
+  if (bytes <= MAX_DEFINITION_BYTES) return;
+  throw new HoldfastError('BODY_TOO_LARGE', { ...about, bytes, limit: MAX_DEFINITION_BYTES });
 }

@@ -1,7 +1,13 @@
 /** Checks a definition that comes from no file, as its agents will. It asks nothing of this machine. */
-import type { GroupDefinition, ResourceDefinition } from '../cluster/definition.ts';
+
+import type {
+  GroupDefinition,
+  ResourceDefinition,
+  VolumeDefinition,
+} from '../cluster/definition.ts';
 import { resolveParameters } from '../cluster/parameters.ts';
-import { asWritten, RESOURCE_TYPES } from '../config/resource-types.ts';
+import { asWritten, RESOURCE_TYPES, VOLUME_DISK } from '../config/resource-types.ts';
+import { clusterFilesystemSchema } from '../config/schema.ts';
 import { committedPowerSchema } from './agents/power-fence.ts';
 
 /** Names the first resource that its agent would refuse, and why. Null if there is none. */
@@ -13,13 +19,20 @@ export function refusalOf({ group, resources }: GroupDefinition): string | null 
   return null;
 }
 
+export function refusalOfVolume({ volume, disk, filesystem }: VolumeDefinition): string | null {
+  const why =
+    disk.type === 'disk'
+      ? (clusterFilesystemSchema.safeParse(filesystem).error?.issues[0]?.message ??
+        whyRefused(disk, [], VOLUME_DISK))
+      : 'its disk must have the type disk';
+  return why && `volume ${volume}: ${why}`;
+}
+
 function whyRefused(
   resource: ResourceDefinition,
   all: readonly ResourceDefinition[],
+  type = Object.hasOwn(RESOURCE_TYPES, resource.type) ? RESOURCE_TYPES[resource.type] : undefined,
 ): string | null {
-  const type = Object.hasOwn(RESOURCE_TYPES, resource.type)
-    ? RESOURCE_TYPES[resource.type]
-    : undefined;
   if (type === undefined) return `there is no resource type ${resource.type}`;
   const schema = resource.type === 'power-fence' ? committedPowerSchema : type.schema;
   const nodes = Object.keys(resource.parameters).flatMap((key) => key.split('@')[1] ?? []);

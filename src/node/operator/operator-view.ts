@@ -18,6 +18,7 @@ import {
   membersInOrder,
 } from '../../cluster/queries.ts';
 import type { ClusterState, GroupState } from '../../cluster/state.ts';
+import { volumeOf } from '../../cluster/volume-queries.ts';
 import { type Change, changesFor, tryChanges } from '../../cluster/wanted.ts';
 import { isWitnessAddress } from '../../cluster/witness-address.ts';
 import { overruns } from '../../failover/budget.ts';
@@ -131,8 +132,14 @@ export class OperatorView implements Daemon {
   readonly unmove: Daemon['unmove'] = (group, by) =>
     this.#order({ kind: 'clear-location-preference', group, by });
 
-  readonly setMode: Daemon['setMode'] = (subject, mode, by) =>
-    this.#order({ kind: 'set-mode', subject, mode, by });
+  readonly setMode: Daemon['setMode'] = async (subject, mode, by) => {
+    if (subject.kind !== 'volume')
+      return await this.#order({ kind: 'set-mode', subject, mode, by });
+    if (mode === 'maintenance') {
+      throw new HoldfastError('BAD_REQUEST', { detail: 'a volume is online or in standby' });
+    }
+    return await this.#order({ kind: 'set-volume-mode', volume: subject.volume, mode, by });
+  };
 
   readonly disarm: Daemon['disarm'] = async ({ group, forMs }, by) => {
     const groups = this.#oneOrAll(group);
@@ -206,8 +213,9 @@ export class OperatorView implements Daemon {
     if (request.dryRun) return this.#answer({ changes, done: false });
     const groups = changes.filter(({ interrupts }) => interrupts).map(({ name }) => name);
     if (groups.length > 0 && !request.yes) throw new HoldfastError('WOULD_INTERRUPT', { groups });
-    const make = async ({ name, what, interrupts, command }: Change): Promise<void> => {
-      if (what === 'delete' && interrupts) await this.#stop(name, by);
+    const make = async ({ name, interrupts, command }: Change): Promise<void> => {
+      if (command.kind === 'delete-group' && interrupts) await this.#stop(name, by);
+      if (command.kind === 'delete-volume' && interrupts) await this.#unmount(name, by);
       const commit = () => this.#order(command);
       if (command.kind !== 'set-interconnect') await commit();
       else await changeInterconnect(this.#runtime, { command, isForced: request.yes, commit });
@@ -319,6 +327,16 @@ export class OperatorView implements Daemon {
       if (tried.refused !== null) throw refusal(tried.refused, { name: tried.refused.name });
       state = tried.state;
     }
+  }
+
+  async #unmount(volume: string, by: string): Promise<void> {
+    await this.setMode({ kind: 'volume', volume }, 'standby', by);
+    if (
+      await this.#runtime.until(() => !volumeOf(this.#state, volume)?.members.length, STOP_LIMIT_MS)
+    )
+      return;
+    const detail = `${volume} is in standby, but not yet unmounted everywhere; repeat the command`;
+    throw new HoldfastError('VOLUME_IN_USE', { volume, detail });
   }
 
   async #stop(group: GroupId, by: string): Promise<void> {

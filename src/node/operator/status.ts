@@ -10,6 +10,7 @@ import { clashFor, clashOf } from '../../cluster/initiators.ts';
 import { allowsNode, policyOf } from '../../cluster/policy.ts';
 import { extensionOf } from '../../cluster/queries.ts';
 import type { GroupState } from '../../cluster/state.ts';
+import { missingVolume, volumesUsedBy } from '../../cluster/volume-queries.ts';
 import { lastingFailure } from '../../failover/placement.ts';
 import type { Fitness, LocalGroup } from '../../failure-detection/heartbeat.ts';
 import { fitnessFor, nodeView, type View } from '../../failure-detection/view.ts';
@@ -23,6 +24,7 @@ import { votersText } from '../../raft/witness/voter.ts';
 import type { NodeContext } from '../context.ts';
 import { unpackResource } from '../owner/resource-report.ts';
 import type { Runtime } from '../runtime.ts';
+import { volumeStatuses } from './volume-status.ts';
 import { isServed, ownersReport, type SeenGroups, whyNotServed } from './why-not-served.ts';
 import { whyNoVote, witnessStatus } from './witness-status.ts';
 
@@ -66,6 +68,7 @@ export function clusterStatus(runtime: Runtime, version: string): ClusterStatus 
     witness: witnessStatus(driver, view),
     refused: driver.leader.refused,
     groups: Object.values(state.groups).map((group) => groupStatus(facts, group)),
+    volumes: volumeStatuses({ state, view, noQuorum }),
   };
   return { verdict: verdictOf(status), ...status };
 }
@@ -215,6 +218,7 @@ function groupStatus(facts: GroupFacts, group: GroupState): GroupStatus {
     ...(mine === undefined ? [] : [{ node: driver.config.node, fit: mine.fit, code: mine.code }]),
     ...fitness,
   ];
+  const volumes = volumesUsedBy(group.definition);
   const report = ownersReport(view, group);
   const extension = extensionOf(group);
   // An owner with a long lease needs no majority to know that it serves.
@@ -250,10 +254,14 @@ function groupStatus(facts: GroupFacts, group: GroupState): GroupStatus {
     ...(group.disarmed && { disarmed: group.disarmed }),
     ...(extension && { extension }),
     ...(isPinned(driver, group) && { pinned: true }),
+    ...(volumes.length > 0 && { volumes }),
     paused: group.paused ?? [],
     fitness: verified.map((one) => {
       if (clashFor(driver.replica.state, group, one.node) !== null) {
         return { ...one, fit: false, code: 'INITIATOR_CLASH' };
+      }
+      if (missingVolume(driver.replica.state, group, one.node) !== null) {
+        return { ...one, fit: false, code: 'VOLUME_NOT_MOUNTED' };
       }
       const isGivenUp = one.fit && lastingFailure(group, one.node) !== null;
       return isGivenUp ? { ...one, fit: false, code: 'GIVEN_UP' } : one;

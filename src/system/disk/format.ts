@@ -2,7 +2,7 @@
  * Says what a disk contains, and makes a file system on it. The journal is small, because each failover waits for its
  * replay. An error makes ext4 read-only, which the monitor notices.
  *
- * Reference: mke2fs(8), mkfs.xfs(8), wipefs(8).
+ * Reference: mke2fs(8), mkfs.xfs(8), mkfs.gfs2(8), wipefs(8).
  */
 import { createReadStream } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
@@ -10,39 +10,59 @@ import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { run } from '../process/run.ts';
 
-export const FILESYSTEMS = ['ext4', 'xfs'] as const;
+export const FILESYSTEMS = ['ext4', 'xfs', 'gfs2'] as const;
 export type FilesystemType = (typeof FILESYSTEMS)[number];
 
 export type Format = {
   readonly device: string;
-  /** ext4, ext3, xfs or btrfs. */
+  /** ext4, ext3, xfs, btrfs or gfs2. */
   readonly type: string;
   /** Default: a random one. */
   readonly uuid?: string | undefined;
+  /** With gfs2: the lock table, `CLUSTER:VOLUME`. */
   readonly label: string | null;
   readonly bytes: number;
+  /** gfs2 needs one for each node that mounts it. */
+  readonly journals?: number;
 };
 
 const MIB = 1024 * 1024;
 const GIB = 1024 * MIB;
+const LEAST_GFS2_JOURNAL_MIB = 8;
 const ZERO_CHECK_BYTES = MIB;
 const LOOK_TIMEOUT_MS: Millis = 30_000;
 /** A large disk is discarded first, which some arrays do slowly. */
 const FORMAT_TIMEOUT_MS: Millis = 30 * 60_000;
 
 /** The command overwrites without asking. Call `contentOf` first. */
-export function formatCommand({ device, type, label, bytes, uuid }: Format): readonly string[] {
+export function formatCommand({
+  device,
+  type,
+  label,
+  bytes,
+  uuid,
+  journals = 1,
+}: Format): readonly string[] {
+  if (type === 'gfs2') {
+    const journal = [
+      '-j',
+      String(journals),
+      '-J',
+      String(Math.max(LEAST_GFS2_JOURNAL_MIB, journalMib(bytes))),
+    ];
+    return ['mkfs.gfs2', '-q', '-O', '-p', 'lock_dlm', '-t', label ?? '', ...journal, device];
+  }
   const named = label === null ? [] : ['-L', label];
   if (uuid !== undefined) named.push(...(type === 'xfs' ? ['-m', `uuid=${uuid}`] : ['-U', uuid]));
   if (type === 'btrfs') return ['mkfs.btrfs', '-q', '-f', ...named, device];
   if (type === 'xfs') return ['mkfs.xfs', '-q', '-f', '-l', 'size=64m', ...named, device];
-  const journal = ['-J', `size=${ext4JournalMib(bytes)}`];
+  const journal = ['-J', `size=${journalMib(bytes)}`];
   const plain = ['-q', '-F', '-m', '0', '-e', 'remount-ro', '-E', 'lazy_journal_init=0'];
   return [`mkfs.${type}`, ...plain, ...journal, ...named, device];
 }
 
 /** mke2fs wants 1024 blocks at least, and half of the file system at most. */
-function ext4JournalMib(bytes: number): number {
+function journalMib(bytes: number): number {
   if (bytes >= 8 * GIB) return 64;
   return bytes >= GIB ? 16 : 4;
 }
