@@ -1,7 +1,9 @@
 /** Says what the reboot of a node waits for. The node acts on the answer, and `holdfast reboot` prints it. */
+
 import { groupsToMove, rebootingNode } from '../cluster/apply-reboot.ts';
 import { memberOf, modeOf } from '../cluster/queries.ts';
 import type { ClusterState } from '../cluster/state.ts';
+import { allVolumes, groupsOn, membershipOf } from '../cluster/volume-queries.ts';
 import type { NodeId } from '../lib/ids.ts';
 import type { ClusterStatus } from './operator.ts';
 
@@ -25,6 +27,12 @@ export function rebootWaitsFor(
   if (turn === null) return null;
   const owned = groupsToMove(state, node);
   if (owned.length > 0) return `${owned.join(', ')} to move away`;
+  const mounted = allVolumes(state).find(
+    (volume) =>
+      membershipOf(volume, node) !== null &&
+      groupsOn(state, volume.definition.volume).every(({ owner }) => owner !== node),
+  );
+  if (mounted !== undefined) return `volume ${mounted.definition.volume} to be unmounted`;
   const starting = Object.values(state.groups).find(
     (group) =>
       group.previousOwner === node &&

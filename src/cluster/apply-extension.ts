@@ -5,12 +5,15 @@
  * An extension is never replaced, because a late command could then shorten it. It ends with `end-extension`, with its
  * epoch (`stopped`), or on an operator's word. Reference: src/README.md, "Restart and disarm".
  */
+
 import { durationText } from '../lib/duration.ts';
 import type { GroupId } from '../lib/ids.ts';
+import { withChangedMember } from './apply-generation.ts';
 import type { CommandOf } from './command.ts';
 import { extensionOf, groupOf } from './queries.ts';
-import { accept, acceptGroup, type Line, type Ruling, refuse } from './ruling.ts';
+import { accept, acceptGroup, type Line, type Ruling, refuse, withVolume } from './ruling.ts';
 import type { ClusterState, Extension, GroupState } from './state.ts';
+import { allVolumes } from './volume-queries.ts';
 
 export function extend(
   state: ClusterState,
@@ -74,11 +77,22 @@ export function disarm(state: ClusterState, command: CommandOf<'disarm'>): Rulin
 export function arm(state: ClusterState, command: CommandOf<'arm'>): Ruling {
   const { groups, force, expiredByMs = Infinity, by } = command;
   const line = { event: 'armed', detail: `${force ? 'with force, ' : ''}by ${by}` } as const;
-  return changeGroups(state, groups, line, (group) => {
+  const before = force ? groups.reduce(withoutOwnersExtensions, state) : state;
+  return changeGroups(before, groups, line, (group) => {
     const { disarmed, ...armed } = group;
     if (disarmed !== undefined && disarmed.expiresAtMs > expiredByMs) return group;
     return force ? withExtension(armed, null) : armed;
   });
+}
+
+/** The owner is off, so its mounts need no long lease either. */
+function withoutOwnersExtensions(state: ClusterState, group: GroupId): ClusterState {
+  const known = groupOf(state, group);
+  const owner = known && extensionOf(known) && known.owner;
+  if (!owner) return state;
+  return allVolumes(state)
+    .map((volume) => withChangedMember(volume, owner, { extension: null }))
+    .reduce(withVolume, state);
 }
 
 function changeGroups(

@@ -177,7 +177,11 @@ export function memberReport(
   { epoch, report }: CommandOf<'member-report'>,
 ): Ruling {
   const member = volume.members.find((one) => one.epoch === epoch);
-  if (member === undefined) return accept(state);
+  if (member === undefined) {
+    if (report.kind !== 'paused') return accept(state);
+    const gone = volume.gone.map((one) => (one.epoch === epoch ? { ...one, isPaused: true } : one));
+    return acceptVolume(state, { ...volume, gone });
+  }
   if ('generation' in report && report.generation !== volume.generation) return accept(state);
   const { node } = member;
   switch (report.kind) {
@@ -215,7 +219,7 @@ export function memberReport(
 }
 
 function changeOf(
-  { step, failure, extension }: VolumeMember,
+  { step, failure, extension, isPaused }: VolumeMember,
   report: Exclude<MemberReport, { kind: 'fenced' | 'recovered' }>,
 ): Partial<VolumeMember> {
   switch (report.kind) {
@@ -233,6 +237,7 @@ function changeOf(
       return { isPaused: true, extension: null };
     case 'extend': {
       const { id, purpose, forMs } = report;
+      if (isPaused) return {};
       return { extension: extension ?? { id, purpose, forMs, isHeld: false, isSilent: false } };
     }
     case 'extension-held':

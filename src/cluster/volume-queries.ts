@@ -31,6 +31,13 @@ export function volumesUsedBy({ resources }: GroupDefinition): readonly string[]
   );
 }
 
+/** For the agents of a group. Null: it uses no volume. */
+export function volumeDirectoriesOf(state: ClusterState, group: GroupDefinition) {
+  const used = volumesUsedBy(group).flatMap((name) => volumeOf(state, name)?.definition ?? []);
+  const pairs = used.map(({ volume, filesystem }) => [volume, filesystem.directory] as const);
+  return used.length === 0 ? null : { volumeDirectories: Object.fromEntries(pairs) };
+}
+
 export function groupsOn(state: ClusterState, volume: string): readonly GroupState[] {
   return Object.values(state.groups).filter(({ definition }) =>
     volumesUsedBy(definition).includes(volume),

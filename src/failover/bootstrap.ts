@@ -2,9 +2,11 @@
  * The first leader commits what the configuration file says: the cluster, its times, members and groups. Later the
  * file only adds groups that the cluster has never known. It brings back no removed member or deleted group.
  */
+
 import type { Command } from '../cluster/command.ts';
 import { FEATURE_LEVEL } from '../cluster/level.ts';
 import { groupOf } from '../cluster/queries.ts';
+import { volumeOf } from '../cluster/volume-queries.ts';
 import { nodeView } from '../failure-detection/view.ts';
 import type { PlannerInput } from './planner-input.ts';
 
@@ -23,6 +25,7 @@ export function bootstrap(input: PlannerInput): readonly Proposal[] {
     ...admitMembers(input),
     ...foundLevel(input),
     ...setWitness(input),
+    ...defineVolumes(input),
     ...defineGroups(input),
   ];
 }
@@ -67,6 +70,15 @@ function foundLevel({ state, view, bootstrapMembers }: PlannerInput): readonly P
 function setWitness({ state, bootstrapWitness: address }: PlannerInput): readonly Proposal[] {
   if (address === undefined || state.witness !== undefined) return [];
   return [{ key: 'set-witness', command: { kind: 'set-witness', address, by: BY } }];
+}
+
+function defineVolumes({ state, bootstrapVolumes = [] }: PlannerInput): readonly Proposal[] {
+  return bootstrapVolumes
+    .filter(({ volume }) => volumeOf(state, volume) === null && !state.deleted.includes(volume))
+    .map((definition) => ({
+      key: `define:${definition.volume}`,
+      command: { kind: 'define-volume', definition, expectedRevision: 0, by: BY },
+    }));
 }
 
 function defineGroups({ state, bootstrapGroups }: PlannerInput): readonly Proposal[] {

@@ -102,8 +102,14 @@ export function adopt(
  * moment at which the owner was known to be gone. Waiting for a fit node is not included. An election counts when
  * it was won after that sign of life.
  */
-function detection(
-  { self, incarnation, now, leaderSinceMs, electionMs }: PlannerInput,
+export function detection(
+  {
+    self,
+    incarnation,
+    now,
+    leaderSinceMs,
+    electionMs,
+  }: Pick<PlannerInput, 'self' | 'incarnation' | 'now' | 'leaderSinceMs' | 'electionMs'>,
   silentMs: Millis,
   lostMs: Millis,
 ): readonly PhaseStamp[] {

@@ -5,11 +5,13 @@
  * An eligible node must hear the leader, or the assignment would not arrive. It must also have verified recently
  * that it reaches the group's disks and holds none of its resources (src/README.md, "Fencing").
  */
+
 import { OWNER_RESTARTED } from '../cluster/apply-ownership.ts';
 import { clashFor } from '../cluster/initiators.ts';
 import { allowsNode, policyOf } from '../cluster/policy.ts';
 import { homeOf, inMaintenance, memberOf, membersInOrder } from '../cluster/queries.ts';
 import type { ClusterState, GroupState, MemberState, TakeoverFailure } from '../cluster/state.ts';
+import { missingVolume } from '../cluster/volume-queries.ts';
 import {
   fitnessFor,
   isHeardBy,
@@ -120,6 +122,8 @@ function judge(question: PlacementQuestion, { member, mode, role }: MemberState)
   }
   const clash = clashFor(question.state, question.group, node);
   if (clash !== null) return no('INITIATOR_CLASH', clash);
+  const missing = missingVolume(state, group, node);
+  if (missing !== null) return no('VOLUME_NOT_MOUNTED', `has not mounted volume ${missing}`);
   const unfit = unfitness(question, seen);
   if (unfit !== null) return no(unfit.code, unfit.why);
   const against = objection(question.state, question.group, node);

@@ -16,6 +16,7 @@ import {
   placementOrder,
 } from './placement.ts';
 import { ageOf, BOOT_GRACE_DETECTIONS, type PlannerInput, toAppearMs } from './planner-input.ts';
+import { waitForMount } from './volumes.ts';
 
 /** When every eligible node has failed: 1 s, 2 s, 4 s … up to this. */
 const FIRST_BACK_OFF_MS = 1_000;
@@ -34,6 +35,8 @@ export function planUnowned(input: PlannerInput, group: GroupState): Decision {
   if (graceMs !== null) {
     return waiting('BOOT_GRACE', `waiting for nodes to connect: ${explain(candidates)}`, graceMs);
   }
+  const mounting = waitForMount(input, group, candidates);
+  if (mounting !== null) return mounting;
   const returnsMs = first === back ? returnGraceMs(input, group, candidates) : null;
   if (returnsMs !== null) {
     const why = `to go back to ${back}, which has not checked its fitness yet: ${explain(candidates)}`;

@@ -1,6 +1,6 @@
 /** All that one plan depends on: the committed state, the leader's view, its grants, and the configured times. */
 
-import type { GroupDefinition, Member } from '../cluster/definition.ts';
+import type { GroupDefinition, Member, VolumeDefinition } from '../cluster/definition.ts';
 import { groupCount } from '../cluster/queries.ts';
 import type { ClusterState } from '../cluster/state.ts';
 import type { WantedTimes } from '../cluster/timing.ts';
@@ -35,6 +35,7 @@ export type PlannerInput = {
   readonly bootstrapMembers: readonly Member[];
   readonly bootstrapTimes?: WantedTimes;
   readonly bootstrapWitness?: string | undefined;
+  readonly bootstrapVolumes?: readonly VolumeDefinition[] | undefined;
   readonly bootstrapGroups: readonly GroupDefinition[];
   /** Keys of proposals that are neither applied nor refused yet. */
   readonly inFlight: ReadonlySet<string>;

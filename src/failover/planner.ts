@@ -6,6 +6,7 @@
  *
  * References: src/README.md, "Ownership and lease"; Pacemaker's scheduler; Oxide's reconfigurator.
  */
+
 import { apply } from '../cluster/apply.ts';
 import { groupsCarriedBy } from '../cluster/group-limit.ts';
 import { groupCount, groupOf, inMaintenance, modeOf } from '../cluster/queries.ts';
@@ -23,6 +24,7 @@ import { planOwned, planReleasing } from './plan-owned.ts';
 import { planUnowned } from './plan-unowned.ts';
 import type { PlannerInput } from './planner-input.ts';
 import { judgeOwner } from './recovery.ts';
+import { waitForFence } from './volumes.ts';
 
 export { canMove } from './move.ts';
 export type { PlannerInput };
@@ -101,7 +103,7 @@ function planGroup(input: PlannerInput, group: GroupState, bootstrapping: boolea
   if (IN_FLIGHT.some((what) => input.inFlight.has(`${what}:${name}`))) return nothing;
   const decision = planByOwner(input, group, bootstrapping);
   const replacesOwner = decision.kind === 'propose' && endsLeases(decision.command);
-  if (replacesOwner) return waitForExtension(group) ?? decision;
+  if (replacesOwner) return waitForExtension(group) ?? waitForFence(input.state, group) ?? decision;
   return inMaintenance(input.state, group) ? maintained(input.state, group, decision) : decision;
 }
 

@@ -7,6 +7,7 @@
  *
  * A wrong "gone" interrupts service but never costs data: the next owner still fences and waits for the lease.
  */
+
 import type { Evidence } from '../cluster/command.ts';
 import { unfinishedEpoch } from '../cluster/queries.ts';
 import type { GroupState } from '../cluster/state.ts';
@@ -14,6 +15,7 @@ import { isHeardBy, localGroup, type NodeView, nodeView } from '../failure-detec
 import type { Millis, NodeId } from '../lib/ids.ts';
 import { type Wait, waiting } from './decision.ts';
 import { ageOf, BOOT_GRACE_DETECTIONS, type PlannerInput, toAppearMs } from './planner-input.ts';
+import { lostVolume } from './volumes.ts';
 
 export type OwnerVerdict =
   | { readonly kind: 'fine' }
@@ -67,6 +69,9 @@ function judgeSilent(input: PlannerInput, group: GroupState, seen: NodeView): Ow
 function judgeLiving(input: PlannerInput, group: GroupState, seen: NodeView): OwnerVerdict {
   const { now, leaderSinceMs } = input;
   const name = group.definition.group;
+  const lost = lostVolume(input.state, group, seen.node);
+  if (lost !== undefined)
+    return gone(input, seen, 'reported', `${seen.node} has lost volume ${lost}`);
   const local = localGroup(seen, name);
   if (local?.epoch === group.epoch && local.state === 'failed') {
     return gone(input, seen, 'reported', `${seen.node} reports that the group failed`);
@@ -104,17 +109,25 @@ function patienceMs(input: PlannerInput, group: GroupState, stopping: boolean): 
 }
 
 function gone(
-  { self, now, leaderSinceMs }: PlannerInput,
+  input: PlannerInput,
   seen: NodeView,
   kind: Evidence['kind'],
   detail: string,
 ): OwnerVerdict {
+  const silentMs = kind === 'reported' ? null : seen.silentMs;
+  return { kind: 'gone', evidence: evidenceAbout(input, seen, kind, detail), silentMs };
+}
+
+export function evidenceAbout(
+  { self, now, leaderSinceMs }: Pick<PlannerInput, 'self' | 'now' | 'leaderSinceMs'>,
+  seen: NodeView,
+  kind: Evidence['kind'],
+  detail: string,
+): Evidence {
   const silences = Object.entries(seen.links).map(
     ([over, link]) => [over, link.silentMs ?? Math.max(0, now - leaderSinceMs)] as const,
   );
-  const perInterconnectMs = Object.fromEntries(silences);
-  const silentMs = kind === 'reported' ? null : seen.silentMs;
-  return { kind: 'gone', evidence: { kind, observer: self, perInterconnectMs, detail }, silentMs };
+  return { kind, observer: self, perInterconnectMs: Object.fromEntries(silences), detail };
 }
 
 function millis(value: Millis | null): string {

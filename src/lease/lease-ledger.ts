@@ -10,8 +10,10 @@
  *
  * The driver makes the quorum round; README.md lists its duties.
  */
+
 import { groupOf } from '../cluster/queries.ts';
 import type { ClusterState, GroupState } from '../cluster/state.ts';
+import { membershipOf, volumeOf } from '../cluster/volume-queries.ts';
 import type { Epoch, GroupId, Millis, NodeId } from '../lib/ids.ts';
 import { getOrInsert } from '../lib/map.ts';
 import { failure, type Result, success } from '../lib/result.ts';
@@ -76,6 +78,9 @@ export class LeaseLedger {
     const known = groupOf(state, group);
     const newestEpoch = known?.epoch ?? 0;
     if (this.horizonMs === null) return failure({ code: 'NOT_LEADER', newestEpoch });
+    // The leader counts the rest of a member's lease only after it has applied the removal, so it closes nothing.
+    if (known === null && membershipOf(volumeOf(state, group), from)?.epoch === epoch)
+      return success(null);
     if (known === null) return failure({ code: 'UNKNOWN_GROUP', newestEpoch });
     if (known.epoch !== epoch) return failure({ code: 'STALE_EPOCH', newestEpoch });
     if (known.owner !== from) return failure({ code: 'NOT_OWNER', newestEpoch });
@@ -103,24 +108,23 @@ export class LeaseLedger {
 
   /** How long the group's next owner has to wait before it may be seen; 0: not at all. */
   remainderMs(group: GroupState, now: Millis): Millis {
-    return this.remainderOfMs(group, group.unfinished, now);
+    return this.remainderOfMs(group.definition.group, group.unfinished, now);
   }
 
   /** How long the current owner must still wait for earlier owners. */
   predecessorsMs(group: GroupState, now: Millis): Millis {
     const earlier = group.unfinished.filter(({ epoch }) => epoch < group.epoch);
-    return this.remainderOfMs(group, earlier, now);
+    return this.remainderOfMs(group.definition.group, earlier, now);
   }
 
-  private remainderOfMs(
-    group: GroupState,
-    unfinished: GroupState['unfinished'],
+  /** How long a lease of these epochs may still run. `name`: a group or a volume. */
+  remainderOfMs(
+    name: string,
+    unfinished: readonly { readonly epoch: Epoch }[],
     now: Millis,
   ): Millis {
     if (unfinished.length === 0) return 0;
-    const grants = unfinished.flatMap(
-      ({ epoch }) => this.lastGrantMs(group.definition.group, epoch) ?? [],
-    );
+    const grants = unfinished.flatMap(({ epoch }) => this.lastGrantMs(name, epoch) ?? []);
     const latest = Math.max(this.horizonMs ?? now, ...grants);
     return Math.max(0, latest + this.longestLeaseMs - now);
   }

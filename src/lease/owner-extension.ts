@@ -103,7 +103,10 @@ type WishTimes = {
 };
 
 /** The longer one of a disarm and a restart. A wrong wall clock changes only how much the owner asks for. */
-export function wishFor({ phase, disarmed }: GroupState, times: WishTimes): Wish | null {
+export function wishFor(
+  { phase, disarmed }: Pick<GroupState, 'phase' | 'disarmed'>,
+  times: WishTimes,
+): Wish | null {
   if (phase !== 'serving') return null;
   const leastMs = times.leaseMs + (times.restartWithinMs ?? 0);
   if (disarmed !== undefined) {

@@ -1400,7 +1400,7 @@ export const PROBLEMS = {
   VOLUME_EXPELLED: {
     cause:
       'the other members went on without this node, and its kernel needs ten minutes to unmount',
-    remedy: 'wait or reboot the node; `on-expulsion: reset` resets it at once',
+    remedy: 'wait or reboot the node; with `on-expulsion: reset` it resets itself',
   },
   VOLUME_LEFT_OVER: {
     cause: 'the node still holds a mount from a membership that has ended',

@@ -13,6 +13,7 @@ import type { Fitness } from './owner/fitness.ts';
 import type { LocalGroups } from './owner/local-groups.ts';
 import type { Detection } from './peers/detection.ts';
 import type { Members } from './peers/members.ts';
+import type { LocalVolumes } from './volumes/local-volumes.ts';
 
 /** The part of the configuration that decisions depend on. No other part reaches a trace. */
 export type DriverConfig = Pick<
@@ -25,6 +26,7 @@ export type DriverConfig = Pick<
   | 'members'
   | 'invited'
   | 'groups'
+  | 'volumes'
   | 'witness'
 >;
 
@@ -44,5 +46,6 @@ export type NodeContext = {
   readonly detection: Readable<Detection>;
   readonly leader: Readable<Leader>;
   readonly groups: Readable<LocalGroups>;
+  readonly volumes: Readable<LocalVolumes>;
   readonly fitness: Readable<Fitness>;
 };

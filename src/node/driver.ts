@@ -38,6 +38,8 @@ import { ExtensionExpiry } from './peers/extension-expiry.ts';
 import { HeartbeatSender } from './peers/heartbeat-sender.ts';
 import { Members, rankOf } from './peers/members.ts';
 import { TeardownEvidence } from './peers/teardown-evidence.ts';
+import { LateStops } from './volumes/late-stops.ts';
+import { LocalVolumes } from './volumes/local-volumes.ts';
 
 export type DriverOptions = {
   readonly config: DriverConfig;
@@ -72,6 +74,8 @@ export class Driver implements NodeContext {
   readonly leaseGranter: LeaseGranter;
   readonly timesChanger: TimesChanger;
   readonly groups = new LocalGroups(this);
+  readonly volumes = new LocalVolumes(this);
+  readonly lateStops = new LateStops(this);
   readonly leaseRounds = new LeaseRounds(this);
   readonly isolation = new Isolation(this);
   readonly fitness = new Fitness(this);
@@ -88,7 +92,7 @@ export class Driver implements NodeContext {
     const file = { clusterId, node, times, interconnects, members, groups, invited };
     this.settings = new Settings(
       this,
-      { ...file, measured: config.measured, witness: config.witness },
+      { ...file, measured: config.measured, witness: config.witness, volumes: config.volumes },
       now,
     );
     this.incarnation = incarnation;
@@ -136,6 +140,10 @@ export class Driver implements NodeContext {
         // Leases come first, so that a heartbeat never reports an expired group as serving.
         this.tell(this.isolation, event);
         this.tell(this.groups, this.heartbeats.isDue(this.now) ? { kind: 'heartbeat-due' } : event);
+        this.tell(
+          this.volumes,
+          this.heartbeats.isDue(this.now) ? { kind: 'heartbeat-due' } : event,
+        );
         this.tell(this.heartbeats, event);
         this.tell(this.detection, event);
         this.tell(this.raft, event);
@@ -153,6 +161,7 @@ export class Driver implements NodeContext {
       case 'woke-late':
         this.tell(this.gauge, event);
         this.tell(this.groups, event);
+        this.tell(this.volumes, event);
         this.tell(this.detection, event);
         this.outputs.push(event);
         break;
@@ -230,6 +239,13 @@ export class Driver implements NodeContext {
       case 'fitness-checked':
         this.tell(this.extensions, event);
         this.tell(this.fitness, event);
+        this.tell(this.lateStops, event);
+        break;
+      case 'volume-checked':
+      case 'volume-armed':
+      case 'volume-done':
+      case 'volume-notice':
+        this.tell(this.volumes, event);
         break;
 
       // Operators.
@@ -243,6 +259,7 @@ export class Driver implements NodeContext {
       case 'restart':
       case 'leave':
         this.tell(this.groups, event);
+        this.tell(this.volumes, event);
         break;
       default:
         unreachable(event);
@@ -278,6 +295,7 @@ export class Driver implements NodeContext {
         this.tell(this.extensions, effect);
         this.tell(this.fitness, effect);
         this.tell(this.groups, effect);
+        this.tell(this.volumes, effect);
         this.outputs.push(effect);
         break;
       case 'restore':
@@ -286,12 +304,14 @@ export class Driver implements NodeContext {
         this.tell(this.proposals, effect);
         this.tell(this.extensions, effect);
         this.tell(this.groups, effect);
+        this.tell(this.volumes, effect);
         break;
       case 'times':
         this.tell(this.leaseGranter, effect);
         this.tell(this.raft, effect);
         this.tell(this.detection, effect);
         this.tell(this.groups, effect);
+        this.tell(this.volumes, effect);
         break;
       case 'read-index':
         this.tell(this.isolation, effect);
@@ -352,6 +372,7 @@ export class Driver implements NodeContext {
       case 'lease-answer':
       case 'paused':
         this.tell(this.groups, effect);
+        this.tell(this.volumes, effect);
         break;
       case 'alone':
         this.tell(this.witness, effect);
@@ -359,6 +380,7 @@ export class Driver implements NodeContext {
         break;
       case 'isolated':
         this.tell(this.groups, { kind: 'alone' });
+        this.tell(this.volumes, effect);
         break;
       case 'witness':
       case 'local':
@@ -368,6 +390,8 @@ export class Driver implements NodeContext {
       case 'group-ended':
         this.tell(this.fitness, effect);
         this.tell(this.groups, effect);
+        this.tell(this.volumes, effect);
+        this.tell(this.lateStops, effect);
         break;
       default:
         this.outputs.push(effect);
@@ -387,6 +411,7 @@ export class Driver implements NodeContext {
     if (asker.kind === 'planner') this.tell(this.leader, { ...asker, kind: 'settled', outcome });
     if (asker.kind === 'evidence') this.tell(this.evidence, { ...asker, kind: 'settled' });
     if (asker.kind === 'start') this.tell(this.groups, { kind: 'caught-up' });
+    if (asker.kind === 'start') this.tell(this.volumes, { kind: 'caught-up' });
   }
 
   /** The parts send what they collected in this turn. Each part may give work to the parts after it. */
@@ -395,6 +420,7 @@ export class Driver implements NodeContext {
     this.tell(this.replica, event);
     this.tell(this.members, event);
     this.tell(this.groups, event);
+    this.tell(this.volumes, event);
     this.tell(this.leaseRounds, event);
     this.tell(this.leader, event);
     this.tell(this.reads, event);
@@ -407,6 +433,7 @@ export class Driver implements NodeContext {
     const atMs = Math.min(
       this.isolation.nextDeadlineMs,
       this.extensions.nextDeadlineMs,
+      this.volumes.nextDeadlineMs,
       ...parts.map((part) => part.nextDeadlineMs),
     );
     const wake = { kind: 'wake-at', atMs } as const;

@@ -28,6 +28,8 @@ import type {
 } from '../raft/types.ts';
 import type { WitnessCommand } from '../raft/witness/proxy.ts';
 import type { ActionContext } from '../resources/agent.ts';
+import type { RunCall } from '../volume/member-run.ts';
+import type { Mount } from '../volume/port.ts';
 import type { WitnessProblem } from '../witness/store.ts';
 import type { NodeEvent, OfKind, Ownership } from './events.ts';
 import type { Handover } from './owner/handover.ts';
@@ -129,6 +131,11 @@ export type GuardianOutput =
   | (Ownership & { readonly kind: 'tear-down' })
   | (Ownership & { readonly kind: 'disarm' });
 
+export type VolumeCall =
+  | RunCall
+  | { readonly verb: 'check' }
+  | { readonly verb: 'arm'; readonly requestId: number; readonly end: Deadlines };
+
 type OnResource = { readonly definition: ResourceDefinition; readonly context: GroupContext };
 
 export type Output =
@@ -156,6 +163,7 @@ export type Output =
   | { readonly kind: 'check-fitness'; readonly group: GroupId }
   /** The group may have to start here soon. Its agents may look ahead. */
   | { readonly kind: 'expect-start'; readonly group: GroupId }
+  | { readonly kind: 'volume-call'; readonly mount: Mount; readonly call: VolumeCall }
   | { readonly kind: 'self-fence'; readonly cause: string }
   | { readonly kind: 'answer'; readonly requestId: number; readonly outcome: Applied | null }
   | {

@@ -13,6 +13,8 @@ import type { ControlMessage } from '../mesh/control.ts';
 import type { MeshEvent } from '../mesh/mesh.ts';
 import type { LogProblem } from '../raft/log-store.ts';
 import type { RaftEvent } from '../raft/types.ts';
+import type { Failure, RunCall } from '../volume/member-run.ts';
+import type { Notice } from '../volume/port.ts';
 import type { WitnessAnswer } from '../witness/store.ts';
 import type { Handover } from './owner/handover.ts';
 
@@ -71,7 +73,22 @@ export type OwnershipEvent = Ownership &
     | { readonly kind: 'torn-down' }
   );
 
+type CallEnd = { readonly failure: Failure | null };
+
+/** From the volume port: the end of a `volume-call`, or a notice. */
+export type VolumeEvent = { readonly volume: string; readonly epoch: Epoch } & (
+  | (CallEnd & { readonly kind: 'volume-checked'; readonly initiators?: readonly string[] })
+  | (CallEnd & { readonly kind: 'volume-armed'; readonly requestId: number })
+  | (CallEnd & {
+      readonly kind: 'volume-done';
+      readonly verb: RunCall['verb'];
+      readonly isStopped?: boolean;
+    })
+  | { readonly kind: 'volume-notice'; readonly notice: Notice }
+);
+
 export type NodeEvent =
+  | VolumeEvent
   | LoopEvent
   | RequestEvent
   | OwnershipEvent

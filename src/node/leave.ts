@@ -1,13 +1,15 @@
-/** Stops the groups of a daemon that ends, and tells the cluster. Each resource gets the time of its definition. */
+/** Stops the groups of a daemon that ends, then unmounts its volumes. Each resource gets the time of its definition. */
+
 import { stopBudgetMs } from '../failover/group-run/stop-budget.ts';
 import type { Millis } from '../lib/ids.ts';
 import type { Supervisor } from '../system/host/sd-notify.ts';
+import { UNMOUNT_LIMIT_MS } from '../volume/plan.ts';
 import type { Runtime } from './runtime.ts';
 
 /** For the other components of the daemon, which stop after the groups. */
 const REST_MS: Millis = 60_000;
 
-/** Both waits are bounded, because a majority may be missing. */
+/** All waits are bounded, because a majority may be missing. */
 export async function leave(
   runtime: Runtime,
   supervisor: Pick<Supervisor, 'tell'> | null,
@@ -19,7 +21,24 @@ export async function leave(
   if (!(await runtime.until(() => groups.idle, limitMs))) {
     runtime.world.logger.error('groups did not stop in time; the guardian ends them');
   }
+  if (!runtime.driver.volumes.idle) {
+    supervisor?.tell({ EXTEND_TIMEOUT_USEC: (UNMOUNT_LIMIT_MS + REST_MS) * 1_000 });
+    await leaveVolumes(runtime);
+  }
   await runtime.until(() => proposals.idle, config.times.leaseMs);
+}
+
+/** Without a leader, only an unmount that has begun can end. Any other mount stays paused for the next daemon. */
+async function leaveVolumes(runtime: Runtime): Promise<void> {
+  const { volumes, raft, config } = runtime.driver;
+  const { clock, logger } = runtime.world;
+  let hopefulMs = clock.now();
+  await runtime.until(() => {
+    if (raft.leader !== null || volumes.isUnmounting) hopefulMs = clock.now();
+    return volumes.idle || clock.now() > hopefulMs + config.times.quorumLossGraceMs;
+  }, UNMOUNT_LIMIT_MS);
+  if (!volumes.idle)
+    logger.warn('the cluster has not confirmed that this node has left its volumes');
 }
 
 /** The groups stop side by side. A stop may have to wait for a start that is under way. */

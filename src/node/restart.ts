@@ -18,10 +18,16 @@ export function restartWindowMs(ownStartMs: Millis): Millis {
 
 /** A later `leave` stops only the groups that got no long lease. */
 export async function extendLeases(runtime: Runtime, withinMs: Millis): Promise<void> {
-  const { groups, config } = runtime.driver;
+  const { groups, volumes, config } = runtime.driver;
   runtime.post({ kind: 'restart', withinMs });
-  if (await runtime.until(() => groups.idle, LEAST_PATIENCE_MS + config.times.leaseMs)) return;
-  runtime.world.logger.warn('a group cannot run on through this restart, so it stops');
+  const { clock, logger } = runtime.world;
+  const areMountsKept = () => volumes.isReadyForRestart(clock.now());
+  await runtime.until(
+    () => groups.idle && areMountsKept(),
+    LEAST_PATIENCE_MS + config.times.leaseMs,
+  );
+  if (!groups.idle) logger.warn('a group cannot run on through this restart, so it stops');
+  if (!areMountsKept()) logger.warn('a volume got no long lease, so it pauses during this restart');
 }
 
 /** Spares the other owners an election. It tries the voters that it hears, one after another. */

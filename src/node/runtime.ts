@@ -9,11 +9,13 @@ import type { Applied } from '../cluster/apply.ts';
 import type { Command } from '../cluster/command.ts';
 import type { Millis } from '../lib/ids.ts';
 import type { MeshEvent } from '../mesh/mesh.ts';
+import { volumeAgent } from '../resources/agents/volume.ts';
 import { withDeadline } from '../system/deadline.ts';
 import { Executor } from './adapters/executor.ts';
 import { FitnessProbe } from './adapters/fitness-probe.ts';
 import { GuardianLink } from './adapters/guardian-link.ts';
 import { RollbackGuard } from './adapters/rollback-guard.ts';
+import { VolumeCaller } from './adapters/volume-caller.ts';
 import { Watcher } from './adapters/watcher.ts';
 import { WitnessCaller } from './adapters/witness-caller.ts';
 import type { Driver } from './driver.ts';
@@ -34,6 +36,7 @@ export class Runtime {
   readonly rollbackGuard: RollbackGuard | undefined;
   readonly #executor: Executor;
   readonly #fitness: FitnessProbe;
+  readonly #volumes: VolumeCaller;
   readonly #reactor: Reactor;
   /** Requests of operators that wait for their `answer`. */
   readonly #requests = new Map<number, (outcome: Applied | null) => void>();
@@ -42,7 +45,9 @@ export class Runtime {
   constructor(driver: Driver, world: World) {
     this.driver = driver;
     this.world = world;
-    const ports = { ...world, node: driver, post: (event: NodeEvent) => this.post(event) };
+    const volume = volumeAgent((name) => driver.volumes.hasLost(name));
+    const agents = new Map([['volume', volume], ...world.agents]);
+    const ports = { ...world, agents, node: driver, post: (event: NodeEvent) => this.post(event) };
     this.guardian = new GuardianLink(ports);
     this.watcher = new Watcher(ports);
     const crash = (error: unknown) => this.#reactor.fail(error);
@@ -50,6 +55,7 @@ export class Runtime {
     this.#executor = new Executor(ports);
     this.#fitness = new FitnessProbe(ports, this.#executor);
     this.witness = new WitnessCaller(ports);
+    this.#volumes = new VolumeCaller(ports);
     this.#reactor = new Reactor({
       ...world,
       step: (event) => this.#step(event),
@@ -77,6 +83,7 @@ export class Runtime {
     this.#reactor.stop();
     this.#fitness.stop();
     this.watcher.stop();
+    this.#volumes.stop();
     this.witness.use(null);
   }
 
@@ -193,6 +200,9 @@ export class Runtime {
         break;
       case 'expect-start':
         this.#fitness.expect(output.group);
+        break;
+      case 'volume-call':
+        void this.#volumes.perform(output);
         break;
       case 'self-fence':
         this.world.selfFence(output.cause);

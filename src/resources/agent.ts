@@ -22,6 +22,8 @@ export type ActionContext = {
   readonly stoppedInOrder?: boolean | null;
   /** The other resources of the group: a file system finds its disk here. */
   readonly resources: readonly ResourceDefinition[];
+  /** Where each volume of the group is mounted. */
+  readonly volumeDirectories?: Readonly<Record<string, string>> | undefined;
   /** For the disk agent: the takeover of this disk was verified and committed in every earlier epoch. */
   readonly predecessorFenced: boolean;
   /** The epoch of the last such takeover; undefined if the history no longer has it. */
@@ -114,6 +116,7 @@ export const RESOURCE_CLASSES: Readonly<Record<string, ResourceClass>> = {
   'volume-group': 'mount',
   luks: 'mount',
   filesystem: 'mount',
+  volume: 'mount',
   bind: 'mount',
   // It begins at once, while the old lease runs out.
   'power-fence': 'mount',

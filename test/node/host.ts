@@ -123,6 +123,7 @@ export class Host {
     this.#endDaemon(kept);
     this.#machine.end();
     this.#cluster.stage.clear(this.name);
+    this.#cluster.volumes.powerOff(this.name);
   }
 
   powerOn(): void {
@@ -217,6 +218,7 @@ export class Host {
       crash: (error) => this.#crashed(error),
       log: this.log.open(parts.clock),
       mesh: parts.mesh,
+      openVolumes: async (notify) => this.#cluster.volumes.open(parts.clock, notify),
       agents: new Map(TYPES.map((type) => [type, parts.agent])),
       guardian: parts.guardian,
       logger: { debug: quiet, info: say, warn: say, error: say, flush: quiet },

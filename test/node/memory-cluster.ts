@@ -6,7 +6,13 @@
  * Reservations are modelled by what they promise (a newer key takes the older ones away); the real
  * protocol is tested where it lives.
  */
-import type { GroupDefinition, Member, ResourceDefinition } from '../../src/cluster/definition.ts';
+
+import type {
+  GroupDefinition,
+  Member,
+  ResourceDefinition,
+  VolumeDefinition,
+} from '../../src/cluster/definition.ts';
 import { defaultTimes } from '../../src/config/times.ts';
 import type { NodeConfig } from '../../src/config/types.ts';
 import type { GuardianEvidence } from '../../src/guardian/messages.ts';
@@ -17,6 +23,7 @@ import { VirtualClock } from '../simulation/virtual-clock.ts';
 import { FreezableNetwork } from './freezable-network.ts';
 import { Host } from './host.ts';
 import { Stage } from './stage.ts';
+import { VolumeStage } from './volumes/volume-stage.ts';
 
 export const INTERCONNECTS = ['ic1', 'ic2'] as const;
 
@@ -50,6 +57,7 @@ export type MemoryClusterOptions = {
   /** Machines that are there and no members: they do not run before somebody starts them. */
   readonly spare?: number;
   readonly groups?: readonly GroupDefinition[];
+  readonly volumes?: readonly VolumeDefinition[];
   /** For a control: a takeover leaves the former owner's key on the stage's disk. */
   readonly noFence?: boolean;
   /** Default: `fast`. With `safe`, a virtual minute costs far less processor time. */
@@ -65,6 +73,7 @@ export class MemoryCluster {
   readonly clock = new VirtualClock();
   readonly network = new FreezableNetwork({ scheduler: this.clock, latencyMs: 1 });
   readonly stage = new Stage(this.clock);
+  readonly volumes = new VolumeStage(this.clock);
   readonly random: ReturnType<typeof seededRandom>;
   readonly crashes: string[] = [];
   readonly log: string[] = [];
@@ -141,6 +150,7 @@ export class MemoryCluster {
       members: invited ? this.#machines : this.#machines.slice(0, this.#options.nodes),
       invited,
       groups: this.groups,
+      volumes: this.#options.volumes,
     };
   }
 

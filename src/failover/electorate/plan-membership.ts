@@ -15,6 +15,7 @@
 
 import { heldBy, memberOf, membersInOrder } from '../../cluster/queries.ts';
 import type { ClusterState } from '../../cluster/state.ts';
+import { volumeHeldBy } from '../../cluster/volume-queries.ts';
 import type { NodeId } from '../../lib/ids.ts';
 import type { ProblemCode } from '../../lib/problems.ts';
 import type { ChangeTarget, Configuration } from '../../raft/types.ts';
@@ -150,7 +151,9 @@ function chosen(input: ElectorateInput, attempts: readonly Attempt[]): Electorat
 function isToGo(state: ClusterState, node: NodeId): boolean {
   const member = memberOf(state, node);
   if (member === null) return state.usedNames.includes(node);
-  return member.role === 'leaving' && heldBy(state, node) === null;
+  return (
+    member.role === 'leaving' && heldBy(state, node) === null && volumeHeldBy(state, node) === null
+  );
 }
 
 /** Whether those alive are more than half of the voters. */
@@ -162,7 +165,7 @@ function removals({ state, configuration, inFlight }: ElectorateInput): readonly
   const { voters, learners } = configuration;
   return leavers(state)
     .filter((node) => !voters.includes(node) && !learners.includes(node))
-    .filter((node) => heldBy(state, node) === null)
+    .filter((node) => heldBy(state, node) === null && volumeHeldBy(state, node) === null)
     .map((node) => ({ key: `remove:${node}`, command: { kind: 'remove-member', node } as const }))
     .filter(({ key }) => !inFlight.has(key));
 }
@@ -176,8 +179,11 @@ function leavers(state: ClusterState): readonly NodeId[] {
 function holding({ state }: ElectorateInput): readonly MemberWaiting[] {
   return leavers(state).flatMap((node): MemberWaiting[] => {
     const held = heldBy(state, node)?.definition.group;
-    if (held === undefined) return [];
-    return [{ node, code: 'MEMBER_IN_USE', why: `${node} may still run group ${held}` }];
+    const volume = volumeHeldBy(state, node)?.definition.volume;
+    if (held === undefined && volume === undefined) return [];
+    const what =
+      held === undefined ? `has mounted volume ${volume}` : `may still run group ${held}`;
+    return [{ node, code: 'MEMBER_IN_USE', why: `${node} ${what}` }];
   });
 }
 

@@ -25,6 +25,7 @@ import {
   isGivenUp,
   isOver,
   isVisible,
+  isVolume,
   MAX_KILLS,
   needsPreparation,
   type Slot,
@@ -406,7 +407,11 @@ export class GroupRun {
     this.enter('down', this.ending?.code ?? '');
     this.effects.push({ kind: 'lease', verb: 'end' });
     // `stopped` comes first: with it in the log the next owner need not wait for this lease.
-    const harmful = this.slots.all.filter((one) => isVisible(one) && !this.slots.isFenced(one));
+    // On a volume it also spares this node the fence, so no process may be left.
+    const isSpared = this.slots.all.some(isVolume);
+    const harmful = this.slots.all.filter(
+      (one) => isVisible(one) && (isSpared || !this.slots.isFenced(one)),
+    );
     if (harmful.every(({ state }) => state === 'stopped')) {
       // What was killed, and was not started since, has left its data as a crash does.
       const clean = this.ending === null && !this.slots.all.some(({ killed }) => killed);

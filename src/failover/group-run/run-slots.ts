@@ -141,11 +141,12 @@ export class Slots {
     return [...found];
   }
 
-  /** Whether fencing makes the resource harmless: it needs a disk of the group, which the next owner takes away. */
+  /** Whether fencing makes the resource harmless: it needs a disk or a volume, which this node then loses. */
   isFenced(slot: Slot): boolean {
     if (slot.class === 'address') return false;
     return this.all.some(
-      (disk) => disk.class === 'disk' && this.withDependents(disk).includes(slot),
+      (disk) =>
+        (disk.class === 'disk' || isVolume(disk)) && this.withDependents(disk).includes(slot),
     );
   }
 
@@ -176,6 +177,10 @@ export class Slots {
 
 export function isVisible(slot: Slot): boolean {
   return slot.class === 'address' || slot.class === 'application';
+}
+
+export function isVolume(slot: Slot): boolean {
+  return slot.definition.type === 'volume';
 }
 
 export function needsPreparation(kind: RunClass): boolean {

@@ -19,6 +19,7 @@ import { NodeAges } from '../../failover/node-ages.ts';
 import { type PlannerInput, type PlannerOutput, plan } from '../../failover/planner.ts';
 import type { LeaseLedger } from '../../lease/lease-ledger.ts';
 import type { Epoch, GroupId, Millis } from '../../lib/ids.ts';
+import { planVolumes, type VolumePlan } from '../../volume/plan.ts';
 import type { NodeContext } from '../context.ts';
 import { type Effect, log } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
@@ -54,6 +55,7 @@ type Term = {
   /** Each waits for the new owner's `pledge`, so that both share one write during the takeover. */
   readonly reports: Map<GroupId, Command>;
   lastPlan: PlannerOutput | null;
+  volumesSince: VolumePlan['since'];
   isAwake: boolean;
   nextLookMs: Millis;
   restsUntilMs: Millis;
@@ -139,6 +141,7 @@ export class Leader {
         failing: new Map(),
         reports: new Map(),
         lastPlan: null,
+        volumesSince: new Map(),
         isAwake: true,
         nextLookMs: Infinity,
         restsUntilMs: 0,
@@ -185,6 +188,18 @@ export class Leader {
     );
     const submit = (proposal: Proposal) => this.propose(term, proposal, now);
     const effects = [...warnings, ...[...output.proposals, ...expired].flatMap(submit)];
+    const volumes =
+      input.state.volumes &&
+      planVolumes({
+        ...input,
+        ledger: this.ledger,
+        waiting: output.waiting,
+        since: term.volumesSince,
+      });
+    if (volumes !== undefined) {
+      term.volumesSince = volumes.since;
+      effects.push(...volumes.proposals.flatMap(submit));
+    }
     if (input.appliedOwnTerm) {
       const inFlight = new Set(term.inFlight.keys());
       const members = term.membership.step({ view: input.view, inFlight }, now);
@@ -195,6 +210,7 @@ export class Leader {
     if (groups > MANY_GROUPS) term.restsUntilMs = now + groups * REST_PER_GROUP_MS;
     const soonMs = now + this.node.config.times.heartbeatMs;
     term.nextLookMs = term.membership.isSettled ? nextLookMs(input, output) : soonMs;
+    term.nextLookMs = Math.min(term.nextLookMs, volumes?.nextLookMs ?? Infinity);
     term.lastPlan = output;
     term.isAwake = false;
     return effects;
@@ -223,6 +239,7 @@ export class Leader {
       bootstrapMembers: config.invited === true ? [] : config.members,
       bootstrapWitness: config.witness,
       bootstrapTimes: wantedOf(config),
+      bootstrapVolumes: config.volumes,
       bootstrapGroups: config.groups,
       inFlight: new Set([...term.inFlight.keys(), ...failing]),
       times: config.times,

@@ -25,10 +25,11 @@ export const FINAL_OBJECTIONS: readonly ProblemCode[] = [
   'GROUP_STANDBY',
 ];
 
-/** Only the leader knows the leases that the first three end. `recover` is written while no daemon runs. */
+/** Only the leader knows the leases that the first four end. `recover` is written while no daemon runs. */
 const NEVER_FORWARDED: readonly Command['kind'][] = [
   'assign',
   'expired',
+  'start-generation',
   'advance-times',
   'recover',
 ];

@@ -6,12 +6,13 @@ import { z } from 'zod';
 import { reasonSchema } from '../../cluster/command.ts';
 import { groupDefinitionSchema } from '../../cluster/definition.ts';
 import type { GroupState } from '../../cluster/state.ts';
-import { counter, epoch, list, name } from '../../lib/schema.ts';
+import { counter, epoch, list, name, table, text } from '../../lib/schema.ts';
 import type { NodeContext } from '../context.ts';
 
 export const handoverSchema = z.object({
   node: name,
   nodeNumber: counter,
+  volumeDirectories: table(text).optional(),
   /** `paused` also covers the maintenance of the group, the node or the cluster. */
   state: z.object({
     definition: groupDefinitionSchema,

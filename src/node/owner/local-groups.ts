@@ -51,10 +51,10 @@ export class LocalGroups {
           ...[...this.running.keys()].flatMap((name) => this.reconcile(name, now)),
         ];
       case 'inherited': {
-        const { state, nodeNumber } = event.handover;
+        const { state } = event.handover;
         const { group } = state.definition;
         const inherited = { ...firstState(state.definition), ...state };
-        this.running.set(group, new OwnedGroup(this.node, inherited, now, nodeNumber));
+        this.running.set(group, new OwnedGroup(this.node, inherited, now, event.handover));
         return this.tell(group, event, now);
       }
       case 'applied': {

@@ -12,6 +12,7 @@
  *
  * Reference: src/README.md, "Ownership and lease" and "Restart and disarm".
  */
+
 import { OWNER_RESTARTED } from '../../cluster/apply-ownership.ts';
 import type { Command } from '../../cluster/command.ts';
 import { resolveGroup } from '../../cluster/parameters.ts';
@@ -19,6 +20,7 @@ import { policyOf } from '../../cluster/policy.ts';
 import { leftBehind } from '../../cluster/predecessor.ts';
 import { extensionOf, groupOf } from '../../cluster/queries.ts';
 import type { GroupState } from '../../cluster/state.ts';
+import { volumeDirectoriesOf } from '../../cluster/volume-queries.ts';
 import { GroupRun } from '../../failover/group-run/group-run.ts';
 import type { ActionEnd, RunEffect, RunEvent } from '../../failover/group-run/run-types.ts';
 import { timeThatSuffices, withTimeToStart } from '../../failover/group-run/start-time.ts';
@@ -81,8 +83,8 @@ export class OwnedGroup {
   /** The daemon may end now: the guardian keeps the group long enough for the next one. */
   isReadyForRestart = false;
 
-  /** `number`: this node's number, for a replica that does not know it yet. */
-  constructor(node: NodeContext, group: GroupState, now: Millis, number?: number) {
+  /** `inherited` says what the replica of a new daemon does not know yet. */
+  constructor(node: NodeContext, group: GroupState, now: Millis, inherited?: Handover) {
     const { config, incarnation, replica } = node;
     this.node = node;
     this.ownership = { group: group.definition.group, epoch: group.epoch };
@@ -91,8 +93,14 @@ export class OwnedGroup {
     for (const [at, { name, startTimeoutMs }] of configured.resources.entries()) {
       if (resources[at]?.startTimeoutMs !== startTimeoutMs) this.raised.set(name, startTimeoutMs);
     }
-    const nodeNumber = number ?? configured.nodeNumber;
-    this.context = { ...configured, nodeNumber, resources, ...leftBehind(replica.state, group) };
+    const { nodeNumber, volumeDirectories } = inherited ?? configured;
+    this.context = {
+      ...configured,
+      nodeNumber,
+      ...(volumeDirectories && { volumeDirectories }),
+      resources,
+      ...leftBehind(replica.state, group),
+    };
     this.state = handoverState(group);
     this.extension = new OwnerExtension(incarnation);
     this.awaitsDaemon = comesBackInTime(node);
@@ -292,10 +300,11 @@ export class OwnedGroup {
     }
     const { paused } = this;
     if (before?.isExtended === isExtended && before.state.paused.join() === paused.join()) return;
-    const { node, nodeNumber } = this.context;
+    const { node, nodeNumber, volumeDirectories } = this.context;
     this.handover = {
       node,
       nodeNumber,
+      ...(volumeDirectories && { volumeDirectories }),
       state: { ...this.state, paused },
       awaitsDaemon,
       isExtended,
@@ -445,6 +454,7 @@ export function contextOf({ config, replica }: NodeContext, group: GroupState): 
     reason: group.reason,
     previousOwner: group.previousOwner,
     resources: resolveGroup(group.definition, config.node).resources,
+    ...volumeDirectoriesOf(replica.state, group.definition),
     predecessorFenced: false,
     lastEpoch: replica.state.lastEpoch,
   };

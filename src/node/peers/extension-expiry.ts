@@ -9,6 +9,7 @@
 
 import { groupNamedBy } from '../../cluster/command.ts';
 import { extensionOf, groupOf, unfinishedEpoch } from '../../cluster/queries.ts';
+import { allVolumes } from '../../cluster/volume-queries.ts';
 import type { Epoch, GroupId, Millis } from '../../lib/ids.ts';
 import type { NodeContext } from '../context.ts';
 import type { Effect } from '../effects.ts';
@@ -26,6 +27,8 @@ type Known = { readonly id: string; readonly epoch: Epoch; endsMs: Millis };
 export class ExtensionExpiry {
   private readonly node: NodeContext;
   private readonly known = new Map<GroupId, Known>();
+  /** The same for the members of volumes. */
+  private ofMembers: readonly (Known & { readonly volume: string })[] = [];
 
   constructor(node: NodeContext) {
     this.node = node;
@@ -34,9 +37,9 @@ export class ExtensionExpiry {
   step(event: ExpiryEvent, now: Millis): readonly Effect[] {
     switch (event.kind) {
       case 'deadline':
-        return [...this.known].flatMap(([name, { endsMs }]) =>
-          now >= endsMs ? this.end(name, 'it has run out') : [],
-        );
+        return [...this.known]
+          .flatMap(([name, { endsMs }]) => (now >= endsMs ? this.end(name, 'it has run out') : []))
+          .concat(this.endOfMembers(now));
       case 'fitness-checked':
         if (event.code !== null || !this.isLeftHere(event.group)) return [];
         return this.end(event.group, 'nothing of the group runs there');
@@ -47,6 +50,7 @@ export class ExtensionExpiry {
             ? [named]
             : [...this.known.keys(), ...Object.keys(this.node.replica.state.groups)];
         for (const name of names) this.follow(name, now);
+        if (named === null) this.followMembers(now);
         return [];
       }
     }
@@ -67,6 +71,38 @@ export class ExtensionExpiry {
       const lastsMs = extension.forMs * (1 + 2 * this.node.config.times.clockDrift) + EPSILON_MS;
       this.known.set(name, { id: extension.id, epoch: group.epoch, endsMs: now + lastsMs });
     }
+  }
+
+  private followMembers(now: Millis): void {
+    const { config, replica } = this.node;
+    this.ofMembers = allVolumes(replica.state).flatMap(({ definition: { volume }, members }) =>
+      members.flatMap(({ epoch, extension }) => {
+        if (extension === null) return [];
+        const { id, forMs } = extension;
+        const endsMs = now + forMs * (1 + 2 * config.times.clockDrift) + EPSILON_MS;
+        return (
+          this.ofMembers.find((one) => one.epoch === epoch && one.id === id) ?? {
+            volume,
+            epoch,
+            id,
+            endsMs,
+          }
+        );
+      }),
+    );
+  }
+
+  private endOfMembers(now: Millis): Effect[] {
+    const over = this.ofMembers.filter(({ endsMs }) => now >= endsMs);
+    for (const known of over) known.endsMs = Infinity;
+    return over.map(({ volume, epoch, id }) =>
+      report({
+        kind: 'member-report',
+        volume,
+        epoch,
+        report: { kind: 'end-extension', id, detail: 'it has run out' },
+      }),
+    );
   }
 
   /** The newest epoch is this node's, but this daemon does not run it. */

@@ -29,6 +29,7 @@ import { Progress } from '../../raft/progress.ts';
 import { Engagement } from '../../raft/witness/engagement.ts';
 import { WitnessProxy } from '../../raft/witness/proxy.ts';
 import { WriteQueue } from '../../raft/write-queue.ts';
+import { MemberRun } from '../../volume/member-run.ts';
 import { EntryCheck } from '../consensus/entry-check.ts';
 import { Proposals } from '../consensus/proposals.ts';
 import { RaftLoop } from '../consensus/raft-loop.ts';
@@ -53,6 +54,9 @@ import { ExtensionExpiry } from '../peers/extension-expiry.ts';
 import { HeartbeatSender } from '../peers/heartbeat-sender.ts';
 import { Members } from '../peers/members.ts';
 import { TeardownEvidence } from '../peers/teardown-evidence.ts';
+import { LateStops } from '../volumes/late-stops.ts';
+import { LocalVolumes } from '../volumes/local-volumes.ts';
+import { Membership } from '../volumes/membership.ts';
 import type { Mask } from './mask.ts';
 
 /** Every class that a driver may hold. Such a class has no `#private` member, and stores no function. */
@@ -64,6 +68,7 @@ const CLASSES: Readonly<Record<string, { readonly prototype: object }>> = {
   ...{ Leader, LeaseGranter, LeaseLedger, MembershipReconciler, CatchUp, GroupAges, NodeAges },
   ...{ LocalGroups, OwnedGroup, GroupRun, Slots, OwnerLease, LeaseRounds, Fitness },
   ...{ WitnessLink, WitnessProxy, Engagement, Isolation },
+  ...{ LocalVolumes, Membership, MemberRun, LateStops },
   ...{ OwnerExtension, ExtensionExpiry },
   ...{ Settings, TimesChanger, DelayGauge, DelaySurvey },
   Object,

@@ -2,7 +2,7 @@
  * Keeps passwords and the output of programs out of a trace, also inside log entries and snapshots.
  *
  * - Each text in a parameter of a resource becomes a numbered alias. Equal texts get equal aliases, so a
- *   replay sees the same differences between definitions. IP addresses stay.
+ *   replay sees the same differences between definitions. IP addresses and names of volumes stay.
  * - Free text becomes stars, because it may quote a program or a parameter. Problem codes stay.
  * - A chunk of a snapshot becomes zeros, because it cannot be decoded alone.
  *
@@ -47,7 +47,7 @@ export class Mask {
     // A group or a node may be named "parameters" too. Each of those has a nested object.
     if (Object.values(value).some(isTable)) return value;
     return mapFields(value, (name, one) =>
-      ADDRESS.test(`${name}=${one}`) ? one : this.#alias(one),
+      name === 'volume' || ADDRESS.test(`${name}=${one}`) ? one : this.#alias(one),
     );
   }
 

@@ -15,8 +15,8 @@ export const EXTENSIONS: readonly SystemMutant[] = [
     also: [
       {
         file: 'src/failover/planner.ts',
-        find: 'waitForExtension(group) ?? decision',
-        replace: 'decision',
+        find: 'waitForExtension(group) ?? waitForFence',
+        replace: 'waitForFence',
       },
     ],
     breaks: 'Restart and disarm: a group with an extension gets no new owner',

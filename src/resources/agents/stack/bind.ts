@@ -1,5 +1,5 @@
 /**
- * Agent `bind`: shows a directory of a group's file system at a second place.
+ * Agent `bind`: shows a directory of a group's file system or volume at a second place.
  *
  * A bind mount has no data of its own. The stop of its file system comes next, ends all users, and proves that the
  * device is free. Reference: mount(2), MS_BIND.
@@ -40,8 +40,12 @@ export class BindAgent extends BaseAgent<typeof bindSchema> {
 
   protected async onStart(action: BindAction): Promise<Outcome> {
     const { filesystem, subdirectory = '' } = action.parameters;
-    const { parameters } = resourceNamed(filesystem, action, 'filesystem');
-    const top = await trustedPath(String(parameters['directory']));
+    const { type, parameters } = resourceNamed(filesystem, action, 'filesystem');
+    const mountPoint =
+      type === 'volume'
+        ? action.volumeDirectories?.[String(parameters['volume'])]
+        : parameters['directory'];
+    const top = await trustedPath(String(mountPoint));
     const source = await trustedPath(join(top, subdirectory));
     const origin = mountOver(source, mounts());
     if (!isWithin(source, top)) throw misconfigured(action, 'subdirectory', `it is ${source}`);
@@ -70,6 +74,9 @@ export class BindAgent extends BaseAgent<typeof bindSchema> {
   protected async onStop(action: BindAction): Promise<Outcome> {
     const place = this.#placeOf(action);
     if (place === null || (await unmountDirectly(place))) return OK;
+    // A volume stays mounted, so no later stop would remove the bind.
+    if (resourceNamed(action.parameters.filesystem, action, 'filesystem').type === 'volume')
+      return await this.onKill(action);
     return { ...OK, detail: `${place} is busy; the stop of its file system unmounts it` };
   }
 

@@ -1,0 +1,241 @@
+/**
+ * The leader decides here what happens next to each volume. The first rule that applies gives one command:
+ *
+ * 1. Remove a member that has died, failed or left. This never waits for a recovery.
+ * 2. Start a generation that is stopped and fenced, once the leases of the dead are over.
+ * 3. Begin a recovery again that does not end.
+ * 4. While no volume is changing, let one node leave or join.
+ *
+ * An expulsion costs the node its mount for ten minutes. So the leader has more patience than with a group's owner.
+ */
+import { apply } from '../cluster/apply.ts';
+import { awaitedBeforeStart } from '../cluster/apply-generation.ts';
+import type { Command, CommandOf, Evidence } from '../cluster/command.ts';
+import { groupOf, membersInOrder } from '../cluster/queries.ts';
+import type { VolumeMember, VolumeState } from '../cluster/state.ts';
+import { allVolumes, isQuiet, unfencedOwners, unwantedOn } from '../cluster/volume-queries.ts';
+import type { Proposal } from '../failover/bootstrap.ts';
+import { detection } from '../failover/decision.ts';
+import type { Waiting } from '../failover/planner.ts';
+import { BOOT_GRACE_DETECTIONS, type PlannerInput } from '../failover/planner-input.ts';
+import { evidenceAbout } from '../failover/recovery.ts';
+import { type NodeView, nodeView } from '../failure-detection/view.ts';
+import type { LeaseLedger } from '../lease/lease-ledger.ts';
+import { durationText } from '../lib/duration.ts';
+import type { Millis, NodeId } from '../lib/ids.ts';
+import { objectionToJoin } from './eligibility.ts';
+import { unreadyJoiner } from './member-run.ts';
+
+/** A host that refuses connections has lost only its daemon, and its kernel still answers the other members. */
+export const DAEMON_PATIENCE_MS: Millis = 30_000;
+export const REPORT_LIMIT_MS: Millis = 15_000;
+export const UNMOUNT_LIMIT_MS: Millis = 60_000;
+/** Doubles with each retry, because a large journal takes its time. */
+const RECOVERY_LIMIT_MS: Millis = 5_000;
+const MOST_RETRIES = 3;
+/** The nodes do not all come back from an outage of the network at the same moment. */
+const LEAST_RETURN_GRACE_MS: Millis = 3_000;
+/** A living owner proves within so many checks of its fitness that its group is down. */
+const PROOF_INTERVALS = 3;
+
+export type VolumePlanInput = Omit<
+  PlannerInput,
+  'ledger' | 'ages' | 'clusterId' | `bootstrap${string}`
+> & {
+  readonly ledger: Pick<LeaseLedger, 'remainderOfMs' | 'longestLeaseMs'>;
+  /** From the plan for the groups. */
+  readonly waiting: readonly Waiting[];
+  /** From the last plan of this term. */
+  readonly since: VolumePlan['since'];
+};
+
+export type VolumePlan = {
+  readonly proposals: readonly Proposal[];
+  /** When the leader first saw each condition that it is waiting out. */
+  readonly since: ReadonlyMap<string, Millis>;
+  readonly nextLookMs: Millis;
+};
+
+/** The input, and what one plan notes for the next. */
+type Planning = VolumePlanInput & {
+  readonly next: { readonly since: Map<string, Millis>; nextLookMs: Millis };
+};
+type Cause = Pick<CommandOf<'begin-generation'>, 'node' | 'evidence' | 'stamps'>;
+
+export function planVolumes(input: VolumePlanInput): VolumePlan {
+  const planning: Planning = { ...input, next: { since: new Map(), nextLookMs: Infinity } };
+  const volumes = allVolumes(input.state);
+  const keyOf = ({ definition }: VolumeState): string => `volume:${definition.volume}`;
+  const propose = (volume: VolumeState, commands: readonly Command[]): Proposal[] => {
+    const key = keyOf(volume);
+    const command = commands.find((one) => apply(input.state, 0, one).outcome.ok);
+    return command === undefined || input.inFlight.has(key) ? [] : [{ key, command }];
+  };
+  const urgent = volumes.flatMap((volume) =>
+    propose(volume, [...removals(planning, volume), ...progress(planning, volume)]),
+  );
+  // A kernel mounts one file system at a time, so two joins could wait for each other.
+  const isCalm =
+    input.appliedOwnTerm &&
+    urgent.length === 0 &&
+    volumes.every((one) => isQuiet(one) && !input.inFlight.has(keyOf(one)));
+  const proposals = isCalm
+    ? volumes.flatMap((volume) => propose(volume, changes(input, volume))).slice(0, 1)
+    : urgent;
+  return { proposals, ...planning.next };
+}
+
+function removals(planning: Planning, volume: VolumeState): readonly Command[] {
+  return volume.members.flatMap((member) => {
+    const seen = nodeView(planning.view, member.node);
+    const fault = faultOf(planning, volume, member);
+    const cause =
+      fault === null
+        ? seen && deathOf(planning, volume, member, seen)
+        : reported(planning, member.node, fault);
+    return cause === null ? [] : [begin(volume, 'remove', cause)];
+  });
+}
+
+/** Why a member must go although it may be alive. */
+function faultOf(
+  planning: Planning,
+  volume: VolumeState,
+  { node, epoch, status, failure }: VolumeMember,
+): string | null {
+  if (status === 'left') return 'it has unmounted';
+  if (failure !== null) return `${failure.detail} (${failure.code})`;
+  if (status === 'leaving' && hasLasted(planning, `leaving ${epoch}`, 2 * UNMOUNT_LIMIT_MS))
+    return 'it did not unmount';
+  if (status === 'joining' && volume.members.length > 1 && volume.gone.some(({ isDead }) => isDead))
+    return 'a member died during its join';
+  const { state, waiting, times } = planning;
+  const blocked = waiting.find(({ code, group: name }) => {
+    const group = code === 'VOLUME_NOT_FENCED' ? groupOf(state, name) : null;
+    return group !== null && unfencedOwners(state, group).some((one) => one.node === node);
+  });
+  const limitMs = PROOF_INTERVALS * times.fitnessIntervalMs + planning.ledger.longestLeaseMs;
+  if (blocked === undefined || !hasLasted(planning, `unproven ${epoch}`, limitMs)) return null;
+  return `it has not proven that group ${blocked.group} is down`;
+}
+
+function deathOf(
+  planning: Planning,
+  { definition }: VolumeState,
+  member: VolumeMember,
+  seen: NodeView,
+): Cause | null {
+  if (seen.state !== 'dead') return null;
+  const { now, leaderSinceMs, ledger, times } = planning;
+  const dead = (kind: Evidence['kind'], detail: string): Cause => ({
+    node: member.node,
+    evidence: evidenceAbout(planning, seen, kind, detail),
+    stamps: seen.silentMs === null ? [] : detection(planning, seen.silentMs, now),
+  });
+  if (seen.proofOfDeath || seen.isStarting === true) {
+    const limitMs = member.status === 'mounted' ? DAEMON_PATIENCE_MS : 0;
+    const isOver = hasLasted(planning, `away ${member.epoch}`, limitMs);
+    return isOver ? dead('proof-of-death', 'its daemon has ended, and no new one has come') : null;
+  }
+  // Without a leader for so long, every mount is paused already.
+  const followsOutage =
+    leaderSinceMs - (now - (seen.silentMs ?? Infinity)) > 2 * ledger.longestLeaseMs;
+  const graceMs = Math.max(LEAST_RETURN_GRACE_MS, BOOT_GRACE_DETECTIONS * times.detectionMs);
+  if (followsOutage && !hasCome(planning, leaderSinceMs + graceMs)) return null;
+  if (
+    seen.heardByOthers &&
+    !hasCome(planning, now + ledger.remainderOfMs(definition.volume, [member], now))
+  )
+    return null;
+  return dead('silence', 'no heartbeat on any network');
+}
+
+function progress(planning: Planning, volume: VolumeState): readonly Command[] {
+  const { phase, members, retries, generation, definition } = volume;
+  const stalled = members.find(({ step }) => step === 'stalled');
+  if (stalled !== undefined)
+    return [
+      begin(volume, 'retry', reported(planning, stalled.node, `${stalled.node} has a new daemon`)),
+    ];
+  if (phase === 'stopping') return whileStopping(planning, volume);
+  const late = members.findLast(({ step }) => step !== 'recovered');
+  const limitMs = RECOVERY_LIMIT_MS * 2 ** Math.min(retries, MOST_RETRIES);
+  if (
+    late === undefined ||
+    !hasLasted(planning, `recovering ${definition.volume} ${generation}`, limitMs)
+  )
+    return [];
+  const cause = reported(
+    planning,
+    late.node,
+    `${late.node} did not recover within ${durationText(limitMs)}`,
+  );
+  const retry = begin(volume, 'retry', cause);
+  return retries < MOST_RETRIES ? [retry] : [begin(volume, 'remove', cause), retry];
+}
+
+function whileStopping(planning: Planning, volume: VolumeState): readonly Command[] {
+  const { now, ledger } = planning;
+  const { definition, generation, gone } = volume;
+  const joiner = unreadyJoiner(volume);
+  const awaited = joiner === undefined ? awaitedBeforeStart(volume) : [joiner];
+  if (awaited.length > 0) {
+    const limitMs = REPORT_LIMIT_MS + (joiner === undefined ? 0 : definition.disk.startTimeoutMs);
+    const detail = `it did not report within ${durationText(limitMs)}`;
+    return awaited
+      .filter(({ epoch }) => hasLasted(planning, `awaited ${epoch} ${generation}`, limitMs))
+      .map(({ node }) => begin(volume, 'remove', reported(planning, node, detail)));
+  }
+  // The fence stops the writes of the dead. Only the end of their leases stops their reads from the cache.
+  const readers = gone.filter(({ isPaused }) => !isPaused);
+  if (!hasCome(planning, now + ledger.remainderOfMs(definition.volume, readers, now))) return [];
+  return [{ kind: 'start-generation', ...guardOf(volume) }];
+}
+
+/** Each change stops all members, so it waits for a member whose daemon is away. */
+function changes(input: VolumePlanInput, volume: VolumeState): readonly Command[] {
+  const { state, view } = input;
+  if (volume.members.some(({ node }) => nodeView(view, node)?.state !== 'alive')) return [];
+  const leaves = volume.members
+    .filter(({ node, wantsToLeave }) => wantsToLeave || unwantedOn(state, volume, node) !== null)
+    .map(({ node }) => ({ kind: 'order-unmount', ...guardOf(volume), node }) as const);
+  const joins = membersInOrder(state)
+    .filter(({ member }) => objectionToJoin(input, volume, member.node) === null)
+    .map(({ member }) =>
+      begin(volume, 'join', reported(input, member.node, 'it can mount the volume')),
+    );
+  return [...leaves, ...joins];
+}
+
+function begin(
+  volume: VolumeState,
+  change: CommandOf<'begin-generation'>['change'],
+  cause: Cause,
+): Command {
+  return { kind: 'begin-generation', ...guardOf(volume), change, ...cause };
+}
+
+function guardOf({ definition, generation }: VolumeState) {
+  return { volume: definition.volume, expectedGeneration: generation };
+}
+
+function reported({ self }: VolumePlanInput, node: NodeId, detail: string): Cause {
+  return {
+    node,
+    evidence: { kind: 'reported', observer: self, perInterconnectMs: {}, detail },
+    stamps: [],
+  };
+}
+
+/** Whether each plan for so long has asked about this condition. */
+function hasLasted(planning: Planning, condition: string, limitMs: Millis): boolean {
+  const sinceMs = planning.since.get(condition) ?? planning.now;
+  planning.next.since.set(condition, sinceMs);
+  return hasCome(planning, sinceMs + limitMs);
+}
+
+/** If the time has not come, the leader plans again then. */
+function hasCome({ now, next }: Planning, atMs: Millis): boolean {
+  if (now < atMs) next.nextLookMs = Math.min(next.nextLookMs, atMs);
+  return now >= atMs;
+}

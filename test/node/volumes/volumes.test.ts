@@ -1,0 +1,265 @@
+/** Volumes in a whole cluster, on the virtual clock. */
+import { afterEach, describe, expect, it } from 'vitest';
+import type { Command } from '../../../src/cluster/command.ts';
+import { leave } from '../../../src/node/leave.ts';
+import { extendLeases } from '../../../src/node/restart.ts';
+import { Recorder } from '../../../src/node/trace/recorder.ts';
+import { Replay } from '../../../src/node/trace/replay.ts';
+import { aVolume, usingVolume } from '../../volume/a-volume.ts';
+import {
+  groupNamed,
+  INTERCONNECTS,
+  MemoryCluster,
+  type MemoryClusterOptions,
+} from '../memory-cluster.ts';
+import { LineSink } from '../trace/line-sink.ts';
+
+const ALL = 'node1,node2,node3';
+const WITHOUT_3 = 'node1,node2';
+const SHARED = aVolume({ interconnect: 'ic1' });
+const OTHER = {
+  ...SHARED,
+  volume: 'other',
+  disk: { ...SHARED.disk, parameters: { identity: 'naa.6002' } },
+  filesystem: { ...SHARED.filesystem, directory: '/srv/other' },
+};
+let cluster: MemoryCluster;
+
+const state = () => cluster.host('node1').driver.replica.state;
+const volume = () => state().volumes?.['shared'];
+const lines = (event: string) => state().history.filter((line) => line.event === event);
+const node3 = () => cluster.host('node3');
+const submit = (command: Command) => void cluster.host('node1').runtime.submit(command, 5_000);
+
+async function until(holds: () => boolean, limitMs = 20_000): Promise<void> {
+  const came = await cluster.clock.until(holds, limitMs);
+  expect(came, [...cluster.crashes, ...cluster.log.slice(-30)].join('\n')).toBe(true);
+}
+
+function runsOn(nodes: string, limitMs?: number): Promise<void> {
+  const members = () =>
+    volume()
+      ?.members.map(({ node }) => node)
+      .sort()
+      .join();
+  return until(
+    () => volume()?.phase === 'running' && members() === nodes && cluster.volumes.users() === nodes,
+    limitMs,
+  );
+}
+
+async function boot(options: Partial<MemoryClusterOptions> = {}): Promise<void> {
+  cluster = new MemoryCluster({
+    nodes: 3,
+    profile: 'safe',
+    groups: [],
+    volumes: [SHARED],
+    ...options,
+  });
+  cluster.start();
+  await runsOn(ALL);
+}
+
+function cut(nodes: string, isCut = true): void {
+  for (const node of nodes.split(','))
+    for (const over of INTERCONNECTS) cluster.cut(node, over, isCut);
+}
+
+async function finish(work: Promise<unknown>): Promise<void> {
+  let isDone = false;
+  void work.then(() => {
+    isDone = true;
+  });
+  await until(() => isDone);
+}
+
+afterEach(() => {
+  expect([...cluster.crashes, ...cluster.volumes.violations, ...cluster.stage.violations]).toEqual(
+    [],
+  );
+  cluster.end();
+});
+
+describe('a member of a volume', () => {
+  it('that is cut off is fenced and paused before the others go on, and joins again later', async () => {
+    await boot();
+    cut('node3');
+    await runsOn(WITHOUT_3);
+    expect(lines('volume-expelled')).toMatchObject([
+      { node: 'node3', evidence: { kind: 'silence' } },
+    ]);
+    expect(lines('volume-fenced')).toMatchObject([
+      { detail: 'node3', stamps: [{ phase: 'fence' }] },
+    ]);
+    cut('node3', false);
+    await runsOn(ALL);
+  });
+
+  it('that loses its key is expelled from all its volumes, without a wait for its lease', async () => {
+    await boot({ volumes: [SHARED, OTHER] });
+    await until(() => cluster.volumes.users('other') === ALL);
+    cluster.volumes.hanging.add('node3 clear');
+    cluster.volumes.keys.delete(node3().driver.volumes.membership('other')?.run.epoch ?? 0);
+    await runsOn(WITHOUT_3, 1_000);
+    expect(state().volumes?.['other']?.offers['node3']?.code).toBe('DISK_FENCED');
+    expect(volume()?.offers['node3']?.code).toBe('VOLUME_EXPELLED');
+  });
+
+  it('whose disk hangs resets its machine if that is configured', async () => {
+    await boot({ volumes: [{ ...SHARED, onExpulsion: 'reset' }] });
+    cluster.volumes.hanging.add('node3 defend').add('node3 clear');
+    await until(() => !node3().powered);
+    await runsOn(WITHOUT_3);
+  });
+
+  it('pauses without a majority, and keeps its mount even if it returns last', async () => {
+    await boot();
+    cut(ALL);
+    await cluster.clock.advance(12_000);
+    expect(cluster.volumes.users()).toBe('');
+    cluster.healAll();
+    cut('node3');
+    await until(() => cluster.volumes.users() === WITHOUT_3);
+    cluster.healAll();
+    await runsOn(ALL);
+    expect(volume()?.generation).toBe(3);
+  });
+
+  it('goes on in the same generation after a crash of its daemon, unless no daemon comes', async () => {
+    await boot();
+    node3().killDaemon();
+    await cluster.clock.advance(5_000);
+    expect(cluster.volumes.users()).toBe(WITHOUT_3);
+    node3().start();
+    await runsOn(ALL);
+    expect(volume()?.generation).toBe(3);
+    node3().killDaemon();
+    await runsOn(WITHOUT_3, 40_000);
+    node3().start();
+    await runsOn(ALL);
+  });
+
+  it('stays usable through a restart, and is expelled only after its long lease', async () => {
+    await boot();
+    await finish(extendLeases(node3().runtime, 10_000));
+    node3().killDaemon();
+    const isInterrupted = () => cluster.volumes.users() !== ALL;
+    expect(await cluster.clock.until(isInterrupted, 5_000)).toBe(false);
+    node3().start();
+    expect(await cluster.clock.until(isInterrupted, 5_000)).toBe(false);
+    expect(volume()?.members.map(({ extension }) => extension)).toEqual([null, null, null]);
+    await finish(extendLeases(node3().runtime, 10_000));
+    cut('node3');
+    await runsOn(WITHOUT_3);
+  });
+
+  it('unmounts in order before it leaves the cluster; a stuck recovery begins again', async () => {
+    await boot();
+    cluster.volumes.stuckRecoveries = 1;
+    submit({ kind: 'set-role', node: 'node3', role: 'leaving', by: 'test' });
+    await runsOn(WITHOUT_3);
+    await until(() => state().members['node3'] === undefined);
+    expect(
+      ['volume-left', 'volume-retried', 'volume-expelled'].map((event) => lines(event).length),
+    ).toEqual([1, 1, 0]);
+  });
+
+  it('unmounts when all daemons stop at once', async () => {
+    await boot();
+    await finish(
+      Promise.all(
+        cluster.hosts.map((host) => leave(host.runtime, null).then(() => host.killDaemon())),
+      ),
+    );
+    expect(cluster.volumes.mounts).toBe(0);
+    cluster.start();
+    await runsOn(ALL);
+  });
+
+  it('mounts again after all nodes have lost their power', async () => {
+    await boot();
+    for (const host of cluster.hosts) host.powerOff();
+    for (const host of cluster.hosts.slice(0, 2)) host.powerOn();
+    await runsOn(WITHOUT_3);
+  });
+});
+
+describe('a group on a volume', () => {
+  async function bootWithGroup(): Promise<void> {
+    const group = groupNamed('g', ['node3', 'node2']);
+    await boot({ groups: [{ ...group, resources: [usingVolume(), ...group.resources.slice(2)] }] });
+    await until(() => state().groups['g']?.phase === 'serving');
+    expect(cluster.serving()).toBe('node3');
+  }
+  const hasMoved = () => until(() => cluster.serving() === 'node2');
+
+  it('gets its next owner only after the fence, and the trace replays', async () => {
+    await bootWithGroup();
+    const trace: string[] = [];
+    const host = cluster.host('node2');
+    const recorder = new Recorder(host.driver, new LineSink((line) => trace.push(line)), '0.0.1');
+    cluster.traced = (one, step) => void (one === host && recorder.record(step));
+    node3().freeze();
+    await hasMoved();
+    expect(lines('assigned')[1]?.index).toBeGreaterThan(
+      lines('volume-fenced')[0]?.index ?? Infinity,
+    );
+    const replay = new Replay();
+    expect(trace.flatMap((line) => replay.feed(JSON.parse(line)) ?? [])).toEqual([]);
+    expect(replay.steps).toBeGreaterThan(100);
+  });
+
+  it('moves before its node unmounts for standby', async () => {
+    await bootWithGroup();
+    submit({
+      kind: 'set-mode',
+      subject: { kind: 'node', node: 'node3' },
+      mode: 'standby',
+      by: 'test',
+    });
+    await hasMoved();
+    await runsOn(WITHOUT_3);
+    expect(lines('volume-left')[0]?.index).toBeGreaterThan(lines('stopped')[0]?.index ?? Infinity);
+  });
+
+  it('follows the loss of the disk', async () => {
+    await bootWithGroup();
+    cluster.volumes.hanging.add('node3 defend');
+    await hasMoved();
+  });
+
+  it.each([
+    ['the guardian proves the stop', true, false, 0],
+    ['the next daemon proves the stop', false, true, 0],
+    ['the stop is not proven', false, false, 1],
+  ])(
+    'costs a crashed owner its mount only without a proof: %s',
+    async (_, isHeard, comesBack, expulsions) => {
+      await bootWithGroup();
+      if (!isHeard) cluster.publish = () => undefined;
+      node3().killDaemon();
+      await until(() => cluster.serving() === null);
+      if (comesBack) node3().start();
+      await until(() => cluster.serving() !== null);
+      expect(lines('volume-expelled')).toHaveLength(expulsions);
+    },
+  );
+
+  it('keeps its mount while it is disarmed', async () => {
+    await bootWithGroup();
+    submit({
+      kind: 'disarm',
+      groups: ['g'],
+      forMs: 600_000,
+      expiresAtMs: cluster.clock.now() + 600_000,
+      by: 'test',
+    });
+    await until(() => volume()?.members.some(({ extension }) => extension?.isHeld) === true);
+    cut('node3');
+    await cluster.clock.advance(8_000);
+    expect([cluster.serving(), cluster.volumes.users()]).toEqual(['node3', ALL]);
+    node3().powerOff();
+    submit({ kind: 'arm', groups: ['g'], force: true, by: 'test' });
+    await hasMoved();
+  });
+});
