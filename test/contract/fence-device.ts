@@ -295,6 +295,22 @@ export const FENCE_DEVICE_CONTRACT: readonly Clause[] = [
     },
   },
   {
+    name: 'type 7: every registrant reserves and writes, and the reservation outlasts the first one',
+    run: async (lab) => {
+      const [a, b] = [verbs(lab.a), verbs(lab.b)];
+      equal(await a.register(0n, A), 'good');
+      equal(await a.reserve(A, 7), 'good');
+      equal(await lab.write('b'), 'reservation-conflict');
+      equal(await b.register(0n, B), 'good');
+      equal(await b.reserve(B, 7), 'good');
+      deepEqual([await lab.write('a'), await lab.write('b')], ['good', 'good']);
+      equal(await b.preempt(B, A, 7), 'good');
+      equal((await b.reservation()).type, 7);
+      deepEqual([await lab.write('a'), await lab.write('b')], ['reservation-conflict', 'good']);
+      equal(await a.preempt(A, B, 7), 'reservation-conflict');
+    },
+  },
+  {
     name: 'who was preempted writes no more',
     run: async (lab) => {
       equal(await verbs(lab.a).register(0n, A), 'good');

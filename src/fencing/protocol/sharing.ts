@@ -2,7 +2,7 @@
  * Joins the disk of a volume, or fences its dead members. A pure state machine: one command, then its reply.
  *
  *   join:  read the reservation → read the keys → REGISTER on each path → RESERVE → verify
- *   fence: read the keys ⇄ PREEMPT a dead key → LOGICAL UNIT RESET → read the keys → verify
+ *   fence: read the keys ⇄ PREEMPT a dead key → LOGICAL UNIT RESET → verify → read the keys
  *
  * A fence resets even if it found no dead key. An earlier fencer may have died after its PREEMPT, or a rebooted node
  * may have swapped its key. The target can still hold a write of the dead member in both cases. PREEMPT AND ABORT
@@ -57,7 +57,7 @@ export type SharingState =
   | { readonly kind: 'failed'; readonly code: ProblemCode; readonly by: ReservationKey | null };
 
 /** Each lost path allows one more. */
-const MAX_ROUNDS = 6;
+const MAX_ROUNDS = 8;
 
 export function beginSharing(goal: SharingGoal): ProtocolStep<SharingState> {
   return emit(nextRound({ goal, paths: goal.paths, round: 0, repeats: 0 }));
@@ -112,13 +112,8 @@ function onReply(state: Running, reply: PrReply): SharingState {
       assert(state.kind === 'reading-keys', 'only READ KEYS answers keys');
       if (facts.goal.task === 'join') return register(facts, reply.keys);
       return removeDead(facts, reply.keys, state.wasReset);
-    case 'reservation': {
-      const isShared = reply.type === SHARED_TYPE;
-      if (reply.holder !== null && !isShared) return failed('VOLUME_DISK_RESERVED', reply.holder);
-      if (state.kind !== 'verifying') return { kind: 'reading-keys', facts, wasReset: false };
-      if (isShared) return { kind: 'done', paths: facts.paths };
-      return facts.goal.task === 'join' ? nextRound(facts) : failed('DISK_FENCED');
-    }
+    case 'reservation':
+      return onReservation(state, reply);
     case 'good':
       return onGood(state);
     case 'reservation-conflict':
@@ -134,6 +129,20 @@ function onReply(state: Running, reply: PrReply): SharingState {
   }
 }
 
+/** A fence reads the keys last: its own key proves that no CLEAR has opened the disk meanwhile. */
+function onReservation(
+  { kind, facts }: Running,
+  { holder, type }: Extract<PrReply, { kind: 'reservation' }>,
+): SharingState {
+  const isShared = type === SHARED_TYPE;
+  if (facts.goal.task === 'fence') {
+    return isShared ? { kind: 'reading-keys', facts, wasReset: true } : failed('DISK_FENCED');
+  }
+  if (holder !== null && !isShared) return failed('VOLUME_DISK_RESERVED', holder);
+  if (kind !== 'verifying') return { kind: 'reading-keys', facts, wasReset: false };
+  return isShared ? { kind: 'done', paths: facts.paths } : failed('DISK_FENCED');
+}
+
 /** reading-keys → registering. REGISTER compares and swaps, so a late one never replaces a newer key. */
 function register(facts: Facts, keys: readonly ReservationKey[]): SharingState {
   const { goal } = facts;
@@ -144,7 +153,7 @@ function register(facts: Facts, keys: readonly ReservationKey[]): SharingState {
   return { kind: 'registering', facts, left: facts.paths, candidates, tried: 0 };
 }
 
-/** reading-keys → preempting | resetting | verifying. Only a reset after a read without dead keys counts. */
+/** reading-keys → preempting | resetting | done. Only a reset after a read without dead keys counts. */
 function removeDead(
   facts: Facts,
   keys: readonly ReservationKey[],
@@ -156,7 +165,7 @@ function removeDead(
   if (newer !== undefined) return failed('VOLUME_KEY_NEWER', newer);
   const victims = [...new Set(keys.filter((key) => roleOf(goal, key) === 'dead'))];
   if (victims.length > 0) return { kind: 'preempting', facts, victims };
-  return { kind: wasReset ? 'verifying' : 'resetting', facts };
+  return wasReset ? { kind: 'done', paths: facts.paths } : { kind: 'resetting', facts };
 }
 
 function onGood(state: Running): SharingState {
@@ -170,10 +179,8 @@ function onGood(state: Running): SharingState {
       const victims = state.victims.slice(1);
       return victims.length > 0 ? { ...state, victims } : nextRound(facts);
     }
-    case 'resetting':
-      return { kind: 'reading-keys', facts, wasReset: true };
     default:
-      assert(state.kind === 'reserving', 'a read answers data');
+      assert(state.kind === 'reserving' || state.kind === 'resetting', 'a read answers data');
       return { kind: 'verifying', facts };
   }
 }
@@ -183,7 +190,8 @@ function onConflict(state: Running): SharingState {
   if (state.kind === 'registering' && state.tried + 1 < state.candidates.length) {
     return { ...state, tried: state.tried + 1 };
   }
-  return nextRound(state.facts);
+  // A preempted joiner that registered again could keep a fence from ever ending.
+  return state.kind === 'reserving' ? failed('DISK_FENCED') : nextRound(state.facts);
 }
 
 /** The lost command may have been executed, so everything is read again on the other paths. */

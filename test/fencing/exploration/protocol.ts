@@ -5,34 +5,48 @@
  */
 import { readFileSync } from 'node:fs';
 import { stripTypeScriptTypes } from 'node:module';
+import { admit, beginAdmission } from '../../../src/fencing/protocol/admission.ts';
 import { beginDefence, defend } from '../../../src/fencing/protocol/defence.ts';
+import { beginSharing, share } from '../../../src/fencing/protocol/sharing.ts';
 import { begin, step } from '../../../src/fencing/protocol/takeover.ts';
 
-export type Protocol = {
-  readonly begin: typeof begin;
-  readonly step: typeof step;
-  readonly beginDefence: typeof beginDefence;
-  readonly defend: typeof defend;
-};
+export type Protocol = typeof REAL;
+
+/** Each file imports only those before it. */
+const FILES = [
+  'registrants.ts',
+  'takeover-rules.ts',
+  'takeover.ts',
+  'defence.ts',
+  'admission.ts',
+  'sharing.ts',
+] as const;
 
 export type Patch = {
-  readonly file: 'takeover.ts' | 'takeover-rules.ts' | 'defence.ts';
+  readonly file: (typeof FILES)[number];
   readonly find: string;
   readonly replace: string;
 };
 
-export const REAL: Protocol = { begin, step, beginDefence, defend };
+export const REAL = {
+  begin,
+  step,
+  beginDefence,
+  defend,
+  beginAdmission,
+  admit,
+  beginSharing,
+  share,
+};
 
 const FOLDER = new URL('../../../src/fencing/protocol/', import.meta.url);
 
 /** @throws RangeError where a patch does not fit the source any more. */
 export async function patched(patches: readonly Patch[]): Promise<Protocol> {
   if (patches.length === 0) return REAL;
-  const rules = moduleOf('takeover-rules.ts', patches, {});
-  const takeover = moduleOf('takeover.ts', patches, { './takeover-rules.ts': rules });
-  const defence = moduleOf('defence.ts', patches, { './takeover.ts': takeover });
-  const [one, other] = await Promise.all([load(takeover), load(defence)]);
-  return { ...(one as Protocol), ...(other as Protocol) };
+  const modules: Record<string, string> = {};
+  for (const file of FILES) modules[`./${file}`] = moduleOf(file, patches, modules);
+  return Object.assign({}, ...(await Promise.all(Object.values(modules).map(load))));
 }
 
 /** Not resolved by the test runner: the module is made of its own text. */
@@ -50,6 +64,10 @@ function moduleOf(
     const pieces = text.split(find);
     if (pieces.length !== 2) throw new RangeError(`not once in ${file}: ${find}`);
     text = pieces.join(replace);
+  }
+  const isChanged = (path: string) => text.includes(path) && replaced[path]?.startsWith('data:');
+  if (!patches.some((patch) => patch.file === file) && !Object.keys(replaced).some(isChanged)) {
+    return new URL(file, FOLDER).href;
   }
   const code = stripTypeScriptTypes(text).replace(
     /from '(\.[^']+)'/g,

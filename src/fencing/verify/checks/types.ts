@@ -3,7 +3,17 @@
  * wrong permission corrupts data. Reference: SPC-4 §5.13.1 table 65, §5.13.9; SBC-3 §4.17.
  */
 import { RESERVATION_TYPES, type ReservationType } from '../../fence-device.ts';
-import { deviation, hold, holdingOn, judged, read, register, type Step, write } from '../talk.ts';
+import {
+  deviation,
+  hold,
+  holdingOn,
+  judged,
+  preempt,
+  read,
+  register,
+  type Step,
+  write,
+} from '../talk.ts';
 import type { Check, CheckContext, Talk } from '../words.ts';
 
 const NAMES: Readonly<Record<ReservationType, string>> = {
@@ -21,6 +31,8 @@ const NEEDED: Partial<Record<ReservationType, string>> = {
   5: 'groups can use one path only, with `reservation-type: 1`',
 };
 
+const NO_VOLUME = 'no effect on groups, but the disk cannot carry a volume';
+
 const REGISTRANTS_MAY: readonly ReservationType[] = [5, 6, 7, 8];
 const READS_REFUSED: readonly ReservationType[] = [3, 6, 8];
 const ALL_HOLD: readonly ReservationType[] = [7, 8];
@@ -29,7 +41,8 @@ export const TYPES: readonly Check[] = RESERVATION_TYPES.map(typeCheck);
 
 function typeCheck(type: ReservationType): Check {
   const lacking = type in NEEDED ? 'limited' : 'differs';
-  const means = NEEDED[type] ?? 'no effect: the cluster uses types 1 and 5';
+  const means =
+    NEEDED[type] ?? (type === 7 ? NO_VOLUME : 'no effect: the cluster does not need it');
   return {
     name: `type ${type}`,
     *talk(context) {
@@ -69,5 +82,11 @@ function* accesses(type: ReservationType, { keys }: CheckContext): Talk<readonly
   const registered = yield* read('second');
   steps.push(['a read of a registrant', registered.refusal ?? 'good', allowed(mayRead || shared)]);
   steps.push(['a write of a registrant', yield* write('second', data), allowed(shared)]);
+  if (type !== 7) return steps;
+  // The fence of a volume. The reservation must outlast the node that made it.
+  const fenced = yield* preempt('second', keys.second, keys.first, { type, abort: false });
+  steps.push(['PREEMPT of the first node', fenced, 'good']);
+  steps.push(['a write of the preempted node', yield* write('first', data), allowed(false)]);
+  steps.push(['a write of the remaining node', yield* write('second', data), 'good']);
   return steps;
 }

@@ -1,0 +1,26 @@
+/** Every history of a volume's disk within small bounds. HOLDFAST_LONG=1 adds the larger scopes. */
+import { describe, expect, it } from 'vitest';
+import { patched, REAL } from '../exploration/protocol.ts';
+import { Explorer } from './explorer.ts';
+import { RULES, SCOPES, type Scope } from './scopes.ts';
+
+const scopes = Object.entries<Scope>(SCOPES).filter(
+  ([, { isLong }]) => !isLong || process.env['HOLDFAST_LONG'] === '1',
+);
+
+describe('the shared disk', { timeout: 600_000 }, () => {
+  it.each(scopes)('comes to no harm in the scope %s', (name, scope) => {
+    const { states, ends, story } = new Explorer(scope, REAL).run();
+    console.log(`${name}: ${states} states`);
+    expect(story).toBeNull();
+    expect(ends > 0).toBe(scope.outsider === undefined || scope.outsider === 'group');
+  });
+
+  it.each(RULES)('needs the rule: %s', async (_, scope, harm, without) => {
+    const explorer =
+      typeof without === 'string'
+        ? new Explorer(SCOPES[scope], REAL, without)
+        : new Explorer(SCOPES[scope], await patched(without));
+    expect(explorer.run(harm).story?.at(-1)).toBe(harm);
+  });
+});
