@@ -78,6 +78,7 @@ const IMPURITIES: readonly (readonly [RegExp, string])[] = [
 const PORTS: ReadonlySet<string> = new Set([
   'src/lib/clock.ts',
   'src/raft/log-store.ts',
+  'src/volume/lock-port.ts',
   'src/volume/port.ts',
 ]);
 

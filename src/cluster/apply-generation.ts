@@ -6,6 +6,7 @@
  */
 import { MAX_EPOCH, type NodeId } from '../lib/ids.ts';
 import type { CommandOf, MemberReport } from './command.ts';
+import { withMembersOnly } from './file-locks/table.ts';
 import { clashOf } from './initiators.ts';
 import { lookup, memberOf } from './queries.ts';
 import {
@@ -151,9 +152,11 @@ export function start(state: ClusterState, volume: VolumeState): Ruling {
   const members = volume.members.map(
     (one): VolumeMember => (one.status === 'joining' ? { ...one, status: 'mounting' } : one),
   );
+  const epochs = members.map(({ epoch }) => epoch);
+  const freed = volume.locks && { locks: withMembersOnly(volume.locks, epochs) };
   return acceptVolume(
     state,
-    { ...volume, phase: 'recovering', members },
+    { ...volume, ...freed, phase: 'recovering', members },
     { event: 'volume-started' },
   );
 }

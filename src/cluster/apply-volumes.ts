@@ -4,6 +4,8 @@ import { unreachable } from '../lib/assert.ts';
 import * as generation from './apply-generation.ts';
 import type { Command, CommandOf } from './command.ts';
 import type { VolumeDefinition } from './definition.ts';
+import { NO_LOCKS } from './file-locks/schema.ts';
+import { withRequest } from './file-locks/table.ts';
 import { isName, NAME_RULE } from './name.ts';
 import { groupOf, lookup, memberOf, membersInOrder } from './queries.ts';
 import { accept, acceptVolume, clipped, type Ruling, refuse, without } from './ruling.ts';
@@ -72,6 +74,8 @@ export function ruleOnVolume(
       return generation.orderUnmount(state, volume, command);
     case 'member-report':
       return generation.memberReport(state, volume, command);
+    case 'file-lock':
+      return fileLock(state, volume, command);
     default:
       return unreachable(command);
   }
@@ -103,6 +107,17 @@ function offerMount(
   if (revision !== volume.revision || membershipOf(volume, node) !== null) return accept(state);
   const offer = { incarnation, code, detail: clipped(command.detail) };
   return acceptVolume(state, { ...volume, offers: { ...volume.offers, [node]: offer } });
+}
+
+function fileLock(
+  state: ClusterState,
+  volume: VolumeState,
+  { epoch, request }: CommandOf<'file-lock'>,
+): Ruling {
+  const member = volume.members.find((one) => one.epoch === epoch);
+  if (member === undefined) return accept(state);
+  const locks = withRequest(volume.locks ?? NO_LOCKS, { epoch, number: member.number, request });
+  return acceptVolume(state, { ...volume, locks });
 }
 
 function faultOf(state: ClusterState, { volume, interconnect }: VolumeDefinition): string | null {

@@ -12,6 +12,7 @@ import {
   memberSchema,
   volumeDefinitionSchema,
 } from './definition.ts';
+import { lockRequestSchema } from './file-locks/schema.ts';
 import { wantedTimesSchema } from './timing.ts';
 
 /** In `standby` the subject runs nothing. In `maintenance` the cluster leaves the subject alone. */
@@ -260,6 +261,7 @@ export const commandSchema = z.discriminatedUnion('kind', [
   kind('order-unmount', { ...volumeGuard, node: name }),
   // About the member with this epoch.
   kind('member-report', { volume: name, epoch, report: memberReportSchema }),
+  kind('file-lock', { volume: name, epoch, request: lockRequestSchema }),
 ]);
 export type Command = Readonly<z.infer<typeof commandSchema>>;
 export type CommandOf<K extends Command['kind']> = Extract<Command, { readonly kind: K }>;

@@ -28,6 +28,7 @@ import {
   type VolumeDefinition,
   volumeDefinitionSchema,
 } from './definition.ts';
+import { fileLocksSchema } from './file-locks/schema.ts';
 import { FIRST_LEVEL } from './level.ts';
 import { timingSchema } from './timing.ts';
 
@@ -185,6 +186,8 @@ export const volumeStateSchema = fields({
   retries: counter,
   /** The last word of each node that is not a member. */
   offers: table(fields(offerFields)),
+  /** Missing: no process has asked for an fcntl lock yet. */
+  locks: fileLocksSchema.optional(),
 });
 export type VolumeState = z.infer<typeof volumeStateSchema>;
 

@@ -153,6 +153,8 @@ export async function startDaemon(options: DaemonOptions): Promise<RunningDaemon
     openWitness: async (address, roster) =>
       (await import('../witness/open.ts')).openWitness(address, { clusterId, identity, roster }),
     openVolumes: (notify) => openVolumes(driver, guardian, { logger, notify }),
+    openLocks: async () =>
+      (await import('../cluster-filesystem/plock-device.ts')).openPlockDevice(),
     agents: await productionAgents(config, logger),
     guardian,
     logger,

@@ -40,6 +40,7 @@ import { Members, rankOf } from './peers/members.ts';
 import { TeardownEvidence } from './peers/teardown-evidence.ts';
 import { LateStops } from './volumes/late-stops.ts';
 import { LocalVolumes } from './volumes/local-volumes.ts';
+import { LockRelay } from './volumes/lock-relay.ts';
 
 export type DriverOptions = {
   readonly config: DriverConfig;
@@ -77,6 +78,7 @@ export class Driver implements NodeContext {
   readonly volumes = new LocalVolumes(this);
   readonly lateStops = new LateStops(this);
   readonly leaseRounds = new LeaseRounds(this);
+  readonly locks = new LockRelay(this);
   readonly isolation = new Isolation(this);
   readonly fitness = new Fitness(this);
   /** The time and the outputs of the current step. */
@@ -236,6 +238,9 @@ export class Driver implements NodeContext {
       case 'progress':
         this.tell(this.groups, event);
         break;
+      case 'lock-request':
+        this.tell(this.locks, event);
+        break;
       case 'fitness-checked':
         this.tell(this.extensions, event);
         this.tell(this.fitness, event);
@@ -289,6 +294,12 @@ export class Driver implements NodeContext {
         this.tell(this.replica, effect);
         break;
       case 'applied':
+        // Locks come by the hundred each second, and change nothing that the other parts read.
+        if (effect.envelope.command.kind === 'file-lock') {
+          this.tell(this.proposals, effect);
+          this.outputs.push(effect);
+          break;
+        }
         this.tell(this.settings, effect);
         this.tell(this.leader, effect);
         this.tell(this.proposals, effect);
@@ -412,6 +423,7 @@ export class Driver implements NodeContext {
     if (asker.kind === 'evidence') this.tell(this.evidence, { ...asker, kind: 'settled' });
     if (asker.kind === 'start') this.tell(this.groups, { kind: 'caught-up' });
     if (asker.kind === 'start') this.tell(this.volumes, { kind: 'caught-up' });
+    if (asker.kind === 'start') this.tell(this.locks, { kind: 'caught-up' });
   }
 
   /** The parts send what they collected in this turn. Each part may give work to the parts after it. */
@@ -424,6 +436,7 @@ export class Driver implements NodeContext {
     this.tell(this.leaseRounds, event);
     this.tell(this.leader, event);
     this.tell(this.reads, event);
+    this.tell(this.locks, event);
     this.tell(this.proposals, event);
     // Once more, so that all proposals of the turn share one write.
     this.tell(this.raft, event);

@@ -28,6 +28,7 @@ import type {
 } from '../raft/types.ts';
 import type { WitnessCommand } from '../raft/witness/proxy.ts';
 import type { ActionContext } from '../resources/agent.ts';
+import type { KernelAnswer } from '../volume/lock-port.ts';
 import type { RunCall } from '../volume/member-run.ts';
 import type { Mount } from '../volume/port.ts';
 import type { WitnessProblem } from '../witness/store.ts';
@@ -153,6 +154,12 @@ export type Output =
   | OfKind<DetectorEffect, 'reset-link' | 'probe'>
   | { readonly kind: 'use-witness'; readonly address: string | null }
   | { readonly kind: 'ask-witness'; readonly command: WitnessCommand }
+  /** `takesNext`: the last `lock-request` is decided, and the port may give the next one. */
+  | {
+      readonly kind: 'answer-locks';
+      readonly answers: readonly KernelAnswer[];
+      readonly takesNext: boolean;
+    }
   | { readonly kind: 'persist'; readonly batch: Persist }
   | { readonly kind: 'compact'; readonly meta: SnapshotMeta; readonly state: Uint8Array }
   | (OnResource & { readonly kind: 'act'; readonly verb: ActionVerb; readonly timeoutMs: Millis })

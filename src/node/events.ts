@@ -13,6 +13,7 @@ import type { ControlMessage } from '../mesh/control.ts';
 import type { MeshEvent } from '../mesh/mesh.ts';
 import type { LogProblem } from '../raft/log-store.ts';
 import type { RaftEvent } from '../raft/types.ts';
+import type { KernelRequest } from '../volume/lock-port.ts';
 import type { Failure, RunCall } from '../volume/member-run.ts';
 import type { Notice } from '../volume/port.ts';
 import type { WitnessAnswer } from '../witness/store.ts';
@@ -91,6 +92,7 @@ export type NodeEvent =
   | VolumeEvent
   | LoopEvent
   | RequestEvent
+  | (KernelRequest & { readonly kind: 'lock-request' })
   | OwnershipEvent
   | ControlMessage
   | OfKind<MeshEvent, 'heartbeat' | 'link' | 'refusal'>

@@ -14,6 +14,7 @@ import { withDeadline } from '../system/deadline.ts';
 import { Executor } from './adapters/executor.ts';
 import { FitnessProbe } from './adapters/fitness-probe.ts';
 import { GuardianLink } from './adapters/guardian-link.ts';
+import { LockCaller } from './adapters/lock-caller.ts';
 import { RollbackGuard } from './adapters/rollback-guard.ts';
 import { VolumeCaller } from './adapters/volume-caller.ts';
 import { Watcher } from './adapters/watcher.ts';
@@ -34,6 +35,7 @@ export class Runtime {
   readonly watcher: Watcher;
   readonly witness: WitnessCaller;
   readonly rollbackGuard: RollbackGuard | undefined;
+  readonly #locks: LockCaller;
   readonly #executor: Executor;
   readonly #fitness: FitnessProbe;
   readonly #volumes: VolumeCaller;
@@ -52,6 +54,7 @@ export class Runtime {
     this.watcher = new Watcher(ports);
     const crash = (error: unknown) => this.#reactor.fail(error);
     this.rollbackGuard = world.rollback && new RollbackGuard({ ...ports, crash }, world.rollback);
+    this.#locks = new LockCaller({ ...ports, crash });
     this.#executor = new Executor(ports);
     this.#fitness = new FitnessProbe(ports, this.#executor);
     this.witness = new WitnessCaller(ports);
@@ -81,6 +84,7 @@ export class Runtime {
 
   stop(): void {
     this.#reactor.stop();
+    this.#locks.stop();
     this.#fitness.stop();
     this.watcher.stop();
     this.#volumes.stop();
@@ -161,6 +165,9 @@ export class Runtime {
       case 'ask-witness':
         // With the witness's vote, an outdated daemon would commit entries, and so bar the healthy server.
         if (!this.rollbackGuard?.isCondemned) void this.witness.ask(output.command);
+        break;
+      case 'answer-locks':
+        this.#locks.perform(output);
         break;
       case 'persist':
         this.#afterWrite(log.append(output.batch), () => {

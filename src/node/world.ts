@@ -10,6 +10,7 @@ import type { Mesh } from '../mesh/mesh.ts';
 import type { Logger } from '../observability/logger.ts';
 import type { LogStore } from '../raft/log-store.ts';
 import type { ResourceAgent } from '../resources/agent.ts';
+import type { LockPort } from '../volume/lock-port.ts';
 import type { Notify, VolumePort } from '../volume/port.ts';
 import type { Roster, WitnessStore } from '../witness/store.ts';
 import type { RollbackOptions } from './adapters/rollback-guard.ts';
@@ -44,6 +45,8 @@ export type World = {
   readonly openWitness?: (address: string, roster: () => Roster) => Promise<WitnessStore>;
   /** Called when the first volume needs the port. Missing: this world has no volumes. */
   readonly openVolumes?: (notify: Notify) => Promise<VolumePort>;
+  /** Called once the cluster has a volume. Missing: this world has no fcntl locks. */
+  readonly openLocks?: () => Promise<LockPort>;
   /** Missing: no disk of this world is ever put back. */
   readonly rollback?: RollbackOptions;
   readonly agents: ReadonlyMap<string, ResourceAgent>;

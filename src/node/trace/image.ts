@@ -56,12 +56,13 @@ import { Members } from '../peers/members.ts';
 import { TeardownEvidence } from '../peers/teardown-evidence.ts';
 import { LateStops } from '../volumes/late-stops.ts';
 import { LocalVolumes } from '../volumes/local-volumes.ts';
+import { LockRelay } from '../volumes/lock-relay.ts';
 import { Membership } from '../volumes/membership.ts';
 import type { Mask } from './mask.ts';
 
 /** Every class that a driver may hold. Such a class has no `#private` member, and stores no function. */
 const CLASSES: Readonly<Record<string, { readonly prototype: object }>> = {
-  ...{ Driver, SeededRandom, Proposals, Reads, Replica, RaftLoop, EntryCheck },
+  ...{ Driver, SeededRandom, Proposals, Reads, Replica, RaftLoop, EntryCheck, LockRelay },
   ...{ RaftCore, RaftLog, ConfigurationHistory, Outbox, Progress, WriteQueue },
   ...{ Members, TeardownEvidence, HeartbeatSender, GroupStatusSender, GroupStatusReceiver },
   ...{ Detection, FailureDetector, PeerWatch, LinkWatch, PeerClock, PauseWitnesses },

@@ -154,6 +154,10 @@ export class Explorer {
       }
       return;
     }
+    const isMember = this.#members(world.generation).includes(life.epoch);
+    if (isMember && life.run?.task === 'fence' && life.run.generation < world.generation) {
+      yield ['gives its outdated fence up', (_, own) => Object.assign(own, { run: null })];
+    }
     const label = `sends ${command.kind} on ${command.path}`;
     yield [label, (next, own) => this.#hear(next, own, send(next, command))];
     if (this.#scope.fault !== 'lost-reply' || world.faulted) return;

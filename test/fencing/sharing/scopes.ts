@@ -28,6 +28,7 @@ export const SCOPES = {
   'fencer-dies': THREE,
   reboot: { ...REBOOT, isLong: true },
   'all-dead': { machines: [1, 1], generations: [[1], [2]] },
+  'begun-again': { ...DEATH, generations: [[1], [2], [2]] },
   defence: { ...DEATH, defends: true },
   'two-paths': { ...DEATH, secondPath: 'used', fault: 'lost-reply' },
   'returned-path': { ...DEATH, secondPath: 'returns' },
@@ -66,8 +67,8 @@ export const RULES: readonly Rule[] = [
   ['a fence preempts', 'defence', 'late-write', sharing('if (victims.length > 0)', 'if (false)')],
   ['a fence resets', 'defence', 'late-write', NO_RESET],
   [
-    'it resets after the PREEMPT of a dead fencer',
-    'fencer-dies',
+    'it resets after the PREEMPT of an interrupted fence',
+    'begun-again',
     'late-write',
     RESET_AFTER_PREEMPT,
   ],

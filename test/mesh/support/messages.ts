@@ -7,6 +7,7 @@ import type { NodeId } from '../../../src/lib/ids.ts';
 import type { ControlMessage } from '../../../src/mesh/control.ts';
 import type { RaftMessage } from '../../../src/raft/types.ts';
 import { aVolume } from '../../volume/a-volume.ts';
+import { aRequest } from '../../volume/lock-kernel.ts';
 
 type Pair = { readonly from: NodeId; readonly to: NodeId };
 
@@ -192,6 +193,7 @@ export function everyCommand(): readonly Command[] {
       stamps: [],
     },
     { kind: 'start-generation', volume: 'v', expectedGeneration: 1 },
+    { kind: 'file-lock', volume: 'shared', epoch: 3, request: aRequest({ verb: 'wait' }, 1) },
     { kind: 'order-unmount', volume: 'v', expectedGeneration: 1, node: 'b' },
     { kind: 'member-report', volume: 'v', epoch: 3, report: { kind: 'stopped', generation: 1 } },
     { kind: 'set-capacity', node: 'b', capacity: { memory: 64 }, by: 'operator' },

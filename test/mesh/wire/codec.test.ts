@@ -86,6 +86,7 @@ const COMMAND_KINDS: Readonly<Record<Command['kind'], true>> = {
   'begin-generation': true,
   'start-generation': true,
   'order-unmount': true,
+  'file-lock': true,
   'member-report': true,
   reboot: true,
   'set-witness': true,

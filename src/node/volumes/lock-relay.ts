@@ -1,0 +1,111 @@
+/**
+ * Brings the kernel's requests for fcntl locks into the log, and the committed answers back.
+ *
+ * It takes the next request only when the last one is decided. The kernel matches most answers by their order alone.
+ * With one request at a time, an answer that a new daemon repeats cannot reach another process.
+ */
+import type { LockAnswer, LockRequest } from '../../cluster/file-locks/schema.ts';
+import { sessionOf } from '../../cluster/file-locks/table.ts';
+import { allVolumes, membershipOf } from '../../cluster/volume-queries.ts';
+import type { Millis } from '../../lib/ids.ts';
+import type { KernelAnswer, KernelRequest } from '../../volume/lock-port.ts';
+import type { NodeContext } from '../context.ts';
+import type { Effect } from '../effects.ts';
+import type { NodeEvent, OfKind } from '../events.ts';
+
+type RelayEvent = OfKind<NodeEvent, 'lock-request' | 'turn-ended'> | { readonly kind: 'caught-up' };
+
+const SUBMIT_AGAIN_MS: Millis = 5_000;
+
+export class LockRelay {
+  private readonly node: NodeContext;
+  /** A replica that is `behind` may show a grant whose lock was given back long ago. */
+  private phase: 'behind' | 'without-volumes' | 'reading' = 'behind';
+  private current: KernelRequest | null = null;
+  private submitAtMs: Millis = 0;
+  /** The grants in the sessions that this daemon has passed on, by the sequence of their request. */
+  private told = new Set<number>();
+
+  constructor(node: NodeContext) {
+    this.node = node;
+  }
+
+  step(event: RelayEvent, now: Millis): readonly Effect[] {
+    switch (event.kind) {
+      case 'caught-up':
+        this.phase = 'without-volumes';
+        return [];
+      case 'lock-request':
+        this.current = event;
+        this.submitAtMs = now;
+        return [];
+      case 'turn-ended':
+        if (this.phase === 'behind' || this.node.replica.state.volumes === undefined) return [];
+        if (this.phase === 'reading') return this.relay(now);
+        this.phase = 'reading';
+        return [{ kind: 'answer-locks', answers: [], takesNext: true }];
+    }
+  }
+
+  private relay(now: Millis): Effect[] {
+    const sessions = this.sessions();
+    const grants = sessions.flatMap(({ grants, lockspaceId }) =>
+      grants.map((one) => ({ ...one, lockspaceId })),
+    );
+    if (this.current === null) return this.tell([], grants, false);
+    const { lockspaceId, request } = this.current;
+    const session = sessions.find((one) => one.lockspaceId === lockspaceId);
+    if (session === undefined || session.sequence >= request.sequence) {
+      const answers = session?.sequence === request.sequence ? session.answers : refusal(request);
+      this.current = null;
+      return this.tell(
+        answers.map((one) => ({ ...one, lockspaceId })),
+        grants,
+        true,
+      );
+    }
+    const effects = this.tell([], grants, false);
+    if (now < this.submitAtMs) return effects;
+    this.submitAtMs = now + SUBMIT_AGAIN_MS;
+    const command = {
+      kind: 'file-lock',
+      volume: session.volume,
+      epoch: session.epoch,
+      request,
+    } as const;
+    return [
+      ...effects,
+      { kind: 'submit', asker: { kind: 'owner' }, command, deadlineMs: this.submitAtMs },
+    ];
+  }
+
+  private tell(
+    decided: readonly KernelAnswer[],
+    grants: readonly KernelAnswer[],
+    takesNext: boolean,
+  ): Effect[] {
+    const answers = [...decided, ...grants].filter(
+      ({ request }) => !this.told.has(request.sequence),
+    );
+    if (answers.length === 0 && !takesNext) return [];
+    this.told = new Set(grants.map(({ request }) => request.sequence));
+    return [{ kind: 'answer-locks', answers, takesNext }];
+  }
+
+  /** One for each volume of which this node is a member. */
+  private sessions() {
+    return allVolumes(this.node.replica.state).flatMap((state) => {
+      const { lockspaceId, locks, definition } = state;
+      const member = membershipOf(state, this.node.config.node);
+      return member
+        ? [{ ...sessionOf(locks, member.epoch), lockspaceId, volume: definition.volume }]
+        : [];
+    });
+  }
+}
+
+/** An expelled node gets no lock. Its `cancel` must succeed, or the waiting process could not be killed. */
+function refusal(request: LockRequest): LockAnswer[] {
+  if (request.verb === 'close') return [];
+  return [{ request, result: request.verb === 'cancel' ? 'ok' : 'ENOLCK' }];
+}
