@@ -4,9 +4,12 @@
  */
 import type { Member } from '../cluster/definition.ts';
 import type { Heartbeat } from '../failure-detection/heartbeat.ts';
-import type { Interconnect, NodeId } from '../lib/ids.ts';
+import type { Interconnect, Millis, NodeId } from '../lib/ids.ts';
 import type { RaftMessage } from '../raft/types.ts';
 import type { ControlMessage } from './control.ts';
+
+/** After a change of addresses, the members make their new links one after another, within this time. */
+export const RELINK_MS: Millis = 300;
 
 /** Peer ids that may connect although they are not members. */
 export type Guests = {

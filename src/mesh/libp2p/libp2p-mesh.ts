@@ -16,6 +16,7 @@ import { type Address, parseAddress, sourceAddress } from '../address.ts';
 import type { ControlMessage } from '../control.ts';
 import type { Identity } from '../identity.ts';
 import type { ConnectionState, Greeting, Guests, Mesh, MeshEvent, ProbeResult } from '../mesh.ts';
+import { RELINK_MS } from '../mesh.ts';
 import { RefusalLog } from '../refusal-log.ts';
 import { Router, type Traffic, type Transmission } from '../routing/router.ts';
 import { signerOf } from '../signer.ts';
@@ -72,6 +73,7 @@ export type Libp2pMeshOptions = {
 
 /** Long enough for the leader to commit the admission of a new node. */
 const GUEST_LIMIT_MS: Millis = 15_000;
+const RELINK_TURNS = 3;
 
 type Own = Listener & { readonly endpoint: Endpoint };
 type Peer = { readonly member: Member; readonly links: Map<Interconnect, PeerLink> };
@@ -292,8 +294,15 @@ export class Libp2pMesh implements Mesh {
       if (address === null) continue;
       const link = this.#peerLink(member, over, address);
       links.set(over, link);
-      link.start();
+      const isReached = [...links.values()].some(({ state }) => state === 'open');
+      link.start(isReached ? this.#turnMs(member) : 0);
     }
+  }
+
+  /** Handshakes run at real-time priority. Several at once would starve the application on a small machine. */
+  #turnMs(peer: Member): Millis {
+    const turn = 1 + ((this.#options.self.number + peer.number) % RELINK_TURNS);
+    return (turn * RELINK_MS) / RELINK_TURNS;
   }
 
   /** A wrong address in the committed membership must not stop this node. */

@@ -82,9 +82,9 @@ export class PeerLink {
     this.#refusal = { code, untilMs: clock.now() + 2 * (redialMs + connectTimeoutMs) };
   }
 
-  start(): void {
+  start(afterMs: Millis = 0): void {
     const attempt = this.#options.dials ? () => this.#dial() : () => this.#watch();
-    this.#loop = this.#repeat(attempt);
+    this.#loop = this.#repeat(attempt, afterMs);
   }
 
   /** Reports no more changes. Resolves when the endpoint has closed the open link. */
@@ -177,9 +177,10 @@ export class PeerLink {
     this.#options.onState(state);
   }
 
-  async #repeat(attempt: () => Promise<void>): Promise<void> {
+  async #repeat(attempt: () => Promise<void>, afterMs: Millis): Promise<void> {
     const { clock } = this.#options;
     const signal = this.#stopping.signal;
+    if (afterMs > 0) await clock.after(afterMs, signal).catch(() => {});
     while (!signal.aborted) {
       const beganMs = clock.now();
       await attempt();

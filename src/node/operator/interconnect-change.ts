@@ -6,6 +6,7 @@
 import type { CommandOf } from '../../cluster/command.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Interconnect, NodeId } from '../../lib/ids.ts';
+import { RELINK_MS } from '../../mesh/mesh.ts';
 import type { Runtime } from '../runtime.ts';
 
 type Step = {
@@ -34,6 +35,8 @@ export async function changeInterconnect(
   const absent = unreached(runtime, () => true);
   await commit();
   if (command.addresses === null) return;
+  // This node sees only its own links. The others must have had their turn before the next step.
+  await world.clock.after(RELINK_MS);
   await settle();
   const silent = () =>
     unreached(runtime, (over) => over === interconnect).filter((node) => !absent.includes(node));
