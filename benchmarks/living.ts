@@ -16,8 +16,9 @@ import { repositoryRoot, until } from '../test/lab/kernel/index.ts';
 import { guestAddress } from '../test/lab/kernel/network.ts';
 import { isProfile, MESH_PORT } from '../test/lab/lab-config.ts';
 import { openLab } from '../test/lab/open-lab.ts';
-import { longestSilenceMs } from './failover/answers.ts';
+import type { Answer } from './failover/answers.ts';
 import { Campaign, hasStarted } from './failover/campaign.ts';
+import { watchMachine } from './steady/pauses.ts';
 
 type Step = readonly [name: string, run: () => Promise<unknown>];
 
@@ -32,6 +33,7 @@ const NODES = [1, 2, 3];
 const NEXT_VERSION = `${packageVersion()}+next`;
 const NEXT_BUILD = join(repositoryRoot, 'node_modules/.cache/holdfast-next-build');
 const PROGRAM = join(NEXT_BUILD, 'holdfast.js');
+const GAPS_SHOWN = 5;
 const WAIT = { limitMs: 60_000, intervalMs: 100 };
 
 const say = (line: string): void => void process.stderr.write(`${line}\n`);
@@ -91,26 +93,52 @@ async function addInterconnect(all: FailoverLab): Promise<void> {
   await apply(all, { interconnects: ['lan-a', 'lan-c'], addresses: Object.fromEntries(addresses) });
 }
 
+/** The longest gaps among the answers of one step, with what client and application did meanwhile. */
+function gapsOf(step: string, answers: readonly Answer[]) {
+  const gaps = answers.map((answer, i) => {
+    const before = answers[i - 1] ?? answer;
+    const fromMs = before.answeredMs;
+    return { fromMs, toMs: answer.answeredMs, ms: answer.answeredMs - fromMs, answer };
+  });
+  return longest(gaps).map(({ fromMs, toMs, ms, answer }) => ({
+    ms: Math.ceil(ms),
+    step,
+    afterMs: Math.round(fromMs - (answers[0]?.answeredMs ?? fromMs)),
+    diskMs: Math.round(answer.diskMs),
+    requests: answers.filter(({ startedMs }) => startedMs > fromMs && startedMs < toMs).length,
+  }));
+}
+
+function longest<Gap extends { readonly ms: number }>(gaps: readonly Gap[]): Gap[] {
+  return gaps.toSorted((a, b) => b.ms - a.ms).slice(0, GAPS_SHOWN);
+}
+
 async function measure(campaign: Campaign, profile: Profile, minutes: number): Promise<object> {
   const { all, prober } = campaign;
+  const machinePauses = await watchMachine(all.lab);
   await until(() => all.lab.nodes.every(hasStarted), { what: 'the daemons have settled', ...WAIT });
   const first = await all.served();
   const steps: readonly Step[] = [['no change', async () => undefined], ...stepsOf(all, profile)];
   const gapsMs: Record<string, number> = {};
+  const gaps = [];
   const answeredBefore = prober.acknowledged.size;
   for (const [name, run] of steps) {
+    const pausesBefore = machinePauses().length;
     prober.forget();
     await Promise.all([run(), pause((minutes * 60_000) / steps.length)]);
     await prober.waitFor(() => true, 1, 'the client is answered');
-    gapsMs[name] = Math.ceil(longestSilenceMs(prober.answers));
-    say(`${name}: longest gap ${gapsMs[name]} ms`);
+    const machinePauseMs = Math.max(0, ...machinePauses().slice(pausesBefore));
+    const found = gapsOf(name, prober.answers).map((gap) => ({ ...gap, machinePauseMs }));
+    gaps.push(...found);
+    gapsMs[name] = found[0]?.ms ?? 0;
+    say(`longest gap: ${JSON.stringify(found[0])}`);
   }
   return {
     answers: prober.acknowledged.size - answeredBefore,
     longestGapMs: Math.max(...Object.values(gapsMs)),
     lost: await campaign.lost(),
     failovers: (await all.served()).epoch - first.epoch,
-    ...{ minutes, profile, gapsMs, load: loadavg()[0] },
+    ...{ minutes, profile, gapsMs, longestGaps: longest(gaps), load: loadavg()[0] },
   };
 }
 

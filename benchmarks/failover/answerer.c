@@ -1,7 +1,7 @@
 /*
  * answerer ADDRESS PORT DIRECTORY START_MS [prestart]: the small application of the failover benchmark. It needs START_MS to start,
  * keeps numbers in a file, and answers a number only when it is durable. One line in, one line out:
- *   N      →  N NODE EPOCH     after fdatasync
+ *   N      →  N NODE EPOCH DISK_US     after write and fdatasync, which took DISK_US
  *   list   →  every number that is kept, then an empty line
  * With `prestart` it waits for a line on its standard input before it touches file and address.
  *
@@ -83,12 +83,17 @@ int main(int argc, char **argv) {
   for (;;) {
     poll(fds, count, -1);
     int written = 0;
+    struct timespec began, ended;
+    clock_gettime(CLOCK_MONOTONIC, &began);
     for (int i = count - 1; i > 0; i--)
       if (fds[i].revents) take(i, file, path, &written);
     if (written && fdatasync(file)) return 1;
+    clock_gettime(CLOCK_MONOTONIC, &ended);
+    long disk_us = (ended.tv_sec - began.tv_sec) * 1000000 + (ended.tv_nsec - began.tv_nsec) / 1000;
     for (int i = count - 1; i > 0; i--) {
       if (!clients[i].complete) continue;
-      dprintf(fds[i].fd, "%.*s %s %s\n", clients[i].length - 1, clients[i].line, node ? node : "-", epoch ? epoch : "0");
+      dprintf(fds[i].fd, "%.*s %s %s %ld\n", clients[i].length - 1, clients[i].line, node ? node : "-",
+              epoch ? epoch : "0", disk_us);
       drop(i);
     }
     for (int fd; count <= CLIENTS && (fd = accept4(listener, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC)) >= 0; count++) {

@@ -11,18 +11,21 @@ export type Answer = {
   readonly answeredMs: number;
   readonly node: string;
   readonly epoch: number;
+  /** How long the application wrote and synced for this answer. */
+  readonly diskMs: number;
 };
 
 /** A line of `prober.c`; null when it is torn. */
 export function parseAnswer(line: string): Answer | null {
-  const [number, started, answered, node, epoch] = line.split(' ');
-  if (epoch === undefined || node === undefined) return null;
+  const [number, started, answered, node, epoch, disk] = line.split(' ');
+  if (disk === undefined || node === undefined) return null;
   return {
     number: Number(number),
     startedMs: Number(started) / 1000,
     answeredMs: Number(answered) / 1000,
     node,
     epoch: Number(epoch),
+    diskMs: Number(disk) / 1000,
   };
 }
 

@@ -1,7 +1,7 @@
 /*
  * prober ADDRESS PORT INTERVAL_US FIRST: a client that opens a connection each INTERVAL_US, whatever became of those before, and
- * sends a number, FIRST and onward. For each answer it prints "N STARTED_US ANSWERED_US NODE EPOCH" (CLOCK_MONOTONIC). A
- * connection is given up after two seconds. Ends with its standard input.
+ * sends a number, FIRST and onward. For each answer it prints "N STARTED_US ANSWERED_US NODE EPOCH DISK_US"
+ * (CLOCK_MONOTONIC). A connection is given up after two seconds. Ends with its standard input.
  */
 #define _GNU_SOURCE
 #include <arpa/inet.h>
@@ -63,12 +63,12 @@ static void attend(int i) {
   ssize_t n = t->sent ? recv(fds[i].fd, t->line + t->length, LINE - 1 - t->length, 0) : -1;
   if (n <= 0) return drop(i);
   t->length += n;
-  long number;
+  long number, disk_us;
   char node[64];
   int epoch;
   if (!memchr(t->line, '\n', t->length)) return;
-  if (sscanf(t->line, "%ld %63s %d", &number, node, &epoch) == 3 && number == t->number)
-    printf("%ld %lld %lld %s %d\n", number, (long long)t->started, (long long)now_us(), node, epoch);
+  if (sscanf(t->line, "%ld %63s %d %ld", &number, node, &epoch, &disk_us) == 4 && number == t->number)
+    printf("%ld %lld %lld %s %d %ld\n", number, (long long)t->started, (long long)now_us(), node, epoch, disk_us);
   drop(i);
 }
 

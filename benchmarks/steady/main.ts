@@ -6,6 +6,7 @@
  * the daemons' event loops were, and when the whole machine stood still (`pauses.c`). `--without` leaves
  * something out, to find out what hurts.
  */
+
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -16,6 +17,7 @@ import { guestAddress } from '../../test/lab/kernel/index.ts';
 import type { Lab } from '../../test/lab/lab.ts';
 import { isProfile } from '../../test/lab/lab-config.ts';
 import { isLabKind, openLab } from '../../test/lab/open-lab.ts';
+import { watchMachine } from './pauses.ts';
 
 const { values } = parseArgs({
   options: {
@@ -72,14 +74,6 @@ async function hardships(lab: Lab): Promise<string> {
   }
   if (!without.includes('garbage')) words.push(`NODE_OPTIONS=--import=${join(here, 'garbage.ts')}`);
   return words.join(' ');
-}
-
-/** Answers what is read at the end: how long the machine itself let nobody run, each time. */
-async function watchMachine(lab: Lab): Promise<() => readonly number[]> {
-  const [program, found] = [join(lab.directory, 'pauses'), join(lab.directory, 'pauses.txt')];
-  await run(['gcc', '-O2', '-o', program, join(import.meta.dirname, 'pauses.c')]);
-  lab.client.spawn(['chrt', '-f', '80', program, found]);
-  return () => readFileSync(found, 'utf8').split('\n').filter(Boolean).map(Number);
 }
 
 /** What the daemons' own processes say of themselves. */
