@@ -7,8 +7,8 @@ import { failoverScenario, holdsNothing } from './story.ts';
 
 const CUT_MS = 300_000;
 const COMMAND_LIMIT_MS = 120_000;
-/** A starved guest may answer late. The report gives the longest gap. */
-const CLIENTS = { load: ['--answer-timeout-ms', '5000', '--think-ms', '20'] };
+/** An answer is missing after 300 ms. That is less than a daemon needs to start. */
+const CLIENTS = { load: ['--answer-timeout-ms', '300', '--think-ms', '20'] };
 
 export const restart = failoverScenario(
   {
