@@ -16,7 +16,9 @@ export async function adopt(
   for (let patience = CALM; ; ) {
     const outcome = await (agent.adopt?.(definition, context, note) ??
       monitorAndStart(agent, definition, context));
-    const judged = judge(patience, outcome, false);
+    // A daemon that starts is busy, and may miss the deadline of a disk that has answered.
+    const code = outcome.code === 'DISK_PATHS_LOST' ? 'MONITOR_TIMED_OUT' : outcome.code;
+    const judged = judge(patience, { ...outcome, code }, false);
     if (judged.verdict !== 'ask-again' || context.signal.aborted)
       return runs(outcome) ? OK : outcome;
     patience = judged.patience;

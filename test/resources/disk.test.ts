@@ -109,6 +109,23 @@ describe('the disk agent', () => {
     expect(await writeAs('node1')).not.toBe('good');
   });
 
+  it.each([
+    [2, '0'],
+    [3, 'DISK_PATHS_LOST'],
+  ])('ends an adoption after %i missed answers with %s', async (missed, expected) => {
+    const first = agentOf('node1');
+    await first.start(definition(), context(1, 1));
+    let opened = 0;
+    const open = async (choice: DeviceChoice): Promise<OpenDevice> => {
+      const device = await openFenceDevice(choice);
+      if (++opened <= missed) await device.close();
+      return device;
+    };
+    const next = createDiskAgent({ initiator: 'node1', open });
+    const note = first.note?.(definition(), context(1, 1));
+    expect(code(await adopt(next, definition(), context(1, 1), note))).toBe(expected);
+  });
+
   it('is taken over at once: a fitness check that hangs on it is ended', async () => {
     const { promise: hangs, resolve: hung } = Promise.withResolvers<void>();
     const open = async (choice: DeviceChoice): Promise<OpenDevice> =>
