@@ -9,14 +9,21 @@ import { HoldfastError, isProblemCode } from '../lib/error.ts';
 
 export type ParameterSchema = z.ZodObject;
 
+/** Each renewal of a lease asks every agent for its teardown. It must not parse the same parameters again. */
+const checked = new WeakMap<object, { schema: ParameterSchema; result: unknown }>();
+
 /** Ignores parameters that this release does not know. */
 export function checkParameters<S extends ParameterSchema>(
   { parameters }: ResourceDefinition,
   schema: S,
-) {
+): z.ZodSafeParseResult<z.output<S>> {
+  const last = checked.get(parameters);
+  if (last?.schema === schema) return last.result as z.ZodSafeParseResult<z.output<S>>;
   const known = Object.entries(parameters).filter(([key]) => key in schema.shape);
   const written = known.map(([key, value]) => [key, asWritten(key, value)]);
-  return schema.safeParse(Object.fromEntries(written));
+  const result = schema.safeParse(Object.fromEntries(written));
+  checked.set(parameters, { schema, result });
+  return result;
 }
 
 /**

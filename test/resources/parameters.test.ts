@@ -44,3 +44,10 @@ it('a resource with refused parameters does not start, and has nothing to stop',
   expect(await agent.kill(...call)).toEqual(OK);
   expect(agent.teardown(...call)).toEqual([]);
 });
+
+it('parses the parameters of a definition once, although each renewal reads them', () => {
+  const definition = resource('any', { command: ['x'] });
+  const first = parametersOf(definition, applicationSchema);
+  expect(parametersOf(definition, applicationSchema)).toBe(first);
+  expect(() => parametersOf(definition, ocfSchema)).toThrow('RESOURCE_MISCONFIGURED');
+});
