@@ -123,7 +123,7 @@ test.skipIf(noDpkg !== null)('it has the files that README names, and manual pag
 test.skipIf(noDpkg !== null || noVerify !== null)(
   'systemd has nothing to say about its unit',
   () => {
-    const unit = readFileSync(at(UNIT), 'utf8').replace(/^(Exec\w+=)/gm, `$1${root}`);
+    const unit = readFileSync(at(UNIT), 'utf8').replace(/^(Exec\w+=)(?=\/usr)/gm, `$1${root}`);
     const complaints = (text: string): string => {
       const path = join(place, 'holdfast.service');
       writeFileSync(path, text);
