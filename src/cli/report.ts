@@ -10,6 +10,7 @@ import { hostname, release, tmpdir } from 'node:os';
 import { join, relative, resolve } from 'node:path';
 import { parse } from 'yaml';
 import { loadConfig } from '../config/load.ts';
+import type { NodeConfig } from '../config/types.ts';
 import { HoldfastError, messageOf } from '../lib/error.ts';
 import { traceFiles } from '../observability/trace.ts';
 import { releaseVersion } from '../system/host/release.ts';
@@ -31,6 +32,9 @@ const COMMANDS = {
   'addresses.txt': ['ip', 'address'],
   'disks.txt': ['lsblk', '--output=NAME,TYPE,SIZE,WWN,MOUNTPOINT'],
 } as const;
+
+/** These parts may quote a parameter. */
+const QUOTING = ['journal.txt', 'log.txt', 'status.json', 'history.json'];
 
 type ReportOptions = { readonly config: string; readonly node?: string };
 
@@ -96,16 +100,33 @@ async function collect({ client }: CommandContext, folder: string, options: Repo
   );
   // In a faulty file, a password may stand below any key.
   if (config === undefined) texts.delete('configuration.json');
+  if (config !== undefined && texts.get('state.json') === undefined) {
+    const stored = async () => secrets.hide(await readLog(config, join(folder, '..', 'log')));
+    texts.set('stored-state.json', await attempt('stored-state.json', stored));
+  }
   const logFile = config?.log?.file;
   if (logFile) texts.set('log.txt', await attempt('log.txt', () => endOf(logFile)));
   const trace = config && (config.log?.trace ?? join(config.dataDirectory, 'trace'));
   if (trace && trace !== 'off')
     await attempt('trace', () => copyTrace(trace, join(folder, 'trace')));
+  if ((texts.get('state.json') ?? texts.get('stored-state.json')) === undefined) {
+    for (const name of QUOTING) texts.delete(name);
+    missing.push(
+      "the daemon's log (without the state, its passwords cannot be hidden: check and send it yourself)",
+    );
+  }
   for (const [name, text] of texts) {
     if (text !== undefined)
       await writeFile(join(folder, name), secrets.scrub(text, name.endsWith('.json')));
   }
   return missing;
+}
+
+/** Opens a copy, because LevelDB changes the files that it opens, and would lock a starting daemon out. */
+async function readLog({ dataDirectory, clusterId, node }: NodeConfig, directory: string) {
+  const { survey } = await import('../storage/recovery.ts');
+  await cp(join(dataDirectory, 'log'), directory, { recursive: true, dereference: true });
+  return await survey({ directory, clusterId, node });
 }
 
 async function outputOf(argv: readonly string[]): Promise<string> {

@@ -5,7 +5,8 @@ import { beforeEach, expect, it } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { contextOf } from '../../src/cli/command.ts';
 import { report } from '../../src/cli/report.ts';
-import { firstState } from '../../src/cluster/state.ts';
+import { emptyState, firstState } from '../../src/cluster/state.ts';
+import { createLog } from '../../src/storage/recovery.ts';
 import { definition, resource } from '../cluster/a-cluster.ts';
 import { answeringDaemon } from './answering.ts';
 
@@ -23,30 +24,31 @@ const write = () =>
     node: 'node1',
   });
 
+const parameters = {
+  environment: ['PASS=SESAME-variable'],
+  command: ['psql', 'pg://u:SESAME-url@h'],
+};
+const web = firstState({
+  ...definition('web'),
+  resources: [{ ...resource('app', 'application'), parameters }],
+});
+
 beforeEach(() => {
   const notifications = [{ webhook: 'https://example.org/SESAME-hook' }];
   const config = {
     ...EXAMPLE,
     'data-directory': here.directory,
-    log: { file: at('log') },
+    log: { file: at('messages') },
     notifications,
   };
   writeFileSync(at('config'), `# SESAME-comment\n${stringify(config)}`);
   mkdirSync(at('trace'));
   writeFileSync(at(TRACE), '');
   writeFileSync(at('trace/identity.key'), 'SESAME-key');
-  writeFileSync(at('log'), 'login with SESAME-variable or SESAME-url failed\n');
+  writeFileSync(at('messages'), 'login with SESAME-variable or SESAME-url failed\n');
 });
 
 it('holds log, trace, state and history, but no secret, not even a quoted one', async () => {
-  const parameters = {
-    environment: ['PASS=SESAME-variable'],
-    command: ['psql', 'pg://u:SESAME-url@h'],
-  };
-  const web = firstState({
-    ...definition('web'),
-    resources: [{ ...resource('app', 'application'), parameters }],
-  });
   const { planBasis, clusterStatus } = here.daemon;
   here.daemon.planBasis = { ...planBasis, state: { ...planBasis.state, groups: { web } } };
   here.daemon.clusterStatus = { ...clusterStatus, why: 'it said SESAME-variable' };
@@ -72,4 +74,15 @@ it('says what is missing without a daemon, and overwrites no file', async () => 
   await expect(write()).rejects.toThrow('REPORT_NOT_WRITTEN');
   expect(tar('-xO')).toContain('status.json (DAEMON_UNREACHABLE)');
   expect(tar('-t')).toContain(TRACE);
+  expect(tar('-xO')).not.toContain('SESAME');
+});
+
+it('learns the secrets from the stored log if no daemon runs', async () => {
+  await here.stop();
+  const owner = { dataDirectory: here.directory, clusterId: EXAMPLE.cluster, node: 'node1' };
+  await createLog(owner, { ...emptyState, groups: { web } });
+  await write();
+  expect(tar('-t')).toContain('stored-state.json');
+  expect(tar('-xO')).toContain('login with (hidden) or (hidden) failed');
+  expect(tar('-xO')).not.toContain('SESAME');
 });
