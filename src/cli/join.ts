@@ -5,11 +5,12 @@
  * finishes the work: the members repeat their answer for the same token, name, key and addresses.
  */
 
+import type { Command } from 'commander';
 import { joinedFileText, writeConfig } from '../config/new-file.ts';
 import { HoldfastError } from '../lib/error.ts';
 import type { JoinToken } from '../mesh/wire/join-token.ts';
 import { addressesOf, askAddresses, askNode, checkName, expectAnswers } from './answers.ts';
-import { type CommandContext, printResult } from './command.ts';
+import { type CommandContext, contextOf, printResult } from './command.ts';
 import type { ExitCode } from './exit-codes.ts';
 import { type PlaceOptions, placeOf, prepare } from './new-node.ts';
 import { findHypervisor, renderTimes, warnOfPauses } from './profile.ts';
@@ -29,18 +30,21 @@ const ASK_LIMIT_MS = 12_000;
 export async function join(
   context: CommandContext,
   options: JoinOptions,
-  { args: [word] }: { readonly args: readonly string[] },
+  command: Pick<Command, 'args' | 'getOptionValueSource'>,
 ): Promise<ExitCode> {
+  const [word] = command.args;
   if (word !== undefined) return await refuseArgument(word);
   const { start = false, address = [], replace, node: name = replace } = options;
   expectAnswers({ '--address': address[0] });
   if (name !== undefined) checkName(name);
-  const place = await placeOf(options, context.socket ?? null);
+  const { findOldNode, withOldPaths } = await import('./old-node.ts');
+  const named = await placeOf(options, context.socket ?? null);
+  const namesDirectory = command.getOptionValueSource('dataDirectory') === 'cli';
+  const place = replace === undefined ? named : await withOldPaths(named, replace, namesDirectory);
   const given = await addressesOf(address);
   const text = await receiveToken(context);
   const token = await tokenOf(text);
   const node = await nodeOf(token, name);
-  const { findOldNode } = await import('./old-node.ts');
   const old =
     replace === undefined ? null : await findOldNode(place, { clusterId: token.clusterId, node });
   const interconnects = Object.keys(token.peers[0]?.addresses ?? {});
@@ -62,8 +66,9 @@ export async function join(
   ).catch((error) => {
     throw unfinished(error, node, text);
   });
+  const { client } = place.socketPath === null ? context : contextOf({ socket: place.socketPath });
   // A node that knows a leader is connected to the cluster.
-  if (start) await startService(context, ({ leader }) => leader !== null);
+  if (start) await startService({ ...context, client }, ({ leader }) => leader !== null);
   const profile = committed?.measured === null ? 'fixed' : written;
   const { times } = committed ?? grant;
   const hypervisor = await findHypervisor();

@@ -14,12 +14,27 @@ import { IDENTITY_FILE } from '../mesh/identity.ts';
 import { FIRST_START_FILE } from '../storage/first-start.ts';
 import { LevelLogStore } from '../storage/level-log-store.ts';
 import { syncPath, unusable } from '../storage/open-database.ts';
+import { DEFAULT_SOCKET } from './client.ts';
 import type { Place } from './new-node.ts';
 
 type Owner = { readonly clusterId: string; readonly node: string };
 
 /** The key goes first. With the old key and no log, a daemon could vote twice. */
 const FILES = [IDENTITY_FILE, 'log', FIRST_START_FILE];
+
+/** Takes the data directory and the socket from the old file, unless the command line names them. */
+export async function withOldPaths(
+  place: Place,
+  node: string,
+  namesDirectory: boolean,
+): Promise<Place> {
+  const { path } = place;
+  if (!existsSync(path)) return place;
+  const old = checkedConfig(path, await readConfigText(path), node);
+  const { dataDirectory } = namesDirectory ? place : old;
+  const oldSocket = old.socketPath === DEFAULT_SOCKET ? null : old.socketPath;
+  return { path, dataDirectory, socketPath: place.socketPath ?? oldSocket };
+}
 
 /**
  * Null: no daemon has run on this machine.

@@ -5,6 +5,7 @@ import { readdirSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
+import { loadConfig } from '../../src/config/load.ts';
 import { defaultTimes } from '../../src/config/times.ts';
 import { HoldfastError, type Problem } from '../../src/lib/error.ts';
 import { success } from '../../src/lib/result.ts';
@@ -256,6 +257,18 @@ describe('joining', () => {
     expect(joined.code, joined.stdout).toBe(0);
     expect(statSync(join(path, '..')).mode & 0o777).toBe(0o755);
     expect(readdirSync(join(path, '..'))).toEqual(['holdfast.yaml']);
+  });
+
+  it('with --replace keeps the data directory and the socket of the old file', async () => {
+    const member = await answering(() => undefined);
+    const [path, socketPath] = [join(here.directory, 'old.yaml'), join(here.directory, 'old.sock')];
+    await joining('--node', 'n4', ...own, '--config', path, '--socket', socketPath);
+    const words = ['join', '--replace', 'n4', ...own, '--config', path];
+    const { code, stderr } = await holdfast(words, environment, `${token}\n`);
+    await member.stop();
+    expect(code, stderr).toBe(0);
+    expect(await loadConfig(path)).toMatchObject({ dataDirectory: data(), socketPath });
+    expect(readdirSync(data()).join()).toContain('replaced-');
   });
 
   it('that fails after the admission is finished by the same command and token', async () => {
