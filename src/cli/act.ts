@@ -166,5 +166,6 @@ function maintenanceWarning({ group, resource }: ModeOptions, name: string): rea
     `Holdfast does not monitor, stop or move ${stopped} until you run \`holdfast online\``,
     `a lost node or a stop of its daemon stops ${stopped}; then a fit node starts everything again,`,
     'even resources that you stopped by hand. To keep a group down: `holdfast standby --group GROUP`',
+    'use that standby for fsck or a resize, because a failover would take the disk in the middle of it',
   ];
 }
