@@ -105,6 +105,7 @@ export const applyBody = z.strictObject({
     .optional()
     .describe('`host:port` by node and interconnect'),
   prune: flag('delete all groups that are not named; also volumes, if `volumes` is there'),
+  cutOff: z.boolean().optional().describe("allow a change of a member's last working interconnect"),
   ...safety,
 });
 export type ApplyRequest = Wanted & Omit<z.infer<typeof applyBody>, keyof Wanted>;

@@ -20,10 +20,11 @@ export type ApplyOptions = {
   readonly prune?: boolean;
   readonly dryRun?: boolean;
   readonly yes?: boolean;
+  readonly cutOff?: boolean;
 };
 
 export async function apply(context: CommandContext, options: ApplyOptions): Promise<ExitCode> {
-  const { file, rollback, revision, prune = false, yes = false, dryRun = false } = options;
+  const { file, rollback, revision, cutOff, prune = false, yes = false, dryRun = false } = options;
   if ((file === undefined) === (rollback === undefined)) {
     throw new HoldfastError('USAGE', { detail: 'name a file with -f, or a group with --rollback' });
   }
@@ -34,7 +35,7 @@ export async function apply(context: CommandContext, options: ApplyOptions): Pro
   const wanted = await read(context, file ?? '');
   if (wanted === null) return EXIT.configuration;
   await warnOfMissingDisks(context, wanted);
-  return await make(context, '/v1/apply', { ...wanted, prune }, { yes, dryRun });
+  return await make(context, '/v1/apply', { ...wanted, prune, cutOff }, { yes, dryRun });
 }
 
 async function read(context: CommandContext, file: string): Promise<WantedGroups | null> {

@@ -162,7 +162,8 @@ function addGroups(program: Command, act: Act): void {
     .option('--rollback <group>', "instead of a file: restore the group's previous definition")
     .option('--revision <number>', 'with --rollback: restore this revision', Number)
     .option('--dry-run', 'only show the changes')
-    .option('--yes', 'allow changes that stop a running group, or may cut a member off')
+    .option('--yes', 'allow changes that stop a running group')
+    .option('--cut-off', "allow a change of a member's last working interconnect")
     .action(act(() => import('./apply.ts'), 'apply'));
   program
     .command('import <file...>')

@@ -328,7 +328,7 @@ export const PROBLEMS = {
   WOULD_CUT_OFF: {
     cause:
       'no other interconnect reaches these members, so they could miss the change and lose the cluster',
-    remedy: 'bring them or the other interconnect back first; or accept the risk with --yes',
+    remedy: 'bring them or the other interconnect back first; or accept the risk with --cut-off',
   },
   INTERCONNECT_SILENT: {
     cause:

@@ -30,11 +30,11 @@ const timing = () => assertDefined(cluster.state.timing, 'timing');
 const MEASURED = wantedOf({ times: defaultTimes('fast'), measured: ASSUMED.fast });
 
 /** Returns `done`, or the code of the refusal. */
-async function apply(settings: WantedSettings, yes = false): Promise<string> {
+async function apply(settings: WantedSettings, flags = {}): Promise<string> {
   const view = new OperatorView(cluster.host('node1').runtime, {} as OperatorViewOptions);
-  const request = { groups: [], gone: [], capacities: {}, prune: false, dryRun: false, yes };
+  const request = { groups: [], gone: [], capacities: {}, prune: false, dryRun: false, yes: false };
   const results: string[] = [];
-  view.apply({ ...request, ...settings }, 'ada').then(
+  view.apply({ ...request, ...settings, ...flags }, 'ada').then(
     () => results.push('done'),
     ({ code }) => results.push(code),
   );
@@ -127,12 +127,13 @@ test('a new interconnect that stays silent stops the later steps', async () => {
   expectUndisturbed();
 });
 
-test("a member's last working interconnect changes only with --yes", async () => {
+test("a member's last working interconnect changes only with --cut-off, and --yes is not enough", async () => {
   cluster.cut('node3', 'ic2', true);
   await cluster.clock.advance(500);
   const addresses = { node3: { ic1: '10.1.9.3:1' } };
   expect(await apply({ addresses })).toBe('WOULD_CUT_OFF');
-  expect(await apply({ addresses }, true)).toBe('done');
+  expect(await apply({ addresses }, { yes: true })).toBe('WOULD_CUT_OFF');
+  expect(await apply({ addresses }, { cutOff: true })).toBe('done');
 });
 
 test('impossible settings are refused, and change nothing', async () => {

@@ -213,12 +213,13 @@ export class OperatorView implements Daemon {
     if (request.dryRun) return this.#answer({ changes, done: false });
     const groups = changes.filter(({ interrupts }) => interrupts).map(({ name }) => name);
     if (groups.length > 0 && !request.yes) throw new HoldfastError('WOULD_INTERRUPT', { groups });
+    const isForced = request.cutOff === true;
     const make = async ({ name, interrupts, command }: Change): Promise<void> => {
       if (command.kind === 'delete-group' && interrupts) await this.#stop(name, by);
       if (command.kind === 'delete-volume' && interrupts) await this.#unmount(name, by);
       const commit = () => this.#order(command);
       if (command.kind !== 'set-interconnect') await commit();
-      else await changeInterconnect(this.#runtime, { command, isForced: request.yes, commit });
+      else await changeInterconnect(this.#runtime, { command, isForced, commit });
     };
     for (const batch of batchesOf(planned)) await Promise.all(batch.map(make));
     return this.#answer({ changes, done: true });
