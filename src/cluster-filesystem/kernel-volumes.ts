@@ -62,7 +62,7 @@ export class KernelVolumes implements VolumePort {
     await this.#flights.ask('modules', prepareKernel);
     const { isThere, gfs2 } = this.#filesystemOf(mount);
     if (isThere) throw new HoldfastError('VOLUME_LEFT_OVER', { volume });
-    demand(await this.#disk(mount).fitness(signal));
+    demand(await this.#disk(mount).fitness(mount.clusterId, signal));
     const wanted = { table: gfs2.table, journals: this.#options.membersOf(volume).length + 1 };
     const read = async () => await checkFormat(await deviceOfDisk(disk), wanted);
     await abortable(this.#flights.ask(gfs2.table, read), signal);

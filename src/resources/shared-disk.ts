@@ -17,12 +17,20 @@ import { SHARED_TYPE } from '../fencing/protocol/registrants.ts';
 import { beginSharing, type SharingGoal, share } from '../fencing/protocol/sharing.ts';
 import { assertDefined } from '../lib/assert.ts';
 import { HoldfastError } from '../lib/error.ts';
-import type { Epoch } from '../lib/ids.ts';
+import { type Epoch, MAX_EPOCH } from '../lib/ids.ts';
 import { monotonicClock } from '../system/clock.ts';
+import { withDeadline } from '../system/deadline.ts';
 import { KeyedMutex } from '../system/keyed-mutex.ts';
 import { OK, type Outcome } from './agent.ts';
 import type { DiskAgentOptions } from './agents/disk.ts';
-import { failed, guarded, LATE, notIdle, verdictOutcome } from './agents/disk-outcomes.ts';
+import {
+  checkKeys,
+  failed,
+  guarded,
+  LATE,
+  notIdle,
+  verdictOutcome,
+} from './agents/disk-outcomes.ts';
 import { type DiskParameters, diskParameters } from './agents/disk-parameters.ts';
 import { whereabouts } from './agents/disk-whereabouts.ts';
 
@@ -46,6 +54,8 @@ type Opened = {
 };
 type Joined = Opened & { readonly held: Defend['held'] };
 
+/** The share of the monitor timeout that a defence may take. Its verdict must come before the caller gives up. */
+const DEFENCE_SHARE = 0.8;
 const NOT_JOINED = failed('DISK_FENCED', 'this epoch has not joined the disk');
 
 export class SharedDisk {
@@ -76,8 +86,11 @@ export class SharedDisk {
   }
 
   /** Checks that the disk answers and can carry a volume. It changes nothing. */
-  async fitness(signal: AbortSignal): Promise<Outcome> {
+  async fitness(clusterId: string, signal: AbortSignal): Promise<Outcome> {
     return await this.#withDisk(signal, async ({ device }) => {
+      // A join that fails on a foreign key would stop all members for nothing.
+      const foreign = await checkKeys(device, { clusterId, signal, lastEpoch: MAX_EPOCH });
+      if (foreign !== null) return foreign;
       await device.probe(signal);
       return OK;
     });
@@ -134,7 +147,7 @@ export class SharedDisk {
     });
   }
 
-  /** Checks the own key and preempts dead ones. DISK_PATHS_LOST means that no path answered before the signal. */
+  /** Checks the own key and preempts dead ones. DISK_PATHS_LOST means that no path answered in time. */
   async defend(view: SharedView, signal: AbortSignal): Promise<Outcome> {
     const joined = this.#joinedAs(view);
     if (joined === null) return NOT_JOINED;
@@ -142,7 +155,19 @@ export class SharedDisk {
       const { device, held } = joined;
       const { registrants } = keysOf(view);
       const surveyed = survey(joined, await pathsInUse(joined), signal);
-      const found = await this.#fence.defend({ device, held, registrants, signal });
+      const check = (bound: AbortSignal) =>
+        this.#fence.defend({ device, held, registrants, signal: bound });
+      const found = await withDeadline<DefenceVerdict>({
+        clock: this.#options.clock ?? monotonicClock,
+        timeoutMs: this.#definition.monitorTimeoutMs * DEFENCE_SHARE,
+        outer: signal,
+        work: async (bound) => {
+          // The reset of another member's fence may end a command without an answer.
+          const first = await check(bound);
+          return first.kind === 'unreachable' ? await check(bound) : first;
+        },
+        late: () => ({ kind: 'unreachable' }),
+      });
       const verdict = found.kind === 'unreachable' ? surveyed() : found;
       if (verdict.kind === 'mine') this.#silent = verdict.silent;
       return verdictOutcome(verdict);

@@ -5,6 +5,7 @@ import { KernelVolumes } from '../../src/cluster-filesystem/kernel-volumes.ts';
 import { monotonicClock as clock } from '../../src/system/clock.ts';
 import { Gfs2 } from '../../src/system/disk/gfs2.ts';
 import { processStat } from '../../src/system/process/process.ts';
+import { checkRealLocks } from '../cluster-filesystem/real-locks.ts';
 import { until } from '../lab/kernel/until.ts';
 import { aVolume } from '../volume/a-volume.ts';
 import { volumePortContract } from './volume-port.ts';
@@ -53,6 +54,7 @@ const steps = volumePortContract({
 });
 for await (const step of steps) {
   if (step.includes('expelled')) await wait(() => !gfs2.isMounted);
+  if (step.includes('first member')) await checkRealLocks('/srv/data/locked', wait);
   console.log(`ok ${step}`);
 }
 process.exit(0);

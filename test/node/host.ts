@@ -1,4 +1,5 @@
 /** One machine of a cluster in memory: what it keeps over a restart, and its daemon of the moment. */
+
 import type { GuardianEvidence } from '../../src/guardian/messages.ts';
 import { Driver } from '../../src/node/driver.ts';
 import type { News } from '../../src/node/effects.ts';
@@ -6,6 +7,7 @@ import { Runtime } from '../../src/node/runtime.ts';
 import type { World } from '../../src/node/world.ts';
 import { MemoryMesh } from '../mesh/memory/memory-mesh.ts';
 import type { FreezableClock } from '../simulation/freezable-clock.ts';
+import { LockKernel } from '../volume/lock-kernel.ts';
 import { DurableLog } from './durable-log.ts';
 import type { MemoryCluster } from './memory-cluster.ts';
 import { MemoryGuardian } from './memory-guardian.ts';
@@ -22,6 +24,7 @@ type Daemon = {
 };
 
 export class Host {
+  readonly locks = new LockKernel();
   readonly name: string;
   readonly log = new DurableLog();
   behaviour: Behaviour = wellBehaved();
@@ -219,6 +222,7 @@ export class Host {
       log: this.log.open(parts.clock),
       mesh: parts.mesh,
       openVolumes: async (notify) => this.#cluster.volumes.open(parts.clock, notify),
+      openLocks: async () => this.locks.open(),
       agents: new Map(TYPES.map((type) => [type, parts.agent])),
       guardian: parts.guardian,
       logger: { debug: quiet, info: say, warn: say, error: say, flush: quiet },

@@ -7,7 +7,8 @@
  */
 import { HoldfastError } from '../../lib/error.ts';
 import type { ReservationKey, ReservationType } from '../fence-device.ts';
-import { holdingOn, keysOn, register, runTalk, take } from './talk.ts';
+import { SHARED_TYPE } from '../protocol/registrants.ts';
+import { holdingOn, keysOn, preempt, register, runTalk, take } from './talk.ts';
 import type { Initiator, Talk } from './words.ts';
 
 export type OnDisk = {
@@ -37,7 +38,9 @@ export function* release(mine: ReservationKey): Talk<OnDisk> {
     }
     const type = found.type ?? 1;
     for (const victim of new Set(found.keys.filter((key) => key !== mine))) {
-      yield* take('first', mine, victim, type);
+      // On a shared disk, an abort can hang LIO.
+      if (type === SHARED_TYPE) yield* preempt('first', mine, victim, { type, abort: false });
+      else yield* take('first', mine, victim, type);
     }
     yield* register('first', mine, 0n);
     found = yield* look();

@@ -49,7 +49,7 @@ export function summary({ rounds, commands, wasReset, guaranteed }: Held): strin
 /** Fails for a key of another cluster, or of an epoch that this cluster does not know. Null if there is none. */
 export async function checkKeys(
   device: FenceDevice,
-  context: ActionContext,
+  context: Pick<ActionContext, 'clusterId' | 'lastEpoch' | 'signal'>,
 ): Promise<Outcome | null> {
   let reply: PrAnswer = { kind: 'path-lost' };
   // Below a multipath map, one path that answers is enough.

@@ -37,6 +37,11 @@ export const SCOPES = {
   'other-cluster': { ...ALONE, outsider: 'other-cluster' },
   'rolled-back': { ...ALONE, outsider: 'forgotten-member' },
   group: { ...ALONE, outsider: 'group', defends: true },
+  'two-deaths': {
+    machines: [1, 2, 3],
+    generations: [[1], [1, 2], [1, 2, 3], [2, 3], [3]],
+    isLong: true,
+  },
   'three-defend': { ...THREE, defends: true, isLong: true },
   'reboot-two-paths': {
     machines: [1, 1],

@@ -139,6 +139,28 @@ describe('a member of a volume', () => {
     await runsOn(ALL);
   });
 
+  it('keeps its fcntl lock through a crash of all daemons, and loses it only after fence and lease', async () => {
+    await boot();
+    const usersAtGrant: string[] = [];
+    const lock = (node: string) =>
+      cluster
+        .host(node)
+        .locks.call(1, { verb: 'wait' }, ({ result }) =>
+          usersAtGrant.push(`${result} ${cluster.volumes.users()}`),
+        );
+    lock('node3');
+    await until(() => usersAtGrant.length === 1);
+    lock('node2');
+    for (const host of cluster.hosts) host.killDaemon();
+    cluster.start();
+    await until(() => volume()?.locks?.waiting.length === 1);
+    await runsOn(ALL);
+    cut('node3');
+    await until(() => usersAtGrant.length === 2);
+    expect(usersAtGrant).toEqual([`ok ${ALL}`, `ok ${WITHOUT_3}`]);
+    expect(lines('volume-fenced')).toHaveLength(1);
+  });
+
   it('stays usable through a restart, and is expelled only after its long lease', async () => {
     await boot();
     await finish(extendLeases(node3().runtime, 10_000));
