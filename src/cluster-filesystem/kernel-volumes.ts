@@ -207,7 +207,7 @@ export class KernelVolumes implements VolumePort {
   }
 }
 
-function viewOf(
+export function viewOf(
   { clusterId, nodeNumber, epoch }: Mount,
   { members, newestEpoch }: Pick<Generation, 'members' | 'newestEpoch'>,
 ): SharedView {
@@ -219,6 +219,6 @@ function viewOf(
   };
 }
 
-function demand({ status, code, detail }: Outcome): void {
+export function demand({ status, code, detail }: Outcome): void {
   if (status !== 0 && status !== DEGRADED) throw new HoldfastError(code as ProblemCode, { detail });
 }

@@ -70,6 +70,7 @@ function join(state: ClusterState, volume: VolumeState, command: Begin): Ruling 
   const joined = {
     ...volume,
     members: [...volume.members, member],
+    gone: volume.gone.map((one) => ({ ...one, predatesMembers: true as const })),
     offers: without(volume.offers, node),
     newestEpoch: epoch,
   };

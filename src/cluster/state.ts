@@ -177,7 +177,15 @@ export const volumeStateSchema = fields({
   /** Oldest first. */
   members: list(volumeMemberSchema),
   /** Former members, until a recovery has ended. One that is not dead has unmounted in order. */
-  gone: list(fields({ ...membershipFields, isDead: z.boolean(), isFenced: z.boolean() })),
+  gone: list(
+    fields({
+      ...membershipFields,
+      isDead: z.boolean(),
+      isFenced: z.boolean(),
+      /** It went before any present member joined. No kernel may cut its node off, which another volume may have now. */
+      predatesMembers: z.literal(true).optional(),
+    }),
+  ),
   /** The epoch of the newest join. */
   newestEpoch: epoch,
   /** The member that must still fence in this generation. */

@@ -4,6 +4,7 @@ import type { ClusterState, GroupState } from '../cluster/state.ts';
 import {
   membershipOf,
   unfencedOwners,
+  unwantedOn,
   volumeOf,
   volumesUsedBy,
 } from '../cluster/volume-queries.ts';
@@ -35,9 +36,12 @@ export function waitForMount(
   if (group.releaseReason !== 'boot' || unmounted.length === 0) return null;
   const { state, now, leaderSinceMs } = input;
   const best = placementOrder(state, group)[0]?.member.node ?? '';
-  const canMount = volumesUsedBy(group.definition).every(
-    (name) => !lookup(volumeOf(state, name)?.offers ?? {}, best)?.code,
-  );
+  const canMount = volumesUsedBy(group.definition).every((name) => {
+    const volume = volumeOf(state, name);
+    return (
+      volume === null || !(unwantedOn(state, volume, best) ?? lookup(volume.offers, best))?.code
+    );
+  });
   const untilMs =
     Math.max(leaderSinceMs, ageOf(input, group.definition.group).changedMs) + JOIN_GRACE_MS;
   if (!canMount || now >= untilMs || !unmounted.some(({ node }) => node === best)) return null;

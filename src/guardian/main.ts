@@ -215,7 +215,12 @@ async function main({ clusterId, watchdog: wanted, socketPath }: GuardianArgumen
     const trouble = () => guardian.trouble(OVERDUE_GRACE_MS);
     feedWatchdog({ watchdog, clock, trouble, log: logToKernel }, over.signal).catch(crash);
   }
-  tell({ kind: 'ready', pid: process.pid, inherited: guardian.groups });
+  tell({
+    kind: 'ready',
+    ...(volumes.armed.length > 0 && { volumes: volumes.armed }),
+    pid: process.pid,
+    inherited: guardian.groups,
+  });
   // Loads the packet filter's library now, so that the first takeover does not wait for it.
   void filter
     .layout()

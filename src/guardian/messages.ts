@@ -60,8 +60,13 @@ export type VolumeArmed = { readonly kind: 'volume-armed'; readonly requestId: n
 export const LONGEST_STAY_MS: Millis = 35_000;
 
 export type FromGuardian =
-  /** `inherited`: the running groups that it has taken over from an earlier guardian. */
-  | { readonly kind: 'ready'; readonly pid: number; readonly inherited?: readonly ArmedGroup[] }
+  /** `inherited`, `volumes`: the running groups and the volumes that it has taken over from an earlier guardian. */
+  | {
+      readonly kind: 'ready';
+      readonly pid: number;
+      readonly inherited?: readonly ArmedGroup[];
+      readonly volumes?: readonly ArmedVolume[];
+    }
   /** The pipe has closed, and the guardian keeps groups for the next daemon. */
   | { readonly kind: 'staying' }
   /** No acknowledgement, no renewal: the daemon counts a lease only when it is acknowledged. */

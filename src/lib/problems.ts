@@ -1436,8 +1436,9 @@ export const PROBLEMS = {
     remedy: 'check the paths to the disk, and read the log of the kernel',
   },
   VOLUME_LOCKS_UNREACHABLE: {
-    cause: 'the node does not reach every member on the interconnect that carries the locks',
-    remedy: 'repair that interconnect; a bond protects it against the loss of one link',
+    cause: 'the node has no direct link to a member of the volume, so they cannot exchange locks',
+    remedy:
+      'repair an interconnect between the two nodes; `holdfast status` on this node shows its links',
   },
   // local faults
   INTERNAL: {

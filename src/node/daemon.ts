@@ -236,7 +236,7 @@ async function openVolumes(
   return new KernelVolumes({
     ...options,
     clock,
-    guard: (table, serveUntilMs) => guardian.guardVolume(table, serveUntilMs),
+    guard: (table, serveUntilMs) => guardian.volumes.set(table, serveUntilMs),
     membersOf: (volume) => volumeOf(driver.replica.state, volume)?.members ?? [],
     reaches: (node, interconnect) => {
       const link = driver.detection.view(clock.now()).nodes[node]?.links[interconnect];

@@ -60,8 +60,8 @@ export class MemberRun {
   private isBusy = false;
   private isDefending = false;
   private leaving: 'no' | 'asked' | 'unmounting' = 'no';
-  /** The kernel has been a running member. */
-  private wasStarted = false;
+  /** The kernel may have been a running member, also under an earlier daemon. */
+  private wasStarted: boolean;
   /** The generation in which each verb was called last. */
   private readonly called = { stop: 0, fence: 0, start: 0, unblock: 0 };
   private readonly effects: MemberEffect[] = [];
@@ -70,11 +70,14 @@ export class MemberRun {
   constructor(epoch: Epoch, phase: 'joining' | 'adopting' | 'expelled') {
     this.epoch = epoch;
     this.phase = phase;
+    this.wasStarted = phase === 'expelled';
   }
 
   step(event: MemberEvent, facts: MemberFacts): readonly MemberEffect[] {
     const { volume } = facts;
     const self = volume?.members.find(({ epoch }) => epoch === this.epoch);
+    this.wasStarted ||=
+      this.phase === 'adopting' && self !== undefined && self.status !== 'joining';
     if (self?.failure !== null) this.end(null);
     this.take(event, volume);
     if (this.hasEnded) this.clear(volume, self);
@@ -139,7 +142,6 @@ export class MemberRun {
         break;
       case 'adopt':
         this.phase = 'member';
-        this.wasStarted = true;
         // The earlier daemon may have started this generation, and the kernel takes only one start for each stop.
         if (volume.phase === 'recovering' || (volume.phase === 'running' && isStopped))
           this.report({ kind: 'stalled', generation: volume.generation });
@@ -216,9 +218,10 @@ export class MemberRun {
   private clear(volume: VolumeState | null, self: VolumeMember | undefined): void {
     if (this.isBusy || this.clearing !== 'due') return;
     const { members = [], gone = [] } = volume ?? {};
+    // A mount that is left over does not know its epoch.
     const awaitsFence =
       self !== undefined ||
-      gone.some((one) => one.epoch === this.epoch && one.isDead && !one.isFenced);
+      gone.some((one) => [one.epoch, 0].includes(this.epoch) && one.isDead && !one.isFenced);
     const hasFencer = this.phase === 'expelled' && members.length > 0;
     if (hasFencer && awaitsFence) return;
     this.clearing = 'begun';
@@ -248,6 +251,6 @@ function generationOf({ generation, members, gone, newestEpoch }: VolumeState): 
     epoch,
     addresses,
   });
-  const dead = gone.filter(({ isDead }) => isDead).map(peer);
+  const dead = gone.filter((one) => one.isDead && !one.predatesMembers).map(peer);
   return { number: generation, members: members.map(peer), dead, newestEpoch };
 }

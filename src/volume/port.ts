@@ -38,7 +38,7 @@ export type Peer = {
 export type Generation = {
   readonly number: number;
   readonly members: readonly Peer[];
-  /** The members that died since the last finished recovery. After the death of all, a node may be in both lists. */
+  /** The members that died since the last finished recovery. The first joiner after the death of all gets none. */
   readonly dead: readonly Peer[];
   /** A key with a newer epoch belongs to a later generation, and must never be preempted. */
   readonly newestEpoch: Epoch;
@@ -104,8 +104,9 @@ export type VolumePort = {
   /**
    * Ends each membership: removes all that is left of it, if anything, and disarms the guardian. It may take ten
    * minutes, and is repeated after a failure. No process may use the mount again, and **no write may reach the disk**.
-   * `isFenced`: the log says that the disk refuses this node. Without it, the port must prove that itself or cut the
-   * mount from the disk, or reject with VOLUME_NOT_FENCED. If all members were expelled, no fence comes.
+   * `isFenced`: the log says that the disk refuses each mount of this node that was started. Without it, the port must
+   * prove that itself or cut the mount from the disk, or reject with VOLUME_NOT_FENCED.
+   * If all members were expelled, no fence comes.
    */
   clear(mount: Mount, known: { readonly isFenced: boolean }, signal: AbortSignal): Promise<void>;
   /** The daemon ends. Mounts and deadlines stay. */

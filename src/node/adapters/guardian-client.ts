@@ -2,6 +2,7 @@
  * Starts the guardian process, and exchanges lines of JSON with it over its pipes. If the process dies, the
  * client starts another one. No lease is renewed until the new guardian acknowledges it.
  */
+
 import { createInterface } from 'node:readline';
 import type { NodeConfig } from '../../config/types.ts';
 import { guardianArgv } from '../../guardian/argv.ts';
@@ -11,16 +12,19 @@ import type {
   ToGuardian,
   VolumeArmed,
 } from '../../guardian/messages.ts';
-import type { Clock } from '../../lib/clock.ts';
+import type { AlarmClock } from '../../lib/clock.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import type { Logger } from '../../observability/logger.ts';
 import { withDeadline } from '../../system/deadline.ts';
+import { Gfs2 } from '../../system/disk/gfs2.ts';
+import { pauseMount } from '../../system/disk/gfs2-pause.ts';
 import { type LongLived, startLongLived } from '../../system/process/long-lived.ts';
 import type { Guardian } from '../world.ts';
+import { VolumeDeadlines } from './volume-deadlines.ts';
 
 export type GuardianClientOptions = {
-  readonly clock: Clock;
+  readonly clock: AlarmClock;
   readonly logger: Logger;
   readonly clusterId: string;
   readonly watchdog?: NodeConfig['watchdog'];
@@ -43,25 +47,27 @@ const WORDS: readonly Answer['kind'][] = [
   'torn-down',
 ];
 const READY_LIMIT_MS: Millis = 30_000;
-const ANSWER_LIMIT_MS: Millis = 2_000;
 const RESTART_DELAY_MS: Millis = 200;
 /** Longer than it tries to bring down what resists (`guardian.ts`). */
 const END_LIMIT_MS: Millis = 15_000;
 
 export class GuardianClient implements Guardian {
+  readonly volumes: VolumeDeadlines;
   readonly #options: GuardianClientOptions;
   readonly #stopping = new AbortController();
   readonly #staying = Promise.withResolvers<void>();
-  /** By lock table: the last message, for a new guardian. */
-  readonly #volumes = new Map<string, ArmedVolume>();
-  readonly #unanswered = new Map<number, () => void>();
-  #lastRequestId = 0;
   #process: LongLived | null = null;
   #handler: (message: FromGuardian) => void = () => undefined;
   #exit: () => void = () => undefined;
 
   constructor(options: GuardianClientOptions) {
     this.#options = options;
+    this.volumes = new VolumeDeadlines({
+      clock: options.clock,
+      send: (message) => this.send(message),
+      pause: (table) => pauseMount(new Gfs2(table)),
+      log: (detail) => options.logger.error('a volume was not paused', { detail }),
+    });
   }
 
   onExit(handler: () => void): void {
@@ -80,27 +86,12 @@ export class GuardianClient implements Guardian {
     if (input?.writable === true) input.write(`${JSON.stringify(message)}\n`);
   }
 
-  /** Resolves when the guardian has acknowledged. @throws HoldfastError VOLUME_TIMEOUT */
-  guardVolume(table: string, serveUntilMs: Millis | null): Promise<void> {
-    const requestId = ++this.#lastRequestId;
-    const message = { kind: 'arm-volume', requestId, table, serveUntilMs } as const;
-    this.#volumes.set(table, message);
-    this.send(message);
-    return withDeadline<void>({
-      clock: this.#options.clock,
-      timeoutMs: ANSWER_LIMIT_MS,
-      work: () => new Promise((resolve) => this.#unanswered.set(requestId, resolve)),
-      late: () => {
-        throw new HoldfastError('VOLUME_TIMEOUT', { detail: 'the guardian does not answer' });
-      },
-    }).finally(() => this.#unanswered.delete(requestId));
-  }
-
   /**
    * Closes the pipe. The guardian tears down all that the next daemon may not adopt. A hanging guardian
    * is not killed, because it may still have something to tear down.
    */
   async stop(): Promise<void> {
+    this.volumes.stop();
     this.#stopping.abort();
     const running = this.#process;
     if (running === null) return;
@@ -130,9 +121,11 @@ export class GuardianClient implements Guardian {
         const message = parse(line);
         if (message === null) logger.warn('the guardian sent an unknown message', { line });
         else if (message.kind === 'staying') this.#staying.resolve();
-        else if (message.kind === 'volume-armed') this.#unanswered.get(message.requestId)?.();
+        else if (message.kind === 'volume-armed') this.volumes.acknowledged(message.requestId);
         else this.#handler(message);
-        if (message?.kind === 'ready') resolve();
+        if (message?.kind !== 'ready') return;
+        this.volumes.guardianReady(message.volumes ?? []);
+        resolve();
       });
     });
     const reason = await withDeadline({
@@ -162,7 +155,6 @@ export class GuardianClient implements Guardian {
       await clock.after(RESTART_DELAY_MS, this.#stopping.signal);
       try {
         await this.#launch();
-        for (const message of this.#volumes.values()) this.send(message);
         this.#exit();
         return;
       } catch (error) {

@@ -4,6 +4,7 @@
  *
  * A new daemon touches no mount before its replica is current. Until then, the guardian keeps the old deadlines.
  */
+
 import type { Command } from '../../cluster/command.ts';
 import { resolveParameters } from '../../cluster/parameters.ts';
 import { allowsNode, policyOf } from '../../cluster/policy.ts';
@@ -18,6 +19,7 @@ import {
 } from '../../cluster/volume-queries.ts';
 import type { Epoch, Millis } from '../../lib/ids.ts';
 import { getOrInsert } from '../../lib/map.ts';
+import { missingRoute } from '../../volume/lock-routes.ts';
 import type { Failure } from '../../volume/member-run.ts';
 import type { Mount } from '../../volume/port.ts';
 import type { NodeContext } from '../context.ts';
@@ -220,7 +222,9 @@ export class LocalVolumes {
       initiators.join() !== memberOf(replica.state, node)?.initiators?.join()
     )
       return submit({ kind: 'set-initiators', node, initiators });
-    const { code, detail } = failure ?? this.hindrance(name) ?? { code: null, detail: '' };
+    const { code, detail } = failure ??
+      this.hindrance(name) ??
+      missingRoute(this.node.detection.view(now), volume.members) ?? { code: null, detail: '' };
     const known = lookup(volume.offers, node);
     if (known?.code === code && known.incarnation === incarnation) return [];
     return submit({ kind: 'offer-mount', volume: name, revision, node, incarnation, code, detail });

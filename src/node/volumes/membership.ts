@@ -4,6 +4,7 @@
  * The lease is that of a group, but it has no hard expiry: the mount stays paused until a grant or an expulsion comes.
  * Reference: src/README.md, "Volumes".
  */
+
 import type { MemberReport } from '../../cluster/command.ts';
 import type { GroupState, VolumeState } from '../../cluster/state.ts';
 import type { Times } from '../../cluster/timing.ts';
@@ -11,6 +12,7 @@ import { volumeOf } from '../../cluster/volume-queries.ts';
 import { type ExtensionEffect, OwnerExtension, wishFor } from '../../lease/owner-extension.ts';
 import { type LeaseEnd, type LeaseEvent, OwnerLease } from '../../lease/owner-lease.ts';
 import type { Millis } from '../../lib/ids.ts';
+import { missingRoute } from '../../volume/lock-routes.ts';
 import { type MemberEffect, type MemberEvent, MemberRun } from '../../volume/member-run.ts';
 import type { Mount } from '../../volume/port.ts';
 import type { NodeContext } from '../context.ts';
@@ -37,6 +39,8 @@ const PAUSE = 0;
 const LAST_PAUSE = -1;
 /** With `on-expulsion: reset`, a clearing may take so long. A node that holds no mount needs far less. */
 const RESET_AFTER_MS: Millis = 3_000;
+/** The locks may wait so long for a link between two members. */
+const ROUTE_LIMIT_MS: Millis = 10_000;
 
 export class Membership {
   readonly run: MemberRun;
@@ -48,6 +52,7 @@ export class Membership {
   private wishes: Wishes = { mustLeave: false, restartWithinMs: null, disarmed: undefined };
   private hasAskedForLease = false;
   private nextIntervalMs: Millis = 0;
+  private unroutedSinceMs: Millis = Infinity;
   private resetMs: Millis | null = null;
   /** When the last fence and the last recovery began, for the history. */
   private readonly beganMs = { fence: 0, mount: 0 };
@@ -148,6 +153,18 @@ export class Membership {
     if (now < this.nextIntervalMs) return;
     this.nextIntervalMs = now + disk.monitorIntervalMs;
     this.stepRun({ kind: 'interval' }, now);
+    this.checkRoutes(now);
+  }
+
+  /** Of two members without a link, the younger one gives up. An extension announces work, so it waits for that. */
+  private checkRoutes(now: Millis): void {
+    const members = this.volume?.members ?? [];
+    const older = members.filter(({ epoch }) => epoch < this.run.epoch);
+    const mayJudge = this.lease.valid(now) && members.every(({ extension }) => extension === null);
+    const missing = mayJudge ? missingRoute(this.node.detection.view(now), older) : null;
+    this.unroutedSinceMs = missing === null ? Infinity : Math.min(this.unroutedSinceMs, now);
+    if (missing !== null && now >= this.unroutedSinceMs + ROUTE_LIMIT_MS)
+      this.stepRun({ kind: 'broken', ...missing }, now);
   }
 
   private stepRun(event: MemberEvent, now: Millis): void {
