@@ -15,7 +15,7 @@ import type { Teardown } from '../../src/system/teardown.ts';
 import type { Act } from './checkers/lease.ts';
 import type { FreezableClock } from './freezable-clock.ts';
 import type { Kernel } from './kernel.ts';
-import { Ledger } from './ledger.ts';
+import { Ledger, type LedgerFile } from './ledger.ts';
 import type { Mount } from './mount.ts';
 
 /** What is wrong with one machine's resources at the moment: names of resources. */
@@ -29,6 +29,11 @@ export type Illness = {
   /** The name that it shares with another machine at the storage. */
   initiator: string | null;
   linkDown: boolean;
+  /** Of volumes. */
+  mountFails: boolean;
+  locksCut: boolean;
+  /** So many of the lock manager's next recoveries never end. */
+  hangingRecoveries: number;
   /** The monitor says that all is well, or that it is not. */
   lyingMonitor: { readonly resource: string; readonly says: 'well' | 'ill' } | null;
 };
@@ -42,6 +47,9 @@ export function healthy(): Illness {
     hangStop: null,
     initiator: null,
     linkDown: false,
+    mountFails: false,
+    locksCut: false,
+    hangingRecoveries: 0,
     lyingMonitor: null,
   };
 }
@@ -52,10 +60,12 @@ export type AgentOptions = {
   readonly kernel: Kernel;
   readonly illness: () => Illness;
   readonly mount: (group: string, epoch: number) => Mount;
+  /** Where the group's application writes: on its own mount, or on a volume. */
+  readonly fileOf: (group: string, epoch: number) => LedgerFile | undefined;
   /** A mount is through, and what it found. */
   readonly mounted: (group: string, mount: Mount) => void;
   /** Readers of the group are shown these records. */
-  readonly read: (group: string, mount: Mount, records: readonly string[]) => void;
+  readonly read: (group: string, mount: LedgerFile, records: readonly string[]) => void;
   readonly acts: (act: Act) => void;
   /** Something of the group can be seen here that could not. */
   readonly shown: (group: string) => void;
@@ -293,7 +303,7 @@ export class ApplicationAgent extends SimulatedAgent {
     const { group, epoch } = context;
     const key = `${group}/${name}`;
     if (kernel.applications.get(key)?.isAlive === true) return OK;
-    const mount = kernel.mounts.get(group);
+    const mount = this.options.fileOf(group, epoch);
     if (mount?.isWritable !== true) {
       return { status: 1, code: 'START_FAILED', detail: 'its files are not there' };
     }
@@ -309,8 +319,14 @@ export class ApplicationAgent extends SimulatedAgent {
     return OK;
   }
 
-  protected async down({ name }: ResourceDefinition, { group }: ActionContext): Promise<Outcome> {
-    this.options.kernel.kill(`${group}/${name}`);
+  protected async down(
+    { name }: ResourceDefinition,
+    { group, signal }: ActionContext,
+  ): Promise<Outcome> {
+    const { kernel, clock } = this.options;
+    const application = kernel.applications.get(`${group}/${name}`);
+    application?.kill();
+    while (application?.isAlive) await clock.after(5 * STOP_MS, signal);
     return OK;
   }
 

@@ -5,7 +5,10 @@ import { emptyState, type HistoryEntry } from '../../src/cluster/state.ts';
 import { firstTiming, wantedOf } from '../../src/cluster/timing.ts';
 import { defaultTimes } from '../../src/config/times.ts';
 import { packKey } from '../../src/fencing/protocol/key.ts';
+import { checkHolders } from './checkers/holders.ts';
 import { Checkers } from './checkers/index.ts';
+import { JournalChecker } from './checkers/journals.ts';
+import { EMPTY, LineChecker } from './checkers/lines.ts';
 import { checkReplacement } from './checkers/replacement.ts';
 
 function bench() {
@@ -13,7 +16,7 @@ function bench() {
   const report = (rule: string, node: string, words: string): void => {
     told.push(`${rule}: ${node}: ${words}`);
   };
-  return { told, checkers: new Checkers(report, { leaseMs: 360, teardownMs: 50 }) };
+  return { told, report, checkers: new Checkers(report, { leaseMs: 360, teardownMs: 50 }) };
 }
 
 const ASSIGNED: HistoryEntry = {
@@ -267,5 +270,64 @@ describe('work on a living cluster', () => {
       'nothing moves: world: g/1 to g/2',
       'no answer is missing: world: g at 99',
     ]);
+  });
+});
+
+describe('volumes', () => {
+  const first = { id: 1, previous: EMPTY };
+  const second = { id: 2, previous: first };
+
+  it('a second holder of an exclusive right', () => {
+    const { told, report } = bench();
+    const reader = { host: 'node1', mode: 'shared' } as const;
+    const writer = { host: 'node2', mode: 'exclusive' } as const;
+    for (const holders of [[writer], [reader, reader], [reader, writer]])
+      checkHolders(report, 'one', 'f', holders);
+    expect(told).toEqual(['one: node1 and node2: they hold f at once']);
+  });
+
+  it('a journal whose owner can write, and a write that lands after the replay', () => {
+    const { told, report } = bench();
+    const journals = new JournalChecker(report);
+    journals.landed('node2:a', 5);
+    journals.replays('node1', { epoch: 5, canWrite: false });
+    journals.landed('node3:a', 4);
+    expect(told).toEqual([]);
+    journals.landed('node2:a', 5);
+    journals.replays('node1', { epoch: 4, canWrite: true });
+    expect(told).toEqual([
+      'no write after the replay: node2:a: a write of epoch 5 lands',
+      'no replay before the fence: node1: epoch 4 can still write',
+    ]);
+  });
+
+  it('an acknowledged line that the disk lacks, or that another line replaces', () => {
+    const { told, report } = bench();
+    const lines = new LineChecker(report);
+    lines.acknowledged('node1', 'f', second);
+    lines.acknowledged('node2', 'f', first);
+    lines.found('node2', 'f', { id: 3, previous: second });
+    expect(told).toEqual([]);
+    lines.found('node2', 'f', first);
+    lines.acknowledged('node2', 'f', { id: 4, previous: first });
+    expect(told).toEqual(Array(2).fill('no acknowledged line is lost: node2: f lacks line 2'));
+  });
+
+  it('a stale read, unless the machine has just thawed', () => {
+    const { told, report } = bench();
+    const lines = new LineChecker(report);
+    lines.acknowledged('node1', 'f', second);
+    lines.read({ name: 'node1', isExcused: false }, 'f', second);
+    lines.read({ name: 'node2', isExcused: true }, 'f', first);
+    lines.read({ name: 'node3', isExcused: false }, 'f', first);
+    expect(told).toEqual(['no stale read: node3: f lacks line 2']);
+  });
+
+  it('a key that no member has', () => {
+    const { told, checkers } = bench();
+    const keys = [4, 4, 5].map((epoch) => packKey({ tag: 1, node: 1, epoch }));
+    checkers.reservations.judgeShared('v', [{ epoch: 5 }, { epoch: 4 }], keys);
+    checkers.reservations.judgeShared('v', [{ epoch: 5 }], keys);
+    expect(told).toEqual(['the members hold the disk: world: v has the epochs 4, 5, not 5']);
   });
 });

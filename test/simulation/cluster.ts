@@ -6,6 +6,7 @@
 
 import type { Member } from '../../src/cluster/definition.ts';
 import { historySince } from '../../src/cluster/queries.ts';
+import { allVolumes } from '../../src/cluster/volume-queries.ts';
 import { defaultTimes } from '../../src/config/times.ts';
 import type { NodeConfig } from '../../src/config/types.ts';
 import type { GuardianEvidence } from '../../src/guardian/messages.ts';
@@ -17,8 +18,9 @@ import type { NodeEvent } from '../../src/node/events.ts';
 import { Checkers } from './checkers/index.ts';
 import type { Act } from './checkers/lease.ts';
 import { Client } from './client.ts';
-import { groupOf } from './definitions.ts';
+import { groupOf, volumeOf } from './definitions.ts';
 import { Effects } from './effects.ts';
+import type { LedgerFile } from './ledger.ts';
 import { epochOf, Lun } from './lun.ts';
 import { Machine } from './machine.ts';
 import type { Mount } from './mount.ts';
@@ -28,6 +30,7 @@ import { San } from './san.ts';
 import { Score } from './score.ts';
 import type { Setting } from './script.ts';
 import { VirtualClock } from './virtual-clock.ts';
+import { Volume } from './volume/volume.ts';
 import { SimulatedWitness, WITNESS_ADDRESS } from './witness.ts';
 
 export const INTERCONNECTS = ['ic1', 'ic2'] as const;
@@ -56,10 +59,12 @@ export class Cluster {
   readonly checkers: Checkers;
   readonly machines: readonly Machine[];
   readonly luns: readonly Lun[];
+  readonly volumes: readonly Volume[];
   readonly clients: readonly Client[];
   /** Events that the drivers of all machines have handled. */
   handled = 0;
   failovers = 0;
+  expulsions = 0;
   /** The operator replaces one machine at a time. */
   isReplacing = false;
   /** Failovers after which a client was served. */
@@ -80,7 +85,8 @@ export class Cluster {
     this.san = new San(clock, fork(), effects);
     this.witness = new SimulatedWitness(this.san);
     this.checkers = new Checkers((...what) => this.report(...what), this.#times);
-    this.luns = options.groups.map(({ name, paths, target, queues = true }) => {
+    const withDisks = options.groups.filter(({ volume }) => volume === undefined);
+    const luns = withDisks.map(({ name, paths, target, queues = true }) => {
       const ignoreExisting = this.sabotage.has('register-and-ignore');
       const common = { clock, random: fork(), ignoreExisting, effects };
       const landed: Lun['options']['landed'] = (lun, { nexus, data }) => {
@@ -98,6 +104,8 @@ export class Cluster {
       (rate, i) => new Machine(this, `node${i + 1}`, i + 1, rate),
     );
     this.clients = options.groups.map(({ name }) => new Client(this, name, fork()));
+    this.volumes = (options.volumes ?? []).map((one) => new Volume(this, one, fork()));
+    this.luns = [...luns, ...this.volumes.map(({ lun }) => lun)];
   }
 
   start(): void {
@@ -140,9 +148,21 @@ export class Cluster {
     );
   }
 
+  volume(name: string): Volume {
+    return assertDefined(
+      this.volumes.find((volume) => volume.name === name),
+      name,
+    );
+  }
+
+  volumeUnder(group: string): Volume | undefined {
+    return this.volumes.find(({ files }) => files.includes(group));
+  }
+
+  /** The disk that a group writes to. */
   lun(name: string): Lun {
     return assertDefined(
-      this.luns.find((lun) => lun.name === name),
+      this.luns.find((lun) => lun.name === name) ?? this.volumeUnder(name)?.lun,
       name,
     );
   }
@@ -174,6 +194,7 @@ export class Cluster {
       ...joined,
       witness: options.witness ? WITNESS_ADDRESS : undefined,
       groups: isFounder ? options.groups.map((group, i) => groupOf(group, this.#wanted(i))) : [],
+      ...(isFounder && options.volumes ? { volumes: options.volumes.map(volumeOf) } : {}),
     };
     this.#configs.set(node, config);
     return config;
@@ -294,7 +315,7 @@ export class Cluster {
   }
 
   /** What readers were shown as durable is as good as acknowledged; an owner of old shows nothing. */
-  wasRead(group: string, mount: Mount, records: readonly string[]): void {
+  wasRead(group: string, mount: LedgerFile, records: readonly string[]): void {
     const lun = this.lun(group);
     if (mount.epoch < lun.takenBy || lun.unfencedSince !== null) return;
     for (const record of records) this.checkers.records.shown(group, record);
@@ -369,6 +390,15 @@ export class Cluster {
     for (const [name, group] of Object.entries(after.groups)) {
       if (group !== before.groups[name])
         this.checkers.lease.committed(group, (node) => this.machine(node).hostNow);
+    }
+    for (const { node, epoch, extension } of allVolumes(after).flatMap(({ members }) => members)) {
+      if (extension !== null)
+        this.checkers.lease.extendedMember(node, epoch, extension, this.machine(node).hostNow);
+    }
+    for (const line of historySince(after, index - 1).filter(({ volume }) => volume)) {
+      const { volume, generation, event, node, detail } = line;
+      if (event === 'volume-expelled') this.expulsions += 1;
+      this.score.note('log', `${volume}/${generation} ${event} ${node ?? ''} ${detail}`);
     }
   }
 

@@ -1,10 +1,11 @@
-/** The failover groups of a simulated cluster: a disk, its file system, an address, a ledger. */
+/** The volumes and groups of a simulated cluster. A group has a disk or a volume, an address and a ledger. */
 import type {
   GroupDefinition,
   Parameter,
   ResourceDefinition,
+  VolumeDefinition,
 } from '../../src/cluster/definition.ts';
-import type { GroupSetting } from './script.ts';
+import type { DiskSetting, GroupSetting, VolumeSetting } from './script.ts';
 
 type Parameters = Readonly<Record<string, Parameter>>;
 
@@ -26,22 +27,32 @@ function resource(
   };
 }
 
-export function groupOf(
-  { name, paths, target }: GroupSetting,
-  preferred: readonly string[],
-): GroupDefinition {
-  const disk: Parameters = {
+function diskOf({ name, paths, target }: DiskSetting): ResourceDefinition {
+  return resource('lun', 'disk', [], {
     device: `emulated:/san#${name}`,
     identity: `naa.${name}`,
     'reservation-type': paths.length > 1 ? 5 : 1,
     'volatile-reservations': target.aptpl === false,
-  };
+  });
+}
+
+export function volumeOf(setting: VolumeSetting): VolumeDefinition {
+  const { name: volume, nodes, onExpulsion } = setting;
+  const filesystem = { type: 'gfs2', directory: `/srv/${volume}`, options: [] } as const;
+  return { volume, disk: diskOf(setting), filesystem, nodes, interconnect: 'ic1', onExpulsion };
+}
+
+export function groupOf(setting: GroupSetting, preferred: readonly string[]): GroupDefinition {
+  const { name, volume } = setting;
+  const storage =
+    volume === undefined
+      ? [diskOf(setting), resource('data', 'filesystem', ['lun'])]
+      : [resource('data', 'volume', [], { volume })];
   return {
     group: name,
     preferred,
     resources: [
-      resource('lun', 'disk', [], disk),
-      resource('data', 'filesystem', ['lun']),
+      ...storage,
       resource('ip', 'floating-ip', []),
       resource('app', 'application', ['data', 'ip']),
     ],

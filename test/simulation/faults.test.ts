@@ -2,6 +2,7 @@
 
 import { describe, expect, it } from 'vitest';
 import { Cluster, INTERCONNECTS } from './cluster.ts';
+import { volumeFaults } from './faults/volumes.ts';
 import { witnessFaults } from './faults/witness.ts';
 import { FAULTS, type Target, targetOf } from './faults.ts';
 import { scriptOf } from './script.ts';
@@ -76,8 +77,8 @@ describe('a calm cluster', () => {
 });
 
 describe('a fault', () => {
-  // witness.test.ts shows the effects of the other faults.
-  it.each(FAULTS.filter((fault) => !witnessFaults.includes(fault)))(
+  // witness.test.ts and volume.test.ts show the effects of the other faults.
+  it.each(FAULTS.filter((fault) => ![...witnessFaults, ...volumeFaults].includes(fault)))(
     'that strikes is seen: $name',
     async ({ begin }) => {
       const cluster = await calmCluster(5);

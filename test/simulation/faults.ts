@@ -12,6 +12,7 @@ import { networkFaults } from './faults/networks.ts';
 import { operatorFaults } from './faults/operators.ts';
 import { resourceFaults } from './faults/resources.ts';
 import { storageFaults } from './faults/storage.ts';
+import { volumeFaults } from './faults/volumes.ts';
 import { witnessFaults } from './faults/witness.ts';
 import type { Machine } from './machine.ts';
 import type { Strike } from './script.ts';
@@ -45,7 +46,12 @@ export const MIXED_FAULTS: readonly Fault[] = [
   ...operatorFaults,
 ];
 
-export const FAULTS: readonly Fault[] = [...MIXED_FAULTS, ...livingFaults, ...witnessFaults];
+export const FAULTS: readonly Fault[] = [
+  ...MIXED_FAULTS,
+  ...livingFaults,
+  ...witnessFaults,
+  ...volumeFaults,
+];
 
 export function faultNamed(name: FaultName): Fault {
   return assertDefined(

@@ -3,11 +3,19 @@
  * order, with the machine's kernel to act on. It lives on when the daemon is stopped, tears down when
  * the daemon ends, stands still with its machine, and may be killed itself.
  */
+
 import { Guardian } from '../../src/guardian/guardian.ts';
 import { linger } from '../../src/guardian/linger.ts';
-import type { FromGuardian, GuardianEvidence, ToGuardian } from '../../src/guardian/messages.ts';
+import type {
+  ArmedVolume,
+  FromGuardian,
+  GuardianEvidence,
+  ToGuardian,
+} from '../../src/guardian/messages.ts';
 import { untilUnarmed } from '../../src/guardian/succession.ts';
+import { VolumeGuard } from '../../src/guardian/volume-guard.ts';
 import type { Millis } from '../../src/lib/ids.ts';
+import { VolumeDeadlines } from '../../src/node/adapters/volume-deadlines.ts';
 import type { Guardian as GuardianPort } from '../../src/node/world.ts';
 import type { Teardown } from '../../src/system/teardown.ts';
 import type { FreezableClock } from './freezable-clock.ts';
@@ -32,6 +40,7 @@ type Process = {
 };
 
 export class GuardianProcess implements GuardianPort {
+  readonly volumes: VolumeDeadlines;
   readonly #options: GuardianProcessOptions;
   #process: Process | null = null;
   #goneSinceMs: Millis = 0;
@@ -40,6 +49,12 @@ export class GuardianProcess implements GuardianPort {
 
   constructor(options: GuardianProcessOptions) {
     this.#options = options;
+    this.volumes = new VolumeDeadlines({
+      clock: options.daemon,
+      send: (message) => this.#sendVolume(message),
+      pause: async (volume) => options.kernel.setPaused(volume, true),
+      log: options.said,
+    });
   }
 
   get isRunning(): boolean {
@@ -84,6 +99,16 @@ export class GuardianProcess implements GuardianPort {
       });
   }
 
+  #sendVolume(message: ArmedVolume): void {
+    const { kernel, daemon } = this.#options;
+    const process = this.#process;
+    kernel.clock.alarm(PIPE_MS, () => {
+      if (process === null || process.over.signal.aborted) return;
+      kernel.volumeGuard?.arm(message);
+      daemon.run(() => this.volumes.acknowledged(message.requestId));
+    });
+  }
+
   async stop(): Promise<void> {
     this.pipeCloses();
   }
@@ -105,7 +130,8 @@ export class GuardianProcess implements GuardianPort {
     if (process === null) return;
     this.#process = null;
     process.over.abort();
-    const { daemon } = this.#options;
+    const { daemon, kernel } = this.#options;
+    kernel.volumeGuard?.release();
     this.#goneSinceMs = daemon.now();
     daemon.after(relaunchMs).then(() => {
       this.#launch();
@@ -150,7 +176,15 @@ export class GuardianProcess implements GuardianPort {
       log: said,
       caughtUp: () => kernel.clock.after(2 * PIPE_MS, over.signal),
     });
+    kernel.volumeGuard ??= new VolumeGuard({
+      clock: kernel.clock,
+      holdMonitor: () => undefined,
+      remember: () => undefined,
+      pause: async (volume) => kernel.setPaused(volume, true),
+      log: said,
+    });
     this.#process = { guardian, over, tail: Promise.resolve() };
+    this.volumes.guardianReady(kernel.volumeGuard.armed);
     guardian.watch(over.signal).catch(() => undefined); // it ends with its process
     return guardian;
   }
@@ -160,7 +194,9 @@ export class GuardianProcess implements GuardianPort {
     if (item.kind === 'block-address') {
       kernel.open(item.address, 0);
       kernel.addresses.delete(item.address);
-    } else if (item.kind === 'kill-cgroup') kernel.kill(item.path);
-    else if (item.kind === 'unmount-lazily') await kernel.detach(item.path);
+    } else if (item.kind === 'kill-cgroup') {
+      kernel.kill(item.path);
+      if (kernel.applications.get(item.path)?.isAlive) throw new Error('it waits in the kernel');
+    } else if (item.kind === 'unmount-lazily') await kernel.detach(item.path);
   }
 }

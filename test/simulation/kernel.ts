@@ -3,12 +3,16 @@
  * addresses, and the packet filter whose entries run out by themselves. It is what clients and disks
  * meet; daemons and guardians come and go above it.
  */
+
 import type { Guardian } from '../../src/guardian/guardian.ts';
+import type { VolumeGuard } from '../../src/guardian/volume-guard.ts';
 import type { Epoch, Millis } from '../../src/lib/ids.ts';
+import { LockKernel } from '../volume/lock-kernel.ts';
 import type { FreezableClock } from './freezable-clock.ts';
 import type { HostClock } from './host-clock.ts';
 import type { Ledger } from './ledger.ts';
 import type { Mount } from './mount.ts';
+import type { SharedMount } from './volume/shared-mount.ts';
 
 export type KernelOptions = {
   readonly host: string;
@@ -30,6 +34,13 @@ export class Kernel {
   readonly addresses = new Map<string, Epoch>();
   /** The guardian that waits for the next daemon. */
   staying: Guardian | null = null;
+  /** One guardian hands it to the next. A killed guardian leaves it empty. */
+  volumeGuard: VolumeGuard | null = null;
+  readonly volumes = new Map<string, SharedMount>();
+  /** By node. All volumes share them. */
+  readonly lockConnections = new Map<string, symbol>();
+  readonly fileLocks = new LockKernel();
+  lastPid = 0;
   readonly #openUntilMs = new Map<string, Millis>();
 
   constructor(options: KernelOptions) {
@@ -85,8 +96,17 @@ export class Kernel {
     return new Promise((resolve) => mount.detach(resolve));
   }
 
-  /** Everything that a daemon made. */
+  setPaused(volume: string, isPaused: boolean): void {
+    const mount = this.volumes.get(volume);
+    if (mount !== undefined) mount.isPaused = isPaused;
+  }
+
+  /** Everything that a daemon made. The lock manager stops, because no process holds its monitor open. */
   takeDown(): void {
+    for (const mount of this.volumes.values()) {
+      mount.isPaused = true;
+      mount.stop();
+    }
     for (const application of this.applications.values()) application.kill();
     for (const address of this.addresses.keys()) this.open(address, 0);
     this.addresses.clear();

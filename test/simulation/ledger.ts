@@ -9,6 +9,14 @@ import type { Mount, OpenFile } from './mount.ts';
 
 export type Acted = 'append' | 'acknowledge';
 
+export type LedgerFile = Pick<
+  Mount,
+  'epoch' | 'records' | 'isWritable' | 'openFile' | 'append' | 'sync'
+> & {
+  /** The process waits in the kernel, where no signal reaches it. */
+  readonly holdsProcess?: boolean;
+};
+
 export type LedgerOptions = {
   readonly acts: (what: Acted) => void;
   /** Control: acknowledges what may still be lost. */
@@ -18,7 +26,7 @@ export type LedgerOptions = {
 };
 
 export class Ledger {
-  readonly mount: Mount;
+  readonly mount: LedgerFile;
   readonly #options: LedgerOptions;
   readonly #file: OpenFile;
   #state: 'running' | 'frozen' | 'dead' = 'running';
@@ -26,7 +34,7 @@ export class Ledger {
   #held: (() => void)[] = [];
   #exited: (() => void) | null = null;
 
-  constructor(mount: Mount, options: LedgerOptions) {
+  constructor(mount: LedgerFile, options: LedgerOptions) {
     this.mount = mount;
     this.#options = options;
     this.#file = mount.openFile();
@@ -47,7 +55,7 @@ export class Ledger {
   }
 
   get isAlive(): boolean {
-    return this.#state !== 'dead';
+    return this.#state !== 'dead' || this.mount.holdsProcess === true;
   }
 
   /** A client's record. No answer is an answer, too: the client gives up. */

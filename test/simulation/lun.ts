@@ -24,7 +24,7 @@ export type LunOptions = {
   readonly random: Random;
   readonly paths: readonly string[];
   readonly target: Partial<TargetOptions>;
-  /** See `GroupSetting`. */
+  /** See `DiskSetting`. */
   readonly queues: boolean;
   /** Control: registers whatever key the path holds now. */
   readonly ignoreExisting: boolean;

@@ -8,6 +8,7 @@ import type { GuardianEvidence } from '../../src/guardian/messages.ts';
 import type { Millis } from '../../src/lib/ids.ts';
 import { type Random, seededRandom } from '../../src/lib/random.ts';
 import { Driver } from '../../src/node/driver.ts';
+import { leave } from '../../src/node/leave.ts';
 import { extendLeases, handLeadershipOver } from '../../src/node/restart.ts';
 import { Runtime } from '../../src/node/runtime.ts';
 import type { Restored } from '../../src/raft/types.ts';
@@ -229,7 +230,19 @@ export class Machine {
     await extendLeases(runtime, RESTART_WINDOW_MS);
     runtime.post({ kind: 'leave' });
     await runtime.until(() => driver.groups.idle, RESTART_WINDOW_MS);
-    await handLeadershipOver(runtime);
+    await this.#endInOrder(daemon, startMs);
+  }
+
+  /** `systemctl stop`, and `systemctl start` after `startMs`. */
+  async shutDaemonDown(startMs: Millis): Promise<void> {
+    const daemon = this.#daemon;
+    if (daemon === null || !this.isAwake) return;
+    await leave(daemon.runtime, null);
+    await this.#endInOrder(daemon, startMs);
+  }
+
+  async #endInOrder(daemon: Daemon, startMs: Millis): Promise<void> {
+    await handLeadershipOver(daemon.runtime);
     if (this.#daemon !== daemon) return;
     this.#dies();
     this.#startLater(startMs);

@@ -19,7 +19,8 @@ const USAGE = `usage: npm run sim -- [options]
   --seed N      one, with its score
   --hours H     simulated hours instead of a number of seeds
   --family NAME mixed (default); storm: many groups, whose owners are struck down as they serve;
-                living: a storm while operators work on the cluster; witness: a storm on two servers
+                living: a storm while operators work on the cluster; witness: a storm on two servers;
+                volume: a storm on volumes that all nodes write
   --faults LIST only these (names with commas); --faults list prints them
   --trace FILE  writes the last history for holdfast replay
   --script FILE a script that was kept

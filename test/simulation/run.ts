@@ -3,6 +3,9 @@
  * quorum is healed, every fault outside it stays for good, and every group that can be served has to
  * be, within a bound. Then all is healed, everything is served, and nothing moves any more.
  */
+
+import { volumeOf } from '../../src/cluster/volume-queries.ts';
+import { setVolumeMode } from './faults/volumes.ts';
 import './engine.ts';
 import type { Millis } from '../../src/lib/ids.ts';
 import { healthy } from './agents.ts';
@@ -23,6 +26,8 @@ export type Outcome = {
   readonly effects: Readonly<Partial<Record<Effect, number>>>;
   readonly failovers: number;
   readonly servedFailovers: number;
+  /** Of members of volumes. */
+  readonly expulsions: number;
   readonly assignments: number;
   readonly acknowledged: number;
   readonly score: (last: number) => string;
@@ -64,6 +69,7 @@ class History {
     cluster.start();
     const all = cluster.options.groups.map(({ name }) => name);
     if (!(await this.#served(all, BOOT_LIMIT_MS))) this.#broken('was never served');
+    await this.#volumesWork('every');
     if (this.#script.maintained) {
       setMode(cluster.leader() ?? cluster.machine('node1'), { kind: 'cluster' }, 'maintenance');
     }
@@ -83,8 +89,12 @@ class History {
       effects: effects.counts,
       failovers,
       servedFailovers,
+      expulsions: cluster.expulsions,
       assignments: checkers.ownership.assignments,
-      acknowledged: checkers.records.acknowledgements,
+      acknowledged: cluster.volumes.reduce(
+        (sum, one) => sum + one.acknowledgements,
+        checkers.records.acknowledgements,
+      ),
       score: (last) =>
         score.draw(
           machines.map(({ name }) => name),
@@ -137,7 +147,7 @@ class History {
     this.#healed = true;
     this.#heal(quorum);
     const groups = cluster.options.groups.map(({ name }) => name);
-    if (await this.#served(groups, LIVE_LIMIT_MS)) return;
+    if (await this.#served(groups, LIVE_LIMIT_MS)) return await this.#volumesWork('some');
     this.#broken(`is not served by ${quorum.join(', ')} within ${LIVE_LIMIT_MS} ms`);
   }
 
@@ -148,6 +158,7 @@ class History {
     this.#heal(names);
     const groups = cluster.options.groups.map(({ name }) => name);
     await this.#pass(() => false, SETTLE_MS);
+    await this.#volumesWork('every');
     if (!(await this.#served(groups, LIVE_LIMIT_MS))) this.#broken('is not served in the end');
     const before = this.#epochs();
     await this.#pass(() => false, CALM_MS);
@@ -159,9 +170,11 @@ class History {
     if (state === undefined) return;
     cluster.checkers.history.judge(state);
     for (const { name, target } of cluster.luns) {
+      const { reservation, registrations } = target.inspect();
+      const { members } = volumeOf(state, name) ?? {};
+      if (members) cluster.checkers.reservations.judgeShared(name, members, registrations.values());
       const group = state.groups[name];
       if (group === undefined || group.owner === null) continue;
-      const { reservation, registrations } = target.inspect();
       const nexus = reservation?.holder ?? null;
       const holder = nexus === null ? null : { nexus, key: registrations.get(nexus) ?? 0n };
       const { owner, epoch } = group;
@@ -174,6 +187,7 @@ class History {
     const { founders, options } = this.#cluster;
     founders[options.seed % founders.length]?.powerOff();
     if (!(await this.#served(groups, LIVE_LIMIT_MS))) this.#broken('is not served by one server');
+    await this.#volumesWork('some');
   }
 
   #epochs(): string {
@@ -202,7 +216,7 @@ class History {
       if (lun.strangerThere) lun.strangerGoes();
     }
     for (const machine of cluster.machines) {
-      machine.illness = { ...machine.illness, lyingMonitor: null };
+      machine.illness = { ...machine.illness, lyingMonitor: null, locksCut: false };
     }
     for (const name of names) {
       const machine = cluster.machine(name);
@@ -234,6 +248,7 @@ class History {
     for (const { name: group } of cluster.options.groups) {
       setMode(via, { kind: 'group', group }, 'online');
     }
+    for (const { name } of cluster.volumes) setVolumeMode(via, name, 'online');
     if (!this.#script.maintained) setMode(via, { kind: 'cluster' }, 'online');
   }
 
@@ -245,6 +260,19 @@ class History {
       () => clients.every(({ group, servedMs }) => !groups.includes(group) || servedMs >= fromMs),
       limitMs,
     );
+  }
+
+  /** All programs of a node make progress from now on. A cut link may keep a healed node out, hence `some`. */
+  async #volumesWork(nodes: 'every' | 'some'): Promise<void> {
+    const { clock, volumes } = this.#cluster;
+    const fromMs = clock.now();
+    for (const volume of volumes) {
+      const mostIdle = nodes === 'every' ? 0 : volume.setting.nodes.length - 1;
+      const works = () => volume.idleSince(fromMs).length <= mostIdle;
+      if ((await this.#pass(works, LIVE_LIMIT_MS)) || this.#isBroken) continue;
+      for (const node of volume.idleSince(fromMs))
+        volume.report(`${nodes} node writes again`, node, volume.describe(node));
+    }
   }
 
   async #pass(holds: () => boolean, limitMs: Millis): Promise<boolean> {

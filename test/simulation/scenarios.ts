@@ -29,6 +29,7 @@ export const SCENARIOS = {
   storm: { family: 'storm', nodes: 3, groups: 4, safetyMs: 15_000 },
   living: { family: 'living', nodes: 3, groups: 4, safetyMs: 15_000 },
   witness: { family: 'witness', groups: 2, safetyMs: 15_000 },
+  volume: { family: 'volume', safetyMs: 10_000 },
   /** The owner's side fails, or is not heard. */
   owners: {
     ...patient,

@@ -9,15 +9,24 @@ import { type Random, seededRandom } from '../../src/lib/random.ts';
 import type { TargetOptions } from '../fencing/emulated/commands.ts';
 import { FAULTS, type FaultName, MIXED_FAULTS } from './faults.ts';
 import type { Sabotage } from './sabotage.ts';
-import { LIVING, STORM, type StormFault, WITNESSED } from './storm.ts';
+import { LIVING, SHARING, STORM, type StormFault, WITNESSED } from './storm.ts';
 
-export type GroupSetting = {
+export type DiskSetting = {
   readonly name: string;
   /** One path: Write Exclusive; two: Write Exclusive – Registrants Only. */
   readonly paths: readonly string[];
   readonly target: Partial<TargetOptions>;
   /** Hosts keep what they cannot write while no path is there, as multipath may; false: it is lost. */
   readonly queues?: boolean;
+};
+
+/** A group with a `volume` has no disk of its own. */
+export type GroupSetting = DiskSetting & { readonly volume?: string };
+
+export type VolumeSetting = DiskSetting & {
+  /** The nodes that may mount it. */
+  readonly nodes: readonly string[];
+  readonly onExpulsion: 'wait' | 'reset';
 };
 
 export type Setting = {
@@ -28,6 +37,7 @@ export type Setting = {
   readonly spares?: number;
   readonly witness?: boolean;
   readonly groups: readonly GroupSetting[];
+  readonly volumes?: readonly VolumeSetting[];
   /** All groups prefer the nodes in one order, so one blow fails all of them over; missing: each its own. */
   readonly together?: boolean;
   /** Heartbeats carry marks against rollbacks, as in production; missing: they do not. */
@@ -89,21 +99,23 @@ export type ScriptOptions = {
 const RATES = [1, 1.00049, 0.99951, 1.0002, 0.9998] as const;
 const LONG_LEASE_MS: Millis = 1_200;
 /** One seed in so many has it; where failover follows failover it makes most of them wait. */
-const LONG_LEASE_EVERY = { mixed: 5, storm: 20, living: 20, witness: 20 } as const;
+const LONG_LEASE_EVERY = { mixed: 5, storm: 20, living: 20, witness: 20, volume: 5 } as const;
 const AIMS: readonly Strike['aim'][] = ['any', 'any', 'leader', 'owner'];
 
 /**
  * `mixed`: everything that can happen, to a few groups. `storm`: many groups, most often all on
  * one node, and whoever owns most of them is struck down as soon as it serves. `living`: a
  * storm with the faults of `faults/living.ts` as well. `witness`: a storm on two servers and a witness.
+ * `volume`: a storm on one or two volumes, and on the groups that use them.
  */
-export const FAMILIES = ['mixed', 'storm', 'living', 'witness'] as const;
+export const FAMILIES = ['mixed', 'storm', 'living', 'witness', 'volume'] as const;
 export type Family = (typeof FAMILIES)[number];
 
 export function scriptOf(options: ScriptOptions): Script {
   const { family = 'mixed' } = options;
   if (family === 'mixed') return mixedOf(options);
   if (family === 'witness') return witnessedOf(options);
+  if (family === 'volume') return sharingOf(options);
   return stormOf(options, family === 'living' ? LIVING : STORM);
 }
 
@@ -118,7 +130,7 @@ function mixedOf(options: ScriptOptions): Script {
     seed: options.seed,
     clockRates: Array.from({ length: nodes + spares }, () => rateOf(random)),
     spares,
-    groups: ['g', 'h', 'k'].slice(0, groups).map((name) => groupSetting(name, random)),
+    groups: ['g', 'h', 'k'].slice(0, groups).map((name) => diskSetting(name, random)),
     compactEvery: random.below(2) === 0 ? 2_000 : 5 + random.below(60),
     // A power of two: what is gathered comes at exactly one instant.
     gatherMs: options.seed % 4 === 0 ? 0 : 0.5,
@@ -145,7 +157,7 @@ function stormOf(options: ScriptOptions, faults: readonly StormFault[]): Script 
   const setting: Setting = {
     seed: options.seed,
     clockRates: Array.from({ length: nodes }, () => rateOf(random)),
-    groups: Array.from({ length: groups }, (_, i) => groupSetting(`g${i + 1}`, random)),
+    groups: Array.from({ length: groups }, (_, i) => diskSetting(`g${i + 1}`, random)),
     together: options.seed % 4 !== 0,
     compactEvery: random.below(2) === 0 ? 2_000 : 40 + random.below(200),
     gatherMs: random.below(4) === 0 ? 0 : 0.5,
@@ -179,16 +191,41 @@ function witnessedOf(options: ScriptOptions): Script {
   };
 }
 
+/** A node needs longer to mount again than a group needs to fail over. So most of these storms are slower. */
+function sharingOf(options: ScriptOptions): Script {
+  const random = seededRandom(options.seed + 2 ** 30);
+  const { nodes = [3, 3, 3, 2, 5][random.below(5)] ?? 3, groups = 3, safetyMs = 30_000 } = options;
+  const script = stormOf({ ...options, nodes, groups, safetyMs }, SHARING);
+  const names = script.setting.clockRates.map((_, i) => `node${i + 1}`);
+  const volumes = ['v', 'w'].slice(0, 1 + (options.seed % 2)).map((name): VolumeSetting => {
+    const { target, ...disk } = diskSetting(name, random);
+    const onExpulsion = random.below(8) === 0 ? 'reset' : 'wait';
+    const allowed = name === 'w' && nodes > 2 && random.below(3) === 0 ? names.slice(1) : names;
+    return { ...disk, target: { ...target, aptpl: true }, nodes: allowed, onExpulsion };
+  });
+  // Every third group keeps its own disk.
+  const users = script.setting.groups.map((group, i) =>
+    i % 3 === 2 ? group : { ...group, volume: volumes[i % 3]?.name ?? 'v' },
+  );
+  const stretch = 1 + random.below(4);
+  const strikes = script.strikes.map((strike) => ({ ...strike, atMs: strike.atMs * stretch }));
+  return {
+    ...script,
+    setting: { ...script.setting, volumes, groups: users, witness: nodes === 2, thinkMs: 60 },
+    strikes: strikes.filter(({ atMs }) => atMs < safetyMs),
+  };
+}
+
 /** A lease that is long beside the detection of failures leaves room between the two. */
 function leaseOf({ seed, leaseMs, family = 'mixed' }: ScriptOptions): Pick<Setting, 'leaseMs'> {
   if (leaseMs !== undefined) return { leaseMs };
   return seed % LONG_LEASE_EVERY[family] === 0 ? { leaseMs: LONG_LEASE_MS } : {};
 }
 
-/** In each fifth history of `living`, a daemon that comes back soon after a crash adopts its groups. */
+/** In each fifth history of `living` and `volume`, a daemon that comes back soon after a crash adopts its groups. */
 function comebackOf({ seed, comebackMs, family }: ScriptOptions): Pick<Setting, 'comebackMs'> {
   if (comebackMs !== undefined) return { comebackMs };
-  return family === 'living' && seed % 5 === 0 ? { comebackMs: 100 } : {};
+  return (family === 'living' || family === 'volume') && seed % 5 === 0 ? { comebackMs: 100 } : {};
 }
 
 /** Blow after blow, each a little after the groups of the one before serve again; weather between. */
@@ -246,7 +283,7 @@ function quorumOf(random: Random, nodes: number): readonly string[] {
   return quorum;
 }
 
-function groupSetting(name: string, random: Random): GroupSetting {
+function diskSetting(name: string, random: Random): DiskSetting {
   const paths = random.below(4) === 0 ? ['a', 'b'] : ['a'];
   const target: { -readonly [K in keyof TargetOptions]?: TargetOptions[K] } = {};
   if (random.below(6) === 0) target.abort = false;

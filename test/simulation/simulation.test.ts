@@ -180,6 +180,7 @@ describe('the faults', () => {
       for (const { fault } of scriptOf({ seed }).strikes) drawn.add(fault);
       for (const { fault } of scriptOf({ seed, family: 'witness' }).strikes) drawn.add(fault);
       for (const { fault } of scriptOf({ seed, family: 'living' }).strikes) drawn.add(fault);
+      for (const { fault } of scriptOf({ seed, family: 'volume' }).strikes) drawn.add(fault);
     }
     expect(FAULTS.map(({ name }) => name).filter((name) => !drawn.has(name))).toEqual([]);
   });

@@ -5,7 +5,9 @@
 
 import type { Millis } from '../../src/lib/ids.ts';
 import { livingFaults } from './faults/living.ts';
+import { volumeFaults } from './faults/volumes.ts';
 import { witnessFaults } from './faults/witness.ts';
+import type { Fault } from './faults.ts';
 
 export type StormFault = {
   readonly fault: string;
@@ -63,10 +65,23 @@ export const WITNESSED: readonly StormFault[] = [
   { fault: 'log-full', rate: 1, longestMs: 900, blow: false },
   { fault: 'join', rate: 3, longestMs: 1, blow: false },
   { fault: 'demotion', rate: 1, longestMs: 2_000, blow: false },
-  ...witnessFaults.map(({ name, rate, longestMs }) => ({
-    fault: name,
-    rate,
-    longestMs,
-    blow: false,
-  })),
+  ...witnessFaults.map(betweenBlows),
 ];
+
+/** A storm on volumes. Their members also restart, are disarmed, leave in order, and lose single links or their disk. */
+export const SHARING: readonly StormFault[] = [
+  ...STORM,
+  { fault: 'daemon-restarted', rate: 8, longestMs: 1, blow: true },
+  { fault: 'standby', rate: 8, longestMs: 1_500, blow: true },
+  { fault: 'disarm', rate: 3, longestMs: 2_000, blow: false },
+  { fault: 'machine-frozen-at-event', rate: 4, longestMs: 900, blow: false },
+  { fault: 'interconnect-down', rate: 2, longestMs: 2_000, blow: false },
+  { fault: 'cut-pair', rate: 2, longestMs: 3_000, blow: false },
+  { fault: 'san-partition', rate: 1, longestMs: 2_000, blow: false },
+  { fault: 'log-full', rate: 1, longestMs: 900, blow: false },
+  ...volumeFaults.map(betweenBlows),
+];
+
+function betweenBlows({ name, rate, longestMs }: Fault): StormFault {
+  return { fault: name, rate, longestMs, blow: false };
+}

@@ -8,6 +8,7 @@ export class Totals {
   #events = 0;
   #failovers = 0;
   #servedFailovers = 0;
+  #expulsions = 0;
   #assignments = 0;
   #acknowledged = 0;
   /** Of scripts, and what they did to single messages and commands. */
@@ -23,6 +24,7 @@ export class Totals {
     this.#events += outcome.events;
     this.#failovers += outcome.failovers;
     this.#servedFailovers += outcome.servedFailovers;
+    this.#expulsions += outcome.expulsions;
     this.#assignments += outcome.assignments;
     this.#acknowledged += outcome.acknowledged;
     add(this.#faults, outcome.faults);
@@ -63,6 +65,7 @@ export class Totals {
       failovers: this.#failovers,
       servedFailovers: this.#servedFailovers,
       failoversPerCpuSecond,
+      expulsions: this.#expulsions,
       assignments: this.#assignments,
       acknowledged: this.#acknowledged,
     };

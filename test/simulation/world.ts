@@ -4,15 +4,19 @@ import { IdleProof } from '../../src/fencing/idle-proof.ts';
 import type { Random } from '../../src/lib/random.ts';
 import { failure, success } from '../../src/lib/result.ts';
 import type { Mesh } from '../../src/mesh/mesh.ts';
-import type { Guardian, World } from '../../src/node/world.ts';
+import type { World } from '../../src/node/world.ts';
 import type { ResourceAgent } from '../../src/resources/agent.ts';
 import { createDiskAgent } from '../../src/resources/agents/disk.ts';
+import type { LockPort } from '../../src/volume/lock-port.ts';
 import { AddressAgent, type AgentOptions, ApplicationAgent, FilesystemAgent } from './agents.ts';
 import type { FreezableClock } from './freezable-clock.ts';
+import type { GuardianProcess } from './guardian-process.ts';
 import type { Kernel } from './kernel.ts';
 import type { Machine } from './machine.ts';
 import { Mount } from './mount.ts';
 import { SanDevice } from './san-device.ts';
+import { GroupFile } from './volume/group-file.ts';
+import { SimulatedVolumes } from './volume/port.ts';
 
 /** Some day: every history begins on it. */
 export const EPOCH_MS = 1_800_000_000_000;
@@ -22,7 +26,7 @@ export type Parts = {
   readonly kernel: Kernel;
   readonly clock: FreezableClock;
   readonly mesh: Mesh;
-  readonly guardian: Guardian;
+  readonly guardian: GuardianProcess;
   readonly random: Random;
 };
 
@@ -39,6 +43,8 @@ export function worldOf(parts: Parts): Omit<World, 'record' | 'crash'> {
     openWitness: async () =>
       cluster.witness.open(name, clock, () => machine.daemon?.driver.witness.record ?? null),
     ...(cluster.options.marks ? { rollback: machine.log.rollbackOptions(machine.peerId) } : {}),
+    openVolumes: async (notify) => new SimulatedVolumes(parts, notify),
+    openLocks: async () => lockPortOf(parts),
     agents: agentsOf(parts),
     guardian,
     logger: { debug: quiet, info: say, warn: say, error: say, flush: quiet },
@@ -47,6 +53,16 @@ export function worldOf(parts: Parts): Omit<World, 'record' | 'crash'> {
     observe: (news) => cluster.heard(machine, news),
     selfFence: (cause) => machine.selfFence(cause),
   };
+}
+
+/** A daemon that stands still or has ended reads no request. */
+function lockPortOf({ kernel, clock }: Parts): LockPort {
+  const port = kernel.fileLocks.open();
+  const next: LockPort['next'] = async () => {
+    const request = await port.next();
+    return await new Promise((heard) => clock.run(() => heard(request)));
+  };
+  return { ...port, next };
 }
 
 function agentsOf({ machine, kernel, clock, random }: Parts): ReadonlyMap<string, ResourceAgent> {
@@ -65,6 +81,10 @@ function agentsOf({ machine, kernel, clock, random }: Parts): ReadonlyMap<string
         san,
         epoch,
       }),
+    fileOf: (group, epoch) => {
+      const shared = cluster.volumeUnder(group)?.on(name);
+      return shared ? new GroupFile(shared, group, epoch) : kernel.mounts.get(group);
+    },
     mounted: (group, mount) => cluster.mounted(machine, group, mount),
     read: (group, mount, records) => cluster.wasRead(group, mount, records),
     acts: (act) => cluster.acted(machine, act),

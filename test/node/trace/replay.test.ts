@@ -39,6 +39,14 @@ it.each(Array.from({ length: SEEDS }, (_, i) => i + 1))(
   },
 );
 
+it('a history with volumes replays', { timeout: 180_000 }, async () => {
+  const lines: string[] = [];
+  const script = scriptOf({ seed: 1, family: 'volume', nodes: 3, groups: 1, safetyMs: 4_000 });
+  const { expulsions } = await play({ script, trace: (line) => lines.push(line) });
+  expect(expulsions).toBeGreaterThan(0);
+  expect(replayed(lines).steps).toBeGreaterThan(1_000);
+});
+
 it('a mask forgets its aliases when they have piled up', () => {
   const mask = new Mask('record');
   const alias = (text: string) => mask.field('parameters', { text });

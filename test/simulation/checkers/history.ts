@@ -3,13 +3,16 @@
  * has a line that says who got the group, why, and on what evidence; and its timeline has every phase
  * that an owner runs through, none of them of negative length.
  */
+
 import type { ClusterState, HistoryEntry } from '../../../src/cluster/state.ts';
+import { volumesUsedBy } from '../../../src/cluster/volume-queries.ts';
 import { timelines } from '../../../src/failover/timeline.ts';
 import type { Phase } from '../../../src/lib/phases.ts';
 import type { Report } from './report.ts';
 
 /** Of the owner; `detect`, `elect` and `decide` are the leader's and not in every failover. */
 const OWNERS_PHASES: readonly Phase[] = ['fence', 'mount', 'address', 'application'];
+const PHASES_ON_A_VOLUME: readonly Phase[] = ['address', 'application'];
 
 export class HistoryChecker {
   readonly #report: Report;
@@ -41,7 +44,9 @@ export class HistoryChecker {
         (entry) => entry.event === 'serving' && entry.group === group && entry.epoch === epoch,
       );
       if (!wasServed) continue;
-      for (const phase of OWNERS_PHASES) {
+      const { definition } = state.groups[group] ?? {};
+      const isOnVolume = definition !== undefined && volumesUsedBy(definition).length > 0;
+      for (const phase of isOnVolume ? PHASES_ON_A_VOLUME : OWNERS_PHASES) {
         const some = stamps.filter((stamp) => stamp.phase === phase);
         if (some.length === 0) this.#report('timeline', to, `${group} epoch ${epoch}: no ${phase}`);
         for (const { durationMs } of some) {

@@ -49,6 +49,7 @@ export class LeaseChecker {
   readonly #endMs = new Map<string, Millis>();
   /** By group. */
   readonly #extensions = new Map<string, { key: string; id: string; endMs: Millis }>();
+  readonly #memberExtensions = new Map<Epoch, string>();
   /** By node: the end of its longest extension, also of one that has ended without its knowledge. */
   readonly #extendedToMs = new Map<string, Millis>();
 
@@ -109,6 +110,18 @@ export class LeaseChecker {
       this.#extensions.set(group, { key: keyOf(owner, group, epoch), id: extension.id, endMs });
       this.#extendedToMs.set(owner, Math.max(endMs, this.#extendedToMs.get(owner) ?? 0));
     }
+  }
+
+  /** A member of a volume has an extension after a new entry. `lines.ts` judges what the member does. */
+  extendedMember(
+    node: string,
+    epoch: Epoch,
+    { id, forMs }: { id: string; forMs: Millis },
+    now: Millis,
+  ): void {
+    if (this.#memberExtensions.get(epoch) === id) return;
+    this.#memberExtensions.set(epoch, id);
+    this.#extendedToMs.set(node, now + Math.max(forMs, this.extendedForMs(node, now)));
   }
 
   /** How much longer the node may believe in an extension. */

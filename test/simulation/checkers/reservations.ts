@@ -21,6 +21,19 @@ export class ReservationChecker {
     this.#report = report;
   }
 
+  /** The disk of a volume has the keys of its members, and no others. */
+  judgeShared(volume: string, members: readonly { epoch: Epoch }[], keys: Iterable<bigint>): void {
+    const [wanted, found] = [members, Array.from(keys, unpackKey)].map((all) =>
+      [...new Set(all.map(({ epoch }) => epoch))].sort().join(', '),
+    );
+    if (wanted !== found)
+      this.#report(
+        'the members hold the disk',
+        'world',
+        `${volume} has the epochs ${found}, not ${wanted}`,
+      );
+  }
+
   judge({ group, owner, epoch, holder }: Held): void {
     const held = holder === null ? null : unpackKey(holder.key).epoch;
     if (holder?.nexus.startsWith(`${owner}:`) === true && held === epoch) return;

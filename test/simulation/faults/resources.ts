@@ -5,7 +5,11 @@ import type { Machine } from '../machine.ts';
 
 const NAMES = ['data', 'ip', 'app'] as const;
 
-function ill(machine: Machine, change: Partial<Illness>, well: Partial<Illness>): () => void {
+export function ill(
+  machine: Machine,
+  change: Partial<Illness>,
+  well: Partial<Illness>,
+): () => void {
   machine.illness = { ...machine.illness, ...change };
   return () => {
     machine.illness = { ...machine.illness, ...well };
