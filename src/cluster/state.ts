@@ -182,7 +182,7 @@ export const volumeStateSchema = fields({
       ...membershipFields,
       isDead: z.boolean(),
       isFenced: z.boolean(),
-      /** It went before any present member joined. No kernel may cut its node off, which another volume may have now. */
+      /** It went before any present member joined. No kernel may cut its node off: it may be in another volume. */
       predatesMembers: z.literal(true).optional(),
     }),
   ),

@@ -68,7 +68,7 @@ export const WITNESSED: readonly StormFault[] = [
   ...witnessFaults.map(betweenBlows),
 ];
 
-/** A storm on volumes. Their members also restart, are disarmed, leave in order, and lose single links or their disk. */
+/** A storm on volumes. Members also restart, are disarmed, leave in order, and lose links or their disk. */
 export const SHARING: readonly StormFault[] = [
   ...STORM,
   { fault: 'daemon-restarted', rate: 8, longestMs: 1, blow: true },

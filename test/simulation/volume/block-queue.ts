@@ -1,4 +1,4 @@
-/** The block layer below one mount of a volume. It repeats what the target has aborted, and reports the other errors. */
+/** The block layer below one mount of a volume. It repeats what the target has aborted, and reports other errors. */
 import type { Epoch, Millis } from '../../../src/lib/ids.ts';
 import type { Status } from '../../fencing/emulated/commands.ts';
 import type { FreezableClock } from '../freezable-clock.ts';

@@ -1,4 +1,4 @@
-/** The port of volumes on a simulated kernel. It takes the steps of `src/cluster-filesystem`, with the real `SharedDisk`. */
+/** The port of volumes on a simulated kernel. It follows `src/cluster-filesystem`, with the real `SharedDisk`. */
 import { demand, viewOf } from '../../../src/cluster-filesystem/kernel-volumes.ts';
 import { IdleProof } from '../../../src/fencing/idle-proof.ts';
 import type { LeaseEnd } from '../../../src/lease/owner-lease.ts';
@@ -60,7 +60,11 @@ export class SimulatedVolumes implements VolumePort {
     await clock.after(CALL_MS, signal);
     if (this.#found(mount)?.state === 'gone') return;
     this.#found(mount)?.stop();
-    for (const { node } of dead) connections.delete(node);
+    for (const { node } of dead) {
+      for (const other of kernel.volumes.values())
+        if (other.locks.members.includes(node)) other.stop();
+      connections.delete(node);
+    }
     for (const { node } of members) connections.set(node, connections.get(node) ?? Symbol(node));
   }
 
