@@ -31,7 +31,7 @@ export class SimulatedVolumes implements VolumePort {
 
   async check(mount: Mount, signal: AbortSignal) {
     if (this.#found(mount) !== undefined) throw new HoldfastError('VOLUME_LEFT_OVER');
-    demand(await this.#disk(mount).fitness(signal));
+    demand(await this.#disk(mount).fitness(mount.clusterId, signal));
     return { initiators: [] };
   }
 
