@@ -33,6 +33,8 @@ export type FailoverLabOptions = {
   /** From `witnessOn`. */
   readonly witness?: string | undefined;
   readonly groups?: readonly object[] | undefined;
+  /** Their LUNs are formatted already. */
+  readonly volumes?: readonly object[] | undefined;
   readonly mount?: MountPlace | undefined;
   /** Further resources of the group. */
   readonly more?: readonly object[] | undefined;
@@ -121,12 +123,14 @@ export class FailoverLab {
     const disks = await Promise.all(
       luns.map(async (lun) => ({ ...(await lab.diskParameters(lun)), ...options.disk })),
     );
-    say(`formatting the LUN ${disks[0]?.['identity']} with ${filesystem}`);
-    await first.ok(
-      filesystem === 'ext4'
-        ? `mkfs.ext4 -q -F -J size=4 /dev/lab/lun0 ${stamps ? `${AREA_MB}M` : ''}`
-        : `mkfs.xfs -q -f ${stamps ? `-d size=${AREA_MB}m` : ''} /dev/lab/lun0`,
-    );
+    if (options.volumes === undefined) {
+      say(`formatting the LUN ${disks[0]?.['identity']} with ${filesystem}`);
+      await first.ok(
+        filesystem === 'ext4'
+          ? `mkfs.ext4 -q -F -J size=4 /dev/lab/lun0 ${stamps ? `${AREA_MB}M` : ''}`
+          : `mkfs.xfs -q -f ${stamps ? `-d size=${AREA_MB}m` : ''} /dev/lab/lun0`,
+      );
+    }
     // What mkfs left in its own page cache must not be read by a later mount on that node.
     await first.ok('blockdev --flushbufs /dev/lab/lun0');
     if (lab.kind === 'kernel') await first.ok('echo 3 > /proc/sys/vm/drop_caches');
@@ -136,7 +140,15 @@ export class FailoverLab {
     const { profile, application, mount, groups, more, policy, watchdog } = options;
     const config = labConfig(
       {
-        ...{ lab, disks, filesystem, sabotage, stamps, witness: options.witness },
+        ...{
+          lab,
+          disks,
+          filesystem,
+          sabotage,
+          stamps,
+          witness: options.witness,
+          volumes: options.volumes,
+        },
         ...{ profile, application, mount, groups, more, policy, watchdog },
       },
       peerIds,
@@ -161,7 +173,7 @@ export class FailoverLab {
       say('starting a daemon on every node');
       await cluster.startAll();
       if (options.clients !== false) await Promise.all([all.load.status(), all.watch.ready]);
-      await all.served({ limitMs: options.formLimitMs ?? FORM_LIMIT_MS });
+      if (groups?.length !== 0) await all.served({ limitMs: options.formLimitMs ?? FORM_LIMIT_MS });
       return all;
     } catch (error) {
       throw new Error(`the cluster did not form: ${String(error)}\n${cluster.logTails}`);

@@ -12,6 +12,7 @@ import { guestAddress, repositoryRoot } from './kernel/index.ts';
 import type { Lab } from './lab.ts';
 
 export const GROUP = 'ledger';
+export const VOLUME = 'shared';
 export const FLOATING_IP = '10.99.3.100';
 export const FLOATING_MAC = '02:00:5e:10:00:01';
 export const LEDGER_PORT = 7000;
@@ -45,6 +46,8 @@ export type LabConfigOptions = {
   readonly witness?: string | undefined;
   /** The machine's watchdog, which the guardian feeds. */
   readonly watchdog?: { readonly device: string; readonly timeout: string } | undefined;
+  /** With volumes, the group keeps its data on VOLUME. */
+  readonly volumes?: readonly object[] | undefined;
   /** All groups; without: one with a disk, a mount, an address and the application. */
   readonly groups?: readonly object[] | undefined;
 };
@@ -112,6 +115,7 @@ export function labConfig(
     interconnects: ['lan-a', 'lan-b'],
     members,
     witness: options.witness,
+    volumes: options.volumes,
     groups: options.groups ?? [
       { name: GROUP, preferred: ['node1'], ...options.policy, resources: resources(options) },
     ],
@@ -123,26 +127,30 @@ function resources(options: LabConfigOptions): readonly object[] {
   const { disks, filesystem, application, sabotage, stamps } = options;
   const mount = options.mount ?? { directory: MOUNT_POINT };
   const nameOf = (lun: number): string => (lun === 0 ? 'lun' : `lun${lun}`);
-  return [
+  const ownDisk = [
     ...disks.map((parameters, lun) => ({ name: nameOf(lun), type: 'disk', parameters })),
     {
       name: 'data',
       type: 'filesystem',
       parameters: { disk: 'lun', type: filesystem, ...mount },
     },
+  ];
+  const onVolume = [{ name: 'data', type: 'volume', parameters: { volume: VOLUME } }];
+  return [
+    ...(options.volumes === undefined ? ownDisk : onVolume),
     { name: 'mac', type: 'virtual-mac', parameters: { parent: 'eth3', mac: FLOATING_MAC } },
     {
       name: 'address',
       type: 'floating-ip',
       parameters: { address: `${FLOATING_IP}/24`, on: 'mac' },
     },
-    application ?? ledger(sabotage),
+    application ?? ledger(sabotage, options.volumes === undefined ? MOUNT_POINT : `/srv/${VOLUME}`),
     ...(options.more ?? []),
     ...(stamps ? [stamper(disks.map((_, lun) => [nameOf(lun), `/dev/lab/lun${lun}`]))] : []),
   ];
 }
 
-function ledger(sabotage: string | undefined): object {
+function ledger(sabotage: string | undefined, directory: string): object {
   const server = `${repositoryRoot}/test/ledger/server.ts`;
   return {
     name: 'server',
@@ -151,7 +159,7 @@ function ledger(sabotage: string | undefined): object {
     // On a slow host a guest needs most of a minute to strip its types for the first time.
     'start-timeout': '90s',
     parameters: {
-      command: [process.execPath, server, `${FLOATING_IP}:${LEDGER_PORT}`, MOUNT_POINT],
+      command: [process.execPath, server, `${FLOATING_IP}:${LEDGER_PORT}`, directory],
       ...(sabotage === 'fsync' ? { environment: { LEDGER_SABOTAGE: 'no-fsync' } } : {}),
       readiness: { tcp: `${FLOATING_IP}:${LEDGER_PORT}` },
     },

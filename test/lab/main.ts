@@ -102,6 +102,7 @@ async function main(): Promise<number> {
       keep: { type: 'boolean', default: false },
       lab: { type: 'string', default: 'kernel' },
       runs: { type: 'string' },
+      rounds: { type: 'string' },
       minutes: { type: 'string', default: 'Infinity' },
       sabotage: { type: 'string' },
       fault: { type: 'string' },
@@ -120,7 +121,7 @@ async function main(): Promise<number> {
     return 0;
   }
   const scenario = scenarios.find(({ name }) => name === positionals[0]);
-  const runs = Number(values.runs ?? scenario?.usualRuns ?? 1);
+  const runs = Number(values.runs ?? values.rounds ?? scenario?.usualRuns ?? 1);
   const endAfterMs = Number(values.minutes) * 60_000;
   const counts = Number.isSafeInteger(runs) && runs >= 1 && endAfterMs > 0;
   if (scenario === undefined || !counts || !isLabKind(values.lab))

@@ -30,6 +30,7 @@ import { targetForgets, targetReboot, targetRestart } from './target-reboot.ts';
 import { thirdHand } from './third-hand.ts';
 import { twoServers } from './two-servers.ts';
 import { unfitNodes } from './unfit-nodes.ts';
+import { volume } from './volume.ts';
 import { stopHangs, watchdog } from './watchdog.ts';
 
 export const scenarios: readonly Scenario[] = [
@@ -68,4 +69,5 @@ export const scenarios: readonly Scenario[] = [
   firstHour,
   secondDay,
   slowReboot,
+  volume,
 ];
