@@ -1,7 +1,7 @@
 /**
  * Removes a mount whose membership has ended without an orderly unmount.
  *
- * The kernel waits for peers that no longer answer, so the lock manager must be told that it is alone. A lone GFS2 would
+ * The kernel waits for peers that no longer answer, so the lock manager must go on alone. A lone GFS2 would
  * replay the journals of the living and grant itself every lock. So it is withdrawn first, which forbids both. It may
  * still write pages under locks that it holds. That is safe, because no peer gets these locks before the fence.
  *
@@ -15,12 +15,12 @@ import type { Gfs2 } from '../system/disk/gfs2.ts';
 import { isRunning, sendSignal } from '../system/process/process.ts';
 import { run } from '../system/process/run.ts';
 import type { Mount } from '../volume/port.ts';
-import type { LockManager } from './lock-manager.ts';
+import type { Dlm } from './dlm.ts';
 
 export type Abandoned = {
   readonly mount: Mount;
   readonly gfs2: Gfs2;
-  readonly locks: LockManager;
+  readonly locks: Dlm;
   readonly clock: Clock;
   readonly signal: AbortSignal;
 };
@@ -35,7 +35,7 @@ export async function leaveByForce(abandoned: Abandoned, isFenced: boolean): Pro
   const { volume } = mount.definition;
   const peers = locks.membersOf(volume).filter((number) => number !== mount.nodeNumber);
   // First, because a withdrawal asks the peers to replay this node's journal, fenced or not.
-  await locks.connect(volume, [], peers);
+  await locks.prepare(volume, [], peers);
   const untilMs = clock.now() + UNFENCED_LIMIT_MS;
   let isAlone = locks.membersOf(volume).length === 0;
   let isAsked = false;
@@ -46,7 +46,6 @@ export async function leaveByForce(abandoned: Abandoned, isFenced: boolean): Pro
       void attempt('sh', '-c', 'echo 1 > "$0"', gfs2.pathOf('withdraw'));
     }
     if (!isAlone && (gfs2.isWithdrawn || (isFenced && !isInService))) {
-      await locks.stop(volume);
       await locks.start(volume, [mount.nodeNumber]);
       isAlone = true;
     }

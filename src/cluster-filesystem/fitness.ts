@@ -5,12 +5,12 @@ import { HoldfastError } from '../lib/error.ts';
 import type { Millis } from '../lib/ids.ts';
 import { DLM_MONITOR } from '../system/disk/gfs2.ts';
 import { run } from '../system/process/run.ts';
+import { DLM_CONFIG } from './dlm.ts';
 import { readGfs2Superblock } from './gfs2-superblock.ts';
-import { DLM_CONFIG } from './lock-manager.ts';
 
 const COMMAND_LIMIT_MS: Millis = 20_000;
 const MODULES = { dlm: '/sys/kernel/dlm', gfs2: '/sys/fs/gfs2' };
-/** A path that must exist, and a command that makes it. The unit of the daemon may not load modules, but systemd may. */
+/** A path that must exist, and a command that makes it. The daemon's unit may not load modules, but systemd may. */
 const PREPARATIONS = [
   [MODULES.gfs2, 'modprobe gfs2'],
   [MODULES.gfs2, 'systemctl start modprobe@gfs2.service'],

@@ -20,14 +20,14 @@ import { mountAt, mounts } from '../system/mounts.ts';
 import { run } from '../system/process/run.ts';
 import type { Generation, Mount, Notice, Peer } from '../volume/port.ts';
 import { detach, killUsers, leaveByForce } from './abandon.ts';
+import type { Dlm } from './dlm.ts';
 import { lockCluster, lockTable } from './fitness.ts';
-import type { LockManager } from './lock-manager.ts';
 import { hostOn } from './lock-network.ts';
 import { openUevents } from './uevents.ts';
 
 export type Gfs2MountOptions = {
   readonly mount: Mount;
-  readonly locks: LockManager;
+  readonly locks: Dlm;
   readonly clock: Clock;
   readonly notify: (notice: Notice) => void;
 };
@@ -107,14 +107,8 @@ export class Gfs2Mount {
     this.#recovery = null;
     writeFileSync(this.#recoveryMark, '');
     const peers = members.filter(isPeer).map((peer) => this.#addressOf(peer));
-    await Promise.all([
-      locks.stop(this.#name),
-      locks.connect(
-        this.#name,
-        peers,
-        dead.filter(isPeer).map(({ number }) => number),
-      ),
-    ]);
+    const gone = dead.filter(isPeer).map(({ number }) => number);
+    await locks.prepare(this.#name, peers, gone);
     // The kernel does not block again if `unblock` came in the last moment of an interrupted recovery.
     if (this.#state === 'mounted' || this.#state === 'leaving') this.gfs2.setBlocked(true);
   }

@@ -1,5 +1,5 @@
 /**
- * The port of `volume/port.ts` on Linux. It joins the disk (`resources/shared-disk.ts`), the mount, the guardian and the
+ * The port of `volume/port.ts` on Linux. It joins the disk, the mount, the guardian and the
  * lock network of each volume. It decides nothing about membership.
  */
 import { isIP } from 'node:net';
@@ -18,9 +18,9 @@ import { pauseMount } from '../system/disk/gfs2-pause.ts';
 import { initiatorNames } from '../system/disk/initiator-names.ts';
 import { SingleFlight } from '../system/single-flight.ts';
 import type { Generation, Mount, Notice, Notify, Peer, VolumePort } from '../volume/port.ts';
+import { Dlm } from './dlm.ts';
 import { checkFormat, prepareKernel } from './fitness.ts';
 import { Gfs2Mount } from './gfs2-mount.ts';
-import { LockManager } from './lock-manager.ts';
 import { type Detours, detoursTo, hostOn, type Reaches, setDetours } from './lock-network.ts';
 
 export type KernelVolumesOptions = {
@@ -45,7 +45,7 @@ const DEGRADED = 190;
 
 export class KernelVolumes implements VolumePort {
   readonly #options: KernelVolumesOptions;
-  readonly #locks = new LockManager();
+  readonly #locks = new Dlm();
   readonly #disks = new Map<string, { readonly definition: object; readonly disk: SharedDisk }>();
   readonly #memberships = new Map<string, Membership>();
   readonly #flights = new SingleFlight<void>();

@@ -1,14 +1,10 @@
 /** Three nodes write one GFS2 while one fault after another hits them. `volume/round.ts` tells one round. */
-import { quantile } from '../../../benchmarks/quantile.ts';
+import { spread } from '../../../benchmarks/quantile.ts';
 import { assertDefined } from '../../../src/lib/assert.ts';
 import { VOLUME } from '../lab-config.ts';
 import type { Scenario } from '../scenario.ts';
 import { FAULTS, mend, playRound, type RoundResult } from '../volume/round.ts';
 import { VolumeLab } from '../volume/volume-lab.ts';
-
-export function spread(values: readonly number[]) {
-  return { p50: Math.round(quantile(values, 0.5)), max: Math.round(Math.max(...values)) };
-}
 
 export const volume: Scenario = {
   name: 'volume',

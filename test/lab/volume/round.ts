@@ -95,7 +95,7 @@ async function strike(room: VolumeLab, fault: Fault, { victim, heir }: Cast): Pr
     case 'isolate':
       return await lab.cut({ guest: victim.id, network: 1 }, { guest: victim.id, network: 2 });
     case 'leave-and-join':
-      return await room.holdfast(victim, `standby ${victim.name} --yes`);
+      return await room.holdfast(victim, `standby ${victim.name}`);
     case 'two-deaths':
       // The majority is lost too. So the survivor is paused until the others have booted.
       return await Promise.all(

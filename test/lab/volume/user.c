@@ -6,6 +6,8 @@
  *   flock, fcntl     the same under that lock, at the offset that was the end: two holders overwrite each other
  *   read, map, path  reads the first digit: from an open file, from a mapping without an open file, or by its name
  *   stamp            writes a counter to the last block of a device, past every cache; it ignores errors
+ *
+ * user clock FILE COMMAND...: sets the guest's clock to the host's, which dates the new FILE. Then it runs the command.
  */
 #define _GNU_SOURCE
 #include <err.h>
@@ -14,6 +16,7 @@
 #include <string.h>
 #include <sys/file.h>
 #include <sys/mman.h>
+#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -65,9 +68,20 @@ static long stamp(int fd, long count) {
   return pwrite(fd, block, BLOCK, lseek(fd, 0, SEEK_END) - BLOCK) == BLOCK ? count : 0;
 }
 
+static void set_clock(void) {
+  struct stat facts;
+  must(fstat(must(open(file, O_CREAT | O_EXCL | O_CLOEXEC, 0644)), &facts));
+  must(clock_settime(CLOCK_REALTIME, &facts.st_mtim));
+  must(unlink(file));
+}
+
 int main(int count, char **words) {
-  if (count != 4) errx(2, "usage: user WAY FILE NAME");
+  if (count < 4) errx(2, "usage: user WAY FILE NAME");
   way = words[1], file = words[2], name = words[3];
+  if (is("clock")) {
+    set_clock();
+    must(execvp(name, words + 3));
+  }
   int reads = is("read") || is("map") || is("path");
   int flags = is("stamp") ? O_DIRECT : O_CREAT | (is("append") ? O_APPEND : 0);
   int fd = must(open(file, reads ? O_RDONLY : O_WRONLY | flags, 0644));

@@ -6,7 +6,7 @@ import { ensurePackages, ensureProgram } from '../kernel/packages.ts';
 import type { Lab, Machine } from '../lab.ts';
 
 export type Way = 'append' | 'flock' | 'fcntl' | 'read' | 'map' | 'path' | 'stamp';
-/** The times are the wall clock, which guests and host share. */
+/** The times are the host's wall clock, to within a few milliseconds. */
 export type Note = { readonly value: number; readonly beganAt: number; readonly endedAt: number };
 
 /** Installs the tools of GFS2, and gives each node `/lab/user`. */

@@ -9,7 +9,7 @@ import type { Report, ScenarioContext } from '../scenario.ts';
 import { lostLines } from './judges.ts';
 import { installUser, User } from './user.ts';
 
-export const LIMIT_MS = 90_000;
+export const LIMIT_MS = 40_000;
 /** The file system ends before the LUN, whose last block takes the stamps. */
 const BLOCKS = 122_880;
 const WAYS = ['append', 'flock', 'fcntl'] as const;
@@ -58,6 +58,7 @@ export class VolumeLab {
     const all = await FailoverLab.start({
       lab,
       say,
+      before: '/lab/user clock /lab/clock',
       volumes,
       sabotage: sabotage && `volume-${sabotage}`,
       ...usual,
@@ -135,7 +136,8 @@ export class VolumeLab {
       const waiting = 'ps -eo stat,wchan:30,args | grep ^[DT]; grep ^user: /lab/node*';
       for (const guest of this.lab.nodes.filter(({ isOn }) => isOn)) {
         const { output } = await guest.exec(`dmesg | tail -n 25; ${waiting}`, 5_000);
-        this.report.say(`${this.all.cluster.logTail(guest.id, 2_500)}${output}`);
+        const lines = this.all.cluster.node(guest.id).daemon.log.split('\n').slice(-12);
+        this.report.say(`--- ${guest.name}\n${lines.join('\n')}\n${output}`);
       }
       throw error;
     }
@@ -145,7 +147,7 @@ export class VolumeLab {
   async verdict() {
     const { lab, report, writers } = this;
     const guest = lab.guest(1);
-    await this.holdfast(guest, 'standby --cluster --yes');
+    await this.holdfast(guest, 'standby --cluster');
     await this.mountedOn([]);
     let lines = '';
     for (const [lun, name] of this.#names.entries()) {

@@ -18,13 +18,13 @@ import { familyNumber, parseAddress } from '../system/network/address.ts';
 export const DLM_CONFIG = '/sys/kernel/config/dlm';
 const CLUSTER = `${DLM_CONFIG}/cluster`;
 const LOCKSPACES = '/sys/kernel/dlm';
-/** DLM_RS_DONE_ALL */
-const ALL_HAVE_RECOVERED = 0x80;
+/** DLM_RS_DONE */
+const RECOVERED = 0x40;
 const ECANCELED = 125;
 
 export type Peer = { readonly number: number; readonly host: string };
 
-export class LockManager {
+export class Dlm {
   readonly #mutex = new KeyedMutex();
   /** The members of each lockspace's next start. Their connections must stay. */
   readonly #expected = new Map<string, readonly number[]>();
@@ -64,16 +64,19 @@ export class LockManager {
   }
 
   /**
-   * Sets the addresses for the next start. Each member does so before any member starts, because the kernel turns an
-   * unknown node away for five seconds.
+   * Stops the lockspace, and sets the addresses for its next start. Each member does so before any member starts,
+   * because the kernel turns an unknown node away for five seconds.
    */
-  connect(name: string, peers: readonly Peer[], dead: readonly number[]): Promise<void> {
+  prepare(name: string, peers: readonly Peer[], dead: readonly number[]): Promise<void> {
     return this.#change(async () => {
       const inUse = this.#inUse();
       this.#expected.set(
         name,
         peers.map(({ number }) => number),
       );
+      // GFS2 crashes the kernel if it sends a request to a removed address. Each of these gets a new generation.
+      const hasDead = (other: string) => this.membersOf(other).some((one) => dead.includes(one));
+      for (const one of this.lockspaces) if (one === name || hasDead(one)) await this.stop(one);
       for (const number of dead) await removeAddress(number);
       for (const peer of peers) {
         // The node may have rebooted since it left. The old connection would expect old sequence numbers.
@@ -129,10 +132,10 @@ export class LockManager {
     return numbersIn(`${CLUSTER}/spaces/${name}/nodes`);
   }
 
-  /** Whether all members have rebuilt their locks since the last stop. */
+  /** Whether this node has rebuilt its locks since the last stop. */
   isRunning(name: string): boolean {
     const status = Number.parseInt(textOf(`${LOCKSPACES}/${name}/recover_status`), 16);
-    return (status & ALL_HAVE_RECOVERED) !== 0;
+    return (status & RECOVERED) !== 0;
   }
 
   #inUse(): ReadonlySet<number> {
