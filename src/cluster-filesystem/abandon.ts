@@ -41,7 +41,8 @@ export async function leaveByForce(abandoned: Abandoned, isFenced: boolean): Pro
   let isAsked = false;
   while (locks.lockspaces.includes(volume)) {
     const isInService = gfs2.isInService;
-    if (isInService && !gfs2.isWithdrawn && !isAsked) {
+    // After a failed write, GFS2 may only have noted that it must withdraw.
+    if (isInService && !isAsked) {
       isAsked = true;
       void attempt('sh', '-c', 'echo 1 > "$0"', gfs2.pathOf('withdraw'));
     }
@@ -50,6 +51,8 @@ export async function leaveByForce(abandoned: Abandoned, isFenced: boolean): Pro
       isAlone = true;
     }
     if (!isAlone && clock.now() > untilMs) throw new HoldfastError('VOLUME_NOT_FENCED', { volume });
+    // Programs that wait for a lock get their error now.
+    if (gfs2.isWithdrawn) gfs2.setBlocked(false);
     gfs2.acceptWithdrawal();
     await locks.answer(volume, false);
     await locks.disconnectUnused();
@@ -78,6 +81,6 @@ export async function detach(abandoned: Abandoned): Promise<void> {
 }
 
 /** In a process of its own, because it may never return. The caller reads the result from the kernel. */
-async function attempt(...argv: readonly string[]): Promise<void> {
+export async function attempt(...argv: readonly string[]): Promise<void> {
   await run(argv, { timeoutMs: COMMAND_LIMIT_MS }).catch(() => {});
 }

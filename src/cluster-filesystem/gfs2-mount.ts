@@ -19,7 +19,7 @@ import { trustedPath } from '../system/host/trusted-path.ts';
 import { mountAt, mounts } from '../system/mounts.ts';
 import { run } from '../system/process/run.ts';
 import type { Generation, Mount, Notice, Peer } from '../volume/port.ts';
-import { detach, killUsers, leaveByForce } from './abandon.ts';
+import { attempt, detach, killUsers, leaveByForce } from './abandon.ts';
 import type { Dlm } from './dlm.ts';
 import { lockCluster, lockTable } from './fitness.ts';
 import { hostOn } from './lock-network.ts';
@@ -36,6 +36,17 @@ export type Gfs2MountOptions = {
 const KERNEL_LIMIT_MS: Millis = 900_000;
 /** Users get SIGTERM after a quarter of it, and SIGKILL after half. */
 const UNMOUNT_LIMIT_MS: Millis = 20_000;
+/**
+ * A recovery has four barriers. At each, the lowest member and the others poll each other, with sleeps of 20 ms and
+ * more. If they wake together, they often miss each other and sleep longer. So the lowest member starts a little later.
+ */
+const STAGGER_MS: Millis = 15;
+/**
+ * GFS2's own thread takes a lock every 30 s to update what `df` shows. If that thread waits for the lock, a withdrawal
+ * never ends on Linux 6.1. So the thread does it every 23 days, and a child of the daemon every 30 s.
+ */
+const RARE_STATISTICS = 'statfs_quantum=2000000';
+const STATISTICS_EVERY_MS: Millis = 30_000;
 const FAREWELL_LIMIT_MS: Millis = 3_000;
 const DETACH_EVERY_MS: Millis = 5_000;
 
@@ -49,6 +60,7 @@ export class Gfs2Mount {
   /** The started generation whose recovery has not ended. */
   #recovery: { readonly generation: number; isReplayed: boolean } | null = null;
   #mounting: Promise<void> | null = null;
+  #statisticsMs: Millis = 0;
   readonly #mountAbort = new AbortController();
 
   constructor(options: Gfs2MountOptions) {
@@ -116,7 +128,9 @@ export class Gfs2Mount {
   /** waiting -> mounting, at the first start */
   async start({ number, members }: Generation): Promise<void> {
     if (this.#state === 'left') return;
-    const { locks } = this.#options;
+    const { locks, clock } = this.#options;
+    const isLowest = members.every((member) => member.number >= this.mount.nodeNumber);
+    if (isLowest && members.length > 1) await clock.after(STAGGER_MS);
     await locks.start(
       this.#name,
       members.map((member) => member.number),
@@ -144,6 +158,7 @@ export class Gfs2Mount {
     if (this.#state !== 'mounted') return;
     if (this.gfs2.isWithdrawn) this.fail(broken('GFS2 has withdrawn after an error'));
     else if (!this.gfs2.isInService) this.fail(broken('another program has unmounted it'));
+    else this.#updateStatistics();
   }
 
   /** mounted -> leaving -> left */
@@ -224,8 +239,23 @@ export class Gfs2Mount {
     return !existsSync(this.#recoveryMark) && this.#options.locks.isRunning(this.#name);
   }
 
+  #updateStatistics(): void {
+    const now = this.#options.clock.now();
+    if (now < this.#statisticsMs || this.gfs2.isBlocked) return;
+    this.#statisticsMs = now + STATISTICS_EVERY_MS;
+    // The working directory keeps an unmount from freeing the file system meanwhile.
+    const { directory } = this.mount.definition.filesystem;
+    void attempt(
+      'sh',
+      '-c',
+      'cd "$0" && echo 1 > "$1"',
+      directory,
+      this.gfs2.pathOf('statfs_sync'),
+    );
+  }
+
   async #runMount(device: string, directory: string): Promise<void> {
-    const options = ['rw', ...this.mount.definition.filesystem.options].join();
+    const options = [RARE_STATISTICS, ...this.mount.definition.filesystem.options].join();
     const argv = ['mount', '--internal-only', '-t', 'gfs2', '-o', options, device, directory];
     const { status, stderr } = await run(argv, {
       timeoutMs: KERNEL_LIMIT_MS,

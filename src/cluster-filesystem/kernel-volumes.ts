@@ -179,8 +179,6 @@ export class KernelVolumes implements VolumePort {
     const { filesystem } = membership;
     while (this.#memberships.get(filesystem.mount.definition.volume) === membership) {
       filesystem.inspect();
-      // In case the guardian hangs or is dead.
-      if (clock.now() >= membership.serveUntilMs) await pauseMount(filesystem.gfs2);
       void this.#route();
       await clock.after(WATCH_EVERY_MS);
     }

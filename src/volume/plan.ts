@@ -32,6 +32,8 @@ export const REPORT_LIMIT_MS: Millis = 15_000;
 export const UNMOUNT_LIMIT_MS: Millis = 60_000;
 /** Doubles with each retry, because a large journal takes its time. */
 const RECOVERY_LIMIT_MS: Millis = 5_000;
+/** About so long before the end of a silent member's lease, the others begin to stop and to fence. */
+const STOP_AND_FENCE_MS: Millis = 20;
 const MOST_RETRIES = 3;
 /** The nodes do not all come back from an outage of the network at the same moment. */
 const LEAST_RETURN_GRACE_MS: Millis = 3_000;
@@ -142,11 +144,9 @@ function deathOf(
     leaderSinceMs - (now - (seen.silentMs ?? Infinity)) > 2 * ledger.longestLeaseMs;
   const graceMs = Math.max(LEAST_RETURN_GRACE_MS, BOOT_GRACE_DETECTIONS * times.detectionMs);
   if (followsOutage && !hasCome(planning, leaderSinceMs + graceMs)) return null;
-  if (
-    seen.heardByOthers &&
-    !hasCome(planning, now + ledger.remainderOfMs(definition.volume, [member], now))
-  )
-    return null;
+  // An earlier expulsion would only keep all lock managers stopped until the end of this lease.
+  const leaseEndMs = now + ledger.remainderOfMs(definition.volume, [member], now);
+  if (!hasCome(planning, leaseEndMs - (seen.heardByOthers ? 0 : STOP_AND_FENCE_MS))) return null;
   return dead('silence', 'no heartbeat on any network');
 }
 

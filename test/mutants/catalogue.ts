@@ -5,6 +5,7 @@
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { CONTROLS } from './controls.ts';
+import { LAB_ONLY } from './lab-only.ts';
 import { type Mutant, mutated } from './mutant.ts';
 import { RAFT } from './raft/index.ts';
 import { REBOOT } from './reboot.ts';
@@ -33,7 +34,12 @@ export const AREAS: readonly Area[] = [
 
 /** The changed text of each file that a mutant edits, by absolute path. Throws if it does not fit. */
 export function mutatedFiles(name: string): ReadonlyMap<string, string> {
-  const all = [...AREAS.flatMap(({ mutants }) => mutants), ...CONTROLS, ...SYSTEM.flatMap(editsOf)];
+  const all = [
+    ...AREAS.flatMap(({ mutants }) => mutants),
+    ...CONTROLS,
+    ...LAB_ONLY,
+    ...SYSTEM.flatMap(editsOf),
+  ];
   const files = new Map<string, string>();
   for (const edit of all.filter((one) => one.name === name)) {
     const path = fileURLToPath(new URL(`../../${edit.file}`, import.meta.url));

@@ -38,7 +38,10 @@ const listOf = ({ table }: Gfs2) => `/run/holdfast-paused-${table}`;
 
 /** Idempotent, and cheap if the pause still stands. The end of a recovery or of a mount needs another call. */
 export async function pauseMount(gfs2: Gfs2): Promise<void> {
-  const stands = isPaused(gfs2) && gfs2.isBlocked && textOf(listOf(gfs2)).endsWith(COMPLETE);
+  const stands =
+    isPaused(gfs2) &&
+    (gfs2.isBlocked || gfs2.isWithdrawn) &&
+    textOf(listOf(gfs2)).endsWith(COMPLETE);
   if (stands || !gfs2.isInService) return;
   using list = opened(listOf(gfs2), 'a');
   gfs2.setBlocked(true);

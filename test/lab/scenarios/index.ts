@@ -31,6 +31,8 @@ import { thirdHand } from './third-hand.ts';
 import { twoServers } from './two-servers.ts';
 import { unfitNodes } from './unfit-nodes.ts';
 import { volume } from './volume.ts';
+import { volumeFailover } from './volume-failover.ts';
+import { volumeUpkeep } from './volume-upkeep.ts';
 import { stopHangs, watchdog } from './watchdog.ts';
 
 export const scenarios: readonly Scenario[] = [
@@ -70,4 +72,6 @@ export const scenarios: readonly Scenario[] = [
   secondDay,
   slowReboot,
   volume,
+  volumeUpkeep,
+  volumeFailover,
 ];

@@ -12,7 +12,7 @@ import { VOLUME } from '../lab-config.ts';
 import { powerCycled } from '../scenarios/story.ts';
 import { longestStillMs, staleReads, THAW_ALLOWANCE_MS } from './judges.ts';
 import { User } from './user.ts';
-import { LIMIT_MS, type VolumeLab } from './volume-lab.ts';
+import { holdfast, LIMIT_MS, type VolumeLab } from './volume-lab.ts';
 
 export const FAULTS = [
   'freeze',
@@ -57,7 +57,7 @@ export async function playRound(room: VolumeLab, fault: Fault, victim: Machine) 
   const surviving = cast.writers.filter(({ guest }) => survivors.includes(guest));
   await room.goOn(surviving);
   if (fault === 'leave-and-join') {
-    await room.holdfast(victim, `online ${victim.name}`);
+    await holdfast(victim, `online ${victim.name}`);
     await room.mountedOn(room.lab.nodes);
     await room.goOn(surviving);
   }
@@ -95,7 +95,7 @@ async function strike(room: VolumeLab, fault: Fault, { victim, heir }: Cast): Pr
     case 'isolate':
       return await lab.cut({ guest: victim.id, network: 1 }, { guest: victim.id, network: 2 });
     case 'leave-and-join':
-      return await room.holdfast(victim, `standby ${victim.name}`);
+      return await holdfast(victim, `standby ${victim.name}`);
     case 'two-deaths':
       // The majority is lost too. So the survivor is paused until the others have booted.
       return await Promise.all(
@@ -143,11 +143,7 @@ async function letVictimReturn(
   if (fault === 'freeze') victim.thaw();
   else await room.lab.restoreAll();
   await room.goOn(probes.filter(({ way }) => way === 'stamp'));
-  const isDetached = async () => (await victim.exec('grep -q " gfs2 " /proc/mounts')).status === 1;
-  await room.until(isDetached, `${victim.name} detaches the mount`, {
-    limitMs: LIMIT_MS,
-    intervalMs: 500,
-  });
+  await room.detached(victim);
   const reads = probes.flatMap(({ way, notes }) => (way === 'stamp' ? [] : notes));
   const staleSince = (sinceAt: number) => staleReads(reads, { value: 2, sinceAt });
   return {

@@ -7,16 +7,17 @@
  *   read, map, path  reads the first digit: from an open file, from a mapping without an open file, or by its name
  *   stamp            writes a counter to the last block of a device, past every cache; it ignores errors
  *
- * user clock FILE COMMAND...: sets the guest's clock to the host's, which dates the new FILE. Then it runs the command.
+ * user clock ADDRESS COMMAND...: sets the guest's clock to the time that the host tells there, and runs the command.
  */
 #define _GNU_SOURCE
+#include <arpa/inet.h>
 #include <err.h>
 #include <fcntl.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
 #include <sys/mman.h>
-#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -69,10 +70,19 @@ static long stamp(int fd, long count) {
 }
 
 static void set_clock(void) {
-  struct stat facts;
-  must(fstat(must(open(file, O_CREAT | O_EXCL | O_CLOEXEC, 0644)), &facts));
-  must(clock_settime(CLOCK_REALTIME, &facts.st_mtim));
-  must(unlink(file));
+  struct sockaddr_in host = {AF_INET, htons(37), {inet_addr(file)}};
+  long told = 0, asked = 0;
+  /* Only a prompt answer is exact. */
+  for (int attempt = 0; attempt < 2000 && (told == 0 || now() - asked > 2 + attempt / 50); attempt++) {
+    char text[20] = "";
+    usleep(PACE_US);
+    int fd = must(socket(AF_INET, SOCK_STREAM, 0));
+    asked = now();
+    if (connect(fd, &host, sizeof host) == 0) must(read(fd, text, sizeof text - 1));
+    told = atol(text);
+    close(fd);
+  }
+  must(clock_settime(CLOCK_REALTIME, &(struct timespec){told / 1000, told % 1000 * 1000000}));
 }
 
 int main(int count, char **words) {

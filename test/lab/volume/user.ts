@@ -2,6 +2,7 @@
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { run } from '../kernel/host.ts';
+import { clientAddress } from '../kernel/network.ts';
 import { ensurePackages, ensureProgram } from '../kernel/packages.ts';
 import type { Lab, Machine } from '../lab.ts';
 
@@ -27,6 +28,14 @@ export async function installUser(lab: Lab, say: (line: string) => void): Promis
   for (const { share } of lab.nodes) copyFileSync(program, join(share, 'user'));
 }
 
+/** Returns shell words for the front of a command. They set the clock of a guest, which may be half a second off. */
+export function shareClock(lab: Lab): string {
+  const server =
+    "net.createServer((one) => one.on('error', () => {}).end(String(Date.now()))).listen(37)";
+  lab.client.spawn([process.execPath, '-e', server]);
+  return `/lab/user clock ${clientAddress(3)}`;
+}
+
 let count = 0;
 
 export class User {
@@ -42,10 +51,13 @@ export class User {
     this.name = `${guest.name}-${way}-${++count}`;
   }
 
-  async start(): Promise<void> {
+  /** @param before shell words in front of the program */
+  async start(before = ''): Promise<void> {
     const { guest, way, file, name } = this;
     writeFileSync(join(guest.share, name), '');
-    await guest.ok(`/lab/user ${way} ${file} ${name} >>/lab/${name} 2>&1 & echo $! >/run/${name}`);
+    await guest.ok(
+      `${before} /lab/user ${way} ${file} ${name} >>/lab/${name} 2>&1 & echo $! >/run/${name}`,
+    );
   }
 
   async kill(): Promise<void> {

@@ -7,7 +7,7 @@ import type { Lab, Machine } from '../lab.ts';
 import { bundledProgram } from '../program.ts';
 import type { Report, ScenarioContext } from '../scenario.ts';
 import { lostLines } from './judges.ts';
-import { installUser, User } from './user.ts';
+import { installUser, shareClock, User } from './user.ts';
 
 export const LIMIT_MS = 40_000;
 /** The file system ends before the LUN, whose last block takes the stamps. */
@@ -58,7 +58,7 @@ export class VolumeLab {
     const all = await FailoverLab.start({
       lab,
       say,
-      before: '/lab/user clock /lab/clock',
+      before: shareClock(lab),
       volumes,
       sabotage: sabotage && `volume-${sabotage}`,
       ...usual,
@@ -117,11 +117,12 @@ export class VolumeLab {
       await this.until(() => (one.notes.at(-5)?.beganAt ?? 0) > now, `${one.name} goes on`);
   }
 
-  async holdfast(guest: Machine, words: string): Promise<string> {
-    return await guest.ok(
-      `node ${await bundledProgram()} ${words} --socket ${daemonFiles.socket}`,
-      LIMIT_MS,
-    );
+  async detached(guest: Machine): Promise<void> {
+    const isDetached = async () => (await guest.exec('grep -q " gfs2 " /proc/mounts')).status === 1;
+    await this.until(isDetached, `${guest.name} detaches its mounts`, {
+      limitMs: LIMIT_MS,
+      intervalMs: 500,
+    });
   }
 
   /** A failure shows what daemons and kernels said last. */
@@ -135,7 +136,10 @@ export class VolumeLab {
     } catch (error) {
       const waiting = 'ps -eo stat,wchan:30,args | grep ^[DT]; grep ^user: /lab/node*';
       for (const guest of this.lab.nodes.filter(({ isOn }) => isOn)) {
-        const { output } = await guest.exec(`dmesg | tail -n 25; ${waiting}`, 5_000);
+        const { output } = await guest.exec(
+          `dmesg | grep -E 'dlm:|gfs2:' | tail -n 25; ${waiting}`,
+          5_000,
+        );
         const lines = this.all.cluster.node(guest.id).daemon.log.split('\n').slice(-12);
         this.report.say(`--- ${guest.name}\n${lines.join('\n')}\n${output}`);
       }
@@ -147,7 +151,7 @@ export class VolumeLab {
   async verdict() {
     const { lab, report, writers } = this;
     const guest = lab.guest(1);
-    await this.holdfast(guest, 'standby --cluster');
+    await holdfast(guest, 'standby --cluster');
     await this.mountedOn([]);
     let lines = '';
     for (const [lun, name] of this.#names.entries()) {
@@ -178,4 +182,11 @@ export class VolumeLab {
     );
     return { acknowledged, lost: lost.length };
   }
+}
+
+export async function holdfast(guest: Machine, words: string): Promise<string> {
+  return await guest.ok(
+    `node ${await bundledProgram()} ${words} --socket ${daemonFiles.socket}`,
+    LIMIT_MS,
+  );
 }
