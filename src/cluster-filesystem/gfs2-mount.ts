@@ -60,6 +60,7 @@ export class Gfs2Mount {
   /** The started generation whose recovery has not ended. */
   #recovery: { readonly generation: number; isReplayed: boolean } | null = null;
   #mounting: Promise<void> | null = null;
+  /** When the next update of the statistics is due. */
   #statisticsMs: Millis = 0;
   readonly #mountAbort = new AbortController();
 
@@ -180,8 +181,7 @@ export class Gfs2Mount {
     });
     // Only the kernel's event counts. It may come after the limit, if much is left to write.
     stop.run().catch(() => {});
-    const isOver = () =>
-      events.read().includes(`offline@/kernel/dlm/${this.#name}`) || this.gfs2.isWithdrawn;
+    const isOver = () => events.has(`offline@/kernel/dlm/${this.#name}`) || this.gfs2.isWithdrawn;
     const hasEnded = await pollUntil({ ...bound, timeoutMs: KERNEL_LIMIT_MS }, isOver).finally(() =>
       left.abort(),
     );
@@ -241,7 +241,7 @@ export class Gfs2Mount {
 
   #updateStatistics(): void {
     const now = this.#options.clock.now();
-    if (now < this.#statisticsMs || this.gfs2.isBlocked) return;
+    if (now < this.#statisticsMs || this.gfs2.isBlocked || !this.#isRecovered) return;
     this.#statisticsMs = now + STATISTICS_EVERY_MS;
     // The working directory keeps an unmount from freeing the file system meanwhile.
     const { directory } = this.mount.definition.filesystem;
@@ -269,6 +269,7 @@ export class Gfs2Mount {
     const { locks, clock, notify } = this.#options;
     const recovery = { generation, isReplayed: false };
     this.#recovery = recovery;
+    using events = openUevents();
     const isOver = () =>
       this.#recovery !== recovery ||
       (this.#state !== 'mounting' &&
@@ -280,6 +281,9 @@ export class Gfs2Mount {
     if (isPaused(this.gfs2)) pauseMount(this.gfs2).catch((error: unknown) => this.fail(error));
     else this.gfs2.setBlocked(false);
     rmSync(this.#recoveryMark, { force: true });
+    // A replay leaves the statistics in the cache without a lock. An update drops them, and no peer may come first.
+    const hasReplayed = events.has(`change@/fs/gfs2/${this.gfs2.table}`, 'RECOVERY=Done');
+    this.#statisticsMs = clock.now() + (hasReplayed ? 0 : STATISTICS_EVERY_MS);
     notify({ kind: 'recovered', generation });
   }
 

@@ -13,8 +13,8 @@ const NETLINK_KOBJECT_UEVENT = 15;
 const FROM_THE_KERNEL = 1;
 
 export type Uevents = Disposable & {
-  /** The headings since the last call, such as `offline@/kernel/dlm/data`. */
-  read(): readonly string[];
+  /** Reads all events since the last call. Had one of them all these lines, such as `offline@/kernel/dlm/data`? */
+  has(...lines: readonly string[]): boolean;
 };
 
 /** @throws HoldfastError LOCK_MANAGER_REFUSED */
@@ -34,11 +34,14 @@ export function openUevents(): Uevents {
     throw new HoldfastError('LOCK_MANAGER_REFUSED', { detail });
   }
   const event = Buffer.alloc(4096);
-  const read = () => {
-    const headings: string[] = [];
-    while (recv(fd, event, event.length, 0) > 0)
-      headings.push(event.toString('latin1', 0, event.indexOf(0)));
-    return headings;
+  const next = () => recv(fd, event, event.length, 0);
+  const has = (...lines: readonly string[]) => {
+    let isFound = false;
+    for (let length = next(); length > 0; length = next()) {
+      const said = event.toString('latin1', 0, length).split('\0');
+      isFound ||= lines.every((line) => said.includes(line));
+    }
+    return isFound;
   };
-  return { read, [Symbol.dispose]: () => void close(fd) };
+  return { has, [Symbol.dispose]: () => void close(fd) };
 }

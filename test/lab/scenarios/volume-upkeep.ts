@@ -1,4 +1,7 @@
 /** Two volumes under writers: the troubles that must cost no mount, and the two ways back after an expulsion. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Machine } from '../lab.ts';
 import { VOLUME } from '../lab-config.ts';
 import type { Scenario } from '../scenario.ts';
 import { longestStillMs } from '../volume/judges.ts';
@@ -15,6 +18,12 @@ const LONG_ISOLATION_MS = 35_000;
 const RETURN_LIMIT_MS = 13 * 60_000;
 
 const isolation = (guest: number) => ([1, 2] as const).map((network) => ({ guest, network }));
+
+function resetsOf({ lab }: VolumeLab, { name }: Machine): number {
+  return (
+    readFileSync(join(lab.directory, `${name}.console`), 'utf8').split('resets itself').length - 1
+  );
+}
 
 function standStill(room: VolumeLab, users: readonly User[], forMs = QUIET_MS) {
   const isQuiet = ({ notes }: User) => Date.now() - (notes.at(-1)?.endedAt ?? 0) > forMs;
@@ -93,12 +102,12 @@ async function survive(room: VolumeLab, name: string, trouble: Trouble): Promise
 
 /** The node loses the disk of one volume. That expels it from both. */
 async function reset(room: VolumeLab): Promise<void> {
-  const { guest, daemon } = room.all.cluster.node(3);
+  const guest = room.lab.guest(3);
   const writers = (await room.startWriters()).filter((one) => one.guest !== guest);
   await guest.ok('echo offline >/sys/block/$(basename $(readlink /dev/lab/lun1))/device/state');
   await room.mountedOn(room.lab.nodes.slice(0, 2));
   await room.goOn(writers);
-  await room.until(() => daemon.log.includes('this machine resets itself'), 'node3 resets itself');
+  await room.until(() => resetsOf(room, guest) > 0, 'node3 resets itself');
   await powerCycled(room.all, guest.id);
   await room.mountedOn(room.lab.nodes);
   await room.goOn(writers);
@@ -110,8 +119,7 @@ async function reset(room: VolumeLab): Promise<void> {
 async function storageLoss(room: VolumeLab): Promise<void> {
   const { lab, all } = room;
   await room.startWriters();
-  const resets = () =>
-    all.cluster.nodes.map(({ daemon }) => daemon.log.split('resets itself').length);
+  const resets = () => lab.nodes.map((guest) => resetsOf(room, guest));
   const before = resets();
   await lab.cut({ guest: 0, network: 0 });
   await room.until(
