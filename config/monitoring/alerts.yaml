@@ -30,6 +30,22 @@ groups:
           summary: "failover group {{ $labels.group }} is not served"
           action: "holdfast why {{ $labels.group }}"
 
+      - alert: HoldfastVolumeNotServed
+        expr: max by (volume) (holdfast_volume_served and on (instance) holdfast_quorate == 1) == 0
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: "volume {{ $labels.volume }} is not mounted, or its writers stand still"
+          action: "holdfast why {{ $labels.volume }}"
+
+      - alert: HoldfastVolumeNotMounted
+        expr: max by (volume, node) (holdfast_volume_mounted and on (instance) holdfast_quorate == 1) == 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.node }} has not mounted volume {{ $labels.volume }}"
+          action: "holdfast why {{ $labels.volume }}"
+
       - alert: HoldfastNoQuorum
         expr: max(holdfast_quorate) == 0
         for: 10s

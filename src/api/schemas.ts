@@ -148,7 +148,7 @@ export type Danger = z.infer<typeof danger>;
 
 const verdict = fields({
   level: z.enum(['ok', 'warning', 'critical']),
-  served: text.describe('whether all groups are served'),
+  served: text.describe('whether all groups and volumes are served'),
   line: text.describe('`served` and the first warning'),
   dangers: list(danger).describe('the critical ones come first'),
 });
@@ -190,7 +190,12 @@ export type ClusterStatus = z.infer<typeof clusterStatus>;
 
 const overrun = fields({ phase: z.enum([...PHASES, 'total']), tookMs: millis, budgetMs: millis });
 const timeline = fields({
-  group: name,
+  group: name.describe('or the volume'),
+  generation: counter
+    .optional()
+    .describe(
+      'only for the recovery of a volume: `from` was expelled, `to` decided it, and `epoch` is 0',
+    ),
   epoch,
   from: name.nullable(),
   to: name,

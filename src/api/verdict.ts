@@ -1,15 +1,22 @@
 /**
- * Sums up a status: is every group served, and what is in danger? The command line and the dashboard both show this.
+ * Sums up a status: is every group and volume served, and what is in danger? The command line and the dashboard both show this.
  *
  * A danger is critical if clients get no answer, and no operator has asked for that. A disarm is critical too, since
  * it rules out a failover. All others are warnings.
  */
-import type { ClusterStatus, Danger, GroupStatus, MemberStatus, Verdict } from './operator.ts';
+import type {
+  ClusterStatus,
+  Danger,
+  GroupStatus,
+  MemberStatus,
+  Verdict,
+  VolumeStatus,
+} from './operator.ts';
 
 type Facts = Omit<ClusterStatus, 'verdict'>;
 
 export function verdictOf(status: Facts): Verdict {
-  const { quorate, members, groups } = status;
+  const { quorate, members, groups, volumes = [] } = status;
   const disarmed = disarmDangers(groups);
   const dangers = [
     ...members.flatMap((member) => nodeDangers(member, quorate)),
@@ -22,7 +29,8 @@ export function verdictOf(status: Facts): Verdict {
     ...witnessDangers(status),
     ...clusterDangers(status),
     ...disarmed,
-    ...(quorate ? groups.flatMap((group) => groupDangers(group, members, status.mode)) : []),
+    ...(quorate ? volumes.flatMap((volume) => volumeDangers(volume, status)) : []),
+    ...(quorate ? groups.flatMap((group) => groupDangers(group, status)) : []),
   ].sort((a, b) => Number(b.level === 'critical') - Number(a.level === 'critical'));
   const served = servedText(status);
   // `served` already says what else is critical.
@@ -41,16 +49,19 @@ export function conditionText({
   return [state, code, detail].filter(Boolean).join(': ');
 }
 
-function servedText({ quorate, groups }: Facts): string {
+function servedText({ quorate, groups, volumes = [] }: Facts): string {
   // A node that is cut off cannot know whether the others serve.
   if (!quorate) {
     const own = groups.filter(({ served, extension }) => served && extension !== undefined);
     return `no quorum: this node serves ${own.length === 0 ? 'nothing' : namesOf(own)}`;
   }
-  if (groups.length === 0) return 'no groups';
+  if (groups.length + volumes.length === 0) return 'no groups';
   const down = groups.filter(({ served }) => !served).map(({ group }) => group);
-  if (down.length === 0) return 'served';
-  return `not served: ${down.length > 3 ? `${down.length} of ${groups.length} groups` : down.join(', ')}`;
+  const names = [
+    ...volumes.flatMap(({ volume, served }) => (served ? [] : `volume ${volume}`)),
+    ...(down.length > 3 ? [`${down.length} of ${groups.length} groups`] : down),
+  ];
+  return names.length === 0 ? 'served' : `not served: ${names.join(', ')}`;
 }
 
 function namesOf(groups: readonly GroupStatus[]): string {
@@ -140,12 +151,40 @@ function clusterDangers(status: Facts): Danger[] {
   ];
 }
 
-function groupDangers(status: GroupStatus, members: Facts['members'], clusterMode: Facts['mode']) {
+/** A dead node has a danger of its own. The other two codes pass by themselves. */
+const NO_DANGER = ['NODE_DEAD', 'VOLUME_CHANGING', 'FITNESS_UNKNOWN'];
+
+function volumeDangers(
+  { volume, mode, served, retries, nodes, onExpulsion }: VolumeStatus,
+  cluster: Facts,
+): Danger[] {
+  const danger = about('volume', volume);
+  const why = `why ${volume}`;
+  if (mode === 'standby')
+    return danger(`volume ${volume} is in standby`, `online --volume ${volume}`);
+  if (cluster.mode === 'standby') return [];
+  const again = retries === 0 ? '' : `: its recovery did not end, and is in attempt ${retries + 1}`;
+  const fate =
+    onExpulsion === 'reset' ? 'resets its machine' : 'needs ten minutes or a reboot to come back';
+  return [
+    ...(served ? [] : danger(`volume ${volume} is not served${again}`, why, 'critical')),
+    ...nodes.flatMap(({ node, state, wanted, code }) => {
+      if (state === 'expelled')
+        return danger(`${node} was expelled from ${volume}, and ${fate}`, why);
+      if (!wanted || code === null || NO_DANGER.includes(code)) return [];
+      return danger(`${node} cannot mount ${volume}: ${code}`, why);
+    }),
+  ];
+}
+
+function groupDangers(status: GroupStatus, { members, volumes, mode: clusterMode }: Facts) {
   const { group, mode, served, owner, fitness, resources, paused = [] } = status;
   const danger = about('group', group);
   const [why, online] = [`why ${group}`, `online --group ${group}`];
   const unusual = mode === 'online' ? [] : danger(`${group} is in ${mode}`, online);
   if (mode === 'standby' || clusterMode === 'standby') return unusual;
+  if (volumes?.some((one) => one.mode === 'standby' && status.volumes?.includes(one.volume)))
+    return unusual;
   if (!served && status.extension?.isSilent === true) {
     return danger(
       `${group} may be down: ${owner} is silent, and has a long lease`,

@@ -1,6 +1,12 @@
 /** The commands that change something: move, unmove, leave, promote, demote, disarm, arm, and modes. */
 
-import type { GroupStatus, ModeSubject, MoveAnswer, RoleAnswer } from '../api/operator.ts';
+import type {
+  ClusterStatus,
+  GroupStatus,
+  ModeSubject,
+  MoveAnswer,
+  RoleAnswer,
+} from '../api/operator.ts';
 import type { MemberRole, Mode } from '../cluster/command.ts';
 import { policyOf } from '../cluster/policy.ts';
 import { groupOf } from '../cluster/queries.ts';
@@ -84,6 +90,32 @@ async function waitUntilEmpty(context: CommandContext, node: string, limitMs: nu
   }
 }
 
+/** Waits for the mounts of one node or one volume, and says what became of each. A pinned group keeps its node's. */
+async function waitUntilUnmounted(
+  context: CommandContext,
+  only: { readonly node?: string; readonly volume?: string },
+  limitMs: number,
+): Promise<readonly string[]> {
+  const look = async () => {
+    const { volumes = [], groups } = (await context.client.get<ClusterStatus>('/v1/status')).data;
+    const kept = groups.flatMap((one) => (one.owner === only.node && one.volumes) || []);
+    const chosen = volumes.filter(({ volume }) => volume === (only.volume ?? volume));
+    for (const { volume, nodes } of chosen.filter((one) => !kept.includes(one.volume))) {
+      const left = nodes.filter(
+        ({ node, epoch }) => epoch !== null && node === (only.node ?? node),
+      );
+      if (left.length === 0) continue;
+      context.progress(`${volume} is still mounted on ${left.map(({ node }) => node).join(', ')}`);
+      return null;
+    }
+    return chosen.map(
+      ({ volume }) =>
+        `volume ${volume} ${kept.includes(volume) ? 'stays mounted' : 'is not mounted'} there`,
+    );
+  };
+  return (await look()) ?? (await waitFor(context, look, limitMs));
+}
+
 function inWords({ group, why }: GroupStatus): string {
   return why === '' ? group : `${group} (${why})`;
 }
@@ -110,6 +142,7 @@ export async function setRole(
 
 type ModeOptions = {
   group?: string;
+  volume?: string;
   resource?: string;
   cluster?: boolean;
   wait?: boolean;
@@ -122,33 +155,43 @@ export async function setMode(
   node: string | undefined,
   options: ModeOptions,
 ): Promise<ExitCode> {
-  const { group, resource, wait, timeout = 0 } = options;
+  const { group, volume, resource, wait, timeout = 0 } = options;
   const answer = await context.client.post('/v1/mode', { subject: subjectOf(node, options), mode });
+  if (volume !== undefined && wait === true) {
+    await waitUntilUnmounted(context, { volume }, timeout);
+    return printResult(context, answer, [
+      `${volume} is in standby: it is unmounted, and its groups are stopped`,
+      `\`holdfast online --volume ${volume}\` brings them back`,
+    ]);
+  }
   if (node !== undefined && wait === true) {
     const stays = (await waitUntilEmpty(context, node, timeout)).map(
       ({ group: name }) =>
         `${name} stays, because it may run only there; \`holdfast standby --group ${name}\` stops it`,
     );
+    const mounts = await waitUntilUnmounted(context, { node }, timeout);
     const empty = stays.length === 0 ? ' and owns no group' : '';
     const line = `${node} is in standby${empty}; \`holdfast online ${node}\` brings it back`;
-    return printResult(context, answer, [line, ...stays]);
+    return printResult(context, answer, [line, ...stays, ...mounts]);
   }
   const part = resource === undefined ? '' : `${resource} of `;
-  const name = part + (node ?? group ?? `cluster ${answer.clusterId}`);
+  const name = part + (node ?? group ?? volume ?? `cluster ${answer.clusterId}`);
   const more = mode === 'maintenance' ? maintenanceWarning(options, name) : [];
   const state = mode === 'online' ? mode : `in ${mode}`;
   return printResult(context, answer, [`${name} is ${state}`, ...more]);
 }
 
-/** @throws {HoldfastError} USAGE unless exactly one of node, group and cluster is named */
+/** @throws {HoldfastError} USAGE unless exactly one of node, group, volume and cluster is named */
 function subjectOf(node: string | undefined, options: ModeOptions): ModeSubject {
-  const { group, resource, cluster } = options;
-  const named = [node, group, cluster].filter((one) => one !== undefined);
+  const { group, volume, resource, cluster } = options;
+  const named = [node, group, volume, cluster].filter((one) => one !== undefined);
   if (named.length !== 1 || (resource !== undefined && group === undefined)) {
-    const detail = 'name a NODE, or --group GROUP (with --resource RESOURCE), or --cluster';
+    const detail =
+      'name a NODE, or --group GROUP (with --resource RESOURCE), or --volume VOLUME, or --cluster';
     throw new HoldfastError('USAGE', { detail });
   }
   if (node !== undefined) return { kind: 'node', node };
+  if (volume !== undefined) return { kind: 'volume', volume };
   if (group === undefined) return { kind: 'cluster' };
   return resource === undefined ? { kind: 'group', group } : { kind: 'resource', group, resource };
 }

@@ -1,4 +1,4 @@
-/** The commands that only ask: status, members, groups, timeline, history and why. */
+/** The commands that only ask: status, members, groups, volumes, timeline, history and why. */
 import { writeFile } from 'node:fs/promises';
 import type {
   Answer,
@@ -7,6 +7,7 @@ import type {
   GroupStatus,
   MemberStatus,
   Timeline,
+  VolumeStatus,
 } from '../api/operator.ts';
 import type { HistoryEntry } from '../cluster/state.ts';
 import { HoldfastError } from '../lib/error.ts';
@@ -17,7 +18,7 @@ import { renderTimeline } from './chart.ts';
 import { type CommandContext, printAnswer, printResult } from './command.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
 import { renderHistory } from './render-history.ts';
-import { renderGroups, renderMembers, renderStatus } from './render-status.ts';
+import { renderGroups, renderMembers, renderStatus, renderVolumes } from './render-status.ts';
 import { renderWhy } from './render-why.ts';
 
 type Current = { readonly current?: boolean };
@@ -40,7 +41,13 @@ export async function groups(context: CommandContext, { current = false }: Curre
   return current && answer.stale ? EXIT.stale : EXIT.ok;
 }
 
-/** The options `limit`, `group` and `node` are the parameters of the query. */
+export async function volumes(context: CommandContext, { current = false }: Current) {
+  const answer = await context.client.get<VolumeStatus[]>(`/v1/volumes?current=${current}`);
+  printAnswer(context, answer, renderVolumes);
+  return current && answer.stale ? EXIT.stale : EXIT.ok;
+}
+
+/** The options `limit`, `group`, `volume` and `node` are the parameters of the query. */
 export async function history(context: CommandContext, options: Record<string, string>) {
   const path = `/v1/history?${new URLSearchParams(options)}`;
   return printAnswer(context, await context.client.get<HistoryEntry[]>(path), renderHistory);
@@ -91,15 +98,17 @@ async function explanationOf(
   subject: string,
 ): Promise<Answer<Explanation>> {
   const name = encodeURIComponent(subject);
-  try {
-    return await client.get<Explanation>(`/v1/groups/${name}/why`);
-  } catch (error) {
-    if (!isProblem(error, 'UNKNOWN_GROUP')) throw error;
-  }
-  try {
-    return await client.get<Explanation>(`/v1/members/${name}/why`);
-  } catch (error) {
-    if (!isProblem(error, 'UNKNOWN_NODE')) throw error;
+  const kinds = {
+    groups: 'UNKNOWN_GROUP',
+    members: 'UNKNOWN_NODE',
+    volumes: 'UNKNOWN_VOLUME',
+  } as const;
+  for (const [kind, unknown] of Object.entries(kinds)) {
+    try {
+      return await client.get<Explanation>(`/v1/${kind}/${name}/why`);
+    } catch (error) {
+      if (!isProblem(error, unknown)) throw error;
+    }
   }
   if (subject === 'times') return await client.get<Explanation>('/v1/times/why');
   throw new HoldfastError('UNKNOWN_SUBJECT', { subject });

@@ -1,6 +1,6 @@
 /**
  * `holdfast completion bash|zsh|fish` generates a completion script from the commands of `program.ts`. The script
- * asks the daemon for the names of groups and nodes when the user presses TAB.
+ * asks the daemon for the names of groups, volumes and nodes when the user presses TAB.
  */
 import type { Command } from 'commander';
 import type { ClusterStatus } from '../api/operator.ts';
@@ -16,7 +16,7 @@ type Entry = {
   readonly words: string;
   readonly description: string;
   readonly options: readonly string[];
-  readonly names: 'groups' | 'nodes' | 'all' | 'files' | 'none';
+  readonly names: 'groups' | 'nodes' | 'definitions' | 'all' | 'files' | 'none';
 };
 
 /** @throws {HoldfastError} USAGE */
@@ -43,11 +43,17 @@ export async function completeNames(context: CommandContext, kind: string): Prom
   return EXIT.ok;
 }
 
-function namesIn({ groups, members }: ClusterStatus, kind: string): readonly string[] {
+function namesIn(
+  { groups, members, volumes = [] }: ClusterStatus,
+  kind: string,
+): readonly string[] {
   const ofGroups = groups.map(({ group }) => group);
   const ofNodes = members.map(({ node }) => node);
+  const ofVolumes = volumes.map(({ volume }) => volume);
   if (kind === 'groups') return ofGroups;
-  return kind === 'nodes' ? ofNodes : [...ofGroups, ...ofNodes];
+  if (kind === 'volumes') return ofVolumes;
+  if (kind === 'definitions') return [...ofGroups, ...ofVolumes];
+  return kind === 'nodes' ? ofNodes : [...ofGroups, ...ofVolumes, ...ofNodes];
 }
 
 export function completionScript(program: Command, shell: Shell): string {
@@ -79,7 +85,8 @@ function entriesOf(command: Command, before: readonly string[]): readonly Entry[
 }
 
 function namesFor(argument: string): Entry['names'] {
-  if (argument === 'group-or-node') return 'all';
+  if (argument === 'subject') return 'all';
+  if (argument === 'group-or-volume') return 'definitions';
   if (argument === 'group') return 'groups';
   if (argument === 'node') return 'nodes';
   return argument === 'file' || argument === 'trace' ? 'files' : 'none';
@@ -114,6 +121,7 @@ ${[...families, ...cases].join('\n')}
   esac
   case "\${COMP_WORDS[COMP_CWORD-1]}" in
     --group) candidates="$(holdfast complete-names groups 2>/dev/null)" ;;
+    --volume) candidates="$(holdfast complete-names volumes 2>/dev/null)" ;;
     --node) candidates="$(holdfast complete-names nodes 2>/dev/null)" ;;
     --config|--socket|--svg|--data-directory) candidates="$(compgen -f -- "$word")" ;;
   esac

@@ -27,6 +27,7 @@ observation of this node. If a group is not served, the remedies follow.
   apply: `The file may have any of these keys. Anything that it does not name stays as it is.
 
   groups: […]                      as \`holdfast show\` prints them
+  volumes: […]                     see /usr/share/holdfast/volumes.md
   delete: [web]
   capacity: {node1: {memory: 8}}
   times: measured                  or figures, such as {lease: 3s}; or \`profile: safe\`
@@ -49,10 +50,11 @@ It lists what has no equal, and what to use instead. It never overwrites a file.
   crm_simulate --simulate -x cib.xml --node-fail node1 | holdfast import cib.xml --compare -`,
   doctor: `Checks quorum, versions, clocks, real-time scheduling, watchdog, interconnects, ports and the data
 directory. It asks the daemon for the groups, and checks their disks and journals.
+For a volume, it also checks the kernel modules and the port of the locks.
 To try a virtual MAC, it sends a few frames from a second MAC address. A switch with port security
 may then shut the port down. It changes nothing else. The exit status is 1 if a check fails.`,
   timeline: `The chart never compares the clocks of two nodes. The first phase on another node begins where the
-previous phase ended.
+previous phase ended. For a volume, it shows the recovery after an expulsion.
 
   holdfast timeline ledger --last 3
   holdfast timeline --svg failover.svg`,
@@ -64,7 +66,8 @@ and the reason from --because.
   plan: `The events for --if:
   "NODE dies"          "NODE returns"       "NODE standby"
   "group GROUP stops"  "group GROUP fails"  "GROUP moves to NODE"
-  "the witness dies"   "the witness returns"`,
+  "the witness dies"   "the witness returns"
+  "volume VOLUME stops"                     "NODE loses volume VOLUME"`,
   move: `Clients are interrupted during the move. If you name no node, the cluster chooses one.
 The cluster refuses the move if no node can take the group.
 
@@ -72,6 +75,7 @@ The cluster refuses the move if no node can take the group.
   standby: `A node in standby hands its groups over and takes no new ones. A group in standby is stopped.
 The command waits until the node owns no group. \`holdfast online\` brings it back.
 A group that may run on no other node stays, and the command names it.
+The node also unmounts its volumes. A volume in standby stops its groups, and is unmounted everywhere.
 
   holdfast standby node1 --because 'new memory'
   holdfast standby --group ledger`,

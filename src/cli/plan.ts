@@ -79,7 +79,7 @@ async function readBasis(file: string): Promise<Answer<Basis>> {
 
 function renderPlan(
   terminal: Terminal,
-  { steps, waiting, owners, noQuorum }: WhatIf,
+  { steps, waiting, owners, mounts = {}, noQuorum }: WhatIf,
 ): readonly string[] {
   if (noQuorum !== '') return [paint(terminal, 'red', noQuorum)];
   const lines = steps.flatMap(({ what, why, nodes }, at) => [
@@ -90,9 +90,13 @@ function renderPlan(
   const waits = waiting.map(({ group, code, why }) =>
     paint(terminal, 'yellow', `${group} would wait, ${code}: ${why}`),
   );
-  const ends = Object.entries(owners).map(
-    ([group, owner]) => `${group}: ${owner ?? paint(terminal, 'red', 'nowhere')}`,
-  );
+  const nowhere = paint(terminal, 'red', 'nowhere');
+  const ends = [
+    ...Object.entries(mounts).map(
+      ([volume, nodes]) => `volume ${volume}: ${nodes.join(', ') || nowhere}`,
+    ),
+    ...Object.entries(owners).map(([group, owner]) => `${group}: ${owner ?? nowhere}`),
+  ];
   return [
     ...(lines.length === 0 ? ['nothing would happen'] : lines),
     ...waits,

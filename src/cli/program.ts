@@ -78,6 +78,7 @@ function addQuestions(program: Command, act: Act): void {
     ['status', 'show whether all is served, and what is in danger'],
     ['members', 'show the members, their versions and their interconnects'],
     ['groups', 'show owner, epoch and phase of each failover group'],
+    ['volumes', 'show which nodes have mounted each volume'],
   ] as const;
   for (const [name, description] of overviews) {
     program
@@ -87,11 +88,11 @@ function addQuestions(program: Command, act: Act): void {
       .action(act(questions, name));
   }
   program
-    .command('why <group-or-node>')
-    .description('explain the state of a group or a node, or the `times`')
+    .command('why <subject>')
+    .description('explain the state of a group, a volume or a node, or the `times`')
     .action(act(questions, 'why'));
   program
-    .command('timeline [group]')
+    .command('timeline [group-or-volume]')
     .description('draw the phases of the newest failovers as bar charts')
     .option('--last <count>', 'the number of failovers', count, 1)
     .option('--svg <file>', 'write the newest chart to an SVG file; - means stdout')
@@ -101,6 +102,7 @@ function addQuestions(program: Command, act: Act): void {
     .description('show the newest entries of the replicated history')
     .option('--limit <count>', 'the number of entries', count, 50)
     .option('--group <group>', 'only entries about this group')
+    .option('--volume <volume>', 'only entries about this volume')
     .option('--node <node>', 'only entries about this node')
     .action(act(questions, 'history'));
   program
@@ -225,8 +227,10 @@ function addModes(program: Command, act: Act): void {
       .option('--cluster', 'the whole cluster')
       .action(act(orders, 'setMode', name));
   const resource = ['--resource <resource>', 'only this resource of the group'] as const;
-  mode('standby', 'take a node out: move its groups away; or stop a group')
-    .option('--no-wait', 'do not wait until the node owns no group')
+  const volume = ['--volume <volume>', 'a volume instead of a node'] as const;
+  mode('standby', 'take a node out: move its groups away; or stop a group or volume')
+    .option(...volume)
+    .option('--no-wait', 'do not wait until groups and volumes are down')
     .addOption(durationOption('--timeout', 'how long to wait', '5min'));
   program
     .command('reboot <node>')
@@ -234,7 +238,9 @@ function addModes(program: Command, act: Act): void {
     .option('--no-wait', 'only queue the reboot')
     .addOption(durationOption('--timeout', 'how long to wait', '30min'))
     .action(act(() => import('./reboot.ts'), 'reboot'));
-  mode('online', 'bring a node or a group back, and forget its past failures').option(...resource);
+  mode('online', 'bring a node, group or volume back, and forget past failures')
+    .option(...volume)
+    .option(...resource);
   mode('maintenance', 'keep groups running, but do not monitor or move them').option(...resource);
   program
     .command('disarm')

@@ -16,18 +16,20 @@ export function renderHistory(
   const rows = entries.map((entry): readonly Cell[] => [
     String(entry.index),
     entry.atMs === undefined ? '-' : localTime(entry.atMs),
-    entry.group ?? '-',
+    entry.group ?? entry.volume ?? '-',
     entry.epoch === 0 ? '-' : String(entry.epoch),
     entryText(entry),
   ]);
-  return renderTable(terminal, ['INDEX', 'WHEN', 'GROUP', 'EPOCH', 'EVENT'], rows);
+  const about = entries.some(({ volume }) => volume) ? 'GROUP/VOLUME' : 'GROUP';
+  return renderTable(terminal, ['INDEX', 'WHEN', about, 'EPOCH', 'EVENT'], rows);
 }
 
 /** One line for `holdfast watch`. */
 export function eventText(event: WatchedEvent): string {
   switch (event.kind) {
     case 'history': {
-      const { group, epoch } = event.entry;
+      const { group, volume, epoch } = event.entry;
+      if (volume !== undefined) return `volume ${volume}: ${entryText(event.entry)}`;
       const subject = group === null ? 'cluster' : `${group} epoch ${epoch}`;
       return `${subject}: ${entryText(event.entry)}`;
     }

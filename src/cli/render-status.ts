@@ -3,11 +3,24 @@
  * No line is wider than the terminal, or than 80 columns in a pipe.
  */
 
-import type { Answer, ClusterStatus, GroupStatus, MemberStatus } from '../api/operator.ts';
+import type {
+  Answer,
+  ClusterStatus,
+  GroupStatus,
+  MemberStatus,
+  VolumeStatus,
+} from '../api/operator.ts';
 import { conditionText } from '../api/verdict.ts';
 import { durationText } from '../lib/duration.ts';
 import { PROBLEMS } from '../lib/problems.ts';
-import { failureText, linkTroubles, waitText, witnessText } from '../observability/story/entry.ts';
+import {
+  failureText,
+  linkTroubles,
+  mountedOn,
+  mountText,
+  waitText,
+  witnessText,
+} from '../observability/story/entry.ts';
 import { renderStaleness } from './command.ts';
 import { type Cell, renderTable } from './table.ts';
 import { type Lines, paint, type Style, type Terminal, wrapped } from './terminal.ts';
@@ -17,7 +30,7 @@ const LEVEL_STYLES = { ok: 'green', warning: 'yellow', critical: 'red' } as cons
 const STATE_STYLES = { alive: 'green', suspect: 'yellow', dead: 'red' } as const;
 
 export function renderStatus(terminal: Terminal, answer: Answer<ClusterStatus>): Lines {
-  const { verdict, logProblem, members, witness, groups } = answer.data;
+  const { verdict, logProblem, members, witness, volumes, groups } = answer.data;
   return [
     ...renderStaleness(bounded(terminal), answer),
     ...prose(terminal, verdict.line, LEVEL_STYLES[verdict.level]),
@@ -34,8 +47,8 @@ export function renderStatus(terminal: Terminal, answer: Answer<ClusterStatus>):
     '',
     ...renderMembers(terminal, members),
     ...(witness ? prose(terminal, `witness ${witness.address} ${witnessText(witness)}`) : []),
-    '',
-    ...renderGroups(terminal, groups),
+    ...(volumes ? ['', ...renderVolumes(terminal, volumes)] : []),
+    ...(volumes && groups.length === 0 ? [] : ['', ...renderGroups(terminal, groups)]),
   ];
 }
 
@@ -93,6 +106,42 @@ function roleCell({ leader, role, raft }: MemberStatus): Cell {
   const is = leader ? 'leader' : raft;
   if (role === raft) return is;
   return { text: `${is} -> ${role === 'leaving' ? 'out' : role}`, style: 'yellow' };
+}
+
+export function renderVolumes(terminal: Terminal, volumes: readonly VolumeStatus[]): Lines {
+  if (volumes.length === 0)
+    return ['no volumes are defined; `holdfast apply -f FILE` defines them'];
+  const head = ['VOLUME', 'PHASE', 'GENERATION', 'MODE', 'DIRECTORY', 'MOUNTED ON'];
+  const rows = volumes.map((status): readonly Cell[] => {
+    const { volume, phase, served, generation, mode, directory } = status;
+    // The members only stop their locks, but "stopping" reads as if the volume went down.
+    const words = {
+      unmounted: phase,
+      stopping: 'changing',
+      recovering: phase,
+      running: served ? phase : 'unconfirmed',
+    };
+    return [
+      volume,
+      { text: words[phase], style: served ? 'green' : 'yellow' },
+      String(generation),
+      { text: mode, style: mode === 'online' ? null : 'yellow' },
+      directory,
+      mountedOn(status) || '-',
+    ];
+  });
+  const notes = volumes.flatMap(({ volume, served, why, nodes }) => [
+    ...(why === '' ? [] : [`${volume} is ${served ? '' : 'not served: '}${why}`]),
+    ...nodes
+      .filter(({ state, wanted, code }) =>
+        state === 'unmounted' ? wanted : state !== 'mounted' || code !== null,
+      )
+      .map((one) => mountText(volume, one)),
+  ]);
+  return [
+    ...renderTable(bounded(terminal), head, rows),
+    ...notes.flatMap((one) => prose(terminal, `  ${one}`)),
+  ];
 }
 
 export function renderGroups(terminal: Terminal, groups: readonly GroupStatus[]): Lines {

@@ -5,6 +5,7 @@
  * The archive holds no key, no log of Raft and no output file of an application. `report-secrets.ts` cleans each text.
  * The trace is masked already.
  */
+import { existsSync } from 'node:fs';
 import { cp, mkdir, mkdtemp, open, readFile, rm, writeFile } from 'node:fs/promises';
 import { hostname, release, tmpdir } from 'node:os';
 import { join, relative, resolve } from 'node:path';
@@ -32,6 +33,8 @@ const COMMANDS = {
   'addresses.txt': ['ip', 'address'],
   'disks.txt': ['lsblk', '--output=NAME,TYPE,SIZE,WWN,MOUNTPOINT'],
 } as const;
+/** The lock manager logs each step of a recovery, below the priority of a warning. */
+const VOLUME_LOG = [...JOURNAL, '--grep=dlm|gfs2', '_TRANSPORT=kernel'];
 
 /** These parts may quote a parameter. */
 const QUOTING = ['journal.txt', 'log.txt', 'status.json', 'history.json'];
@@ -95,6 +98,8 @@ async function collect({ client }: CommandContext, folder: string, options: Repo
   texts.set('configuration.json', await attempt('configuration.json', written));
   for (const [name, argv] of Object.entries(COMMANDS))
     texts.set(name, await attempt(name, () => outputOf(argv)));
+  if (existsSync('/sys/kernel/dlm'))
+    texts.set('volumes.txt', await attempt('volumes.txt', () => outputOf(VOLUME_LOG)));
   const config = await attempt('configuration, log file and trace', () =>
     loadConfig(options.config, { node }),
   );

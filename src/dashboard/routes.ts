@@ -4,6 +4,7 @@
  *
  * A new route of the daemon stays closed until it is added here. Invitations and membership stay closed on purpose.
  */
+
 import { join } from 'node:path';
 import { stringify } from 'yaml';
 import { z } from 'zod';
@@ -18,6 +19,7 @@ import { changedValues, writtenGroup } from '../config/written.ts';
 import type { Basis } from '../failover/what-if/what-if.ts';
 import { HoldfastError } from '../lib/error.ts';
 import { whyGroup, whyNode } from '../observability/story/why.ts';
+import { whyVolume } from '../observability/story/why-volume.ts';
 import { badRequest, checked } from '../operator/http.ts';
 import { homeOf } from '../resources/agents/process-home.ts';
 import { tailOf } from '../system/process/program-log.ts';
@@ -45,6 +47,7 @@ const ROUTES: Readonly<Record<string, Route>> = {
   'GET /v1/latency': [null, ({ daemon }) => daemon.get('/v1/latency')],
   'GET /v1/members/NAME/why': [null, (asked) => why(asked, whyNode)],
   'GET /v1/groups/NAME/why': ['look', (asked) => why(asked, whyGroup)],
+  'GET /v1/volumes/NAME/why': ['look', (asked) => why(asked, whyVolume)],
   // A program may print a password, so `look` is not enough.
   'GET /v1/groups/NAME/output': ['move', output],
   'POST /v1/groups/NAME/move': ['move', move],
@@ -53,7 +56,7 @@ const ROUTES: Readonly<Record<string, Route>> = {
   'POST /v1/groups/NAME/definition': ['define', define],
 };
 
-const NAME = /(?<=^\/v1\/(?:groups|members)\/)\w[\w.-]{0,63}(?=\/)/;
+const NAME = /(?<=^\/v1\/(?:groups|volumes|members)\/)\w[\w.-]{0,63}(?=\/)/;
 const OUTPUT_BYTES = 4_096;
 
 /** @throws {HoldfastError} UNKNOWN_ROUTE, ROLE_MISSING, BAD_REQUEST, or the daemon's refusal */
@@ -71,8 +74,13 @@ export function maySee(user: User, event: ClusterEvent): boolean {
   return ['leader', 'configuration', 'link', 'log-problem', 'witness'].includes(event.kind);
 }
 
-function isVisible(user: User, { group }: { readonly group: string | null }): boolean {
-  return group === null || may(user, 'look', group);
+/** Groups and volumes share one name space, so a role may name either. */
+function isVisible(
+  user: User,
+  about: { readonly group?: string | null; readonly volume?: string | undefined },
+): boolean {
+  const name = about.group ?? about.volume;
+  return name === undefined || may(user, 'look', name);
 }
 
 function demand(user: User, role: Role, group: string): void {
@@ -83,9 +91,10 @@ async function status({ daemon, user }: Asked) {
   const whole = await daemon.get<ClusterStatus>('/v1/status');
   if (may(user, 'look', ALL)) return whole;
   const groups = whole.data.groups.filter((one) => isVisible(user, one));
+  const volumes = whole.data.volumes?.filter((one) => isVisible(user, one));
   // `waits` and `refused` may name any group.
   const members = whole.data.members.map((one) => ({ ...one, waits: '' }));
-  const part = { ...whole.data, groups, members, refused: [] };
+  const part = { ...whole.data, groups, volumes, members, refused: [] };
   return { ...whole, data: { ...part, verdict: verdictOf(part) } };
 }
 

@@ -4,13 +4,17 @@
  * Clocks of two nodes are never subtracted. The total adds up, for each clock, the time from its first to its last
  * stamp. So parallel phases count once, and the commit's way from the leader to the owner is not included.
  */
+
 import type { Evidence, Reason } from '../cluster/command.ts';
 import type { HistoryEntry } from '../cluster/state.ts';
+import { durationText } from '../lib/duration.ts';
 import type { Epoch, GroupId, Millis, NodeId } from '../lib/ids.ts';
 import { PHASES, type Phase, type PhaseStamp } from '../lib/phases.ts';
 
 export type Timeline = {
   readonly group: GroupId;
+  /** Only for a recovery: `group` is the volume, `from` was expelled, `to` decided that, and `epoch` is 0. */
+  readonly generation?: number;
   readonly epoch: Epoch;
   readonly from: NodeId | null;
   readonly to: NodeId;
@@ -22,9 +26,13 @@ export type Timeline = {
   readonly phasesMs: Readonly<Partial<Record<Phase, Millis>>>;
 };
 
-/** One for each assignment that the history still knows, oldest first. */
-export function timelines(history: readonly HistoryEntry[]): readonly Timeline[] {
-  return history.flatMap((line) => {
+/** One for each assignment that the history still knows, oldest first. With `volumes`, also for each expulsion. */
+export function timelines(
+  history: readonly HistoryEntry[],
+  { volumes = false } = {},
+): readonly Timeline[] {
+  return history.flatMap((line, at) => {
+    if (volumes && line.event === 'volume-expelled') return [recovery(line, history.slice(at))];
     if (line.event !== 'assigned' || line.group === null || line.node === null) return [];
     const { group, epoch, node, from } = line;
     const later = history.filter((other) => other.group === group && other.epoch === epoch);
@@ -44,6 +52,41 @@ export function timelines(history: readonly HistoryEntry[]): readonly Timeline[]
       },
     ];
   });
+}
+
+/** No stamp covers the wait for the expelled member's lease, or a retry. The times of the entries show those. */
+function recovery(expelled: HistoryEntry, later: readonly HistoryEntry[]): Timeline {
+  const { volume = '', generation = 0, node: from, evidence } = expelled;
+  const own = later.filter((line) => line.volume === volume);
+  const end = own.findIndex(({ event }) => event === 'volume-running');
+  const steps = end < 0 ? own : own.slice(0, end + 1);
+  const first = (event: HistoryEntry['event']) => steps.find((line) => line.event === event);
+  const [fenced, running] = [first('volume-fenced'), first('volume-running')];
+  const stamps = [expelled, fenced, running].flatMap((line) => line?.stamps ?? []);
+  const waitMs = betweenMs(fenced, first('volume-started'));
+  const words = [
+    evidence && inWords(evidence),
+    waitMs > 0 &&
+      `after the fence, the members waited ${durationText(waitMs)} for each other and for its lease`,
+    first('volume-retried') && 'the recovery was begun again',
+    !running && 'not recovered yet',
+  ];
+  return {
+    group: volume,
+    generation,
+    epoch: 0,
+    from,
+    to: evidence?.observer ?? '',
+    reason: 'failover',
+    evidence: words.filter(Boolean).join('; '),
+    stamps,
+    totalMs: Math.max(totalMs(stamps), totalMs(expelled.stamps) + betweenMs(expelled, running)),
+    phasesMs: phasesMs(stamps),
+  };
+}
+
+function betweenMs(first: HistoryEntry | undefined, second: HistoryEntry | undefined): Millis {
+  return first?.atMs === undefined || second?.atMs === undefined ? 0 : second.atMs - first.atMs;
 }
 
 /** From the first to the last stamp on each clock, added up. */

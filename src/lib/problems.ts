@@ -1381,6 +1381,12 @@ export const PROBLEMS = {
     remedy:
       'put a node in standby before you change its address; give the volume another `interconnect` before you remove this one',
   },
+  VOLUME_RECOVERY_STUCK: {
+    cause:
+      'the members did not rebuild their locks in time, so the leader has begun the recovery again',
+    remedy:
+      'open TCP port 21064 between the nodes, and read `dmesg` there; after three retries the leader expels a member',
+  },
   VOLUME_STANDBY: {
     cause: 'an operator has put the volume or the cluster in standby',
     remedy: 'run `holdfast online --volume VOLUME`, or `holdfast online --cluster`',

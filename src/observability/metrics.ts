@@ -1,10 +1,12 @@
 /**
- * The metrics for Prometheus: Raft, groups, failover phases, interconnects, leases and the lateness of the event
+ * The metrics for Prometheus: Raft, groups, volumes, failover phases, interconnects, leases and the lateness of the event
  * loop. The node reports the values; this file measures nothing.
  *
  * A state is a one-hot gauge: 1 for the current state, 0 for the others. Names follow the rules of Prometheus.
  */
+
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from 'prom-client';
+import type { VolumeStatus } from '../api/operator.ts';
 import type { GroupPhase } from '../cluster/state.ts';
 import type { LinkState } from '../failure-detection/heartbeat.ts';
 import { LONGEST_TIMER_MS } from '../lib/clock.ts';
@@ -38,6 +40,8 @@ export type Metrics = {
   observeWitness(fails: boolean): void;
   observeGroup(group: GroupObservation): void;
   forgetGroup(group: GroupId): void;
+  /** All volumes. It forgets the others. */
+  observeVolumes(volumes: readonly VolumeStatus[]): void;
   /** For all groups together: a histogram for each would make the answer seven times as long. */
   observePhase(stamp: PhaseStamp): void;
   observeLink(node: NodeId, interconnect: Interconnect, state: LinkState): void;
@@ -70,7 +74,12 @@ export function createMetrics(options: Options = {}): Metrics {
   const registry = new Registry();
   if (options.processMetrics ?? true) observeProcess(registry);
   if (options.build !== undefined) buildInfo(registry, options.build);
-  return { ...observeCluster(registry), ...observeNode(registry), text: () => registry.metrics() };
+  return {
+    ...observeCluster(registry),
+    ...observeNode(registry),
+    observeVolumes: volumeObserver(registry),
+    text: () => registry.metrics(),
+  };
 }
 
 /**
@@ -114,9 +123,45 @@ type ClusterMetrics = Pick<
   | 'observePhase'
 >;
 
-function observeCluster(registry: Registry): ClusterMetrics {
-  const gauge = (name: string, help: string, ...labelNames: string[]): Gauge =>
+function gaugesOf(registry: Registry) {
+  return (name: string, help: string, ...labelNames: string[]): Gauge =>
     new Gauge({ name: `holdfast_${name}`, help, labelNames, registers: [registry] });
+}
+
+function volumeObserver(registry: Registry): Metrics['observeVolumes'] {
+  const gauge = gaugesOf(registry);
+  const served = gauge(
+    'volume_served',
+    '1 while the volume is usable; missing in standby',
+    'volume',
+  );
+  const generation = gauge('volume_generation', 'Grows with each change of the members', 'volume');
+  const retries = gauge(
+    'volume_recovery_retries',
+    'How often the current recovery was begun again',
+    'volume',
+  );
+  const mounted = gauge(
+    'volume_mounted',
+    '1 if the node has mounted the volume, 0 if it should have',
+    'volume',
+    'node',
+  );
+  return (volumes) => {
+    for (const one of [served, generation, retries, mounted]) one.reset();
+    for (const { volume, nodes, ...status } of volumes) {
+      const meant = nodes.filter(({ wanted, state }) => wanted || state === 'mounted');
+      if (status.mode !== 'standby') served.set({ volume }, Number(status.served));
+      generation.set({ volume }, status.generation);
+      retries.set({ volume }, status.retries);
+      for (const { node, state } of meant)
+        mounted.set({ volume, node }, Number(state === 'mounted'));
+    }
+  };
+}
+
+function observeCluster(registry: Registry): ClusterMetrics {
+  const gauge = gaugesOf(registry);
   const role = gauge('raft_role', '1 for the role this node has', 'role');
   const leader = gauge('raft_leader_known', '1 while this node knows a leader');
   const term = gauge('raft_term', 'Current term');

@@ -12,6 +12,7 @@ import { HISTORY_LIMIT } from '../cluster/state.ts';
 import { HoldfastError } from '../lib/error.ts';
 import { whyGroup, whyNode } from '../observability/story/why.ts';
 import { whyTimes } from '../observability/story/why-times.ts';
+import { whyVolume } from '../observability/story/why-volume.ts';
 import { refusalOf, refusalOfVolume } from '../resources/refusal.ts';
 import { badRequest, checked } from './http.ts';
 import { latencies } from './latency.ts';
@@ -75,7 +76,8 @@ export const ROUTES: readonly Route[] = [
     run: (daemon, { query }) => partOfStatus(daemon, 'volumes', query.current === 'true'),
   }),
   route('GET', '/v1/timeline', {
-    summary: 'The failovers in the history, with the duration of each phase',
+    summary:
+      'The failovers and the recoveries of volumes in the history, with the duration of each phase',
     data: 'Timeline[]',
     query: requests.timelineQuery,
     run: (daemon, { query }) => daemon.timelines({ group: query.group ?? null }),
@@ -109,6 +111,11 @@ export const ROUTES: readonly Route[] = [
     summary: 'Explains where a group runs, from the committed history',
     data: 'Explanation',
     run: (daemon, { name }) => why(daemon, 'group', name),
+  }),
+  route('GET', '/v1/volumes/{volume}/why', {
+    summary: 'Explains which nodes have mounted a volume, from the committed history',
+    data: 'Explanation',
+    run: (daemon, { name }) => why(daemon, 'volume', name),
   }),
   route('GET', '/v1/members/{node}/why', {
     summary: 'Explains the state of a node, from the committed history',
@@ -219,14 +226,20 @@ async function partOfStatus(
   return { ...answer, data: answer.data[part] ?? [] };
 }
 
-async function why(daemon: Daemon, kind: 'group' | 'node', name: string) {
+const SUBJECTS = {
+  group: { explain: whyGroup, unknown: 'UNKNOWN_GROUP' },
+  volume: { explain: whyVolume, unknown: 'UNKNOWN_VOLUME' },
+  node: { explain: whyNode, unknown: 'UNKNOWN_NODE' },
+} as const;
+
+async function why(daemon: Daemon, kind: keyof typeof SUBJECTS, name: string) {
   const [status, history] = await Promise.all([
     daemon.status({ current: false }),
     daemon.history({ limit: HISTORY_LIMIT }),
   ]);
-  const data = (kind === 'group' ? whyGroup : whyNode)(status.data, history.data, name);
+  const data = SUBJECTS[kind].explain(status.data, history.data, name);
   if (data !== null) return { ...status, data };
-  throw new HoldfastError(kind === 'group' ? 'UNKNOWN_GROUP' : 'UNKNOWN_NODE', { [kind]: name });
+  throw new HoldfastError(SUBJECTS[kind].unknown, { [kind]: name });
 }
 
 /** @throws {HoldfastError} BODY_TOO_LARGE, or BAD_REQUEST with the place of the first mismatch */

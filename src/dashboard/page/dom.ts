@@ -22,7 +22,7 @@ export const mark = (tone: Tone, words: string) => h('span', { class: `mark ${to
 export const quiet = (words: string) => h('span', { class: 'quiet' }, words);
 
 /** Makes the buttons of one row. Each has the row's name as hidden text, for screen readers. */
-export function buttonsFor(kind: 'node' | 'group', name: string) {
+export function buttonsFor(kind: 'node' | 'group' | 'volume', name: string) {
   return (action: string, label: string): HTMLElement => {
     const attributes = { type: 'button', 'data-action': action, [`data-${kind}`]: name };
     return h('button', attributes, label, h('span', { class: 'visually-hidden' }, ` ${name}`));

@@ -2,6 +2,7 @@
  * The page's entry point. It loads the facts after each event. Silence and round trips change without events, so it
  * also asks every second.
  */
+
 import type { LatencyStatus } from '../../api/operator.ts';
 import { messageOf } from '../../lib/error.ts';
 import { follow, signIn } from './daemon.ts';
@@ -14,6 +15,7 @@ import { groupsView } from './view-groups.ts';
 import { historyView } from './view-history.ts';
 import { nodesView } from './view-nodes.ts';
 import { dangersView, headline, lastView } from './view-verdict.ts';
+import { volumesView } from './view-volumes.ts';
 
 const EVERY_MS = 1_000;
 /** Events come in bursts. One request serves a whole burst. */
@@ -25,7 +27,7 @@ let latencies: readonly LatencyStatus[] = [];
 let trouble: Error | null = null;
 let events: AbortController | null = null;
 let isLoading = false;
-/** The open groups, each with the epoch of its chart. '' means the newest. */
+/** The open groups and volumes, each with the epoch or generation of its chart. '' means the newest. */
 const opened = new Map<string, string>();
 
 function draw(): void {
@@ -45,6 +47,8 @@ function draw(): void {
   show(byId('dangers'), dangersView(facts));
   show(byId('last'), ...lastView(facts));
   show(byId('groups'), ...groupsView(facts, opened));
+  byId('volumes-section').hidden = !facts.status.data.volumes?.length;
+  show(byId('volumes'), ...volumesView(facts, opened));
   show(byId('nodes'), ...nodesView(facts, latencies, byId('nodes').clientWidth));
   show(byId('history'), historyView(facts.history.data, null));
 }
@@ -94,7 +98,7 @@ async function start(): Promise<void> {
   followTheme(byId('theme') as HTMLSelectElement);
   document.addEventListener('click', clicked);
   window.addEventListener('resize', draw);
-  byId('groups').addEventListener('change', ({ target }) => {
+  byId('cluster').addEventListener('change', ({ target }) => {
     const { name, value } = target as HTMLSelectElement;
     opened.set(name, value);
     draw();

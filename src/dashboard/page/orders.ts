@@ -5,21 +5,23 @@ import { confirmOrder, explain, tell } from './dialog.ts';
 import { byId, h, show } from './dom.ts';
 import type { Facts } from './facts.ts';
 
-/** `action`, and either `node` or `group`, come from the button. */
+/** `action`, and one of `node`, `group` and `volume`, come from the button. */
 export async function act(
   { status }: Facts,
-  { action, node = '', group = '' }: DOMStringMap,
+  { action, node = '', group = '', volume = '' }: DOMStringMap,
 ): Promise<void> {
+  const [kind, name] = [
+    node ? 'node' : volume ? 'volume' : 'group',
+    node || volume || group,
+  ] as const;
   switch (action) {
     case 'why':
-      return explain(
-        (await ask<Explanation>(`/v1/${node ? 'members' : 'groups'}/${node || group}/why`)).data,
-      );
+      return explain((await ask<Explanation>(`/v1/${node ? 'member' : kind}s/${name}/why`)).data);
     case 'move':
       return move(status.data, group);
     case 'standby':
     case 'online':
-      return setMode(node, group, action);
+      return setMode(kind, name, action);
     case 'output':
       return await output(status.data, group);
     case 'edit':
@@ -53,14 +55,18 @@ const CONSEQUENCES = {
     standby: 'hands its groups over, and takes no new ones.',
     online: 'may take groups again.',
   },
+  volume: {
+    standby:
+      'is unmounted on all nodes. Its groups stop, and other programs that use it are ended.',
+    online: 'is mounted again, and its groups start.',
+  },
   group: {
     standby: 'stops. Clients get no answer until you set it online.',
     online: 'runs and is monitored again.',
   },
 };
 
-function setMode(node: string, group: string, mode: 'standby' | 'online'): void {
-  const [kind, name] = [node ? 'node' : 'group', node || group] as const;
+function setMode(kind: keyof typeof CONSEQUENCES, name: string, mode: 'standby' | 'online'): void {
   confirmOrder({
     title: `${mode === 'standby' ? 'Standby' : 'Online'}: ${name}`,
     consequence: `${name} ${CONSEQUENCES[kind][mode]}`,

@@ -4,16 +4,20 @@ import { durationText } from '../../lib/duration.ts';
 import { timelineChart } from '../../observability/chart/timeline-chart.ts';
 import { type Child, h } from './dom.ts';
 
-/** `timelines` belong to one group. Shows the newest one unless `epoch` names another. */
+const keyOf = ({ generation, epoch }: Timeline) => String(generation ?? epoch);
+
+/** `timelines` belong to one group or volume. Shows the newest one unless `epoch` names another. */
 export function failoverView(timelines: readonly Timeline[], epoch: string): readonly Child[] {
-  const shown = timelines.find((one) => String(one.epoch) === epoch) ?? timelines.at(-1);
+  const shown = timelines.find((one) => keyOf(one) === epoch) ?? timelines.at(-1);
   if (shown === undefined) return [h('p', {}, 'The history has no takeover of this group.')];
   const options = timelines.toReversed().map((one, at) => {
     const words = `${one.reason}${one.from === null ? ' on' : ` from ${one.from} to`} ${one.to}, epoch ${one.epoch}`;
     return h(
       'option',
-      { value: at === 0 ? '' : String(one.epoch), selected: one === shown },
-      words,
+      { value: at === 0 ? '' : keyOf(one), selected: one === shown },
+      one.generation === undefined
+        ? words
+        : `recovery without ${one.from}, generation ${one.generation}`,
     );
   });
   const { bars, endMs } = timelineChart(shown);
@@ -35,6 +39,7 @@ export function failoverView(timelines: readonly Timeline[], epoch: string): rea
     waitedMs += Math.max(0, offsetMs - untilMs);
     untilMs = Math.max(untilMs, offsetMs + durationMs);
   }
+  if (shown.generation !== undefined) waitedMs += shown.totalMs - endMs;
   if (waitedMs > endMs / 10) rows.push(row('waiting', '', waitedMs));
   return [
     h('select', { name: shown.group, 'aria-label': `Takeover of ${shown.group}` }, ...options),

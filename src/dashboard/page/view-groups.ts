@@ -22,44 +22,50 @@ export function groupsView(facts: Facts, opened: ReadonlyMap<string, string>): r
     const { group, served, owner, mode, why } = status;
     const epoch = opened.get(group);
     const button = buttonsFor('group', group);
-    const opener = {
-      type: 'button',
-      'data-action': 'open',
-      'data-group': group,
-      'aria-expanded': String(opened.has(group)),
-    };
     const down = mark(mode === 'standby' ? 'off' : 'bad', 'not served');
     const next = mode === 'online' ? button('move', 'Move') : button('online', 'Online');
-    const line = [
-      h('h3', {}, h('button', opener, group)),
-      h(
-        'div',
-        {},
-        served ? mark('good', `served by ${owner}`) : down,
-        ' ',
-        quiet(mode === 'online' ? why : `in ${mode}`),
-      ),
-      h(
-        'div',
-        { class: 'buttons' },
-        button('why', 'Why'),
-        may(facts.user, 'move', group) ? next : '',
-      ),
-    ];
-    const inside = epoch === undefined ? '' : insideView(facts, status, epoch);
-    return h(
-      'div',
-      { class: 'group', 'data-group': group },
-      h('div', { class: 'line' }, ...line),
-      inside,
-    );
+    return foldedLine(group, {
+      state: served ? mark('good', `served by ${owner}`) : down,
+      note: mode === 'online' ? why : `in ${mode}`,
+      buttons: [button('why', 'Why'), may(facts.user, 'move', group) ? next : ''],
+      inside: epoch === undefined ? null : insideView(facts, status, epoch),
+    });
   });
 }
+
+type Line = Readonly<{
+  state: Child;
+  note: string;
+  buttons: readonly Child[];
+  inside: Child | null;
+}>;
+
+/** The line of a group or a volume. Its name opens and closes `inside`. */
+export function foldedLine(name: string, { state, note, buttons, inside }: Line): Child {
+  const opener = {
+    type: 'button',
+    'data-action': 'open',
+    'data-group': name,
+    'aria-expanded': String(inside !== null),
+  };
+  const line = [
+    h('h3', {}, h('button', opener, name)),
+    h('div', {}, state, ' ', quiet(note)),
+    h('div', { class: 'buttons' }, ...buttons),
+  ];
+  return h(
+    'div',
+    { class: 'group', 'data-group': name },
+    h('div', { class: 'line' }, ...line),
+    inside ?? '',
+  );
+}
+
+export const part = (title: string, ...body: Child[]) => h('div', {}, h('h4', {}, title), ...body);
 
 function insideView({ user, history, timelines }: Facts, status: GroupStatus, epoch: string) {
   const { group, mode, owner, paused = [] } = status;
   const isOwn = (one: { group: string | null }) => one.group === group;
-  const part = (title: string, ...body: Child[]) => h('div', {}, h('h4', {}, title), ...body);
   const resources = status.resources.map(({ resource, type, state, code, detail }) => {
     const words = [state, code, detail, paused.includes(resource) && 'in maintenance'].filter(
       Boolean,

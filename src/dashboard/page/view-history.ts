@@ -12,7 +12,8 @@ export function historyView(history: readonly HistoryEntry[], group: string | nu
       { title: `log index ${index}` },
       atMs === undefined ? `#${index}` : localTime(atMs),
     );
-    const subject = entry.group === group ? '' : h('b', {}, `${entry.group}: `);
+    const name = entry.volume ?? entry.group;
+    const subject = name === group ? '' : h('b', {}, `${name}: `);
     return h(
       'li',
       {},

@@ -7,12 +7,14 @@ import type {
   GroupStatus,
   LatencyStatus,
   MemberStatus,
+  VolumeStatus,
   WitnessStatus,
 } from '../../api/operator.ts';
 import { witnessText } from '../../observability/story/entry.ts';
 import { buttonsFor, type Child, h, mark, quiet, type Tone } from './dom.ts';
 import type { Facts } from './facts.ts';
 import { ALL, may } from './roles.ts';
+import { toneOf } from './view-volumes.ts';
 
 type Joint = readonly [Tone | 'holds', string];
 type Line = Readonly<{ kind: string; name: string; joint(member: MemberStatus): Joint }>;
@@ -28,12 +30,13 @@ export function nodesView(
   latencies: readonly LatencyStatus[],
   widthPx: number,
 ): Child[] {
-  const { members, groups, node, witness } = status.data;
+  const { members, groups, volumes = [], node, witness } = status.data;
   const interconnects = new Set(members.flatMap(({ addresses }) => Object.keys(addresses)));
   const isCut = ({ joint }: Line) => Number(members.some((one) => joint(one)[0] === 'bad'));
   const disks = groups.flatMap(diskLine).sort((a, b) => isCut(b) - isCut(a));
   const lines = [
     ...[...interconnects].map((name) => networkLine(name, members, latencies)),
+    ...volumes.map(volumeLine),
     ...disks.slice(0, MOST_DISKS),
   ];
   const columns = Math.max(3, Math.floor(widthPx / COLUMN_PX) - 1);
@@ -123,6 +126,15 @@ function networkLine(
     return ['good', ms == null ? 'alive' : `${ms.toFixed(1)} ms`];
   };
   return { kind: 'network', name, joint };
+}
+
+function volumeLine({ volume, nodes }: VolumeStatus): Line {
+  const joint = (member: MemberStatus): Joint => {
+    const mount = nodes.find(({ node }) => node === member.node);
+    if (mount === undefined) return ['unknown', 'unknown'];
+    return [mount.state === 'mounted' ? 'holds' : toneOf(mount), mount.state];
+  };
+  return { kind: 'volume', name: volume, joint };
 }
 
 /** A node reports only the first obstacle for a whole group. If that is no disk, the disks are unknown. */

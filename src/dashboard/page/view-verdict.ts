@@ -15,13 +15,16 @@ export function headline(facts: Facts | null, trouble: Error | null): Headline {
   if (facts === null || trouble !== null) {
     return { tone: 'unknown', title: 'The state is unknown', text: trouble?.message ?? '' };
   }
-  const { verdict, groups, members, node, quorate } = facts.status.data;
+  const { verdict, groups, volumes = [], members, node, quorate } = facts.status.data;
   const all = may(facts.user, 'look', '*') ? 'Everything is served' : 'Your groups are served';
   const alive = members.filter(({ state }) => state === 'alive').length;
   const { length } = verdict.dangers;
   const parts = [
     ...(length === 0 ? [] : [length === 1 ? '1 danger' : `${length} dangers`]),
     `${groups.filter(({ served }) => served).length} of ${groups.length} groups served`,
+    ...(volumes.length === 0
+      ? []
+      : [`${volumes.filter(({ served }) => served).length} of ${volumes.length} volumes served`]),
     `${alive} of ${members.length} nodes alive`,
   ];
   const stale = `${node} cannot reach a majority. This page may be out of date, and other nodes may still serve.`;
@@ -42,7 +45,7 @@ export function dangersView({ status }: Facts): Child {
   const { dangers } = status.data.verdict;
   if (dangers.length === 0) return h('p', {}, mark('good', 'Nothing is in danger.'));
   const items = dangers.slice(0, MOST_DANGERS).map(({ level, kind, name, text, command }) => {
-    const why = kind === 'node' || kind === 'group' ? buttonsFor(kind, name)('why', 'Why') : '';
+    const why = kind === 'cluster' || kind === 'link' ? '' : buttonsFor(kind, name)('why', 'Why');
     return h('li', {}, h('div', {}, mark(TONES[level], text), h('code', {}, command)), why);
   });
   const more = dangers.length - items.length;
@@ -64,12 +67,15 @@ const MINOR: readonly HistoryEntry['event'][] = [
   'location-preference',
   'extended',
   'extension-ended',
+  'volume-fenced',
+  'volume-started',
 ];
 
 export function lastView({ history, timelines }: Facts): readonly Child[] {
   const entry = history.data.findLast(({ event }) => !MINOR.includes(event));
   if (entry === undefined) return [h('p', {}, 'Nothing has happened yet.')];
-  const { group, event, atMs } = entry;
+  const { event, atMs } = entry;
+  const group = entry.volume ?? entry.group;
   const when = atMs === undefined ? `#${entry.index}` : localTime(atMs);
   const timeline = timelines.data.find(({ epoch }) => epoch === entry.epoch);
   if (timeline === undefined || (event !== 'serving' && event !== 'assigned')) {

@@ -8,6 +8,7 @@ import { apply } from '../../cluster/apply.ts';
 import type { Command } from '../../cluster/command.ts';
 import { groupOf, membersInOrder } from '../../cluster/queries.ts';
 import type { ClusterState } from '../../cluster/state.ts';
+import { allVolumes } from '../../cluster/volume-queries.ts';
 import type { NodeView, View } from '../../failure-detection/view.ts';
 import type { GroupId, Millis, NodeId } from '../../lib/ids.ts';
 import { failure, type Result, success } from '../../lib/result.ts';
@@ -17,6 +18,7 @@ import { candidatesFor } from '../placement.ts';
 import { type PlannerOutput, plan, type Waiting } from '../planner.ts';
 import type { PlannerInput, PlannerTimes } from '../planner-input.ts';
 import { type BadSupposition, parseSupposition, type Supposed, suppose } from './suppositions.ts';
+import { volumeCommands, volumeStep, withMembersObeying } from './volumes.ts';
 
 /** Everything that the answer depends on; plain data, so that it can be kept and asked later. */
 export type Basis = {
@@ -44,6 +46,8 @@ export type WhatIf = {
   readonly waiting: readonly Omit<Waiting, 'untilMs'>[];
   /** Where each group would be in the end; null: nowhere. */
   readonly owners: Readonly<Record<GroupId, NodeId | null>>;
+  /** The members of each volume in the end. Missing: no volume, or no majority. */
+  readonly mounts?: Readonly<Record<string, readonly NodeId[]>>;
   /** In words: no majority would be left, so nothing would be served. Empty: there would be one. */
   readonly noQuorum: string;
 };
@@ -94,7 +98,7 @@ function unfold(basis: Basis, start: Supposed): Omit<WhatIf, 'noQuorum'> {
   ages.observe(state, view, BEGAN_MS);
   const steps: Step[] = [];
   let output: PlannerOutput | null = null;
-  const rounds = ROUNDS + Object.keys(state.groups).length;
+  const rounds = ROUNDS * (1 + allVolumes(state).length) + Object.keys(state.groups).length;
   for (let round = 0; round < rounds; round += 1) {
     const input = inputOf(basis, { state, view }, ages, NOW_MS + round * ROUND_MS);
     output = plan(input);
@@ -104,13 +108,27 @@ function unfold(basis: Basis, start: Supposed): Omit<WhatIf, 'noQuorum'> {
       state = apply(state, 0, command).state;
     }
     const before = state;
-    state = obey(state, view);
+    for (const command of volumeCommands({ ...input, state }, output.waiting)) {
+      const step = 'volume' in command && volumeStep(state, command);
+      if (step) steps.push({ ...step, group: null, nodes: [] });
+      state = apply(state, 0, command).state;
+    }
+    state = withMembersObeying(obey(state, view), view);
     view = reporting(view, state);
     if (known.length === 0 && state === before) break;
   }
   const owners = Object.entries(state.groups).map(([name, group]) => [name, group.owner] as const);
   const waiting = (output?.waiting ?? []).map(({ group, code, why }) => ({ group, code, why }));
-  return { steps, waiting, owners: Object.fromEntries(owners) };
+  const mounts = allVolumes(state).map(({ definition, members }) => [
+    definition.volume,
+    members.map(({ node }) => node).sort(),
+  ]);
+  return {
+    steps,
+    waiting,
+    owners: Object.fromEntries(owners),
+    ...(mounts.length > 0 && { mounts: Object.fromEntries(mounts) }),
+  };
 }
 
 /** If the leader is supposed dead, another live node decides with the same view. */

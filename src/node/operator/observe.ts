@@ -5,7 +5,7 @@ import type { HistoryEntry } from '../../cluster/state.ts';
 import { problem } from '../../lib/error.ts';
 import type { Logger, LogLevel } from '../../observability/logger.ts';
 import { type Metrics, ROLES } from '../../observability/metrics.ts';
-import { entryText, inParentheses } from '../../observability/story/entry.ts';
+import { entryText, inParentheses, subjectText } from '../../observability/story/entry.ts';
 import type { News } from '../effects.ts';
 
 export function observe(news: News, metrics: Metrics, logger: Logger): void {
@@ -53,18 +53,21 @@ export function observe(news: News, metrics: Metrics, logger: Logger): void {
     case 'applied': {
       for (const entry of news.history) {
         const { event, group, node, epoch, detail } = entry;
-        const subject = group === null ? '' : `${group} (epoch ${epoch}): `;
+        const subject = subjectText(entry);
         const sentence = `#${entry.index} ${subject}${entryText(entry)}`;
         // A daemon that starts applies old entries again. They must not look like new trouble.
         const isOld = entry.atMs !== undefined && entry.atMs < performance.timeOrigin;
         const facts = {
           group,
+          volume: entry.volume,
           node,
           epoch,
           detail,
           sentence: isOld ? `earlier: ${sentence}` : sentence,
         };
         logger[isOld ? 'info' : levelOf(entry)](`history: ${event}`, facts);
+        // The histogram describes takeovers, and a mount of a volume would distort it.
+        if (entry.volume !== undefined) continue;
         for (const stamp of entry.stamps) metrics.observePhase(stamp);
       }
       for (const { event, group } of news.history) {
@@ -78,6 +81,7 @@ export function observe(news: News, metrics: Metrics, logger: Logger): void {
 }
 
 function levelOf({ event, reason }: HistoryEntry): LogLevel {
+  if (event === 'volume-expelled' || event === 'volume-retried') return 'warn';
   if (event === 'takeover-failed') return 'error';
   return event === 'recovered' || (event === 'assigned' && reason === 'failover') ? 'warn' : 'info';
 }
@@ -96,6 +100,7 @@ export function observeStatus(metrics: Metrics, status: ClusterStatus, appliedIn
   } = status;
   const role = ROLES.find((one) => one === status.role) ?? 'follower';
   metrics.observeRaft({ role, leader, term, commitIndex, appliedIndex, logStalled, logProblem });
+  metrics.observeVolumes(status.volumes ?? []);
   metrics.observeQuorate(quorate);
   metrics.observeWitness(status.witness?.problem != null);
   for (const { node, links } of members) {

@@ -73,7 +73,7 @@ export class OperatorView implements Daemon {
   };
 
   readonly timelines: Daemon['timelines'] = async ({ group }) => {
-    const all = timelines(this.#state.history).map((one) => {
+    const all = timelines(this.#state.history, { volumes: true }).map((one) => {
       const definition = groupOf(this.#state, one.group)?.definition;
       const budgets = definition === undefined ? {} : policyOf(definition).budgetsMs;
       return { ...one, overruns: overruns(one, budgets) };

@@ -1,10 +1,13 @@
 /** The volumes in the answer to `holdfast status`: where each is mounted, and what keeps the other nodes out. */
+
 import type { MountStatus, VolumeStatus } from '../../api/operator.ts';
 import { lookup, membersInOrder } from '../../cluster/queries.ts';
 import type { ClusterState, VolumeMember, VolumeState } from '../../cluster/state.ts';
 import { allVolumes, membershipOf, unwantedOn } from '../../cluster/volume-queries.ts';
 import { nodeView, type View } from '../../failure-detection/view.ts';
 import type { NodeId } from '../../lib/ids.ts';
+import { whyNotMember } from '../../volume/eligibility.ts';
+import { unreadyJoiner } from '../../volume/member-run.ts';
 
 type Facts = { readonly state: ClusterState; readonly view: View; readonly noQuorum: string };
 
@@ -49,7 +52,7 @@ function whyNotServed({ state, view }: Facts, volume: VolumeState): string {
     return isMeant ? 'it is in standby' : awaited(volume) || 'no node has mounted it';
   }
   if (retries > 0 || gone.some((one) => one.isDead)) return awaited(volume);
-  const silent = members.filter(({ node }) => isDead(view, node));
+  const silent = members.filter(({ node }) => isSilent(view, node));
   return silent.length > 0
     ? `writers may wait for the locks of ${namesOf(silent)}, which is silent`
     : '';
@@ -60,6 +63,8 @@ function awaited(volume: VolumeState): string {
   if (phase === 'recovering')
     return `waiting for ${namesOf(members.filter(({ step }) => step !== 'recovered'))} to rebuild the locks and replay the journals`;
   if (phase !== 'stopping') return '';
+  const joiner = unreadyJoiner(volume);
+  if (joiner !== undefined) return `waiting for ${joiner.node} to register at the disk`;
   const running = members.filter(({ step }) => step !== 'stopped');
   if (running.length > 0) return `waiting for ${namesOf(running)} to stop granting locks`;
   return fencer === null
@@ -68,18 +73,37 @@ function awaited(volume: VolumeState): string {
 }
 
 function mountStatus({ state, view }: Facts, volume: VolumeState, node: NodeId): MountStatus {
-  const unwanted = unwantedOn(state, volume, node);
-  const wanted = unwanted === null;
+  const wanted = unwantedOn(state, volume, node) === null;
   const member = membershipOf(volume, node);
   if (member !== null) {
     const { code = null, detail: why = '' } = member.failure ?? {};
     return { node, state: MEMBER_STATES[member.status], epoch: member.epoch, wanted, code, why };
   }
+  const { code = null, why = '' } = whyNotMember({ state, view }, volume, node) ?? {};
   const offer = lookup(volume.offers, node);
-  const isExpelled = !isDead(view, node) && /^VOLUME_(EXPELLED|LEFT_OVER)$/.test(offer?.code ?? '');
-  const { code, why } = unwanted ?? { code: offer?.code ?? null, why: offer?.detail ?? '' };
+  // An expulsion writes an offer with incarnation 0. The node replaces it when its old mount is gone.
+  const isExpelled =
+    code === 'VOLUME_LEFT_OVER' ||
+    (offer?.incarnation === 0 && code === offer.code && hadMounted(state, volume, node));
   return { node, state: isExpelled ? 'expelled' : 'unmounted', epoch: null, wanted, code, why };
 }
 
-const isDead = (view: View, node: NodeId) => (nodeView(view, node)?.state ?? 'dead') === 'dead';
+/** A node whose join has failed has nothing to unmount. */
+function hadMounted({ history }: ClusterState, { definition }: VolumeState, node: NodeId): boolean {
+  const own = history.filter((line) => line.volume === definition.volume);
+  const last = (event: string) =>
+    own.findLastIndex((line) => line.event === event && line.node === node);
+  const joined = last('volume-joined');
+  return (
+    joined < 0 ||
+    own.slice(joined, last('volume-expelled')).some(({ event }) => event === 'volume-running')
+  );
+}
+
+/** A host that has lost only its daemon still answers for its locks. */
+function isSilent(view: View, node: NodeId): boolean {
+  const seen = nodeView(view, node);
+  return seen?.state === 'dead' && !seen.proofOfDeath && !seen.isStarting && !seen.heardByOthers;
+}
+
 const namesOf = (members: readonly VolumeMember[]) => members.map(({ node }) => node).join(', ');

@@ -72,7 +72,9 @@ export function timelineChart(timeline: Timeline): TimelineChart {
   return { title: titleOf(timeline), description, bars, endMs, ticks: ticksUntil(endMs) };
 }
 
-export function titleOf({ group, epoch, from, to, reason }: Timeline): string {
+export function titleOf({ group, generation, epoch, from, to, reason }: Timeline): string {
+  if (generation !== undefined)
+    return `volume ${group}  generation ${generation}  recovery without ${from}`;
   const source = from === null ? '' : ` from ${from}`;
   return `${group}  epoch ${epoch}  ${reason}${source} to ${to}`;
 }

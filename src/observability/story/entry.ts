@@ -1,6 +1,12 @@
 /** History entries and other facts as text, for the command line, the log, the notifications and the dashboard. */
 
-import type { GroupStatus, MemberStatus, WitnessStatus } from '../../api/operator.ts';
+import type {
+  GroupStatus,
+  MemberStatus,
+  MountStatus,
+  VolumeStatus,
+  WitnessStatus,
+} from '../../api/operator.ts';
 import type { HistoryEntry } from '../../cluster/state.ts';
 import { durationText } from '../../lib/duration.ts';
 import type { Epoch, Millis } from '../../lib/ids.ts';
@@ -88,16 +94,38 @@ export function entryText(entry: HistoryEntry): string {
     case 'volume-left':
       return `generation ${entry.generation}: ${who} has unmounted`;
     case 'volume-expelled':
-      return `generation ${entry.generation}: ${who} was expelled${evidenceText(entry)}`;
+      return `generation ${entry.generation}: ${who} was expelled${entry.evidence?.kind === 'silence' ? evidenceText(entry) : `: ${detail}`}`;
     case 'volume-retried':
       return `generation ${entry.generation}: the recovery begins again${more}`;
     case 'volume-fenced':
-      return `${who} fenced ${detail}`;
+      return `${who} locked ${detail} out of the disk`;
     case 'volume-started':
-      return 'all members have stopped, and now rebuild the locks';
+      return 'the members rebuild the locks';
     case 'volume-running':
       return `mounted on ${detail}`;
   }
+}
+
+/** What stands before the text of an entry: `web (epoch 3): `, `volume shared: `, or nothing. */
+export function subjectText({ group, epoch, volume }: HistoryEntry): string {
+  if (volume !== undefined) return `volume ${volume}: `;
+  return group === null ? '' : `${group} (epoch ${epoch}): `;
+}
+
+export function mountedOn({ nodes }: VolumeStatus): string {
+  return nodes.flatMap(({ node, state }) => (state === 'mounted' ? node : [])).join(', ');
+}
+
+const MOUNT_WORDS: Readonly<Record<MountStatus['state'], string>> = {
+  unmounted: 'has not mounted',
+  joining: 'is mounting',
+  mounted: 'has mounted',
+  leaving: 'is unmounting',
+  expelled: 'was expelled from',
+};
+
+export function mountText(volume: string, { node, state, code, why }: MountStatus): string {
+  return `${node} ${MOUNT_WORDS[state]} ${volume}${why && `: ${why}`}${inParentheses(code ?? '')}`;
 }
 
 /** Whether each epoch has answered clients. An epoch is missing if the history no longer shows that. */

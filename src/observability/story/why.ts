@@ -9,6 +9,7 @@ import type {
   Explanation,
   GroupStatus,
   MemberStatus,
+  MountStatus,
   Sentence,
 } from '../../api/operator.ts';
 import { conditionText } from '../../api/verdict.ts';
@@ -22,6 +23,7 @@ import {
   failureText,
   inParentheses,
   linkTroubles,
+  mountText,
   phasesText,
   servedEpochs,
   waitText,
@@ -53,14 +55,19 @@ export function whyGroup(
   else {
     sentences.push(
       ...handover(history, assigned),
+      ...volumeFences(group, history, assigned),
       ...unconfirmed(group, own, assigned),
       ...ofEpoch('fenced').map(fenced),
     );
     sentences.push(...ofEpoch('serving').map((entry) => served(group, assigned, entry)));
   }
   const unwell = group.resources.filter(({ code, detail }) => group.served && (code ?? detail));
+  const volumes = (status.volumes ?? []).filter(({ volume }) => group.volumes?.includes(volume));
   const ofCluster = history.filter((entry) => entry.group === null && entry.node === null);
   sentences.push(
+    ...volumes.map(({ volume, served, why }) =>
+      now(`Its data lie on volume ${volume}${served ? '' : `, which is not served: ${why}`}.`),
+    ),
     ...recentFailures(own),
     ...unwell.map((one) => now(`${one.resource} is ${conditionText(one)}.`)),
     ...unusualMode(name, group.mode, own),
@@ -85,10 +92,14 @@ export function whyNode(status: ClusterStatus, history: History, name: string): 
   const fitness = status.groups.flatMap(({ group, fitness }) =>
     fitness.filter(({ node }) => node === name).map((one) => ({ ...one, group })),
   );
+  const mounts = (status.volumes ?? []).flatMap(({ volume, nodes }) =>
+    nodes.filter(({ node }) => node === name).map((one) => ({ ...one, volume })),
+  );
   const sentences = [
     ...(member === undefined ? [now(`${name} is not a member.`)] : nodeNow(member, status.node)),
     ...past.map((entry) => proven(entry, `${entryText(entry)}.`)),
     ...owned.map(({ group, epoch, phase }) => now(`It owns ${group} in epoch ${epoch}: ${phase}.`)),
+    ...mounts.map((one) => now(`${mountText(one.volume, one)}.`)),
     ...lostGroups(history, name),
     ...failures.map((entry) => failure(history, entry, 1)),
     ...fitness.filter(({ fit }) => !fit).map(({ group, code }) => unfit(name, group, code)),
@@ -99,6 +110,7 @@ export function whyNode(status: ClusterStatus, history: History, name: string): 
     ...(member?.links ?? []).map(({ refused }) => refused ?? ''),
     member?.self === true ? status.why : '',
     ...codes,
+    ...mounts.flatMap(mountTroubles),
   ];
   return { kind: 'node', name, sentences, remedies: remediesIn(troubles) };
 }
@@ -124,13 +136,13 @@ function whyWitness({ witness, node, why }: ClusterStatus, history: History): Ex
   };
 }
 
-const now = (text: string): Sentence => ({ text, index: null });
+export const now = (text: string): Sentence => ({ text, index: null });
 const has = ({ resources }: GroupStatus, ...types: string[]): boolean =>
   resources.some(({ type }) => types.includes(type));
 const hasAddress = (group: GroupStatus): boolean => has(group, 'floating-ip', 'emulated-address');
 
 /** The history is bounded, so the entry may be missing. */
-function proven(entry: HistoryEntry | undefined, text: string): Sentence {
+export function proven(entry: HistoryEntry | undefined, text: string): Sentence {
   return { text, index: entry?.index ?? null, atMs: entry?.atMs };
 }
 
@@ -215,10 +227,28 @@ function unconfirmed(
   if (last === undefined || stopped !== undefined || last.node === assigned.node) return [];
   const doubt = `${last.node} may still be running.`;
   if (!servedEpochs(own).get(assigned.epoch)) return [now(doubt)];
-  const protection = has(group, 'disk')
+  const protection = has(group, 'disk', 'volume')
     ? 'It can do no harm: the disk rejects its writes'
     : 'Its lease has run out';
   return [now(`${doubt} ${protection}${hasAddress(group) ? ', and its address is blocked' : ''}.`)];
+}
+
+/** A group on a volume has no fence of its own. The volume fences the previous owner before the assignment. */
+function volumeFences(
+  { volumes = [] }: GroupStatus,
+  history: History,
+  { group, from, index }: HistoryEntry,
+): readonly Sentence[] {
+  const before = history.filter((entry) => entry.index < index);
+  return before
+    .slice(before.findLastIndex((entry) => entry.group === group && entry.event === 'assigned') + 1)
+    .filter(
+      ({ event, volume = '', detail }) =>
+        event === 'volume-fenced' &&
+        volumes.includes(volume) &&
+        detail.split(', ').includes(from ?? ''),
+    )
+    .map((entry) => proven(entry, `Before that, ${entryText(entry)} of volume ${entry.volume}.`));
 }
 
 function fenced(entry: HistoryEntry): Sentence {
@@ -314,8 +344,13 @@ function lostGroups(history: History, name: string): readonly Sentence[] {
     );
 }
 
+/** A mount that an operator does not want is no trouble. */
+export function mountTroubles({ state, wanted, code }: MountStatus): readonly string[] {
+  return wanted ? [code ?? '', state === 'expelled' ? 'VOLUME_EXPELLED' : ''] : [];
+}
+
 /** The remedy of each problem code that occurs in the texts. */
-function remediesIn(texts: readonly string[]): readonly string[] {
+export function remediesIn(texts: readonly string[]): readonly string[] {
   const codes = new Set(texts.join(' ').match(/\b[A-Z][A-Z0-9]*(?:_[A-Z0-9]+)+\b/g));
   return [...codes].filter(isProblemCode).map((code) => `${code}: ${PROBLEMS[code].remedy}`);
 }

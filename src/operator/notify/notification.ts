@@ -7,7 +7,7 @@ import type { HistoryEntry } from '../../cluster/state.ts';
 import { SEVERITIES } from '../../config/types.ts';
 import type { Millis, NodeId } from '../../lib/ids.ts';
 import { PROBLEMS } from '../../lib/problems.ts';
-import { entryText } from '../../observability/story/entry.ts';
+import { entryText, subjectText } from '../../observability/story/entry.ts';
 import type { LogProblem } from '../../raft/log-store.ts';
 
 export type Severity = (typeof SEVERITIES)[number];
@@ -23,6 +23,7 @@ export type Notification = {
   readonly topic: string;
   readonly text: string;
   readonly group: string | null;
+  readonly volume?: string;
   readonly node: NodeId | null;
   readonly epoch: number;
   /** The log index. It is null for a problem of the sender itself. */
@@ -44,6 +45,10 @@ const SEVERITY_OF: Partial<Readonly<Record<HistoryEntry['event'], Severity>>> = 
   disarmed: 'warning',
   armed: 'info',
   'owner-silent': 'critical',
+  'volume-mode': 'info',
+  'volume-running': 'info',
+  'volume-expelled': 'warning',
+  'volume-retried': 'critical',
 };
 
 type Sender = { readonly cluster: string; readonly from: NodeId };
@@ -55,17 +60,18 @@ export function notificationOf(
 ): Notification | null {
   const usual = SEVERITY_OF[entry.event];
   if (usual === undefined) return null;
-  const { index, group, node, epoch, event, reason } = entry;
+  const { index, group, volume, node, epoch, event, reason } = entry;
   const failedOver = event === 'assigned' && reason === 'failover';
-  const subject = group === null ? '' : `${group} (epoch ${epoch}): `;
+  const subject = subjectText(entry);
   return {
     id: `${cluster}/${index}`,
     cluster,
     from,
     severity: failedOver ? 'warning' : usual,
-    topic: [event, group ?? '', node ?? ''].join('/'),
+    topic: [event, group ?? volume ?? '', node ?? ''].join('/'),
     text: `${cluster}: ${subject}${entryText(entry)}`,
     group,
+    ...(volume && { volume }),
     node,
     epoch,
     index,
