@@ -12,7 +12,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { stringify } from 'yaml';
 import type { ClusterStatus } from '../src/api/operator.ts';
-import type { Basis } from '../src/failover/what-if/what-if.ts';
+import type { Basis } from '../src/what-if/what-if.ts';
 import { GrowingCluster } from '../test/e2e/support/growing-cluster.ts';
 import { until } from '../test/lab/kernel/index.ts';
 import { ask } from '../test/operator/unix-client.ts';

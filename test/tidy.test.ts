@@ -19,6 +19,7 @@ const LAYERS: Readonly<Record<string, number>> = {
   lease: 1.5,
   failover: 2,
   volume: 2.2,
+  'what-if': 2.3,
   api: 2.5,
   system: 3,
   mesh: 3.5,
@@ -57,6 +58,7 @@ const PURE: readonly string[] = [
   'src/lease/',
   'src/failover/',
   'src/volume/',
+  'src/what-if/',
   'src/fencing/protocol/',
   ...['driver.ts', 'consensus/', 'peers/', 'leader/', 'owner/', 'volumes/'].map(
     (part) => `src/node/${part}`,
@@ -328,7 +330,7 @@ describe('each rule reports a file that breaks it', () => {
       'a daemon that answers what would happen',
       {
         path: 'src/node/x.ts',
-        text: "/** x */\nimport { type Basis, whatIf } from '../failover/what-if/what-if.ts';",
+        text: "/** x */\nimport { type Basis, whatIf } from '../what-if/what-if.ts';",
       },
       /holds up the daemon's loop/,
     ],

@@ -1,8 +1,8 @@
 /** The port `Daemon`, and all types of the operator interface. Importing this file loads no code. */
 import type { Mode } from '../cluster/command.ts';
 import type { HistoryEntry } from '../cluster/state.ts';
-import type { Basis } from '../failover/what-if/what-if.ts';
 import type { GroupId } from '../lib/ids.ts';
+import type { Basis } from '../what-if/what-if.ts';
 import type * as requests from './requests.ts';
 import type * as answers from './schemas.ts';
 

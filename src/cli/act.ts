@@ -10,9 +10,9 @@ import type {
 import type { MemberRole, Mode } from '../cluster/command.ts';
 import { policyOf } from '../cluster/policy.ts';
 import { groupOf } from '../cluster/queries.ts';
-import type { Basis } from '../failover/what-if/what-if.ts';
 import { durationText } from '../lib/duration.ts';
 import { HoldfastError } from '../lib/error.ts';
+import type { Basis } from '../what-if/what-if.ts';
 import { type CommandContext, printResult } from './command.ts';
 import type { ExitCode } from './exit-codes.ts';
 import { waitFor } from './wait-for.ts';

@@ -13,9 +13,9 @@ import { FEATURE_LEVEL } from '../cluster/level.ts';
 import { stateSchema } from '../cluster/state.ts';
 import { loadConfig } from '../config/load.ts';
 import { readConfigText } from '../config/source.ts';
-import type { Basis } from '../failover/what-if/what-if.ts';
 import { HoldfastError, messageOf } from '../lib/error.ts';
 import { syncPath } from '../storage/open-database.ts';
+import type { Basis } from '../what-if/what-if.ts';
 import { type CommandContext, printResult } from './command.ts';
 
 const FORMAT = 'holdfast backup 1';

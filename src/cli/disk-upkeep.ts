@@ -8,6 +8,7 @@
 
 import { randomInt } from 'node:crypto';
 import type { ClusterStatus } from '../api/operator.ts';
+import { lockTable } from '../cluster-filesystem/fitness.ts';
 import type { ReservationKey } from '../fencing/fence-device.ts';
 import { clusterTag, formatKey, isOurs, unpackKey } from '../fencing/protocol/key.ts';
 import { verificationKeys } from '../fencing/verify/keys.ts';
@@ -129,7 +130,7 @@ export async function formatDisk(
       const told = await converse(ask('first', { kind: 'identity' }), initiator, signal);
       const names = [path, device, told.kind === 'identity' ? told.identity : null];
       const { cluster, volume, journals } = await volumeFormat(context, names, given);
-      await make({ label: `${cluster}:${volume}`, journals });
+      await make({ label: lockTable(cluster, volume), journals });
       return printResult(context, { ok: true, device: path, type, cluster, volume, journals }, [
         `${path}: gfs2 for volume ${volume} of cluster ${cluster}; journals: ${journals}, one for each node that mounts it`,
       ]);

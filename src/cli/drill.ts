@@ -2,8 +2,8 @@
 import type { GroupStatus, MoveAnswer, Timeline } from '../api/operator.ts';
 import type { GroupPolicy } from '../cluster/policy.ts';
 import { overruns } from '../failover/budget.ts';
-import type { Basis } from '../failover/what-if/what-if.ts';
 import { HoldfastError } from '../lib/error.ts';
+import type { Basis } from '../what-if/what-if.ts';
 import { renderTimeline } from './chart.ts';
 import { type CommandContext, printResult } from './command.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';

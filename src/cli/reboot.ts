@@ -3,8 +3,8 @@ import type { ClusterStatus } from '../api/operator.ts';
 import { rebootWaitsFor } from '../api/reboot-wait.ts';
 import { memberOf } from '../cluster/queries.ts';
 import type { HistoryEntry } from '../cluster/state.ts';
-import type { Basis } from '../failover/what-if/what-if.ts';
 import { HoldfastError } from '../lib/error.ts';
+import type { Basis } from '../what-if/what-if.ts';
 import { type CommandContext, printResult } from './command.ts';
 import { waitFor } from './wait-for.ts';
 

@@ -6,6 +6,7 @@
 import { randomInt } from 'node:crypto';
 import { lookup, membersInOrder } from '../cluster/queries.ts';
 import { RESTORE_JUMP, restoredState } from '../cluster/restored.ts';
+import { allVolumes } from '../cluster/volume-queries.ts';
 import { checkedConfig, restoredFileText, writeConfig } from '../config/new-file.ts';
 import type { NodeConfig } from '../config/types.ts';
 import { clusterTag, isOurs, unpackKey } from '../fencing/protocol/key.ts';
@@ -17,7 +18,7 @@ import { addressesOf } from './answers.ts';
 import { type Backup, readBackup } from './backup.ts';
 import { operatorName } from './client.ts';
 import { type CommandContext, printResult } from './command.ts';
-import { diskFacts } from './doctor/disks.ts';
+import { asGroup, diskFacts } from './doctor/disks.ts';
 import { begin, nextSteps } from './init.ts';
 import type { JoinOptions } from './join.ts';
 import { placeOf, prepare } from './new-node.ts';
@@ -95,7 +96,10 @@ async function refuseRunning({ state }: Backup): Promise<void> {
 
 /** The disks know the epochs after the backup, including those of an earlier restore from the same file. */
 async function readDisks({ state }: Backup, config: NodeConfig) {
-  const groups = Object.values(state.groups).map(({ definition }) => definition);
+  const groups = [
+    ...Object.values(state.groups).map(({ definition }) => definition),
+    ...allVolumes(state).map(({ definition }) => asGroup(definition)),
+  ];
   const disks = await diskFacts({ ...config, groups }, null);
   const epochs = disks
     .flatMap(({ paths }) => paths.flatMap(({ keys }) => keys))
@@ -112,6 +116,7 @@ function renderPlan({ takenAt, state }: Backup, node: string, unread: readonly s
     `Backup of cluster ${state.clusterId}, taken at ${takenAt}. This machine becomes ${node}.`,
     `  members: ${Object.keys(state.members).join(', ')}`,
     `  groups: ${Object.keys(state.groups).join(', ') || 'none'}`,
+    ...(state.volumes ? [`  volumes: ${Object.keys(state.volumes).join(', ') || 'none'}`] : []),
     '- All old nodes must be OFF FOR GOOD, or erased. The disks will refuse them,',
     '  but an old majority would serve the groups without a disk a second time.',
     '  A `power-fence` does not switch them off. Restore on one machine only.',

@@ -3,9 +3,9 @@
 import { Document, isScalar, visit } from 'yaml';
 import { allVolumes } from '../cluster/volume-queries.ts';
 import { writtenGroup, writtenVolume } from '../config/written.ts';
-import type { Basis } from '../failover/what-if/what-if.ts';
 import { HoldfastError } from '../lib/error.ts';
 import { hasHiddenValues } from '../operator/disclosure.ts';
+import type { Basis } from '../what-if/what-if.ts';
 import { type CommandContext, printResult, renderStaleness } from './command.ts';
 
 export async function show(context: CommandContext, group: string | undefined) {

@@ -1,8 +1,9 @@
 /** Finds what `holdfast disk format --type gfs2` writes into the superblock. The daemon supplies each missing option. */
+import { isName } from '../cluster/name.ts';
 import { diskNames, lockNameFault } from '../cluster/volume-conflicts.ts';
 import { allVolumes } from '../cluster/volume-queries.ts';
-import type { Basis } from '../failover/what-if/what-if.ts';
 import { HoldfastError } from '../lib/error.ts';
+import type { Basis } from '../what-if/what-if.ts';
 import type { CommandContext } from './command.ts';
 
 export type VolumeFormat = { cluster?: string; volume?: string; journals?: number };
@@ -22,10 +23,12 @@ export async function volumeFormat(
     volume = defined?.volume,
     journals = defined?.nodes.length || Object.keys(state?.members ?? {}).length,
   } = given;
+  if (!isName(cluster) || journals === 0)
+    throw usage('no cluster is known, so add --cluster NAME and --journals');
   if (volume === undefined) throw usage('no volume names this disk yet, so add --volume NAME');
   if (defined && defined.volume !== volume)
     throw usage(`this is the disk of volume ${defined.volume}`);
-  const fault = lockNameFault('cluster', cluster) ?? lockNameFault('volume', volume);
+  const fault = lockNameFault(volume);
   if (fault !== null) throw usage(fault);
   return { cluster, volume, journals };
 }

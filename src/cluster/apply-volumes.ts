@@ -25,8 +25,7 @@ export function defineVolume(state: ClusterState, command: CommandOf<'define-vol
   }
   const fault =
     faultOf(state, definition) ??
-    lockNameFault('volume', name) ??
-    lockNameFault('cluster', state.clusterId ?? '') ??
+    lockNameFault(name) ??
     conflictOf(definition, neighboursIn(state))?.detail ??
     null;
   if (fault !== null) return refuse('INVALID_DEFINITION', `volume ${name}: ${fault}`);

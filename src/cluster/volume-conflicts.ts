@@ -11,12 +11,12 @@ export type Neighbours = {
 type Conflict = { readonly over: 'disk' | 'directory'; readonly detail: string };
 
 /** GFS2 keeps `CLUSTER:VOLUME` in its superblock (mkfs.gfs2(8)). */
-const LONGEST_NAME = { cluster: 32, volume: 30 };
+const LONGEST_NAME = 30;
 
 /** Why GFS2 cannot use this name. Null: it can. */
-export function lockNameFault(kind: 'cluster' | 'volume', name: string): string | null {
-  if (/^[\w-]+$/.test(name) && name.length <= LONGEST_NAME[kind]) return null;
-  return `GFS2 allows at most ${LONGEST_NAME[kind]} letters, digits, dashes or underscores in the name of a ${kind}`;
+export function lockNameFault(name: string): string | null {
+  if (/^[\w-]+$/.test(name) && name.length <= LONGEST_NAME) return null;
+  return `GFS2 allows at most ${LONGEST_NAME} letters, digits, dashes or underscores in the name of a volume`;
 }
 
 export function conflictOf(

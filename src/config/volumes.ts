@@ -28,7 +28,7 @@ export function readVolumes(
     if (name !== null && !uses.use('DUPLICATE_NAME', 'name', name, [...path, 'name'])) return;
     const volume = readVolume(source, path, raw, nodes);
     if (volume === null) return;
-    checkName(source, [...path, 'name'], 'volume', volume.volume);
+    checkName(source, [...path, 'name'], volume.volume);
     checkInterconnect(source, [...path, 'interconnect'], volume, volumes[0] ?? volume);
     const conflict = conflictOf(volume, {
       groups,
@@ -46,8 +46,7 @@ export function readVolumes(
     }
     volumes.push(volume);
   });
-  const cluster = textAt(source.value, 'cluster');
-  if (cluster !== null && volumes.length > 0) checkName(source, ['cluster'], 'cluster', cluster);
+
   return volumes;
 }
 
@@ -77,8 +76,8 @@ function readVolume(
   };
 }
 
-function checkName(source: Source, path: Path, kind: 'cluster' | 'volume', name: string): void {
-  const fault = lockNameFault(kind, name);
+function checkName(source: Source, path: Path, name: string): void {
+  const fault = lockNameFault(name);
   if (fault !== null) source.error('CONFIG_INVALID', path, fault, 'choose another name');
 }
 

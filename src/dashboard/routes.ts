@@ -16,13 +16,13 @@ import { HISTORY_LIMIT, type HistoryEntry } from '../cluster/state.ts';
 import { faultsToError } from '../config/fault.ts';
 import { checkGroupsFile } from '../config/groups-file.ts';
 import { changedValues, writtenGroup } from '../config/written.ts';
-import type { Basis } from '../failover/what-if/what-if.ts';
 import { HoldfastError } from '../lib/error.ts';
 import { whyGroup, whyNode } from '../observability/story/why.ts';
 import { whyVolume } from '../observability/story/why-volume.ts';
 import { badRequest, checked } from '../operator/http.ts';
 import { homeOf } from '../resources/agents/process-home.ts';
 import { tailOf } from '../system/process/program-log.ts';
+import type { Basis } from '../what-if/what-if.ts';
 import { ALL, may, type Role, type User } from './page/roles.ts';
 import type { Author, SharedDaemon } from './shared-daemon.ts';
 

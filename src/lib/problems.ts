@@ -114,8 +114,8 @@ export const PROBLEMS = {
     remedy: 'choose another path, or correct the permissions',
   },
   UNKNOWN_SUBJECT: {
-    cause: 'no failover group and no member has this name',
-    remedy: 'list the names with `holdfast groups` and `holdfast members`',
+    cause: 'no group, volume or member has this name',
+    remedy: 'list the names with `holdfast status`',
   },
   EPOCHS_EXHAUSTED: {
     cause: 'the ownership epoch has reached its last value, 2^32-1',

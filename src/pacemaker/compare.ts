@@ -6,10 +6,10 @@ import { apply } from '../cluster/apply.ts';
 import type { Command } from '../cluster/command.ts';
 import { emptyState } from '../cluster/state.ts';
 import { changesFor } from '../cluster/wanted.ts';
-import { whatIf } from '../failover/what-if/what-if.ts';
 import type { NodeView } from '../failure-detection/view.ts';
 import { HoldfastError } from '../lib/error.ts';
 import { getOrInsert } from '../lib/map.ts';
+import { whatIf } from '../what-if/what-if.ts';
 import { unreadable } from './element.ts';
 import type { Imported } from './translate.ts';
 

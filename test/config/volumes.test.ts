@@ -61,15 +61,12 @@ describe('a file with a volume', () => {
     ]);
   });
 
-  it("is checked against the witness and the cluster's name in the file of a node", () => {
+  it('is checked against the witness in the file of a node', () => {
     const over = checkConfig('f', VALID).config?.interconnects[0];
     const text = `${VALID}\n${second(DISK, '/mnt/other', over)}\n`;
     expect(checkConfig('f', text).config?.volumes).toMatchObject([{ volume: 'other' }]);
     expect(checkConfig('f', `${text}witness: disk:${DISK}`).faults).toMatchObject([
       { detail: 'volume other and the witness use the same disk' },
-    ]);
-    expect(checkConfig('f', text.replace('cluster: lab', 'cluster: a.lab')).faults).toMatchObject([
-      { path: 'cluster' },
     ]);
   });
 });

@@ -1,7 +1,7 @@
 /** A node that is given a hundred groups gets them in batches, and all of them in the end. */
 import { expect, it } from 'vitest';
 import { BATCH, SMALL_BATCH, WINDOW_MS } from '../../src/failover/pace.ts';
-import { whatIf } from '../../src/failover/what-if/what-if.ts';
+import { whatIf } from '../../src/what-if/what-if.ts';
 import { applyAll, assign, definition, founded } from '../cluster/a-cluster.ts';
 import { alive, dead, Leader, TIMES } from './a-plan.ts';
 

@@ -7,12 +7,12 @@ import type { Answer } from '../../src/api/operator.ts';
 import { decodeState, encodeState } from '../../src/cluster/codec.ts';
 import type { GroupDefinition } from '../../src/cluster/definition.ts';
 import type { NodeConfig } from '../../src/config/types.ts';
-import { type Basis, whatIf } from '../../src/failover/what-if/what-if.ts';
 import { OperatorView } from '../../src/node/operator/operator-view.ts';
 import { createMetrics } from '../../src/observability/metrics.ts';
 import { HIDDEN, writerFor } from '../../src/operator/disclosure.ts';
 import { ROUTES } from '../../src/operator/routes.ts';
 import { createOperatorServer, type OperatorServer } from '../../src/operator/server.ts';
+import { type Basis, whatIf } from '../../src/what-if/what-if.ts';
 import { groupNamed, MemoryCluster } from '../node/memory-cluster.ts';
 import { askAs, isRoot, type Request } from './as-another.ts';
 

@@ -6,7 +6,11 @@
  */
 
 import type { ClusterStatus } from '../../api/operator.ts';
-import type { ResourceDefinition } from '../../cluster/definition.ts';
+import type {
+  GroupDefinition,
+  ResourceDefinition,
+  VolumeDefinition,
+} from '../../cluster/definition.ts';
 import { resolveGroup } from '../../cluster/parameters.ts';
 import type { NodeConfig } from '../../config/types.ts';
 import { type OpenDevice, openFenceDevice } from '../../fencing/devices/choose.ts';
@@ -24,7 +28,7 @@ import { type Finding, type Findings, findingsOf, mebibytes } from './finding.ts
 
 const LIMIT_MS = 5_000;
 
-export type Defined = Pick<NodeConfig, 'clusterId' | 'node' | 'groups'>;
+export type Defined = Pick<NodeConfig, 'clusterId' | 'node' | 'groups' | 'volumes'>;
 
 export async function examineDisks(defined: Defined | null, status: ClusterStatus | null) {
   if (defined === null || (status === null && defined.groups.length === 0)) {
@@ -41,7 +45,7 @@ export async function examineDisks(defined: Defined | null, status: ClusterStatu
   ];
 }
 
-async function examineBoot({ groups, node }: Defined): Promise<Findings> {
+export async function examineBoot({ groups, node }: Defined): Promise<Findings> {
   const { good, failure } = findingsOf('boot');
   const entries = await bootEntries();
   const found: Finding[] = [];
@@ -53,6 +57,12 @@ async function examineBoot({ groups, node }: Defined): Promise<Findings> {
     if (users.length === 0) found.push(good(`${group}: found no boot setting that uses its disks`));
   }
   return found;
+}
+
+/** Lets the checks of a group's disk and mount point look at a volume. */
+export function asGroup({ volume, disk, filesystem }: VolumeDefinition): GroupDefinition {
+  const mount = { ...disk, name: 'mount', type: 'filesystem', parameters: filesystem };
+  return { group: volume, preferred: [], resources: [disk, mount] };
 }
 
 export function resourcesOf({ groups, node }: Defined, type: string) {
@@ -191,11 +201,11 @@ export function checkReservations(clusterId: string, disks: readonly DiskFacts[]
   return disks.flatMap((disk) => checkDisk(clusterTag(clusterId), disk));
 }
 
-function checkDisk(tag: number, facts: DiskFacts): Findings {
+export function checkDisk(tag: number, facts: DiskFacts, checkKeys = checkHolder): Findings {
   const { group, disk, error, paths, persistent, accepted } = facts;
   const name = `${group}/${disk}`;
   if (error !== null) {
-    const advice = 'check `identity`, cable, zoning and login. This node cannot take the group now';
+    const advice = 'check `identity`, cable, zoning and login. This node cannot use the disk now';
     return [failure(`${name} cannot be reached: ${error}`, advice)];
   }
   const lost = paths.filter((path) => path.error !== null);
@@ -207,7 +217,7 @@ function checkDisk(tag: number, facts: DiskFacts): Findings {
     const text = `${name}: the storage forgets reservations when it loses power (PTPL_A is 0)`;
     found.push(failure(text, 'enable APTPL on the storage, then run `holdfast disk verify`'));
   }
-  return answered.length === 0 ? found : [...found, checkHolder(tag, facts, answered)];
+  return answered.length === 0 ? found : [...found, checkKeys(tag, facts, answered)];
 }
 
 function checkHolder(tag: number, facts: DiskFacts, paths: readonly PathFacts[]): Finding {

@@ -9,15 +9,16 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import type { ClusterStatus } from '../../api/operator.ts';
 import { allowsNode, policyOf } from '../../cluster/policy.ts';
+import { allVolumes } from '../../cluster/volume-queries.ts';
 import { isUnfenced } from '../../config/groups.ts';
 import { loadConfig } from '../../config/load.ts';
 import { ASSUMED } from '../../config/times.ts';
 import type { NodeConfig } from '../../config/types.ts';
-import type { Basis } from '../../failover/what-if/what-if.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import { witnessText } from '../../observability/story/entry.ts';
 import { peerCredentials } from '../../system/host/peer-credentials.ts';
 import { releaseVersion } from '../../system/host/release.ts';
+import type { Basis } from '../../what-if/what-if.ts';
 import type { CommandContext } from '../command.ts';
 import { EXIT, type ExitCode } from '../exit-codes.ts';
 import { counted } from '../render-faults.ts';
@@ -48,6 +49,7 @@ import {
   portFacts,
 } from './network.ts';
 import { examineVirtualMacs } from './virtual-mac.ts';
+import { examineVolumes } from './volumes.ts';
 
 export type DoctorOptions = {
   readonly config?: string;
@@ -91,7 +93,8 @@ export async function nodeFile(options: DoctorOptions, running?: string, usual =
 async function askForGroups({ client }: CommandContext): Promise<Defined> {
   const { clusterId, answeredBy: node, data } = await client.get<Basis>('/v1/plan/basis');
   const all = Object.values(data.state.groups).map((one) => one.definition);
-  return { clusterId, node, groups: all.filter((one) => allowsNode(policyOf(one), node)) };
+  const volumes = allVolumes(data.state).map((one) => one.definition);
+  return { clusterId, node, volumes, groups: all.filter((one) => allowsNode(policyOf(one), node)) };
 }
 
 async function examine(
@@ -120,6 +123,7 @@ async function examine(
     ...checkPorts(await portFacts(members)),
     ...checkAddresses({ floating, arpIgnore: arpIgnore === null ? null : Number(arpIgnore) }),
     ...(await examineDisks(defined, status)),
+    ...(defined === null ? [] : await examineVolumes(defined, members, status)),
   ];
   if (config === null) return general;
   const { metrics, node } = config;

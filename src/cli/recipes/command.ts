@@ -2,8 +2,8 @@
 import { writeFile } from 'node:fs/promises';
 import { checkGroupsFile } from '../../config/groups-file.ts';
 import { cidr } from '../../config/values.ts';
-import type { Basis } from '../../failover/what-if/what-if.ts';
 import { HoldfastError } from '../../lib/error.ts';
+import type { Basis } from '../../what-if/what-if.ts';
 import { ask, checkName, expectAnswers } from '../answers.ts';
 import { type CommandContext, printResult } from '../command.ts';
 import { checkVirtualMac, trialOn } from '../doctor/virtual-mac.ts';

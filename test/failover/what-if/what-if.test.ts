@@ -2,8 +2,8 @@
 import { describe, expect, test } from 'vitest';
 import { DEFAULT_POLICY } from '../../../src/cluster/policy.ts';
 import { overruns } from '../../../src/failover/budget.ts';
-import { SUPPOSITIONS } from '../../../src/failover/what-if/suppositions.ts';
-import { type Basis, whatIf } from '../../../src/failover/what-if/what-if.ts';
+import { SUPPOSITIONS } from '../../../src/what-if/suppositions.ts';
+import { type Basis, whatIf } from '../../../src/what-if/what-if.ts';
 import { applyAll, assign, definition, serving } from '../../cluster/a-cluster.ts';
 import { alive, dead, Leader, runs, type Seen, TIMES } from '../a-plan.ts';
 

@@ -4,19 +4,19 @@
  * A thousand groups take a second or more. So the asking process computes this, and never a daemon.
  */
 
-import { apply } from '../../cluster/apply.ts';
-import type { Command } from '../../cluster/command.ts';
-import { groupOf, membersInOrder } from '../../cluster/queries.ts';
-import type { ClusterState } from '../../cluster/state.ts';
-import { allVolumes } from '../../cluster/volume-queries.ts';
-import type { NodeView, View } from '../../failure-detection/view.ts';
-import type { GroupId, Millis, NodeId } from '../../lib/ids.ts';
-import { failure, type Result, success } from '../../lib/result.ts';
-import { SERVERS_WITH_WITNESS } from '../electorate/plan-witness.ts';
-import { GroupAges } from '../group-ages.ts';
-import { candidatesFor } from '../placement.ts';
-import { type PlannerOutput, plan, type Waiting } from '../planner.ts';
-import type { PlannerInput, PlannerTimes } from '../planner-input.ts';
+import { apply } from '../cluster/apply.ts';
+import type { Command } from '../cluster/command.ts';
+import { groupOf, membersInOrder } from '../cluster/queries.ts';
+import type { ClusterState } from '../cluster/state.ts';
+import { allVolumes } from '../cluster/volume-queries.ts';
+import { SERVERS_WITH_WITNESS } from '../failover/electorate/plan-witness.ts';
+import { GroupAges } from '../failover/group-ages.ts';
+import { candidatesFor } from '../failover/placement.ts';
+import { type PlannerOutput, plan, type Waiting } from '../failover/planner.ts';
+import type { PlannerInput, PlannerTimes } from '../failover/planner-input.ts';
+import type { NodeView, View } from '../failure-detection/view.ts';
+import type { GroupId, Millis, NodeId } from '../lib/ids.ts';
+import { failure, type Result, success } from '../lib/result.ts';
 import { type BadSupposition, parseSupposition, type Supposed, suppose } from './suppositions.ts';
 import { volumeCommands, volumeStep, withMembersObeying } from './volumes.ts';
 

@@ -1,12 +1,12 @@
 /** Volumes in a prediction: the members that live do as they are told, and each recovery succeeds. */
-import { apply } from '../../cluster/apply.ts';
-import type { Command, MemberReport } from '../../cluster/command.ts';
-import type { ClusterState, VolumeMember, VolumeState } from '../../cluster/state.ts';
-import { allVolumes, membershipOf, volumeOf } from '../../cluster/volume-queries.ts';
-import type { View } from '../../failure-detection/view.ts';
-import { planVolumes } from '../../volume/plan.ts';
-import type { Waiting } from '../planner.ts';
-import type { PlannerInput } from '../planner-input.ts';
+import { apply } from '../cluster/apply.ts';
+import type { Command, MemberReport } from '../cluster/command.ts';
+import type { ClusterState, VolumeMember, VolumeState } from '../cluster/state.ts';
+import { allVolumes, membershipOf, volumeOf } from '../cluster/volume-queries.ts';
+import type { Waiting } from '../failover/planner.ts';
+import type { PlannerInput } from '../failover/planner-input.ts';
+import type { View } from '../failure-detection/view.ts';
+import { planVolumes } from '../volume/plan.ts';
 
 /** A node that dies has lost its whole machine, so the leader does not wait for a new daemon. */
 export function volumeCommands(

@@ -3,15 +3,15 @@
  * `db moves to node3`. Each changes what a leader would see, or what is committed.
  */
 
-import { apply } from '../../cluster/apply.ts';
-import type { Command } from '../../cluster/command.ts';
-import { groupOf, memberOf } from '../../cluster/queries.ts';
-import type { ClusterState } from '../../cluster/state.ts';
-import { allVolumes, membershipOf, volumeOf } from '../../cluster/volume-queries.ts';
-import type { NodeView, View } from '../../failure-detection/view.ts';
-import type { GroupId, NodeId } from '../../lib/ids.ts';
-import type { ProblemCode } from '../../lib/problems.ts';
-import { failure, type Result, success } from '../../lib/result.ts';
+import { apply } from '../cluster/apply.ts';
+import type { Command } from '../cluster/command.ts';
+import { groupOf, memberOf } from '../cluster/queries.ts';
+import type { ClusterState } from '../cluster/state.ts';
+import { allVolumes, membershipOf, volumeOf } from '../cluster/volume-queries.ts';
+import type { NodeView, View } from '../failure-detection/view.ts';
+import type { GroupId, NodeId } from '../lib/ids.ts';
+import type { ProblemCode } from '../lib/problems.ts';
+import { failure, type Result, success } from '../lib/result.ts';
 
 export type Supposition =
   | { readonly kind: 'node-dies' | 'node-standby' | 'node-returns'; readonly node: NodeId }
