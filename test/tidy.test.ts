@@ -138,7 +138,7 @@ function nativeProblems(source: Source): string[] {
 }
 
 /** What takes seconds with many groups is computed by the process that asks; a daemon has heartbeats to send. */
-const FOR_ASKERS = /(^|\/)failover\/what-if\/what-if\.ts$/;
+const FOR_ASKERS = /(^|\/)what-if\/what-if\.ts$/;
 const ASKERS: readonly string[] = ['cli', 'dashboard', 'pacemaker'];
 
 function loopProblems(source: Source): string[] {

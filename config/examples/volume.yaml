@@ -1,8 +1,8 @@
 # yaml-language-server: $schema=../holdfast.schema.json
 #
 # A file system that all nodes mount and write at once, and a group that keeps its data there. See ../volumes.md.
-# Put in your own values. `holdfast disk format IDENTITY --type gfs2 --journals 3 --volume shared` sets up an empty disk.
-# Then run `holdfast apply -f volume.yaml`.
+# Put in your own values. Run `holdfast apply -f volume.yaml`.
+# Then `holdfast disk format IDENTITY --type gfs2 --journals 3` sets up an empty disk.
 volumes:
   - name: shared
     disk:

@@ -110,7 +110,7 @@ async function waitUntilUnmounted(
     }
     return chosen.map(
       ({ volume }) =>
-        `volume ${volume} ${kept.includes(volume) ? 'stays mounted' : 'is not mounted'} there`,
+        `volume ${volume} ${kept.includes(volume) ? 'stays mounted' : 'is unmounted'} on ${only.node ?? 'all nodes'}`,
     );
   };
   return (await look()) ?? (await waitFor(context, look, limitMs));

@@ -45,10 +45,19 @@ export function renderTimeline(terminal: Terminal, timeline: Timeline): readonly
   const title = titleOf(timeline);
   const total = `${durationText(totalMs)} in all`;
   const chart = renderChart(terminal, timeline.stamps);
+  const restMs =
+    timeline.generation === undefined
+      ? 0
+      : totalMs - Object.values(timeline.phasesMs).reduce((sum, ms) => sum + ms, 0);
   return [
     `${paint(terminal, 'bold', title)}  ${total}`,
     ...(evidence === '' ? [] : [paint(terminal, 'dim', `  ${evidence}`)]),
     ...(chart.length === 0 ? ['  no phase was measured'] : chart),
+    ...(restMs >= 1
+      ? [
+          `  between the phases: ${durationText(restMs)}, for commits, the old lease and any retries`,
+        ]
+      : []),
     ...(timeline.overruns ?? []).map(({ phase, tookMs, budgetMs }) => {
       const text = `${phase} took ${durationText(tookMs)}, its budget is ${durationText(budgetMs)}`;
       return paint(terminal, 'red', `  ${text}`);

@@ -17,7 +17,7 @@ export function renderHistory(
     String(entry.index),
     entry.atMs === undefined ? '-' : localTime(entry.atMs),
     entry.group ?? entry.volume ?? '-',
-    entry.epoch === 0 ? '-' : String(entry.epoch),
+    entry.epoch === 0 || entry.volume !== undefined ? '-' : String(entry.epoch),
     entryText(entry),
   ]);
   const about = entries.some(({ volume }) => volume) ? 'GROUP/VOLUME' : 'GROUP';

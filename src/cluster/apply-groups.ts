@@ -80,7 +80,7 @@ function faultWithVolumes(state: ClusterState, definition: GroupDefinition): str
   if (volumeOf(state, definition.group) !== null) return 'a volume has this name';
   const unknown = volumesUsedBy(definition).find((name) => volumeOf(state, name) === null);
   if (unknown !== undefined) return `there is no volume ${unknown}`;
-  return conflictWithVolumes(state, { groups: [definition] });
+  return conflictWithVolumes(state, definition);
 }
 
 /** Groups must not wait for each other in a circle, nor be both together and apart. */

@@ -15,7 +15,6 @@ import { heldBy, invitationOf, lastHolderOf, memberOf, membersInOrder } from './
 import { accept, type Refused, type Ruling, refuse, withMember, without } from './ruling.ts';
 import { type ClusterState, type GroupState, INVITATION_LIMIT, TOMBSTONE_LIMIT } from './state.ts';
 import { firstTiming } from './timing.ts';
-import { conflictWithVolumes } from './volume-conflicts.ts';
 import { allVolumes, volumeHeldBy } from './volume-queries.ts';
 import { isWitnessAddress, WITNESS_RULE } from './witness-address.ts';
 import { onWitnessDisk } from './witness-disk.ts';
@@ -171,8 +170,6 @@ export function setWitness(state: ClusterState, { address, by }: CommandOf<'set-
   }
   const volume = allVolumes(state).find((one) => onWitnessDisk(address, [one.definition.disk]));
   if (volume) return refuse('WITNESS_DISK_SHARED', `volume ${volume.definition.volume}`);
-  const conflict = conflictWithVolumes(state, { witness: address });
-  if (conflict !== null) return refuse('INVALID_DEFINITION', conflict);
   const detail = `${address ?? 'none'}, by ${by}`;
   return accept({ ...state, witness: address }, { event: 'witness', detail });
 }

@@ -70,9 +70,19 @@ export function extensionOf(group: GroupState): Extension | null {
   return unfinishedEpoch(group, group.epoch)?.extension ?? null;
 }
 
-/** The stricter of the group's mode and the cluster's. Maintenance beats standby, because it forbids any change. */
+/** The modes of the cluster, the group and its volumes. */
+function modesOver({ mode, volumes }: ClusterState, group: GroupState): readonly Mode[] {
+  if (volumes === undefined) return [mode, group.mode];
+  const below = group.definition.resources.flatMap(
+    ({ type, parameters }) =>
+      (type === 'volume' && lookup(volumes, String(parameters['volume']))?.mode) || [],
+  );
+  return [mode, group.mode, ...below];
+}
+
+/** The strictest mode that applies to the group. Maintenance beats standby, because it forbids any change. */
 export function modeOf(state: ClusterState, group: GroupState): Mode {
-  const modes = [state.mode, group.mode];
+  const modes = modesOver(state, group);
   if (modes.includes('maintenance')) return 'maintenance';
   return modes.includes('standby') ? 'standby' : 'online';
 }
@@ -90,7 +100,7 @@ export function inMaintenance(state: ClusterState, group: GroupState): boolean {
  * starts it, since it was not running before, or was stopped on purpose.
  */
 export function homeOf(state: ClusterState, group: GroupState): NodeId | null {
-  const isUnwanted = [state.mode, group.mode].includes('standby') || state.recovered;
+  const isUnwanted = modesOver(state, group).includes('standby') || state.recovered;
   if (isUnwanted) return null;
   const { owner, phase, releaseTo, releaseReason, previousOwner } = group;
   if (owner !== null && phase !== 'releasing') return owner;

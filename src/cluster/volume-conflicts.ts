@@ -3,7 +3,7 @@ import type { GroupDefinition, ResourceDefinition, VolumeDefinition } from './de
 import type { ClusterState } from './state.ts';
 import { allVolumes } from './volume-queries.ts';
 
-export type Neighbours = {
+type Neighbours = {
   readonly groups?: readonly GroupDefinition[];
   readonly volumes?: readonly VolumeDefinition[];
   readonly witness?: string | null | undefined;
@@ -53,9 +53,11 @@ export function conflictOf(
   return null;
 }
 
-/** Why a new group or witness does not fit beside the volumes. Null: it fits. */
-export function conflictWithVolumes(state: ClusterState, added: Neighbours): string | null {
-  const [first] = allVolumes(state).flatMap((one) => conflictOf(one.definition, added) ?? []);
+/** Why a new group does not fit beside the volumes. Null: it fits. */
+export function conflictWithVolumes(state: ClusterState, added: GroupDefinition): string | null {
+  const [first] = allVolumes(state).flatMap(
+    (one) => conflictOf(one.definition, { groups: [added] }) ?? [],
+  );
   return first?.detail ?? null;
 }
 
@@ -65,7 +67,6 @@ export function neighboursIn(state: ClusterState): Neighbours {
       pending ? [definition, pending.definition] : definition,
     ),
     volumes: allVolumes(state).map(({ definition }) => definition),
-    witness: state.witness,
   };
 }
 

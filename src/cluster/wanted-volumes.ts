@@ -74,7 +74,6 @@ function valuesOf({
     interconnect,
     'on-expulsion': onExpulsion,
     'start-timeout': `${disk.startTimeoutMs}ms`,
-    'stop-timeout': `${disk.stopTimeoutMs}ms`,
     'monitor-interval': `${disk.monitorIntervalMs}ms`,
     'monitor-timeout': `${disk.monitorTimeoutMs}ms`,
   };

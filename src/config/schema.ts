@@ -136,7 +136,7 @@ export const volumeSchema = z.strictObject({
     .min(1, 'no node may mount the volume; remove `nodes` to allow all')
     .optional(),
   'on-expulsion': z.enum(['wait', 'reset']).default('wait'),
-  ...actionTimesSchema.shape,
+  ...actionTimesSchema.omit({ 'stop-timeout': true }).shape,
 });
 
 const assumptionsSchema = z.strictObject({

@@ -43,7 +43,10 @@ export function writtenVolume({
     'cluster-filesystem': unusual(filesystem, { options: [] }),
     interconnect,
     ...unusual({ nodes, 'on-expulsion': onExpulsion }, { nodes: [], 'on-expulsion': 'wait' }),
-    ...unusual(writtenTimes(disk), writtenTimes(VOLUME_DISK.times)),
+    ...unusual(
+      writtenTimes(disk),
+      writtenTimes({ ...VOLUME_DISK.times, stopTimeoutMs: disk.stopTimeoutMs }),
+    ),
   };
 }
 

@@ -1,4 +1,5 @@
 /** Rules for a group that has an owner: keep it, take it away, or move it off a node that must not have it. */
+
 import type { Reason } from '../cluster/command.ts';
 import { inMaintenance, memberOf, modeOf } from '../cluster/queries.ts';
 import type { GroupState } from '../cluster/state.ts';
@@ -12,6 +13,7 @@ import { dependentsOf } from './neighbours.ts';
 import { candidatesFor, isQuarantined } from './placement.ts';
 import { ageOf, type PlannerInput } from './planner-input.ts';
 import { judgeOwner, type OwnerVerdict } from './recovery.ts';
+import { barringVolume } from './volumes.ts';
 
 type Gone = Extract<OwnerVerdict, { readonly kind: 'gone' }>;
 
@@ -108,7 +110,8 @@ function moveOff(input: PlannerInput, group: GroupState, owner: NodeId): Decisio
 function wantedOff(input: PlannerInput, group: GroupState, owner: NodeId): Decision {
   if (modeOf(input.state, group) === 'standby') {
     // When the group is set online again, its next assignment is a fresh start.
-    const whose = input.state.mode === 'standby' ? 'the cluster' : 'the group';
+    const own = group.mode === 'standby' ? 'the group' : 'its volume';
+    const whose = input.state.mode === 'standby' ? 'the cluster' : own;
     return release(group, null, 'boot', `standby of ${whose}`);
   }
   if (group.pending !== null) {
@@ -116,9 +119,13 @@ function wantedOff(input: PlannerInput, group: GroupState, owner: NodeId): Decis
   }
   const member = memberOf(input.state, owner);
   const leaves = member?.role === 'leaving';
-  if (member?.mode !== 'standby' && !leaves) return goElsewhere(input, group, owner);
+  const barring = barringVolume(input.state, group, owner);
+  if (member?.mode !== 'standby' && !leaves && barring === undefined)
+    return goElsewhere(input, group, owner);
   const candidates = candidatesFor(input, group, { last: owner });
   const best = candidates[0];
   if (best === undefined || !best.eligible) return noNode(group, candidates);
+  if (barring !== undefined)
+    return release(group, best.node, 'move', `the \`nodes\` of volume ${barring}`);
   return release(group, best.node, 'move', `${leaves ? 'leave' : 'standby'} of ${owner}`);
 }

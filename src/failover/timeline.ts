@@ -7,7 +7,6 @@
 
 import type { Evidence, Reason } from '../cluster/command.ts';
 import type { HistoryEntry } from '../cluster/state.ts';
-import { durationText } from '../lib/duration.ts';
 import type { Epoch, GroupId, Millis, NodeId } from '../lib/ids.ts';
 import { PHASES, type Phase, type PhaseStamp } from '../lib/phases.ts';
 
@@ -63,11 +62,8 @@ function recovery(expelled: HistoryEntry, later: readonly HistoryEntry[]): Timel
   const first = (event: HistoryEntry['event']) => steps.find((line) => line.event === event);
   const [fenced, running] = [first('volume-fenced'), first('volume-running')];
   const stamps = [expelled, fenced, running].flatMap((line) => line?.stamps ?? []);
-  const waitMs = betweenMs(fenced, first('volume-started'));
   const words = [
-    evidence && inWords(evidence),
-    waitMs > 0 &&
-      `after the fence, the members waited ${durationText(waitMs)} for each other and for its lease`,
+    evidence?.detail,
     first('volume-retried') && 'the recovery was begun again',
     !running && 'not recovered yet',
   ];

@@ -58,3 +58,15 @@ export function lostVolume(
     (name) => (membershipOf(volumeOf(state, name), owner)?.epoch ?? Infinity) > group.epoch,
   );
 }
+
+/** A volume of the group whose `nodes` no longer name the owner. */
+export function barringVolume(
+  state: ClusterState,
+  group: GroupState,
+  owner: NodeId,
+): string | undefined {
+  return volumesUsedBy(group.definition).find((name) => {
+    const nodes = volumeOf(state, name)?.definition.nodes ?? [];
+    return nodes.length > 0 && !nodes.includes(owner);
+  });
+}

@@ -506,7 +506,7 @@ export const PROBLEMS = {
     remedy: 'check the storage network and the load of the storage',
   },
   DISK_NOT_FOUND: {
-    cause: 'no disk of this machine has the identity that the group names',
+    cause: 'no disk of this machine has the identity that the group or volume names',
     remedy:
       'check the login to the storage; `holdfast doctor` on that node lists the disks that it has',
   },

@@ -3,12 +3,12 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { clusterTag, packKey } from '../../src/fencing/protocol/key.ts';
+import { clusterTag, packKey, unpackKey } from '../../src/fencing/protocol/key.ts';
 import { createOperatorServer, type OperatorServer } from '../../src/operator/server.ts';
 import { monotonicClock } from '../../src/system/clock.ts';
 import { DEFAULT_TARGET } from '../fencing/emulated/commands.ts';
 import { DiskServer } from '../fencing/emulated/server.ts';
-import { FakeDaemon } from '../operator/fake-daemon.ts';
+import { FakeDaemon, QUORATE, SHARED } from '../operator/fake-daemon.ts';
 import { holdfast } from './holdfast.ts';
 
 let directory = '';
@@ -52,6 +52,7 @@ function held(key: bigint): void {
 /** A daemon of this cluster, and a key of one of its groups with the epoch that is its now. */
 async function clusterOwns(): Promise<{ readonly group: string; readonly key: bigint }> {
   const daemon = new FakeDaemon();
+  daemon.clusterStatus = { ...QUORATE, volumes: [SHARED] };
   operator = createOperatorServer({ daemon, socketPath: socket });
   await operator.start();
   const { clusterId, data } = await daemon.status({ current: false });
@@ -95,6 +96,14 @@ describe('holdfast disk release', () => {
     expect(stderr).toContain('RELEASE_OWNED');
     expect(stderr).toContain(`group: ${group}`);
     expect(keys()).toEqual([key]);
+  });
+
+  it('of the disk of a mounted volume is refused, also with --force', async () => {
+    const { key } = await clusterOwns();
+    const { tag } = unpackKey(key);
+    held(packKey({ tag, node: 2, epoch: SHARED.nodes[1]?.epoch ?? 0 }));
+    expect((await release('--force')).stderr).toContain('volume: shared');
+    expect(keys()).toHaveLength(1);
   });
 
   it('of a disk of an epoch that is over says whose it was, and does it', async () => {

@@ -36,9 +36,7 @@ const state = () => cluster.host('node1').driver.replica.state;
 const shared = () => state().volumes?.['shared'];
 
 async function until(holds: () => boolean): Promise<void> {
-  expect
-    .soft(await cluster.clock.until(holds, 40_000), cluster.log.slice(-20).join('\n'))
-    .toBe(true);
+  expect(await cluster.clock.until(holds, 40_000), cluster.log.slice(-20).join('\n')).toBe(true);
 }
 
 async function settled(members: number, owner: string): Promise<void> {
@@ -66,7 +64,6 @@ async function ask(...argv: string[]): Promise<string> {
   )
     .parseAsync(['--no-color', '--socket', join(directory, 'socket'), ...argv], { from: 'user' })
     .finally(() => write.mockRestore());
-  (await import('node:fs')).appendFileSync('/tmp/op_out', `$ ${argv.join(' ')}\n${text}`); // DEBUG
   return text.replace(/\s+/g, ' ');
 }
 
@@ -104,46 +101,43 @@ beforeEach(async () => {
   cluster.watched = (node, news) => void (node === 'node1' && daemon.publish(news));
   server = createOperatorServer({ daemon, socketPath: join(directory, 'socket') });
   await server.start();
-  expect
-    .soft(await apply(GROUP + VOLUME))
-    .toContain('+ volume shared new, at /srv/shared on all nodes + group web');
+  expect(await apply(GROUP + VOLUME)).toContain(
+    '+ volume shared new, at /srv/shared on all nodes + group web',
+  );
   await settled(3, 'node3');
+  await cluster.clock.until(() => false, 500); // The owner's next heartbeat confirms it.
 });
 
 afterEach(async () => {
   await server.stop();
   cluster.end();
   rmSync(directory, { recursive: true });
-  expect.soft([...cluster.crashes, ...cluster.volumes.violations]).toEqual([]);
+  expect([...cluster.crashes, ...cluster.volumes.violations]).toEqual([]);
 });
 
 it('a healthy volume is shown, predicted and restored', async () => {
-  expect.soft(await ask('status')).toMatch(/^served cluster/);
-  expect
-    .soft(await ask('volumes'))
-    .toMatch(/shared running 3 online \/srv\/shared node1, node2, node3/);
-  expect.soft(await ask('why', 'shared')).toContain('Groups on it: web.');
-  expect.soft(await ask('show', 'shared')).toContain('directory: /srv/shared');
-  expect.soft(await ask('complete-names', 'definitions')).toBe('web shared ');
+  expect(await ask('status')).toMatch(/^served cluster/);
+  expect(await ask('volumes')).toMatch(/shared running 3 online \/srv\/shared node1, node2, node3/);
+  expect(await ask('why', 'shared')).toContain('Groups on it: web.');
+  expect(await ask('show', 'shared')).toContain('directory: /srv/shared');
+  expect(await ask('complete-names', 'definitions')).toBe('web shared ');
   for (const event of ['node3 dies', 'node3 loses volume shared']) {
-    expect
-      .soft(await ask('plan', '--if', event))
-      .toMatch(/1\. node3 is expelled.*volume shared: node1, node2 web: node2/);
+    expect(await ask('plan', '--if', event)).toMatch(
+      /1\. node3 is expelled.*volume shared: node1, node2 web: node2/,
+    );
   }
-  expect
-    .soft(await ask('plan', '--if', 'node3 standby'))
-    .toMatch(/web is stopped.*node3 unmounts.*shared: node1, node2 web: node2/);
-  expect
-    .soft(await ask('plan', '--if', 'volume shared stops'))
-    .toContain('shared: nowhere web: nowhere');
+  expect(await ask('plan', '--if', 'node3 standby')).toMatch(
+    /web is stopped.*node3 unmounts.*shared: node1, node2 web: node2/,
+  );
+  expect(await ask('plan', '--if', 'volume shared stops')).toContain(
+    'shared: nowhere web: nowhere',
+  );
 
   const founder = { node: 'node1', number: 1, peerId: 'new', addresses: {} };
   const restored = restoredState(state(), { founder, diskEpoch: 0, spread: 0, by: 'ada' }).state;
-  expect
-    .soft(restored.volumes)
-    .toMatchObject({
-      shared: { definition: shared()?.definition, phase: 'unmounted', members: [] },
-    });
+  expect(restored.volumes).toMatchObject({
+    shared: { definition: shared()?.definition, phase: 'unmounted', members: [] },
+  });
 });
 
 it('an expulsion and a restarted recovery are told everywhere', async () => {
@@ -151,75 +145,66 @@ it('an expulsion and a restarted recovery are told everywhere', async () => {
   cluster.volumes.stuckRecoveries = 2;
   for (const over of INTERCONNECTS) cluster.cut('node3', over, true);
   await until(() => shared()?.retries === 1 && shared()?.phase === 'recovering');
-  expect
-    .soft(await ask('status'))
-    .toMatch(/^not served: volume shared.*did not end, and is in attempt 2/);
-  expect.soft(await ask('why', 'shared')).toContain('open TCP port 21064');
-  expect.soft(await daemon.metrics()).toContain('holdfast_volume_served{volume="shared"} 0');
+  expect(await ask('status')).toMatch(
+    /^not served: volume shared.*did not end, and is in attempt 2/,
+  );
+  expect(await ask('why', 'shared')).toContain('open TCP port 21064');
+  expect(await daemon.metrics()).toContain('holdfast_volume_served{volume="shared"} 0');
   await settled(2, 'node2');
-  expect.soft(await ask('plan', '--if', 'node3 returns')).toContain('node3 mounts volume shared');
+  expect(await ask('plan', '--if', 'node3 returns')).toContain('node3 mounts volume shared');
 
   for (const over of INTERCONNECTS) cluster.cut('node3', over, false);
   await cluster.clock.until(() => false, 3_000);
-  expect
-    .soft(await ask('status'))
-    .toMatch(/^served; node3 was expelled from shared, and needs ten minutes/);
-  expect
-    .soft(await ask('why', 'shared'))
-    .toMatch(/node3 was expelled; silence.*ten minutes to unmount.*reboot/);
-  expect.soft(await ask('why', 'web')).toContain('locked node3 out of the disk of volume shared');
-  expect.soft(await ask('why', 'node3')).toContain('node3 was expelled from shared');
-  expect
-    .soft(await ask('timeline', 'shared'))
-    .toMatch(/recovery without node3 1\d.*begun again.*detect.*fence.*mount/);
-  expect.soft(await ask('history', '--volume', 'shared')).not.toContain('web');
-  expect
-    .soft(await daemon.metrics())
-    .toContain('holdfast_volume_mounted{volume="shared",node="node3"} 0');
+  expect(await ask('status')).toMatch(
+    /^served; node3 was expelled from shared, and needs ten minutes/,
+  );
+  expect(await ask('why', 'shared')).toMatch(
+    /node3 was expelled; silence.*ten minutes to unmount.*reboot/,
+  );
+  expect(await ask('why', 'web')).toContain('locked node3 out of the disk of volume shared');
+  expect(await ask('why', 'node3')).toContain('node3 was expelled from shared');
+  expect(await ask('timeline', 'shared')).toMatch(
+    /recovery without node3 1\d.*begun again.*detect.*fence.*mount/,
+  );
+  expect(await ask('history', '--volume', 'shared')).not.toContain('web');
+  expect(await daemon.metrics()).toContain(
+    'holdfast_volume_mounted{volume="shared",node="node3"} 0',
+  );
   const sent = state().history.flatMap(
     (entry) => notificationOf(entry, { cluster: 'c', from: 'node1' }) ?? [],
   );
-  expect
-    .soft(
-      sent
-        .filter(({ volume, severity }) => volume && severity !== 'info')
-        .map(({ severity }) => severity),
-    )
-    .toEqual(['warning', 'critical', 'critical']);
+  expect(
+    sent
+      .filter(({ volume, severity }) => volume && severity !== 'info')
+      .map(({ severity }) => severity),
+  ).toEqual(['warning', 'critical', 'critical']);
   SCHEMAS.ClusterStatus.parse((await daemon.status({ current: false })).data);
-  writeFileSync(
-    '/tmp/op_facts.json',
-    JSON.stringify([
-      (await daemon.status({ current: false })).data,
-      state().history,
-      (await daemon.timelines({ group: null })).data,
-    ]),
-  ); // DEBUG
 });
 
 it('standby returns when the volume is unmounted, and a failed join is no expulsion', async () => {
-  expect.soft(await order('standby', 'node3')).toContain('volume shared is not mounted there');
-  expect.soft(cluster.volumes.users()).toBe('node1,node2');
+  expect(await order('standby', 'node3')).toContain('volume shared is unmounted on node3');
+  expect(cluster.volumes.users()).toBe('node1,node2');
   await order('standby', '--volume', 'shared');
-  expect.soft(cluster.volumes.mounts).toBe(0);
-  expect.soft(await ask('status')).not.toContain('critical');
-  expect.soft(await ask('why', 'shared')).toContain('online --volume');
-  expect
-    .soft(await apply(VOLUME.replace('/srv/shared', '/srv/new')))
-    .toContain('directory: /srv/shared → /srv/new');
+  expect(cluster.volumes.mounts).toBe(0);
+  expect(await ask('status')).not.toContain('critical');
+  expect(await ask('why', 'shared')).toContain('online --volume');
+  expect(await apply(VOLUME.replace('/srv/shared', '/srv/new'))).toContain(
+    'directory: /srv/shared → /srv/new',
+  );
+  expect(await ask('why', 'web')).toContain('online --volume');
   await order('online', '--volume', 'shared');
   await settled(2, 'node2');
   cluster.volumes.hanging.add('node3 join');
   await order('online', 'node3');
   await until(() => shared()?.offers['node3']?.code === 'VOLUME_TIMEOUT');
-  expect.soft(await ask('status')).toContain('node3 cannot mount shared: VOLUME_TIMEOUT');
+  expect(await ask('status')).toContain('node3 cannot mount shared: VOLUME_TIMEOUT');
 });
 
 it('apply refuses what would harm a mounted volume, and deletes it together with its group', async () => {
-  expect
-    .soft(await apply(JSON.stringify(JSON.parse(await ask('show', '--json')).data)))
-    .toBe('nothing differs ');
-  expect.soft(await apply(GROUP, '--prune')).toContain('nothing differs');
+  expect(await apply(JSON.stringify(JSON.parse(await ask('show', '--json')).data))).toBe(
+    'nothing differs ',
+  );
+  expect(await apply(GROUP, '--prune')).toContain('nothing differs');
   const refusals = {
     [VOLUME.replace('/srv/shared', '/srv/new')]: 'VOLUME_IN_USE',
     [`${VOLUME}    nodes: [node1]`]: 'WOULD_INTERRUPT',
@@ -233,8 +218,10 @@ it('apply refuses what would harm a mounted volume, and deletes it together with
   };
   for (const [text, code] of Object.entries(refusals))
     await expect(apply(text), text).rejects.toMatchObject({ code });
-  expect.soft(cluster.volumes.mounts).toBe(3);
+  expect(cluster.volumes.mounts).toBe(3);
+  await apply(`${VOLUME}    nodes: [node1, node2]`, '--yes');
+  await settled(2, 'node2');
   await apply('delete: [shared, web]', '--yes');
-  expect.soft(cluster.volumes.mounts).toBe(0);
-  expect.soft(await ask('volumes')).toContain('no volumes');
+  expect(cluster.volumes.mounts).toBe(0);
+  expect(await ask('volumes')).toContain('no volumes');
 });

@@ -12,6 +12,7 @@ import type {
   InvitationStatus,
   MemberStatus,
   Timeline,
+  VolumeStatus,
 } from '../../src/api/operator.ts';
 import { verdictOf } from '../../src/api/verdict.ts';
 import { firstTiming } from '../../src/cluster/timing.ts';
@@ -308,3 +309,36 @@ export class FakeDaemon implements Daemon {
     });
   }
 }
+
+/** A volume that fits `QUORATE`. */
+export const SHARED: VolumeStatus = {
+  volume: 'shared',
+  directory: '/srv/shared',
+  interconnect: 'lan-a',
+  onExpulsion: 'wait',
+  mode: 'online',
+  phase: 'running',
+  generation: 5,
+  retries: 0,
+  served: true,
+  why: '',
+  nodes: [
+    {
+      node: 'node1',
+      state: 'unmounted',
+      epoch: null,
+      wanted: true,
+      code: 'NODE_DEAD',
+      why: 'not heard',
+    },
+    { node: 'node2', state: 'mounted', epoch: 77, wanted: true, code: null, why: '' },
+    {
+      node: 'node3',
+      state: 'expelled',
+      epoch: null,
+      wanted: true,
+      code: 'DISK_PATHS_LOST',
+      why: 'no path answers',
+    },
+  ],
+};

@@ -125,7 +125,7 @@ const MOUNT_WORDS: Readonly<Record<MountStatus['state'], string>> = {
 };
 
 export function mountText(volume: string, { node, state, code, why }: MountStatus): string {
-  return `${node} ${MOUNT_WORDS[state]} ${volume}${why && `: ${why}`}${inParentheses(code ?? '')}`;
+  return `${node} ${MOUNT_WORDS[state]} ${volume}${why && `: ${why.replace(`${code}: `, '')}`}${inParentheses(code ?? '')}`;
 }
 
 /** Whether each epoch has answered clients. An epoch is missing if the history no longer shows that. */

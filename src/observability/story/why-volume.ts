@@ -72,6 +72,8 @@ function fate({ onExpulsion }: VolumeStatus, own: History, name: string): string
     ({ event, node }) => event === 'volume-expelled' && node === name,
   )?.atMs;
   const when =
-    atMs === undefined ? '' : `, so at least until about ${localTime(atMs + EXPELLED_UNMOUNT_MS)}`;
+    atMs === undefined
+      ? ''
+      : `, so it stays out until ${localTime(atMs + EXPELLED_UNMOUNT_MS)} or later`;
   return ` Its kernel needs ten minutes to unmount${when}. Then it joins again by itself.`;
 }

@@ -77,7 +77,14 @@ export function whyGroup(
   const troubles = group.served
     ? [group.why, ...unwell.map(({ code }) => code ?? '')]
     : [group.why, ...group.failures.map(({ code }) => code)];
-  return { kind: 'group', name, sentences, remedies: remediesIn(troubles) };
+  // `online --group` would not help.
+  const isUnmounted = volumes.some(({ mode }) => mode === 'standby');
+  return {
+    kind: 'group',
+    name,
+    sentences,
+    remedies: remediesIn(isUnmounted ? ['VOLUME_STANDBY'] : troubles),
+  };
 }
 
 /** Returns null if the node is no member and the history does not mention it. */

@@ -3,7 +3,7 @@ import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import type { GroupStatus, MemberStatus } from '../../../src/api/operator.ts';
 import { aDashboard, PASSWORD } from '../../dashboard/a-dashboard.ts';
-import { INQUORATE, QUORATE } from '../../operator/fake-daemon.ts';
+import { INQUORATE, QUORATE, SHARED } from '../../operator/fake-daemon.ts';
 import { LIMIT_MS } from '../support/workspace.ts';
 import {
   browserWanted,
@@ -86,6 +86,22 @@ describe.runIf(browserWanted)('the dashboard on a bad day', () => {
     await card.getByRole('button').click();
     await page.getByText('keep both servers running').waitFor();
     await page.keyboard.press('Escape');
+  });
+
+  test('shows a volume and its expelled member, but only to a user who may see it', async () => {
+    the.daemon.clusterStatus = { ...BAD_DAY, volumes: [SHARED] };
+    await page.getByRole('button', { name: 'shared', exact: true }).click();
+    expect(await page.locator('[data-line=shared] td').allTextContents()).toEqual([
+      'unmounted',
+      'mounted',
+      'expelled',
+    ]);
+    expect(await misfitsOf(page, WIDTHS.phone)).toEqual([]);
+    await page.locator('#volumes').getByRole('button', { name: 'Why shared' }).click();
+    await page.getByText('needs ten minutes to unmount').waitFor();
+    await page.keyboard.press('Escape');
+    the.grant({ look: ['ledger'] });
+    await page.locator('[data-line=shared]').waitFor({ state: 'detached' });
   });
 
   test('fits a phone with seven nodes and the longest names, and offers a reader no orders', async () => {
