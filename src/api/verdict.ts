@@ -1,5 +1,5 @@
 /**
- * Sums up a status: is every group and volume served, and what is in danger? The command line and the dashboard both show this.
+ * Sums up a status: is everything served, and what is in danger? The command line and the dashboard both show this.
  *
  * A danger is critical if clients get no answer, and no operator has asked for that. A disarm is critical too, since
  * it rules out a failover. All others are warnings.

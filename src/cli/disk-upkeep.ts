@@ -1,6 +1,6 @@
 /**
- * `holdfast disk release` removes all reservation keys from a disk. It refuses a disk that a group or volume uses, if this
- * node's daemon answers.
+ * `holdfast disk release` removes all reservation keys from a disk. It refuses a disk that a group or volume uses,
+ * if this node's daemon answers.
  *
  * `holdfast disk format` makes a file system. It reserves the disk meanwhile, so two nodes cannot format it at
  * once.
@@ -21,6 +21,7 @@ import { contentOf, type FilesystemType, format, sizeOf } from '../system/disk/f
 import { readSuperblock } from '../system/disk/superblock.ts';
 import { type CommandContext, interruptible, printResult } from './command.ts';
 import type { ExitCode } from './exit-codes.ts';
+import { counted } from './render-faults.ts';
 import { type VolumeFormat, volumeFormat } from './volume-format.ts';
 
 /** Opens the disk for `work`, and closes it even after Ctrl-C. `initiator` names the port on an emulated disk. */
@@ -132,7 +133,7 @@ export async function formatDisk(
       const { cluster, volume, journals } = await volumeFormat(context, names, given);
       await make({ label: lockTable(cluster, volume), journals });
       return printResult(context, { ok: true, device: path, type, cluster, volume, journals }, [
-        `${path}: gfs2 for volume ${volume} of cluster ${cluster}; journals: ${journals}, one for each node that mounts it`,
+        `${path}: gfs2 for volume ${volume} of cluster ${cluster}, with journals for ${counted(journals, 'node')}`,
       ]);
     }
     await make();

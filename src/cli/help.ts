@@ -75,7 +75,7 @@ The cluster refuses the move if no node can take the group.
   standby: `A node in standby hands its groups over and takes no new ones. A group in standby is stopped.
 The command waits until the node owns no group. \`holdfast online\` brings it back.
 A group that may run on no other node stays, and the command names it.
-The node also unmounts its volumes. A volume in standby stops its groups, and is unmounted everywhere.
+The node also unmounts its volumes. A volume in standby stops its groups, and is unmounted.
 
   holdfast standby node1 --because 'new memory'
   holdfast standby --group ledger`,

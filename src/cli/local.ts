@@ -23,7 +23,9 @@ export async function checkFile(
   const warnings = faults.length - errors;
   if (context.json) context.printJson({ ok: errors === 0, errors, warnings, faults });
   else {
-    const groups = counted((config ?? wanted)?.groups.length ?? 0, 'group');
+    const { groups: all = [], volumes } = config ?? wanted ?? {};
+    const groups =
+      counted(all.length, 'group') + (volumes ? `, ${counted(volumes.length, 'volume')}` : '');
     const good = config
       ? `good for ${counted(config.members.length, 'member')}, ${groups}`
       : `good, ${groups}; \`holdfast apply --dry-run\` also checks nodes and disks`;

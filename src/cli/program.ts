@@ -5,13 +5,13 @@
  * then, so that `holdfast status` starts quickly and the daemon stays small.
  */
 
-import { Command, InvalidArgumentError, Option } from 'commander';
-import { readDuration } from '../lib/duration.ts';
+import { Command, Option } from 'commander';
 import { WITNESS_OPTIONS } from '../witness/network/argv.ts';
 import { type CommandContext, contextOf } from './command.ts';
 import type { ExitCode } from './exit-codes.ts';
 import { addLongHelp } from './help.ts';
 import type { LoadDaemon } from './local.ts';
+import { collect, count, duration, durationOption, integer } from './option-values.ts';
 import { SERVICE_FILE, USUAL_DIRECTORY } from './systemd-unit.ts';
 
 type Action = (context: CommandContext, ...args: never[]) => Promise<ExitCode>;
@@ -479,25 +479,4 @@ function addHelp(program: Command, act: Act): void {
   program
     .command('complete-names <kind>', { hidden: true })
     .action(act(() => import('./completion.ts'), 'completeNames'));
-}
-
-const collect = (one: string, before: readonly string[] = []) => [...before, one];
-const count = integer(1, 9_999_999);
-
-function integer(least: number, most: number): (text: string) => number {
-  return (text) => {
-    if (/^\d+$/.test(text) && Number(text) >= least && Number(text) <= most) return Number(text);
-    throw new InvalidArgumentError(`expected a number from ${least} to ${most}`);
-  };
-}
-
-function durationOption(flag: string, meaning: string, usual: string): Option {
-  const option = new Option(`${flag} <duration>`, meaning).argParser(duration);
-  return option.default(duration(usual), usual);
-}
-
-function duration(text: string): number {
-  const ms = readDuration(text);
-  if (ms !== null) return ms;
-  throw new InvalidArgumentError('expected a duration such as 200ms, 2s, 1min or 8h');
 }

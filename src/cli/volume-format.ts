@@ -1,4 +1,4 @@
-/** Finds what `holdfast disk format --type gfs2` writes into the superblock. The daemon supplies each missing option. */
+/** Finds what `holdfast disk format --type gfs2` writes into the superblock. The daemon supplies the defaults. */
 import { isName } from '../cluster/name.ts';
 import { diskNames, lockNameFault } from '../cluster/volume-conflicts.ts';
 import { allVolumes } from '../cluster/volume-queries.ts';

@@ -1,4 +1,4 @@
-/** What a volume shares with nothing else: its disk and its directory. File checks and the state machine both ask here. */
+/** A volume shares neither its disk nor its directory. File checks and the state machine both ask here. */
 import type { GroupDefinition, ResourceDefinition, VolumeDefinition } from './definition.ts';
 import type { ClusterState } from './state.ts';
 import { allVolumes } from './volume-queries.ts';

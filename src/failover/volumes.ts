@@ -35,8 +35,13 @@ export function waitForMount(
   const unmounted = candidates.filter(({ code }) => code === 'VOLUME_NOT_MOUNTED');
   if (group.releaseReason !== 'boot' || unmounted.length === 0) return null;
   const { state, now, leaderSinceMs } = input;
-  const possible = [...candidates.filter(({ eligible }) => eligible), ...unmounted].map(({ node }) => node);
-const best = placementOrder(state, group).map(({ member }) => member.node).find((node) => possible.includes(node)) ?? '';
+  const possible = [...candidates.filter(({ eligible }) => eligible), ...unmounted].map(
+    ({ node }) => node,
+  );
+  const best =
+    placementOrder(state, group)
+      .map(({ member }) => member.node)
+      .find((node) => possible.includes(node)) ?? '';
   const canMount = volumesUsedBy(group.definition).every((name) => {
     const volume = volumeOf(state, name);
     return (

@@ -1379,7 +1379,7 @@ export const PROBLEMS = {
   VOLUME_NEEDS_INTERCONNECT: {
     cause: 'the interconnect carries the locks of a volume',
     remedy:
-      'put a node in standby before you change its address; give the volume another `interconnect` before you remove this one',
+      'put a node in standby before you change its address; before a removal, give the volume another one',
   },
   VOLUME_RECOVERY_STUCK: {
     cause:

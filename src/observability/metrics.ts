@@ -1,6 +1,6 @@
 /**
- * The metrics for Prometheus: Raft, groups, volumes, failover phases, interconnects, leases and the lateness of the event
- * loop. The node reports the values; this file measures nothing.
+ * The metrics for Prometheus: Raft, groups, volumes, failover phases, interconnects, leases and the lateness of the
+ * event loop. The node reports the values; this file measures nothing.
  *
  * A state is a one-hot gauge: 1 for the current state, 0 for the others. Names follow the rules of Prometheus.
  */

@@ -117,7 +117,8 @@ describe('defined groups', () => {
     return wanted.groups;
   }
 
-  it.each(['odd values', ...readdirSync(EXAMPLES)])(
+  // `volumes.test.ts` takes a volume and its group the same way.
+  it.each(['odd values', ...readdirSync(EXAMPLES).filter((name) => name !== 'volume.yaml')])(
     'pass through show and apply: %s',
     async (name) => {
       const groups = define(

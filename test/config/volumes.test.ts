@@ -13,12 +13,14 @@ const EXAMPLE = readFileSync(new URL('../../config/examples/volume.yaml', import
 const DISK = 'naa.600140500000000000000000000000b1';
 const read = (text: string) => checkGroupsFile('v.yaml', text, ['node1', 'node2']);
 const second = (identity: string, directory: string, interconnect = 'lan-a') =>
-  `volumes:\n  - {name: other, disk: {identity: ${identity}}, cluster-filesystem: {directory: ${directory}}, interconnect: ${interconnect}}`;
+  `volumes:\n  - {name: other, disk: {identity: ${identity}}, ` +
+  `cluster-filesystem: {directory: ${directory}}, interconnect: ${interconnect}}`;
 
 describe('a file with a volume', () => {
   it('reads the same after `show` has printed it', () => {
     const more =
-      '  device: {per-node: {node2: /dev/sdb}}\n    nodes: [node2]\n    on-expulsion: reset\n    monitor-timeout: 9s\n    cluster-filesystem:';
+      '  device: {per-node: {node2: /dev/sdb}}\n    nodes: [node2]\n' +
+      '    on-expulsion: reset\n    monitor-timeout: 9s\n    cluster-filesystem:';
     const { wanted, faults } = read(EXAMPLE.replace('cluster-filesystem:', more));
     expect(faults).toEqual([]);
     expect(wanted?.volumes).toMatchObject([

@@ -1,4 +1,5 @@
 /** Who sees the values in definitions: asked of the daemon's own view, over every route that there is. */
+
 import { chmodSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -14,6 +15,7 @@ import { ROUTES } from '../../src/operator/routes.ts';
 import { createOperatorServer, type OperatorServer } from '../../src/operator/server.ts';
 import { type Basis, whatIf } from '../../src/what-if/what-if.ts';
 import { groupNamed, MemoryCluster } from '../node/memory-cluster.ts';
+import { aVolume } from '../volume/a-volume.ts';
 import { askAs, isRoot, type Request } from './as-another.ts';
 
 const SECRET = 'hunter2';
@@ -58,7 +60,11 @@ beforeEach(async () => {
   directory = mkdtempSync(join(tmpdir(), 'holdfast-disclosure-'));
   chmodSync(directory, 0o755);
   socketPath = join(directory, 'socket');
-  cluster = new LocalCluster({ nodes: 3, groups: [secretive] });
+  cluster = new LocalCluster({
+    nodes: 3,
+    groups: [secretive],
+    volumes: [aVolume({ interconnect: 'ic1' })],
+  });
   cluster.start();
   const { clock } = cluster;
   const { driver, runtime } = cluster.host('node1');
@@ -82,7 +88,7 @@ afterEach(async () => {
 const GETS: readonly Request[] = [
   ...ROUTES.filter(({ method }) => method === 'GET').map(({ path }) => ({
     method: 'GET' as const,
-    path: path.replace('{group}', 'g').replace('{node}', 'node1'),
+    path: path.replace('{group}', 'g').replace('{node}', 'node1').replace('{volume}', 'shared'),
   })),
   { method: 'GET', path: '/metrics' },
   { method: 'GET', path: '/v1/openapi.json' },

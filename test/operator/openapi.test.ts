@@ -9,7 +9,7 @@ import { openApiDocument } from '../../src/operator/openapi.ts';
 import { ROUTES } from '../../src/operator/routes.ts';
 import { createOperatorServer, type OperatorServer } from '../../src/operator/server.ts';
 import { dataSchema } from './data-schema.ts';
-import { FakeDaemon, INQUORATE, QUORATE } from './fake-daemon.ts';
+import { FakeDaemon, INQUORATE, QUORATE, SHARED } from './fake-daemon.ts';
 import { HISTORY } from './fake-history.ts';
 import { ask } from './unix-client.ts';
 
@@ -43,11 +43,14 @@ describe('every answer', () => {
   it.each(ROUTES.map((route) => [route.method, route.path, route.data] as const))(
     '%s %s is %s, with no key more and none less',
     async (method, path, data) => {
-      const real = path.replace('{group}', 'ledger').replace('{node}', 'node1');
+      const real = path
+        .replace('{group}', 'ledger')
+        .replace('{node}', 'node1')
+        .replace('{volume}', 'shared');
       const body = method === 'POST' ? BODIES[path] : undefined;
       const options = body === undefined ? {} : { body: JSON.stringify(body) };
       for (const status of [QUORATE, INQUORATE]) {
-        daemon.clusterStatus = status;
+        daemon.clusterStatus = { ...status, volumes: [SHARED] };
         const reply = await ask(socketPath, method, real.replace('{peer}', '12D3'), options);
         expect(reply.status).toBe(200);
         expect(SCHEMAS.Answer.safeParse(reply.json).error?.issues ?? []).toEqual([]);

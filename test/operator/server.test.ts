@@ -12,7 +12,7 @@ import {
   type OperatorServerOptions,
 } from '../../src/operator/server.ts';
 import { resource } from '../resources/support/definitions.ts';
-import { FakeDaemon, INQUORATE } from './fake-daemon.ts';
+import { FakeDaemon, INQUORATE, SHARED } from './fake-daemon.ts';
 import { ask, sendBytes, until } from './unix-client.ts';
 
 let directory = '';
@@ -171,15 +171,18 @@ describe('answers', () => {
     const paths = Object.entries(json['paths'] ?? {}).flatMap(([path, methods]) =>
       Object.keys(methods as object).map((method) => [method.toUpperCase(), path] as const),
     );
+    daemon.clusterStatus = { ...daemon.clusterStatus, volumes: [SHARED] };
     expect(paths.map(([method, path]) => `${method} ${path}`)).toEqual([
       'GET /v1/status',
       'GET /v1/members',
       'GET /v1/groups',
+      'GET /v1/volumes',
       'GET /v1/timeline',
       'GET /v1/history',
       'POST /v1/groups/{group}/move',
       'GET /v1/latency',
       'GET /v1/groups/{group}/why',
+      'GET /v1/volumes/{volume}/why',
       'GET /v1/members/{node}/why',
       'GET /v1/times/why',
       'GET /v1/invitations',
@@ -201,7 +204,10 @@ describe('answers', () => {
     ]);
     for (const [method, path] of paths.filter(([, each]) => each !== '/v1/events')) {
       const real = (text: string): string =>
-        text.replace('{node}', 'node1').replace(/\{\w+\}/, 'ledger');
+        text
+          .replace('{node}', 'node1')
+          .replace('{volume}', 'shared')
+          .replace(/\{\w+\}/, 'ledger');
       const { status } = await ask(socketPath, method, real(path));
       expect([200, 400]).toContain(status);
     }

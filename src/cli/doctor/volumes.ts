@@ -1,4 +1,4 @@
-/** Checks what this node needs for its volumes: kernel modules, disk, journals, and the way of the locks. It only reads. */
+/** Checks what this node needs for its volumes: modules, disk, journals, and the port of the locks. It only reads. */
 import { isIP } from 'node:net';
 import type { ClusterStatus } from '../../api/operator.ts';
 import type { Member, VolumeDefinition } from '../../cluster/definition.ts';

@@ -60,8 +60,9 @@ function whyNotServed({ state, view }: Facts, volume: VolumeState): string {
 
 function awaited(volume: VolumeState): string {
   const { phase, members, fencer } = volume;
+  const late = members.filter(({ step }) => step !== 'recovered');
   if (phase === 'recovering')
-    return `waiting for ${namesOf(members.filter(({ step }) => step !== 'recovered'))} to rebuild the locks and replay the journals`;
+    return `waiting for ${namesOf(late)} to rebuild the locks and replay the journals`;
   if (phase !== 'stopping') return '';
   const joiner = unreadyJoiner(volume);
   if (joiner !== undefined) return `waiting for ${joiner.node} to register at the disk`;

@@ -93,8 +93,10 @@ export function entryText(entry: HistoryEntry): string {
       return `generation ${entry.generation}: ${who} joins`;
     case 'volume-left':
       return `generation ${entry.generation}: ${who} has unmounted`;
-    case 'volume-expelled':
-      return `generation ${entry.generation}: ${who} was expelled${entry.evidence?.kind === 'silence' ? evidenceText(entry) : `: ${detail}`}`;
+    case 'volume-expelled': {
+      const cause = entry.evidence?.kind === 'silence' ? evidenceText(entry) : `: ${detail}`;
+      return `generation ${entry.generation}: ${who} was expelled${cause}`;
+    }
     case 'volume-retried':
       return `generation ${entry.generation}: the recovery begins again${more}`;
     case 'volume-fenced':
@@ -125,7 +127,8 @@ const MOUNT_WORDS: Readonly<Record<MountStatus['state'], string>> = {
 };
 
 export function mountText(volume: string, { node, state, code, why }: MountStatus): string {
-  return `${node} ${MOUNT_WORDS[state]} ${volume}${why && `: ${why.replace(`${code}: `, '')}`}${inParentheses(code ?? '')}`;
+  const cause = why && `: ${why.replace(`${code}: `, '')}`;
+  return `${node} ${MOUNT_WORDS[state]} ${volume}${cause}${inParentheses(code ?? '')}`;
 }
 
 /** Whether each epoch has answered clients. An epoch is missing if the history no longer shows that. */

@@ -1,4 +1,4 @@
-/** The sentences of `holdfast why VOLUME`: its state, its last expulsion, its newest generation, and the absent nodes. */
+/** The sentences of `holdfast why VOLUME`: its state, last expulsion, newest generation, and absent nodes. */
 import type { ClusterStatus, Explanation, VolumeStatus } from '../../api/operator.ts';
 import type { HistoryEntry } from '../../cluster/state.ts';
 import { entryText, localTime, mountedOn, mountText } from './entry.ts';
