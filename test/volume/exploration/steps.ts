@@ -9,13 +9,38 @@ import { getOrInsert } from '../../../src/lib/map.ts';
 import type { MemberEvent, MemberRun } from '../../../src/volume/member-run.ts';
 import { assign, group } from '../../cluster/a-cluster.ts';
 import { FAILURE, perform } from './port.ts';
-import { type Incident, type Machine, type Protocol, volumeIn, type World, withMachine } from './world.ts';
+import {
+  type Incident,
+  type Machine,
+  type Protocol,
+  volumeIn,
+  type World,
+  withMachine,
+} from './world.ts';
 
 export type Step = readonly [text: string, world: World];
 
 const LOOK = { kind: 'look' } as const;
-const LEADER = { self: 'leader', incarnation: 1, leaderSinceMs: 0, appliedOwnTerm: true, electionMs: null, times: defaultTimes('fast'), inFlight: new Set<string>(), waiting: [] };
-const HEARD = { proofOfDeath: false, incarnation: 1, links: { a: { state: 'alive', silentMs: 0, hearsUs: true } }, silentMs: 0, heardByOthers: false, fitness: [], groups: [], lateMs: 0 } as const;
+const LEADER = {
+  self: 'leader',
+  incarnation: 1,
+  leaderSinceMs: 0,
+  appliedOwnTerm: true,
+  electionMs: null,
+  times: defaultTimes('fast'),
+  inFlight: new Set<string>(),
+  waiting: [],
+};
+const HEARD = {
+  proofOfDeath: false,
+  incarnation: 1,
+  links: { a: { state: 'alive', silentMs: 0, hearsUs: true } },
+  silentMs: 0,
+  heardByOthers: false,
+  fitness: [],
+  groups: [],
+  lateMs: 0,
+} as const;
 
 export class Steps {
   readonly #protocol: Protocol;
@@ -31,9 +56,16 @@ export class Steps {
   /** Equal for equal worlds, and for no others. */
   keyOf({ state, machines, writers, journals, ownerEpoch, budget }: World): string {
     const numbers = machines.map((one) =>
-      this.#number(one, () => ({ ...one, seen: one.seen && this.#number(one.seen), calls: one.calls.map((call) => this.#number(call)).sort(), reports: one.reports.map((report) => this.#number(report)).sort() })),
+      this.#number(one, () => ({
+        ...one,
+        seen: one.seen && this.#number(one.seen),
+        calls: one.calls.map((call) => this.#number(call)).sort(),
+        reports: one.reports.map((report) => this.#number(report)).sort(),
+      })),
     );
-    return [this.#number(state), numbers, writers, journals, ownerEpoch, this.#number(budget)].join(' ');
+    return [this.#number(state), numbers, writers, journals, ownerEpoch, this.#number(budget)].join(
+      ' ',
+    );
   }
 
   /** The steps that need no incident. A world without one is at rest. */
@@ -46,12 +78,24 @@ export class Steps {
       for (const call of calls) {
         const idle = { ...machine, calls: calls.filter((one) => one !== call) };
         const { world: after, event } = perform(withMachine(world, idle), idle, call);
-        const changed = assertDefined(after.machines.find((one) => one.node === node), node);
-        yield [`${node}: ${call.verb}${'generation' in call ? ` in generation ${call.generation.number}` : ''}`, this.#tell(after, changed, event)];
+        const changed = assertDefined(
+          after.machines.find((one) => one.node === node),
+          node,
+        );
+        yield [
+          `${node}: ${call.verb}${'generation' in call ? ` in generation ${call.generation.number}` : ''}`,
+          this.#tell(after, changed, event),
+        ];
       }
       for (const command of reports) {
-        const sent = withMachine(world, { ...machine, reports: reports.filter((one) => one !== command) });
-        yield [`log: ${node} reports ${'report' in command && command.report.kind}`, this.#commit(sent, command)];
+        const sent = withMachine(world, {
+          ...machine,
+          reports: reports.filter((one) => one !== command),
+        });
+        yield [
+          `log: ${node} reports ${'report' in command && command.report.kind}`,
+          this.#commit(sent, command),
+        ];
       }
     }
   }
@@ -63,7 +107,8 @@ export class Steps {
       for (const incident of choices) {
         if (incident === 'timeout') yield* this.#plan(world, 'timeout');
         for (const machine of world.machines) {
-          for (const after of this.#suffer(world, machine, incident)) yield [`${machine.node}: ${incident.toUpperCase()}`, after];
+          for (const after of this.#suffer(world, machine, incident))
+            yield [`${machine.node}: ${incident.toUpperCase()}`, after];
         }
       }
     }
@@ -72,15 +117,20 @@ export class Steps {
   #suffer(world: World, machine: Machine, incident: Incident): readonly World[] {
     const { node, run, kernel } = machine;
     const member = membershipOf(volumeIn(world), node);
-    const told = (event: MemberEvent, mustLeave = machine.mustLeave) => (run?.phase === 'member' ? [this.#tell(world, { ...machine, mustLeave }, event)] : []);
+    const told = (event: MemberEvent, mustLeave = machine.mustLeave) =>
+      run?.phase === 'member' ? [this.#tell(world, { ...machine, mustLeave }, event)] : [];
     switch (incident) {
       case 'suspicion':
-        return [...this.#plan(world, node)].map(([, after]) => after).filter((after) => member && !membershipOf(volumeIn(after), node));
+        return [...this.#plan(world, node)]
+          .map(([, after]) => after)
+          .filter((after) => member && !membershipOf(volumeIn(after), node));
       case 'reboot':
         return run ? [this.#newDaemon(world, { ...machine, kernel: null })] : [];
       case 'crash':
         // If the guardian dies too, the kernel stops the lock manager.
-        return (kernel ? [kernel, { ...kernel, isRunning: false }] : []).map((left) => this.#newDaemon(world, { ...machine, kernel: left }));
+        return (kernel ? [kernel, { ...kernel, isRunning: false }] : []).map((left) =>
+          this.#newDaemon(world, { ...machine, kernel: left }),
+        );
       case 'disk-loss':
         return told({ kind: 'broken', ...FAILURE });
       case 'leave':
@@ -89,12 +139,27 @@ export class Steps {
         return told({ kind: 'interval' });
       case 'join':
         if (run !== null || member !== null) return [];
-        return [this.#commit(world, { kind: 'offer-mount', volume: 'shared', revision: 1, node, incarnation: 1, code: null, detail: '' })];
+        return [
+          this.#commit(world, {
+            kind: 'offer-mount',
+            volume: 'shared',
+            revision: 1,
+            node,
+            incarnation: 1,
+            code: null,
+            detail: '',
+          }),
+        ];
       case 'assign': {
         const { epoch } = group(world.state);
-        const after = { ...this.#commit(world, assign('web', epoch, node)), ownerEpoch: member?.epoch ?? 0 };
+        const after = {
+          ...this.#commit(world, assign('web', epoch, node)),
+          ownerEpoch: member?.epoch ?? 0,
+        };
         if (group(after.state).epoch === epoch) return [];
-        return [world.writers.includes(world.ownerEpoch) ? { ...after, harm: 'two-owners' } : after];
+        return [
+          world.writers.includes(world.ownerEpoch) ? { ...after, harm: 'two-owners' } : after,
+        ];
       }
       case 'timeout':
         return [];
@@ -106,20 +171,32 @@ export class Steps {
     const seen = volumeIn(world);
     const lastEpoch = membershipOf(seen, machine.node)?.epoch ?? 0;
     const run = new this.#protocol.MemberRun(lastEpoch, lastEpoch === 0 ? 'expelled' : 'adopting');
-    return this.#tell(world, { ...machine, seen, run, lastEpoch, mustLeave: false, calls: [] }, LOOK);
+    return this.#tell(
+      world,
+      { ...machine, seen, run, lastEpoch, mustLeave: false, calls: [] },
+      LOOK,
+    );
   }
 
   *#learn(world: World, machine: Machine): Generator<Step> {
     const seen = volumeIn(world);
     const epoch = membershipOf(seen, machine.node)?.epoch ?? 0;
-    const hasNews = machine.seen === null ? epoch > machine.lastEpoch : this.#number(machine.seen) !== this.#number(seen);
+    const hasNews =
+      machine.seen === null
+        ? epoch > machine.lastEpoch
+        : this.#number(machine.seen) !== this.#number(seen);
     if (!hasNews) return;
     const run = machine.run ?? new this.#protocol.MemberRun(epoch, 'joining');
     const after = this.#tell(world, { ...machine, seen, run, lastEpoch: run.epoch }, LOOK);
     // News that an idle member does not act on makes no difference, unless a later step reads the replica.
-    const isIdle = after.machines.some(({ node, calls }) => node === machine.node && calls.length === 0);
-    const readsLater = machine.kernel?.lease === 'unarmed' || world.budget.some((one) => one.includes('leave') || one.includes('defence'));
-    if (!isIdle || readsLater) yield [`${machine.node} learns: generation ${seen.generation} is ${seen.phase}`, after];
+    const isIdle = after.machines.some(
+      ({ node, calls }) => node === machine.node && calls.length === 0,
+    );
+    const readsLater =
+      machine.kernel?.lease === 'unarmed' ||
+      world.budget.some((one) => one.includes('leave') || one.includes('defence'));
+    if (!isIdle || readsLater)
+      yield [`${machine.node} learns: generation ${seen.generation} is ${seen.phase}`, after];
   }
 
   *#ofKernel(world: World, machine: Machine): Generator<Step> {
@@ -128,46 +205,103 @@ export class Steps {
     const { epoch, lease, started, members } = kernel;
     const isMember = membershipOf(volumeIn(world), node)?.epoch === epoch;
     if (isMember && lease === 'unarmed' && run?.phase === 'member')
-      yield [`${node} gets a lease`, this.#tell(world, { ...machine, kernel: { ...kernel, lease: 'valid' } }, LOOK)];
+      yield [
+        `${node} gets a lease`,
+        this.#tell(world, { ...machine, kernel: { ...kernel, lease: 'valid' } }, LOOK),
+      ];
     if (!isMember && lease === 'valid')
-      yield [`the lease of ${node} ends`, withMachine(world, { ...machine, kernel: { ...kernel, lease: 'over' } })];
-    const haveStarted = world.machines.filter((one) => one.kernel?.started === started).length === members.length;
-    if (!kernel.isRunning || kernel.recovered === started || !haveStarted || run?.phase === 'adopting') return;
-    const journals = world.journals.filter((one) => members.includes(one) || world.writers.includes(one));
+      yield [
+        `the lease of ${node} ends`,
+        withMachine(world, { ...machine, kernel: { ...kernel, lease: 'over' } }),
+      ];
+    const haveStarted =
+      world.machines.filter((one) => one.kernel?.started === started).length === members.length;
+    if (
+      !kernel.isRunning ||
+      kernel.recovered === started ||
+      !haveStarted ||
+      run?.phase === 'adopting'
+    )
+      return;
+    const journals = world.journals.filter(
+      (one) => members.includes(one) || world.writers.includes(one),
+    );
     const recovered = { ...machine, kernel: { ...kernel, recovered: started } };
-    yield [`${node} has recovered`, this.#tell({ ...world, journals }, recovered, { kind: 'recovered', generation: started })];
+    yield [
+      `${node} has recovered`,
+      this.#tell({ ...world, journals }, recovered, { kind: 'recovered', generation: started }),
+    ];
   }
 
   /** `trouble`: the node that the leader takes for dead, or `timeout`. */
   *#plan(world: World, trouble: string | null): Generator<Step> {
     const { state, machines } = world;
-    const leased = machines.flatMap(({ kernel }) => (kernel?.lease === 'valid' ? kernel.epoch : []));
-    const command = getOrInsert(this.#planned, `${this.#number(state)} ${leased} ${trouble}`, () => {
-      const nodes = machines.map(({ node }): [string, NodeView] => [node, { ...HEARD, node, state: node === trouble ? 'dead' : 'alive' }]);
-      const view = { self: LEADER.self, nodes: Object.fromEntries(nodes), hears: [] };
-      const remainderOfMs = (_: string, all: readonly { epoch: number }[]) => Number(all.some(({ epoch }) => leased.includes(epoch)));
-      const input = { ...LEADER, state, view, ledger: { remainderOfMs, longestLeaseMs: 1 } };
-      const { proposals, since } = this.#protocol.planVolumes({ ...input, now: 0, since: new Map() });
-      if (trouble !== 'timeout') return proposals[0]?.command ?? null;
-      return proposals.length > 0 ? null : (this.#protocol.planVolumes({ ...input, now: 1e9, since }).proposals[0]?.command ?? null);
-    });
+    const leased = machines.flatMap(({ kernel }) =>
+      kernel?.lease === 'valid' ? kernel.epoch : [],
+    );
+    const command = getOrInsert(
+      this.#planned,
+      `${this.#number(state)} ${leased} ${trouble}`,
+      () => {
+        const nodes = machines.map(({ node }): [string, NodeView] => [
+          node,
+          { ...HEARD, node, state: node === trouble ? 'dead' : 'alive' },
+        ]);
+        const view = { self: LEADER.self, nodes: Object.fromEntries(nodes), hears: [] };
+        const remainderOfMs = (_: string, all: readonly { epoch: number }[]) =>
+          Number(all.some(({ epoch }) => leased.includes(epoch)));
+        const input = { ...LEADER, state, view, ledger: { remainderOfMs, longestLeaseMs: 1 } };
+        const { proposals, since } = this.#protocol.planVolumes({
+          ...input,
+          now: 0,
+          since: new Map(),
+        });
+        if (trouble !== 'timeout') return proposals[0]?.command ?? null;
+        return proposals.length > 0
+          ? null
+          : (this.#protocol.planVolumes({ ...input, now: 1e9, since }).proposals[0]?.command ??
+              null);
+      },
+    );
     if (command === null) return;
-    yield [`log: ${'change' in command ? `${command.change} ${command.node}, ${command.evidence.detail}` : command.kind}`, this.#commit(world, command)];
+    yield [
+      `log: ${'change' in command ? `${command.change} ${command.node}, ${command.evidence.detail}` : command.kind}`,
+      this.#commit(world, command),
+    ];
   }
 
   #commit(world: World, command: Command): World {
     const key = `${this.#number(world.state)} ${this.#number(command)}`;
-    return { ...world, state: getOrInsert(this.#applied, key, () => ({ ...this.#protocol.apply(world.state, 0, command).state, history: [] })) };
+    return {
+      ...world,
+      state: getOrInsert(this.#applied, key, () => ({
+        ...this.#protocol.apply(world.state, 0, command).state,
+        history: [],
+      })),
+    };
   }
 
   #tell(world: World, machine: Machine, event: MemberEvent): World {
     if (machine.run === null) return withMachine(world, machine);
     const { seen, kernel, mustLeave } = machine;
-    const run: MemberRun = Object.assign(new this.#protocol.MemberRun(0, 'joining'), JSON.parse(JSON.stringify(machine.run)));
+    const run: MemberRun = Object.assign(
+      new this.#protocol.MemberRun(0, 'joining'),
+      JSON.parse(JSON.stringify(machine.run)),
+    );
     const calls = [...machine.calls];
     const reports = [...machine.reports];
-    for (const effect of run.step(event, { volume: seen, hasLease: kernel?.lease === 'valid', mustLeave })) {
-      if (effect.kind === 'report') reports.push({ kind: 'member-report', volume: 'shared', epoch: run.epoch, report: effect.report });
+    for (const effect of run.step(event, {
+      volume: seen,
+      hasLease: kernel?.lease === 'valid',
+      mustLeave,
+    })) {
+      if (effect.kind === 'report')
+        reports.push({
+          kind: 'member-report',
+          volume: 'shared',
+          epoch: run.epoch,
+          report: effect.report,
+        });
       else calls.push(effect.kind === 'call' ? effect.call : { verb: 'pause' });
     }
     const ended = run.clearing === 'done' && { run: null, seen: null, calls: [], mustLeave: false };
@@ -177,7 +311,11 @@ export class Steps {
   #number(value: object, shorter?: () => object): number {
     const known = this.#numbered.get(value);
     if (known !== undefined) return known;
-    const number = getOrInsert(this.#numbers, JSON.stringify(shorter?.() ?? value), () => this.#numbers.size);
+    const number = getOrInsert(
+      this.#numbers,
+      JSON.stringify(shorter?.() ?? value),
+      () => this.#numbers.size,
+    );
     this.#numbered.set(value, number);
     return number;
   }

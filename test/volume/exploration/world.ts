@@ -7,12 +7,32 @@ import type { MemberRun, RunCall } from '../../../src/volume/member-run.ts';
 import type { planVolumes } from '../../../src/volume/plan.ts';
 
 /** The real code, or the real code without one rule. */
-export type Protocol = { readonly apply: typeof apply; readonly planVolumes: typeof planVolumes; readonly MemberRun: typeof MemberRun };
+export type Protocol = {
+  readonly apply: typeof apply;
+  readonly planVolumes: typeof planVolumes;
+  readonly MemberRun: typeof MemberRun;
+};
 
-export type Harm = 'early-start' | 'late-write' | 'stale-read' | 'no-replay' | 'member-fenced' | 'two-owners' | 'stuck';
+export type Harm =
+  | 'early-start'
+  | 'late-write'
+  | 'stale-read'
+  | 'no-replay'
+  | 'member-fenced'
+  | 'two-owners'
+  | 'stuck';
 
 /** `suspicion`: the leader takes a machine for dead, which runs on. `timeout`: all its waits are over at once. */
-export type Incident = 'suspicion' | 'timeout' | 'reboot' | 'crash' | 'disk-loss' | 'leave' | 'join' | 'defence' | 'assign';
+export type Incident =
+  | 'suspicion'
+  | 'timeout'
+  | 'reboot'
+  | 'crash'
+  | 'disk-loss'
+  | 'leave'
+  | 'join'
+  | 'defence'
+  | 'assign';
 
 export type Kernel = {
   readonly epoch: number;
@@ -59,5 +79,8 @@ export function volumeIn({ state }: World): VolumeState {
 }
 
 export function withMachine(world: World, machine: Machine): World {
-  return { ...world, machines: world.machines.map((one) => (one.node === machine.node ? machine : one)) };
+  return {
+    ...world,
+    machines: world.machines.map((one) => (one.node === machine.node ? machine : one)),
+  };
 }
