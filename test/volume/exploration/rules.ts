@@ -169,7 +169,7 @@ export async function protocolWithout(rule: Rule | null): Promise<Protocol> {
       return { ...loaded, source: pieces.join(replace) };
     },
   });
-  const load = (file: string) => import(`../../../src/${file}${query}`);
+  const load = (file: string) => import(/* @vite-ignore */ `../../../src/${file}${query}`);
   const modules = await Promise.all(['cluster/apply.ts', 'volume/plan.ts', RUN].map(load)).finally(
     () => hooks.deregister(),
   );

@@ -11,6 +11,7 @@ export type Scope = {
 
 const ANY: readonly Incident[] = ['suspicion', 'timeout', 'reboot', 'crash', 'disk-loss', 'leave'];
 const SUSPICION: readonly Incident[] = ['suspicion'];
+const POWER_LOSS: readonly Incident[] = ['power-loss'];
 const JOIN: readonly Incident[] = ['join'];
 
 export const SCOPES = {
@@ -31,6 +32,6 @@ export const SCOPES = {
     isLong: true,
   },
   'group-and-return': { machines: 2, members: 2, budget: [ANY, JOIN, ['assign']], isLong: true },
-  'two-deaths': { machines: 3, members: 3, budget: [SUSPICION, SUSPICION], isLong: true },
+  'two-deaths': { machines: 3, members: 3, budget: [POWER_LOSS, POWER_LOSS], isLong: true },
   'all-dead': { machines: 2, members: 2, budget: [SUSPICION, ['reboot'], JOIN], isLong: true },
 } satisfies Record<string, Scope>;

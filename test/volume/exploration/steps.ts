@@ -124,6 +124,10 @@ export class Steps {
         return [...this.#plan(world, node)]
           .map(([, after]) => after)
           .filter((after) => member && !membershipOf(volumeIn(after), node));
+      case 'power-loss': {
+        const off = { ...machine, seen: null, run: null, kernel: null, calls: [] };
+        return this.#suffer(world, machine, 'suspicion').map((after) => withMachine(after, off));
+      }
       case 'reboot':
         return run ? [this.#newDaemon(world, { ...machine, kernel: null })] : [];
       case 'crash':

@@ -25,6 +25,7 @@ export type Harm =
 /** `suspicion`: the leader takes a machine for dead, which runs on. `timeout`: all its waits are over at once. */
 export type Incident =
   | 'suspicion'
+  | 'power-loss'
   | 'timeout'
   | 'reboot'
   | 'crash'
