@@ -107,6 +107,7 @@ export type VolumePort = {
    * `isFenced`: the log says that the disk refuses each mount of this node that was started. Without it, the port must
    * prove that itself or cut the mount from the disk, or reject with VOLUME_NOT_FENCED.
    * If all members were expelled, no fence comes.
+   * A mount that never got a `start` must be aborted in any case, because its key may have come after the fence.
    */
   clear(mount: Mount, known: { readonly isFenced: boolean }, signal: AbortSignal): Promise<void>;
   /** The daemon ends. Mounts and deadlines stay. */
