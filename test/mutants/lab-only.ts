@@ -10,7 +10,7 @@ export const LAB_ONLY: readonly Mutant[] = [
     find: `demand(await this.#disk(mount).${call}(viewOf(mount, generation), signal));`,
     replace: '',
     breaks: 'the disk refuses a member before its locks go to others',
-    caughtBy: { file, test: 'without the fence, a thawed member destroys acknowledged lines' },
+    caughtBy: { file, test: 'without the fence, an isolated member destroys acknowledged lines' },
   })),
   {
     name: 'no-volume-pause',

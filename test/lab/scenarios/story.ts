@@ -46,7 +46,7 @@ export async function noteOutage(
   before: LoadStatus,
 ): Promise<number> {
   const { outages } = await all.load.status();
-  const fresh = outages.slice(before.outages.length);
+  const fresh = outages.filter(({ at }) => !before.outages.some((old) => old.at === at));
   const outageMs = Math.max(0, ...fresh.map(({ durationMs }) => durationMs));
   report.measure('outageMs', outageMs);
   return outageMs;

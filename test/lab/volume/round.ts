@@ -25,6 +25,7 @@ export const FAULTS = [
 export type Fault = (typeof FAULTS)[number];
 
 const DIGIT = `/srv/${VOLUME}/digit`;
+const WRITE_BACK_MS = 2_000;
 const BLOCK_BYTES = 4096;
 const HARMLESS = { staleReads: 0, lateWrites: 0, staleAfterThawMs: 0 };
 
@@ -139,6 +140,8 @@ async function letVictimReturn(
   await room.goOn(successors);
   await killAll(successors);
   await heir.ok('sync');
+  // The victim does not know of its expulsion yet. Its kernel writes old pages, as it does every half minute.
+  if (fault === 'isolate') await victim.exec('sync', WRITE_BACK_MS);
   const returnAt = Date.now();
   if (fault === 'freeze') victim.thaw();
   else await room.lab.restoreAll();
