@@ -48,6 +48,7 @@ export class KernelVolumes implements VolumePort {
   readonly #locks = new Dlm();
   readonly #disks = new Map<string, { readonly definition: object; readonly disk: SharedDisk }>();
   readonly #memberships = new Map<string, Membership>();
+  readonly #lastDefence = new Map<string, Outcome['code']>();
   readonly #flights = new SingleFlight<void>();
   /** Null: an earlier daemon may have left some. */
   #detours: Detours | null = null;
@@ -111,7 +112,13 @@ export class KernelVolumes implements VolumePort {
   }
 
   async defend(mount: Mount, generation: Generation, signal: AbortSignal): Promise<void> {
-    demand(await this.#disk(mount).defend(viewOf(mount, generation), signal));
+    const outcome = await this.#disk(mount).defend(viewOf(mount, generation), signal);
+    demand(outcome);
+    const { code, detail, status } = outcome;
+    const { volume } = mount.definition;
+    if (status === DEGRADED && code !== this.#lastDefence.get(volume))
+      this.#options.logger.warn(`the disk of volume ${volume} is degraded`, { code, detail });
+    this.#lastDefence.set(volume, code);
   }
 
   async arm(mount: Mount, { serveUntilMs }: LeaseEnd): Promise<void> {

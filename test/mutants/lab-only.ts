@@ -7,8 +7,8 @@ export const LAB_ONLY: readonly Mutant[] = [
   ...['fence', 'defend'].map((call) => ({
     name: 'no-volume-fence',
     file: 'src/cluster-filesystem/kernel-volumes.ts',
-    find: `demand(await this.#disk(mount).${call}(viewOf(mount, generation), signal));`,
-    replace: '',
+    find: `await this.#disk(mount).${call}(viewOf(mount, generation), signal)`,
+    replace: '({ status: 0 } as Outcome)',
     breaks: 'the disk refuses a member before its locks go to others',
     caughtBy: { file, test: 'without the fence, an isolated member destroys acknowledged lines' },
   })),

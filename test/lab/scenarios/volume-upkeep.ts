@@ -7,7 +7,7 @@ import type { Scenario } from '../scenario.ts';
 import { longestStillMs } from '../volume/judges.ts';
 import { killAll } from '../volume/round.ts';
 import { User } from '../volume/user.ts';
-import { VolumeLab } from '../volume/volume-lab.ts';
+import { LIMIT_MS, VolumeLab } from '../volume/volume-lab.ts';
 import { powerCycled } from './story.ts';
 
 type Trouble = (room: VolumeLab, writers: readonly User[]) => Promise<unknown>;
@@ -100,6 +100,17 @@ async function survive(room: VolumeLab, name: string, trouble: Trouble): Promise
   );
 }
 
+/** The last member has no majority left when it unmounts. */
+async function stop(room: VolumeLab): Promise<void> {
+  const { lab, all, report } = room;
+  await room.startWriters();
+  await Promise.all(all.cluster.nodes.map(({ daemon }) => daemon.stop(2 * LIMIT_MS)));
+  const left = await Promise.all(lab.nodes.map((guest) => guest.ok('ls /sys/fs/gfs2')));
+  report.check('stop: all daemons end at once, and leave no mount', left.join('') === '');
+  await all.cluster.startAll();
+  await room.mountedOn(lab.nodes);
+}
+
 /** The node loses the disk of one volume. That expels it from both. */
 async function reset(room: VolumeLab): Promise<void> {
   const guest = room.lab.guest(3);
@@ -151,7 +162,7 @@ async function wait(room: VolumeLab): Promise<void> {
   report.check('wait: the expelled node joins again without a reboot', true);
 }
 
-const USUAL = [...Object.keys(HARMLESS), 'reset', 'storage-loss'];
+const USUAL = [...Object.keys(HARMLESS), 'stop', 'reset', 'storage-loss'];
 
 export const volumeUpkeep: Scenario = {
   name: 'volume-upkeep',
@@ -164,7 +175,7 @@ export const volumeUpkeep: Scenario = {
     const room = await VolumeLab.start(context, { names: [VOLUME, 'second'], onExpulsion });
     for (const [name, trouble] of Object.entries(HARMLESS))
       if (only.includes(name)) await survive(room, name, trouble);
-    for (const [name, part] of Object.entries({ reset, 'storage-loss': storageLoss, wait }))
+    for (const [name, part] of Object.entries({ stop, reset, 'storage-loss': storageLoss, wait }))
       if (only.includes(name)) await part(room);
     const summary = await room.verdict();
     return { ...report.done(), summary };

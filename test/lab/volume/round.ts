@@ -1,6 +1,6 @@
 /**
  * One fault under writers on all nodes. A victim that stays alive also reads a digit in three ways, and writes stamps
- * below the file system. A survivor changes the digit, and appends to the victim's file.
+ * below the file system. A survivor changes the digit, and appends to the victim's files.
  */
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { join } from 'node:path';
@@ -11,7 +11,7 @@ import type { Lab, Machine } from '../lab.ts';
 import { VOLUME } from '../lab-config.ts';
 import { powerCycled } from '../scenarios/story.ts';
 import { longestStillMs, staleReads, THAW_ALLOWANCE_MS } from './judges.ts';
-import { User } from './user.ts';
+import { User, type Way } from './user.ts';
 import { holdfast, LIMIT_MS, type VolumeLab } from './volume-lab.ts';
 
 export const FAULTS = [
@@ -25,7 +25,7 @@ export const FAULTS = [
 export type Fault = (typeof FAULTS)[number];
 
 const DIGIT = `/srv/${VOLUME}/digit`;
-const WRITE_BACK_MS = 2_000;
+const READERS: readonly Way[] = ['read', 'map', 'path'];
 const BLOCK_BYTES = 4096;
 const HARMLESS = { staleReads: 0, lateWrites: 0, staleAfterThawMs: 0 };
 
@@ -107,8 +107,9 @@ async function strike(room: VolumeLab, fault: Fault, { victim, heir }: Cast): Pr
 
 async function startProbes(room: VolumeLab, victim: Machine): Promise<readonly User[]> {
   await setDigit(victim, 1);
-  const readers = (['read', 'map', 'path'] as const).map((way) => new User(victim, way, DIGIT));
-  const probes = [...readers, new User(victim, 'stamp', '/dev/lab/lun0')];
+  const readers = READERS.map((way) => new User(victim, way, DIGIT));
+  const draft = new User(victim, 'draft', `/srv/${VOLUME}/draft-${room.writers.length}.lines`);
+  const probes = [...readers, draft, new User(victim, 'stamp', '/dev/lab/lun0')];
   await Promise.all(probes.map((one) => one.start()));
   await room.goOn(probes);
   return probes;
@@ -132,28 +133,39 @@ async function letVictimReturn(
   watched: Watched,
 ): Promise<typeof HARMLESS> {
   const { victim, heir, writers, probes, changedAt, stampAtStart } = watched;
-  const successors = writers
-    .filter(({ guest, way }) => guest === victim && way === 'append')
+  const stampers = probes.filter(({ way }) => way === 'stamp');
+  const successors = [...writers, ...probes]
+    .filter(({ guest, way }) => guest === victim && (way === 'append' || way === 'draft'))
     .map(({ file }) => new User(heir, 'append', file));
   room.writers.push(...successors);
   await Promise.all(successors.map((one) => one.start()));
   await room.goOn(successors);
   await killAll(successors);
-  await heir.ok('sync');
-  // The victim does not know of its expulsion yet. Its kernel writes old pages, as it does every half minute.
-  if (fault === 'isolate') await victim.exec('sync', WRITE_BACK_MS);
+  // An isolated victim does not know of its expulsion yet, and writes its old version after the heir's.
+  for (const { file } of fault === 'isolate' ? successors : []) {
+    const inode = Number(await heir.ok(`stat -c %i ${file}`));
+    for (const guest of [heir, victim]) {
+      await writeBack(guest, inode);
+      await room.goOn(stampers);
+    }
+  }
   const returnAt = Date.now();
   if (fault === 'freeze') victim.thaw();
   else await room.lab.restoreAll();
-  await room.goOn(probes.filter(({ way }) => way === 'stamp'));
+  await room.goOn(stampers);
   await room.detached(victim);
-  const reads = probes.flatMap(({ way, notes }) => (way === 'stamp' ? [] : notes));
+  const reads = probes.flatMap(({ way, notes }) => (READERS.includes(way) ? notes : []));
   const staleSince = (sinceAt: number) => staleReads(reads, { value: 2, sinceAt });
   return {
     staleReads: staleSince(fault === 'freeze' ? returnAt + THAW_ALLOWANCE_MS : changedAt).length,
     lateWrites: stampOnDisk(room.lab) - stampAtStart,
     staleAfterThawMs: Math.max(0, ...staleSince(returnAt).map(({ beganAt }) => beganAt - returnAt)),
   };
+}
+
+/** Makes the kernel write a cached file back and drop it, as a lack of memory does at any time. */
+async function writeBack(guest: Machine, inode: number): Promise<void> {
+  await guest.ok(`echo 2:${inode} EX | tee /sys/fs/gfs2/*/demote_rq`);
 }
 
 /** The decision is the moment at which the leader proposed the first new generation. */

@@ -4,6 +4,7 @@
  *
  *   append           appends the line "NAME VALUE" and syncs it
  *   flock, fcntl     the same under that lock, at the offset that was the end: two holders overwrite each other
+ *   draft            appends without a sync, so the kernel always has something to write back
  *   read, map, path  reads the first digit: from an open file, from a mapping without an open file, or by its name
  *   stamp            writes a counter to the last block of a device, past every cache; it ignores errors
  *
@@ -49,7 +50,7 @@ static long write_line(int fd, long count) {
   lock(fd, 1);
   if (!is("append")) must(lseek(fd, 0, SEEK_END));
   if (must(write(fd, line, length)) != length) errx(1, "short write");
-  must(fsync(fd));
+  if (!is("draft")) must(fsync(fd));
   lock(fd, 0);
   return count;
 }

@@ -6,7 +6,7 @@ import { clientAddress } from '../kernel/network.ts';
 import { ensurePackages, ensureProgram } from '../kernel/packages.ts';
 import type { Lab, Machine } from '../lab.ts';
 
-export type Way = 'append' | 'flock' | 'fcntl' | 'read' | 'map' | 'path' | 'stamp';
+export type Way = 'append' | 'flock' | 'fcntl' | 'draft' | 'read' | 'map' | 'path' | 'stamp';
 /** The times are the host's wall clock, to within a few milliseconds. */
 export type Note = { readonly value: number; readonly beganAt: number; readonly endedAt: number };
 

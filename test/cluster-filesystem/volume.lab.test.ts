@@ -1,0 +1,10 @@
+/** One round of the scenario `volume`. `test/lab/volume.long.lab.test.ts` has the other faults and the controls. */
+import { expect, it } from 'vitest';
+import { volume } from '../lab/scenarios/volume.ts';
+import { play } from '../lab/volume/play.ts';
+
+it('three kernels write one GFS2, and an isolated one neither reads nor writes', async () => {
+  const { failed, summary } = await play(volume, { fault: 'isolate' });
+  expect(failed).toEqual([]);
+  expect(summary).toMatchObject({ rounds: 1, lost: 0, staleReads: 0, lateWrites: 0 });
+});

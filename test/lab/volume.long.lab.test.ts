@@ -1,0 +1,34 @@
+/** The scenarios of volumes, with each fault once, and their controls. */
+import { expect, it } from 'vitest';
+import { volume } from './scenarios/volume.ts';
+import { volumeFailover } from './scenarios/volume-failover.ts';
+import { volumeUpkeep } from './scenarios/volume-upkeep.ts';
+import { play } from './volume/play.ts';
+import { FAULTS } from './volume/round.ts';
+
+it('a volume loses nothing through each fault', async () => {
+  expect((await play(volume, { runs: FAULTS.length })).failed).toEqual([]);
+});
+
+it('two volumes outlast lost daemons, networks and disks', async () => {
+  expect((await play(volumeUpkeep)).failed).toEqual([]);
+});
+
+it('an expelled member returns without a reboot', { timeout: 1_200_000 }, async () => {
+  expect((await play(volumeUpkeep, { only: ['wait'] })).failed).toEqual([]);
+});
+
+it('a group on a volume loses nothing in a failover', async () => {
+  expect((await play(volumeFailover)).failed).toEqual([]);
+});
+
+it('without the fence, an isolated member destroys acknowledged lines', async () => {
+  const { summary } = await play(volume, { fault: 'isolate', sabotage: 'fence' });
+  expect(summary?.['lost']).toBeGreaterThan(0);
+  expect(summary?.['lateWrites']).toBeGreaterThan(0);
+});
+
+it('without the pause, an isolated member reads stale data', async () => {
+  const { summary } = await play(volume, { fault: 'isolate', sabotage: 'pause' });
+  expect(summary?.['staleReads']).toBeGreaterThan(0);
+});
