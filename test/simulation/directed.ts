@@ -23,7 +23,12 @@ const PERMUTATIONS = [
   [2, 1, 0],
 ] as const;
 
-function strike(atMs: Millis, fault: FaultName, forMs: Millis, rest: Partial<Strike>): Strike {
+export function strike(
+  atMs: Millis,
+  fault: FaultName,
+  forMs: Millis,
+  rest: Partial<Strike>,
+): Strike {
   return { atMs, fault, forMs, aim: 'any', host: 0, other: 0, group: 0, amount: 0, ...rest };
 }
 

@@ -1,4 +1,5 @@
 /** Scripts drawn from few faults, or directed at one rule, so that what is rare among all comes often. */
+
 import {
   forgetfulVoters,
   fullVoters,
@@ -13,6 +14,7 @@ import {
   unnoticedWork,
 } from './directed.ts';
 import { type Script, type ScriptOptions, type Strike, scriptOf } from './script.ts';
+import { VOLUME_STRIKES } from './volume/directed.ts';
 
 /** `strikes`: instead of those that are drawn. */
 type Scenario = Omit<ScriptOptions, 'seed'> & {
@@ -152,9 +154,15 @@ export const SCENARIOS = {
   'slow stops': { ...directed, strikes: slowStops },
 } as const satisfies Readonly<Record<string, Scenario>>;
 
-export type ScenarioName = keyof typeof SCENARIOS;
+export type ScenarioName = keyof typeof SCENARIOS | keyof typeof VOLUME_STRIKES;
+
+const isOfVolumes = (name: string): name is keyof typeof VOLUME_STRIKES => name in VOLUME_STRIKES;
 
 export function scenarioScript(name: ScenarioName, seed: number): Script {
+  if (isOfVolumes(name)) {
+    const script = scriptOf({ ...directed, seed, family: 'volume', safetyMs: 8_000 });
+    return { ...script, strikes: VOLUME_STRIKES[name](), quorum: ['node1', 'node2'] };
+  }
   const { strikes, maintained = false, unnoticed = false, ...drawn }: Scenario = SCENARIOS[name];
   const script = { ...scriptOf({ ...drawn, seed }), maintained, unnoticed };
   return strikes === undefined ? script : { ...script, strikes: strikes(seed) };

@@ -7,6 +7,7 @@ import { MEMBERS } from './members.ts';
 import { OWNERSHIP } from './ownership.ts';
 import { SETTINGS } from './settings.ts';
 import type { SystemMutant } from './system-mutant.ts';
+import { VOLUMES } from './volumes.ts';
 
 export const SYSTEM: readonly SystemMutant[] = [
   ...OWNERSHIP,
@@ -16,5 +17,6 @@ export const SYSTEM: readonly SystemMutant[] = [
   ...SETTINGS,
   ...DISKS,
   ...GROUPS,
+  ...VOLUMES,
   ...MECHANISMS,
 ];

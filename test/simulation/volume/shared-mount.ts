@@ -89,8 +89,10 @@ export class SharedMount {
     if (this.state !== 'mounting') this.#unreplayed.clear();
   }
 
-  /** Never returns if the mount ends first. The same holds for `append`. */
+  /** Never returns if the mount ends first, and neither does `append`. A cached page stays readable after an error. */
   async read(file: string): Promise<Line> {
+    const cached = this.#cache.get(file);
+    if (cached !== undefined && !this.isPaused) return cached;
     const line = await this.#lock(file, 'shared');
     this.#busy.delete(file);
     return line;
