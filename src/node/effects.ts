@@ -171,6 +171,8 @@ export type Output =
   /** The group may have to start here soon. Its agents may look ahead. */
   | { readonly kind: 'expect-start'; readonly group: GroupId }
   | { readonly kind: 'volume-call'; readonly mount: Mount; readonly call: VolumeCall }
+  /** Pauses the mounts that still rely on the lease of an earlier daemon. */
+  | { readonly kind: 'pause-inherited-volumes' }
   | { readonly kind: 'self-fence'; readonly cause: string }
   | { readonly kind: 'answer'; readonly requestId: number; readonly outcome: Applied | null }
   | {

@@ -211,6 +211,9 @@ export class Runtime {
       case 'volume-call':
         void this.#volumes.perform(output);
         break;
+      case 'pause-inherited-volumes':
+        this.world.guardian.volumes?.endInherited();
+        break;
       case 'self-fence':
         this.world.selfFence(output.cause);
         break;

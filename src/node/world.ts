@@ -20,6 +20,7 @@ import type { NodeEvent } from './events.ts';
 
 /** Port: the guardian process. If the process dies, the port starts a new one. */
 export type Guardian = {
+  readonly volumes?: { endInherited(): void };
   start(handler: (message: FromGuardian) => void): Promise<void>;
   /** A message may be lost. It counts only when the guardian has acknowledged it. */
   send(message: ToGuardian): void;

@@ -228,6 +228,13 @@ export class AddressAgent extends SimulatedAgent {
     return [{ kind: 'block-address', group, address: `${group}/${name}` }];
   }
 
+  /** On a volume, a fit node reports `stopped`. That relies on this check of the real agent. */
+  override fitness(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
+    if (context.volumeDirectories && this.look(definition, context) === OK)
+      return Promise.resolve(failed('ADDRESS_DUPLICATE', 'it is still here'));
+    return super.fitness(definition, context);
+  }
+
   async repair(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
     const { clock, illness } = this.options;
     do await clock.after(5, context.signal);

@@ -69,7 +69,7 @@ class History {
     cluster.start();
     const all = cluster.options.groups.map(({ name }) => name);
     if (!(await this.#served(all, BOOT_LIMIT_MS))) this.#broken('was never served');
-    await this.#volumesWork('every');
+    await this.#volumesWork();
     if (this.#script.maintained) {
       setMode(cluster.leader() ?? cluster.machine('node1'), { kind: 'cluster' }, 'maintenance');
     }
@@ -147,7 +147,7 @@ class History {
     this.#healed = true;
     this.#heal(quorum);
     const groups = cluster.options.groups.map(({ name }) => name);
-    if (await this.#served(groups, LIVE_LIMIT_MS)) return await this.#volumesWork('some');
+    if (await this.#served(groups, LIVE_LIMIT_MS)) return await this.#volumesWork(quorum);
     this.#broken(`is not served by ${quorum.join(', ')} within ${LIVE_LIMIT_MS} ms`);
   }
 
@@ -158,7 +158,7 @@ class History {
     this.#heal(names);
     const groups = cluster.options.groups.map(({ name }) => name);
     await this.#pass(() => false, SETTLE_MS);
-    await this.#volumesWork('every');
+    await this.#volumesWork();
     if (!(await this.#served(groups, LIVE_LIMIT_MS))) this.#broken('is not served in the end');
     const before = this.#epochs();
     await this.#pass(() => false, CALM_MS);
@@ -187,7 +187,7 @@ class History {
     const { founders, options } = this.#cluster;
     founders[options.seed % founders.length]?.powerOff();
     if (!(await this.#served(groups, LIVE_LIMIT_MS))) this.#broken('is not served by one server');
-    await this.#volumesWork('some');
+    await this.#volumesWork([]);
   }
 
   #epochs(): string {
@@ -262,16 +262,22 @@ class History {
     );
   }
 
-  /** All programs of a node make progress from now on. A cut link may keep a healed node out, hence `some`. */
-  async #volumesWork(nodes: 'every' | 'some'): Promise<void> {
+  /**
+   * The programs on every node make progress from now on. While only `healed` are well, a cut link may keep one of them
+   * out. Then one node must make progress, and so must each healed node that has a mount.
+   */
+  async #volumesWork(healed?: readonly string[]): Promise<void> {
     const { clock, volumes } = this.#cluster;
     const fromMs = clock.now();
     for (const volume of volumes) {
-      const mostIdle = nodes === 'every' ? 0 : volume.setting.nodes.length - 1;
-      const works = () => volume.idleSince(fromMs).length <= mostIdle;
-      if ((await this.#pass(works, LIVE_LIMIT_MS)) || this.#isBroken) continue;
-      for (const node of volume.idleSince(fromMs))
-        volume.report(`${nodes} node writes again`, node, volume.describe(node));
+      const late = (): readonly string[] => {
+        const idle = volume.idleSince(fromMs);
+        if (healed === undefined || idle.length === volume.setting.nodes.length) return idle;
+        return idle.filter((node) => healed.includes(node) && volume.on(node) !== undefined);
+      };
+      if ((await this.#pass(() => late().length === 0, LIVE_LIMIT_MS)) || this.#isBroken) continue;
+      for (const node of late())
+        volume.report('every node writes again', node, volume.describe(node));
     }
   }
 

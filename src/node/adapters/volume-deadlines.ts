@@ -13,6 +13,8 @@ type Options = Pick<VolumeGuardOptions, 'clock' | 'pause' | 'log'> & {
 };
 
 const ANSWER_LIMIT_MS: Millis = 2_000;
+/** In place of a request's id. */
+const INHERITED = 0;
 
 export class VolumeDeadlines {
   readonly #options: Options;
@@ -53,7 +55,18 @@ export class VolumeDeadlines {
   guardianReady(inherited: readonly ArmedVolume[]): void {
     for (const message of this.#last.values()) this.#options.send(message);
     for (const message of inherited.filter(({ table }) => !this.#last.has(table))) {
-      this.#last.set(message.table, { ...message, requestId: 0 });
+      this.#last.set(message.table, { ...message, requestId: INHERITED });
+      this.#ownGuard.arm(message);
+    }
+  }
+
+  /** The clock has stood still, so these deadlines come too late. The daemon may not know their volumes yet. */
+  endInherited(): void {
+    for (const last of this.#last.values()) {
+      if (last.requestId !== INHERITED) continue;
+      const message = { ...last, serveUntilMs: 0 };
+      this.#last.set(last.table, message);
+      this.#options.send(message);
       this.#ownGuard.arm(message);
     }
   }

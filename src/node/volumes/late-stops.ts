@@ -40,8 +40,11 @@ export class LateStops {
       verdict.atMs <= (this.endedMs.get(group) ?? 0)
     )
       return [];
-    const isProof = known.definition.resources.every(
-      ({ type }) => RESOURCE_CLASSES[type] !== 'application' || PROVING.includes(type),
+    // `stopped` also ends the wait for the lease. The fitness of a real address proves that it is gone.
+    const isProof = known.definition.resources.every(({ type }) =>
+      RESOURCE_CLASSES[type] === 'application'
+        ? PROVING.includes(type)
+        : type !== 'emulated-address',
     );
     if (!isProof) return [];
     const { node, epoch: expectedEpoch } = open;

@@ -79,7 +79,10 @@ export class LocalVolumes {
           now,
         );
       case 'paused':
-        return this.tellAll({ kind: 'clock-stood-still' }, now);
+        return [
+          { kind: 'pause-inherited-volumes' },
+          ...this.tellAll({ kind: 'clock-stood-still' }, now),
+        ];
       case 'isolated':
         return this.tellAll({ kind: 'void' }, now);
       case 'volume-checked':

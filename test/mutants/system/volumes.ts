@@ -8,7 +8,7 @@ export const VOLUMES: readonly SystemMutant[] = [
     find: 'fencer: fencerOf(volume, evidence.observer),',
     replace: 'fencer: null,',
     breaks: 'Volumes: the disk refuses the dead before a journal is replayed',
-    scenario: 'frozen members',
+    scenario: 'frozen bystanders',
     within: 6,
   },
   {
@@ -26,7 +26,7 @@ export const VOLUMES: readonly SystemMutant[] = [
     find: "isDead: status !== 'left',",
     replace: 'isDead: false,',
     breaks: 'Volumes: the locks of a member go to others only after its unmount or its fence',
-    scenario: 'frozen members',
+    scenario: 'frozen bystanders',
     within: 6,
   },
   {
@@ -94,6 +94,16 @@ export const VOLUMES: readonly SystemMutant[] = [
     within: 6,
   },
   {
+    name: 'heir-ignores-its-standstill',
+    file: 'src/node/adapters/volume-deadlines.ts',
+    find: 'last.requestId !== INHERITED',
+    replace: 'last.requestId >= INHERITED',
+    breaks:
+      'Volumes: a new daemon whose clock stood still pauses the mounts that it has not adopted yet',
+    scenario: 'paused heirs',
+    within: 6,
+  },
+  {
     name: 'extended-member-is-expelled',
     file: 'src/cluster/apply-generation.ts',
     find: 'if (member.extension !== null) return',
@@ -108,7 +118,7 @@ export const VOLUMES: readonly SystemMutant[] = [
     find: 'one.epoch > epoch',
     replace: 'one.epoch < 0',
     breaks: 'Volumes: the next owner of a group waits for the stop or the fence of the last one',
-    scenario: 'frozen members',
+    scenario: 'slow fences',
     within: 6,
   },
   {
@@ -132,8 +142,8 @@ export const VOLUMES: readonly SystemMutant[] = [
   {
     name: 'orphaned-mount-is-never-fenced',
     file: 'src/volume/member-run.ts',
-    find: "this.phase === 'adopting' && self",
-    replace: "this.phase === 'left' && self",
+    find: "this.wasStarted = phase === 'expelled';",
+    replace: 'this.wasStarted = false;',
     breaks: 'Volumes: a new daemon clears the unfinished mount of an earlier one',
     scenario: 'orphaned mounts',
     within: 6,
@@ -154,6 +164,15 @@ export const VOLUMES: readonly SystemMutant[] = [
     replace: '',
     breaks: 'Volumes: one of two members without a link gives up',
     scenario: 'members without a link',
+    within: 6,
+  },
+  {
+    name: 'lost-disk-goes-unnoticed',
+    file: 'src/volume/member-run.ts',
+    find: "verb !== 'unblock'",
+    replace: "verb !== 'unblock' && verb !== 'defend'",
+    breaks: 'Volumes: a member that loses its disk is expelled',
+    scenario: 'members without a disk',
     within: 6,
   },
   {

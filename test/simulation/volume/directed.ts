@@ -6,35 +6,47 @@ import type { Strike } from '../script.ts';
 const FOR_GOOD_MS: Millis = 1_000_000;
 const aim = 'owner';
 
-const cutOff = (atMs: Millis): Strike => strike(atMs, 'isolated', 2_500, { aim, amount: 3 });
+const diskLost = (atMs: Millis, forMs: Millis, host: number) =>
+  [0, 1].map((amount) => strike(atMs, 'san-path-cut', forMs, { host, amount }));
 const twice = (round: (atMs: Millis) => readonly Strike[]) => () => [300, 4_300].flatMap(round);
 
 export const VOLUME_STRIKES = {
-  'cut-off members': twice((atMs) => [cutOff(atMs)]),
   'frozen members': twice((atMs) => [strike(atMs, 'machine-frozen', 1_500, { aim })]),
-  'paused members': twice((atMs) => [strike(atMs, 'machine-paused', 1_500, { aim })]),
+  'frozen bystanders': twice((atMs) => [strike(atMs, 'machine-frozen', 1_500, { host: 2 })]),
+  'slow fences': twice((atMs) => [
+    strike(atMs, 'machine-frozen', 1_500, { aim }),
+    ...[0, 1, 2].map((host) => strike(atMs, 'late-reservation', 1, { host, amount: 200 })),
+  ]),
+  /** Only the heartbeats tell node3 of its pause. Its log and its disk answer late. */
+  'paused members': twice((atMs) => [
+    strike(atMs, 'machine-paused', 1_500, { host: 2 }),
+    strike(atMs + 1_400, 'log-stalls', 500, { host: 2, amount: 200 }),
+    ...diskLost(atMs + 1_400, 500, 2),
+  ]),
   'members with a stopped daemon': twice((atMs) => [
     strike(atMs, 'daemon-stopped', 2_000, { aim }),
   ]),
   'disarmed members': twice((atMs) => [
     strike(atMs, 'disarm', 1, { amount: 501 }),
-    cutOff(atMs + 200),
+    strike(atMs + 200, 'daemon-stopped', 2_500, { aim }),
   ]),
   'members without a guardian': twice((atMs) => [
-    strike(atMs, 'guardian-gone', 1, { aim, amount: 900 }),
-    cutOff(atMs + 10),
+    strike(atMs, 'guardian-gone', 1, { host: 2, amount: 900 }),
+    strike(atMs + 10, 'isolated', 2_500, { host: 2, amount: 3 }),
+    ...diskLost(atMs + 220, 500, 2),
   ]),
   /** The next daemon never gets a lease, and loses the guardian that knows the deadline. */
   'heirs without a guardian': twice((atMs) => [
-    cutOff(atMs),
+    strike(atMs, 'isolated', 2_500, { aim, amount: 3 }),
     strike(atMs + 5, 'daemon-killed', 10, { aim }),
     strike(atMs + 30, 'guardian-killed', 1, { aim }),
   ]),
   /** The clock stands still between the start of the next daemon and its adoption of the long lease. */
   'paused heirs': twice((atMs) => [
-    strike(atMs, 'daemon-restarted', 1, { aim, amount: 25 }),
-    strike(atMs + 90, 'log-stalls', 3_500, { aim, amount: 500 }),
-    strike(atMs + 500, 'machine-paused', 2_500, { aim }),
+    strike(atMs, 'daemon-restarted', 1, { host: 2, amount: 25 }),
+    strike(atMs + 90, 'san-loss', 2_800, { host: 2, amount: 800 }),
+    strike(atMs + 280, 'machine-paused', 2_300, { host: 2 }),
+    strike(atMs + 2_500, 'log-stalls', 500, { host: 2, amount: 200 }),
   ]),
   /** The target still holds a write of the dead member. */
   'slow writes of members': twice((atMs) => [
@@ -57,6 +69,5 @@ export const VOLUME_STRIKES = {
   'members without a link': () => [
     strike(300, 'cut-pair', FOR_GOOD_MS, { host: 2, other: 1, amount: 1 }),
   ],
-  'members without a disk': () =>
-    [0, 1].map((amount) => strike(300, 'san-path-cut', FOR_GOOD_MS, { host: 2, amount })),
+  'members without a disk': () => diskLost(300, FOR_GOOD_MS, 2),
 } as const;
