@@ -9,7 +9,7 @@ import { play } from './run.ts';
 import { scenarioScript } from './scenarios.ts';
 import { scriptOf } from './script.ts';
 
-const SEEDS = process.env['HOLDFAST_LONG'] === '1' ? 200 : 4;
+const SEEDS = process.env['HOLDFAST_LONG'] === '1' ? 60 : 2;
 const NODES = ['node1', 'node2', 'node3'];
 const { setting } = scriptOf({ seed: 2, family: 'volume', nodes: 3, groups: 0 });
 
@@ -21,6 +21,33 @@ it.each(Array.from({ length: SEEDS }, (_, i) => i + 1))(
     expect(violations, score(100)).toEqual([]);
   },
 );
+
+it.each([
+  ['all members die', 3],
+  ['orphaned mounts', 2],
+  ['members without a link', 2],
+  ['heirs without a guardian', 2],
+  ['paused heirs', 2],
+] as const)(
+  'a script that once broke a volume breaks nothing: %s',
+  { timeout: 180_000 },
+  async (name, seed) => {
+    const { violations, score } = await play({
+      script: { ...scenarioScript(name, seed), safetyMs: 4_000 },
+    });
+    expect(violations, score(100)).toEqual([]);
+  },
+);
+
+it('a first start does not wait for a node that may not mount', async () => {
+  const script = scriptOf({ seed: 2, family: 'volume', nodes: 3, groups: 1 });
+  const volumes = (setting.volumes ?? []).map((one) => ({ ...one, nodes: ['node2'] }));
+  const cluster = new Cluster({ ...script.setting, volumes });
+  cluster.start();
+  await cluster.clock.advance(3_000);
+  expect(cluster.owner('g1')?.name).toBe('node2');
+  cluster.end();
+});
 
 describe('a fault of node1', { timeout: 60_000 }, () => {
   /** The nodes that have stood still by the end of this time. */

@@ -7,8 +7,17 @@ export const VOLUMES: readonly SystemMutant[] = [
     file: 'src/cluster/apply-generation.ts',
     find: 'fencer: fencerOf(volume, evidence.observer),',
     replace: 'fencer: null,',
-    breaks: 'Volumes: the disk refuses the dead before a journal is replayed',
+    breaks: 'Volumes: the disk refuses the dead before their locks go to others',
     scenario: 'frozen bystanders',
+    within: 6,
+  },
+  {
+    name: 'first-joiner-does-not-fence',
+    file: 'src/cluster/apply-generation.ts',
+    find: '!isFirst && gone',
+    replace: 'isFirst || gone',
+    breaks: 'Volumes: after the death of all members, the first joiner fences',
+    scenario: 'frozen last members',
     within: 6,
   },
   {

@@ -13,14 +13,19 @@ const twice = (round: (atMs: Millis) => readonly Strike[]) => () => [300, 4_300]
 export const VOLUME_STRIKES = {
   'frozen members': twice((atMs) => [strike(atMs, 'machine-frozen', 1_500, { aim })]),
   'frozen bystanders': twice((atMs) => [strike(atMs, 'machine-frozen', 1_500, { host: 2 })]),
+  /** node1 is the only member when it freezes. */
+  'frozen last members': () => [
+    ...[1, 2].map((host) => strike(300, 'standby', 1_500, { host, other: 1 })),
+    strike(1_200, 'machine-frozen', 3_000, {}),
+  ],
   'slow fences': twice((atMs) => [
     strike(atMs, 'machine-frozen', 1_500, { aim }),
     ...[0, 1, 2].map((host) => strike(atMs, 'late-reservation', 1, { host, amount: 200 })),
   ]),
-  /** Only the heartbeats tell node3 of its pause. Its log and its disk answer late. */
+  /** Only the queued heartbeats tell node3 of its pause. The leader and the disk tell it nothing. */
   'paused members': twice((atMs) => [
     strike(atMs, 'machine-paused', 1_500, { host: 2 }),
-    strike(atMs + 1_400, 'log-stalls', 500, { host: 2, amount: 200 }),
+    strike(atMs + 1_501, 'isolated', 500, { host: 2, amount: 3 }),
     ...diskLost(atMs + 1_400, 500, 2),
   ]),
   'members with a stopped daemon': twice((atMs) => [
@@ -30,11 +35,13 @@ export const VOLUME_STRIKES = {
     strike(atMs, 'disarm', 1, { amount: 501 }),
     strike(atMs + 200, 'daemon-stopped', 2_500, { aim }),
   ]),
-  'members without a guardian': twice((atMs) => [
-    strike(atMs, 'guardian-gone', 1, { host: 2, amount: 900 }),
-    strike(atMs + 10, 'isolated', 2_500, { host: 2, amount: 3 }),
-    ...diskLost(atMs + 220, 500, 2),
-  ]),
+  /** Under a disarm, the loss of all connections does not void the lease. */
+  'members without a guardian': () => [
+    strike(300, 'disarm', 1, { amount: 102 }),
+    strike(400, 'guardian-gone', 1, { amount: 900 }),
+    strike(410, 'isolated', 2_500, { amount: 3 }),
+    ...diskLost(1_090, 500, 0),
+  ],
   /** The next daemon never gets a lease, and loses the guardian that knows the deadline. */
   'heirs without a guardian': twice((atMs) => [
     strike(atMs, 'isolated', 2_500, { aim, amount: 3 }),
@@ -46,7 +53,7 @@ export const VOLUME_STRIKES = {
     strike(atMs, 'daemon-restarted', 1, { host: 2, amount: 25 }),
     strike(atMs + 90, 'san-loss', 2_800, { host: 2, amount: 800 }),
     strike(atMs + 280, 'machine-paused', 2_300, { host: 2 }),
-    strike(atMs + 2_500, 'log-stalls', 500, { host: 2, amount: 200 }),
+    strike(atMs + 2_581, 'isolated', 500, { host: 2, amount: 3 }),
   ]),
   /** The target still holds a write of the dead member. */
   'slow writes of members': twice((atMs) => [
