@@ -24,10 +24,10 @@ it.each(Array.from({ length: SEEDS }, (_, i) => i + 1))(
 
 it.each([
   ['all members die', 3],
-  ['orphaned mounts', 2],
-  ['members without a link', 2],
-  ['heirs without a guardian', 2],
-  ['paused heirs', 2],
+  ['orphaned mounts', 1],
+  ['members without a link', 1],
+  ['heirs without a guardian', 1],
+  ['paused heirs', 1],
 ] as const)(
   'a script that once broke a volume breaks nothing: %s',
   { timeout: 180_000 },
