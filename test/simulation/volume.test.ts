@@ -9,7 +9,8 @@ import { play } from './run.ts';
 import { scenarioScript } from './scenarios.ts';
 import { scriptOf } from './script.ts';
 
-const SEEDS = process.env['HOLDFAST_LONG'] === '1' ? 60 : 2;
+const LONG = process.env['HOLDFAST_LONG'] === '1';
+const SEEDS = LONG ? 60 : 2;
 const NODES = ['node1', 'node2', 'node3'];
 const { setting } = scriptOf({ seed: 2, family: 'volume', nodes: 3, groups: 0 });
 
@@ -22,13 +23,15 @@ it.each(Array.from({ length: SEEDS }, (_, i) => i + 1))(
   },
 );
 
-it.each([
+const ONCE_BROKEN = [
   ['all members die', 3],
   ['orphaned mounts', 1],
   ['members without a link', 1],
   ['heirs without a guardian', 1],
   ['paused heirs', 1],
-] as const)(
+] as const;
+
+it.each(LONG ? ONCE_BROKEN : ONCE_BROKEN.slice(0, 2))(
   'a script that once broke a volume breaks nothing: %s',
   { timeout: 180_000 },
   async (name, seed) => {

@@ -1,4 +1,5 @@
 /** Recorded histories give the same effects again, and their traces hold no secret. */
+
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -11,6 +12,7 @@ import { Replay } from '../../../src/node/trace/replay.ts';
 import { RETAINED_ENTRIES } from '../../../src/raft/log.ts';
 import { holdfast } from '../../cli/holdfast.ts';
 import { HOOK } from '../../mutants/call.ts';
+import { Cluster } from '../../simulation/cluster.ts';
 import { play } from '../../simulation/run.ts';
 import { scriptOf } from '../../simulation/script.ts';
 import { groupNamed, MemoryCluster } from '../memory-cluster.ts';
@@ -41,9 +43,15 @@ it.each(Array.from({ length: SEEDS }, (_, i) => i + 1))(
 
 it('a history with volumes replays', { timeout: 180_000 }, async () => {
   const lines: string[] = [];
-  const script = scriptOf({ seed: 1, family: 'volume', nodes: 3, groups: 1, safetyMs: 4_000 });
-  const { expulsions } = await play({ script, trace: (line) => lines.push(line) });
-  expect(expulsions).toBeGreaterThan(0);
+  const cluster = new Cluster(scriptOf({ seed: 2, family: 'volume', nodes: 3, groups: 1 }).setting);
+  cluster.score.trace = (line) => lines.push(line);
+  cluster.start();
+  cluster.clock.schedule(800, () => cluster.machine('node1').freeze(true));
+  cluster.clock.schedule(1_300, () => cluster.machine('node1').thaw());
+  cluster.clock.schedule(1_500, () => void cluster.machine('node3').restartDaemon(50));
+  await cluster.clock.advance(2_500);
+  cluster.end();
+  expect(cluster.expulsions).toBe(1);
   expect(replayed(lines).steps).toBeGreaterThan(1_000);
 });
 
