@@ -47,6 +47,7 @@ const STAGGER_MS: Millis = 15;
  */
 const RARE_STATISTICS = 'statfs_quantum=2000000';
 const STATISTICS_EVERY_MS: Millis = 30_000;
+const PROGRAMS_FIRST_MS: Millis = 100;
 const FAREWELL_LIMIT_MS: Millis = 3_000;
 const DETACH_EVERY_MS: Millis = 5_000;
 
@@ -283,7 +284,7 @@ export class Gfs2Mount {
     rmSync(this.#recoveryMark, { force: true });
     // A replay leaves the statistics in the cache without a lock. An update drops them, and no peer may come first.
     const hasReplayed = events.has(`change@/fs/gfs2/${this.gfs2.table}`, 'RECOVERY=Done');
-    this.#statisticsMs = clock.now() + (hasReplayed ? 0 : STATISTICS_EVERY_MS);
+    this.#statisticsMs = clock.now() + (hasReplayed ? PROGRAMS_FIRST_MS : STATISTICS_EVERY_MS);
     notify({ kind: 'recovered', generation });
   }
 

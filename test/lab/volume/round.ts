@@ -51,10 +51,13 @@ export async function playRound(room: VolumeLab, fault: Fault, victim: Machine) 
   const tail = new LogTail(heir);
   const faultAt = Date.now();
   await strike(room, fault, cast);
+  // The change waits for the victim's lock. A victim that still hears the heir would hand it over at once.
+  const change = fault === 'freeze' || fault === 'isolate' ? setDigit(heir, 2) : null;
+  change?.catch(() => {}); // Awaited below.
   const hasStarted = () => tail.read().some(({ event }) => event === 'history: volume-started');
   await room.until(hasStarted, 'the next generation starts', { limitMs: LIMIT_MS, intervalMs: 5 });
   const stampAtStart = stampOnDisk(room.lab);
-  const changedAt = staysAlive ? await setDigit(heir, 2) : 0;
+  const changedAt = staysAlive ? await (change ?? setDigit(heir, 2)) : 0;
   const surviving = cast.writers.filter(({ guest }) => survivors.includes(guest));
   await room.goOn(surviving);
   if (fault === 'leave-and-join') {
