@@ -34,7 +34,7 @@ export type Gfs2MountOptions = {
 
 /** The cluster ends a mount or a recovery long before. */
 const KERNEL_LIMIT_MS: Millis = 900_000;
-/** Users get SIGTERM after a quarter of it, and SIGKILL after half. */
+/** Users get SIGKILL after half of it. */
 const UNMOUNT_LIMIT_MS: Millis = 20_000;
 /**
  * A recovery has four barriers. At each, the lowest member and the others poll each other, with sleeps of 20 ms and
@@ -164,7 +164,7 @@ export class Gfs2Mount {
   }
 
   /** mounted -> leaving -> left */
-  async unmount(source: string, signal: AbortSignal): Promise<void> {
+  async unmount(source: string, endGuard: () => Promise<void>, signal: AbortSignal): Promise<void> {
     const { locks, clock } = this.#options;
     const number = this.gfs2.device;
     const { directory } =
@@ -178,10 +178,13 @@ export class Gfs2Mount {
       subject: { source, number, directory },
       writes: null,
       timeoutMs: UNMOUNT_LIMIT_MS,
-      waitsForDaemon: true,
+      isVolume: true,
     });
     // Only the kernel's event counts. It may come after the limit, if much is left to write.
     stop.run().catch(() => {});
+    this.#outlastLease(endGuard, bound.signal).catch(
+      (error: unknown) => bound.signal.aborted || this.fail(error),
+    );
     const isOver = () => events.has(`offline@/kernel/dlm/${this.#name}`) || this.gfs2.isWithdrawn;
     const hasEnded = await pollUntil({ ...bound, timeoutMs: KERNEL_LIMIT_MS }, isOver).finally(() =>
       left.abort(),
@@ -238,6 +241,17 @@ export class Gfs2Mount {
 
   get #isRecovered(): boolean {
     return !existsSync(this.#recoveryMark) && this.#options.locks.isRunning(this.#name);
+  }
+
+  /** When the whole cluster stops, the last member gets no lease any more. A mount without users needs no pause. */
+  async #outlastLease(endGuard: () => Promise<void>, signal: AbortSignal): Promise<void> {
+    const { locks, clock } = this.#options;
+    const isStuck = () => isPaused(this.gfs2) && locks.membersOf(this.#name).length === 1;
+    if (!(await pollUntil({ clock, signal, timeoutMs: KERNEL_LIMIT_MS }, isStuck))) return;
+    await detach({ ...this.#options, gfs2: this.gfs2, signal });
+    if (signal.aborted || this.gfs2.isMounted) return;
+    await endGuard();
+    this.resume();
   }
 
   #updateStatistics(): void {

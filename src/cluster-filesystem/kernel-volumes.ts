@@ -38,6 +38,8 @@ type Membership = {
   readonly filesystem: Gfs2Mount;
   /** Of the latest `arm`. Until the first one, the guardian keeps the deadline of the earlier daemon. */
   serveUntilMs: Millis;
+  /** No program can reach the mount any more, so it needs no lease. */
+  isDetached?: true;
 };
 
 const WATCH_EVERY_MS: Millis = 100;
@@ -125,6 +127,7 @@ export class KernelVolumes implements VolumePort {
     const { clock, guard } = this.#options;
     const membership = this.#membership(mount);
     const { filesystem } = membership;
+    if (membership.isDetached) return;
     membership.serveUntilMs = serveUntilMs;
     const guarded = guard(filesystem.gfs2.table, Math.max(0, serveUntilMs));
     await Promise.all([guarded, serveUntilMs <= clock.now() && pauseMount(filesystem.gfs2)]);
@@ -132,7 +135,13 @@ export class KernelVolumes implements VolumePort {
   }
 
   unmount(mount: Mount, signal: AbortSignal): Promise<void> {
-    return this.#membership(mount).filesystem.unmount(this.#disk(mount).device, signal);
+    const membership = this.#membership(mount);
+    const { filesystem } = membership;
+    const endGuard = () => {
+      membership.isDetached = true;
+      return this.#options.guard(filesystem.gfs2.table, null);
+    };
+    return filesystem.unmount(this.#disk(mount).device, endGuard, signal);
   }
 
   async clear(

@@ -68,10 +68,11 @@ export async function* volumePortContract(subject: VolumeSubject): AsyncGenerato
   await recover(3);
   yield 'the next daemon finds a stopped lock manager';
 
+  await lease(-1);
   await port.unmount(mount, signal);
   await port.clear(mount, { isFenced: false }, signal);
   await join(4);
-  yield 'a member that has left joins again';
+  yield 'the last member leaves without a lease, and joins again';
 
   const end = new AbortController();
   const clearing = port.clear(mount, { isFenced: false }, end.signal).catch(() => {}); // aborted below

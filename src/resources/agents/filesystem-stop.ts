@@ -34,8 +34,11 @@ export type StopOptions = {
   readonly subject: MountedFilesystem;
   /** Closed by the stop; null when nothing was opened at the start. */
   readonly writes: MountWrites | null;
-  /** The kernel's unmount needs an answer of the daemon, so only a child process may call it. */
-  readonly waitsForDaemon?: boolean;
+  /**
+   * The unmount of a volume needs an answer of the daemon, so only a child process may call it. Its users get SIGTERM
+   * at once, because no group has asked them to exit.
+   */
+  readonly isVolume?: boolean;
   readonly clock: Clock;
   readonly timeoutMs: Millis;
   readonly signal: AbortSignal;
@@ -68,7 +71,7 @@ export class FilesystemStop {
     const { subject, clock, signal } = this.#options;
     const { directory, source: device } = subject;
     const arrived = await this.#writeBack();
-    if (arrived !== null && !this.#options.waitsForDaemon && mountOn(directory, subject) !== null) {
+    if (arrived !== null && !this.#options.isVolume && mountOn(directory, subject) !== null) {
       await this.#within(SIGKILL_FROM, unmountDirectly(directory));
     }
     let found: Holders | null = null;
@@ -110,7 +113,8 @@ export class FilesystemStop {
   /** Ends the holders, and returns the errors. */
   async #end({ copies, loops, users }: Holders): Promise<readonly string[]> {
     const refusals: string[] = [];
-    if (this.#isOver(SIGTERM_FROM)) for (const user of users) this.#signal(user);
+    if (this.#options.isVolume || this.#isOver(SIGTERM_FROM))
+      for (const user of users) this.#signal(user);
     for (const copy of copies) refusals.push(...(await this.#unmount(copy)));
     for (const loop of loops) refusals.push(...(await this.#command('losetup', '--detach', loop)));
     return refusals;

@@ -109,7 +109,7 @@ class Scan {
       );
       const isRootOnVolume =
         mountOver(linkOf(`/proc/${pid}/root`), this.#tableOf(process.pid))?.type === 'gfs2';
-      if (!isBehindVolume && !isRootOnVolume) this.#close(`/proc/${pid}/root${directory}`);
+      if (!isBehindVolume && !isRootOnVolume) this.#close(factsOf(`/proc/${pid}/root${directory}`));
     }
     return table;
   }
@@ -117,11 +117,10 @@ class Scan {
   /** A process whose root lies on the volume runs a program from there, and is stopped. */
   #closeWorkingDirectory(pid: number, table: readonly Mount[]): void {
     const link = `/proc/${pid}/cwd`;
-    if (mountOver(linkOf(link), table)?.device === this.#device) this.#close(link);
+    if (mountOver(linkOf(link), table)?.device === this.#device) this.#close(factsOf(link));
   }
 
-  #close(directory: string): void {
-    const facts = factsOf(directory);
+  #close(facts: string): void {
     if (this.#isOurs(facts)) this.#gfs2.giveUpLock(/^ino:\s*(\d+)/m.exec(facts)?.[1] ?? '');
   }
 
@@ -131,7 +130,11 @@ class Scan {
 
   async #hasOpenFile(pid: number): Promise<boolean> {
     for (const fd of namesIn(`/proc/${pid}/fdinfo`).toReversed()) {
-      if (this.#isOurs(textOf(`/proc/${pid}/fdinfo/${fd}`))) return true;
+      const facts = textOf(`/proc/${pid}/fdinfo/${fd}`);
+      // Such a descriptor cannot read. It may belong to the guardian's scan, which must never be stopped.
+      const isOnlyPath = Number.parseInt(/^flags:\s*(\d+)/m.exec(facts)?.[1] ?? '', 8) & O_PATH;
+      if (isOnlyPath) this.#close(facts);
+      else if (this.#isOurs(facts)) return true;
       await this.#slices.next();
     }
     return false;

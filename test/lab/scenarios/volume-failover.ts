@@ -3,12 +3,13 @@
  * after the other, with the same machines, times and load.
  */
 import { spread } from '../../../benchmarks/quantile.ts';
+import { LogTail } from '../campaign/log-tail.ts';
 import { daemonFiles } from '../daemon-command.ts';
 import { FailoverLab } from '../failover-lab.ts';
 import { until } from '../kernel/index.ts';
 import { GROUP, VOLUME } from '../lab-config.ts';
 import type { Scenario, ScenarioContext } from '../scenario.ts';
-import { holdfast, VolumeLab } from '../volume/volume-lab.ts';
+import { holdfast, isolation, VolumeLab } from '../volume/volume-lab.ts';
 import { noteOutage, verdict } from './story.ts';
 
 const FAULTS = ['move', 'daemon-kill', 'power-loss'] as const;
@@ -46,8 +47,28 @@ async function measure(
     }
     outagesMs[fault] = spread(outages);
   }
-  await verdict(all, report);
   return outagesMs;
+}
+
+/** The owner kills its application while the mount is paused. */
+async function loseMajority(room: VolumeLab): Promise<void> {
+  const { lab, all, report } = room;
+  const { id, epoch } = await all.served();
+  const [before] = await room.mountedOn(lab.nodes);
+  const tail = new LogTail(lab.guest(id));
+  await lab.cut(...isolation(1), ...isolation(2));
+  await room.until(
+    () => tail.read().some(({ event }) => event.endsWith('is killing here')),
+    'the hard expiry',
+  );
+  await lab.restoreAll();
+  await all.served({ after: epoch });
+  await all.answered();
+  const [after] = await room.mountedOn(lab.nodes);
+  report.check(
+    'a lost majority costs the owner no mount',
+    after?.generation === before?.generation,
+  );
 }
 
 /** Gives the next cluster fresh machines and a free disk. */
@@ -80,10 +101,13 @@ export const volumeFailover: Scenario = {
       say: (line) => report.say(line),
     });
     const ownDiskMs = await measure(context, own, async () => {});
+    await verdict(own, report);
     await startAfresh(own);
     const room = await VolumeLab.start(context, { names: [VOLUME], groups: undefined });
     const volumeMs = await measure(context, room.all, () => room.mountedOn(lab.nodes));
     report.say(JSON.stringify({ ownDiskMs, volumeMs }));
+    await loseMajority(room);
+    await verdict(room.all, report);
     return { ...report.done(), summary: { rounds: context.runs, ownDiskMs, volumeMs } };
   },
 };

@@ -7,7 +7,7 @@ import type { Scenario } from '../scenario.ts';
 import { longestStillMs } from '../volume/judges.ts';
 import { killAll } from '../volume/round.ts';
 import { User } from '../volume/user.ts';
-import { LIMIT_MS, VolumeLab } from '../volume/volume-lab.ts';
+import { isolation, LIMIT_MS, VolumeLab } from '../volume/volume-lab.ts';
 import { powerCycled } from './story.ts';
 
 type Trouble = (room: VolumeLab, writers: readonly User[]) => Promise<unknown>;
@@ -16,8 +16,6 @@ const QUIET_MS = 1_000;
 /** Longer than GFS2's usual 30 s between two updates of its statistics. */
 const LONG_ISOLATION_MS = 35_000;
 const RETURN_LIMIT_MS = 13 * 60_000;
-
-const isolation = (guest: number) => ([1, 2] as const).map((network) => ({ guest, network }));
 
 function resetsOf({ lab }: VolumeLab, { name }: Machine): number {
   return (

@@ -12,7 +12,7 @@ import { VOLUME } from '../lab-config.ts';
 import { powerCycled } from '../scenarios/story.ts';
 import { longestStillMs, staleReads, THAW_ALLOWANCE_MS } from './judges.ts';
 import { User, type Way } from './user.ts';
-import { holdfast, LIMIT_MS, type VolumeLab } from './volume-lab.ts';
+import { holdfast, isolation, LIMIT_MS, type VolumeLab } from './volume-lab.ts';
 
 export const FAULTS = [
   'freeze',
@@ -97,7 +97,7 @@ async function strike(room: VolumeLab, fault: Fault, { victim, heir }: Cast): Pr
     case 'storage-cut':
       return await lab.cut({ guest: victim.id, network: 0 });
     case 'isolate':
-      return await lab.cut({ guest: victim.id, network: 1 }, { guest: victim.id, network: 2 });
+      return await lab.cut(...isolation(victim.id));
     case 'leave-and-join':
       return await holdfast(victim, `standby ${victim.name}`);
     case 'two-deaths':

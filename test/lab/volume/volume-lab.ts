@@ -9,10 +9,14 @@ import type { Report, ScenarioContext } from '../scenario.ts';
 import { lostLines } from './judges.ts';
 import { installUser, shareClock, User } from './user.ts';
 
-export const LIMIT_MS = 40_000;
+export const LIMIT_MS = 90_000;
 /** The file system ends before the LUN, whose last block takes the stamps. */
 const BLOCKS = 122_880;
 const WAYS = ['append', 'flock', 'fcntl'] as const;
+
+/** The cuts that take both interconnects from a node. */
+export const isolation = (guest: number) =>
+  ([1, 2] as const).map((network) => ({ guest, network }));
 
 type Context = Pick<ScenarioContext, 'lab' | 'report' | 'sabotage'>;
 type Options = Partial<FailoverLabOptions> & {

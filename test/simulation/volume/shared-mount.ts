@@ -129,9 +129,9 @@ export class SharedMount {
     this.state = 'unmounting';
     for (const file of files) void this.giveUp(file);
     await this.until(() => this.#wanted.size === 0);
-    await this.until(
-      () => !this.isPaused && !this.#isBlocked && this.locks.tryLock('live', 'shared'),
-    );
+    // A lone member ends the pause when its users are gone.
+    const mayLock = () => !this.isPaused || this.locks.members.length === 1;
+    await this.until(() => mayLock() && !this.#isBlocked && this.locks.tryLock('live', 'shared'));
     this.withdraw();
     this.locks.held.clear();
     this.state = 'gone';
