@@ -3,7 +3,7 @@
 import { groupsToMove, rebootingNode } from '../cluster/apply-reboot.ts';
 import { memberOf, modeOf } from '../cluster/queries.ts';
 import type { ClusterState } from '../cluster/state.ts';
-import { allVolumes, groupsOn, membershipOf } from '../cluster/volume-queries.ts';
+import { allVolumes, groupsOn, membershipOf, unwantedOn } from '../cluster/volume-queries.ts';
 import type { NodeId } from '../lib/ids.ts';
 import type { ClusterStatus } from './operator.ts';
 
@@ -24,7 +24,7 @@ export function rebootWaitsFor(
   const helping = witness?.problem || witness?.countedBy === node ? 0 : witnesses;
   if (!status.quorate || (staying.length + helping) * 2 <= voters.length + witnesses)
     return 'a majority of the voters without this node';
-  if (turn === null) return null;
+  if (turn === null) return awaitedMount(state, node);
   const owned = groupsToMove(state, node);
   if (owned.length > 0) return `${owned.join(', ')} to move away`;
   const mounted = allVolumes(state).find(
@@ -41,4 +41,14 @@ export function rebootWaitsFor(
       modeOf(state, group) === 'online',
   );
   return starting === undefined ? null : `${starting.definition.group} to be served again`;
+}
+
+/** The node that rebooted before this one may not have mounted again yet, or its new kernel cannot. */
+function awaitedMount(state: ClusterState, node: NodeId): string | null {
+  const needed = allVolumes(state).find((volume) => {
+    const wanted = Object.keys(state.members).filter((one) => !unwantedOn(state, volume, one));
+    const mounted = wanted.filter((one) => membershipOf(volume, one)?.status === 'mounted');
+    return wanted.length > 1 && mounted.length === 1 && mounted[0] === node;
+  });
+  return needed === undefined ? null : `another node to mount volume ${needed.definition.volume}`;
 }

@@ -4,10 +4,12 @@
  */
 import type { GroupId, NodeId } from '../lib/ids.ts';
 import type { CommandOf } from './command.ts';
+import type { GroupDefinition } from './definition.ts';
 import { allowsNode, policyOf } from './policy.ts';
 import { memberOf, membersInOrder } from './queries.ts';
 import { accept, type Ruling, refuse, withMember } from './ruling.ts';
 import type { ClusterState, MemberState } from './state.ts';
+import { volumeOf, volumesUsedBy } from './volume-queries.ts';
 
 export function reboot(
   state: ClusterState,
@@ -70,7 +72,15 @@ export function groupsToMove(state: ClusterState, node: NodeId): readonly GroupI
   return Object.values(state.groups)
     .filter(
       ({ owner, definition }) =>
-        owner === node && others.some((one) => allowsNode(policyOf(definition), one)),
+        owner === node && others.some((one) => mayRunOn(state, definition, one)),
     )
     .map(({ definition }) => definition.group);
+}
+
+function mayRunOn(state: ClusterState, group: GroupDefinition, node: NodeId): boolean {
+  const limits = volumesUsedBy(group).map((name) => volumeOf(state, name)?.definition.nodes ?? []);
+  return (
+    allowsNode(policyOf(group), node) &&
+    limits.every((nodes) => nodes.length === 0 || nodes.includes(node))
+  );
 }

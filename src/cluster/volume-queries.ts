@@ -90,6 +90,8 @@ export function unfencedOwners(
 ): readonly { readonly volume: string; readonly node: NodeId }[] {
   return volumesUsedBy(definition).flatMap((volume) => {
     const { members = [], gone = [] } = volumeOf(state, volume) ?? {};
+    // No node can fence now, and none can get the group. The first joiner fences before it mounts.
+    if (members.length === 0) return [];
     return [...members, ...gone.filter(({ isDead, isFenced }) => isDead && !isFenced)]
       .filter(({ node, epoch }) => unfinished.some((one) => one.node === node && one.epoch > epoch))
       .map(({ node }) => ({ volume, node }));

@@ -17,6 +17,7 @@ import { heldDiskStories } from '../resources/stories/held-disks.ts';
 import { labs } from '../resources/stories/labs.ts';
 import { sourceStories } from '../resources/stories/sources.ts';
 import { strangeLinkStories } from '../resources/stories/strange-links.ts';
+import { bindOnVolume } from '../resources/stories/volume-binds.ts';
 import { DiskStage } from '../resources/support/disk-stage.ts';
 import { NetworkStage } from '../resources/support/network-stage.ts';
 import { reporting } from './report-line.ts';
@@ -52,6 +53,7 @@ try {
     ...sourceStories(network),
     ...following,
     ...filesystemStories(disks),
+    bindOnVolume(directory),
     ...(brief
       ? []
       : [...durabilityStories(disks), ...injuryStories(disks), ...heldDiskStories(disks)]),

@@ -145,11 +145,15 @@ export class LocalVolumes {
     const { restartWithinMs } = this;
     this.hasNews = false;
     const begun = allVolumes(replica.state).flatMap((volume) => this.begin(volume, now));
-    const followed = [...this.memberships.keys()].flatMap((name) => {
-      const users = groupsOn(replica.state, name).filter(({ definition }) =>
-        groups.owned(definition.group),
-      );
-      const disarmed = users.find((one) => one.owner === config.node && one.disarmed)?.disarmed;
+    const names = [...this.memberships.keys()];
+    const usersOf = (name: string) =>
+      groupsOn(replica.state, name).filter(({ definition }) => groups.owned(definition.group));
+    // A disarm covers all memberships, because the expulsion from one volume ends the others too.
+    const disarmed = names
+      .flatMap(usersOf)
+      .find((one) => one.owner === config.node && one.disarmed)?.disarmed;
+    const followed = names.flatMap((name) => {
+      const users = usersOf(name);
       const mustLeave = this.isLeaving && restartWithinMs === null && users.length === 0;
       return this.tell(
         name,

@@ -30,7 +30,7 @@ export type MembershipEvent =
 type Wishes = {
   readonly mustLeave: boolean;
   readonly restartWithinMs: Millis | null;
-  /** Of a group that runs here on this volume. */
+  /** Of a group that runs here on any volume. */
   readonly disarmed: GroupState['disarmed'];
 };
 

@@ -2,7 +2,8 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import type { Command } from '../../../src/cluster/command.ts';
 import { OwnReboot } from '../../../src/node/operator/own-reboot.ts';
-import { MemoryCluster } from '../memory-cluster.ts';
+import { aVolume, usingVolume } from '../../volume/a-volume.ts';
+import { groupNamed, MemoryCluster } from '../memory-cluster.ts';
 
 const NODES = ['node1', 'node2', 'node3'];
 let cluster: MemoryCluster;
@@ -96,4 +97,38 @@ test('a machine that refuses to reboot comes online again, and the history says 
   queue('node1');
   await reach(() => state()?.history.at(-1)?.detail === 'failed, inhibited');
   expect([modes()[0], steps()]).toEqual(['online', []]);
+});
+
+async function bootWithVolume(nodes: readonly string[], hasGroup = false): Promise<void> {
+  const group = groupNamed('g', NODES);
+  const resources = [usingVolume(), ...group.resources.slice(2)];
+  const groups = hasGroup ? [{ ...group, resources }] : [];
+  const volumes = [aVolume({ interconnect: 'ic1', nodes })];
+  cluster.end();
+  cluster = new MemoryCluster({ nodes: 3, profile: 'safe', groups, volumes });
+  cluster.start();
+  await reach(() => cluster.volumes.users() === nodes.join());
+  NODES.forEach(attend);
+}
+
+test('the last member of a volume waits until the rebooted one has mounted it again', async () => {
+  await bootWithVolume(['node1', 'node2']);
+  cluster.volumes.hanging.add('node1 check');
+  queue('node1');
+  await reach(() => rebooted.length === 1);
+  queue('node2');
+  await reach(() => steps().length === 1 && modes()[0] === 'online');
+  await pass(3_000);
+  expect([steps(), cluster.volumes.users()]).toEqual([['queued'], 'node2']);
+  cluster.volumes.hanging.clear();
+  await reach(() => rebooted.length === 2 && cluster.volumes.users() === 'node1,node2');
+  expect(state()?.history.filter(({ event }) => event === 'volume-expelled')).toEqual([]);
+});
+
+test('a group whose volume allows no other node stops with the machine, and comes back', async () => {
+  await bootWithVolume(['node1'], true);
+  await reach(() => cluster.serving() === 'node1');
+  queue('node1');
+  await reach(() => rebooted.length === 1);
+  await reach(() => cluster.serving() === 'node1');
 });

@@ -186,6 +186,16 @@ describe('a member of a volume', () => {
     ).toEqual([1, 1, 0]);
   });
 
+  it('whose log has no room still takes part in a generation', async () => {
+    await boot();
+    node3().log.syncMs = 600_000;
+    node3().runtime.post({ kind: 'log-problem', problem: 'DATA_DISK_FULL' });
+    const subject = { kind: 'node', node: 'node2' } as const;
+    submit({ kind: 'set-mode', subject, mode: 'standby', by: 'test' });
+    await runsOn('node1,node3');
+    expect(lines('volume-expelled')).toEqual([]);
+  });
+
   it('unmounts when all daemons stop at once', async () => {
     await boot();
     await finish(
@@ -207,9 +217,12 @@ describe('a member of a volume', () => {
 });
 
 describe('a group on a volume', () => {
-  async function bootWithGroup(): Promise<void> {
+  async function bootWithGroup(volumes = [SHARED]): Promise<void> {
     const group = groupNamed('g', ['node3', 'node2']);
-    await boot({ groups: [{ ...group, resources: [usingVolume(), ...group.resources.slice(2)] }] });
+    await boot({
+      volumes,
+      groups: [{ ...group, resources: [usingVolume(), ...group.resources.slice(2)] }],
+    });
     await until(() => state().groups['g']?.phase === 'serving');
     expect(cluster.serving()).toBe('node3');
   }
@@ -244,6 +257,17 @@ describe('a group on a volume', () => {
     expect(lines('volume-left')[0]?.index).toBeGreaterThan(lines('stopped')[0]?.index ?? Infinity);
   });
 
+  it('lets its dead owner leave the cluster when no member is left to fence it', async () => {
+    await bootWithGroup();
+    const definition = { ...SHARED, nodes: ['node3'] };
+    submit({ kind: 'define-volume', definition, expectedRevision: 1, by: 'test' });
+    await runsOn('node3');
+    node3().powerOff();
+    submit({ kind: 'set-volume-mode', volume: 'shared', mode: 'standby', by: 'test' });
+    submit({ kind: 'set-role', node: 'node3', role: 'leaving', by: 'test' });
+    await until(() => state().members['node3'] === undefined);
+  });
+
   it('follows the loss of the disk', async () => {
     await bootWithGroup();
     cluster.volumes.hanging.add('node3 defend');
@@ -267,8 +291,9 @@ describe('a group on a volume', () => {
     },
   );
 
-  it('keeps its mount while it is disarmed', async () => {
-    await bootWithGroup();
+  it('keeps all mounts of its node while it is disarmed', async () => {
+    await bootWithGroup([SHARED, OTHER]);
+    await until(() => cluster.volumes.users('other') === ALL);
     submit({
       kind: 'disarm',
       groups: ['g'],
@@ -280,6 +305,7 @@ describe('a group on a volume', () => {
     cut('node3');
     await cluster.clock.advance(8_000);
     expect([cluster.serving(), cluster.volumes.users()]).toEqual(['node3', ALL]);
+    expect(lines('volume-expelled')).toEqual([]);
     node3().powerOff();
     submit({ kind: 'arm', groups: ['g'], force: true, by: 'test' });
     await hasMoved();
