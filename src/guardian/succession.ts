@@ -57,7 +57,9 @@ export async function offerGroups(
   listening();
   const untilMs = clock.now() + LONGEST_STAY_MS;
   await untilUnarmed(guardian, clock);
-  while (volumes?.armed.length && clock.now() < untilMs) await clock.after(LOOK_EVERY_MS);
+  // `systemctl stop` removes the socket. A guardian that no successor can find would keep pausing its volumes.
+  while (volumes?.armed.length && isOwnSocket(path) && clock.now() < untilMs)
+    await clock.after(LOOK_EVERY_MS);
   await once(server.close(), 'close');
 }
 

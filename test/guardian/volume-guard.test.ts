@@ -70,3 +70,19 @@ it('the next guardian gets the deadline and holds the monitor', async () => {
   expect([old.guard.armed, next.guard.armed]).toEqual([[], armed]);
   expect(next.holdMonitor).toHaveBeenCalled();
 });
+
+it('waits for no successor after systemd has removed the socket', async () => {
+  const directory = mkdtempSync(join(tmpdir(), 'holdfast-next-'));
+  const { guard, arm } = aGuard();
+  arm(0);
+  const after = vi.fn(async () => rmSync(directory, { recursive: true }));
+  await offerGroups({ groups: [] } as unknown as Guardian, {
+    path: join(directory, 'socket'),
+    clock: { ...monotonicClock, after },
+    volumes: guard,
+    listening: () => {},
+    found: () => {},
+  });
+  expect(after).toHaveBeenCalledOnce();
+  expect(guard.armed).toHaveLength(1);
+});
