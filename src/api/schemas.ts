@@ -115,7 +115,7 @@ const mountStatus = fields({
     .describe('`expelled`: the node lives, and cannot mount again before its old mount is gone'),
   epoch: epoch.nullable().describe('of its membership'),
   wanted: z.boolean().describe('false: an operator keeps the volume off this node'),
-  code: text.nullable().describe('what keeps it out'),
+  code: text.nullable().describe('what keeps it out, or why its mount is degraded'),
   why: text,
 });
 export type MountStatus = z.infer<typeof mountStatus>;

@@ -172,6 +172,7 @@ function volumeDangers(
       if (state === 'expelled')
         return danger(`${node} was expelled from ${volume}, and ${fate}`, why);
       if (!wanted || code === null || NO_DANGER.includes(code)) return [];
+      if (state === 'mounted') return danger(`${volume} is degraded on ${node}: ${code}`, why);
       return danger(`${node} cannot mount ${volume}: ${code}`, why);
     }),
   ];

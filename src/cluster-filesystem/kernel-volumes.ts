@@ -17,11 +17,26 @@ import { abortable } from '../system/deadline.ts';
 import { pauseMount } from '../system/disk/gfs2-pause.ts';
 import { initiatorNames } from '../system/disk/initiator-names.ts';
 import { SingleFlight } from '../system/single-flight.ts';
-import type { Generation, Mount, Notice, Notify, Peer, VolumePort } from '../volume/port.ts';
-import { Dlm } from './dlm.ts';
+import type {
+  Generation,
+  Mount,
+  Notice,
+  Notify,
+  Peer,
+  VolumePort,
+  Warning,
+} from '../volume/port.ts';
+import { Dlm, socketAddress } from './dlm.ts';
 import { checkFormat, prepareKernel } from './fitness.ts';
 import { Gfs2Mount } from './gfs2-mount.ts';
-import { type Detours, detoursTo, hostOn, type Reaches, setDetours } from './lock-network.ts';
+import {
+  type Detours,
+  detoursTo,
+  hostOn,
+  type Reaches,
+  setDetours,
+  stalledHosts,
+} from './lock-network.ts';
 
 export type KernelVolumesOptions = {
   readonly clock: AlarmClock;
@@ -43,6 +58,7 @@ type Membership = {
 };
 
 const WATCH_EVERY_MS: Millis = 100;
+const SOCKETS_EVERY_MS: Millis = 10_000;
 const DEGRADED = 190;
 
 export class KernelVolumes implements VolumePort {
@@ -50,11 +66,12 @@ export class KernelVolumes implements VolumePort {
   readonly #locks = new Dlm();
   readonly #disks = new Map<string, { readonly definition: object; readonly disk: SharedDisk }>();
   readonly #memberships = new Map<string, Membership>();
-  readonly #lastDefence = new Map<string, Outcome['code']>();
   readonly #flights = new SingleFlight<void>();
   /** Null: an earlier daemon may have left some. */
   #detours: Detours | null = null;
   #family = 0;
+  #stalled: readonly Buffer[] = [];
+  #nextSocketsMs: Millis = 0;
 
   constructor(options: KernelVolumesOptions) {
     this.#options = options;
@@ -113,14 +130,12 @@ export class KernelVolumes implements VolumePort {
     this.#membership(mount).filesystem.unblock(generation);
   }
 
-  async defend(mount: Mount, generation: Generation, signal: AbortSignal): Promise<void> {
+  async defend(mount: Mount, generation: Generation, signal: AbortSignal): Promise<Warning | null> {
     const outcome = await this.#disk(mount).defend(viewOf(mount, generation), signal);
     demand(outcome);
     const { code, detail, status } = outcome;
-    const { volume } = mount.definition;
-    if (status === DEGRADED && code !== this.#lastDefence.get(volume))
-      this.#options.logger.warn(`the disk of volume ${volume} is degraded`, { code, detail });
-    this.#lastDefence.set(volume, code);
+    const degraded = status === DEGRADED && code ? { code, detail } : null;
+    return this.#blockedLocks(mount, generation) ?? degraded;
   }
 
   async arm(mount: Mount, { serveUntilMs }: LeaseEnd): Promise<void> {
@@ -182,11 +197,10 @@ export class KernelVolumes implements VolumePort {
 
   #disk({ definition: { volume, disk: definition }, node }: Mount): SharedDisk {
     const known = this.#disks.get(volume);
-    if (known !== undefined && isDeepStrictEqual(known.definition, definition.parameters))
-      return known.disk;
+    if (known !== undefined && isDeepStrictEqual(known.definition, definition)) return known.disk;
     known?.disk.close();
     const disk = new SharedDisk(definition, { initiator: node, clock: this.#options.clock });
-    this.#disks.set(volume, { definition: definition.parameters, disk });
+    this.#disks.set(volume, { definition, disk });
     return disk;
   }
 
@@ -197,6 +211,32 @@ export class KernelVolumes implements VolumePort {
       filesystem.inspect();
       void this.#route();
       await clock.after(WATCH_EVERY_MS);
+    }
+  }
+
+  /** As of the last look at the sockets, because a late defence would end the membership. */
+  #blockedLocks({ definition }: Mount, { members }: Generation): Warning | null {
+    const { clock, reaches } = this.#options;
+    if (members.length > 1 && clock.now() >= this.#nextSocketsMs) void this.#lookAtSockets();
+    const blocked = members.find(
+      (peer) =>
+        this.#stalled.some((host) =>
+          host.equals(socketAddress(hostOn(peer, definition.interconnect))),
+        ) && Object.keys(peer.addresses).some((name) => reaches(peer.node, name)),
+    );
+    if (blocked === undefined) return null;
+    return { code: 'VOLUME_LOCKS_BLOCKED', detail: `its locks do not reach ${blocked.node}` };
+  }
+
+  async #lookAtSockets(): Promise<void> {
+    const { clock, logger } = this.#options;
+    const isFirst = this.#nextSocketsMs === 0;
+    this.#nextSocketsMs = clock.now() + SOCKETS_EVERY_MS;
+    try {
+      this.#stalled = (await stalledHosts()).map(socketAddress);
+    } catch (error) {
+      this.#stalled = [];
+      if (isFirst) logger.warn('the lock traffic cannot be watched', { detail: String(error) });
     }
   }
 

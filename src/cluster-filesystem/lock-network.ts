@@ -18,6 +18,8 @@ export const DLM_PORT = 21_064;
 const TABLE = DLM_PORT;
 const PROBE_LIMIT_MS: Millis = 2_000;
 const COMMAND_LIMIT_MS: Millis = 10_000;
+/** TCP doubles its wait from 200 ms, so these take three seconds. */
+const STALLED_RETRIES = 4;
 
 /** The gateway for each address that needs one. */
 export type Detours = Readonly<Record<string, string>>;
@@ -59,6 +61,21 @@ export async function setDetours(family: number, detours: Detours): Promise<void
   if (routes.length === 0) return;
   const { status, stderr } = await ip([...routes, ...rules('add')]);
   if (status !== 0) throw new HoldfastError('NETWORK_CHANGE_REFUSED', { reason: stderr.trim() });
+}
+
+/** The hosts that acknowledge none of the lock manager's packets. An idle connection looks well. */
+export async function stalledHosts(): Promise<readonly string[]> {
+  const filter = `( sport = :${DLM_PORT} or dport = :${DLM_PORT} )`;
+  const { stdout } = await run(['ss', '-Htno', filter], { timeoutMs: COMMAND_LIMIT_MS });
+  return stalledIn(stdout);
+}
+
+/** Reads the output of ss(8). The lock manager gives a new connection up early, so one retry counts there. */
+export function stalledIn(sockets: string): readonly string[] {
+  const waiting = /^(ESTAB|SYN-SENT) .* (\S+) +timer:\((?:on|persist),[^,]*,(\d+)\)/gm;
+  return [...sockets.matchAll(waiting)]
+    .filter(([, state, , retries]) => Number(retries) >= (state === 'ESTAB' ? STALLED_RETRIES : 1))
+    .flatMap(([, , peer]) => parseEndpoint(peer)?.host ?? []);
 }
 
 /**

@@ -217,14 +217,30 @@ export function memberReport(
       const line = { event: 'volume-running', node, stamps: report.stamps, detail } as const;
       return acceptVolume(state, { ...after, phase: 'running', gone: [], retries: 0 }, line);
     }
+    case 'health':
+      return health(state, volume, member, report);
     default:
       return acceptVolume(state, withChangedMember(volume, node, changeOf(member, report)));
   }
 }
 
+function health(
+  state: ClusterState,
+  volume: VolumeState,
+  { node, warning: before }: VolumeMember,
+  { code, detail }: Extract<MemberReport, { kind: 'health' }>,
+): Ruling {
+  if (code === (before?.code ?? null)) return accept(state);
+  const warning = code === null ? null : { code, detail: clipped(detail) };
+  const line: Line = warning
+    ? { event: 'volume-degraded', node, detail: `${code}: ${warning.detail}` }
+    : { event: 'volume-well', node };
+  return acceptVolume(state, withChangedMember(volume, node, { warning }), line);
+}
+
 function changeOf(
   { step, failure, extension, isPaused }: VolumeMember,
-  report: Exclude<MemberReport, { kind: 'fenced' | 'recovered' }>,
+  report: Exclude<MemberReport, { kind: 'fenced' | 'recovered' | 'health' }>,
 ): Partial<VolumeMember> {
   switch (report.kind) {
     case 'stopped':

@@ -119,6 +119,8 @@ const memberReportSchema = z.discriminatedUnion('kind', [
   // It has unmounted in order.
   kind('left', {}),
   kind('failed', { code: name, detail: text }),
+  // `code` says why the mount is degraded. Null: it is well again.
+  kind('health', { code: name.nullable(), detail: text }),
   // No process uses the mount in this epoch again, so its lease needs no wait.
   kind('paused', {}),
   kind('extend', extensionFields),

@@ -155,6 +155,8 @@ const volumeMemberSchema = fields({
   /** Its last report in this generation. */
   step: z.enum(['none', 'stopped', 'recovered', 'stalled']),
   wantsToLeave: z.boolean(),
+  /** Only for operators: no decision reads it. */
+  warning: fields({ code: name, detail: text }).nullable().optional(),
   /** Why it must be expelled. */
   failure: fields({ code: name, detail: text }).nullable(),
   extension: extensionSchema.nullable(),
@@ -244,6 +246,8 @@ export const historyEntrySchema = fields({
     'volume-left',
     'volume-expelled',
     'volume-retried',
+    'volume-degraded',
+    'volume-well',
     'volume-fenced',
     'volume-started',
     'volume-running',

@@ -1441,6 +1441,10 @@ export const PROBLEMS = {
     cause: 'the disk of the volume or the kernel did not answer in time',
     remedy: 'check the paths to the disk, and read the log of the kernel',
   },
+  VOLUME_LOCKS_BLOCKED: {
+    cause: 'a member answers heartbeats but no lock requests, so programs on the volume may hang',
+    remedy: 'open TCP port 21064 between the nodes on all interconnects, and compare their MTUs',
+  },
   VOLUME_LOCKS_UNREACHABLE: {
     cause: 'the node has no direct link to a member of the volume, so they cannot exchange locks',
     remedy:

@@ -83,6 +83,7 @@ export type VolumeEvent = { readonly volume: string; readonly epoch: Epoch } & (
   | (CallEnd & {
       readonly kind: 'volume-done';
       readonly verb: RunCall['verb'];
+      readonly warning?: Failure;
       readonly isStopped?: boolean;
     })
   | { readonly kind: 'volume-notice'; readonly notice: Notice }

@@ -51,6 +51,9 @@ export type Notice =
   /** The mount has failed or vanished, the file system has withdrawn, or the disk is lost. */
   | { readonly kind: 'broken'; readonly code: string; readonly detail: string };
 
+/** Trouble that an operator must hear of, but that ends no membership. */
+export type Warning = { readonly code: string; readonly detail: string };
+
 export type Notify = (volume: string, epoch: Epoch, notice: Notice) => void;
 
 export type VolumePort = {
@@ -60,8 +63,8 @@ export type VolumePort = {
    */
   check(mount: Mount, signal: AbortSignal): Promise<{ readonly initiators: readonly string[] }>;
   /**
-   * Proves that the node holds nothing of the disk, registers its key, and reserves the disk. It refuses a disk with a
-   * key newer than `newestEpoch`. Then it begins the mount, and resolves when the kernel waits for its first `start`.
+   * Proves that the node holds nothing of the disk, registers its key, and reserves the disk.
+   * Then it begins the mount, and resolves when the kernel waits for its first `start`.
    * Nothing is written before that.
    */
   join(mount: Mount, generation: Generation, signal: AbortSignal): Promise<void>;
@@ -85,7 +88,11 @@ export type VolumePort = {
    * The regular check. Rejects if this node's key, the reservation or the disk is lost. It preempts a key up to
    * `newestEpoch` that no member has. A member's key may be missing: that member finds it out itself.
    */
-  defend(mount: Mount, generation: Generation, signal: AbortSignal): Promise<void>;
+  defend(
+    mount: Mount,
+    generation: Generation,
+    signal: AbortSignal,
+  ): Promise<Warning | null> | Promise<void>;
   /**
    * Arms the guardian with the volume, its directory and these deadlines, which replace the earlier ones. Processes may
    * use the mount until `serveUntilMs`. By `downByMs` it is *paused*: no process reads or writes, even if the daemon

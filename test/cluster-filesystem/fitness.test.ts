@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { socketAddress } from '../../src/cluster-filesystem/dlm.ts';
 import { checkFormat } from '../../src/cluster-filesystem/fitness.ts';
-import { detoursTo } from '../../src/cluster-filesystem/lock-network.ts';
+import { detoursTo, stalledIn } from '../../src/cluster-filesystem/lock-network.ts';
 import { ensureProgram } from '../lab/kernel/packages.ts';
 
 it('finds an empty disk, a foreign lock table and missing journals', { timeout: 300_000 }, async ({
@@ -46,4 +46,16 @@ it('a detour takes a living interconnect of the same address family', () => {
 it('writes addresses as sockaddr_in and sockaddr_in6', () => {
   expect(socketAddress('192.0.2.1').toString('hex')).toMatch(/^02000000c00002010{240}$/);
   expect(socketAddress('2001:db8::1').toString('hex')).toMatch(/^0a0{14}20010db80{23}10{208}$/);
+});
+
+it('finds the hosts that leave lock traffic unanswered', () => {
+  const sockets = [
+    'ESTAB    0 0  192.0.2.1:21064 192.0.2.2:40000',
+    'ESTAB    0 88 192.0.2.1:40000 192.0.2.3:21064 timer:(on,380ms,1)',
+    'ESTAB    0 88 192.0.2.1:40000 192.0.2.4:21064 timer:(on,2.900ms,4)',
+    'ESTAB    0 88 [2001:db8::1]:40000 [2001:db8::5]:21064  timer:(persist,1min2sec,9)',
+    'SYN-SENT 0 1  192.0.2.1:40000 192.0.2.6:21064 timer:(on,,1)',
+    'FIN-WAIT-1 0 1 192.0.2.1:40000 192.0.2.7:21064 timer:(on,12sec,6)',
+  ];
+  expect(stalledIn(sockets.join('\n'))).toEqual(['192.0.2.4', '2001:db8::5', '192.0.2.6']);
 });

@@ -25,8 +25,8 @@ export function volumesView(facts: Facts, opened: ReadonlyMap<string, string>): 
   });
 }
 
-export function toneOf({ state, wanted }: MountStatus): Tone {
-  if (state === 'mounted') return 'good';
+export function toneOf({ state, wanted, code }: MountStatus): Tone {
+  if (state === 'mounted') return code === null ? 'good' : 'warn';
   if (state === 'joining' || state === 'leaving') return 'warn';
   return wanted ? 'bad' : 'off';
 }

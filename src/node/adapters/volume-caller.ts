@@ -8,13 +8,17 @@ import type { Millis } from '../../lib/ids.ts';
 import { withDeadline } from '../../system/deadline.ts';
 import type { Failure } from '../../volume/member-run.ts';
 import { REPORT_LIMIT_MS, UNMOUNT_LIMIT_MS } from '../../volume/plan.ts';
-import type { Mount, VolumePort } from '../../volume/port.ts';
+import type { Mount, VolumePort, Warning } from '../../volume/port.ts';
 import type { Output, VolumeCall } from '../effects.ts';
 import type { OfKind } from '../events.ts';
 import type { Ports } from '../world.ts';
 
 type TimedCall = Exclude<VolumeCall, { verb: 'arm' }>;
-type Answer = { readonly isStopped?: boolean; readonly initiators?: readonly string[] };
+type Answer = {
+  readonly isStopped?: boolean;
+  readonly initiators?: readonly string[];
+  readonly warning?: Warning;
+};
 
 /** The kernel gives up after ten minutes. */
 const CLEAR_LIMIT_MS: Millis = 15 * 60_000;
@@ -103,6 +107,10 @@ async function dispatch(
 ): Promise<Answer> {
   signal.throwIfAborted();
   if (call.verb === 'check' || call.verb === 'adopt') return await port[call.verb](mount, signal);
+  if (call.verb === 'defend') {
+    const warning = await port.defend(mount, call.generation, signal);
+    return warning ? { warning } : {};
+  }
   if ('generation' in call) await port[call.verb](mount, call.generation, signal);
   else if (call.verb === 'clear') await port.clear(mount, { isFenced: call.isFenced }, signal);
   else await port.unmount(mount, signal);

@@ -81,7 +81,7 @@ export function observe(news: News, metrics: Metrics, logger: Logger): void {
 }
 
 function levelOf({ event, reason }: HistoryEntry): LogLevel {
-  if (event === 'volume-expelled' || event === 'volume-retried') return 'warn';
+  if (['volume-expelled', 'volume-retried', 'volume-degraded'].includes(event)) return 'warn';
   if (event === 'takeover-failed') return 'error';
   return event === 'recovered' || (event === 'assigned' && reason === 'failover') ? 'warn' : 'info';
 }

@@ -77,7 +77,7 @@ function mountStatus({ state, view }: Facts, volume: VolumeState, node: NodeId):
   const wanted = unwantedOn(state, volume, node) === null;
   const member = membershipOf(volume, node);
   if (member !== null) {
-    const { code = null, detail: why = '' } = member.failure ?? {};
+    const { code = null, detail: why = '' } = member.failure ?? member.warning ?? {};
     return { node, state: MEMBER_STATES[member.status], epoch: member.epoch, wanted, code, why };
   }
   const { code = null, why = '' } = whyNotMember({ state, view }, volume, node) ?? {};

@@ -14,7 +14,7 @@ import { type LeaseEnd, type LeaseEvent, OwnerLease } from '../../lease/owner-le
 import type { Millis } from '../../lib/ids.ts';
 import { missingRoute } from '../../volume/lock-routes.ts';
 import { type MemberEffect, type MemberEvent, MemberRun } from '../../volume/member-run.ts';
-import type { Mount } from '../../volume/port.ts';
+import type { Mount, Warning } from '../../volume/port.ts';
 import type { NodeContext } from '../context.ts';
 import { type Effect, log, type VolumeCall } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
@@ -41,6 +41,8 @@ const LAST_PAUSE = -1;
 const RESET_AFTER_MS: Millis = 3_000;
 /** The locks may wait so long for a link between two members. */
 const ROUTE_LIMIT_MS: Millis = 10_000;
+/** A path that flaps must not fill the history. */
+const WARNING_EVERY_MS: Millis = 30_000;
 
 export class Membership {
   readonly run: MemberRun;
@@ -52,6 +54,7 @@ export class Membership {
   private wishes: Wishes = { mustLeave: false, restartWithinMs: null, disarmed: undefined };
   private hasAskedForLease = false;
   private nextIntervalMs: Millis = 0;
+  private nextWarningMs: Millis = 0;
   private unroutedSinceMs: Millis = Infinity;
   private resetMs: Millis | null = null;
   /** When the last fence and the last recovery began, for the history. */
@@ -90,6 +93,7 @@ export class Membership {
         break;
       case 'volume-done':
         this.stepRun({ ...event, kind: 'done' }, now);
+        if (event.verb === 'defend') this.reportHealth(event.warning ?? null, now);
         break;
       case 'volume-notice':
         this.stepRun(event.notice, now);
@@ -165,6 +169,14 @@ export class Membership {
     this.unroutedSinceMs = missing === null ? Infinity : Math.min(this.unroutedSinceMs, now);
     if (missing !== null && now >= this.unroutedSinceMs + ROUTE_LIMIT_MS)
       this.stepRun({ kind: 'broken', ...missing }, now);
+  }
+
+  private reportHealth(warning: Warning | null, now: Millis): void {
+    if (this.run.hasEnded || now < this.nextWarningMs || !this.lease.valid(now)) return;
+    const self = this.volume?.members.find(({ epoch }) => epoch === this.run.epoch);
+    if (self?.warning?.code === warning?.code) return;
+    this.nextWarningMs = now + WARNING_EVERY_MS;
+    this.report({ kind: 'health', code: warning?.code ?? null, detail: warning?.detail ?? '' });
   }
 
   private stepRun(event: MemberEvent, now: Millis): void {

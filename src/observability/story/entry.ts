@@ -99,6 +99,10 @@ export function entryText(entry: HistoryEntry): string {
     }
     case 'volume-retried':
       return `generation ${entry.generation}: the recovery begins again${more}`;
+    case 'volume-degraded':
+      return `the mount on ${who} is degraded${more}`;
+    case 'volume-well':
+      return `the mount on ${who} is well again`;
     case 'volume-fenced':
       return `${who} locked ${detail} out of the disk`;
     case 'volume-started':

@@ -48,6 +48,8 @@ const SEVERITY_OF: Partial<Readonly<Record<HistoryEntry['event'], Severity>>> = 
   'volume-mode': 'info',
   'volume-running': 'info',
   'volume-expelled': 'warning',
+  'volume-degraded': 'warning',
+  'volume-well': 'info',
   'volume-retried': 'critical',
 };
 

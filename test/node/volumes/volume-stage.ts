@@ -1,7 +1,7 @@
 /** The volume port for a cluster in memory. It models keys and deadlines, and notes each start that comes too early. */
 import type { Clock } from '../../../src/lib/clock.ts';
 import { HoldfastError } from '../../../src/lib/error.ts';
-import type { Generation, Mount, Notify, VolumePort } from '../../../src/volume/port.ts';
+import type { Generation, Mount, Notify, VolumePort, Warning } from '../../../src/volume/port.ts';
 
 type Held = {
   readonly volume: string;
@@ -20,6 +20,8 @@ export class VolumeStage {
   readonly violations: string[] = [];
   /** Entries such as `node2 defend`: that call never ends. */
   readonly hanging = new Set<string>();
+  /** What the defence finds, by node. */
+  readonly warnings = new Map<string, Warning>();
   /** So many recoveries do not end. */
   stuckRecoveries = 0;
   /** The volume of each registered epoch. */
@@ -108,7 +110,10 @@ export class VolumeStage {
         if (held) held.runs = null;
       },
       fence: sweep('fence'),
-      defend: sweep('defend'),
+      defend: async (mount, generation, signal) => {
+        await sweep('defend')(mount, generation, signal);
+        return this.warnings.get(mount.node) ?? null;
+      },
       start: async (mount, generation, signal) => {
         const held = await enter('start', mount, signal);
         if (held) this.#start(held, generation);
