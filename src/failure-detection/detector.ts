@@ -215,20 +215,32 @@ export class FailureDetector {
   private heartbeat(over: Interconnect, heartbeat: Heartbeat, now: Millis): void {
     const peer = this.peers.get(heartbeat.from);
     if (peer === undefined || !peer.links.has(over)) return;
+    const wasAlone = !this.allWell && this.hears().length === 0;
     const what = peer.heard(over, heartbeat, now);
     if (what === 'stale') return;
     if (what === 'said') this.effects.push({ kind: 'said', node: peer.node });
     if (what === 'new-life') this.nodeChanged(peer, 'the daemon there has restarted', now);
-    this.compareClock(peer, heartbeat, now);
+    this.compareClock(peer, heartbeat, wasAlone, now);
   }
 
-  private compareClock(peer: PeerWatch, heartbeat: Heartbeat, now: Millis): void {
+  private compareClock(
+    peer: PeerWatch,
+    heartbeat: Heartbeat,
+    wasAlone: boolean,
+    now: Millis,
+  ): void {
     if (this.witnesses.compare(peer.node, peer.clock.behindMs(heartbeat.sentMs, now), now)) {
       // The false jumps have shifted all minima, which would hide a real pause.
       for (const other of this.peers.values()) other.forgetClock();
     }
+    const limitMs = PAUSE_INTERVALS * this.options.heartbeatMs;
+    const gainMs = peer.clock.gainMs(heartbeat.sentMs, now);
     const aheadMs = peer.clock.observe(heartbeat.sentMs, now);
-    if (aheadMs <= PAUSE_INTERVALS * this.options.heartbeatMs) return;
+    if (aheadMs <= limitMs) {
+      // An earlier pause of the peer can hide ours. A lone node has leases from a witness, and no other way to notice.
+      if (wasAlone && gainMs > limitMs) this.effects.push({ kind: 'paused', byMs: gainMs });
+      return;
+    }
     const isBelieved = this.witnesses.jumped({ node: peer.node, byMs: aheadMs, atMs: now });
     if (!isBelieved && this.hears().some(({ node }) => node !== peer.node)) {
       peer.clock.shift(aheadMs);

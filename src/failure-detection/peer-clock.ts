@@ -30,6 +30,9 @@ export class PeerClock {
   private paced: Millis = Number.POSITIVE_INFINITY;
   private pacedSamples = 0;
   private heardMs: Millis = Number.NEGATIVE_INFINITY;
+  /** The send time of the newest heartbeat, and the difference of its first copy. */
+  private newestSentMs: Millis = Number.NEGATIVE_INFINITY;
+  private newest: Millis = Number.NEGATIVE_INFINITY;
 
   constructor(heartbeatMs: Millis) {
     this.heartbeatMs = heartbeatMs;
@@ -44,7 +47,19 @@ export class PeerClock {
     this.keepPace(offset, now);
     this.fresh = Math.min(this.fresh, offset);
     this.freshSamples += 1;
+    if (sentMs > this.newestSentMs) {
+      this.newestSentMs = sentMs;
+      this.newest = offset;
+    }
     return ahead;
+  }
+
+  /**
+   * How far the peer's clock ran ahead of ours since its newest heartbeat. Unlike the minimum, this is right at once
+   * after a pause of the peer. But one slow heartbeat misleads it. Call it before `observe`.
+   */
+  gainMs(sentMs: Millis, now: Millis): Millis {
+    return Math.max(0, this.newest - (now - sentMs));
   }
 
   /** How much later than its fastest heartbeat this one came; 0 without a minimum. */
@@ -54,6 +69,7 @@ export class PeerClock {
 
   /** Our clock is known to have lost `byMs`: the old minima move with it. */
   shift(byMs: Millis): void {
+    this.newest -= byMs;
     this.fresh -= byMs;
     this.paced -= byMs;
     this.current -= byMs;
@@ -63,6 +79,7 @@ export class PeerClock {
   /** This heartbeat has caused a shift. It must not move too, or it would hide the next pause. */
   anchor(sentMs: Millis, now: Millis): void {
     this.fresh = now - sentMs;
+    this.newest = this.fresh;
     this.paced = Math.max(this.paced, this.fresh);
   }
 

@@ -313,6 +313,18 @@ describe('doubt yourself first', () => {
     expect(bench.told('paused')).toEqual([`${4 * H}`]);
   });
 
+  test.each([
+    ['finds its pause', 0, ['700']],
+    ['invents no pause', 700, []],
+  ])('a lone node %s after the same pause of its peer', (_what, behindMs, told) => {
+    const bench = settled(['n2']);
+    bench.pass(700 + H);
+    bench.beat('n2', { sentMs: bench.now - 700 });
+    bench.pass(1_000);
+    bench.beat('n2', { sentMs: bench.now - behindMs });
+    expect(bench.told('paused')).toEqual(told);
+  });
+
   test('a pause is found after hours of drift as well', () => {
     const bench = settled(['n2']);
     const peerClock = (now: number): number => now * 1.0005;
