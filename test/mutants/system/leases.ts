@@ -79,6 +79,13 @@ export const LEASES: readonly SystemMutant[] = [
     file: 'src/failure-detection/detector.ts',
     find: "this.effects.push({ kind: 'alone' });",
     replace: '',
+    also: [
+      {
+        file: 'src/failure-detection/detector.ts',
+        find: 'wasAlone && gainMs > limitMs',
+        replace: 'wasAlone && gainMs > Infinity',
+      },
+    ],
     breaks: 'Ownership and lease: with the last connection the leases go, whatever the clock says',
     scenario: 'pauses',
     within: 40,
