@@ -421,9 +421,11 @@ export class Driver implements NodeContext {
     if (asker.kind === 'operator') this.outputs.push({ ...asker, kind: 'answer', outcome });
     if (asker.kind === 'planner') this.tell(this.leader, { ...asker, kind: 'settled', outcome });
     if (asker.kind === 'evidence') this.tell(this.evidence, { ...asker, kind: 'settled' });
-    if (asker.kind === 'start') this.tell(this.groups, { kind: 'caught-up' });
-    if (asker.kind === 'start') this.tell(this.volumes, { kind: 'caught-up' });
-    if (asker.kind === 'start') this.tell(this.locks, { kind: 'caught-up' });
+    if (asker.kind === 'start') {
+      this.tell(this.groups, { kind: 'caught-up' });
+      this.tell(this.volumes, { kind: 'caught-up' });
+      this.tell(this.locks, { kind: 'caught-up' });
+    }
   }
 
   /** The parts send what they collected in this turn. Each part may give work to the parts after it. */

@@ -1,4 +1,4 @@
-/** Runs `user.c` in a guest, and reads its notes on the host. They survive whatever happens to the guest. */
+/** Runs `user.c` in a guest, and reads its notes on the host. The notes survive a crash of the guest. */
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { run } from '../kernel/host.ts';
