@@ -390,7 +390,7 @@ export class Driver implements NodeContext {
         this.tell(this.isolation, effect);
         break;
       case 'isolated':
-        this.tell(this.groups, { kind: 'alone' });
+        this.tell(this.groups, effect);
         this.tell(this.volumes, effect);
         break;
       case 'witness':

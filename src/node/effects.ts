@@ -78,8 +78,8 @@ type InnerEffect =
     })
   /** The times in force have changed, or the longest lease has. */
   | { readonly kind: 'times'; readonly times: Times }
-  /** This node has lost its last connection, and no witness vouches for its leases. */
-  | { readonly kind: 'isolated' }
+  /** The other nodes may have gone on without this one, so its leases are void. `why` is for the log. */
+  | { readonly kind: 'isolated'; readonly why: string }
   /** The witness has a new record, and could become a voter. */
   | { readonly kind: 'witness-ready' }
   /** Nothing of the group's last epoch runs here any more. */

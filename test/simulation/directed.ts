@@ -150,3 +150,23 @@ export const lateLinks = (): readonly Strike[] =>
     // With a majority, the takeover of the disk would end the repair first.
     ...[0, 1].map((host) => strike(atMs + 600, 'isolated', 1_500, { host, amount: 3 })),
   ]);
+
+/** Of two servers, the leader goes on alone and is paused. After the thaw, only the witness answers it. */
+export const lonePauses = (): readonly Strike[] =>
+  rounds(3, (atMs) => [
+    strike(atMs, 'isolated', 1_490, { aim: 'leader', amount: 3 }),
+    strike(atMs + 700, 'machine-paused', 800, { aim: 'leader' }),
+    strike(atMs + 1_501, 'isolated', 500, { amount: 3 }),
+  ]);
+
+/** Two servers are paused for the same time, one after the other. After the second thaw, the witness is gone. */
+export const equalPauses = (seed: number): readonly Strike[] =>
+  rounds(3, (atMs, number) => {
+    const host = (seed + number) % 2;
+    return [
+      strike(atMs, 'machine-paused', 800, { host: 1 - host }),
+      strike(atMs + 1_200, 'isolated', 1_290, { host, amount: 3 }),
+      strike(atMs + 1_700, 'machine-paused', 800, { host }),
+      strike(atMs + 2_490, 'witness-gone', 300, {}),
+    ];
+  });

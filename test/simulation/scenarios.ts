@@ -1,10 +1,12 @@
 /** Scripts drawn from few faults, or directed at one rule, so that what is rare among all comes often. */
 
 import {
+  equalPauses,
   forgetfulVoters,
   fullVoters,
   hopelessStarts,
   lateLinks,
+  lonePauses,
   pausedExtensions,
   silencedExtensions,
   silencedOwners,
@@ -145,6 +147,8 @@ export const SCENARIOS = {
   },
   'silenced extensions': { ...directed, strikes: silencedExtensions },
   'paused extensions': { ...directed, strikes: pausedExtensions },
+  'lone pauses': { family: 'witness', groups: 2, safetyMs: 13_000, strikes: lonePauses },
+  'equal pauses': { family: 'witness', groups: 2, safetyMs: 13_000, strikes: equalPauses },
   'silenced owners': { ...directed, strikes: silencedOwners },
   'unheard owners': { ...directed, strikes: unheardOwners },
   'forgetful voters': { ...directed, safetyMs: 25_000, strikes: forgetfulVoters },

@@ -182,8 +182,14 @@ export class WitnessLink {
   private follow({ command, reply }: ProxyStep, now: Millis): readonly Effect[] {
     if (command !== null) return this.send(command);
     if (reply === null) return [];
-    if (reply.kind === 'append-reply') this.engagement?.counted(now);
-    return [{ kind: 'raft', event: { kind: 'message', message: reply } }];
+    const toRaft = { kind: 'raft', event: { kind: 'message', message: reply } } as const;
+    if (reply.kind !== 'append-reply') return [toRaft];
+    this.engagement?.counted(now);
+    // A lone server whose clock stood still may get no other sign of its pause (P4).
+    const isDeposed = reply.term > this.node.raft.term;
+    return isDeposed
+      ? [{ kind: 'isolated', why: 'the witness has elected the other server' }, toRaft]
+      : [toRaft];
   }
 
   private send(command: WitnessCommand): readonly Effect[] {

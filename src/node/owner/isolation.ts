@@ -48,6 +48,6 @@ export class Isolation {
 
   private isolated(): readonly Effect[] {
     this.nextDeadlineMs = Infinity;
-    return [{ kind: 'isolated' }];
+    return [{ kind: 'isolated', why: 'the connections to all peers were lost' }];
   }
 }

@@ -24,7 +24,7 @@ type LocalGroupsEvent =
       NodeEvent,
       'deadline' | 'woke-late' | 'turn-ended' | 'heartbeat' | 'leave' | 'restart' | 'inherited'
     >
-  | OfKind<Effect, 'applied' | 'restore' | 'group-ended' | 'paused' | 'alone'>
+  | OfKind<Effect, 'applied' | 'restore' | 'group-ended' | 'paused' | 'isolated'>
   /** The replica holds every entry that was committed before this daemon started. */
   | { readonly kind: 'caught-up' };
 
@@ -90,8 +90,8 @@ export class LocalGroups {
           ...this.tellAll({ kind: 'clock-stood-still' }, now),
           ...this.voidLeases('this machine was paused', { byMs: Math.round(event.byMs) }, now),
         ];
-      case 'alone':
-        return this.voidLeases('the connections to all peers were lost', {}, now);
+      case 'isolated':
+        return this.voidLeases(event.why, {}, now);
       case 'leave':
       case 'restart':
         this.isLeaving = true;
