@@ -1,17 +1,17 @@
 /**
- * How many groups a cluster may have. An owner renews the lease of each group with each heartbeat, so more groups need
- * longer heartbeats. `npm run bench -- groups` tries the limits.
+ * How many groups a cluster may have. A plan, a snapshot and the end of a common lease each cost work for all
+ * groups, and delay the heartbeats. So more groups need longer times. `npm run bench -- groups` tries the limits.
  */
 import type { Times, WantedTimes } from './timing.ts';
 
 export const MOST_GROUPS = 1_000;
 /** The profile `fast` carries this many. */
 export const FEW_GROUPS = 100;
-const RENEWALS_PER_MS = 2;
+const GROUPS_PER_HEARTBEAT_MS = 2;
 
 export function groupsCarriedBy({ heartbeatMs, leaseRenewMs }: Times): number {
-  const renewable = Math.floor(RENEWALS_PER_MS * Math.min(heartbeatMs, leaseRenewMs));
-  return Math.min(MOST_GROUPS, Math.max(FEW_GROUPS, renewable));
+  const carried = Math.floor(GROUPS_PER_HEARTBEAT_MS * Math.min(heartbeatMs, leaseRenewMs));
+  return Math.min(MOST_GROUPS, Math.max(FEW_GROUPS, carried));
 }
 
 /** The detail of TOO_MANY_GROUPS, or null. Measured times grow with the groups, and unknown times may be measured. */

@@ -4,6 +4,8 @@
  * Some changes bring no event. So the planner runs with every heartbeat while a node is suspect, a group is frozen,
  * or a wait names no time.
  */
+import { groupCount } from '../cluster/queries.ts';
+import { beatsBetweenLooks } from '../failure-detection/group-status.ts';
 import type { Millis } from '../lib/ids.ts';
 import type { PlannerInput, PlannerOutput } from './planner.ts';
 
@@ -17,7 +19,8 @@ export function nextLookMs(input: PlannerInput, output: PlannerOutput): Millis {
   const { now, times } = input;
   const soonMs = now + times.heartbeatMs;
   if (!isTold(input, output)) return soonMs;
-  let nextMs = now + CALM_BEATS * times.heartbeatMs;
+  let nextMs =
+    now + beatsBetweenLooks(CALM_BEATS, groupCount(input.state), times) * times.heartbeatMs;
   for (const { code, untilMs } of output.waiting) {
     if (untilMs !== null) nextMs = Math.min(nextMs, untilMs > now ? untilMs : soonMs);
     else if (!BY_COMMAND.includes(code)) return soonMs;

@@ -1,7 +1,7 @@
 /**
  * Sends a node's report about its groups in rounds, so that most heartbeats stay small.
  *
- * A round is cut into pieces that fit a heartbeat. Two rounds follow each change, and one more comes now and then.
+ * A round is cut into pieces that fit a heartbeat. Two rounds follow each change, and more come at growing intervals.
  * The receiver replaces a report only by a newer, complete one, so a lost piece spoils only its round.
  */
 import type { Millis } from '../lib/ids.ts';
@@ -15,8 +15,23 @@ const PIECE_LENGTH = 100;
 const MOST_PIECES = 64;
 /** A full connection drops a heartbeat. */
 const ROUNDS_OF_NEWS = 2;
-/** From the beginning of one round to that of the next, so that a long report does not grow stale. */
+/** From the beginning of the last round of news to that of the first repetition. */
 const REPEAT_BEATS = 10;
+
+/** Building a report costs work for each group, so the sender reads it only when a round begins. */
+export type GroupStatusSource = {
+  /** Changes whenever the report does, except for its ages and the states of resources. */
+  readonly revision: string;
+  readonly read: () => GroupStatus;
+};
+
+type RoundTimes = { readonly heartbeatMs: Millis; readonly fitnessIntervalMs: Millis };
+
+/** Stretches the heartbeats between two regular looks at all groups of a large cluster, up to the fitness interval. */
+export function beatsBetweenLooks(beats: number, groups: number, times: RoundTimes): number {
+  const mostBeats = Math.floor(times.fitnessIntervalMs / times.heartbeatMs);
+  return Math.max(beats, Math.min(beats * piecesFor(groups), mostBeats));
+}
 
 /** How many heartbeats a report about so many groups takes. */
 export function piecesFor(groups: number): number {
@@ -32,6 +47,8 @@ export class GroupStatusSender {
   private toldMs: Millis = 0;
   private roundsDue = ROUNDS_OF_NEWS;
   private beats = 0;
+  private repeatBeats = REPEAT_BEATS;
+  private revision: string | null = null;
 
   /** Repeats the report for a peer that may not know it. */
   again(): void {
@@ -39,12 +56,17 @@ export class GroupStatusSender {
   }
 
   /** What the next heartbeat says. */
-  next(words: GroupStatus, now: Millis): GroupStatus & { readonly piece: Piece } {
-    if (!isSame(this.told, words)) this.roundsDue = ROUNDS_OF_NEWS;
+  next(
+    source: GroupStatusSource,
+    times: RoundTimes,
+    now: Millis,
+  ): GroupStatus & { readonly piece: Piece } {
+    if (source.revision !== this.revision) this.roundsDue = ROUNDS_OF_NEWS;
+    this.revision = source.revision;
     this.beats += 1;
     if (this.at === this.of) {
-      if (this.roundsDue === 0 && this.beats < REPEAT_BEATS) return this.nothing();
-      this.begin(words, now);
+      if (this.roundsDue === 0 && this.beats < this.repeatBeats) return this.nothing();
+      this.begin(source.read(), times, now);
     }
     const piece = { round: this.round, at: this.at, of: this.of };
     this.at += 1;
@@ -64,14 +86,18 @@ export class GroupStatusSender {
   }
 
   /** A change does not interrupt a round, or frequent changes would let no round finish. */
-  private begin(words: GroupStatus, now: Millis): void {
+  private begin(words: GroupStatus, times: RoundTimes, now: Millis): void {
+    const length = Math.max(words.fitness.length, words.groups.length);
+    const mostBeats = beatsBetweenLooks(REPEAT_BEATS, length, times);
+    this.repeatBeats =
+      this.roundsDue > 0 ? REPEAT_BEATS : Math.min(2 * this.repeatBeats, mostBeats);
     this.roundsDue = Math.max(0, this.roundsDue - 1);
     this.told = words;
     this.toldMs = now;
     this.beats = 0;
     this.round += 1;
     this.at = 0;
-    this.of = piecesFor(Math.max(words.fitness.length, words.groups.length));
+    this.of = piecesFor(length);
   }
 }
 

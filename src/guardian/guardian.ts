@@ -15,6 +15,7 @@ import { type Clock, WITHDRAWN } from '../lib/clock.ts';
 import type { Epoch, GroupId, Millis } from '../lib/ids.ts';
 import type { PacketFilter } from '../system/network/packet-filter.ts';
 import type { Teardown } from '../system/teardown.ts';
+import { CommonGuard } from './common-guard.ts';
 import type { LeftOverGroup } from './left-over.ts';
 import {
   type ArmedGroup as Arm,
@@ -26,6 +27,8 @@ import {
 
 type Single = Exclude<ToGuardian, Arm>;
 type Renew = Extract<ToGuardian, { kind: 'renew' }>;
+type RenewCommon = Extract<ToGuardian, { kind: 'renew-common' }>;
+type Renewal = Arm | Renew | RenewCommon;
 type Disarm = Extract<ToGuardian, { kind: 'disarm' }>;
 /** Why the guardian refuses, by group. */
 type Reasons = Map<GroupId, string>;
@@ -35,7 +38,7 @@ type UndoFailure = { readonly item: Teardown; readonly reason: string };
 export type GuardianOptions = {
   readonly clusterId: string;
   readonly clock: Clock;
-  readonly filter: Pick<PacketFilter, 'open' | 'block' | 'forget'>;
+  readonly filter: Pick<PacketFilter, 'open' | 'openCommon' | 'block' | 'forget'>;
   /** Whether this machine has the address, on any device. */
   readonly hasAddress: (address: string) => Promise<boolean>;
   /** Rejects when the step failed; bounded by the implementation. */
@@ -67,9 +70,13 @@ const rankOf = ({ kind }: Teardown) => (kind === 'block-address' ? 0 : 1);
 
 export class Guardian {
   readonly #options: GuardianOptions;
+  /** The armed groups, except those in `#common`. */
   readonly #armed = new Map<GroupId, Arm>();
+  #common: CommonGuard | null = null;
+  /** As `#heard`, for the common lease. */
+  #heardCommon: RenewCommon | null = null;
   /** The newest renewal of each group that has arrived and is not answered yet. */
-  readonly #heard = new Map<GroupId, { epoch: Epoch; message: Arm | Renew }>();
+  readonly #heard = new Map<GroupId, { epoch: Epoch; message: Renewal }>();
   /** The newest epoch of each group that was torn down or disarmed, and its addresses that are still blocked. */
   readonly #ended = new Map<GroupId, Pick<Arm, 'epoch' | 'addresses'>>();
   readonly #tearing = new Map<GroupId, Promise<void>>();
@@ -94,10 +101,9 @@ export class Guardian {
     const end = (): void => this.#abort.abort(WITHDRAWN);
     signal.addEventListener('abort', end, { once: true });
     while (!signal.aborted) {
-      if (this.#ranOut().length > 0) await this.#options.caughtUp?.();
+      if (this.#nextDueMs() <= this.#options.clock.now()) await this.#options.caughtUp?.();
       this.#tearDownOverdue();
-      const nextMs = Math.min(...[...this.#armed.values()].map((arm) => this.#dueMs(arm)));
-      const delayMs = Math.max(0, Math.min(nextMs - this.#options.clock.now(), 60_000));
+      const delayMs = Math.max(0, Math.min(this.#nextDueMs() - this.#options.clock.now(), 60_000));
       this.#abort = new AbortController();
       this.#wakesAtMs = this.#options.clock.now() + delayMs;
       // An earlier deadline or the end of the watch ends the wait early; that is no failure.
@@ -112,6 +118,7 @@ export class Guardian {
   hear(messages: readonly ToGuardian[]): void {
     for (const message of messages) {
       if (message.kind === 'disarm' || message.kind === 'tear-down') continue;
+      if (message.kind === 'renew-common' && !message.subjects) this.#heardCommon = message;
       for (const [group, epoch] of subjectsOf(message)) {
         this.#heard.set(group, { epoch, message });
       }
@@ -125,6 +132,7 @@ export class Guardian {
       this.#tearDownOverdue();
       if (Array.isArray(batch)) await this.#arm(batch);
       else if (batch.kind === 'renew') await this.#arm([batch]);
+      else if (batch.kind === 'renew-common') await this.#renewCommon(batch);
       else if (batch.kind === 'tear-down') this.tearDown(batch);
       else this.#disarm(batch);
     }
@@ -151,14 +159,74 @@ export class Guardian {
     }
     for (const message of messages) {
       this.#answer(message, reasons);
-      for (const [group] of subjectsOf(message)) {
-        if (this.#heard.get(group)?.message !== message) continue;
-        this.#heard.delete(group);
-        // After a refusal the earlier deadline applies again.
-        const armed = this.#armed.get(group);
-        if (armed !== undefined) this.#wakeWatchFor(armed);
-      }
+      this.#answered(message);
     }
+  }
+
+  /** After a refusal the earlier deadline applies again. */
+  #answered(message: Renewal): void {
+    if (this.#heardCommon === message) this.#heardCommon = null;
+    if (this.#common !== null) this.#wakeWatchFor(this.#common);
+    for (const [group] of subjectsOf(message)) {
+      if (this.#heard.get(group)?.message !== message) continue;
+      this.#heard.delete(group);
+      const armed = this.#armed.get(group);
+      if (armed !== undefined) this.#wakeWatchFor(armed);
+    }
+  }
+
+  /** A refusal needs no line in the log. The daemon then renews each group separately, which shows the fault. */
+  async #renewCommon(message: RenewCommon): Promise<void> {
+    const { requestId, subjects } = message;
+    if (subjects !== undefined) this.#beginCommon(subjects);
+    const reason = await this.#openCommon(message);
+    this.#options.tell(
+      reason === null ? { kind: 'armed', requestId } : { kind: 'refused', requestId, reason },
+    );
+    this.#answered(message);
+  }
+
+  /** Begins none unless each group is armed in its epoch. */
+  #beginCommon(subjects: Renew['subjects']): void {
+    this.#endCommon();
+    const arms = subjects.flatMap(([group, epoch]) => {
+      const armed = this.#armed.get(group);
+      return armed?.epoch === epoch ? [armed] : [];
+    });
+    if (arms.length < subjects.length) return;
+    for (const { group } of arms) this.#armed.delete(group);
+    this.#common = new CommonGuard(arms);
+  }
+
+  /** Returns the reason for a refusal, or null. */
+  async #openCommon(message: RenewCommon): Promise<string | null> {
+    const common = this.#common;
+    if (common === null) return 'it knows no common lease';
+    if (message.downByMs <= this.#options.clock.now()) return 'its deadline has passed';
+    try {
+      await this.#options.filter.openCommon(common.addresses, message.serveUntilMs);
+    } catch (error) {
+      return `packet filter: ${String(error)}`;
+    }
+    if (this.#common !== common) return 'torn down meanwhile';
+    common.renew(message);
+    return null;
+  }
+
+  /** Each group of the common lease has its own deadline again. */
+  #endCommon(): void {
+    if (this.#common === null) return;
+    for (const arm of this.#common.groups) this.#armed.set(arm.group, arm);
+    this.#common = null;
+    this.#heardCommon = null;
+    // `watch` may be waiting for a renewal that can no longer succeed.
+    this.#abort.abort(WITHDRAWN);
+  }
+
+  /** Returns the state of a group that is about to change. */
+  #separate(group: GroupId): Arm | undefined {
+    if (this.#common?.has(group)) this.#endCommon();
+    return this.#armed.get(group);
   }
 
   /** The new state of each group that the message may arm. Adds the other groups to `reasons`. */
@@ -169,7 +237,7 @@ export class Guardian {
         reasons.set(group, reason);
         return [];
       };
-      const armed = this.#armed.get(group);
+      const armed = this.#separate(group);
       const arm = message.kind === 'arm' ? message : armed;
       if (epoch <= (this.#ended.get(group)?.epoch ?? 0)) return refuse('this epoch has ended here');
       if (armed && epoch < armed.epoch) return refuse(`armed for epoch ${armed.epoch}`);
@@ -209,17 +277,17 @@ export class Guardian {
   }
 
   /** Wakes `watch` only if it would sleep past this deadline. */
-  #wakeWatchFor({ downByMs }: Arm): void {
+  #wakeWatchFor({ downByMs }: Pick<Arm, 'downByMs'>): void {
     if (downByMs < this.#wakesAtMs) this.#abort.abort(WITHDRAWN);
   }
 
   /** The armed groups. */
   get groups(): readonly Arm[] {
-    return [...this.#armed.values()];
+    return [...this.#armed.values(), ...(this.#common?.groups ?? [])];
   }
 
   tearDown({ group, epoch }: Pick<Arm, 'group' | 'epoch'>): void {
-    const armed = this.#armed.get(group);
+    const armed = this.#separate(group);
     if (armed?.epoch === epoch) this.#tearDown(armed);
   }
 
@@ -228,6 +296,7 @@ export class Guardian {
    * False: no group has a handover, and nothing was done.
    */
   keepForNextDaemon(): boolean {
+    this.#endCommon();
     if (this.groups.every(({ handover }) => handover === undefined)) return false;
     const latestMs = this.#options.clock.now() + LONGEST_STAY_MS;
     for (const arm of this.groups) {
@@ -253,6 +322,7 @@ export class Guardian {
 
   /** Tears all groups down in parallel, after the death of the daemon. */
   async tearDownAll(): Promise<void> {
+    this.#endCommon();
     for (const arm of [...this.#armed.values()]) this.#tearDown(arm);
     await Promise.all(this.#tearing.values());
     this.#endSilence([...this.#ended.values()].flatMap(({ addresses }) => addresses));
@@ -262,9 +332,10 @@ export class Guardian {
   /** Describes a group that is still up `graceMs` after its deadline; null if there is none. */
   trouble(graceMs: Millis): string | null {
     const now = this.#options.clock.now();
-    const late = [...this.#overdue.values(), ...this.#armed.values()].find(
-      ({ downByMs }) => downByMs + graceMs < now,
-    );
+    const isLate = ({ downByMs }: Pick<Arm, 'downByMs'>) => downByMs + graceMs < now;
+    const armed =
+      this.#common !== null && isLate(this.#common) ? this.groups : this.#armed.values();
+    const late = [...this.#overdue.values(), ...armed].find(isLate);
     if (late === undefined) return null;
     const left = 'left' in late ? late.left : [];
     const what = left.length === 0 ? 'it is not down yet' : left.join(', ');
@@ -272,7 +343,7 @@ export class Guardian {
   }
 
   #disarm({ requestId, group, epoch }: Disarm): void {
-    const armed = this.#armed.get(group);
+    const armed = this.#separate(group);
     if (armed?.epoch === epoch) {
       this.#end(armed);
       this.#forget(group);
@@ -286,12 +357,18 @@ export class Guardian {
   }
 
   #tearDownOverdue(): void {
-    for (const arm of this.#ranOut()) this.#tearDown(arm);
+    const now = this.#options.clock.now();
+    if (this.#commonDueMs() <= now) this.#endCommon();
+    for (const arm of [...this.#armed.values()]) if (this.#dueMs(arm) <= now) this.#tearDown(arm);
   }
 
-  #ranOut(): readonly Arm[] {
-    const now = this.#options.clock.now();
-    return [...this.#armed.values()].filter((arm) => this.#dueMs(arm) <= now);
+  #nextDueMs(): Millis {
+    const separate = Array.from(this.#armed.values(), (arm) => this.#dueMs(arm));
+    return Math.min(this.#commonDueMs(), ...separate);
+  }
+
+  #commonDueMs(): Millis {
+    return Math.max(this.#common?.downByMs ?? Infinity, this.#heardCommon?.downByMs ?? 0);
   }
 
   #dueMs({ group, epoch, downByMs, staysUntilMs }: Arm): Millis {
@@ -354,7 +431,7 @@ export class Guardian {
       const gone: string[] = [];
       for (const address of addresses) if (!(await hasAddress(address))) gone.push(address);
       // No `await` before the transaction: a group that is armed meanwhile would lose its guard.
-      const guarded = new Set([...this.#armed.values()].flatMap((arm) => arm.addresses));
+      const guarded = new Set(this.groups.flatMap((arm) => arm.addresses));
       await filter.forget(gone.filter((address) => !guarded.has(address)));
     });
   }
@@ -393,8 +470,8 @@ export class Guardian {
   }
 }
 
-function subjectsOf(message: Arm | Renew): Renew['subjects'] {
-  return message.kind === 'arm' ? [[message.group, message.epoch]] : message.subjects;
+function subjectsOf(message: Renewal): Renew['subjects'] {
+  return message.kind === 'arm' ? [[message.group, message.epoch]] : (message.subjects ?? []);
 }
 
 /**

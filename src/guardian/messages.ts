@@ -38,6 +38,17 @@ export type ToGuardian =
       readonly downByMs: Millis;
       readonly subjects: readonly (readonly [group: GroupId, epoch: Epoch])[];
     }
+  /**
+   * Sets new deadlines for all groups of the common lease, or for none. The answer is `armed` or `refused`. Without
+   * `subjects`, it means the groups of the last such message. Any other message about one of them ends that list.
+   */
+  | {
+      readonly kind: 'renew-common';
+      readonly requestId: number;
+      readonly serveUntilMs: Millis;
+      readonly downByMs: Millis;
+      readonly subjects?: readonly (readonly [group: GroupId, epoch: Epoch])[];
+    }
   | {
       readonly kind: 'disarm';
       readonly requestId: number;

@@ -76,6 +76,12 @@ const isMessage = oneOf<ToGuardian | ArmedVolume>({
   },
   'tear-down': { group: text, epoch: number },
   renew: { requestId: number, serveUntilMs: number, downByMs: number, subjects: list(subject) },
+  'renew-common': {
+    requestId: number,
+    serveUntilMs: number,
+    downByMs: number,
+    subjects: optional(list(subject)),
+  },
   disarm: { requestId: number, group: text, epoch: number },
 });
 

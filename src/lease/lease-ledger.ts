@@ -8,12 +8,15 @@
  * A lease runs for at most L(1 + 2ρ) + ε after the horizon or this leader's latest grant. One ρ covers the owner's
  * clock. The other covers the clock of the next owner, which counts the last part of the wait.
  *
+ * A node's calm groups have one common lease. The ledger keeps its list, and one time for all grants in it.
+ *
  * The driver makes the quorum round; README.md lists its duties.
  */
 
 import { groupOf } from '../cluster/queries.ts';
 import type { ClusterState, GroupState } from '../cluster/state.ts';
 import { membershipOf, volumeOf } from '../cluster/volume-queries.ts';
+import { assertDefined } from '../lib/assert.ts';
 import type { Epoch, GroupId, Millis, NodeId } from '../lib/ids.ts';
 import { getOrInsert } from '../lib/map.ts';
 import { failure, type Result, success } from '../lib/result.ts';
@@ -31,6 +34,16 @@ export type GrantRefused = {
   readonly newestEpoch: Epoch;
 };
 
+type Common = {
+  /** The owner never uses an id for two lists. */
+  readonly id: string;
+  readonly epochs: ReadonlyMap<GroupId, Epoch>;
+  /** When the latest request that was granted had come. */
+  grantedMs: Millis | null;
+  /** In this state each group may get a lease, and none was closed since. */
+  allowedIn: ClusterState['groups'] | null;
+};
+
 export class LeaseLedger {
   private options: LedgerOptions;
   /** Null while this node does not lead. */
@@ -38,6 +51,8 @@ export class LeaseLedger {
   private readonly closed = new Set<GroupId>();
   /** When the latest request that was granted had come, for each epoch. */
   private readonly grants = new Map<GroupId, Map<Epoch, Millis>>();
+  /** The latest common lease of each node. */
+  private readonly commons = new Map<NodeId, Common>();
 
   constructor(options: LedgerOptions) {
     this.options = options;
@@ -62,6 +77,7 @@ export class LeaseLedger {
   /** From the moment the group's next `assign` is proposed, nothing is granted for it. */
   close(group: GroupId): void {
     this.closed.add(group);
+    for (const common of this.commons.values()) common.allowedIn = null;
   }
 
   /** The `assign` was applied (so the new epoch may have leases) or can never be applied. */
@@ -95,9 +111,44 @@ export class LeaseLedger {
     this.forget(ofGroup, receivedMs);
   }
 
+  /** Notes the groups of a node's common lease. The grants of its earlier one still count. */
+  listCommon(from: NodeId, id: string, subjects: Iterable<readonly [GroupId, Epoch]>): void {
+    const earlier = this.commons.get(from);
+    if (earlier?.id === id) return;
+    if (earlier !== undefined && earlier.grantedMs !== null) {
+      for (const [group, epoch] of earlier.epochs) this.granted(group, epoch, earlier.grantedMs);
+    }
+    this.commons.set(from, { id, epochs: new Map(subjects), grantedMs: null, allowedIn: null });
+  }
+
+  /** Succeeds only if `mayGrant` does for each listed group. It looks at them again only after a change. */
+  mayGrantCommon(from: NodeId, id: string, state: ClusterState): Result<null, GrantRefused> {
+    const common = this.commons.get(from);
+    if (this.horizonMs === null) return failure({ code: 'NOT_LEADER', newestEpoch: 0 });
+    if (common?.id !== id) return failure({ code: 'UNKNOWN_GROUP', newestEpoch: 0 });
+    if (common.allowedIn === state.groups) return success(null);
+    for (const [group, epoch] of common.epochs) {
+      const may = this.mayGrant(group, epoch, state, from);
+      if (!may.ok) return failure({ code: may.error.code, newestEpoch: 0 });
+    }
+    common.allowedIn = state.groups;
+    return success(null);
+  }
+
+  /** As `granted`, for each group of the node's common lease. */
+  grantedCommon(from: NodeId, receivedMs: Millis): void {
+    const common = assertDefined(this.commons.get(from), 'a common lease');
+    common.grantedMs = Math.max(receivedMs, common.grantedMs ?? receivedMs);
+  }
+
   /** When the latest granted request for this epoch had come; null: this node granted none lately. */
   lastGrantMs(group: GroupId, epoch: Epoch): Millis | null {
-    return this.grants.get(group)?.get(epoch) ?? null;
+    let lastMs = this.grants.get(group)?.get(epoch) ?? null;
+    for (const { epochs, grantedMs } of this.commons.values()) {
+      if (grantedMs !== null && epochs.get(group) === epoch)
+        lastMs = Math.max(grantedMs, lastMs ?? grantedMs);
+    }
+    return lastMs;
   }
 
   /** L′: from a grant, how long its lease can run on another clock. */

@@ -13,9 +13,11 @@
  *
  * An extension (`owner-extension.ts`) is a least end for each grant. It takes effect with the next renewal.
  *
+ * A calm lease may *follow* a common one, which is renewed in its place. It takes no step until it stops following.
+ *
  * References: src/README.md, "Ownership and lease"; Gray and Cheriton, "Leases" (SOSP 1989).
  */
-import { assert } from '../lib/assert.ts';
+import { assert, assertDefined } from '../lib/assert.ts';
 import type { Epoch, GroupId, Millis } from '../lib/ids.ts';
 
 /** L (lease), R (renewal interval), W (teardown), and the grace period of a silent owner. */
@@ -101,6 +103,8 @@ export class OwnerLease {
   private hardMs: Millis = Number.POSITIVE_INFINITY;
   /** No new grant ends before this time. */
   private extendedToMs: Millis | null = null;
+  private lastArmedId: number | null = null;
+  private followed: OwnerLease | null = null;
   private effects: LeaseEffect[] = [];
 
   constructor(group: GroupId, epoch: Epoch, options: LeaseOptions, _now: Millis) {
@@ -119,6 +123,7 @@ export class OwnerLease {
     event: LeaseEvent,
     now: Millis,
   ): { readonly effects: readonly LeaseEffect[]; readonly nextDeadlineMs: Millis } {
+    assert(this.followed === null, 'a lease that follows another takes no step');
     this.effects = [];
     this.expire(now);
     if (!this.final) this.take(event, now);
@@ -128,12 +133,45 @@ export class OwnerLease {
 
   /** Whether the owner may be seen now. Answers by the clock, whether or not `step` was called. */
   valid(now: Millis): boolean {
-    return this.state === 'serving' && now < this.serveUntilMs;
+    return this.state === 'serving' && now < this.endMs;
   }
 
   /** Time that is left until soft expiry; null when not valid. */
   remainingMs(now: Millis): Millis | null {
-    return this.valid(now) ? this.serveUntilMs - now : null;
+    return this.valid(now) ? this.endMs - now : null;
+  }
+
+  /** The soft expiry of the newest armed grant. */
+  get endMs(): Millis {
+    return Math.max(this.serveUntilMs, this.followed?.serveUntilMs ?? -Infinity);
+  }
+
+  /** It is an ordinary, valid lease, and its last request has succeeded. */
+  mayFollow(now: Millis): boolean {
+    const isOrdinary = this.isSettled && !this.isExtended;
+    return isOrdinary && this.lastArmedId === this.lastRequestId && this.valid(now);
+  }
+
+  /** idle -> serving, until the earliest end of `followers`. Each later grant must cover them all. */
+  lead(followers: readonly OwnerLease[], now: Millis): void {
+    assert(this.state === 'idle', 'a lease begins once');
+    assert(
+      followers.every((one) => one.mayFollow(now)),
+      'only a calm lease follows another',
+    );
+    this.state = 'serving';
+    this.serveUntilMs = Math.min(...followers.map((one) => one.serveUntilMs));
+    this.nextRequestMs = Math.min(...followers.map((one) => one.nextRequestMs));
+    for (const follower of followers) follower.followed = this;
+  }
+
+  /** Takes over the newest grant of the followed lease. The next step asks for a renewal. */
+  stopFollowing(): void {
+    const followed = assertDefined(this.followed, 'a followed lease');
+    if (followed.serveUntilMs > this.serveUntilMs) this.teardownMs = followed.teardownMs;
+    this.serveUntilMs = this.endMs;
+    this.nextRequestMs = -Infinity;
+    this.followed = null;
   }
 
   private get final(): boolean {
@@ -214,6 +252,7 @@ export class OwnerLease {
     if (serveUntilMs <= now || this.isOutdated(serveUntilMs)) return;
     this.isExtended = this.extendedToMs !== null;
     this.isSettled = true;
+    this.lastArmedId = requestId;
     this.serveUntilMs = serveUntilMs;
     this.teardownMs = request.granted.teardownMs;
     if (this.state === 'waiting') this.effects.push({ kind: 'serve' });

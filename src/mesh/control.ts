@@ -7,6 +7,9 @@ const leaseSubject = z.tuple([id, epoch]).readonly();
 /** A group and the epoch in which the node owns it. */
 export type LeaseSubject = z.infer<typeof leaseSubject>;
 
+/** As a subject: all calm groups of the node. The number of their common lease takes the place of the epoch. */
+export const COMMON_LEASE = '*';
+
 const leaseRefusal = z.object({ group: id, code: id, newestEpoch: epoch });
 export type LeaseRefusal = Readonly<z.infer<typeof leaseRefusal>>;
 
@@ -15,7 +18,13 @@ const header = { from: id, to: id, requestId: counter, incarnation: counter };
 
 export const controlMessageSchema = z.discriminatedUnion('kind', [
   /** Asks for the leases of all groups that the node owns. */
-  z.object({ ...header, kind: z.literal('lease-round'), subjects: list(leaseSubject) }),
+  z.object({
+    ...header,
+    kind: z.literal('lease-round'),
+    subjects: list(leaseSubject),
+    /** The groups that `COMMON_LEASE` stands for. Missing: the leader knows them from an earlier round. */
+    common: list(leaseSubject).optional(),
+  }),
   /** Grants all but `refused`, after a quorum round. The owner counts the lease from when it asked. */
   z.object({
     ...header,

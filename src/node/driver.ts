@@ -231,6 +231,7 @@ export class Driver implements NodeContext {
       case 'inherited':
       case 'guarded':
       case 'armed':
+      case 'common-armed':
       case 'torn-down':
       case 'action-done':
       case 'broken':

@@ -15,7 +15,7 @@ import type { DetectorEffect } from '../failure-detection/detector.ts';
 import type { Heartbeat } from '../failure-detection/heartbeat.ts';
 import type { LeaseEvent } from '../lease/owner-lease.ts';
 import type { GroupId, Interconnect, Millis, NodeId } from '../lib/ids.ts';
-import type { ControlMessage } from '../mesh/control.ts';
+import type { ControlMessage, LeaseSubject } from '../mesh/control.ts';
 import type { Guests } from '../mesh/mesh.ts';
 import type {
   Configuration,
@@ -69,10 +69,17 @@ type InnerEffect =
     }
   /** `outcome` null: no majority answered in time. A command may still be committed. */
   | { readonly kind: 'settled'; readonly asker: Asker; readonly outcome: Applied | null }
-  | (Ownership & { readonly kind: 'ask-lease'; readonly requestId: number })
+  | (Ownership & {
+      readonly kind: 'ask-lease';
+      readonly requestId: number;
+      /** The groups of a common lease that the leader may not know yet. */
+      readonly common?: readonly LeaseSubject[];
+    })
   | (Ownership & {
       readonly kind: 'lease-answer';
       readonly answer: OfKind<LeaseEvent, 'granted' | 'refused'>;
+      /** The code of a refusal. */
+      readonly refusal?: string;
       /** An earlier owner may be visible for this long; null: the leader did not say. */
       readonly waitMs: Millis | null;
     })
@@ -124,6 +131,13 @@ export type GuardianOutput =
     }
   /** New deadlines. An `armed` event repeats `requestId`, unless it is null. */
   | (Ownership & Deadlines & { readonly kind: 'arm'; readonly requestId: number | null })
+  /** New deadlines for all groups of a common lease. `subjects` is missing once the guardian has confirmed them. */
+  | (Deadlines & {
+      readonly kind: 'arm-common';
+      readonly number: number;
+      readonly requestId: number;
+      readonly subjects?: readonly LeaseSubject[];
+    })
   /** An action may have made something new that the guardian must undo. */
   | (Ownership & { readonly kind: 'update-teardown' })
   /** Whether the next daemon may adopt the group. Null: the death of this daemon ends the group. */

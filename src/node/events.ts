@@ -111,5 +111,12 @@ export type NodeEvent =
     }
   /** The guardian has taken a running group over from the guardian of an earlier daemon. */
   | ({ readonly kind: 'inherited'; readonly handover: Handover } & LeaseEnd)
+  /** The guardian's answer to `arm-common`. */
+  | {
+      readonly kind: 'common-armed';
+      readonly number: number;
+      readonly requestId: number;
+      readonly isRefused: boolean;
+    }
   /** A guardian has published the secret of an epoch that it tore down. */
   | { readonly kind: 'evidence'; readonly evidence: GuardianEvidence };

@@ -182,6 +182,7 @@ export class Runtime {
         break;
       case 'guard':
       case 'arm':
+      case 'arm-common':
       case 'update-teardown':
       case 'handover':
       case 'tear-down':

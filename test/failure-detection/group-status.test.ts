@@ -26,6 +26,11 @@ function beat(said: Partial<Heartbeat>): Heartbeat {
   };
 }
 
+function next(sender: GroupStatusSender, status: GroupStatus, now: number) {
+  const source = { revision: epochs(status).join(), read: () => status };
+  return sender.next(source, { heartbeatMs: BEAT_MS, fitnessIntervalMs: 1_000 }, now);
+}
+
 const epochs = ({ groups }: GroupStatus): readonly number[] => [
   ...new Set(groups.map(({ epoch }) => epoch)),
 ];
@@ -44,18 +49,26 @@ describe('what heartbeats say of the groups', () => {
 
   it('is said twice, and then now and then', () => {
     const teller = new GroupStatusSender();
-    const said = Array.from({ length: 25 }, (_, i) => teller.next(words(3), i * BEAT_MS));
+    const said = Array.from({ length: 25 }, (_, i) => next(teller, words(3), i * BEAT_MS));
     const spoken = said.flatMap(({ groups }, i) => (groups.length > 0 ? [i] : []));
     expect(spoken).toEqual([0, 1, 11, 21]);
   });
 
+  it('is repeated less and less often if it is long, but once in each fitness interval', () => {
+    const teller = new GroupStatusSender();
+    const status = words(1000);
+    const said = Array.from({ length: 200 }, (_, i) => next(teller, status, i * BEAT_MS));
+    const begun = said.flatMap(({ piece }, i) => (piece.of > 0 && piece.at === 0 ? [i] : []));
+    expect(begun).toEqual([0, 10, 20, 40, 80, 130, 180]);
+  });
+
   it('is said at once when it changes, or when somebody has come', () => {
     const teller = new GroupStatusSender();
-    for (let i = 0; i < 5; i += 1) teller.next(words(3), 0);
-    expect(teller.next(words(3, 2), 0).groups).toHaveLength(3);
-    for (let i = 0; i < 5; i += 1) teller.next(words(3, 2), 0);
+    for (let i = 0; i < 5; i += 1) next(teller, words(3), 0);
+    expect(next(teller, words(3, 2), 0).groups).toHaveLength(3);
+    for (let i = 0; i < 5; i += 1) next(teller, words(3, 2), 0);
     teller.again();
-    expect(teller.next(words(3, 2), 0).groups).toHaveLength(3);
+    expect(next(teller, words(3, 2), 0).groups).toHaveLength(3);
   });
 
   it('a thousand groups with long names fit, piece by piece', () => {
@@ -68,7 +81,7 @@ describe('what heartbeats say of the groups', () => {
     const teller = new GroupStatusSender();
     const listener = new GroupStatusReceiver();
     for (let i = 0; i < 10; i += 1) {
-      const one = beat(teller.next(said, i * BEAT_MS));
+      const one = beat(next(teller, said, i * BEAT_MS));
       expect(encodeHeartbeat(one).byteLength).toBeLessThan(32_768);
       listener.hear(one, i * BEAT_MS);
     }
@@ -79,7 +92,7 @@ describe('what heartbeats say of the groups', () => {
     const teller = new GroupStatusSender();
     const listener = new GroupStatusReceiver();
     const old = { groups: [], fitness: [{ group: 'a', fit: true, code: null, ageMs: 100 }] };
-    listener.hear(beat(teller.next(old, 0)), 5_000);
+    listener.hear(beat(next(teller, old, 0)), 5_000);
     listener.hear(beat(teller.nothing()), 5_040);
     expect(listener.words(5_050).fitness).toEqual([{ ...old.fitness[0], ageMs: 150 }]);
   });
@@ -104,7 +117,7 @@ describe('what heartbeats say of the groups', () => {
           let now = 0;
           const turn = (lost: boolean) => {
             now += BEAT_MS;
-            const said = beat(teller.next(words(n, epoch), now));
+            const said = beat(next(teller, words(n, epoch), now));
             if (!lost) listener.hear(said, now);
             const known = listener.words(now);
             expect(epochs(known).length).toBeLessThanOrEqual(1);
@@ -114,7 +127,7 @@ describe('what heartbeats say of the groups', () => {
             if (changes) epoch += 1;
             turn(lost);
           }
-          for (let i = 0; i < 30; i += 1) turn(false);
+          for (let i = 0; i < 45; i += 1) turn(false);
           expect(epochs(listener.words(now))).toEqual([epoch]);
         },
       ),

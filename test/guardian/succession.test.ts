@@ -19,7 +19,12 @@ function aGuardian() {
   const proven: string[] = [];
   const guardian = new Guardian({
     ...{ clusterId: 'c', clock, undo: nothing, tell: nothing, log: nothing },
-    filter: { open: async () => true, block: nothing, forget: nothing },
+    filter: {
+      open: async () => true,
+      openCommon: async () => true,
+      block: nothing,
+      forget: nothing,
+    },
     hasAddress: async () => false,
     publish: async ({ group }) => void proven.push(group),
   });

@@ -26,19 +26,23 @@ test('many groups start once each, and then cost a bounded amount of work', asyn
     await applied;
   };
   await define(Array.from({ length: GROUPS }, (_, i) => `g${i}`));
+  await cluster.clock.advance(1_000);
 
   const step = vi.spyOn(OwnedGroup.prototype, 'step');
   const told = (kind: string) => step.mock.calls.filter(([event]) => event.kind === kind).length;
-  let mostChecks = 0;
-  cluster.traced = (_, { outputs }) => {
+  let [mostChecks, renewals, named] = [0, 0, 0];
+  cluster.traced = (_, { event, outputs }) => {
+    if (event.kind === 'common-armed' && !event.isRefused) renewals += 1;
+    if (event.kind === 'lease-round')
+      named += event.subjects.length - 1 + (event.common?.length ?? 0);
     const checks = outputs?.filter(({ kind }) => kind === 'check-fitness') ?? [];
     mostChecks = Math.max(mostChecks, checks.length);
   };
   await cluster.clock.advance(2_000);
-  // The times of `fast` would cause 14 000 renewals.
-  expect(told('armed')).toBeGreaterThan(GROUPS);
-  expect(told('armed')).toBeLessThan(4_000);
-  expect(told('deadline')).toBe(0);
+  // The common lease is renewed in their place, and its messages name no group.
+  expect(step.mock.calls).toEqual([]);
+  expect(renewals).toBeGreaterThan(10);
+  expect(named).toBe(0);
   expect(mostChecks).toBeGreaterThan(0);
   expect(mostChecks).toBeLessThanOrEqual(CHECKED_AT_ONCE);
 

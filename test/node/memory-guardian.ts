@@ -92,14 +92,16 @@ export class MemoryGuardian implements GuardianPort {
   #launch(): void {
     const { machine, daemon, stage, node, publish } = this.#options;
     const over = new AbortController();
+    const open = async (addresses: readonly string[], untilMs: number) => {
+      for (const address of addresses) stage.open(address, node, untilMs);
+      return true;
+    };
     const guardian = new Guardian({
       clusterId: 'memory',
       clock: machine,
       filter: {
-        open: async (addresses, untilMs) => {
-          for (const address of addresses) stage.open(address, node, untilMs);
-          return true;
-        },
+        open,
+        openCommon: open,
         block: async (addresses) => {
           for (const address of addresses) stage.open(address, node, 0);
         },

@@ -159,6 +159,11 @@ export class GuardianProcess implements GuardianPort {
           for (const address of addresses) kernel.open(address, untilMs);
           return true;
         },
+        openCommon: async (addresses, untilMs) => {
+          if (over.signal.aborted) return false;
+          kernel.openCommon(addresses, untilMs);
+          return true;
+        },
         block: async (addresses) => {
           for (const address of addresses) kernel.open(address, 0);
         },

@@ -42,6 +42,9 @@ export class Kernel {
   readonly fileLocks = new LockKernel();
   lastPid = 0;
   readonly #openUntilMs = new Map<string, Millis>();
+  /** The addresses that pass while the gate is open, and the array that named them. */
+  #common = { listed: [] as readonly string[], addresses: new Set<string>() };
+  #gateUntilMs: Millis = 0;
 
   constructor(options: KernelOptions) {
     this.#options = options;
@@ -55,12 +58,20 @@ export class Kernel {
   /** `untilMs` on the machine's clock; 0: blocked; Infinity: no rule silences it any more. */
   open(address: string, untilMs: Millis): void {
     this.#openUntilMs.set(address, untilMs);
+    if (untilMs <= this.#options.clock.now()) this.#common.addresses.delete(address);
+  }
+
+  openCommon(listed: readonly string[], untilMs: Millis): void {
+    if (listed.length === 0) return;
+    if (listed !== this.#common.listed) this.#common = { listed, addresses: new Set(listed) };
+    this.#gateUntilMs = untilMs;
   }
 
   /** Clients get an answer from here: it is up, let through, and somebody is awake to give it. */
   answers(address: string): boolean {
     if (this.clock.frozen || !this.addresses.has(address)) return false;
-    return this.#options.clock.now() < (this.#openUntilMs.get(address) ?? 0);
+    const commonMs = this.#common.addresses.has(address) ? this.#gateUntilMs : 0;
+    return this.#options.clock.now() < Math.max(commonMs, this.#openUntilMs.get(address) ?? 0);
   }
 
   mount(group: string, mount: Mount): void {

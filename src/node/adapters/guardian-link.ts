@@ -3,23 +3,25 @@
  * secret of each epoch, and the teardown list, which comes from the agents.
  *
  * The guardian gets the whole list (`arm`) only when the list has changed. Otherwise it gets new deadlines
- * (`renew`), in one message for all groups of a turn.
+ * (`renew`), in one message for all groups of a turn. A common lease has its own message (`renew-common`).
  *
  * An inherited group keeps its secret. It also keeps its list until every agent has adopted its resource.
  */
 import { z } from 'zod';
 import { hashOfSecret } from '../../cluster/pledge.ts';
 import type { ArmedGroup, FromGuardian } from '../../guardian/messages.ts';
+import { assertDefined } from '../../lib/assert.ts';
 import type { GroupId, NodeId } from '../../lib/ids.ts';
 import { keepNewest } from '../../lib/map.ts';
 import { RESOURCE_CLASSES, type ResourceClass } from '../../resources/agent.ts';
 import type { Teardown } from '../../system/teardown.ts';
-import type { GroupContext, GuardianOutput } from '../effects.ts';
+import type { Deadlines, GroupContext, GuardianOutput } from '../effects.ts';
 import type { OfKind, Ownership } from '../events.ts';
 import { type Handover, handoverSchema } from '../owner/handover.ts';
 import type { Ports } from '../world.ts';
 
 type Arm = OfKind<GuardianOutput, 'arm'>;
+type ArmCommon = OfKind<GuardianOutput, 'arm-common'>;
 type LinkPorts = Pick<Ports, 'agents' | 'secret' | 'post'> & {
   readonly guardian: Pick<Ports['guardian'], 'send'>;
 };
@@ -27,6 +29,8 @@ type LinkPorts = Pick<Ports, 'agents' | 'secret' | 'post'> & {
 type Guarded = OfKind<GuardianOutput, 'guard'> & {
   readonly secret: string;
   lastArm: Arm | null;
+  /** Set: the deadlines of this common lease are newer than those of `lastArm`. */
+  common: { deadlines: Deadlines } | null;
   /** The list that the guardian has, as JSON. Null: it has none. */
   sentTeardown: string | null;
   /** `writtenSchema` as JSON. */
@@ -53,7 +57,9 @@ export class GuardianLink {
   /** Collected in this turn. */
   readonly #renewals: Arm[] = [];
   /** By the request id of the message. */
-  readonly #unanswered = new Map<number, readonly Arm[]>();
+  readonly #unanswered = new Map<number, readonly (Arm | ArmCommon)[]>();
+  /** The groups of the latest common lease share this object. */
+  #common: Guarded['common'] = null;
   #lastRequestId = 0;
 
   constructor(ports: LinkPorts) {
@@ -75,9 +81,14 @@ export class GuardianLink {
         secret,
         handover,
         lastArm: null,
+        common: null,
         sentTeardown: null,
       });
       this.#ports.post({ kind: 'guarded', group, epoch, secretHash: hashOfSecret(secret) });
+      return;
+    }
+    if (output.kind === 'arm-common') {
+      this.#renewCommon(output);
       return;
     }
     const guarded = this.#find(output);
@@ -91,6 +102,7 @@ export class GuardianLink {
         )
           this.flush();
         guarded.lastArm = output;
+        guarded.common = null;
         if (!this.#sendChangedList(guarded, output.requestId)) this.#renewals.push(output);
         break;
       case 'update-teardown':
@@ -138,7 +150,13 @@ export class GuardianLink {
       return;
     }
     const refused = new Set(message.kind === 'renewed' ? message.refused : []);
-    for (const { group, epoch, requestId } of this.#unanswered.get(message.requestId) ?? []) {
+    for (const arm of this.#unanswered.get(message.requestId) ?? []) {
+      if (arm.kind === 'arm-common') {
+        const { number, requestId } = arm;
+        post({ kind: 'common-armed', number, requestId, isRefused: message.kind === 'refused' });
+        continue;
+      }
+      const { group, epoch, requestId } = arm;
       const guarded = this.#find({ group, epoch });
       if (guarded === undefined) continue;
       // A refused grant does not count. The next one brings the whole list again.
@@ -163,11 +181,14 @@ export class GuardianLink {
     return this.#inherited.get(group)?.written?.notes[resource];
   }
 
-  /** The members' addresses have changed. The guardian gets them with the next renewal. */
+  /** The members' addresses have changed. */
   publishTo(publishTo: readonly string[]): void {
     for (const [group, guarded] of this.#guarded) {
-      if (guarded.publishTo.join() !== publishTo.join())
-        this.#guarded.set(group, { ...guarded, publishTo, sentTeardown: null });
+      if (guarded.publishTo.join() === publishTo.join()) continue;
+      const changed = { ...guarded, publishTo, sentTeardown: null };
+      this.#guarded.set(group, changed);
+      // The other groups send their list with their next renewal.
+      if (changed.common !== null) this.#sendChangedList(changed, null);
     }
   }
 
@@ -177,6 +198,21 @@ export class GuardianLink {
       guarded.sentTeardown = null;
       this.#sendChangedList(guarded, null);
     }
+  }
+
+  #renewCommon(output: ArmCommon): void {
+    const { serveUntilMs, downByMs, subjects } = output;
+    const deadlines = { serveUntilMs, downByMs };
+    if (subjects !== undefined) this.#common = { deadlines };
+    else if (this.#common !== null) this.#common.deadlines = deadlines;
+    for (const [group, epoch] of subjects ?? []) {
+      const guarded = assertDefined(this.#find({ group, epoch }), group);
+      this.#sendChangedList(guarded, null);
+      guarded.common = this.#common;
+    }
+    const requestId = this.#awaitAnswer([output]);
+    const list = subjects && { subjects };
+    this.#ports.guardian.send({ kind: 'renew-common', requestId, ...deadlines, ...list });
   }
 
   /** False: the guardian has the current list, and nothing was sent. */
@@ -190,6 +226,7 @@ export class GuardianLink {
     const addresses = teardown.flatMap((one) => (one.kind === 'block-address' ? one.address : []));
     this.#ports.guardian.send({
       ...lastArm,
+      ...guarded.common?.deadlines,
       requestId,
       addresses,
       teardown,
@@ -216,7 +253,7 @@ export class GuardianLink {
     return JSON.stringify({ handover, notes: Object.fromEntries(notes) });
   }
 
-  #awaitAnswer(arms: readonly Arm[]): number {
+  #awaitAnswer(arms: readonly (Arm | ArmCommon)[]): number {
     keepNewest(this.#unanswered.set(++this.#lastRequestId, arms), MAX_UNANSWERED);
     return this.#lastRequestId;
   }

@@ -13,6 +13,7 @@ import { groupOf } from '../../cluster/queries.ts';
 import type { Times } from '../../config/types.ts';
 import { LeaseLedger } from '../../lease/lease-ledger.ts';
 import type { Millis } from '../../lib/ids.ts';
+import { COMMON_LEASE } from '../../mesh/control.ts';
 import { commandsIn } from '../consensus/replica.ts';
 import type { NodeContext } from '../context.ts';
 import type { Effect } from '../effects.ts';
@@ -50,6 +51,8 @@ export class LeaseGranter {
   step(event: LeaseGranterEvent, now: Millis): readonly Effect[] {
     switch (event.kind) {
       case 'lease-round': {
+        if (event.common !== undefined)
+          this.ledger.listCommon(event.from, commonIdOf(event), event.common);
         if (this.waiting.size >= MAX_WAITING) return [this.refuseAll(event)];
         const refused = this.refusals(event);
         if (refused.length === event.subjects.length) return [this.reply(event, refused, [])];
@@ -93,14 +96,20 @@ export class LeaseGranter {
     const refused = this.refusals(round);
     const without = new Set(refused.map(({ group }) => group));
     for (const [group, epoch] of round.subjects) {
-      if (!without.has(group)) this.ledger.granted(group, epoch, receivedMs);
+      if (without.has(group)) continue;
+      if (group === COMMON_LEASE) this.ledger.grantedCommon(round.from, receivedMs);
+      else this.ledger.granted(group, epoch, receivedMs);
     }
     return this.reply(round, refused, this.waits(round, now));
   }
 
-  private refusals({ subjects, from }: Round): Reply['refused'] {
-    return subjects.flatMap(([group, epoch]) => {
-      const may = this.ledger.mayGrant(group, epoch, this.node.replica.state, from);
+  private refusals(round: Round): Reply['refused'] {
+    const { state } = this.node.replica;
+    return round.subjects.flatMap(([group, epoch]) => {
+      const may =
+        group === COMMON_LEASE
+          ? this.ledger.mayGrantCommon(round.from, commonIdOf(round), state)
+          : this.ledger.mayGrant(group, epoch, state, round.from);
       return may.ok ? [] : { group, ...may.error };
     });
   }
@@ -129,4 +138,9 @@ export class LeaseGranter {
     }));
     return this.reply(round, refused, []);
   }
+}
+
+/** Each daemon numbers its common leases from 1. */
+export function commonIdOf({ incarnation, subjects }: Round): string {
+  return `${incarnation} ${subjects.find(([group]) => group === COMMON_LEASE)?.[1]}`;
 }

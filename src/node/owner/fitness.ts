@@ -31,6 +31,8 @@ export type Verdict = Check & {
 export const CHECKED_AT_ONCE = 50;
 
 export class Fitness {
+  /** Counts the verdicts that have come, gone or changed. A check with the same result does not count. */
+  changes = 0;
   private readonly node: NodeContext;
   private readonly known = new Map<GroupId, Verdict>();
   private readonly checking = new Map<GroupId, Check>();
@@ -122,7 +124,7 @@ export class Fitness {
   /** The group gets no verdict until the names are committed, so the leader has compared them before it assigns. */
   private report(group: GroupId, initiators: readonly string[], now: Millis): Effect[] {
     const { node, times } = this.node.config;
-    this.known.delete(group);
+    this.forget(group);
     if (now < this.reportsUntilMs) return [];
     this.reportsUntilMs = now + times.fitnessIntervalMs;
     const command = { kind: 'set-initiators', node, initiators } as const;
@@ -131,7 +133,7 @@ export class Fitness {
 
   private check(group: GroupId, now: Millis): Effect[] {
     const revision = this.revisionToCheck(group);
-    if (this.known.get(group)?.revision !== revision) this.known.delete(group);
+    if (this.known.get(group)?.revision !== revision) this.forget(group);
     if (revision === null || this.checking.has(group) || this.doubted.has(group)) return [];
     this.checking.set(group, { atMs: now, revision, lastEpoch: this.node.replica.state.lastEpoch });
     return [{ kind: 'check-fitness', group }];
@@ -141,8 +143,13 @@ export class Fitness {
   private accept(verdict: Verdict, now: Millis): Effect[] {
     const { group, revision } = verdict;
     if (revision !== this.revisionToCheck(group)) return this.check(group, now);
+    if (this.known.get(group)?.code !== verdict.code) this.changes += 1;
     this.known.set(group, verdict);
     return [];
+  }
+
+  private forget(group: GroupId): void {
+    if (this.known.delete(group)) this.changes += 1;
   }
 
   private resolveDoubts(now: Millis): Effect[] {

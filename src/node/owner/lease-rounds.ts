@@ -1,10 +1,11 @@
 /**
  * Asks the leader for the leases of all local groups in one message, and splits the reply again.
- * Without this, a hundred groups would send three thousand requests a second.
+ * Calm groups share one question (`common-lease.ts`).
  *
  * A round is never repeated: each lease asks again by itself (`lease/owner-lease.ts`).
  */
 import { keepNewest } from '../../lib/map.ts';
+import { COMMON_LEASE } from '../../mesh/control.ts';
 import type { NodeContext } from '../context.ts';
 import type { Effect } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
@@ -38,14 +39,18 @@ export class LeaseRounds {
     }
   }
 
-  private ask(questions: readonly Question[]): readonly Effect[] {
+  private ask(all: readonly Question[]): readonly Effect[] {
     const { config, incarnation, raft } = this.node;
+    // A round has room for one list. An earlier common lease of this turn has ended already.
+    const newest = all.findLast(({ group }) => group === COMMON_LEASE);
+    const questions = all.filter((one) => one.group !== COMMON_LEASE || one === newest);
     if (questions.length === 0 || raft.leader === null) return [];
     const requestId = ++this.lastRequestId;
     keepNewest(this.rounds.set(requestId, questions), MAX_ROUNDS);
     const subjects = questions.map(({ group, epoch }) => [group, epoch] as const);
     const head = { from: config.node, to: raft.leader, requestId, incarnation };
-    return [{ kind: 'send', message: { kind: 'lease-round', ...head, subjects } }];
+    const list = newest?.common && { common: newest.common };
+    return [{ kind: 'send', message: { kind: 'lease-round', ...head, subjects, ...list } }];
   }
 
   private split(reply: OfKind<NodeEvent, 'lease-round-reply'>): readonly Effect[] {
@@ -67,7 +72,11 @@ export class LeaseRounds {
         return { ...head, answer: { kind: 'granted', requestId, terms: reply.terms } };
       // Only the leader's word about epochs counts.
       const newestEpoch = refusal.code === 'NOT_LEADER' ? 0 : refusal.newestEpoch;
-      return { ...head, answer: { kind: 'refused', requestId, newestEpoch } };
+      return {
+        ...head,
+        refusal: refusal.code,
+        answer: { kind: 'refused', requestId, newestEpoch },
+      };
     });
   }
 }

@@ -2,6 +2,8 @@
  * Makes the groups that run on this node follow the committed state. It creates an `OwnedGroup` for each
  * `assign` to this node, and passes events on to it. It never chooses an owner.
  *
+ * Calm groups share a `CommonLease`, and cost no work at a heartbeat. An event for one of them ends that lease first.
+ *
  * A daemon continues an epoch of an earlier daemon only if its guardian has inherited the group. It gives
  * each other group back (OWNER_RESTARTED), and the leader assigns a new epoch.
  */
@@ -11,10 +13,13 @@ import { groupOf, pausedIn } from '../../cluster/queries.ts';
 import { firstState, type GroupState } from '../../cluster/state.ts';
 import type { GroupRun } from '../../failover/group-run/group-run.ts';
 import type { LocalGroup } from '../../failure-detection/heartbeat.ts';
+import { assertDefined } from '../../lib/assert.ts';
 import type { Epoch, GroupId, Millis } from '../../lib/ids.ts';
+import { COMMON_LEASE } from '../../mesh/control.ts';
 import type { NodeContext } from '../context.ts';
 import { type Effect, log } from '../effects.ts';
 import type { NodeEvent, OfKind, OwnershipEvent } from '../events.ts';
+import { CommonLease, type CommonLeaseEvent } from './common-lease.ts';
 import { OwnedGroup, type OwnedGroupEvent, report } from './owned-group.ts';
 
 type LocalGroupsEvent =
@@ -22,7 +27,14 @@ type LocalGroupsEvent =
   | OfKind<OwnedGroupEvent, 'heartbeat-due' | 'lease-answer' | 'times'>
   | OfKind<
       NodeEvent,
-      'deadline' | 'woke-late' | 'turn-ended' | 'heartbeat' | 'leave' | 'restart' | 'inherited'
+      | 'deadline'
+      | 'woke-late'
+      | 'turn-ended'
+      | 'heartbeat'
+      | 'leave'
+      | 'restart'
+      | 'inherited'
+      | 'common-armed'
     >
   | OfKind<Effect, 'applied' | 'restore' | 'group-ended' | 'paused' | 'isolated'>
   /** The replica holds every entry that was committed before this daemon started. */
@@ -31,6 +43,10 @@ type LocalGroupsEvent =
 export class LocalGroups {
   private readonly node: NodeContext;
   private readonly running = new Map<GroupId, OwnedGroup>();
+  /** The running groups that are outside the common lease. */
+  private readonly separate = new Map<GroupId, OwnedGroup>();
+  private common: CommonLease | null = null;
+  private lastCommonNumber = 0;
   /** The newest epoch of each group that has run here. An epoch runs once. */
   private readonly lastRun = new Map<GroupId, Epoch>();
   /** Epochs up to this one belong to earlier daemons. Infinity until `caught-up`. */
@@ -38,6 +54,8 @@ export class LocalGroups {
   private isLeaving = false;
   /** The wall clock at the end of the last turn. It decides how long a lease the owner asks for, and no more. */
   wallMs: Millis = 0;
+  /** Counts the changes of `states`, except those of single resources. */
+  changes = 0;
 
   constructor(node: NodeContext) {
     this.node = node;
@@ -54,7 +72,7 @@ export class LocalGroups {
         const { state } = event.handover;
         const { group } = state.definition;
         const inherited = { ...firstState(state.definition), ...state };
-        this.running.set(group, new OwnedGroup(this.node, inherited, now, event.handover));
+        this.add(new OwnedGroup(this.node, inherited, now, event.handover));
         return this.tell(group, event, now);
       }
       case 'applied': {
@@ -73,14 +91,19 @@ export class LocalGroups {
           return isNewer ? this.tell(group, { kind: 'superseded' }, now) : [];
         });
       case 'deadline':
-        return [...this.running.values()]
-          .filter((owned) => owned.isDue(now))
-          .flatMap(({ lease }) => this.tell(lease.group, event, now));
-      case 'times':
+        return this.checkDeadlines(now);
       case 'heartbeat-due':
+        return [
+          ...this.gatherCalmGroups(now),
+          ...this.tellCommon(event, now),
+          ...[...this.separate.keys()].flatMap((group) => this.tell(group, event, now)),
+        ];
+      case 'common-armed':
+        return this.tellCommon(event, now);
+      case 'times':
         return this.tellAll(event, now);
       case 'woke-late': {
-        const expired = this.tellAll({ kind: 'deadline' }, now);
+        const expired = this.checkDeadlines(now);
         // After a shorter delay, the peers cannot have declared this node dead.
         if (event.byMs < this.node.config.times.detectionMs) return expired;
         return [...expired, ...this.tellAll({ kind: 'void' }, now)];
@@ -100,6 +123,8 @@ export class LocalGroups {
         this.wallMs = event.wallMs;
         return this.node.members.isRemoved ? this.tellAll({ kind: 'superseded' }, now) : [];
       default:
+        if (event.kind === 'lease-answer' && event.group === COMMON_LEASE)
+          return this.tellCommon(event, now);
         if (this.owned(event.group)?.run.epoch !== event.epoch) return [];
         return this.tell(event.group, event, now);
     }
@@ -133,9 +158,50 @@ export class LocalGroups {
   }
 
   get nextDeadlineMs(): Millis {
-    let next: Millis = Infinity;
-    for (const owned of this.running.values()) next = Math.min(next, owned.nextDeadlineMs);
+    let next = this.common?.nextDeadlineMs ?? Infinity;
+    for (const owned of this.separate.values()) next = Math.min(next, owned.nextDeadlineMs);
     return next;
+  }
+
+  private add(owned: OwnedGroup): void {
+    this.changes += 1;
+    this.running.set(owned.run.group, owned);
+    this.separate.set(owned.run.group, owned);
+  }
+
+  private checkDeadlines(now: Millis): readonly Effect[] {
+    const event = { kind: 'deadline' } as const;
+    return [
+      ...this.tellCommon(event, now),
+      ...[...this.separate.values()]
+        .filter((owned) => owned.isDue(now))
+        .flatMap(({ run }) => this.tell(run.group, event, now)),
+    ];
+  }
+
+  /** A common lease takes no new group. So it ends, and a later heartbeat begins one for all calm groups. */
+  private gatherCalmGroups(now: Millis): readonly Effect[] {
+    const calm = [...this.separate.values()].filter((owned) => owned.isCalm(now));
+    if (calm.length === 0) return [];
+    if (this.common !== null) return this.endCommon(now);
+    const leases = calm.map(({ lease }) => lease);
+    this.common = new CommonLease(this.node, ++this.lastCommonNumber, leases, now);
+    for (const { group } of leases) this.separate.delete(group);
+    return [];
+  }
+
+  private tellCommon(event: CommonLeaseEvent, now: Millis): readonly Effect[] {
+    const effects = this.common?.step(event, now) ?? [];
+    return this.common?.isOver ? this.endCommon(now) : effects;
+  }
+
+  private endCommon(now: Millis): readonly Effect[] {
+    const subjects = this.common?.end() ?? [];
+    this.common = null;
+    return subjects.flatMap(([group]) => {
+      this.separate.set(group, assertDefined(this.running.get(group), group));
+      return this.tell(group, { kind: 'common-lease-ended' }, now);
+    });
   }
 
   private giveBack(): readonly Effect[] {
@@ -172,7 +238,7 @@ export class LocalGroups {
     if (run === undefined) {
       if (!this.mayBegin(group)) return [];
       this.lastRun.set(name, group.epoch);
-      this.running.set(name, new OwnedGroup(this.node, group, now));
+      this.add(new OwnedGroup(this.node, group, now));
       events.push({ kind: 'begin' });
     }
     const isStarting = run === undefined || run.phase === 'starting';
@@ -198,9 +264,15 @@ export class LocalGroups {
 
   private tell(group: GroupId, event: OwnedGroupEvent, now: Millis): readonly Effect[] {
     const owned = this.running.get(group);
-    const effects = owned?.step(event, now) ?? [];
-    if (owned?.run.phase !== 'down') return effects;
+    if (owned === undefined) return [];
+    const before = stateOf(owned.run);
+    const ended = this.separate.has(group) ? [] : this.endCommon(now);
+    const effects = [...ended, ...owned.step(event, now)];
+    if (stateOf(owned.run) !== before) this.changes += 1;
+    if (owned.run.phase !== 'down') return effects;
+    this.changes += 1;
     this.running.delete(group);
+    this.separate.delete(group);
     return [...effects, { kind: 'group-ended', group }];
   }
 }

@@ -47,7 +47,9 @@ export type OwnedGroupEvent =
   /** This node's clock has lost time, so an extension may be over. */
   | { readonly kind: 'clock-stood-still' }
   /** A `deadline` at which this node sends a heartbeat. The lease is renewed with it. */
-  | { readonly kind: 'heartbeat-due' };
+  | { readonly kind: 'heartbeat-due' }
+  /** The group has its own lease again (`common-lease.ts`). */
+  | { readonly kind: 'common-lease-ended' };
 
 /** Before the first lease nothing is visible. Only the death of this process calls for a teardown. */
 const UNLEASED_MS = 86_400_000;
@@ -73,6 +75,8 @@ export class OwnedGroup {
   /** The guardian knows that it may wait for the hard expiry of the current suspension. */
   private hasGrace = false;
   private readonly extension: OwnerExtension;
+  /** An extension is wanted or committed, so `extension` has more steps to take. */
+  private hasExtensionAhead = false;
   private readonly state: Handover['state'];
   private awaitsDaemon: boolean;
   /** What the guardian was told last. */
@@ -128,6 +132,10 @@ export class OwnedGroup {
         break;
       case 'deadline':
         this.checkDeadlines(now);
+        break;
+      case 'common-lease-ended':
+        this.serveUntilMs = this.lease.endMs;
+        this.stepLease({ kind: 'deadline' }, now);
         break;
       case 'lease-answer':
         if (event.waitMs !== null) {
@@ -213,6 +221,18 @@ export class OwnedGroup {
     return now >= this.nextDeadlineMs || !this.extension.isIdle || this.restartWithinMs !== null;
   }
 
+  /** The group serves, and needs nothing but renewals. So it may join the common lease. */
+  isCalm(now: Millis): boolean {
+    if (this.adoption !== null || this.restartWithinMs !== null) return false;
+    if (this.hasExtensionAhead || !this.extension.isIdle) return false;
+    return this.lease.mayFollow(now) && this.isCompletelyUp;
+  }
+
+  private get isCompletelyUp(): boolean {
+    const { run } = this;
+    return run.phase === 'serving' && run.resources().every(({ state }) => state === 'started');
+  }
+
   private get paused(): string[] {
     return this.run.resources().flatMap(({ name, paused }) => (paused ? [name] : []));
   }
@@ -271,7 +291,9 @@ export class OwnedGroup {
     const { run, lease, restartWithinMs } = this;
     const times = { restartWithinMs, leaseMs: config.times.leaseMs, wallMs: groups.wallMs };
     const wish = run.phase === 'serving' || run.phase === 'starting' ? wishFor(group, times) : null;
-    const effect = this.extension.step({ committed: extensionOf(group), wish, lease }, now);
+    const committed = extensionOf(group);
+    this.hasExtensionAhead = wish !== null || committed !== null;
+    const effect = this.extension.step({ committed, wish, lease }, now);
     if (effect !== null) this.followExtension(effect, now);
   }
 
@@ -283,12 +305,10 @@ export class OwnedGroup {
 
   /** The next daemon may adopt a group that is completely up, if the lease leaves it time to come. */
   private updateHandover(now: Millis): void {
-    const { run, lease, awaitsDaemon, handover: before, restartWithinMs } = this;
+    const { lease, awaitsDaemon, handover: before, restartWithinMs } = this;
     const { isExtended } = lease;
     const isAdoptable =
-      (isExtended || (awaitsDaemon && comesBackInTime(this.node))) &&
-      run.phase === 'serving' &&
-      run.resources().every(({ state }) => state === 'started');
+      (isExtended || (awaitsDaemon && comesBackInTime(this.node))) && this.isCompletelyUp;
     const hasTime = restartWithinMs !== null && (lease.remainingMs(now) ?? 0) > restartWithinMs / 2;
     this.isReadyForRestart = isAdoptable && isExtended && lease.isSettled && hasTime;
     if (!isAdoptable) {

@@ -4,6 +4,7 @@
  */
 import { FEATURE_LEVEL } from '../../cluster/level.ts';
 import { type DetectorEvent, FailureDetector } from '../../failure-detection/detector.ts';
+import type { GroupStatus, GroupStatusSource } from '../../failure-detection/group-status.ts';
 import type { Heartbeat } from '../../failure-detection/heartbeat.ts';
 import { type View, withSelf } from '../../failure-detection/view.ts';
 import type { Millis } from '../../lib/ids.ts';
@@ -40,9 +41,12 @@ export class Detection {
 
   /** A heartbeat with all groups, and without a sequence number. */
   ownReport(now: Millis): Heartbeat {
-    const { config, incarnation, groups, members, raft, fitness, witness } = this.node;
-    const offers = groups.acceptsGroups && !members.isRemoved ? fitness.verdicts() : [];
-    const hindrance = raft.logProblem === 'DATA_DISK_FULL' ? raft.logProblem : null;
+    return { ...this.signOfLife(now), ...this.groupStatus(now).read() };
+  }
+
+  /** The part of a heartbeat that is not about groups. */
+  signOfLife(now: Millis): Omit<Heartbeat, keyof GroupStatus> {
+    const { config, incarnation, witness } = this.node;
     return {
       from: config.node,
       incarnation,
@@ -50,15 +54,24 @@ export class Detection {
       sentMs: now,
       hears: this.detector.hears(),
       lateMs: now < this.late.untilMs ? this.late.byMs : 0,
-      fitness: offers.map(({ group, fit, code, atMs }) => ({
+      ...(witness.problem && { witnessProblem: witness.problem.code }),
+      level: FEATURE_LEVEL,
+    };
+  }
+
+  groupStatus(now: Millis): GroupStatusSource {
+    const { groups, members, raft, fitness } = this.node;
+    const isOffering = groups.acceptsGroups && !members.isRemoved;
+    const hindrance = raft.logProblem === 'DATA_DISK_FULL' ? raft.logProblem : null;
+    const read = (): GroupStatus => ({
+      fitness: (isOffering ? fitness.verdicts() : []).map(({ group, fit, code, atMs }) => ({
         group,
         fit: fit && hindrance === null,
         code: code ?? hindrance,
         ageMs: now - atMs,
       })),
       groups: groups.states(),
-      ...(witness.problem && { witnessProblem: witness.problem.code }),
-      level: FEATURE_LEVEL,
-    };
+    });
+    return { revision: `${groups.changes} ${isOffering && fitness.changes} ${hindrance}`, read };
   }
 }

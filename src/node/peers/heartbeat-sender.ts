@@ -30,7 +30,7 @@ export class HeartbeatSender {
   step(event: OfKind<NodeEvent, 'deadline' | 'beat' | 'link'>, now: Millis): readonly Effect[] {
     const { config, detection, members } = this.node;
     if (event.kind === 'link' ? event.state !== 'open' : !this.isDue(now)) return [];
-    const report = { ...detection.ownReport(now), sequence: ++this.sequence };
+    const report = { ...detection.signOfLife(now), sequence: ++this.sequence };
     if (event.kind === 'link') {
       this.groupStatus.again();
       const heartbeat = { ...report, ...this.groupStatus.nothing() };
@@ -39,7 +39,8 @@ export class HeartbeatSender {
     const { heartbeatMs } = config.times;
     const jitterMs = this.random.below(Math.max(1, Math.floor(heartbeatMs / JITTER_DIVISOR)));
     this.nextDeadlineMs = now + heartbeatMs - jitterMs;
-    const heartbeat = { ...report, ...this.groupStatus.next(report, now) };
+    const piece = this.groupStatus.next(detection.groupStatus(now), config.times, now);
+    const heartbeat = { ...report, ...piece };
     return [{ kind: 'send-heartbeat', to: members.peers, over: config.interconnects, heartbeat }];
   }
 

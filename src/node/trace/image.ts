@@ -43,6 +43,7 @@ import { Leader } from '../leader/leader.ts';
 import { LeaseGranter } from '../leader/lease-granter.ts';
 import { MembershipReconciler } from '../leader/membership-reconciler.ts';
 import { TimesChanger } from '../leader/times-changer.ts';
+import { CommonLease } from '../owner/common-lease.ts';
 import { Fitness } from '../owner/fitness.ts';
 import { Isolation } from '../owner/isolation.ts';
 import { LeaseRounds } from '../owner/lease-rounds.ts';
@@ -70,7 +71,7 @@ const CLASSES: Readonly<Record<string, { readonly prototype: object }>> = {
   ...{ LocalGroups, OwnedGroup, GroupRun, Slots, OwnerLease, LeaseRounds, Fitness },
   ...{ WitnessLink, WitnessProxy, Engagement, Isolation },
   ...{ LocalVolumes, Membership, MemberRun, LateStops },
-  ...{ OwnerExtension, ExtensionExpiry },
+  ...{ CommonLease, OwnerExtension, ExtensionExpiry },
   ...{ Settings, TimesChanger, DelayGauge, DelaySurvey },
   Object,
 };

@@ -5,6 +5,9 @@
  * timeout, which each lease renews. "Guarded" has no timeout, so the filter fails closed. If the rule set is flushed,
  * the next renewal rebuilds it.
  *
+ * The addresses of a common lease are in the set *common*. They pass while the *gate* has its element, so a renewal
+ * changes that one element for all of them.
+ *
  * The filter covers IP (also forwarded), ARP and IPv6 neighbour advertisements. It does not cover packet sockets:
  * their users ask `isLive` first. All state is in the kernel, so both daemon and guardian can call each method.
  *
@@ -32,6 +35,7 @@ export type PacketFilterOptions = {
   readonly nftables?: Nftables;
 };
 
+type AddressSet = 'guarded' | 'live' | 'common';
 type Lines = (place: Place, addresses: readonly Address[]) => readonly string[];
 
 /** An element may outlive the asked moment by this much; a machine that stood still is caught by it. */
@@ -39,6 +43,8 @@ const OVERSHOOT_MS: Millis = 5;
 const OPEN_ATTEMPTS = 3;
 /** A large transaction takes longer than the overshoot. Its elements end earlier, so that one attempt suffices. */
 const MARGIN_PER_ADDRESS_MS: Millis = 0.1;
+/** The gate holds the protocols that may pass. This reserved one only marks that `common` was filled. */
+const LISTED = '0xffff';
 
 export class PacketFilter {
   /** Name of the tables, one for each of the families inet and arp. */
@@ -46,6 +52,8 @@ export class PacketFilter {
   readonly #clock: Clock;
   #engine: Nftables | undefined;
   #layout: FilterLayout | null = null;
+  /** The list that this process has put into the set `common`. */
+  #common: readonly string[] | null = null;
 
   constructor(options: PacketFilterOptions) {
     const tag = Buffer.from(sha256(Buffer.from(options.clusterId)))
@@ -74,21 +82,57 @@ export class PacketFilter {
    * @throws HoldfastError PACKET_FILTER_FAILED
    */
   async open(addresses: readonly string[], untilMs: Millis): Promise<boolean> {
-    const expectedMs = Math.floor(addresses.length * MARGIN_PER_ADDRESS_MS);
+    if (addresses.length === 0) return false;
+    const isOpen = await this.#openUntil(untilMs, addresses.length, (timeoutMs) =>
+      this.#tend(addresses, (place, all) => [
+        ...guarding(place, all),
+        ...living(place, all, timeoutMs),
+      ]),
+    );
+    if (!isOpen) await this.block(addresses);
+    return isOpen;
+  }
+
+  /**
+   * As `open`, for the addresses of a common lease. They replace those of the last one. A call with the same array
+   * only renews the gate. So after a `block`, only a new array opens the blocked address again.
+   *
+   * @throws HoldfastError PACKET_FILTER_FAILED
+   */
+  async openCommon(addresses: readonly string[], untilMs: Millis): Promise<boolean> {
+    if (addresses.length === 0) return false;
+    const place = { table: this.table, layout: await this.layout() };
+    const changed = addresses === this.#common ? 0 : addresses.length;
+    const isOpen = await this.#openUntil(untilMs, changed, async (timeoutMs) => {
+      const renewal = openingGate(place, timeoutMs);
+      if (addresses === this.#common && (await this.#nftables().apply(renewal.join('\n'))).ok)
+        return;
+      await this.#tend(addresses, (_, all) => [...listing(place, all), ...renewal]);
+      this.#common = addresses;
+    });
+    if (isOpen) return true;
+    this.#common = null;
+    await this.block(addresses);
+    return false;
+  }
+
+  /** Repeats `write` until its timeout ends in time. `changed`: how many addresses it writes. */
+  async #openUntil(
+    untilMs: Millis,
+    changed: number,
+    write: (timeoutMs: Millis) => Promise<void>,
+  ): Promise<boolean> {
+    const expectedMs = Math.floor(changed * MARGIN_PER_ADDRESS_MS);
     let marginMs = expectedMs;
-    for (let attempt = 0; attempt < OPEN_ATTEMPTS && addresses.length > 0; attempt += 1) {
+    for (let attempt = 0; attempt < OPEN_ATTEMPTS; attempt += 1) {
       const beganMs = this.#clock.now();
       const timeoutMs = Math.floor(untilMs - beganMs - marginMs);
       if (timeoutMs < 1) break;
-      await this.#tend(addresses, (place, all) => [
-        ...guarding(place, all),
-        ...living(place, all, timeoutMs),
-      ]);
+      await write(timeoutMs);
       const tookMs = this.#clock.now() - beganMs;
       if (tookMs <= marginMs + OVERSHOOT_MS) return true;
       marginMs = tookMs + expectedMs;
     }
-    await this.block(addresses);
     return false;
   }
 
@@ -99,21 +143,26 @@ export class PacketFilter {
    */
   async block(addresses: readonly string[]): Promise<void> {
     if (addresses.length === 0) return;
-    await this.#tend(addresses, (place, all) => [...guarding(place, all), ...dead(place, all)]);
+    await this.#tend(addresses, (place, all) => [...guarding(place, all), ...blocking(place, all)]);
   }
 
   /** Neither guarded nor live any more: only for an address that this machine does not have. */
   async forget(addresses: readonly string[]): Promise<void> {
     if (addresses.length === 0) return;
-    await this.#tend(addresses, (place, all) => [...dead(place, all), ...unguarding(place, all)]);
+    await this.#tend(addresses, (place, all) => [
+      ...blocking(place, all),
+      ...removing(place, all, 'guarded'),
+    ]);
   }
 
   /** What the kernel says now: may packets of this address pass? */
   async isLive(address: string): Promise<boolean> {
     const { family, text } = parseAddress(address);
-    const set = `${mainFamily(await this.layout())} ${this.table} live${family}`;
-    const { ok } = await this.#nftables().apply(`get element ${set} { ${text} }`);
-    return ok;
+    const table = `${mainFamily(await this.layout())} ${this.table}`;
+    const has = async (set: string, element: string) =>
+      (await this.#nftables().apply(`get element ${table} ${set} { ${element} }`)).ok;
+    const passesGate = (await has(`common${family}`, text)) && (await has('gate', 'ip'));
+    return passesGate || (await has(`live${family}`, text));
   }
 
   /** Takes both tables away with everything in them. */
@@ -169,7 +218,7 @@ function elements(
   { table, layout }: Place,
   addresses: readonly Address[],
   verb: 'add' | 'delete',
-  set: 'guarded' | 'live',
+  set: AddressSet,
   timeout = '',
 ): readonly string[] {
   return ([4, 6] as const).flatMap((family) => {
@@ -184,22 +233,43 @@ function elements(
 const guarding = (place: Place, addresses: readonly Address[]) =>
   elements(place, addresses, 'add', 'guarded');
 
-const unguarding = (place: Place, addresses: readonly Address[]) => [
-  ...guarding(place, addresses),
-  ...elements(place, addresses, 'delete', 'guarded'),
+/** The first line makes the second one succeed whether or not the element was there. */
+const removing = (place: Place, addresses: readonly Address[], set: AddressSet) => [
+  ...elements(place, addresses, 'add', set, set === 'live' ? ' timeout 1s' : ''),
+  ...elements(place, addresses, 'delete', set),
 ];
 
-/** The first line makes the second one succeed whether or not the element was there. */
-const dead = (place: Place, addresses: readonly Address[]) => [
-  ...elements(place, addresses, 'add', 'live', ' timeout 1s'),
-  ...elements(place, addresses, 'delete', 'live'),
+const blocking = (place: Place, addresses: readonly Address[]) => [
+  ...removing(place, addresses, 'live'),
+  ...removing(place, addresses, 'common'),
 ];
 
 /** Adding an element that is there leaves its old timeout; so it goes and comes in one transaction. */
 const living = (place: Place, addresses: readonly Address[], timeoutMs: Millis) => [
-  ...dead(place, addresses),
+  ...removing(place, addresses, 'live'),
   ...elements(place, addresses, 'add', 'live', ` timeout ${timeoutMs}ms`),
 ];
+
+/** Makes `common` hold exactly these addresses. */
+const listing = (place: Place, addresses: readonly Address[]) => [
+  ...familiesOf(place.layout).flatMap((family) => [
+    ...versionsIn(family).map((version) => `flush set ${family} ${place.table} common${version}`),
+    `add element ${family} ${place.table} gate { ${LISTED} }`,
+  ]),
+  ...guarding(place, addresses),
+  ...elements(place, addresses, 'add', 'common'),
+];
+
+/** Fails if the tables were built anew after `listing`, because they then lack the addresses. */
+function openingGate({ table, layout }: Place, timeoutMs: Millis): readonly string[] {
+  const protocols = (timeout: string) =>
+    ['ip', 'ip6', 'arp'].map((one) => one + timeout).join(', ');
+  return familiesOf(layout).flatMap((family) => [
+    `add element ${family} ${table} gate { ${protocols(' timeout 1s')} }`,
+    `delete element ${family} ${table} gate { ${protocols('')}, ${LISTED} }`,
+    `add element ${family} ${table} gate { ${protocols(` timeout ${timeoutMs}ms`)}, ${LISTED} }`,
+  ]);
+}
 
 /** Succeeds where the kernel has every family of the layout, and leaves nothing. */
 function probe({ table, layout }: Place): string {
@@ -225,6 +295,10 @@ function installation({ table, layout }: Place): string {
   const frame = `
 ${sets(ip, table)}
 ${chains(ip, table, 'prerouting', 'postrouting')}
+add rule ${ip} ${table} arriving ip daddr @common4 meta protocol @gate accept
+add rule ${ip} ${table} arriving ip6 daddr @common6 meta protocol @gate accept
+add rule ${ip} ${table} leaving ip saddr @common4 meta protocol @gate accept
+add rule ${ip} ${table} leaving ip6 saddr @common6 meta protocol @gate accept
 add rule ${ip} ${table} arriving ip daddr @guarded4 ip daddr != @live4 drop
 add rule ${ip} ${table} arriving ip6 daddr @guarded6 ip6 daddr != @live6 drop
 add rule ${ip} ${table} leaving ip saddr @guarded4 ip saddr != @live4 drop
@@ -232,15 +306,22 @@ add rule ${ip} ${table} leaving ip6 saddr @guarded6 ip6 saddr != @live6 drop`;
   const own =
     layout === 'layers' ? `\n${sets(arp, table)}\n${chains(arp, table, 'input', 'output')}` : '';
   return `${frame}${own}
+add rule ${arp} ${table} arriving arp daddr ip @common4 meta protocol @gate accept
+add rule ${arp} ${table} leaving arp saddr ip @common4 meta protocol @gate accept
 add rule ${arp} ${table} arriving arp daddr ip @guarded4 arp daddr ip != @live4 arp saddr ip != @guarded4 drop
 add rule ${arp} ${table} leaving arp saddr ip @guarded4 arp saddr ip != @live4 drop`.trim();
 }
 
+function versionsIn(family: string): readonly number[] {
+  return family === 'arp' ? [4] : [4, 6];
+}
+
 function sets(family: string, table: string): string {
-  const kinds = family === 'arp' ? ['4'] : ['4', '6'];
   return [
     `add table ${family} ${table}`,
-    ...kinds.flatMap((kind) => [
+    `add set ${family} ${table} gate { type ether_type; flags timeout; }`,
+    ...versionsIn(family).flatMap((kind) => [
+      `add set ${family} ${table} common${kind} { type ipv${kind}_addr; }`,
       `add set ${family} ${table} guarded${kind} { type ipv${kind}_addr; }`,
       `add set ${family} ${table} live${kind} { type ipv${kind}_addr; flags timeout; }`,
     ]),

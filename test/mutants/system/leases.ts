@@ -109,6 +109,46 @@ export const LEASES: readonly SystemMutant[] = [
     within: 12,
   },
   {
+    name: 'common-grants-forgotten',
+    file: granter,
+    find: 'this.ledger.grantedCommon(round.from, receivedMs);',
+    replace: 'this.ledger.grantedCommon(round.from, 0);',
+    breaks: 'Ownership and lease: a common grant counts for each group in its list',
+    scenario: 'leases',
+    within: 12,
+  },
+  {
+    name: 'common-lease-outlives-its-end',
+    file: 'src/node/owner/common-lease.ts',
+    find: 'this.isOver ||= !this.lease.valid(now);',
+    replace: '',
+    also: [
+      {
+        file: guardian,
+        find: 'if (this.#commonDueMs() <= now) this.#endCommon();',
+        replace: '',
+      },
+      {
+        file: guardian,
+        find: 'Math.min(this.#commonDueMs(), ...separate)',
+        replace: 'Math.min(...separate)',
+      },
+    ],
+    breaks: 'Ownership and lease: the groups of a common lease fall silent at its end',
+    scenario: 'leases',
+    within: 12,
+  },
+  {
+    name: 'common-lease-without-the-guardian',
+    file: 'src/node/adapters/guardian-link.ts',
+    find: "{ kind: 'renew-common', requestId, ...deadlines, ...list }",
+    replace:
+      "{ kind: 'renew-common', requestId, ...deadlines, downByMs: downByMs + 2_000, ...list }",
+    breaks: 'Ownership and lease: calm groups are down by t + L, also when the daemon stands still',
+    scenario: 'guardians',
+    within: 12,
+  },
+  {
     name: 'grace-for-what-is-not-silent',
     file: 'src/lease/owner-lease.ts',
     find: 'this.hardMs = now + this.teardownMs;',

@@ -96,3 +96,18 @@ it('the list is sent again only when it has changed, or when the guardian is new
   link.restarted();
   expect(sent.map(({ kind }) => kind)).toEqual(['arm', 'arm', 'disarm']);
 });
+
+it('a new guardian gets the deadlines of the common lease, and its refusal ends that lease', () => {
+  const { link, sent, events } = aLink('db');
+  const renewal = { kind: 'arm-common', number: 3, serveUntilMs: 400, downByMs: 460 } as const;
+  link.perform({ ...renewal, requestId: 1, subjects: [['db', 5]] });
+  link.perform({ ...renewal, requestId: 2, serveUntilMs: 500, downByMs: 560 });
+  link.restarted();
+  expect(sent).toMatchObject([
+    { kind: 'renew-common', subjects: [['db', 5]] },
+    { kind: 'renew-common', requestId: 3 },
+    { kind: 'arm', group: 'db', serveUntilMs: 500, downByMs: 560 },
+  ]);
+  link.receive({ kind: 'refused', requestId: 3, reason: 'it knows no common lease' });
+  expect(events).toEqual([{ kind: 'common-armed', number: 3, requestId: 2, isRefused: true }]);
+});

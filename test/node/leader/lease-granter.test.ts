@@ -111,3 +111,41 @@ it('a new leader counts a longer lease that it has in its log, but has not appli
   new LeaseGranter(node, ledger).step(elect(node, 'node1'), 0);
   expect(ledger.longestLeaseMs).toBeGreaterThan(9_000);
 });
+
+const COMMON = { ...ROUND, subjects: [['*', 1]] } as const;
+const LISTING = { ...COMMON, common: ROUND.subjects } as const;
+
+it('a common grant counts for each listed group, also after the list was replaced', () => {
+  const { ledger, granter } = aGranter();
+  granter.step(LISTING, 100);
+  granter.step(CONFIRMED, 110);
+  granter.step(COMMON, 130);
+  expect(messages(granter.step({ ...CONFIRMED, readId: -2 }, 140))).toMatchObject([
+    { refused: [] },
+  ]);
+  expect(ledger.lastGrantMs('g', 5)).toBe(130);
+  granter.step({ ...ROUND, subjects: [['*', 2]], common: [] }, 160);
+  granter.step({ ...CONFIRMED, readId: -3 }, 170);
+  expect(ledger.lastGrantMs('g', 5)).toBe(130);
+});
+
+it('a common lease is refused when one of its groups is closed or has a new epoch', () => {
+  const { node, ledger, granter } = aGranter();
+  granter.step(LISTING, 100);
+  ledger.close('g');
+  expect(granter.step(CONFIRMED, 110)).toMatchObject(refusedWith('ASSIGN_PENDING'));
+  ledger.reopen('g');
+  expect(granter.step(COMMON, 130)).toMatchObject([{ kind: 'raft' }]);
+  const g = { ...firstState(groupNamed('g', [])), owner: 'node3', epoch: 6 };
+  node.replica.state = { ...emptyState, groups: { g } };
+  expect(granter.step({ ...CONFIRMED, readId: -2 }, 140)).toMatchObject(refusedWith('STALE_EPOCH'));
+  expect(ledger.lastGrantMs('g', 5)).toBe(null);
+});
+
+it('the list of a common lease holds for one number of one daemon', () => {
+  const { granter } = aGranter();
+  granter.step(LISTING, 100);
+  for (const other of [{ incarnation: 10 }, { subjects: [['*', 2]] }, { from: 'node3' }] as const) {
+    expect(granter.step({ ...COMMON, ...other }, 130)).toMatchObject(refusedWith('UNKNOWN_GROUP'));
+  }
+});

@@ -81,6 +81,34 @@ function lifeOf(stage: NetworkStage, address: string): readonly Story[] {
       },
     },
     {
+      name: `${address} answers under a common lease, and not blocked, replaced or after its end`,
+      run: async () => {
+        const open = (addresses: readonly string[], forMs = 60_000) =>
+          until('the gate is open', () => filter.openCommon(addresses, clock.now() + forMs));
+        const seen = async () => [stage.answers(address), await filter.isLive(address)];
+        await started();
+        await filter.block([address]);
+        const first = [address, '192.0.2.21'];
+        await open(first);
+        stage.outside('ip', 'neigh', 'flush', 'all');
+        deepEqual(await seen(), [true, true], 'listed');
+        await filter.block([address]);
+        await open(first);
+        deepEqual(await seen(), [false, false], 'blocked, though the gate was renewed');
+        const second = [address];
+        await open(second);
+        await open(second, 2_000);
+        await until('silence', async () => !(await filter.isLive(address)));
+        equal(stage.answers(address), false, 'after the end');
+        stage.outside('ip', 'neigh', 'flush', 'all');
+        await open(second);
+        deepEqual(await seen(), [true, true], 'renewed');
+        await open(['192.0.2.21']);
+        deepEqual(await seen(), [false, false], 'replaced');
+        await floatingIp.stop(definition, context);
+      },
+    },
+    {
       name: `${address} that no lease opens does not start`,
       run: async () => {
         const hasty = { ...definition, startTimeoutMs: 500 };
@@ -266,6 +294,21 @@ function filterStories(stage: NetworkStage): readonly Story[] {
         await filter.open(['192.0.2.40'], clock.now() + 60_000);
         equal(await filter.isLive('192.0.2.40'), true);
         await filter.block(['192.0.2.40']);
+        equal(stage.answers('192.0.2.40'), false);
+        await floatingIp.stop(definition, context);
+      },
+    },
+    {
+      name: 'a common lease guards its addresses again, also if another process has rebuilt the tables',
+      run: async () => {
+        const addresses = ['192.0.2.40'];
+        await lease('192.0.2.40');
+        await floatingIp.start(definition, context);
+        await until('it is open', () => filter.openCommon(addresses, clock.now() + 60_000));
+        must('nft', 'flush', 'ruleset');
+        await filter.guard(['192.0.2.43']);
+        await until('it is open', () => filter.openCommon(addresses, clock.now() + 2_000));
+        await until('silence', async () => !(await filter.isLive('192.0.2.40')));
         equal(stage.answers('192.0.2.40'), false);
         await floatingIp.stop(definition, context);
       },

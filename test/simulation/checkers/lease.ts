@@ -12,7 +12,8 @@ import { extensionOf } from '../../../src/cluster/queries.ts';
 import type { GroupState } from '../../../src/cluster/state.ts';
 import type { LeaseTerms } from '../../../src/lease/owner-lease.ts';
 import type { Epoch, Millis } from '../../../src/lib/ids.ts';
-import type { ControlMessage, LeaseSubject } from '../../../src/mesh/control.ts';
+import { COMMON_LEASE, type ControlMessage, type LeaseSubject } from '../../../src/mesh/control.ts';
+import { commonIdOf } from '../../../src/node/leader/lease-granter.ts';
 import type { Report } from './report.ts';
 
 export type Act = {
@@ -45,6 +46,8 @@ export class LeaseChecker {
   readonly #held = new Map<string, LeaseTerms & { readonly endMs: Millis }>();
   /** By node: the questions under way, by the number that their answer will carry. */
   readonly #asked = new Map<string, Map<string, Question>>();
+  /** By node: the groups of its latest common lease. */
+  readonly #listed = new Map<string, { id: string; groups: readonly LeaseSubject[] }>();
   /** By node, group, epoch. */
   readonly #endMs = new Map<string, Millis>();
   /** By group. */
@@ -68,10 +71,14 @@ export class LeaseChecker {
 
   /** A question leaves an owner. `now` on the node's own clock, here and below. */
   asked(node: string, message: ControlMessage, now: Millis): void {
-    const subjects = subjectsOf(message);
-    if (subjects.length === 0) return;
+    if (message.kind !== 'lease-round') return;
+    const { subjects } = message;
+    if (message.common !== undefined)
+      this.#listed.set(node, { id: commonIdOf(message), groups: message.common });
+    const listed = this.#listed.get(node);
+    const common = listed?.id === commonIdOf(message) ? listed.groups : [];
     const asked = this.#asked.get(node) ?? new Map<string, Question>();
-    this.#asked.set(node, asked.set(numberOf(message), { subjects, askedMs: now }));
+    this.#asked.set(node, asked.set(numberOf(message), { subjects, common, askedMs: now }));
     for (const [number, { askedMs }] of asked) {
       if (askedMs >= now - 4 * Math.max(this.#first.leaseMs, ...this.#lengthsMs)) break;
       asked.delete(number);
@@ -89,10 +96,12 @@ export class LeaseChecker {
     const isGrant = refused.length < question.subjects.length;
     if (isGrant && endMs > (this.#held.get(node)?.endMs ?? 0))
       this.#held.set(node, { ...terms, endMs });
-    for (const [group, epoch] of question.subjects) {
+    const granted = question.subjects
+      .filter(([group]) => !refused.includes(group))
+      .flatMap((subject) => (subject[0] === COMMON_LEASE ? question.common : [subject]));
+    for (const [group, epoch] of granted) {
       const key = keyOf(node, group, epoch);
-      if (!refused.includes(group))
-        this.#endMs.set(key, Math.max(endMs, this.#endMs.get(key) ?? 0));
+      this.#endMs.set(key, Math.max(endMs, this.#endMs.get(key) ?? 0));
     }
   }
 
@@ -152,11 +161,11 @@ export class LeaseChecker {
   }
 }
 
-type Question = { readonly subjects: readonly LeaseSubject[]; readonly askedMs: Millis };
-
-function subjectsOf(message: ControlMessage): readonly LeaseSubject[] {
-  return message.kind === 'lease-round' ? message.subjects : [];
-}
+type Question = {
+  readonly subjects: readonly LeaseSubject[];
+  readonly common: readonly LeaseSubject[];
+  readonly askedMs: Millis;
+};
 
 /** Rounds are counted by each life of a daemon. */
 function numberOf(message: ControlMessage): string {
