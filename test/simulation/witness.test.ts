@@ -247,6 +247,14 @@ describe('two servers and a witness', () => {
     expect(await pass()).toEqual(['', 'node3']);
   });
 
+  it.each(['lone pauses', 'equal pauses'] as const)(
+    'never both answer after a thaw: %s',
+    { timeout: 300_000 },
+    async (name) => {
+      expect((await play({ script: scenarioScript(name, 1) })).violations).toEqual([]);
+    },
+  );
+
   it.each([5])('keep every promise in a storm, seed %i', { timeout: 300_000 }, async (seed) => {
     const { violations, failovers } = await play({ script: scenarioScript('witness', seed) });
     expect(violations).toEqual([]);
