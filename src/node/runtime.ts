@@ -139,6 +139,7 @@ export class Runtime {
 
   #perform(output: Output): void {
     const { mesh, log, logger } = this.world;
+    if (this.rollbackGuard?.permits(output) === false) return;
     switch (output.kind) {
       case 'send-raft':
         mesh.sendRaft(output.message);
@@ -163,8 +164,7 @@ export class Runtime {
         this.witness.use(output.address);
         break;
       case 'ask-witness':
-        // With the witness's vote, an outdated daemon would commit entries, and so bar the healthy server.
-        if (!this.rollbackGuard?.isCondemned) void this.witness.ask(output.command);
+        void this.witness.ask(output.command);
         break;
       case 'answer-locks':
         this.#locks.perform(output);

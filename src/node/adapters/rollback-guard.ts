@@ -17,6 +17,7 @@ import { HoldfastError, problem } from '../../lib/error.ts';
 import type { Millis, NodeId } from '../../lib/ids.ts';
 import type { MeshEvent, Signer } from '../../mesh/mesh.ts';
 import type { Persist, RaftMessage } from '../../raft/types.ts';
+import type { Output } from '../effects.ts';
 import type { Ports } from '../world.ts';
 
 /** Port: keeps the marks of the peers through a restart. */
@@ -120,8 +121,16 @@ export class RollbackGuard {
     return this.#state === 'checked' && (!ELECTING.includes(event.message.kind) || this.#mayVote());
   }
 
-  get isCondemned(): boolean {
-    return this.#state === 'condemned';
+  /**
+   * Whether the runtime may perform this output. An outdated daemon needs no peer to lead if the witness votes for it,
+   * or if it is the only voter in its old log. It would then commit other entries than the cluster has.
+   */
+  permits(output: Output): boolean {
+    if (output.kind === 'send-raft')
+      return this.#state === 'checked' || output.message.kind === 'pre-vote';
+    return (
+      this.#state !== 'condemned' || (output.kind !== 'persist' && output.kind !== 'ask-witness')
+    );
   }
 
   /** Whether the daemon of this peer that was heard last had lost writes. */

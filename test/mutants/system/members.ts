@@ -1,6 +1,12 @@
 /** The defences against members that are faulty or have lost writes. */
 import type { SystemMutant } from './system-mutant.ts';
 
+const PERMITS_ALL = {
+  file: 'src/node/runtime.ts',
+  find: 'if (this.rollbackGuard?.permits(output) === false) return;',
+  replace: '',
+};
+
 export const MEMBERS: readonly SystemMutant[] = [
   {
     name: 'lost-writes-go-unnoticed',
@@ -16,9 +22,17 @@ export const MEMBERS: readonly SystemMutant[] = [
     file: 'src/node/adapters/rollback-guard.ts',
     find: "return this.#state === 'checked' &&",
     replace: "return this.#state !== 'condemned' &&",
+    also: [PERMITS_ALL],
     breaks: 'Faulty members: a daemon takes no part in Raft before a peer has shown its marks',
     scenario: 'rollbacks',
     within: 4,
+  },
+  {
+    name: 'an-outdated-node-elects-itself',
+    ...PERMITS_ALL,
+    breaks: 'Faulty members: an outdated daemon writes and sends no entry',
+    scenario: 'an-outdated-node-that-was-the-only-voter.json',
+    within: 1,
   },
   {
     name: 'any-term-is-believed',
