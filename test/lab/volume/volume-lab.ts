@@ -89,7 +89,9 @@ export class VolumeLab {
         .join() === wanted;
     const look = async () => {
       const volumes = (await this.all.status(guests[0]?.id ?? 1))?.volumes;
-      return volumes?.length === this.#names.length && volumes.every(isSettled) && volumes;
+      if (volumes?.length !== this.#names.length || !volumes.every(isSettled)) return false;
+      // A node that has just booted may still report the members from before its death.
+      return (await Promise.all(guests.map(hasMount))).every(Boolean) && volumes;
     };
     return await this.until(look, `the members are: ${wanted}`, { limitMs, intervalMs: 300 });
   }
@@ -186,6 +188,10 @@ export class VolumeLab {
     );
     return { acknowledged, lost: lost.length };
   }
+}
+
+async function hasMount(guest: Machine): Promise<boolean> {
+  return (await guest.exec('grep -q " gfs2 " /proc/mounts')).status === 0;
 }
 
 export async function holdfast(guest: Machine, words: string): Promise<string> {
