@@ -6,6 +6,7 @@ import { WITHDRAWN } from '../../lib/clock.ts';
 import { HoldfastError, messageOf } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { withDeadline } from '../../system/deadline.ts';
+import { KeyedMutex } from '../../system/keyed-mutex.ts';
 import type { Failure } from '../../volume/member-run.ts';
 import { REPORT_LIMIT_MS, UNMOUNT_LIMIT_MS } from '../../volume/plan.ts';
 import type { Mount, VolumePort, Warning } from '../../volume/port.ts';
@@ -27,8 +28,8 @@ export class VolumeCaller {
   readonly #ports: Ports;
   readonly #stop = new AbortController();
   #port: Promise<VolumePort> | null = null;
-  /** The end of the last ordered call, by volume. */
-  readonly #queues = new Map<string, Promise<unknown>>();
+  /** By volume. */
+  readonly #mutex = new KeyedMutex();
 
   constructor(ports: Ports) {
     this.#ports = ports;
@@ -81,10 +82,8 @@ export class VolumeCaller {
     const timeoutMs = limitMs(mount, call);
     const work = (signal: AbortSignal): Promise<Answer> => {
       const run = () => dispatch(port, mount, call, signal);
-      if (call.verb === 'defend' || call.verb === 'unmount') return run();
-      const done = (this.#queues.get(volume) ?? Promise.resolve()).then(run, run);
-      this.#queues.set(volume, done);
-      return done;
+      const isOrdered = call.verb !== 'defend' && call.verb !== 'unmount';
+      return isOrdered ? this.#mutex.run(volume, run) : run();
     };
     const late = (): never => {
       throw new HoldfastError('VOLUME_TIMEOUT', { step: call.verb, timeoutMs });
