@@ -140,7 +140,8 @@ export class VolumeLab {
     try {
       return await until(look, { what, ...bound });
     } catch (error) {
-      const waiting = 'ps -eo stat,wchan:30,args | grep ^[DT]; grep ^user: /lab/node*';
+      const stacks = 'for pid in $(pgrep -r D); do head -n 12 /proc/$pid/stack; done';
+      const waiting = `ps -eo stat,args | grep ^[DT]; ${stacks}; grep ^user: /lab/node*`;
       for (const guest of this.lab.nodes.filter(({ isOn }) => isOn)) {
         const { output } = await guest.exec(
           `dmesg | grep -E 'dlm:|gfs2:' | tail -n 25; ${waiting}`,
