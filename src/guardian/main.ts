@@ -12,7 +12,8 @@ import { flushCompileCache } from 'node:module';
 import { setImmediate as turn } from 'node:timers/promises';
 import { HoldfastError } from '../lib/error.ts';
 import { monotonicClock as clock } from '../system/clock.ts';
-import { holdDlmMonitor } from '../system/disk/gfs2.ts';
+import { Gfs2, holdDlmMonitor } from '../system/disk/gfs2.ts';
+import { noteUsers } from '../system/disk/gfs2-pause.ts';
 import { tellKernel } from '../system/host/kernel-log.ts';
 import { shareMallocArenas } from '../system/host/malloc.ts';
 import {
@@ -147,6 +148,7 @@ function volumeGuard(filter: PacketFilter, file: LeftOverFile): VolumeGuard {
     log,
     holdMonitor: holdDlmMonitor,
     pause: (table) => undoing(filter)({ kind: 'pause-volume', table }),
+    noteUsers: (table) => noteUsers(new Gfs2(table)),
     remember: (volumes) => file.update({ volumes }),
   });
 }

@@ -15,6 +15,7 @@ function aGuard() {
   };
   const ports = {
     pause: vi.fn(async () => {}),
+    noteUsers: vi.fn(async () => {}),
     holdMonitor: vi.fn(),
     remember: vi.fn(),
     log: vi.fn(),
@@ -46,6 +47,24 @@ it('pauses from the latest deadline until the next lease, even after a failure',
   expect(pause).toHaveBeenCalledTimes(2);
   expect(log).toHaveBeenCalledOnce();
   expect(remember.mock.calls).toEqual([[['shop:data']], [[]]]);
+});
+
+it('looks for users under a lease, and rests longer after a slow search', async () => {
+  vi.useFakeTimers({ now: 0 });
+  onTestFinished(() => void vi.useRealTimers());
+  const { arm, noteUsers } = aGuard();
+  const searchesAt: number[] = [];
+  noteUsers.mockImplementation(async () => {
+    searchesAt.push(Date.now());
+    if (searchesAt.length === 1) throw new Error('no space');
+    await new Promise((resolve) => setTimeout(resolve, 300));
+  });
+  arm(0);
+  while (Date.now() < 40_000) {
+    await vi.advanceTimersByTimeAsync(100);
+    arm(Date.now() + 2_000);
+  }
+  expect(searchesAt).toEqual([100, 1_100, 31_400]);
 });
 
 it('the next guardian gets the deadline and holds the monitor', async () => {

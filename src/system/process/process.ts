@@ -8,7 +8,7 @@ import { readdirSync } from 'node:fs';
 import { assert } from '../../lib/assert.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import { type Bound, pollUntil } from '../deadline.ts';
-import { textOf } from '../disk/kernel-files.ts';
+import { namesIn, textOf } from '../disk/kernel-files.ts';
 
 export type ProcessStat = {
   readonly pid: number;
@@ -56,6 +56,16 @@ const PF_KTHREAD = 0x20_0000;
 
 export function isKernelThread(pid: number): boolean {
   return (Number(statFields(`/proc/${pid}/stat`)?.[6]) & PF_KTHREAD) !== 0;
+}
+
+/** All pids. The kernel gives them out in rising order, and begins again at its limit. */
+export function newestProcessesFirst(): readonly number[] {
+  const pids = namesIn('/proc').map(Number).filter(Number.isInteger);
+  return newestFirst(pids, Number(textOf('/proc/loadavg').split(' ').at(-1)));
+}
+
+export function newestFirst(pids: readonly number[], lastPid: number): readonly number[] {
+  return pids.toSorted((a, b) => Number(a > lastPid) - Number(b > lastPid) || b - a);
 }
 
 /** The mark of a living process, or null. */

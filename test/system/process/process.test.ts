@@ -8,6 +8,7 @@ import {
   groupMembers,
   isRunning,
   killGroup,
+  newestFirst,
   processStat,
   signalGroup,
   waitingToRun,
@@ -182,4 +183,9 @@ describe('the real-time class', () => {
     if (answer.allowed) expect(answer).toMatchObject({ level: true, along: true });
     if (!answer.allowed) expect(answer.reason).toMatch(/^E[A-Z]+$/);
   });
+});
+
+it('the newest process comes first, also after the pids have begun again', () => {
+  expect(newestFirst([1, 1_002, 1_010, 999], 1_010)).toEqual([1_010, 1_002, 999, 1]);
+  expect(newestFirst([301, 305, 32_000, 32_700], 310)).toEqual([305, 301, 32_700, 32_000]);
 });
