@@ -24,6 +24,7 @@ import {
   deleteLink,
   findLink,
   link,
+  loadMacvlanDriver,
   macText,
   setIpv4Option,
   setIpv6Option,
@@ -80,6 +81,7 @@ export class VirtualMacAgent extends BaseAgent<typeof virtualMacSchema> {
   readonly #made = new Map<string, Epoch>();
   /** Removals that are still running. */
   readonly #going = new Map<string, Promise<void>>();
+  #hasLoadedDriver = false;
 
   constructor(options: { readonly clock: Clock; readonly log: (line: string) => void }) {
     super();
@@ -97,6 +99,9 @@ export class VirtualMacAgent extends BaseAgent<typeof virtualMacSchema> {
     if (!parent.up || !parent.carrier) return failed('LINK_DOWN', parent.name);
     const own = await findLink(virtualMacDevice(action.name, action));
     if (own?.up === true) return failed('ADDRESS_DUPLICATE', `${own.name} is still up here`);
+    // Otherwise the first failover after a boot waits for the driver.
+    if (!this.#hasLoadedDriver) await loadMacvlanDriver();
+    this.#hasLoadedDriver = true;
     return OK;
   }
 

@@ -285,6 +285,13 @@ export async function addMacvlan(options: {
   accept(await ask({ type: RTM_NEWLINK, flags, body }), { create: name, parent: parent.name });
 }
 
+/** Asks for a macvlan without a parent. The kernel loads the driver, and then refuses the request. */
+export async function loadMacvlanDriver(): Promise<void> {
+  const info = attribute(IFLA_LINKINFO, attribute(IFLA_INFO_KIND, text('macvlan')));
+  const body = Buffer.concat([linkHeader(0, 0, 0), info]);
+  await ask({ type: RTM_NEWLINK, flags: NLM_F_CREATE | NLM_F_EXCL, body });
+}
+
 /** @throws HoldfastError DEVICE_NOT_FOUND, NETWORK_CHANGE_REFUSED */
 export async function setLinkUp({ name, index }: Link, up: boolean): Promise<void> {
   const body = linkHeader(index, up ? IFF_UP : 0, IFF_UP);

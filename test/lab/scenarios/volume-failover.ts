@@ -104,6 +104,10 @@ export const volumeFailover: Scenario = {
     await verdict(own, report);
     await startAfresh(own);
     const room = await VolumeLab.start(context, { names: [VOLUME], groups: undefined });
+    await room.until(
+      async () => (await lab.guest(3).exec('test -d /sys/module/macvlan')).status === 0,
+      'a node loads the driver of the virtual MAC before it gets the group',
+    );
     const volumeMs = await measure(context, room.all, () => room.mountedOn(lab.nodes));
     report.say(JSON.stringify({ ownDiskMs, volumeMs }));
     await loseMajority(room);
