@@ -111,14 +111,19 @@ function faultOf(
     return 'it did not unmount';
   if (status === 'joining' && volume.members.length > 1 && volume.gone.some(({ isDead }) => isDead))
     return 'a member died during its join';
-  const { state, waiting, times } = planning;
-  const blocked = waiting.find(({ code, group: name }) => {
+  const blocked = awaitingFenceOf(planning, node);
+  const { times, ledger } = planning;
+  const limitMs = PROOF_INTERVALS * times.fitnessIntervalMs + ledger.longestLeaseMs;
+  if (blocked === undefined || !hasLasted(planning, `unproven ${epoch}`, limitMs)) return null;
+  return `it has not proven that group ${blocked.group} is down`;
+}
+
+/** A group that gets no next owner while this node can write. */
+function awaitingFenceOf({ state, waiting }: Planning, node: NodeId): Waiting | undefined {
+  return waiting.find(({ code, group: name }) => {
     const group = code === 'VOLUME_NOT_FENCED' ? groupOf(state, name) : null;
     return group !== null && unfencedOwners(state, group).some((one) => one.node === node);
   });
-  const limitMs = PROOF_INTERVALS * times.fitnessIntervalMs + planning.ledger.longestLeaseMs;
-  if (blocked === undefined || !hasLasted(planning, `unproven ${epoch}`, limitMs)) return null;
-  return `it has not proven that group ${blocked.group} is down`;
 }
 
 function deathOf(
@@ -146,7 +151,10 @@ function deathOf(
   if (followsOutage && !hasCome(planning, leaderSinceMs + graceMs)) return null;
   // An earlier expulsion would only keep all lock managers stopped until the end of this lease.
   const leaseEndMs = now + ledger.remainderOfMs(definition.volume, [member], now);
-  if (!hasCome(planning, leaseEndMs - (seen.heardByOthers ? 0 : STOP_AND_FENCE_MS))) return null;
+  // A group of this member needs a little more: its next owner is assigned after the fence, and must prepare its start.
+  const isAwaited = awaitingFenceOf(planning, member.node) !== undefined;
+  const aheadMs = STOP_AND_FENCE_MS + (isAwaited ? times.heartbeatMs : 0);
+  if (!hasCome(planning, leaseEndMs - (seen.heardByOthers ? 0 : aheadMs))) return null;
   return dead('silence', 'no heartbeat on any network');
 }
 

@@ -266,6 +266,14 @@ describe('a group on a volume', () => {
     expect(replay.steps).toBeGreaterThan(100);
   });
 
+  it('gets its next owner while the volume still waits for the lease of the dead', async () => {
+    await bootWithGroup();
+    node3().freeze();
+    await until(() => state().groups['g']?.owner === 'node2');
+    expect(await cluster.clock.until(() => volume()?.phase !== 'stopping', 100)).toBe(false);
+    await hasMoved();
+  });
+
   it('moves before its node unmounts for standby', async () => {
     await bootWithGroup();
     submit({
