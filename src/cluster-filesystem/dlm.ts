@@ -7,7 +7,15 @@
  *
  * Reference: Linux fs/dlm/config.c, member.c, lockspace.c.
  */
-import { constants, existsSync } from 'node:fs';
+import {
+  closeSync,
+  constants,
+  existsSync,
+  mkdirSync,
+  openSync,
+  rmdirSync,
+  writeSync,
+} from 'node:fs';
 import { mkdir, rmdir, writeFile } from 'node:fs/promises';
 import { HoldfastError } from '../lib/error.ts';
 import { holdDlmMonitor } from '../system/disk/gfs2.ts';
@@ -101,10 +109,17 @@ export class Dlm {
     return order(name, 'control', 0);
   }
 
-  start(name: string, members: readonly number[]): Promise<void> {
+  /** `moment`: the lockspace starts as soon as it resolves. None of these writes waits, so none needs a thread. */
+  start(name: string, members: readonly number[], moment?: Promise<void>): Promise<void> {
     return this.#change(async () => {
-      await setMembers(name, members);
-      await order(name, 'control', 1);
+      setMembers(name, members);
+      await moment;
+      const path = `${LOCKSPACES}/${name}/control`;
+      try {
+        writeNow(path, 1);
+      } catch (cause) {
+        if (existsSync(path)) throw cause;
+      }
     });
   }
 
@@ -122,7 +137,7 @@ export class Dlm {
     return this.#change(async () => {
       this.#expected.delete(name);
       if (!existsSync(`${CLUSTER}/spaces/${name}`)) return;
-      await setMembers(name, []);
+      setMembers(name, []);
       await rmdir(`${CLUSTER}/spaces/${name}`);
     });
   }
@@ -172,14 +187,14 @@ async function removeAddress(number: number): Promise<void> {
   if (existsSync(`${CLUSTER}/comms/${number}`)) await rmdir(`${CLUSTER}/comms/${number}`);
 }
 
-async function setMembers(name: string, members: readonly number[]): Promise<void> {
+function setMembers(name: string, members: readonly number[]): void {
   const nodes = `${CLUSTER}/spaces/${name}/nodes`;
-  if (!existsSync(nodes)) await mkdir(`${CLUSTER}/spaces/${name}`);
+  if (!existsSync(nodes)) mkdirSync(`${CLUSTER}/spaces/${name}`);
   const before = numbersIn(nodes);
-  for (const number of before) if (!members.includes(number)) await rmdir(`${nodes}/${number}`);
+  for (const number of before) if (!members.includes(number)) rmdirSync(`${nodes}/${number}`);
   for (const number of members.filter((one) => !before.includes(one))) {
-    await mkdir(`${nodes}/${number}`);
-    await write(`${nodes}/${number}/nodeid`, number);
+    mkdirSync(`${nodes}/${number}`);
+    writeNow(`${nodes}/${number}/nodeid`, number);
   }
 }
 
@@ -192,6 +207,15 @@ async function order(name: string, attribute: string, value: number): Promise<vo
 function write(path: string, value: string | number | Buffer): Promise<void> {
   const data = typeof value === 'number' ? String(value) : value;
   return writeFile(path, data, { flag: constants.O_WRONLY });
+}
+
+function writeNow(path: string, value: number): void {
+  const fd = openSync(path, constants.O_WRONLY);
+  try {
+    writeSync(fd, String(value));
+  } finally {
+    closeSync(fd);
+  }
 }
 
 function numbersIn(directory: string): readonly number[] {

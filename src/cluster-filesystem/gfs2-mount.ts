@@ -13,7 +13,7 @@ import type { Millis } from '../lib/ids.ts';
 import { FilesystemStop } from '../resources/agents/filesystem-stop.ts';
 import { pollUntil } from '../system/deadline.ts';
 import { Gfs2, holdDlmMonitor } from '../system/disk/gfs2.ts';
-import { continueUsers, isPaused, pauseMount } from '../system/disk/gfs2-pause.ts';
+import { continueUsers, forgetUsers, isPaused, pauseMount } from '../system/disk/gfs2-pause.ts';
 import { deviceNumber } from '../system/disk/superblock.ts';
 import { trustedPath } from '../system/host/trusted-path.ts';
 import { mountAt, mounts } from '../system/mounts.ts';
@@ -40,13 +40,19 @@ const UNMOUNT_LIMIT_MS: Millis = 20_000;
  * A recovery has four barriers. At each, the lowest member and the others poll each other, with sleeps of 20 ms and
  * more. If they wake together, they often miss each other and sleep longer. So the lowest member starts a little later.
  */
-const STAGGER_MS: Millis = 15;
+const STAGGER_MS: Millis = 20;
 /**
  * GFS2's own thread takes a lock every 30 s to update what `df` shows. If that thread waits for the lock, a withdrawal
  * never ends on Linux 6.1. So the thread does it every 23 days, and a child of the daemon every 30 s.
  */
 const RARE_STATISTICS = 'statfs_quantum=2000000';
 const STATISTICS_EVERY_MS: Millis = 30_000;
+/**
+ * Another thread of GFS2 commits the journal every 30 s. If it waits for a commit that the disk then refuses, the
+ * withdrawal never ends either. So a child of the daemon does that work too.
+ */
+const RARE_COMMITS = 'commit=2000000';
+const COMMIT_EVERY_MS: Millis = 30_000;
 const PROGRAMS_FIRST_MS: Millis = 100;
 const FAREWELL_LIMIT_MS: Millis = 3_000;
 const DETACH_EVERY_MS: Millis = 5_000;
@@ -63,6 +69,7 @@ export class Gfs2Mount {
   #mounting: Promise<void> | null = null;
   /** When the next update of the statistics is due. */
   #statisticsMs: Millis = 0;
+  #commitMs: Millis = 0;
   readonly #mountAbort = new AbortController();
 
   constructor(options: Gfs2MountOptions) {
@@ -93,6 +100,7 @@ export class Gfs2Mount {
       await locks.configure(lockCluster(clusterId), this.#addressOf(self));
     await locks.forget(this.#name);
     this.#state = 'waiting';
+    this.#commitMs = clock.now() + COMMIT_EVERY_MS;
     let failure: unknown = null;
     this.#mounting = this.#runMount(device, directory).catch((error: unknown) => {
       failure = error;
@@ -132,10 +140,10 @@ export class Gfs2Mount {
     if (this.#state === 'left') return;
     const { locks, clock } = this.#options;
     const isLowest = members.every((member) => member.number >= this.mount.nodeNumber);
-    if (isLowest && members.length > 1) await clock.after(STAGGER_MS);
     await locks.start(
       this.#name,
       members.map((member) => member.number),
+      isLowest && members.length > 1 ? clock.after(STAGGER_MS) : undefined,
     );
     if (this.#state === 'waiting') {
       this.#state = 'mounting';
@@ -160,7 +168,10 @@ export class Gfs2Mount {
     if (this.#state !== 'mounted') return;
     if (this.gfs2.isWithdrawn) this.fail(broken('GFS2 has withdrawn after an error'));
     else if (!this.gfs2.isInService) this.fail(broken('another program has unmounted it'));
-    else this.#updateStatistics();
+    else {
+      this.#updateStatistics();
+      this.#commitJournal();
+    }
   }
 
   /** mounted -> leaving -> left */
@@ -223,6 +234,7 @@ export class Gfs2Mount {
       await this.end(false, signal);
     }
     continueUsers(this.gfs2);
+    forgetUsers(this.gfs2);
     rmSync(this.#recoveryMark, { force: true });
   }
 
@@ -254,6 +266,13 @@ export class Gfs2Mount {
     this.resume();
   }
 
+  #commitJournal(): void {
+    const now = this.#options.clock.now();
+    if (now < this.#commitMs || this.gfs2.isBlocked || !this.#isRecovered) return;
+    this.#commitMs = now + COMMIT_EVERY_MS;
+    void attempt('sync', '--file-system', this.mount.definition.filesystem.directory);
+  }
+
   #updateStatistics(): void {
     const now = this.#options.clock.now();
     if (now < this.#statisticsMs || this.gfs2.isBlocked || !this.#isRecovered) return;
@@ -270,7 +289,11 @@ export class Gfs2Mount {
   }
 
   async #runMount(device: string, directory: string): Promise<void> {
-    const options = [RARE_STATISTICS, ...this.mount.definition.filesystem.options].join();
+    const options = [
+      RARE_STATISTICS,
+      RARE_COMMITS,
+      ...this.mount.definition.filesystem.options,
+    ].join();
     const argv = ['mount', '--internal-only', '-t', 'gfs2', '-o', options, device, directory];
     const { status, stderr } = await run(argv, {
       timeoutMs: KERNEL_LIMIT_MS,

@@ -1,9 +1,12 @@
 /** `volume-port-runner.ts IDENTITY`: the contract on a real GFS2, in guest 1. Prints each step that has held. */
+import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
-import { writeFileSync } from 'node:fs';
+import { once } from 'node:events';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { KernelVolumes } from '../../src/cluster-filesystem/kernel-volumes.ts';
 import { monotonicClock as clock } from '../../src/system/clock.ts';
 import { Gfs2 } from '../../src/system/disk/gfs2.ts';
+import { continueUsers, noteUsers, pauseMount } from '../../src/system/disk/gfs2-pause.ts';
 import { processStat } from '../../src/system/process/process.ts';
 import { checkRealLocks } from '../cluster-filesystem/real-locks.ts';
 import { until } from '../lab/kernel/until.ts';
@@ -37,6 +40,26 @@ async function isReadable(): Promise<boolean> {
   return !noneRuns();
 }
 
+/** A pause stops a noted user first, although other users are newer. It still finds those. */
+async function checkPauseOrder(): Promise<void> {
+  const begin = async () => {
+    const { child } = reader('read');
+    await once(child.stdout, 'data');
+    return child;
+  };
+  const noted = await begin();
+  await noteUsers(gfs2);
+  const users = [noted, await begin()];
+  await pauseMount(gfs2);
+  const list = readFileSync(`/run/holdfast-paused-${gfs2.table}`, 'utf8');
+  const pids = users.map(({ pid }) => String(pid));
+  const stopped = [...new Set(list.match(/^\d+/gm))].filter((pid) => pids.includes(pid));
+  assert.deepEqual(stopped, pids);
+  for (const user of users) user.kill('SIGKILL');
+  gfs2.setBlocked(false);
+  continueUsers(gfs2);
+}
+
 const usual = aVolume({ volume: 'data' });
 const definition = {
   ...usual,
@@ -54,7 +77,11 @@ const steps = volumePortContract({
 });
 for await (const step of steps) {
   if (step.includes('expelled')) await wait(() => !gfs2.isMounted);
-  if (step.includes('first member')) await checkRealLocks('/srv/data/locked', wait);
+  if (step.includes('first member')) {
+    assert.match(readFileSync('/proc/mounts', 'utf8'), / gfs2 .*\bcommit=2000000\b/);
+    await checkRealLocks('/srv/data/locked', wait);
+    await checkPauseOrder();
+  }
   console.log(`ok ${step}`);
 }
 process.exit(0);
