@@ -925,7 +925,7 @@ export const PROBLEMS = {
     remedy: 'define a second interconnect, on another network',
   },
   TOO_MANY_GROUPS: {
-    cause: 'the nodes could not renew the leases of so many groups in time',
+    cause: 'the work for so many groups would delay the heartbeats too much',
     remedy:
       'delete groups first, or write `times: measured`; above 1000 groups, use a second cluster',
   },
