@@ -27,7 +27,7 @@ export const WITNESS_DELAYS: Delays = {
   syncMs: ASSUMED.safe.syncMs / MARGIN,
 };
 
-/** 100 ms for each hundred groups, up to that of `safe`. The heartbeat is half of it, which `groupsCarriedBy` asks for. */
+/** 100 ms for each hundred groups, and at most as for `safe`. The heartbeat is half, as `groupsCarriedBy` asks. */
 export function leastDelaysFor(groups: number): Delays {
   if (groups <= FEW_GROUPS) return LEAST_DELAYS;
   const latenessMs = Math.min(Math.ceil(groups / 100) * 100, 2 * AMPLE_HEARTBEAT_MS);
