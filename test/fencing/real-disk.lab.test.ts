@@ -102,10 +102,14 @@ describe('a process that is killed', () => {
     const node = (
       await first.ok(`ls /sys/block/$(basename $(readlink -f ${DISK}))/device/scsi_generic`)
     ).trim();
+    // The kernel gives a cut path up within seconds, and a slow guest needs as long to start the sender.
+    const sender = `${NODE} ${CONTRACT}/register-runner.ts ${DISK}`;
+    await first.ok(`mkfifo /run/go; ${sender} <>/run/go >/run/said 2>&1 & echo $! > /run/sender`);
+    const isReady = async () => (await first.exec('grep -q ready /run/said')).status === 0;
+    await until(isReady, patience('the sender is ready'));
     await lab.cut({ guest: first.id, network: 0 });
     try {
-      const sender = `${NODE} ${CONTRACT}/register-runner.ts ${DISK}`;
-      await first.ok(`${sender} >/dev/null 2>&1 & echo $! > /run/sender`);
+      await first.ok('echo > /run/go');
       const isSent = async () => parseUnderWay(await list(), node).includes(0x5f);
       await until(isSent, { ...patience('the command is on its way'), intervalMs: 20 });
       const closed = 'until grep -q open_cnt=0 /proc/scsi/sg/debug; do sleep 0.01; done';
