@@ -222,7 +222,8 @@ class History {
       const machine = cluster.machine(name);
       machine.undoRollback();
       machine.illness = healthy();
-      Object.assign(machine.log, { syncMs: 1, nextFails: 'no', full: false });
+      Object.assign(machine.log, { syncMs: 1, nextFails: 'no' });
+      if (machine.log.full) machine.setLogFull(false);
       cluster.san.heal(name);
       machine.setSlow(0);
       machine.continueDaemon();

@@ -6,6 +6,7 @@ import { assertDefined } from '../../src/lib/assert.ts';
 import { OperatorView, type OperatorViewOptions } from '../../src/node/operator/operator-view.ts';
 import { clusterStatus } from '../../src/node/operator/status.ts';
 import { Cluster } from './cluster.ts';
+import { strike as blow } from './directed.ts';
 import { ask, setRole } from './faults/operators.ts';
 import { faultNamed } from './faults.ts';
 import type { Machine } from './machine.ts';
@@ -254,6 +255,15 @@ describe('two servers and a witness', () => {
       expect((await play({ script: scenarioScript(name, 1) })).violations).toEqual([]);
     },
   );
+
+  // Found by seed 100155: the healed disk had room again, but the simulation did not tell the daemon.
+  it('serve on one server whose disk was full until the faults ended', {
+    timeout: 300_000,
+  }, async () => {
+    const script = scriptOf({ seed: 1, family: 'witness', groups: 2, safetyMs: 2_000, faults: [] });
+    const strikes = [0, 1].map((host) => blow(1_000, 'log-full', 60_000, { host }));
+    expect((await play({ script: { ...script, strikes } })).violations).toEqual([]);
+  });
 
   it.each([5])('keep every promise in a storm, seed %i', { timeout: 300_000 }, async (seed) => {
     const { violations, failovers } = await play({ script: scenarioScript('witness', seed) });
