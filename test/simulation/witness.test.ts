@@ -260,7 +260,7 @@ describe('two servers and a witness', () => {
   it('serve on one server whose disk was full until the faults ended', {
     timeout: 300_000,
   }, async () => {
-    const script = scriptOf({ seed: 1, family: 'witness', groups: 2, safetyMs: 2_000, faults: [] });
+    const script = scriptOf({ seed: 2, family: 'witness', groups: 2, safetyMs: 2_000, faults: [] });
     const strikes = [0, 1].map((host) => blow(1_000, 'log-full', 60_000, { host }));
     expect((await play({ script: { ...script, strikes } })).violations).toEqual([]);
   });
