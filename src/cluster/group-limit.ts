@@ -8,13 +8,10 @@ export const MOST_GROUPS = 1_000;
 /** The profile `fast` carries this many. */
 export const FEW_GROUPS = 100;
 const GROUPS_PER_HEARTBEAT_MS = 2;
-/** The heartbeat of the profile `safe`, which carries `MOST_GROUPS`. */
-export const AMPLE_HEARTBEAT_MS = 200;
 
 export function groupsCarriedBy({ heartbeatMs, leaseRenewMs }: Times): number {
-  const intervalMs = Math.min(heartbeatMs, leaseRenewMs);
-  if (intervalMs >= AMPLE_HEARTBEAT_MS) return MOST_GROUPS;
-  return Math.max(FEW_GROUPS, Math.floor(GROUPS_PER_HEARTBEAT_MS * intervalMs));
+  const carried = Math.floor(GROUPS_PER_HEARTBEAT_MS * Math.min(heartbeatMs, leaseRenewMs));
+  return Math.min(MOST_GROUPS, Math.max(FEW_GROUPS, carried));
 }
 
 /** The detail of TOO_MANY_GROUPS, or null. Measured times grow with the groups, and unknown times may be measured. */

@@ -7,7 +7,7 @@
  * - Many groups raise the lower limit.
  */
 
-import { AMPLE_HEARTBEAT_MS, FEW_GROUPS } from '../cluster/group-limit.ts';
+import { FEW_GROUPS } from '../cluster/group-limit.ts';
 import type { Delays } from '../cluster/timing.ts';
 import { ASSUMED } from './times.ts';
 
@@ -27,11 +27,10 @@ export const WITNESS_DELAYS: Delays = {
   syncMs: ASSUMED.safe.syncMs / MARGIN,
 };
 
-/** 100 ms for each hundred groups, and at most as for `safe`. The heartbeat is half, as `groupsCarriedBy` asks. */
+/** 100 ms of lateness for each hundred groups. The heartbeat is half of that, which `groupsCarriedBy` asks for. */
 export function leastDelaysFor(groups: number): Delays {
   if (groups <= FEW_GROUPS) return LEAST_DELAYS;
-  const latenessMs = Math.min(Math.ceil(groups / 100) * 100, 2 * AMPLE_HEARTBEAT_MS);
-  return { ...LEAST_DELAYS, latenessMs };
+  return { ...LEAST_DELAYS, latenessMs: Math.ceil(groups / 100) * 100 };
 }
 
 export function nextAssumed(

@@ -23,7 +23,7 @@ function stateWith(count: number, times: WantedTimes): ClusterState {
 
 test.each([
   ['profile: fast', 100, FAST],
-  ['profile: safe', 1_000, SAFE],
+  ['profile: safe', 400, SAFE],
   ['times: measured', 1_000, MEASURED],
 ])('`%s` carries %i groups, and no more', (line, most, times) => {
   const state = stateWith(most - 1, times);
