@@ -43,6 +43,7 @@ const OVERSHOOT_MS: Millis = 5;
 const OPEN_ATTEMPTS = 3;
 /** A large transaction takes longer than the overshoot. Its elements end earlier, so that one attempt suffices. */
 const MARGIN_PER_ADDRESS_MS: Millis = 0.1;
+const HINT_MS: Millis = 1_000;
 /** The gate holds the protocols that may pass. This reserved one only marks that `common` was filled. */
 const LISTED = '0xffff';
 
@@ -54,6 +55,8 @@ export class PacketFilter {
   #layout: FilterLayout | null = null;
   /** The list that this process has put into the set `common`. */
   #common: readonly string[] | null = null;
+  #hint: { readonly untilMs: Millis; readonly addresses: Promise<ReadonlySet<string>> } | null =
+    null;
 
   constructor(options: PacketFilterOptions) {
     const tag = Buffer.from(sha256(Buffer.from(options.clusterId)))
@@ -161,8 +164,31 @@ export class PacketFilter {
     const table = `${mainFamily(await this.layout())} ${this.table}`;
     const has = async (set: string, element: string) =>
       (await this.#nftables().apply(`get element ${table} ${set} { ${element} }`)).ok;
-    const passesGate = (await has(`common${family}`, text)) && (await has('gate', 'ip'));
-    return passesGate || (await has(`live${family}`, text));
+    const passesGate = async () =>
+      (await has(`common${family}`, text)) && (await has('gate', 'ip'));
+    // A query for a missing element fails, and that takes 10 ms with a thousand addresses. So the likely one is first.
+    if ((await this.#recentlyCommon(table)).has(text) && (await passesGate())) return true;
+    if (await has(`live${family}`, text)) return true;
+    return (await this.#isGateOpen(table)) && (await passesGate());
+  }
+
+  /** The addresses that passed the gate a moment ago. */
+  #recentlyCommon(table: string): Promise<ReadonlySet<string>> {
+    const now = this.#clock.now();
+    if (this.#hint !== null && now < this.#hint.untilMs) return this.#hint.addresses;
+    const read = async () => {
+      if (!(await this.#isGateOpen(table))) return new Set<string>();
+      const lists = [4, 6].map((version) =>
+        this.#nftables().apply(`list set ${table} common${version}`),
+      );
+      return new Set((await Promise.all(lists)).flatMap(({ output }) => output.split(/[\s,]+/)));
+    };
+    this.#hint = { untilMs: now + HINT_MS, addresses: read() };
+    return this.#hint.addresses;
+  }
+
+  async #isGateOpen(table: string): Promise<boolean> {
+    return (await this.#nftables().apply(`list set ${table} gate`)).output.includes('expires');
   }
 
   /** Takes both tables away with everything in them. */

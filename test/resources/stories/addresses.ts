@@ -314,6 +314,28 @@ function filterStories(stage: NetworkStage): readonly Story[] {
       },
     },
     {
+      name: 'a question about a live address makes no query fail, because a failure is slow',
+      run: async () => {
+        let failures = 0;
+        const through = nftablesLibrary();
+        const apply = async (script: string) => {
+          const answer = await through.apply(script);
+          if (!answer.ok && /^(get|list) /.test(script)) failures += 1;
+          return answer;
+        };
+        const own = new PacketFilter({
+          clusterId: 'asked',
+          clock,
+          nftables: { name: 'library', apply },
+        });
+        await until('one is open', () => own.open(['192.0.2.52'], clock.now() + 60_000));
+        await until('both are', () => own.openCommon(['192.0.2.53'], clock.now() + 60_000));
+        deepEqual([await own.isLive('192.0.2.52'), await own.isLive('192.0.2.53')], [true, true]);
+        equal(failures, 0);
+        await own.remove();
+      },
+    },
+    {
       name: 'an address that stays on a machine that was robbed of it does not hinder the new owner',
       run: async () => {
         await filter.guard(['192.0.2.41']);
