@@ -13,7 +13,13 @@ import { awaitedBeforeStart } from '../cluster/apply-generation.ts';
 import type { Command, CommandOf, Evidence } from '../cluster/command.ts';
 import { groupOf, membersInOrder } from '../cluster/queries.ts';
 import type { VolumeMember, VolumeState } from '../cluster/state.ts';
-import { allVolumes, isQuiet, unfencedOwners, unwantedOn } from '../cluster/volume-queries.ts';
+import {
+  allVolumes,
+  groupsOn,
+  isQuiet,
+  unfencedOwners,
+  unwantedOn,
+} from '../cluster/volume-queries.ts';
 import type { Proposal } from '../failover/bootstrap.ts';
 import { detection } from '../failover/decision.ts';
 import type { Waiting } from '../failover/planner.ts';
@@ -27,7 +33,9 @@ import { objectionToJoin } from './eligibility.ts';
 import { unreadyJoiner } from './member-run.ts';
 
 /** A host that refuses connections has lost only its daemon, and its kernel still answers the other members. */
-export const DAEMON_PATIENCE_MS: Millis = 30_000;
+const DAEMON_PATIENCE_MS: Millis = 30_000;
+/** The paused mount of a group's last owner probably keeps a lock that the next owner needs. */
+const OWNER_PATIENCE_MS: Millis = 5_000;
 export const REPORT_LIMIT_MS: Millis = 15_000;
 export const UNMOUNT_LIMIT_MS: Millis = 60_000;
 /** Doubles with each retry, because a large journal takes its time. */
@@ -140,7 +148,7 @@ function deathOf(
     stamps: seen.silentMs === null ? [] : detection(planning, seen.silentMs, now),
   });
   if (seen.proofOfDeath || seen.isStarting === true) {
-    const limitMs = member.status === 'mounted' ? DAEMON_PATIENCE_MS : 0;
+    const limitMs = patienceWith(planning, definition.volume, member, seen);
     const isOver = hasLasted(planning, `away ${member.epoch}`, limitMs);
     return isOver ? dead('proof-of-death', 'its daemon has ended, and no new one has come') : null;
   }
@@ -156,6 +164,20 @@ function deathOf(
   const aheadMs = STOP_AND_FENCE_MS + (isAwaited ? times.heartbeatMs : 0);
   if (!hasCome(planning, leaseEndMs - (seen.heardByOthers ? 0 : aheadMs))) return null;
   return dead('silence', 'no heartbeat on any network');
+}
+
+/** How long the leader waits for the next daemon of a member. */
+function patienceWith(
+  { state }: Planning,
+  volume: string,
+  { node, status }: VolumeMember,
+  { isStarting }: NodeView,
+): Millis {
+  if (status !== 'mounted') return 0;
+  const hasLostGroup = groupsOn(state, volume).some(
+    ({ previousOwner, reason }) => previousOwner === node && reason === 'failover',
+  );
+  return hasLostGroup && isStarting !== true ? OWNER_PATIENCE_MS : DAEMON_PATIENCE_MS;
 }
 
 function progress(planning: Planning, volume: VolumeState): readonly Command[] {

@@ -40,8 +40,9 @@ async function measure(
       );
       await all.answered();
       outages.push(await noteOutage(all, report, before));
-      if (fault === 'power-loss') await all.cluster.bootAgain(id);
-      if (fault === 'daemon-kill') await node.start();
+      // Without a daemon for so long, a member is expelled. Only a reboot lets it mount again at once.
+      if (fault === 'daemon-kill') await node.guest.powerOff();
+      if (fault !== 'move') await all.cluster.bootAgain(id);
       await all.whole();
       await settled();
     }

@@ -321,6 +321,14 @@ describe('a group on a volume', () => {
     },
   );
 
+  it('does not wait long for the locks of a crashed owner that gets no next daemon', async () => {
+    await bootWithGroup();
+    node3().killDaemon();
+    await hasMoved();
+    expect(lines('volume-expelled')).toEqual([]);
+    await runsOn(WITHOUT_3, 7_000);
+  });
+
   it('keeps all mounts of its node while it is disarmed', async () => {
     await bootWithGroup([SHARED, OTHER]);
     await until(() => cluster.volumes.users('other') === ALL);
