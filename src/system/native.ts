@@ -21,17 +21,30 @@ type Arguments<P> = P extends `${infer First},${infer Rest}`
   ? [Argument<First>, ...Arguments<Rest>]
   : [Argument<P>];
 
+/** koffi refuses more than 256 calls at once. The pool has far fewer threads, so further calls lose nothing by waiting. */
+const MOST_CALLS = 128;
+let calls = 0;
+const waiting: (() => void)[] = [];
+
 /** Makes a blocking call on a thread of the pool. `lastError` does not see its errno. */
-export function callInThreadPool<T extends unknown[]>(
+export async function callInThreadPool<T extends unknown[]>(
   call: KoffiFunc<(...values: T) => number>,
   ...values: T
 ): Promise<number> {
-  return new Promise((resolve, reject) => {
-    call.async(...values, (error: unknown, answer: number) => {
-      if (error) reject(error);
-      else resolve(answer);
+  if (calls < MOST_CALLS) calls += 1;
+  else await new Promise<void>((resolve) => waiting.push(resolve));
+  try {
+    return await new Promise((resolve, reject) => {
+      call.async(...values, (error: unknown, answer: number) => {
+        if (error) reject(error);
+        else resolve(answer);
+      });
     });
-  });
+  } finally {
+    const next = waiting.shift();
+    if (next === undefined) calls -= 1;
+    else next();
+  }
 }
 
 const F_SETFD = 2;

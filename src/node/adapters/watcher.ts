@@ -86,7 +86,8 @@ export class Watcher {
         work: (agent, signal) => agent.monitor(definition, { ...context, signal }),
       });
       const lateMs = clock.now() - askedMs - monitorTimeoutMs;
-      this.#judge(watch, outcome, lateMs > LATE_MS || isLoaded?.() === true);
+      const isExcused = outcome.status !== 0 && (lateMs > LATE_MS || isLoaded?.() === true);
+      this.#judge(watch, outcome, isExcused);
     }
   }
 

@@ -11,27 +11,26 @@
 import { type Clock, nextMoment, WITHDRAWN } from '../../lib/clock.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { announce } from '../../system/network/announce.ts';
-import { pollEveryMs, watchLinks } from '../../system/network/link-events.ts';
-import { addAddress, addressState, type Link } from '../../system/network/network.ts';
-import { glanceAtLink } from '../../system/network/network-glance.ts';
+import { watchLinks } from '../../system/network/link-events.ts';
+import { addAddress, addressState, findLink, type Link } from '../../system/network/network.ts';
 import type { PacketFilter } from '../../system/network/packet-filter.ts';
 
 export type AnnouncerOptions = {
   readonly device: string;
   readonly address: string;
   readonly clock: Clock;
-  readonly filter: Pick<PacketFilter, 'isLive'>;
+  readonly filter: Pick<PacketFilter, 'liveUntilMs'>;
   readonly log: (line: string) => void;
 };
 
 /** Pauses of a burst; after it `REFRESH_MS` for ever. */
 const BURST_MS: readonly Millis[] = [20, 100, 300, 700, 1_500, 3_000];
 const REFRESH_MS: Millis = 60_000;
-/** Polls as well, because link events may be unavailable. */
-const LOOK_EVERY_MS: Millis = 250;
 /** The lifetime of the address in the kernel. */
 export const LIFETIME_S = 60;
 const RENEW_MS: Millis = (LIFETIME_S * 1_000) / 3;
+/** After the burst, an announcement waits for a full second. So many addresses share one query of the filter. */
+const TOGETHER_MS: Millis = 1_000;
 
 export class Announcer {
   readonly #options: AnnouncerOptions;
@@ -50,11 +49,10 @@ export class Announcer {
   }
 
   start(): void {
-    watchLinks(
-      this.#stopped.signal,
-      async () => (await this.#look())?.carrierChanges !== this.#carrierChanges,
-      () => this.#waiting.abort(WITHDRAWN),
-    );
+    watchLinks(this.#stopped.signal, async () => {
+      const found = await findLink(this.#options.device);
+      if (found?.carrierChanges !== this.#carrierChanges) this.#waiting.abort(WITHDRAWN);
+    });
     this.#repeat().catch((error: unknown) => {
       if (!this.#stopped.signal.aborted) this.#options.log(`announcer: ${String(error)}`);
     });
@@ -62,15 +60,17 @@ export class Announcer {
 
   /** Waits for a running renewal, which could otherwise bring back a removed address. */
   async stop(): Promise<void> {
-    this.#stopped.abort();
+    this.#stopped.abort(WITHDRAWN);
+    this.#waiting.abort(WITHDRAWN);
     await this.#renewing;
   }
 
-  /** Once now, and a burst in the background. The caller has seen that the address is live. */
-  announce(through: Link): void {
+  /** Once now, and a burst in the background. `liveUntilMs` is the filter's latest answer. */
+  announce(through: Link, liveUntilMs: Millis): void {
     this.#burst = 0;
     this.#carrierChanges = through.carrierChanges;
-    this.#send(through);
+    this.#send(through, liveUntilMs);
+    this.#waiting.abort(WITHDRAWN);
   }
 
   /** Silent until `announce`. */
@@ -79,15 +79,14 @@ export class Announcer {
   }
 
   async #repeat(): Promise<void> {
-    const { clock, filter, address } = this.#options;
+    const { clock, filter, address, device } = this.#options;
     while (!this.#stopped.signal.aborted) {
-      const now = clock.now();
-      const delayMs = Math.max(
-        0,
-        Math.min(this.#nextMs, nextMoment(now, pollEveryMs(LOOK_EVERY_MS))) - now,
-      );
-      await this.#wait(delayMs);
-      const through = await this.#look();
+      const dueMs = Math.min(this.#nextMs, this.#renewedMs + RENEW_MS);
+      this.#waiting = new AbortController();
+      // A link event, a new burst or the stop ends the wait early.
+      await clock.after(Math.max(0, dueMs - clock.now()), this.#waiting.signal).catch(() => {});
+      if (this.#stopped.signal.aborted) return;
+      const through = await findLink(device);
       const changed = through?.carrierChanges !== this.#carrierChanges;
       const back = changed && through?.carrier === true;
       this.#carrierChanges = through?.carrierChanges;
@@ -100,21 +99,9 @@ export class Announcer {
       if (back && this.#nextMs !== Infinity) this.#burst = 0;
       const due = back ? this.#nextMs !== Infinity : clock.now() >= this.#nextMs;
       if (!due) continue;
-      if (through?.carrier && (await filter.isLive(address))) this.#send(through);
+      if (through?.carrier) this.#send(through, await filter.liveUntilMs(address));
       else this.#schedule();
     }
-  }
-
-  #look(): Promise<Link | null> {
-    return glanceAtLink(this.#options.device);
-  }
-
-  /** A link event ends the wait early. */
-  async #wait(delayMs: Millis): Promise<void> {
-    const stopped = this.#stopped.signal;
-    this.#waiting = new AbortController();
-    const either = AbortSignal.any([stopped, this.#waiting.signal]);
-    await this.#options.clock.after(delayMs, either).catch(() => stopped.throwIfAborted());
   }
 
   /** Never brings back an address that was removed. */
@@ -127,10 +114,11 @@ export class Announcer {
     await addAddress(device, address, LIFETIME_S);
   }
 
-  #send(through: Link): void {
-    const { address, log } = this.#options;
+  #send(through: Link, liveUntilMs: Millis): void {
+    const { address, clock, log } = this.#options;
+    if (this.#stopped.signal.aborted) return;
     try {
-      announce(through, address);
+      if (clock.now() < liveUntilMs) announce(through, address);
     } catch (error) {
       // The monitor sees a device that is gone; an announcement is repeated anyway.
       log(`announcement of ${address}: ${String(error)}`);
@@ -139,7 +127,10 @@ export class Announcer {
   }
 
   #schedule(): void {
-    this.#nextMs = this.#options.clock.now() + (BURST_MS[this.#burst] ?? REFRESH_MS);
+    const now = this.#options.clock.now();
+    const pauseMs = BURST_MS[this.#burst];
+    this.#nextMs =
+      pauseMs === undefined ? nextMoment(now + REFRESH_MS, TOGETHER_MS) : now + pauseMs;
     this.#burst += 1;
   }
 }

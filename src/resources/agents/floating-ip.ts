@@ -11,13 +11,13 @@
  * Reference: RFC 5227, RFC 4861 §7.2.6; VRRP, RFC 9568.
  */
 import { floatingIpSchema } from '../../config/resource-types.ts';
-import { type Clock, nextMoment, WITHDRAWN } from '../../lib/clock.ts';
+import type { Clock } from '../../lib/clock.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { KeyedMutex } from '../../system/keyed-mutex.ts';
 import { parseAddress } from '../../system/network/address.ts';
 import { probeDuplicate, probeNeighbour } from '../../system/network/announce.ts';
-import { listenForLinks, pollEveryMs, watchLinks } from '../../system/network/link-events.ts';
+import { listenForLinks, watchLinks } from '../../system/network/link-events.ts';
 import {
   addAddress,
   addressState,
@@ -25,7 +25,6 @@ import {
   findLink,
   link,
 } from '../../system/network/network.ts';
-import { glanceAtAddress, glanceAtLink } from '../../system/network/network-glance.ts';
 import type { PacketFilter } from '../../system/network/packet-filter.ts';
 import type { Teardown } from '../../system/teardown.ts';
 import { OK, type Outcome } from '../agent.ts';
@@ -57,9 +56,8 @@ const PROBE_TIMEOUT_MS: Millis = 500;
 /** The first and the longest pause in the wait for the guardian to open the filter. */
 const LOOK_AFTER_MS: Millis = 2;
 const LOOK_EVERY_MS: Millis = 50;
-/** Polls as well, because link events may be unavailable. */
-const WATCH_EVERY_MS: Millis = 200;
 const ALONE_EVERY_MS: Millis = 10_000;
+/** Each probe reads all ARP frames of its device. So a node with more addresses does not probe before a start. */
 const MANY_ADDRESSES = 50;
 
 type AddressAction = Action<typeof floatingIpSchema>;
@@ -84,12 +82,12 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
   protected async onFitness(action: AddressAction): Promise<Outcome> {
     const { address, device, through } = placeOf(action);
     listenForLinks();
-    const found = (await glanceAtLink(through)) ?? (await link(through));
+    const found = await link(through);
     if (!found.up || !found.carrier) return failed('LINK_DOWN', through);
     if ((await this.#options.filter.layout()) === 'bridge' && found.kind !== 'bridge') {
       return failed('ADDRESS_UNGUARDED', `${through} is not a bridge`);
     }
-    if ((await glanceAtAddress(device, address)) !== 'absent') {
+    if ((await addressState(device, address)) !== 'absent') {
       return failed('ADDRESS_DUPLICATE', `${address} is still on ${device} of this node`);
     }
     const { gateway } = action.parameters;
@@ -112,7 +110,7 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
     if (silent && parseAddress(address).family === 4) {
       await addAddress(device, address, LIFETIME_S);
     }
-    void this.#probe(action);
+    if (this.#running.size <= MANY_ADDRESSES) void this.#probe(action);
     return OK;
   }
 
@@ -123,12 +121,12 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
     running.probing.abort();
     if (!running.guarded) await filter.guard([address]);
     const through = await addAddress(device, address, LIFETIME_S);
-    await this.#waitUntilLive(action);
+    const untilMs = await this.#waitUntilLive(action);
     if (running.announcer === null) {
       running.announcer = new Announcer({ ...this.#options, device, address });
       running.announcer.start();
     }
-    running.announcer.announce(through);
+    running.announcer.announce(through, untilMs);
     const { duplicate } = running;
     return duplicate === null ? OK : { ...OK, detail: `${duplicate} answered for ${address}` };
   }
@@ -153,8 +151,8 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
     const { address, device } = placeOf(action);
     // Its life in the kernel may have run out while it was silent.
     const through = await addAddress(device, address, LIFETIME_S);
-    await this.#waitUntilLive(action);
-    this.#running.get(keyOf(action))?.announcer?.announce(through);
+    const untilMs = await this.#waitUntilLive(action);
+    this.#running.get(keyOf(action))?.announcer?.announce(through, untilMs);
     return OK;
   }
 
@@ -167,7 +165,7 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
   }
 
   protected async onMonitor(action: AddressAction): Promise<Outcome> {
-    const outcome = await look(action, await this.#queriesOfMonitor(action));
+    const outcome = await look(action);
     if (outcome.status !== 0) return outcome;
     const intruder = this.#running.get(keyOf(action))?.intruder ?? null;
     if (intruder !== null) {
@@ -178,37 +176,20 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
   }
 
   protected override onWatch(action: AddressAction, changed: Changed): void {
-    const watching = async () => {
-      const { clock, aloneEveryMs = ALONE_EVERY_MS } = this.#options;
-      let news = new AbortController();
-      let last: number = OK.status;
-      watchLinks(
-        action.signal,
-        async () => (await look(action, SHARED)).status !== last,
-        () => news.abort(WITHDRAWN),
-      );
-      let askedMs = clock.now();
-      while (!action.signal.aborted) {
-        const outcome = await outcomeOf(() => look(action, SHARED));
-        if (action.signal.aborted) return;
-        if (outcome.status !== last) changed(outcome);
-        last = outcome.status;
-        if (clock.now() - askedMs > aloneEveryMs && outcome.status === 0) {
-          askedMs = Infinity;
-          void this.#probes.run(placeOf(action).through, async () => {
-            askedMs = clock.now();
-            if (!action.signal.aborted) await this.#defend(action);
-          });
-        }
-        news = new AbortController();
-        const either = AbortSignal.any([action.signal, news.signal]);
-        const now = clock.now();
-        const untilLookMs = nextMoment(now, pollEveryMs(WATCH_EVERY_MS)) - now;
-        await clock.after(untilLookMs, either).catch(() => action.signal.throwIfAborted());
-      }
-    };
-    watching().catch((error: unknown) => {
-      if (!action.signal.aborted) this.#options.log(`watch of ${action.name}: ${error}`);
+    const { clock, aloneEveryMs = ALONE_EVERY_MS } = this.#options;
+    let last: number = OK.status;
+    let askedMs = clock.now();
+    watchLinks(action.signal, async () => {
+      const outcome = await outcomeOf(() => look(action));
+      if (action.signal.aborted) return;
+      if (outcome.status !== last) changed(outcome);
+      last = outcome.status;
+      if (outcome.status !== 0 || clock.now() - askedMs <= aloneEveryMs) return;
+      askedMs = Infinity;
+      void this.#probes.run(placeOf(action).through, async () => {
+        askedMs = clock.now();
+        if (!action.signal.aborted) await this.#defend(action);
+      });
     });
   }
 
@@ -218,18 +199,6 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
       { kind: 'block-address', group: action.group, address },
       { kind: 'delete-address', device, address },
     ];
-  }
-
-  /** A query lists all addresses of the machine. So the monitors of many addresses wait for a common moment. */
-  async #queriesOfMonitor({ monitorTimeoutMs, signal }: AddressAction): Promise<Queries> {
-    if (this.#running.size <= MANY_ADDRESSES) return EXACT;
-    const { clock } = this.#options;
-    const now = clock.now();
-    await clock.after(
-      nextMoment(now, Math.min(WATCH_EVERY_MS, monitorTimeoutMs / 4)) - now,
-      signal,
-    );
-    return SHARED;
   }
 
   /** The probe names the floating address as its sender, so it runs only while the address is live. */
@@ -260,7 +229,8 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
       if (intruder !== null) {
         if (running.intruder === null) log(`${intruder} has ${address} too`);
         const through = await link(device);
-        if (await filter.isLive(address)) running.announcer?.announce(through);
+        const untilMs = await filter.liveUntilMs(address);
+        running.announcer?.announce(through, untilMs);
       }
       running.intruder = intruder;
     } catch (error) {
@@ -269,15 +239,16 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
     }
   }
 
-  async #waitUntilLive(action: AddressAction): Promise<void> {
+  /** Returns until when the address is live. */
+  async #waitUntilLive(action: AddressAction): Promise<Millis> {
     const { clock, filter } = this.#options;
     const { address } = action.parameters;
     const untilMs = clock.now() + action.startTimeoutMs * 0.8;
-    let pauseMs = LOOK_AFTER_MS;
-    while (!(await filter.isLive(address))) {
+    for (let pauseMs = LOOK_AFTER_MS; ; pauseMs = Math.min(2 * pauseMs, LOOK_EVERY_MS)) {
+      const liveUntilMs = await filter.liveUntilMs(address);
+      if (clock.now() < liveUntilMs) return liveUntilMs;
       if (clock.now() > untilMs) throw new HoldfastError('ADDRESS_NOT_LIVE', { address });
       await clock.after(pauseMs, action.signal);
-      pauseMs = Math.min(2 * pauseMs, LOOK_EVERY_MS);
     }
   }
 
@@ -315,19 +286,13 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
   }
 }
 
-type Queries = { readonly findLink: typeof findLink; readonly addressState: typeof addressState };
-
-const EXACT: Queries = { findLink, addressState };
-/** Watchers poll often, so they share their queries. */
-const SHARED: Queries = { findLink: glanceAtLink, addressState: glanceAtAddress };
-
-async function look(action: AddressAction, queries: Queries): Promise<Outcome> {
+async function look(action: AddressAction): Promise<Outcome> {
   const { address, device, through } = placeOf(action);
-  const state = await queries.addressState(device, address);
+  const state = await addressState(device, address);
   if (state === 'absent') return notRunning(`${address} is not on ${device}`);
   if (state === 'ahead') return notRunning(`${address} stands before the node's own address`);
   if (state === 'duplicate') return failed('ADDRESS_DUPLICATE', `${address} on ${device}`);
-  const found = await queries.findLink(device);
+  const found = await findLink(device);
   // The address is prepared, but not reachable yet.
   if (device !== through && found?.up !== true) return notRunning(`${device} is down`);
   return found?.up === true && found.carrier ? OK : failed('LINK_DOWN', device);

@@ -5,7 +5,7 @@
 import type { Clock } from '../../lib/clock.ts';
 import { durationText } from '../../lib/duration.ts';
 import type { Millis } from '../../lib/ids.ts';
-import { glanceAtLink } from '../../system/network/network-glance.ts';
+import { findLink } from '../../system/network/network.ts';
 import type { Outcome } from '../agent.ts';
 import type { Action } from '../base-agent.ts';
 import { failed, outcomeOf } from '../outcome.ts';
@@ -26,7 +26,7 @@ export async function withinLinkGrace(
   action.progress?.({ withinMs: graceMs + action.startTimeoutMs });
   const down = failed('LINK_DOWN', `${device} has no link after ${durationText(graceMs)}`);
   for (;;) {
-    const found = await glanceAtLink(device);
+    const found = await findLink(device);
     action.signal.throwIfAborted();
     const outcome = found?.up === true && found.carrier ? await outcomeOf(putBack) : down;
     if (outcome.status === 0 || clock.now() >= untilMs) return outcome;

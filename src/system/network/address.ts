@@ -34,7 +34,7 @@ const AF_INET = 2;
 const AF_INET6 = 10;
 
 /** As the kernel numbers it. Reference: linux/socket.h. */
-export function familyNumber({ family }: Address): number {
+export function familyNumber({ family }: Pick<Address, 'family'>): number {
   return family === 4 ? AF_INET : AF_INET6;
 }
 

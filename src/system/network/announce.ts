@@ -10,7 +10,7 @@
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import type { Bound } from '../deadline.ts';
-import { cLibrary, lastError } from '../native.ts';
+import { callInThreadPool, cLibrary, lastError } from '../native.ts';
 import { type Address, parseAddress } from './address.ts';
 import {
   announcements,
@@ -110,7 +110,7 @@ async function askWire(
     }
     return null;
   } finally {
-    cLibrary().close.async(fd, () => {});
+    void callInThreadPool(cLibrary().close, fd);
   }
 }
 

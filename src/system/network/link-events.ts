@@ -1,9 +1,12 @@
 /**
- * Reports that a network device or an address has changed. It runs one `ip monitor` for all listeners, because Node's
- * event loop cannot wait on a netlink socket. Listeners also poll, since `ip` may be missing.
+ * Lets listeners look at the network when a device or an address has changed. It runs one `ip monitor` for all of them,
+ * because Node's event loop cannot wait on a netlink socket. It also polls, since `ip` may be missing.
+ *
+ * All listeners look at the same moment, so they share their queries of the kernel.
  *
  * Reference: ip-monitor(8), rtnetlink(7) RTNLGRP_LINK.
  */
+import { WITHDRAWN } from '../../lib/clock.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { monotonicClock } from '../clock.ts';
 import { startLongLived } from '../process/long-lived.ts';
@@ -11,39 +14,26 @@ import { startLongLived } from '../process/long-lived.ts';
 /** `setpriv` ends it together with this process. */
 const ARGV = ['setpriv', '--pdeathsig', 'KILL', 'ip', '-o', 'monitor', 'link', 'address'];
 const AGAIN_AFTER_MS: Millis = 5_000;
-const TOGETHER_MS: Millis = 10;
-/** Each event and each poll costs work for each listener. So many listeners get both less often. */
-const TOGETHER_PER_LISTENER_MS: Millis = 0.5;
+const REST_MS: Millis = 10;
+const POLL_MS: Millis = 200;
+/** A look costs work for each listener. So many listeners look less often. */
+const REST_PER_LISTENER_MS: Millis = 0.5;
 const POLL_PER_LISTENER_MS: Millis = 2;
 
-const listeners = new Set<() => void>();
+const listeners = new Set<() => Promise<void>>();
 let listens = false;
 let triedMs: Millis = -Infinity;
-/** What happened in the last `TOGETHER_MS`. */
-let news: 'none' | 'told' | 'more' = 'none';
+/** Aborts at the first event after the last look. Null: no loop runs. */
+let news: AbortController | null = null;
 
-/** Calls `changed` after each event for which `isNews` is true or fails, until the signal aborts. */
-export function watchLinks(
-  signal: AbortSignal,
-  isNews: () => Promise<boolean>,
-  changed: () => void,
-): void {
+/** Calls `look` soon, after each event and at each poll, until the signal aborts. A failed look is repeated then. */
+export function watchLinks(signal: AbortSignal, look: () => Promise<void>): void {
   if (signal.aborted) return;
-  const listener = (): void => {
-    void isNews()
-      .catch(() => true)
-      .then((news) => {
-        if (news && !signal.aborted) changed();
-      });
-  };
-  listeners.add(listener);
-  signal.addEventListener('abort', () => listeners.delete(listener), { once: true });
+  listeners.add(look);
+  signal.addEventListener('abort', () => listeners.delete(look), { once: true });
   listenForLinks();
-}
-
-/** How often a listener polls. Without events, it is always `usualMs`. */
-export function pollEveryMs(usualMs: Millis): Millis {
-  return listens ? Math.max(usualMs, listeners.size * POLL_PER_LISTENER_MS) : usualMs;
+  if (news === null) void lookAgainAndAgain();
+  else news.abort(WITHDRAWN);
 }
 
 /** Starts `ip monitor` early, so that a takeover need not start it. */
@@ -55,17 +45,15 @@ export function listenForLinks(): void {
   void listen();
 }
 
-/** Reports the first event at once, and batches those that follow closely. */
-function tell(): void {
-  const waiting = news !== 'none';
-  news = waiting ? 'more' : 'told';
-  if (waiting) return;
-  for (const listener of [...listeners]) listener();
-  monotonicClock.alarm(Math.max(TOGETHER_MS, listeners.size * TOGETHER_PER_LISTENER_MS), () => {
-    const more = news === 'more';
-    news = 'none';
-    if (more) tell();
-  });
+async function lookAgainAndAgain(): Promise<void> {
+  while (listeners.size > 0) {
+    news = new AbortController();
+    await Promise.allSettled(Array.from(listeners, (look) => look()));
+    await monotonicClock.after(Math.max(REST_MS, listeners.size * REST_PER_LISTENER_MS));
+    const pollMs = Math.max(POLL_MS, listens ? listeners.size * POLL_PER_LISTENER_MS : 0);
+    await monotonicClock.after(pollMs, news.signal).catch(() => {});
+  }
+  news = null;
 }
 
 async function listen(): Promise<void> {
@@ -79,7 +67,7 @@ async function listen(): Promise<void> {
     listens = false;
   });
   const { pipes } = process;
-  pipes?.output.on('data', tell);
+  pipes?.output.on('data', () => news?.abort(WITHDRAWN));
   pipes?.errors.resume();
   for (const pipe of [pipes?.output, pipes?.errors, pipes?.input]) {
     if (pipe !== undefined && 'unref' in pipe && typeof pipe.unref === 'function') pipe.unref();

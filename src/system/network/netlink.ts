@@ -50,21 +50,12 @@ export type NetlinkAnswer = {
  */
 export async function ask(request: NetlinkRequest): Promise<NetlinkAnswer> {
   const fd = open();
-  const chunk = chunks.pop() ?? Buffer.allocUnsafeSlow(ANSWER_BYTES);
   try {
     const message = encode(request);
-    const { send, recv } = cLibrary();
-    check(await callInThreadPool(send, fd, message, message.length, 0), 'send');
-    // The answer is there; of a long list the next part is looked up when the last one is read.
-    const isList = (request.flags & NLM_F_DUMP) === NLM_F_DUMP;
-    const read = () =>
-      isList
-        ? callInThreadPool(recv, fd, chunk, chunk.length, 0)
-        : recv(fd, chunk, chunk.length, 0);
-    return await receive(chunk, read);
+    check(await callInThreadPool(cLibrary().send, fd, message, message.length, 0), 'send');
+    return await receive(fd, (request.flags & NLM_F_DUMP) === NLM_F_DUMP);
   } finally {
     cLibrary().close(fd);
-    chunks.push(chunk);
   }
 }
 
@@ -119,16 +110,20 @@ function encode({ type, flags, body }: NetlinkRequest): Buffer {
   return message;
 }
 
-/** Receive buffers are reused. With a hundred addresses, new ones would make 20 MB of garbage a second. */
-const chunks: Buffer[] = [];
+/** For all answers but lists. They are read and copied without a wait in between. */
+let commonChunk: Buffer | null = null;
 
-async function receive(
-  chunk: Buffer,
-  read: () => number | Promise<number>,
-): Promise<NetlinkAnswer> {
+async function receive(fd: number, isList: boolean): Promise<NetlinkAnswer> {
+  const { recv } = cLibrary();
+  commonChunk ??= Buffer.allocUnsafeSlow(ANSWER_BYTES);
+  const chunk = isList ? Buffer.allocUnsafeSlow(ANSWER_BYTES) : commonChunk;
   const messages: Buffer[] = [];
   for (let round = 0; round < MOST_ANSWERS; round += 1) {
-    const count = check(await read(), 'recv');
+    // A short answer is there already. The kernel looks up each part of a list when that part is read.
+    const read = isList
+      ? await callInThreadPool(recv, fd, chunk, chunk.length, 0)
+      : recv(fd, chunk, chunk.length, 0);
+    const count = check(read, 'recv');
     for (let at = 0; at + HEADER <= count; ) {
       const length = chunk.readUInt32LE(at);
       const type = chunk.readUInt16LE(at + 4);

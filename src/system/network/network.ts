@@ -6,13 +6,13 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import { HoldfastError } from '../../lib/error.ts';
 import { textOf } from '../disk/kernel-files.ts';
+import { SharedQuery } from '../shared-query.ts';
 import { type Address, familyNumber, parseAddress } from './address.ts';
 import {
   ask,
   attribute,
   attributes,
   type NetlinkAnswer,
-  type NetlinkRequest,
   NLM_F_CREATE,
   NLM_F_DUMP,
   NLM_F_EXCL,
@@ -69,15 +69,16 @@ export type Link = {
   readonly kind: string;
 };
 
-let changes = 0;
-
-/** Counts the address changes of this process, so that a cache can tell that it is stale. */
-export function addressChanges(): number {
-  return changes;
-}
+const linkQueries = new Map<string, SharedQuery<Link | null>>();
 
 /** The device of this name, or null. */
-export async function findLink(name: string): Promise<Link | null> {
+export function findLink(name: string): Promise<Link | null> {
+  const query = linkQueries.get(name) ?? new SharedQuery(() => readLink(name));
+  linkQueries.set(name, query);
+  return query.ask();
+}
+
+async function readLink(name: string): Promise<Link | null> {
   const body = Buffer.concat([linkHeader(0, 0, 0), attribute(IFLA_IFNAME, text(deviceName(name)))]);
   const answer = await ask({ type: RTM_GETLINK, flags: 0, body });
   if (answer.refusal === 'ENODEV') return null;
@@ -124,7 +125,7 @@ export async function addAddress(
       ? [attribute(IFA_RT_PRIORITY, uint32(LAST_METRIC))]
       : []),
   ]);
-  const answer = await change({ type: RTM_NEWADDR, flags: NLM_F_CREATE | NLM_F_REPLACE, body });
+  const answer = await ask({ type: RTM_NEWADDR, flags: NLM_F_CREATE | NLM_F_REPLACE, body });
   if (answer.refusal !== 'EEXIST') accept(answer, { add: address, device });
   if (isHosts && parsed.prefix < HOST_PREFIX && on.up) await addNetworkOf(parsed, on);
   return on;
@@ -152,16 +153,6 @@ async function addNetworkOf({ text: source, prefix }: Address, on: Link): Promis
   if (answer.refusal !== 'EEXIST') accept(answer, { route: destination, device: on.name });
 }
 
-/** Invalidates cached addresses before and after the change. */
-async function change(request: NetlinkRequest): Promise<NetlinkAnswer> {
-  changes += 1;
-  try {
-    return await ask(request);
-  } finally {
-    changes += 1;
-  }
-}
-
 /** struct ifa_cacheinfo */
 function lifetime(validS: number, preferredS: number): Buffer {
   return Buffer.concat([uint32(preferredS), uint32(validS), uint32(0), uint32(0)]);
@@ -180,7 +171,7 @@ export async function deleteAddress(device: string, address: string): Promise<vo
   ]);
   // One of IPv4 is there twice for a minute when `arp_announce` was changed meanwhile.
   for (let left = parsed.family === 4 ? 2 : 1; left > 0; left -= 1) {
-    const answer = await change({ type: RTM_DELADDR, flags: 0, body });
+    const answer = await ask({ type: RTM_DELADDR, flags: 0, body });
     if (answer.refusal === 'EADDRNOTAVAIL' || answer.refusal === 'ENODEV') return;
     accept(answer, { delete: address, device });
   }
@@ -193,25 +184,32 @@ export async function deleteAddress(device: string, address: string): Promise<vo
 export type AddressState = 'absent' | 'usable' | 'duplicate' | 'ahead';
 
 export async function addressState(device: string, address: string): Promise<AddressState> {
-  return stateAmong(await addressesLike(address), await findLink(device), address);
+  const { family, bytes } = parseAddress(address);
+  const all = await addressQueries[family].ask();
+  // The callers that shared the list share this query too.
+  const found = await findLink(device);
+  return found === null ? 'absent' : (all.get(placeOf(found.index, bytes)) ?? 'absent');
 }
 
 /** Whether any device of this machine has the address. */
 export async function hasAddress(address: string): Promise<boolean> {
-  const { bytes } = parseAddress(address);
-  const places = [...(await addressesLike(address)).keys()];
-  return places.some((place) => place.endsWith(placeOf('', bytes)));
+  const { family, bytes } = parseAddress(address);
+  const ending = placeOf('', bytes);
+  const all = await addressQueries[family].ask();
+  return [...all.keys()].some((place) => place.endsWith(ending));
 }
 
-/** What the kernel says of all addresses of one family, by device and address. */
-export type Addresses = ReadonlyMap<string, Exclude<AddressState, 'absent'>>;
+const addressQueries = {
+  4: new SharedQuery(() => readAddresses(4)),
+  6: new SharedQuery(() => readAddresses(6)),
+};
 
-/** Of the family of `example`. */
-export async function addressesLike(example: string): Promise<Addresses> {
+/** All addresses of one family, by device and address. */
+async function readAddresses(family: 4 | 6): Promise<ReadonlyMap<string, AddressState>> {
   const body = Buffer.alloc(8);
-  body.writeUInt8(familyNumber(parseAddress(example)), 0);
+  body.writeUInt8(familyNumber({ family }), 0);
   const answer = accept(await ask({ type: RTM_GETADDR, flags: NLM_F_DUMP, body }), {
-    look: example,
+    look: `addresses of IPv${family}`,
   });
   const all = answer.messages.map(decodeAddress);
   // The kernel lists the addresses of a network in the order in which it prefers them.
@@ -237,15 +235,6 @@ function decodeAddress(message: Buffer) {
     network:
       bytes.length === 4 ? `${index} ${bytes.readUInt32BE() >>> (32 - prefix)}/${prefix}` : null,
   } as const;
-}
-
-export function stateAmong(
-  addresses: Addresses,
-  device: Link | null,
-  address: string,
-): AddressState {
-  if (device === null) return 'absent';
-  return addresses.get(placeOf(device.index, parseAddress(address).bytes)) ?? 'absent';
 }
 
 function placeOf(index: number | '', bytes: Uint8Array): string {

@@ -9,7 +9,7 @@
  * changes that one element for all of them.
  *
  * The filter covers IP (also forwarded), ARP and IPv6 neighbour advertisements. It does not cover packet sockets:
- * their users ask `isLive` first. All state is in the kernel, so both daemon and guardian can call each method.
+ * their users ask `liveUntilMs` first. All state is in the kernel, so both daemon and guardian can call each method.
  *
  * Reference: nft(8) "SETS" timeout, "RULESET"; netfilter hooks of families inet and arp.
  */
@@ -18,7 +18,9 @@ import { sha256 } from '@noble/hashes/sha2.js';
 import type { Clock } from '../../lib/clock.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
+import { SharedQuery } from '../shared-query.ts';
 import { type Address, parseAddress } from './address.ts';
+import { canonical, liveAddressesIn } from './filter-listing.ts';
 import { type Nftables, nftables } from './nftables.ts';
 
 /**
@@ -43,7 +45,6 @@ const OVERSHOOT_MS: Millis = 5;
 const OPEN_ATTEMPTS = 3;
 /** A large transaction takes longer than the overshoot. Its elements end earlier, so that one attempt suffices. */
 const MARGIN_PER_ADDRESS_MS: Millis = 0.1;
-const HINT_MS: Millis = 1_000;
 /** The gate holds the protocols that may pass. This reserved one only marks that `common` was filled. */
 const LISTED = '0xffff';
 
@@ -55,8 +56,7 @@ export class PacketFilter {
   #layout: FilterLayout | null = null;
   /** The list that this process has put into the set `common`. */
   #common: readonly string[] | null = null;
-  #hint: { readonly untilMs: Millis; readonly addresses: Promise<ReadonlySet<string>> } | null =
-    null;
+  readonly #liveAddresses = new SharedQuery(() => this.#readLiveAddresses());
 
   constructor(options: PacketFilterOptions) {
     const tag = Buffer.from(sha256(Buffer.from(options.clusterId)))
@@ -160,35 +160,20 @@ export class PacketFilter {
 
   /** What the kernel says now: may packets of this address pass? */
   async isLive(address: string): Promise<boolean> {
-    const { family, text } = parseAddress(address);
+    return (await this.liveUntilMs(address)) > this.#clock.now();
+  }
+
+  /** When the address falls silent without a renewal (monotonic). A moment in the past if it is silent now. */
+  async liveUntilMs(address: string): Promise<Millis> {
+    return (await this.#liveAddresses.ask()).get(canonical(address)) ?? -Infinity;
+  }
+
+  /** Lists the whole table, because a query for a missing element takes 10 ms with a thousand addresses. */
+  async #readLiveAddresses(): Promise<ReadonlyMap<string, Millis>> {
     const table = `${mainFamily(await this.layout())} ${this.table}`;
-    const has = async (set: string, element: string) =>
-      (await this.#nftables().apply(`get element ${table} ${set} { ${element} }`)).ok;
-    const passesGate = async () =>
-      (await has(`common${family}`, text)) && (await has('gate', 'ip'));
-    // A query for a missing element fails, and that takes 10 ms with a thousand addresses. So the likely one is first.
-    if ((await this.#recentlyCommon(table)).has(text) && (await passesGate())) return true;
-    if (await has(`live${family}`, text)) return true;
-    return (await this.#isGateOpen(table)) && (await passesGate());
-  }
-
-  /** The addresses that passed the gate a moment ago. */
-  #recentlyCommon(table: string): Promise<ReadonlySet<string>> {
-    const now = this.#clock.now();
-    if (this.#hint !== null && now < this.#hint.untilMs) return this.#hint.addresses;
-    const read = async () => {
-      if (!(await this.#isGateOpen(table))) return new Set<string>();
-      const lists = [4, 6].map((version) =>
-        this.#nftables().apply(`list set ${table} common${version}`),
-      );
-      return new Set((await Promise.all(lists)).flatMap(({ output }) => output.split(/[\s,]+/)));
-    };
-    this.#hint = { untilMs: now + HINT_MS, addresses: read() };
-    return this.#hint.addresses;
-  }
-
-  async #isGateOpen(table: string): Promise<boolean> {
-    return (await this.#nftables().apply(`list set ${table} gate`)).output.includes('expires');
+    const beganMs = this.#clock.now();
+    const { output } = await this.#nftables().apply(`list table ${table}`);
+    return liveAddressesIn(output, beganMs);
   }
 
   /** Takes both tables away with everything in them. */

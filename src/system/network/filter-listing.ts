@@ -1,0 +1,47 @@
+/**
+ * Reads from the output of `nft list table` how long each address is live. `packet-filter.ts` explains the sets.
+ *
+ * Reference: nft(8), "SETS".
+ */
+import type { Millis } from '../../lib/ids.ts';
+import { parseAddress } from './address.ts';
+
+const UNIT_MS: Readonly<Record<string, Millis>> = { d: 864e5, h: 36e5, m: 6e4, s: 1e3, ms: 1 };
+
+/**
+ * The end of each live address (monotonic), by its `canonical` form. `askedMs` is a moment before the listing, so no
+ * end is too late.
+ */
+export function liveAddressesIn(listing: string, askedMs: Millis): ReadonlyMap<string, Millis> {
+  const ends = new Map<string, Millis>();
+  const note = (element: string, leftMs: Millis) => {
+    const address = canonical(element.split(' ', 1)[0] ?? '');
+    ends.set(address, Math.max(askedMs + leftMs, ends.get(address) ?? -Infinity));
+  };
+  const gateMs = leftMsOf(elementsOf(listing, 'gate').find((one) => one.startsWith('ip ')) ?? '');
+  for (const version of [4, 6]) {
+    for (const one of elementsOf(listing, `live${version}`)) note(one, leftMsOf(one));
+    for (const one of elementsOf(listing, `common${version}`)) note(one, gateMs);
+  }
+  return ends;
+}
+
+/** One form for all ways to write an address, with or without a prefix. */
+export function canonical(address: string): string {
+  const [host = ''] = address.split('/', 1);
+  return host.includes(':') ? parseAddress(host).bytes.join() : host;
+}
+
+function elementsOf(listing: string, set: string): readonly string[] {
+  const found = new RegExp(`set ${set} \\{[^{}]*elements = \\{([^}]*)\\}`).exec(listing)?.[1];
+  return found?.trim().split(/,\s*/) ?? [];
+}
+
+/** An element reads `192.0.2.9 timeout 2s expires 1s996ms`. One without a time left has expired. */
+function leftMsOf(element: string): Millis {
+  const left = element.split(' expires ')[1] ?? '';
+  let sumMs = 0;
+  for (const [, count, unit = ''] of left.matchAll(/(\d+)(ms|[dhms])/g))
+    sumMs += Number(count) * (UNIT_MS[unit] ?? 0);
+  return sumMs;
+}

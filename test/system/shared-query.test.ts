@@ -1,0 +1,63 @@
+import { describe, expect, it } from 'vitest';
+import { callInThreadPool, cLibrary } from '../../src/system/native.ts';
+import { canonical, liveAddressesIn } from '../../src/system/network/filter-listing.ts';
+import { SharedQuery } from '../../src/system/shared-query.ts';
+import { until } from './support/until.ts';
+
+describe('a shared query', () => {
+  it('gives late callers one new answer, not the one that is under way', async () => {
+    const reads: PromiseWithResolvers<string>[] = [];
+    const query = new SharedQuery(() => {
+      const read = Promise.withResolvers<string>();
+      reads.push(read);
+      return read.promise;
+    });
+    const first = query.ask();
+    await until('the first query runs', () => reads.length === 1);
+    const late = Array.from({ length: 1_000 }, () => query.ask());
+    reads[0]?.reject(new Error('refused'));
+    await expect(first).rejects.toThrow('refused');
+    await until('the second query runs', () => reads.length > 1);
+    reads[1]?.resolve('new');
+    expect(new Set(await Promise.all(late))).toEqual(new Set(['new']));
+    expect(reads).toHaveLength(2);
+  });
+});
+
+describe('the thread pool', () => {
+  it('takes a call from each of a thousand groups at once', async () => {
+    const calls = Array.from({ length: 1_000 }, () => callInThreadPool(cLibrary().close, -1));
+    expect(new Set(await Promise.all(calls))).toEqual(new Set([-1]));
+  });
+});
+
+describe('the listing of the packet filter', () => {
+  const listing = (gate: string) => `table inet holdfast {
+    set gate { type ether_type
+      elements = { ${gate}0xffff } }
+    set common4 { type ipv4_addr
+      elements = { 192.0.2.1, 192.0.2.2 } }
+    set live4 { type ipv4_addr
+      elements = { 192.0.2.2 timeout 2m expires 1m1s5ms,
+                   192.0.2.3 timeout 1s } }
+    set common6 { type ipv6_addr }
+    set guarded6 { type ipv6_addr
+      elements = { 2001:db8::8, 2001:db8::9 } }
+    set live6 { type ipv6_addr
+      elements = { 2001:db8::9 timeout 1s expires 20ms } }
+  }`;
+
+  it('gives each address the later of its own end and that of the gate', () => {
+    const gate = 'ip6 timeout 2s expires 1s, ip timeout 2s expires 1s996ms, ';
+    expect(Object.fromEntries(liveAddressesIn(listing(gate), 100))).toEqual({
+      '192.0.2.1': 2_096,
+      '192.0.2.2': 61_105,
+      '192.0.2.3': 100,
+      [canonical('2001:DB8:0::9/64')]: 120,
+    });
+  });
+
+  it('gives the addresses behind a closed gate no time', () => {
+    expect(liveAddressesIn(listing(''), 100).get('192.0.2.1')).toBe(100);
+  });
+});
