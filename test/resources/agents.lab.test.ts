@@ -16,7 +16,7 @@ const NODE = `${repositoryRoot}/node_modules/.bin/node`;
 const CONTRACT = `${repositoryRoot}/test/contract`;
 const KNOCK = fileURLToPath(new URL('support/knock.ts', import.meta.url));
 const NAMESPACES = 'unshare --net --mount --propagation private';
-const PATIENCE_MS = 300_000;
+const PATIENCE_MS = 600_000;
 /** P4: so long an address may answer on a machine that runs again. */
 const ECHO_MS = 50;
 

@@ -161,7 +161,7 @@ test.each([
   // The list names the epoch, and the application by its pid and its start time.
   expect(leftOver().groups).toEqual(before.groups);
   expect(applications()).toBe(1);
-  inside(`node -e "${KNOCK.replaceAll('\n', ' ')}" ${ADDRESS}`);
+  inside(`bash -c '${KNOCK}' ${ADDRESS}`);
 });
 
 test('stopped, it stops its groups in order', () => {
@@ -210,9 +210,7 @@ test('removed, it is stopped and leaves its data; purged, it leaves nothing', ()
   expect(inside('nft list ruleset')).toBe('');
   // Another use of the address that was the group's.
   inside(`ip address add ${ADDRESS}/24 dev eth0`);
-  expect(inside(`node -e "${KNOCK.replaceAll('\n', ' ')}" ${ADDRESS} && echo answers`)).toBe(
-    'answers',
-  );
+  expect(inside(`bash -c '${KNOCK}' ${ADDRESS} && echo answers`)).toBe('answers');
 });
 
 test('the witness runs without rights, and keeps its key until it is purged', async () => {

@@ -14,12 +14,16 @@ import { must, works } from './shell.ts';
 
 export const PUBLIC = 'public0';
 
-/** Port 9 is closed: a refusal within a second is an answer of the machine. */
-export const KNOCK = `
-  const socket = require('net').connect({ host: process.argv[1], port: 9 });
-  socket.on('error', (error) => process.exit(error.code === 'ECONNREFUSED' ? 0 : 1));
-  setTimeout(() => process.exit(2), 1_000);
-`;
+/**
+ * For `bash -c KNOCK ADDRESS`. Port 9 is closed, so a refusal within a second is an answer of the machine. Node would
+ * need more than that second to start in a guest.
+ */
+export const KNOCK = [
+  'LC_ALL=C',
+  'read -t 1 said < <(exec 2>&1; exec 3<>/dev/tcp/$0/9)',
+  'kill $! 2>/dev/null',
+  '[[ $said == *refused ]]',
+].join('; ');
 
 /** Tells each caller from which address it was called. */
 const LISTENER = `
@@ -75,7 +79,7 @@ export class NetworkStage {
   answers(address: string): boolean {
     const enter = ['nsenter', '-t', String(this.#neighbour.mark.pid), '--net'];
     works(...enter, 'ip', 'neigh', 'flush', 'dev', 'wire0');
-    return works(...enter, process.execPath, '-e', KNOCK, address);
+    return works(...enter, 'bash', '-c', KNOCK, address);
   }
 
   /** The source that the neighbour sees of a new connection to its address `to`, from `source` if given. */

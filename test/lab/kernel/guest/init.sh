@@ -10,6 +10,7 @@ $b mount -t tmpfs tmpfs $o; $b mkdir $o/upper $o/work $root
 $b mount -t overlay -o lowerdir=/,upperdir=$o/upper,workdir=$o/work overlay $root
 $b mount -t proc proc $root/proc; $b mount -t sysfs sys $root/sys; $b mount -t devtmpfs dev $root/dev
 $b mkdir -p $root/dev/pts $root/dev/shm $root/lib/modules $root/lab
+$b ln -s /proc/self/fd $root/dev/fd
 $b mount -t devpts pts $root/dev/pts
 for d in dev/shm run var/tmp tmp; do $b mount -t tmpfs tmpfs $root/$d; done
 # A repository below one of these is hidden now: it is shown again.
