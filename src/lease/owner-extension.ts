@@ -6,6 +6,7 @@
  * - The owner counts the extension from the moment at which it asked. Every other node learns of it later.
  * - The owner reports the end only after its guardian has acknowledged an ordinary lease again.
  * - The owner uses only an extension that it has asked for. It ends any other one, such as an earlier daemon's.
+ * - A new daemon does so only when its peers hear it. Until then, the leader may still believe that it is dead.
  *
  * Reference: src/README.md, "Restart and disarm".
  */
@@ -19,6 +20,8 @@ type Facts = {
   readonly committed: Extension | null;
   readonly wish: Wish | null;
   readonly lease: { readonly isExtended: boolean; readonly isSettled: boolean };
+  /** This daemon is new, a peer does not hear it yet, and the lease leaves time to wait. */
+  readonly isUnheard?: boolean;
 };
 
 export type ExtensionEffect =
@@ -47,10 +50,11 @@ export class OwnerExtension {
   }
 
   /** Takes at most one step towards the wish. */
-  step({ committed, wish, lease }: Facts, now: Millis): ExtensionEffect | null {
+  step({ committed, wish, lease, isUnheard }: Facts, now: Millis): ExtensionEffect | null {
     const { state } = this;
     switch (state.kind) {
       case 'none':
+        if (committed !== null && isUnheard && wish?.purpose !== 'restart') return null;
         if (committed !== null || lease.isExtended) return this.giveUp();
         return wish === null ? null : this.ask(wish, now);
       case 'asked':

@@ -114,6 +114,12 @@ export const unnoticedWork = (seed: number): readonly Strike[] => [
   ...[0, 1].map((host) => strike(7_300, 'isolated', 1_500, { host, amount: 3 })),
 ];
 
+/** The next daemon of node1 reaches the leader through the third node, before the leader hears it. */
+export const relayedRestart = (seed: number): readonly Strike[] => [
+  strike(FIRST_MS + seed, 'daemon-restarted', 1, { host: 0, amount: 125 }),
+  strike(FIRST_MS + 250, 'cut-pair', 700, { aim: 'leader', other: 0, amount: 1 }),
+];
+
 /** An owner is cut off while it has a long lease, or around the moment at which it gives that up. */
 export const silencedExtensions = (seed: number): readonly Strike[] =>
   rounds(3, (atMs, number) => {

@@ -53,6 +53,10 @@ it('clients notice neither restarts, nor a short crash, nor a cut under a disarm
   expect((await play({ script: scenarioScript('unnoticed work', 1) })).violations).toEqual([]);
 });
 
+it('a new daemon that reaches the leader only through a peer keeps its group', async () => {
+  expect((await play({ script: scenarioScript('relayed restart', 1) })).violations).toEqual([]);
+});
+
 it('a disarm ends by itself, also while the owner is cut off', async () => {
   await disarm(5_000);
   isolate(owner);

@@ -35,7 +35,7 @@ import type { NodeContext } from '../context.ts';
 import { type Deadlines, type Effect, type GroupContext, log } from '../effects.ts';
 import type { NodeEvent, OfKind, Ownership, OwnershipEvent } from '../events.ts';
 import { judgeAdoption } from './adoption.ts';
-import { comesBackInTime, type Handover, handoverState } from './handover.ts';
+import { comesBackInTime, type Handover, handoverState, isUnheardWith } from './handover.ts';
 import { packResources } from './resource-report.ts';
 
 export type OwnedGroupEvent =
@@ -293,7 +293,8 @@ export class OwnedGroup {
     const wish = run.phase === 'serving' || run.phase === 'starting' ? wishFor(group, times) : null;
     const committed = extensionOf(group);
     this.hasExtensionAhead = wish !== null || committed !== null;
-    const effect = this.extension.step({ committed, wish, lease }, now);
+    const isUnheard = isUnheardWith(this.node, lease, now);
+    const effect = this.extension.step({ committed, wish, lease, isUnheard }, now);
     if (effect !== null) this.followExtension(effect, now);
   }
 

@@ -6,21 +6,26 @@ import { FEATURE_LEVEL } from '../../cluster/level.ts';
 import { type DetectorEvent, FailureDetector } from '../../failure-detection/detector.ts';
 import type { GroupStatus, GroupStatusSource } from '../../failure-detection/group-status.ts';
 import type { Heartbeat } from '../../failure-detection/heartbeat.ts';
-import { type View, withSelf } from '../../failure-detection/view.ts';
+import { isHeardBy, type View, withSelf } from '../../failure-detection/view.ts';
 import type { Millis } from '../../lib/ids.ts';
 import type { NodeContext } from '../context.ts';
 import type { Effect } from '../effects.ts';
+
+/** A peer that has not heard a daemon by this age is probably down. */
+const NEW_FOR_MS: Millis = 5_000;
 
 export class Detection {
   nextDeadlineMs: Millis = 0;
   private readonly node: NodeContext;
   private readonly detector: FailureDetector;
+  private readonly startedMs: Millis;
   /** The last delay of the event loop. Heartbeats report it for one detection time. */
   private late = { byMs: 0, untilMs: 0 };
 
   constructor(node: NodeContext, now: Millis) {
     const { node: self, interconnects, times } = node.config;
     this.node = node;
+    this.startedMs = now;
     this.detector = new FailureDetector({ ...times, self, interconnects }, now);
   }
 
@@ -37,6 +42,13 @@ export class Detection {
   /** All nodes, this one included. */
   view(now: Millis): View {
     return withSelf(this.detector.view(now), this.ownReport(now));
+  }
+
+  /** This daemon is new, and a peer has not reported yet that it hears it. */
+  isNewToPeers(now: Millis): boolean {
+    if (now >= this.startedMs + NEW_FOR_MS) return false;
+    const view = this.detector.view(now);
+    return !Object.values(view.nodes).every((peer) => isHeardBy(view, peer));
   }
 
   /** A heartbeat with all groups, and without a sequence number. */

@@ -18,6 +18,7 @@ import type { Mount, Warning } from '../../volume/port.ts';
 import type { NodeContext } from '../context.ts';
 import { type Effect, log, type VolumeCall } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
+import { isUnheardWith } from '../owner/handover.ts';
 import { report } from '../owner/owned-group.ts';
 
 export type MembershipEvent =
@@ -251,10 +252,10 @@ export class Membership {
     const { restartWithinMs, disarmed } = this.wishes;
     const times = { restartWithinMs, leaseMs: config.times.leaseMs, wallMs: groups.wallMs };
     const wish = self?.status === 'mounted' ? wishFor({ phase: 'serving', disarmed }, times) : null;
-    const effect = this.extension.step(
-      { committed: self?.extension ?? null, wish, lease: this.lease },
-      now,
-    );
+    const { lease } = this;
+    const committed = self?.extension ?? null;
+    const isUnheard = isUnheardWith(this.node, lease, now);
+    const effect = this.extension.step({ committed, wish, lease, isUnheard }, now);
     if (effect !== null) this.followExtension(effect, now);
   }
 

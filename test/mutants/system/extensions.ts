@@ -40,6 +40,15 @@ export const EXTENSIONS: readonly SystemMutant[] = [
     ...silenced,
   },
   {
+    name: 'extension-ended-before-the-peers-hear',
+    file: 'src/lease/owner-extension.ts',
+    find: 'if (committed !== null && isUnheard &&',
+    replace: 'if (false &&',
+    breaks: 'Restart and disarm: a new daemon keeps the extension until its peers hear it',
+    scenario: 'relayed restart',
+    within: 2,
+  },
+  {
     name: 'extension-outlasts-a-pause',
     file: owned,
     find: 'if (this.extension.isIdle && !this.lease.isExtended) break;',
