@@ -125,9 +125,10 @@ export class FailoverLab {
     );
     if (options.volumes === undefined) {
       say(`formatting the LUN ${disks[0]?.['identity']} with ${filesystem}`);
+      // Otherwise ext4 would write its inode tables a few seconds after the mount, and delay the clients.
       await first.ok(
         filesystem === 'ext4'
-          ? `mkfs.ext4 -q -F -J size=4 /dev/lab/lun0 ${stamps ? `${AREA_MB}M` : ''}`
+          ? `mkfs.ext4 -q -F -J size=4 -E lazy_itable_init=0 /dev/lab/lun0 ${stamps ? `${AREA_MB}M` : ''}`
           : `mkfs.xfs -q -f ${stamps ? `-d size=${AREA_MB}m` : ''} /dev/lab/lun0`,
       );
     }

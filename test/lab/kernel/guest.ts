@@ -33,6 +33,8 @@ export type GuestOptions = {
   readonly disks: readonly string[];
   /** /dev/ubda holds a whole system, and the guest does not see the host's files. */
   readonly bootsFromDisk: boolean;
+  /** The guest stays on one processor of the host. */
+  readonly isPinned: boolean;
   /** Libraries to load into the guest's kernel process. */
   readonly preload: readonly string[];
 };
@@ -142,7 +144,7 @@ export class Guest implements Machine {
     const { id, namespace, directory, root, memoryMb, disks, preload } = this.#options;
     return [
       ...['netns', 'exec', namespace, 'setpriv', '--pdeathsig', 'KILL'],
-      ...(this.#options.bootsFromDisk ? onOneProcessor(id) : []),
+      ...(this.#options.isPinned ? onOneProcessor(id) : []),
       ...['unshare', '--pid', '--fork', '--kill-child'],
       ...(preload.length === 0
         ? []

@@ -205,6 +205,7 @@ export class KernelLab implements Lab {
           memoryMb: id === 0 ? storageMemoryMb : all.memoryMb,
           disks: id === 0 ? [own, ...luns] : [own],
           bootsFromDisk,
+          isPinned: bootsFromDisk || all.nodes === 1,
           preload,
         });
       }),
