@@ -2,6 +2,9 @@
  * What clients feel of the work on a living cluster. A client connects every 5 ms, and each answer follows a
  * synced write. Meanwhile each node gets another build and a new address, one interconnect replaces another,
  * and the times change twice. The steps are spread evenly over the run.
+ *
+ * `--no-real-time` is a control. All three daemons share this machine's processors, and at real-time priority they can
+ * keep client and application waiting.
  */
 import { writeFileSync } from 'node:fs';
 import { loadavg } from 'node:os';
@@ -20,12 +23,14 @@ import type { Answer } from './failover/answers.ts';
 import { Campaign, hasStarted } from './failover/campaign.ts';
 import { watchMachine } from './steady/pauses.ts';
 
+type Times = Profile | 'measured';
 type Step = readonly [name: string, run: () => Promise<unknown>];
 
 const { values } = parseArgs({
   options: {
     minutes: { type: 'string', default: '10' },
-    profile: { type: 'string', default: 'fast' },
+    profile: { type: 'string', default: 'measured' },
+    'no-real-time': { type: 'boolean', default: false },
     json: { type: 'boolean', default: false },
   },
 });
@@ -33,16 +38,19 @@ const NODES = [1, 2, 3];
 const NEXT_VERSION = `${packageVersion()}+next`;
 const NEXT_BUILD = join(repositoryRoot, 'node_modules/.cache/holdfast-next-build');
 const PROGRAM = join(NEXT_BUILD, 'holdfast.js');
+const isRealTime = !values['no-real-time'];
+const BEFORE = isRealTime ? '' : 'setpriv --bounding-set -sys_nice';
 const GAPS_SHOWN = 5;
 const WAIT = { limitMs: 60_000, intervalMs: 100 };
 
 const say = (line: string): void => void process.stderr.write(`${line}\n`);
 
-function stepsOf(all: FailoverLab, profile: Profile): readonly Step[] {
+function stepsOf(all: FailoverLab, profile: Times): readonly Step[] {
   const longer = { profile: 'safe', times: { lease: '4s' } };
+  const first = profile === 'measured' ? { times: profile } : { profile };
   return [
     ['longer times', () => apply(all, longer)],
-    ['the first times again', () => apply(all, { profile })],
+    ['the first times again', () => apply(all, first)],
     ...NODES.map((id): Step => [`upgrade of node${id}`, () => upgrade(all, id)]),
     ...NODES.map((id): Step => [`new address of node${id}`, () => readdress(all, id)]),
     [
@@ -68,7 +76,7 @@ async function upgrade(all: FailoverLab, id: number): Promise<void> {
   await daemon.signal('USR2');
   await until(async () => !(await daemon.isRunning()), { what: 'the old daemon ends', ...WAIT });
   // The nodes share this machine's kernel, and must never reset it.
-  await daemon.start(bundledCommand(PROGRAM), { HOLDFAST_SELF_FENCE: 'exit' });
+  await daemon.start(`${BEFORE} ${bundledCommand(PROGRAM)}`, { HOLDFAST_SELF_FENCE: 'exit' });
   await all.waitForStatus(
     id,
     ({ version, quorate }) => quorate && version === NEXT_VERSION,
@@ -113,7 +121,7 @@ function longest<Gap extends { readonly ms: number }>(gaps: readonly Gap[]): Gap
   return gaps.toSorted((a, b) => b.ms - a.ms).slice(0, GAPS_SHOWN);
 }
 
-async function measure(campaign: Campaign, profile: Profile, minutes: number): Promise<object> {
+async function measure(campaign: Campaign, profile: Times, minutes: number): Promise<object> {
   const { all, prober } = campaign;
   const machinePauses = await watchMachine(all.lab);
   await until(() => all.lab.nodes.every(hasStarted), { what: 'the daemons have settled', ...WAIT });
@@ -121,6 +129,7 @@ async function measure(campaign: Campaign, profile: Profile, minutes: number): P
   const steps: readonly Step[] = [['no change', async () => undefined], ...stepsOf(all, profile)];
   const gapsMs: Record<string, number> = {};
   const gaps = [];
+  let { epoch } = first;
   const answeredBefore = prober.acknowledged.size;
   for (const [name, run] of steps) {
     const pausesBefore = machinePauses().length;
@@ -132,27 +141,39 @@ async function measure(campaign: Campaign, profile: Profile, minutes: number): P
     gaps.push(...found);
     gapsMs[name] = found[0]?.ms ?? 0;
     say(`longest gap: ${JSON.stringify(found[0])}`);
+    const after = await all.served();
+    if (after.epoch !== epoch) say(`the group has started again:\n${all.cluster.logTails}`);
+    epoch = after.epoch;
   }
   return {
     answers: prober.acknowledged.size - answeredBefore,
     longestGapMs: Math.max(...Object.values(gapsMs)),
     lost: await campaign.lost(),
-    failovers: (await all.served()).epoch - first.epoch,
-    ...{ minutes, profile, gapsMs, longestGaps: longest(gaps), load: loadavg()[0] },
+    failovers: epoch - first.epoch,
+    ...{
+      minutes,
+      profile,
+      isRealTime,
+      gapsMs,
+      longestGaps: longest(gaps),
+      load: loadavg()[0],
+    },
   };
 }
 
 const { profile } = values;
 const minutes = Number(values.minutes);
-if (!isProfile(profile) || !(minutes > 0)) {
-  say('usage: npm run bench -- living [--minutes N] [--profile fast|safe] [--json]');
+if (!(profile === 'measured' || isProfile(profile)) || !(minutes > 0)) {
+  say(
+    'usage: npm run bench -- living [--minutes N] [--profile measured|fast|safe] [--no-real-time] [--json]',
+  );
   process.exit(2);
 }
 await bundle({ version: NEXT_VERSION, outDirectory: NEXT_BUILD });
 const lab = await openLab('native', { nodes: NODES.length, luns: 1, say });
 try {
   const never = new AbortController().signal;
-  const plain = { startMs: 0, prestart: false, overlap: false, slowMs: Infinity };
+  const plain = { before: BEFORE, startMs: 0, prestart: false, overlap: false, slowMs: Infinity };
   const campaign = await Campaign.start({ lab, profile, say, ...plain, end: never, now: never });
   try {
     console.log(JSON.stringify(await measure(campaign, profile, minutes)));

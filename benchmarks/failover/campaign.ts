@@ -25,7 +25,9 @@ export type Seen = Pick<Piece, 'runs' | 'lost' | 'acknowledged' | 'failed'>;
 
 export type CampaignOptions = {
   readonly lab: Lab;
-  readonly profile: Profile;
+  readonly profile: Profile | 'measured';
+  /** A command that starts each daemon. */
+  readonly before?: string;
   /** How long the application needs to start. */
   readonly startMs: number;
   /** It is started early and waits: `prestart` of the application agent. */
@@ -86,6 +88,7 @@ export class Campaign {
       witness: lab.nodes.length === 2 ? await witnessOn(lab, 1) : undefined,
       clients: false,
       bundled: true,
+      before: options.before ?? '',
     });
     const campaign = new Campaign(options, all, programs);
     await campaign.prober.waitFor(() => true, STEADY_ANSWERS, 'the client is answered');
