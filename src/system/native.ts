@@ -21,7 +21,7 @@ type Arguments<P> = P extends `${infer First},${infer Rest}`
   ? [Argument<First>, ...Arguments<Rest>]
   : [Argument<P>];
 
-/** koffi refuses more than 256 calls at once. The pool has far fewer threads, so further calls lose nothing by waiting. */
+/** koffi refuses more than 256 calls at once. The pool has far fewer threads, so a wait here costs nothing. */
 const MOST_CALLS = 128;
 let calls = 0;
 const waiting: (() => void)[] = [];
