@@ -428,8 +428,8 @@ export class Guardian {
   #endSilence(addresses: readonly string[]): void {
     const { filter, hasAddress } = this.#options;
     this.#inBackground('end of a silence', async () => {
-      const gone: string[] = [];
-      for (const address of addresses) if (!(await hasAddress(address))) gone.push(address);
+      const areThere = await Promise.all(addresses.map((address) => hasAddress(address)));
+      const gone = addresses.filter((_, at) => !areThere[at]);
       // No `await` before the transaction: a group that is armed meanwhile would lose its guard.
       const guarded = new Set(this.groups.flatMap((arm) => arm.addresses));
       await filter.forget(gone.filter((address) => !guarded.has(address)));

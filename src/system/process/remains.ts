@@ -30,7 +30,8 @@ async function isUsed(nftables: Nftables, table: string): Promise<boolean> {
   const { ok, output } = await nftables.apply(`list table ${table}`);
   if (!ok) return true;
   for (const [, elements = ''] of output.matchAll(GUARDED)) {
-    for (const element of elements.split(',')) if (await hasAddress(element.trim())) return true;
+    const asked = elements.split(',').map((element) => hasAddress(element.trim()));
+    if ((await Promise.all(asked)).includes(true)) return true;
   }
   return false;
 }
