@@ -21,7 +21,7 @@ type Facts = {
   readonly wish: Wish | null;
   readonly lease: { readonly isExtended: boolean; readonly isSettled: boolean };
   /** This daemon is new, a peer does not hear it yet, and the lease leaves time to wait. */
-  readonly isUnheard?: boolean;
+  readonly isUnheard: boolean;
 };
 
 export type ExtensionEffect =

@@ -1,6 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { callInThreadPool, cLibrary } from '../../src/system/native.ts';
-import { canonical, liveAddressesIn } from '../../src/system/network/filter-listing.ts';
+import {
+  canonical,
+  guardedAddressesIn,
+  liveAddressesIn,
+} from '../../src/system/network/filter-listing.ts';
 import { SharedQuery } from '../../src/system/shared-query.ts';
 import { until } from './support/until.ts';
 
@@ -55,6 +59,10 @@ describe('the listing of the packet filter', () => {
       '192.0.2.3': 100,
       [canonical('2001:DB8:0::9/64')]: 120,
     });
+  });
+
+  it('names the guarded addresses, live or not', () => {
+    expect(guardedAddressesIn(listing(''))).toEqual(['2001:db8::8', '2001:db8::9']);
   });
 
   it('gives the addresses behind a closed gate no time', () => {

@@ -1,5 +1,5 @@
 /**
- * Reads from the output of `nft list table` how long each address is live. `packet-filter.ts` explains the sets.
+ * Reads the addresses from the output of `nft list table`. `packet-filter.ts` explains the sets.
  *
  * Reference: nft(8), "SETS".
  */
@@ -24,6 +24,10 @@ export function liveAddressesIn(listing: string, askedMs: Millis): ReadonlyMap<s
     for (const one of elementsOf(listing, `common${version}`)) note(one, gateMs);
   }
   return ends;
+}
+
+export function guardedAddressesIn(listing: string): readonly string[] {
+  return [4, 6].flatMap((version) => elementsOf(listing, `guarded${version}`));
 }
 
 /** One form for all ways to write an address, with or without a prefix. */

@@ -5,6 +5,7 @@
  * Reference: nft(8) "LISTING", netlink(7).
  */
 import { readFileSync } from 'node:fs';
+import { guardedAddressesIn } from '../network/filter-listing.ts';
 import { deleteLink, findLink, hasAddress } from '../network/network.ts';
 import type { Nftables } from '../network/nftables.ts';
 
@@ -12,7 +13,6 @@ import type { Nftables } from '../network/nftables.ts';
 const DEVICE = /^\s*(hf[0-9a-f]{10}):/gm;
 /** See `PacketFilter`. */
 const TABLE = /^table (\w+ holdfast_[0-9a-f]{8})$/gm;
-const GUARDED = /set guarded[46] \{[^{}]*elements = \{([^}]*)\}/g;
 
 export async function clearRemains(nftables: Nftables): Promise<void> {
   for (const [, name = ''] of readFileSync('/proc/self/net/dev', 'utf8').matchAll(DEVICE)) {
@@ -29,9 +29,5 @@ export async function clearRemains(nftables: Nftables): Promise<void> {
 async function isUsed(nftables: Nftables, table: string): Promise<boolean> {
   const { ok, output } = await nftables.apply(`list table ${table}`);
   if (!ok) return true;
-  for (const [, elements = ''] of output.matchAll(GUARDED)) {
-    const asked = elements.split(',').map((element) => hasAddress(element.trim()));
-    if ((await Promise.all(asked)).includes(true)) return true;
-  }
-  return false;
+  return (await Promise.all(guardedAddressesIn(output).map(hasAddress))).includes(true);
 }
