@@ -19,10 +19,12 @@ const NLMSG_ERROR = 2;
 const NLMSG_DONE = 3;
 const NLM_F_REQUEST = 0x1;
 const NLM_F_ACK = 0x4;
+const NLM_F_DUMP_INTR = 0x10;
 /** The kernel answers within `send`; this bounds a wait that should not happen. */
 const ANSWER_TIMEOUT_S = 5;
 const ANSWER_BYTES = 64 * 1024;
 const MOST_ANSWERS = 10_000;
+const LIST_ATTEMPTS = 100;
 
 export const NLM_F_EXCL = 0x200;
 export const NLM_F_REPLACE = 0x100;
@@ -41,14 +43,25 @@ export type NetlinkAnswer = {
   readonly refusal: string | null;
   /** Bodies of the messages that came back. */
   readonly messages: readonly Buffer[];
+  /** The list changed while it was read. So it may lack an entry that was there all the time. */
+  readonly isInterrupted: boolean;
 };
 
 /**
  * Runs on another thread. The kernel serializes all such requests, and heartbeats must not wait for its lock.
+ * It reads an interrupted list again.
  *
- * @throws HoldfastError NETWORK_CHANGE_REFUSED when netlink itself cannot be used.
+ * @throws HoldfastError NETWORK_CHANGE_REFUSED when netlink cannot be used, or a list never holds still.
  */
 export async function ask(request: NetlinkRequest): Promise<NetlinkAnswer> {
+  for (let attempt = 0; attempt < LIST_ATTEMPTS; attempt += 1) {
+    const answer = await askOnce(request);
+    if (!answer.isInterrupted) return answer;
+  }
+  throw new HoldfastError('NETWORK_CHANGE_REFUSED', { reason: 'the list keeps changing' });
+}
+
+async function askOnce(request: NetlinkRequest): Promise<NetlinkAnswer> {
   const fd = open();
   try {
     const message = encode(request);
@@ -118,6 +131,7 @@ async function receive(fd: number, isList: boolean): Promise<NetlinkAnswer> {
   commonChunk ??= Buffer.allocUnsafeSlow(ANSWER_BYTES);
   const chunk = isList ? Buffer.allocUnsafeSlow(ANSWER_BYTES) : commonChunk;
   const messages: Buffer[] = [];
+  let isInterrupted = false;
   for (let round = 0; round < MOST_ANSWERS; round += 1) {
     // A short answer is there already. The kernel looks up each part of a list when that part is read.
     const read = isList
@@ -129,8 +143,10 @@ async function receive(fd: number, isList: boolean): Promise<NetlinkAnswer> {
       const type = chunk.readUInt16LE(at + 4);
       if (length < HEADER) break;
       const body = chunk.subarray(at + HEADER, at + length);
-      if (type === NLMSG_DONE) return { refusal: null, messages };
-      if (type === NLMSG_ERROR) return { refusal: refusal(body.readInt32LE(0)), messages };
+      isInterrupted ||= (chunk.readUInt16LE(at + 6) & NLM_F_DUMP_INTR) !== 0;
+      if (type === NLMSG_DONE) return { refusal: null, messages, isInterrupted };
+      if (type === NLMSG_ERROR)
+        return { refusal: refusal(body.readInt32LE(0)), messages, isInterrupted };
       messages.push(Buffer.from(body));
       at += (length + 3) & ~3;
     }
