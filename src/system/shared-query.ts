@@ -5,19 +5,21 @@
 import type { Millis } from '../lib/ids.ts';
 import { monotonicClock } from './clock.ts';
 
-/** A map with more entries is slow to read. So the next query waits, and collects more callers. */
+/** A list with more entries is slow to read. So the next query waits, and collects more callers. */
 const LONG_LIST = 50;
 const REST_PER_ENTRY_MS: Millis = 0.1;
 const LONGEST_REST_MS: Millis = 100;
 
 export class SharedQuery<T> {
   readonly #read: () => Promise<T>;
+  readonly #lengthOf: (answer: T) => number;
   /** The query that has not begun yet. */
   #next: Promise<T> | null = null;
   /** Resolves when the next query may begin. */
   #rested: Promise<unknown> = Promise.resolve();
 
-  constructor(read: () => Promise<T>) {
+  constructor(read: () => Promise<T>, lengthOf: (answer: T) => number = () => 1) {
+    this.#lengthOf = lengthOf;
     this.#read = read;
   }
 
@@ -26,14 +28,17 @@ export class SharedQuery<T> {
     this.#next ??= this.#rested.then(() => {
       this.#next = null;
       const answer = this.#read();
-      this.#rested = answer.then(rest, () => {});
+      this.#rested = answer.then(
+        (one) => restAfter(this.#lengthOf(one)),
+        () => {},
+      );
       return answer;
     });
     return this.#next;
   }
 }
 
-async function rest(answer: unknown): Promise<void> {
-  if (answer instanceof Map && answer.size > LONG_LIST)
-    await monotonicClock.after(Math.min(answer.size * REST_PER_ENTRY_MS, LONGEST_REST_MS));
+async function restAfter(length: number): Promise<void> {
+  if (length > LONG_LIST)
+    await monotonicClock.after(Math.min(length * REST_PER_ENTRY_MS, LONGEST_REST_MS));
 }

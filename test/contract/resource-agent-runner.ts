@@ -15,6 +15,7 @@ import { flakyStories, hasDeviceMapper } from '../resources/stories/flaky-disks.
 import { canFollow, followerStories } from '../resources/stories/followers.ts';
 import { heldDiskStories } from '../resources/stories/held-disks.ts';
 import { labs } from '../resources/stories/labs.ts';
+import { manyAddressStories } from '../resources/stories/many-addresses.ts';
 import { sourceStories } from '../resources/stories/sources.ts';
 import { strangeLinkStories } from '../resources/stories/strange-links.ts';
 import { bindOnVolume } from '../resources/stories/volume-binds.ts';
@@ -57,7 +58,9 @@ try {
     ...(brief
       ? []
       : [...durabilityStories(disks), ...injuryStories(disks), ...heldDiskStories(disks)]),
-    ...(brief ? [] : [...refusalStories(disks), ...strangeLinkStories(disks)]),
+    ...(brief
+      ? []
+      : [...refusalStories(disks), ...strangeLinkStories(disks), ...manyAddressStories]),
   ];
   for (const { name, run } of stories) {
     await report(name, run);

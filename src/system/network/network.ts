@@ -200,8 +200,14 @@ export async function hasAddress(address: string): Promise<boolean> {
 }
 
 const addressQueries = {
-  4: new SharedQuery(() => readAddresses(4)),
-  6: new SharedQuery(() => readAddresses(6)),
+  4: new SharedQuery(
+    () => readAddresses(4),
+    ({ size }) => size,
+  ),
+  6: new SharedQuery(
+    () => readAddresses(6),
+    ({ size }) => size,
+  ),
 };
 
 /** All addresses of one family, by device and address. */

@@ -2,7 +2,7 @@
  * Runs an nftables script as one atomic transaction. It uses libnftables, or the much slower `nft -f -` if the library
  * cannot be loaded.
  *
- * Library calls are synchronous, so the real-time thread does the work. But a failed transaction can block for
+ * Library calls are synchronous, so the main thread does the work. But a failed transaction can block for
  * hundreds of milliseconds. After a slow call, a thread of the pool makes the calls for a minute. The socket stays
  * open, because closing it blocks for 16 to 30 ms.
  *

@@ -18,6 +18,7 @@ import { sha256 } from '@noble/hashes/sha2.js';
 import type { Clock } from '../../lib/clock.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
+import { KeyedMutex } from '../keyed-mutex.ts';
 import { SharedQuery } from '../shared-query.ts';
 import { type Address, parseAddress } from './address.ts';
 import { canonical, liveAddressesIn } from './filter-listing.ts';
@@ -39,6 +40,11 @@ export type PacketFilterOptions = {
 
 type AddressSet = 'guarded' | 'live' | 'common';
 type Lines = (place: Place, addresses: readonly Address[]) => readonly string[];
+type Change = {
+  readonly lines: Lines;
+  readonly addresses: Address[];
+  readonly done: Promise<void>;
+};
 
 /** An element may outlive the asked moment by this much; a machine that stood still is caught by it. */
 const OVERSHOOT_MS: Millis = 5;
@@ -56,7 +62,13 @@ export class PacketFilter {
   #layout: FilterLayout | null = null;
   /** The list that this process has put into the set `common`. */
   #common: readonly string[] | null = null;
-  readonly #liveAddresses = new SharedQuery(() => this.#readLiveAddresses());
+  readonly #changes = new KeyedMutex();
+  /** The newest change, until its transaction begins. */
+  #queued: Change | null = null;
+  readonly #liveAddresses = new SharedQuery(
+    () => this.#readLiveAddresses(),
+    ({ size }) => size,
+  );
 
   constructor(options: PacketFilterOptions) {
     const tag = Buffer.from(sha256(Buffer.from(options.clusterId)))
@@ -73,9 +85,7 @@ export class PacketFilter {
    * @throws HoldfastError PACKET_FILTER_FAILED
    */
   async guard(addresses: readonly string[]): Promise<void> {
-    const layout = await this.layout();
-    const guard = this.#each(layout, addresses, guarding);
-    await this.#perform(`${installation({ table: this.table, layout })}\n${guard}`);
+    await this.#tend(addresses, installing);
   }
 
   /**
@@ -146,16 +156,13 @@ export class PacketFilter {
    */
   async block(addresses: readonly string[]): Promise<void> {
     if (addresses.length === 0) return;
-    await this.#tend(addresses, (place, all) => [...guarding(place, all), ...blocking(place, all)]);
+    await this.#tend(addresses, silencing);
   }
 
   /** Neither guarded nor live any more: only for an address that this machine does not have. */
   async forget(addresses: readonly string[]): Promise<void> {
     if (addresses.length === 0) return;
-    await this.#tend(addresses, (place, all) => [
-      ...blocking(place, all),
-      ...removing(place, all, 'guarded'),
-    ]);
+    await this.#tend(addresses, forgetting);
   }
 
   /** What the kernel says now: may packets of this address pass? */
@@ -192,21 +199,31 @@ export class PacketFilter {
     return 'layers'; // none works, and the first use of it says why
   }
 
-  /** Elements need their sets. Where these are missing (first use, a flush), all is built at once. */
-  async #tend(addresses: readonly string[], lines: Lines): Promise<void> {
-    const layout = await this.layout();
-    const elements = this.#each(layout, addresses, lines);
-    const { ok } = await this.#nftables().apply(elements);
-    if (!ok) await this.#perform(`${installation({ table: this.table, layout })}\n${elements}`);
+  /**
+   * Makes changes in the order of the calls. Consecutive calls with the same `lines` share one transaction. Otherwise
+   * a hundred blocked addresses would delay the next renewal by a hundred transactions.
+   */
+  #tend(texts: readonly string[], lines: Lines): Promise<void> {
+    const addresses = texts.map(parseAddress);
+    if (this.#queued?.lines === lines) {
+      this.#queued.addresses.push(...addresses);
+      return this.#queued.done;
+    }
+    const done = this.#changes.run(this.table, async () => {
+      if (this.#queued?.done === done) this.#queued = null;
+      const place = { table: this.table, layout: await this.layout() };
+      const elements = lines(place, addresses).join('\n');
+      const { ok } = await this.#nftables().apply(elements);
+      // Elements need their sets. These are missing at the first use, and after a flush.
+      if (!ok) await this.#perform(`${installation(place)}\n${elements}`);
+    });
+    this.#queued = { lines, addresses, done };
+    return done;
   }
 
   async #perform(script: string): Promise<void> {
     const { ok, error } = await this.#nftables().apply(script);
     if (!ok) throw new HoldfastError('PACKET_FILTER_FAILED', { error: error.trim().slice(0, 300) });
-  }
-
-  #each(layout: FilterLayout, addresses: readonly string[], lines: Lines): string {
-    return lines({ table: this.table, layout }, addresses.map(parseAddress)).join('\n');
   }
 
   #nftables(): Nftables {
@@ -253,6 +270,21 @@ const removing = (place: Place, addresses: readonly Address[], set: AddressSet) 
 const blocking = (place: Place, addresses: readonly Address[]) => [
   ...removing(place, addresses, 'live'),
   ...removing(place, addresses, 'common'),
+];
+
+const installing: Lines = (place, addresses) => [
+  installation(place),
+  ...guarding(place, addresses),
+];
+
+const silencing: Lines = (place, addresses) => [
+  ...guarding(place, addresses),
+  ...blocking(place, addresses),
+];
+
+const forgetting: Lines = (place, addresses) => [
+  ...blocking(place, addresses),
+  ...removing(place, addresses, 'guarded'),
 ];
 
 /** Adding an element that is there leaves its old timeout; so it goes and comes in one transaction. */
