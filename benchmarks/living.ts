@@ -2,9 +2,6 @@
  * What clients feel of the work on a living cluster. A client connects every 5 ms, and each answer follows a
  * synced write. Meanwhile each node gets another build and a new address, one interconnect replaces another,
  * and the times change twice. The steps are spread evenly over the run.
- *
- * `--no-real-time` is a control. All three daemons share this machine's processors, and at real-time priority they can
- * keep client and application waiting.
  */
 import { writeFileSync } from 'node:fs';
 import { loadavg } from 'node:os';
@@ -30,7 +27,6 @@ const { values } = parseArgs({
   options: {
     minutes: { type: 'string', default: '10' },
     profile: { type: 'string', default: 'measured' },
-    'no-real-time': { type: 'boolean', default: false },
     json: { type: 'boolean', default: false },
   },
 });
@@ -38,8 +34,6 @@ const NODES = [1, 2, 3];
 const NEXT_VERSION = `${packageVersion()}+next`;
 const NEXT_BUILD = join(repositoryRoot, 'node_modules/.cache/holdfast-next-build');
 const PROGRAM = join(NEXT_BUILD, 'holdfast.js');
-const isRealTime = !values['no-real-time'];
-const BEFORE = isRealTime ? '' : 'setpriv --bounding-set -sys_nice';
 const GAPS_SHOWN = 5;
 const WAIT = { limitMs: 60_000, intervalMs: 100 };
 
@@ -76,7 +70,7 @@ async function upgrade(all: FailoverLab, id: number): Promise<void> {
   await daemon.signal('USR2');
   await until(async () => !(await daemon.isRunning()), { what: 'the old daemon ends', ...WAIT });
   // The nodes share this machine's kernel, and must never reset it.
-  await daemon.start(`${BEFORE} ${bundledCommand(PROGRAM)}`, { HOLDFAST_SELF_FENCE: 'exit' });
+  await daemon.start(bundledCommand(PROGRAM), { HOLDFAST_SELF_FENCE: 'exit' });
   await all.waitForStatus(
     id,
     ({ version, quorate }) => quorate && version === NEXT_VERSION,
@@ -153,7 +147,6 @@ async function measure(campaign: Campaign, profile: Times, minutes: number): Pro
     ...{
       minutes,
       profile,
-      isRealTime,
       gapsMs,
       longestGaps: longest(gaps),
       load: loadavg()[0],
@@ -164,16 +157,14 @@ async function measure(campaign: Campaign, profile: Times, minutes: number): Pro
 const { profile } = values;
 const minutes = Number(values.minutes);
 if (!(profile === 'measured' || isProfile(profile)) || !(minutes > 0)) {
-  say(
-    'usage: npm run bench -- living [--minutes N] [--profile measured|fast|safe] [--no-real-time] [--json]',
-  );
+  say('usage: npm run bench -- living [--minutes N] [--profile measured|fast|safe] [--json]');
   process.exit(2);
 }
 await bundle({ version: NEXT_VERSION, outDirectory: NEXT_BUILD });
 const lab = await openLab('native', { nodes: NODES.length, luns: 1, say });
 try {
   const never = new AbortController().signal;
-  const plain = { before: BEFORE, startMs: 0, prestart: false, overlap: false, slowMs: Infinity };
+  const plain = { startMs: 0, prestart: false, overlap: false, slowMs: Infinity };
   const campaign = await Campaign.start({ lab, profile, say, ...plain, end: never, now: never });
   try {
     console.log(JSON.stringify(await measure(campaign, profile, minutes)));

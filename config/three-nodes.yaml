@@ -19,7 +19,7 @@ socket: /run/holdfast/holdfast.sock # The command line reaches the daemon here.
 
 # Without `profile` and `times`, or with `times: measured`, the members measure which times they need.
 # The first leader commits times, interconnects and addresses. Change them later with `holdfast apply`.
-# fast: for a LAN and real-time scheduling. A dead owner is detected after 0.14 s.
+# fast: for a LAN and fast machines. A dead owner is detected after 0.14 s.
 # safe: for slow or virtual machines and wide networks. A dead owner is detected after 1 s.
 profile: fast
 

@@ -13,7 +13,7 @@ x-node: &node
   depends_on:
     setup: { condition: service_completed_successfully }
     storage: { condition: service_started }
-  # Addresses and packet filter, announcements, real-time scheduling. Everything else is given up.
+  # Addresses and packet filter, announcements, a high priority. Everything else is given up.
   cap_drop: [ALL]
   cap_add: [NET_ADMIN, NET_RAW, SYS_NICE, CHOWN, DAC_OVERRIDE, SETUID, SETGID, SETPCAP]
   # Containers inherit `arp_announce` from their host. Where it is set, a floating address needs this option, and a

@@ -10,7 +10,7 @@ if [ "$(id -u)" != 0 ] || [ "$user" = root ]; then
   exec tini -- "$@"
 fi
 
-# What a node asks of the kernel: addresses and packet filter, announcements, real-time scheduling.
+# What a node asks of the kernel: addresses and packet filter, announcements, a high priority.
 wanted='net_admin:12 net_raw:13 sys_nice:23'
 granted=$(sed -n 's/^CapPrm:[[:space:]]*//p' /proc/self/status)
 kept=

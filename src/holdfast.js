@@ -36,7 +36,7 @@ const EAGER = bundled ? ['--no-lazy', '--no-lazy-feedback-allocation'] : [];
 const DAEMON_OPTIONS = [
   // Keeps the code of a takeover compiled, even if it has not run for months.
   '--no-flush-bytecode',
-  // V8's threads are real-time too. With only one of them, a processor remains for heartbeats.
+  // V8's threads have the daemon's priority. With only one of them, a processor remains for heartbeats.
   '--v8-pool-size=1',
   // Both choices limit the young generation, which keeps the pauses of the garbage collector short.
   ...(savesMemory ? SMALL : ['--max-semi-space-size=4', ...EAGER]),

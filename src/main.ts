@@ -19,12 +19,12 @@ import { groupId } from './system/host/accounts.ts';
 import { lockFileMaps } from './system/host/locked-maps.ts';
 import { shareMallocArenas, trimMalloc } from './system/host/malloc.ts';
 import { releaseVersion } from './system/host/release.ts';
-import { enterRealTime } from './system/host/scheduling.ts';
+import { comeFirst, enterRealTime, isRealTime } from './system/host/scheduling.ts';
 import { Supervisor } from './system/host/sd-notify.ts';
 
 /**
- * A new daemon is busy with handshakes, the log and V8's compilers. At real-time priority it would take two
- * processors from the machine's other services, so it asks for that priority only after this time.
+ * A new daemon is busy with handshakes, the log and V8's compilers. At a high priority it would take two
+ * processors from the machine's other services, so it raises its priority only after this time.
  */
 const SETTLE_MS = 2_000;
 
@@ -142,7 +142,8 @@ export async function main(options: MainOptions): Promise<void> {
   flushCompileCache();
   monotonicClock.alarm(SETTLE_MS, () => {
     trimMalloc();
-    logger.info('scheduling', { ...enterRealTime() });
+    // A volume may have made the daemon real-time already.
+    logger.info('scheduling', { ...(isRealTime() ? enterRealTime() : comeFirst()) });
   });
 }
 

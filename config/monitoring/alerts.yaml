@@ -142,4 +142,4 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "the daemon of {{ $labels.instance }} runs late"
-          action: "holdfast doctor: real-time scheduling; or the profile safe"
+          action: "holdfast doctor: scheduling; or the profile safe"

@@ -48,7 +48,7 @@ It lists what has no equal, and what to use instead. It never overwrites a file.
   pcs cluster cib > cib.xml
   holdfast import cib.xml --device eth0
   crm_simulate --simulate -x cib.xml --node-fail node1 | holdfast import cib.xml --compare -`,
-  doctor: `Checks quorum, versions, clocks, real-time scheduling, watchdog, interconnects, ports and the data
+  doctor: `Checks quorum, versions, clocks, scheduling, watchdog, interconnects, ports and the data
 directory. It asks the daemon for the groups, and checks their disks and journals.
 For a volume, it also checks the kernel modules and the port of the locks.
 To try a virtual MAC, it sends a few frames from a second MAC address. A switch with port security

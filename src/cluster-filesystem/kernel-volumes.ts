@@ -16,6 +16,7 @@ import { SharedDisk, type SharedView } from '../resources/shared-disk.ts';
 import { abortable } from '../system/deadline.ts';
 import { pauseMount } from '../system/disk/gfs2-pause.ts';
 import { initiatorNames } from '../system/disk/initiator-names.ts';
+import { enterRealTime } from '../system/host/scheduling.ts';
 import { SingleFlight } from '../system/single-flight.ts';
 import type {
   Generation,
@@ -92,6 +93,7 @@ export class KernelVolumes implements VolumePort {
   async join(mount: Mount, generation: Generation, signal: AbortSignal): Promise<void> {
     const disk = this.#disk(mount);
     const { filesystem } = this.#membership(mount);
+    this.#outrankReaders();
     demand(await disk.join(viewOf(mount, generation), signal));
     // Again, because a GFS2 that was changed to `lock_nolock` would mount at once.
     await abortable(
@@ -108,6 +110,7 @@ export class KernelVolumes implements VolumePort {
       throw new HoldfastError('VOLUME_MOUNT_BROKEN', {
         detail: 'the mount is gone, as after a reboot',
       });
+    this.#outrankReaders();
     const members = this.#options.membersOf(mount.definition.volume);
     // With epoch 0 as the newest, the check preempts no key.
     demand(await disk.adopt(viewOf(mount, { members, newestEpoch: 0 }), signal));
@@ -226,6 +229,15 @@ export class KernelVolumes implements VolumePort {
     );
     if (blocked === undefined) return null;
     return { code: 'VOLUME_LOCKS_BLOCKED', detail: `its locks do not reach ${blocked.node}` };
+  }
+
+  /** After a thaw, the pause must run before the programs that read from the cache. */
+  #outrankReaders(): void {
+    const { allowed, reason } = enterRealTime();
+    if (!allowed)
+      this.#options.logger.warn('a pause may be late without real-time priority', {
+        detail: reason,
+      });
   }
 
   async #lookAtSockets(): Promise<void> {

@@ -4,7 +4,7 @@ export const DESCRIPTIONS: Readonly<Record<string, string>> = {
   node: 'Which member this file is for, where --node is not given.',
   'data-directory': 'Log, term, vote and key of this node; never shared or copied.',
   socket: 'The Unix socket through which the command line reaches the daemon.',
-  profile: 'Fixes the times. fast: a LAN and real-time scheduling. safe: slow or virtual machines.',
+  profile: 'Fixes the times. fast: a LAN and fast machines. safe: slow or virtual machines.',
   times: 'measured (the default without a profile), or single figures, which depend on each other.',
   log: 'Level, file and trace of the log.',
   watchdog: 'Resets the machine if the guardian cannot stop a group in time.',

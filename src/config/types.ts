@@ -6,7 +6,7 @@ import type { Interconnect, Millis, NodeId } from '../lib/ids.ts';
 
 export type { Times };
 
-/** `fast`: a LAN and real-time scheduling. `safe`: slow machines, guests, wide networks. */
+/** `fast`: a LAN and fast machines. `safe`: slow machines, guests, wide networks. */
 export const PROFILES = ['fast', 'safe'] as const;
 export type Profile = (typeof PROFILES)[number];
 

@@ -72,7 +72,7 @@ function protectProcess(): void {
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => {});
   avoidOutOfMemoryKill();
   const { allowed, reason } = comeFirst();
-  if (!allowed) log(`has no real-time priority: ${reason}`);
+  if (!allowed) log(`cannot raise its priority: ${reason}`);
 }
 
 async function listen(guardian: Guardian, volumes: VolumeGuard): Promise<void> {

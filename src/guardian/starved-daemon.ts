@@ -1,5 +1,6 @@
 /**
- * Takes the daemon out of the real-time class while the kernel throttles that class.
+ * Takes the daemon out of the real-time class while the kernel throttles that class. Only a daemon that has mounted a
+ * volume is real-time.
  *
  * If a machine freezes while a real-time process runs, Linux before 6.12 charges the whole gap to that class. No
  * real-time process runs until the debt is paid: after a freeze of an hour, the daemon stands still for another hour.

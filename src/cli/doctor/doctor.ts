@@ -112,12 +112,15 @@ async function examine(
   const version = releaseVersion();
   const arpIgnore = await kernelText('/proc/sys/net/ipv4/conf/all/arp_ignore');
   const floating = types.includes('floating-ip') && types.includes('virtual-mac');
+  const hasVolume = (status?.volumes ?? []).some(({ nodes }) =>
+    nodes.some(({ node, epoch }) => node === self && epoch !== null),
+  );
   const general = [
     ...checkQuorum(quorumFacts(status)),
     ...checkWitness(status?.witness),
     ...checkVersions(await versionFacts(version, status?.version ?? null, types)),
     ...checkClocks(await clockFacts()),
-    ...checkScheduling(await schedulingFacts(pid, config?.profile ?? null)),
+    ...checkScheduling(await schedulingFacts(pid, config?.profile ?? null, hasVolume)),
     ...checkWatchdog(await watchdogFacts(pid, unguarded)),
     ...(own === undefined ? [] : checkInterconnects(await interconnectFacts(own))),
     ...checkPorts(await portFacts(members)),

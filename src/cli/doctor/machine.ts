@@ -59,43 +59,57 @@ function checkWallClock({ synchronized, maxErrorMs }: ClockFacts): Finding {
 }
 
 /** `pid` is that of the daemon, or null if no daemon answers. */
-export async function schedulingFacts(pid: number | null, profile: Profile | null) {
+export async function schedulingFacts(
+  pid: number | null,
+  profile: Profile | null,
+  hasVolume: boolean,
+) {
   const text = pid === null ? null : await kernelText(`/proc/${pid}/stat`);
   const runtime = await kernelText('/proc/sys/kernel/sched_rt_runtime_us');
   const runtimeUs = runtime === null ? null : Number(runtime);
-  return { daemon: text === null ? null : classOf(text), runtimeUs, profile };
+  return { daemon: text === null ? null : classOf(text), runtimeUs, profile, hasVolume };
 }
 
-/** Fields 40 and 41 of proc_pid_stat(5). The second field may hold blanks and parentheses. */
-export function classOf(statText: string): { readonly policy: number; readonly priority: number } {
+/** Fields 19 and 41 of proc_pid_stat(5). The second field may hold blanks and parentheses. */
+export function classOf(statText: string): { readonly policy: number; readonly nice: number } {
   const fields = statText.slice(statText.lastIndexOf(')') + 2).split(' ');
-  return { priority: Number(fields[37]), policy: Number(fields[38]) };
+  return { nice: Number(fields[16]), policy: Number(fields[38]) };
 }
 
 const SCHED_FIFO = 1;
 const SCHED_RR = 2;
+const HIGHEST_NICE = -20;
 
-/** Outside SCHED_RR, a busy machine can delay heartbeats for longer than the profile `fast` allows. */
+/** `system/host/scheduling.ts` explains which priority the daemon needs. */
 export function checkScheduling(facts: SchedulingFacts): Findings {
   const { failure } = findingsOf('scheduling');
-  if (facts.runtimeUs !== 0) return [checkClass(facts)];
+  if (facts.runtimeUs !== 0 || !facts.hasVolume) return [checkClass(facts)];
   const text = 'the kernel gives real-time processes no time (sched_rt_runtime_us is 0)';
   return [failure(text, 'sysctl kernel.sched_rt_runtime_us=950000'), checkClass(facts)];
 }
 
-function checkClass({ daemon, profile }: SchedulingFacts): Finding {
+function checkClass({ daemon, profile, hasVolume }: SchedulingFacts): Finding {
   const { good, unknown, warning, failure } = findingsOf('scheduling');
   if (daemon === null) return unknown('no daemon answers', 'start the daemon');
-  const { policy, priority } = daemon;
-  if (policy === SCHED_RR) return good(`the daemon runs in SCHED_RR, priority ${priority}`);
+  const { policy, nice } = daemon;
+  if (policy === SCHED_RR) return good('the daemon runs in SCHED_RR');
   if (policy === SCHED_FIFO) {
     const text = 'the daemon runs in SCHED_FIFO, in which several Node processes block each other';
-    return failure(text, 'remove the setting from the unit; the daemon chooses SCHED_RR itself');
+    return failure(
+      text,
+      'remove the setting from the unit; the daemon chooses its priority itself',
+    );
   }
-  const text = 'the daemon has no real-time priority (SCHED_RR), so load can delay its heartbeats';
-  const advice =
-    'give the service CAP_SYS_NICE or LimitRTPRIO=1, or use the profile `safe`. ' +
-    'If this machine paused, real-time priority was taken away for now. It comes back by itself';
+  if (hasVolume) {
+    const text = 'the daemon has no real-time priority (SCHED_RR), so it may pause a volume late';
+    const advice =
+      'give the service CAP_SYS_NICE or LimitRTPRIO=1. ' +
+      'If this machine paused, real-time priority was taken away for now. It comes back by itself';
+    return failure(text, advice);
+  }
+  if (nice === HIGHEST_NICE) return good(`the daemon runs at nice ${nice}`);
+  const text = `the daemon runs at nice ${nice}, so load can delay its heartbeats`;
+  const advice = 'give the service CAP_SYS_NICE or LimitNICE=-20, or use the profile `safe`';
   return profile === 'safe' ? warning(text, advice) : failure(text, advice);
 }
 

@@ -299,7 +299,7 @@ export class Libp2pMesh implements Mesh {
     }
   }
 
-  /** Handshakes run at real-time priority. Several at once would starve the application on a small machine. */
+  /** Handshakes run at a high priority. Several at once would starve the application on a small machine. */
   #turnMs(peer: Member): Millis {
     const turn = 1 + ((this.#options.self.number + peer.number) % RELINK_TURNS);
     return (turn * RELINK_MS) / RELINK_TURNS;

@@ -1,15 +1,17 @@
 /**
- * Puts the calling process into the real-time class SCHED_RR at its lowest priority, as corosync
- * does: heartbeats and leases must not wait for somebody's computation. Everything that it starts falls
- * back to the ordinary class (SCHED_RESET_ON_FORK), or a busy application would starve the machine.
+ * Keeps heartbeats and leases from waiting behind other programs.
  *
- * All threads that there are come along, at the same priority. A command to a disk runs on a thread of
- * libuv's pool and a garbage collection on V8's: were they left in the ordinary class, the main thread
- * would wait for them as long as the machine is busy. Were they below it, it would wait for ever on a
- * machine with one processor: V8 spins until its threads have done their part.
+ * Daemon and guardian both run at nice −20. Each lease needs both, so a daemon above its guardian gains little. It can
+ * also starve the guardian, and then lose its leases (benchmarks/notes/guardian.md).
  *
- * Not done on purpose: SCHED_FIFO (several Node processes livelock), `mlockall` (V8 aborts at the next
- * garbage collection), a priority above 1 (the kernel's own threads come first).
+ * Only a daemon that mounts a volume enters the real-time class SCHED_RR, at its lowest priority. After a thaw, it must
+ * pause the mount before any program reads from it. The guardian is never real-time (`guardian/starved-daemon.ts`).
+ *
+ * All threads get the same priority, because the main thread waits for those of libuv and V8. Child processes start
+ * with the ordinary priority (SCHED_RESET_ON_FORK), or a busy application would starve the machine.
+ *
+ * It does not use SCHED_FIFO, in which several Node processes block each other. It does not use `mlockall`, after which
+ * V8 aborts.
  *
  * Reference: sched(7).
  */
@@ -23,13 +25,13 @@ const SCHED_RR = 2;
 const SCHED_RESET_ON_FORK = 0x4000_0000;
 const PRIORITY = 1;
 
-export type RealTime = { readonly allowed: boolean; readonly reason: string };
+export type Permission = { readonly allowed: boolean; readonly reason: string };
 
 /**
  * Asks for the class for the calling thread (Node's main one), then for the threads that there are
  * (libuv makes its pool at the first use), and answers whether the first was granted.
  */
-export function enterRealTime(): RealTime {
+export function enterRealTime(): Permission {
   try {
     const allowed = assign(0, SCHED_RR);
     const reason = allowed ? '' : lastError();
@@ -55,11 +57,10 @@ export function setRealTime(pid: number, realTime: boolean): boolean {
 }
 
 /**
- * The first place in the ordinary class, for a process that must run where the real-time class stands
- * still: nice −20 for all threads that there are, and for its session where the kernel weighs sessions
- * against each other (autogroup), since a nice value counts only within one. Answers whether it was granted.
+ * Takes the first place in the ordinary class: nice −20 for all threads. A nice value counts only within a session
+ * (autogroup), so the leader of a session also raises that. Returns whether the kernel allowed it.
  */
-export function comeFirst(): RealTime {
+export function comeFirst(): Permission {
   try {
     for (const thread of threadsOf(process.pid)) {
       setPriority(thread, constants.priority.PRIORITY_HIGHEST);

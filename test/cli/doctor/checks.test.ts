@@ -104,21 +104,24 @@ describe('interconnects', () => {
 
 describe('scheduling', () => {
   const sound = {
-    daemon: { policy: 2, priority: 1 },
+    daemon: { policy: 0, nice: -20 },
     runtimeUs: 950_000,
     profile: 'fast',
+    hasVolume: false,
   } as const;
+  const member = { hasVolume: true, daemon: { policy: 2, nice: 0 } };
 
-  it('control: SCHED_RR is good', () => {
-    expect(troubles(checkScheduling(sound))).toEqual([]);
+  it.each([{}, member, { runtimeUs: 0 }])('control: %j is good', (change) => {
+    expect(troubles(checkScheduling({ ...sound, ...change }))).toEqual([]);
   });
 
   it.each([
-    [{ daemon: { policy: 0, priority: 0 } }, /^failure: the daemon has no real-time priority/],
-    [{ daemon: { policy: 0, priority: 0 }, profile: 'safe' as const }, /^warning: the daemon/],
-    [{ daemon: { policy: 1, priority: 9 } }, /^failure: the daemon runs in SCHED_FIFO/],
+    [{ daemon: { policy: 0, nice: 0 } }, /^failure: the daemon runs at nice 0/],
+    [{ daemon: { policy: 0, nice: 0 }, profile: 'safe' as const }, /^warning: the daemon/],
+    [{ hasVolume: true }, /^failure: the daemon has no real-time priority/],
+    [{ daemon: { policy: 1, nice: 0 } }, /^failure: the daemon runs in SCHED_FIFO/],
     [{ daemon: null }, /^unknown: no daemon/],
-    [{ runtimeUs: 0 }, /^failure: the kernel gives real-time processes no time/],
+    [{ ...member, runtimeUs: 0 }, /^failure: the kernel gives real-time processes no time/],
   ])('%j', (change, expected) => found(checkScheduling({ ...sound, ...change }), expected));
 });
 

@@ -3,7 +3,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer as createHttpServer } from 'node:http';
 import { createServer } from 'node:net';
-import { tmpdir } from 'node:os';
+import { getPriority, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { dataFacts } from '../../../src/cli/doctor/data-directory.ts';
@@ -18,13 +18,13 @@ import {
 } from '../../../src/cli/doctor/network.ts';
 
 it('the class of a process whose name has blanks and parentheses', () => {
-  const rest = `S ${'0 '.repeat(36)}1 2 0`;
-  expect(classOf(`7 (a) b (c)) ${rest}`)).toEqual({ priority: 1, policy: 2 });
+  const rest = `S ${'0 '.repeat(15)}-20 ${'0 '.repeat(20)}1 2 0`;
+  expect(classOf(`7 (a) b (c)) ${rest}`)).toEqual({ nice: -20, policy: 2 });
 });
 
 it('the class of this process is the ordinary one', async () => {
-  const { daemon } = await schedulingFacts(process.pid, null);
-  expect(daemon).toEqual({ priority: 0, policy: 0 });
+  const { daemon } = await schedulingFacts(process.pid, null, false);
+  expect(daemon).toEqual({ nice: getPriority(), policy: 0 });
 });
 
 it('the clocks of this machine can be read', async () => {

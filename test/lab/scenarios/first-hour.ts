@@ -87,8 +87,8 @@ async function deploy({ lab, report }: ScenarioContext, installer: Installer) {
   const seconds = Math.round((performance.now() - beganMs) / 1000);
   const typed = installer.typed.slice(earlier);
   await installer.voting(TWO_NODES);
-  const policy = await lab.guest(1).ok('chrt --pid $(systemctl show --value -p MainPID holdfast)');
-  report.check('the unit allows real-time priority', policy.includes('SCHED_RR'));
+  const nice = await lab.guest(1).ok('ps -o nice= $(systemctl show --value -p MainPID holdfast)');
+  report.check('the unit allows the highest priority', nice.trim() === '-20', nice.trim());
   const { epoch } = await installer.until('the group exists', ({ groups }) => groups[0]);
   report.check('the first owner still serves', epoch === 1, `epoch ${epoch}`);
   report.check(

@@ -43,7 +43,11 @@ async function frozen(all: FailoverLab, report: Report, hours: number): Promise<
   const before = await all.load.status();
   report.say(`freezing ${owner.node}, epoch ${owner.epoch}`);
   const guest = lab.guest(owner.id);
-  if (hours > 0) await computing(guest);
+  if (hours > 0) {
+    const hasSettled = () => all.cluster.node(owner.id).daemon.log.includes('"event":"scheduling"');
+    await until(hasSettled, { what: 'the daemon has chosen its priority', limitMs: 60_000 });
+    await computing(guest);
+  }
   guest.freeze();
   const next = await all.served({ not: owner.id, after: owner.epoch });
   await all.answered();
@@ -84,6 +88,8 @@ async function frozen(all: FailoverLab, report: Report, hours: number): Promise<
 }
 
 async function computing(guest: Machine): Promise<void> {
+  // As if it had mounted a volume.
+  await guest.ok("chrt --all-tasks --reset-on-fork --rr --pid 1 $(pgrep -of 'holdfast[.]js run')");
   await guest.ok(COMPUTE);
   await until(() => existsSync(join(guest.share, basename(COMPUTES))), {
     what: `${guest.name}: a real-time process computes`,
