@@ -50,6 +50,24 @@ export const silencedOwners = (): readonly Strike[] =>
     return [strike(atMs, 'daemon-killed', 2_500, { aim })];
   });
 
+/** The owner's daemon stops just after it has restarted an application. The group is not in the common lease then. */
+export const stoppedRestarts = (seed: number): readonly Strike[] =>
+  rounds(3, (atMs, number) => [
+    strike(atMs + 700, 'application-dies', 1, { aim: 'owner' }),
+    strike(atMs + 712 + ((3 * seed + number) % 10), 'daemon-stopped', 2_500, { aim: 'owner' }),
+  ]);
+
+/**
+ * Five nodes. The owner, node2, is cut off with node4, and pauses until the others have taken its group. Afterwards only
+ * the queued heartbeats of node4 show the pause.
+ */
+export const pausedMinority = (seed: number): readonly Strike[] =>
+  rounds(3, (atMs, number) => [
+    strike(atMs + 300, 'move', 1, {}),
+    strike(atMs + 1_700, 'partition', 1_200, { amount: 1 }),
+    strike(atMs + 1_730 + 5 * number, 'machine-paused', 160 + 10 * (seed % 5), { host: 1 }),
+  ]);
+
 /** A group is moved to a machine that hears everything and is heard by nobody: it gets no lease. */
 export const unheardOwners = (seed: number): readonly Strike[] =>
   rounds(3, (atMs, number) => {

@@ -98,7 +98,7 @@ export const GROUPS: readonly SystemMutant[] = [
     breaks:
       'Ownership and lease: a newer epoch ends the older one, which gets no lease and starts nothing',
     scenario: 'epochs',
-    within: 16,
+    within: 40,
   },
   {
     name: 'maintenance-starts-nothing',

@@ -71,8 +71,8 @@ export const LEASES: readonly SystemMutant[] = [
     replace: 'const BURST_MS = 0;',
     breaks:
       'Ownership and lease: heartbeats that waited outside during a pause are measured against what was before it',
-    scenario: 'a-pause-whose-heartbeats-come-in-a-burst.json',
-    within: 1,
+    scenario: 'paused minority',
+    within: 10,
   },
   {
     name: 'closed-connections-say-nothing',
@@ -173,7 +173,7 @@ export const LEASES: readonly SystemMutant[] = [
     find: 'serveUntilMs, downByMs, requestId }',
     replace: 'serveUntilMs, downByMs: downByMs + 2_000, requestId }',
     breaks: 'Ownership and lease: everything is down by t + L, also when the daemon stands still',
-    scenario: 'guardians',
+    scenario: 'stopped restarts',
     within: 12,
   },
   {
