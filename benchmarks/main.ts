@@ -18,6 +18,7 @@ const BENCHMARKS: Readonly<Record<string, string>> = {
     'what an idle node costs: [--members 3,5,9] [--groups 1,10,100,1000] [--seconds N] [--limit S]',
   groups:
     'how calm a cluster of many groups is: [--groups 10,1000] [--profile fast|safe] [--seconds N]',
+  volume: 'how long clients wait for a group on its own disk, and on a volume: [--runs N]',
   witness: 'the memory of a network witness: [--clusters N] [--rounds N]',
   peers: 'Pacemaker and keepalived in the same laboratory: [--runs N]',
 };

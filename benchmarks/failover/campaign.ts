@@ -7,7 +7,12 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Timeline } from '../../src/api/operator.ts';
 import type { Profile } from '../../src/config/types.ts';
-import { FailoverLab, type Owner, witnessOn } from '../../test/lab/failover-lab.ts';
+import {
+  FailoverLab,
+  type FailoverLabOptions,
+  type Owner,
+  witnessOn,
+} from '../../test/lab/failover-lab.ts';
 import { run as runProgram } from '../../test/lab/kernel/host.ts';
 import { until } from '../../test/lab/kernel/index.ts';
 import type { Lab, Machine } from '../../test/lab/lab.ts';
@@ -26,8 +31,9 @@ export type Seen = Pick<Piece, 'runs' | 'lost' | 'acknowledged' | 'failed'>;
 export type CampaignOptions = {
   readonly lab: Lab;
   readonly profile: Profile | 'measured';
-  /** A command that starts each daemon. */
-  readonly before?: string;
+  /** Starts the cluster, and names the application's directory, if the group has no disk of its own. */
+  readonly form?: (options: FailoverLabOptions) => Promise<FailoverLab>;
+  readonly directory?: string;
   /** How long the application needs to start. */
   readonly startMs: number;
   /** It is started early and waits: `prestart` of the application agent. */
@@ -36,7 +42,6 @@ export type CampaignOptions = {
   readonly overlap: boolean;
   /** The logs of a run that takes longer are kept. */
   readonly slowMs: number;
-  /** Every event of every daemon is kept with them. */
   /** No run begins after this. */
   readonly end: AbortSignal;
   /** Nor is one that is under way waited for. */
@@ -68,8 +73,9 @@ export class Campaign {
 
   static async start(options: CampaignOptions): Promise<Campaign> {
     const { lab, profile, startMs, prestart, overlap, say } = options;
+    const { form = FailoverLab.start, directory = MOUNT_POINT } = options;
     const programs = await build(lab);
-    const command = [programs.answerer, FLOATING_IP, String(LEDGER_PORT), MOUNT_POINT];
+    const command = [programs.answerer, FLOATING_IP, String(LEDGER_PORT), directory];
     const application = {
       name: 'server',
       type: 'application',
@@ -81,14 +87,13 @@ export class Campaign {
         readiness: { tcp: `${FLOATING_IP}:${LEDGER_PORT}` },
       },
     };
-    const all = await FailoverLab.start({
+    const all = await form({
       ...{ lab, say, profile, application },
       // What is measured is a restart and not how many of them are allowed.
       policy: { restarts: { count: 1_000, within: '1min' } },
       witness: lab.nodes.length === 2 ? await witnessOn(lab, 1) : undefined,
       clients: false,
       bundled: true,
-      before: options.before ?? '',
     });
     const campaign = new Campaign(options, all, programs);
     await campaign.prober.waitFor(() => true, STEADY_ANSWERS, 'the client is answered');

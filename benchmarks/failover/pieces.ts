@@ -124,7 +124,7 @@ function text({ pieces, ...result }: Kept): string {
   return `${JSON.stringify(result).slice(0, -1)},"pieces":[\n${all.join(',\n')}\n]}\n`;
 }
 
-function medians(runs: readonly Run[]): Readonly<Record<string, number>> {
+export function medians(runs: readonly Run[]): Readonly<Record<string, number>> {
   const names = [...new Set(runs.flatMap(({ phasesMs }) => Object.keys(phasesMs)))];
   return Object.fromEntries(
     names.map((name) => [name, spread(runs.flatMap((one) => one.phasesMs[name] ?? [])).p50]),
