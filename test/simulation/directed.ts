@@ -58,8 +58,8 @@ export const stoppedRestarts = (seed: number): readonly Strike[] =>
   ]);
 
 /**
- * Five nodes. The owner, node2, is cut off with node4, and pauses until the others have taken its group. Afterwards only
- * the queued heartbeats of node4 show the pause.
+ * Five nodes. The owner, node2, is cut off with node4, and pauses until the others have taken its group. Afterwards
+ * only the queued heartbeats of node4 show the pause.
  */
 export const pausedMinority = (seed: number): readonly Strike[] =>
   rounds(3, (atMs, number) => [
