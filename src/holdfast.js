@@ -36,8 +36,10 @@ const EAGER = bundled ? ['--no-lazy', '--no-lazy-feedback-allocation'] : [];
 const DAEMON_OPTIONS = [
   // Keeps the code of a takeover compiled, even if it has not run for months.
   '--no-flush-bytecode',
-  // V8's threads have the daemon's priority. With only one of them, a processor remains for heartbeats.
+  // V8's threads have the daemon's priority. So only one of them compiles, and none collects garbage.
+  // Otherwise a full collection takes two processors from the applications for 50 ms.
   '--v8-pool-size=1',
+  '--single-threaded-gc',
   // Both choices limit the young generation, which keeps the pauses of the garbage collector short.
   ...(savesMemory ? SMALL : ['--max-semi-space-size=4', ...EAGER]),
 ];
