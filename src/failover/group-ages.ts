@@ -1,4 +1,5 @@
-/** The leader remembers here since when each group has been in its state. The planner gets the result as a value. */
+/** The leader remembers here since when each group has been in its state. The planner only reads the result. */
+import { groupOf } from '../cluster/queries.ts';
 import type { ClusterState, GroupState } from '../cluster/state.ts';
 import { localGroup, nodeView, type View } from '../failure-detection/view.ts';
 import type { Epoch, GroupId, Millis } from '../lib/ids.ts';
@@ -14,7 +15,7 @@ export type GroupAge = {
   readonly failuresSinceMs: readonly Millis[];
 };
 
-export type GroupAgesAt = Readonly<Record<GroupId, GroupAge>>;
+export type GroupAgesAt = ReadonlyMap<GroupId, GroupAge>;
 
 type Known = GroupAge & {
   readonly state: GroupState;
@@ -22,28 +23,21 @@ type Known = GroupAge & {
 };
 
 export class GroupAges {
-  private known = new Map<GroupId, Known>();
+  private readonly known = new Map<GroupId, Known>();
 
-  /** Call before every plan. `apply` makes a new group state exactly when something changed. */
+  /** Call before every plan. The result changes with the next call. */
   observe(state: ClusterState, view: View, now: Millis): GroupAgesAt {
-    const observed = Object.values(state.groups).map((group): readonly [GroupId, Known] => {
+    for (const name of this.known.keys())
+      if (groupOf(state, name) === null) this.known.delete(name);
+    for (const group of Object.values(state.groups)) {
       const name = group.definition.group;
       const before = this.known.get(name);
-      const same = before !== undefined && before.state === group;
-      const changedMs = same ? before.changedMs : now;
       const idleSinceMs = runsSomewhere(group, view) ? null : (before?.idleSinceMs ?? now);
-      const lostSinceMs = before?.state.epoch === group.epoch ? before.lostSinceMs : null;
-      const failedMs = new Map(
-        group.failures.map(({ epoch }) => [epoch, before?.failedMs.get(epoch) ?? now]),
-      );
-      const failuresSinceMs = [...failedMs.values()];
-      const ages = { changedMs, idleSinceMs, lostSinceMs, failuresSinceMs };
-      return [name, { state: group, failedMs, ...ages }];
-    });
-    this.known = new Map(observed);
-    return Object.fromEntries(
-      observed.map(([name, { state: _, failedMs: __, ...ages }]) => [name, ages]),
-    );
+      // `apply` makes a new group state exactly when something changed.
+      if (before?.state === group && before.idleSinceMs === idleSinceMs) continue;
+      this.known.set(name, { ...ageAfter(before, group, now), idleSinceMs });
+    }
+    return this.known;
   }
 
   /** Call after every plan, with the groups whose owner it takes for gone. */
@@ -54,6 +48,19 @@ export class GroupAges {
       if (lostSinceMs !== age.lostSinceMs) this.known.set(name, { ...age, lostSinceMs });
     }
   }
+}
+
+function ageAfter(before: Known | undefined, state: GroupState, now: Millis) {
+  const failedMs = new Map(
+    state.failures.map(({ epoch }) => [epoch, before?.failedMs.get(epoch) ?? now]),
+  );
+  return {
+    state,
+    failedMs,
+    failuresSinceMs: [...failedMs.values()],
+    changedMs: before?.state === state ? before.changedMs : now,
+    lostSinceMs: before?.state.epoch === state.epoch ? before.lostSinceMs : null,
+  };
 }
 
 /** Whether the owner reports the current epoch, or cannot be heard to deny it. */

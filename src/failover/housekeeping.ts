@@ -41,6 +41,7 @@ function raiseLevel({ state, view }: PlannerInput): readonly Proposal[] {
 /** A failure that lasts is not forgotten by its own age, or the group would fail so again. */
 function forgetFailures(input: PlannerInput): readonly Proposal[] {
   return Object.values(input.state.groups).flatMap(({ definition, failures }): Proposal[] => {
+    if (failures.length === 0) return [];
     const { group } = definition;
     const { windowMs } = policyOf(definition).failovers;
     const { failuresSinceMs } = ageOf(input, group);

@@ -70,5 +70,5 @@ const UNOBSERVED = { idleSinceMs: null, lostSinceMs: null, failuresSinceMs: [] }
 
 /** A group that was not observed yet has changed just now. */
 export function ageOf({ ages, now }: PlannerInput, group: GroupId): GroupAge {
-  return (Object.hasOwn(ages, group) ? ages[group] : null) ?? { changedMs: now, ...UNOBSERVED };
+  return ages.get(group) ?? { changedMs: now, ...UNOBSERVED };
 }

@@ -51,13 +51,13 @@ type RefusedProposal = { readonly key: string; readonly code: string; readonly d
 
 /** Called on the leader only. */
 export function plan(input: PlannerInput): PlannerOutput {
-  let { state } = input;
+  let current = input;
   const proposals: Proposal[] = [];
   const refused: RefusedProposal[] = [];
   /** Applies a proposal to the copy of the state, so that later rules see its result. */
   const attempt = ({ key, command }: Proposal): Decision => {
-    const { state: next, outcome } = apply(state, 0, command);
-    state = next;
+    const { state, outcome } = apply(current.state, 0, command);
+    current = { ...input, state };
     if (outcome.ok) proposals.push({ key, command });
     else refused.push({ key, code: outcome.code, detail: outcome.detail });
     return outcome.ok ? nothing : waiting(outcome.code, outcome.detail);
@@ -69,9 +69,9 @@ export function plan(input: PlannerInput): PlannerOutput {
   const waits = new Map<GroupId, Waiting>();
   const pace = new Pace(input);
   for (const name of placingOrder(Object.values(input.state.groups))) {
-    const group = groupOf(state, name);
+    const group = groupOf(current.state, name);
     if (group === null) continue;
-    const wanted = pace.hold(planGroup({ ...input, state }, group, bootstrapping), group);
+    const wanted = pace.hold(planGroup(current, group, bootstrapping), group);
     const decision = wanted.kind === 'propose' ? attempt(wanted) : wanted;
     if (decision.kind !== 'wait') continue;
     const { code, why, untilMs } = decision;

@@ -51,7 +51,15 @@ test('many groups start once each, and then cost a bounded amount of work', asyn
   await define(['one-more']);
   expect(told('paused')).toBeLessThan(10);
 
-  expect(cluster.state.lastEpoch).toBe(GROUPS + 1);
+  // The clock is virtual. A rest of the leader would last 42 ms.
+  await cluster.clock.advance(1_000);
+  await Promise.all([
+    view.move({ group: 'g0', to: null, locationPreferenceMs: 0 }, 'ada'),
+    cluster.clock.advance(30),
+  ]);
+  expect(cluster.state.groups['g0']).toMatchObject({ phase: 'serving', epoch: GROUPS + 2 });
+
+  expect(cluster.state.lastEpoch).toBe(GROUPS + 2);
   expect(cluster.leader()?.driver.raft.term).toBe(term);
   expect(cluster.crashes).toEqual([]);
 }, 120_000);

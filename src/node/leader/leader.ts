@@ -61,9 +61,11 @@ type Term = {
   restsUntilMs: Millis;
 };
 
-/** A plan for 1000 groups takes 20 ms. A large cluster rests between plans, so that heartbeats get their turn. */
+/** A plan for 1000 groups takes 3 to 20 ms. A large cluster rests between plans, so that heartbeats get their turn. */
 const MANY_GROUPS = 50;
 const REST_PER_GROUP_MS = 0.2;
+/** A calm leader saves up this many rests, so that a single move or failover waits for none. */
+const SAVED_RESTS = 4;
 
 export class Leader {
   private readonly node: NodeContext;
@@ -207,7 +209,10 @@ export class Leader {
       effects.push(...members.proposals.flatMap(submit), ...members.effects);
     }
     const groups = groupCount(input.state);
-    if (groups > MANY_GROUPS) term.restsUntilMs = now + groups * REST_PER_GROUP_MS;
+    if (groups > MANY_GROUPS) {
+      const restMs = groups * REST_PER_GROUP_MS;
+      term.restsUntilMs = Math.max(term.restsUntilMs, now - SAVED_RESTS * restMs) + restMs;
+    }
     const soonMs = now + this.node.config.times.heartbeatMs;
     term.nextLookMs = term.membership.isSettled ? nextLookMs(input, output) : soonMs;
     term.nextLookMs = Math.min(term.nextLookMs, volumes?.nextLookMs ?? Infinity);

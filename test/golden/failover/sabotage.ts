@@ -33,8 +33,8 @@ export function sabotaged(how: Sabotage, input: PlannerInput): PlannerInput {
     case 'no-back-off':
       return {
         ...input,
-        ages: Object.fromEntries(
-          Object.entries(input.ages).map(([group, age]) => {
+        ages: new Map(
+          [...input.ages].map(([group, age]) => {
             const longAgoMs = input.now - 500_000;
             const failuresSinceMs = age.failuresSinceMs.map(() => longAgoMs);
             return [group, { ...age, failuresSinceMs }];
