@@ -5,9 +5,12 @@
  *
  * `cpuPercent` is the share of one processor that the busiest daemon uses, without its guardian.
  */
+import { once } from 'node:events';
 import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
+import { get } from 'node:http';
 import { loadavg, tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { createInterface } from 'node:readline';
 import { setTimeout as pause } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { stringify } from 'yaml';
@@ -16,6 +19,7 @@ import type { Basis } from '../src/what-if/what-if.ts';
 import { GrowingCluster } from '../test/e2e/support/growing-cluster.ts';
 import { until } from '../test/lab/kernel/index.ts';
 import { ask } from '../test/operator/unix-client.ts';
+import { quantile } from './quantile.ts';
 import { keepResults } from './results.ts';
 
 const { values } = parseArgs({
@@ -36,6 +40,23 @@ function processorMs(pid: number): number {
   return (Number(fields[11]) + Number(fields[12])) * TICK_MS;
 }
 
+/** Moves a group without resources, and returns the time until the history says that it is served. */
+async function timedMove(socketPath: string, group: string): Promise<number> {
+  const [events] = await once(get({ socketPath, path: '/v1/events' }), 'response');
+  try {
+    const lines = createInterface({ input: events })[Symbol.asyncIterator]();
+    const beganMs = performance.now();
+    const reply = await ask(socketPath, 'POST', `/v1/groups/${group}/move`, { body: '{}' });
+    if (reply.status >= 300) throw new Error(JSON.stringify(reply.json));
+    for await (const line of lines) {
+      if (line.includes('"event":"serving"')) return performance.now() - beganMs;
+    }
+    throw new Error('the daemon has ended during a move');
+  } finally {
+    events.destroy();
+  }
+}
+
 async function measure(cluster: GrowingCluster, groups: number): Promise<object[]> {
   await cluster.startSan();
   const pids = new Map(cluster.founders.map((node) => [node, cluster.run(node).pid ?? 0]));
@@ -47,6 +68,7 @@ async function measure(cluster: GrowingCluster, groups: number): Promise<object[
   const lapses = () =>
     cluster.founders.flatMap((node) => cluster.logOf(node).match(/has lapsed/g) ?? []).length;
   const lines: object[] = [];
+  const movesMs: number[] = [];
 
   /** A phase ends when its work is done and all groups are served. */
   async function phase(name: string, work: () => Promise<unknown>): Promise<void> {
@@ -80,6 +102,7 @@ async function measure(cluster: GrowingCluster, groups: number): Promise<object[
       lapsedLeases: lapses() - before.lapses,
       cpuPercent: Math.round((1_000 * mostMs) / tookMs) / 10,
       detectionMs: (basis.json['data'] as Basis).times.detectionMs,
+      ...(movesMs.length > 0 && { moveMs: Math.round(quantile(movesMs.splice(0), 0.5)) }),
       load: loadavg()[0],
     };
     process.stderr.write(`${JSON.stringify(line)}\n`);
@@ -92,6 +115,13 @@ async function measure(cluster: GrowingCluster, groups: number): Promise<object[
   await phase('apply', () => cluster.data(someNode(), 'apply', '-f', file));
   await phase('idle', () => pause(phaseMs));
   const leader = status.leader ?? '';
+  await phase('one move a second', async () => {
+    for (const endMs = performance.now() + phaseMs; performance.now() < endMs; ) {
+      const move = timedMove(cluster.socketOf(leader), `group${movesMs.length % more.length}`);
+      const [moveMs] = await Promise.all([move, pause(1_000)]);
+      movesMs.push(moveMs);
+    }
+  });
   await phase('status and plan', async () => {
     for (const endMs = performance.now() + phaseMs; performance.now() < endMs; ) {
       await cluster.data(leader, 'status');

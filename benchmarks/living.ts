@@ -18,7 +18,7 @@ import { isProfile, MESH_PORT } from '../test/lab/lab-config.ts';
 import { openLab } from '../test/lab/open-lab.ts';
 import type { Answer } from './failover/answers.ts';
 import { Campaign, hasStarted } from './failover/campaign.ts';
-import { watchMachine } from './steady/pauses.ts';
+import { stolenMs, watchMachine } from './steady/pauses.ts';
 
 type Times = Profile | 'measured';
 type Step = readonly [name: string, run: () => Promise<unknown>];
@@ -127,11 +127,13 @@ async function measure(campaign: Campaign, profile: Times, minutes: number): Pro
   const answeredBefore = prober.acknowledged.size;
   for (const [name, run] of steps) {
     const pausesBefore = machinePauses().length;
+    const stolenBeforeMs = stolenMs();
     prober.forget();
     await Promise.all([run(), pause((minutes * 60_000) / steps.length)]);
     await prober.waitFor(() => true, 1, 'the client is answered');
     const machinePauseMs = Math.max(0, ...machinePauses().slice(pausesBefore));
-    const found = gapsOf(name, prober.answers).map((gap) => ({ ...gap, machinePauseMs }));
+    const machine = { machinePauseMs, stolenMs: stolenMs() - stolenBeforeMs };
+    const found = gapsOf(name, prober.answers).map((gap) => ({ ...gap, ...machine }));
     gaps.push(...found);
     gapsMs[name] = found[0]?.ms ?? 0;
     say(`longest gap: ${JSON.stringify(found[0])}`);
