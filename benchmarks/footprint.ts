@@ -13,6 +13,7 @@ import { FEW_GROUPS } from '../src/cluster/group-limit.ts';
 import { FailoverLab } from '../test/lab/failover-lab.ts';
 import { until } from '../test/lab/kernel/index.ts';
 import type { Machine } from '../test/lab/lab.ts';
+import { addressGroups } from '../test/lab/lab-config.ts';
 import { openLab } from '../test/lab/open-lab.ts';
 import { type MemoryParts, memoryParts } from './memory.ts';
 import { keepResults } from './results.ts';
@@ -89,21 +90,6 @@ async function cost(machine: Machine): Promise<Cost> {
   return { ticks: sum('ticks'), packets: sum('packets') };
 }
 
-/** An address on its own: what a group costs without what it serves. */
-function group(i: number): object {
-  const address = `10.99.3.${100 + (i % 100)}`;
-  const parameters =
-    i < 100
-      ? { address: `${address}/24`, device: 'eth3' }
-      : { address: `10.98.${Math.floor(i / 250)}.${1 + (i % 250)}/16`, device: 'eth3' };
-  const name = i === 0 ? 'ledger' : `group${i}`;
-  return {
-    name,
-    preferred: ['node1'],
-    resources: [{ name: 'ip', type: 'floating-ip', parameters }],
-  };
-}
-
 function servedBy(status: ClusterStatus | undefined, not: string | null): number {
   return (status?.groups ?? []).filter(
     ({ phase, owner }) => phase === 'serving' && owner !== null && owner !== not,
@@ -120,7 +106,7 @@ async function measure(members: number, groups: number): Promise<object> {
       profile,
       clients: false,
       bundled: true,
-      groups: Array.from({ length: groups }, (_, i) => group(i)),
+      groups: addressGroups(groups),
     });
     let served = 0;
     const wait = (not: string | null, what: string): Promise<unknown> =>

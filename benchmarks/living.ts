@@ -17,7 +17,7 @@ import { guestAddress } from '../test/lab/kernel/network.ts';
 import { isProfile, MESH_PORT } from '../test/lab/lab-config.ts';
 import { openLab } from '../test/lab/open-lab.ts';
 import type { Answer } from './failover/answers.ts';
-import { Campaign, hasStarted } from './failover/campaign.ts';
+import { Campaign } from './failover/campaign.ts';
 import { stolenMs, watchMachine } from './steady/pauses.ts';
 
 type Times = Profile | 'measured';
@@ -66,7 +66,7 @@ async function apply({ lab }: FailoverLab, file: object): Promise<void> {
 
 /** Does what `systemctl restart holdfast` does after the installation of a package. */
 async function upgrade(all: FailoverLab, id: number): Promise<void> {
-  const { daemon, guest } = all.cluster.node(id);
+  const { daemon } = all.cluster.node(id);
   await daemon.signal('USR2');
   await until(async () => !(await daemon.isRunning()), { what: 'the old daemon ends', ...WAIT });
   // The nodes share this machine's kernel, and must never reset it.
@@ -76,7 +76,7 @@ async function upgrade(all: FailoverLab, id: number): Promise<void> {
     ({ version, quorate }) => quorate && version === NEXT_VERSION,
     'runs the new build',
   );
-  await until(() => hasStarted(guest), { what: 'the new daemon has settled', ...WAIT });
+  await all.cluster.settled();
 }
 
 async function readdress(all: FailoverLab, id: number): Promise<void> {
@@ -118,7 +118,7 @@ function longest<Gap extends { readonly ms: number }>(gaps: readonly Gap[]): Gap
 async function measure(campaign: Campaign, profile: Times, minutes: number): Promise<object> {
   const { all, prober } = campaign;
   const machinePauses = await watchMachine(all.lab);
-  await until(() => all.lab.nodes.every(hasStarted), { what: 'the daemons have settled', ...WAIT });
+  await all.cluster.settled();
   const first = await all.served();
   const steps: readonly Step[] = [['no change', async () => undefined], ...stepsOf(all, profile)];
   const gapsMs: Record<string, number> = {};

@@ -1,8 +1,3 @@
-/**
- * Many runs of one fault on one cluster. Each run begins with everything whole and answered, ends
- * with everything whole again, and keeps what the client saw and what the cluster says of its phases.
- */
-import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Timeline } from '../../src/api/operator.ts';
@@ -15,7 +10,7 @@ import {
 } from '../../test/lab/failover-lab.ts';
 import { run as runProgram } from '../../test/lab/kernel/host.ts';
 import { until } from '../../test/lab/kernel/index.ts';
-import type { Lab, Machine } from '../../test/lab/lab.ts';
+import type { Lab } from '../../test/lab/lab.ts';
 import { FLOATING_IP, LEDGER_PORT, MOUNT_POINT } from '../../test/lab/lab-config.ts';
 import { dualAnswersMs, longestSilenceMs } from './answers.ts';
 import { DiskWatch } from './disk-watch.ts';
@@ -188,10 +183,7 @@ export class Campaign {
   /** Everything hears everything, and the group has been answered for a while. */
   async #ready(): Promise<Owner> {
     await this.all.whole();
-    await until(() => this.#options.lab.nodes.every(hasStarted), {
-      what: 'every daemon has started',
-      limitMs: 60_000,
-    });
+    await this.all.cluster.settled();
     const owner = await this.all.served();
     await this.#settle(500);
     await this.prober.waitFor(() => true, STEADY_ANSWERS, 'the client is answered');
@@ -228,12 +220,6 @@ export class Campaign {
     const kept = new Set(list.split('\n'));
     return acknowledged.filter((number) => !kept.has(String(number))).length;
   }
-}
-
-/** What is measured is a daemon that runs for months, and not one that starts. */
-export function hasStarted({ share }: Machine): boolean {
-  const log = readFileSync(join(share, 'daemon.log'), 'utf8');
-  return log.lastIndexOf('"event":"scheduling"') > log.lastIndexOf('"event":"starting"');
 }
 
 type Programs = { readonly answerer: string; readonly prober: string };

@@ -45,6 +45,12 @@ export class ClusterNode {
     await this.daemon.start(this.#options.command ?? daemonCommand, this.#options.env);
   }
 
+  /** Whether the newest daemon has taken its priority, which is the last step of its start. */
+  get hasSettled(): boolean {
+    const { log } = this.daemon;
+    return log.lastIndexOf('"event":"scheduling"') > log.lastIndexOf('"event":"starting"');
+  }
+
   /** What `holdfast status --json` says; undefined when there is no answer, or none in JSON. */
   async status(timeoutMs: number = 10_000): Promise<unknown> {
     if (!this.guest.isOn) return undefined;
@@ -86,6 +92,14 @@ export class LabCluster {
     await Promise.all(
       this.nodes.filter(({ guest }) => guest.isOn).map(({ daemon }) => daemon.stop()),
     );
+  }
+
+  /** Waits until every daemon has settled. All nodes must be on. */
+  async settled(): Promise<void> {
+    await until(() => this.nodes.every((node) => node.hasSettled), {
+      what: 'every daemon has taken its priority',
+      limitMs: 60_000,
+    });
   }
 
   /** Power is back: boot, login, configuration, daemon. */

@@ -176,3 +176,16 @@ export function stamper(disks: readonly (readonly [string, string])[]): object {
     parameters: { command: [process.execPath, program, ...disks.map(([, device]) => device)] },
   };
 }
+
+/** Groups that have only a floating address. All prefer node1. */
+export function addressGroups(count: number): readonly object[] {
+  return Array.from({ length: count }, (_, i) => {
+    const address =
+      i < 100 ? `10.99.3.${100 + i}/24` : `10.98.${Math.floor(i / 250)}.${1 + (i % 250)}/16`;
+    return {
+      name: i === 0 ? GROUP : `group${i}`,
+      preferred: ['node1'],
+      resources: [{ name: 'ip', type: 'floating-ip', parameters: { address, device: 'eth3' } }],
+    };
+  });
+}

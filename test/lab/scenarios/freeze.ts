@@ -44,8 +44,7 @@ async function frozen(all: FailoverLab, report: Report, hours: number): Promise<
   report.say(`freezing ${owner.node}, epoch ${owner.epoch}`);
   const guest = lab.guest(owner.id);
   if (hours > 0) {
-    const hasSettled = () => all.cluster.node(owner.id).daemon.log.includes('"event":"scheduling"');
-    await until(hasSettled, { what: 'the daemon has chosen its priority', limitMs: 60_000 });
+    await all.cluster.settled();
     await computing(guest);
   }
   guest.freeze();

@@ -12,6 +12,8 @@ import { installUser, shareClock, User } from './user.ts';
 export const LIMIT_MS = 90_000;
 /** The file system ends before the LUN, whose last block takes the stamps. */
 const BLOCKS = 122_880;
+const DAEMON_POLICY =
+  "chrt --pid $(pgrep -of 'holdfast[.]js run') | grep -o 'SCHED_[A-Z]*' | head -1";
 const WAYS = ['append', 'flock', 'fcntl'] as const;
 
 /** The cuts that take both interconnects from a node. */
@@ -70,6 +72,10 @@ export class VolumeLab {
     });
     const room = new VolumeLab(all, report, names);
     await room.mountedOn(lab.nodes);
+    await all.cluster.settled();
+    const policies = await Promise.all(lab.nodes.map((guest) => guest.ok(DAEMON_POLICY)));
+    const areRealTime = policies.every((policy) => policy.includes('SCHED_RR'));
+    report.check('a daemon with a volume is real-time', areRealTime, policies.join(', '));
     return room;
   }
 

@@ -1,0 +1,64 @@
+/** A hundred floating addresses lose their leases at once. The work that follows must not cost further leases. */
+import { expect, it, onTestFinished } from 'vitest';
+import { FEW_GROUPS } from '../../src/cluster/group-limit.ts';
+import type { Profile } from '../../src/config/types.ts';
+import { FailoverLab } from './failover-lab.ts';
+import { until } from './kernel/index.ts';
+import { addressGroups } from './lab-config.ts';
+import { openLab } from './open-lab.ts';
+
+const CALM_MS = 3_000;
+const WAIT = { limitMs: 60_000, intervalMs: 200 };
+
+async function start(profile: Profile): Promise<FailoverLab> {
+  const say = (): void => undefined;
+  const lab = await openLab('native', { nodes: 3, luns: 1, say });
+  onTestFinished(() => lab.down());
+  const groups = addressGroups(FEW_GROUPS);
+  const all = await FailoverLab.start({ lab, say, profile, groups, clients: false, bundled: true });
+  await all.cluster.settled();
+  return all;
+}
+
+function lapses({ cluster }: FailoverLab): number {
+  return cluster.nodes.flatMap(({ daemon }) => daemon.log.match(/has lapsed/g) ?? []).length;
+}
+
+/** Waits until all groups are served and no lease has lapsed for a while. Returns the groups. */
+function calm(all: FailoverLab) {
+  let last = { lapses: -1, atMs: 0 };
+  const look = async () => {
+    if (lapses(all) !== last.lapses) last = { lapses: lapses(all), atMs: performance.now() };
+    if (performance.now() - last.atMs < CALM_MS) return undefined;
+    const groups = (await all.status(1))?.groups.filter(({ served }) => served);
+    return groups?.length === FEW_GROUPS ? groups : undefined;
+  };
+  return until(look, { what: 'the cluster is calm', ...WAIT }, () => all.cluster.logTails);
+}
+
+/** Freezes all nodes but the owner of the first group, until that owner's leases lapse. */
+async function loseMajority(all: FailoverLab): Promise<void> {
+  const owner = await all.served();
+  const others = all.lab.nodes.filter(({ id }) => id !== owner.id);
+  const before = lapses(all);
+  for (const node of others) node.freeze();
+  await until(() => lapses(all) > before, { what: 'a lease lapses', ...WAIT });
+  for (const node of others) node.thaw();
+}
+
+it('with `fast`, the cluster becomes calm after each loss of the majority', async () => {
+  const all = await start('fast');
+  await calm(all);
+  for (let round = 0; round < 3; round += 1) {
+    await loseMajority(all);
+    expect(await calm(all)).toHaveLength(FEW_GROUPS);
+  }
+});
+
+it('with `safe`, all groups resume in their epochs after a short loss of the majority', async () => {
+  const all = await start('safe');
+  const epochs = async () => (await calm(all)).map(({ epoch }) => epoch);
+  const before = await epochs();
+  await loseMajority(all);
+  expect(await epochs()).toEqual(before);
+});
