@@ -1,17 +1,23 @@
 /**
  * How many groups a cluster may have. A plan, a snapshot and the end of a common lease each cost work for all
- * groups, and delay the heartbeats. So more groups need longer times. `npm run bench -- groups` tries the limits.
+ * groups, and delay the heartbeats. So more groups need longer times.
+ *
+ * `npm run bench -- groups` and `test/lab/many-addresses.long.lab.test.ts` try the limits.
  */
+import type { Millis } from '../lib/ids.ts';
 import type { Times, WantedTimes } from './timing.ts';
 
 export const MOST_GROUPS = 1_000;
-/** The profile `fast` carries this many. */
-export const FEW_GROUPS = 100;
+/** Any times carry this many. With `fast`, a slow machine did not recover from the lapse of 100 leases. */
+export const FEW_GROUPS = 30;
+/** More groups need at least this heartbeat interval. */
+const LEAST_HEARTBEAT_MS: Millis = 100;
 const GROUPS_PER_HEARTBEAT_MS = 2;
 
 export function groupsCarriedBy({ heartbeatMs, leaseRenewMs }: Times): number {
-  const carried = Math.floor(GROUPS_PER_HEARTBEAT_MS * Math.min(heartbeatMs, leaseRenewMs));
-  return Math.min(MOST_GROUPS, Math.max(FEW_GROUPS, carried));
+  const intervalMs = Math.min(heartbeatMs, leaseRenewMs);
+  if (intervalMs < LEAST_HEARTBEAT_MS) return FEW_GROUPS;
+  return Math.min(MOST_GROUPS, Math.floor(GROUPS_PER_HEARTBEAT_MS * intervalMs));
 }
 
 /** The detail of TOO_MANY_GROUPS, or null. Measured times grow with the groups, and unknown times may be measured. */

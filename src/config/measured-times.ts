@@ -27,10 +27,13 @@ export const WITNESS_DELAYS: Delays = {
   syncMs: ASSUMED.safe.syncMs / MARGIN,
 };
 
-/** 100 ms of lateness for each hundred groups. The heartbeat is half of that, which `groupsCarriedBy` asks for. */
+/**
+ * 100 ms of lateness for each hundred groups, and at least 200 ms. The heartbeat interval is half of that, which
+ * `groupsCarriedBy` asks for.
+ */
 export function leastDelaysFor(groups: number): Delays {
   if (groups <= FEW_GROUPS) return LEAST_DELAYS;
-  return { ...LEAST_DELAYS, latenessMs: Math.ceil(groups / 100) * 100 };
+  return { ...LEAST_DELAYS, latenessMs: Math.max(200, Math.ceil(groups / 100) * 100) };
 }
 
 export function nextAssumed(

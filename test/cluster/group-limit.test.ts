@@ -22,7 +22,7 @@ function stateWith(count: number, times: WantedTimes): ClusterState {
 }
 
 test.each([
-  ['profile: fast', 100, FAST],
+  ['profile: fast', 30, FAST],
   ['profile: safe', 400, SAFE],
   ['times: measured', 1_000, MEASURED],
 ])('`%s` carries %i groups, and no more', (line, most, times) => {
@@ -42,7 +42,7 @@ test.each([
 
 test('times that are too short for the groups are refused', () => {
   const command = { kind: 'set-times', wanted: FAST, expectedRevision: null, by: 'ada' } as const;
-  expect(refusal(stateWith(101, SAFE), command)).toContain('TOO_MANY_GROUPS');
+  expect(refusal(stateWith(31, SAFE), command)).toContain('TOO_MANY_GROUPS');
 });
 
 test('measured times carry every allowed number of groups, and `why times` says so', () => {

@@ -1,6 +1,10 @@
-/** A hundred floating addresses lose their leases at once. The work that follows must not cost further leases. */
+/**
+ * Each profile gets as many floating addresses as it carries groups. Then all their leases lapse at once. The cluster
+ * must recover from the work that follows.
+ */
 import { expect, it, onTestFinished } from 'vitest';
-import { FEW_GROUPS } from '../../src/cluster/group-limit.ts';
+import { groupsCarriedBy } from '../../src/cluster/group-limit.ts';
+import { defaultTimes } from '../../src/config/times.ts';
 import type { Profile } from '../../src/config/types.ts';
 import { FailoverLab } from './failover-lab.ts';
 import { until } from './kernel/index.ts';
@@ -14,7 +18,7 @@ async function start(profile: Profile): Promise<FailoverLab> {
   const say = (): void => undefined;
   const lab = await openLab('native', { nodes: 3, luns: 1, say });
   onTestFinished(() => lab.down());
-  const groups = addressGroups(FEW_GROUPS);
+  const groups = addressGroups(groupsCarriedBy(defaultTimes(profile)));
   const all = await FailoverLab.start({ lab, say, profile, groups, clients: false, bundled: true });
   await all.cluster.settled();
   return all;
@@ -30,8 +34,8 @@ function calm(all: FailoverLab) {
   const look = async () => {
     if (lapses(all) !== last.lapses) last = { lapses: lapses(all), atMs: performance.now() };
     if (performance.now() - last.atMs < CALM_MS) return undefined;
-    const groups = (await all.status(1))?.groups.filter(({ served }) => served);
-    return groups?.length === FEW_GROUPS ? groups : undefined;
+    const groups = (await all.status(1))?.groups;
+    return groups?.every(({ served }) => served) ? groups : undefined;
   };
   return until(look, { what: 'the cluster is calm', ...WAIT }, () => all.cluster.logTails);
 }
@@ -51,7 +55,7 @@ it('with `fast`, the cluster becomes calm after each loss of the majority', asyn
   await calm(all);
   for (let round = 0; round < 3; round += 1) {
     await loseMajority(all);
-    expect(await calm(all)).toHaveLength(FEW_GROUPS);
+    expect(await calm(all)).toHaveLength(groupsCarriedBy(defaultTimes('fast')));
   }
 });
 
