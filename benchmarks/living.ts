@@ -18,7 +18,7 @@ import { isProfile, MESH_PORT } from '../test/lab/lab-config.ts';
 import { openLab } from '../test/lab/open-lab.ts';
 import type { Answer } from './failover/answers.ts';
 import { Campaign } from './failover/campaign.ts';
-import { stolenMs, watchMachine } from './steady/pauses.ts';
+import { keepProcessorsAwake, stolenMs, watchMachine } from './steady/pauses.ts';
 
 type Times = Profile | 'measured';
 type Step = readonly [name: string, run: () => Promise<unknown>];
@@ -27,6 +27,7 @@ const { values } = parseArgs({
   options: {
     minutes: { type: 'string', default: '10' },
     profile: { type: 'string', default: 'measured' },
+    awake: { type: 'boolean', default: false },
     json: { type: 'boolean', default: false },
   },
 });
@@ -149,6 +150,7 @@ async function measure(campaign: Campaign, profile: Times, minutes: number): Pro
     ...{
       minutes,
       profile,
+      awake: values.awake,
       gapsMs,
       longestGaps: longest(gaps),
       load: loadavg()[0],
@@ -159,9 +161,12 @@ async function measure(campaign: Campaign, profile: Times, minutes: number): Pro
 const { profile } = values;
 const minutes = Number(values.minutes);
 if (!(profile === 'measured' || isProfile(profile)) || !(minutes > 0)) {
-  say('usage: npm run bench -- living [--minutes N] [--profile measured|fast|safe] [--json]');
+  say(
+    'usage: npm run bench -- living [--minutes N] [--profile measured|fast|safe] [--awake] [--json]',
+  );
   process.exit(2);
 }
+if (values.awake) keepProcessorsAwake();
 await bundle({ version: NEXT_VERSION, outDirectory: NEXT_BUILD });
 const lab = await openLab('native', { nodes: NODES.length, luns: 1, say });
 try {

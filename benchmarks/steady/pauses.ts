@@ -1,5 +1,5 @@
-/** Shows how much the machine itself disturbs a benchmark. */
-import { readFileSync } from 'node:fs';
+/** Shows and reduces how much the machine itself disturbs a benchmark. */
+import { openSync, readFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { run } from '../../test/lab/kernel/host.ts';
 import type { Lab } from '../../test/lab/lab.ts';
@@ -16,4 +16,15 @@ export async function watchMachine(lab: Lab): Promise<() => readonly number[]> {
 export function stolenMs(): number {
   const TICK_MS = 10;
   return Number(readFileSync('/proc/stat', 'utf8').split(/\s+/)[8]) * TICK_MS;
+}
+
+/**
+ * Keeps idle processors awake until this process ends, as cyclictest(8) does. A virtual processor that sleeps must wait
+ * for its host at each wake-up.
+ *
+ * Reference: the kernel's Documentation/power/pm_qos_interface.rst.
+ */
+export function keepProcessorsAwake(): void {
+  const latencyUs = new Int32Array([0]);
+  writeSync(openSync('/dev/cpu_dma_latency', 'w'), latencyUs);
 }
