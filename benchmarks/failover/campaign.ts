@@ -56,6 +56,8 @@ export class Campaign {
   readonly prober: Prober;
   readonly #programs: { readonly answerer: string; readonly prober: string };
   readonly #disk = new DiskWatch();
+  /** The watch begins with the first fault, because its syncs can stall a virtual processor. */
+  #watching: Promise<void> | null = null;
   /** Answers of the last run that were part of it. */
   #counted = 0;
 
@@ -92,13 +94,13 @@ export class Campaign {
     });
     const campaign = new Campaign(options, all, programs);
     await campaign.prober.waitFor(() => true, STEADY_ANSWERS, 'the client is answered');
-    void campaign.#disk.run(lab.directory).catch((error: unknown) => say(`disk watch: ${error}`));
     return campaign;
   }
 
   /** As many runs as there is time for; a run that fails is the last one, and said. */
   async run(fault: Fault, wanted: number): Promise<Seen> {
-    const { end, now, say } = this.#options;
+    const { lab, end, now, say } = this.#options;
+    this.#watching ??= this.#disk.run(lab.directory).catch((error) => say(`disk watch: ${error}`));
     const runs: Run[] = [];
     let failed: string | null = null;
     const ended = new Promise<null>((resolve) => {

@@ -1,5 +1,5 @@
 /*
- * pauses FILE: writes a line with the milliseconds whenever this machine let nobody run for more than 20 ms. It sleeps
+ * pauses FILE: appends a line with the milliseconds whenever its processor ran nothing for more than 20 ms. It sleeps
  * for a millisecond at a time and stands above all others (`chrt -f`), so what keeps it waiting is a hypervisor, or
  * the kernel's limit on real-time processes, and no daemon could have done anything about it.
  */
@@ -14,7 +14,7 @@ static double now_ms(void) {
 
 int main(int argc, char **argv) {
   const struct timespec pause = {.tv_nsec = 1000000};
-  FILE *file = argc == 2 ? fopen(argv[1], "w") : NULL;
+  FILE *file = argc == 2 ? fopen(argv[1], "a") : NULL;
   if (!file) return 2;
   for (double before = now_ms();;) {
     nanosleep(&pause, NULL);

@@ -1,14 +1,17 @@
 /** Shows and reduces how much the machine itself disturbs a benchmark. */
 import { openSync, readFileSync, writeSync } from 'node:fs';
+import { cpus } from 'node:os';
 import { join } from 'node:path';
 import { run } from '../../test/lab/kernel/host.ts';
 import type { Lab } from '../../test/lab/lab.ts';
 
-/** Runs `pauses.c`. The returned function lists the machine's pauses so far, in milliseconds. */
+/** Runs `pauses.c` on each processor. The returned function lists their pauses so far, in milliseconds. */
 export async function watchMachine(lab: Lab): Promise<() => readonly number[]> {
   const [program, found] = [join(lab.directory, 'pauses'), join(lab.directory, 'pauses.txt')];
   await run(['gcc', '-O2', '-o', program, join(import.meta.dirname, 'pauses.c')]);
-  lab.client.spawn(['chrt', '-f', '80', program, found]);
+  for (const cpu of cpus().keys()) {
+    lab.client.spawn(['taskset', '-c', String(cpu), 'chrt', '-f', '80', program, found]);
+  }
   return () => readFileSync(found, 'utf8').split('\n').filter(Boolean).map(Number);
 }
 
