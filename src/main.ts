@@ -19,7 +19,7 @@ import { groupId } from './system/host/accounts.ts';
 import { lockFileMaps } from './system/host/locked-maps.ts';
 import { shareMallocArenas, trimMalloc } from './system/host/malloc.ts';
 import { releaseVersion } from './system/host/release.ts';
-import { comeFirst, enterRealTime, isRealTime } from './system/host/scheduling.ts';
+import { comeFirst, DAEMON_NICE, enterRealTime, isRealTime } from './system/host/scheduling.ts';
 import { Supervisor } from './system/host/sd-notify.ts';
 
 /**
@@ -143,7 +143,7 @@ export async function main(options: MainOptions): Promise<void> {
   monotonicClock.alarm(SETTLE_MS, () => {
     trimMalloc();
     // A volume may have made the daemon real-time already.
-    logger.info('scheduling', { ...(isRealTime() ? enterRealTime() : comeFirst()) });
+    logger.info('scheduling', { ...(isRealTime() ? enterRealTime() : comeFirst(DAEMON_NICE)) });
   });
 }
 

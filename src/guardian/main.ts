@@ -19,6 +19,7 @@ import { shareMallocArenas } from '../system/host/malloc.ts';
 import {
   avoidOutOfMemoryKill,
   comeFirst,
+  GUARDIAN_NICE,
   isRealTime,
   setRealTime,
 } from '../system/host/scheduling.ts';
@@ -71,7 +72,7 @@ function protectProcess(): void {
   // Writes fail when the daemon is dead. The end of standard input reports that.
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => {});
   avoidOutOfMemoryKill();
-  const { allowed, reason } = comeFirst();
+  const { allowed, reason } = comeFirst(GUARDIAN_NICE);
   if (!allowed) log(`cannot raise its priority: ${reason}`);
 }
 

@@ -3,6 +3,7 @@ import { readdir, readFile } from 'node:fs/promises';
 import { release } from 'node:os';
 import { join } from 'node:path';
 import type { Profile } from '../../config/types.ts';
+import { DAEMON_NICE } from '../../system/host/scheduling.ts';
 import { wallClock } from '../../system/host/wall-clock.ts';
 import { nftablesLibrary } from '../../system/network/nftables.ts';
 import { isInstalled } from '../../system/process/run.ts';
@@ -78,7 +79,6 @@ export function classOf(statText: string): { readonly policy: number; readonly n
 
 const SCHED_FIFO = 1;
 const SCHED_RR = 2;
-const HIGHEST_NICE = -20;
 
 /** `system/host/scheduling.ts` explains which priority the daemon needs. */
 export function checkScheduling(facts: SchedulingFacts): Findings {
@@ -107,7 +107,7 @@ function checkClass({ daemon, profile, hasVolume }: SchedulingFacts): Finding {
       'If this machine paused, real-time priority was taken away for now. It comes back by itself';
     return failure(text, advice);
   }
-  if (nice === HIGHEST_NICE) return good(`the daemon runs at nice ${nice}`);
+  if (nice <= DAEMON_NICE) return good(`the daemon runs at nice ${nice}`);
   const text = `the daemon runs at nice ${nice}, so load can delay its heartbeats`;
   const advice = 'give the service CAP_SYS_NICE or LimitNICE=-20, or use the profile `safe`';
   return profile === 'safe' ? warning(text, advice) : failure(text, advice);

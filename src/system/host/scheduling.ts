@@ -1,8 +1,9 @@
 /**
  * Keeps heartbeats and leases from waiting behind other programs.
  *
- * Daemon and guardian both run at nice −20. Each lease needs both, so a daemon above its guardian gains little. It can
- * also starve the guardian, and then lose its leases (benchmarks/notes/guardian.md).
+ * The guardian runs at nice −20, and the daemon at −10. Each lease needs both. A daemon above its guardian can starve
+ * it, and then lose its leases. A busy daemon at −20 leaves an application only 1 % of its processor
+ * (benchmarks/notes/guardian.md).
  *
  * Only a daemon that mounts a volume enters the real-time class SCHED_RR, at its lowest priority. After a thaw, it must
  * pause the mount before any program reads from it. The guardian is never real-time (`guardian/starved-daemon.ts`).
@@ -16,7 +17,7 @@
  * Reference: sched(7).
  */
 import { readdirSync, writeFileSync } from 'node:fs';
-import { constants, setPriority } from 'node:os';
+import { setPriority } from 'node:os';
 import { cLibrary, lastError } from '../native.ts';
 import { processStat } from '../process/process.ts';
 
@@ -24,6 +25,8 @@ const SCHED_OTHER = 0;
 const SCHED_RR = 2;
 const SCHED_RESET_ON_FORK = 0x4000_0000;
 const PRIORITY = 1;
+export const GUARDIAN_NICE = -20;
+export const DAEMON_NICE = -10;
 
 export type Permission = { readonly allowed: boolean; readonly reason: string };
 
@@ -57,13 +60,13 @@ export function setRealTime(pid: number, realTime: boolean): boolean {
 }
 
 /**
- * Takes the first place in the ordinary class: nice −20 for all threads. A nice value counts only within a session
+ * Gives all threads this nice value in the ordinary class. A nice value counts only within a session
  * (autogroup), so the leader of a session also raises that. Returns whether the kernel allowed it.
  */
-export function comeFirst(): Permission {
+export function comeFirst(nice: number): Permission {
   try {
     for (const thread of threadsOf(process.pid)) {
-      setPriority(thread, constants.priority.PRIORITY_HIGHEST);
+      setPriority(thread, nice);
       assign(thread, SCHED_OTHER); // What it starts is as any other again.
     }
   } catch (error) {
@@ -72,7 +75,7 @@ export function comeFirst(): Permission {
   // Everybody of the session comes first then: whoever only started this process from a shell is not meant.
   if (processStat(process.pid)?.session !== process.pid) return { allowed: true, reason: '' };
   try {
-    writeFileSync('/proc/self/autogroup', String(constants.priority.PRIORITY_HIGHEST));
+    writeFileSync('/proc/self/autogroup', String(nice));
   } catch {
     // A kernel without autogroups weighs processes, or the control groups of services.
   }

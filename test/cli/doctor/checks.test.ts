@@ -104,7 +104,7 @@ describe('interconnects', () => {
 
 describe('scheduling', () => {
   const sound = {
-    daemon: { policy: 0, nice: -20 },
+    daemon: { policy: 0, nice: -10 },
     runtimeUs: 950_000,
     profile: 'fast',
     hasVolume: false,

@@ -88,7 +88,7 @@ async function deploy({ lab, report }: ScenarioContext, installer: Installer) {
   const typed = installer.typed.slice(earlier);
   await installer.voting(TWO_NODES);
   const nice = await lab.guest(1).ok('ps -o nice= $(systemctl show --value -p MainPID holdfast)');
-  report.check('the unit allows the highest priority', nice.trim() === '-20', nice.trim());
+  report.check('the unit lets the daemon raise its priority', nice.trim() === '-10', nice.trim());
   const { epoch } = await installer.until('the group exists', ({ groups }) => groups[0]);
   report.check('the first owner still serves', epoch === 1, `epoch ${epoch}`);
   report.check(

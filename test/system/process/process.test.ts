@@ -110,7 +110,7 @@ describe('the first place in the ordinary class', () => {
     const module = new URL('../../../src/system/host/scheduling.ts', import.meta.url).href;
     const source = `import('${module}').then(({ comeFirst, isRealTime }) => {
       const { getPriority } = require('os');
-      const { allowed, reason } = comeFirst();
+      const { allowed, reason } = comeFirst(-20);
       const child = require('child_process').spawnSync('cat', ['/proc/self/stat']).stdout;
       const nice = Number(String(child).split(' ')[18]);
       console.log(JSON.stringify({ allowed, reason, own: getPriority(), nice, realTime: isRealTime() }));
@@ -127,7 +127,7 @@ describe('the first place in the ordinary class', () => {
 describe.skipIf(!existsSync('/proc/self/autogroup'))('the first place among sessions', () => {
   const module = new URL('../../../src/system/host/scheduling.ts', import.meta.url).href;
   const source = `import('${module}').then(({ comeFirst }) => {
-    const { allowed } = comeFirst();
+    const { allowed } = comeFirst(-20);
     const group = require('fs').readFileSync('/proc/self/autogroup', 'utf8');
     console.log(JSON.stringify({ allowed, nice: Number(group.split(' ').at(-1)) }));
   })`;
