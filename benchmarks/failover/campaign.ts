@@ -1,3 +1,7 @@
+/**
+ * Many runs of one fault on one cluster. Each run begins with everything whole and answered, ends
+ * with everything whole again, and keeps what the client saw and what the cluster says of its phases.
+ */
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Timeline } from '../../src/api/operator.ts';
