@@ -203,7 +203,10 @@ describe('somebody who found a token', () => {
       const before = await cluster.status('node1');
       const status = await connectionAfter(kind, await bearerOf(token.value));
       expect(status).not.toBe('open');
-      expect(cluster.logOf('node1')).toContain('INVITATION_ONLY');
+      // The daemon may write its log after it has ended the connection.
+      await expect
+        .poll(() => cluster.logOf('node1'), { timeout: 30_000 })
+        .toContain('INVITATION_ONLY');
       const after = await cluster.whole(...cluster.founders, 'node4');
       expect(after.term).toBe(before?.term);
       await cluster.on('node1', 'invite', '--revoke', found.peerId);
