@@ -10,6 +10,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import type { ClusterStatus } from '../src/api/operator.ts';
 import { FEW_GROUPS } from '../src/cluster/group-limit.ts';
+import { DAEMON_PATTERN } from '../test/lab/daemon-command.ts';
 import { FailoverLab } from '../test/lab/failover-lab.ts';
 import { until } from '../test/lab/kernel/index.ts';
 import type { Machine } from '../test/lab/lab.ts';
@@ -35,9 +36,7 @@ const numbers = (text: string): number[] => text.split(',').filter(Boolean).map(
 type Cost = { readonly ticks: number; readonly packets: number };
 type Memory = { readonly daemon: MemoryParts; readonly guardian: MemoryParts };
 
-/** Patterns for `pgrep`. The brackets keep them from matching the shell that runs it. */
-const DAEMON = 'holdfast[.]js run';
-const GUARDIAN = 'guardian[.]js';
+const GUARDIAN_PATTERN = 'guardian[.]js';
 const rounded = (value: number): number => Math.round(value * 10) / 10;
 const rssOf = ({ daemon, guardian }: Memory): number => daemon.rss + guardian.rss;
 /** An estimate: the guardian uses hardly a page of Node or of a library that the daemon does not use. */
@@ -47,7 +46,7 @@ const occupiedBy = ({ daemon, guardian }: Memory): number =>
 async function memoryOf(machine: Machine): Promise<Memory> {
   const of = async (pattern: string): Promise<MemoryParts> =>
     memoryParts(await machine.ok(`cat /proc/$(pgrep -of '${pattern}')/smaps`));
-  return { daemon: await of(DAEMON), guardian: await of(GUARDIAN) };
+  return { daemon: await of(DAEMON_PATTERN), guardian: await of(GUARDIAN_PATTERN) };
 }
 
 const PARTS = [
@@ -75,7 +74,7 @@ function sayMemory({ daemon, guardian }: Memory): void {
 /** Of the daemon and its guardian. */
 async function cost(machine: Machine): Promise<Cost> {
   const text = await machine.ok(
-    `for p in $(pgrep -f '${DAEMON}|${GUARDIAN}'); do
+    `for p in $(pgrep -f '${DAEMON_PATTERN}|${GUARDIAN_PATTERN}'); do
        set -- $(sed 's/.*) //' /proc/$p/stat); echo "ticks $(( \${12} + \${13} ))"
      done
      for d in eth1 eth2; do

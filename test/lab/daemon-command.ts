@@ -20,6 +20,9 @@ export const daemonCommand = `node $HOLDFAST_ROOT/src/holdfast.js ${RUN}`;
 /** The same with a bundle (`program.ts`). */
 export const bundledCommand = (program: string): string => `node ${program} ${RUN}`;
 
+/** Finds the daemon with `pgrep -f`. The brackets keep it from matching the shell that runs it. */
+export const DAEMON_PATTERN = 'holdfast[.]js run';
+
 export const statusCommand = `node $HOLDFAST_ROOT/src/holdfast.js status --json --socket ${daemonFiles.socket}`;
 
 /** Stays up and answers, and is no daemon: proves that the runtime works where the daemon will run. */

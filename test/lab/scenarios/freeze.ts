@@ -4,6 +4,7 @@
  */
 import { existsSync } from 'node:fs';
 import { basename, join } from 'node:path';
+import { DAEMON_PATTERN } from '../daemon-command.ts';
 import type { FailoverLab } from '../failover-lab.ts';
 import { until } from '../kernel/index.ts';
 import type { Machine } from '../lab.ts';
@@ -88,7 +89,7 @@ async function frozen(all: FailoverLab, report: Report, hours: number): Promise<
 
 async function computing(guest: Machine): Promise<void> {
   // As if it had mounted a volume.
-  await guest.ok("chrt --all-tasks --reset-on-fork --rr --pid 1 $(pgrep -of 'holdfast[.]js run')");
+  await guest.ok(`chrt --all-tasks --reset-on-fork --rr --pid 1 $(pgrep -of '${DAEMON_PATTERN}')`);
   await guest.ok(COMPUTE);
   await until(() => existsSync(join(guest.share, basename(COMPUTES))), {
     what: `${guest.name}: a real-time process computes`,

@@ -1,6 +1,6 @@
 /** A cluster with volumes in the kernel laboratory, and the writers on them. Volume n lies on LUN n. */
 import type { VolumeStatus } from '../../../src/api/operator.ts';
-import { daemonFiles } from '../daemon-command.ts';
+import { DAEMON_PATTERN, daemonFiles } from '../daemon-command.ts';
 import { FailoverLab, type FailoverLabOptions } from '../failover-lab.ts';
 import { LabError, until } from '../kernel/index.ts';
 import type { Lab, Machine } from '../lab.ts';
@@ -12,8 +12,7 @@ import { installUser, shareClock, User } from './user.ts';
 export const LIMIT_MS = 90_000;
 /** The file system ends before the LUN, whose last block takes the stamps. */
 const BLOCKS = 122_880;
-const DAEMON_POLICY =
-  "chrt --pid $(pgrep -of 'holdfast[.]js run') | grep -o 'SCHED_[A-Z]*' | head -1";
+const DAEMON_POLICY = `chrt --pid $(pgrep -of '${DAEMON_PATTERN}') | grep -o 'SCHED_[A-Z]*' | head -1`;
 const WAYS = ['append', 'flock', 'fcntl'] as const;
 
 /** The cuts that take both interconnects from a node. */
