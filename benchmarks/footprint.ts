@@ -16,6 +16,7 @@ import { until } from '../test/lab/kernel/index.ts';
 import type { Machine } from '../test/lab/lab.ts';
 import { addressGroups } from '../test/lab/lab-config.ts';
 import { openLab } from '../test/lab/open-lab.ts';
+import { TICK_MS } from './clock-tick.ts';
 import { type MemoryParts, memoryParts } from './memory.ts';
 import { keepResults } from './results.ts';
 
@@ -28,7 +29,6 @@ const { values } = parseArgs({
     json: { type: 'boolean', default: false },
   },
 });
-const TICKS_PER_SECOND = 100;
 const say = (line: string): void => void process.stderr.write(`${line}\n`);
 /** `--members ''` measures none. */
 const numbers = (text: string): number[] => text.split(',').filter(Boolean).map(Number);
@@ -128,7 +128,7 @@ async function measure(members: number, groups: number): Promise<object> {
     await pause(seconds * 1_000);
     const after = await Promise.all(lab.nodes.map(cost));
     const each = after.map((now, i) => ({
-      cpuPercent: ((now.ticks - (before[i]?.ticks ?? 0)) / TICKS_PER_SECOND / seconds) * 100,
+      cpuPercent: (100 * (now.ticks - (before[i]?.ticks ?? 0)) * TICK_MS) / (1_000 * seconds),
       packetsPerSecond: (now.packets - (before[i]?.packets ?? 0)) / seconds,
     }));
     const most = (name: keyof (typeof each)[number]): number =>

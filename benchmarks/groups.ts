@@ -19,6 +19,7 @@ import type { Basis } from '../src/what-if/what-if.ts';
 import { GrowingCluster } from '../test/e2e/support/growing-cluster.ts';
 import { until } from '../test/lab/kernel/index.ts';
 import { ask } from '../test/operator/unix-client.ts';
+import { TICK_MS } from './clock-tick.ts';
 import { quantile } from './quantile.ts';
 import { keepResults } from './results.ts';
 
@@ -32,7 +33,6 @@ const { values } = parseArgs({
 });
 const { profile } = values;
 const times = profile === undefined ? { times: 'measured' } : { profile };
-const TICK_MS = 10;
 const phaseMs = Number(values.seconds) * 1_000;
 
 function processorMs(pid: number): number {

@@ -4,6 +4,7 @@ import { cpus } from 'node:os';
 import { join } from 'node:path';
 import { run } from '../../test/lab/kernel/host.ts';
 import type { Lab } from '../../test/lab/lab.ts';
+import { TICK_MS } from '../clock-tick.ts';
 
 /** Runs `pauses.c` on each processor. The returned function lists their pauses so far, in milliseconds. */
 export async function watchMachine(lab: Lab): Promise<() => readonly number[]> {
@@ -17,7 +18,6 @@ export async function watchMachine(lab: Lab): Promise<() => readonly number[]> {
 
 /** The processor time that a hypervisor has withheld from this machine since its boot: `steal` in proc_stat(5). */
 export function stolenMs(): number {
-  const TICK_MS = 10;
   return Number(readFileSync('/proc/stat', 'utf8').split(/\s+/)[8]) * TICK_MS;
 }
 
