@@ -1,5 +1,5 @@
 /**
- * How many groups a cluster may have. A plan, a snapshot and the end of a common lease each cost work for all
+ * How many groups a cluster may have. A whole plan, a snapshot and the end of a common lease each cost work for all
  * groups, and delay the heartbeats. So more groups need longer times.
  *
  * `npm run bench -- groups` and `test/lab/many-addresses.long.lab.test.ts` try the limits.
@@ -11,7 +11,7 @@ export const MOST_GROUPS = 1_000;
 /** Any times carry this many. With `fast`, a slow machine did not recover from the lapse of 100 leases. */
 export const FEW_GROUPS = 30;
 /** More groups need at least this heartbeat interval. */
-const LEAST_HEARTBEAT_MS: Millis = 100;
+export const LEAST_HEARTBEAT_MS: Millis = 100;
 const GROUPS_PER_HEARTBEAT_MS = 2;
 
 export function groupsCarriedBy({ heartbeatMs, leaseRenewMs }: Times): number {

@@ -7,7 +7,7 @@
  * - Many groups raise the lower limit.
  */
 
-import { FEW_GROUPS } from '../cluster/group-limit.ts';
+import { FEW_GROUPS, LEAST_HEARTBEAT_MS } from '../cluster/group-limit.ts';
 import type { Delays } from '../cluster/timing.ts';
 import { ASSUMED } from './times.ts';
 
@@ -33,7 +33,10 @@ export const WITNESS_DELAYS: Delays = {
  */
 export function leastDelaysFor(groups: number): Delays {
   if (groups <= FEW_GROUPS) return LEAST_DELAYS;
-  return { ...LEAST_DELAYS, latenessMs: Math.max(200, Math.ceil(groups / 100) * 100) };
+  return {
+    ...LEAST_DELAYS,
+    latenessMs: Math.max(2 * LEAST_HEARTBEAT_MS, Math.ceil(groups / 100) * 100),
+  };
 }
 
 export function nextAssumed(
