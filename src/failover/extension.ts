@@ -5,7 +5,7 @@ import type { GroupState } from '../cluster/state.ts';
 import { nodeView } from '../failure-detection/view.ts';
 import type { Proposal } from './bootstrap.ts';
 import { type Wait, waiting } from './decision.ts';
-import type { PlannerInput } from './planner-input.ts';
+import { groupsInFocus, type PlannerInput } from './planner-input.ts';
 
 /** Null: the lease is not extended. */
 export function waitForExtension(group: GroupState): Wait | null {
@@ -24,7 +24,7 @@ export function waitForExtension(group: GroupState): Wait | null {
 
 /** Ends each disarm that has expired, and reports each disarmed owner that is silent. */
 export function tendDisarmed(input: PlannerInput): readonly Proposal[] {
-  const all = Object.values(input.state.groups).filter(({ disarmed }) => disarmed !== undefined);
+  const all = groupsInFocus(input).filter(({ disarmed }) => disarmed !== undefined);
   const reports = all.flatMap((group) => reportSilence(input, group));
   const expiredByMs = input.wallMs ?? -Infinity;
   const groups = all

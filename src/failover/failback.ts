@@ -13,7 +13,7 @@ import type { Millis, NodeId } from '../lib/ids.ts';
 import { type Decision, nothing, release, waiting } from './decision.ts';
 import { placingOrder, rivalsOf, whereabouts } from './neighbours.ts';
 import { candidatesFor, explain, preference } from './placement.ts';
-import type { PlannerInput } from './planner-input.ts';
+import { groupsInFocus, type PlannerInput } from './planner-input.ts';
 
 const MINUTE_MS = 60_000;
 const DAY_MINUTES = 1_440;
@@ -65,7 +65,7 @@ function keepApart(input: PlannerInput, group: GroupState, owner: NodeId): Decis
   const { group: name } = group.definition;
   const rivals = rivalsOf(input.state, group).filter((one) => whereabouts(one) === owner);
   if (rivals.length === 0) return nothing;
-  const order = placingOrder(Object.values(input.state.groups));
+  const order = placingOrder(groupsInFocus(input));
   const rival = rivals.find((one) => order.indexOf(one.definition.group) < order.indexOf(name));
   if (rival === undefined) return nothing;
   const { group: other } = rival.definition;

@@ -3,6 +3,7 @@ import { groupOf } from '../cluster/queries.ts';
 import type { ClusterState, GroupState } from '../cluster/state.ts';
 import { localGroup, nodeView, type View } from '../failure-detection/view.ts';
 import type { Epoch, GroupId, Millis } from '../lib/ids.ts';
+import { groupsInFocus } from './planner-input.ts';
 
 export type GroupAge = {
   /** When the group's committed state was first seen as it is now, on this node's clock. */
@@ -25,11 +26,11 @@ type Known = GroupAge & {
 export class GroupAges {
   private readonly known = new Map<GroupId, Known>();
 
-  /** Call before every plan. The result changes with the next call. */
-  observe(state: ClusterState, view: View, now: Millis): GroupAgesAt {
-    for (const name of this.known.keys())
+  /** Call before every plan, with its `focus`. The result changes with the next call. */
+  observe(state: ClusterState, view: View, now: Millis, focus?: readonly GroupId[]): GroupAgesAt {
+    for (const name of focus ?? this.known.keys())
       if (groupOf(state, name) === null) this.known.delete(name);
-    for (const group of Object.values(state.groups)) {
+    for (const group of groupsInFocus({ state, focus })) {
       const name = group.definition.group;
       const before = this.known.get(name);
       const idleSinceMs = runsSomewhere(group, view) ? null : (before?.idleSinceMs ?? now);
@@ -41,9 +42,11 @@ export class GroupAges {
   }
 
   /** Call after every plan, with the groups whose owner it takes for gone. */
-  lost(groups: readonly GroupId[], now: Millis): void {
+  lost(groups: readonly GroupId[], now: Millis, focus?: readonly GroupId[]): void {
     const lost = new Set(groups);
-    for (const [name, age] of this.known) {
+    for (const name of focus ?? this.known.keys()) {
+      const age = this.known.get(name);
+      if (age === undefined) continue;
       const lostSinceMs = lost.has(name) ? (age.lostSinceMs ?? now) : null;
       if (lostSinceMs !== age.lostSinceMs) this.known.set(name, { ...age, lostSinceMs });
     }

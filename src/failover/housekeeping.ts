@@ -11,7 +11,7 @@ import { lasts } from '../lib/problems.ts';
 import type { Proposal } from './bootstrap.ts';
 import { tendDisarmed } from './extension.ts';
 import { QUARANTINE } from './placement.ts';
-import { ageOf, type PlannerInput } from './planner-input.ts';
+import { ageOf, groupsInFocus, type PlannerInput } from './planner-input.ts';
 
 const BY = 'expiry';
 
@@ -40,7 +40,7 @@ function raiseLevel({ state, view }: PlannerInput): readonly Proposal[] {
 
 /** A failure that lasts is not forgotten by its own age, or the group would fail so again. */
 function forgetFailures(input: PlannerInput): readonly Proposal[] {
-  return Object.values(input.state.groups).flatMap(({ definition, failures }): Proposal[] => {
+  return groupsInFocus(input).flatMap(({ definition, failures }): Proposal[] => {
     if (failures.length === 0) return [];
     const { group } = definition;
     const { windowMs } = policyOf(definition).failovers;
@@ -76,11 +76,14 @@ function newestOld(
   return old.at(-1)?.epoch ?? null;
 }
 
-function expirePreferences({ state, wallMs = null }: PlannerInput): readonly Proposal[] {
+function expirePreferences(input: PlannerInput): readonly Proposal[] {
+  const { wallMs = null } = input;
   if (wallMs === null) return [];
-  return Object.entries(state.groups).flatMap(([group, { locationPreference }]): Proposal[] => {
-    if (locationPreference === null || wallMs < locationPreference.expiresAtMs) return [];
-    const command = { kind: 'clear-location-preference', group, by: BY } as const;
-    return [{ key: `preference:${group}`, command }];
-  });
+  return groupsInFocus(input).flatMap(
+    ({ definition: { group }, locationPreference }): Proposal[] => {
+      if (locationPreference === null || wallMs < locationPreference.expiresAtMs) return [];
+      const command = { kind: 'clear-location-preference', group, by: BY } as const;
+      return [{ key: `preference:${group}`, command }];
+    },
+  );
 }

@@ -11,7 +11,7 @@ export type MoveRefused = { readonly code: ProblemCode; readonly detail: string 
 
 export type MoveQuestion = {
   readonly state: ClusterState;
-  /** With the asking node in it (`withSelf`). */
+  /** With the asking node in it (`withSelf`). Its reports must cover `withTiedGroups`. */
   readonly view: View;
   /** As the planner has it: what is allowed here must not be refused there. */
   readonly maxFitnessAgeMs: Millis;

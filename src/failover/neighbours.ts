@@ -88,6 +88,20 @@ export function dependentsOf(state: ClusterState, group: GroupId): readonly Grou
   return mapOf(state).dependents.get(group) ?? [];
 }
 
+/** The group, and those that are tied to it by `with`, `apart` or `after`, in either direction. */
+export function withTiedGroups(state: ClusterState, name: GroupId): readonly GroupId[] {
+  const group = groupOf(state, name);
+  if (group === null) return [];
+  const behind = [...followersOf(state, name), ...dependentsOf(state, name)];
+  const rivals = mapOf(state).rivals.get(name) ?? [];
+  return [
+    name,
+    ...leadersOf(group.definition),
+    ...behind.map(({ definition }) => definition.group),
+    ...rivals,
+  ];
+}
+
 /** Groups with a higher priority are placed first. A group is placed after the groups that it depends on. */
 export function placingOrder(groups: readonly GroupState[]): readonly GroupId[] {
   const byPriority = groups

@@ -6,35 +6,50 @@
  */
 import { groupCount } from '../cluster/queries.ts';
 import { beatsBetweenLooks } from '../failure-detection/group-status.ts';
-import type { Millis } from '../lib/ids.ts';
-import type { PlannerInput, PlannerOutput } from './planner.ts';
+import type { GroupId, Millis } from '../lib/ids.ts';
+import type { PlannerInput, PlannerOutput, Waiting } from './planner.ts';
 
-/** Heartbeats between two looks while nothing happens. */
+/** Heartbeats between two whole plans while nothing happens. */
 const CALM_BEATS = 8;
 
 /** Waits that only a command ends. */
 const BY_COMMAND: readonly string[] = ['GROUP_STANDBY', 'IN_MAINTENANCE', 'LEASE_EXTENDED'];
 
+export function waitsForCommand({ code, untilMs }: Waiting): boolean {
+  return untilMs === null && BY_COMMAND.includes(code);
+}
+
+/** The latest time for the next plan over all groups, after such a plan. */
+export function nextWholePlanMs({ now, state, times, appliedOwnTerm }: PlannerInput): Millis {
+  if (!appliedOwnTerm) return now;
+  return now + beatsBetweenLooks(CALM_BEATS, groupCount(state), times) * times.heartbeatMs;
+}
+
+/** When the groups of this plan need the next one. Infinity: only after an event. */
 export function nextLookMs(input: PlannerInput, output: PlannerOutput): Millis {
   const { now, times } = input;
   const soonMs = now + times.heartbeatMs;
   if (!isTold(input, output)) return soonMs;
-  let nextMs =
-    now + beatsBetweenLooks(CALM_BEATS, groupCount(input.state), times) * times.heartbeatMs;
-  for (const { code, untilMs } of output.waiting) {
-    if (untilMs !== null) nextMs = Math.min(nextMs, untilMs > now ? untilMs : soonMs);
-    else if (!BY_COMMAND.includes(code)) return soonMs;
+  let nextMs = Infinity;
+  for (const wait of output.waiting) {
+    const { untilMs } = wait;
+    if (!waitsForCommand(wait))
+      nextMs = Math.min(nextMs, untilMs !== null && untilMs > now ? untilMs : soonMs);
   }
   return nextMs;
 }
 
+export function frozenGroups({ view }: PlannerInput): readonly GroupId[] {
+  const reported = Object.values(view.nodes).flatMap(({ groups }) => groups);
+  return reported.flatMap(({ group, state }) => (state === 'frozen' ? group : []));
+}
+
 /** Whether every change of the plan comes with an event or at a known time. */
-function isTold({ view, appliedOwnTerm }: PlannerInput, output: PlannerOutput): boolean {
+function isTold(input: PlannerInput, output: PlannerOutput): boolean {
   return (
-    appliedOwnTerm &&
+    input.appliedOwnTerm &&
     output.proposals.length + output.refused.length === 0 &&
-    Object.values(view.nodes).every(
-      ({ state, groups }) => state !== 'suspect' && groups.every((one) => one.state !== 'frozen'),
-    )
+    Object.values(input.view.nodes).every(({ state }) => state !== 'suspect') &&
+    frozenGroups(input).length === 0
   );
 }

@@ -10,7 +10,7 @@ import type { GroupState } from '../cluster/state.ts';
 import { nodeView } from '../failure-detection/view.ts';
 import type { Millis, NodeId } from '../lib/ids.ts';
 import { type Decision, waiting } from './decision.ts';
-import { ageOf, type PlannerInput } from './planner-input.ts';
+import { ageOf, groupsInFocus, type PlannerInput } from './planner-input.ts';
 
 /** Groups that a node may be asked to start or to stop within the window. */
 export const BATCH = 16;
@@ -29,7 +29,7 @@ export class Pace {
   constructor(input: PlannerInput) {
     this.#input = input;
     this.#proposed = [...input.inFlight].filter((key) => UNDER_WAY.test(key)).length;
-    for (const { definition, phase, owner } of Object.values(input.state.groups)) {
+    for (const { definition, phase, owner } of groupsInFocus(input)) {
       if (owner === null || phase === 'serving') continue;
       const { changedMs } = ageOf(input, definition.group);
       if (input.now - changedMs < WINDOW_MS) this.#count(owner);

@@ -1,8 +1,8 @@
 /** All that one plan depends on: the committed state, the leader's view, its grants, and the configured times. */
 
 import type { GroupDefinition, Member, VolumeDefinition } from '../cluster/definition.ts';
-import { groupCount } from '../cluster/queries.ts';
-import type { ClusterState } from '../cluster/state.ts';
+import { groupCount, groupOf } from '../cluster/queries.ts';
+import type { ClusterState, GroupState } from '../cluster/state.ts';
 import type { WantedTimes } from '../cluster/timing.ts';
 import { piecesFor } from '../failure-detection/group-status.ts';
 import type { View } from '../failure-detection/view.ts';
@@ -22,6 +22,8 @@ export type PlannerTimes = {
 
 export type PlannerInput = {
   readonly state: ClusterState;
+  /** The plan looks only at these groups, and the view may leave the others out (`focus.ts`). Missing: all. */
+  readonly focus?: readonly GroupId[] | undefined;
   readonly self: NodeId;
   readonly incarnation: number;
   readonly now: Millis;
@@ -49,6 +51,13 @@ export type PlannerInput = {
   /** Wall clock, milliseconds since 1970, for what operators say in times of the day; null: unknown. */
   readonly wallMs?: Millis | null;
 };
+
+export function groupsInFocus({
+  state,
+  focus,
+}: Pick<PlannerInput, 'state' | 'focus'>): readonly GroupState[] {
+  return focus?.flatMap((name) => groupOf(state, name) ?? []) ?? Object.values(state.groups);
+}
 
 /** After this many detection times a leader stops waiting for nodes that it has never heard. */
 export const BOOT_GRACE_DETECTIONS = 10;

@@ -22,7 +22,7 @@ import { placingOrder } from './neighbours.ts';
 import { Pace } from './pace.ts';
 import { planOwned, planReleasing } from './plan-owned.ts';
 import { planUnowned } from './plan-unowned.ts';
-import type { PlannerInput } from './planner-input.ts';
+import { groupsInFocus, type PlannerInput } from './planner-input.ts';
 import { judgeOwner } from './recovery.ts';
 import { waitForFence } from './volumes.ts';
 
@@ -68,7 +68,8 @@ export function plan(input: PlannerInput): PlannerOutput {
 
   const waits = new Map<GroupId, Waiting>();
   const pace = new Pace(input);
-  for (const name of placingOrder(Object.values(input.state.groups))) {
+  const groups = groupsInFocus(input);
+  for (const name of placingOrder(groups)) {
     const group = groupOf(current.state, name);
     if (group === null) continue;
     const wanted = pace.hold(planGroup(current, group, bootstrapping), group);
@@ -81,14 +82,14 @@ export function plan(input: PlannerInput): PlannerOutput {
   if (!bootstrapping) for (const proposal of housekeeping(input)) attempt(proposal);
   return {
     proposals: proposals.filter(({ key }) => !input.inFlight.has(key)),
-    waiting: Object.keys(input.state.groups).flatMap((name) => waits.get(name) ?? []),
+    waiting: groups.flatMap(({ definition }) => waits.get(definition.group) ?? []),
     refused,
     lost: lostGroups(input),
   };
 }
 
 function lostGroups(input: PlannerInput): readonly GroupId[] {
-  return Object.values(input.state.groups).flatMap((group) => {
+  return groupsInFocus(input).flatMap((group) => {
     if (group.owner === null) return [];
     const gone = judgeOwner(input, group, group.owner).kind === 'gone';
     return gone ? [group.definition.group] : [];

@@ -10,7 +10,7 @@
  */
 import type { Evidence } from '../cluster/command.ts';
 import { assertDefined } from '../lib/assert.ts';
-import type { Interconnect, Millis, NodeId } from '../lib/ids.ts';
+import type { GroupId, Interconnect, Millis, NodeId } from '../lib/ids.ts';
 import type { Heartbeat, LinkState } from './heartbeat.ts';
 import type { LinkOptions, LinkWatch } from './link-watch.ts';
 import { PauseWitnesses } from './pause-witnesses.ts';
@@ -67,8 +67,8 @@ export type DetectorEffect =
     }
   /** The last live peer that still heard this silent node no longer does. */
   | { readonly kind: 'unheard'; readonly node: NodeId }
-  /** The node's report about its groups has changed. */
-  | { readonly kind: 'said'; readonly node: NodeId }
+  /** The node's report about these groups has changed. */
+  | { readonly kind: 'said'; readonly node: NodeId; readonly groups: readonly GroupId[] }
   /** Abort the connection and dial again; once for each silence. */
   | { readonly kind: 'reset-link'; readonly node: NodeId; readonly over: Interconnect }
   | { readonly kind: 'probe'; readonly node: NodeId; readonly over: Interconnect }
@@ -135,11 +135,12 @@ export class FailureDetector {
     return true;
   }
 
-  view(now: Millis): View {
+  /** `only`: the reports of the nodes leave the other groups out. */
+  view(now: Millis, only?: readonly GroupId[]): View {
     const { self } = this.options;
     const nodes: Record<NodeId, NodeView> = {};
     for (const [node, peer] of this.peers) {
-      nodes[node] = peer.view(self, this.heardByOthers(peer), now);
+      nodes[node] = peer.view(self, this.heardByOthers(peer), now, only);
     }
     return { self, nodes, hears: this.hears() };
   }
@@ -218,8 +219,9 @@ export class FailureDetector {
     const wasAlone = !this.allWell && this.hears().length === 0;
     const what = peer.heard(over, heartbeat, now);
     if (what === 'stale') return;
-    if (what === 'said') this.effects.push({ kind: 'said', node: peer.node });
     if (what === 'new-life') this.nodeChanged(peer, 'the daemon there has restarted', now);
+    else if (what.said.length > 0)
+      this.effects.push({ kind: 'said', node: peer.node, groups: what.said });
     this.compareClock(peer, heartbeat, wasAlone, now);
   }
 

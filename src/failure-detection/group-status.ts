@@ -1,28 +1,33 @@
 /**
- * Sends a node's report about its groups in rounds, so that most heartbeats stay small.
+ * Sends a node's report about its groups, so that most heartbeats stay small.
  *
- * A round is cut into pieces that fit a heartbeat. Two rounds follow each change, and more come at growing intervals.
- * The receiver replaces a report only by a newer, complete one, so a lost piece spoils only its round.
+ * - A change of one group travels as *news*, in each of the next ten heartbeats.
+ * - The whole report travels in *rounds*, cut into pieces that fit a heartbeat. Two rounds follow a change that is too
+ *   large for news, and more come at growing intervals. A lost piece spoils only its round.
  */
-import type { Millis } from '../lib/ids.ts';
-import type { Fitness, Heartbeat, LocalGroup, Piece } from './heartbeat.ts';
+import type { GroupId, Millis } from '../lib/ids.ts';
+import type { Fitness, GroupNews, Heartbeat, LocalGroup, Piece } from './heartbeat.ts';
 
 export type GroupStatus = Pick<Heartbeat, 'fitness' | 'groups'>;
+type Said = GroupStatus & Pick<Heartbeat, 'news'> & { readonly piece: Piece };
 
 /** Entries of each kind; with the longest names that there are they fit into one heartbeat. */
 const PIECE_LENGTH = 100;
 /** The receiver holds a whole round in memory, so it ignores a report about more than 6400 groups. */
 const MOST_PIECES = 64;
+const MOST_GROUPS = MOST_PIECES * PIECE_LENGTH;
+/** Groups in the news of one heartbeat. */
+const MOST_NEWS = 32;
 /** A full connection drops a heartbeat. */
-const ROUNDS_OF_NEWS = 2;
-/** From the beginning of the last round of news to that of the first repetition. */
+const ROUNDS_AFTER_CHANGE = 2;
+/** How long news lasts, and the shortest time between the beginnings of two regular rounds. */
 const REPEAT_BEATS = 10;
 
-/** Building a report costs work for each group, so the sender reads it only when a round begins. */
 export type GroupStatusSource = {
-  /** Changes whenever the report does, except for its ages and the states of resources. */
+  /** A change of this text changes what the report says about all groups. */
   readonly revision: string;
-  readonly read: () => GroupStatus;
+  /** Without `only`, it costs work for each group. */
+  readonly read: (only?: readonly GroupId[]) => GroupStatus;
 };
 
 type RoundTimes = { readonly heartbeatMs: Millis; readonly fitnessIntervalMs: Millis };
@@ -45,23 +50,52 @@ export class GroupStatusSender {
   private of = 0;
   private told: GroupStatus = { fitness: [], groups: [] };
   private toldMs: Millis = 0;
-  private roundsDue = ROUNDS_OF_NEWS;
+  private roundsDue = ROUNDS_AFTER_CHANGE;
   private beats = 0;
   private repeatBeats = REPEAT_BEATS;
   private revision: string | null = null;
+  /** For how many more heartbeats each group is news. */
+  private readonly news = new Map<GroupId, number>();
 
   /** Repeats the report for a peer that may not know it. */
   again(): void {
-    this.roundsDue = ROUNDS_OF_NEWS;
+    this.roundsDue = ROUNDS_AFTER_CHANGE;
+  }
+
+  /** The group stays news until the current round has ended, because that round says something older. */
+  changed(group: GroupId): void {
+    if (this.news.size >= MOST_NEWS && !this.news.has(group)) this.again();
+    else this.news.set(group, Math.max(REPEAT_BEATS, this.of - this.at));
   }
 
   /** What the next heartbeat says. */
-  next(
-    source: GroupStatusSource,
-    times: RoundTimes,
-    now: Millis,
-  ): GroupStatus & { readonly piece: Piece } {
-    if (source.revision !== this.revision) this.roundsDue = ROUNDS_OF_NEWS;
+  next(source: GroupStatusSource, times: RoundTimes, now: Millis): Said {
+    const piece = this.nextPiece(source, times, now);
+    return this.news.size === 0 ? piece : { ...piece, news: this.nextNews(source) };
+  }
+
+  /** An empty piece, for a heartbeat that goes to only some peers. */
+  nothing(): Said {
+    return { fitness: [], groups: [], piece: { round: this.round, at: 0, of: 0 } };
+  }
+
+  private nextNews(source: GroupStatusSource): readonly GroupNews[] {
+    const names = [...this.news.keys()];
+    for (const [group, beats] of this.news) {
+      if (beats > 1) this.news.set(group, beats - 1);
+      else this.news.delete(group);
+    }
+    return names.map((group) => {
+      const {
+        fitness: [fitness],
+        groups: [local],
+      } = source.read([group]);
+      return { group, ...(fitness && { fitness }), ...(local && { local }) };
+    });
+  }
+
+  private nextPiece(source: GroupStatusSource, times: RoundTimes, now: Millis): Said {
+    if (source.revision !== this.revision) this.roundsDue = ROUNDS_AFTER_CHANGE;
     this.revision = source.revision;
     this.beats += 1;
     if (this.at === this.of) {
@@ -78,11 +112,6 @@ export class GroupStatusSender {
       groups: this.told.groups.slice(from, from + PIECE_LENGTH),
       piece,
     };
-  }
-
-  /** An empty piece, for a heartbeat that goes to only some peers. */
-  nothing(): GroupStatus & { readonly piece: Piece } {
-    return { fitness: [], groups: [], piece: { round: this.round, at: 0, of: 0 } };
   }
 
   /** A change does not interrupt a round, or frequent changes would let no round finish. */
@@ -105,64 +134,80 @@ export class GroupStatusSender {
 const WHOLE: Piece = { round: 0, at: 0, of: 1 };
 
 type Verified = Omit<Fitness, 'ageMs'> & { readonly verifiedMs: Millis };
-type Known = { readonly fitness: readonly Verified[]; readonly groups: readonly LocalGroup[] };
+/** What a peer has said about one group. */
+type Entry = { readonly fitness?: Verified | undefined; readonly local?: LocalGroup | undefined };
+type Report = Map<GroupId, Entry>;
 
 /** The receiver's side, of one life of one peer. */
 export class GroupStatusReceiver {
-  private known: Known = { fitness: [], groups: [] };
-  private building: (Known & { readonly round: number; readonly next: number }) | null = null;
+  private known: Report = new Map();
+  private building: {
+    readonly report: Report;
+    readonly round: number;
+    readonly next: number;
+  } | null = null;
 
-  /** Returns whether the report has changed. */
-  hear({ fitness, groups, piece = WHOLE }: Heartbeat, now: Millis): boolean {
-    const { round, at, of } = piece;
-    if (of === 0 || of > MOST_PIECES) return false;
-    if (of > 1 && Math.max(fitness.length, groups.length) > PIECE_LENGTH) return false;
-    const said = {
-      fitness: fitness.map(({ ageMs, ...one }) => ({ ...one, verifiedMs: now - ageMs })),
-      groups,
-    };
-    const before = at === 0 ? { fitness: [], groups: [], round, next: 0 } : this.building;
-    this.building = null;
-    if (before === null || before.round !== round || before.next !== at) return false;
-    const soFar = {
-      fitness: [...before.fitness, ...said.fitness],
-      groups: [...before.groups, ...said.groups],
-    };
-    if (at + 1 < of) {
-      this.building = { ...soFar, round, next: at + 1 };
-      return false;
+  /** Returns the groups about which the peer now says something else. */
+  hear(heartbeat: Heartbeat, now: Millis): readonly GroupId[] {
+    const before = this.known;
+    const whole = this.collect(heartbeat, now);
+    const news = (heartbeat.news ?? []).slice(0, MOST_NEWS);
+    const named = news.map(({ group }) => group);
+    const names = new Set(whole === null ? named : [...named, ...before.keys(), ...whole.keys()]);
+    const earlier = Array.from(names, (group) => [group, before.get(group)] as const);
+    this.known = whole ?? before;
+    for (const { group, fitness, local } of news) {
+      this.known.delete(group);
+      if ((fitness ?? local) === undefined || this.known.size >= MOST_GROUPS) continue;
+      this.known.set(group, { fitness: fitness && verified(fitness, now), local });
     }
-    const isNews = !isSame(this.known, soFar);
-    this.known = soFar;
-    return isNews;
+    return earlier.flatMap(([group, entry]) => (isSame(entry, this.known.get(group)) ? [] : group));
   }
 
-  words(now: Millis): GroupStatus {
-    const { fitness, groups } = this.known;
+  /** `only`: leaves the other groups out. */
+  words(now: Millis, only?: readonly GroupId[]): GroupStatus {
+    const entries = only?.flatMap((group) => this.known.get(group) ?? []) ?? [
+      ...this.known.values(),
+    ];
     return {
-      fitness: fitness.map(({ verifiedMs, ...one }) => ({ ...one, ageMs: now - verifiedMs })),
-      groups,
+      fitness: entries.flatMap(({ fitness }) => (fitness === undefined ? [] : aged(fitness, now))),
+      groups: entries.flatMap(({ local }) => local ?? []),
     };
+  }
+
+  /** Returns the whole report if this piece completes it. */
+  private collect({ fitness, groups, piece = WHOLE }: Heartbeat, now: Millis): Report | null {
+    const { round, at, of } = piece;
+    if (of === 0 || of > MOST_PIECES) return null;
+    if (of > 1 && Math.max(fitness.length, groups.length) > PIECE_LENGTH) return null;
+    const building =
+      at === 0 ? { report: new Map<GroupId, Entry>(), round, next: 0 } : this.building;
+    this.building = null;
+    if (building === null || building.round !== round || building.next !== at) return null;
+    const { report } = building;
+    for (const one of fitness)
+      report.set(one.group, { ...report.get(one.group), fitness: verified(one, now) });
+    for (const local of groups) report.set(local.group, { ...report.get(local.group), local });
+    if (at + 1 >= of) return report;
+    this.building = { report, round, next: at + 1 };
+    return null;
   }
 }
 
-type Ageless = {
-  readonly fitness: readonly Omit<Fitness, 'ageMs'>[];
-  readonly groups: readonly LocalGroup[];
-};
+function verified({ group, fit, code, ageMs }: Fitness, now: Millis): Verified {
+  return { group, fit, code, verifiedMs: now - ageMs };
+}
 
-/** Ignores the ages, which always grow. */
-function isSame(one: Ageless, other: Ageless): boolean {
+function aged({ group, fit, code, verifiedMs }: Verified, now: Millis): Fitness {
+  return { group, fit, code, ageMs: now - verifiedMs };
+}
+
+/** Ignores the age of the fitness and the states of the resources. */
+function isSame(one: Entry = {}, other: Entry = {}): boolean {
   return (
-    one.fitness.length === other.fitness.length &&
-    one.groups.length === other.groups.length &&
-    one.fitness.every((a, i) => {
-      const b = other.fitness[i];
-      return a.group === b?.group && a.fit === b.fit && a.code === b.code;
-    }) &&
-    one.groups.every((a, i) => {
-      const b = other.groups[i];
-      return a.group === b?.group && a.epoch === b.epoch && a.state === b.state;
-    })
+    one.fitness?.fit === other.fitness?.fit &&
+    one.fitness?.code === other.fitness?.code &&
+    one.local?.epoch === other.local?.epoch &&
+    one.local?.state === other.local?.state
   );
 }

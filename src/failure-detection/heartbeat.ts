@@ -31,6 +31,14 @@ const localGroup = z.object({
 /** What a node really does for a group. The committed state may differ. */
 export type LocalGroup = Readonly<z.infer<typeof localGroup>>;
 
+const groupNews = z.object({
+  group: id,
+  fitness: fitness.optional(),
+  local: localGroup.optional(),
+});
+/** All that a node has to say about one group now. A missing part is gone from its report. */
+export type GroupNews = Readonly<z.infer<typeof groupNews>>;
+
 // The receiver collects all pieces of a round, so their number needs a bound.
 const piece = z.object({ round: counter, at: counter, of: counter.max(4_096) });
 /** One part of a node's report about its groups. `of` is 0 when there is no news. */
@@ -68,7 +76,14 @@ export const heartbeatSchema = z.object({
   witnessProblem: id.optional(),
   /** Which part of `fitness` and `groups` this is. Missing: both are complete. */
   piece: piece.optional(),
+  /** The groups that have changed lately. This is newer than any piece. */
+  news: list(groupNews).optional(),
   /** The highest feature level that the sender knows (`cluster/level.ts`). */
   level: counter,
 });
 export type Heartbeat = Readonly<z.infer<typeof heartbeatSchema>>;
+
+/** The groups that this heartbeat reports as running on its sender. It need not name them all. */
+export function runsIn({ groups, news = [] }: Heartbeat): readonly LocalGroup[] {
+  return [...groups, ...news.flatMap(({ local }) => local ?? [])];
+}

@@ -1,13 +1,14 @@
 /** Watches one peer on all interconnects. A node is as alive as its best link. Only its methods change its fields. */
 import { assertDefined } from '../lib/assert.ts';
-import type { Interconnect, Millis, NodeId } from '../lib/ids.ts';
+import type { GroupId, Interconnect, Millis, NodeId } from '../lib/ids.ts';
 import { GroupStatusReceiver } from './group-status.ts';
 import type { Heartbeat, LinkState } from './heartbeat.ts';
 import { type LinkOptions, LinkWatch } from './link-watch.ts';
 import { PeerClock } from './peer-clock.ts';
 import type { LinkView, NodeView } from './view.ts';
 
-export type Hearing = 'stale' | 'heard' | 'said' | 'new-life';
+/** `said`: the groups about which the peer now says something else. */
+export type Hearing = 'stale' | 'new-life' | { readonly said: readonly GroupId[] };
 
 /** Earlier lives of a daemon whose stragglers may still arrive. */
 const REMEMBERED_LIVES = 8;
@@ -61,7 +62,7 @@ export class PeerWatch {
   }
 
   /**
-   * `stale`: a duplicate, or from an earlier incarnation. `said`: the report about the groups has changed.
+   * `stale`: a duplicate, or from an earlier incarnation.
    * Incarnations may arrive out of order, so an earlier one is accepted again when the newer one falls silent.
    */
   heard(over: Interconnect, heartbeat: Heartbeat, now: Millis): Hearing {
@@ -70,11 +71,10 @@ export class PeerWatch {
     const newLife = this.incarnation !== null && this.incarnation !== incarnation;
     if (this.incarnation !== incarnation) this.begin(incarnation);
     if (!assertDefined(this.links.get(over), over).heard(sequence, now)) return 'stale';
-    if (this.newest === null || this.newest.sequence < sequence) {
-      this.newest = heartbeat;
-      if (this.groups.hear(heartbeat, now) && !newLife) return 'said';
-    }
-    return newLife ? 'new-life' : 'heard';
+    if (this.newest !== null && this.newest.sequence >= sequence) return { said: [] };
+    this.newest = heartbeat;
+    const said = this.groups.hear(heartbeat, now);
+    return newLife ? 'new-life' : { said };
   }
 
   forgetClock(): void {
@@ -97,7 +97,7 @@ export class PeerWatch {
     return heardMs === null ? null : now - heardMs;
   }
 
-  view(self: NodeId, heardByOthers: boolean, now: Millis): NodeView {
+  view(self: NodeId, heardByOthers: boolean, now: Millis, only?: readonly GroupId[]): NodeView {
     const links: Record<Interconnect, LinkView> = {};
     for (const [over, link] of this.links) {
       const silentMs = link.heardMs === null ? null : now - link.heardMs;
@@ -112,7 +112,7 @@ export class PeerWatch {
       links,
       silentMs: this.silentMs(now),
       heardByOthers,
-      ...this.groups.words(now),
+      ...this.groups.words(now, only),
       lateMs: this.newest?.lateMs ?? 0,
       ...(this.newest?.witnessProblem && { witnessProblem: this.newest.witnessProblem }),
       level: this.newest?.level,

@@ -24,6 +24,7 @@ import {
   LONGEST_STAY_MS,
   type ToGuardian,
 } from './messages.ts';
+import { undoEssential, undoRest } from './undo-steps.ts';
 
 type Single = Exclude<ToGuardian, Arm>;
 type Renew = Extract<ToGuardian, { kind: 'renew' }>;
@@ -33,7 +34,6 @@ type Disarm = Extract<ToGuardian, { kind: 'disarm' }>;
 /** Why the guardian refuses, by group. */
 type Reasons = Map<GroupId, string>;
 type Overdue = Pick<Arm, 'group' | 'epoch' | 'downByMs'> & { readonly left: readonly string[] };
-type UndoFailure = { readonly item: Teardown; readonly reason: string };
 
 export type GuardianOptions = {
   readonly clusterId: string;
@@ -51,22 +51,6 @@ export type GuardianOptions = {
   /** Stores the teardown lists before they are acknowledged, in case this process dies (`left-over.ts`). */
   readonly remember?: (groups: readonly LeftOverGroup[]) => void;
 };
-
-/** A step that fails may succeed later: a process that waits in the kernel dies late. */
-const ATTEMPTS = 50;
-const RETRY_AFTER_MS: Millis = 200;
-
-/**
- * The steps that the proof waits for. The others can be slow, and what they remove is harmless: a mount or map of a
- * fenced disk, a device without an address, a drop-in of a stopped unit.
- */
-const isEssential = ({ kind }: Teardown) =>
-  kind !== 'unmount-lazily' &&
-  kind !== 'remove-maps' &&
-  kind !== 'delete-link' &&
-  kind !== 'remove-drop-in';
-/** Addresses are blocked first, because clients can see them. */
-const rankOf = ({ kind }: Teardown) => (kind === 'block-address' ? 0 : 1);
 
 export class Guardian {
   readonly #options: GuardianOptions;
@@ -117,7 +101,7 @@ export class Guardian {
    */
   hear(messages: readonly ToGuardian[]): void {
     for (const message of messages) {
-      if (message.kind === 'disarm' || message.kind === 'tear-down') continue;
+      if (!('downByMs' in message)) continue;
       if (message.kind === 'renew-common' && !message.subjects) this.#heardCommon = message;
       for (const [group, epoch] of subjectsOf(message)) {
         this.#heard.set(group, { epoch, message });
@@ -133,6 +117,7 @@ export class Guardian {
       if (Array.isArray(batch)) await this.#arm(batch);
       else if (batch.kind === 'renew') await this.#arm([batch]);
       else if (batch.kind === 'renew-common') await this.#renewCommon(batch);
+      else if (batch.kind === 'leave-common') await this.#leaveCommon(batch.group);
       else if (batch.kind === 'tear-down') this.tearDown(batch);
       else this.#disarm(batch);
     }
@@ -177,8 +162,8 @@ export class Guardian {
 
   /** A refusal needs no line in the log. The daemon then renews each group separately, which shows the fault. */
   async #renewCommon(message: RenewCommon): Promise<void> {
-    const { requestId, subjects } = message;
-    if (subjects !== undefined) this.#beginCommon(subjects);
+    const { requestId } = message;
+    this.#joinCommon(message);
     const reason = await this.#openCommon(message);
     this.#options.tell(
       reason === null ? { kind: 'armed', requestId } : { kind: 'refused', requestId, reason },
@@ -186,16 +171,28 @@ export class Guardian {
     this.#answered(message);
   }
 
-  /** Begins none unless each group is armed in its epoch. */
-  #beginCommon(subjects: Renew['subjects']): void {
-    this.#endCommon();
-    const arms = subjects.flatMap(([group, epoch]) => {
+  /** Ends the common lease unless each new group is armed in its epoch. */
+  #joinCommon(message: RenewCommon): void {
+    if (message.subjects !== undefined) {
+      this.#endCommon();
+      this.#common = new CommonGuard();
+    }
+    for (const [group, epoch] of subjectsOf(message)) {
       const armed = this.#armed.get(group);
-      return armed?.epoch === epoch ? [armed] : [];
-    });
-    if (arms.length < subjects.length) return;
-    for (const { group } of arms) this.#armed.delete(group);
-    this.#common = new CommonGuard(arms);
+      if (armed?.epoch !== epoch) this.#endCommon();
+      else if (this.#common !== null && this.#armed.delete(group)) this.#common.add(armed);
+    }
+  }
+
+  /** The next common renewal no longer opens the group's addresses, so they need their own timeout first. */
+  async #leaveCommon(group: GroupId): Promise<void> {
+    const arm = this.#common?.remove(group);
+    if (!arm) return;
+    this.#armed.set(group, arm);
+    this.#wakeWatchFor(arm);
+    const reasons: Reasons = new Map();
+    await this.#openFilter([arm], reasons);
+    if (reasons.size > 0) this.#endCommon();
   }
 
   /** Returns the reason for a refusal, or null. */
@@ -204,13 +201,11 @@ export class Guardian {
     if (common === null) return 'it knows no common lease';
     if (message.downByMs <= this.#options.clock.now()) return 'its deadline has passed';
     try {
-      await this.#options.filter.openCommon(common.addresses, message.serveUntilMs);
+      await common.renew(this.#options.filter, message);
     } catch (error) {
       return `packet filter: ${String(error)}`;
     }
-    if (this.#common !== common) return 'torn down meanwhile';
-    common.renew(message);
-    return null;
+    return this.#common === common ? null : 'torn down meanwhile';
   }
 
   /** Each group of the common lease has its own deadline again. */
@@ -408,13 +403,12 @@ export class Guardian {
   async #undoAll(arm: Arm): Promise<void> {
     const { group, epoch } = arm;
     this.#options.log(`tearing down ${group} epoch ${epoch}`);
-    const essential = arm.teardown.filter(isEssential).toSorted((a, b) => rankOf(a) - rankOf(b));
-    const failures = await this.#undoUntilDone(essential);
+    const failures = await undoEssential(arm.teardown, this.#options);
     const name = `${group}/${epoch}`;
     if (failures.length === 0) this.#overdue.delete(name);
     else this.#overdue.set(name, { ...arm, left: failures.map(({ item }) => item.kind) });
     if (failures.length === 0) this.#publish(arm);
-    const rest = await this.#undoOnce(arm.teardown.filter((item) => !isEssential(item)));
+    const rest = await undoRest(arm.teardown, this.#options);
     const all = [...failures, ...rest].map(({ item, reason }) => `${item.kind}: ${reason}`);
     for (const failure of all) this.#options.log(`${group}: ${failure}`);
     if (all.length === 0) this.#forget(group);
@@ -443,26 +437,6 @@ export class Guardian {
     this.#background.add(done);
   }
 
-  async #undoUntilDone(items: readonly Teardown[]): Promise<readonly UndoFailure[]> {
-    let failures = await this.#undoOnce(items);
-    for (let attempt = 1; attempt < ATTEMPTS && failures.length > 0; attempt += 1) {
-      await this.#options.clock.after(RETRY_AFTER_MS);
-      failures = await this.#undoOnce(failures.map(({ item }) => item));
-    }
-    return failures;
-  }
-
-  /** Tries every step in order, even after a failure. */
-  async #undoOnce(items: readonly Teardown[]): Promise<readonly UndoFailure[]> {
-    const failures: UndoFailure[] = [];
-    for (const item of items) {
-      await this.#options.undo(item).catch((error: unknown) => {
-        failures.push({ item, reason: String(error) });
-      });
-    }
-    return failures;
-  }
-
   #publish({ group, epoch, secret, publishTo }: Arm): void {
     const { clusterId, publish } = this.#options;
     const proof = { kind: 'torn-down', clusterId, group, epoch, secret } as const;
@@ -471,7 +445,8 @@ export class Guardian {
 }
 
 function subjectsOf(message: Renewal): Renew['subjects'] {
-  return message.kind === 'arm' ? [[message.group, message.epoch]] : (message.subjects ?? []);
+  if (message.kind === 'arm') return [[message.group, message.epoch]];
+  return message.kind === 'renew' ? message.subjects : (message.subjects ?? message.joined ?? []);
 }
 
 /**

@@ -5,6 +5,8 @@
 import type { Epoch, GroupId, Millis } from '../lib/ids.ts';
 import type { Teardown } from '../system/teardown.ts';
 
+type Subjects = readonly (readonly [group: GroupId, epoch: Epoch])[];
+
 export type ToGuardian =
   /**
    * Sets the teardown list and the deadlines of a group. The packet filter lets `addresses` pass until `serveUntilMs`.
@@ -36,19 +38,23 @@ export type ToGuardian =
       readonly requestId: number;
       readonly serveUntilMs: Millis;
       readonly downByMs: Millis;
-      readonly subjects: readonly (readonly [group: GroupId, epoch: Epoch])[];
+      readonly subjects: Subjects;
     }
   /**
-   * Sets new deadlines for all groups of the common lease, or for none. The answer is `armed` or `refused`. Without
-   * `subjects`, it means the groups of the last such message. Any other message about one of them ends that list.
+   * Sets new deadlines for all groups of the common lease, or for none. The answer is `armed` or `refused`.
+   * `subjects` begins a new list, and `joined` adds to the current one. Any other message about a listed group ends the
+   * list, except for `leave-common`.
    */
   | {
       readonly kind: 'renew-common';
       readonly requestId: number;
       readonly serveUntilMs: Millis;
       readonly downByMs: Millis;
-      readonly subjects?: readonly (readonly [group: GroupId, epoch: Epoch])[];
+      readonly subjects?: Subjects;
+      readonly joined?: Subjects;
     }
+  /** Takes a group off that list. It keeps its deadlines. */
+  | { readonly kind: 'leave-common'; readonly group: GroupId }
   | {
       readonly kind: 'disarm';
       readonly requestId: number;

@@ -81,7 +81,9 @@ const isMessage = oneOf<ToGuardian | ArmedVolume>({
     serveUntilMs: number,
     downByMs: number,
     subjects: optional(list(subject)),
+    joined: optional(list(subject)),
   },
+  'leave-common': { group: text },
   disarm: { requestId: number, group: text, epoch: number },
 });
 

@@ -8,7 +8,9 @@
  * A lease runs for at most L(1 + 2ρ) + ε after the horizon or this leader's latest grant. One ρ covers the owner's
  * clock. The other covers the clock of the next owner, which counts the last part of the wait.
  *
- * A node's calm groups have one common lease. The ledger keeps its list, and one time for all grants in it.
+ * A node's calm groups have one common lease. The ledger keeps its newest list, and one time for all grants in it.
+ * A request that names an older list counts for the newest one. That is safe, because the owner uses such a grant
+ * only for the groups that have stayed in the list since.
  *
  * The driver makes the quorum round; README.md lists its duties.
  */
@@ -34,10 +36,24 @@ export type GrantRefused = {
   readonly newestEpoch: Epoch;
 };
 
+/** Names one list of a common lease. Each daemon numbers its lists from 1. */
+export type ListId = {
+  readonly from: NodeId;
+  readonly incarnation: number;
+  readonly number: number;
+};
+
+type Subjects = readonly (readonly [GroupId, Epoch])[];
+/** Each group that has joined or left since the list with the number `since`. */
+type ListChange = {
+  readonly since: number;
+  readonly joined: Subjects;
+  readonly left: readonly GroupId[];
+};
+
 type Common = {
-  /** The owner never uses an id for two lists. */
-  readonly id: string;
-  readonly epochs: ReadonlyMap<GroupId, Epoch>;
+  id: ListId;
+  readonly epochs: Map<GroupId, Epoch>;
   /** When the latest request that was granted had come. */
   grantedMs: Millis | null;
   /** In this state each group may get a lease, and none was closed since. */
@@ -111,24 +127,32 @@ export class LeaseLedger {
     this.forget(ofGroup, receivedMs);
   }
 
-  /** Notes the groups of a node's common lease. The grants of its earlier one still count. */
-  listCommon(from: NodeId, id: string, subjects: Iterable<readonly [GroupId, Epoch]>): void {
-    const earlier = this.commons.get(from);
-    if (earlier?.id === id) return;
-    if (earlier !== undefined && earlier.grantedMs !== null) {
-      for (const [group, epoch] of earlier.epochs) this.granted(group, epoch, earlier.grantedMs);
-    }
-    this.commons.set(from, { id, epochs: new Map(subjects), grantedMs: null, allowedIn: null });
+  /** Notes the groups of a node's common lease. The grants of its earlier list still count. */
+  listCommon(id: ListId, subjects: Subjects): void {
+    if (this.commonSince(id) !== null) return;
+    const earlier = this.commons.get(id.from);
+    if (earlier !== undefined) this.unlist(earlier, [...earlier.epochs.keys()]);
+    this.commons.set(id.from, { id, epochs: new Map(subjects), grantedMs: null, allowedIn: null });
+  }
+
+  /** As `listCommon`. It does nothing if the ledger lacks the list that has changed. */
+  changeCommon(id: ListId, { since, joined, left }: ListChange): void {
+    const common = this.commonSince({ ...id, number: since });
+    if (common === null || common.id.number >= id.number) return;
+    this.unlist(common, [...left, ...joined.map(([group]) => group)]);
+    for (const [group, epoch] of joined) common.epochs.set(group, epoch);
+    common.id = id;
+    common.allowedIn = null;
   }
 
   /** Succeeds only if `mayGrant` does for each listed group. It looks at them again only after a change. */
-  mayGrantCommon(from: NodeId, id: string, state: ClusterState): Result<null, GrantRefused> {
-    const common = this.commons.get(from);
+  mayGrantCommon(id: ListId, state: ClusterState): Result<null, GrantRefused> {
+    const common = this.commonSince(id);
     if (this.horizonMs === null) return failure({ code: 'NOT_LEADER', newestEpoch: 0 });
-    if (common?.id !== id) return failure({ code: 'UNKNOWN_GROUP', newestEpoch: 0 });
+    if (common === null) return failure({ code: 'UNKNOWN_GROUP', newestEpoch: 0 });
     if (common.allowedIn === state.groups) return success(null);
     for (const [group, epoch] of common.epochs) {
-      const may = this.mayGrant(group, epoch, state, from);
+      const may = this.mayGrant(group, epoch, state, id.from);
       if (!may.ok) return failure({ code: may.error.code, newestEpoch: 0 });
     }
     common.allowedIn = state.groups;
@@ -178,6 +202,21 @@ export class LeaseLedger {
     const grants = unfinished.flatMap(({ epoch }) => this.lastGrantMs(name, epoch) ?? []);
     const latest = Math.max(this.horizonMs ?? now, ...grants);
     return Math.max(0, latest + this.longestLeaseMs - now);
+  }
+
+  /** The node's common lease, if its list is this one or a later one of the same daemon. */
+  private commonSince({ from, incarnation, number }: ListId): Common | null {
+    const common = this.commons.get(from);
+    return common?.id.incarnation === incarnation && common.id.number >= number ? common : null;
+  }
+
+  /** Each group keeps the last common grant as its own. */
+  private unlist({ epochs, grantedMs }: Common, groups: readonly GroupId[]): void {
+    for (const group of groups) {
+      const epoch = epochs.get(group);
+      if (epoch !== undefined && grantedMs !== null) this.granted(group, epoch, grantedMs);
+      epochs.delete(group);
+    }
   }
 
   /** A lease that ran out long ago no longer limits a wait. */

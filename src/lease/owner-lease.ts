@@ -165,6 +165,17 @@ export class OwnerLease {
     for (const follower of followers) follower.followed = this;
   }
 
+  /**
+   * Takes one more follower, unless that would lengthen the follower's lease. No earlier grant covers the follower, so
+   * this lease must end no later than its own, and must have no request under way.
+   */
+  admit(follower: OwnerLease, now: Millis): boolean {
+    assert(follower.mayFollow(now), 'only a calm lease follows another');
+    if (!this.mayFollow(now) || follower.serveUntilMs < this.serveUntilMs) return false;
+    follower.followed = this;
+    return true;
+  }
+
   /** Takes over the newest grant of the followed lease. The next step asks for a renewal. */
   stopFollowing(): void {
     const followed = assertDefined(this.followed, 'a followed lease');

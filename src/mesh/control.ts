@@ -7,8 +7,17 @@ const leaseSubject = z.tuple([id, epoch]).readonly();
 /** A group and the epoch in which the node owns it. */
 export type LeaseSubject = z.infer<typeof leaseSubject>;
 
-/** As a subject: all calm groups of the node. The number of their common lease takes the place of the epoch. */
+/** As a subject: all calm groups of the node. The number of their list takes the place of the epoch. */
 export const COMMON_LEASE = '*';
+
+const commonList = z.object({
+  /** All groups that `COMMON_LEASE` stands for. */
+  common: list(leaseSubject).optional(),
+  /** All that has changed since the list with the number `since`. */
+  commonChange: z.object({ since: counter, joined: list(leaseSubject), left: list(id) }).optional(),
+});
+/** What a round says about the list of a common lease. Empty: the leader knows the list from an earlier round. */
+export type CommonList = Readonly<z.infer<typeof commonList>>;
 
 const leaseRefusal = z.object({ group: id, code: id, newestEpoch: epoch });
 export type LeaseRefusal = Readonly<z.infer<typeof leaseRefusal>>;
@@ -22,8 +31,7 @@ export const controlMessageSchema = z.discriminatedUnion('kind', [
     ...header,
     kind: z.literal('lease-round'),
     subjects: list(leaseSubject),
-    /** The groups that `COMMON_LEASE` stands for. Missing: the leader knows them from an earlier round. */
-    common: list(leaseSubject).optional(),
+    ...commonList.shape,
   }),
   /** Grants all but `refused`, after a quorum round. The owner counts the lease from when it asked. */
   z.object({

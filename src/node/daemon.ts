@@ -239,7 +239,7 @@ async function openVolumes(
     guard: (table, serveUntilMs) => guardian.volumes.set(table, serveUntilMs),
     membersOf: (volume) => volumeOf(driver.replica.state, volume)?.members ?? [],
     reaches: (node, interconnect) => {
-      const link = driver.detection.view(clock.now()).nodes[node]?.links[interconnect];
+      const link = driver.detection.view(clock.now(), []).nodes[node]?.links[interconnect];
       return link?.state === 'alive' && link.hearsUs;
     },
   });

@@ -373,8 +373,14 @@ export class Driver implements NodeContext {
         break;
       case 'witness-ready':
       case 'unheard':
-      case 'said':
         this.tell(this.leader, { kind: 'wake' });
+        break;
+      case 'said':
+        this.tell(this.leader, { kind: 'wake', groups: effect.groups });
+        break;
+      case 'report-changed':
+        this.tell(this.heartbeats, effect);
+        this.tell(this.leader, { kind: 'wake', groups: [effect.group] });
         break;
 
       // Leases, and the groups that run here.
@@ -395,7 +401,6 @@ export class Driver implements NodeContext {
         this.tell(this.volumes, effect);
         break;
       case 'witness':
-      case 'local':
         this.tell(this.leader, { kind: 'wake' });
         this.outputs.push(effect);
         break;

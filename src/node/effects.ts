@@ -15,7 +15,7 @@ import type { DetectorEffect } from '../failure-detection/detector.ts';
 import type { Heartbeat } from '../failure-detection/heartbeat.ts';
 import type { LeaseEvent } from '../lease/owner-lease.ts';
 import type { GroupId, Interconnect, Millis, NodeId } from '../lib/ids.ts';
-import type { ControlMessage, LeaseSubject } from '../mesh/control.ts';
+import type { CommonList, ControlMessage, LeaseSubject } from '../mesh/control.ts';
 import type { Guests } from '../mesh/mesh.ts';
 import type {
   Configuration,
@@ -72,8 +72,8 @@ type InnerEffect =
   | (Ownership & {
       readonly kind: 'ask-lease';
       readonly requestId: number;
-      /** The groups of a common lease that the leader may not know yet. */
-      readonly common?: readonly LeaseSubject[];
+      /** Only for a common lease. */
+      readonly list?: CommonList;
     })
   | (Ownership & {
       readonly kind: 'lease-answer';
@@ -89,6 +89,8 @@ type InnerEffect =
   | { readonly kind: 'isolated'; readonly why: string }
   /** The witness has a new record, and could become a voter. */
   | { readonly kind: 'witness-ready' }
+  /** This node's heartbeats must say something else about the group. */
+  | { readonly kind: 'report-changed'; readonly group: GroupId }
   /** Nothing of the group's last epoch runs here any more. */
   | { readonly kind: 'group-ended'; readonly group: GroupId }
   | OfKind<DetectorEffect, 'node-changed' | 'unheard' | 'said' | 'paused' | 'alone'>;
@@ -131,13 +133,16 @@ export type GuardianOutput =
     }
   /** New deadlines. An `armed` event repeats `requestId`, unless it is null. */
   | (Ownership & Deadlines & { readonly kind: 'arm'; readonly requestId: number | null })
-  /** New deadlines for all groups of a common lease. `subjects` is missing once the guardian has confirmed them. */
+  /** New deadlines for all groups of a common lease. `guardian/messages.ts` explains the two lists. */
   | (Deadlines & {
       readonly kind: 'arm-common';
       readonly number: number;
       readonly requestId: number;
       readonly subjects?: readonly LeaseSubject[];
+      readonly joined?: readonly LeaseSubject[];
     })
+  /** The group keeps the last deadlines of the common lease, and gets no later ones. */
+  | (Ownership & { readonly kind: 'leave-common' })
   /** An action may have made something new that the guardian must undo. */
   | (Ownership & { readonly kind: 'update-teardown' })
   /** Whether the next daemon may adopt the group. Null: the death of this daemon ends the group. */

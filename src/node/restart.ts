@@ -35,7 +35,7 @@ export async function handLeadershipOver(runtime: Runtime): Promise<void> {
   const { raft, detection, config } = runtime.driver;
   const timeoutMs = config.times.electionTimeoutMs;
   for (const to of raft.status().configuration.voters) {
-    const isAlive = detection.view(runtime.world.clock.now()).nodes[to]?.state === 'alive';
+    const isAlive = detection.view(runtime.world.clock.now(), []).nodes[to]?.state === 'alive';
     if (raft.role !== 'leader' || to === config.node || !isAlive) continue;
     runtime.post({ kind: 'transfer', to, timeoutMs });
     await runtime.until(() => raft.leader !== null && raft.leader !== config.node, timeoutMs);

@@ -183,6 +183,7 @@ export class Runtime {
       case 'guard':
       case 'arm':
       case 'arm-common':
+      case 'leave-common':
       case 'update-teardown':
       case 'handover':
       case 'tear-down':

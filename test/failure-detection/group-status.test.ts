@@ -134,3 +134,65 @@ describe('what heartbeats say of the groups', () => {
     );
   });
 });
+
+describe('the news about a group', () => {
+  /** A sender and a receiver. Each group is in epoch 1 until `change` is called. */
+  function pair(count: number) {
+    const [sender, receiver] = [new GroupStatusSender(), new GroupStatusReceiver()];
+    const running = new Map(words(count).groups.map((one) => [one.group, one]));
+    const read = (only: readonly string[] = [...running.keys()]) => ({
+      fitness: [],
+      groups: only.flatMap((group) => running.get(group) ?? []),
+    });
+    const times = { heartbeatMs: BEAT_MS, fitnessIntervalMs: 10_000 };
+    const send = () => beat(sender.next({ revision: '', read }, times, 0));
+    const pass = (beats: number) =>
+      Array.from({ length: beats }, () => receiver.hear(send(), 0)).flat();
+    const change = (group: string, epoch: number | null) => {
+      if (epoch === null) running.delete(group);
+      else running.set(group, { group, epoch, state: 'serving' });
+      sender.changed(group);
+    };
+    const epochOf = (group: string) => receiver.words(0, [group]).groups[0]?.epoch ?? null;
+    return { send, pass, change, epochOf };
+  }
+
+  it('names no other group, and arrives though nine heartbeats are lost', () => {
+    const { send, pass, change, epochOf } = pair(1000);
+    pass(50);
+    change('group1', 2);
+    change('group2', null);
+    for (let i = 0; i < 9; i += 1)
+      expect(send()).toMatchObject({ groups: [], news: { length: 2 } });
+    expect(pass(1)).toEqual(['group1', 'group2']);
+    expect(['group1', 'group2', 'group3'].map(epochOf)).toEqual([2, null, 1]);
+    expect(send().news).toBeUndefined();
+  });
+
+  it('outlasts a round that says something older', () => {
+    const { pass, change, epochOf } = pair(2000);
+    pass(21);
+    change('group1', 2);
+    expect(pass(19)).toEqual(['group1']);
+    expect(epochOf('group1')).toBe(2);
+  });
+
+  it('gives way to a round if many groups change', () => {
+    const { pass, change } = pair(1000);
+    pass(50);
+    for (let i = 0; i < 200; i += 1) change(`group${i}`, 2);
+    expect(pass(10)).toHaveLength(200);
+  });
+
+  it('cannot fill the memory of the receiver', () => {
+    const receiver = new GroupStatusReceiver();
+    const { groups } = words(8_000);
+    for (const local of groups) {
+      receiver.hear(
+        beat({ piece: { round: 1, at: 0, of: 0 }, news: [{ group: local.group, local }] }),
+        0,
+      );
+    }
+    expect(receiver.words(0).groups).toHaveLength(6_400);
+  });
+});

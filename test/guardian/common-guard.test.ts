@@ -63,6 +63,41 @@ describe('the guardian of a common lease', () => {
     },
   );
 
+  it('lets one group leave: its address stays open until its deadline, and no longer', async () => {
+    const stage = await twoGroups();
+    await stage.guardian.receive({ kind: 'leave-common', group: 'db' }, renewal(1_500));
+    expect(stage.done).toEqual([
+      'open 192.0.2.9 until 1350',
+      'gate for 192.0.2.8 until 1450',
+      'changed 192.0.2.9',
+      'armed',
+    ]);
+    stage.nowMs = 1_400;
+    await stage.guardian.receive(renewal(1_600));
+    await turn();
+    expect(stage.published.map(({ group }) => group)).toEqual(['db']);
+    expect(deadlines(stage)).toEqual({ web: 1_600 });
+  });
+
+  it('lets a group join, which keeps its own deadline until the filter is open', async () => {
+    const stage = await twoGroups();
+    await stage.arm({ group: 'mail', addresses: ['192.0.2.7'], downByMs: 1_420 });
+    stage.filterFails = true;
+    await stage.guardian.receive({ ...renewal(1_500), joined: [['mail', 7]] });
+    expect(deadlines(stage)).toEqual({ db: 1_400, web: 1_400, mail: 1_420 });
+    stage.filterFails = false;
+    await stage.guardian.receive(renewal(1_500));
+    expect(stage.done.slice(-2)).toEqual(['changed 192.0.2.7', 'armed']);
+    expect(deadlines(stage)).toEqual({ db: 1_500, web: 1_500, mail: 1_500 });
+  });
+
+  it('begins no list with groups that join, because a new guardian lacks the others', async () => {
+    const stage = new Stage();
+    await stage.arm();
+    await stage.guardian.receive({ ...renewal(1_500), joined: [['db', 7]] });
+    expect(stage.done.at(-1)).toBe('refused');
+  });
+
   it('moves no deadline if the filter fails, or if a listed group is not armed', async () => {
     const stage = await twoGroups();
     stage.filterFails = true;

@@ -6,6 +6,7 @@ import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { CONTROLS } from './controls.ts';
 import { LAB_ONLY } from './lab-only.ts';
+import { MANY_GROUPS } from './many-groups.ts';
 import { type Mutant, mutated } from './mutant.ts';
 import { RAFT } from './raft/index.ts';
 import { REBOOT } from './reboot.ts';
@@ -30,6 +31,7 @@ export const AREAS: readonly Area[] = [
     mutants: REBOOT,
     wider: ['test/node/operator'],
   },
+  { name: 'many-groups', mutants: MANY_GROUPS, wider: ['test/node', 'test/guardian'] },
 ];
 
 /** The changed text of each file that a mutant edits, by absolute path. Throws if it does not fit. */

@@ -115,7 +115,7 @@ test('a forged mark condemns no node', async () => {
     index: 9,
     signature,
   }));
-  const heartbeat = { ...driver.detection.ownReport(clock.now()), marks };
+  const heartbeat = { ...driver.detection.signOfLife(clock.now()), fitness: [], groups: [], marks };
   for (const { name } of [a, b]) mesh.sendHeartbeat(name, 'ic1', heartbeat);
   await pass(2_000);
   expect(clusterStatus(daemonOf(a).runtime, '1').verdict.line).toBe('served');

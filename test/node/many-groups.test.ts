@@ -2,6 +2,8 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { wantedOf } from '../../src/cluster/timing.ts';
 import { ASSUMED, defaultTimes } from '../../src/config/times.ts';
+import { Focus } from '../../src/failover/focus.ts';
+import { GroupStatusSender } from '../../src/failure-detection/group-status.ts';
 import { OperatorView, type OperatorViewOptions } from '../../src/node/operator/operator-view.ts';
 import { CHECKED_AT_ONCE } from '../../src/node/owner/fitness.ts';
 import { OwnedGroup } from '../../src/node/owner/owned-group.ts';
@@ -52,12 +54,28 @@ test('many groups start once each, and then cost a bounded amount of work', asyn
   expect(told('paused')).toBeLessThan(10);
 
   // The clock is virtual. A rest of the leader would last 42 ms.
-  await cluster.clock.advance(1_000);
+  await cluster.clock.advance(20_000);
+  const planned = vi.spyOn(Focus.prototype, 'planned');
+  const reported = vi.spyOn(GroupStatusSender.prototype, 'again');
+  step.mockClear();
+  named = 0;
   await Promise.all([
     view.move({ group: 'g0', to: null, locationPreferenceMs: 0 }, 'ada'),
     cluster.clock.advance(30),
   ]);
   expect(cluster.state.groups['g0']).toMatchObject({ phase: 'serving', epoch: GROUPS + 2 });
+
+  // The move steps no other group, lists none for the leader, and starts no round of a report.
+  await cluster.clock.advance(2_000);
+  expect(new Set(step.mock.contexts.map((owned) => (owned as OwnedGroup).run.group))).toEqual(
+    new Set(['g0']),
+  );
+  expect(named).toBeLessThan(10);
+  expect(reported).not.toHaveBeenCalled();
+  const plans = planned.mock.calls.map(([{ focus }]) => focus?.join() ?? 'all');
+  expect(new Set(plans.filter((one) => one !== 'all' && one !== ''))).toEqual(new Set(['g0']));
+  // A whole plan is due every 24 heartbeats.
+  expect(plans.filter((one) => one === 'all').length).toBeLessThanOrEqual(1);
 
   expect(cluster.state.lastEpoch).toBe(GROUPS + 2);
   expect(cluster.leader()?.driver.raft.term).toBe(term);

@@ -238,7 +238,6 @@ describe('a cluster that owns nothing yet', () => {
     cluster = new MembershipCluster({ nodes: 1, spare: 2, groups: [] });
     cluster.start();
     await settles(() => cluster.leader() !== null && isMember('node1'));
-    writer = await startWriter(cluster);
     await cluster.join('node2', 'voter');
     await cluster.becomes('node1 node2');
     await cluster.setRole('node1', 'learner');
@@ -247,6 +246,8 @@ describe('a cluster that owns nothing yet', () => {
     expect(cluster.leader()?.name).toBe('node2');
     expect(cluster.state.lastEpoch).toBe(0);
     expect(Object.keys(cluster.state.members)).toEqual(['node1', 'node2']);
+    // Not earlier: the writer's group may get an owner before it is set to standby.
+    writer = await startWriter(cluster);
   });
 });
 

@@ -101,7 +101,7 @@ export class MemoryGuardian implements GuardianPort {
       clock: machine,
       filter: {
         open,
-        openCommon: open,
+        openCommon: (addresses, untilMs) => open([...addresses], untilMs),
         block: async (addresses) => {
           for (const address of addresses) stage.open(address, node, 0);
         },

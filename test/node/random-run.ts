@@ -2,6 +2,7 @@
  * One random history of a cluster in memory, from a seed: first anything may happen and nothing may
  * break, then everything is healed and every group must be served again. Answers with what broke.
  */
+import type { GroupDefinition } from '../../src/cluster/definition.ts';
 import { seededRandom } from '../../src/lib/random.ts';
 import { Invariants } from './invariants.ts';
 import { groupNamed, MemoryCluster } from './memory-cluster.ts';
@@ -17,6 +18,8 @@ export type RunOutcome = {
 
 export type RunOptions = {
   readonly seed: number;
+  /** Default: the seed draws one to three groups. */
+  readonly groups?: readonly GroupDefinition[];
   readonly noFence?: boolean;
   /** Members come and go, too. */
   readonly members?: boolean;
@@ -30,14 +33,16 @@ const CALM_MS = 1_500;
 
 export async function randomRun({
   seed,
+  groups: given,
   noFence = false,
   members = false,
   trace,
 }: RunOptions): Promise<RunOutcome> {
   const random = seededRandom(seed);
   const nodes = random.below(4) === 0 ? 5 : 3;
-  const names = ['g', 'h', 'k'].slice(0, 1 + random.below(3));
-  const groups = names.map((name, i) => groupNamed(name, [`node${i + 1}`]));
+  const drawn = ['g', 'h', 'k'].slice(0, 1 + random.below(3));
+  const groups = given ?? drawn.map((name, i) => groupNamed(name, [`node${i + 1}`]));
+  const names = groups.map(({ group }) => group);
   const compactEvery = random.below(2) === 0 ? 2_000 : 3 + random.below(30);
   const spare = members ? 1 + random.below(3) : 0;
   const options = { nodes, spare, groups, seed, compactEvery };

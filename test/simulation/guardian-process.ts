@@ -159,9 +159,9 @@ export class GuardianProcess implements GuardianPort {
           for (const address of addresses) kernel.open(address, untilMs);
           return true;
         },
-        openCommon: async (addresses, untilMs) => {
+        openCommon: async (addresses, untilMs, changed = []) => {
           if (over.signal.aborted) return false;
-          kernel.openCommon(addresses, untilMs);
+          kernel.openCommon(addresses, untilMs, changed);
           return true;
         },
         block: async (addresses) => {

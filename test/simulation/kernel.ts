@@ -42,8 +42,8 @@ export class Kernel {
   readonly fileLocks = new LockKernel();
   lastPid = 0;
   readonly #openUntilMs = new Map<string, Millis>();
-  /** The addresses that pass while the gate is open, and the array that named them. */
-  #common = { listed: [] as readonly string[], addresses: new Set<string>() };
+  /** The addresses that pass while the gate is open, and the set that named them. */
+  #common = { listed: null as ReadonlySet<string> | null, addresses: new Set<string>() };
   #gateUntilMs: Millis = 0;
 
   constructor(options: KernelOptions) {
@@ -61,9 +61,16 @@ export class Kernel {
     if (untilMs <= this.#options.clock.now()) this.#common.addresses.delete(address);
   }
 
-  openCommon(listed: readonly string[], untilMs: Millis): void {
-    if (listed.length === 0) return;
+  openCommon(listed: ReadonlySet<string>, untilMs: Millis, changed: readonly string[]): void {
+    if (listed.size === 0) {
+      this.#common.listed = null;
+      return;
+    }
     if (listed !== this.#common.listed) this.#common = { listed, addresses: new Set(listed) };
+    for (const address of changed) {
+      if (listed.has(address)) this.#common.addresses.add(address);
+      else this.#common.addresses.delete(address);
+    }
     this.#gateUntilMs = untilMs;
   }
 

@@ -55,6 +55,12 @@ export const SCENARIOS = {
       'slow-interconnect',
     ],
   },
+  /** Groups leave and join the common lease of an owner that is then cut off. */
+  'common leases': {
+    ...patient,
+    groups: 6,
+    faults: ['move', 'application-dies', 'isolated', 'daemon-stopped'],
+  },
   /** Owners that are heard again, not long after somebody else has their groups. */
   epochs: { ...small, faults: ['isolated', 'partition', 'cut-pair', 'machine-hiccup'] },
   guardians: {

@@ -105,6 +105,11 @@ export class GuardianLink {
         guarded.common = null;
         if (!this.#sendChangedList(guarded, output.requestId)) this.#renewals.push(output);
         break;
+      case 'leave-common':
+        guarded.lastArm &&= { ...guarded.lastArm, ...guarded.common?.deadlines };
+        guarded.common = null;
+        this.#ports.guardian.send({ kind: 'leave-common', group: output.group });
+        break;
       case 'update-teardown':
         this.#sendChangedList(guarded, null);
         break;
@@ -201,17 +206,17 @@ export class GuardianLink {
   }
 
   #renewCommon(output: ArmCommon): void {
-    const { serveUntilMs, downByMs, subjects } = output;
+    const { serveUntilMs, downByMs, subjects, joined } = output;
     const deadlines = { serveUntilMs, downByMs };
     if (subjects !== undefined) this.#common = { deadlines };
     else if (this.#common !== null) this.#common.deadlines = deadlines;
-    for (const [group, epoch] of subjects ?? []) {
+    for (const [group, epoch] of subjects ?? joined ?? []) {
       const guarded = assertDefined(this.#find({ group, epoch }), group);
       this.#sendChangedList(guarded, null);
       guarded.common = this.#common;
     }
     const requestId = this.#awaitAnswer([output]);
-    const list = subjects && { subjects };
+    const list = (subjects && { subjects }) ?? (joined && { joined });
     this.#ports.guardian.send({ kind: 'renew-common', requestId, ...deadlines, ...list });
   }
 

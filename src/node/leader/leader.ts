@@ -7,12 +7,12 @@
  */
 
 import type { Applied } from '../../cluster/apply.ts';
-import type { Command } from '../../cluster/command.ts';
+import { type Command, groupNamedBy } from '../../cluster/command.ts';
 import { groupCount } from '../../cluster/queries.ts';
-import type { ClusterState } from '../../cluster/state.ts';
 import { wantedOf } from '../../cluster/timing.ts';
 import type { Proposal } from '../../failover/bootstrap.ts';
 import { endsLeases } from '../../failover/decision.ts';
+import { Focus, groupsChanged } from '../../failover/focus.ts';
 import { GroupAges } from '../../failover/group-ages.ts';
 import { nextLookMs } from '../../failover/next-look.ts';
 import { NodeAges } from '../../failover/node-ages.ts';
@@ -34,8 +34,8 @@ type Settled = {
 };
 
 type LeaderEvent =
-  /** An input of the planner has changed. */
-  | { readonly kind: 'wake' }
+  /** An input of the planner has changed. Without `groups`, the change may concern every group. */
+  | { readonly kind: 'wake'; readonly groups?: readonly GroupId[] }
   | Settled
   | OfKind<NodeEvent, 'deadline' | 'turn-ended' | 'propose'>
   | OfKind<Effect, 'leadership' | 'applied' | 'submit'>;
@@ -45,6 +45,7 @@ type Term = {
   readonly number: number;
   readonly sinceMs: Millis;
   readonly electionMs: Millis | null;
+  readonly focus: Focus;
   readonly groupAges: GroupAges;
   readonly nodeAges: NodeAges;
   readonly membership: MembershipReconciler;
@@ -54,14 +55,14 @@ type Term = {
   readonly failing: Map<GroupId, Millis>;
   /** Each waits for the new owner's `pledge`, so that both share one write during the takeover. */
   readonly reports: Map<GroupId, Command>;
-  lastPlan: PlannerOutput | null;
+  refused: PlannerOutput['refused'];
   volumesSince: VolumePlan['since'];
   isAwake: boolean;
   nextLookMs: Millis;
   restsUntilMs: Millis;
 };
 
-/** A plan for 1000 groups takes 3 to 20 ms. A large cluster rests between plans, so that heartbeats get their turn. */
+/** A plan for 1000 groups takes 3 to 20 ms. The leader rests after large plans, so that heartbeats get their turn. */
 const MANY_GROUPS = 50;
 const REST_PER_GROUP_MS = 0.2;
 /** A calm leader saves up this many rests, so that a single move or failover waits for none. */
@@ -85,8 +86,10 @@ export class Leader {
     if (term === null) return [];
     switch (event.kind) {
       case 'leadership':
+        wake(term);
+        return [];
       case 'wake':
-        term.isAwake = true;
+        wake(term, event.groups);
         return [];
       case 'deadline':
         term.isAwake ||= now >= term.nextLookMs;
@@ -116,12 +119,12 @@ export class Leader {
 
   /** For `status`: what each group waits for. */
   get waiting(): PlannerOutput['waiting'] {
-    return this.term?.lastPlan?.waiting ?? [];
+    return [...(this.term?.focus.waits.values() ?? [])];
   }
 
   /** For `status`: commands that the configuration asks for and the state refuses. */
   get refused(): PlannerOutput['refused'] {
-    return this.term?.lastPlan?.refused ?? [];
+    return this.term?.refused ?? [];
   }
 
   /** For `status`: what each member waits for. */
@@ -136,13 +139,14 @@ export class Leader {
         number: term,
         sinceMs: now,
         electionMs: this.electionBeganMs === null ? null : now - this.electionBeganMs,
+        focus: new Focus(),
         groupAges: new GroupAges(),
         nodeAges: new NodeAges(),
         membership: new MembershipReconciler(this.node),
         inFlight: new Map(),
         failing: new Map(),
         reports: new Map(),
-        lastPlan: null,
+        refused: [],
         volumesSince: new Map(),
         isAwake: true,
         nextLookMs: Infinity,
@@ -156,8 +160,9 @@ export class Leader {
   private applied(term: Term, event: OfKind<Effect, 'applied'>, now: Millis): void {
     const { before, after } = event;
     const { command } = event.envelope;
-    term.isAwake ||= changesPlans(before, after);
-    if (command.kind === 'takeover-failed') term.failing.delete(command.group);
+    wake(term, groupsChanged(before, after, groupNamedBy(command)));
+    if (command.kind === 'takeover-failed' && term.failing.delete(command.group))
+      wake(term, [command.group]);
     if (!endsLeases(command)) return;
     const group = after.groups[command.group];
     if (group === undefined || group === before.groups[command.group]) return;
@@ -171,6 +176,8 @@ export class Leader {
     if (command === undefined) return;
     term.inFlight.delete(key);
     const isRefused = outcome?.ok === false;
+    const named = groupNamedBy(command);
+    term.focus.touch(named === null ? undefined : [named]);
     term.isAwake ||= !isRefused || outcome.code !== 'TOO_MANY_UNCOMMITTED';
     if (isRefused && endsLeases(command)) this.ledger.reopen(command.group);
   }
@@ -178,7 +185,8 @@ export class Leader {
   private plan(term: Term, now: Millis, wallMs: Millis): readonly Effect[] {
     const input = this.plannerInput(term, now, wallMs);
     const output = plan(input);
-    term.groupAges.lost(output.lost, now);
+    term.groupAges.lost(output.lost, now, input.focus);
+    term.focus.planned(input, output);
     const known = new Set(this.refused.map(({ key, code }) => `${key} ${code}`));
     const warnings = output.refused
       .filter(({ key, code }) => !known.has(`${key} ${code}`))
@@ -208,15 +216,18 @@ export class Leader {
       // A change of Raft's configuration comes last, because it may end this term.
       effects.push(...members.proposals.flatMap(submit), ...members.effects);
     }
-    const groups = groupCount(input.state);
+    const groups = input.focus?.length ?? groupCount(input.state);
     if (groups > MANY_GROUPS) {
       const restMs = groups * REST_PER_GROUP_MS;
       term.restsUntilMs = Math.max(term.restsUntilMs, now - SAVED_RESTS * restMs) + restMs;
     }
     const soonMs = now + this.node.config.times.heartbeatMs;
-    term.nextLookMs = term.membership.isSettled ? nextLookMs(input, output) : soonMs;
-    term.nextLookMs = Math.min(term.nextLookMs, volumes?.nextLookMs ?? Infinity);
-    term.lastPlan = output;
+    term.nextLookMs = Math.min(
+      term.membership.isSettled ? nextLookMs(input, output) : soonMs,
+      Math.max(term.focus.wholeAtMs, soonMs),
+      volumes?.nextLookMs ?? Infinity,
+    );
+    term.refused = output.refused;
     term.isAwake = false;
     return effects;
   }
@@ -224,13 +235,15 @@ export class Leader {
   private plannerInput(term: Term, now: Millis, wallMs: Millis): PlannerInput {
     const { config, incarnation, replica, detection } = this.node;
     const { state } = replica;
-    const view = detection.view(now);
+    const focus = term.focus.choose(now);
+    const view = detection.view(now, focus);
     // A report that is not applied within one lease may be lost. It then delays no plan.
     const failing = [...term.failing].flatMap(([group, heardMs]) =>
       now - heardMs < config.times.leaseMs ? [`fail:${group}`] : [],
     );
     return {
       state,
+      focus,
       self: config.node,
       incarnation,
       now,
@@ -249,7 +262,7 @@ export class Leader {
       inFlight: new Set([...term.inFlight.keys(), ...failing]),
       times: config.times,
       electionMs: term.electionMs,
-      ages: term.groupAges.observe(state, view, now),
+      ages: term.groupAges.observe(state, view, now, focus),
       nodeAges: term.nodeAges.observe(state, now),
     };
   }
@@ -289,8 +302,7 @@ export class Leader {
   }
 }
 
-/** The planner does not read the history. */
-function changesPlans(before: ClusterState, after: ClusterState): boolean {
-  const fields = Object.keys(after) as (keyof ClusterState)[];
-  return fields.some((field) => field !== 'history' && after[field] !== before[field]);
+function wake(term: Term, groups?: readonly GroupId[]): void {
+  term.focus.touch(groups);
+  term.isAwake ||= groups?.length !== 0;
 }

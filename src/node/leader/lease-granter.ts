@@ -11,7 +11,7 @@ import { apply } from '../../cluster/apply.ts';
 import type { Command } from '../../cluster/command.ts';
 import { groupOf } from '../../cluster/queries.ts';
 import type { Times } from '../../config/types.ts';
-import { LeaseLedger } from '../../lease/lease-ledger.ts';
+import { LeaseLedger, type ListId } from '../../lease/lease-ledger.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { COMMON_LEASE } from '../../mesh/control.ts';
 import { commandsIn } from '../consensus/replica.ts';
@@ -51,8 +51,8 @@ export class LeaseGranter {
   step(event: LeaseGranterEvent, now: Millis): readonly Effect[] {
     switch (event.kind) {
       case 'lease-round': {
-        if (event.common !== undefined)
-          this.ledger.listCommon(event.from, commonIdOf(event), event.common);
+        if (event.common) this.ledger.listCommon(listIdOf(event), event.common);
+        if (event.commonChange) this.ledger.changeCommon(listIdOf(event), event.commonChange);
         if (this.waiting.size >= MAX_WAITING) return [this.refuseAll(event)];
         const refused = this.refusals(event);
         if (refused.length === event.subjects.length) return [this.reply(event, refused, [])];
@@ -108,7 +108,7 @@ export class LeaseGranter {
     return round.subjects.flatMap(([group, epoch]) => {
       const may =
         group === COMMON_LEASE
-          ? this.ledger.mayGrantCommon(round.from, commonIdOf(round), state)
+          ? this.ledger.mayGrantCommon(listIdOf(round), state)
           : this.ledger.mayGrant(group, epoch, state, round.from);
       return may.ok ? [] : { group, ...may.error };
     });
@@ -140,7 +140,10 @@ export class LeaseGranter {
   }
 }
 
-/** Each daemon numbers its common leases from 1. */
-export function commonIdOf({ incarnation, subjects }: Round): string {
-  return `${incarnation} ${subjects.find(([group]) => group === COMMON_LEASE)?.[1]}`;
+export function listIdOf({ from, incarnation, subjects }: Round): ListId {
+  return {
+    from,
+    incarnation,
+    number: subjects.find(([group]) => group === COMMON_LEASE)?.[1] ?? 0,
+  };
 }

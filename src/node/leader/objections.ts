@@ -4,6 +4,7 @@
  */
 import type { Command, CommandEnvelope } from '../../cluster/command.ts';
 import { isTooNew, levelNeeded } from '../../cluster/level.ts';
+import { withTiedGroups } from '../../failover/neighbours.ts';
 import { canMove } from '../../failover/planner.ts';
 import { maxFitnessAgeMs } from '../../failover/planner-input.ts';
 import type { Millis } from '../../lib/ids.ts';
@@ -52,7 +53,8 @@ export function objectionTo(
   if (late !== null) return { code: late, detail: 'by the clock of the leader' };
   if (!isForwarded || command.kind !== 'release' || command.reason !== 'move') return null;
   // The operator's node has checked this move, but the leader's view decides the next owner.
-  const question = { state, view: detection.view(now), maxFitnessAgeMs: maxFitnessAgeMs(config) };
+  const view = detection.view(now, withTiedGroups(state, command.group));
+  const question = { state, view, maxFitnessAgeMs: maxFitnessAgeMs(config) };
   const may = canMove(question, command.group, command.to);
   return may.ok ? null : may.error;
 }

@@ -83,7 +83,7 @@ export class AdmissionServer {
     if (!(await runtime.confirmRead(STEP_LIMIT_MS)))
       return refusal('NO_QUORUM', 'no majority answered');
     if (isGone()) return null;
-    const alive = aliveIn(detection.view(runtime.world.clock.now()));
+    const alive = aliveIn(detection.view(runtime.world.clock.now(), []));
     const may = canSetRole(replica.state, alive, node, 'leaving');
     if (!may.ok) return may;
     await runtime.submit({ kind: 'set-role', node, role: 'leaving', by }, STEP_LIMIT_MS);

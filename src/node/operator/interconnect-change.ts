@@ -51,7 +51,7 @@ function unreached(
   { driver, world }: Runtime,
   isChosen: (over: Interconnect) => boolean,
 ): NodeId[] {
-  const { nodes } = driver.detection.view(world.clock.now());
+  const { nodes } = driver.detection.view(world.clock.now(), []);
   return driver.members.peers.filter((node) => {
     const links = Object.entries(nodes[node]?.links ?? {});
     return !links.some(([over, link]) => isChosen(over) && link.state === 'alive' && link.hearsUs);

@@ -23,6 +23,7 @@ import { type Change, changesFor, tryChanges } from '../../cluster/wanted.ts';
 import { isWitnessAddress } from '../../cluster/witness-address.ts';
 import { overruns } from '../../failover/budget.ts';
 import { canSetRole } from '../../failover/electorate/change-role.ts';
+import { withTiedGroups } from '../../failover/neighbours.ts';
 import { canMove } from '../../failover/planner.ts';
 import { maxFitnessAgeMs } from '../../failover/planner-input.ts';
 import { timelines } from '../../failover/timeline.ts';
@@ -105,7 +106,8 @@ export class OperatorView implements Daemon {
     const { driver, world } = this.#runtime;
     const state = this.#state;
     const about = { group, to: to ?? 'any' };
-    const question = { state, view: this.#view(), maxFitnessAgeMs: maxFitnessAgeMs(driver.config) };
+    const view = driver.detection.view(world.clock.now(), withTiedGroups(state, group));
+    const question = { state, view, maxFitnessAgeMs: maxFitnessAgeMs(driver.config) };
     const may = canMove(question, group, to);
     // A follower leaves fitness to the leader, which may hear more nodes.
     if (!may.ok && (may.error.code !== 'NODE_NOT_ELIGIBLE' || driver.raft.role === 'leader')) {

@@ -31,8 +31,6 @@ export type Verdict = Check & {
 export const CHECKED_AT_ONCE = 50;
 
 export class Fitness {
-  /** Counts the verdicts that have come, gone or changed. A check with the same result does not count. */
-  changes = 0;
   private readonly node: NodeContext;
   private readonly known = new Map<GroupId, Verdict>();
   private readonly checking = new Map<GroupId, Check>();
@@ -83,8 +81,9 @@ export class Fitness {
     }
   }
 
-  verdicts(): readonly Verdict[] {
-    return [...this.known.values()];
+  /** `only`: leaves the other groups out. */
+  verdicts(only?: readonly GroupId[]): readonly Verdict[] {
+    return only?.flatMap((group) => this.known.get(group) ?? []) ?? [...this.known.values()];
   }
 
   get nextDeadlineMs(): Millis {
@@ -124,32 +123,35 @@ export class Fitness {
   /** The group gets no verdict until the names are committed, so the leader has compared them before it assigns. */
   private report(group: GroupId, initiators: readonly string[], now: Millis): Effect[] {
     const { node, times } = this.node.config;
-    this.forget(group);
-    if (now < this.reportsUntilMs) return [];
+    const forgotten = this.forget(group);
+    if (now < this.reportsUntilMs) return forgotten;
     this.reportsUntilMs = now + times.fitnessIntervalMs;
     const command = { kind: 'set-initiators', node, initiators } as const;
-    return [{ kind: 'submit', asker: { kind: 'owner' }, command, deadlineMs: this.reportsUntilMs }];
+    return [
+      ...forgotten,
+      { kind: 'submit', asker: { kind: 'owner' }, command, deadlineMs: this.reportsUntilMs },
+    ];
   }
 
   private check(group: GroupId, now: Millis): Effect[] {
     const revision = this.revisionToCheck(group);
-    if (this.known.get(group)?.revision !== revision) this.forget(group);
-    if (revision === null || this.checking.has(group) || this.doubted.has(group)) return [];
+    const forgotten = this.known.get(group)?.revision === revision ? [] : this.forget(group);
+    if (revision === null || this.checking.has(group) || this.doubted.has(group)) return forgotten;
     this.checking.set(group, { atMs: now, revision, lastEpoch: this.node.replica.state.lastEpoch });
-    return [{ kind: 'check-fitness', group }];
+    return [...forgotten, { kind: 'check-fitness', group }];
   }
 
   /** The group may have been redefined, deleted or assigned to this node during the check. */
   private accept(verdict: Verdict, now: Millis): Effect[] {
     const { group, revision } = verdict;
     if (revision !== this.revisionToCheck(group)) return this.check(group, now);
-    if (this.known.get(group)?.code !== verdict.code) this.changes += 1;
+    const isSame = this.known.get(group)?.code === verdict.code;
     this.known.set(group, verdict);
-    return [];
+    return isSame ? [] : [{ kind: 'report-changed', group }];
   }
 
-  private forget(group: GroupId): void {
-    if (this.known.delete(group)) this.changes += 1;
+  private forget(group: GroupId): Effect[] {
+    return this.known.delete(group) ? [{ kind: 'report-changed', group }] : [];
   }
 
   private resolveDoubts(now: Millis): Effect[] {

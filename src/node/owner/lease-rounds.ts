@@ -41,7 +41,7 @@ export class LeaseRounds {
 
   private ask(all: readonly Question[]): readonly Effect[] {
     const { config, incarnation, raft } = this.node;
-    // A round has room for one list. An earlier common lease of this turn has ended already.
+    // A round has room for one list. The newest one replaces an earlier one of this turn.
     const newest = all.findLast(({ group }) => group === COMMON_LEASE);
     const questions = all.filter((one) => one.group !== COMMON_LEASE || one === newest);
     if (questions.length === 0 || raft.leader === null) return [];
@@ -49,8 +49,7 @@ export class LeaseRounds {
     keepNewest(this.rounds.set(requestId, questions), MAX_ROUNDS);
     const subjects = questions.map(({ group, epoch }) => [group, epoch] as const);
     const head = { from: config.node, to: raft.leader, requestId, incarnation };
-    const list = newest?.common && { common: newest.common };
-    return [{ kind: 'send', message: { kind: 'lease-round', ...head, subjects, ...list } }];
+    return [{ kind: 'send', message: { kind: 'lease-round', ...head, subjects, ...newest?.list } }];
   }
 
   private split(reply: OfKind<NodeEvent, 'lease-round-reply'>): readonly Effect[] {

@@ -2,7 +2,7 @@
  * Makes the groups that run on this node follow the committed state. It creates an `OwnedGroup` for each
  * `assign` to this node, and passes events on to it. It never chooses an owner.
  *
- * Calm groups share a `CommonLease`, and cost no work at a heartbeat. An event for one of them ends that lease first.
+ * Calm groups share a `CommonLease`, and cost no work at a heartbeat. A group leaves it before it gets an event.
  *
  * A daemon continues an epoch of an earlier daemon only if its guardian has inherited the group. It gives
  * each other group back (OWNER_RESTARTED), and the leader assigns a new epoch.
@@ -12,7 +12,7 @@ import { groupNamedBy } from '../../cluster/command.ts';
 import { groupOf, pausedIn } from '../../cluster/queries.ts';
 import { firstState, type GroupState } from '../../cluster/state.ts';
 import type { GroupRun } from '../../failover/group-run/group-run.ts';
-import type { LocalGroup } from '../../failure-detection/heartbeat.ts';
+import { type LocalGroup, runsIn } from '../../failure-detection/heartbeat.ts';
 import { assertDefined } from '../../lib/assert.ts';
 import type { Epoch, GroupId, Millis } from '../../lib/ids.ts';
 import { COMMON_LEASE } from '../../mesh/control.ts';
@@ -54,8 +54,6 @@ export class LocalGroups {
   private isLeaving = false;
   /** The wall clock at the end of the last turn. It decides how long a lease the owner asks for, and no more. */
   wallMs: Millis = 0;
-  /** Counts the changes of `states`, except those of single resources. */
-  changes = 0;
 
   constructor(node: NodeContext) {
     this.node = node;
@@ -72,8 +70,8 @@ export class LocalGroups {
         const { state } = event.handover;
         const { group } = state.definition;
         const inherited = { ...firstState(state.definition), ...state };
-        this.add(new OwnedGroup(this.node, inherited, now, event.handover));
-        return this.tell(group, event, now);
+        const added = this.add(new OwnedGroup(this.node, inherited, now, event.handover));
+        return [added, ...this.tell(group, event, now)];
       }
       case 'applied': {
         const name = groupNamedBy(event.envelope.command);
@@ -86,15 +84,15 @@ export class LocalGroups {
         return this.reconcile(event.group, now);
       case 'heartbeat':
         // A peer runs a newer epoch. A machine whose clock stood still may have no other sign of its pause.
-        return event.heartbeat.groups.flatMap(({ group, epoch }) => {
+        return runsIn(event.heartbeat).flatMap(({ group, epoch }) => {
           const isNewer = epoch > (this.owned(group)?.run.epoch ?? Infinity);
           return isNewer ? this.tell(group, { kind: 'superseded' }, now) : [];
         });
       case 'deadline':
         return this.checkDeadlines(now);
       case 'heartbeat-due':
+        this.gatherCalmGroups(now);
         return [
-          ...this.gatherCalmGroups(now),
           ...this.tellCommon(event, now),
           ...[...this.separate.keys()].flatMap((group) => this.tell(group, event, now)),
         ];
@@ -148,9 +146,11 @@ export class LocalGroups {
     return this.running.get(group);
   }
 
-  states(): readonly LocalGroup[] {
-    return [...this.running].map(([group, { run, resourceReport }]) => ({
-      group,
+  /** `only`: leaves the other groups out. */
+  states(only?: readonly GroupId[]): readonly LocalGroup[] {
+    const owned = only?.flatMap((group) => this.running.get(group) ?? []) ?? this.running.values();
+    return Array.from(owned, ({ run, resourceReport }) => ({
+      group: run.group,
       epoch: run.epoch,
       state: stateOf(run),
       ...resourceReport,
@@ -163,10 +163,11 @@ export class LocalGroups {
     return next;
   }
 
-  private add(owned: OwnedGroup): void {
-    this.changes += 1;
-    this.running.set(owned.run.group, owned);
-    this.separate.set(owned.run.group, owned);
+  private add(owned: OwnedGroup): Effect {
+    const { group } = owned.run;
+    this.running.set(group, owned);
+    this.separate.set(group, owned);
+    return { kind: 'report-changed', group };
   }
 
   private checkDeadlines(now: Millis): readonly Effect[] {
@@ -179,15 +180,13 @@ export class LocalGroups {
     ];
   }
 
-  /** A common lease takes no new group. So it ends, and a later heartbeat begins one for all calm groups. */
-  private gatherCalmGroups(now: Millis): readonly Effect[] {
-    const calm = [...this.separate.values()].filter((owned) => owned.isCalm(now));
-    if (calm.length === 0) return [];
-    if (this.common !== null) return this.endCommon(now);
-    const leases = calm.map(({ lease }) => lease);
-    this.common = new CommonLease(this.node, ++this.lastCommonNumber, leases, now);
-    for (const { group } of leases) this.separate.delete(group);
-    return [];
+  private gatherCalmGroups(now: Millis): void {
+    const calm = [...this.separate.values()].flatMap((one) => (one.isCalm(now) ? one.lease : []));
+    if (calm.length === 0) return;
+    const { common } = this;
+    const joined = common === null ? calm : calm.filter((lease) => common.admit(lease, now));
+    this.common ??= new CommonLease(this.node, this.lastCommonNumber + 1, calm, now);
+    for (const { group } of joined) this.separate.delete(group);
   }
 
   private tellCommon(event: CommonLeaseEvent, now: Millis): readonly Effect[] {
@@ -196,12 +195,24 @@ export class LocalGroups {
   }
 
   private endCommon(now: Millis): readonly Effect[] {
-    const subjects = this.common?.end() ?? [];
+    const { common } = this;
+    if (common === null) return [];
     this.common = null;
-    return subjects.flatMap(([group]) => {
-      this.separate.set(group, assertDefined(this.running.get(group), group));
-      return this.tell(group, { kind: 'common-lease-ended' }, now);
-    });
+    this.lastCommonNumber = common.number;
+    return common.end().flatMap((group) => this.giveOwnLease(group, now));
+  }
+
+  /** The guardian opens the addresses of a group that leaves. So a group that must fall silent ends the lease. */
+  private leaveCommon(group: GroupId, event: OwnedGroupEvent, now: Millis): readonly Effect[] {
+    const { common } = this;
+    const isLost = event.kind === 'superseded' || event.kind === 'torn-down';
+    if (isLost || !common?.mayRelease) return this.endCommon(now);
+    return [common.release(group), ...this.giveOwnLease(group, now)];
+  }
+
+  private giveOwnLease(group: GroupId, now: Millis): readonly Effect[] {
+    this.separate.set(group, assertDefined(this.running.get(group), group));
+    return this.tell(group, { kind: 'left-common-lease' }, now);
   }
 
   private giveBack(): readonly Effect[] {
@@ -221,7 +232,7 @@ export class LocalGroups {
 
   private reconcileAll(now: Millis): readonly Effect[] {
     const names = new Set([...this.running.keys(), ...Object.keys(this.node.replica.state.groups)]);
-    return [...names].flatMap((name) => this.reconcile(name, now));
+    return [...this.endCommon(now), ...[...names].flatMap((name) => this.reconcile(name, now))];
   }
 
   private reconcile(name: GroupId, now: Millis): readonly Effect[] {
@@ -235,17 +246,18 @@ export class LocalGroups {
     }
     const resources = pausedIn(replica.state, group);
     const events: OwnedGroupEvent[] = [{ kind: 'paused', resources }];
+    const added: Effect[] = [];
     if (run === undefined) {
       if (!this.mayBegin(group)) return [];
       this.lastRun.set(name, group.epoch);
-      this.add(new OwnedGroup(this.node, group, now));
+      added.push(this.add(new OwnedGroup(this.node, group, now)));
       events.push({ kind: 'begin' });
     }
     const isStarting = run === undefined || run.phase === 'starting';
     const arePredecessorsDown = group.unfinished.every(({ epoch }) => epoch >= group.epoch);
     if (group.phase === 'releasing') events.push({ kind: 'stop' });
     else if (isStarting && arePredecessorsDown) events.push({ kind: 'predecessors', untilMs: now });
-    return events.flatMap((event) => this.tell(name, event, now));
+    return [...added, ...events.flatMap((event) => this.tell(name, event, now))];
   }
 
   private mayBegin({ definition, phase, epoch }: GroupState): boolean {
@@ -259,18 +271,19 @@ export class LocalGroups {
   }
 
   private tellAll(event: OwnedGroupEvent, now: Millis): readonly Effect[] {
-    return [...this.running.keys()].flatMap((group) => this.tell(group, event, now));
+    const ended = this.endCommon(now);
+    return [...ended, ...[...this.running.keys()].flatMap((group) => this.tell(group, event, now))];
   }
 
   private tell(group: GroupId, event: OwnedGroupEvent, now: Millis): readonly Effect[] {
     const owned = this.running.get(group);
     if (owned === undefined) return [];
     const before = stateOf(owned.run);
-    const ended = this.separate.has(group) ? [] : this.endCommon(now);
-    const effects = [...ended, ...owned.step(event, now)];
-    if (stateOf(owned.run) !== before) this.changes += 1;
-    if (owned.run.phase !== 'down') return effects;
-    this.changes += 1;
+    const left = this.separate.has(group) ? [] : this.leaveCommon(group, event, now);
+    const effects = [...left, ...owned.step(event, now)];
+    const isDown = owned.run.phase === 'down';
+    if (isDown || stateOf(owned.run) !== before) effects.push({ kind: 'report-changed', group });
+    if (!isDown) return effects;
     this.running.delete(group);
     this.separate.delete(group);
     return [...effects, { kind: 'group-ended', group }];

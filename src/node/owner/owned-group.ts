@@ -49,7 +49,7 @@ export type OwnedGroupEvent =
   /** A `deadline` at which this node sends a heartbeat. The lease is renewed with it. */
   | { readonly kind: 'heartbeat-due' }
   /** The group has its own lease again (`common-lease.ts`). */
-  | { readonly kind: 'common-lease-ended' };
+  | { readonly kind: 'left-common-lease' };
 
 /** Before the first lease nothing is visible. Only the death of this process calls for a teardown. */
 const UNLEASED_MS = 86_400_000;
@@ -133,7 +133,7 @@ export class OwnedGroup {
       case 'deadline':
         this.checkDeadlines(now);
         break;
-      case 'common-lease-ended':
+      case 'left-common-lease':
         this.serveUntilMs = this.lease.endMs;
         this.stepLease({ kind: 'deadline' }, now);
         break;

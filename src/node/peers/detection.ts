@@ -1,13 +1,13 @@
 /**
- * This node's view of all nodes. The failure detector judges the peers, and `ownReport` describes this
- * node in the same form.
+ * This node's view of all nodes. The failure detector judges the peers, and this node's own heartbeat describes it
+ * in the same form.
  */
 import { FEATURE_LEVEL } from '../../cluster/level.ts';
 import { type DetectorEvent, FailureDetector } from '../../failure-detection/detector.ts';
 import type { GroupStatus, GroupStatusSource } from '../../failure-detection/group-status.ts';
 import type { Heartbeat } from '../../failure-detection/heartbeat.ts';
 import { isHeardBy, type View, withSelf } from '../../failure-detection/view.ts';
-import type { Millis } from '../../lib/ids.ts';
+import type { GroupId, Millis } from '../../lib/ids.ts';
 import type { NodeContext } from '../context.ts';
 import type { Effect } from '../effects.ts';
 
@@ -39,21 +39,17 @@ export class Detection {
     return effects;
   }
 
-  /** All nodes, this one included. */
-  view(now: Millis): View {
-    return withSelf(this.detector.view(now), this.ownReport(now));
+  /** All nodes, this one included. `only`: their reports leave the other groups out. */
+  view(now: Millis, only?: readonly GroupId[]): View {
+    const ownReport = { ...this.signOfLife(now), ...this.groupStatus(now).read(only) };
+    return withSelf(this.detector.view(now, only), ownReport);
   }
 
   /** This daemon is new, and a peer has not reported yet that it hears it. */
   isNewToPeers(now: Millis): boolean {
     if (now >= this.startedMs + NEW_FOR_MS) return false;
-    const view = this.detector.view(now);
+    const view = this.detector.view(now, []);
     return !Object.values(view.nodes).every((peer) => isHeardBy(view, peer));
-  }
-
-  /** A heartbeat with all groups, and without a sequence number. */
-  ownReport(now: Millis): Heartbeat {
-    return { ...this.signOfLife(now), ...this.groupStatus(now).read() };
   }
 
   /** The part of a heartbeat that is not about groups. */
@@ -75,15 +71,15 @@ export class Detection {
     const { groups, members, raft, fitness } = this.node;
     const isOffering = groups.acceptsGroups && !members.isRemoved;
     const hindrance = raft.logProblem === 'DATA_DISK_FULL' ? raft.logProblem : null;
-    const read = (): GroupStatus => ({
-      fitness: (isOffering ? fitness.verdicts() : []).map(({ group, fit, code, atMs }) => ({
+    const read = (only?: readonly GroupId[]): GroupStatus => ({
+      fitness: (isOffering ? fitness.verdicts(only) : []).map(({ group, fit, code, atMs }) => ({
         group,
         fit: fit && hindrance === null,
         code: code ?? hindrance,
         ageMs: now - atMs,
       })),
-      groups: groups.states(),
+      groups: groups.states(only),
     });
-    return { revision: `${groups.changes} ${isOffering && fitness.changes} ${hindrance}`, read };
+    return { revision: `${isOffering} ${hindrance}`, read };
   }
 }

@@ -12,6 +12,10 @@ import type { NodeContext } from '../context.ts';
 import type { Effect } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
 
+type SenderEvent =
+  | OfKind<NodeEvent, 'deadline' | 'beat' | 'link'>
+  | OfKind<Effect, 'report-changed'>;
+
 /** Jitter shortens the interval by up to an eighth. BFD allows a quarter (RFC 5880 §6.8.7). */
 const JITTER_DIVISOR = 8;
 
@@ -27,8 +31,12 @@ export class HeartbeatSender {
     this.random = random;
   }
 
-  step(event: OfKind<NodeEvent, 'deadline' | 'beat' | 'link'>, now: Millis): readonly Effect[] {
+  step(event: SenderEvent, now: Millis): readonly Effect[] {
     const { config, detection, members } = this.node;
+    if (event.kind === 'report-changed') {
+      this.groupStatus.changed(event.group);
+      return [];
+    }
     if (event.kind === 'link' ? event.state !== 'open' : !this.isDue(now)) return [];
     const report = { ...detection.signOfLife(now), sequence: ++this.sequence };
     if (event.kind === 'link') {

@@ -6,6 +6,7 @@
  */
 
 import { CatchUp } from '../../failover/electorate/catch-up.ts';
+import { Focus } from '../../failover/focus.ts';
 import { GroupAges } from '../../failover/group-ages.ts';
 import { GroupRun } from '../../failover/group-run/group-run.ts';
 import { Slots } from '../../failover/group-run/run-slots.ts';
@@ -71,7 +72,7 @@ const CLASSES: Readonly<Record<string, { readonly prototype: object }>> = {
   ...{ LocalGroups, OwnedGroup, GroupRun, Slots, OwnerLease, LeaseRounds, Fitness },
   ...{ WitnessLink, WitnessProxy, Engagement, Isolation },
   ...{ LocalVolumes, Membership, MemberRun, LateStops },
-  ...{ CommonLease, OwnerExtension, ExtensionExpiry },
+  ...{ CommonLease, OwnerExtension, ExtensionExpiry, Focus },
   ...{ Settings, TimesChanger, DelayGauge, DelaySurvey },
   Object,
 };

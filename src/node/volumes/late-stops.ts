@@ -33,7 +33,7 @@ export class LateStops {
     if (event.kind === 'group-ended') this.endedMs.set(group, now);
     const open = known.unfinished.find(({ node }) => node === config.node);
     if (open === undefined || !groups.isCaughtUp || groups.owned(group) !== undefined) return [];
-    const verdict = fitness.verdicts().find((one) => one.group === group);
+    const [verdict] = fitness.verdicts([group]);
     if (
       !verdict?.fit ||
       verdict.lastEpoch < open.epoch ||

@@ -231,7 +231,7 @@ export class LocalVolumes {
       return submit({ kind: 'set-initiators', node, initiators });
     const { code, detail } = failure ??
       this.hindrance(name) ??
-      missingRoute(this.node.detection.view(now), volume.members) ?? { code: null, detail: '' };
+      missingRoute(this.node.detection.view(now, []), volume.members) ?? { code: null, detail: '' };
     const known = lookup(volume.offers, node);
     if (known?.code === code && known.incarnation === incarnation) return [];
     return submit({ kind: 'offer-mount', volume: name, revision, node, incarnation, code, detail });
@@ -248,7 +248,7 @@ export class LocalVolumes {
     // P2: a process of a former owner must not find the volume mounted again.
     for (const { definition, epoch } of groupsOn(replica.state, volume)) {
       const { group } = definition;
-      const verdict = fitness.verdicts().find((one) => one.group === group);
+      const [verdict] = fitness.verdicts([group]);
       const isUnknown =
         verdict === undefined && epoch > 0 && allowsNode(policyOf(definition), config.node);
       if (isUnknown || verdict?.code === 'RESOURCE_HELD' || groups.owned(group) !== undefined)

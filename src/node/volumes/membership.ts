@@ -166,7 +166,7 @@ export class Membership {
     const members = this.volume?.members ?? [];
     const older = members.filter(({ epoch }) => epoch < this.run.epoch);
     const mayJudge = this.lease.valid(now) && members.every(({ extension }) => extension === null);
-    const missing = mayJudge ? missingRoute(this.node.detection.view(now), older) : null;
+    const missing = mayJudge ? missingRoute(this.node.detection.view(now, []), older) : null;
     this.unroutedSinceMs = missing === null ? Infinity : Math.min(this.unroutedSinceMs, now);
     if (missing !== null && now >= this.unroutedSinceMs + ROUTE_LIMIT_MS)
       this.stepRun({ kind: 'broken', ...missing }, now);

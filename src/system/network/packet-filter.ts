@@ -61,7 +61,7 @@ export class PacketFilter {
   #engine: Nftables | undefined;
   #layout: FilterLayout | null = null;
   /** The list that this process has put into the set `common`. */
-  #common: readonly string[] | null = null;
+  #common: ReadonlySet<string> | null = null;
   readonly #changes = new KeyedMutex();
   /** The newest change, until its transaction begins. */
   #queued: Change | null = null;
@@ -107,26 +107,44 @@ export class PacketFilter {
   }
 
   /**
-   * As `open`, for the addresses of a common lease. They replace those of the last one. A call with the same array
-   * only renews the gate. So after a `block`, only a new array opens the blocked address again.
+   * As `open`, for the addresses of a common lease. They replace those of the last one.
+   *
+   * A call with the same set renews the gate, and writes only the `changed` addresses: those that the caller has added
+   * or deleted since. So a blocked address stays blocked, unless it is named there.
    *
    * @throws HoldfastError PACKET_FILTER_FAILED
    */
-  async openCommon(addresses: readonly string[], untilMs: Millis): Promise<boolean> {
-    if (addresses.length === 0) return false;
-    const place = { table: this.table, layout: await this.layout() };
-    const changed = addresses === this.#common ? 0 : addresses.length;
-    const isOpen = await this.#openUntil(untilMs, changed, async (timeoutMs) => {
-      const renewal = openingGate(place, timeoutMs);
-      if (addresses === this.#common && (await this.#nftables().apply(renewal.join('\n'))).ok)
-        return;
-      await this.#tend(addresses, (_, all) => [...listing(place, all), ...renewal]);
-      this.#common = addresses;
-    });
-    if (isOpen) return true;
+  async openCommon(
+    addresses: ReadonlySet<string>,
+    untilMs: Millis,
+    changed: readonly string[] = [],
+  ): Promise<boolean> {
+    const written = addresses === this.#common ? changed.length : addresses.size;
+    const write = (timeoutMs: Millis) => this.#writeCommon(addresses, changed, timeoutMs);
+    if (addresses.size > 0 && (await this.#openUntil(untilMs, written, write))) return true;
     this.#common = null;
-    await this.block(addresses);
+    await this.block([...addresses]);
     return false;
+  }
+
+  async #writeCommon(
+    addresses: ReadonlySet<string>,
+    changed: readonly string[],
+    timeoutMs: Millis,
+  ): Promise<void> {
+    const place = { table: this.table, layout: await this.layout() };
+    const renewal = openingGate(place, timeoutMs);
+    if (addresses === this.#common && changed.length > 0) {
+      const joined = changed.filter((address) => addresses.has(address)).map(parseAddress);
+      return this.#tend(changed, (_, all) => [
+        ...removing(place, all, 'common'),
+        ...joining(place, joined),
+        ...renewal,
+      ]);
+    }
+    if (addresses === this.#common && (await this.#nftables().apply(renewal.join('\n'))).ok) return;
+    await this.#tend([...addresses], (_, all) => [...listing(place, all), ...renewal]);
+    this.#common = addresses;
   }
 
   /** Repeats `write` until its timeout ends in time. `changed`: how many addresses it writes. */
@@ -293,14 +311,18 @@ const living = (place: Place, addresses: readonly Address[], timeoutMs: Millis) 
   ...elements(place, addresses, 'add', 'live', ` timeout ${timeoutMs}ms`),
 ];
 
+const joining = (place: Place, addresses: readonly Address[]) => [
+  ...guarding(place, addresses),
+  ...elements(place, addresses, 'add', 'common'),
+];
+
 /** Makes `common` hold exactly these addresses. */
 const listing = (place: Place, addresses: readonly Address[]) => [
   ...familiesOf(place.layout).flatMap((family) => [
     ...versionsIn(family).map((version) => `flush set ${family} ${place.table} common${version}`),
     `add element ${family} ${place.table} gate { ${LISTED} }`,
   ]),
-  ...guarding(place, addresses),
-  ...elements(place, addresses, 'add', 'common'),
+  ...joining(place, addresses),
 ];
 
 /** Fails if the tables were built anew after `listing`, because they then lack the addresses. */

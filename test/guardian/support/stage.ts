@@ -36,9 +36,10 @@ export class Stage {
         this.done.push(`open ${addresses.join()} until ${untilMs}`);
         return true;
       },
-      openCommon: async (addresses, untilMs) => {
+      openCommon: async (addresses, untilMs, changed = []) => {
         if (this.filterFails) throw new HoldfastError('PACKET_FILTER_FAILED');
-        this.done.push(`gate for ${addresses.join()} until ${untilMs}`);
+        this.done.push(`gate for ${[...addresses].join()} until ${untilMs}`);
+        this.done.push(...changed.map((address) => `changed ${address}`));
         return true;
       },
       block: async () => {},

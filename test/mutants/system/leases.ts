@@ -118,6 +118,15 @@ export const LEASES: readonly SystemMutant[] = [
     within: 12,
   },
   {
+    name: 'joined-group-not-counted',
+    file: 'src/lease/lease-ledger.ts',
+    find: 'for (const [group, epoch] of joined) common.epochs.set(group, epoch);',
+    replace: '',
+    breaks: 'Ownership and lease: a common grant counts for a group that has joined the list',
+    scenario: 'common leases',
+    within: 40,
+  },
+  {
     name: 'common-lease-outlives-its-end',
     file: 'src/node/owner/common-lease.ts',
     find: 'this.isOver ||= !this.lease.valid(now);',
@@ -188,9 +197,9 @@ export const LEASES: readonly SystemMutant[] = [
   {
     name: 'teardown-forgets-the-address',
     file: guardian,
-    find: 'const failures = await this.#undoUntilDone(essential);',
+    find: 'undoEssential(arm.teardown, this.#options)',
     replace:
-      "const failures = await this.#undoUntilDone(essential.filter(({ kind }) => kind === 'kill-cgroup'));",
+      "undoEssential(arm.teardown.filter(({ kind }) => kind === 'kill-cgroup'), this.#options)",
     breaks: 'Ownership and lease: the proof goes out when every address is down',
     scenario: 'guardians',
     within: 12,
@@ -198,9 +207,9 @@ export const LEASES: readonly SystemMutant[] = [
   {
     name: 'teardown-forgets-the-application',
     file: guardian,
-    find: 'const failures = await this.#undoUntilDone(essential);',
+    find: 'undoEssential(arm.teardown, this.#options)',
     replace:
-      "const failures = await this.#undoUntilDone(essential.filter(({ kind }) => kind === 'block-address'));",
+      "undoEssential(arm.teardown.filter(({ kind }) => kind === 'block-address'), this.#options)",
     breaks: 'Ownership and lease: the proof goes out when every process is down',
     scenario: 'guardians',
     within: 12,

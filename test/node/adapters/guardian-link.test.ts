@@ -111,3 +111,14 @@ it('a new guardian gets the deadlines of the common lease, and its refusal ends 
   link.receive({ kind: 'refused', requestId: 3, reason: 'it knows no common lease' });
   expect(events).toEqual([{ kind: 'common-armed', number: 3, requestId: 2, isRefused: true }]);
 });
+
+it('a group that has left the common lease keeps the deadlines that it had', () => {
+  const { link, sent } = aLink('db');
+  const renewal = { kind: 'arm-common', number: 3, serveUntilMs: 400, downByMs: 460 } as const;
+  link.perform({ ...renewal, requestId: 1, subjects: [['db', 5]] });
+  link.perform({ kind: 'leave-common', group: 'db', epoch: 5 });
+  link.perform({ ...renewal, requestId: 2, serveUntilMs: 500, downByMs: 560 });
+  link.restarted();
+  expect(sent[1]).toEqual({ kind: 'leave-common', group: 'db' });
+  expect(sent.at(-1)).toMatchObject({ kind: 'arm', serveUntilMs: 400, downByMs: 460 });
+});

@@ -4,6 +4,7 @@ import { expect, it } from 'vitest';
 import { encodeEnvelope } from '../../../src/cluster/codec.ts';
 import { emptyState, firstState } from '../../../src/cluster/state.ts';
 import { firstTiming, wantedOf } from '../../../src/cluster/timing.ts';
+import type { CommonList } from '../../../src/mesh/control.ts';
 import { LeaseGranter, ledgerFor } from '../../../src/node/leader/lease-granter.ts';
 import { aNode, elect, messages, TIMES } from '../a-node.ts';
 import { groupNamed } from '../memory-cluster.ts';
@@ -148,4 +149,41 @@ it('the list of a common lease holds for one number of one daemon', () => {
   for (const other of [{ incarnation: 10 }, { subjects: [['*', 2]] }, { from: 'node3' }] as const) {
     expect(granter.step({ ...COMMON, ...other }, 130)).toMatchObject(refusedWith('UNKNOWN_GROUP'));
   }
+});
+
+function changed(number: number, change: Partial<NonNullable<CommonList['commonChange']>>) {
+  const commonChange = { since: number - 1, joined: [], left: [], ...change };
+  return { ...ROUND, subjects: [['*', number]], commonChange } as const;
+}
+
+it('a common grant counts for a group from its joining until its leaving', () => {
+  const { ledger, granter } = aGranter();
+  const rounds = [
+    { ...COMMON, common: [] },
+    changed(2, { joined: ROUND.subjects }),
+    changed(3, { left: ['g'] }),
+    // This one was overtaken.
+    changed(2, { joined: ROUND.subjects }),
+  ];
+  const grantsMs = rounds.map((round, at) => {
+    granter.step(round, 100 * at);
+    const replies = messages(granter.step({ ...CONFIRMED, readId: -1 - at }, 100 * at + 10));
+    expect(replies).toMatchObject([{ refused: [] }]);
+    return ledger.lastGrantMs('g', 5);
+  });
+  expect(grantsMs).toEqual([null, 100, 100, 100]);
+});
+
+it('a leader that has missed a change refuses the common lease', () => {
+  const { granter } = aGranter();
+  granter.step(LISTING, 100);
+  expect(granter.step(changed(3, {}), 130)).toMatchObject(refusedWith('UNKNOWN_GROUP'));
+});
+
+it('a group that joins is checked, though the state is the same', () => {
+  const { granter } = aGranter();
+  granter.step({ ...COMMON, common: [] }, 100);
+  expect(granter.step(changed(2, { joined: [['g', 4]] }), 130)).toMatchObject(
+    refusedWith('STALE_EPOCH'),
+  );
 });

@@ -83,19 +83,28 @@ function lifeOf(stage: NetworkStage, address: string): readonly Story[] {
     {
       name: `${address} answers under a common lease, and not blocked, replaced or after its end`,
       run: async () => {
-        const open = (addresses: readonly string[], forMs = 60_000) =>
-          until('the gate is open', () => filter.openCommon(addresses, clock.now() + forMs));
+        const open = (addresses: ReadonlySet<string>, forMs = 60_000, changed: string[] = []) =>
+          until('the gate is open', () =>
+            filter.openCommon(addresses, clock.now() + forMs, changed),
+          );
         const seen = async () => [stage.answers(address), await filter.isLive(address)];
         await started();
         await filter.block([address]);
-        const first = [address, '192.0.2.21'];
+        const first = new Set([address, '192.0.2.21']);
         await open(first);
         stage.outside('ip', 'neigh', 'flush', 'all');
         deepEqual(await seen(), [true, true], 'listed');
         await filter.block([address]);
         await open(first);
         deepEqual(await seen(), [false, false], 'blocked, though the gate was renewed');
-        const second = [address];
+        await open(first, 60_000, [address]);
+        stage.outside('ip', 'neigh', 'flush', 'all');
+        deepEqual(await seen(), [true, true], 'joined again');
+        first.delete(address);
+        await open(first, 60_000, [address]);
+        deepEqual(await seen(), [false, false], 'left');
+        equal(await filter.isLive('192.0.2.21'), true, 'stayed');
+        const second = new Set([address]);
         await open(second);
         await open(second, 2_000);
         await until('silence', async () => !(await filter.isLive(address)));
@@ -103,7 +112,7 @@ function lifeOf(stage: NetworkStage, address: string): readonly Story[] {
         stage.outside('ip', 'neigh', 'flush', 'all');
         await open(second);
         deepEqual(await seen(), [true, true], 'renewed');
-        await open(['192.0.2.21']);
+        await open(new Set(['192.0.2.21']));
         deepEqual(await seen(), [false, false], 'replaced');
         await floatingIp.stop(definition, context);
       },
@@ -301,7 +310,7 @@ function filterStories(stage: NetworkStage): readonly Story[] {
     {
       name: 'a common lease guards its addresses again, also if another process has rebuilt the tables',
       run: async () => {
-        const addresses = ['192.0.2.40'];
+        const addresses = new Set(['192.0.2.40']);
         await lease('192.0.2.40');
         await floatingIp.start(definition, context);
         await until('it is open', () => filter.openCommon(addresses, clock.now() + 60_000));
@@ -329,7 +338,9 @@ function filterStories(stage: NetworkStage): readonly Story[] {
           nftables: { name: 'library', apply },
         });
         await until('one is open', () => own.open(['192.0.2.52'], clock.now() + 60_000));
-        await until('both are', () => own.openCommon(['192.0.2.53'], clock.now() + 60_000));
+        await until('both are', () =>
+          own.openCommon(new Set(['192.0.2.53']), clock.now() + 60_000),
+        );
         deepEqual([await own.isLive('192.0.2.52'), await own.isLive('192.0.2.53')], [true, true]);
         equal(failures, 0);
         await own.remove();

@@ -10,10 +10,11 @@
 
 import { extensionOf } from '../../../src/cluster/queries.ts';
 import type { GroupState } from '../../../src/cluster/state.ts';
+import type { ListId } from '../../../src/lease/lease-ledger.ts';
 import type { LeaseTerms } from '../../../src/lease/owner-lease.ts';
 import type { Epoch, Millis } from '../../../src/lib/ids.ts';
 import { COMMON_LEASE, type ControlMessage, type LeaseSubject } from '../../../src/mesh/control.ts';
-import { commonIdOf } from '../../../src/node/leader/lease-granter.ts';
+import { listIdOf } from '../../../src/node/leader/lease-granter.ts';
 import type { Report } from './report.ts';
 
 export type Act = {
@@ -47,7 +48,7 @@ export class LeaseChecker {
   /** By node: the questions under way, by the number that their answer will carry. */
   readonly #asked = new Map<string, Map<string, Question>>();
   /** By node: the groups of its latest common lease. */
-  readonly #listed = new Map<string, { id: string; groups: readonly LeaseSubject[] }>();
+  readonly #listed = new Map<string, { id: ListId; groups: readonly LeaseSubject[] }>();
   /** By node, group, epoch. */
   readonly #endMs = new Map<string, Millis>();
   /** By group. */
@@ -73,16 +74,30 @@ export class LeaseChecker {
   asked(node: string, message: ControlMessage, now: Millis): void {
     if (message.kind !== 'lease-round') return;
     const { subjects } = message;
-    if (message.common !== undefined)
-      this.#listed.set(node, { id: commonIdOf(message), groups: message.common });
-    const listed = this.#listed.get(node);
-    const common = listed?.id === commonIdOf(message) ? listed.groups : [];
+    const common = this.#listIn(node, message);
     const asked = this.#asked.get(node) ?? new Map<string, Question>();
     this.#asked.set(node, asked.set(numberOf(message), { subjects, common, askedMs: now }));
     for (const [number, { askedMs }] of asked) {
       if (askedMs >= now - 4 * Math.max(this.#first.leaseMs, ...this.#lengthsMs)) break;
       asked.delete(number);
     }
+  }
+
+  /** The groups for which a round asks together. An owner's rounds arrive here in their order, and none is lost. */
+  #listIn(node: string, round: Round): readonly LeaseSubject[] {
+    const id = listIdOf(round);
+    const before = this.#listed.get(node);
+    if (round.common !== undefined) this.#listed.set(node, { id, groups: round.common });
+    if (round.commonChange !== undefined && before?.id.incarnation === id.incarnation) {
+      const { joined, left } = round.commonChange;
+      const changed = new Set([...left, ...joined.map(([group]) => group)]);
+      const stayed = before.groups.filter(([group]) => !changed.has(group));
+      this.#listed.set(node, { id, groups: [...stayed, ...joined] });
+    }
+    const listed = this.#listed.get(node);
+    return listed?.id.incarnation === id.incarnation && listed.id.number === id.number
+      ? listed.groups
+      : [];
   }
 
   /** An answer reaches it. */
@@ -160,6 +175,8 @@ export class LeaseChecker {
     this.#report('no action after its lease', node, `${what} of ${group}, epoch ${epoch}, ${late}`);
   }
 }
+
+type Round = Extract<ControlMessage, { kind: 'lease-round' }>;
 
 type Question = {
   readonly subjects: readonly LeaseSubject[];

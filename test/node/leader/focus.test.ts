@@ -1,0 +1,126 @@
+/** Holds each plan for a few groups against the plan for all groups, in clusters under random faults. */
+import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
+import type { GroupDefinition } from '../../../src/cluster/definition.ts';
+import { DEFAULT_POLICY, type GroupPolicy } from '../../../src/cluster/policy.ts';
+import { Focus } from '../../../src/failover/focus.ts';
+import { type PlannerOutput, plan } from '../../../src/failover/planner.ts';
+import { assertDefined } from '../../../src/lib/assert.ts';
+import { Detection } from '../../../src/node/peers/detection.ts';
+import { groupNamed, MemoryCluster } from '../memory-cluster.ts';
+import { randomRun } from '../random-run.ts';
+
+const FIRST_SEED = Number(process.env['HOLDFAST_FIRST_SEED'] ?? 1);
+const SEEDS = Number(process.env['HOLDFAST_SEEDS'] ?? 6);
+
+function aGroup(name: string, node: number, policy: Partial<GroupPolicy> = {}): GroupDefinition {
+  return { ...groupNamed(name, [`node${node}`]), policy: { ...DEFAULT_POLICY, ...policy } };
+}
+
+const GROUPS = [
+  aGroup('g', 1),
+  aGroup('beside', 1, { with: ['g'] }),
+  aGroup('later', 1, { after: ['g'] }),
+  aGroup('h', 2),
+  aGroup('rival', 3, { apart: ['h'] }),
+  aGroup('free', 2),
+];
+
+/** Returns the differences that it will find, and counts the plans that leave a group out. */
+function comparePlans(): { readonly differences: string[]; narrow: number } {
+  const found = { differences: [] as string[], narrow: 0 };
+  const { view } = Detection.prototype;
+  const { planned } = Focus.prototype;
+  let leader: Detection | undefined;
+  vi.spyOn(Detection.prototype, 'view').mockImplementation(function (this: Detection, ...args) {
+    leader = this;
+    return view.apply(this, args);
+  });
+  vi.spyOn(Focus.prototype, 'planned').mockImplementation(function (this: Focus, input, output) {
+    planned.call(this, input, output);
+    if (input.focus === undefined) return;
+    if (input.focus.length < GROUPS.length) found.narrow += 1;
+    const all = view.call(assertDefined(leader, 'the leader'), input.now);
+    const whole = words(plan({ ...input, focus: undefined, view: all }));
+    const narrow = words({ ...output, waiting: [...this.waits.values()] });
+    if (narrow !== whole) found.differences.push(`at ${input.now}: ${narrow}, and not ${whole}`);
+  });
+  return found;
+}
+
+function words({ proposals, waiting, lost }: PlannerOutput): string {
+  const waits = waiting.map(({ group, code }) => `${group} ${code}`).sort();
+  return JSON.stringify({ proposals, waits, lost });
+}
+
+afterEach(() => {
+  vi.restoreAllMocks();
+});
+
+test(
+  'a plan for some groups decides as the plan for all groups does',
+  async () => {
+    const found = comparePlans();
+    for (let seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed += 1) {
+      const { broken } = await randomRun({ seed, groups: GROUPS });
+      expect([...broken, ...found.differences.slice(0, 3)], `seed ${seed}`).toEqual([]);
+      vi.clearAllMocks();
+    }
+    expect(found.narrow).toBeGreaterThan(10 * SEEDS);
+  },
+  SEEDS * 30_000,
+);
+
+function aCluster(groups = [groupNamed('g', ['node1'])]): MemoryCluster {
+  const cluster = new MemoryCluster({ nodes: 3, groups });
+  onTestFinished(() => cluster.end());
+  cluster.start();
+  return cluster;
+}
+
+test('a group that waits for a time stays in the plans', async () => {
+  const found = comparePlans();
+  const cluster = aCluster();
+  for (const host of cluster.hosts) host.behaviour.failStart = new Set(['data']);
+  const backsOff = () => cluster.leader()?.driver.leader.waiting[0]?.code === 'BACK_OFF';
+  expect(await cluster.clock.until(backsOff, 20_000)).toBe(true);
+  await cluster.clock.advance(8_000);
+  expect(found.differences).toEqual([]);
+});
+
+test('a group at rest comes into the plan when its owner reports a change', async () => {
+  const found = comparePlans();
+  const cluster = aCluster([groupNamed('g', ['node3'])]);
+  await cluster.clock.advance(3_000);
+  expect([cluster.serving(), cluster.leader()?.name]).toEqual(['node3', 'node1']);
+  cluster.host('node3').behaviour.hangStop = new Set(['app']);
+  cluster.host('node3').runtime.post({ kind: 'leave' });
+  await cluster.clock.advance(500);
+  expect(cluster.leader()?.driver.leader.waiting).toMatchObject([{ code: 'OWNER_STOPPING' }]);
+  expect(found.differences).toEqual([]);
+});
+
+test('a group at rest notices the passing of time', async () => {
+  const cluster = aCluster();
+  expect(await cluster.clock.until(() => cluster.serving() !== null, 20_000)).toBe(true);
+  const { runtime } = cluster.host('node1');
+  const preference = () => runtime.driver.replica.state.groups['g']?.locationPreference;
+  const move = {
+    kind: 'release',
+    group: 'g',
+    expectedEpoch: 1,
+    to: 'node2',
+    reason: 'move',
+    by: 'ada',
+  } as const;
+  const moved = runtime.submit(
+    {
+      ...move,
+      locationPreference: { node: 'node2', expiresAtMs: runtime.world.wallMs() + 5_000 },
+    },
+    1_000,
+  );
+  await cluster.clock.advance(4_000);
+  expect([(await moved)?.ok, preference()?.node]).toEqual([true, 'node2']);
+  await cluster.clock.advance(2_000);
+  expect(preference()).toBe(null);
+});
