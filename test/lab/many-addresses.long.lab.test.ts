@@ -1,11 +1,12 @@
 /**
  * Each profile gets as many floating addresses as it carries groups. Then all their leases lapse at once. The cluster
- * must recover from the work that follows.
+ * must recover from the work that follows. The last test changes single groups, which their neighbours must not notice.
  */
 import { expect, it, onTestFinished } from 'vitest';
 import { groupsCarriedBy } from '../../src/cluster/group-limit.ts';
 import { defaultTimes } from '../../src/config/times.ts';
 import type { Profile } from '../../src/config/types.ts';
+import { daemonFiles } from './daemon-command.ts';
 import { FailoverLab } from './failover-lab.ts';
 import { until } from './kernel/index.ts';
 import { addressGroups } from './lab-config.ts';
@@ -65,4 +66,36 @@ it('with `safe`, all groups resume in their epochs after a short loss of the maj
   const before = await epochs();
   await loseMajority(all);
   expect(await epochs()).toEqual(before);
+});
+
+it('no address misses a packet while groups leave and join the common lease', async () => {
+  const all = await start('safe');
+  await calm(all);
+  const order = (words: string) =>
+    all.lab
+      .guest(2)
+      .ok(
+        `node $HOLDFAST_ROOT/src/holdfast.js ${words} --socket ${daemonFiles.socket}`,
+        WAIT.limitMs,
+      );
+  const ping = (address: string) =>
+    all.lab.client.run(
+      ['busybox', 'ping', '-q', '-i', '0.01', '-c', '2000', address],
+      5 * WAIT.limitMs,
+    );
+  for (const group of ['group1', 'group4']) await order(`move ${group} node2`);
+  await calm(all);
+  // group1 leaves at `unmove`, and serves on. group2 stays. group3 moves between their owners.
+  const pings = Promise.all(['10.99.3.101', '10.99.3.102'].map(ping));
+  await order('unmove group1');
+  for (const node of ['node2', 'node1', 'node2', 'node1']) {
+    await order(`move group3 ${node}`);
+    await calm(all);
+  }
+  for (const summary of await pings) expect(summary).toContain('2000 packets received');
+  // An address with a timeout of its own is outside the common lease.
+  const hasJoined = async () =>
+    !(await all.lab.guest(1).ok('nft list ruleset')).includes('10.99.3.103 timeout');
+  await until(hasJoined, { what: 'group3 is in the common lease', ...WAIT });
+  expect(await all.lab.client.reaches('10.99.3.103')).toBe(true);
 });

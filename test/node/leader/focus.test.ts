@@ -10,7 +10,7 @@ import { groupNamed, MemoryCluster } from '../memory-cluster.ts';
 import { randomRun } from '../random-run.ts';
 
 const FIRST_SEED = Number(process.env['HOLDFAST_FIRST_SEED'] ?? 1);
-const SEEDS = Number(process.env['HOLDFAST_SEEDS'] ?? 6);
+const SEEDS = Number(process.env['HOLDFAST_SEEDS'] ?? 3);
 
 function aGroup(name: string, node: number, policy: Partial<GroupPolicy> = {}): GroupDefinition {
   return { ...groupNamed(name, [`node${node}`]), policy: { ...DEFAULT_POLICY, ...policy } };
