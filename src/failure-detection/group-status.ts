@@ -6,6 +6,7 @@
  *   large for news, and more come at growing intervals. A lost piece spoils only its round.
  */
 import type { GroupId, Millis } from '../lib/ids.ts';
+import { valuesAt } from '../lib/map.ts';
 import type { Fitness, GroupNews, Heartbeat, LocalGroup, Piece } from './heartbeat.ts';
 
 export type GroupStatus = Pick<Heartbeat, 'fitness' | 'groups'>;
@@ -166,9 +167,7 @@ export class GroupStatusReceiver {
 
   /** `only`: leaves the other groups out. */
   words(now: Millis, only?: readonly GroupId[]): GroupStatus {
-    const entries = only?.flatMap((group) => this.known.get(group) ?? []) ?? [
-      ...this.known.values(),
-    ];
+    const entries = valuesAt(this.known, only);
     return {
       fitness: entries.flatMap(({ fitness }) => (fitness === undefined ? [] : aged(fitness, now))),
       groups: entries.flatMap(({ local }) => local ?? []),

@@ -14,3 +14,10 @@ export function keepNewest<K>(all: Map<K, unknown> | Set<K>, most: number): void
     all.delete(oldest);
   }
 }
+
+/** The values under `keys`, in their order. A key that the map lacks is left out. Without `keys`: all values. */
+export function valuesAt<K, V>(map: ReadonlyMap<K, V>, keys?: readonly K[]): V[] {
+  return (
+    keys?.map((key) => map.get(key)).filter((value) => value !== undefined) ?? [...map.values()]
+  );
+}

@@ -10,6 +10,7 @@ import { groupNamedBy } from '../../cluster/command.ts';
 import { allowsNode, policyOf } from '../../cluster/policy.ts';
 import { groupOf, memberOf } from '../../cluster/queries.ts';
 import type { Epoch, GroupId, Millis } from '../../lib/ids.ts';
+import { valuesAt } from '../../lib/map.ts';
 import type { NodeContext } from '../context.ts';
 import type { Effect } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
@@ -83,7 +84,7 @@ export class Fitness {
 
   /** `only`: leaves the other groups out. */
   verdicts(only?: readonly GroupId[]): readonly Verdict[] {
-    return only?.flatMap((group) => this.known.get(group) ?? []) ?? [...this.known.values()];
+    return valuesAt(this.known, only);
   }
 
   get nextDeadlineMs(): Millis {

@@ -15,6 +15,7 @@ import type { GroupRun } from '../../failover/group-run/group-run.ts';
 import { type LocalGroup, runsIn } from '../../failure-detection/heartbeat.ts';
 import { assertDefined } from '../../lib/assert.ts';
 import type { Epoch, GroupId, Millis } from '../../lib/ids.ts';
+import { valuesAt } from '../../lib/map.ts';
 import { COMMON_LEASE } from '../../mesh/control.ts';
 import type { NodeContext } from '../context.ts';
 import { type Effect, log } from '../effects.ts';
@@ -148,8 +149,7 @@ export class LocalGroups {
 
   /** `only`: leaves the other groups out. */
   states(only?: readonly GroupId[]): readonly LocalGroup[] {
-    const owned = only?.flatMap((group) => this.running.get(group) ?? []) ?? this.running.values();
-    return Array.from(owned, ({ run, resourceReport }) => ({
+    return valuesAt(this.running, only).map(({ run, resourceReport }) => ({
       group: run.group,
       epoch: run.epoch,
       state: stateOf(run),
