@@ -173,12 +173,12 @@ groups:
 
       # Switches the previous owner's machine off before the resources that need `power` start. Use it for a
       # group without a disk, or as a second protection.
-      # It runs any program of fence-agents; src/fencing/power/README.md has all keys.
+      # It runs any program of fence-agents; resources.md in the manual has all keys.
       # - name: power
       #   type: power-fence
       #   parameters:
       #     devices:
       #       - { node: node1, program: fence_ipmilan, options: { ip: 10.0.0.1, username: ha, passwd_script: /etc/holdfast/bmc1 } }
 
-# File systems that all nodes mount and write at once. volumes.md explains them, and examples/volume.yaml shows one.
+# File systems that all nodes mount and write at once. See volumes.md in the manual, and examples/volume.yaml.
 # volumes: []

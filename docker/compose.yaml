@@ -5,7 +5,7 @@
 #   docker compose exec client node ask.js     # who serves, asked at the floating address
 #   docker compose kill node1                  # and ask again
 #   docker compose down --volumes              # nothing is left
-# README.md goes through it, and a fourth node joins there.
+# docs/try-with-docker.md goes through it, and a fourth node joins there.
 # It is for learning: the emulated disk authenticates nobody, and all of it is one machine.
 
 x-node: &node
@@ -86,7 +86,7 @@ services:
       public: { ipv4_address: 10.77.3.13 }
       storage: { ipv4_address: 10.77.4.13 }
 
-  # Not there at first. It joins with an invitation, as README.md shows, and then starts like the others. The token
+  # Not there at first. It joins with an invitation, as the manual shows, and then starts like the others. The token
   # goes through a pipe: what stands in the environment or the command of a container is shown by `docker inspect`.
   node4:
     <<: *node

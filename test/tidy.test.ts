@@ -214,10 +214,13 @@ function referenceProblems({ path, text }: Source): string[] {
 }
 
 const MAX_PAGE_LINES = 80;
+const MAX_README_LINES = 150;
 
 /** `src/README.md` is the design, not the page of a module. */
 function pageLengthProblems({ path, text }: Source): string[] {
   const lines = text.trimEnd().split('\n').length;
+  if (path === 'README.md' && lines > MAX_README_LINES)
+    return [`${path}: ${lines} lines, but at most ${MAX_README_LINES} (the manual is in docs/)`];
   return /^src\/.+\/README\.md$/.test(path) && lines > MAX_PAGE_LINES
     ? [`${path}: ${lines} lines, but a module page has at most ${MAX_PAGE_LINES}`]
     : [];
@@ -240,12 +243,38 @@ function missingFileProblems({ path, text }: Source): string[] {
     .map((name) => `${path}: names ${name}, which does not exist`);
 }
 
+const LINK_TO_HEADING = /\]\(((?:[\w./-]+\.md)?)#([^)\s]+)\)/g;
+
+/** The anchors that GitHub gives to the headings of a page. */
+function anchorsOf(text: string): string[] {
+  const headings = text.replace(/^```.*?^```/gms, '').match(/(?<=^#+ ).*/gm) ?? [];
+  return headings.map((heading) =>
+    heading
+      .toLowerCase()
+      .replace(/[^\w -]/g, '')
+      .replaceAll(' ', '-'),
+  );
+}
+
+function missingHeadingProblems({ path, text }: Source): string[] {
+  if (!path.endsWith('.md')) return [];
+  return [...text.matchAll(LINK_TO_HEADING)].flatMap(([, page = '', anchor = '']) => {
+    const target = join(dirname(path), page);
+    // A missing page is reported by the rule above.
+    if (page !== '' && !sources.includes(target)) return [];
+    return anchorsOf(page === '' ? text : read(target).text).includes(anchor)
+      ? []
+      : [`${path}: links to ${page}#${anchor}, which is no heading`];
+  });
+}
+
 const CHECKS_OF_ANY_FILE = [
   workplaceProblems,
   socketProblems,
   referenceProblems,
   pageLengthProblems,
   missingFileProblems,
+  missingHeadingProblems,
 ] as const;
 
 /** Words that the product does not say, and what it says instead. */
@@ -295,7 +324,7 @@ const CHECKS = [
 
 const CODE = /\.(ts|js|mjs)$/;
 const read = (path: string): Source => ({ path, text: readFileSync(join(root, path), 'utf8') });
-const sources = ['src', 'test', 'benchmarks', 'config', 'docker']
+const sources = ['src', 'test', 'benchmarks', 'config', 'docker', 'docs']
   .filter((name) => existsSync(join(root, name)))
   .flatMap(walk)
   .map((path) => relative(root, join(root, path)))
@@ -378,6 +407,12 @@ describe('each rule reports a file that breaks it', () => {
       /refer to a section/,
     ],
     ['a long module page', { path: 'src/raft/README.md', text: 'x\n'.repeat(81) }, /81 lines/],
+    ['a long front page', { path: 'README.md', text: 'x\n'.repeat(151) }, /151 lines/],
+    [
+      'a link to a heading that another page lacks',
+      { path: 'docs/x.md', text: '## Gone\n[the limits](limits.md#gone)' },
+      /limits.md#gone, which is no heading/,
+    ],
     [
       'a page that names a file in the wrong folder',
       { path: 'src/raft/README.md', text: 'See `lease/election.ts`.' },

@@ -56,10 +56,11 @@ export async function layOut(stage: string, version: string, places: Places): Pr
   copy('config/udev/path-gate', at(LIBRARY, 'path-gate'));
   copy('config/udev/10-holdfast.rules', at(places.units, '../../udev/rules.d/10-holdfast.rules'));
   copy('src/lib/PROBLEMS.md', at(SHARED, 'PROBLEMS.md'));
-  copy('README.md', at(DOCUMENTATION, 'README.md'));
-  // With these, README's links to config/ and to the problem codes work.
+  // The pages keep their places, so that their links to each other and to config/ work.
+  for (const page of globSync(['README.md', 'docs/*.md', 'src/**/README.md'], { cwd: root })) {
+    copy(page, at(DOCUMENTATION, page));
+  }
   symlinkSync('../../holdfast', at(DOCUMENTATION, 'config'));
-  mkdirSync(at(DOCUMENTATION, 'src/lib'), { recursive: true });
   symlinkSync('../../../../holdfast/PROBLEMS.md', at(DOCUMENTATION, 'src/lib/PROBLEMS.md'));
   copyChangelog(at(DOCUMENTATION));
 
@@ -91,7 +92,7 @@ export async function layOutWitness(
   symlinkSync('../lib/holdfast-witness/witness', join(stage, 'usr/bin/holdfast-witness'));
   const unit = 'holdfast-witness.service';
   copy(`config/package/witness/${unit}`, join(stage, units, unit));
-  copy('src/witness/README.md', join(documentation, 'README.md'));
+  copy('docs/witness.md', join(documentation, 'README.md'));
   copyChangelog(documentation);
 }
 

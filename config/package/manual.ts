@@ -9,7 +9,7 @@ const FILES = {
   '/etc/holdfast/holdfast.yaml': 'the configuration of this node',
   '/var/lib/holdfast': 'its key, its log and its trace',
   '/usr/share/holdfast': 'examples, the JSON Schema, and files for Prometheus and Grafana',
-  '/usr/share/doc/holdfast/README.md': 'how to set a cluster up, and how to run it',
+  '/usr/share/doc/holdfast/docs': 'the manual: how to set a cluster up, and how to run it',
 };
 
 export function manualPages(program: Command): readonly Page[] {

@@ -27,7 +27,7 @@ observation of this node. If a group is not served, the remedies follow.
   apply: `The file may have any of these keys. Anything that it does not name stays as it is.
 
   groups: […]                      as \`holdfast show\` prints them
-  volumes: […]                     see /usr/share/holdfast/volumes.md
+  volumes: […]                     see /usr/share/doc/holdfast/docs/volumes.md
   delete: [web]
   capacity: {node1: {memory: 8}}
   times: measured                  or figures, such as {lease: 3s}; or \`profile: safe\`

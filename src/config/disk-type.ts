@@ -1,4 +1,4 @@
-/** The parameters of a `disk`. `fencing/README.md` explains them. */
+/** The parameters of a `disk`. `docs/resources.md` explains them. */
 import { z } from 'zod';
 import { whyNoWholeDisk } from './stack-types.ts';
 import { parsed, words } from './values.ts';

@@ -1,5 +1,5 @@
 /**
- * The parameters and default timeouts of each resource type. `config/resources.md` explains them to operators.
+ * The parameters and default timeouts of each resource type. `docs/resources.md` explains them to operators.
  *
  * The output of a schema is committed, and the agent reads it with the same schema. A definition holds only scalars
  * and lists of words: `environment: {A: b}` becomes `['A=b']`, and `readiness: {tcp: 'h:p'}` becomes `['tcp', 'h:p']`.

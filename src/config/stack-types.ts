@@ -1,5 +1,5 @@
 /**
- * The parameters of the resources that lie on a shared disk. `config/storage-stack.md` explains them to operators, and
+ * The parameters of the resources that lie on a shared disk. `docs/storage.md` explains them to operators, and
  * `stack.ts` checks how they fit together.
  */
 import { z } from 'zod';

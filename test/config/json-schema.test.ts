@@ -83,6 +83,13 @@ describe('config/examples', () => {
   });
 });
 
+it("the README's group is valid", () => {
+  const [text = ''] = /(?<=^```yaml\n).*?(?=^```$)/ms.exec(file('../README.md')) ?? [];
+  const { wanted, faults } = checkGroupsFile('shop.yaml', text, ['node1', 'node2', 'node3']);
+  expect(faults).toEqual([]);
+  expect(wanted?.groups.map(({ group }) => group)).toEqual(['shop']);
+});
+
 describe('the annotated example', () => {
   it('is valid, and has a word on every key that there is at the top', () => {
     const text = file('three-nodes.yaml');

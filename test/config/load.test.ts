@@ -18,7 +18,7 @@ beforeEach(() => {
 afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
 describe('loadConfig', () => {
-  it('the example of the README loads on each of its nodes without a warning', async () => {
+  it('the example of three nodes loads on each of its nodes without a warning', async () => {
     for (const node of ['node1', 'node2', 'node3']) {
       const warnings: string[] = [];
       const config = await loadConfig(EXAMPLE, { node }, (fault) => warnings.push(fault.detail));

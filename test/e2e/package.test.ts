@@ -6,6 +6,7 @@
 import { type ChildProcess, execFileSync, spawn, spawnSync } from 'node:child_process';
 import {
   existsSync,
+  globSync,
   mkdirSync,
   mkdtempSync,
   readFileSync,
@@ -14,11 +15,12 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
-import { packageVersion } from '../../config/package/bundle.ts';
+import { packageVersion, root as repository } from '../../config/package/bundle.ts';
 import { buildDeb } from '../../config/package/deb.ts';
+import { LONG_HELP } from '../../src/cli/help.ts';
 import { type EmbeddedCluster, PATIENCE_MS } from '../demo/embedded-cluster.ts';
 import { until } from '../lab/kernel/index.ts';
 import { NotifySocket } from '../system/support/notify-socket.ts';
@@ -27,6 +29,8 @@ import { endOf, workspace } from './support/workspace.ts';
 
 const VERSION = '9.9.9';
 const UNIT = 'lib/systemd/system/holdfast.service';
+const LINK = /(?<=\]\()(?!\w+:)[^)#]+/g;
+const ONLY_IN_REPOSITORY = /^(test\/|benchmarks\/|LICENSE$)/;
 
 const found = (program: string): boolean => spawnSync(program, ['--version']).status === 0;
 const noDpkg = found('dpkg-deb') ? null : 'there is no dpkg-deb on this machine';
@@ -97,17 +101,23 @@ test.skipIf(noDpkg !== null)('it installs, says its version, and is as it was pa
   expect(dpkg('--verify', 'holdfast')).toBe('');
 });
 
-test.skipIf(noDpkg !== null)('it has the files that README names, and manual pages', () => {
+test.skipIf(noDpkg !== null)('it has the manual with all that it names, and man pages', () => {
   // Not the installed files: dpkg on a small system leaves documentation out.
   const all = join(place, 'unpacked');
   execFileSync('dpkg-deb', ['--extract', deb, all]);
   const share = (path: string): string => join(all, 'usr/share', path);
   const unzipped = (path: string): string => String(gunzipSync(readFileSync(share(path))));
-  const readme = readFileSync(share('doc/holdfast/README.md'), 'utf8');
-  const linked = readme.match(/(?<=\]\()(config\/(?!package|systemd)|src\/lib\/)[^)#]+/g) ?? [];
+  const pages = ['README.md', ...globSync('docs/*.md', { cwd: repository })];
+  const text = (page: string): string => readFileSync(share(`doc/holdfast/${page}`), 'utf8');
+  const linked = pages
+    .flatMap((page) => (text(page).match(LINK) ?? []).map((to) => join(dirname(page), to)))
+    .filter((path) => !ONLY_IN_REPOSITORY.test(path));
+  expect(linked).toContain('docs/limits.md');
+  const units = globSync(join(all, dirname(UNIT), '*')).map((path) => readFileSync(path, 'utf8'));
+  const words = [...pages.map(text), ...units, ...Object.values(LONG_HELP)].join('\n');
   const named = [
     ...linked.map((path) => `doc/holdfast/${path}`),
-    ...(readme.match(/(?<=\/usr\/share\/)(doc\/)?holdfast[\w/.-]*\w/g) ?? []),
+    ...(words.match(/(?<=\/usr\/share\/)(doc\/)?holdfast[\w/.-]*\w/g) ?? []),
     ...['holdfast.schema.json', 'PROBLEMS.md', 'monitoring/alerts.yaml'].map(
       (one) => `holdfast/${one}`,
     ),

@@ -1,4 +1,4 @@
-/** The parameters of a `disk` resource, with their defaults. `fencing/README.md` explains them. */
+/** The parameters of a `disk` resource, with their defaults. `docs/resources.md` explains them. */
 import type { ResourceDefinition } from '../../cluster/definition.ts';
 import { diskSchema } from '../../config/disk-type.ts';
 import type { Adapter } from '../../fencing/devices/choose.ts';

@@ -1,4 +1,4 @@
-/** The variables that tell the programs of a resource where and why they run. See `config/resources.md`. */
+/** The variables that tell the programs of a resource where and why they run. See `docs/resources.md`. */
 import type { Variables } from '../../system/process/variables.ts';
 import type { Action } from '../base-agent.ts';
 

@@ -1,7 +1,7 @@
 /**
- * README's first steps, command by command, as a newcomer types them: `docker/compose.yaml` for real,
- * and README is held to what was answered. A question is asked until it is answered as README says.
- * With HOLDFAST_README=update README gets the answers of this run.
+ * docs/try-with-docker.md, command by command, as a newcomer types them: `docker/compose.yaml` for real,
+ * and the page is held to what was answered. A question is asked until it is answered as the page says.
+ * With HOLDFAST_README=update the page gets the answers of this run.
  */
 import { spawnSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -11,7 +11,7 @@ import { afterAll, expect, test, vi } from 'vitest';
 import { root } from './engine/images.ts';
 import { normalised, type Step, stepsIn, withSteps } from './support/transcript.ts';
 
-const README = join(root, 'README.md');
+const PAGE = join(root, 'docs/try-with-docker.md');
 const UPDATE = process.env['HOLDFAST_README'] === 'update';
 const PATIENCE_MS = 150_000;
 const ASK_EVERY_MS = 2_000;
@@ -24,7 +24,7 @@ vi.setConfig({ testTimeout: 900_000, hookTimeout: 120_000 });
 const plugin = spawnSync('docker', ['compose', 'version'], { stdio: 'ignore' }).status === 0;
 const environment: Record<string, string | undefined> = {
   ...process.env,
-  // Not the cluster of somebody who tries README here by hand.
+  // Not the cluster of somebody who tries the page here by hand.
   COMPOSE_PROJECT_NAME: 'holdfast-first-steps',
   COMPOSE_FILE: join(root, 'docker/compose.yaml'),
 };
@@ -54,7 +54,7 @@ function type(command: string): Ended {
   return { status, output: stdout.trimEnd().split('\n'), all: `${stdout}${stderr}` };
 }
 
-/** Until the answer is README's, or (to update it) until it stays the same. */
+/** Until the answer is the page's, or (to update it) until it stays the same. */
 async function answered({ command, output }: Step): Promise<readonly string[]> {
   const repeats = QUESTION.test(command);
   const deadlineMs = performance.now() + PATIENCE_MS;
@@ -77,8 +77,8 @@ afterAll(() => {
   type('docker compose down --volumes --timeout 1');
 });
 
-test('the first steps go as README tells them', async () => {
-  const text = readFileSync(README, 'utf8');
+test('the first steps go as the manual tells them', async () => {
+  const text = readFileSync(PAGE, 'utf8');
   const done: Step[] = [];
   for (const step of stepsIn(text)) {
     if (step.output.length > 0) done.push({ ...step, output: await answered(step) });
@@ -89,5 +89,5 @@ test('the first steps go as README tells them', async () => {
     }
   }
   expect(done.length).toBeGreaterThan(5);
-  if (UPDATE) writeFileSync(README, withSteps(text, done));
+  if (UPDATE) writeFileSync(PAGE, withSteps(text, done));
 });

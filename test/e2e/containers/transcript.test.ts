@@ -1,10 +1,9 @@
-/** The reader of README's first steps, and that it does not take a different story for the same. */
+/** The reader of the manual's first steps, and that it does not take a different story for the same. */
 import { readFileSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import { normalised, stepsIn, withSteps } from './support/transcript.ts';
 
-const README = readFileSync(fileURLToPath(new URL('../../../README.md', import.meta.url)), 'utf8');
+const PAGE = readFileSync(new URL('../../../docs/try-with-docker.md', import.meta.url), 'utf8');
 
 const TOLD = [
   '#14  Epoch 3 was given to node1 by failover. The leader, node3, had heard nothing from node2.',
@@ -12,12 +11,12 @@ const TOLD = [
   '#17  node1 began to answer clients. Phases: detect 2.1 s, fence 14 ms.',
 ];
 
-test('README has the steps that the issue of every newcomer is: build, move, kill, why, join', () => {
-  const commands = stepsIn(README).map(({ command }) => command);
+test('the page has the steps of a newcomer: build, move, kill, why, join', () => {
+  const commands = stepsIn(PAGE).map(({ command }) => command);
   for (const word of ['up --build', 'status', 'move', 'kill', 'why', 'invite', 'down']) {
     expect(commands.join('\n')).toContain(word);
   }
-  expect(withSteps(README, stepsIn(README))).toBe(README);
+  expect(withSteps(PAGE, stepsIn(PAGE))).toBe(PAGE);
 });
 
 test('other times, places in the log and leaders are the same story', () => {

@@ -14,7 +14,7 @@ async function resultOf(scenario: string, signal: AbortSignal): Promise<unknown>
   return JSON.parse(await text(stdout));
 }
 
-it("README's commands serve a database, and a purge leaves nothing", LONG, async ({ signal }) => {
+it('the manual leads to a database, and a purge leaves nothing', LONG, async ({ signal }) => {
   expect(await resultOf('first-hour', signal)).toMatchObject({
     ok: true,
     typedFromReadme: true,

@@ -1,11 +1,11 @@
-/** What can be said about README's commands without a laboratory. */
+/** What can be said about the manual's commands without a laboratory. */
 import { execFileSync } from 'node:child_process';
 import { describe, expect, it } from 'vitest';
 import { checkGroupsFile } from '../../../src/config/groups-file.ts';
 import { leftBehind } from './inventory.ts';
-import { commandsUnder, TWO_NODES } from './readme.ts';
+import { commandsUnder, TWO_NODES } from './manual.ts';
 
-describe('README\'s "Deploy it"', () => {
+describe('"Deploy it" in the manual', () => {
   const commands = commandsUnder('Deploy it', TWO_NODES);
 
   it('leads from apt on two nodes to a database in at most ten commands', () => {

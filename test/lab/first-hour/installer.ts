@@ -17,7 +17,7 @@ import { guestAddress } from '../kernel/network.ts';
 import { ensureProgram } from '../kernel/packages.ts';
 import type { Lab, Machine } from '../lab.ts';
 import type { Report } from '../scenario.ts';
-import { type Command, commandsUnder } from './readme.ts';
+import { type Command, commandsUnder } from './manual.ts';
 
 export const LIMIT_MS = 300_000;
 const WAIT = { limitMs: 120_000, intervalMs: 2_000 };
@@ -80,14 +80,14 @@ export class Installer {
     return await buildDeb({ version, outDirectory, compression: 1 }).finally(goFirst);
   }
 
-  /** Gives a new machine the addresses of a dead one, and its prompt in README. */
+  /** Gives a new machine the addresses of a dead one, and its prompt in the manual. */
   async standIn(machine: Machine, dead: Machine): Promise<void> {
     for (const net of [1, 2] as const)
       await machine.ok(`ip address add ${guestAddress(dead.id, net)}/24 dev eth${net}`);
     this.#standIns.set(dead.name, machine);
   }
 
-  /** Types all commands under a heading of README. */
+  /** Types all commands under a heading of the manual. */
   async follow(heading: string, nodes?: readonly string[]): Promise<void> {
     for (const command of commandsUnder(heading, nodes)) await this.type(command);
   }
@@ -95,7 +95,7 @@ export class Installer {
   async type(command: Command): Promise<void> {
     const { text, shows } = command;
     const on = command.on === 'owner' ? (await this.served()).name : command.on;
-    // README says that the reader has to wait here.
+    // The manual says that the reader has to wait here.
     if (text === 'holdfast status') await this.served();
     if (text.includes('disk release'))
       await this.until('no group is left', ({ groups }) => groups.length === 0);
@@ -142,7 +142,7 @@ export class Installer {
     return until(look, { what, ...WAIT }, () => last);
   }
 
-  /** Checks that the floating address answers with the row that README's reader has written. */
+  /** Checks that the floating address answers with the row that the manual's reader has written. */
   async checkOrder(when: string): Promise<void> {
     await this.served();
     const query = `PGPASSWORD=${PASSWORD} psql -h 10.99.3.100 -U postgres -Atc 'select id from orders'`;

@@ -1,5 +1,5 @@
-/** Reads the commands that README tells an installer to type. */
-import { readFileSync } from 'node:fs';
+/** Reads the commands that the manual tells an installer to type. */
+import { readdirSync, readFileSync } from 'node:fs';
 import { LabError } from '../kernel/lab-error.ts';
 
 export type Command = {
@@ -15,15 +15,17 @@ export const MOST_COMMANDS = 10;
 export const TWO_NODES: readonly string[] = ['node1', 'node2'];
 export const THREE_NODES: readonly string[] = ['node1', 'node2', 'node3'];
 
-const README = new URL('../../../README.md', import.meta.url);
+const MANUAL = new URL('../../../docs/', import.meta.url);
 const BLOCK = /(?<=^```console\n).*?(?=^```$)/gms;
 const COMMAND = /^(\w+)# ((?:.*\\\n)*.*)\n((?:(?!\w+# ).*\n)*)/gm;
 
-/** The commands between this heading and the next. The prompt `each#` gives one for each of `nodes`. */
+/** The commands between this heading, on any page, and the next. The prompt `each#` gives one for each of `nodes`. */
 export function commandsUnder(heading: string, nodes = THREE_NODES): readonly Command[] {
-  const sections = readFileSync(README, 'utf8').split(/^#{2,} /m);
-  const blocks = sections.find((text) => text.startsWith(`${heading}\n`))?.match(BLOCK);
-  if (!blocks) throw new LabError('USAGE', `README has no commands under "${heading}"`);
+  const sections = readdirSync(MANUAL)
+    .flatMap((page) => readFileSync(new URL(page, MANUAL), 'utf8').split(/^#{2,} /m))
+    .filter((text) => text.startsWith(`${heading}\n`));
+  const blocks = sections.length === 1 ? sections[0]?.match(BLOCK) : null;
+  if (!blocks) throw new LabError('USAGE', `the manual needs one "${heading}" with commands`);
   return [...blocks.join('').matchAll(COMMAND)].flatMap(
     ([, prompt = '', text = '', output = '']) => {
       const shows = output.split('\n').filter((line) => line !== '');

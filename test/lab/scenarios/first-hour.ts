@@ -1,19 +1,18 @@
 /**
- * A new user follows README's "Deploy it" on two fresh machines, up to a served PostgreSQL. Then come a power loss,
+ * A new user follows docs/install.md on two fresh machines, up to a served PostgreSQL. Then come a power loss,
  * a third server, an upgrade, `remove`, `install` and `purge`. Nothing may be left behind.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { packageVersion } from '../../../config/package/bundle.ts';
 import { hand, Installer, LIMIT_MS } from '../first-hour/installer.ts';
 import { inventory, leftBehind } from '../first-hour/inventory.ts';
-import { commandsUnder, MOST_COMMANDS, THREE_NODES, TWO_NODES } from '../first-hour/readme.ts';
+import { commandsUnder, MOST_COMMANDS, THREE_NODES, TWO_NODES } from '../first-hour/manual.ts';
 import { until } from '../kernel/index.ts';
 import type { Scenario, ScenarioContext } from '../scenario.ts';
 
 export const firstHour: Scenario = {
   name: 'first-hour',
-  about:
-    'README\'s "Deploy it" on fresh machines; upgrade, remove, install and purge leave nothing',
+  about: 'docs/install.md on fresh machines; upgrade, remove, install and purge leave nothing',
   lab: { systemd: true, memoryMb: 900, luns: 2 },
   async run(context) {
     const installer = new Installer(context.lab, context.report);

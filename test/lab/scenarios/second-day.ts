@@ -1,12 +1,12 @@
 /**
- * The Ansible role sets up three fresh machines with two paths to the disk. Then their operator follows README to
- * replace a dead server, and to restore a lost cluster.
+ * The Ansible role sets up three fresh machines with two paths to the disk. Then their operator follows the manual
+ * to replace a dead server, and to restore a lost cluster.
  */
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Installer, LIMIT_MS } from '../first-hour/installer.ts';
-import { commandsUnder, THREE_NODES } from '../first-hour/readme.ts';
+import { commandsUnder, THREE_NODES } from '../first-hour/manual.ts';
 import { LabError } from '../kernel/index.ts';
 import { repositoryRoot } from '../kernel/kernel-lab.ts';
 import { ensureProgram } from '../kernel/packages.ts';
@@ -17,7 +17,7 @@ const SETTINGS = '/etc/postgresql-common/createcluster.d';
 
 export const secondDay: Scenario = {
   name: 'second-day',
-  about: "the Ansible role, and README's multipath, replacement of a server, backup and restore",
+  about: 'the Ansible role; multipath, a new server, backup and restore as in the manual',
   lab: { systemd: true, memoryMb: 900, nodes: 4 },
   async run(context) {
     const installer = new Installer(context.lab, context.report);

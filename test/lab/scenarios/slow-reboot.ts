@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { stringify } from 'yaml';
 import type { HistoryEntry } from '../../../src/cluster/state.ts';
 import { Installer, LIMIT_MS } from '../first-hour/installer.ts';
-import { commandsUnder, THREE_NODES, TWO_NODES } from '../first-hour/readme.ts';
+import { commandsUnder, THREE_NODES, TWO_NODES } from '../first-hour/manual.ts';
 import { until } from '../kernel/index.ts';
 import type { Machine } from '../lab.ts';
 import type { Scenario, ScenarioContext } from '../scenario.ts';

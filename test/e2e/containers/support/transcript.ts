@@ -1,11 +1,11 @@
 /**
- * The first steps that README tells, as text: commands after `$`, each with what it answered. What
+ * The first steps that the manual tells, as text: commands after `$`, each with what it answered. What
  * differs from run to run (times, places in the log, who leads) counts as the same; who serves and
  * why does not.
  */
 export type Step = {
   readonly command: string;
-  /** Empty: README does not show it. */
+  /** Empty: the page does not show it. */
   readonly output: readonly string[];
 };
 
