@@ -4,6 +4,7 @@
  * here.
  */
 import { fileURLToPath } from 'node:url';
+import { enterSandbox } from '../test/sandbox/sandbox.ts';
 
 const BENCHMARKS: Readonly<Record<string, string>> = {
   mesh: 'what a heartbeat, a frame and a reset cost between two processes',
@@ -36,6 +37,7 @@ if (!Object.hasOwn(BENCHMARKS, name)) {
   process.stderr.write(`usage: npm run bench -- NAME [arguments]\n${lines.join('\n')}\n`);
   process.exit(2);
 }
+enterSandbox();
 // In this process, so that a signal reaches whoever has something to write down.
 const url = new URL(FILES[name] ?? `${name}.ts`, import.meta.url);
 process.argv.splice(1, Infinity, fileURLToPath(url), ...rest);

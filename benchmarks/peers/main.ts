@@ -6,16 +6,16 @@
  * Pacemaker with a power switch that answers at once.
  */
 import { execFileSync } from 'node:child_process';
-import { copyFileSync, existsSync, readFileSync } from 'node:fs';
+import { copyFileSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import type { Profile } from '../../src/config/types.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
-import { installPackages } from '../../test/debian.ts';
 import { until } from '../../test/lab/kernel/index.ts';
 import type { Lab } from '../../test/lab/lab.ts';
 import { FLOATING_IP, isProfile, LEDGER_PORT } from '../../test/lab/lab-config.ts';
 import { isLabKind, openLab } from '../../test/lab/open-lab.ts';
+import { provide } from '../../test/sandbox/packages.ts';
 import { longestSilenceMs } from '../failover/answers.ts';
 import { Campaign } from '../failover/campaign.ts';
 import { FAULTS } from '../failover/faults.ts';
@@ -23,10 +23,12 @@ import { Prober } from '../failover/prober.ts';
 import { spread } from '../quantile.ts';
 import { keepResults } from '../results.ts';
 
-const PACKAGES = [
-  ...['keepalived', 'pacemaker', 'corosync', 'pacemaker-cli-utils', 'resource-agents'],
-  ...['fence-agents', 'sg3-utils'],
-];
+const PROGRAMS = {
+  keepalived: 'keepalived',
+  pacemakerd: 'pacemaker corosync resource-agents',
+  crm_mon: 'pacemaker-cli-utils',
+  fence_scsi: 'fence-agents sg3-utils',
+};
 /** `fast`, `safe`: profiles. `tuned`: as far as documentation allows (Corosync's times, VRRP's interval). */
 const PEERS = {
   holdfast: ['fast', 'safe'],
@@ -52,11 +54,6 @@ const say = (line: string): void => void process.stderr.write(`${line}\n`);
 
 function loadAverage(): string {
   return readFileSync('/proc/loadavg', 'utf8').trim();
-}
-
-async function install(): Promise<void> {
-  if (existsSync('/usr/sbin/keepalived') && existsSync('/usr/sbin/fence_scsi')) return;
-  await installPackages(PACKAGES, say);
 }
 
 async function startOn(lab: Lab, id: number, peer: string, tuning: string): Promise<void> {
@@ -144,7 +141,7 @@ async function entry(peer: string, tuning: string, runs: number): Promise<object
   }
 }
 
-await install();
+provide(PROGRAMS, say);
 const table: object[] = [];
 for (const [peer, tunings] of Object.entries(PEERS)) {
   if (values.peer !== undefined && !values.peer.split(',').includes(peer)) continue;

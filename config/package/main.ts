@@ -3,6 +3,7 @@
  * `npm run package [-- DIRECTORY]`: the .deb and the .rpm, into the same place.
  */
 import { spawnSync } from 'node:child_process';
+import { mkdirSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { bundle, packageVersion, root } from './bundle.ts';
 
@@ -10,6 +11,11 @@ const [what = 'build', directory = resolve(root, 'dist')] = process.argv.slice(2
 const version = packageVersion();
 const outDirectory = resolve(directory);
 if (what === 'package') {
+  mkdirSync(outDirectory, { recursive: true });
+  // Loaded late: the image's build context has no `test` folder.
+  const { enterSandbox, isInSandbox } = await import('../../test/sandbox/sandbox.ts');
+  enterSandbox([outDirectory]);
+  const { provide } = await import('../../test/sandbox/packages.ts');
   const { buildDeb, buildWitnessDeb } = await import('./deb.ts');
   const { buildRpm, buildWitnessRpm } = await import('./rpm.ts');
   const formats = [
@@ -20,7 +26,8 @@ if (what === 'package') {
   ];
   process.exitCode = 1;
   for (const { ending, tool, from, build } of formats) {
-    if (await provide(tool, from)) {
+    if (isInSandbox()) provide({ [tool]: from });
+    if (spawnSync(tool, ['--version']).status === 0) {
       console.log(await build({ version, outDirectory }));
       process.exitCode = 0;
     } else console.error(`No ${ending} was built. Install ${tool}, and repeat the command.`);
@@ -28,14 +35,4 @@ if (what === 'package') {
 } else {
   await bundle({ version, outDirectory });
   console.log(`holdfast ${version}: ${outDirectory}`);
-}
-
-/** Whether the tool is there. As root on Debian, it installs a missing one. */
-async function provide(tool: string, debianPackage: string): Promise<boolean> {
-  const isThere = (): boolean => spawnSync(tool, ['--version']).status === 0;
-  const { hasApt, installPackages } = await import('../../test/debian.ts');
-  if (!isThere() && hasApt() && process.getuid?.() === 0) {
-    await installPackages([debianPackage], console.error).catch(console.error);
-  }
-  return isThere();
 }

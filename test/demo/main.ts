@@ -1,11 +1,13 @@
 /**
  * `npm run demo [-- --embedded] [-- --json]`: a whole failover, twice, on what this machine has. As
- * root on Linux: on real kernels. Otherwise, or with `--embedded`: three daemons on loopback. With
+ * root on Debian: on real kernels. Otherwise, or with `--embedded`: three daemons on loopback. With
  * `--json` the last line of standard output is the report and the story goes to standard error.
  */
+
 import { parseArgs } from 'node:util';
 import { terminalOf } from '../../src/cli/terminal.ts';
 import { durationText } from '../../src/lib/duration.ts';
+import { enterSandbox, whyNoSandbox } from '../sandbox/sandbox.ts';
 import { embeddedStage } from './embedded-stage.ts';
 import { kernelStage } from './kernel-stage.ts';
 import { play } from './story.ts';
@@ -25,12 +27,12 @@ const say = (line: string): void => {
 
 function whyEmbedded(): string | null {
   if (values.embedded) return 'as asked';
-  if (process.platform !== 'linux') return 'this is not Linux';
-  if (process.getuid?.() !== 0) return 'real kernels need root (network taps, namespaces)';
-  return null;
+  const lack = whyNoSandbox();
+  return lack === null ? null : `real kernels need root on Debian, but ${lack}`;
 }
 
 const why = whyEmbedded();
+if (why === null) enterSandbox();
 try {
   if (why !== null) say(`embedded: ${why}`);
   const stage = await (why === null ? kernelStage(say) : embeddedStage(say));

@@ -10,7 +10,7 @@ import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { packageVersion } from '../../config/package/bundle.ts';
 import { buildDeb, buildWitnessDeb } from '../../config/package/deb.ts';
 import { buildRpm, buildWitnessRpm } from '../../config/package/rpm.ts';
-import { installPackages } from '../debian.ts';
+import { provide } from '../sandbox/packages.ts';
 import { PackageMachine } from './support/package-machine.ts';
 
 vi.setConfig({ testTimeout: 600_000, hookTimeout: 900_000 });
@@ -34,10 +34,7 @@ describe.skipIf(whyNot !== null)('the packages', () => {
 
   beforeAll(async () => {
     place = mkdtempSync(join(tmpdir(), 'holdfast-packages-'));
-    const missing = ['lintian', 'rpm'].filter(
-      (tool) => spawnSync(tool, ['--version']).status !== 0,
-    );
-    if (missing.length > 0) await installPackages(missing, console.log);
+    provide({ lintian: 'lintian', rpmbuild: 'rpm' });
     mkdirSync(join(place, 'machine'));
     machine = await PackageMachine.start(join(place, 'machine'), await buildRpm(options('9.9.8')));
   });

@@ -9,7 +9,9 @@
  * With `--minutes N` a scenario that repeats itself ends in order when its time is over.
  */
 
+import { dirname } from 'node:path';
 import { parseArgs } from 'node:util';
+import { enterSandbox } from '../sandbox/sandbox.ts';
 import { appendPiece, sumOf } from '../simulation/pieces.ts';
 import { keepTraces } from './keep-traces.ts';
 import { LabError } from './kernel/index.ts';
@@ -138,6 +140,7 @@ async function main(): Promise<number> {
   if (unknown !== undefined) {
     throw new LabError('USAGE', `${scenario.name} has no part ${unknown}\n${usage()}`);
   }
+  enterSandbox(values.out === undefined ? [] : [dirname(values.out)]);
   const options = { json, keep, lab, sabotage, fault, only, runs, endAfterMs };
   const all: Run[] = [];
   const labs = scenario.repeatsItself === true ? 1 : runs;

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import type { VolumeStatus } from '../../src/api/operator.ts';
 import type { Findings } from '../../src/cli/doctor/finding.ts';
+import { provide } from '../sandbox/packages.ts';
 import { FailoverLab } from './failover-lab.ts';
-import { ensureProgram } from './kernel/packages.ts';
 import { GROUP } from './lab-config.ts';
 import { openLab } from './open-lab.ts';
 import { bundledProgram } from './program.ts';
@@ -14,7 +14,7 @@ const LIMIT_MS = 90_000;
 const say = (line: string) => void process.stderr.write(`${line}\n`);
 
 it('an operator sets a volume up, adds a journal and checks it', { timeout: 600_000 }, async () => {
-  await ensureProgram('mkfs.gfs2', 'gfs2-utils', say);
+  provide({ 'mkfs.gfs2': 'gfs2-utils' }, say);
   const lab = await openLab('kernel', { nodes: 2, luns: 2 });
   onTestFinished(() => lab.down());
   const all = await FailoverLab.start({

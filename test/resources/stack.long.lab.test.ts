@@ -2,8 +2,8 @@
 import { afterAll, expect, it } from 'vitest';
 import type { ClauseReport } from '../contract/report-line.ts';
 import { KernelLab, repositoryRoot } from '../lab/kernel/index.ts';
-import { ensureProgram } from '../lab/kernel/packages.ts';
 import { bundledProgram } from '../lab/program.ts';
+import { provide } from '../sandbox/packages.ts';
 
 const LIMIT_MS = 1_800_000;
 const PACKAGES = {
@@ -21,8 +21,7 @@ const lab = new KernelLab();
 afterAll(() => lab.down());
 
 it('right stacks work, and wrong ones tell their remedy', { timeout: LIMIT_MS }, async () => {
-  for (const [program, from] of Object.entries(PACKAGES))
-    await ensureProgram(program, from, () => {});
+  provide(PACKAGES);
   await lab.up({ nodes: 1, luns: 1, lunSizeMb: 64, memoryMb: 1024 });
   const guest = lab.guest(1);
   // The loop devices play the storage's media. LVM and udev of a node would not see them.

@@ -1,20 +1,26 @@
 /**
- * `npm run containers [-- COMMAND …]`: an engine, the base image and our own image; then the command
- * (without one: the end-to-end tests of this folder) with the environment in which it finds them; then
- * everything is taken away again. Status 0 with a printed reason where there can be no engine.
+ * `npm run containers [-- COMMAND …]`: starts an engine, and builds the images. Then it runs the command in an
+ * environment that names them, and takes everything away again. The default is this folder's part of the tier
+ * `machines`.
  */
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
+import { enterSandbox, whyNoSandbox } from '../../sandbox/sandbox.ts';
 import { Engine } from './engine/engine.ts';
 import { buildImage, buildPreviousImage, ensureBaseImage, IMAGE, root } from './engine/images.ts';
-import { whyNoEngine } from './engine/packages.ts';
 
+enterSandbox();
 const began = performance.now();
 const say = (line: string): void => {
   console.error(`${((performance.now() - began) / 1_000).toFixed(0).padStart(4)} s  ${line}`);
 };
 
-const VITEST = [join(root, 'node_modules/.bin/vitest'), 'run'];
+const VITEST = [
+  join(root, 'node_modules/.bin/vitest'),
+  'run',
+  '--project=machines',
+  import.meta.dirname,
+];
 
 function run(argv: readonly string[], environment: object): Promise<number> {
   const [file = '', ...words] = argv;
@@ -32,9 +38,11 @@ function run(argv: readonly string[], environment: object): Promise<number> {
   });
 }
 
-const why = process.env['DOCKER_HOST'] === undefined ? whyNoEngine() : null;
-if (why !== null) say(`not run: ${why}`);
-else {
+const why = whyNoSandbox();
+if (why !== null) {
+  say(`the containers need root on Debian, but ${why}`);
+  process.exitCode = 1;
+} else {
   const engine = await Engine.start(say);
   try {
     say(`engine: ${engine.host}`);
@@ -45,10 +53,9 @@ else {
     const words = process.argv.slice(2);
     process.exitCode = await run(words.length === 0 ? VITEST : words, {
       ...engine.environment,
-      VITEST_CONTAINERS: '1',
       HOLDFAST_IMAGE: IMAGE,
       ...(previous === null ? {} : { HOLDFAST_PREVIOUS_IMAGE: previous }),
-      ...(engine.namespace === null ? {} : { HOLDFAST_ENGINE_NAMESPACE: engine.namespace }),
+      HOLDFAST_ENGINE_NAMESPACE: engine.namespace,
       TESTCONTAINERS_RYUK_DISABLED: 'true',
     });
   } finally {

@@ -2,6 +2,7 @@
  * A fence agent as Debian ships it: `fence_dummy`, which has the library of all the others and switches a
  * file in place of a machine. Its packages are unpacked beside the system, not installed.
  */
+
 import { chmod, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -10,6 +11,7 @@ import type { PowerDevice } from '../../../src/fencing/power/fence-agent.ts';
 import { powerFence } from '../../../src/fencing/power/power-fence.ts';
 import { monotonicClock as clock } from '../../../src/system/clock.ts';
 import { run } from '../../../src/system/process/run.ts';
+import { refreshLists } from '../../sandbox/packages.ts';
 
 const PACKAGES = ['fence-agents', 'python3-pexpect', 'python3-ptyprocess', 'python3-pycurl'];
 const bound = { timeoutMs: 120_000, signal: new AbortController().signal };
@@ -19,6 +21,7 @@ let program: string;
 
 beforeAll(async () => {
   place = await mkdtemp(join(tmpdir(), 'fence-agents-'));
+  refreshLists();
   await run(['sh', '-c', `cd ${place} && apt-get download ${PACKAGES.join(' ')}`], bound);
   const files = (await readdir(place)).filter((name) => name.endsWith('.deb'));
   expect(files).toHaveLength(PACKAGES.length);

@@ -9,12 +9,12 @@ import { stripVTControlCharacters } from 'node:util';
 import { packageVersion } from '../../../config/package/bundle.ts';
 import { buildDeb } from '../../../config/package/deb.ts';
 import type { ClusterStatus } from '../../../src/api/operator.ts';
+import { provide } from '../../sandbox/packages.ts';
 import { debianRepository } from '../kernel/debian-image.ts';
 import { goBack, goFirst } from '../kernel/go-first.ts';
 import { run } from '../kernel/host.ts';
 import { LabError, until } from '../kernel/index.ts';
 import { guestAddress } from '../kernel/network.ts';
-import { ensureProgram } from '../kernel/packages.ts';
 import type { Lab, Machine } from '../lab.ts';
 import type { Report } from '../scenario.ts';
 import { type Command, commandsUnder } from './manual.ts';
@@ -46,7 +46,7 @@ export class Installer {
   /** Gives each machine ssh, an apt source and the package. Answers the package's path. */
   async prepare(): Promise<string> {
     const say = (line: string) => this.#report.say(line);
-    await ensureProgram('ssh', 'openssh-client', say);
+    provide({ ssh: 'openssh-client' }, say);
     const deb = await this.build(packageVersion());
     const needs = await run(['dpkg-deb', '--field', deb, 'Depends', 'Recommends']);
     const wanted = [

@@ -8,8 +8,8 @@ import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
+import { provide, refreshLists } from '../../sandbox/packages.ts';
 import { run } from './host.ts';
-import { install } from './packages.ts';
 
 const CACHE = resolve(import.meta.dirname, '../../../node_modules/.cache/holdfast-debian');
 const BUILD = { timeoutMs: 900_000 };
@@ -21,7 +21,8 @@ export async function debianImage(say: Say): Promise<string> {
   const script = join(import.meta.dirname, 'debian-image.sh');
   const recipe = [await readFile(script, 'utf8'), ...readdirSync('/usr/lib/uml/modules')];
   const folder = await cached(recipe, async (into) => {
-    await install(['debootstrap'], say);
+    provide({ debootstrap: 'debootstrap' }, say);
+    refreshLists();
     say('building a Debian image, once: this takes a few minutes');
     // The mounts and processes of debootstrap end with these namespaces.
     const alone = ['--mount-proc', '--pid', '--fork', '--kill-child'];
@@ -34,7 +35,8 @@ export async function debianImage(say: Say): Promise<string> {
 export async function debianRepository(wanted: readonly string[], say: Say): Promise<string> {
   const status = join(await debianImage(say), '../status');
   return await cached([status, ...wanted], async (into) => {
-    await install(['dpkg-dev'], say);
+    provide({ 'dpkg-scanpackages': 'dpkg-dev' }, say);
+    refreshLists();
     const settings = [
       `Dir::State::status=${status}`,
       `Dir::Cache=${into}`,

@@ -1,11 +1,6 @@
 # janitor.sh NAMESPACE DIRECTORY: waits until its standard input ends, which happens when the laboratory closes it or
 # dies, however it dies. Then ends what still runs in the namespace and removes both. A file "kept" spares the directory.
-# Until then hosts that share processors take short turns on them, as under a hypervisor: a process of the real-time
-# class gives way to its equals after 100 ms otherwise (sched(7), SCHED_RR), which is how long a heartbeat may be late.
-slice=/proc/sys/kernel/sched_rr_timeslice_ms
-[ -w $slice ] && echo 5 > $slice
 cat >/dev/null
-[ -w $slice ] && echo 0 > $slice # the kernel's own value
 # Hosts of the native laboratory: their control groups are their power.
 for g in /sys/fs/cgroup/holdfast-lab-$1 /sys/fs/cgroup/unified/holdfast-lab-$1; do
   [ -d "$g" ] || continue

@@ -67,7 +67,7 @@ export class KernelLab implements Lab {
       ...options,
     };
     this.#options = all;
-    await ensurePackages(all.say, all.clocks);
+    ensurePackages(all.say, all.clocks);
     const system = all.systemd ? await debianImage(all.say) : null;
     await goFirst();
     const directory = new RunDirectory();

@@ -41,7 +41,7 @@ export class NativeLab implements Lab {
     if (this.#run !== undefined) throw new LabError('USAGE', 'the laboratory is already up');
     const all = { nodes: 3, luns: 1, lunSizeMb: 256, keep: false, say: () => {}, ...options };
     this.#options = all;
-    await ensureNativePackages(all.say);
+    ensureNativePackages(all.say);
     const directory = new RunDirectory();
     await directory.open(all.keep);
     this.#run = directory;

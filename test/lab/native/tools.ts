@@ -1,31 +1,31 @@
 /**
- * What the native laboratory needs beside the kernel laboratory's programs: Debian packages,
- * installed when it may, and two small programs that are built into the run directory.
+ * What the native laboratory needs: Debian packages, and small programs that are built into the run directory.
  */
 import { existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { hasApt } from '../../debian.ts';
+import { provide } from '../../sandbox/packages.ts';
 import { run } from '../kernel/host.ts';
 import { LabError } from '../kernel/lab-error.ts';
-import { install } from '../kernel/packages.ts';
+import { COMPILER } from '../kernel/packages.ts';
 
-const packages = ['tgt', 'libiscsi-dev', 'libfuse3-dev', 'fuse3', 'pkg-config', 'gcc', 'libc6-dev'];
-const files = ['/usr/sbin/tgtd', '/usr/include/iscsi/iscsi.h', '/usr/include/fuse3/fuse.h'];
-const programs = ['/usr/bin/gcc', '/usr/bin/pkg-config', '/usr/sbin/nft', '/usr/bin/setpriv'];
+const NEEDS = {
+  ...COMPILER,
+  tgtd: 'tgt',
+  '/usr/include/iscsi/iscsi.h': 'libiscsi-dev',
+  '/usr/include/fuse3/fuse.h': 'libfuse3-dev fuse3',
+  'pkg-config': 'pkg-config',
+  nft: 'nftables',
+  ip: 'iproute2',
+  'mkfs.xfs': 'xfsprogs',
+};
 
 /** @throws LabError NOT_ROOT, PACKAGES_MISSING */
-export async function ensureNativePackages(say: (line: string) => void): Promise<void> {
+export function ensureNativePackages(say: (line: string) => void): void {
   if (process.getuid?.() !== 0) throw new LabError('NOT_ROOT', 'the laboratory makes namespaces');
   if (!existsSync('/dev/fuse') || !existsSync('/dev/loop-control')) {
     throw new LabError('PACKAGES_MISSING', 'the kernel has no FUSE or no loop devices');
   }
-  const missing = [...files, ...programs].filter((path) => !existsSync(path));
-  if (missing.length === 0) return;
-  if (!hasApt()) {
-    throw new LabError('PACKAGES_MISSING', `${missing.join(', ')}: install ${packages.join(' ')}`);
-  }
-  const wanted = [...packages, 'nftables', 'iproute2', 'util-linux', 'e2fsprogs', 'xfsprogs'];
-  await install(wanted, say);
+  provide(NEEDS, say);
 }
 
 /** Builds into a new directory `tools` and answers it. @throws LabError COMMAND_FAILED */

@@ -4,10 +4,11 @@
  *
  * The sabotage `rule` leaves Holdfast's udev rule out.
  */
+
+import { provide } from '../../sandbox/packages.ts';
 import { extraSession } from '../extra-session.ts';
 import { FailoverLab, type Owner } from '../failover-lab.ts';
 import { until } from '../kernel/index.ts';
-import { ensureProgram } from '../kernel/packages.ts';
 import type { Machine } from '../lab.ts';
 import { SECOND_PORTAL, secondPortal } from '../multipath.ts';
 import type { Report, Scenario, ScenarioContext, ScenarioReport } from '../scenario.ts';
@@ -38,7 +39,7 @@ export const multipathd: Scenario = {
 
 async function run({ lab, report, sabotage }: ScenarioContext): Promise<ScenarioReport> {
   const say = (line: string) => report.say(line);
-  await ensureProgram('multipathd', 'multipath-tools', say);
+  provide({ multipathd: 'multipath-tools' }, say);
   await secondPortal(lab);
   const [first, second] = [lab.guest(1), lab.guest(2)];
   const all = await FailoverLab.start({

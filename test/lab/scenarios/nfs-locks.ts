@@ -4,11 +4,12 @@
  *
  * The storage guest is the client. The sabotage `memory` deletes what the server remembers of its clients.
  */
+
+import { provide } from '../../sandbox/packages.ts';
 import { Background } from '../background.ts';
 import { daemonFiles } from '../daemon-command.ts';
 import { FailoverLab, type Owner } from '../failover-lab.ts';
 import { until } from '../kernel/index.ts';
-import { ensureProgram } from '../kernel/packages.ts';
 import type { Lab, Machine } from '../lab.ts';
 import { FLOATING_IP, GROUP, MOUNT_POINT } from '../lab-config.ts';
 import { bundledProgram } from '../program.ts';
@@ -44,7 +45,7 @@ export const nfsLocks: Scenario = {
 
 async function run({ lab, report, sabotage }: ScenarioContext): Promise<ScenarioReport> {
   const say = (line: string) => report.say(line);
-  await ensureProgram('rpc.nfsd', 'nfs-kernel-server', say);
+  provide({ 'rpc.nfsd': 'nfs-kernel-server' }, say);
   await Promise.all(lab.nodes.map((guest) => startRpcbind(guest, 'nfsd')));
   const all = await FailoverLab.start({ lab, say, clients: false, groups: [await group(lab)] });
   let owner = await all.served();

@@ -5,11 +5,11 @@
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { provide } from '../../sandbox/packages.ts';
 import { Installer, LIMIT_MS } from '../first-hour/installer.ts';
 import { commandsUnder, THREE_NODES } from '../first-hour/manual.ts';
 import { LabError } from '../kernel/index.ts';
 import { repositoryRoot } from '../kernel/kernel-lab.ts';
-import { ensureProgram } from '../kernel/packages.ts';
 import { secondPortal } from '../multipath.ts';
 import type { Scenario, ScenarioContext } from '../scenario.ts';
 
@@ -28,7 +28,7 @@ export const secondDay: Scenario = {
 
 async function story(context: ScenarioContext, installer: Installer): Promise<void> {
   const { lab, report } = context;
-  await ensureProgram('ansible-playbook', 'ansible-core', (line) => report.say(line));
+  provide({ 'ansible-playbook': 'ansible-core' }, (line) => report.say(line));
   const all = lab.nodes.map(({ name }) => name);
   const variables = {
     holdfast_package: await installer.prepare(),

@@ -20,6 +20,7 @@ import {
   receiptsIn,
   whyNoPostgres,
 } from '../../resources/support/database.ts';
+import { provide } from '../../sandbox/packages.ts';
 import { type Fault, freeze, powerLoss } from '../campaign/faults.ts';
 import { Landings } from '../campaign/landings.ts';
 import { AREA_MB, SECTOR_BYTES } from '../campaign/stamp.ts';
@@ -27,7 +28,6 @@ import { LUNS, Takeovers } from '../campaign/takeovers.ts';
 import { daemonFiles } from '../daemon-command.ts';
 import { FailoverLab } from '../failover-lab.ts';
 import { until } from '../kernel/index.ts';
-import { ensureProgram } from '../kernel/packages.ts';
 import type { Lab } from '../lab.ts';
 import { FLOATING_IP, FLOATING_MAC, GROUP, stamper } from '../lab-config.ts';
 import { bundledProgram } from '../program.ts';
@@ -58,8 +58,7 @@ export const storageStack: Scenario = {
     const say = (line: string) => report.say(line);
     const reason = whyNoPostgres();
     if (reason !== null) throw new Error(reason);
-    await ensureProgram('lvm', 'lvm2', say);
-    await ensureProgram('cryptsetup', 'cryptsetup-bin', say);
+    provide({ lvm: 'lvm2', cryptsetup: 'cryptsetup-bin' }, say);
     const directory = mkdtempSync(join(tmpdir(), 'holdfast-pg-'));
     try {
       const groups = [{ name: GROUP, resources: await resources(lab) }];

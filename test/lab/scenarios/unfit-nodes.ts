@@ -3,10 +3,11 @@
  * - LVM would activate the group's volume group at boot, and fstab names the file system on its other disk.
  * - A standby logs in under the owner's initiator name.
  */
+
+import { provide } from '../../sandbox/packages.ts';
 import { daemonFiles } from '../daemon-command.ts';
 import { extraSession } from '../extra-session.ts';
 import { FailoverLab } from '../failover-lab.ts';
-import { ensureProgram } from '../kernel/packages.ts';
 import { GROUP } from '../lab-config.ts';
 import { bundledProgram } from '../program.ts';
 import type { Scenario, ScenarioContext, ScenarioReport } from '../scenario.ts';
@@ -23,7 +24,7 @@ export const unfitNodes: Scenario = {
 
 async function run({ lab, report }: ScenarioContext): Promise<ScenarioReport> {
   const say = (line: string) => report.say(line);
-  await ensureProgram('lvm', 'lvm2', say);
+  provide({ lvm: 'lvm2' }, say);
   const third = lab.guest(3);
   const resources = [
     { name: 'a', type: 'disk', parameters: await lab.diskParameters(0) },

@@ -1,36 +1,43 @@
 /**
- * A container engine for the tests: the one that answers already, or one of our own in a network
- * namespace (`engine.sh`), which touches no rule, bridge or service of this machine and leaves nothing.
+ * A container engine of the tests' own, in a network namespace (`engine.sh`). It touches no rule, bridge, image or
+ * service of this machine, and leaves nothing.
  */
-import { type ChildProcess, execFileSync, spawn, spawnSync } from 'node:child_process';
+import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
-import { ensureEnginePackages } from './packages.ts';
+import { provide } from '../../../sandbox/packages.ts';
 
 const SCRIPT = fileURLToPath(new URL('engine.sh', import.meta.url));
 /** Images need a place that is on a disk and takes overlays; a temporary file system may be neither. */
 const PLACE = '/var/tmp';
 const END_LIMIT_MS = 60_000;
+/** What an engine and a base image are made of. */
+const PROGRAMS = {
+  dockerd: 'docker.io',
+  'docker-compose': 'docker-compose',
+  iptables: 'iptables',
+  slirp4netns: 'slirp4netns',
+  debootstrap: 'debootstrap',
+  ip: 'iproute2',
+};
 
 export class Engine {
   /** As DOCKER_HOST. */
   readonly host: string;
-  /** The network namespace that its bridges are in; null: this one. */
-  readonly namespace: string | null;
-  readonly #process: ChildProcess | null;
+  /** The network namespace that its bridges are in. */
+  readonly namespace: string;
+  readonly #process: ChildProcess;
 
-  private constructor(host: string, namespace: string | null, process: ChildProcess | null) {
+  private constructor(host: string, namespace: string, process: ChildProcess) {
     this.host = host;
     this.namespace = namespace;
     this.#process = process;
   }
 
   static async start(say: (line: string) => void): Promise<Engine> {
-    const host = process.env['DOCKER_HOST'] ?? 'unix:///var/run/docker.sock';
-    if (answers(host)) return new Engine(host, null, null);
-    ensureEnginePackages(say);
+    provide(PROGRAMS, say);
     const directory = mkdtempSync(join(PLACE, 'holdfast-engine-'));
     const namespace = `hfe${process.pid}`;
     // In a group of its own: a Ctrl-C at the terminal must not reach what cleans up.
@@ -62,19 +69,14 @@ export class Engine {
     }).trim();
   }
 
-  /** Ends it and everything in it; one that was there before goes on. */
+  /** Ends it and everything in it. */
   async stop(): Promise<void> {
     const child = this.#process;
-    if (child === null || child.exitCode !== null || child.signalCode !== null) return;
+    if (child.exitCode !== null || child.signalCode !== null) return;
     const ended = new Promise((resolve) => child.once('exit', resolve));
     const late = setTimeout(() => child.kill('SIGKILL'), END_LIMIT_MS);
     child.stdin?.end();
     await ended;
     clearTimeout(late);
   }
-}
-
-function answers(host: string): boolean {
-  const environment = { ...process.env, DOCKER_HOST: host };
-  return spawnSync('docker', ['version'], { env: environment, stdio: 'ignore' }).status === 0;
 }

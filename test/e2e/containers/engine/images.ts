@@ -1,8 +1,8 @@
 /**
- * The base image, pulled where a registry is reached and made on the spot where none is: Debian by
- * debootstrap and the Node of this project, under the name that the Dockerfile asks for.
+ * The images of the tests. They need no registry: the base image is Debian by debootstrap with the Node of this
+ * project, under the name that the Dockerfile asks for.
  */
-import { execFileSync, spawnSync } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import {
   cpSync,
   existsSync,
@@ -29,21 +29,9 @@ export const PREVIOUS_VERSION = 'previous';
 
 /** Stays between runs: it belongs to the installed modules, whose Node it contains. */
 const CACHED = join(root, 'node_modules/.cache/holdfast-base.tar');
-const PULL_LIMIT_MS = 60_000;
 const AUTHORITIES = '/etc/ssl/certs/ca-certificates.crt';
 
 export function ensureBaseImage(engine: Engine, say: (line: string) => void): void {
-  if (isThere(engine, BASE)) return;
-  // An engine of our own asks nobody: what it runs is made of Debian's packages.
-  if (engine.namespace === null) {
-    say(`pulling ${BASE}`);
-    const { status } = spawnSync('docker', ['pull', '-q', BASE], {
-      env: engine.environment,
-      stdio: 'ignore',
-      timeout: PULL_LIMIT_MS,
-    });
-    if (status === 0) return;
-  }
   if (!existsSync(CACHED)) makeBase(say);
   const changes = [
     '--change',
@@ -123,9 +111,4 @@ function makeBase(say: (line: string) => void): void {
   } finally {
     rmSync(directory, { recursive: true, force: true });
   }
-}
-
-function isThere(engine: Engine, image: string): boolean {
-  const words = ['image', 'inspect', image];
-  return spawnSync('docker', words, { env: engine.environment, stdio: 'ignore' }).status === 0;
 }
