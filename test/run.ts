@@ -1,282 +1,155 @@
 /**
- * `npm test`: everything, in the order in which it is cheapest to fail, and a table of what ran, what
- * did not, why, and how long it took beside what it may take. Each part has a budget; a part that
- * exceeds it is ended and counts as failed.
+ * `npm test [-- TIER [WORD…] [--piece I/N]]`: runs one tier of `tiers.ts`, by default the fast one.
  *
- * `npm test -- unit` runs one part; `npm test -- --long` is the long form of what has one.
+ * The exit status is 0 only if every chosen test ran and passed. It is 1 if one failed, if one was skipped, or if this
+ * machine cannot run the tier. It is 2 after misuse.
  */
-import { type ChildProcess, spawn } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
-import { ensureEnginePackages, whyNoEngine } from './e2e/containers/engine/packages.ts';
-import { ensurePackages } from './lab/kernel/packages.ts';
+import { parseArgs } from 'node:util';
+import { enterSandbox, whyNoSandbox } from './sandbox/sandbox.ts';
+import {
+  type Choice,
+  type Counts,
+  chosen,
+  filesOf,
+  isGreen,
+  isTier,
+  ROOT,
+  TIERS,
+  type TierName,
+} from './tiers.ts';
 
-type Part = {
-  readonly name: string;
-  readonly about: string;
-  readonly budgetSeconds: number;
-  readonly commands: readonly (readonly string[])[];
-  readonly environment: Readonly<Record<string, string>>;
-  /** Why it cannot run here, or null. */
-  readonly unavailable: () => string | null;
+const USAGE = `usage: npm test -- [${Object.keys(TIERS).join('|')}] [WORD…] [--piece I/N]
+  WORD         only the files whose path has one of these words
+  --piece I/N  only the I-th of N pieces`;
+/** These tests need the engine and the images that `main.ts` of this folder makes. */
+const CONTAINERS = 'test/e2e/containers/';
+
+const bin = (name: string): string => join(ROOT, 'node_modules/.bin', name);
+const CHECKS: Readonly<Record<string, readonly string[]>> = {
+  types: [bin('tsc'), '--noEmit'],
+  "the dashboard's types": [bin('tsc'), '--noEmit', '-p', 'src/dashboard/page'],
+  lint: [bin('biome'), 'check', '--error-on-warnings', '.'],
 };
 
-type Outcome = {
-  readonly part: Part;
-  readonly state: 'passed' | 'failed' | 'not run';
-  readonly passed: number;
-  readonly failed: number;
-  readonly skipped: number;
-  readonly seconds: number;
-  readonly why: string;
-};
+const interruption = new AbortController();
 
-const root = fileURLToPath(new URL('..', import.meta.url));
-const long = process.argv.includes('--long');
-const wanted = process.argv.slice(2).filter((word) => !word.startsWith('-'));
-const reports = mkdtempSync(join(tmpdir(), 'holdfast-test-'));
+function misuse(why: string): never {
+  console.error(`${why}\n${USAGE}`);
+  process.exit(2);
+}
 
-const notRoot = (): string | null => {
-  if (process.platform !== 'linux') return 'the laboratory needs Linux';
-  if (process.getuid?.() !== 0) return 'the laboratory needs root (taps, namespaces)';
-  return null;
-};
-
-/** The short form ends within 25 minutes, with what `npm` does before. */
-const LIMIT_SECONDS = 1_420;
-/** What the parts take on one machine: one that is slower at the first is slower at all. */
-const USUAL_SECONDS = { unit: 600, containers: 380, faults: 680 } as const;
-let slowness = 1;
-
-/** What comes last is left out where the whole would take too long. */
-const noTime = (name: 'containers' | 'faults'): string | null => {
-  if (long || wanted.includes(name)) return null;
-  const needed = USUAL_SECONDS[name] * slowness;
-  const left = LIMIT_SECONDS - performance.now() / 1_000;
-  if (needed < left) return null;
-  return `takes about ${needed.toFixed(0)} s, and ${left.toFixed(0)} s are left: \`npm test -- ${name}\``;
-};
-
-const bin = (name: string): string => join(root, 'node_modules/.bin', name);
-
-const vitest = (name: string): readonly string[] => [
-  'vitest',
-  'run',
-  '--reporter=default',
-  '--reporter=json',
-  `--outputFile.json=${join(reports, `${name}.json`)}`,
-];
-
-const PARTS: readonly Part[] = [
-  {
-    name: 'check',
-    about: 'types, lint',
-    budgetSeconds: 90,
-    commands: [
-      ['tsc', '--noEmit'],
-      ['biome', 'check', '--error-on-warnings', '.'],
-    ],
-    environment: {},
-    unavailable: () => null,
-  },
-  {
-    name: 'unit',
-    about: 'unit tests, tidy, contract suites on what runs anywhere, seeded simulations',
-    budgetSeconds: long ? 7_200 : 1_200,
-    commands: [vitest('unit')],
-    environment: long ? { HOLDFAST_LONG: '1' } : {},
-    unavailable: () => null,
-  },
-  {
-    name: 'mutants',
-    about: 'rules broken on purpose, each caught by the test that is named for it',
-    budgetSeconds: long ? 1_800 : 400,
-    commands: [
-      [
-        ...['node', 'test/mutants/main.ts', '--designated', ...(long ? [] : ['--part', 'raft'])],
-        ...['--counts', join(reports, 'mutants.json')],
-      ],
-    ],
-    environment: {},
-    unavailable: () => null,
-  },
-  {
-    name: 'lab',
-    about: `contract suites and the demo's failovers on real kernels, real SCSI, real addresses${
-      long ? '' : '; disk verify, multipath, PostgreSQL: --long'
-    }`,
-    budgetSeconds: long ? 7_200 : 1_500,
-    commands: [
-      [
-        ...vitest('lab'),
-        'test/fencing',
-        'test/resources',
-        'test/demo',
-        'test/node',
-        'test/cluster-filesystem',
-      ],
-    ],
-    environment: long ? { VITEST_LAB: '1', HOLDFAST_LONG: '1' } : { VITEST_LAB: '1' },
-    unavailable: notRoot,
-  },
-  {
-    name: 'containers',
-    about: `three containers of our own image, what happens to them, and README's first steps${
-      long ? '' : '; the package under systemd: --long'
-    }`,
-    budgetSeconds: long ? 1_800 : 1_200,
-    commands: [
-      ['node', 'test/e2e/containers/main.ts', bin('vitest'), ...vitest('containers').slice(1)],
-    ],
-    environment: long ? { HOLDFAST_LONG: '1' } : {},
-    unavailable: () =>
-      noTime('containers') ?? (process.env['DOCKER_HOST'] === undefined ? whyNoEngine() : null),
-  },
-  {
-    name: 'faults',
-    about:
-      'one cluster on real kernels, fault after fault; and controls, in which the harm must show',
-    budgetSeconds: long ? 7_200 : 1_500,
-    commands: [[...vitest('faults'), 'test/lab']],
-    environment: long ? { VITEST_LAB: '1', HOLDFAST_LONG: '1' } : { VITEST_LAB: '1' },
-    unavailable: () => notRoot() ?? noTime('faults'),
-  },
-];
-
-let running: ChildProcess | null = null;
-let isInterrupted = false;
-
-function endRunning(signal: NodeJS.Signals): void {
-  const pid = running?.pid;
-  if (pid === undefined) return;
+function request(): Choice & { readonly tier: TierName } {
   try {
-    process.kill(-pid, signal);
-  } catch {
-    // It ended by itself in the meantime.
+    const options = { piece: { type: 'string', default: '1/1' } } as const;
+    const { values, positionals } = parseArgs({ options, allowPositionals: true });
+    const [tier = 'fast', ...words] = positionals;
+    if (!isTier(tier)) return misuse(`There is no tier "${tier}".`);
+    const [, number = 0, of = 0] = /^(\d+)\/(\d+)$/.exec(values.piece)?.map(Number) ?? [];
+    if (number < 1 || number > of) return misuse(`There is no piece "${values.piece}".`);
+    return { tier, words, piece: { number, of } };
+  } catch (error) {
+    return misuse(error instanceof Error ? error.message : String(error));
   }
 }
 
-/** Runs one command in a process group of its own; resolves with its exit status. */
-function run(argv: readonly string[], environment: object, limitMs: number): Promise<number> {
-  const [command = '', ...args] = argv;
-  return new Promise((resolve) => {
-    const child = spawn(bin(command), args, {
-      cwd: root,
-      stdio: ['ignore', 'inherit', 'inherit'],
-      env: { ...process.env, ...environment },
-      detached: true,
-    });
-    running = child;
-    const timer = setTimeout(() => {
-      console.error(`\n${command} exceeded its budget and is ended`);
-      endRunning('SIGTERM');
-      setTimeout(() => endRunning('SIGKILL'), 10_000).unref();
-    }, limitMs);
-    const ended = (status: number): void => {
-      clearTimeout(timer);
-      running = null;
-      resolve(status);
-    };
-    child.on('error', () => ended(127));
-    child.on('exit', (code, signal) => ended(signal === null ? (code ?? 1) : 1));
+/** Runs a command in a process group of its own, so that an interruption reaches all its children. */
+async function succeeds([file = '', ...words]: readonly string[]): Promise<boolean> {
+  if (interruption.signal.aborted) return false;
+  const child = spawn(file, words, {
+    cwd: ROOT,
+    stdio: ['ignore', 'inherit', 'inherit'],
+    detached: true,
   });
-}
-
-type Counts = { readonly passed: number; readonly failed: number; readonly skipped: number };
-
-function counts(name: string): Counts | null {
-  try {
-    const report = JSON.parse(readFileSync(join(reports, `${name}.json`), 'utf8'));
-    return {
-      passed: report.numPassedTests,
-      failed: report.numFailedTests,
-      skipped: report.numPendingTests + report.numTodoTests,
-    };
-  } catch {
-    return null; // not a part of vitest, or it was ended before it could report
-  }
-}
-
-async function perform(part: Part): Promise<Outcome> {
-  const nothing = { part, passed: 0, failed: 0, skipped: 0, seconds: 0 };
-  const why = isInterrupted ? 'interrupted' : part.unavailable();
-  if (why !== null) return { ...nothing, state: 'not run', why };
-  console.log(`\n── ${part.name}: ${part.about}`);
-  const started = performance.now();
-  let status = 0;
-  for (const argv of part.commands) {
-    const leftMs = part.budgetSeconds * 1_000 - (performance.now() - started);
-    status = await run(argv, part.environment, leftMs);
-    if (status !== 0) break;
-  }
-  const seconds = (performance.now() - started) / 1_000;
-  if (part.name === 'unit') slowness = seconds / USUAL_SECONDS.unit;
-  const found = counts(part.name) ?? {
-    passed: status === 0 ? part.commands.length : 0,
-    failed: 0,
-    skipped: 0,
+  const end = (): void => {
+    if (child.pid !== undefined) process.kill(-child.pid, 'SIGTERM');
   };
-  const failed = status === 0 ? found.failed : Math.max(1, found.failed);
-  const state = failed === 0 ? 'passed' : 'failed';
-  return { ...found, failed, part, state, seconds, why: status === 0 ? '' : `exit ${status}` };
+  interruption.signal.addEventListener('abort', end);
+  const [status] = await once(child, 'exit');
+  interruption.signal.removeEventListener('abort', end);
+  return status === 0;
 }
 
-function table(outcomes: readonly Outcome[]): string {
-  const rows = outcomes.map((outcome) => [
-    outcome.part.name,
-    outcome.state,
-    `${outcome.passed}`,
-    `${outcome.failed}`,
-    `${outcome.skipped}`,
-    `${outcome.seconds.toFixed(0)} s`,
-    `${outcome.part.budgetSeconds} s`,
-    outcome.why === '' ? outcome.part.about : outcome.why,
+async function check(name: string, command: readonly string[]): Promise<Counts> {
+  console.log(`checking ${name}`);
+  const ok = await succeeds(command);
+  return { passed: ok ? 1 : 0, failed: ok ? 0 : 1, skipped: 0 };
+}
+
+/** @param wrapper the command that runs vitest, if any */
+async function vitest(
+  tier: TierName,
+  files: readonly string[],
+  wrapper: readonly string[] = [],
+): Promise<Counts> {
+  const folder = mkdtempSync(join(tmpdir(), 'holdfast-test-'));
+  const path = join(folder, 'report.json');
+  const ok = await succeeds([
+    ...[...wrapper, bin('vitest'), 'run', `--project=${tier}`, ...files],
+    ...['--reporter=default', '--reporter=json', `--outputFile.json=${path}`],
   ]);
-  const header = [
-    'part',
-    'state',
-    'passed',
-    'failed',
-    'skipped',
-    'took',
-    'may take',
-    'what, or why not',
+  const report = existsSync(path) ? JSON.parse(readFileSync(path, 'utf8')) : {};
+  rmSync(folder, { recursive: true });
+  const { numPassedTests = 0, numFailedTests = 0, numPendingTests = 0, numTodoTests = 0 } = report;
+  return {
+    passed: numPassedTests,
+    // A file that cannot be loaded has no failed test.
+    failed: Math.max(numFailedTests, ok ? 0 : 1),
+    skipped: numPendingTests + numTodoTests,
+  };
+}
+
+async function run(tier: TierName, files: readonly string[]): Promise<Counts> {
+  const results: Counts[] = [];
+  if (tier === 'fast' && files.length === filesOf(tier).length) {
+    for (const [name, command] of Object.entries(CHECKS)) results.push(await check(name, command));
+  }
+  const needsEngine = (file: string): boolean =>
+    (tier === 'machines' || tier === 'long') && file.startsWith(CONTAINERS);
+  const [plain, contained] = [
+    files.filter((file) => !needsEngine(file)),
+    files.filter(needsEngine),
   ];
-  const widths = header.map((title, column) =>
-    Math.max(title.length, ...rows.map((row) => row[column]?.length ?? 0)),
-  );
-  const line = (cells: readonly string[]): string =>
-    cells
-      .map((cell, column) => cell.padEnd(widths[column] ?? 0))
-      .join('  ')
-      .trimEnd();
-  return [
-    line(header),
-    widths.map((width) => '─'.repeat(width)).join('  '),
-    ...rows.map(line),
-  ].join('\n');
+  if (plain.length > 0) results.push(await vitest(tier, plain));
+  if (contained.length > 0) {
+    results.push(await vitest(tier, contained, [process.execPath, `${CONTAINERS}main.ts`]));
+  }
+  const sum = (key: keyof Counts): number => results.reduce((all, one) => all + one[key], 0);
+  return { passed: sum('passed'), failed: sum('failed'), skipped: sum('skipped') };
 }
 
-for (const signal of ['SIGINT', 'SIGTERM'] as const) {
-  process.on(signal, () => {
-    isInterrupted = true;
-    endRunning('SIGTERM');
-  });
+function otherTiers(): string {
+  const lines = Object.entries(TIERS)
+    .filter(([name]) => name !== 'fast')
+    .map(([name, { holds, minutes }]) => {
+      return `  npm test -- ${name.padEnd(8)} ${String(minutes).padStart(4)} min  ${holds}`;
+    });
+  const needs = 'The other tiers need root on Debian. They change nothing on the machine:';
+  return [needs, ...lines].join('\n');
 }
 
-// The unit part already needs real file systems, packet filters and a container engine.
-if (notRoot() === null) await ensurePackages((line) => console.log(line));
-if (whyNoEngine() === null) ensureEnginePackages((line) => console.log(line));
-const chosen = PARTS.filter((part) => wanted.length === 0 || wanted.includes(part.name));
-const outcomes: Outcome[] = [];
-for (const part of chosen) outcomes.push(await perform(part));
-rmSync(reports, { recursive: true, force: true });
+const { tier, ...choice } = request();
+const files = chosen(filesOf(tier), choice);
+if (files.length === 0) misuse(`No file of the tier "${tier}" was chosen.`);
+if (tier !== 'fast') {
+  const lack = whyNoSandbox();
+  if (lack !== null) {
+    console.error(`The tier "${tier}" cannot run: it needs root on Debian, but ${lack}.`);
+    process.exit(1);
+  }
+  enterSandbox();
+}
+for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'])
+  process.on(signal, () => interruption.abort());
 
-console.log(`\n${table(outcomes)}\n`);
-const sum = (pick: (outcome: Outcome) => number): number =>
-  outcomes.reduce((total, outcome) => total + pick(outcome), 0);
-const failed = sum((outcome) => outcome.failed);
-console.log(`${sum((o) => o.passed)} passed, ${failed} failed, ${sum((o) => o.skipped)} skipped`);
-process.exitCode = failed === 0 && chosen.length > 0 && !isInterrupted ? 0 : 1;
+const counts = await run(tier, files);
+const { passed, failed, skipped } = counts;
+const seconds = (performance.now() / 1_000).toFixed(0);
+console.log(`\n${tier}: ${passed} passed, ${failed} failed, ${skipped} skipped, in ${seconds} s`);
+if (skipped > 0) console.log('A skipped test counts as a failure.');
+if (tier === 'fast') console.log(`\n${otherTiers()}`);
+process.exitCode = isGreen(counts) ? 0 : 1;

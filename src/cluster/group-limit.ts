@@ -2,7 +2,7 @@
  * How many groups a cluster may have. A whole plan, a snapshot and the end of a common lease each cost work for all
  * groups, and delay the heartbeats. So more groups need longer times.
  *
- * `npm run bench -- groups` and `test/lab/many-addresses.long.lab.test.ts` try the limits.
+ * `npm run bench -- groups` and `test/lab/many-addresses.long.test.ts` try the limits.
  */
 import type { Millis } from '../lib/ids.ts';
 import type { Times, WantedTimes } from './timing.ts';

@@ -1,4 +1,4 @@
-/** The jump without a disk that answers. `test/e2e/recover.test.ts` and `restore.test.ts` have disks with keys. */
+/** The jump without a disk that answers. The tests `recover` and `restore` in `test/e2e` have disks with keys. */
 import { expect, it } from 'vitest';
 import { EPOCH_MARGIN, planEpochJump } from '../../src/cli/epoch-jump.ts';
 import { MOST_GROUPS } from '../../src/cluster/group-limit.ts';

@@ -118,7 +118,7 @@ describe('defined groups', () => {
     return wanted.groups;
   }
 
-  // `volumes.test.ts` takes a volume and its group the same way.
+  // `volumes.programs.test.ts` takes a volume and its group the same way.
   it.each(['odd values', ...readdirSync(EXAMPLES).filter((name) => name !== 'volume.yaml')])(
     'pass through show and apply: %s',
     async (name) => {

@@ -1,7 +1,7 @@
 /** Edits of code that only a real kernel runs. `npm run lab -- volume --sabotage fence` uses `no-volume-fence`. */
 import type { Mutant } from './mutant.ts';
 
-const file = 'test/lab/volume.long.lab.test.ts';
+const file = 'test/lab/volume.long.test.ts';
 
 export const LAB_ONLY: readonly Mutant[] = [
   ...['fence', 'defend'].map((call) => ({

@@ -79,6 +79,9 @@ function argumentsFor(options: TestRunOptions, report: string): readonly string[
   return [
     'run',
     ...paths,
+    // A folder may hold stories that take minutes.
+    '--project=fast',
+    '--project=programs',
     '--pool=threads',
     '--maxWorkers=1',
     '--reporter=json',

@@ -1,4 +1,4 @@
-/** The part of a control in `disk.test.ts` that runs in a process with a mutant. */
+/** The part of a control in `disk.programs.test.ts` that runs in a process with a mutant. */
 import type { ResourceDefinition } from '../../src/cluster/definition.ts';
 import type { ActionContext, Outcome } from '../../src/resources/agent.ts';
 import { createDiskAgent } from '../../src/resources/agents/disk.ts';

@@ -1,4 +1,4 @@
-/** What a storage layer decides without a kernel. `stack.long.lab.test.ts` has the real maps. */
+/** What a storage layer decides without a kernel. `stack.long.test.ts` has the real maps. */
 import { expect, it } from 'vitest';
 import { HoldfastError } from '../../src/lib/error.ts';
 import { adopt } from '../../src/resources/adopt.ts';

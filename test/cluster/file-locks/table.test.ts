@@ -1,4 +1,4 @@
-/** Waits, their ends, and the bounds. `differential.test.ts` covers the ranges. */
+/** Waits, their ends, and the bounds. `differential.programs.test.ts` covers the ranges. */
 import { beforeEach, describe, expect, it } from 'vitest';
 import { fileLocksSchema, LOCK_LIMIT } from '../../../src/cluster/file-locks/schema.ts';
 import { sessionOf, withExtraPass, withRequest } from '../../../src/cluster/file-locks/table.ts';

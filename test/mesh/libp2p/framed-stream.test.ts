@@ -1,4 +1,4 @@
-/** Frames out of bytes, and the bounds on frames that wait. `back-pressure.test.ts` stalls a real stream. */
+/** Frames out of bytes, and the bounds on frames that wait. `back-pressure.programs.test.ts` stalls a real stream. */
 import type { Stream } from '@libp2p/interface';
 import fc from 'fast-check';
 import * as lengthPrefixed from 'it-length-prefixed';

@@ -23,13 +23,6 @@ const ACTS: readonly (readonly [string, Act])[] = [
   ['the target reboots without its reservations', actForgets],
   ['the owner loses every path', pathsLost],
 ];
-const SHORT = 3;
-const long = process.env['HOLDFAST_LONG'] === '1';
-const acts = long ? ACTS : ACTS.slice(0, SHORT);
-if (!long) {
-  const left = ACTS.slice(SHORT).map(([what]) => what);
-  process.stderr.write(`acts of the long form only (npm test -- --long): ${left.join('; ')}\n`);
-}
 
 describe('the storage of a cluster on real kernels', () => {
   const lab = new KernelLab();
@@ -43,7 +36,7 @@ describe('the storage of a cluster on real kernels', () => {
 
   afterAll(() => lab.down());
 
-  it.each(acts)('%s', async (_name, act) => {
+  it.each(ACTS)('%s', async (_name, act) => {
     const report = new Report(say);
     await act(all, report);
     expect(report.checks.filter(({ ok }) => !ok)).toEqual([]);

@@ -12,13 +12,8 @@ import { targetRestart } from './scenarios/target-reboot.ts';
 import { stopHangs, watchdog } from './scenarios/watchdog.ts';
 
 const STORIES = [watchdog, stopHangs, onePath, targetRestart, freezeForAnHour, restart, disarm];
-const long = process.env['HOLDFAST_LONG'] === '1';
-if (!long) {
-  const names = STORIES.map(({ name }) => name).join(', ');
-  process.stderr.write(`long form only (npm test -- --long): ${names}\n`);
-}
 
-describe.skipIf(!long)('a story of its own', () => {
+describe('a story of its own', () => {
   let lab: KernelLab;
   afterEach(() => lab.down());
 

@@ -1,4 +1,4 @@
-/** SIGUSR1 must open no debugger in any process of Holdfast. `e2e/supervisor.test.ts` has the daemon. */
+/** SIGUSR1 must open no debugger in any process of Holdfast. `e2e/supervisor.programs.test.ts` has the daemon. */
 import { spawnSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 import { guardianArgv } from '../../../src/guardian/argv.ts';

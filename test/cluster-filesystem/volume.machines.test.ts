@@ -1,4 +1,4 @@
-/** One round of the scenario `volume`. `test/lab/volume.long.lab.test.ts` has the other faults and the controls. */
+/** One round of the scenario `volume`. `test/lab/volume.long.test.ts` has the other faults and the controls. */
 import { expect, it } from 'vitest';
 import { volume } from '../lab/scenarios/volume.ts';
 import { play } from '../lab/volume/play.ts';

@@ -1,4 +1,4 @@
-/** What `holdfast recover` says before it acts. `e2e/recover.test.ts` has the whole story. */
+/** What `holdfast recover` says before it acts. `e2e/recover.programs.test.ts` has the whole story. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

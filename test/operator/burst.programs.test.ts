@@ -1,6 +1,6 @@
 /**
  * Sends the same burst to every listener, and counts the work that it causes in one turn of the event loop.
- * A daemon renews its leases in that loop. The guardian's socket admits no other user: see `succession.test.ts`.
+ * A daemon renews its leases in that loop. The guardian's socket admits no other user: see `test/guardian`.
  */
 import { spawn } from 'node:child_process';
 import { createSocket } from 'node:dgram';
