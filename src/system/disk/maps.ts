@@ -15,11 +15,26 @@ import { deviceNumber } from './superblock.ts';
 /** For example `shop-data` and `dm-3`. */
 export type DeviceMap = { readonly name: string; readonly device: string };
 
-export function mapsOf(stem: string): readonly DeviceMap[] {
+/** What this file asks of the machine. */
+export const DEVICE_MAPPER = { allMaps, uuidOf, disksBelow, kernelNamesOf, run } as const;
+
+function allMaps(): readonly DeviceMap[] {
   return namesIn('/sys/block')
     .filter((device) => device.startsWith('dm-'))
-    .map((device) => ({ device, name: textOf(`/sys/block/${device}/dm/name`) }))
-    .filter(({ name }) => hasStem(name, stem));
+    .map((device) => ({ device, name: textOf(`/sys/block/${device}/dm/name`) }));
+}
+
+function uuidOf(device: string): string {
+  return textOf(`/sys/block/${device}/dm/uuid`);
+}
+
+/** A multipath map, or a partition that kpartx has put on one. Its alias may look like the name of a logical volume. */
+const MULTIPATH_UUID = /^(part\d+-)?mpath-/;
+
+export function mapsOf(stem: string, host = DEVICE_MAPPER): readonly DeviceMap[] {
+  return host
+    .allMaps()
+    .filter(({ name, device }) => hasStem(name, stem) && !MULTIPATH_UUID.test(host.uuidOf(device)));
 }
 
 /** Prefers the readable name. That one comes from udev, and may be late or stale. */
@@ -29,7 +44,7 @@ export function pathOfMap({ name, device }: DeviceMap): string {
 }
 
 /** The whole disks at the bottom of a device, by kernel name. A disk that the kernel has removed is left out. */
-export function disksBelow(device: string): readonly string[] {
+function disksBelow(device: string): readonly string[] {
   const place = `/sys/class/block/${device}`;
   if (existsSync(`${place}/partition`)) return [basename(dirname(realpathSync(place)))];
   if (device.startsWith('dm-')) return namesIn(`${place}/slaves`).flatMap(disksBelow);
@@ -37,7 +52,7 @@ export function disksBelow(device: string): readonly string[] {
 }
 
 /** The kernel names of all paths to these disks. Each disk is an identity or a path below `/dev`. */
-export async function kernelNamesOf(disks: readonly string[]): Promise<ReadonlySet<string>> {
+async function kernelNamesOf(disks: readonly string[]): Promise<ReadonlySet<string>> {
   const paths = await Promise.all(
     disks.map((disk) => (disk.startsWith('/') ? [disk] : findByIdentity(disk))),
   );
@@ -47,10 +62,13 @@ export async function kernelNamesOf(disks: readonly string[]): Promise<ReadonlyS
 export type LayerMaps = { readonly stem: string; readonly disks: readonly string[] };
 
 /** The maps that lie on these disks or have lost their disks. A local volume group of the same name is left out. */
-export async function mapsOn({ stem, disks }: LayerMaps): Promise<readonly DeviceMap[]> {
-  const shared = await kernelNamesOf(disks);
-  return mapsOf(stem).filter(({ device }) => {
-    const below = disksBelow(device);
+export async function mapsOn(
+  { stem, disks }: LayerMaps,
+  host = DEVICE_MAPPER,
+): Promise<readonly DeviceMap[]> {
+  const shared = await host.kernelNamesOf(disks);
+  return mapsOf(stem, host).filter(({ device }) => {
+    const below = host.disksBelow(device);
     return below.length === 0 || below.some((disk) => shared.has(disk));
   });
 }
@@ -61,12 +79,16 @@ export async function mapsOn({ stem, disks }: LayerMaps): Promise<readonly Devic
  *
  * @throws HoldfastError UNDO_FAILED, COMMAND_*
  */
-export async function removeMapsLazily(layer: LayerMaps, options: MapOptions): Promise<void> {
+export async function removeMapsLazily(
+  layer: LayerMaps,
+  options: MapOptions,
+  host = DEVICE_MAPPER,
+): Promise<void> {
   const remove = async ({ name }: DeviceMap): Promise<void> => {
     const argv = ['dmsetup', 'remove', '--deferred', '--noudevsync', name];
-    const { status, stderr } = await run(argv, options);
-    if (status === 0 || !mapsOf(name).some((map) => map.name === name)) return;
+    const { status, stderr } = await host.run(argv, options);
+    if (status === 0 || !mapsOf(name, host).some((map) => map.name === name)) return;
     throw new HoldfastError('UNDO_FAILED', { command: argv.join(' '), stderr: stderr.trim() });
   };
-  await Promise.all((await mapsOn(layer)).map(remove));
+  await Promise.all((await mapsOn(layer, host)).map(remove));
 }

@@ -19,6 +19,7 @@ import { failed, notRunning } from '../../outcome.ts';
 import { misconfigured } from '../../parameters.ts';
 import { checkVacant } from '../filesystem-checks.ts';
 import { resourceNamed } from './devices.ts';
+import { LINUX } from './host.ts';
 import { mustRun } from './layer.ts';
 
 type BindAction = Action<typeof bindSchema>;
@@ -64,7 +65,7 @@ export class BindAgent extends BaseAgent<typeof bindSchema> {
     const limit = { signal: action.signal, timeoutMs: action.startTimeoutMs };
     await withPinned(source, (from) =>
       withPinned(directory, (to) =>
-        mustRun('MOUNT_FAILED', ['mount', '--no-canonicalize', '--bind', from, to], limit),
+        mustRun(LINUX, 'MOUNT_FAILED', ['mount', '--no-canonicalize', '--bind', from, to], limit),
       ),
     );
     return OK;

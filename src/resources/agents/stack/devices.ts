@@ -4,14 +4,17 @@ import { namesBelow } from '../../../config/stack.ts';
 import type { Clock } from '../../../lib/clock.ts';
 import { HoldfastError } from '../../../lib/error.ts';
 import { mapName, ownMapName } from '../../../system/disk/map-names.ts';
-import { mapsOf, pathOfMap } from '../../../system/disk/maps.ts';
+import { mapsOf } from '../../../system/disk/maps.ts';
 import type { ActionContext } from '../../agent.ts';
 import { misconfigured } from '../../parameters.ts';
+import { LINUX, type StackHost } from './host.ts';
 
 export type StackOptions = {
   readonly clock: Clock;
   /** The device under which this node may write to the disk now: a path, or the map above its paths. */
   readonly deviceOf: (disk: ResourceDefinition, context: ActionContext) => Promise<string>;
+  /** Default: this machine. */
+  readonly host?: StackHost;
 };
 
 export type Place = { readonly disk: string; readonly volume?: string | undefined };
@@ -28,7 +31,7 @@ export function resourceNamed(name: string, asker: Asker, key = 'disk'): Resourc
 export async function deviceAt(
   { disk, volume = '' }: Place,
   asker: Asker,
-  { deviceOf }: StackOptions,
+  { deviceOf, host = LINUX }: StackOptions,
 ): Promise<string> {
   const below = resourceNamed(disk, asker);
   if (below.type === 'disk') return await deviceOf(below, asker);
@@ -36,9 +39,9 @@ export async function deviceAt(
     below.type === 'volume-group'
       ? mapName(String(below.parameters['name']), volume)
       : ownMapName(asker.group, below.name);
-  const map = mapsOf(wanted).find(({ name }) => name === wanted);
+  const map = mapsOf(wanted, host).find(({ name }) => name === wanted);
   if (map === undefined) throw new HoldfastError('VOLUME_MISSING', { device: wanted });
-  return pathOfMap(map);
+  return host.pathOfMap(map);
 }
 
 /** The identities and device paths of the `disk` resources at or below these resources. */

@@ -5,24 +5,15 @@
 import { HoldfastError } from '../../../lib/error.ts';
 import type { Millis } from '../../../lib/ids.ts';
 import type { ProblemCode } from '../../../lib/problems.ts';
-import { refreshCapacity } from '../../../system/disk/capacity.ts';
-import { describeHolders } from '../../../system/disk/device-users.ts';
 import { ownMapName } from '../../../system/disk/map-names.ts';
-import {
-  disksBelow,
-  kernelNamesOf,
-  type LayerMaps,
-  mapsOf,
-  mapsOn,
-  removeMapsLazily,
-} from '../../../system/disk/maps.ts';
-import { isInstalled, run } from '../../../system/process/run.ts';
+import { type LayerMaps, mapsOf, mapsOn, removeMapsLazily } from '../../../system/disk/maps.ts';
 import type { Teardown } from '../../../system/teardown.ts';
 import { OK, type Outcome } from '../../agent.ts';
 import { type Action, BaseAgent } from '../../base-agent.ts';
 import { failed, notRunning, outcomeOf } from '../../outcome.ts';
 import type { ParameterSchema } from '../../parameters.ts';
 import { deviceAt, type Place, type StackOptions, sharedDisks } from './devices.ts';
+import { LINUX, type StackHost } from './host.ts';
 
 /** udev opens each device for a moment after a change, so a removal may need another attempt. */
 const AGAIN_MS: Millis = 100;
@@ -34,6 +25,7 @@ type Planned<S extends ParameterSchema> = Omit<Action<S>, 'signal'>;
 
 export abstract class LayerAgent<S extends ParameterSchema> extends BaseAgent<S> {
   readonly #options: StackOptions;
+  protected readonly host: StackHost;
   /** The programs that the layer runs, beside dmsetup. */
   protected abstract readonly programs: readonly string[];
   /** The code for maps that exist on a node that does not run the layer. */
@@ -42,6 +34,7 @@ export abstract class LayerAgent<S extends ParameterSchema> extends BaseAgent<S>
   constructor(options: StackOptions) {
     super();
     this.#options = options;
+    this.host = options.host ?? LINUX;
   }
 
   protected abstract placesOf(action: Planned<S>): readonly Place[];
@@ -59,7 +52,7 @@ export abstract class LayerAgent<S extends ParameterSchema> extends BaseAgent<S>
   }
 
   protected isOpen(action: Action<S>): boolean {
-    return mapsOf(this.stemOf(action)).length > 0;
+    return mapsOf(this.stemOf(action), this.host).length > 0;
   }
 
   protected deviceAt(place: Place, action: Action<S>): Promise<string> {
@@ -67,12 +60,12 @@ export abstract class LayerAgent<S extends ParameterSchema> extends BaseAgent<S>
   }
 
   protected override async onValidateAll(_action: Action<S>): Promise<Outcome> {
-    for (const program of ['dmsetup', ...this.programs]) await mustHave(program);
+    for (const program of ['dmsetup', ...this.programs]) await mustHave(this.host, program);
     return OK;
   }
 
   protected async onFitness(action: Action<S>): Promise<Outcome> {
-    const maps = mapsOf(this.stemOf(action)).map(({ name }) => name);
+    const maps = mapsOf(this.stemOf(action), this.host).map(({ name }) => name);
     if (maps.length > 0) throw new HoldfastError(this.leftOver, { maps: maps.join(' ') });
     return await this.onValidateAll(action);
   }
@@ -81,7 +74,7 @@ export abstract class LayerAgent<S extends ParameterSchema> extends BaseAgent<S>
     const limit = { signal: action.signal, timeoutMs: action.startTimeoutMs };
     await this.#refuseOldMaps(action);
     for (const place of this.placesOf(action)) {
-      await refreshCapacity(await this.deviceAt(place, action), limit);
+      await this.host.refreshCapacity(await this.deviceAt(place, action), limit);
     }
     await this.open(action, limit);
     return OK;
@@ -99,20 +92,21 @@ export abstract class LayerAgent<S extends ParameterSchema> extends BaseAgent<S>
     const { signal, stopTimeoutMs: timeoutMs } = action;
     const untilMs = clock.now() + timeoutMs * PATIENCE;
     for (let refusal: string | null = null; ; ) {
-      const left = await mapsOn(this.#layerOf(action));
+      const left = await mapsOn(this.#layerOf(action), this.host);
       if (left.length === 0) return OK;
       if (clock.now() >= untilMs) {
-        const maps = await describeHolders(left.map(({ device }) => device));
+        const maps = await this.host.describeHolders(left.map(({ device }) => device));
         return failed('MAPPING_BUSY', `still active: ${maps.join(', ')}. ${refusal}`);
       }
       if (refusal !== null) await clock.after(AGAIN_MS, signal);
-      refusal = oneLine((await run(await this.closeCommand(action), { signal, timeoutMs })).stderr);
+      const argv = await this.closeCommand(action);
+      refusal = oneLine((await this.host.run(argv, { signal, timeoutMs })).stderr);
     }
   }
 
   protected override async onKill(action: Action<S>): Promise<Outcome> {
     const { signal, stopTimeoutMs: timeoutMs } = action;
-    await removeMapsLazily(this.#layerOf(action), { signal, timeoutMs });
+    await removeMapsLazily(this.#layerOf(action), { signal, timeoutMs }, this.host);
     return OK;
   }
 
@@ -131,9 +125,9 @@ export abstract class LayerAgent<S extends ParameterSchema> extends BaseAgent<S>
   /** A map on the fenced disks is newer than the idle proof. Any other map must not be pointed at them. */
   async #refuseOldMaps(action: Action<S>): Promise<void> {
     const { stem, disks } = this.#layerOf(action);
-    for (const { name, device } of mapsOf(stem)) {
-      const fenced = await kernelNamesOf(disks);
-      if (disksBelow(device).some((disk) => fenced.has(disk))) continue;
+    for (const { name, device } of mapsOf(stem, this.host)) {
+      const fenced = await this.host.kernelNamesOf(disks);
+      if (this.host.disksBelow(device).some((disk) => fenced.has(disk))) continue;
       throw new HoldfastError(this.leftOver, { maps: name });
     }
   }
@@ -145,17 +139,18 @@ export abstract class LayerAgent<S extends ParameterSchema> extends BaseAgent<S>
 }
 
 /** @throws HoldfastError COMMAND_NOT_FOUND */
-export async function mustHave(program: string): Promise<void> {
-  if (!(await isInstalled(program))) throw new HoldfastError('COMMAND_NOT_FOUND', { program });
+export async function mustHave(host: StackHost, program: string): Promise<void> {
+  if (!(await host.isInstalled(program))) throw new HoldfastError('COMMAND_NOT_FOUND', { program });
 }
 
 /** Returns what the command prints. @throws HoldfastError `code` if the command fails */
 export async function mustRun(
+  host: StackHost,
   code: ProblemCode,
   argv: readonly string[],
   options: Limit & { readonly input?: string },
 ): Promise<string> {
-  const { status, stdout, stderr } = await run(argv, options);
+  const { status, stdout, stderr } = await host.run(argv, options);
   if (status === 0) return stdout;
   throw new HoldfastError(code, { command: argv.join(' '), detail: oneLine(stderr) });
 }

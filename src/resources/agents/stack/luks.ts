@@ -10,9 +10,9 @@ import { luksSchema } from '../../../config/stack-types.ts';
 import { HoldfastError } from '../../../lib/error.ts';
 import { textOf } from '../../../system/disk/kernel-files.ts';
 import { checkSecretFile } from '../../../system/host/secret-file.ts';
-import { run } from '../../../system/process/run.ts';
 import type { Outcome } from '../../agent.ts';
 import type { Action } from '../../base-agent.ts';
+import type { StackHost } from './host.ts';
 import { LayerAgent, type Limit, mustHave, mustRun, oneLine } from './layer.ts';
 
 type LuksAction = Action<typeof luksSchema>;
@@ -31,7 +31,7 @@ export class LuksAgent extends LayerAgent<typeof luksSchema> {
   }
 
   protected override async onValidateAll(action: LuksAction): Promise<Outcome> {
-    await checkKeySource(action.parameters);
+    await checkKeySource(this.host, action.parameters);
     return await super.onValidateAll(action);
   }
 
@@ -39,8 +39,8 @@ export class LuksAgent extends LayerAgent<typeof luksSchema> {
     if (this.isOpen(action)) return;
     const device = await this.deviceAt(action.parameters, action);
     const words = ['open', '--type', 'luks', device, this.stemOf(action)];
-    await cryptsetup(words, action.parameters, limit).catch(async (error: unknown) => {
-      await mustRun('LUKS_HEADER_MISSING', ['cryptsetup', 'isLuks', device], limit);
+    await cryptsetup(this.host, words, action.parameters, limit).catch(async (error: unknown) => {
+      await mustRun(this.host, 'LUKS_HEADER_MISSING', ['cryptsetup', 'isLuks', device], limit);
       throw error;
     });
   }
@@ -52,16 +52,19 @@ export class LuksAgent extends LayerAgent<typeof luksSchema> {
  * @throws HoldfastError LUKS_KEY_WRONG, LUKS_KEY_MISSING, MAPPING_FAILED, SECRET_FILE_*, COMMAND_*
  */
 export async function cryptsetup(
+  host: StackHost,
   words: readonly string[],
   source: KeySource,
   limit: Limit,
 ): Promise<void> {
-  await checkKeySource(source);
+  await checkKeySource(host, source);
   const argv = ['cryptsetup', ...words, '--key-file', source['key-file'] ?? '-'];
   const command = argv.join(' ');
-  const { status, stderr } = await run(withKeyPipe(argv, source), limit).catch((error: unknown) => {
-    throw error instanceof HoldfastError ? new HoldfastError(error.code, { command }) : error;
-  });
+  const { status, stderr } = await host
+    .run(withKeyPipe(argv, source), limit)
+    .catch((error: unknown) => {
+      throw error instanceof HoldfastError ? new HoldfastError(error.code, { command }) : error;
+    });
   const [detail] = /the key command ended with status \d+/.exec(stderr) ?? [];
   if (detail !== undefined) throw new HoldfastError('LUKS_KEY_MISSING', { detail });
   if (status === 0) return;
@@ -83,10 +86,10 @@ function withKeyPipe(reader: readonly string[], source: KeySource): readonly str
 }
 
 /** Starts no process, because a standby asks every few seconds. */
-async function checkKeySource(source: KeySource): Promise<void> {
+async function checkKeySource(host: StackHost, source: KeySource): Promise<void> {
   const { 'key-file': file, 'key-keyring': description, 'key-command': command } = source;
   if (file !== undefined) return await checkSecretFile(file);
-  await mustHave(command?.[0] ?? 'keyctl');
+  await mustHave(host, command?.[0] ?? 'keyctl');
   if (description === undefined || textOf('/proc/keys').includes(` ${description}: `)) return;
   throw new HoldfastError('LUKS_KEY_MISSING', { detail: `the keyring has no key ${description}` });
 }

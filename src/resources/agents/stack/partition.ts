@@ -6,9 +6,8 @@
  */
 import { partitionSchema } from '../../../config/stack-types.ts';
 import { HoldfastError } from '../../../lib/error.ts';
-import { kernelName, partitions } from '../../../system/disk/block-device.ts';
-import { run } from '../../../system/process/run.ts';
 import type { Action } from '../../base-agent.ts';
+import type { StackHost } from './host.ts';
 import { LayerAgent, type Limit, mustRun } from './layer.ts';
 
 type PartitionAction = Action<typeof partitionSchema>;
@@ -27,17 +26,18 @@ export class PartitionAgent extends LayerAgent<typeof partitionSchema> {
     if (this.isOpen(action)) return;
     const { disk, number, start, sectors } = await this.#find(action, limit);
     // LVM and blkid would see the contents twice. A failure is harmless: the map's claim keeps mounts away.
-    if (partitions(kernelName(disk)).length > 0) {
-      await run(['partx', '--delete', '--nr', String(number), disk], limit);
+    if (this.host.partitions(this.host.kernelName(disk)).length > 0) {
+      await this.host.run(['partx', '--delete', '--nr', String(number), disk], limit);
     }
     const table = `0 ${sectors} linear ${disk} ${start}`;
     const argv = ['dmsetup', 'create', this.stemOf(action), '--table', table];
-    await mustRun('MAPPING_FAILED', argv, limit);
+    await mustRun(this.host, 'MAPPING_FAILED', argv, limit);
   }
 
   protected override async inspect(action: PartitionAction, limit: Limit): Promise<void> {
     const { disk, number, start, sectors } = await this.#find(action, limit);
-    const table = await mustRun('MAPPING_FAILED', ['dmsetup', 'table', this.stemOf(action)], limit);
+    const argv = ['dmsetup', 'table', this.stemOf(action)];
+    const table = await mustRun(this.host, 'MAPPING_FAILED', argv, limit);
     const [, mappedSectors = 0, , , mappedStart] = table.split(' ').map(Number);
     if (start === mappedStart && sectors >= mappedSectors) return;
     const detail = `it had ${mappedSectors} sectors from ${mappedStart}, and has ${sectors} from ${start}`;
@@ -47,7 +47,7 @@ export class PartitionAgent extends LayerAgent<typeof partitionSchema> {
   async #find(action: PartitionAction, limit: Limit) {
     const { number, uuid } = action.parameters;
     const disk = await this.deviceAt(action.parameters, action);
-    const table = await readPartitions(disk, limit);
+    const table = await readPartitions(this.host, disk, limit);
     const found = table.find((one) => one.number === number);
     if (found && (uuid === undefined || found.uuid === uuid.toLowerCase())) {
       return { ...found, disk };
@@ -58,9 +58,13 @@ export class PartitionAgent extends LayerAgent<typeof partitionSchema> {
 }
 
 /** @throws HoldfastError PARTITION_CHANGED if the disk has no readable table */
-export async function readPartitions(disk: string, limit: Limit): Promise<readonly Partition[]> {
+export async function readPartitions(
+  host: StackHost,
+  disk: string,
+  limit: Limit,
+): Promise<readonly Partition[]> {
   const argv = ['partx', '--raw', '--noheadings', '--output', 'NR,START,SECTORS,UUID', '-', disk];
-  const lines = (await mustRun('PARTITION_CHANGED', argv, limit)).split('\n').filter(Boolean);
+  const lines = (await mustRun(host, 'PARTITION_CHANGED', argv, limit)).split('\n').filter(Boolean);
   return lines.map((line) => {
     const [number, start, sectors, uuid = ''] = line.split(' ');
     return { number: Number(number), start: Number(start), sectors: Number(sectors), uuid };

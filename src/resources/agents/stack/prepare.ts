@@ -15,6 +15,7 @@ import type { ActionContext, ResourceAgent } from '../../agent.ts';
 import { misconfigured, parametersOf } from '../../parameters.ts';
 import { layerAgents } from './agents.ts';
 import { deviceAt, type Place, type StackOptions } from './devices.ts';
+import { LINUX, type StackHost } from './host.ts';
 import { type Limit, mustHave, mustRun } from './layer.ts';
 import { cryptsetup } from './luks.ts';
 import { readPartitions } from './partition.ts';
@@ -76,12 +77,14 @@ function inWords(resource: ResourceDefinition, parts: readonly ResourceDefinitio
 
 export class StackMaker {
   readonly #options: StackOptions;
+  readonly #host: StackHost;
   readonly #context: ActionContext;
   readonly #agents: ReadonlyMap<string, ResourceAgent>;
   readonly #limit: Limit;
 
   constructor(options: StackOptions, context: ActionContext) {
     this.#options = options;
+    this.#host = options.host ?? LINUX;
     this.#context = context;
     this.#agents = new Map(layerAgents(options));
     this.#limit = { signal: context.signal, timeoutMs: STEP_TIMEOUT_MS };
@@ -90,8 +93,9 @@ export class StackMaker {
   /** Finds missing programs, missing keys and names that are taken. Changes nothing. */
   async check(steps: readonly Step[]): Promise<void> {
     for (const { resource } of steps) {
-      if (resource.type === 'filesystem') await mustHave(`mkfs.${resource.parameters['type']}`);
-      if (resource.type === 'partition') await mustHave('sfdisk');
+      if (resource.type === 'filesystem')
+        await mustHave(this.#host, `mkfs.${resource.parameters['type']}`);
+      if (resource.type === 'partition') await mustHave(this.#host, 'sfdisk');
       await this.#act('fitness', resource);
     }
   }
@@ -121,7 +125,7 @@ export class StackMaker {
         return undefined;
       case 'partition': {
         const wanted = parametersOf(resource, partitionSchema);
-        const table = await readPartitions(await at(wanted), this.#limit);
+        const table = await readPartitions(this.#host, await at(wanted), this.#limit);
         return table.find(({ number }) => number === wanted.number)?.uuid;
       }
       case 'volume-group': {
@@ -132,7 +136,7 @@ export class StackMaker {
       case 'luks': {
         const wanted = parametersOf(resource, luksSchema);
         const words = ['luksFormat', '--batch-mode', '--type', 'luks2', ...KEY_DERIVATION];
-        await cryptsetup([...words, await at(wanted)], wanted, this.#limit);
+        await cryptsetup(this.#host, [...words, await at(wanted)], wanted, this.#limit);
         return undefined;
       }
       default: {
@@ -169,7 +173,7 @@ export class StackMaker {
   }
 
   async #run(argv: readonly string[], input = ''): Promise<void> {
-    await mustRun('PREPARE_FAILED', argv, { ...this.#limit, input });
+    await mustRun(this.#host, 'PREPARE_FAILED', argv, { ...this.#limit, input });
   }
 
   async #act(

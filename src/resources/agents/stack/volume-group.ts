@@ -9,12 +9,11 @@
 import { volumeGroupSchema } from '../../../config/stack-types.ts';
 import { HoldfastError } from '../../../lib/error.ts';
 import { abortable } from '../../../system/deadline.ts';
-import { knownDisks, partitions } from '../../../system/disk/block-device.ts';
 import { mapName } from '../../../system/disk/map-names.ts';
 import { mapsOf } from '../../../system/disk/maps.ts';
-import { readBlock } from '../../../system/disk/superblock.ts';
 import { SingleFlight } from '../../../system/single-flight.ts';
 import type { Action } from '../../base-agent.ts';
+import type { StackHost } from './host.ts';
 import { LayerAgent, type Limit, mustRun } from './layer.ts';
 
 type GroupAction = Action<typeof volumeGroupSchema>;
@@ -36,7 +35,7 @@ export class VolumeGroupAgent extends LayerAgent<typeof volumeGroupSchema> {
   protected async open(action: GroupAction, limit: Limit): Promise<void> {
     await this.#checkDisks(action, limit);
     const words = ['--activate', 'y', '--activationmode', 'complete'];
-    await mustRun('MAPPING_FAILED', await this.#lvm(action, 'vgchange', words), limit);
+    await mustRun(this.host, 'MAPPING_FAILED', await this.#lvm(action, 'vgchange', words), limit);
     this.#checkVolumes(action);
   }
 
@@ -55,12 +54,12 @@ export class VolumeGroupAgent extends LayerAgent<typeof volumeGroupSchema> {
     // It takes no lock, so an operator's lvextend does not delay it.
     const words = ['--readonly', '--noheadings', '--options', 'pv_uuid,pv_missing'];
     const argv = await this.#lvm(action, 'vgs', words);
-    const report = await mustRun('VOLUME_GROUP_NOT_FOUND', argv, limit);
+    const report = await mustRun(this.host, 'VOLUME_GROUP_NOT_FOUND', argv, limit);
     const uuids = report.match(/\S+(?= +missing)/g);
     if (uuids === null) return;
     const signal = AbortSignal.timeout(Math.ceil(limit.timeoutMs / 4));
     const describe = async (uuid: string) => {
-      const search = this.#searches.ask(uuid, () => whereIs(uuid));
+      const search = this.#searches.ask(uuid, () => whereIs(this.host, uuid));
       return `physical volume ${uuid} ${await abortable(search, signal).catch(() => NOT_SEEN)}`;
     };
     const detail = (await Promise.all(uuids.map(describe))).join('; ');
@@ -69,7 +68,7 @@ export class VolumeGroupAgent extends LayerAgent<typeof volumeGroupSchema> {
 
   #checkVolumes(action: GroupAction): void {
     const { name } = action.parameters;
-    const active = mapsOf(this.stemOf(action)).map((map) => map.name);
+    const active = mapsOf(this.stemOf(action), this.host).map((map) => map.name);
     const missing = action.resources
       .filter(({ parameters }) => parameters['disk'] === action.name)
       .map(({ parameters }) => String(parameters['volume']))
@@ -87,10 +86,10 @@ export class VolumeGroupAgent extends LayerAgent<typeof volumeGroupSchema> {
 const NOT_SEEN = 'is on no disk that this node can read';
 
 /** Looks for the label of a physical volume, which holds its UUID within the first four sectors. */
-async function whereIs(uuid: string): Promise<string> {
-  for (const [identity, [disk = '']] of await knownDisks()) {
-    for (const name of [disk, ...partitions(disk)]) {
-      const block = await readBlock(`/dev/${name}`, 0).catch(() => null);
+async function whereIs(host: StackHost, uuid: string): Promise<string> {
+  for (const [identity, [disk = '']] of await host.knownDisks()) {
+    for (const name of [disk, ...host.partitions(disk)]) {
+      const block = await host.readBlock(`/dev/${name}`, 0).catch(() => null);
       if (block?.includes(uuid.replaceAll('-', ''))) return `is /dev/${name}, on disk ${identity}`;
     }
   }
