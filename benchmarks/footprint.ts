@@ -3,7 +3,7 @@
  * the bundle, as users do. Each figure is that of the node that needs most: processor time, packets and memory.
  * At the end the first node loses power, and the benchmark times the failover of all its groups.
  *
- * `memoryMb` is the sum of the resident memory (`VmRSS`) of daemon and guardian. See `notes/memory.md`.
+ * `memoryMb` is the sum of the resident memory (`VmRSS`) of daemon and guardian.
  */
 import { readFileSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';

@@ -35,14 +35,14 @@ const SMALL = [
 /** A node's first takeover must not wait for the compiler. A checkout has too much unused code for this. */
 const EAGER = bundled ? ['--no-lazy', '--no-lazy-feedback-allocation'] : [];
 
-/** V8 reads these only when it starts. Measurements: benchmarks/notes/memory.md. */
+/** V8 reads these only when it starts. */
 const DAEMON_OPTIONS = [
   // Covers the time before the listener above is there.
   '--disable-sigusr1',
   // Keeps the code of a takeover compiled, even if it has not run for months.
   '--no-flush-bytecode',
   // V8's threads have the daemon's priority. So only one of them compiles, and none collects garbage.
-  // Otherwise a full collection takes two processors from the applications for 50 ms.
+  // Otherwise a full collection takes two processors from the applications.
   '--v8-pool-size=1',
   '--single-threaded-gc',
   // Both choices limit the young generation, which keeps the pauses of the garbage collector short.

@@ -2,7 +2,8 @@
  * Makes small frames cheaper. Only this file and `handshake-limit.ts` touch the insides of libp2p.
  * `HOLDFAST_TUNE=off` in the environment switches it off. Tuned and untuned nodes understand each other.
  *
- * Measurements: benchmarks/notes/mesh.md.
+ * It saves processor time and packets, but does not shorten a takeover. `benchmarks/mesh.ts` measures both ways.
+ *
  * Reference: Noise for libp2p ("Wire Format"); Yamux specification ("Flow Control").
  */
 import type { Connection, MessageStream } from '@libp2p/interface';

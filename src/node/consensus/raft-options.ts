@@ -8,6 +8,7 @@ export function raftOptions({ times, node }: DriverConfig, rank: number): RaftOp
     id: node,
     rank,
     maxInflightAppends: 64,
+    // Encoding and encrypting a larger append would hold up the event loop.
     maxAppendBytes: 256 * 1024,
     maxUncommittedBytes: 4 * 1024 * 1024,
     // Encrypting a larger chunk would delay the heartbeats of every connection.

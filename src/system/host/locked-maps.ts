@@ -3,7 +3,7 @@
  * would have to read them back from a busy disk. So the daemon locks its read-only maps of files.
  *
  * A page is locked from its first use. More than half of Node's binary is never used, and a takeover needs almost no
- * page that the start has not used (benchmarks/notes/memory.md).
+ * page that the start has not used. Code that has never run may still have to be read from the disk.
  *
  * Never use `mlockall`: it would include V8's reservations, and V8 would abort at its next garbage collection.
  *

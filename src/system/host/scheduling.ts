@@ -2,8 +2,7 @@
  * Keeps heartbeats and leases from waiting behind other programs.
  *
  * The guardian runs at nice −20, and the daemon at −10. Each lease needs both. A daemon above its guardian can starve
- * it, and then lose its leases. A busy daemon at −20 leaves an application only 1 % of its processor
- * (benchmarks/notes/guardian.md).
+ * it, and then lose its leases. A busy daemon at −20 would leave an application almost no time on its processor.
  *
  * Only a daemon that mounts a volume enters the real-time class SCHED_RR, at its lowest priority. After a thaw, it must
  * pause the mount before any program reads from it. The guardian is never real-time (`guardian/starved-daemon.ts`).
