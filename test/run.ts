@@ -87,20 +87,18 @@ async function vitest(
   wrapper: readonly string[] = [],
 ): Promise<Counts> {
   const folder = mkdtempSync(join(tmpdir(), 'holdfast-test-'));
-  const path = join(folder, 'report.json');
+  const path = join(folder, 'counts.json');
+  process.env['HOLDFAST_COUNTS'] = path;
   const ok = await succeeds([
     ...[...wrapper, bin('vitest'), 'run', `--project=${tier}`, ...files],
-    ...['--reporter=default', '--reporter=json', `--outputFile.json=${path}`],
+    ...['--reporter=default', '--reporter=./test/counts-reporter.ts'],
   ]);
-  const report = existsSync(path) ? JSON.parse(readFileSync(path, 'utf8')) : {};
+  const counts: Counts = existsSync(path)
+    ? JSON.parse(readFileSync(path, 'utf8'))
+    : { passed: 0, failed: 0, skipped: 0 };
   rmSync(folder, { recursive: true });
-  const { numPassedTests = 0, numFailedTests = 0, numPendingTests = 0, numTodoTests = 0 } = report;
-  return {
-    passed: numPassedTests,
-    // A file that cannot be loaded has no failed test.
-    failed: Math.max(numFailedTests, ok ? 0 : 1),
-    skipped: numPendingTests + numTodoTests,
-  };
+  // A file that cannot be loaded has no failed test.
+  return { ...counts, failed: Math.max(counts.failed, ok ? 0 : 1) };
 }
 
 async function run(tier: TierName, files: readonly string[]): Promise<Counts> {

@@ -106,7 +106,7 @@ function run(
     ([key]) => !/^(VITEST|HOLDFAST_M)/.test(key),
   );
   // A fifth of what a run costs is compiling vitest itself, each time the same.
-  const cache = { NODE_COMPILE_CACHE: join(tmpdir(), 'holdfast-compile-cache') };
+  const cache = { NODE_COMPILE_CACHE: join(root, 'node_modules/.cache/holdfast-tests') };
   const environment = { ...cache, ...Object.fromEntries(inherited) };
   const env = mutant === null ? environment : { ...environment, HOLDFAST_MUTANT: mutant };
   return new Promise((resolve) => {
