@@ -1,10 +1,6 @@
-/**
- * Runs every case of the folder `etcd-raft` and answers with what was expected beside what we said.
- * The data is read where it is: beside the repository, or where HOLDFAST_CONFORMANCE points.
- */
+/** Runs etcd's cases, and answers with what each expected beside what our code said. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { settled, towards } from '../../src/raft/change.ts';
 import { quorumValue, tally } from '../../src/raft/quorum.ts';
 import { type Case, parseCases } from './datadriven.ts';
@@ -23,23 +19,17 @@ export type Outcome = {
 export type Code = QuorumCode & ChangeCode;
 export const OURS: Code = { quorumValue, settled, tally, towards };
 
-const BESIDE = fileURLToPath(new URL('../../../shared/conformance', import.meta.url));
-const folder = join(process.env['HOLDFAST_CONFORMANCE'] ?? BESIDE, 'etcd-raft');
-
-/** Why the cases cannot be run, or null. */
-export function unavailable(): string | null {
-  if (existsSync(folder)) return null;
-  const asked = process.env['HOLDFAST_CONFORMANCE'];
-  const where = asked === undefined ? '../shared/conformance' : asked;
-  return `no folder etcd-raft in ${where}; set HOLDFAST_CONFORMANCE to where the cases are`;
-}
-
-/** All cases of a suite, by file; the cases of one file are one history. */
-export function readSuite(suite: Outcome['suite']): readonly (readonly Case[])[] {
-  const files = readdirSync(join(folder, suite)).filter((name) => name.endsWith('.txt'));
-  return files.sort().map((name) => {
-    return parseCases(`${suite}/${name}`, readFileSync(join(folder, suite, name), 'utf8'));
-  });
+/** All cases of a suite, by file; none if its folder is missing. The cases of one file are one history. */
+export function readSuite(
+  directory: string,
+  suite: Outcome['suite'],
+): readonly (readonly Case[])[] {
+  const folder = join(directory, 'etcd-raft', suite);
+  const names = existsSync(folder) ? readdirSync(folder) : [];
+  const files = names.filter((name) => name.endsWith('.txt')).sort();
+  return files.map((name) =>
+    parseCases(`${suite}/${name}`, readFileSync(join(folder, name), 'utf8')),
+  );
 }
 
 export function runQuorum(files: readonly (readonly Case[])[], code: Code): readonly Outcome[] {

@@ -25,7 +25,7 @@ export const AREAS: readonly Area[] = [
   {
     name: 'raft',
     mutants: RAFT,
-    wider: ['test/raft', 'test/spec', 'test/golden/raft', 'test/conformance'],
+    wider: ['test/raft', 'test/spec', 'test/golden/raft'],
   },
   {
     name: 'reboot',
