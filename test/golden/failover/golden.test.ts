@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { difference } from '../difference.ts';
-import { tell, titleOf } from '../story.ts';
+import { tell } from '../story.ts';
 import { examine, SUITES, storiesOf } from '../suites.ts';
 import type { Sabotage } from './sabotage.ts';
 import { FailoverStage, titlesOf } from './stage.ts';
@@ -23,17 +23,6 @@ test('there are enough situations, and no two of a file have the same title', ()
   const titles = names.map((name) => titlesOf(textOf(name)));
   expect(titles.flat().length).toBeGreaterThanOrEqual(150);
   for (const ofFile of titles) expect(new Set(ofFile).size).toBe(ofFile.length);
-});
-
-test('the page of this folder counts them right', () => {
-  const page = readFileSync(join(suite.directory, 'README.md'), 'utf8');
-  const rows = [...page.matchAll(/^\| `(\S+\.txt)` \| (.+) \| (\d+) \|$/gm)].map((row) =>
-    row.slice(1),
-  );
-  const counted = names.map((name) => {
-    return [name, titleOf(textOf(name)), `${titlesOf(textOf(name)).length}`];
-  });
-  expect(rows).toEqual(counted);
 });
 
 test('each situation expects something, so that no update can bend all of it', () => {
