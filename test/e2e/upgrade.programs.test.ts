@@ -1,5 +1,5 @@
 /**
- * From the previous commit to this one, node by node, while clients write: nothing moves that need not
+ * From the pinned commit to this one, node by node, while clients write: nothing moves that need not
  * move, every command is understood while both run side by side, and nothing is lost. And back: what a
  * later release has written is refused in words, and left as it is.
  */
@@ -15,7 +15,7 @@ import { GROUP, NODES, PATIENT_TIMES } from '../demo/embedded-config.ts';
 import type { Load } from '../lab/clients.ts';
 import { calmOf } from './support/calm.ts';
 import { printOf } from './support/directory-print.ts';
-import { layLater, layPrevious, noPrevious, previousCommit } from './support/releases.ts';
+import { layLater, layPrevious } from './support/releases.ts';
 import {
   type Ended,
   endOf,
@@ -28,7 +28,6 @@ import {
 const ANSWERS = 10;
 
 vi.setConfig({ testTimeout: LIMIT_MS * 2, hookTimeout: LIMIT_MS });
-if (noPrevious !== null) process.stderr.write(`the rolling upgrade is skipped: ${noPrevious}\n`);
 
 const place = mkdtempSync(join(tmpdir(), 'holdfast-releases-'));
 let cluster: EmbeddedCluster;
@@ -86,9 +85,8 @@ async function everyCommand(node: string): Promise<void> {
   await calmOf(cluster);
 }
 
-test.skipIf(noPrevious !== null)('three of the previous release serve', async () => {
+test('three of the previous release serve', async () => {
   const previous = layPrevious(join(place, 'previous'));
-  process.stderr.write(`the rolling upgrade begins with ${previousCommit}\n`);
   await cluster.start(previous);
   load = cluster.load();
   await calmOf(cluster);
@@ -96,21 +94,18 @@ test.skipIf(noPrevious !== null)('three of the previous release serve', async ()
   await load.waitForAcknowledged(ANSWERS, PATIENCE_MS);
 });
 
-test.skipIf(noPrevious !== null)(
-  'who owns nothing is replaced without anybody noticing',
-  async () => {
-    const before = await calmOf(cluster);
-    for (const node of NODES.filter((one) => one !== before.owner)) {
-      await replace(node, HOLDFAST);
-      expect(programOf(node)).toBe(HOLDFAST);
-      const after = await calmOf(cluster);
-      expect([after.owner, after.epoch]).toEqual([before.owner, before.epoch]);
-      await load.waitForAcknowledged(ANSWERS, PATIENCE_MS);
-    }
-  },
-);
+test('who owns nothing is replaced without anybody noticing', async () => {
+  const before = await calmOf(cluster);
+  for (const node of NODES.filter((one) => one !== before.owner)) {
+    await replace(node, HOLDFAST);
+    expect(programOf(node)).toBe(HOLDFAST);
+    const after = await calmOf(cluster);
+    expect([after.owner, after.epoch]).toEqual([before.owner, before.epoch]);
+    await load.waitForAcknowledged(ANSWERS, PATIENCE_MS);
+  }
+});
 
-test.skipIf(noPrevious !== null)('side by side, both take every command from either', async () => {
+test('side by side, both take every command from either', async () => {
   const { owner, epoch } = await calmOf(cluster);
   const [upgraded = ''] = NODES.filter((node) => node !== owner);
   expect(programOf(owner)).not.toBe(programOf(upgraded));
@@ -121,28 +116,21 @@ test.skipIf(noPrevious !== null)('side by side, both take every command from eit
   for (const node of NODES) expect(cluster.logOf(node)).not.toContain('DATA_FORMAT_UNKNOWN');
 });
 
-test.skipIf(noPrevious !== null)(
-  'the owner hands over in order, once, and nothing is lost',
-  async () => {
-    const { owner, epoch } = await calmOf(cluster);
-    await replace(owner, HOLDFAST);
-    const after = await calmOf(cluster);
-    expect(after.epoch).toBe(epoch + 1);
-    const handed = (await assignments(owner)).find((entry) => entry.epoch === after.epoch);
-    // Nobody was found silent: the owner itself has said that it stopped.
-    expect(handed?.evidence?.kind).not.toBe('silence');
-    for (const node of NODES) expect(programOf(node)).toBe(HOLDFAST);
-    await load.waitForAcknowledged(ANSWERS, PATIENCE_MS);
-    await load.stop();
-    expect(await load.verify()).toMatchObject({ ok: true, lost: 0, phantom: 0 });
-  },
-);
+test('the owner hands over in order, once, and nothing is lost', async () => {
+  const { owner, epoch } = await calmOf(cluster);
+  await replace(owner, HOLDFAST);
+  const after = await calmOf(cluster);
+  expect(after.epoch).toBe(epoch + 1);
+  const handed = (await assignments(owner)).find((entry) => entry.epoch === after.epoch);
+  // Nobody was found silent: the owner itself has said that it stopped.
+  expect(handed?.evidence?.kind).not.toBe('silence');
+  for (const node of NODES) expect(programOf(node)).toBe(HOLDFAST);
+  await load.waitForAcknowledged(ANSWERS, PATIENCE_MS);
+  await load.stop();
+  expect(await load.verify()).toMatchObject({ ok: true, lost: 0, phantom: 0 });
+});
 
 test('what a later release has written is refused in words, and not touched', async () => {
-  if (cluster.running.length === 0) {
-    await cluster.start();
-    await calmOf(cluster);
-  }
   const { owner } = await calmOf(cluster);
   const [node = ''] = NODES.filter((one) => one !== owner);
   await replace(node, layLater(join(place, 'later')));

@@ -12,8 +12,7 @@ import { FOUNDERS, GROUP, INTERCONNECTS } from './support/layout.ts';
 
 const ANSWERS = 10;
 const IMAGE = process.env['HOLDFAST_IMAGE'] ?? '';
-/** Missing where there is none: `main.ts` has said why. */
-const PREVIOUS = process.env['HOLDFAST_PREVIOUS_IMAGE'];
+const PREVIOUS = process.env['HOLDFAST_PREVIOUS_IMAGE'] ?? '';
 
 vi.setConfig({ testTimeout: 480_000, hookTimeout: 480_000 });
 
@@ -21,7 +20,7 @@ let cluster: ContainerCluster;
 let load: Load;
 
 beforeAll(async () => {
-  cluster = new ContainerCluster(PREVIOUS ?? IMAGE);
+  cluster = new ContainerCluster(PREVIOUS);
   await cluster.up();
   load = cluster.load();
 });
@@ -53,32 +52,29 @@ test('three form a cluster, answer on their sockets, and are not root', async ()
   }
 });
 
-test.skipIf(PREVIOUS === undefined)(
-  'from the previous release to this one, node by node',
-  async () => {
-    const before = await cluster.whole(...FOUNDERS);
-    const owner = ownerOf(before);
-    const versionOf = async (node: string): Promise<string | undefined> =>
-      (await cluster.data<ClusterStatus>(node, 'status'))?.version;
-    const old = await versionOf(owner);
-    cluster.use(IMAGE);
-    for (const node of others(owner)) {
-      await cluster.remove(node);
-      await cluster.startFounder(node);
-      const now = await cluster.whole(...FOUNDERS);
-      expect([now.owner, now.epoch]).toEqual([owner, before.epoch]);
-      expect(await versionOf(node)).not.toBe(old);
-      await answered();
-    }
-    expect(await versionOf(owner)).toBe(old);
-    await cluster.remove(owner);
-    await cluster.startFounder(owner);
-    const after = await cluster.whole(...FOUNDERS);
-    expect(after.epoch).toBe(before.epoch + 1);
-    expect(await versionOf(owner)).not.toBe(old);
+test('from the previous release to this one, node by node', async () => {
+  const before = await cluster.whole(...FOUNDERS);
+  const owner = ownerOf(before);
+  const versionOf = async (node: string): Promise<string | undefined> =>
+    (await cluster.data<ClusterStatus>(node, 'status'))?.version;
+  const old = await versionOf(owner);
+  cluster.use(IMAGE);
+  for (const node of others(owner)) {
+    await cluster.remove(node);
+    await cluster.startFounder(node);
+    const now = await cluster.whole(...FOUNDERS);
+    expect([now.owner, now.epoch]).toEqual([owner, before.epoch]);
+    expect(await versionOf(node)).not.toBe(old);
     await answered();
-  },
-);
+  }
+  expect(await versionOf(owner)).toBe(old);
+  await cluster.remove(owner);
+  await cluster.startFounder(owner);
+  const after = await cluster.whole(...FOUNDERS);
+  expect(after.epoch).toBe(before.epoch + 1);
+  expect(await versionOf(owner)).not.toBe(old);
+  await answered();
+});
 
 test('the owner loses one interconnect: it is seen, and nothing moves', async () => {
   const before = await cluster.whole(...FOUNDERS);

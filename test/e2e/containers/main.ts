@@ -7,7 +7,14 @@ import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { enterSandbox, whyNoSandbox } from '../../sandbox/sandbox.ts';
 import { Engine } from './engine/engine.ts';
-import { buildImage, buildPreviousImage, ensureBaseImage, IMAGE, root } from './engine/images.ts';
+import {
+  buildImage,
+  buildPreviousImage,
+  ensureBaseImage,
+  IMAGE,
+  PREVIOUS_IMAGE,
+  root,
+} from './engine/images.ts';
 
 enterSandbox();
 const began = performance.now();
@@ -49,12 +56,12 @@ if (why !== null) {
     ensureBaseImage(engine, say);
     buildImage(engine, say);
     say('image built');
-    const previous = await buildPreviousImage(engine, say);
+    await buildPreviousImage(engine, say);
     const words = process.argv.slice(2);
     process.exitCode = await run(words.length === 0 ? VITEST : words, {
       ...engine.environment,
       HOLDFAST_IMAGE: IMAGE,
-      ...(previous === null ? {} : { HOLDFAST_PREVIOUS_IMAGE: previous }),
+      HOLDFAST_PREVIOUS_IMAGE: PREVIOUS_IMAGE,
       HOLDFAST_ENGINE_NAMESPACE: engine.namespace,
       TESTCONTAINERS_RYUK_DISABLED: 'true',
     });

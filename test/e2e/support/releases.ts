@@ -1,6 +1,6 @@
 /**
- * Other releases of the program, to run beside this one: the previous commit out of the repository's
- * own history, and a later one that has a made-up next feature level. Both use our packages.
+ * Other releases of the program, to run beside this one: a pinned commit from the repository's
+ * history, and a later release with a made-up next feature level. Both use our packages.
  */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -10,27 +10,21 @@ import { FEATURE_LEVEL } from '../../../src/cluster/level.ts';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
 
-/** HOLDFAST_PREVIOUS names another one than the parent of this commit. */
-const wanted = process.env['HOLDFAST_PREVIOUS'] ?? 'HEAD~1';
+/** The upgrade tests begin with this commit. `../README.md` says when to move it. */
+export const PREVIOUS_COMMIT = '840f40c88e1d22803707a25d6f9d91935b7114db';
 
-function resolve(): string | null {
-  const words = ['rev-parse', '--verify', '--quiet', `${wanted}^{commit}`];
-  const { status, stdout } = spawnSync('git', words, { cwd: root, encoding: 'utf8' });
-  return status === 0 ? stdout.trim() : null;
-}
-
-export const previousCommit = resolve();
-export const noPrevious = previousCommit === null ? `git knows no ${wanted} here` : null;
-
-/** Lays the previous commit out there; answers its program. */
+/** Lays the pinned commit out there; answers its program. @throws if the clone lacks the commit. */
 export function layPrevious(directory: string): string {
-  if (previousCommit === null) throw new Error(noPrevious ?? '');
+  const words = ['archive', PREVIOUS_COMMIT, 'src', 'package.json'];
+  const git = spawnSync('git', words, { cwd: root, maxBuffer: 256 * 1024 * 1024 });
+  if (git.status !== 0) {
+    throw new Error(
+      `The upgrade tests need commit ${PREVIOUS_COMMIT}. Use a clone with its history: ` +
+        `run "git fetch --unshallow".\n${git.error?.message ?? git.stderr}`,
+    );
+  }
   mkdirSync(directory, { recursive: true });
-  const archive = execFileSync('git', ['archive', previousCommit, 'src', 'package.json'], {
-    cwd: root,
-    maxBuffer: 256 * 1024 * 1024,
-  });
-  execFileSync('tar', ['-x', '-C', directory], { input: archive });
+  execFileSync('tar', ['-x', '-C', directory], { input: git.stdout });
   return withPackages(directory);
 }
 

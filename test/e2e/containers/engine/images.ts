@@ -18,7 +18,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { bundle } from '../../../../config/package/bundle.ts';
-import { layPrevious, noPrevious, previousCommit } from '../../support/releases.ts';
+import { layPrevious, PREVIOUS_COMMIT } from '../../support/releases.ts';
 import type { Engine } from './engine.ts';
 
 export const root = fileURLToPath(new URL('../../../..', import.meta.url));
@@ -42,33 +42,21 @@ export function ensureBaseImage(engine: Engine, say: (line: string) => void): vo
   engine.docker(['import', ...changes, CACHED, BASE]);
 }
 
-/**
- * The image of the previous commit: ours, with that one's program in it. Answers its name; null, and
- * says why, where there is no such commit or it was not bundled yet.
- */
+/** Builds our image with the program of the pinned commit in it. */
 export async function buildPreviousImage(
   engine: Engine,
   say: (line: string) => void,
-): Promise<string | null> {
-  if (noPrevious !== null) {
-    say(`no image of the previous commit: ${noPrevious}`);
-    return null;
-  }
+): Promise<void> {
   const context = mkdtempSync(join(tmpdir(), 'holdfast-previous-'));
   try {
     const source = join(context, 'source');
     layPrevious(source);
-    if (!existsSync(join(source, 'src/system/host/release.ts'))) {
-      say('no image of the previous commit: it was not bundled yet');
-      return null;
-    }
     const outDirectory = join(context, 'holdfast');
     await bundle({ version: PREVIOUS_VERSION, outDirectory, source });
     rmSync(source, { recursive: true });
     writeFileSync(join(context, 'Dockerfile'), `FROM ${IMAGE}\nCOPY holdfast /opt/holdfast\n`);
     engine.docker(['build', '--quiet', '--tag', PREVIOUS_IMAGE, context]);
-    say(`image of the previous commit: ${previousCommit}`);
-    return PREVIOUS_IMAGE;
+    say(`image of the pinned commit: ${PREVIOUS_COMMIT}`);
   } finally {
     rmSync(context, { recursive: true, force: true });
   }
