@@ -2,6 +2,7 @@
  * A few real cores with everything between them in the test's hand: which message arrives, which
  * write reaches the disk, whose power fails. `run` does all that by itself for a while, with one
  * millisecond for each message and each write, for tests that are about time.
+ * In a `prompt` cluster, writes and messages take no time, so a test can play a figure of the paper as it is drawn.
  *
  * After every step of every core its own invariants, those of the cluster, commits against what lies
  * on the disks, and reads against what was committed when they were asked are checked; a violation
@@ -25,7 +26,7 @@ import type {
   SnapshotMeta,
 } from '../../src/raft/types.ts';
 import { appended, compacted } from '../storage/memory-log-store.ts';
-import { configuration, OPTIONS } from './bench.ts';
+import { configuration, entriesOf, OPTIONS } from './bench.ts';
 import { ClusterChecker, checkStep } from './invariants.ts';
 
 type Write = {
@@ -43,9 +44,11 @@ type Node = {
   writes: Write[];
   deadlineMs: number;
   appliedIndex: number;
+  /** Handed to the state machine since the last start or restored snapshot. */
+  applied: Entry[];
   /** Neither its deadlines nor its mail are attended to; the mail is kept. */
   frozen: boolean;
-  /** `run` lets no write of it reach the disk. */
+  /** Only `sync` lets a write of it reach the disk. */
   stalled: boolean;
   stallTold: boolean;
 };
@@ -55,6 +58,8 @@ export type HandClusterOptions = {
   readonly configuration?: Configuration;
   readonly raft?: Partial<RaftOptions>;
   readonly disks?: Readonly<Record<NodeId, Restored>>;
+  /** A write is durable at once. `propose`, `change` and `deadline` also deliver all messages that follow. */
+  readonly prompt?: boolean;
   /** What is switched off, so that the checks can be seen to fail. */
   readonly sabotage?: Sabotage;
 };
@@ -66,6 +71,13 @@ export const EMPTY_DISK: Restored = {
   snapshot: null,
   entries: [],
 };
+
+/** A disk with entries of these terms from index 1 on. */
+export function diskWith(terms: readonly number[], hard: Partial<Restored['hardState']>): Restored {
+  const entries = entriesOf(terms);
+  const term = entries.at(-1)?.term ?? 0;
+  return { hardState: { term, votedFor: null, commitIndex: 0, ...hard }, snapshot: null, entries };
+}
 
 /** A write that takes longer makes its driver say so. */
 const STALL_MS = 250;
@@ -79,11 +91,17 @@ export class HandCluster {
   /** Everything that left any node, delivered or not, since the test last emptied it. */
   readonly sent: RaftMessage[] = [];
   readonly checker = new ClusterChecker();
-  /** Reads that were confirmed: their ids. */
-  readonly confirmed: number[] = [];
+  /** The index that each confirmed read saw, by the id of the read. */
+  readonly confirmed = new Map<number, number>();
   now = 1000;
   /** May change or swallow what leaves a node. */
   tamper: (message: RaftMessage) => RaftMessage | null = (message) => message;
+  /** The messages that the network loses, beside those on cut links. */
+  lose: (message: RaftMessage) => boolean = () => false;
+  /** A message that leaves from now on travels at least this long. */
+  delayMs = 0;
+  readonly #prompt: boolean;
+  readonly #dueMs = new WeakMap<RaftMessage, number>();
   readonly #bootstrap: Configuration;
   readonly #sabotage: Sabotage | null;
   readonly #random: Random = seededRandom(1);
@@ -94,6 +112,7 @@ export class HandCluster {
   constructor(options: HandClusterOptions = {}) {
     const ids = options.nodes ?? ['a', 'b', 'c'];
     this.#bootstrap = options.configuration ?? configuration(ids);
+    this.#prompt = options.prompt ?? false;
     this.#sabotage = options.sabotage ?? null;
     for (const [rank, id] of ids.entries()) {
       this.nodes.set(id, {
@@ -104,12 +123,17 @@ export class HandCluster {
         writes: [],
         deadlineMs: 0,
         appliedIndex: 0,
+        applied: [],
         frozen: false,
         stalled: false,
         stallTold: false,
       });
       this.restart(id);
     }
+  }
+
+  get ids(): readonly NodeId[] {
+    return [...this.nodes.keys()];
   }
 
   node(id: NodeId): Node {
@@ -123,9 +147,24 @@ export class HandCluster {
   }
 
   status(id: NodeId): RaftStatus {
-    const { core } = this.node(id);
-    if (core === null) throw new Error(`${id} is down`);
-    return core.status();
+    return this.#core(id).status();
+  }
+
+  /** Every entry that the log in memory holds. */
+  entries(id: NodeId): readonly Entry[] {
+    const core = this.#core(id);
+    const { firstIndex, lastIndex } = core.status();
+    const indexes = Array.from({ length: lastIndex - firstIndex + 1 }, (_, i) => firstIndex + i);
+    return indexes.flatMap((index) => core.entryAt(index) ?? []);
+  }
+
+  /** The terms of the log, as figures 6 to 8 draw it. */
+  log(id: NodeId): readonly number[] {
+    return this.entries(id).map(({ term }) => term);
+  }
+
+  applied(id: NodeId): readonly Entry[] {
+    return this.node(id).applied;
   }
 
   get leaders(): readonly NodeId[] {
@@ -144,43 +183,55 @@ export class HandCluster {
     return this.checker.highestCommitted;
   }
 
-  step(id: NodeId, event: RaftEvent): Ready | null {
-    const node = this.node(id);
-    if (node.core === null) return null;
-    const before = node.core.status();
-    const ready = node.core.step(event, this.now, this.#random);
+  step(id: NodeId, event: RaftEvent): Ready {
+    const [node, core] = [this.node(id), this.#core(id)];
+    const before = core.status();
+    if (event.kind === 'read') this.#readFloors.set(event.readId, this.committed);
+    const ready = core.step(event, this.now, this.#random);
     this.#check(node, before, ready);
     this.#perform(node, ready);
+    this.#syncIfPrompt(node);
     return ready;
   }
 
-  propose(id: NodeId, text = `${this.#nextId}`): Ready | null {
+  propose(id: NodeId, text = `${this.#nextId}`): Ready {
     const data = new TextEncoder().encode(text);
-    return this.step(id, { kind: 'propose', proposalId: this.#id(), data });
+    return this.#act(id, { kind: 'propose', proposalId: this.#id(), data });
   }
 
-  change(id: NodeId, target: ChangeTarget): Ready | null {
-    return this.step(id, { kind: 'change', proposalId: this.#id(), target });
+  change(id: NodeId, target: ChangeTarget): Ready {
+    return this.#act(id, { kind: 'change', proposalId: this.#id(), target });
   }
 
   /** Answers the id of the read. */
   read(id: NodeId): number {
     const readId = this.#id();
-    this.#readFloors.set(readId, this.committed);
     this.step(id, { kind: 'read', readId });
     return readId;
   }
 
   /** Time passes until the node wants to be called, and it is. */
-  deadline(id: NodeId): Ready | null {
+  deadline(id: NodeId): Ready {
     this.now = Math.max(this.now, this.node(id).deadlineMs);
-    return this.step(id, { kind: 'deadline' });
+    return this.#act(id, { kind: 'deadline' });
+  }
+
+  /** A second passes in silence. Only this node notices, and then everything is delivered. */
+  campaign(id: NodeId): void {
+    this.now += 1000;
+    this.step(id, { kind: 'deadline' });
+    this.settle();
+  }
+
+  elect(id: NodeId): void {
+    this.campaign(id);
+    if (this.status(id).role !== 'leader') throw new Error(`${id} is ${this.status(id).role}`);
   }
 
   /** The message at `place` of the wire arrives. */
   deliver(place = 0): void {
     const [message] = this.wire.splice(place, 1);
-    if (message !== undefined) this.step(message.to, { kind: 'message', message });
+    if (message !== undefined) this.#arrive(message);
   }
 
   /** The oldest write of the node reaches its disk. */
@@ -193,6 +244,17 @@ export class HandCluster {
     for (const message of write.messages) this.#send(message);
     if (write.persist !== null) this.step(id, { kind: 'durable', mark: write.persist.mark });
     if (write.compaction !== null) this.step(id, { kind: 'compacted', ...write.compaction });
+  }
+
+  holdDisks(...ids: readonly NodeId[]): void {
+    for (const id of ids) this.node(id).stalled = true;
+  }
+
+  releaseDisks(...ids: readonly NodeId[]): void {
+    for (const id of ids) {
+      this.node(id).stalled = false;
+      this.#syncIfPrompt(this.node(id));
+    }
   }
 
   /** Power off: `kept` of the writes under way got through whole. */
@@ -213,20 +275,22 @@ export class HandCluster {
       node.disk = { ...node.disk, entries: entries.slice(0, -1) };
     }
     node.appliedIndex = node.disk.snapshot?.meta.index ?? 0;
+    node.applied = [];
     node.stallTold = false;
     node.core = RaftCore.restore(node.raft, node.disk, this.#bootstrap, this.now, this.#random);
     this.step(id, { kind: 'deadline' });
   }
 
   /** Saves the state machine where it stands; the core hears of it when that is written. */
-  compact(id: NodeId): void {
+  compact(id: NodeId, state?: Uint8Array): void {
     const node = this.node(id);
     if (node.core === null || node.appliedIndex <= (node.disk.snapshot?.meta.index ?? 0)) return;
     const compaction = {
       meta: node.core.snapshotMeta(node.appliedIndex),
-      state: new TextEncoder().encode(`everything up to ${node.appliedIndex}`),
+      state: state ?? new TextEncoder().encode(`everything up to ${node.appliedIndex}`),
     };
     node.writes.push({ persist: null, compaction, sinceMs: this.now, messages: [] });
+    this.#syncIfPrompt(node);
   }
 
   /** Cuts links both ways ("ab"), or one way ("a>b"). */
@@ -234,12 +298,18 @@ export class HandCluster {
     for (const link of links) for (const way of waysOf(link)) this.#cuts.add(way);
   }
 
-  mend(...links: readonly string[]): void {
-    if (links.length === 0) this.#cuts.clear();
-    for (const link of links) for (const way of waysOf(link)) this.#cuts.delete(way);
+  /** Only messages among the members of one group arrive. */
+  partition(...groups: readonly (readonly NodeId[])[]): void {
+    this.lose = ({ from, to }) =>
+      !groups.some((group) => group.includes(from) && group.includes(to));
   }
 
-  /** Everything arrives and is written, until nothing is on its way. No time passes. */
+  mend(): void {
+    this.#cuts.clear();
+    this.lose = () => false;
+  }
+
+  /** Everything that is due arrives and is written, until nothing is left. No time passes. */
   settle(): void {
     for (let round = 0; round < MAX_ROUNDS; round += 1) {
       if (!this.#exchange()) return;
@@ -251,11 +321,12 @@ export class HandCluster {
   run(ms: number, done: () => boolean = () => false): void {
     for (const until = this.now + ms; this.now < until && !done(); ) {
       this.now += 1;
-      this.#exchange();
+      if (this.#prompt) this.settle();
+      else this.#exchange();
       for (const node of this.nodes.values()) {
         if (node.core === null || node.frozen) continue;
         this.#tellStall(node);
-        if (this.now >= node.deadlineMs) this.step(node.id, { kind: 'deadline' });
+        if (this.now >= node.deadlineMs) this.#act(node.id, { kind: 'deadline' });
       }
     }
   }
@@ -265,10 +336,11 @@ export class HandCluster {
     const mail = this.wire.splice(0);
     let moved = false;
     for (const message of mail) {
-      if (this.node(message.to).frozen) this.wire.push(message);
+      const isEarly = this.now < (this.#dueMs.get(message) ?? 0);
+      if (isEarly || this.node(message.to).frozen) this.wire.push(message);
       else {
         moved = true;
-        this.step(message.to, { kind: 'message', message });
+        this.#arrive(message);
       }
     }
     for (const node of this.nodes.values()) {
@@ -279,6 +351,26 @@ export class HandCluster {
       }
     }
     return moved;
+  }
+
+  #core(id: NodeId): RaftCore {
+    const { core } = this.node(id);
+    if (core === null) throw new Error(`${id} is down`);
+    return core;
+  }
+
+  #act(id: NodeId, event: RaftEvent): Ready {
+    const ready = this.step(id, event);
+    if (this.#prompt) this.settle();
+    return ready;
+  }
+
+  #arrive(message: RaftMessage): void {
+    if (this.isUp(message.to)) this.step(message.to, { kind: 'message', message });
+  }
+
+  #syncIfPrompt(node: Node): void {
+    while (this.#prompt && !node.stalled && node.writes.length > 0) this.sync(node.id);
   }
 
   #tellStall(node: Node): void {
@@ -305,17 +397,22 @@ export class HandCluster {
     } else if (newest !== undefined) newest.messages.push(...after);
     else for (const message of after) this.#send(message);
     node.deadlineMs = ready.nextDeadlineMs;
-    if (ready.restore !== null) node.appliedIndex = ready.restore.meta.index;
+    if (ready.restore !== null) {
+      node.appliedIndex = ready.restore.meta.index;
+      node.applied = [];
+    }
     for (const entry of ready.committed) this.#apply(node, entry);
     if (ready.committed.length === 0 && ready.restore === null) return;
     this.step(node.id, { kind: 'applied', index: node.appliedIndex });
   }
 
-  #apply(node: Node, { index }: Entry): void {
+  #apply(node: Node, entry: Entry): void {
+    const { index } = entry;
     if (index !== node.appliedIndex + 1) {
       throw new Error(`${node.id} was handed entry ${index} after ${node.appliedIndex}`);
     }
     node.appliedIndex = index;
+    node.applied.push(entry);
   }
 
   #send(message: RaftMessage): void {
@@ -323,7 +420,9 @@ export class HandCluster {
     this.sent.push(message);
     const tampered = this.tamper(message);
     if (tampered === null || this.#cuts.has(`${tampered.from}>${tampered.to}`)) return;
-    if (this.nodes.has(tampered.to)) this.wire.push(tampered);
+    if (this.lose(tampered) || !this.nodes.has(tampered.to)) return;
+    if (this.delayMs > 0) this.#dueMs.set(tampered, this.now + this.delayMs);
+    this.wire.push(tampered);
   }
 
   #toDisk(node: Node, { persist, compaction }: Write): void {
@@ -344,7 +443,7 @@ export class HandCluster {
       const story = `read ${readId} sees ${index} although ${floor} was committed before, or twice`;
       this.#readFloors.delete(readId);
       if (index < floor) this.#report([{ invariant: 'ReadIndex', story }]);
-      this.confirmed.push(readId);
+      this.confirmed.set(readId, index);
     }
   }
 

@@ -56,7 +56,7 @@ function world(from: Start, sabotage: Sabotage | null): { model: Model; real: Ha
 /** All are up and hear each other: a proposal must come through, and all must become one. */
 function recovers(model: Model): void {
   const { cluster } = model;
-  for (const id of cluster.nodes.keys()) cluster.restart(id);
+  for (const id of cluster.ids) cluster.restart(id);
   const enough = cluster.committed + 2;
   const isOne = (): boolean => {
     const { leader } = cluster;
@@ -72,7 +72,7 @@ function recovers(model: Model): void {
     compare(model);
   }
   if (isOne()) return;
-  const stories = [...cluster.nodes.keys()].map((id) => JSON.stringify(cluster.status(id)));
+  const stories = cluster.ids.map((id) => JSON.stringify(cluster.status(id)));
   throw new Error(`not one cluster after ${RECOVERY_MS} ms:\n${stories.join('\n')}`);
 }
 
@@ -91,7 +91,7 @@ function note(seen: Seen, { model, real }: { model: Model; real: HandCluster }):
   seen.committed += count('command');
   seen.changes += count('configuration');
   seen.leaders += count('no-op');
-  seen.reads += real.confirmed.length;
+  seen.reads += real.confirmed.size;
   seen.snapshots += real.sent.filter(({ kind }) => kind === 'snapshot').length;
 }
 

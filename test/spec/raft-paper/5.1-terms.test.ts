@@ -2,10 +2,10 @@
 import { describe, expect, test } from 'vitest';
 import type { Role } from '../../../src/raft/types.ts';
 import { Bench, configuration, entriesOf, type Incoming } from '../../raft/bench.ts';
-import { Arrangement } from './arrangement.ts';
 import {
   answers,
   append,
+  arranged,
   inRole,
   preVoteReply,
   preVoteRequest,
@@ -135,7 +135,7 @@ describe('Raft §5.1: an earlier term', () => {
 
 describe('Raft §5.1: consecutive integers', () => {
   test('each election begins one new term', () => {
-    const three = new Arrangement({ voters: ['a', 'b', 'c'] });
+    const three = arranged({ voters: ['a', 'b', 'c'] });
     for (const [i, id] of ['a', 'b', 'c', 'a'].entries()) {
       three.elect(id);
       expect(three.status(id).term).toBe(i + 1);
@@ -143,7 +143,7 @@ describe('Raft §5.1: consecutive integers', () => {
   });
 
   test('every message carries the term of its sender, and a pre-vote the one it would begin', () => {
-    const three = new Arrangement({ voters: ['a', 'b', 'c'], logs: { c: [1, 1] } });
+    const three = arranged({ voters: ['a', 'b', 'c'], logs: { c: [1, 1] } });
     three.elect('c');
     three.propose('c');
     three.elect('a');
@@ -243,7 +243,7 @@ describe('Raft §5.1: stable storage is updated before responding', () => {
   });
 
   test('after a crash, what was answered still holds and what was not written was never said', () => {
-    const three = new Arrangement({ voters: ['a', 'b', 'c'] });
+    const three = arranged({ voters: ['a', 'b', 'c'] });
     three.holdDisks('b');
     three.lose = ({ to }) => to === 'c';
     three.campaign('a');
@@ -251,12 +251,12 @@ describe('Raft §5.1: stable storage is updated before responding', () => {
     expect(three.status('b')).toMatchObject({ term: 1, votedFor: 'a' });
     expect(three.status('a').role).toBe('candidate');
     three.crash('b');
-    three.start('b');
+    three.restart('b');
     expect(three.status('b')).toMatchObject({ term: 0, votedFor: null });
     three.partition(['b', 'c']);
     three.elect('c');
     three.crash('b');
-    three.start('b');
+    three.restart('b');
     expect(three.status('b')).toMatchObject({ term: three.status('c').term, votedFor: 'c' });
   });
 });

@@ -9,9 +9,10 @@ import { describe, expect, test } from 'vitest';
 import { type Random, seededRandom } from '../../../src/lib/random.ts';
 import { RaftCore } from '../../../src/raft/core.ts';
 import { Bench, configuration, OPTIONS } from '../../raft/bench.ts';
-import { Arrangement } from './arrangement.ts';
+import type { HandCluster } from '../../raft/hand-cluster.ts';
 import {
   append,
+  arranged,
   inRole,
   preVoteReply,
   preVoteRequest,
@@ -213,11 +214,11 @@ describe('Raft §5.2: one vote in each term, first come, first served', () => {
   });
 
   test('a restart does not give it back either', () => {
-    const three = new Arrangement({ voters: voters(3) });
+    const three = arranged({ voters: voters(3) });
     three.lose = ({ to, kind }) => to === 'c' || kind === 'append';
     three.elect('a');
     three.crash('b');
-    three.start('b');
+    three.restart('b');
     expect(three.status('b')).toMatchObject({ term: 1, votedFor: 'a' });
     three.step('b', {
       kind: 'message',
@@ -304,11 +305,11 @@ describe('Raft §5.2: a leader', () => {
   );
 
   test('keeps others from campaigning by its heartbeats alone', () => {
-    const five = new Arrangement({ voters: voters(5) });
+    const five = arranged({ voters: voters(5) });
     five.run(1000);
     const term = five.status('a').term;
     five.run(60_000);
-    expect(five.leaders()).toEqual(['a']);
+    expect(five.leaders).toEqual(['a']);
     expect(five.ids.map((id) => five.status(id).term)).toEqual(voters(5).map(() => term));
     expect(five.ids.map((id) => five.status(id).leader)).toEqual(voters(5).map(() => 'a'));
   });
@@ -316,27 +317,27 @@ describe('Raft §5.2: a leader', () => {
 
 describe('Raft §5.2: a split vote', () => {
   /** a and b campaign in the same instant; each gets its own vote and one other. */
-  function split(): Arrangement {
-    const four = new Arrangement({ voters: voters(4) });
+  function split(): HandCluster {
+    const four = arranged({ voters: voters(4) });
     four.lose = ({ from, to, kind }) =>
       kind === 'vote' && ((from === 'a' && to === 'd') || (from === 'b' && to === 'c'));
     four.now += 1000;
     for (const id of ['a', 'b']) four.step(id, { kind: 'deadline' });
-    four.pump();
+    four.settle();
     return four;
   }
 
   test('elects nobody', () => {
     const four = split();
     expect(four.ids.map((id) => four.status(id).votedFor)).toEqual(['a', 'b', 'a', 'b']);
-    expect(four.leaders()).toEqual([]);
+    expect(four.leaders).toEqual([]);
   });
 
   test('ends with the next timeout, in the next term', () => {
     const four = split();
     four.mend();
     four.campaign('b');
-    expect(four.leaders()).toEqual(['b']);
+    expect(four.leaders).toEqual(['b']);
     expect(four.status('b').term).toBe(2);
   });
 
@@ -344,7 +345,7 @@ describe('Raft §5.2: a split vote', () => {
     const four = split();
     four.mend();
     four.run(2000);
-    expect(four.leaders()).toHaveLength(1);
+    expect(four.leaders).toHaveLength(1);
   });
 });
 

@@ -3,8 +3,8 @@
  * what becomes of each.
  */
 import { describe, expect, test } from 'vitest';
-import { Arrangement } from './arrangement.ts';
-import { voters } from './parts.ts';
+import type { HandCluster } from '../../raft/hand-cluster.ts';
+import { arranged, voters } from './parts.ts';
 
 /** The log of the leader for term 8, and those of the followers (a) to (f). */
 const LEADER = [1, 1, 1, 4, 4, 5, 5, 6, 6, 6];
@@ -23,7 +23,7 @@ const FIGURE: readonly (readonly [string, readonly number[], boolean])[] = [
 
 describe('Raft §5.3, figure 7: inconsistent logs', () => {
   test.each(FIGURE)('%s: its log becomes the leader’s', (_, terms) => {
-    const three = new Arrangement({
+    const three = arranged({
       voters: voters(3),
       logs: { a: LEADER, b: terms },
       terms: { a: 7, b: 7, c: 7 },
@@ -35,8 +35,8 @@ describe('Raft §5.3, figure 7: inconsistent logs', () => {
   });
 
   const all = new Map(FIGURE.map(([, terms], i) => [voters(7)[i + 1] ?? '', terms]));
-  const seven = (): Arrangement =>
-    new Arrangement({
+  const seven = (): HandCluster =>
+    arranged({
       voters: voters(7),
       logs: { a: LEADER, ...Object.fromEntries(all) },
       terms: Object.fromEntries(voters(7).map((id) => [id, 7])),
@@ -72,6 +72,6 @@ describe('Raft §5.3, figure 7: inconsistent logs', () => {
   ])('%s, if it campaigned instead, is judged by the logs of the others: %s', (id, wins) => {
     const cluster = seven();
     cluster.campaign(id);
-    expect(cluster.leaders()).toEqual(wins ? [id] : []);
+    expect(cluster.leaders).toEqual(wins ? [id] : []);
   });
 });

@@ -6,8 +6,7 @@
  */
 import { describe, expect, test } from 'vitest';
 import { Bench, configuration, entriesOf, OPTIONS } from '../../raft/bench.ts';
-import { Arrangement } from './arrangement.ts';
-import { answers, append, leaderOf, refusal, termsOf, voters } from './parts.ts';
+import { answers, append, arranged, leaderOf, refusal, termsOf, voters } from './parts.ts';
 
 describe('Raft §5.3: a leader replicates', () => {
   test('a proposal is appended and sent to all others at once, and is not committed by that', () => {
@@ -86,7 +85,7 @@ describe('Raft §5.3: a leader replicates', () => {
   });
 
   test('a slow follower does not hold up the others', () => {
-    const three = new Arrangement({ voters: voters(3) });
+    const three = arranged({ voters: voters(3) });
     three.elect('a');
     three.lose = ({ to }) => to === 'c';
     for (let i = 0; i < 20; i += 1) three.propose('a');
@@ -96,13 +95,13 @@ describe('Raft §5.3: a leader replicates', () => {
   });
 
   test('it tries again until each follower stores all entries, also after they are committed', () => {
-    const three = new Arrangement({ voters: voters(3) });
+    const three = arranged({ voters: voters(3) });
     three.elect('a');
     three.lose = ({ to }) => to === 'c';
     for (let i = 0; i < 20; i += 1) three.propose('a');
-    for (let i = 0; i < 20; i += 1) three.heartbeat('a');
+    for (let i = 0; i < 20; i += 1) three.deadline('a');
     three.mend();
-    three.heartbeat('a');
+    three.deadline('a');
     expect(three.log('c')).toEqual(three.log('a'));
     expect(three.applied('c')).toEqual(three.applied('a'));
   });
@@ -271,7 +270,7 @@ describe('Raft §5.3: a leader finds where a log agrees', () => {
     ['terms that interleave', [1, 1, 3, 3, 5, 5, 7, 7], [1, 1, 2, 2, 4, 4, 6, 6], 3],
     ['nothing in common', [3, 3, 3, 3], [1, 1, 2, 2, 2], 2],
   ])('%s: %j against %j takes at most %i refusals', (_, leader, follower, refusals) => {
-    const three = new Arrangement({
+    const three = arranged({
       voters: voters(3),
       logs: { a: leader, b: follower },
       terms: { a: 7, b: 7, c: 7 },
@@ -285,16 +284,16 @@ describe('Raft §5.3: a leader finds where a log agrees', () => {
   });
 
   test('a probe or its answer that is lost is made up for by the next heartbeat', () => {
-    const three = new Arrangement({ voters: voters(3), logs: { a: [1, 1, 2, 2], b: [1] } });
+    const three = arranged({ voters: voters(3), logs: { a: [1, 1, 2, 2], b: [1] } });
     three.lose = ({ kind, to, from }) => kind.startsWith('append') && (to === 'b' || from === 'b');
     three.elect('a');
     for (const lost of ['to b', 'from b', 'to b']) {
       three.lose = ({ kind, to, from }) =>
         kind.startsWith('append') && (lost === 'to b' ? to === 'b' : from === 'b');
-      three.heartbeat('a');
+      three.deadline('a');
     }
     three.mend();
-    for (let i = 0; i < 3; i += 1) three.heartbeat('a');
+    for (let i = 0; i < 3; i += 1) three.deadline('a');
     expect(three.log('b')).toEqual([1, 1, 2, 2, 3]);
   });
 

@@ -4,8 +4,7 @@
  */
 import { describe, expect, test } from 'vitest';
 import { Bench, command, configuration } from '../../raft/bench.ts';
-import { Arrangement } from './arrangement.ts';
-import { preVoteRequest, voteRequest, voters } from './parts.ts';
+import { arranged, preVoteRequest, voteRequest, voters } from './parts.ts';
 
 /** The voter's log; the candidate's last term and index; whether it is at least as up to date. */
 const ROWS: readonly (readonly [readonly number[], number, number, boolean])[] = [
@@ -99,7 +98,7 @@ describe('Raft §5.4.1: the winner holds every committed entry', () => {
 
   test.each(pairs)('committed with %s and %s: they can win, and nobody else', (x, y) => {
     for (const candidate of others) {
-      const five = new Arrangement({ voters: voters(5) });
+      const five = arranged({ voters: voters(5) });
       five.elect('a');
       five.lose = ({ to }) => to !== 'a' && to !== x && to !== y;
       five.propose('a');
@@ -108,7 +107,7 @@ describe('Raft §5.4.1: the winner holds every committed entry', () => {
       five.mend();
       five.campaign(candidate);
       const wins = candidate === x || candidate === y;
-      expect(five.leaders()).toEqual(wins ? [candidate] : []);
+      expect(five.leaders).toEqual(wins ? [candidate] : []);
       if (wins) expect(five.applied(candidate)).toHaveLength(3);
     }
   });

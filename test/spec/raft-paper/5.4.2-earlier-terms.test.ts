@@ -4,8 +4,8 @@
  */
 import { describe, expect, test } from 'vitest';
 import { configuration } from '../../raft/bench.ts';
-import { Arrangement } from './arrangement.ts';
-import { leaderOf, voters } from './parts.ts';
+import type { HandCluster } from '../../raft/hand-cluster.ts';
+import { arranged, leaderOf, voters } from './parts.ts';
 
 describe('Raft §5.4.2: only entries of the present term are committed by counting', () => {
   /** Log of a leader for term 3 whose no-op comes third; how far a majority holds it. */
@@ -48,8 +48,8 @@ describe('Raft §5.4.2: only entries of the present term are committed by counti
 });
 
 /** S1 to S5 are a to e. One entry travels in one message, so that the network can part them. */
-function figure8(): Arrangement {
-  const five = new Arrangement({
+function figure8(): HandCluster {
+  const five = arranged({
     voters: voters(5),
     logs: Object.fromEntries(voters(5).map((id) => [id, [1]])),
     raft: { maxAppendBytes: 1 },
@@ -65,13 +65,13 @@ function figure8(): Arrangement {
   expect(five.log('e')).toEqual([1, 3]);
   // (c) S5 crashes; S1 is back, leads term 4 and goes on with the entry of term 2, to S3 as well.
   five.crash('e');
-  five.start('a');
+  five.restart('a');
   five.lose = (message) =>
     message.kind === 'append' && message.entries.some(({ term }) => term === 4);
   // It knows of term 2 only: the first attempt tells it of term 3.
   five.campaign('a');
   five.elect('a');
-  for (let i = 0; i < 4; i += 1) five.heartbeat('a');
+  for (let i = 0; i < 4; i += 1) five.deadline('a');
   return five;
 }
 
@@ -92,14 +92,14 @@ describe('Raft §5.4.2, figure 8: an old entry on a majority', () => {
     const five = figure8();
     five.crash('a');
     five.mend();
-    five.start('e');
+    five.restart('e');
     // S5 knows of term 3 only: the first attempt tells it of term 4.
     five.campaign('e');
     five.elect('e');
     expect(['b', 'c', 'd', 'e'].map((id) => five.log(id))).toEqual(Array(4).fill([1, 3, 5]));
-    five.start('a');
-    five.heartbeat('e');
-    five.heartbeat('e');
+    five.restart('a');
+    five.deadline('e');
+    five.deadline('e');
     expect(five.log('a')).toEqual([1, 3, 5]);
     expect(five.applied('a')).toEqual(five.applied('e'));
   });
@@ -107,15 +107,15 @@ describe('Raft §5.4.2, figure 8: an old entry on a majority', () => {
   test('(e) is committed once an entry of the leader’s own term is on a majority, and then stays', () => {
     const five = figure8();
     five.lose = ({ from, to }) => from === 'a' && to === 'd';
-    for (let i = 0; i < 3; i += 1) five.heartbeat('a');
+    for (let i = 0; i < 3; i += 1) five.deadline('a');
     expect(five.log('c')).toEqual([1, 2, 4]);
     expect(five.status('a').commitIndex).toBe(3);
     five.crash('a');
     five.mend();
-    five.start('e');
+    five.restart('e');
     five.campaign('e');
     five.campaign('e');
-    expect(five.leaders()).toEqual([]);
+    expect(five.leaders).toEqual([]);
     five.elect('b');
     expect(five.log('e')).toEqual([1, 2, 4, 5]);
   });

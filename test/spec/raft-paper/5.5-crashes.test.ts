@@ -2,60 +2,68 @@
 import { describe, expect, test } from 'vitest';
 import type { RaftMessage } from '../../../src/raft/types.ts';
 import { Bench, entriesOf } from '../../raft/bench.ts';
-import { Arrangement } from './arrangement.ts';
-import { append, leaderOf, refusal, termsOf, voteReply, voteRequest, voters } from './parts.ts';
+import {
+  append,
+  arranged,
+  leaderOf,
+  refusal,
+  termsOf,
+  voteReply,
+  voteRequest,
+  voters,
+} from './parts.ts';
 
 describe('Raft §5.5: requests are repeated until they are answered', () => {
   test('a follower that was down gets everything when it is back', () => {
-    const three = new Arrangement({ voters: voters(3) });
+    const three = arranged({ voters: voters(3) });
     three.elect('a');
     three.crash('c');
     for (let i = 0; i < 10; i += 1) three.propose('a');
-    three.start('c');
-    for (let i = 0; i < 2; i += 1) three.heartbeat('a');
+    three.restart('c');
+    for (let i = 0; i < 2; i += 1) three.deadline('a');
     expect(three.log('c')).toEqual(three.log('a'));
     expect(three.applied('c')).toEqual(three.applied('a'));
   });
 
   test('a follower that crashes after it wrote and before it answered is asked again', () => {
-    const three = new Arrangement({ voters: voters(3) });
+    const three = arranged({ voters: voters(3) });
     three.elect('a');
     three.lose = ({ from, to }) => from === 'c' || from === 'b' || to === 'b';
     three.propose('a');
     expect(three.log('c')).toEqual([1, 1]);
     expect(three.status('a').commitIndex).toBe(1);
     three.crash('c');
-    three.start('c');
+    three.restart('c');
     three.lose = ({ from, to }) => from === 'b' || to === 'b';
-    three.heartbeat('a');
+    three.deadline('a');
     expect(three.log('c')).toEqual([1, 1]);
     expect(three.status('a').commitIndex).toBe(2);
   });
 
   test('a follower that crashes before it wrote has promised nothing', () => {
-    const three = new Arrangement({ voters: voters(3) });
+    const three = arranged({ voters: voters(3) });
     three.elect('a');
     three.lose = ({ from, to }) => from === 'b' || to === 'b';
     three.holdDisks('c');
     three.propose('a');
     three.crash('c');
     expect(three.status('a').commitIndex).toBe(1);
-    three.start('c');
+    three.restart('c');
     expect(three.log('c')).toEqual([1]);
-    for (let i = 0; i < 2; i += 1) three.heartbeat('a');
+    for (let i = 0; i < 2; i += 1) three.deadline('a');
     expect(three.status('a').commitIndex).toBe(2);
   });
 
   test('a candidate that crashes leaves its term behind, and another one is elected', () => {
-    const three = new Arrangement({ voters: voters(3) });
+    const three = arranged({ voters: voters(3) });
     three.lose = ({ kind, to }) => kind === 'vote' && to !== 'a';
     three.campaign('a');
     expect(three.status('a').role).toBe('candidate');
     three.crash('a');
     three.mend();
     three.elect('b');
-    three.start('a');
-    three.heartbeat('b');
+    three.restart('a');
+    three.deadline('b');
     expect(three.status('a')).toMatchObject({
       role: 'follower',
       term: 1,
@@ -65,7 +73,7 @@ describe('Raft §5.5: requests are repeated until they are answered', () => {
   });
 
   test('votes that are lost cost one election, no more', () => {
-    const three = new Arrangement({ voters: voters(3) });
+    const three = arranged({ voters: voters(3) });
     three.lose = ({ kind }) => kind === 'vote-reply';
     three.campaign('a');
     three.mend();
@@ -74,11 +82,11 @@ describe('Raft §5.5: requests are repeated until they are answered', () => {
   });
 
   test('a leader that crashes and comes back is a follower with its log', () => {
-    const three = new Arrangement({ voters: voters(3) });
+    const three = arranged({ voters: voters(3) });
     three.elect('a');
     three.propose('a');
     three.crash('a');
-    three.start('a');
+    three.restart('a');
     expect(three.status('a')).toMatchObject({
       role: 'follower',
       term: 1,
@@ -149,7 +157,7 @@ describe('Raft §5.5: messages are idempotent', () => {
   });
 
   test('a cluster whose network delivers everything twice agrees all the same', () => {
-    const three = new Arrangement({ voters: voters(3), logs: { b: [1, 2], c: [1, 1, 1] } });
+    const three = arranged({ voters: voters(3), logs: { b: [1, 2], c: [1, 1, 1] } });
     const twice = (message: RaftMessage): boolean => {
       if (three.isUp(message.to)) three.step(message.to, { kind: 'message', message });
       return false;
@@ -157,7 +165,7 @@ describe('Raft §5.5: messages are idempotent', () => {
     three.lose = twice;
     three.elect('b');
     for (let i = 0; i < 5; i += 1) three.propose('b');
-    three.heartbeat('b');
+    three.deadline('b');
     expect(three.log('c')).toEqual(three.log('b'));
     expect(three.log('a')).toEqual(three.log('b'));
     expect(three.applied('a')).toEqual(three.applied('b'));

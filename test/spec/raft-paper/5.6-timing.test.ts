@@ -5,23 +5,22 @@
  */
 import { describe, expect, test } from 'vitest';
 import { Bench, OPTIONS } from '../../raft/bench.ts';
-import { Arrangement } from './arrangement.ts';
-import { leaderOf, voters } from './parts.ts';
+import { arranged, leaderOf, voters } from './parts.ts';
 
 describe('Raft §5.6: timing and availability', () => {
   test.each([0, 1, 10, 40, 70])(
     'messages that travel %i ms: one leader is elected and stays',
     (delayMs) => {
-      const five = new Arrangement({ voters: voters(5) });
+      const five = arranged({ voters: voters(5) });
       five.delayMs = delayMs;
       five.run(3000);
-      const [leader = ''] = five.leaders();
+      const [leader = ''] = five.leaders;
       const { term } = five.status(leader);
       for (let i = 0; i < 10; i += 1) {
         five.step(leader, { kind: 'propose', proposalId: i, data: Uint8Array.of(i) });
         five.run(1000);
       }
-      expect(five.leaders()).toEqual([leader]);
+      expect(five.leaders).toEqual([leader]);
       expect(five.status(leader)).toMatchObject({ term, commitIndex: 11 });
     },
   );
@@ -29,42 +28,42 @@ describe('Raft §5.6: timing and availability', () => {
   test.each([250, 1000])(
     'messages that travel %i ms, longer than an election: no lasting leader, and nothing wrong',
     (delayMs) => {
-      const five = new Arrangement({ voters: voters(5) });
+      const five = arranged({ voters: voters(5) });
       five.delayMs = delayMs;
       five.run(20_000);
-      expect(five.leaders().length).toBeLessThanOrEqual(1);
+      expect(five.leaders.length).toBeLessThanOrEqual(1);
       for (const id of five.ids) expect(five.status(id).commitIndex).toBe(0);
       five.delayMs = 1;
       five.run(5000);
-      expect(five.leaders()).toHaveLength(1);
+      expect(five.leaders).toHaveLength(1);
     },
   );
 
   test('leaders that fail slower than they are elected leave the cluster available', () => {
-    const five = new Arrangement({ voters: voters(5) });
+    const five = arranged({ voters: voters(5) });
     five.run(1000);
     for (let i = 0; i < 10; i += 1) {
-      const [leader = ''] = five.leaders();
+      const [leader = ''] = five.leaders;
       five.propose(leader);
       five.crash(leader);
       five.run(1000);
-      expect(five.leaders()).toHaveLength(1);
-      five.start(leader);
+      expect(five.leaders).toHaveLength(1);
+      five.restart(leader);
       five.run(1000);
     }
-    const [leader = ''] = five.leaders();
+    const [leader = ''] = five.leaders;
     // Ten proposals, and a no-op for each of eleven terms.
     expect(five.status(leader).commitIndex).toBe(21);
   });
 
   test('a failed leader is replaced within the longest timeout and the time of an election', () => {
-    const five = new Arrangement({ voters: voters(5) });
+    const five = arranged({ voters: voters(5) });
     five.run(1000);
-    const [old = ''] = five.leaders();
+    const [old = ''] = five.leaders;
     five.crash(old);
     const longest = OPTIONS.electionTimeoutMs + 5 * OPTIONS.electionGapMs;
     five.run(longest + 1);
-    expect(five.leaders()).toHaveLength(1);
+    expect(five.leaders).toHaveLength(1);
   });
 
   test('a leader asks for its next call within a heartbeat, a follower within its timeout', () => {

@@ -7,8 +7,7 @@
 import { describe, expect, test } from 'vitest';
 import type { ChangeTarget, Configuration, Entry } from '../../../src/raft/types.ts';
 import { Bench, configuration, entriesOf } from '../../raft/bench.ts';
-import { Arrangement } from './arrangement.ts';
-import { append, leaderOf, voteReply, voteRequest, voters } from './parts.ts';
+import { append, arranged, leaderOf, voteReply, voteRequest, voters } from './parts.ts';
 
 const to = (all: readonly string[], learners: readonly string[] = []): ChangeTarget => ({
   voters: all,
@@ -116,13 +115,13 @@ describe('Raft §6: the joint configuration', () => {
     'any server of either half may lead: %s does, and finishes the change',
     (id) => {
       const bootstrap = configuration(['c', 'd', 'e'], ['a', 'b', 'c']);
-      const five = new Arrangement({ voters: voters(5), bootstrap });
+      const five = arranged({ voters: voters(5), bootstrap });
       five.campaign(id);
       expect(five.sent.find(({ kind }) => kind === 'append')?.from).toBe(id);
       expect(five.status('c').configuration).toEqual(configuration(['c', 'd', 'e']));
       expect(five.status('c').commitIndex).toBeGreaterThanOrEqual(2);
       // Whoever is not in the final one leads up to here and no longer, and hands over.
-      const [leader = '', ...others] = five.leaders();
+      const [leader = '', ...others] = five.leaders;
       expect(['c', 'd', 'e'].includes(id) ? [id] : ['c', 'd', 'e']).toContain(leader);
       expect(others).toEqual([]);
     },
@@ -163,7 +162,7 @@ describe('Raft §6: the final configuration', () => {
   });
 
   test('never is beside the old one: at no point could both decide alone', () => {
-    const five = new Arrangement({ voters: voters(3), others: ['d', 'e'] });
+    const five = arranged({ voters: voters(3), others: ['d', 'e'] });
     five.elect('a');
     // The new half never answers, so the change stays where it is.
     five.lose = ({ from }) => from === 'd' || from === 'e';
@@ -172,14 +171,14 @@ describe('Raft §6: the final configuration', () => {
     five.partition(['d', 'e']);
     for (const id of ['d', 'e', 'd', 'e']) five.campaign(id);
     expect(five.status('d').term).toBe(1);
-    expect(five.leaders()).toEqual(['a']);
+    expect(five.leaders).toEqual(['a']);
     five.partition(['b', 'c']);
     five.campaign('b');
-    expect(five.leaders()).not.toContain('b');
+    expect(five.leaders).not.toContain('b');
     five.mend();
-    five.heartbeat('a');
-    if (five.leaders().length === 0) five.elect('a');
-    for (let i = 0; i < 3; i += 1) five.heartbeat('a');
+    five.deadline('a');
+    if (five.leaders.length === 0) five.elect('a');
+    for (let i = 0; i < 3; i += 1) five.deadline('a');
     expect(five.status('a').configuration).toEqual(configuration(['a', 'd', 'e']));
     expect(five.log('d')).toEqual(five.log('a'));
   });
@@ -202,7 +201,7 @@ describe('Raft §6: the final configuration', () => {
 
 describe('Raft §6: new servers catch up without a vote', () => {
   test('a learner receives the log and is no part of any majority', () => {
-    const four = new Arrangement({ voters: voters(3), others: ['l'] });
+    const four = arranged({ voters: voters(3), others: ['l'] });
     four.elect('a');
     four.change('a', to(voters(3), ['l']));
     four.propose('a');
@@ -238,7 +237,7 @@ describe('Raft §6: new servers catch up without a vote', () => {
   });
 
   test('a promoted learner that has not heard of it is needed for its vote, and gives it', () => {
-    const five = new Arrangement({ voters: voters(3), others: ['d'] });
+    const five = arranged({ voters: voters(3), others: ['d'] });
     five.elect('a');
     five.change('a', to(voters(3), ['d']));
     five.lose = ({ from, to }) => from === 'd' || to === 'd';
@@ -318,12 +317,12 @@ describe('Raft §6: a leader that is not in the new configuration', () => {
   });
 
   test('does not campaign afterwards, and the others elect one of themselves', () => {
-    const three = new Arrangement({ voters: voters(3) });
+    const three = arranged({ voters: voters(3) });
     three.elect('a');
     three.change('a', to(['b', 'c']));
-    expect(three.leaders()).not.toContain('a');
+    expect(three.leaders).not.toContain('a');
     three.run(3000);
-    const [leader = ''] = three.leaders();
+    const [leader = ''] = three.leaders;
     expect(['b', 'c']).toContain(leader);
     expect(three.status('a').role).toBe('follower');
     three.propose(leader);
@@ -357,19 +356,19 @@ describe('Raft §6: removed servers do not disrupt', () => {
   });
 
   test('a removed server that knows nothing of it asks for ever, and nobody’s term moves', () => {
-    const three = new Arrangement({ voters: voters(3) });
+    const three = arranged({ voters: voters(3) });
     three.elect('a');
     three.lose = ({ from, to }) => to === 'c' && from === 'a';
     three.change('a', to(['a', 'b']));
     expect(three.status('a').configuration).toEqual(configuration(['a', 'b']));
     expect(three.status('c').configuration).toEqual(configuration(voters(3)));
     three.run(20_000);
-    expect(three.leaders()).toEqual(['a']);
+    expect(three.leaders).toEqual(['a']);
     expect(three.ids.map((id) => three.status(id).term)).toEqual([1, 1, 1]);
   });
 
   test('a removed server that learnt of it stays silent', () => {
-    const three = new Arrangement({ voters: voters(3) });
+    const three = arranged({ voters: voters(3) });
     three.elect('a');
     three.change('a', to(['a', 'b']));
     expect(three.status('c').configuration).toEqual(configuration(['a', 'b']));

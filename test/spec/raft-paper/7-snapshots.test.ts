@@ -8,8 +8,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Entry } from '../../../src/raft/types.ts';
 import { Bench, configuration, entriesOf, type Incoming } from '../../raft/bench.ts';
-import { Arrangement } from './arrangement.ts';
-import { answers, append, leaderOf, refusal, termsOf, voters } from './parts.ts';
+import { answers, append, arranged, leaderOf, refusal, termsOf, voters } from './parts.ts';
 
 const STATE = Uint8Array.from({ length: 25 }, (_, i) => i);
 const META = { index: 9, term: 2, configuration: configuration(['a', 'b', 'd']) };
@@ -59,16 +58,16 @@ describe('Raft §7: what a snapshot holds', () => {
   });
 
   test('each server takes its own, and the log after it stays', () => {
-    const three = new Arrangement({ voters: voters(3) });
+    const three = arranged({ voters: voters(3) });
     three.elect('a');
     for (let i = 0; i < 4; i += 1) three.propose('a');
     three.compact('b', STATE);
     three.propose('a');
     three.crash('b');
-    three.start('b');
+    three.restart('b');
     expect(three.status('b')).toMatchObject({ firstIndex: 6, lastIndex: 6 });
     expect(three.status('a').firstIndex).toBe(1);
-    three.heartbeat('a');
+    three.deadline('a');
     expect(three.applied('b').map(({ index }) => index)).toEqual([6]);
   });
 
@@ -173,7 +172,7 @@ describe('Raft §7: when a leader sends one', () => {
   });
 
   test('a follower that lost everything, far behind a compacted log, becomes equal', () => {
-    const three = new Arrangement({ voters: voters(3) });
+    const three = arranged({ voters: voters(3) });
     three.elect('a');
     three.crash('c');
     // Long enough for a to notice: what a follower in touch still needs would be kept for it.
@@ -183,10 +182,10 @@ describe('Raft §7: when a leader sends one', () => {
     three.compact('b', STATE);
     expect(three.status('a').firstIndex).toBeGreaterThan(2);
     for (let i = 0; i < 5; i += 1) three.propose('a');
-    three.start('c');
-    for (let i = 0; i < 5; i += 1) three.heartbeat('a');
+    three.restart('c');
+    for (let i = 0; i < 5; i += 1) three.deadline('a');
     expect(three.status('c')).toMatchObject({ firstIndex: 602, lastIndex: 606, commitIndex: 606 });
-    expect(three.disk('c').snapshot?.state).toEqual(STATE);
+    expect(three.node('c').disk.snapshot?.state).toEqual(STATE);
     expect(three.applied('c').map(({ index }) => index)).toEqual([602, 603, 604, 605, 606]);
   });
 });

@@ -4,8 +4,7 @@
  */
 import { describe, expect, test } from 'vitest';
 import { Bench } from '../../raft/bench.ts';
-import { Arrangement } from './arrangement.ts';
-import { append, inRole, leaderOf, voters } from './parts.ts';
+import { append, arranged, inRole, leaderOf, voters } from './parts.ts';
 
 describe('Raft §8: finding the leader', () => {
   test('a server that does not lead rejects a proposal and names the leader that it heard last', () => {
@@ -43,7 +42,7 @@ describe('Raft §8: a leader commits a no-op at the start of its term', () => {
   });
 
   test('that commits what earlier leaders left, without any client', () => {
-    const three = new Arrangement({ voters: voters(3), logs: { a: [1, 2], b: [1, 2], c: [1] } });
+    const three = arranged({ voters: voters(3), logs: { a: [1, 2], b: [1, 2], c: [1] } });
     three.elect('a');
     for (const id of three.ids) expect(three.status(id).commitIndex).toBe(3);
   });
@@ -80,17 +79,17 @@ describe('Raft §8: read-only operations', () => {
   });
 
   test('a deposed leader that has not heard of it answers no read', () => {
-    const three = new Arrangement({ voters: voters(3) });
+    const three = arranged({ voters: voters(3) });
     three.elect('a');
     three.partition(['b', 'c']);
     three.elect('b');
     three.propose('b', 'newer');
     // It still takes itself for the leader; the read has no quorum, and then it gives up.
     three.step('a', { kind: 'read', readId: 1 });
-    three.pump();
+    three.settle();
     three.run(1000);
-    expect(three.reads('a')).toEqual([]);
-    expect(three.leaders()).toEqual(['b']);
+    expect(three.confirmed.size).toBe(0);
+    expect(three.leaders).toEqual(['b']);
   });
 
   test('a server that does not lead rejects a read and names the leader', () => {

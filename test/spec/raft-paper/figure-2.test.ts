@@ -7,10 +7,10 @@
  */
 import { describe, expect, test } from 'vitest';
 import { Bench, configuration, entriesOf } from '../../raft/bench.ts';
-import { Arrangement } from './arrangement.ts';
 import {
   answers,
   append,
+  arranged,
   inRole,
   leaderOf,
   ROLES,
@@ -23,34 +23,34 @@ import {
 
 describe('Raft figure 2: persistent state on all servers', () => {
   test('currentTerm starts at 0 and only grows, across crashes', () => {
-    const three = new Arrangement({ voters: voters(3) });
+    const three = arranged({ voters: voters(3) });
     expect(three.ids.map((id) => three.status(id).term)).toEqual([0, 0, 0]);
     three.elect('a');
     for (const id of three.ids) three.crash(id);
-    for (const id of three.ids) three.start(id);
+    for (const id of three.ids) three.restart(id);
     expect(three.ids.map((id) => three.status(id).term)).toEqual([1, 1, 1]);
     three.elect('b');
     expect(three.ids.map((id) => three.status(id).term)).toEqual([2, 2, 2]);
   });
 
   test('votedFor is of the present term, or null, across crashes', () => {
-    const three = new Arrangement({ voters: voters(3) });
+    const three = arranged({ voters: voters(3) });
     expect(three.status('b').votedFor).toBeNull();
     three.elect('a');
     three.crash('b');
-    three.start('b');
+    three.restart('b');
     expect(three.status('b').votedFor).toBe('a');
     three.step('b', { kind: 'message', message: { ...append('c', 2), to: 'b' } });
     expect(three.status('b').votedFor).toBeNull();
   });
 
   test('log holds command and term of each entry, from index 1, across crashes', () => {
-    const three = new Arrangement({ voters: voters(3) });
+    const three = arranged({ voters: voters(3) });
     three.elect('a');
     three.propose('a', 'command');
     three.crash('b');
-    three.start('b');
-    expect(three.disk('b').entries).toMatchObject([
+    three.restart('b');
+    expect(three.node('b').disk.entries).toMatchObject([
       { index: 1, term: 1, kind: 'no-op' },
       { index: 2, term: 1, kind: 'command', data: new TextEncoder().encode('command') },
     ]);

@@ -6,8 +6,8 @@ import { describe, expect, test } from 'vitest';
 import type { NodeId } from '../../../src/lib/ids.ts';
 import { type Random, seededRandom } from '../../../src/lib/random.ts';
 import type { Entry } from '../../../src/raft/types.ts';
-import { Arrangement } from './arrangement.ts';
-import { voters } from './parts.ts';
+import type { HandCluster } from '../../raft/hand-cluster.ts';
+import { arranged, voters } from './parts.ts';
 import { type History, type Log, PROPERTIES } from './properties.ts';
 
 const STEPS = 250;
@@ -110,10 +110,10 @@ describe('Raft figure 3: each property is broken by a history that breaks it', (
   });
 });
 
-/** One history: what happens next is drawn; the arrangement's own checks are on as well. */
+/** One history: what happens next is drawn; the cluster's own checks are on as well. */
 function walk(size: number, seed: number): History {
   const random = seededRandom(seed);
-  const cluster = new Arrangement({ voters: voters(size) });
+  const cluster = arranged({ voters: voters(size) });
   const history: History = { led: [], logs: [], applied: [] };
   const cursors = new Map<NodeId, number>();
   for (let i = 0; i < STEPS; i += 1) {
@@ -123,10 +123,10 @@ function walk(size: number, seed: number): History {
   return history;
 }
 
-function happen(cluster: Arrangement, random: Random, i: number): void {
+function happen(cluster: HandCluster, random: Random, i: number): void {
   const what = random.below(100);
   const id = cluster.ids[random.below(cluster.ids.length)] ?? 'a';
-  if (!cluster.isUp(id)) cluster.start(id);
+  if (!cluster.isUp(id)) cluster.restart(id);
   else if (what < 4) cluster.crash(id);
   // What is written now is lost with a crash, or durable later.
   else if (what < 7) cluster.holdDisks(id);
@@ -136,20 +136,20 @@ function happen(cluster: Arrangement, random: Random, i: number): void {
   else if (what < 32) cluster.lose = () => random.below(100) < 20;
   else if (what < 45) cluster.campaign(id);
   else if (what < 55) cluster.run(60);
-  else for (const leader of cluster.leaders()) cluster.propose(leader, `${i}`);
+  else for (const leader of cluster.leaders) cluster.propose(leader, `${i}`);
 }
 
 /** Two sides that do not hear each other; a leader in the smaller one goes on appending for a while. */
-function cut(cluster: Arrangement, random: Random): void {
+function cut(cluster: HandCluster, random: Random): void {
   const side = new Map(cluster.ids.map((id) => [id, random.below(2)]));
   cluster.lose = ({ from, to }) => side.get(from) !== side.get(to);
 }
 
-function record(cluster: Arrangement, history: History, cursors: Map<NodeId, number>): void {
+function record(cluster: HandCluster, history: History, cursors: Map<NodeId, number>): void {
   const up = cluster.ids.filter((id) => cluster.isUp(id));
   const logs = new Map(up.map((id) => [id, logOf(cluster, id)]));
   history.logs.push([...logs.values()]);
-  for (const node of cluster.leaders()) {
+  for (const node of cluster.leaders) {
     history.led.push({ node, term: cluster.status(node).term, log: logs.get(node) ?? [] });
   }
   for (const node of up) {
@@ -164,7 +164,7 @@ function record(cluster: Arrangement, history: History, cursors: Map<NodeId, num
   }
 }
 
-function logOf(cluster: Arrangement, id: NodeId): Log {
+function logOf(cluster: HandCluster, id: NodeId): Log {
   return cluster.entries(id).map((entry) => ({ term: entry.term, content: contentOf(entry) }));
 }
 

@@ -1,12 +1,57 @@
-/** One core in a given role, the messages that come to it, and its log as the paper draws it. */
-import type { RaftMessage, Ready, Role } from '../../../src/raft/types.ts';
-import { Bench, type BenchOptions, type Incoming } from '../../raft/bench.ts';
+/** One core in a given role, the messages that come to it, and logs and clusters as the paper draws them. */
+import type { NodeId } from '../../../src/lib/ids.ts';
+import type {
+  Configuration,
+  RaftMessage,
+  RaftOptions,
+  Ready,
+  Role,
+} from '../../../src/raft/types.ts';
+import { Bench, type BenchOptions, configuration, type Incoming } from '../../raft/bench.ts';
+import { diskWith, HandCluster } from '../../raft/hand-cluster.ts';
 
 export const ROLES: readonly Role[] = ['follower', 'pre-candidate', 'candidate', 'leader'];
 
 /** The names of `size` voters; the core on the bench is always `a`. */
 export function voters(size: number): readonly string[] {
   return ['a', 'b', 'c', 'd', 'e', 'f', 'g'].slice(0, size);
+}
+
+type Drawing = {
+  readonly voters: readonly NodeId[];
+  /** Servers that start without being members. */
+  readonly others?: readonly NodeId[];
+  readonly bootstrap?: Configuration;
+  /** The terms of the entries on each server's disk. */
+  readonly logs?: Readonly<Record<NodeId, readonly number[]>>;
+  /** The term that a server starts in, if it is not that of its last entry. */
+  readonly terms?: Readonly<Record<NodeId, number>>;
+  readonly raft?: Partial<RaftOptions>;
+};
+
+/** A cluster whose writes and messages take no time. */
+export function arranged({
+  voters,
+  others = [],
+  bootstrap,
+  logs = {},
+  terms = {},
+  raft = {},
+}: Drawing): HandCluster {
+  const nodes = [...voters, ...others];
+  const disks = Object.fromEntries(
+    nodes.map((id) => [
+      id,
+      diskWith(logs[id] ?? [], terms[id] === undefined ? {} : { term: terms[id] }),
+    ]),
+  );
+  return new HandCluster({
+    nodes,
+    configuration: bootstrap ?? configuration(voters),
+    disks,
+    raft,
+    prompt: true,
+  });
 }
 
 /** Term 2, log [1], everything durable, in a cluster of three whose last sign of life is long ago. */

@@ -1,8 +1,7 @@
 /** Thesis §10.2: what may go on in parallel without giving up safety. */
 import { describe, expect, test } from 'vitest';
 import { Bench, configuration, entriesOf } from '../../raft/bench.ts';
-import { Arrangement } from './arrangement.ts';
-import { append, leaderOf, voters } from './parts.ts';
+import { append, arranged, leaderOf, voters } from './parts.ts';
 
 describe('Thesis §10.2.1: the leader writes while its entries travel', () => {
   test('entries are sent in the step that appends them, before they are durable', () => {
@@ -41,29 +40,29 @@ describe('Thesis §10.2.1: the leader writes while its entries travel', () => {
   );
 
   test('an entry that was committed without the leader’s disk survives the leader', () => {
-    const three = new Arrangement({ voters: voters(3) });
+    const three = arranged({ voters: voters(3) });
     three.elect('a');
     three.holdDisks('a');
     three.propose('a', 'x');
     expect(three.status('a').commitIndex).toBe(2);
     three.crash('a');
-    three.start('a');
+    three.restart('a');
     expect(three.log('a')).toEqual([1]);
     three.elect('b');
-    three.heartbeat('b');
+    three.deadline('b');
     expect(three.log('a')).toEqual([1, 1, 2]);
     expect(three.applied('a')).toEqual(three.applied('b'));
   });
 
   test('a leader that lost its unwritten entries in a crash cannot win against those who hold them', () => {
-    const three = new Arrangement({ voters: voters(3) });
+    const three = arranged({ voters: voters(3) });
     three.elect('a');
     three.holdDisks('a');
     three.propose('a', 'x');
     three.crash('a');
-    three.start('a');
+    three.restart('a');
     three.campaign('a');
-    expect(three.leaders()).toEqual([]);
+    expect(three.leaders).toEqual([]);
   });
 
   test('one answer of the disk stands for all writes before it', () => {
@@ -150,7 +149,7 @@ describe('Thesis §10.2.2: batching and pipelining', () => {
   });
 
   test('an append that was lost between two others is noticed and made up for', () => {
-    const three = new Arrangement({ voters: voters(3) });
+    const three = arranged({ voters: voters(3) });
     three.elect('a');
     let count = 0;
     three.lose = ({ to, kind }) => {
@@ -159,7 +158,7 @@ describe('Thesis §10.2.2: batching and pipelining', () => {
     };
     for (let i = 0; i < 5; i += 1)
       three.step('a', { kind: 'propose', proposalId: i, data: Uint8Array.of(i) });
-    three.pump();
+    three.settle();
     expect(three.log('b')).toEqual(three.log('a'));
   });
 });

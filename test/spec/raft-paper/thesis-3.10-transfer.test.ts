@@ -1,8 +1,7 @@
 /** Thesis §3.10: a leader hands over to a server of the operator's choice. */
 import { describe, expect, test } from 'vitest';
 import { Bench, configuration } from '../../raft/bench.ts';
-import { Arrangement } from './arrangement.ts';
-import { append, leaderOf, voteRequest, voters } from './parts.ts';
+import { append, arranged, leaderOf, voteRequest, voters } from './parts.ts';
 
 const transfer = (to: string) => ({ kind: 'transfer', to, timeoutMs: 200 }) as const;
 
@@ -93,16 +92,16 @@ describe('Thesis §3.10: leadership transfer', () => {
   });
 
   test('4. the old leader follows when it hears of the new term', () => {
-    const three = new Arrangement({ voters: voters(3) });
+    const three = arranged({ voters: voters(3) });
     three.elect('a');
     three.step('a', transfer('c'));
-    three.pump();
-    expect(three.leaders()).toEqual(['c']);
+    three.settle();
+    expect(three.leaders).toEqual(['c']);
     expect(three.status('a')).toMatchObject({ role: 'follower', term: 2, leader: 'c' });
   });
 
   test('5. a target that does not take over in time: it goes on and accepts proposals again', () => {
-    const three = new Arrangement({ voters: voters(3) });
+    const three = arranged({ voters: voters(3) });
     three.elect('a');
     three.lose = ({ to, from }) => to === 'c' || from === 'c';
     three.step('a', transfer('c'));
@@ -114,17 +113,17 @@ describe('Thesis §3.10: leadership transfer', () => {
   });
 
   test('5. a demand that was lost is repeated before the time is up', () => {
-    const three = new Arrangement({ voters: voters(3) });
+    const three = arranged({ voters: voters(3) });
     three.elect('a');
     three.lose = ({ kind }) => kind === 'timeout-now';
     three.step('a', transfer('c'));
     three.mend();
     three.run(100);
-    expect(three.leaders()).toEqual(['c']);
+    expect(three.leaders).toEqual(['c']);
   });
 
   test('a target that lacks a committed entry is never told to campaign', () => {
-    const three = new Arrangement({ voters: voters(3) });
+    const three = arranged({ voters: voters(3) });
     three.elect('a');
     three.lose = ({ to }) => to === 'c';
     three.propose('a');
@@ -132,7 +131,7 @@ describe('Thesis §3.10: leadership transfer', () => {
     three.step('a', transfer('c'));
     three.run(250);
     expect(three.sent.filter(({ kind }) => kind === 'timeout-now')).toEqual([]);
-    expect(three.leaders()).toEqual(['a']);
+    expect(three.leaders).toEqual(['a']);
   });
 
   test.each([
@@ -148,13 +147,13 @@ describe('Thesis §3.10: leadership transfer', () => {
   });
 
   test('nothing is lost by it: what was accepted before is applied after it', () => {
-    const three = new Arrangement({ voters: voters(3) });
+    const three = arranged({ voters: voters(3) });
     three.elect('a');
     for (let i = 0; i < 5; i += 1)
       three.step('a', { kind: 'propose', proposalId: i, data: Uint8Array.of(i) });
     three.step('a', transfer('b'));
-    three.pump();
-    expect(three.leaders()).toEqual(['b']);
+    three.settle();
+    expect(three.leaders).toEqual(['b']);
     expect(three.applied('c').filter(({ kind }) => kind === 'command')).toHaveLength(5);
   });
 });

@@ -7,8 +7,7 @@
 import { describe, expect, test } from 'vitest';
 import type { ChangeTarget, Configuration } from '../../../src/raft/types.ts';
 import { Bench, configuration, entriesOf } from '../../raft/bench.ts';
-import { Arrangement } from './arrangement.ts';
-import { append, leaderOf, preVoteRequest, voteRequest, voters } from './parts.ts';
+import { append, arranged, leaderOf, preVoteRequest, voteRequest, voters } from './parts.ts';
 
 const to = (all: readonly string[], learners: readonly string[] = []): ChangeTarget => ({
   voters: all,
@@ -47,7 +46,7 @@ describe('Thesis §4.1: safety', () => {
   });
 
   test('it goes back to the one before when its entry is removed by a new leader', () => {
-    const five = new Arrangement({ voters: voters(3), others: ['d'] });
+    const five = arranged({ voters: voters(3), others: ['d'] });
     five.elect('a');
     five.lose = ({ from }) => from === 'a';
     five.change('a', to(voters(4)));
@@ -55,8 +54,8 @@ describe('Thesis §4.1: safety', () => {
     five.partition(['b', 'c']);
     five.elect('b');
     five.mend();
-    five.heartbeat('b');
-    five.heartbeat('b');
+    five.deadline('b');
+    five.deadline('b');
     expect(five.status('a').configuration).toEqual(configuration(voters(3)));
     expect(five.log('a')).toEqual([1, 2]);
   });
@@ -85,7 +84,7 @@ describe('Thesis §4.1: safety', () => {
   });
 
   test('two leaders in turn, each with an unfinished change, do not decide apart (raft-dev 2015)', () => {
-    const six = new Arrangement({ voters: voters(4), others: ['e'] });
+    const six = arranged({ voters: voters(4), others: ['e'] });
     // a takes in e, and reaches e only.
     six.elect('a');
     six.lose = ({ from, to }) => from === 'a' && to !== 'e';
@@ -102,12 +101,12 @@ describe('Thesis §4.1: safety', () => {
     ]);
     // With its no-op committed it may; then a cannot win with e any more.
     six.partition(['b', 'c', 'd']);
-    six.heartbeat('b');
+    six.deadline('b');
     expect(six.change('b', to(['b', 'c', 'd'])).accepted).toHaveLength(1);
     expect(six.status('b').configuration).toEqual(configuration(['b', 'c', 'd']));
     six.partition(['a', 'e'], ['b', 'c', 'd']);
     for (let i = 0; i < 3; i += 1) for (const id of ['a', 'e']) six.campaign(id);
-    expect(six.leaders()).toEqual(['b']);
+    expect(six.leaders).toEqual(['b']);
   });
 
   test('a server outside the configuration of the receiver may lead it and be elected by it', () => {
@@ -140,7 +139,7 @@ describe('Thesis §4.1: one server at a time, from one to seven and back', () =>
   test.each(steps)(
     'from %i voters to %i, with proposals before, during and after',
     (from, until) => {
-      const cluster = new Arrangement({ voters: voters(from), others: voters(7).slice(from) });
+      const cluster = arranged({ voters: voters(from), others: voters(7).slice(from) });
       cluster.elect('a');
       cluster.propose('a', 'before');
       cluster.step('a', { kind: 'change', proposalId: 1, target: to(voters(until)) });
@@ -165,7 +164,7 @@ describe('Thesis §4.1: one server at a time, from one to seven and back', () =>
   );
 
   test('all the way up and down, under one leader and after it', () => {
-    const cluster = new Arrangement({ voters: ['a'], others: voters(7).slice(1) });
+    const cluster = arranged({ voters: ['a'], others: voters(7).slice(1) });
     cluster.elect('a');
     for (const size of [2, 3, 4, 5, 6, 7, 6, 5, 4, 3, 2]) {
       cluster.change('a', to(voters(size)));
@@ -174,8 +173,8 @@ describe('Thesis §4.1: one server at a time, from one to seven and back', () =>
     cluster.crash('a');
     cluster.campaign('b');
     // Of two voters one is left: nobody leads, until the other is back.
-    expect(cluster.leaders()).toEqual([]);
-    cluster.start('a');
+    expect(cluster.leaders).toEqual([]);
+    cluster.restart('a');
     cluster.elect('b');
     expect(cluster.applied('b').filter(({ kind }) => kind === 'command')).toHaveLength(11);
   });
@@ -183,7 +182,7 @@ describe('Thesis §4.1: one server at a time, from one to seven and back', () =>
 
 describe('Thesis §4.2.1: catching up new servers', () => {
   test('a new server first gets the log as a learner, and the leader shows how far it is', () => {
-    const four = new Arrangement({ voters: voters(3), others: ['d'] });
+    const four = arranged({ voters: voters(3), others: ['d'] });
     four.elect('a');
     for (let i = 0; i < 50; i += 1) four.propose('a');
     four.lose = ({ to }) => to === 'd';
@@ -191,7 +190,7 @@ describe('Thesis §4.2.1: catching up new servers', () => {
     const progress = () => four.status('a').followers.find(({ node }) => node === 'd');
     expect(progress()).toMatchObject({ matchIndex: 0 });
     four.mend();
-    for (let i = 0; i < 3; i += 1) four.heartbeat('a');
+    for (let i = 0; i < 3; i += 1) four.deadline('a');
     expect(progress()).toMatchObject({ matchIndex: 52, state: 'replicate' });
   });
 
@@ -253,35 +252,35 @@ describe('Thesis §4.2.1: catching up new servers', () => {
 
 describe('Thesis §4.2.2: removing the present leader', () => {
   test('it manages a cluster that it is not part of, until the change is committed', () => {
-    const four = new Arrangement({ voters: voters(4) });
+    const four = arranged({ voters: voters(4) });
     four.elect('a');
     four.holdDisks('b', 'c', 'd');
     four.change('a', to(['b', 'c', 'd']));
-    expect(four.leaders()).toEqual(['a']);
+    expect(four.leaders).toEqual(['a']);
     four.releaseDisks('b', 'c', 'd');
-    four.pump();
+    four.settle();
     expect(four.status('a')).toMatchObject({ role: 'follower', commitIndex: 3 });
     // The others know of the commit, and one of them has been told to take over.
     const commits = ['b', 'c', 'd'].map((id) => four.status(id).commitIndex);
     expect(Math.min(...commits)).toBeGreaterThanOrEqual(3);
-    expect(['b', 'c', 'd']).toContain(four.leaders()[0]);
+    expect(['b', 'c', 'd']).toContain(four.leaders[0]);
   });
 
   test('one that crashes before that may lead again, and finishes the change', () => {
-    const three = new Arrangement({ voters: voters(3) });
+    const three = arranged({ voters: voters(3) });
     three.elect('a');
     three.lose = ({ from, kind }) => from !== 'a' && kind === 'append-reply';
     three.change('a', to(['b', 'c']));
     three.crash('a');
-    three.start('a');
+    three.restart('a');
     three.mend();
     three.campaign('a');
     for (const id of three.ids) {
       expect(three.status(id).configuration).toEqual(configuration(['b', 'c']));
     }
     three.run(2000);
-    expect(three.leaders()).toHaveLength(1);
-    expect(three.leaders()).not.toContain('a');
+    expect(three.leaders).toHaveLength(1);
+    expect(three.leaders).not.toContain('a');
   });
 
   test('one that is made a learner steps down like one that is removed', () => {
@@ -295,12 +294,12 @@ describe('Thesis §4.2.2: removing the present leader', () => {
   });
 
   test('handing over first (§3.10) spares the timeout', () => {
-    const three = new Arrangement({ voters: voters(3) });
+    const three = arranged({ voters: voters(3) });
     three.elect('a');
     three.step('a', { kind: 'transfer', to: 'b', timeoutMs: 200 });
-    three.pump();
+    three.settle();
     three.change('b', to(['b', 'c']));
-    expect(three.leaders()).toEqual(['b']);
+    expect(three.leaders).toEqual(['b']);
     expect(three.status('b').configuration).toEqual(configuration(['b', 'c']));
   });
 });
@@ -337,14 +336,14 @@ describe('Thesis §4.2.3: disruptive servers', () => {
   });
 
   test('a leader is not deposed by a removed server with a high term and a long log', () => {
-    const three = new Arrangement({ voters: voters(3), logs: { c: [1] }, terms: { c: 40 } });
+    const three = arranged({ voters: voters(3), logs: { c: [1] }, terms: { c: 40 } });
     three.partition(['a', 'b']);
     three.elect('a');
     three.change('a', to(['a', 'b']));
     three.mend();
     const { term } = three.status('a');
     three.run(10_000);
-    expect(three.leaders()).toEqual(['a']);
+    expect(three.leaders).toEqual(['a']);
     expect(three.status('a').term).toBe(term);
   });
 
@@ -364,7 +363,7 @@ describe('Thesis §4.2.4: availability during a change', () => {
   test.each(stages)(
     'the leader fails after %i answers, and %j with it: the rest goes on',
     (count, others) => {
-      const cluster = new Arrangement({ voters: voters(3), others: ['d', 'e'] });
+      const cluster = arranged({ voters: voters(3), others: ['d', 'e'] });
       cluster.elect('a');
       let answers: number = count;
       cluster.lose = ({ kind }) => {
@@ -376,7 +375,7 @@ describe('Thesis §4.2.4: availability during a change', () => {
       for (const id of ['a', ...others]) cluster.crash(id);
       cluster.mend();
       cluster.run(5000);
-      const [leader = '', second] = cluster.leaders();
+      const [leader = '', second] = cluster.leaders;
       expect([leader, second]).toEqual([expect.stringMatching(/^[bcde]$/), undefined]);
       const { commitIndex } = cluster.status(leader);
       cluster.propose(leader);
@@ -406,7 +405,7 @@ describe('Thesis §4.3: arbitrary changes by joint consensus', () => {
       ['b', 'c', 'd', 'e', 'f'],
     ],
   ])('from %j to %j in one change', (from, until) => {
-    const cluster = new Arrangement({
+    const cluster = arranged({
       voters: from,
       others: voters(7).filter((id) => !from.includes(id)),
     });
@@ -417,8 +416,8 @@ describe('Thesis §4.3: arbitrary changes by joint consensus', () => {
       expect(cluster.status(id).configuration).toEqual(configuration(until));
       expect(cluster.applied(id).some(({ kind }) => kind === 'command')).toBe(true);
     }
-    if (cluster.leaders().length === 0) cluster.elect(until[0] ?? 'a');
-    const [leader = ''] = cluster.leaders();
+    if (cluster.leaders.length === 0) cluster.elect(until[0] ?? 'a');
+    const [leader = ''] = cluster.leaders;
     cluster.partition(until);
     const { commitIndex } = cluster.status(leader);
     cluster.propose(leader);
@@ -463,9 +462,9 @@ describe('Thesis §4.4: system integration', () => {
   });
 
   test('the first server may start alone, as the only voter, and take in the others', () => {
-    const three = new Arrangement({ voters: ['a'], others: ['b', 'c'] });
+    const three = arranged({ voters: ['a'], others: ['b', 'c'] });
     three.run(1000);
-    expect(three.leaders()).toEqual(['a']);
+    expect(three.leaders).toEqual(['a']);
     three.change('a', to(voters(3)));
     expect(three.ids.map((id) => three.status(id).configuration.voters)).toEqual(
       Array(3).fill(voters(3)),
@@ -473,13 +472,13 @@ describe('Thesis §4.4: system integration', () => {
   });
 
   test('a server that was never taken in waits silently', () => {
-    const three = new Arrangement({ voters: voters(3), others: ['x'] });
+    const three = arranged({ voters: voters(3), others: ['x'] });
     three.run(5000);
     expect(three.sent.filter(({ from, to }) => from === 'x' || to === 'x')).toEqual([]);
   });
 
   test('a failed server is replaced: a new one in, the old one out, in one change', () => {
-    const four = new Arrangement({ voters: voters(3), others: ['d'] });
+    const four = arranged({ voters: voters(3), others: ['d'] });
     four.elect('a');
     four.crash('c');
     four.change('a', to(['a', 'b', 'd']));

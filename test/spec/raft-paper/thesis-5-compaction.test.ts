@@ -4,8 +4,7 @@
  */
 import { describe, expect, test } from 'vitest';
 import { Bench } from '../../raft/bench.ts';
-import { Arrangement } from './arrangement.ts';
-import { leaderOf, refusal, voters } from './parts.ts';
+import { arranged, leaderOf, refusal, voters } from './parts.ts';
 
 const bytes = (size: number, value: number): Uint8Array => new Uint8Array(size).fill(value);
 
@@ -23,7 +22,7 @@ describe('Thesis §5.1: snapshots of a memory-based state machine', () => {
   });
 
   test('an older one than the present one is ignored', () => {
-    const three = new Arrangement({ voters: voters(3) });
+    const three = arranged({ voters: voters(3) });
     three.elect('a');
     for (let i = 0; i < 4; i += 1) three.propose('a');
     three.compact('a', bytes(1, 1));
@@ -34,14 +33,14 @@ describe('Thesis §5.1: snapshots of a memory-based state machine', () => {
   });
 
   test('may be taken while entries go on being replicated', () => {
-    const three = new Arrangement({ voters: voters(3) });
+    const three = arranged({ voters: voters(3) });
     three.elect('a');
     three.propose('a');
     three.holdDisks('b', 'c');
     three.propose('a', 'travels');
     three.compact('a', bytes(5, 1));
     three.releaseDisks('b', 'c');
-    three.pump();
+    three.settle();
     expect(three.status('a').commitIndex).toBe(3);
     expect(three.log('b')).toEqual([1, 1, 1]);
   });
@@ -77,25 +76,25 @@ describe('Thesis §5.1: snapshots of a memory-based state machine', () => {
   });
 
   test('a follower keeps its own although its leader took none', () => {
-    const three = new Arrangement({ voters: voters(3) });
+    const three = arranged({ voters: voters(3) });
     three.elect('a');
     for (let i = 0; i < 3; i += 1) three.propose('a');
     three.compact('b', bytes(1, 1));
     three.crash('b');
-    three.start('b');
+    three.restart('b');
     three.crash('a');
     three.elect('b');
-    expect(three.leaders()).toEqual(['b']);
+    expect(three.leaders).toEqual(['b']);
     expect(three.log('c')).toEqual([1, 1, 1, 1, 2]);
   });
 
   test('a cluster of which every server compacted and crashed goes on', () => {
-    const three = new Arrangement({ voters: voters(3) });
+    const three = arranged({ voters: voters(3) });
     three.elect('a');
     for (let i = 0; i < 3; i += 1) three.propose('a');
     for (const id of three.ids) three.compact(id, bytes(3, 4));
     for (const id of three.ids) three.crash(id);
-    for (const id of three.ids) three.start(id);
+    for (const id of three.ids) three.restart(id);
     three.elect('c');
     three.propose('c');
     for (const id of three.ids) {

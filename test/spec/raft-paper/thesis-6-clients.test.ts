@@ -4,8 +4,7 @@
  */
 import { describe, expect, test } from 'vitest';
 import { Bench, configuration, OPTIONS } from '../../raft/bench.ts';
-import { Arrangement } from './arrangement.ts';
-import { append, leaderOf, voters } from './parts.ts';
+import { append, arranged, leaderOf, voters } from './parts.ts';
 
 function established(size = 3): Bench {
   const bench = leaderOf([], { configuration: configuration(voters(size)) });
@@ -194,15 +193,15 @@ describe('Thesis §6.4: linearizable reads without the log', () => {
   });
 
   test('a read sees every write that was confirmed before it, also under a new leader', () => {
-    const three = new Arrangement({ voters: voters(3) });
+    const three = arranged({ voters: voters(3) });
     three.elect('a');
     for (let i = 0; i < 5; i += 1) three.propose('a');
     const written = three.status('a').commitIndex;
     three.crash('a');
     three.elect('b');
     three.step('b', { kind: 'read', readId: 1 });
-    three.pump();
-    expect(three.reads('b')[0]?.index).toBeGreaterThanOrEqual(written);
+    three.settle();
+    expect(three.confirmed.get(1)).toBeGreaterThanOrEqual(written);
   });
 
   test('no lease (§6.4.1): a quorum that answered in this very moment does not spare the round', () => {

@@ -4,8 +4,7 @@
  */
 import { describe, expect, test } from 'vitest';
 import { Bench, configuration } from '../../raft/bench.ts';
-import { Arrangement } from './arrangement.ts';
-import { append, inRole, preVoteReply, preVoteRequest, ROLES, voters } from './parts.ts';
+import { append, arranged, inRole, preVoteReply, preVoteRequest, ROLES, voters } from './parts.ts';
 
 describe('Thesis §9.6: asking for pre-votes', () => {
   test('changes neither term nor vote, and writes nothing', () => {
@@ -142,7 +141,7 @@ describe('Thesis §9.6: answering them', () => {
 
 describe('Thesis §9.6: a server that was cut off', () => {
   test.each([3, 5])('of %i comes back without an election, and follows', (size) => {
-    const cluster = new Arrangement({ voters: voters(size) });
+    const cluster = arranged({ voters: voters(size) });
     cluster.run(1000);
     const { term } = cluster.status('a');
     cluster.partition(voters(size).slice(0, -1));
@@ -152,40 +151,40 @@ describe('Thesis §9.6: a server that was cut off', () => {
     cluster.propose('a');
     cluster.mend();
     cluster.run(1000);
-    expect(cluster.leaders()).toEqual(['a']);
+    expect(cluster.leaders).toEqual(['a']);
     expect(cluster.ids.map((id) => cluster.status(id).term)).toEqual(voters(size).map(() => term));
     expect(cluster.log(last)).toEqual(cluster.log('a'));
   });
 
   test('with the stickiness of the others and a leader that steps down: one broken link harms nobody', () => {
-    const three = new Arrangement({ voters: voters(3) });
+    const three = arranged({ voters: voters(3) });
     three.run(1000);
     const { term } = three.status('a');
     three.lose = ({ from, to }) => (from === 'a' && to === 'c') || (from === 'c' && to === 'a');
     three.run(30_000);
-    expect(three.leaders()).toEqual(['a']);
+    expect(three.leaders).toEqual(['a']);
     expect(three.ids.map((id) => three.status(id).term)).toEqual([term, term, term]);
   });
 
   test('when the old leader is gone the rest elects as soon as its timeouts pass', () => {
-    const five = new Arrangement({ voters: voters(5) });
+    const five = arranged({ voters: voters(5) });
     five.run(1000);
     const { term } = five.status('a');
     five.crash('a');
     five.run(400);
-    expect(five.leaders()).toHaveLength(1);
-    expect(five.status(five.leaders()[0] ?? '').term).toBe(term + 1);
+    expect(five.leaders).toHaveLength(1);
+    expect(five.status(five.leaders[0] ?? '').term).toBe(term + 1);
   });
 
   test('a higher term with a shorter log, and a lower term with the longer one, still elect', () => {
-    const three = new Arrangement({
+    const three = arranged({
       voters: voters(3),
       logs: { a: [1, 1, 1], b: [1] },
       terms: { b: 9 },
     });
     three.crash('c');
     three.run(3000);
-    expect(three.leaders()).toEqual(['a']);
+    expect(three.leaders).toEqual(['a']);
     expect(three.status('a').term).toBeGreaterThan(9);
   });
 });

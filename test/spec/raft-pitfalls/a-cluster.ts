@@ -1,6 +1,5 @@
 /** Clusters of real cores for the pitfalls: led by a, cut by hand, and with a mechanism switched off. */
-import type { RaftMessage, Restored } from '../../../src/raft/types.ts';
-import { entriesOf } from '../../raft/bench.ts';
+import type { RaftMessage } from '../../../src/raft/types.ts';
 import { HandCluster, type HandClusterOptions } from '../../raft/hand-cluster.ts';
 
 /** As if CheckQuorum did not exist: a leader leads until somebody tells it of a higher term. */
@@ -9,7 +8,7 @@ export const WITHOUT_CHECK_QUORUM = { checkQuorumMs: 1e9 };
 /** The first node leads, and has committed in its term. */
 export function led(options: HandClusterOptions = {}): HandCluster {
   const cluster = new HandCluster(options);
-  const [first = 'a'] = cluster.nodes.keys();
+  const [first = 'a'] = cluster.ids;
   cluster.deadline(first);
   cluster.settle();
   if (cluster.leader !== first) throw new Error(`${cluster.leader} leads`);
@@ -25,7 +24,7 @@ export function commits(cluster: HandCluster, ms = 200): boolean {
 }
 
 export function termsOf(cluster: HandCluster): readonly number[] {
-  return [...cluster.nodes.keys()].map((id) => cluster.status(id).term);
+  return cluster.ids.map((id) => cluster.status(id).term);
 }
 
 /**
@@ -40,11 +39,4 @@ export function withoutPreVoteAndStickiness(cluster: HandCluster): void {
     cluster.wire.push({ kind: 'pre-vote-reply', from, to, term, granted: true, quietMs: 0 });
     return null;
   };
-}
-
-/** A disk with entries of these terms from index 1 on. */
-export function diskWith(terms: readonly number[], hard: Partial<Restored['hardState']>): Restored {
-  const entries = entriesOf(terms);
-  const term = entries.at(-1)?.term ?? 0;
-  return { hardState: { term, votedFor: null, commitIndex: 0, ...hard }, snapshot: null, entries };
 }

@@ -47,7 +47,7 @@ describe('pitfall 12: a loop that stood still reads its mail before it judges by
 describe('pitfall 14: the disk is part of a leader’s fitness, and its clock does not wait for it', () => {
   test('pitfall 14: a leader whose disk stalls is replaced, though its heartbeats go out (hashicorp/raft#503)', () => {
     const cluster = led();
-    cluster.node('a').stalled = true;
+    cluster.holdDisks('a');
     cluster.propose('a');
     cluster.run(600);
     expect(cluster.leaders).toHaveLength(1);
@@ -57,7 +57,7 @@ describe('pitfall 14: the disk is part of a leader’s fitness, and its clock do
 
   test('pitfall 14: control: a driver that does not say so leaves it in office for good (cockroach#41691)', () => {
     const cluster = led();
-    cluster.node('a').stalled = true;
+    cluster.holdDisks('a');
     cluster.node('a').stallTold = true;
     cluster.propose('a');
     cluster.run(10_000);

@@ -57,7 +57,7 @@ describe('pitfall 22: the configuration lies in the log and in the snapshot, and
     });
     cluster.change('a', { voters: ['a', 'b', 'c', 'd'], learners: [] });
     cluster.run(100);
-    for (const id of cluster.nodes.keys()) {
+    for (const id of cluster.ids) {
       cluster.compact(id);
       cluster.settle();
       cluster.crash(id);
@@ -89,9 +89,9 @@ describe('pitfall 23: no change before the leader has committed in its term', ()
       }
       expect(cluster.leader).toBe('b');
       const to = { voters: second, learners: [] };
-      expect(cluster.change('b', to)?.rejected[0]?.code).toBe('TERM_NOT_COMMITTED');
+      expect(cluster.change('b', to).rejected[0]?.code).toBe('TERM_NOT_COMMITTED');
       cluster.run(50);
-      expect(cluster.change('b', to)?.accepted).toHaveLength(1);
+      expect(cluster.change('b', to).accepted).toHaveLength(1);
       cluster.run(50);
       expect(cluster.status('b').configuration).toEqual(configuration(second));
       // The first leader comes back with a change that nobody else has ever seen.
@@ -278,8 +278,8 @@ describe('pitfall 29: old and new voters have quorums that do not meet, so both 
       towards(configuration(['a', 'b', 'c']), { voters: ['d', 'e', 'f'], learners: [] }),
     ).toEqual(refused);
     const cluster = led();
-    const { rejected } = cluster.change('a', { voters: ['d', 'e'], learners: [] }) ?? {};
-    expect(rejected?.[0]?.code).toBe('INVALID_CHANGE');
+    const { rejected } = cluster.change('a', { voters: ['d', 'e'], learners: [] });
+    expect(rejected[0]?.code).toBe('INVALID_CHANGE');
   });
 
   test('pitfall 29: where a majority goes at once each quorum meets the next (etcd-io/raft#372)', () => {
@@ -298,13 +298,13 @@ describe('pitfall 30: two voters cannot remove the dead one of them', () => {
     const cluster = led({ nodes: ['a', 'b'] });
     cluster.crash('b');
     const before = cluster.committed;
-    expect(cluster.change('a', { voters: ['a'], learners: [] })?.accepted).toHaveLength(1);
+    expect(cluster.change('a', { voters: ['a'], learners: [] }).accepted).toHaveLength(1);
     expect(votersOf(cluster.status('a').configuration)).toEqual(['a', 'b']);
     cluster.run(10_000);
     expect(cluster.committed).toBe(before);
     expect(cluster.leaders).toEqual([]);
     const later = cluster.change('a', { voters: ['a'], learners: [] });
-    expect(later?.rejected[0]?.code).toBe('NOT_LEADER');
+    expect(later.rejected[0]?.code).toBe('NOT_LEADER');
   });
 
   test('pitfall 30: it keeps its term, and goes on when the other is back (etcd raft doc.go)', () => {

@@ -1,9 +1,8 @@
 /** Networks that break in part, and took other systems down: real cores, links cut by hand. */
 import { expect, test } from 'vitest';
-import { HandCluster } from '../../raft/hand-cluster.ts';
+import { diskWith, HandCluster } from '../../raft/hand-cluster.ts';
 import {
   commits,
-  diskWith,
   led,
   termsOf,
   WITHOUT_CHECK_QUORUM,

@@ -49,10 +49,10 @@ describe('pitfall 33: a leader that has not committed in its term does not know 
     expect(cluster.leader).toBe('b');
     expect(cluster.status('b').commitIndex).toBeLessThan(cluster.committed);
     const read = cluster.read('b');
-    expect(cluster.confirmed).not.toContain(read);
+    expect(cluster.confirmed.has(read)).toBe(false);
     // The cluster itself compares what a read sees with what was committed when it was asked.
     cluster.run(100);
-    expect(cluster.confirmed).toContain(read);
+    expect(cluster.confirmed.has(read)).toBe(true);
   });
 });
 
@@ -82,7 +82,7 @@ describe('pitfall 34: only an answer to a question that was put after the read c
     cluster.node('a').frozen = false;
     const read = cluster.read('a');
     cluster.run(1_000);
-    expect(cluster.confirmed).not.toContain(read);
+    expect(cluster.confirmed.has(read)).toBe(false);
   });
 
   test('pitfall 34: each attempt of a read has an id of its own (etcd#21399)', () => {

@@ -1,8 +1,8 @@
 /** Votes: who asks, who is granted, what is counted, and what must be on the disk before. */
 import { describe, expect, test } from 'vitest';
 import { Bench, configuration, entriesOf } from '../../raft/bench.ts';
-import { HandCluster } from '../../raft/hand-cluster.ts';
-import { commits, diskWith, led } from './a-cluster.ts';
+import { diskWith, HandCluster } from '../../raft/hand-cluster.ts';
+import { commits, led } from './a-cluster.ts';
 
 const request = { lastIndex: 9, lastTerm: 1, transfer: false } as const;
 
@@ -155,8 +155,8 @@ describe('pitfall 16: term and vote are durable, together, before anybody hears 
       expect(commits(cluster)).toBe(true);
       cluster.deadline('b');
       for (let left = cluster.wire.length; left > 0; left -= 1) cluster.deliver();
-      for (const id of cluster.nodes.keys()) cluster.crash(id, kept);
-      for (const id of cluster.nodes.keys()) cluster.restart(id);
+      for (const id of cluster.ids) cluster.crash(id, kept);
+      for (const id of cluster.ids) cluster.restart(id);
       cluster.run(2_000);
       expect(cluster.leaders).toHaveLength(1);
       expect(commits(cluster)).toBe(true);
