@@ -6,7 +6,6 @@ import { ConfigurationHistory, membersOf } from '../../src/raft/configuration.ts
 import type { ChangeTarget, Configuration, Entry } from '../../src/raft/types.ts';
 import { command, configuration } from './bench.ts';
 import { disjointQuorum, pathTo } from './majorities.ts';
-import { runs } from './property-runs.ts';
 
 const NODES = ['a', 'b', 'c', 'd', 'e'] as const;
 const someNodes = (minLength: number): fc.Arbitrary<readonly string[]> =>
@@ -116,7 +115,7 @@ describe('the configuration in force', () => {
           }
         }
       }),
-      runs(200),
+      { numRuns: 200 },
     );
   });
 
@@ -129,10 +128,9 @@ describe('the configuration in force', () => {
       for (const one of operations) perform(one, history, model);
       return JSON.stringify(history.inForce) === JSON.stringify(model.at(model.lastIndex));
     };
-    const found = fc.check(
-      fc.property(fc.array(operation, { maxLength: 60 }), forgetful),
-      runs(1000),
-    );
+    const found = fc.check(fc.property(fc.array(operation, { maxLength: 60 }), forgetful), {
+      numRuns: 1000,
+    });
     expect(found.failed).toBe(true);
     // Three operations suffice; shrinking ends where no single step leads further.
     expect(found.counterexample?.[0].length).toBeLessThanOrEqual(5);
@@ -155,7 +153,7 @@ describe('a change', () => {
         const nobody = !target.voters.some((node) => from.voters.includes(node));
         expect(towards(from, target).ok).toBe(!nothing && !nobody);
       }),
-      runs(1000),
+      { numRuns: 1000 },
     );
   });
 
@@ -174,7 +172,7 @@ describe('a change', () => {
           expect(membersOf(next)).toEqual(expect.arrayContaining(stay));
         }
       }),
-      runs(500),
+      { numRuns: 500 },
     );
   });
 
@@ -190,7 +188,7 @@ describe('a change', () => {
           [target.voters, target.learners].map((nodes) => [...nodes].sort()),
         );
       }),
-      runs(1000),
+      { numRuns: 1000 },
     );
   });
 
@@ -203,7 +201,7 @@ describe('a change', () => {
         expect(final.voters.length).toBeGreaterThan(0);
         expect(membersOf(final)).toHaveLength(final.voters.length + final.learners.length);
       }),
-      runs(1000),
+      { numRuns: 1000 },
     );
   });
 });

@@ -164,7 +164,7 @@ function lost({ acknowledged, cluster, leader }: Scene): readonly string[] {
   return problems;
 }
 
-test.each([1, 2, 3])('from one voter to seven and back, seed %i', { timeout: 60_000 }, (seed) => {
+test.each([1, 2, 3])('from one voter to seven and back, seed %i', (seed) => {
   const scene = growAndShrink(seed);
   const last = scene.leader;
   expect(last?.core?.status().configuration.voters).toEqual([last?.id]);
@@ -185,7 +185,7 @@ test('the removal of a leader costs a few round trips, and not a timeout', () =>
   expect(cluster.violations).toEqual([]);
 });
 
-test('control: what is not there, or is another one, is called lost', { timeout: 60_000 }, () => {
+test('control: what is not there, or is another one, is called lost', () => {
   const scene = growAndShrink(4);
   const [first = 0] = scene.acknowledged.keys();
   scene.acknowledged.set(first, 123_456);

@@ -11,7 +11,6 @@ import { describe, expect, test } from 'vitest';
 import { membersOf } from '../../src/raft/configuration.ts';
 import { HandCluster, type Sabotage } from './hand-cluster.ts';
 import { compare, histories, type Model, propose } from './history-commands.ts';
-import { runs } from './property-runs.ts';
 
 const REPLAY_PATH = process.env['HOLDFAST_REPLAY_PATH'] ?? null;
 const PATH = process.env['HOLDFAST_PATH'];
@@ -98,7 +97,7 @@ function note(seen: Seen, { model, real }: { model: Model; real: HandCluster }):
 describe('a history of up to sixty commands', () => {
   test('breaks no invariant, and leaves a cluster that goes on', () => {
     const seen: Seen = { committed: 0, changes: 0, reads: 0, snapshots: 0, leaders: 0 };
-    const parameters = runs(1_500);
+    const parameters = { numRuns: 1_500 };
     const { numRuns } = parameters;
     fc.assert(
       property(null, seen),

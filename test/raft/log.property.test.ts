@@ -7,7 +7,6 @@ import { describe, expect, test } from 'vitest';
 import { entryBytes, RaftLog } from '../../src/raft/log.ts';
 import type { Entry } from '../../src/raft/types.ts';
 import { command, configuration } from './bench.ts';
-import { runs } from './property-runs.ts';
 
 type Operation =
   | {
@@ -186,7 +185,7 @@ describe('the log', () => {
           }
         }),
       ),
-      runs(150),
+      { numRuns: 150 },
     );
   });
 
@@ -198,7 +197,7 @@ describe('the log', () => {
           expect(log.firstIndex).toBeLessThanOrEqual(snapshotIndex + 1);
         }),
       ),
-      runs(150),
+      { numRuns: 150 },
     );
   });
 
@@ -222,7 +221,7 @@ describe('the log', () => {
           if (next !== null) expect(bytes([...some, next])).toBeGreaterThan(maxBytes);
         }),
       ),
-      runs(150),
+      { numRuns: 150 },
     );
   });
 
@@ -234,7 +233,7 @@ describe('the log', () => {
           expect(log.isUpToDate(index, term)).toBe(newer);
         }),
       ),
-      runs(150),
+      { numRuns: 150 },
     );
   });
 
@@ -249,7 +248,7 @@ describe('the log', () => {
           else expect(found).toBeLessThan(log.firstIndex - 1);
         }),
       ),
-      runs(150),
+      { numRuns: 150 },
     );
   });
 
@@ -262,7 +261,7 @@ describe('the log', () => {
           expect(model.disk).toEqual(model.entries);
         }),
       ),
-      runs(150),
+      { numRuns: 150 },
     );
   });
 

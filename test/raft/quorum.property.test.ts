@@ -5,7 +5,6 @@ import { quorumValue, tally } from '../../src/raft/quorum.ts';
 import type { Configuration } from '../../src/raft/types.ts';
 import { configuration } from './bench.ts';
 import { disjointQuorum, isQuorum, pathTo, subsetsOf } from './majorities.ts';
-import { runs } from './property-runs.ts';
 
 const NODES = ['a', 'b', 'c', 'd', 'e', 'f', 'g'] as const;
 const someNodes = fc.uniqueArray(fc.constantFrom(...NODES));
@@ -47,7 +46,7 @@ describe('quorumValue', () => {
         );
         expect(quorumValue(one, indexOf(reached))).toBe(Math.max(...least));
       }),
-      runs(300),
+      { numRuns: 300 },
     );
   });
 
@@ -57,7 +56,7 @@ describe('quorumValue', () => {
         const [incoming, outgoing] = halves(one).map((half) => quorumValue(half, indexOf(reached)));
         expect(quorumValue(one, indexOf(reached))).toBe(Math.min(incoming ?? 0, outgoing ?? 0));
       }),
-      runs(1000),
+      { numRuns: 1000 },
     );
   });
 
@@ -69,7 +68,7 @@ describe('quorumValue', () => {
           quorumValue(one, indexOf(was)),
         );
       }),
-      runs(1000),
+      { numRuns: 1000 },
     );
   });
 });
@@ -84,7 +83,7 @@ describe('tally', () => {
         const possible = isQuorum(one, of(true, undefined));
         expect(tally(one, voteOf(cast))).toBe(granted ? 'won' : possible ? 'pending' : 'lost');
       }),
-      runs(1000),
+      { numRuns: 1000 },
     );
   });
 
@@ -96,7 +95,7 @@ describe('tally', () => {
           .reduce((a, b) => (RANK[a] < RANK[b] ? a : b));
         expect(tally(one, voteOf(cast))).toBe(worst);
       }),
-      runs(1000),
+      { numRuns: 1000 },
     );
   });
 
@@ -108,7 +107,7 @@ describe('tally', () => {
         const more = new Map(NODES.map((node) => [node, cast.get(node) ?? later.get(node)]));
         expect(tally(one, voteOf(more))).toBe(before);
       }),
-      runs(500),
+      { numRuns: 500 },
     );
   });
 
@@ -118,7 +117,7 @@ describe('tally', () => {
         const holds = tally(one, (node) => indexOf(reached)(node) >= index) === 'won';
         expect(quorumValue(one, indexOf(reached)) >= index).toBe(holds);
       }),
-      runs(1000),
+      { numRuns: 1000 },
     );
   });
 });
@@ -130,7 +129,7 @@ describe('quorums meet', () => {
         fc.pre(one.voters.length > 0);
         expect(disjointQuorum(one, one)).toBeNull();
       }),
-      runs(300),
+      { numRuns: 300 },
     );
   });
 
@@ -143,7 +142,7 @@ describe('quorums meet', () => {
           expect(disjointQuorum(path?.[i] ?? from, next)).toBeNull();
         }
       }),
-      runs(300),
+      { numRuns: 300 },
     );
   });
 

@@ -5,34 +5,13 @@
 import { expect, test } from 'vitest';
 import type { Sabotage } from './simulation/host.ts';
 import { runSeed } from './simulation/run.ts';
+import { checkSeeds } from './simulation/seeds.ts';
 
-const SEEDS = Number(process.env['HOLDFAST_SEEDS'] ?? 500);
+const SEEDS = Number(process.env['HOLDFAST_SEEDS'] ?? 300);
 const FIRST_SEED = Number(process.env['HOLDFAST_FIRST_SEED'] ?? 1);
-const LIMIT_MS = 60_000 + SEEDS * 100;
 
-test(`no seed of ${SEEDS} breaks an invariant or fails to recover`, { timeout: LIMIT_MS }, () => {
-  let [elections, reads, committed, changes, restores, takenBack] = [0, 0, 0, 0, 0, 0];
-  for (let seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed += 1) {
-    const outcome = runSeed(seed);
-    expect(
-      outcome.violations,
-      `REPRODUCE WITH: HOLDFAST_SEEDS=1 HOLDFAST_FIRST_SEED=${seed}`,
-    ).toEqual([]);
-    elections += outcome.elections;
-    reads += outcome.confirmedReads;
-    committed += outcome.committed;
-    changes += outcome.changes;
-    restores += outcome.restores;
-    takenBack += outcome.takenBack;
-  }
-  // A world in which nothing happens would prove nothing; a few seeds need not hold everything.
-  if (SEEDS < 100) return;
-  expect(elections).toBeGreaterThan(SEEDS);
-  expect(reads).toBeGreaterThan(SEEDS);
-  expect(committed).toBeGreaterThan(SEEDS * 10);
-  expect(changes).toBeGreaterThan(SEEDS);
-  expect(restores).toBeGreaterThan(SEEDS / 4);
-  expect(takenBack).toBeGreaterThan(SEEDS / 100);
+test(`no seed of ${SEEDS} breaks an invariant or fails to recover`, () => {
+  checkSeeds({ first: FIRST_SEED, seeds: SEEDS });
 });
 
 /** Each showed a fault once, which is told beside it. */
@@ -66,7 +45,7 @@ const CONTROLS: readonly { readonly sabotage: Sabotage; readonly finds: RegExp }
 ];
 
 for (const { sabotage, finds } of CONTROLS) {
-  test(`control: ${sabotage} is found`, { timeout: 120_000 }, () => {
+  test(`control: ${sabotage} is found`, () => {
     const found: string[] = [];
     for (let seed = 1; seed <= 3000 && !found.some((story) => finds.test(story)); seed += 1) {
       found.push(...runSeed(seed, sabotage).violations);

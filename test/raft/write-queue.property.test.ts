@@ -7,7 +7,6 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { HardState } from '../../src/raft/types.ts';
 import { WriteQueue } from '../../src/raft/write-queue.ts';
-import { runs } from './property-runs.ts';
 
 type Operation =
   | { readonly kind: 'append'; readonly count: number }
@@ -119,7 +118,7 @@ describe('what is durable', () => {
   test('is what memory and medium begin with alike, at every moment', () => {
     fc.assert(
       fc.property(histories, (operations) => play(operations)),
-      runs(500),
+      { numRuns: 500 },
     );
   });
 
@@ -130,7 +129,7 @@ describe('what is durable', () => {
       }
     }
     const deaf = fc.property(histories, (operations) => play(operations, new Deaf(START, 2)));
-    const found = fc.check(deaf, runs(200));
+    const found = fc.check(deaf, { numRuns: 200 });
     expect(found.failed).toBe(true);
     expect(found.counterexample?.[0].length).toBeLessThanOrEqual(3);
   });
@@ -143,7 +142,7 @@ describe('what is durable', () => {
         const written = operations.filter(({ kind }) => kind === 'write').length;
         expect(() => model.queue.completed(written + 1 + beyond)).toThrow(/never issued/);
       }),
-      runs(200),
+      { numRuns: 200 },
     );
   });
 });

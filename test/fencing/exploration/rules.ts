@@ -31,8 +31,6 @@ export type Rule = {
   /** null: nothing may be found, and `why` says what the rule is there for then. */
   readonly harm: Harm | null;
   readonly why?: string;
-  /** Takes too long for CI. */
-  readonly long?: boolean;
   readonly patches?: readonly Patch[];
   readonly off?: Off;
 };
@@ -245,7 +243,6 @@ export const RULES: readonly Rule[] = [
     name: 'the defence preempts only older keys',
     scope: 'defence',
     harm: null,
-    long: true,
     why: 'the newer one preempts the owner all the same; it would only take more rounds',
     patches: [
       { file: 'defence.ts', find: 'if (rival !== undefined)', replace: 'if (false)' },

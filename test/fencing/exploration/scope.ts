@@ -71,7 +71,7 @@ const ONE = { type: 1, paths: ['a'] } as const;
 const FIVE = { type: 5, paths: ['a'] } as const;
 const TWO_PATHS = { type: 5, paths: ['a', 'b'] } as const;
 
-/** Each is explored to its end in CI. */
+/** Each is explored to its end. */
 export const SCOPES: readonly Scope[] = [
   {
     name: 'two-attackers',
@@ -258,7 +258,7 @@ export const SCOPES: readonly Scope[] = [
   },
 ];
 
-/** Larger ones, for HOLDFAST_LONG and `--long`. */
+/** Larger ones, for the long tier and `--long`. */
 export const WIDE: readonly Scope[] = [
   {
     name: 'no-reset-cleared',

@@ -1,17 +1,14 @@
-/** Every history of a volume's disk within small bounds. HOLDFAST_LONG=1 adds the larger scopes. */
+/** Every history of a volume's disk within small bounds. `exploration.long.test.ts` has the larger scopes. */
 import { describe, expect, it } from 'vitest';
 import { patched, REAL } from '../exploration/protocol.ts';
 import { Explorer } from './explorer.ts';
 import { RULES, SCOPES, type Scope } from './scopes.ts';
 
-const scopes = Object.entries<Scope>(SCOPES).filter(
-  ([, { isLong }]) => !isLong || process.env['HOLDFAST_LONG'] === '1',
-);
+const scopes = Object.entries<Scope>(SCOPES).filter(([, { isLong }]) => !isLong);
 
-describe('the shared disk', { timeout: 600_000 }, () => {
-  it.each(scopes)('comes to no harm in the scope %s', (name, scope) => {
-    const { states, ends, story } = new Explorer(scope, REAL).run();
-    console.log(`${name}: ${states} states`);
+describe('the shared disk', () => {
+  it.each(scopes)('comes to no harm in the scope %s', (_, scope) => {
+    const { ends, story } = new Explorer(scope, REAL).run();
     expect(story).toBeNull();
     expect(ends > 0).toBe(scope.outsider === undefined || scope.outsider === 'group');
   });

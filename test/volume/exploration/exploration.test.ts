@@ -1,18 +1,23 @@
-/** Runs the exploration in a process of its own, because it loads patched sources beside the real ones. */
-import { spawnSync } from 'node:child_process';
-import { fileURLToPath } from 'node:url';
+/** Every history of a volume in the small scopes. `exploration.long.test.ts` has the others, and the rules. */
+import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
+import { apply } from '../../../src/cluster/apply.ts';
+import { MemberRun } from '../../../src/volume/member-run.ts';
+import { planVolumes } from '../../../src/volume/plan.ts';
+import { explore } from './explorer.ts';
 import { RULES } from './rules.ts';
+import { SCOPES, type Scope } from './scopes.ts';
 
-const timeout = 900_000;
+/** No small scope is larger; a mistake must not fill the memory. */
+const MAX_STATES = 1_000_000;
+const small = Object.entries<Scope>(SCOPES).filter(([, { isLong }]) => !isLong);
 
-it('no history of a volume does harm, and each rule that is left out is found', { timeout }, () => {
-  const main = fileURLToPath(new URL('main.ts', import.meta.url));
-  const flags = process.env['HOLDFAST_LONG'] === '1' ? ['--long'] : [];
-  const { status, stdout, stderr } = spawnSync(process.execPath, [main, ...flags], {
-    encoding: 'utf8',
-    timeout,
-  });
-  expect(status, stdout + stderr).toBe(0);
-  expect(stdout.match(/^ok +without/gm)).toHaveLength(RULES.length);
+it.each(small)('no history of the scope %s does harm', (_, scope) => {
+  const found = explore({ apply, planVolumes, MemberRun }, scope, MAX_STATES);
+  expect(found, found.story.join('\n')).toMatchObject({ harm: null, isComplete: true });
+});
+
+it.each(RULES)('the patch of the rule $name fits the source', ({ patch: [file, find] }) => {
+  const source = readFileSync(new URL(`../../../src/${file}`, import.meta.url), 'utf8');
+  expect(source.split(find)).toHaveLength(2);
 });
