@@ -10,6 +10,8 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
+import { BASICS, PROGRAMS_TIER } from './sandbox/needs.ts';
+import { PackagesMissing, provide } from './sandbox/packages.ts';
 import { enterSandbox, whyNoSandbox } from './sandbox/sandbox.ts';
 import {
   type Choice,
@@ -140,6 +142,13 @@ if (tier !== 'fast') {
     process.exit(1);
   }
   enterSandbox();
+  try {
+    provide(tier === 'programs' ? PROGRAMS_TIER : BASICS);
+  } catch (error) {
+    if (!(error instanceof PackagesMissing)) throw error;
+    console.error(`The tier "${tier}" cannot run. ${error.message}`);
+    process.exit(1);
+  }
 }
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'])
   process.on(signal, () => interruption.abort());
@@ -148,6 +157,5 @@ const counts = await run(tier, files);
 const { passed, failed, skipped } = counts;
 const seconds = (performance.now() / 1_000).toFixed(0);
 console.log(`\n${tier}: ${passed} passed, ${failed} failed, ${skipped} skipped, in ${seconds} s`);
-if (skipped > 0) console.log('A skipped test counts as a failure.');
 if (tier === 'fast') console.log(`\n${otherTiers()}`);
 process.exitCode = isGreen(counts) ? 0 : 1;

@@ -1,5 +1,5 @@
 /** What a new user meets: the questions of `init`, the choice of the times, and a machine without a cluster. */
-import { spawn, spawnSync } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -17,10 +17,7 @@ import { LAUNCHER } from './holdfast.ts';
 const directory = mkdtempSync(join(tmpdir(), 'holdfast-first-'));
 afterAll(() => rmSync(directory, { recursive: true }));
 
-const noTerminal = spawnSync('script', ['--version']).error !== undefined;
-if (noTerminal) console.log('the questions of init: not tried, script(1) is not here');
-
-it.skipIf(noTerminal)('init in a virtual machine asks again after each wrong answer', async () => {
+it('init in a virtual machine asks again after each wrong answer', async () => {
   const [one, other] = await freeEndpoints(2);
   const answers = ['my shop', 'shop', 'n1', '10.1.0', '203.0.113.9', one, one, other];
   writeFileSync(join(directory, 'systemd-detect-virt'), '#!/bin/sh\necho kvm\n', { mode: 0o755 });

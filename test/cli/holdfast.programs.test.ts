@@ -1,5 +1,4 @@
-import { execFileSync } from 'node:child_process';
-import { cpSync, existsSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';
 import { dirname, join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
@@ -384,10 +383,15 @@ describe('the launcher', () => {
     expect(stderr).toContain('without being bundled');
   });
 
-  it('goes on with the Node of the project where an older one runs it', async (test) => {
-    const old = '/usr/bin/node';
-    const version = existsSync(old) ? execFileSync(old, ['--version'], { encoding: 'utf8' }) : '';
-    if (!/^v(1\d|2[0-3])\./.test(version)) test.skip(`${old} is no older Node: ${version}`);
+  it('goes on with the Node of the project where an older one runs it', async () => {
+    // It plays Node 18, which has that version, no `execve` and no TypeScript.
+    const [old, disguise] = [join(here.directory, 'node'), join(here.directory, 'disguise.cjs')];
+    writeFileSync(
+      disguise,
+      "Object.defineProperty(process.versions, 'node', { value: '18.19.0' }); delete process.execve;",
+    );
+    const words = `'${process.execPath}' --no-experimental-strip-types --require '${disguise}'`;
+    writeFileSync(old, `#!/bin/sh\nexec ${words} "$@"\n`, { mode: 0o755 });
     const { code, stdout } = await start(['status', '--socket', here.socket], {}, LAUNCHER, old)
       .ended;
     expect(code).toBe(0);

@@ -1,5 +1,5 @@
 /** The commands that bring nodes in: what an operator types, reads, and gets for a status. */
-import { spawn, spawnSync } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readdirSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
@@ -173,10 +173,6 @@ describe('joining', () => {
   });
 
   it('asks on a terminal, and does not show what is pasted', async () => {
-    if (spawnSync('script', ['--version']).error !== undefined) {
-      console.log('the question on a terminal: not tried, script(1) is not here');
-      return;
-    }
     const command = [process.execPath, LAUNCHER, 'join', '--node', 'n4', ...own];
     const line = [...command, '--data-directory', data()].join(' ');
     const terminal = spawn('script', ['-qec', line, '-E', 'always', '/dev/null']);

@@ -12,7 +12,11 @@ import { createProgram } from '../../src/cli/program.ts';
 import { frame } from '../../src/cli/watch.ts';
 import { PROBLEMS } from '../../src/lib/problems.ts';
 import { freeEndpoints } from '../demo/loopback.ts';
+import { SHELLS } from '../sandbox/needs.ts';
+import { provide } from '../sandbox/packages.ts';
 import { holdfast } from './holdfast.ts';
+
+provide(SHELLS);
 
 const program = createProgram(
   '0',
@@ -129,12 +133,9 @@ describe('completion', () => {
     const script = join(directory, 'script');
     writeFileSync(script, completionScript(program, shell));
     const argv = ['-c', HARNESS[shell].replace('FILE', script)];
-    const { error, status, stdout, stderr } = spawnSync(shell, argv, { encoding: 'utf8' });
-    if (error !== undefined) console.log(`completion for ${shell}: not tried, it is not here`);
-    else {
-      expect({ status, stderr }).toEqual({ status: 0, stderr: '' });
-      expect(stdout.split('\n')).toContain('ledger');
-    }
+    const { status, stdout, stderr } = spawnSync(shell, argv, { encoding: 'utf8' });
+    expect({ status, stderr }).toEqual({ status: 0, stderr: '' });
+    expect(stdout.split('\n')).toContain('ledger');
     expect(readFileSync(script, 'utf8')).toContain('timeline');
   });
 

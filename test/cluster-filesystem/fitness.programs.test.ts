@@ -7,13 +7,12 @@ import { expect, it, onTestFinished } from 'vitest';
 import { socketAddress } from '../../src/cluster-filesystem/dlm.ts';
 import { checkFormat } from '../../src/cluster-filesystem/fitness.ts';
 import { detoursTo, stalledIn } from '../../src/cluster-filesystem/lock-network.ts';
+import { GFS2 } from '../sandbox/needs.ts';
 import { provide } from '../sandbox/packages.ts';
 
-it('finds an empty disk, a foreign lock table and missing journals', { timeout: 300_000 }, async ({
-  skip,
-}) => {
-  skip(process.getuid?.() !== 0, 'only root can install gfs2-utils');
-  provide({ 'mkfs.gfs2': 'gfs2-utils' });
+provide(GFS2);
+
+it('finds an empty disk, a foreign lock table and missing journals', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'holdfast-gfs2-'));
   onTestFinished(() => rmSync(directory, { recursive: true }));
   const disk = join(directory, 'disk');

@@ -15,7 +15,6 @@ import {
   makeDatabase,
   POSTGRES,
   receiptsIn,
-  whyNoPostgres,
 } from '../resources/support/database.ts';
 import { must } from '../resources/support/shell.ts';
 import { until } from '../system/support/until.ts';
@@ -71,21 +70,18 @@ const here = {
 mkdirSync(mountPoint);
 const stage = new CrashStage(directory);
 try {
-  const reason = whyNoPostgres();
-  if (reason === null) {
-    await report(
-      'PostgreSQL: every transaction that was acknowledged is there',
-      postgres(stage, 'pg', ''),
+  await report(
+    'PostgreSQL: every transaction that was acknowledged is there',
+    postgres(stage, 'pg', ''),
+  );
+  await report('without fsync some are not: the control', async () => {
+    const loose = postgres(stage, 'loose', 'fsync = off\nwal_writer_delay = 10s\n');
+    const lost = await loose().then(
+      () => false,
+      () => true,
     );
-    await report('without fsync some are not: the control', async () => {
-      const loose = postgres(stage, 'loose', 'fsync = off\nwal_writer_delay = 10s\n');
-      const lost = await loose().then(
-        () => false,
-        () => true,
-      );
-      equal(lost, true, 'nothing was lost without fsync');
-    });
-  } else process.stderr.write(`${reason}\n`);
+    equal(lost, true, 'nothing was lost without fsync');
+  });
 } finally {
   await stage.destroy();
 }

@@ -1,9 +1,9 @@
 /**
  * Runs the contract of `ResourceAgent` on agents of Debian's `resource-agents` and the programs that they
  * manage (file systems, addresses, PostgreSQL, nginx), and prints a line of JSON for each:
- * `node ocf-runner.ts DIRECTORY [short]`. To be started in network and mount namespaces of its own.
+ * `node ocf-runner.ts DIRECTORY short|rest`. To be started in network and mount namespaces of its own.
  */
-import { chmodSync, existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { OcfAgent } from '../../src/resources/agents/ocf.ts';
 import { monotonicClock as clock } from '../../src/system/clock.ts';
@@ -16,7 +16,7 @@ import { reporting } from './report-line.ts';
 import { type AgentLab, RESOURCE_AGENT_CONTRACT, reset } from './resource-agent.ts';
 
 const [directory, form] = process.argv.slice(2);
-if (directory === undefined) throw new Error('usage: ocf-runner.ts DIRECTORY [short]');
+if (directory === undefined) throw new Error('usage: ocf-runner.ts DIRECTORY short|rest');
 
 const POSTGRESQL = '/usr/lib/postgresql/15/bin';
 const PORT = 54_321;
@@ -26,9 +26,11 @@ const agent = newAgent();
 const filter = new PacketFilter({ clusterId: 'ocf', clock });
 const report = reporting();
 
-/** In the short form: one life, and the guardian's way down. */
+/** The short form has one life, and the guardian's way down. `rest` has the other clauses. */
 const SHORT = /^(suspended and resumed|what it tells the guardian)/;
-const clauses = RESOURCE_AGENT_CONTRACT.filter(({ name }) => form !== 'short' || SHORT.test(name));
+const clauses = RESOURCE_AGENT_CONTRACT.filter(
+  ({ name }) => SHORT.test(name) === (form === 'short'),
+);
 
 /** PostgreSQL refuses to run as root, and does not read below a directory that it may not enter. */
 function postgresql(at: string): readonly string[] {
@@ -85,12 +87,8 @@ function labs(at: string): Readonly<Record<string, AgentLab>> {
   return {
     'heartbeat:Filesystem': lab('heartbeat:Filesystem', filesystem),
     'heartbeat:IPaddr2': lab('heartbeat:IPaddr2', address),
-    ...(existsSync(`${POSTGRESQL}/postgres`)
-      ? { 'heartbeat:pgsql': lab('heartbeat:pgsql', postgresql(at)) }
-      : {}),
-    ...(existsSync('/usr/sbin/nginx')
-      ? { 'heartbeat:nginx': lab('heartbeat:nginx', nginx(at)) }
-      : {}),
+    'heartbeat:pgsql': lab('heartbeat:pgsql', postgresql(at)),
+    'heartbeat:nginx': lab('heartbeat:nginx', nginx(at)),
   };
 }
 

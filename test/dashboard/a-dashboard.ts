@@ -16,13 +16,10 @@ import { SettingsFile } from '../../src/dashboard/settings.ts';
 import { loadOrCreateIdentity } from '../../src/mesh/identity.ts';
 import { createOperatorServer } from '../../src/operator/server.ts';
 import { FakeDaemon } from '../operator/fake-daemon.ts';
-import { whyNotInstalled } from '../system/support/debian.ts';
 
 export const PASSWORD = 'a long enough password';
 
 export async function aDashboard() {
-  const missing = whyNotInstalled({ file: '/usr/bin/openssl', packages: ['openssl'] });
-  if (missing !== null) throw new Error(missing);
   const dataDirectory = mkdtempSync(join(tmpdir(), 'holdfast-dashboard-'));
   const { peerId } = await loadOrCreateIdentity(dataDirectory);
   const certificate = await certificateFor({ node: 'node3', dataDirectory }, undefined);

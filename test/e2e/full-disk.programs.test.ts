@@ -5,17 +5,18 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, test } from 'vitest';
 import { reportsOf } from '../resources/support/namespaced.ts';
-import { noNetworks } from '../system/support/privilege.ts';
+import { requireKernel } from '../system/support/kernel.ts';
 
 const RUNNER = fileURLToPath(new URL('./support/full-disk-runner.ts', import.meta.url));
 const LIMIT_MS = 400_000;
 const CHAPTERS = 4;
 
+await requireKernel('namespaces', 'nf_tables');
 const place = mkdtempSync(join(tmpdir(), 'holdfast-e2e-full-'));
 afterAll(() => rmSync(place, { recursive: true, force: true }));
-const reports = noNetworks === null ? await reportsOf(RUNNER, [place], LIMIT_MS) : [];
+const reports = await reportsOf(RUNNER, [place], LIMIT_MS);
 
-describe.skipIf(noNetworks !== null)('an owner whose data directory runs full', () => {
+describe('an owner whose data directory runs full', () => {
   test('was watched to the end', () => {
     expect(reports.map(({ error }) => error)).toEqual(Array(CHAPTERS).fill(null));
   });

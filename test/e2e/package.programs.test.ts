@@ -23,6 +23,9 @@ import { buildDeb } from '../../config/package/deb.ts';
 import { LONG_HELP } from '../../src/cli/help.ts';
 import { type EmbeddedCluster, PATIENCE_MS } from '../demo/embedded-cluster.ts';
 import { until } from '../lab/kernel/index.ts';
+import { SYSTEMD } from '../sandbox/needs.ts';
+import { provide } from '../sandbox/packages.ts';
+import { requireKernel } from '../system/support/kernel.ts';
 import { NotifySocket } from '../system/support/notify-socket.ts';
 import { PackageMachine } from './support/package-machine.ts';
 import { endOf, workspace } from './support/workspace.ts';
@@ -32,13 +35,8 @@ const UNIT = 'lib/systemd/system/holdfast.service';
 const LINK = /(?<=\]\()(?!\w+:)[^)#]+/g;
 const ONLY_IN_REPOSITORY = /^(test\/|benchmarks\/|LICENSE$)/;
 
-const found = (program: string): boolean => spawnSync(program, ['--version']).status === 0;
-const noDpkg = found('dpkg-deb') ? null : 'there is no dpkg-deb on this machine';
-const noVerify = found('systemd-analyze') ? null : 'there is no systemd-analyze on this machine';
-const noMachine = noDpkg ?? PackageMachine.whyNot();
-for (const why of [noDpkg, noVerify, noMachine]) {
-  if (why !== null) process.stderr.write(`tests of the Debian package are skipped: ${why}\n`);
-}
+provide(SYSTEMD);
+await requireKernel('namespaces', 'nf_tables');
 
 vi.setConfig({ testTimeout: 240_000, hookTimeout: 240_000 });
 
@@ -49,7 +47,6 @@ let deb = '';
 let cluster: EmbeddedCluster;
 
 beforeAll(async () => {
-  if (noDpkg !== null) return;
   for (const name of ['info', 'updates', 'triggers']) {
     mkdirSync(at('var/lib/dpkg', name), { recursive: true });
   }
@@ -59,7 +56,7 @@ beforeAll(async () => {
 });
 
 afterAll(() => {
-  if (noDpkg === null) cluster.down();
+  cluster.down();
   rmSync(place, { recursive: true, force: true });
 });
 
@@ -88,7 +85,7 @@ function words(key: string): readonly string[] {
   return line.split(' ').map((word, i) => (i === 0 ? at(word) : word));
 }
 
-test.skipIf(noDpkg !== null)('it installs, says its version, and is as it was packed', () => {
+test('it installs, says its version, and is as it was packed', () => {
   const before = installed();
   dpkg('--install', deb);
   expect(installed().length).toBeGreaterThan(before.length + 10);
@@ -101,7 +98,7 @@ test.skipIf(noDpkg !== null)('it installs, says its version, and is as it was pa
   expect(dpkg('--verify', 'holdfast')).toBe('');
 });
 
-test.skipIf(noDpkg !== null)('it has the manual with all that it names, and man pages', () => {
+test('it has the manual with all that it names, and man pages', () => {
   // Not the installed files: dpkg on a small system leaves documentation out.
   const all = join(place, 'unpacked');
   execFileSync('dpkg-deb', ['--extract', deb, all]);
@@ -130,61 +127,53 @@ test.skipIf(noDpkg !== null)('it has the manual with all that it names, and man 
   expect(unzipped('man/man7/holdfast-problems.7.gz')).toContain('NO_QUORUM');
 });
 
-test.skipIf(noDpkg !== null || noVerify !== null)(
-  'systemd has nothing to say about its unit',
-  () => {
-    const unit = readFileSync(at(UNIT), 'utf8').replace(/^(Exec\w+=)(?=\/usr)/gm, `$1${root}`);
-    const complaints = (text: string): string => {
-      const path = join(place, 'holdfast.service');
-      writeFileSync(path, text);
-      const { stdout, stderr } = spawnSync('systemd-analyze', ['verify', '--man=no', path], {
-        encoding: 'utf8',
-      });
-      unlinkSync(path);
-      return stdout + stderr;
-    };
-    expect(complaints(unit)).toBe('');
-    expect(complaints(unit.replace('WatchdogSec=', 'WatchdogSeconds='))).toContain(
-      'WatchdogSeconds',
-    );
-  },
-);
+test('systemd has nothing to say about its unit', () => {
+  const unit = readFileSync(at(UNIT), 'utf8').replace(/^(Exec\w+=)(?=\/usr)/gm, `$1${root}`);
+  const complaints = (text: string): string => {
+    const path = join(place, 'holdfast.service');
+    writeFileSync(path, text);
+    const { stdout, stderr } = spawnSync('systemd-analyze', ['verify', '--man=no', path], {
+      encoding: 'utf8',
+    });
+    unlinkSync(path);
+    return stdout + stderr;
+  };
+  expect(complaints(unit)).toBe('');
+  expect(complaints(unit.replace('WatchdogSec=', 'WatchdogSeconds='))).toContain('WatchdogSeconds');
+});
 
-test.skipIf(noDpkg !== null)(
-  'the words of its unit start a daemon, stop it, and clean up',
-  async () => {
-    await cluster.startSan();
-    const socket = new NotifySocket(join(cluster.directory, 'notify'));
-    const [program = '', ...rest] = words('ExecStart');
-    expect(rest).toEqual(['run', '--config', '/etc/holdfast/holdfast.yaml']);
-    let daemon: ChildProcess | null = null;
-    try {
-      daemon = spawn(program, [...cluster.runArguments('node1')], {
-        stdio: 'ignore',
-        env: {
-          ...cluster.environment,
-          NOTIFY_SOCKET: socket.name,
-          RUNTIME_DIRECTORY: cluster.directory,
-        },
-      });
-      await until(() => socket.heard().some((word) => word.startsWith('READY=1')), {
-        what: 'the daemon is ready',
-        limitMs: PATIENCE_MS,
-      });
-      daemon.kill('SIGTERM');
-      expect(await endOf(daemon)).toBe(0);
-      expect(socket.heard()).toContain('STOPPING=1');
-    } finally {
-      daemon?.kill('SIGKILL');
-      socket.close();
-    }
-    const [undo = '', ...file] = words('ExecStopPost');
-    expect(file).toEqual(['--undo', '/run/holdfast/left-over.json']);
-    execFileSync(undo, ['--undo', join(cluster.directory, 'left-over.json')]);
-  },
-);
+test('the words of its unit start a daemon, stop it, and clean up', async () => {
+  await cluster.startSan();
+  const socket = new NotifySocket(join(cluster.directory, 'notify'));
+  const [program = '', ...rest] = words('ExecStart');
+  expect(rest).toEqual(['run', '--config', '/etc/holdfast/holdfast.yaml']);
+  let daemon: ChildProcess | null = null;
+  try {
+    daemon = spawn(program, [...cluster.runArguments('node1')], {
+      stdio: 'ignore',
+      env: {
+        ...cluster.environment,
+        NOTIFY_SOCKET: socket.name,
+        RUNTIME_DIRECTORY: cluster.directory,
+      },
+    });
+    await until(() => socket.heard().some((word) => word.startsWith('READY=1')), {
+      what: 'the daemon is ready',
+      limitMs: PATIENCE_MS,
+    });
+    daemon.kill('SIGTERM');
+    expect(await endOf(daemon)).toBe(0);
+    expect(socket.heard()).toContain('STOPPING=1');
+  } finally {
+    daemon?.kill('SIGKILL');
+    socket.close();
+  }
+  const [undo = '', ...file] = words('ExecStopPost');
+  expect(file).toEqual(['--undo', '/run/holdfast/left-over.json']);
+  execFileSync(undo, ['--undo', join(cluster.directory, 'left-over.json')]);
+});
 
-test.skipIf(noDpkg !== null)('removed, it leaves the data; purged, it leaves nothing', () => {
+test('removed, it leaves the data; purged, it leaves nothing', () => {
   const key = at('var/lib/holdfast/identity.key');
   mkdirSync(at('var/lib/holdfast'), { recursive: true });
   mkdirSync(at('etc/holdfast'), { recursive: true });
@@ -207,7 +196,7 @@ test.skipIf(noDpkg !== null)('removed, it leaves the data; purged, it leaves not
   expect(installed().filter((path) => ![...usual, './var/lib/systemd'].includes(path))).toEqual([]);
 });
 
-describe.skipIf(noMachine !== null)('the service, as its package comes and goes', () => {
+describe('the service, as its package comes and goes', () => {
   const INSTALL = 'dpkg --force-depends --install /holdfast.deb';
   let machine: PackageMachine;
   const service = (): string => machine.service();

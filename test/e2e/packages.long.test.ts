@@ -11,12 +11,12 @@ import { packageVersion } from '../../config/package/bundle.ts';
 import { buildDeb, buildWitnessDeb } from '../../config/package/deb.ts';
 import { buildRpm, buildWitnessRpm } from '../../config/package/rpm.ts';
 import { provide } from '../sandbox/packages.ts';
+import { requireKernel } from '../system/support/kernel.ts';
 import { PackageMachine } from './support/package-machine.ts';
 
 vi.setConfig({ testTimeout: 600_000, hookTimeout: 900_000 });
 
-const whyNot = PackageMachine.whyNot();
-if (whyNot !== null) process.stderr.write(`lintian and rpm are skipped: ${whyNot}\n`);
+await requireKernel('namespaces', 'nf_tables');
 
 /** Fails on an error, and returns the warnings. */
 function lint(deb: string): string {
@@ -27,7 +27,7 @@ function lint(deb: string): string {
   return stdout;
 }
 
-describe.skipIf(whyNot !== null)('the packages', () => {
+describe('the packages', () => {
   let place = '';
   let machine: PackageMachine;
   const options = (version: string) => ({ version, outDirectory: place, compression: 1 });

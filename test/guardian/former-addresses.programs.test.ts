@@ -8,20 +8,21 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, expect, it } from 'vitest';
 import { reportsOf } from '../resources/support/namespaced.ts';
-import { noNetworks } from '../system/support/privilege.ts';
+import { requireKernel } from '../system/support/kernel.ts';
 
 const RUNNER = fileURLToPath(new URL('../contract/former-address-runner.ts', import.meta.url));
 const TIMEOUT_MS = 180_000;
 
+await requireKernel('namespaces', 'nf_tables');
 const directory = mkdtempSync(join(tmpdir(), 'holdfast-former-'));
-const reports = noNetworks === null ? await reportsOf(RUNNER, [directory], TIMEOUT_MS) : [];
+const reports = await reportsOf(RUNNER, [directory], TIMEOUT_MS);
 
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
-it.skipIf(noNetworks !== null)('all ways were tried', () => {
+it('all ways were tried', () => {
   expect(reports).toHaveLength(4);
 });
 
-it.skipIf(noNetworks !== null).each(reports)('$name', ({ error }) => {
+it.each(reports)('$name', ({ error }) => {
   expect(error).toBeNull();
 });

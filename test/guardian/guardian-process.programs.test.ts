@@ -6,7 +6,7 @@ import { guardianArgv } from '../../src/guardian/argv.ts';
 import { monotonicClock } from '../../src/system/clock.ts';
 import { PacketFilter } from '../../src/system/network/packet-filter.ts';
 import type { LongLived } from '../../src/system/process/long-lived.ts';
-import { noNetworks } from '../system/support/privilege.ts';
+import { requireKernel } from '../system/support/kernel.ts';
 import { isAlive, until, untilTime } from '../system/support/until.ts';
 import {
   arm,
@@ -176,28 +176,26 @@ describe('the guardian process', () => {
     expect(ear.heard.length).toBeGreaterThan(0);
   });
 
-  it.skipIf(noNetworks !== null)(
-    'stopped, it cannot keep an address alive: the kernel lets it fall silent',
-    async () => {
-      const guardian = await startGuardian({ ownNetwork: true });
-      const filter = new PacketFilter({ clusterId: 'test-cluster', clock: monotonicClock });
-      const isLive = () => {
-        const element = `get element inet ${filter.table} live4 { 192.0.2.9 }`;
-        const argv = ['-t', String(guardian.pid), '--net', 'nft', element];
-        return spawnSync('nsenter', argv, { timeout: 20_000 }).status === 0;
-      };
-      let serveUntilMs = 0;
-      // On a busy machine the filter gives up opening an address; the daemon then asks again, as here.
-      for (let requestId = 1; serveUntilMs === 0 || !isLive(); requestId += 1) {
-        serveUntilMs = monotonicClock.now() + 4_000;
-        guardian.send(arm({ requestId, serveUntilMs, addresses: ['192.0.2.9/24'] }));
-        await guardian.armed(requestId);
-      }
-      process.kill(guardian.pid, 'SIGSTOP');
-      await until('the address is silent', () => !isLive());
-      // Early is safe, and a busy machine may correct by some milliseconds; at once would be wrong.
-      expect(monotonicClock.now()).toBeGreaterThan(serveUntilMs - 1_000);
-      process.kill(guardian.pid, 'SIGCONT');
-    },
-  );
+  it('stopped, it cannot keep an address alive: the kernel lets it fall silent', async () => {
+    await requireKernel('namespaces', 'nf_tables');
+    const guardian = await startGuardian({ ownNetwork: true });
+    const filter = new PacketFilter({ clusterId: 'test-cluster', clock: monotonicClock });
+    const isLive = () => {
+      const element = `get element inet ${filter.table} live4 { 192.0.2.9 }`;
+      const argv = ['-t', String(guardian.pid), '--net', 'nft', element];
+      return spawnSync('nsenter', argv, { timeout: 20_000 }).status === 0;
+    };
+    let serveUntilMs = 0;
+    // On a busy machine the filter gives up opening an address; the daemon then asks again, as here.
+    for (let requestId = 1; serveUntilMs === 0 || !isLive(); requestId += 1) {
+      serveUntilMs = monotonicClock.now() + 4_000;
+      guardian.send(arm({ requestId, serveUntilMs, addresses: ['192.0.2.9/24'] }));
+      await guardian.armed(requestId);
+    }
+    process.kill(guardian.pid, 'SIGSTOP');
+    await until('the address is silent', () => !isLive());
+    // Early is safe, and a busy machine may correct by some milliseconds; at once would be wrong.
+    expect(monotonicClock.now()).toBeGreaterThan(serveUntilMs - 1_000);
+    process.kill(guardian.pid, 'SIGCONT');
+  });
 });

@@ -8,7 +8,7 @@ import { accessOf, OPEN, socketRights } from '../../src/operator/access.ts';
 import { authorOf } from '../../src/operator/author.ts';
 import { createOperatorServer } from '../../src/operator/server.ts';
 import { groupId } from '../../src/system/host/accounts.ts';
-import { askAs, isRoot, type Request } from './as-another.ts';
+import { askAs, type Request } from './as-another.ts';
 import { FakeDaemon } from './fake-daemon.ts';
 import { ask } from './unix-client.ts';
 
@@ -64,9 +64,7 @@ describe('groups of the machine', () => {
   });
 });
 
-if (!isRoot) console.log('access of other users: not tested, only root can become another user');
-
-describe.runIf(isRoot)('other users', () => {
+describe('other users', () => {
   it('cannot take the connections of root', async () => {
     const directory = mkdtempSync(join(tmpdir(), 'holdfast-access-'));
     chmodSync(directory, 0o755);

@@ -13,8 +13,6 @@ export type Request = {
 };
 export type Told = { readonly status: number; readonly text: string };
 
-export const isRoot = process.getuid?.() === 0;
-
 const SCRIPT = `
 const { request } = require('node:http');
 const ask = ({ socketPath, method, path, headers = {}, until }) => new Promise((resolve) => {

@@ -23,7 +23,6 @@ import { freePorts } from '../mesh/support/free-ports.ts';
 import { Libp2pCluster } from '../mesh/support/libp2p-cluster.ts';
 import { MemoryCluster } from '../node/memory-cluster.ts';
 import { silentLogger } from '../observability/silent-logger.ts';
-import { isRoot } from './as-another.ts';
 import { FakeDaemon } from './fake-daemon.ts';
 import { sendBytes, until } from './unix-client.ts';
 
@@ -114,17 +113,15 @@ async function anOperatorSocket(daemon = new FakeDaemon(), requestLimitMs = 1) {
   return { path };
 }
 
-if (!isRoot) console.log('bursts of other users: not tested, only root can become another user');
-
 describe('the operator socket', { timeout: LIMIT_MS }, () => {
-  it.runIf(isRoot)('parses nothing of a user without rights, and tells why', async () => {
+  it('parses nothing of a user without rights, and tells why', async () => {
     const parsed = parsedRequests();
     const answers = await burst(await anOperatorSocket(), pipelined('GET /v1/status'), 7_777);
     expect([countOf(answers, 403), parsed.all]).toEqual([CONNECTIONS, 0]);
     expect(answers).toContain('NOT_PERMITTED');
   });
 
-  it.runIf(isRoot).each([
+  it.each([
     ['questions', pipelined('GET /v1/status'), 200],
     ['orders', pipelined('POST /v1/arm', '{}'), 403],
   ])('takes the %s of a reader one in each turn', async (_what, bytes, status) => {

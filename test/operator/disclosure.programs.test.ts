@@ -17,7 +17,7 @@ import { createOperatorServer, type OperatorServer } from '../../src/operator/se
 import { type Basis, whatIf } from '../../src/what-if/what-if.ts';
 import { groupNamed, MemoryCluster } from '../node/memory-cluster.ts';
 import { aVolume } from '../volume/a-volume.ts';
-import { askAs, isRoot, type Request } from './as-another.ts';
+import { askAs, type Request } from './as-another.ts';
 
 const SECRET = 'hunter2';
 const ADMINS = 5_001;
@@ -101,9 +101,7 @@ const GETS: readonly Request[] = [
   },
 ];
 
-if (!isRoot) console.log('who sees secrets: not tested, only root can become another user');
-
-describe.runIf(isRoot)('the values of parameters', () => {
+describe('the values of parameters', () => {
   const shownTo = async (gid: number): Promise<readonly string[]> => {
     const told = await askAs({ uid: gid, gid }, socketPath, GETS);
     expect(told.map(({ status }) => status)).toEqual(GETS.map(() => 200));

@@ -7,17 +7,14 @@ import type { Parameter } from '../../src/cluster/definition.ts';
 import type { ActionContext, Outcome } from '../../src/resources/agent.ts';
 import { ApplicationAgent } from '../../src/resources/agents/application.ts';
 import { monotonicClock as clock } from '../../src/system/clock.ts';
-import { cgroupBase } from '../../src/system/process/cgroup.ts';
 import { killGroup } from '../../src/system/process/process.ts';
+import { requireKernel } from '../system/support/kernel.ts';
 import { isAlive, until } from '../system/support/until.ts';
 import { contextOf, resource } from './support/definitions.ts';
 
 const calm = new AbortController().signal;
 const root = mkdtempSync(join(tmpdir(), 'holdfast-scripts-'));
-const noCgroups = (await cgroupBase()) === null;
-if (noCgroups) process.stderr.write('background applications are not tested: no control groups\n');
-const notRoot = process.getuid?.() !== 0;
-if (notRoot) process.stderr.write('other users are not tested: needs root\n');
+await requireKernel('control groups v2');
 
 let directory = '';
 let agent: ApplicationAgent;
@@ -129,23 +126,20 @@ describe('an application with commands of its own', () => {
   const background = (parameters: Readonly<Record<string, Parameter>> = {}) =>
     app({ start: ['sh', '-c', daemon], readiness: runs, ...parameters });
 
-  it.skipIf(noCgroups)(
-    'runs in the background, is monitored, and its end is told at once',
-    async () => {
-      const definition = background();
-      expect(await agent.start(definition, told({}))).toMatchObject({ status: 0 });
-      expect(await agent.monitor(definition, told({}))).toMatchObject({ status: 0 });
-      expect(await agent.fitness(definition, told({}))).toMatchObject({ code: 'RESOURCE_HELD' });
-      const heard: Outcome[] = [];
-      agent.watch(definition, told({}), (outcome) => heard.push(outcome));
-      process.kill(Number(read('pid')[0]), 'SIGKILL');
-      await until('its end is told', () => heard.length > 0);
-      expect(heard).toMatchObject([{ status: 7, code: 'APPLICATION_EXITED' }]);
-      expect(await agent.monitor(definition, told({}))).toMatchObject({ status: 7 });
-    },
-  );
+  it('runs in the background, is monitored, and its end is told at once', async () => {
+    const definition = background();
+    expect(await agent.start(definition, told({}))).toMatchObject({ status: 0 });
+    expect(await agent.monitor(definition, told({}))).toMatchObject({ status: 0 });
+    expect(await agent.fitness(definition, told({}))).toMatchObject({ code: 'RESOURCE_HELD' });
+    const heard: Outcome[] = [];
+    agent.watch(definition, told({}), (outcome) => heard.push(outcome));
+    process.kill(Number(read('pid')[0]), 'SIGKILL');
+    await until('its end is told', () => heard.length > 0);
+    expect(heard).toMatchObject([{ status: 7, code: 'APPLICATION_EXITED' }]);
+    expect(await agent.monitor(definition, told({}))).toMatchObject({ status: 7 });
+  });
 
-  it.skipIf(noCgroups)('is ended by its stop command, which is told why as well', async () => {
+  it('is ended by its stop command, which is told why as well', async () => {
     const stop = ['sh', '-c', `${tells('stop')[2]}; kill $(cat pid)`];
     const definition = background({ stop });
     await agent.start(definition, told({ reason: 'move' }));
@@ -158,26 +152,23 @@ describe('an application with commands of its own', () => {
     expect(isAlive(Number(read('pid')[0]))).toBe(false);
   });
 
-  it.skipIf(noCgroups)(
-    'is ended all the same when its stop command hangs, and that is told',
-    async () => {
-      const definition = { ...background({ stop: ['sleep', '600'] }), stopTimeoutMs: 1_000 };
-      await agent.start(definition, told({}));
-      const outcome = await agent.stop(definition, told({}));
-      expect(outcome.status).toBe(0);
-      expect(outcome.detail).toContain('sleep took longer than 1000 ms');
-      expect(isAlive(Number(read('pid')[0]))).toBe(false);
-    },
-  );
+  it('is ended all the same when its stop command hangs, and that is told', async () => {
+    const definition = { ...background({ stop: ['sleep', '600'] }), stopTimeoutMs: 1_000 };
+    await agent.start(definition, told({}));
+    const outcome = await agent.stop(definition, told({}));
+    expect(outcome.status).toBe(0);
+    expect(outcome.detail).toContain('sleep took longer than 1000 ms');
+    expect(isAlive(Number(read('pid')[0]))).toBe(false);
+  });
 
-  it.skipIf(noCgroups)('whose start command fails did not start', async () => {
+  it('whose start command fails did not start', async () => {
     const definition = background({ start: ['sh', '-c', 'exit 9'] });
     const outcome = await agent.start(definition, told({}));
     expect(outcome).toMatchObject({ status: 7, code: 'APPLICATION_EXITED' });
     expect(outcome.detail).toContain('status 9');
   });
 
-  it.skipIf(noCgroups)('that leaves no process is pointed to the type `steps`', async () => {
+  it('that leaves no process is pointed to the type `steps`', async () => {
     const outcome = await agent.start(app({ start: ['true'] }), told({}));
     expect(outcome).toMatchObject({ status: 7, detail: expect.stringContaining('`steps`') });
   });
@@ -192,7 +183,7 @@ describe('an application with commands of its own', () => {
     expect(read('story')).toEqual(['fast']);
   });
 
-  it.skipIf(notRoot)('runs in the name of its user, and an unknown one is refused', async () => {
+  it('runs in the name of its user, and an unknown one is refused', async () => {
     const definition = app({ command: ['sh', '-c', 'id -un >&2; exec sleep 600'], user: 'nobody' });
     await agent.start(definition, told({}));
     await until('it has told', () => read(`db/${definition.name}.log`).includes('nobody'));
@@ -201,7 +192,7 @@ describe('an application with commands of its own', () => {
   });
 });
 
-it.skipIf(notRoot)('a program that is not there is named, also where a user is', async () => {
+it('a program that is not there is named, also where a user is', async () => {
   const missing = app({ command: ['/usr/bin/no-such-program'], user: 'nobody' });
   expect(await agent.start(missing, told({}))).toMatchObject({ code: 'COMMAND_NOT_FOUND' });
 });
@@ -226,7 +217,7 @@ describe('a monitor of an application', () => {
   });
 });
 
-describe.skipIf(noCgroups).each(['command', 'start'])('a `%s` that forks', (key) => {
+describe.each(['command', 'start'])('a `%s` that forks', (key) => {
   /** A main process with one worker. It notes whether the worker outlived the stop signal. */
   const MAIN = `sleep 600 & echo $! > worker; trap 'kill -0 $! && echo in order > story; exit' TERM
     while [ -e /proc/$1 ]; do sleep 0.01; done; echo $$ > pid; wait`;

@@ -2,23 +2,22 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import type { Parameter } from '../../src/cluster/definition.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
 import type { Outcome } from '../../src/resources/agent.ts';
 import { ApplicationAgent } from '../../src/resources/agents/application.ts';
 import { monotonicClock as clock } from '../../src/system/clock.ts';
 import { PacketFilter } from '../../src/system/network/packet-filter.ts';
-import { cgroupBase } from '../../src/system/process/cgroup.ts';
 import { undo } from '../../src/system/undo.ts';
 import { type AgentLab, RESOURCE_AGENT_CONTRACT, reset } from '../contract/resource-agent.ts';
+import { requireKernel } from '../system/support/kernel.ts';
 import { isAlive, until } from '../system/support/until.ts';
 import { contextOf, resource } from './support/definitions.ts';
 
 const calm = new AbortController().signal;
 const context = contextOf();
-const base = await cgroupBase();
-if (base === null) process.stderr.write('control groups are not tested: none is writable here\n');
+await requireKernel('control groups v2');
 
 /** An address of this process alone: whatever else runs takes its ports elsewhere. */
 const host = `127.77.${(process.pid >> 8) & 255}.${1 + (process.pid & 127)}`;
@@ -51,14 +50,14 @@ const listener = `
   setTimeout(() => require('net').createServer(greet).listen(${0}, '${host}'), 100);
 `;
 
+const logPath = () => join(directory, 'db', `app-${process.pid}.log`);
+const log = () => readFileSync(logPath(), 'utf8');
+
 describe.each([
   ['in a control group', true],
   ['in a process group', false],
 ])('an application %s', (_, cgroups) => {
-  const skip = cgroups && base === null;
   let agent: ApplicationAgent;
-  const logPath = () => join(directory, 'db', `app-${process.pid}.log`);
-  const log = () => readFileSync(logPath(), 'utf8');
   const definitions: ReturnType<typeof application>[] = [];
   const make = (...args: Parameters<typeof application>) => {
     rmSync(join(directory, 'db', `app-${process.pid}.log`), { force: true });
@@ -72,7 +71,7 @@ describe.each([
     for (const definition of definitions.splice(0)) await agent.kill(definition, context);
   });
 
-  it.skipIf(skip).each(RESOURCE_AGENT_CONTRACT)('$name', async (clause) => {
+  it.each(RESOURCE_AGENT_CONTRACT)('$name', async (clause) => {
     const definition = make({ command: ['sleep', '600'] });
     const filter = new PacketFilter({ clusterId: 'none', clock });
     const lab: AgentLab = {
@@ -88,7 +87,7 @@ describe.each([
     await clause.run(lab);
   });
 
-  it.skipIf(skip)('is started only when it answers, and is told why and where', async () => {
+  it('is started only when it answers, and is told why and where', async () => {
     const definition = make({
       command: [process.execPath, '-e', listener.replace('0', String(port))],
       environment: ['COLOUR=blue'],
@@ -111,7 +110,7 @@ describe.each([
     });
   });
 
-  it.skipIf(skip)('that ends before it answers did not start', async () => {
+  it('that ends before it answers did not start', async () => {
     const definition = make({
       command: ['sh', '-c', 'echo no such table >&2; exit 3'],
       readiness: ['tcp', `${host}:${NOBODY}`],
@@ -122,7 +121,7 @@ describe.each([
     expect(log()).toContain('no such table');
   });
 
-  it.skipIf(skip)('that never answers is reported within its start timeout', async () => {
+  it('that never answers is reported within its start timeout', async () => {
     const definition = {
       ...make({ command: ['sleep', '600'], readiness: ['tcp', `${host}:${NOBODY}`] }),
       startTimeoutMs: 500,
@@ -133,7 +132,7 @@ describe.each([
     });
   });
 
-  it.skipIf(skip)('that ends by itself is noticed at once', async () => {
+  it('that ends by itself is noticed at once', async () => {
     const definition = make({ command: ['sleep', '600'] });
     await agent.start(definition, context);
     const heard: Outcome[] = [];
@@ -147,7 +146,7 @@ describe.each([
     expect(heard).toMatchObject([{ status: 7, code: 'APPLICATION_EXITED' }]);
   });
 
-  it.skipIf(skip)('that is stopped is no news', async () => {
+  it('that is stopped is no news', async () => {
     const definition = make({ command: ['sleep', '600'] });
     await agent.start(definition, context);
     const heard: Outcome[] = [];
@@ -156,7 +155,7 @@ describe.each([
     expect(heard).toEqual([]);
   });
 
-  it.skipIf(skip)('that does not obey is killed with its children', async () => {
+  it('that does not obey is killed with its children', async () => {
     const script = 'trap "" TERM; sleep 600 & echo $! $$; while :; do wait; done';
     const definition = make({ command: ['sh', '-c', script] }, 1_000);
     await agent.start(definition, context);
@@ -167,7 +166,7 @@ describe.each([
     for (const pid of pids) expect(isAlive(pid)).toBe(false);
   });
 
-  describe.skipIf(skip)('with prestart', () => {
+  describe('with prestart', () => {
     const waiter = 'echo loaded; read word || { echo unwanted; exit 1; }; echo "$word"; sleep 600';
     const early = (program = waiter) =>
       make({ command: ['sh', '-c', program], prestart: true }, 5_000);
@@ -234,16 +233,7 @@ describe.each([
     });
   });
 
-  it.skipIf(!cgroups || skip)('cannot hide a child in a session of its own', async () => {
-    const definition = make({ command: ['sh', '-c', 'setsid sleep 600 & echo $!; wait'] });
-    await agent.start(definition, context);
-    await until('it has told the child', () => /\d+\n/.test(log()));
-    const child = Number(log());
-    await agent.kill(definition, context);
-    expect(isAlive(child)).toBe(false);
-  });
-
-  it.skipIf(skip)('suspended, it does nothing at all until it is resumed', async () => {
+  it('suspended, it does nothing at all until it is resumed', async () => {
     const definition = make({ command: ['sh', '-c', 'while :; do echo tick; sleep 0.01; done'] });
     await agent.start(definition, context);
     await until('it ticks', () => log().length > 0);
@@ -261,10 +251,22 @@ describe.each([
     await until('it ticks again', () => log().length > still);
   });
 
-  it.skipIf(skip)('whose program does not exist is a clear refusal', async () => {
+  it('whose program does not exist is a clear refusal', async () => {
     const definition = make({ command: ['/no/such/program'] });
     const outcome = await agent.start(definition, context);
     expect(outcome.code).toBe('COMMAND_NOT_FOUND');
     expect(outcome.status).not.toBe(0);
   });
+});
+
+it('an application in a control group cannot hide a child in a session of its own', async () => {
+  const agent = new ApplicationAgent({ clock, logDirectory: directory, cgroups: true });
+  const definition = application({ command: ['sh', '-c', 'setsid sleep 600 & echo $!; wait'] });
+  rmSync(logPath(), { force: true });
+  onTestFinished(async () => void (await agent.kill(definition, context)));
+  await agent.start(definition, context);
+  await until('it has told the child', () => /\d+\n/.test(log()));
+  const child = Number(log());
+  await agent.kill(definition, context);
+  expect(isAlive(child)).toBe(false);
 });

@@ -2,7 +2,7 @@
  * Programs as operators really have them: they talk without end, leave children behind, go into the
  * background, or have a log that nobody can write. None of it may cost a service that runs.
  */
-import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, truncateSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, statSync, truncateSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -11,7 +11,7 @@ import type { Parameter } from '../../src/cluster/definition.ts';
 import { ApplicationAgent } from '../../src/resources/agents/application.ts';
 import { monotonicClock as clock } from '../../src/system/clock.ts';
 import { boundLog } from '../../src/system/process/program-log.ts';
-import { noNetworks } from '../system/support/privilege.ts';
+import { requireKernel } from '../system/support/kernel.ts';
 import { isAlive, until } from '../system/support/until.ts';
 import { contextOf, resource } from './support/definitions.ts';
 import { reportsOf } from './support/namespaced.ts';
@@ -21,13 +21,12 @@ const FULL = fileURLToPath(new URL('../contract/full-log-runner.ts', import.meta
 const TIMEOUT_MS = 60_000;
 const TOO_LONG_BYTES = 65 * 1024 * 1024;
 
+await requireKernel('namespaces', 'nf_tables', 'FUSE');
 const directory = mkdtempSync(join(tmpdir(), 'holdfast-bad-'));
 const agent = new ApplicationAgent({ clock, logDirectory: directory });
 const context = contextOf();
-const noHungPlace = noNetworks ?? (existsSync('/dev/fuse') ? null : 'there is no FUSE');
-if (noHungPlace !== null) process.stderr.write(`hung places are not tested: ${noHungPlace}\n`);
-const hung = noHungPlace === null ? await reportsOf(HUNG, [directory], TIMEOUT_MS) : [];
-const full = noNetworks === null ? await reportsOf(FULL, [directory], TIMEOUT_MS) : [];
+const hung = await reportsOf(HUNG, [directory], TIMEOUT_MS);
+const full = await reportsOf(FULL, [directory], TIMEOUT_MS);
 
 const app = (parameters: Readonly<Record<string, Parameter>>) =>
   resource('application', { command: ['sleep', '600'], directory, ...parameters });
@@ -128,7 +127,7 @@ describe('a program', () => {
   });
 });
 
-describe.skipIf(noHungPlace !== null)('programs on a file server that has gone', () => {
+describe('programs on a file server that has gone', () => {
   it('were tried', () => {
     expect(hung.length).toBeGreaterThan(2);
   });
@@ -138,7 +137,7 @@ describe.skipIf(noHungPlace !== null)('programs on a file server that has gone',
   });
 });
 
-describe.skipIf(noNetworks !== null)('a log on a full disk', () => {
+describe('a log on a full disk', () => {
   it('was tried', () => expect(full).toHaveLength(1));
 
   it.each(full)('$name', ({ error }) => {

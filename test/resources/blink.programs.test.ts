@@ -3,13 +3,14 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { noNetworks } from '../system/support/privilege.ts';
+import { requireKernel } from '../system/support/kernel.ts';
 import { detachLoops, reportsOf } from './support/namespaced.ts';
 
 const RUNNER = join(import.meta.dirname, '../contract/blink-runner.ts');
 const timeout = 200_000;
 
-it.skipIf(noNetworks !== null)('what has vanished is put back', { timeout }, async () => {
+it('what has vanished is put back', { timeout }, async () => {
+  await requireKernel('namespaces', 'nf_tables');
   const directory = mkdtempSync(join(tmpdir(), 'holdfast-blink-'));
   onTestFinished(() => {
     detachLoops(directory);

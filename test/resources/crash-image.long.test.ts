@@ -7,26 +7,26 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
-import { noNetworks } from '../system/support/privilege.ts';
-import { noCrashImages } from './support/crash-stage.ts';
-import { whyNoPostgres } from './support/database.ts';
+import { POSTGRESQL } from '../sandbox/needs.ts';
+import { provide } from '../sandbox/packages.ts';
+import { requireKernel } from '../system/support/kernel.ts';
 import { detachLoops, reportsOf } from './support/namespaced.ts';
 
 const RUNNER = fileURLToPath(new URL('../contract/crash-runner.ts', import.meta.url));
 const TIMEOUT_MS = 300_000;
 
-const reason = noNetworks ?? noCrashImages() ?? whyNoPostgres();
-if (reason !== null) process.stderr.write(`crash images are not tested: ${reason}\n`);
+provide(POSTGRESQL);
+await requireKernel('namespaces', 'Btrfs');
 const directory = mkdtempSync(join(tmpdir(), 'holdfast-crash-'));
 chmodSync(directory, 0o755);
-const reports = reason === null ? await reportsOf(RUNNER, [directory], TIMEOUT_MS) : [];
+const reports = await reportsOf(RUNNER, [directory], TIMEOUT_MS);
 
 afterAll(() => {
-  if (reason === null) detachLoops(directory);
+  detachLoops(directory);
   rmSync(directory, { recursive: true, force: true });
 });
 
-describe.skipIf(reason !== null)('on the image of a disk as a power loss leaves it', () => {
+describe('on the image of a disk as a power loss leaves it', () => {
   it('something was tried', () => {
     expect(reports.length).toBeGreaterThan(0);
   });

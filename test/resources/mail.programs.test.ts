@@ -4,26 +4,26 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
-import { noNetworks } from '../system/support/privilege.ts';
-import { noCrashImages } from './support/crash-stage.ts';
-import { whyNoMailServer } from './support/mail-server.ts';
+import { MAIL_SERVER } from '../sandbox/needs.ts';
+import { provide } from '../sandbox/packages.ts';
+import { requireKernel } from '../system/support/kernel.ts';
 import { detachLoops, reportsOf } from './support/namespaced.ts';
 
 const RUNNER = fileURLToPath(new URL('../contract/mail-runner.ts', import.meta.url));
 const TIMEOUT_MS = 120_000;
 
-const reason = noNetworks ?? noCrashImages() ?? whyNoMailServer();
-if (reason !== null) process.stderr.write(`the mail server is not tested: ${reason}\n`);
+provide(MAIL_SERVER);
+await requireKernel('namespaces', 'Btrfs');
 const directory = mkdtempSync(join(tmpdir(), 'holdfast-mail-'));
 chmodSync(directory, 0o755);
-const reports = reason === null ? await reportsOf(RUNNER, [directory], TIMEOUT_MS) : [];
+const reports = await reportsOf(RUNNER, [directory], TIMEOUT_MS);
 
 afterAll(() => {
-  if (reason === null) detachLoops(directory);
+  detachLoops(directory);
   rmSync(directory, { recursive: true, force: true });
 });
 
-describe.skipIf(reason !== null)('a mail server whose owner loses its power', () => {
+describe('a mail server whose owner loses its power', () => {
   it('was tried, and so was the control', () => {
     expect(reports).toHaveLength(2);
   });

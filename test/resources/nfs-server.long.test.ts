@@ -2,17 +2,14 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { ClauseReport } from '../contract/report-line.ts';
 import { type Guest, KernelLab, repositoryRoot } from '../lab/kernel/index.ts';
-import { whyNotInstalled } from '../system/support/debian.ts';
+import { provide } from '../sandbox/packages.ts';
 
 const RUNNER = `${repositoryRoot}/test/contract/nfs-runner.ts`;
 const PATIENCE_MS = 300_000;
-const reason = whyNotInstalled({
-  file: '/usr/sbin/rpc.nfsd',
-  packages: ['nfs-kernel-server'],
-});
-if (reason !== null) process.stderr.write(`the NFS server is not tested: ${reason}\n`);
 
-describe.skipIf(reason !== null)("an export of the kernel's own NFS server", () => {
+provide({ 'rpc.nfsd': 'nfs-kernel-server' });
+
+describe("an export of the kernel's own NFS server", () => {
   const lab = new KernelLab();
   let guest: Guest;
 

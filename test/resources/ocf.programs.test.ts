@@ -20,18 +20,19 @@ import { outcomeOfStatus } from '../../src/resources/agents/ocf/status.ts';
 import { instanceOf, OcfAgent } from '../../src/resources/agents/ocf.ts';
 import { monotonicClock as clock } from '../../src/system/clock.ts';
 import { PacketFilter } from '../../src/system/network/packet-filter.ts';
-import { cgroupBase } from '../../src/system/process/cgroup.ts';
 import { undo } from '../../src/system/undo.ts';
 import { RESOURCE_AGENT_CONTRACT, reset } from '../contract/resource-agent.ts';
+import { OCF_AGENTS } from '../sandbox/needs.ts';
+import { provide } from '../sandbox/packages.ts';
+import { requireKernel } from '../system/support/kernel.ts';
 import { isAlive, until } from '../system/support/until.ts';
 import { contextOf, resource } from './support/definitions.ts';
 
 const calm = new AbortController().signal;
 const HEARTBEAT = '/usr/lib/ocf/resource.d/heartbeat';
-const notInstalled = !existsSync(`${HEARTBEAT}/Dummy`);
-if (notInstalled) process.stderr.write('agents of resource-agents are not tested: not installed\n');
-const noCgroups = (await cgroupBase()) === null;
-if (noCgroups) process.stderr.write('freezing OCF agents is not tested: no control groups\n');
+
+provide(OCF_AGENTS);
+await requireKernel('control groups v2');
 
 const root = mkdtempSync(join(tmpdir(), 'holdfast-ocf-'));
 afterAll(() => rmSync(root, { recursive: true }));
@@ -218,7 +219,7 @@ describe('an OCF agent', () => {
     expect(outcome).toMatchObject({ code: 'RESOURCE_HELD' });
   });
 
-  it.skipIf(noCgroups)('is frozen with what it started, and killed with it', async () => {
+  it('is frozen with what it started, and killed with it', async () => {
     const definition = define();
     await agent.start(definition, context);
     const pid = Number(readFileSync(`${state}.pid`, 'utf8'));
@@ -318,7 +319,7 @@ describe('exit statuses', () => {
   });
 });
 
-describe.skipIf(notInstalled)('the package resource-agents', () => {
+describe('the package resource-agents', () => {
   it('says of all its agents what can be read here', async () => {
     const names = readdirSync(HEARTBEAT).filter((name) => !name.startsWith('.'));
     const unread: string[] = [];

@@ -1,17 +1,17 @@
 /** Debian's PostgreSQL and MariaDB are killed after many writes. Their next start reports its recovery. */
 import { dirname } from 'node:path';
 import { expect, it } from 'vitest';
-import { whyNotInstalled } from '../system/support/debian.ts';
-import { POSTGRES, whyNoPostgres } from './support/database.ts';
+import { POSTGRESQL } from '../sandbox/needs.ts';
+import { provide } from '../sandbox/packages.ts';
+import { POSTGRES } from './support/database.ts';
 import { must } from './support/shell.ts';
 import { slowProgram } from './support/slow-program.ts';
 
-const MARIADB = { file: '/usr/sbin/mariadbd', packages: ['mariadb-server'] };
 const DATABASES = [
   {
     progress: 'postgresql',
     user: 'postgres',
-    whyNot: whyNoPostgres,
+    needs: POSTGRESQL,
     create: 'initdb --no-sync data',
     serve: 'postgres -D data -h "" -k $PWD -c max_wal_size=4GB -c logging_collector=on',
     ask: 'psql -h $PWD -U postgres -c',
@@ -21,7 +21,7 @@ const DATABASES = [
   {
     progress: 'mariadb',
     user: 'mysql',
-    whyNot: () => whyNotInstalled(MARIADB),
+    needs: { mariadbd: 'mariadb-server' },
     create:
       'mariadb-install-db --no-defaults --datadir=$PWD/data --auth-root-authentication-method=normal',
     serve:
@@ -33,29 +33,24 @@ const DATABASES = [
   },
 ];
 
-it.for(DATABASES)(
-  '$progress says how far it has come',
-  { timeout: 300_000 },
-  async (database, { skip }) => {
-    const { progress, user, whyNot, create, serve, ask, write, says } = database;
-    const reason = whyNot();
-    if (reason !== null) skip(reason);
-    const { directory, heard, act } = slowProgram(
-      {
-        progress,
-        user,
-        environment: [`PATH=${dirname(POSTGRES)}:/usr/sbin:/usr/bin`],
-        recover: ['sh', '-c', `rm -f data/postmaster.pid .s.*; test -e data || ${create}`],
-        command: ['sh', '-c', `exec ${serve}`],
-        readiness: ['command', 'sh', '-c', `${ask} 'select 1'`],
-      },
-      { startTimeoutMs: 100_000 },
-    );
-    expect(await act('start')).toMatchObject({ status: 0, detail: '' });
-    must('sh', '-c', `cd ${directory} && ${ask} '${write}'`);
-    await act('kill');
-    heard.length = 0;
-    expect(await act('start')).toMatchObject({ status: 0, detail: '' });
-    expect(heard).toContainEqual(expect.stringMatching(says));
-  },
-);
+it.for(DATABASES)('$progress says how far it has come', async (database) => {
+  const { progress, user, needs, create, serve, ask, write, says } = database;
+  provide(needs);
+  const { directory, heard, act } = slowProgram(
+    {
+      progress,
+      user,
+      environment: [`PATH=${dirname(POSTGRES)}:/usr/sbin:/usr/bin`],
+      recover: ['sh', '-c', `rm -f data/postmaster.pid .s.*; test -e data || ${create}`],
+      command: ['sh', '-c', `exec ${serve}`],
+      readiness: ['command', 'sh', '-c', `${ask} 'select 1'`],
+    },
+    { startTimeoutMs: 100_000 },
+  );
+  expect(await act('start')).toMatchObject({ status: 0, detail: '' });
+  must('sh', '-c', `cd ${directory} && ${ask} '${write}'`);
+  await act('kill');
+  heard.length = 0;
+  expect(await act('start')).toMatchObject({ status: 0, detail: '' });
+  expect(heard).toContainEqual(expect.stringMatching(says));
+});

@@ -7,21 +7,22 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
-import { noNetworks } from '../system/support/privilege.ts';
+import { requireKernel } from '../system/support/kernel.ts';
 import { detachLoops, reportsOf } from './support/namespaced.ts';
 
 const RUNNER = fileURLToPath(new URL('../contract/resource-agent-runner.ts', import.meta.url));
 const TIMEOUT_MS = 300_000;
 
+await requireKernel('namespaces', 'nf_tables', 'XFS', 'Btrfs');
 const directory = mkdtempSync(join(tmpdir(), 'holdfast-agents-'));
-const reports = noNetworks === null ? await reportsOf(RUNNER, [directory], TIMEOUT_MS) : [];
+const reports = await reportsOf(RUNNER, [directory], TIMEOUT_MS);
 
 afterAll(() => {
-  if (noNetworks === null) detachLoops(directory);
+  detachLoops(directory);
   rmSync(directory, { recursive: true, force: true });
 });
 
-describe.skipIf(noNetworks !== null)('agents on real devices', () => {
+describe('agents on real devices', () => {
   it('were all asked', () => {
     expect(reports.length).toBeGreaterThan(80);
   });

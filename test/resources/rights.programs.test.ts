@@ -15,9 +15,6 @@ const NONE = '0000000000000000';
 /** The last one lets it read this checkout, wherever that lies. */
 const RIGHTS = ['net_admin', 'sys_rawio', 'dac_read_search'];
 
-const isRoot = process.getuid?.() === 0;
-if (!isRoot) process.stderr.write('rights of applications are not tested: needs root\n');
-
 let directory = '';
 beforeEach(() => {
   directory = mkdtempSync(join(tmpdir(), 'holdfast-rights-'));
@@ -38,7 +35,7 @@ function programsUnder(rights: readonly string[], ...user: readonly string[]) {
   });
 }
 
-describe.skipIf(!isRoot)('an application of a daemon that is not root', () => {
+describe('an application of a daemon that is not root', () => {
   it('has none of its rights, and neither has any other program of the resource', () => {
     const programs = programsUnder(RIGHTS);
     expect(programs.map(({ name }) => name)).toHaveLength(10);

@@ -6,11 +6,10 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { OK } from '../../src/resources/agent.ts';
 import { ApplicationAgent } from '../../src/resources/agents/application.ts';
 import { monotonicClock as clock } from '../../src/system/clock.ts';
-import { cgroupBase } from '../../src/system/process/cgroup.ts';
+import { requireKernel } from '../system/support/kernel.ts';
 import { contextOf, resource } from './support/definitions.ts';
 
-const noCgroups = (await cgroupBase()) === null;
-if (noCgroups) process.stderr.write('children of a wrapper are not tested: no control groups\n');
+await requireKernel('control groups v2');
 
 async function stop(onSignal: string, stopTimeoutMs: number) {
   const directory = mkdtempSync(join(tmpdir(), 'holdfast-stragglers-'));
@@ -30,7 +29,7 @@ async function stop(onSignal: string, stopTimeoutMs: number) {
   };
 }
 
-describe.skipIf(noCgroups)('the stop of a wrapper', () => {
+describe('the stop of a wrapper', () => {
   it('lets the child save its data', async () => {
     expect(await stop('sleep 0.3; : > saved; exit', 20_000)).toEqual({ ...OK, saved: true });
   });

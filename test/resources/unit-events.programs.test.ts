@@ -11,13 +11,13 @@ import { SystemdAgent } from '../../src/resources/agents/systemd.ts';
 import { monotonicClock as clock } from '../../src/system/clock.ts';
 import { objectPathOf, watchUnit } from '../../src/system/host/unit-events.ts';
 import { type LongLived, startLongLived } from '../../src/system/process/long-lived.ts';
+import { SYSTEMD } from '../sandbox/needs.ts';
+import { provide } from '../sandbox/packages.ts';
 import { until } from '../system/support/until.ts';
 import { contextOf, resource } from './support/definitions.ts';
 import { must, works } from './support/shell.ts';
 
-const missing = ['dbus-daemon', 'busctl'].filter((name) => !existsSync(`/usr/bin/${name}`));
-const reason = missing.length === 0 ? null : `${missing.join(', ')} not installed`;
-if (reason !== null) process.stderr.write(`units on D-Bus are not tested: ${reason}\n`);
+provide(SYSTEMD);
 
 const UNIT = 'mail-1.service';
 let directory = '';
@@ -25,7 +25,6 @@ let bus: LongLived;
 let busctl: readonly string[] = [];
 
 beforeAll(async () => {
-  if (reason !== null) return;
   directory = mkdtempSync(join(tmpdir(), 'holdfast-bus-'));
   const address = `unix:path=${directory}/bus`;
   busctl = ['busctl', `--address=${address}`];
@@ -37,7 +36,6 @@ beforeAll(async () => {
 });
 
 afterAll(() => {
-  if (reason !== null) return;
   process.kill(bus.mark.pid, 'SIGKILL');
   rmSync(directory, { recursive: true, force: true });
 });
@@ -49,7 +47,7 @@ function signal(unit: string): void {
   must(...busctl, 'emit', objectPathOf(unit), ...words, ...changed);
 }
 
-describe.skipIf(reason !== null)('a unit of systemd, by D-Bus', () => {
+describe('a unit of systemd, by D-Bus', () => {
   it('that fails is told at once; one that only changes, and another unit, are no news', async () => {
     const answers = join(directory, 'answers');
     const state = (active: string): void =>

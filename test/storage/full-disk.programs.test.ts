@@ -5,21 +5,22 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, test } from 'vitest';
 import { reportsOf } from '../resources/support/namespaced.ts';
-import { whyNotInstalled } from '../system/support/debian.ts';
-import { noNetworks } from '../system/support/privilege.ts';
+import { STRACE } from '../sandbox/needs.ts';
+import { provide } from '../sandbox/packages.ts';
+import { requireKernel } from '../system/support/kernel.ts';
 
 const RUNNER = fileURLToPath(new URL('./full-disk-runner.ts', import.meta.url));
 const LIMIT_MS = 300_000;
 const STORIES = 9;
 
-const reason = noNetworks ?? whyNotInstalled({ file: '/usr/bin/strace', packages: ['strace'] });
-if (reason !== null) process.stderr.write(`logs on a full disk are skipped: ${reason}\n`);
+provide(STRACE);
+await requireKernel('namespaces');
 
 const place = realpathSync(mkdtempSync(join(tmpdir(), 'holdfast-full-disk-')));
 afterAll(() => rmSync(place, { recursive: true, force: true }));
-const reports = reason === null ? await reportsOf(RUNNER, [place], LIMIT_MS) : [];
+const reports = await reportsOf(RUNNER, [place], LIMIT_MS);
 
-describe.skipIf(reason !== null)('a log on a disk that something else fills', () => {
+describe('a log on a disk that something else fills', () => {
   test('was tried in all stories', () => {
     expect(reports).toHaveLength(STORIES);
   });

@@ -7,27 +7,24 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, test } from 'vitest';
-import { whyNotInstalled } from '../system/support/debian.ts';
+import { STRACE } from '../sandbox/needs.ts';
+import { provide } from '../sandbox/packages.ts';
 import { type Files, momentsOf, termFound } from './file-operations.ts';
 
 const WRITER = fileURLToPath(new URL('./switching-writer.ts', import.meta.url));
 const LIMIT_MS = 120_000;
 
-const reason = whyNotInstalled({ file: '/usr/bin/strace', packages: ['strace'] });
-if (reason !== null) process.stderr.write(`changes of LevelDB's log are skipped: ${reason}\n`);
+provide(STRACE);
 
 const place = realpathSync(mkdtempSync(join(tmpdir(), 'holdfast-log-change-')));
 afterAll(() => rmSync(place, { recursive: true, force: true }));
 
 const traced = join(place, 'traced');
-const moments =
-  reason === null
-    ? await momentsOf([process.execPath, WRITER, traced], traced, join(place, 'trace'))
-    : [];
+const moments = await momentsOf([process.execPath, WRITER, traced], traced, join(place, 'trace'));
 
 const termOn = (files: Files): Promise<number | string> => termFound(files, join(place, 'found'));
 
-describe.skipIf(reason !== null)('while LevelDB changes its log', () => {
+describe('while LevelDB changes its log', () => {
   test('a process that ends after any operation on a file starts again, and knows what it said', {
     timeout: LIMIT_MS,
   }, async () => {

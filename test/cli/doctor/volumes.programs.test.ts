@@ -17,15 +17,16 @@ import { packKey } from '../../../src/fencing/protocol/key.ts';
 import { format } from '../../../src/system/disk/format.ts';
 import { founded } from '../../cluster/a-cluster.ts';
 import { QUORATE, SHARED } from '../../operator/fake-daemon.ts';
-import { whyNotInstalled } from '../../system/support/debian.ts';
+import { GFS2 } from '../../sandbox/needs.ts';
+import { provide } from '../../sandbox/packages.ts';
 import { aVolume } from '../../volume/a-volume.ts';
 
 const host = (node: string, address: string) => ({ node, addresses: { red: `${address}:7400` } });
 const self = host('node3', '127.0.0.3');
 
-it('finds a blank disk, the GFS2 of another volume, and missing journals', async ({ skip }) => {
-  const why = whyNotInstalled({ file: '/usr/sbin/mkfs.gfs2', packages: ['gfs2-utils'] });
-  if (why !== null) skip(why);
+provide(GFS2);
+
+it('finds a blank disk, the GFS2 of another volume, and missing journals', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'holdfast-gfs2-'));
   onTestFinished(() => rmSync(directory, { recursive: true }));
   const [device, bytes] = [join(directory, 'disk'), 128 << 20];

@@ -1,25 +1,14 @@
-/** Debian's Chromium under playwright-core, installed where that may be; it asks nobody anything. */
-import { existsSync, readFileSync } from 'node:fs';
+/** Debian's Chromium under playwright-core. It makes no request of its own. */
+import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { type Browser, chromium, type Page } from 'playwright-core';
-import { whyNotInstalled } from '../../system/support/debian.ts';
-
-const USUAL = '/usr/bin/chromium';
-const CHROMIUM = [USUAL, '/usr/bin/chromium-browser', '/usr/bin/google-chrome'];
-const found = (): string | undefined => CHROMIUM.find((path) => existsSync(path));
-
-/** Why the page cannot be tried here; null where it can. */
-export const whyNoBrowser =
-  found() === undefined ? whyNotInstalled({ file: USUAL, packages: ['chromium'] }) : null;
-
-/** Where packages can be installed a missing browser is a failure: what is left out proves nothing. */
-export const browserWanted = whyNoBrowser === null || process.getuid?.() === 0;
+import { BROWSER } from '../../sandbox/needs.ts';
+import { provide } from '../../sandbox/packages.ts';
 
 export async function launch(): Promise<Browser> {
-  const chromiumPath = found();
-  if (chromiumPath === undefined) throw new Error(whyNoBrowser ?? 'the browser is gone');
+  provide(BROWSER);
   return await chromium.launch({
-    executablePath: chromiumPath,
+    executablePath: '/usr/bin/chromium',
     args: [
       '--headless',
       '--no-sandbox',

@@ -15,24 +15,13 @@ import { freeEndpoints } from '../../demo/loopback.ts';
 import { ask } from '../../operator/unix-client.ts';
 import { calmOf } from '../support/calm.ts';
 import { endOf, LIMIT_MS, workspace } from '../support/workspace.ts';
-import {
-  browserWanted,
-  launch,
-  misfitsOf,
-  picture,
-  signIn,
-  violationsOf,
-  WIDTHS,
-  whyNoBrowser,
-} from './browser.ts';
+import { launch, misfitsOf, picture, signIn, violationsOf, WIDTHS } from './browser.ts';
 
 vi.setConfig({ testTimeout: LIMIT_MS, hookTimeout: LIMIT_MS });
 
-if (whyNoBrowser !== null) process.stderr.write(`dashboard: not tried: ${whyNoBrowser}\n`);
-
 const REASON = 'the fan of node1 is loud <b>&';
 
-describe.runIf(browserWanted)('the dashboard', () => {
+describe('the dashboard', () => {
   let cluster: EmbeddedCluster;
   let browser: Browser;
   let page: Page;

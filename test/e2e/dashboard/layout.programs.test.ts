@@ -5,20 +5,9 @@ import type { GroupStatus, MemberStatus } from '../../../src/api/operator.ts';
 import { aDashboard, PASSWORD } from '../../dashboard/a-dashboard.ts';
 import { INQUORATE, QUORATE, SHARED } from '../../operator/fake-daemon.ts';
 import { LIMIT_MS } from '../support/workspace.ts';
-import {
-  browserWanted,
-  launch,
-  misfitsOf,
-  picture,
-  signIn,
-  violationsOf,
-  WIDTHS,
-  whyNoBrowser,
-} from './browser.ts';
+import { launch, misfitsOf, picture, signIn, violationsOf, WIDTHS } from './browser.ts';
 
 vi.setConfig({ testTimeout: LIMIT_MS, hookTimeout: LIMIT_MS });
-
-if (whyNoBrowser !== null) process.stderr.write(`dashboard layout: not tried: ${whyNoBrowser}\n`);
 
 const [dead, leader, self] = QUORATE.members as [MemberStatus, MemberStatus, MemberStatus];
 const ledger = QUORATE.groups[0] as GroupStatus;
@@ -32,7 +21,7 @@ const BAD_DAY = {
   ],
 };
 
-describe.runIf(browserWanted)('the dashboard on a bad day', () => {
+describe('the dashboard on a bad day', () => {
   let the: Awaited<ReturnType<typeof aDashboard>>;
   let browser: Browser;
   let page: Page;

@@ -3,7 +3,7 @@
  * (overlayfs), and a network of its own. dpkg and Debian's helpers are the real ones; a script plays systemd. The
  * script knows one unit: whether it is enabled and active, and what began it.
  */
-import { type ChildProcess, execFileSync, spawn, spawnSync } from 'node:child_process';
+import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { extname, join } from 'node:path';
 
@@ -47,17 +47,6 @@ export class PackageMachine {
     this.#root = root;
   }
 
-  /** Why there can be none here; null where there can. */
-  static whyNot(): string | null {
-    if (process.getuid?.() !== 0) return 'needs root';
-    if (spawnSync('deb-systemd-helper', []).error !== undefined) return 'this is no Debian';
-    const options = 'lowerdir=/,upperdir=/mnt/upper,workdir=/mnt/work';
-    const layers = `cd /mnt && mount -t tmpfs none . && mkdir /mnt/upper /mnt/work /mnt/root &&
-      mount -t overlay none -o ${options} /mnt/root && nft list ruleset`;
-    const { status } = spawnSync('unshare', ['--mount', '--net', 'sh', '-c', layers]);
-    return status === 0 ? null : 'needs unshare(1), nft(8) and overlayfs';
-  }
-
   /** `directory` is empty, and stays so for all others. */
   static async start(directory: string, file: string): Promise<PackageMachine> {
     const namespaces = ['--mount', '--net', '--propagation', 'private'];
@@ -66,6 +55,11 @@ export class PackageMachine {
     });
     const machine = new PackageMachine(holder, join(directory, 'root'));
     await Promise.race([once(holder.stdout, 'data'), once(holder, 'exit')]);
+    if (holder.exitCode !== null) {
+      throw new Error(
+        'KERNEL_LACKS: this test needs an overlay of /. Linux stacks at most two, and the sandbox is one.',
+      );
+    }
     machine.receive(file);
     machine.run('cat >/usr/bin/systemctl && chmod 755 /usr/bin/systemctl', SYSTEMCTL);
     machine.run(

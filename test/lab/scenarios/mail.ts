@@ -12,8 +12,9 @@ import {
   makeSpool,
   PORT,
   SPOOL,
-  whyNoMailServer,
 } from '../../resources/support/mail-server.ts';
+import { MAIL_SERVER } from '../../sandbox/needs.ts';
+import { provide } from '../../sandbox/packages.ts';
 import { type ClientProcess, repositoryRoot, until } from '../kernel/index.ts';
 import type { Lab, Machine } from '../lab.ts';
 import { FLOATING_IP } from '../lab-config.ts';
@@ -41,8 +42,7 @@ export const mail: Scenario = receiptsScenario(
     sabotages: ['sync'],
   },
   ({ lab, sabotage }) => {
-    const reason = whyNoMailServer();
-    if (reason !== null) throw new Error(reason);
+    provide(MAIL_SERVER);
     const options = sabotage === 'sync' ? {} : { options: ['sync'] };
     return {
       application: APPLICATION,

@@ -12,9 +12,10 @@ import {
   missingOf,
   POSTGRES,
   receiptsIn,
-  whyNoPostgres,
 } from '../../resources/support/database.ts';
 import { must } from '../../resources/support/shell.ts';
+import { POSTGRESQL } from '../../sandbox/needs.ts';
+import { provide } from '../../sandbox/packages.ts';
 import type { Lab } from '../lab.ts';
 import { FLOATING_IP, MOUNT_POINT } from '../lab-config.ts';
 import type { Scenario } from '../scenario.ts';
@@ -53,8 +54,7 @@ export const postgresql: Scenario = receiptsScenario(
     sabotages: ['fsync'],
   },
   ({ lab, sabotage }) => {
-    const reason = whyNoPostgres();
-    if (reason !== null) throw new Error(reason);
+    provide(POSTGRESQL);
     const directory = mkdtempSync(join(tmpdir(), 'holdfast-pg-'));
     return {
       application: APPLICATION,

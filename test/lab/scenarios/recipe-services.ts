@@ -1,14 +1,13 @@
 /** How the scenario `recipes` installs, uses and reads each service. All commands are shell text. */
 import { IMAGE } from '../../resources/support/busybox-image.ts';
-import { whyNoPostgres } from '../../resources/support/database.ts';
-import { whyNoEngine } from '../../resources/support/engine-stage.ts';
-import { MAILBOX, whyNoMailServer } from '../../resources/support/mail-server.ts';
-import { whyNotInstalled } from '../../system/support/debian.ts';
+import { MAILBOX } from '../../resources/support/mail-server.ts';
+import { ENGINES, MAIL_SERVER, NGINX, POSTGRESQL } from '../../sandbox/needs.ts';
+import type { Needs } from '../../sandbox/packages.ts';
 
 export type Service = {
   readonly name: string;
-  /** Installs it on the host, whose files the guests see. Returns why that failed, or null. */
-  install(): string | null;
+  /** Installed on the host, whose files the guests see. */
+  readonly needs: Needs;
   /** More options for `holdfast recipe`. */
   readonly options?: string;
   readonly onEachNode?: string;
@@ -28,7 +27,6 @@ export type Service = {
 export const CONTAINER_SCRIPT = `trap exit TERM
 nc -ll -p 8080 -e sh -c 'read line && echo $line >> /data/receipts && echo stored' & wait`;
 
-const debian = (file: string, name: string) => whyNotInstalled({ file, packages: [name] });
 const files = (directory: string) => `find ${directory} -type f -exec cat {} +`;
 
 const PSQL = '/usr/lib/postgresql/15/bin/psql -XAt -U postgres';
@@ -40,14 +38,14 @@ const CURL = "curl -sSf --noproxy '*'";
 export const SERVICES: readonly Service[] = [
   {
     name: 'postgresql',
-    install: whyNoPostgres,
+    needs: POSTGRESQL,
     admit: `${LOCAL_PSQL} -c "alter user postgres password 'lab'; create table receipts (word text)"`,
     write: `PGPASSWORD=lab ${PSQL} -h $ip -c "insert into receipts values ('$receipt')"`,
     read: `${LOCAL_PSQL} -c 'select word from receipts'`,
   },
   {
     name: 'mariadb',
-    install: () => debian('/usr/bin/mariadbd-safe', 'mariadb-server'),
+    needs: { 'mariadbd-safe': 'mariadb-server' },
     admit: `${LOCAL_MARIADB} -e "create database lab; create table lab.receipts (word text);
       grant all on lab.* to lab identified by 'lab'"`,
     write: `mariadb --no-defaults -h $ip -u lab -plab -e "insert into lab.receipts values ('$receipt')"`,
@@ -55,21 +53,21 @@ export const SERVICES: readonly Service[] = [
   },
   {
     name: 'redis',
-    install: () => debian('/usr/bin/redis-server', 'redis-server'),
+    needs: { 'redis-server': 'redis-server' },
     admit: REDIS_PASSWORD,
     write: 'REDISCLI_AUTH=$secret redis-cli -h $ip sadd receipts $receipt | grep -x 1',
     read: `REDISCLI_AUTH=$(${REDIS_PASSWORD}) redis-cli -s /run/holdfast.redis/socket smembers receipts`,
   },
   {
     name: 'nginx',
-    install: () => debian('/usr/sbin/nginx', 'nginx'),
+    needs: NGINX,
     admit: "echo 'lab:{PLAIN}lab' >> /srv/nginx/site/passwords",
     write: `echo $receipt | ${CURL} -u lab:lab -T - http://$ip/uploads/$receipt`,
     read: files('/srv/nginx/site/www/uploads'),
   },
   {
     name: 'samba',
-    install: () => debian('/usr/sbin/smbd', 'samba') ?? debian('/usr/bin/smbclient', 'smbclient'),
+    needs: { smbd: 'samba', smbclient: 'smbclient' },
     onEachNode: "echo 'lab:x:4242:100::/:/bin/false' >> /etc/passwd",
     admit: "printf 'lab\\nlab\\n' | smbpasswd -c /run/holdfast.samba/smb.conf -s -a lab",
     write: 'echo $receipt | smbclient //$ip/files -U lab%lab -c "put - $receipt"',
@@ -77,7 +75,7 @@ export const SERVICES: readonly Service[] = [
   },
   {
     name: 'nfs',
-    install: () => debian('/usr/sbin/rpc.nfsd', 'nfs-kernel-server'),
+    needs: { 'rpc.nfsd': 'nfs-kernel-server' },
     onEachNode: 'modprobe nfsd; mkdir -p /run/rpcbind; rpcbind',
     admit: 'install -d -o nobody /srv/nfs/files/lab',
     guestClient: 'modprobe nfsv4; mount -t nfs4 -o hard $ip:/ /mnt',
@@ -86,7 +84,7 @@ export const SERVICES: readonly Service[] = [
   },
   {
     name: 'opensmtpd',
-    install: whyNoMailServer,
+    needs: MAIL_SERVER,
     write: `printf 'Subject: lab\\r\\n\\r\\n%s\\r\\n' $receipt |
       ${CURL} --mail-from lab@example.net --mail-rcpt nobody@localhost -T - smtp://$ip/client.example`,
     read: `[ ! -e ${MAILBOX}/new ] || ${files(`${MAILBOX}/new`)}`,
@@ -94,7 +92,7 @@ export const SERVICES: readonly Service[] = [
   },
   {
     name: 'container',
-    install: () => whyNoEngine('podman'),
+    needs: ENGINES.podman,
     options: `--image ${IMAGE} --port 8080 --no-virtual-mac`,
     onEachNode: `mount -t cgroup2 none /sys/fs/cgroup
       mkdir -p /var/lib/containers; mount -t tmpfs none /var/lib/containers

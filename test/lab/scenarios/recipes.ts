@@ -10,6 +10,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import type { ClusterStatus } from '../../../src/api/operator.ts';
 import { DURABLE } from '../../../src/cli/recipes/recipe.ts';
 import { busyboxImage } from '../../resources/support/busybox-image.ts';
+import { provide } from '../../sandbox/packages.ts';
 import { FailoverLab } from '../failover-lab.ts';
 import { until } from '../kernel/index.ts';
 import type { Lab, Machine } from '../lab.ts';
@@ -103,8 +104,7 @@ async function runRecipes({
   sabotage,
 }: ScenarioContext): Promise<ScenarioReport> {
   const services = SERVICES.filter(({ name }) => only?.includes(name) ?? true);
-  const missing = services.flatMap((service) => service.install() ?? []);
-  if (missing.length > 0) throw new Error(missing.join('; '));
+  for (const { needs } of services) provide(needs, (line) => report.say(line));
   const trials = services.map((service, lun) => new Trial(lab, service, lun));
   const all = await FailoverLab.start({
     ...{ lab, groups: [FIRST_GROUP], clients: false },

@@ -18,8 +18,8 @@ import {
   POSTGRES,
   type Receipt,
   receiptsIn,
-  whyNoPostgres,
 } from '../../resources/support/database.ts';
+import { POSTGRESQL } from '../../sandbox/needs.ts';
 import { provide } from '../../sandbox/packages.ts';
 import { type Fault, freeze, powerLoss } from '../campaign/faults.ts';
 import { Landings } from '../campaign/landings.ts';
@@ -56,9 +56,7 @@ export const storageStack: Scenario = {
   sabotages: ['fence'],
   run: async ({ lab, report, sabotage }) => {
     const say = (line: string) => report.say(line);
-    const reason = whyNoPostgres();
-    if (reason !== null) throw new Error(reason);
-    provide({ lvm: 'lvm2', cryptsetup: 'cryptsetup-bin' }, say);
+    provide({ ...POSTGRESQL, lvm: 'lvm2', cryptsetup: 'cryptsetup-bin' }, say);
     const directory = mkdtempSync(join(tmpdir(), 'holdfast-pg-'));
     try {
       const groups = [{ name: GROUP, resources: await resources(lab) }];

@@ -7,25 +7,17 @@
  * kernel laboratory does), and the fence.
  */
 import { equal } from 'node:assert/strict';
-import { mkdirSync, readFileSync, truncateSync, writeFileSync } from 'node:fs';
+import { mkdirSync, truncateSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import type { Parameter, ResourceDefinition } from '../../../src/cluster/definition.ts';
 import { ApplicationAgent } from '../../../src/resources/agents/application.ts';
 import { FilesystemAgent } from '../../../src/resources/agents/filesystem.ts';
 import { monotonicClock as clock } from '../../../src/system/clock.ts';
-import { whyNotInstalled } from '../../system/support/debian.ts';
 import { contextOf, deviceOf, filesystemOn, resource } from './definitions.ts';
 import { must, works } from './shell.ts';
 
 const TYPE = 'ext4';
 const BYTES = 1024 * 1024 * 1024;
-
-/** Why images of one moment cannot be made here, or null. */
-export function noCrashImages(): string | null {
-  const kernel = readFileSync('/proc/filesystems', 'utf8');
-  if (!/\bbtrfs$/m.test(kernel)) return 'needs Btrfs below the disk, for an image of one moment';
-  return whyNotInstalled({ file: '/usr/sbin/mkfs.btrfs', packages: ['btrfs-progs'] });
-}
 
 export type Group = {
   readonly device: string;

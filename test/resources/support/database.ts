@@ -2,19 +2,12 @@
 import { chmodSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
-import { whyNotInstalled } from '../../system/support/debian.ts';
 import { must } from './shell.ts';
 
 const BINARIES = '/usr/lib/postgresql/15/bin';
 export const AS_POSTGRES = ['setpriv', '--reuid=postgres', '--regid=postgres', '--init-groups'];
 
 export const POSTGRES = `${BINARIES}/postgres`;
-
-/** Installs it where it may; why it cannot be tested, or null. */
-export function whyNoPostgres(): string | null {
-  const packages = ['postgresql-15', 'postgresql-contrib'];
-  return whyNotInstalled({ file: POSTGRES, packages });
-}
 
 /** Small, and durable as it is delivered: fsync, full_page_writes and synchronous_commit stay on. */
 const SETTINGS = (address: string, more: string) => `

@@ -5,25 +5,9 @@ import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';
 import { join } from 'node:path';
-import { whyNotInstalled } from '../../system/support/debian.ts';
 import { until } from '../../system/support/until.ts';
 
 export type EngineName = 'podman' | 'docker' | 'containerd';
-
-export function whyNoEngine(engine: EngineName): string | null {
-  if (process.getuid?.() !== 0) return 'an engine needs root';
-  const wanted =
-    engine === 'podman'
-      ? { file: '/usr/bin/podman', packages: ['podman', 'runc'] }
-      : { file: '/usr/sbin/dockerd', packages: ['docker.io'] };
-  return (
-    whyNotInstalled(wanted) ??
-    whyNotInstalled({
-      file: '/var/lib/dpkg/info/busybox-static.list',
-      packages: ['busybox-static'],
-    })
-  );
-}
 
 /** Points the engine's client at `directory` through this process's environment. Returns the daemon, if any. */
 export async function startEngine(
@@ -69,15 +53,26 @@ export async function startEngine(
         '--bridge=none --iptables=false --ip-forward=false'
       : `containerd -a ${socket} --root ${data} --state ${state} ` +
         `-c ${file('containerd.toml', 'disabled_plugins=["cri","opt"]')}`;
-  const argv = ['--pdeathsig', 'TERM', 'unshare', '--mount', ...daemon.split(' ')];
+  // With `--bridge=none`, dockerd deletes the bridge docker0 of its network. So it must not see the host's.
+  const namespaces = engine === 'docker' ? ['--mount', '--net'] : ['--mount'];
+  const argv = ['--pdeathsig', 'TERM', 'unshare', ...namespaces, ...daemon.split(' ')];
   const child = spawn('setpriv', argv, { stdio: 'ignore' });
   const client = engine === 'docker' ? 'docker' : 'ctr';
   await until(`${engine} answers`, () => spawnSync(client, ['version']).status === 0);
   return child;
 }
 
-/** Offers the files of `busyboxImage` under every name. Reference: OCI Distribution Specification, "Pull". */
-export async function startRegistry(directory: string): Promise<Server> {
+/** Sends its parent a socket that listens on the loopback of this process's network. */
+const LISTEN = `require('node:child_process').execFileSync('ip', ['link', 'set', 'lo', 'up']);
+const server = require('node:net').createServer();
+server.listen(0, '127.0.0.1', () => process.send('listens', server, () => server.close()));`;
+
+/**
+ * Offers the files of `busyboxImage` under every name. Reference: OCI Distribution Specification, "Pull".
+ *
+ * @param besidePid listens in the network of this process, and not in ours
+ */
+export async function startRegistry(directory: string, besidePid?: number): Promise<Server> {
   const blobs = new Map<string, Buffer>();
   const describe = (type: string, bytes: Buffer) => {
     const digest = `sha256:${hash('sha256', bytes)}`;
@@ -93,6 +88,13 @@ export async function startRegistry(directory: string): Promise<Server> {
     const headers = { 'content-type': mediaType, 'content-length': body.length };
     response.writeHead(url.includes('unknown') ? 404 : 200, headers).end(body);
   });
-  await once(server.listen(0, '127.0.0.1'), 'listening');
+  if (besidePid === undefined) server.listen(0, '127.0.0.1');
+  else {
+    const argv = ['--target', String(besidePid), '--net', process.execPath, '--eval', LISTEN];
+    const child = spawn('nsenter', argv, { stdio: ['ignore', 'ignore', 'inherit', 'ipc'] });
+    const [, socket] = await once(child, 'message');
+    server.listen(socket);
+  }
+  await once(server, 'listening');
   return server;
 }

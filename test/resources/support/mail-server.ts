@@ -9,7 +9,6 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import { whyNotInstalled } from '../../system/support/debian.ts';
 
 export const SMTPD = '/usr/sbin/smtpd';
 /** Where it keeps its queue: compiled in. */
@@ -35,13 +34,6 @@ export function makeSpool(directory: string, address: string): void {
   mkdirSync(join(directory, 'mail'));
   chmodSync(join(directory, 'mail'), 0o1777);
   chmodSync(directory, 0o711);
-}
-
-/** Installs it where it may; why it cannot be tested, or null. */
-export function whyNoMailServer(): string | null {
-  // It would be removed: Debian has room for one mail server.
-  if (!existsSync(SMTPD) && existsSync('/usr/sbin/sendmail')) return 'another mail server is there';
-  return whyNotInstalled({ file: SMTPD, packages: ['opensmtpd'] });
 }
 
 /** The numbers of the mails that lie in the mailbox, whole. */

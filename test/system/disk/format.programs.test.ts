@@ -1,5 +1,3 @@
-/** Made for failover groups: a small journal, and nothing overwritten unasked. */
-import { existsSync } from 'node:fs';
 import { mkdtemp, rm, truncate, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -23,17 +21,11 @@ afterEach(async () => {
   await rm(directory, { recursive: true });
 });
 
-const missing = ['mkfs.ext4', 'mkfs.xfs', 'xfs_db', 'dumpe2fs', 'wipefs'].filter((program) => {
-  return ['/usr/sbin', '/sbin', '/usr/bin'].every((place) => !existsSync(join(place, program)));
-});
-const skip = missing.length > 0;
-if (skip) process.stderr.write(`formatting is not tried: ${missing.join(', ')} missing\n`);
-
 const said = async (...argv: string[]) => {
   return (await run(argv, { signal: calm, timeoutMs: 20_000 })).stdout;
 };
 
-describe.skipIf(skip)('what a disk carries', () => {
+describe('what a disk carries', () => {
   it('nothing, some data, a file system', async () => {
     expect(await contentOf(file, calm)).toEqual([]);
     await format({ device: file, type: 'ext4', label: null, bytes: 400 * MIB }, calm);
@@ -49,7 +41,7 @@ describe.skipIf(skip)('what a disk carries', () => {
   });
 });
 
-describe.skipIf(skip)('a file system for a group', () => {
+describe('a file system for a group', () => {
   it('ext4: a small journal, read-only after an error, no blocks kept back', async () => {
     await format({ device: file, type: 'ext4', label: 'ledger', bytes: 400 * MIB }, calm);
     const facts = await said('dumpe2fs', '-h', file);

@@ -30,8 +30,7 @@ it('NFSv3 clients are remembered over two quick failovers, also from a half-rena
   expect(await formerClients(directory)).toEqual(['192.0.2.7']);
 });
 
-it("forgetting does not follow another user's link", async ({ skip }) => {
-  skip(process.getuid?.() !== 0, 'only root can give a link away');
+it("forgetting does not follow another user's link", async () => {
   const directory = mkdtempSync(join(tmpdir(), 'holdfast-nfs-'));
   onTestFinished(() => rmSync(directory, { recursive: true }));
   writeFileSync(join(directory, 'dear'), '');

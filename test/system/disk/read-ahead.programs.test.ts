@@ -1,6 +1,5 @@
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { monotonicClock } from '../../../src/system/clock.ts';
@@ -11,7 +10,8 @@ import { until } from '../support/until.ts';
 const JOURNAL_BYTES = 4 * 1024 * 1024;
 /** A piece of it is read whole, although the log ends in it. */
 const READ_BYTES = 256 * 1024;
-const directory = mkdtempSync(join(tmpdir(), 'holdfast-journal-'));
+/** Not /tmp, which may lie in memory. */
+const directory = mkdtempSync('/var/tmp/holdfast-journal-');
 const image = join(directory, 'image');
 
 afterAll(() => rmSync(directory, { recursive: true }));
@@ -70,24 +70,14 @@ function residentBytes(): number {
   return Number(execFileSync('fincore', ['--bytes', '--noheadings', '--output', 'RES', image]));
 }
 
-function whyNotSeen(): string | null {
-  try {
-    crashed();
-    execFileSync('dd', [`of=${image}`, 'oflag=nocache', 'conv=notrunc,fdatasync', 'count=0'], {
-      stdio: 'ignore',
-    });
-    const bytes = residentBytes();
-    return bytes < READ_BYTES ? null : `${bytes} bytes stay in memory, whatever is asked for`;
-  } catch (error) {
-    return String(error).split('\n')[0] ?? '';
-  }
-}
-
-const reason = whyNotSeen();
-if (reason !== null) process.stderr.write(`reading beside a mount is not tested: ${reason}\n`);
-
-describe.skipIf(reason !== null)('the journal of a crashed file system', () => {
+describe('the journal of a crashed file system', () => {
   it('lies in memory while it is mounted, and not afterwards', async () => {
+    crashed();
+    const forget = [`of=${image}`, 'oflag=nocache', 'conv=notrunc,fdatasync', 'count=0'];
+    execFileSync('dd', forget, { stdio: 'ignore' });
+    expect(residentBytes(), 'this test needs a file system that can drop its cache').toBeLessThan(
+      READ_BYTES,
+    );
     const { replay } = await readSuperblock(image);
     expect(replay.length).toBeGreaterThan(0);
     const mounting = () =>

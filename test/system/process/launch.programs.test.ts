@@ -173,35 +173,32 @@ test('a program waits for its child although nothing else keeps it, and not for 
   expect(status).toBe('3');
 });
 
-describe.skipIf(process.getuid?.() !== 0)(
-  'a program in a directory that only its user may enter',
-  () => {
-    /** Whether it is found by a process that is not root any more. */
-    function found(program: string, byAnother: boolean): boolean {
-      const module = JSON.stringify(
-        new URL('../../../src/system/process/launch.ts', import.meta.url),
-      );
-      const asked = JSON.stringify({
-        argv: [program],
-        environment: {},
-        directory: null,
-      });
-      const script = `
+describe('a program in a directory that only its user may enter', () => {
+  /** Whether it is found by a process that is not root any more. */
+  function found(program: string, byAnother: boolean): boolean {
+    const module = JSON.stringify(
+      new URL('../../../src/system/process/launch.ts', import.meta.url),
+    );
+    const asked = JSON.stringify({
+      argv: [program],
+      environment: {},
+      directory: null,
+    });
+    const script = `
       const { requireProgram } = await import(${module});
       process.seteuid(65534);
       console.log(await requireProgram(${asked}, ${byAnother}).then(() => 'found', ({ code }) => code));`;
-      const words = ['--input-type=module', '--eval', script];
-      return execFileSync(process.execPath, words, { encoding: 'utf8' }).trim() === 'found';
-    }
+    const words = ['--input-type=module', '--eval', script];
+    return execFileSync(process.execPath, words, { encoding: 'utf8' }).trim() === 'found';
+  }
 
-    test('is not called missing where that user runs it', () => {
-      const home = mkdtempSync(join(directory, 'home-'));
-      const program = join(home, 'serve');
-      writeFileSync(program, '#!/bin/sh\n', { mode: 0o700 });
-      expect(found(program, true)).toBe(true);
-      expect(found(program, false)).toBe(false);
-      chmodSync(directory, 0o711);
-      expect(found(join(directory, 'missing'), true)).toBe(false);
-    });
-  },
-);
+  test('is not called missing where that user runs it', () => {
+    const home = mkdtempSync(join(directory, 'home-'));
+    const program = join(home, 'serve');
+    writeFileSync(program, '#!/bin/sh\n', { mode: 0o700 });
+    expect(found(program, true)).toBe(true);
+    expect(found(program, false)).toBe(false);
+    chmodSync(directory, 0o711);
+    expect(found(join(directory, 'missing'), true)).toBe(false);
+  });
+});

@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
-import { existsSync, readFileSync } from 'node:fs';
-import { afterEach, describe, expect, it } from 'vitest';
+import { readFileSync } from 'node:fs';
+import { afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { monotonicClock as clock } from '../../../src/system/clock.ts';
 import { isRealTime, setRealTime } from '../../../src/system/host/scheduling.ts';
 import { type LongLived, startLongLived } from '../../../src/system/process/long-lived.ts';
@@ -14,6 +14,7 @@ import {
   waitingToRun,
 } from '../../../src/system/process/process.ts';
 import { run } from '../../../src/system/process/run.ts';
+import { requireKernel } from '../support/kernel.ts';
 import { isAlive, until } from '../support/until.ts';
 
 const bound = { clock, timeoutMs: 20_000, signal: new AbortController().signal };
@@ -123,8 +124,8 @@ describe('the first place in the ordinary class', () => {
   });
 });
 
-/** A kernel without it has none to be changed. */
-describe.skipIf(!existsSync('/proc/self/autogroup'))('the first place among sessions', () => {
+describe('the first place among sessions', () => {
+  beforeAll(() => requireKernel('autogroups'));
   const module = new URL('../../../src/system/host/scheduling.ts', import.meta.url).href;
   const source = `import('${module}').then(({ comeFirst }) => {
     const { allowed } = comeFirst(-20);

@@ -1,0 +1,36 @@
+/** Agents of Debian's `resource-agents` with the programs that they manage: `ocf-runner.ts` in its own namespaces. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, describe, expect, it } from 'vitest';
+import { NGINX, OCF_AGENTS, POSTGRESQL } from '../../sandbox/needs.ts';
+import { provide } from '../../sandbox/packages.ts';
+import { requireKernel } from '../../system/support/kernel.ts';
+import { detachLoops, reportsOf } from './namespaced.ts';
+
+const RUNNER = join(import.meta.dirname, '../../contract/ocf-runner.ts');
+const TIMEOUT_MS = 400_000;
+
+export async function describeOcfPrograms(form: 'short' | 'rest'): Promise<void> {
+  provide({ ...OCF_AGENTS, ...NGINX, ...POSTGRESQL });
+  await requireKernel('namespaces');
+  const directory = mkdtempSync(join(tmpdir(), 'holdfast-ocf-programs-'));
+  const reports = await reportsOf(RUNNER, [directory, form], TIMEOUT_MS);
+
+  afterAll(() => {
+    detachLoops(directory);
+    rmSync(directory, { recursive: true, force: true });
+  });
+
+  describe('OCF agents of real programs', () => {
+    it('were all asked', () => {
+      const names = ['Filesystem', 'IPaddr2', 'pgsql', 'nginx'];
+      const absent = names.filter((name) => !reports.some((one) => one.name.includes(name)));
+      expect(absent).toEqual([]);
+    });
+
+    it.each(reports)('$name', ({ error }) => {
+      expect(error).toBeNull();
+    });
+  });
+}

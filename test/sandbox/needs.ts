@@ -1,0 +1,46 @@
+/** The programs that tests start, beyond Debian's essential packages. */
+import type { Needs } from './packages.ts';
+
+/** Many tests start these, so the runner provides them for each tier in the sandbox. */
+export const BASICS: Needs = {
+  ip: 'iproute2',
+  nft: 'nftables',
+  arping: 'iputils-arping',
+  ps: 'procps',
+  fuser: 'psmisc',
+  fincore: 'util-linux-extra',
+  'mkfs.ext4': 'e2fsprogs',
+  'mkfs.xfs': 'xfsprogs',
+  'mkfs.btrfs': 'btrfs-progs',
+  openssl: 'openssl',
+  git: 'git',
+  gcc: 'gcc',
+  '/usr/include/stdio.h': 'libc6-dev',
+};
+
+export const BROWSER: Needs = { '/usr/bin/chromium': 'chromium' };
+export const GFS2: Needs = { 'mkfs.gfs2': 'gfs2-utils' };
+export const MAIL_SERVER: Needs = { '/usr/sbin/smtpd': 'opensmtpd' };
+export const NGINX: Needs = { nginx: 'nginx' };
+export const OCF_AGENTS: Needs = { '/usr/lib/ocf/resource.d/heartbeat/Dummy': 'resource-agents' };
+export const POSTGRESQL: Needs = { '/usr/lib/postgresql/15/bin/postgres': 'postgresql-15' };
+export const SHELLS: Needs = { zsh: 'zsh', fish: 'fish' };
+export const STRACE: Needs = { strace: 'strace' };
+export const SYSTEMD: Needs = { 'systemd-analyze': 'systemd', 'dbus-daemon': 'dbus-daemon' };
+
+/** The image of the tests holds only this program, so it must be the static one. */
+const BUSYBOX: Needs = { '/var/lib/dpkg/info/busybox-static.list': 'busybox-static' };
+export const ENGINES = {
+  docker: { ...BUSYBOX, dockerd: 'docker.io' },
+  containerd: { ...BUSYBOX, ctr: 'containerd', runc: 'runc' },
+  podman: { ...BUSYBOX, podman: 'podman', runc: 'runc' },
+} as const satisfies Readonly<Record<string, Needs>>;
+
+/**
+ * The files of the tier `programs` run side by side, so the runner provides all of this before the first one.
+ * Otherwise a file could start a program that is only half installed.
+ */
+export const PROGRAMS_TIER: Needs = {
+  ...{ ...BASICS, ...BROWSER, ...ENGINES.docker, ...GFS2, ...MAIL_SERVER, ...NGINX },
+  ...{ ...OCF_AGENTS, ...POSTGRESQL, ...SHELLS, ...STRACE, ...SYSTEMD },
+};
