@@ -55,7 +55,7 @@ function postgresql(at: string): readonly string[] {
     'pghost=127.0.0.1',
     `socketdir=${data}/sockets`,
     `logfile=${data}/log`,
-    'start_opt=-c fsync=off',
+    `start_opt=-c fsync=off -k ${data}/sockets`,
   ];
 }
 
