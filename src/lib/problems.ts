@@ -539,7 +539,7 @@ export const PROBLEMS = {
   },
   DISK_PARAMETER_INVALID: {
     cause: 'a parameter of the disk resource is missing or invalid',
-    remedy: 'correct it; docs/resources.md lists the parameters of a disk',
+    remedy: 'correct it; resources.md in the manual lists the parameters of a disk',
     lasts: true,
   },
   DISK_MOUNTED: {
@@ -1181,7 +1181,7 @@ export const PROBLEMS = {
   },
   MODULE_AGENT_INVALID: {
     cause: 'an agent module cannot be loaded, or lacks a required action',
-    remedy: 'read the reason in the message; docs/resources.md says what it must export',
+    remedy: 'read the reason in the message; resources.md in the manual says what it must export',
   },
   NFS_SERVER_DOWN: {
     cause: 'the NFS server of this node does not run, so nothing can be exported here',
