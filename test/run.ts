@@ -114,7 +114,8 @@ async function run(tier: TierName, files: readonly string[]): Promise<Counts> {
     files.filter((file) => !needsEngine(file)),
     files.filter(needsEngine),
   ];
-  if (plain.length > 0) results.push(await vitest(tier, plain));
+  const wrapper = tier === 'fast' ? [] : ['sh', 'test/sandbox/control-group.sh'];
+  if (plain.length > 0) results.push(await vitest(tier, plain, wrapper));
   if (contained.length > 0) {
     results.push(await vitest(tier, contained, [process.execPath, `${CONTAINERS}main.ts`]));
   }

@@ -5,4 +5,4 @@ import { checkNode } from '../../config/package/pinned-node.ts';
 test('a package takes the installed Node, and no other program', () => {
   checkNode(join(import.meta.dirname, '../../node_modules/node/bin/node'));
   expect(() => checkNode('/bin/sh')).toThrow('unknown SHA-256');
-}, 60_000);
+});

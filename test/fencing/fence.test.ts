@@ -37,7 +37,7 @@ function wanted(device: FenceDevice, epoch = 1): TakeOver {
     lastEpoch: 9,
     volatileReservations: false,
     acceptLateWrites: false,
-    signal: AbortSignal.timeout(10_000),
+    signal: new AbortController().signal,
   };
 }
 
@@ -48,7 +48,7 @@ describe('a takeover', () => {
     const held = await fence.takeOver(wanted(device));
     expect(held).toMatchObject({ ok: true, value: { identity: 'naa.1', durable: true } });
     if (!held.ok) return;
-    const signal = AbortSignal.timeout(10_000);
+    const signal = new AbortController().signal;
     const verdict = await fence.defend({ device, held: held.value, signal });
     expect(verdict).toMatchObject({ kind: 'mine' });
   });
@@ -153,7 +153,7 @@ describe('turns', () => {
   it('work on one name never overlaps, on two it does', async () => {
     const turns = new KeyedMutex();
     const log: string[] = [];
-    const signal = AbortSignal.timeout(10_000);
+    const signal = new AbortController().signal;
     const work = (name: string, tag: string) =>
       turns.take(name, signal, undefined, async () => {
         log.push(`${tag}+`);
@@ -168,7 +168,7 @@ describe('turns', () => {
 
   it('a failure is told to its caller, and the next one has its turn', async () => {
     const turns = new KeyedMutex();
-    const signal = AbortSignal.timeout(10_000);
+    const signal = new AbortController().signal;
     const bad = turns.take('x', signal, 0, () => Promise.reject(new RangeError('bad')));
     const good = turns.take('x', signal, 0, async () => 1);
     await expect(bad).rejects.toThrow('bad');

@@ -13,6 +13,9 @@ import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 
 import { HoldfastError } from '../../src/lib/error.ts';
 import { createLogger, type LogLevel } from '../../src/observability/logger.ts';
 
+/** Only ends a hang: a busy machine may need seconds for one write. */
+const HANG_MS = 120_000;
+
 let directory = '';
 beforeEach(() => {
   directory = mkdtempSync(join(tmpdir(), 'holdfast-log-'));
@@ -28,7 +31,7 @@ const linesOf = (file: string): Promise<Record<string, unknown>[]> =>
     const lines = readFileSync(file, 'utf8').split('\n').slice(0, -1);
     expect(lines).not.toEqual([]);
     return lines.map((line) => JSON.parse(line));
-  });
+  }, HANG_MS);
 
 describe('createLogger', () => {
   it('a line says who speaks, what happened in words, and the facts as data', async () => {
@@ -84,7 +87,7 @@ describe('createLogger', () => {
         [expect.stringMatching(head), 'failed (epoch: 3, detail: exit 1 <0>forged)'],
         [expect.stringMatching(head), 'is served'],
       ]);
-    });
+    }, HANG_MS);
   });
 
   it('what lies below the level is not written', async () => {

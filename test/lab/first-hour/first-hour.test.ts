@@ -1,7 +1,4 @@
-/** What can be said about the manual's commands without a laboratory. */
-import { execFileSync } from 'node:child_process';
 import { describe, expect, it } from 'vitest';
-import { checkGroupsFile } from '../../../src/config/groups-file.ts';
 import { leftBehind } from './inventory.ts';
 import { commandsUnder, TWO_NODES } from './manual.ts';
 
@@ -17,16 +14,6 @@ describe('"Deploy it" in the manual', () => {
 
   it('hides no second command in a line', () => {
     for (const { text } of commands) expect(text.replace(/'.*?'/g, '')).not.toMatch(/[;&|`]|\$\(/);
-  });
-
-  it('fills in each value of the example, and the result has no fault', () => {
-    const sed = commands.find(({ text }) => text.startsWith('sed '))?.text ?? '';
-    const here = sed.replace('/usr/share/holdfast', 'config').replace(/>.*/, '');
-    const text = execFileSync('sh', ['-c', here], { encoding: 'utf8' });
-    const { wanted, faults } = checkGroupsFile('db.yaml', text, TWO_NODES);
-    expect(faults).toEqual([]);
-    expect(wanted?.groups.map(({ group }) => group)).toEqual(['db']);
-    expect(text).not.toMatch(/IDENTITY|192\.0\.2|eth0/);
   });
 });
 

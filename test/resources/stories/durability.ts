@@ -24,7 +24,7 @@ import { contextOf, filesystemOn } from '../support/definitions.ts';
 import type { DiskStage } from '../support/disk-stage.ts';
 import { must, works } from '../support/shell.ts';
 import type { Story } from './addresses.ts';
-import { filesystem, journaled } from './labs.ts';
+import { filesystem, JOURNALED } from './labs.ts';
 
 const context = contextOf();
 
@@ -43,7 +43,7 @@ function writeSynced(path: string, text: string): void {
 export function durabilityStories(disks: DiskStage): readonly Story[] {
   const on = (device: string, type: string) =>
     filesystemOn({ device, directory: disks.directory(`durable-${type}`), type });
-  return journaled().flatMap((type): readonly Story[] => [
+  return JOURNALED.flatMap((type): readonly Story[] => [
     {
       name: `${type}: each fsync goes to the disk as a flush, and without barriers none does (the control)`,
       run: async () => {
@@ -244,25 +244,21 @@ export function refusalStories(disks: DiskStage): readonly Story[] {
         disks.destroy();
       },
     },
-    ...(journaled().includes('btrfs')
-      ? [
-          {
-            name: 'Btrfs without barriers, without replay, or over several devices is refused',
-            run: async () => {
-              const device = disks.disk('btrfs', 'btrfs');
-              const code = async (option: string) =>
-                (await filesystem.start(on(device, 'btrfs', [option]), context)).code;
-              equal(await code('nobarrier'), 'BARRIER_REFUSED');
-              for (const option of ['nologreplay', 'rescue=all', 'usebackuproot', 'degraded']) {
-                equal(await code(option), 'NO_JOURNAL', option);
-              }
-              const other = disks.disk('other', '');
-              must('mkfs.btrfs', '-q', '-f', '-d', 'single', '-m', 'single', device, other);
-              equal((await filesystem.start(on(device, 'btrfs'), context)).code, 'SEVERAL_DEVICES');
-              disks.destroy();
-            },
-          },
-        ]
-      : []),
+    {
+      name: 'Btrfs without barriers, without replay, or over several devices is refused',
+      run: async () => {
+        const device = disks.disk('btrfs', 'btrfs');
+        const code = async (option: string) =>
+          (await filesystem.start(on(device, 'btrfs', [option]), context)).code;
+        equal(await code('nobarrier'), 'BARRIER_REFUSED');
+        for (const option of ['nologreplay', 'rescue=all', 'usebackuproot', 'degraded']) {
+          equal(await code(option), 'NO_JOURNAL', option);
+        }
+        const other = disks.disk('other', '');
+        must('mkfs.btrfs', '-q', '-f', '-d', 'single', '-m', 'single', device, other);
+        equal((await filesystem.start(on(device, 'btrfs'), context)).code, 'SEVERAL_DEVICES');
+        disks.destroy();
+      },
+    },
   ];
 }

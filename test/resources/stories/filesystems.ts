@@ -15,7 +15,7 @@ import { contextOf, deviceOf, filesystemOn } from '../support/definitions.ts';
 import type { DiskStage } from '../support/disk-stage.ts';
 import { must, works } from '../support/shell.ts';
 import type { Story } from './addresses.ts';
-import { filesystem, journaled } from './labs.ts';
+import { filesystem, JOURNALED } from './labs.ts';
 
 const context = contextOf();
 const calm = new AbortController().signal;
@@ -178,7 +178,7 @@ export function filesystemStories(disks: DiskStage): readonly Story[] {
         await destroy(user);
       },
     },
-    ...journaled().map((type) => ({
+    ...JOURNALED.map((type) => ({
       name: `a kill takes off ${type} also when its device is gone`,
       run: async () => {
         const disk = disks.disk('gone', type);

@@ -1,5 +1,3 @@
-/** One laboratory for each agent that needs real devices: what the contract runs on. */
-import { readFileSync } from 'node:fs';
 import type { ResourceDefinition } from '../../../src/cluster/definition.ts';
 import type { floatingIpSchema } from '../../../src/config/resource-types.ts';
 import type { ResourceAgent } from '../../../src/resources/agent.ts';
@@ -18,7 +16,6 @@ import { until } from '../../system/support/until.ts';
 import { contextOf, deviceOf, resource } from '../support/definitions.ts';
 import type { DiskStage } from '../support/disk-stage.ts';
 import { PUBLIC } from '../support/network-stage.ts';
-import { works } from '../support/shell.ts';
 
 export const filter = new PacketFilter({ clusterId: 'stage', clock });
 export const virtualMac = new VirtualMacAgent({ clock, log: () => {} });
@@ -53,20 +50,7 @@ class StackedAgent extends FloatingIpAgent {
   }
 }
 
-/** Types that this kernel mounts and this machine can make. */
-export function journaled(): readonly string[] {
-  const known = readFileSync('/proc/filesystems', 'utf8');
-  return ['ext3', 'ext4', 'xfs', 'btrfs'].filter((type) => {
-    if (
-      new RegExp(`\\b${type}$`, 'm').test(known) &&
-      works('sh', '-c', `command -v mkfs.${type}`)
-    ) {
-      return true;
-    }
-    process.stderr.write(`${type} is not tested: the kernel or mkfs.${type} is missing\n`);
-    return false;
-  });
-}
+export const JOURNALED = ['ext3', 'ext4', 'xfs', 'btrfs'] as const;
 
 export function labs(disks: DiskStage, directory: string): Readonly<Record<string, AgentLab>> {
   const lab = (
@@ -130,7 +114,7 @@ export function labs(disks: DiskStage, directory: string): Readonly<Record<strin
       route,
       resource('route', { destination: 'default', device: PUBLIC, gateway: '192.0.2.1' }),
     ),
-    ...Object.fromEntries(journaled().map((type) => [`filesystem ${type}`, mounted(type)])),
+    ...Object.fromEntries(JOURNALED.map((type) => [`filesystem ${type}`, mounted(type)])),
     application: lab(
       new ApplicationAgent({ clock, logDirectory: directory }),
       resource('application', { command: ['sleep', '600'] }),

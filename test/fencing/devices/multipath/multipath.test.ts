@@ -26,7 +26,7 @@ import { EmulatedTarget } from '../../emulated/target.ts';
 import { execute, word } from '../../emulated/verbs.ts';
 
 const IDENTITY = 'naa.1';
-const soon = () => AbortSignal.timeout(10_000);
+const calm = new AbortController().signal;
 const key = (epoch: number, node: number) => packKey({ tag: 7, node, epoch });
 
 /** The machine room: which paths a node's map has, and which of them answer. */
@@ -117,7 +117,7 @@ async function take(device: FenceDevice, epoch: number, node = 1): Promise<Held>
     lastEpoch: 9,
     volatileReservations: false,
     acceptLateWrites: false,
-    signal: soon(),
+    signal: calm,
   });
   if (!taken.ok) throw new Error(JSON.stringify(taken.error));
   return taken.value;
@@ -169,7 +169,7 @@ describe('a takeover', () => {
 
 describe('an owner whose paths come and go', () => {
   const defend = (device: FenceDevice, held: Held) => {
-    return fence.defend({ device, held, signal: soon() });
+    return fence.defend({ device, held, signal: calm });
   };
 
   it('goes on with one, and welcomes the other back: it kept its registration', async () => {

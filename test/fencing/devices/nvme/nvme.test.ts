@@ -19,7 +19,7 @@ import { EmulatedNamespace, type NamespaceOptions } from './controller.ts';
 
 const PATH = '/dev/nvme0n1';
 const IDENTITY = `eui.${'0011223344556677'.repeat(2)}`;
-const soon = () => AbortSignal.timeout(10_000);
+const calm = new AbortController().signal;
 
 function deviceOn(namespace: EmulatedNamespace, host: string): FenceDevice {
   const path: PathCommands = new NvmePath({
@@ -81,7 +81,7 @@ describe('a takeover of a namespace', () => {
       lastEpoch: 9,
       volatileReservations: false,
       acceptLateWrites: false,
-      signal: soon(),
+      signal: calm,
       ...facts,
     });
 
@@ -104,7 +104,7 @@ describe('a takeover of a namespace', () => {
     await take(deviceOn(namespace, 'b'), 2, { type: 5, acceptLateWrites: true });
     const key = packKey({ tag: 7, node: 1, epoch: 1 });
     const late = { kind: 'register', path: PATH, current: 0n, key, aptpl: true } as const;
-    await deviceOn(namespace, 'a').execute(late, soon());
+    await deviceOn(namespace, 'a').execute(late, calm);
     expect(namespace.write('a', 'late').status).toBe(0);
     return namespace;
   }
@@ -167,7 +167,7 @@ describe('a takeover of a namespace', () => {
       { kind: 'preempt', key, victim: packKey({ tag: 7, node: 1, epoch: 1 }), type: 1 },
     ] as const;
     for (const command of commands.slice(0, sent)) {
-      await deviceOn(namespace, 'b').execute({ ...command, path: PATH }, soon());
+      await deviceOn(namespace, 'b').execute({ ...command, path: PATH }, calm);
     }
     expect(await take(deviceOn(namespace, 'c'), 3, facts)).toMatchObject({ ok });
   });
@@ -204,7 +204,7 @@ describe('the verification of a namespace', () => {
       second: host('b'),
       scratch,
       run: 1,
-      signal: soon(),
+      signal: calm,
     });
     expect(namespace.medium.equals(new EmulatedNamespace().medium)).toBe(true);
     return findings.flatMap(({ check, outcome }) =>
