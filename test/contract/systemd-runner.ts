@@ -14,7 +14,7 @@ import {
   statSync,
   writeFileSync,
 } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import type { Outcome } from '../../src/resources/agent.ts';
 import { SystemdAgent } from '../../src/resources/agents/systemd.ts';
 import { monotonicClock as clock } from '../../src/system/clock.ts';
@@ -42,7 +42,9 @@ function setTheStage(at: string): string {
   mkdirSync('/run/user', { mode: 0o700 });
   process.env['XDG_RUNTIME_DIR'] = '/run/user';
   process.env['XDG_CONFIG_HOME'] = join(at, 'config');
-  const cgroup = `/sys/fs/cgroup/holdfast-systemd-${at.replaceAll('/', '-')}`;
+  // Below our own group, which the tests' runner removes even if this process is killed.
+  const own = /^0::(.*)$/m.exec(readFileSync('/proc/self/cgroup', 'utf8'))?.[1] ?? '/';
+  const cgroup = join('/sys/fs/cgroup', own, basename(at));
   mkdirSync(cgroup);
   return cgroup;
 }

@@ -7,6 +7,7 @@ export const BASICS: Needs = {
   nft: 'nftables',
   arping: 'iputils-arping',
   ps: 'procps',
+  modprobe: 'kmod',
   fuser: 'psmisc',
   fincore: 'util-linux-extra',
   'mkfs.ext4': 'e2fsprogs',
