@@ -2,11 +2,12 @@
  * A cluster whose owner runs out of disk while clients work: `node full-disk-runner.ts DIRECTORY`, a line of
  * JSON for each chapter. To be started in network and mount namespaces of its own.
  */
-import { deepEqual, equal, notEqual, ok } from 'node:assert/strict';
+import { deepEqual, equal, ok } from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { reporting } from '../../contract/report-line.ts';
 import { EmbeddedCluster, PATIENCE_MS } from '../../demo/embedded-cluster.ts';
+import { PATIENT_TIMES } from '../../demo/embedded-config.ts';
 import { ask } from '../../operator/unix-client.ts';
 import { must } from '../../resources/support/shell.ts';
 import { SmallDisk } from '../../storage/full-disk.ts';
@@ -15,7 +16,7 @@ import { sees } from './sees.ts';
 const OWNER = 'node1';
 const DISK_MEGABYTES = 96;
 const ANSWERS = 200;
-/** Of the profile, some times over. */
+/** More than two leases. */
 const LEASES_MS = 30_000;
 
 const HOST_STALL_MS = 5_000;
@@ -24,7 +25,7 @@ const [place] = process.argv.slice(2);
 if (place === undefined) throw new Error('usage: full-disk-runner.ts DIRECTORY');
 const report = reporting();
 must('ip', 'link', 'set', 'lo', 'up');
-const cluster = await EmbeddedCluster.lay(join(place, 'cluster'));
+const cluster = await EmbeddedCluster.lay(join(place, 'cluster'), { times: PATIENT_TIMES });
 
 const data = cluster.config.dataOf(OWNER);
 const files = readdirSync(data).map((name) => [name, readFileSync(join(data, name))] as const);
@@ -59,8 +60,9 @@ try {
       for (let i = 0; i < 8; i += 1) void order('node2', isOdd ? 'standby' : 'online');
       return logProblem === 'DATA_DISK_FULL';
     });
-    const text = await sees(cluster, OWNER, 'it does not lead', ({ leader }) => leader !== OWNER);
-    notEqual(text.leader, null);
+    await sees(cluster, OWNER, 'another node leads', ({ leader }) => {
+      return leader !== OWNER && leader !== null;
+    });
   });
 
   await report('it serves on, and its lease never lapses', async () => {
