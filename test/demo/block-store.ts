@@ -1,13 +1,13 @@
 /**
  * The ledger's storage on the emulated disk: a run of blocks, each holding whole records (as
- * `file-store.ts` encodes them). The last block is written anew until it is full, which is safe because a
+ * `record-lines.ts` encodes them). The last block is written anew until it is full, which is safe because a
  * block is written whole or not at all; it is flushed before anybody is told. The first empty block ends
  * the ledger. A reservation conflict comes back as an error of `append`.
  */
 
 import { BLOCK_BYTES } from '../../src/fencing/devices/emulated/wire.ts';
 import type { EmulatedDisk } from '../fencing/emulated/disk.ts';
-import { decode, encode } from '../ledger/file-store.ts';
+import { decode, encode } from '../ledger/record-lines.ts';
 import type { LedgerRecord, RecordStore } from '../ledger/record-store.ts';
 
 /** The first block belongs to whoever labels the disk; the probe of a path reads it. */

@@ -15,6 +15,7 @@ import type { Lab } from './lab.ts';
 import {
   FLOATING_IP,
   GROUP,
+  installLedger,
   LEDGER_PORT,
   labConfig,
   type MountPlace,
@@ -132,7 +133,7 @@ export class FailoverLab {
       luns.map(async (lun) => ({ ...(await lab.diskParameters(lun)), ...options.disk })),
     );
     if (options.volumes === undefined) {
-      say(`formatting the LUN ${disks[0]?.['identity']} with ${filesystem}`);
+      say(`formatting the shared disk with ${filesystem}`);
       // Otherwise ext4 would write its inode tables a few seconds after the mount, and delay the clients.
       await first.ok(
         filesystem === 'ext4'
@@ -145,7 +146,7 @@ export class FailoverLab {
     if (lab.kind === 'kernel') await first.ok('echo 3 > /proc/sys/vm/drop_caches');
     await options.prepare?.();
     say('making a key for every node');
-    const peerIds = await makeIdentities(lab);
+    const [peerIds] = await Promise.all([makeIdentities(lab), installLedger(lab)]);
     const { profile, application, mount, groups, more, policy, watchdog } = options;
     const config = labConfig(
       {
@@ -181,6 +182,7 @@ export class FailoverLab {
     try {
       say('starting a daemon on every node');
       await cluster.startAll();
+      say('waiting until the daemons have formed a cluster');
       if (options.clients !== false) await Promise.all([all.load.status(), all.watch.ready]);
       if (groups?.length !== 0) await all.served({ limitMs: options.formLimitMs ?? FORM_LIMIT_MS });
       if (options.witness?.startsWith('disk:') === false) await admitAt(lab, options.witness);

@@ -2,11 +2,12 @@
  * The configuration of the laboratory's cluster: one group with everything in it, on the times of the
  * `safe` profile, stretched, since a guest is ten times slower than the host at starting processes.
  */
-import { mkdirSync } from 'node:fs';
+import { cpSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { stringify } from 'yaml';
 import { PROFILES, type Profile } from '../../src/config/types.ts';
 import { loadOrCreateIdentity } from '../../src/mesh/identity.ts';
+import { buildServer } from '../ledger/build-server.ts';
 import { daemonFiles } from './daemon-command.ts';
 import { guestAddress, repositoryRoot } from './kernel/index.ts';
 import type { Lab } from './lab.ts';
@@ -16,6 +17,8 @@ export const VOLUME = 'shared';
 export const FLOATING_IP = '10.99.3.100';
 export const FLOATING_MAC = '02:00:5e:10:00:01';
 export const LEDGER_PORT = 7000;
+/** Where a node finds the ledger after `installLedger`. */
+export const LEDGER_PROGRAM = '/lab/ledger/server';
 export const MESH_PORT = 7400;
 export const MOUNT_POINT = '/srv/ledger';
 
@@ -66,6 +69,11 @@ export async function makeIdentities(lab: Lab): Promise<readonly string[]> {
       return peerId;
     }),
   );
+}
+
+export async function installLedger(lab: Lab): Promise<void> {
+  const program = await buildServer(lab.directory);
+  for (const { share } of lab.nodes) cpSync(program, join(share, 'ledger/server'));
 }
 
 const STRETCHED = {
@@ -151,15 +159,13 @@ function resources(options: LabConfigOptions): readonly object[] {
 }
 
 function ledger(sabotage: string | undefined, directory: string): object {
-  const server = `${repositoryRoot}/test/ledger/server.ts`;
   return {
     name: 'server',
     type: 'application',
     needs: ['data', 'address'],
-    // On a slow host a guest needs most of a minute to strip its types for the first time.
     'start-timeout': '90s',
     parameters: {
-      command: [process.execPath, server, `${FLOATING_IP}:${LEDGER_PORT}`, directory],
+      command: [LEDGER_PROGRAM, `${FLOATING_IP}:${LEDGER_PORT}`, directory],
       ...(sabotage === 'fsync' ? { environment: { LEDGER_SABOTAGE: 'no-fsync' } } : {}),
       readiness: { tcp: `${FLOATING_IP}:${LEDGER_PORT}` },
     },

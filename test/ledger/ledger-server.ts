@@ -84,13 +84,7 @@ export class LedgerServer {
         return { ok: true, op: 'append', client, seq, node: owner.node, epoch: owner.epoch };
       }
       case 'list':
-        return {
-          ok: true,
-          op: 'list',
-          ...ledger.page(request.from ?? 0, request.limit ?? pageSize),
-        };
-      case 'count':
-        return { ok: true, op: 'count', count: ledger.count };
+        return { ok: true, op: 'list', ...ledger.page(request.from, pageSize) };
       case 'who':
         return { ok: true, op: 'who', ...owner };
     }

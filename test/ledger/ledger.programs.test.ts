@@ -3,26 +3,13 @@
  * when it does not.
  */
 
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
-import {
-  appendFileSync,
-  mkdtempSync,
-  readFileSync,
-  rmSync,
-  truncateSync,
-  writeFileSync,
-} from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { createInterface } from 'node:readline';
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { decode, encode, FileStore } from './file-store.ts';
+import { beforeEach, describe, expect, it, vi } from 'vitest';
 import { Ledger } from './ledger.ts';
 import { LedgerServer } from './ledger-server.ts';
 import { LineConnection } from './line-connection.ts';
 import { LoadGenerator } from './load-generator.ts';
 import { Prober } from './prober.ts';
+import { decode, encode } from './record-lines.ts';
 import type { LedgerRecord, RecordStore } from './record-store.ts';
 
 const record = (seq: number, client = 'c'): LedgerRecord => ({
@@ -35,22 +22,17 @@ const record = (seq: number, client = 'c'): LedgerRecord => ({
 const until = (condition: () => boolean): Promise<void> =>
   vi.waitUntil(condition, { timeout: 10_000, interval: 5 }).then(() => {});
 
-let directory: string;
+/** What all stores of one test share. */
+let disk: LedgerRecord[];
 beforeEach(() => {
-  directory = mkdtempSync(join(tmpdir(), 'ledger-test-'));
-});
-afterEach(async () => {
-  await Promise.all(stores.splice(0).map((store) => store.close()));
-  rmSync(directory, { recursive: true, force: true });
+  disk = [];
 });
 
-/** A store in the test's directory, closed with it: a power-off closes nothing in order either. */
-const stores: FileStore[] = [];
-function fileStore(onTorn?: (bytes: number) => void): FileStore {
-  const store = new FileStore({ directory, ...(onTorn === undefined ? {} : { onTorn }) });
-  stores.push(store);
-  return store;
-}
+const memoryStore = (): RecordStore => ({
+  readAll: async () => [...disk],
+  append: async (records) => void disk.push(...records),
+  close: async () => {},
+});
 
 const owner = (node: string, epoch: number) => ({
   group: 'g',
@@ -76,28 +58,13 @@ async function serve(
   return { server, port: await server.start() };
 }
 
-describe('the file store', () => {
-  it('reads back what it appended, in order', async () => {
-    const store = fileStore();
-    await store.readAll();
-    await store.append([record(1), record(2)]);
-    await store.append([record(3)]);
-    expect(await fileStore().readAll()).toEqual([record(1), record(2), record(3)]);
+describe('the lines of records', () => {
+  it('end before a torn last line', () => {
+    const bytes = Buffer.concat([encode(record(1)), encode(record(2))]).subarray(0, -3);
+    expect(decode(bytes)).toEqual({ records: [record(1)], goodBytes: encode(record(1)).length });
   });
 
-  it('cuts off a torn last line and appends behind the last whole one', async () => {
-    const path = join(directory, 'ledger');
-    writeFileSync(path, Buffer.concat([encode(record(1)), encode(record(2))]));
-    truncateSync(path, readFileSync(path).length - 3);
-    const torn = vi.fn();
-    const store = fileStore(torn);
-    expect(await store.readAll()).toEqual([record(1)]);
-    expect(torn).toHaveBeenCalledOnce();
-    await store.append([record(3)]);
-    expect(decode(readFileSync(path)).records).toEqual([record(1), record(3)]);
-  });
-
-  it('does not take a whole line for a record when its checksum does not fit', () => {
+  it('end before a whole line whose checksum does not fit', () => {
     const bytes = Buffer.concat([encode(record(1)), encode(record(2))]);
     bytes.write('X', bytes.length - 5);
     expect(decode(bytes).records).toEqual([record(1)]);
@@ -130,13 +97,13 @@ describe('the ledger', () => {
   });
 
   it('stores a record that is asked for twice once, also while it is on its way', async () => {
-    const store = fileStore();
+    const store = memoryStore();
     const ledger = new Ledger(store);
     await ledger.start();
     await Promise.all([ledger.append(record(1)), ledger.append(record(1))]);
     await ledger.append(record(1));
     expect(ledger.count).toBe(1);
-    expect(decode(readFileSync(join(directory, 'ledger'))).records).toHaveLength(1);
+    expect(disk).toHaveLength(1);
   });
 
   it('answers nobody after a failed write, and says so once and for all', async () => {
@@ -157,12 +124,12 @@ describe('the ledger', () => {
 
 describe('the load generator', () => {
   it('finds every acknowledged record after the server died and came back as another node', async () => {
-    const first = await serve(fileStore());
+    const first = await serve(memoryStore());
     const load = new LoadGenerator({ host: '127.0.0.1', port: first.port, client: 'c' });
     load.start();
     await until(() => load.acknowledged > 20);
     await first.server.stop();
-    const second = await serve(fileStore(), {
+    const second = await serve(memoryStore(), {
       port: first.port,
       node: 'node2',
       epoch: 2,
@@ -174,17 +141,15 @@ describe('the load generator', () => {
     await second.server.stop();
   });
 
-  it('reports a lost record: an acknowledged line is taken out of the file', async () => {
-    const first = await serve(fileStore());
+  it('reports a lost record: an acknowledged record is taken off the disk', async () => {
+    const first = await serve(memoryStore());
     const load = new LoadGenerator({ host: '127.0.0.1', port: first.port, client: 'c' });
     load.start();
     await until(() => load.acknowledged >= 5);
     await load.stop();
     await first.server.stop();
-    const path = join(directory, 'ledger');
-    const { records } = decode(readFileSync(path));
-    writeFileSync(path, Buffer.concat(records.filter((r) => r.seq !== 3).map(encode)));
-    const second = await serve(fileStore(), { port: first.port });
+    disk = disk.filter(({ seq }) => seq !== 3);
+    const second = await serve(memoryStore(), { port: first.port });
     expect(await load.verify()).toMatchObject({
       ok: false,
       lost: 1,
@@ -195,24 +160,21 @@ describe('the load generator', () => {
   });
 
   it('reports a phantom: a record that nobody sent, or that is there twice', async () => {
-    const first = await serve(fileStore());
+    const first = await serve(memoryStore());
     const load = new LoadGenerator({ host: '127.0.0.1', port: first.port, client: 'c' });
     load.start();
     await until(() => load.acknowledged >= 5);
     await load.stop();
     await first.server.stop();
-    appendFileSync(
-      join(directory, 'ledger'),
-      Buffer.concat([encode(record(1)), encode(record(9e9))]),
-    );
-    const second = await serve(fileStore(), { port: first.port });
+    disk.push(record(1), record(9e9));
+    const second = await serve(memoryStore(), { port: first.port });
     expect(await load.verify()).toMatchObject({ ok: false, lost: 0, phantom: 2 });
     await second.server.stop();
   });
 
   it('measures an outage even when the server accepts and never answers', async () => {
     let silent = false;
-    const store = fileStore();
+    const store = memoryStore();
     const { server, port } = await serve({
       readAll: () => store.readAll(),
       append: (records) => (silent ? new Promise(() => {}) : store.append(records)),
@@ -224,7 +186,7 @@ describe('the load generator', () => {
     silent = true;
     await until(() => 'ANSWER_TIMEOUT' in load.failures);
     await server.stop();
-    const second = await serve(fileStore(), { port });
+    const second = await serve(memoryStore(), { port });
     await until(() => load.outages.length > 0);
     expect(load.outages[0]?.failures).toHaveProperty('ANSWER_TIMEOUT');
     await load.stop();
@@ -235,12 +197,12 @@ describe('the load generator', () => {
 
 describe('the prober', () => {
   it('tells which node answers, over a takeover', async () => {
-    const first = await serve(fileStore(), { node: 'node1', epoch: 4 });
+    const first = await serve(memoryStore(), { node: 'node1', epoch: 4 });
     const prober = new Prober({ host: '127.0.0.1', port: first.port, intervalMs: 1 });
     prober.start();
     await until(() => prober.answers.count > 2);
     await first.server.stop();
-    const second = await serve(fileStore(), {
+    const second = await serve(memoryStore(), {
       port: first.port,
       node: 'node2',
       epoch: 5,
@@ -250,63 +212,5 @@ describe('the prober', () => {
     expect(prober.answers.owners.map((a) => a.node)).toEqual(['node1', 'node2']);
     expect(prober.answers.violations).toEqual([]);
     await second.server.stop();
-  });
-});
-
-describe('the program', () => {
-  const start = (sabotage: string, endpoint = '127.0.0.1:0') =>
-    spawn(process.execPath, [join(import.meta.dirname, 'server.ts'), endpoint, directory], {
-      env: {
-        ...process.env,
-        LEDGER_SABOTAGE: sabotage,
-        HOLDFAST_NODE: 'node7',
-        HOLDFAST_EPOCH: '9',
-      },
-      stdio: ['ignore', 'pipe', 'pipe'],
-    });
-  const listening = async (child: ReturnType<typeof start>): Promise<number> => {
-    for await (const line of createInterface({ input: child.stdout })) {
-      return Number(String((JSON.parse(line) as { listening: string }).listening).split(':')[1]);
-    }
-    throw new Error('the ledger ended before it listened');
-  };
-
-  it.each([
-    ['', 0],
-    ['no-fsync', 1],
-  ])('killed at once with sabotage "%s", it loses records: %i', async (sabotage, loses) => {
-    const child = start(sabotage);
-    const port = await listening(child);
-    const load = new LoadGenerator({ host: '127.0.0.1', port, client: 'c' });
-    load.start();
-    await until(() => load.acknowledged > 5);
-    child.kill('SIGKILL');
-    await once(child, 'exit');
-    await load.stop();
-    const again = start('', `127.0.0.1:${port}`);
-    await listening(again);
-    const verdict = await load.verify();
-    expect(verdict.lost > 0 ? 1 : 0).toBe(loses);
-    expect(verdict.phantom).toBe(0);
-    again.kill('SIGKILL');
-    await once(again, 'exit');
-  });
-
-  it('ends with status 1 when its directory cannot be written', async () => {
-    rmSync(directory, { recursive: true });
-    const child = start('');
-    expect(await once(child, 'exit')).toEqual([1, null]);
-  });
-
-  it('answers who it is from its environment', async () => {
-    const child = start('');
-    const connection = await LineConnection.open(
-      { host: '127.0.0.1', port: await listening(child) },
-      1_000,
-    );
-    expect(await connection.ask({ op: 'who' }, 1_000)).toMatchObject({ node: 'node7', epoch: 9 });
-    connection.close();
-    child.kill('SIGKILL');
-    await once(child, 'exit');
   });
 });

@@ -12,8 +12,7 @@ export type Request =
       readonly seq: number;
       readonly payload: string;
     }
-  | { readonly op: 'list'; readonly from?: number; readonly limit?: number }
-  | { readonly op: 'count' }
+  | { readonly op: 'list'; readonly from: number }
   | { readonly op: 'who' };
 
 /** Who serves, and why: from the environment that Holdfast gives to an application. */
@@ -40,7 +39,6 @@ export type Reply =
       readonly records: readonly LedgerRecord[];
       readonly next: number | null;
     }
-  | { readonly ok: true; readonly op: 'count'; readonly count: number }
   | ({ readonly ok: true; readonly op: 'who' } & Owner)
   | {
       readonly ok: false;
@@ -80,16 +78,8 @@ export function parseRequest(line: string): Request | undefined {
           typeof client === 'string' && Number.isSafeInteger(seq) && typeof payload === 'string';
         return fits ? { op: 'append', client, seq: seq as number, payload } : undefined;
       }
-      case 'list': {
-        const { from, limit } = value;
-        return {
-          op: 'list',
-          from: whole(from, 0),
-          limit: Math.min(whole(limit, pageSize), pageSize),
-        };
-      }
-      case 'count':
-        return { op: 'count' };
+      case 'list':
+        return { op: 'list', from: whole(value['from'], 0) };
       case 'who':
         return { op: 'who' };
       default:

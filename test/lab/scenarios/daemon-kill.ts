@@ -1,6 +1,6 @@
 /** kill -9 of the owner's daemon: its guardian takes address and application down, another serves. */
 import { until } from '../kernel/index.ts';
-import { FLOATING_IP } from '../lab-config.ts';
+import { FLOATING_IP, LEDGER_PROGRAM } from '../lab-config.ts';
 import { type Act, failoverScenario, noteOutage } from './story.ts';
 
 const GONE_LIMIT_MS = 30_000;
@@ -13,7 +13,7 @@ export const act: Act = async (all, report) => {
   report.say(`kill -9 of the daemon of ${owner.node}`);
   const killedAt = performance.now();
   await daemon.kill();
-  const look = `ip -o -4 addr show | grep -c '${FLOATING_IP}/'; pgrep -fc 'ledger/server.ts ${FLOATING_IP}'; true`;
+  const look = `ip -o -4 addr show | grep -c '${FLOATING_IP}/'; pgrep -fc ${LEDGER_PROGRAM}; true`;
   const goneMs = await until(
     async () => {
       const { output } = await guest.exec(look);

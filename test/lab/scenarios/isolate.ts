@@ -3,7 +3,7 @@
  * let go of address and application before another starts them, and its disk is fenced.
  */
 import { until } from '../kernel/index.ts';
-import { FLOATING_IP, LEDGER_PORT } from '../lab-config.ts';
+import { FLOATING_IP, LEDGER_PROGRAM } from '../lab-config.ts';
 import { observe, violations } from '../observer.ts';
 import { turnsOf } from '../watch/double-answers.ts';
 import { type Act, failoverScenario, noteOutage } from './story.ts';
@@ -35,11 +35,11 @@ export const act: Act = async (all, report) => {
   );
   const server = await lab
     .guest(owner.id)
-    .exec(`pgrep -f 'ledger/server.ts ${FLOATING_IP}:${LEDGER_PORT}'`);
+    .exec(`pgrep -f ${LEDGER_PROGRAM}`);
   const state = await lab
     .guest(owner.id)
     .exec(
-      `for p in $(pgrep -f 'ledger/server.ts ${FLOATING_IP}'); do cut -d' ' -f3 /proc/$p/stat; done`,
+      `for p in $(pgrep -f ${LEDGER_PROGRAM}); do cut -d' ' -f3 /proc/$p/stat; done`,
     );
   report.check(
     'its application is gone, or stands still',

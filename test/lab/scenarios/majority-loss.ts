@@ -1,6 +1,6 @@
 /** Two of three nodes are down: the remaining one serves nothing and says why; one returns: service. */
 import { until } from '../kernel/index.ts';
-import { FLOATING_IP } from '../lab-config.ts';
+import { FLOATING_IP, LEDGER_PROGRAM } from '../lab-config.ts';
 import { type Act, failoverScenario } from './story.ts';
 
 export const act: Act = async (all, report) => {
@@ -10,7 +10,7 @@ export const act: Act = async (all, report) => {
   const others = lab.nodes.filter(({ id }) => id !== owner.id);
   report.say(`power loss of ${others.map(({ name }) => name).join(' and ')}`);
   await Promise.all(others.map((guest) => guest.powerOff()));
-  const look = `ip -o -4 addr show | grep -c '${FLOATING_IP}/'; pgrep -fc 'ledger/server.ts ${FLOATING_IP}'; true`;
+  const look = `ip -o -4 addr show | grep -c '${FLOATING_IP}/'; pgrep -fc ${LEDGER_PROGRAM}; true`;
   const silent = await until(
     async () => {
       const { output } = await lab.guest(owner.id).exec(look);

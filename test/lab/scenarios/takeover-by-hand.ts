@@ -12,6 +12,7 @@ import { Background } from '../background.ts';
 import { Load, Watch } from '../clients.ts';
 import { until } from '../kernel/index.ts';
 import type { Lab, Machine } from '../lab.ts';
+import { installLedger, LEDGER_PROGRAM } from '../lab-config.ts';
 import { observe, violations } from '../observer.ts';
 import type { Report, Scenario, ScenarioContext, ScenarioReport } from '../scenario.ts';
 import { sgPersist } from '../sg-persist.ts';
@@ -40,6 +41,7 @@ async function run({ lab, report, sabotage }: ScenarioContext): Promise<Scenario
       fence,
       env: sabotage === 'no-fsync' ? { LEDGER_SABOTAGE: sabotage } : {},
     });
+  await installLedger(lab);
   await lab.guest(1).ok(`mkfs.ext4 -q -F -J size=4 ${device}`, 120_000);
   const watch = new Watch(lab, address);
   await watch.ready;
@@ -164,7 +166,7 @@ ip addr add ${address}/24 dev vip0 && ip link set vip0 up && (arping -q -A -c 2 
   );
   const ledger = new Background(guest, 'ledger');
   await report.time(name('application'), async () => {
-    const command = `node $HOLDFAST_ROOT/test/ledger/server.ts 0.0.0.0:${port} ${at}`;
+    const command = `${LEDGER_PROGRAM} 0.0.0.0:${port} ${at}`;
     await ledger.start(command, {
       ...env,
       HOLDFAST_GROUP: 'ledger',
