@@ -11,19 +11,23 @@ import { EmulatedDisk } from '../fencing/emulated/disk.ts';
 import type { Load } from '../lab/clients.ts';
 import { until } from '../lab/kernel/index.ts';
 import { EmbeddedCluster, PATIENCE_MS } from './embedded-cluster.ts';
+import type { EmbeddedOptions } from './embedded-config.ts';
 import { signalAll, treeOf } from './processes.ts';
 import type { Finding, Owner, Stage } from './stage.ts';
 
-const WRITE_LIMIT_MS = 3_000;
 /** Beyond what the ledger uses in a demonstration: a block of its own for the forbidden write. */
 const FOREIGN_BLOCK = 60_000;
 
-export async function embeddedStage(say: (line: string) => void): Promise<Stage> {
-  const cluster = await EmbeddedCluster.lay(mkdtempSync(join(tmpdir(), 'holdfast-demo-')));
+export async function embeddedStage(
+  say: (line: string) => void,
+  options: EmbeddedOptions,
+): Promise<Stage> {
+  const cluster = await EmbeddedCluster.lay(mkdtempSync(join(tmpdir(), 'holdfast-demo-')), options);
   try {
-    say('starting the emulated disk and network segment, and three daemons on loopback');
+    say('starting three daemons on loopback, with an emulated disk and network');
     await cluster.start();
     const load = cluster.load();
+    say('waiting until the daemons have formed a cluster');
     await cluster.served();
     return new EmbeddedStage(cluster, load);
   } catch (error) {
@@ -35,8 +39,7 @@ export async function embeddedStage(say: (line: string) => void): Promise<Stage>
 
 class EmbeddedStage implements Stage {
   readonly mode = 'embedded';
-  readonly about =
-    'three daemons on loopback; disk and network segment are emulated by a fourth process';
+  readonly aboutTimes = 'The phase "serve" is the start of the server, a program on Node.';
   readonly load: Load;
   readonly #cluster: EmbeddedCluster;
   readonly #frozen = new Map<string, readonly number[]>();
@@ -85,18 +88,17 @@ class EmbeddedStage implements Stage {
     const disk = new EmulatedDisk({
       ...parseEmulated(`emulated:${join(this.#cluster.directory, 'disk.sock')}#0`),
       initiator: node,
-      timeoutMs: WRITE_LIMIT_MS,
+      timeoutMs: PATIENCE_MS,
     });
-    const signal = AbortSignal.timeout(WRITE_LIMIT_MS);
+    const signal = AbortSignal.timeout(PATIENCE_MS);
     const refused = await disk.writeBlock(FOREIGN_BLOCK, new Uint8Array(1), signal).then(
       () => null,
       (error: unknown) => String(error),
     );
     disk.close();
-    return {
-      ok: refused?.includes('RESERVATION_CONFLICT') === true,
-      words: `the disk refuses a write of ${node}: ${refused ?? 'it was written'}`,
-    };
+    const ok = refused?.includes('RESERVATION_CONFLICT') === true;
+    const cause = ok ? 'reservation conflict' : (refused ?? 'it was written');
+    return { ok, words: `the disk refuses a write of ${node}: ${cause}` };
   }
 
   async letGo(node: string): Promise<Finding> {
@@ -120,7 +122,7 @@ class EmbeddedStage implements Stage {
   async oneOwner(): Promise<Finding> {
     const { node } = await this.served();
     const holder = await this.#cluster.addressHolder();
-    return { ok: holder === node, words: `the owner ${node} has the address, and nobody else` };
+    return { ok: holder === node, words: `the address leads to the owner, ${node}` };
   }
 
   async down(): Promise<void> {

@@ -1,16 +1,14 @@
 /** The demonstration on real kernels: machines, SCSI target, cables and clients of the laboratory. */
 import { FailoverLab } from '../lab/failover-lab.ts';
-import { KernelLab, until } from '../lab/kernel/index.ts';
-import { FLOATING_IP, MOUNT_POINT } from '../lab/lab-config.ts';
+import { KernelLab } from '../lab/kernel/index.ts';
 import { observe, violations } from '../lab/observer.ts';
+import { holdsNothing, staleWrite } from '../lab/scenarios/story.ts';
 import type { Finding, Stage } from './stage.ts';
-
-const LET_GO_LIMIT_MS = 90_000;
 
 export async function kernelStage(say: (line: string) => void): Promise<Stage> {
   const lab = new KernelLab();
   try {
-    say('booting a storage machine and three nodes, each with a kernel of its own');
+    say('booting a SCSI target and three nodes, each with its own kernel (user-mode Linux)');
     await lab.up({ nodes: 3, luns: 1, say });
     const all = await FailoverLab.start({ lab, say });
     return new KernelStage(lab, all);
@@ -22,9 +20,7 @@ export async function kernelStage(say: (line: string) => void): Promise<Stage> {
 
 class KernelStage implements Stage {
   readonly mode = 'kernel';
-  readonly about =
-    'four machines with kernels of their own (user-mode Linux), a SCSI target with persistent ' +
-    'reservations, ext4, macvlan, ARP';
+  readonly aboutTimes = 'The timeouts are long here, because four kernels share this machine.';
   readonly #lab: KernelLab;
   readonly #all: FailoverLab;
 
@@ -72,39 +68,14 @@ class KernelStage implements Stage {
   }
 
   async writeOfOldOwner(node: string): Promise<Finding> {
-    const { status, output } = await this.#lab
-      .guest(idOf(node))
-      .exec(
-        'dd if=/dev/zero of=/dev/lab/lun0 bs=4096 count=1 seek=100000 oflag=direct 2>&1',
-        30_000,
-      );
-    const words =
-      output
-        .trim()
-        .split('\n')
-        .find((line) => line.includes('error')) ?? output.trim();
-    return { ok: status !== 0, words: `the disk refuses a write of ${node}: ${words}` };
+    const { status, output } = await staleWrite(this.#lab.guest(idOf(node)));
+    const cause = output.split(': ').at(-1);
+    return { ok: status > 0, words: `the disk refuses a write of ${node}: ${cause}` };
   }
 
   async letGo(node: string): Promise<Finding> {
-    const look = `ip -o -4 addr show | grep -c '${FLOATING_IP}/'; grep -c ' ${MOUNT_POINT} ' /proc/mounts; true`;
-    const gone = await until(
-      async () => {
-        const { status, output } = await this.#lab.guest(idOf(node)).exec(look, 10_000);
-        return (
-          status === 0 &&
-          output
-            .trim()
-            .split('\n')
-            .every((line) => line === '0')
-        );
-      },
-      { what: 'address and mount are gone', limitMs: LET_GO_LIMIT_MS, intervalMs: 200 },
-    ).then(
-      () => true,
-      () => false,
-    );
-    return { ok: gone, words: `address and mount are gone from ${node}` };
+    const held = await holdsNothing(this.#all, idOf(node));
+    return { ok: held === '', words: `address and mount are gone from ${node}` };
   }
 
   async oneOwner(): Promise<Finding> {

@@ -1,13 +1,14 @@
 /**
- * `npm run demo [-- --embedded] [-- --json]`: a whole failover, twice, on what this machine has. As
+ * `npm run demo [-- --embedded --patient --json]`: a whole failover, twice, on what this machine has. As
  * root on Debian: on real kernels. Otherwise, or with `--embedded`: three daemons on loopback. With
  * `--json` the last line of standard output is the report and the story goes to standard error.
+ * `--patient` gives the embedded daemons long timeouts, for a machine that is very busy.
  */
 
 import { parseArgs } from 'node:util';
 import { terminalOf } from '../../src/cli/terminal.ts';
-import { durationText } from '../../src/lib/duration.ts';
 import { enterSandbox, whyNoSandbox } from '../sandbox/sandbox.ts';
+import { PATIENT_TIMES } from './embedded-config.ts';
 import { embeddedStage } from './embedded-stage.ts';
 import { kernelStage } from './kernel-stage.ts';
 import { play } from './story.ts';
@@ -15,14 +16,16 @@ import { play } from './story.ts';
 const { values } = parseArgs({
   options: {
     embedded: { type: 'boolean', default: false },
+    patient: { type: 'boolean', default: false },
     json: { type: 'boolean', default: false },
   },
 });
 const stream = values.json ? process.stderr : process.stdout;
+const CLOCK_WIDTH = 8;
 const began = performance.now();
 const say = (line: string): void => {
-  const at = durationText(performance.now() - began).padStart(9);
-  stream.write(line === '' ? '\n' : `${at}  ${line}\n`);
+  const at = `${((performance.now() - began) / 1000).toFixed(1)} s `.padStart(CLOCK_WIDTH);
+  stream.write(line === '' ? '\n' : `${at} ${line}\n`);
 };
 
 function whyEmbedded(): string | null {
@@ -34,11 +37,14 @@ function whyEmbedded(): string | null {
 const why = whyEmbedded();
 if (why === null) enterSandbox();
 try {
-  if (why !== null) say(`embedded: ${why}`);
-  const stage = await (why === null ? kernelStage(say) : embeddedStage(say));
+  say('Clients write to a cluster of three nodes while two nodes fail, one after the other.');
+  if (why !== null) say(`playing the embedded story: ${why}`);
+  const times = values.patient ? { times: PATIENT_TIMES } : {};
+  const stage = await (why === null ? kernelStage(say) : embeddedStage(say, times));
   try {
-    say(`what is shown: ${stage.about}`);
-    const report = await play(stage, { say, terminal: terminalOf(stream, process.env) });
+    const whole = terminalOf(stream, process.env);
+    const terminal = { ...whole, width: whole.width - CLOCK_WIDTH - 1 };
+    const report = await play(stage, { say, terminal });
     if (values.json) process.stdout.write(`${JSON.stringify(report)}\n`);
     process.exitCode = report.ok ? 0 : 1;
   } finally {

@@ -16,9 +16,7 @@ export type Running = { readonly pid: number; readonly argv: readonly string[] }
 /** The process and all of its descendants, whatever sessions they have made for themselves. */
 export function treeOf(pid: number): readonly number[] {
   const children = new Map<number, number[]>();
-  const table = execFileSync('ps', ['-A', '-o', 'pid=,ppid='], { encoding: 'utf8' });
-  for (const line of table.trim().split('\n')) {
-    const [child = 0, parent = 0] = line.trim().split(/\s+/).map(Number);
+  for (const [child = 0, parent = 0] of parentage()) {
     children.set(parent, [...(children.get(parent) ?? []), child]);
   }
   const all = [pid];
@@ -59,6 +57,23 @@ export function cutPower(pid: number): void {
   signalAll(frozen, 'SIGSTOP');
   // What was started between the look and the stop is stopped and killed as well.
   signalAll([...new Set([...frozen, ...treeOf(pid)])], 'SIGKILL');
+}
+
+/** Each process with its parent. On Linux this needs no `ps`, which a small system lacks. */
+function parentage(): readonly (readonly number[])[] {
+  if (process.platform !== 'linux') {
+    const table = execFileSync('ps', ['-A', '-o', 'pid=,ppid='], { encoding: 'utf8' });
+    return table.split('\n').map((line) => line.trim().split(/\s+/).map(Number));
+  }
+  return entriesOfProc().flatMap((pid) => {
+    try {
+      const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
+      return [[pid, Number(stat.slice(stat.lastIndexOf(')') + 2).split(' ')[1])]];
+    } catch {
+      // It has ended since the list was read.
+      return [];
+    }
+  });
 }
 
 function entriesOfProc(): readonly number[] {

@@ -11,8 +11,8 @@ export type Finding = { readonly ok: boolean; readonly words: string };
 
 export type Stage = {
   readonly mode: 'kernel' | 'embedded';
-  /** One sentence: what is real here and what is not. */
-  readonly about: string;
+  /** One sentence: why an outage is as long as it is here. */
+  readonly aboutTimes: string;
   readonly load: Load;
   /** Waits, bounded, until the group is served in an epoch after `after`, by somebody but `not`. */
   served(options?: { readonly not?: string; readonly after?: number }): Promise<Owner>;

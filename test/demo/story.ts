@@ -32,26 +32,30 @@ export type DemoReport = {
 
 export type Teller = { readonly terminal: Terminal; say(line: string): void };
 
-const TIMELINE_LIMIT_MS = 20_000;
+const TIMELINE_LIMIT_MS = 60_000;
+const INDENT = '   ';
 
 export async function play(stage: Stage, teller: Teller): Promise<DemoReport> {
   const { say } = teller;
   const findings: Finding[] = [];
   const judge = (finding: Finding): void => {
     findings.push(finding);
-    say(`  ${finding.ok ? 'yes' : 'NO'}  ${finding.words}`);
+    say(`${INDENT}${finding.ok ? 'ok  ' : 'FAIL'}  ${finding.words}`);
   };
   const first = await stage.served();
-  say(`${first.node} owns the group in epoch ${first.epoch}; clients append records to it`);
   await stage.answered();
+  say(`${first.node} owns the group "ledger": a disk, an address and a server that stores records`);
 
   say('');
   say(`1. The power of ${first.node} is cut.`);
   const loss = await failOver(stage, teller, 'power-loss', first, () => stage.powerOff(first.node));
+  say(`   The gap in the chart is the wait for the end of the old owner's lease.`);
+  say(`   ${stage.aboutTimes}`);
   judge(await stage.oneOwner());
   say(`   ${first.node} gets its power back.`);
   await stage.powerOn(first.node);
-  const second = await stage.served();
+  // The node that came back may still report its own epoch.
+  const second = await stage.served({ after: first.epoch });
   judge({
     ok: second.node === loss.to,
     words: `${first.node} is a member again; the group stays on ${second.node}`,
@@ -67,9 +71,11 @@ export async function play(stage: Stage, teller: Teller): Promise<DemoReport> {
   judge(await stage.oneOwner());
 
   say('');
-  const verdict = await lastCount(stage, teller);
+  say('3. The clients compare what they were told with what is on the disk.');
+  const verdict = await lastCount(stage, judge);
   const failovers = [loss, frozen].map((one) => ({ ...one, lost: verdict.lost }));
-  const ok = findings.every((finding) => finding.ok) && verdict.acknowledged > 0 && verdict.ok;
+  const ok = findings.every((finding) => finding.ok);
+  say('');
   say(ok ? 'Everything that was promised held.' : 'SOMETHING THAT WAS PROMISED DID NOT HOLD.');
   return { ok, mode: stage.mode, failovers };
 }
@@ -84,15 +90,15 @@ async function failOver(
   const before = await stage.load.status();
   await strike();
   const to = await stage.served({ not: from.node, after: from.epoch });
-  say(`   ${to.node} owns the group in epoch ${to.epoch} and serves`);
+  say(`   ${to.node} has taken the group over, and serves`);
   await stage.answered();
   const after = await stage.load.status();
-  const fresh = after.outages.slice(before.outages.length);
+  const fresh = after.outages.filter(({ at }) => !before.outages.some((old) => old.at === at));
   const outageMs = Math.round(Math.max(0, ...fresh.map((outage) => outage.durationMs)));
   const timeline = await timelineOf(stage, to.epoch);
-  for (const line of renderTimeline(terminal, timeline)) say(`   ${line}`);
-  say(`   clients got no answer for ${durationText(outageMs)}`);
-  say(`   ${after.acknowledged} records acknowledged so far`);
+  const indented = { ...terminal, width: terminal.width - INDENT.length };
+  for (const line of renderTimeline(indented, timeline)) say(`${INDENT}${line}`);
+  say(`   Clients got no answer for ${durationText(outageMs)}.`);
   return {
     fault,
     from: from.node,
@@ -115,15 +121,17 @@ async function timelineOf(stage: Stage, epoch: number): Promise<Timeline> {
   );
 }
 
-async function lastCount(stage: Stage, { say }: Teller): Promise<LoadVerdict> {
-  const stopped = await stage.load.stop();
+async function lastCount(stage: Stage, judge: (finding: Finding) => void): Promise<LoadVerdict> {
+  const stale = (await stage.load.stop()).violations.length;
   const verdict = await stage.load.verify();
-  say(
-    `${verdict.acknowledged} records were acknowledged to clients; ${verdict.lost} of them are lost`,
-  );
-  const stale = stopped.violations.length;
-  say(`answers of an older owner after a newer one: ${stale}`);
-  return { ...verdict, ok: verdict.ok && verdict.lost === 0 && stale === 0 };
+  const { acknowledged, lost, phantom } = verdict;
+  judge({
+    ok: acknowledged > 0 && lost === 0,
+    words: `${acknowledged} records were acknowledged, and ${lost} of them are lost`,
+  });
+  judge({ ok: phantom === 0, words: `${phantom} records are there twice, or were never sent` });
+  judge({ ok: stale === 0, words: `${stale} answers came from an owner that had been replaced` });
+  return verdict;
 }
 
 function rounded(phases: Timeline['phasesMs']): Readonly<Record<string, number>> {
