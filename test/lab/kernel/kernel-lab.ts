@@ -67,7 +67,7 @@ export class KernelLab implements Lab {
       ...options,
     };
     this.#options = all;
-    ensurePackages(all.say, all.clocks);
+    ensurePackages(all.say);
     const system = all.systemd ? await debianImage(all.say) : null;
     await goFirst();
     const directory = new RunDirectory();

@@ -1,6 +1,6 @@
 /**
  * Lets guests boot on processors that have more registers than their kernel knows; why and how stands
- * in `wide-registers.c`. On all other processors nothing is built, and no compiler is needed.
+ * in `wide-registers.c`. On all other processors nothing is built.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';

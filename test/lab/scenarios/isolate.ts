@@ -33,14 +33,10 @@ export const act: Act = async (all, report) => {
     old?.floating.includes(FLOATING_IP) === false,
     JSON.stringify(old?.floating),
   );
-  const server = await lab
-    .guest(owner.id)
-    .exec(`pgrep -f ${LEDGER_PROGRAM}`);
+  const server = await lab.guest(owner.id).exec(`pgrep -f ${LEDGER_PROGRAM}`);
   const state = await lab
     .guest(owner.id)
-    .exec(
-      `for p in $(pgrep -f ${LEDGER_PROGRAM}); do cut -d' ' -f3 /proc/$p/stat; done`,
-    );
+    .exec(`for p in $(pgrep -f ${LEDGER_PROGRAM}); do cut -d' ' -f3 /proc/$p/stat; done`);
   report.check(
     'its application is gone, or stands still',
     server.status !== 0 || /^[TZ\s]*$/.test(state.output),
