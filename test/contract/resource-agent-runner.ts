@@ -26,15 +26,16 @@ import { reporting } from './report-line.ts';
 import { RESOURCE_AGENT_CONTRACT, reset } from './resource-agent.ts';
 
 const [directory, form] = process.argv.slice(2);
-if (directory === undefined) throw new Error('usage: resource-agent-runner.ts DIRECTORY [brief]');
-/** A guest formats ten times slower than its host: there the stories of many disks are left out. */
-const brief = form === 'brief';
+if (directory === undefined)
+  throw new Error('usage: resource-agent-runner.ts DIRECTORY [brief|rest]');
+/** A guest formats ten times slower than its host. So it plays the stories of many disks apart, as `rest`. */
+const [brief, rest] = [form !== 'rest', form !== 'brief'];
 
 const report = reporting();
 const network = await NetworkStage.build();
 const disks = new DiskStage(directory);
 try {
-  for (const [name, lab] of Object.entries(labs(disks, directory))) {
+  for (const [name, lab] of brief ? Object.entries(labs(disks, directory)) : []) {
     for (const clause of RESOURCE_AGENT_CONTRACT) {
       await report(`${name}: ${clause.name}`, async () => {
         await reset(lab);
@@ -49,7 +50,7 @@ try {
   const flaky = hasDeviceMapper() ? flakyStories(disks) : [];
   if (flaky.length === 0)
     process.stderr.write('dm-flakey is not tried: this kernel has none (the laboratory has)\n');
-  const stories = [
+  const briefStories = () => [
     ...flaky,
     ...addressStories(network),
     ...flushStories(network),
@@ -57,13 +58,16 @@ try {
     ...following,
     ...filesystemStories(disks),
     bindOnVolume(directory),
-    ...(brief
-      ? []
-      : [...durabilityStories(disks), ...injuryStories(disks), ...heldDiskStories(disks)]),
-    ...(brief
-      ? []
-      : [...refusalStories(disks), ...strangeLinkStories(disks), ...manyAddressStories]),
   ];
+  const otherStories = () => [
+    ...durabilityStories(disks),
+    ...injuryStories(disks),
+    ...heldDiskStories(disks),
+    ...refusalStories(disks),
+    ...strangeLinkStories(disks),
+    ...manyAddressStories,
+  ];
+  const stories = [...(brief ? briefStories() : []), ...(rest ? otherStories() : [])];
   for (const { name, run } of stories) {
     await report(name, run);
   }

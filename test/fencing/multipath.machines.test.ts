@@ -3,13 +3,13 @@
  * both, the file system lies on the map, and after another machine's takeover neither path writes.
  */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { type Guest, KernelLab, repositoryRoot } from '../lab/kernel/index.ts';
+import { type Guest, KernelLab } from '../lab/kernel/index.ts';
+import { runnerCommand } from '../lab/program.ts';
 import { secondSession } from './second-session.ts';
 
 const DISK = '/dev/lab/lun0';
 const MAP = '/dev/mapper/shared';
-const NODE = `${repositoryRoot}/node_modules/.bin/node`;
-const RUNNER = `${repositoryRoot}/test/contract/takeover-runner.ts`;
+const TAKE_OVER = runnerCommand('takeover-runner');
 const PATIENCE_MS = 240_000;
 
 type Told = { readonly outcome: { readonly status: number; readonly code: string | null } };
@@ -33,7 +33,7 @@ afterAll(async () => {
 
 async function takeOver(guest: Guest, device: string, words: string): Promise<Report> {
   return JSON.parse(
-    await guest.ok(`${NODE} ${RUNNER} $(readlink -f ${device}) ${words}`, PATIENCE_MS),
+    await guest.ok(`${TAKE_OVER} $(readlink -f ${device}) ${words}`, PATIENCE_MS),
   ) as Report;
 }
 

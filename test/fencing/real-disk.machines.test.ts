@@ -7,27 +7,25 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { parseUnderWay } from '../../src/system/disk/left-commands.ts';
 import { FENCE_DEVICE_CONTRACT } from '../contract/fence-device.ts';
 import type { ClauseReport } from '../contract/fence-device-runner.ts';
-import { type Guest, KernelLab, repositoryRoot, until } from '../lab/kernel/index.ts';
+import { type Guest, KernelLab, until } from '../lab/kernel/index.ts';
+import { runnerCommand } from '../lab/program.ts';
 import { secondSession } from './second-session.ts';
 
 const DISK = '/dev/lab/lun0';
-const NODE = `${repositoryRoot}/node_modules/.bin/node`;
-const CONTRACT = `${repositoryRoot}/test/contract`;
+const TAKE_OVER = runnerCommand('takeover-runner');
 const PATIENCE_MS = 120_000;
 const patience = (what: string) => ({ what, limitMs: PATIENCE_MS, intervalMs: 200 });
 
 const lab = new KernelLab();
 let first: Guest;
 let second: Guest;
-/** The device of the second session, once there is one. */
 
 type Report = Record<'fitness' | 'start' | 'monitor', { readonly outcome: Told }>;
 type Told = { readonly status: number; readonly code: string | null; readonly detail: string };
 
 /** The disk agent of that machine checks its fitness, takes the disk and looks at it. */
 async function takeOver(guest: Guest, epoch: number, history: string, type = 1): Promise<Report> {
-  const script = `${CONTRACT}/takeover-runner.ts`;
-  const argv = [NODE, script, `$(readlink -f ${DISK})`, guest.id, epoch, history, 'scsi', type];
+  const argv = [TAKE_OVER, `$(readlink -f ${DISK})`, guest.id, epoch, history, 'scsi', type];
   return JSON.parse(await guest.ok(argv.join(' '), PATIENCE_MS)) as Report;
 }
 
@@ -55,7 +53,7 @@ describe('a disk of LIO through two sessions of one machine', () => {
   it.each(['scsi', 'sg-persist'])('keeps the contract through the adapter %s', async (adapter) => {
     const other = await secondSession(first);
     const device = (await first.ok(`readlink -f ${DISK}`)).trim();
-    const run = [NODE, `${CONTRACT}/fence-device-runner.ts`, adapter, device, other].join(' ');
+    const run = [runnerCommand('fence-device-runner'), adapter, device, other].join(' ');
     const output = await first.ok(run, 2 * PATIENCE_MS);
     const { reports } = JSON.parse(output) as { readonly reports: readonly ClauseReport[] };
     expect(reports.filter((report) => report.error !== null)).toEqual([]);
@@ -66,14 +64,14 @@ describe('a disk of LIO through two sessions of one machine', () => {
 describe('two disks of one iSCSI session', () => {
   it('are both reset when both are taken over at once', async () => {
     const disks = ['/dev/lab/lun0', '/dev/lab/lun1'];
-    const told = await first.ok([NODE, `${CONTRACT}/reset-runner.ts`, ...disks].join(' '));
+    const told = await first.ok([runnerCommand('reset-runner'), ...disks].join(' '));
     expect(JSON.parse(told)).toEqual({ '/dev/lab/lun0': 10, '/dev/lab/lun1': 10 });
   });
 });
 
 describe('a path that is lost', () => {
   const ask = async (adapter: string): Promise<unknown> =>
-    JSON.parse(await first.ok(`${NODE} ${CONTRACT}/ask-runner.ts ${adapter} ${DISK}`, PATIENCE_MS));
+    JSON.parse(await first.ok(`${runnerCommand('ask-runner')} ${adapter} ${DISK}`, PATIENCE_MS));
 
   it.each(['scsi', 'sg-persist'])('is no empty disk to the adapter %s', async (adapter) => {
     expect(await ask(adapter)).toMatchObject({ 'read-keys': 'keys', identity: 'known' });
@@ -103,7 +101,7 @@ describe('a process that is killed', () => {
       await first.ok(`ls /sys/block/$(basename $(readlink -f ${DISK}))/device/scsi_generic`)
     ).trim();
     // The kernel gives a cut path up within seconds, and a slow guest needs as long to start the sender.
-    const sender = `${NODE} ${CONTRACT}/register-runner.ts ${DISK}`;
+    const sender = `${runnerCommand('register-runner')} ${DISK}`;
     await first.ok(`mkfifo /run/go; ${sender} <>/run/go >/run/said 2>&1 & echo $! > /run/sender`);
     const isReady = async () => (await first.exec('grep -q ready /run/said')).status === 0;
     await until(isReady, patience('the sender is ready'));
@@ -231,7 +229,7 @@ describe('two machines', () => {
 describe('a cache of the disk', () => {
   const believe = (what: string) =>
     first.ok(`echo '${what}' > /sys/block/$(basename $(readlink -f ${DISK}))/queue/write_cache`);
-  const ask = () => first.ok(`${NODE} ${CONTRACT}/write-cache-runner.ts ${DISK}`, PATIENCE_MS);
+  const ask = () => first.ok(`${runnerCommand('write-cache-runner')} ${DISK}`, PATIENCE_MS);
 
   it('that the kernel was told not to flush is found, and no other', async () => {
     expect((await ask()).trim()).toBe('null');

@@ -1,10 +1,14 @@
 /**
- * The product on real kernels, in the short form for CI: one cluster goes through one act after the
- * other, and each act must leave it whole. `npm run lab -- SCENARIO --runs N` is the long form.
+ * The product on real kernels: one cluster goes through one act after the other, and each act must
+ * leave it whole. Its traces are then played again. `failover.long.test.ts` has two more faults.
  */
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { rmSync } from 'node:fs';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { holdfast } from '../cli/holdfast.ts';
+import { HOOK } from '../mutants/call.ts';
 import { LUNS } from './campaign/takeovers.ts';
 import { FailoverLab } from './failover-lab.ts';
+import { keepTraces } from './keep-traces.ts';
 import { KernelLab } from './kernel/index.ts';
 import { Report } from './scenario.ts';
 import { act as daemonKill } from './scenarios/daemon-kill.ts';
@@ -42,9 +46,7 @@ describe('a cluster on real kernels', () => {
 
   it('is taken over again and again, and no write of an older epoch is late', async () => {
     const report = new Report(say);
-    // The others: `npm run lab -- takeovers`, and the long form.
-    const every = ['freeze', 'power-loss', 'two-attackers', 'san-cut'];
-    const faults = process.env['HOLDFAST_LONG'] === '1' ? every : every.slice(0, 2);
+    const faults = ['freeze', 'power-loss'];
     await campaign(all, report, { runs: faults.length, faults });
     expect(report.checks.filter(({ ok }) => !ok)).toEqual([]);
     expect(report.checks.length).toBeGreaterThan(0);
@@ -53,5 +55,25 @@ describe('a cluster on real kernels', () => {
   it('kept every record that was acknowledged, and no older owner ever answered', async () => {
     const { checks } = await verdict(all, new Report(say));
     expect(checks.filter(({ ok }) => !ok)).toEqual([]);
+    expect(all.watch.heard.length, 'the watch at the switch was not deaf').toBeGreaterThan(0);
+  });
+
+  it('left traces that replay without a difference, and a changed rule is found', async () => {
+    const trace = keepTraces(lab, 'failover');
+    onTestFinished(() => rmSync(trace, { recursive: true }));
+    await lab.down();
+
+    const same = await holdfast(['replay', trace, '--list']);
+    expect(same.stdout).toMatch('a new owner is proposed');
+    expect(same.stdout).toMatch(/Replayed \d{4,} events\. All \d+ effects are the same/);
+    expect(same.code).toBe(0);
+
+    const mutant = {
+      NODE_OPTIONS: `--import ${HOOK}`,
+      HOLDFAST_MUTANT: 'guardian-told-a-later-deadline',
+    };
+    const changed = await holdfast(['replay', trace], mutant);
+    expect(changed.stdout).toMatch(/recorded: arm group=ledger .*\n *replayed: arm group=ledger/);
+    expect(changed.code).toBe(1);
   });
 });

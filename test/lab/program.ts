@@ -12,9 +12,10 @@ import {
   renameSync,
   rmSync,
   statSync,
+  writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import type { Plugin } from 'esbuild';
+import { buildSync, type Plugin } from 'esbuild';
 import { bundle, packageVersion } from '../../config/package/bundle.ts';
 import { mutatedFiles } from '../mutants/catalogue.ts';
 import { repositoryRoot } from './kernel/index.ts';
@@ -30,6 +31,29 @@ export function bundledProgram(mutant?: string): Promise<string> {
   const program = built.get(mutant) ?? build(mutant === undefined ? [] : [mutantPlugin(mutant)]);
   built.set(mutant, program);
   return program;
+}
+
+/**
+ * The shell command that runs `test/contract/NAME.ts` in a guest. It is one file too, and starts seconds earlier.
+ * Such a runner cannot find files beside its sources.
+ */
+export function runnerCommand(name: string): string {
+  const { outputFiles } = buildSync({
+    entryPoints: [join(repositoryRoot, 'test/contract', `${name}.ts`)],
+    ...{ bundle: true, platform: 'node', format: 'esm', write: false },
+    banner: {
+      js: "const require = process.getBuiltinModule('module').createRequire(import.meta.url);",
+    },
+  });
+  const text = outputFiles?.[0]?.text ?? '';
+  const path = join(
+    programs,
+    `${createHash('sha256').update(text).digest('hex').slice(0, 16)}.mjs`,
+  );
+  mkdirSync(programs, { recursive: true });
+  writeFileSync(`${path}.${process.pid}`, text);
+  renameSync(`${path}.${process.pid}`, path);
+  return `node ${path}`;
 }
 
 function mutantPlugin(name: string): Plugin {

@@ -8,6 +8,7 @@ import { randomBytes } from 'node:crypto';
 import { copyFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { assertDefined } from '../../../src/lib/assert.ts';
 import { messageOf } from '../../../src/lib/error.ts';
 import {
   AS_POSTGRES,
@@ -46,15 +47,16 @@ const move: Fault = async ({ lab }, owner) => {
   await lab.guest(owner.id).ok(`node ${await bundledProgram()} move ${GROUP}`, PATIENCE_MS);
   return { silent: [], after: owner.epoch, restore: async () => {} };
 };
-const FAULTS = { freeze, 'power-loss': powerLoss, move };
-const ROUNDS = ['freeze', 'power-loss', 'move', 'freeze', 'power-loss'] as const;
+const FAULTS = Object.entries({ freeze, 'power-loss': powerLoss, move });
 
 export const storageStack: Scenario = {
   name: 'storage-stack',
-  about: 'PostgreSQL on LVM, LUKS and a bind mount over two LUNs survives five takeovers',
+  about: 'PostgreSQL on LVM, LUKS and a bind mount over two LUNs survives takeovers',
   lab: { nodes: 3, luns: LUNS, lunSizeMb: 1024 },
   sabotages: ['fence'],
-  run: async ({ lab, report, sabotage }) => {
+  repeatsItself: true,
+  usualRuns: 5,
+  run: async ({ lab, report, sabotage, runs }) => {
     const say = (line: string) => report.say(line);
     provide({ ...POSTGRESQL, lvm: 'lvm2', cryptsetup: 'cryptsetup-bin' }, say);
     const directory = mkdtempSync(join(tmpdir(), 'holdfast-pg-'));
@@ -65,7 +67,7 @@ export const storageStack: Scenario = {
         before: `sh -c '${WITHOUT_UDEV}; exec "$@"' sh`,
         prepare: () => prepare(lab, groups, directory),
       });
-      return await rounds(all, report, directory);
+      return await rounds(all, report, directory, runs);
     } finally {
       rmSync(directory, { recursive: true, force: true });
     }
@@ -126,6 +128,7 @@ async function rounds(
   all: FailoverLab,
   report: Report,
   directory: string,
+  count: number,
 ): Promise<ScenarioReport> {
   const database = new Database(all.lab.client, FLOATING_IP);
   // Both LUNs have the same layout.
@@ -144,14 +147,15 @@ async function rounds(
   };
   landings.start();
   try {
-    for (const [round, name] of ROUNDS.entries()) {
+    for (let round = 0; round < count; round += 1) {
+      const [name, inflict] = assertDefined(FAULTS[round % FAULTS.length], 'a fault');
       const base = 100 * (round + 1);
       let bench = Promise.resolve();
       await takeovers.round(name, async (_, owner) => {
         await hasReceipts(base, 0);
         bench = database.bench(directory, base);
         await hasReceipts(base, RECEIPTS_PER_ROUND);
-        return await FAULTS[name](all, owner);
+        return await inflict(all, owner);
       });
       await bench; // It ends when its connections break.
       receipts.push(...receiptsIn(directory, base));

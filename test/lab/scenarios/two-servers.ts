@@ -5,7 +5,7 @@ import { LabError } from '../kernel/index.ts';
 import type { Lab } from '../lab.ts';
 import { FLOATING_IP, GROUP } from '../lab-config.ts';
 import { observe, violations } from '../observer.ts';
-import { bundledProgram } from '../program.ts';
+import { bundledProgram, runnerCommand } from '../program.ts';
 import type { Report, Scenario } from '../scenario.ts';
 import { relapses, turnsOf } from '../watch/double-answers.ts';
 import { holdsNothing, staleWrite, verdict } from './story.ts';
@@ -179,7 +179,7 @@ async function move(all: FailoverLab): Promise<void> {
 /** The contract of a store, and `disk verify --witness`, before any daemon runs. */
 async function testDisks(lab: Lab, report: Report, witness: string): Promise<void> {
   const first = lab.guest(1);
-  const runner = `node $HOLDFAST_ROOT/test/contract/witness-store-runner.ts ${witness.replace('disk:', '')}`;
+  const runner = `${runnerCommand('witness-store-runner')} ${witness.replace('disk:', '')}`;
   await first.ok(`${runner} contract`, LIMIT_MS);
   const lost = await Promise.all(
     lab.nodes.map((node) => node.ok(`${runner} count ${SWAPS}`, LIMIT_MS)),
