@@ -36,11 +36,11 @@ export function inSandbox(command: readonly string[], options: SandboxOptions = 
   ];
 }
 
-/** One line that says what this machine lacks for the sandbox. Null if it can be made, or if we are inside. */
+/** One line that says what this machine lacks for the sandbox. Null if it can be made, or if root is inside. */
 export function whyNoSandbox(): string | null {
-  if (isInSandbox()) return null;
   if (process.platform !== 'linux') return 'this is not Linux';
   if (process.getuid?.() !== 0) return 'you are not root';
+  if (isInSandbox()) return null;
   if (!existsSync('/usr/bin/apt-get')) return 'this machine has no apt';
   const [file = '', ...words] = inSandbox(['true']);
   const { status, stderr, error } = spawnSync(file, words, { encoding: 'utf8' });
