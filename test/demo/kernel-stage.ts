@@ -69,7 +69,8 @@ class KernelStage implements Stage {
 
   async writeOfOldOwner(node: string): Promise<Finding> {
     const { status, output } = await staleWrite(this.#lab.guest(idOf(node)));
-    const cause = output.split(': ').at(-1);
+    // Linux reports a reservation conflict as EBADE.
+    const cause = output.split(': ').at(-1)?.replace('Invalid exchange', 'reservation conflict');
     return { ok: status > 0, words: `the disk refuses a write of ${node}: ${cause}` };
   }
 
