@@ -11,6 +11,8 @@ mount --move /run/lock /dev; mkdir -m 1777 /dev/shm
 # No service starts (Debian Policy §9.3.3), and no initramfs is built: nothing boots from here.
 printf '#!/bin/sh\nexit 101\n' >/usr/sbin/policy-rc.d; chmod +x /usr/sbin/policy-rc.d
 if [ -d /etc/initramfs-tools ]; then echo update_initramfs=no >/etc/initramfs-tools/update-initramfs.conf; fi
+# The index of manual pages takes longer than most installations.
+rm -f /var/lib/man-db/auto-update
 
 export DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1
 without_modules() { setpriv --bounding-set -sys_module "$@"; }
