@@ -4,7 +4,9 @@
  */
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
+import { ADOPTION } from './adoption.ts';
 import { CONTROLS } from './controls.ts';
+import { EXTENSION } from './extension.ts';
 import { LAB_ONLY } from './lab-only.ts';
 import { LAPSES } from './lapses.ts';
 import { MANY_GROUPS } from './many-groups.ts';
@@ -13,6 +15,7 @@ import { RAFT } from './raft/index.ts';
 import { REBOOT } from './reboot.ts';
 import { SYSTEM } from './system/index.ts';
 import { editsOf } from './system/system-mutant.ts';
+import { WITNESS_LINK } from './witness-link.ts';
 
 export type Area = {
   readonly name: string;
@@ -32,6 +35,9 @@ export const AREAS: readonly Area[] = [
     mutants: REBOOT,
     wider: ['test/node/operator'],
   },
+  { name: 'extension', mutants: EXTENSION, wider: ['test/lease', 'test/node/owner'] },
+  { name: 'adoption', mutants: ADOPTION, wider: ['test/node/owner', 'test/node/adapters'] },
+  { name: 'witness-link', mutants: WITNESS_LINK, wider: ['test/node/consensus'] },
   { name: 'lapses', mutants: LAPSES, wider: ['test/node', 'test/failover'] },
   { name: 'many-groups', mutants: MANY_GROUPS, wider: ['test/node', 'test/guardian'] },
 ];

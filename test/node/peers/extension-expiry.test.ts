@@ -1,5 +1,5 @@
-/** The committed rest of a disarm. `test/simulation/extensions.test.ts` has the stories. */
-import { expect, it } from 'vitest';
+/** How a node ends an extension that its owner cannot end. `test/simulation/extensions.test.ts` has the stories. */
+import { describe, expect, it } from 'vitest';
 import type { Command } from '../../../src/cluster/command.ts';
 import { extensionOf } from '../../../src/cluster/queries.ts';
 import {
@@ -8,10 +8,11 @@ import {
   type VolumeMember,
 } from '../../../src/cluster/state.ts';
 import type { View } from '../../../src/failure-detection/view.ts';
+import { EPSILON_MS } from '../../../src/node/leader/lease-granter.ts';
 import { ExtensionExpiry } from '../../../src/node/peers/extension-expiry.ts';
 import { applyAll, group, serving } from '../../cluster/a-cluster.ts';
 import { aVolume } from '../../volume/a-volume.ts';
-import { aNode, ofKind } from '../a-node.ts';
+import { aNode, applied, ofKind, TIMES } from '../a-node.ts';
 
 const HOUR_MS = 3_600_000;
 const TERMS = { id: 'x', purpose: 'disarm', forMs: 12 * HOUR_MS } as const;
@@ -66,4 +67,70 @@ it('a late note, or one about another extension, changes nothing', () => {
     note(3, 'x', 5),
   );
   expect(extensionOf(group(after))?.leftMs).toBe(50);
+});
+
+describe('a node that applies an extension', () => {
+  const RESTART = { id: 'r', purpose: 'restart', forMs: 10_000 } as const;
+  const ON_N1 = { group: 'web', expectedEpoch: 1, node: 'n1' } as const;
+  const END = { kind: 'end-extension', ...ON_N1, id: 'r', detail: '' } as const;
+  const LASTS_MS = RESTART.forMs * (1 + 2 * TIMES.clockDrift) + EPSILON_MS;
+  const FIT = { kind: 'fitness-checked', group: 'web', code: null } as const;
+
+  /** It applies the extension of n1 at 500 ms. */
+  function aCounter(name: string, { runsGroup = false } = {}) {
+    const owned = () => (runsGroup ? ({} as never) : undefined);
+    const node = aNode({ config: { node: name }, replica: { state: serving }, groups: { owned } });
+    const expiry = new ExtensionExpiry(node);
+    const step = (...args: Parameters<ExtensionExpiry['step']>) =>
+      ofKind(expiry.step(...args), 'submit').map(({ command }) => command);
+    const commit = (command: Command, now: number) => {
+      node.replica.state = applyAll(node.replica.state, command);
+      step(applied({ envelope: { origin: 'n1', incarnation: 1, requestId: 1, command } }), now);
+    };
+    commit({ kind: 'extend', ...ON_N1, ...RESTART }, 500);
+    return { expiry, node, step, commit };
+  }
+
+  it('ends it once, after its whole time and the drift of both clocks', () => {
+    const { expiry, step, commit } = aCounter('n2');
+    expect(expiry.nextDeadlineMs).toBe(500 + LASTS_MS);
+    expect(step({ kind: 'deadline' }, 499 + LASTS_MS)).toEqual([]);
+    expect(step({ kind: 'deadline' }, 500 + LASTS_MS)).toMatchObject([{ kind: END.kind, id: 'r' }]);
+    commit({ kind: 'extension-held', ...ON_N1, id: 'r' }, 20_000);
+    expect(expiry.nextDeadlineMs).toBe(Infinity);
+  });
+
+  it('does not count again at a later entry about the group', () => {
+    const { expiry, commit } = aCounter('n2');
+    commit({ kind: 'extension-held', ...ON_N1, id: 'r' }, 5_000);
+    expect(expiry.nextDeadlineMs).toBe(500 + LASTS_MS);
+  });
+
+  it('forgets it when the owner has ended it', () => {
+    const { expiry, commit } = aCounter('n2');
+    commit(END, 5_000);
+    expect(expiry.nextDeadlineMs).toBe(Infinity);
+  });
+
+  it('counts the next one from its start, even if a snapshot hides the end of the first', () => {
+    const { expiry, node, step } = aCounter('n2');
+    const next = { kind: 'extend', ...ON_N1, ...RESTART, id: 's' } as const;
+    node.replica.state = applyAll(node.replica.state, END, next);
+    step({ kind: 'restore' } as Parameters<ExtensionExpiry['step']>[0], 9_000);
+    expect(expiry.nextDeadlineMs).toBe(9_000 + LASTS_MS);
+  });
+
+  it('ends its own at once if it is fit for the group again, as after a reboot', () => {
+    const { step } = aCounter('n1');
+    expect(step(FIT, 600)).toMatchObject([{ kind: END.kind, id: 'r' }]);
+    expect(step(FIT, 700)).toEqual([]);
+  });
+
+  it.each([
+    ['is another node', 'n2', false, null],
+    ['still holds a resource', 'n1', false, 'RESOURCE_HELD'],
+    ['runs the group', 'n1', true, null],
+  ])('does not end it after a check of its fitness if it %s', (_, name, runsGroup, code) => {
+    expect(aCounter(name, { runsGroup }).step({ ...FIT, code }, 600)).toEqual([]);
+  });
 });

@@ -1,0 +1,153 @@
+/** Whether a server that is cut off takes the witness, or leaves it to the other server. */
+import { describe, expect, it } from 'vitest';
+import type { Command } from '../../../src/cluster/command.ts';
+import type { Role } from '../../../src/raft/types.ts';
+import { applyAll, group } from '../../cluster/a-cluster.ts';
+import { TIMES } from '../a-node.ts';
+import { aServer, LAST, RECORD, type Server } from './a-server.ts';
+
+type Change = (server: Server) => unknown;
+
+const SILENT_MS = TIMES.electionTimeoutMs / 2;
+const PATIENCE_MS = 6 * TIMES.electionTimeoutMs;
+
+/** It has not heard n2 for half an election timeout. It runs no group, and is fit for none. */
+function cutOff(role: Role, ...changes: Change[]): Server {
+  const server = aServer(role);
+  server.other.silentMs = SILENT_MS;
+  for (const change of changes) change(server);
+  server.settle(SILENT_MS);
+  return server;
+}
+
+/** Whether the witness answers Raft's next message. */
+function asks(server: Server, afterMs = 0): boolean {
+  if (server.raft.role === 'leader') server.round();
+  else server.campaign('pre-vote');
+  server.forget().settle(afterMs);
+  return server.replies.length > 0;
+}
+
+const set =
+  (changes: Partial<Server>): Change =>
+  (server) =>
+    Object.assign(server, changes);
+const commit =
+  (command: Command): Change =>
+  ({ replica }) =>
+    Object.assign(replica, { state: applyAll(replica.state, command) });
+const fit = set({ verdict: { fit: true, atMs: 0 } });
+const leaving = set({ isLeaving: true });
+const otherDown: Change = ({ other }) => Object.assign(other, { proofOfDeath: true });
+const standby = commit({
+  kind: 'set-mode',
+  subject: { kind: 'node', node: 'n1' },
+  mode: 'standby',
+  by: 'me',
+});
+const noGroups: Change = ({ replica }) =>
+  Object.assign(replica, { state: { ...replica.state, groups: {} } });
+const powerTarget: Change = ({ replica }) => {
+  const web = { ...group(replica.state), powerDuties: [{ epoch: 1, node: 'n1', bootId: '' }] };
+  replica.state = { ...replica.state, groups: { web } };
+};
+
+describe('a follower that is cut off', () => {
+  it.each<[string, ...Change[]]>([
+    ['serves a group', set({ running: 'serving' })],
+    ['starts a group', set({ running: 'starting' })],
+    ['stops a group in order, which needs a lease', set({ running: 'stopping' })],
+    ['is fit for a group', fit],
+    ['has a cluster without groups', noGroups],
+    ['has a proof that the other daemon is gone', otherDown, standby],
+    ['shuts down, and must still unmount a volume', leaving, set({ hasMounts: true })],
+    ['shuts down, and would be switched off by a power fence', leaving, powerTarget],
+  ])('takes the witness if it %s', (_, ...changes) => {
+    expect(asks(cutOff('follower', ...changes))).toBe(true);
+  });
+
+  it.each<[string, ...Change[]]>([
+    ['is fit for no group'],
+    ['is in standby', fit, standby],
+    [
+      'leaves the cluster',
+      fit,
+      commit({ kind: 'set-role', node: 'n1', role: 'leaving', by: 'me' }),
+    ],
+    ['shuts down, even if the other daemon is gone', fit, leaving, otherDown],
+    [
+      'hears the other server, but is not heard',
+      ({ other }) => Object.assign(other, { silentMs: 0, hearsUs: false }),
+    ],
+  ])('leaves the witness alone if it %s', (_, ...changes) => {
+    const server = cutOff('follower', ...changes);
+    expect([asks(server), server.link.defers(server.now)]).toEqual([false, true]);
+  });
+
+  it('goes on after six election timeouts', () => {
+    const server = cutOff('follower');
+    expect([0, PATIENCE_MS - 1, 1].map((ms) => asks(server, ms))).toEqual([false, false, true]);
+  });
+
+  it('waits again after a failure of the witness, which the other server may have had too', () => {
+    const server = cutOff('follower');
+    server.now += TIMES.fitnessIntervalMs / 2;
+    asks(server);
+    server.isStoreDown = true;
+    expect(server.settle(TIMES.fitnessIntervalMs / 2)).toEqual(['read']);
+    server.isStoreDown = false;
+    expect([PATIENCE_MS - 1, 1].map((ms) => asks(server, ms))).toEqual([false, true]);
+  });
+
+  it('does not wait again once its wait is over', () => {
+    const server = cutOff('follower');
+    asks(server);
+    server.isStoreDown = true;
+    asks(server, PATIENCE_MS);
+    server.isStoreDown = false;
+    expect(asks(server)).toBe(true);
+  });
+
+  it('stops waiting when it hears the other server again', () => {
+    const server = cutOff('follower');
+    asks(server);
+    server.other.silentMs = SILENT_MS - 1;
+    expect([asks(server), server.link.defers(server.now)]).toEqual([true, false]);
+  });
+});
+
+describe('a leader that is cut off', () => {
+  it('needs a check of its fitness from after the cut', () => {
+    const server = cutOff('leader', fit);
+    expect(asks(server)).toBe(false);
+    server.verdict = { fit: true, atMs: server.now };
+    expect(asks(server)).toBe(true);
+  });
+
+  it('keeps the lease of a group that stops, and has nothing signed', () => {
+    const server = cutOff('leader', set({ running: 'stopping' }));
+    expect(asks(server)).toBe(true);
+    expect(server.record).toMatchObject({ countedBy: 'n1', signed: RECORD.signed });
+  });
+
+  it('has its first entry signed for a group that stops, because it grants no lease before', () => {
+    const server = cutOff('leader', set({ running: 'stopping' }));
+    server.replica.appliedTerm -= 1;
+    asks(server);
+    expect(server.record?.signed).toEqual(LAST);
+  });
+
+  it.each([
+    ['goes on without a group if the other server lacks', LAST.index - 1, true],
+    ['leaves the witness alone without a group if the other server has', LAST.index, false],
+  ])('%s its signed entry', (_, matchIndex, goesOn) => {
+    const server = cutOff(
+      'leader',
+      (one) => one.hearFollower(matchIndex),
+      set({ running: 'serving' }),
+    );
+    asks(server);
+    server.running = null;
+    expect(asks(server)).toBe(goesOn);
+  });
+});

@@ -1,0 +1,334 @@
+/** When a server asks its witness, what Raft gets back, and who may write a new record. */
+import { describe, expect, it } from 'vitest';
+import type { ClusterState } from '../../../src/cluster/state.ts';
+import { firstRecord, type WitnessRecord } from '../../../src/raft/witness/record.ts';
+import { witnessName } from '../../../src/raft/witness/voter.ts';
+import { ofKind, TIMES } from '../a-node.ts';
+import { ADDRESS, aServer, LAST, RECORD, Server, TERM, votersOf, WITNESS } from './a-server.ts';
+
+const LOOK_MS = TIMES.fitnessIntervalMs;
+const SILENT_MS = TIMES.electionTimeoutMs / 2;
+
+/** n2 has not answered for half an election timeout. */
+function aLoneLeader(): Server {
+  const server = aServer('leader');
+  server.now += SILENT_MS;
+  return server;
+}
+
+describe('a leader whose other server answers', () => {
+  it('keeps its rounds from the witness', () => {
+    const server = aServer('leader');
+    server.round();
+    expect(server.settle(SILENT_MS - 1)).toEqual([]);
+  });
+
+  it('notes once at the witness what both servers have committed', () => {
+    const server = aServer('leader');
+    const look = (afterMs: number) => {
+      server.now += afterMs;
+      server.hearFollower();
+      server.round();
+      return server.settle();
+    };
+    expect([look(1), look(LOOK_MS), look(LOOK_MS)]).toEqual([[], ['swap'], ['read']]);
+    expect(server.record).toMatchObject({ signed: LAST, countedBy: null });
+    expect(server.replies).toEqual([]);
+  });
+
+  it('asks the witness at once when its last connection is lost', () => {
+    const server = aServer('leader');
+    server.step({ kind: 'alone' });
+    server.round();
+    expect(server.settle()).toEqual(['swap']);
+  });
+});
+
+describe('a leader whose other server is silent', () => {
+  it('gives Raft the acknowledgement only after the swap', () => {
+    const server = aLoneLeader();
+    server.round(5);
+    server.turn();
+    expect(server.replies).toEqual([]);
+    server.answer();
+    expect(server.record).toMatchObject({ term: TERM, signed: LAST, countedBy: 'n1' });
+    expect(server.replies).toMatchObject([{ from: WITNESS, matchIndex: 10, readId: 5 }]);
+    expect(ofKind(server.effects, 'isolated')).toEqual([]);
+    expect(server.settle()).toEqual([]);
+  });
+
+  it('sends only the newest round after a slow swap', () => {
+    const server = aLoneLeader();
+    for (const readId of [1, 2, 3]) {
+      server.round(readId);
+      server.turn();
+    }
+    server.answer();
+    server.settle();
+    expect(server.replies).toMatchObject([{ readId: 1 }, { readId: 3 }]);
+  });
+
+  it('voids its leases before Raft learns that the witness has elected the other server', () => {
+    const server = aLoneLeader();
+    server.record = { ...RECORD, sequence: 1, term: TERM + 1, votedFor: 'n2' };
+    server.round();
+    expect(server.settle()).toEqual(['swap', 'read']);
+    expect(server.effects.slice(-2)).toMatchObject([{ kind: 'isolated' }, { kind: 'raft' }]);
+    expect(server.replies).toMatchObject([{ term: TERM + 1, matchIndex: 0 }]);
+  });
+
+  it('releases the witness only after the other server has answered a later round', () => {
+    const server = aLoneLeader();
+    server.round();
+    server.settle();
+    const roundAfter = (ms: number) => {
+      server.now += ms;
+      server.hearFollower();
+      server.round();
+      server.settle();
+      return server.record?.countedBy;
+    };
+    expect([roundAfter(0), roundAfter(1)]).toEqual(['n1', null]);
+  });
+
+  it('tries a release that fails only once in a round', () => {
+    const server = aLoneLeader();
+    server.round();
+    server.settle();
+    server.now += 1;
+    server.hearFollower();
+    server.isStoreDown = true;
+    server.round();
+    expect([server.settle(), server.settle()]).toEqual([['swap'], []]);
+  });
+
+  it('drops its waiting round when it steps down', () => {
+    const server = aServer('leader');
+    server.round();
+    server.become('follower');
+    expect(server.settle()).toEqual([]);
+  });
+});
+
+describe('a candidate', () => {
+  it('gets a vote that the store holds', () => {
+    const server = aServer('candidate');
+    server.campaign('vote');
+    server.settle();
+    expect(server.record).toMatchObject({ term: TERM + 1, votedFor: 'n1' });
+    expect(server.replies).toMatchObject([{ kind: 'vote-reply', granted: true }]);
+    expect(ofKind(server.effects, 'isolated')).toEqual([]);
+  });
+
+  it('leaves a leader alone until the record has stood still for an election timeout', () => {
+    const server = aServer('follower');
+    server.record = { ...RECORD, sequence: 1, countedBy: 'n2' };
+    const leaders = [0, TIMES.electionTimeoutMs - 1, 1].map((afterMs) => {
+      server.campaign('pre-vote');
+      server.settle(afterMs);
+      return server.link.activeLeader;
+    });
+    expect(leaders).toEqual(['n2', 'n2', null]);
+    expect(server.replies).toMatchObject([false, false, true].map((granted) => ({ granted })));
+  });
+});
+
+describe('a record with a signed entry that this server lacks', () => {
+  function finding(server: Server, term: number): Server {
+    server.record = { ...RECORD, sequence: 1, term, signed: { index: 11, term } };
+    server.settle(LOOK_MS);
+    server.settle(LOOK_MS);
+    return server;
+  }
+
+  it('is forged if this server leads in that term, and is marked as void', () => {
+    const { link, record, reports } = finding(aServer('leader'), TERM);
+    expect([link.isLost, link.healthyVoter, record?.generation]).toEqual([true, null, null]);
+    expect(reports).toEqual(['WITNESS_RECORD_LOST']);
+  });
+
+  it.each([
+    ['a follower', 'follower', TERM],
+    ['a leader of an older term', 'leader', TERM + 1],
+  ] as const)('shows %s only that it is behind', (_, role, term) => {
+    const { link, record } = finding(aServer(role), term);
+    expect([link.isAhead, link.isLost, record?.generation]).toEqual([true, false, 'g1']);
+  });
+});
+
+describe('an idle server', () => {
+  it('reads the record at intervals, and at once when the members change', () => {
+    const server = aServer('follower');
+    expect([server.settle(LOOK_MS - 1), server.settle(1)]).toEqual([[], ['read']]);
+    server.step({ kind: 'admit', members: [], guests: { invited: [], removed: [] } });
+    expect(server.settle()).toEqual(['read']);
+    expect([server.link.healthyVoter, server.link.isAhead]).toEqual([WITNESS, false]);
+  });
+
+  it('repeats a failed read soon, and reports the third failure once', () => {
+    const server = aServer('follower');
+    server.isStoreDown = true;
+    server.settle(LOOK_MS);
+    server.settle(TIMES.heartbeatMs);
+    expect([server.reports, server.link.healthyVoter]).toEqual([[], WITNESS]);
+    server.settle(TIMES.heartbeatMs);
+    expect([server.reports, server.link.healthyVoter]).toEqual([['WITNESS_UNREACHABLE'], null]);
+    expect([server.settle(LOOK_MS - 1), server.settle(1)]).toEqual([[], ['read']]);
+    server.isStoreDown = false;
+    server.settle(LOOK_MS);
+    expect(server.reports).toEqual(['WITNESS_UNREACHABLE', null]);
+  });
+
+  it('reports no failures that have a success between them', () => {
+    const server = aServer('follower');
+    for (const isStoreDown of [true, true, false, true, true]) {
+      server.isStoreDown = isStoreDown;
+      server.settle(LOOK_MS);
+    }
+    expect(server.reports).toEqual([]);
+  });
+
+  it('reports a voter whose store is blank, and writes nothing there', () => {
+    const server = aServer('leader');
+    server.record = null;
+    expect(server.settle(LOOK_MS)).toEqual(['read']);
+    expect([server.reports, server.link.isLost]).toEqual([['WITNESS_RECORD_LOST'], true]);
+  });
+});
+
+describe('a change of the witness', () => {
+  const OTHER = witnessName({ generation: 'g2', address: 'host:7401' });
+  const opened = ({ effects }: Server) => ofKind(effects, 'use-witness').map((one) => one.address);
+
+  it('reaches the store only when the old voter has left the configuration', () => {
+    const server = aServer('follower');
+    server.replica.state = { ...server.replica.state, witness: 'host:7401' };
+    server.settle();
+    expect(opened(server)).toEqual([]);
+    server.raft.configuration = votersOf('n1', 'n2');
+    expect(server.settle()).toEqual(['read']);
+    server.replica.state = { ...server.replica.state, witness: null };
+    expect(server.settle(LOOK_MS)).toEqual([]);
+    expect([opened(server), server.link.isVoter]).toEqual([['host:7401', null], false]);
+  });
+
+  it('makes the answer of the old witness worthless', () => {
+    const server = aLoneLeader();
+    server.round();
+    server.turn();
+    server.raft.configuration = votersOf('n1', 'n2', OTHER);
+    server.turn();
+    expect(() => server.answer()).not.toThrow();
+    expect([server.replies, server.link.record, server.link.isLost]).toEqual([[], null, false]);
+    server.record = { ...RECORD, generation: 'g2' };
+    expect([server.settle(), server.link.healthyVoter]).toEqual([['read'], OTHER]);
+  });
+
+  it('gives the new witness no round that was meant for the old one', () => {
+    const server = aLoneLeader();
+    server.round();
+    server.raft.configuration = votersOf('n1', 'n2', OTHER);
+    server.record = { ...RECORD, generation: 'g2' };
+    expect([server.settle(), server.replies]).toEqual([['read'], []]);
+  });
+
+  it('ends the problem of the old witness, and gives the new one three attempts', () => {
+    const server = aServer('follower');
+    server.isStoreDown = true;
+    for (const _ of [1, 2, 3]) server.settle(LOOK_MS);
+    server.raft.configuration = votersOf('n1', 'n2', OTHER);
+    expect([server.settle(), server.link.problem]).toEqual([['read'], null]);
+  });
+});
+
+describe('a witness that is no voter yet', () => {
+  const FIRST = witnessName({ generation: '7-1', address: ADDRESS });
+  const by = (peerId: string, term: number) => firstRecord('old', { peerId, term });
+
+  /** n1 leads, and `peer-9` was removed from the cluster. */
+  function aLeaderThatFinds(record: WitnessRecord | null): Server {
+    const server = new Server();
+    const removed = [{ peerId: 'peer-9' }] as unknown as ClusterState['removed'];
+    server.replica.state = { ...server.replica.state, removed };
+    server.raft.configuration = votersOf('n1', 'n2');
+    server.record = record;
+    server.become('leader');
+    return server;
+  }
+
+  it('may vote only after the store has confirmed the new record', () => {
+    const server = aLeaderThatFinds(null);
+    server.turn();
+    server.answer();
+    expect(server.link.healthyVoter).toBeNull();
+    server.answer();
+    expect(server.record).toEqual(firstRecord('7-1', { peerId: 'peer-1', term: TERM }));
+    expect(server.link.healthyVoter).toBe(FIRST);
+    expect(ofKind(server.effects, 'witness-ready')).toHaveLength(1);
+    expect([server.settle(LOOK_MS - 1), server.settle(1)]).toEqual([[], ['read']]);
+  });
+
+  it.each([
+    ['a member in this term', by('peer-2', TERM)],
+    ['a removed member in a later term, before a restore', by('peer-9', TERM + 5)],
+  ])('loses the record of %s', (_, record) => {
+    const server = aLeaderThatFinds(record);
+    expect([server.settle(), server.link.healthyVoter]).toEqual([['read', 'swap'], FIRST]);
+  });
+
+  it('keeps the record of the successor of a deposed leader', () => {
+    const server = aLeaderThatFinds(by('peer-2', TERM + 1));
+    expect([server.settle(), server.link.healthyVoter]).toEqual([['read'], null]);
+  });
+
+  it('keeps the record of another cluster, and is reported', () => {
+    const server = aLeaderThatFinds(by('stranger', 1));
+    expect([server.settle(), server.reports]).toEqual([['read'], ['WITNESS_FOREIGN']]);
+  });
+
+  it.each<[string, (server: Server) => unknown]>([
+    ['a follower', (server) => server.become('follower')],
+    ['a leader that has applied no entry of its term', ({ replica }) => replica.appliedTerm--],
+    [
+      'a leader that has not committed the removal of the voter',
+      ({ raft }) => Object.assign(raft, { configurationIndex: 11, lastIndex: 11 }),
+    ],
+  ])('gets no new record from %s', (_, change) => {
+    const server = aLeaderThatFinds(RECORD);
+    change(server);
+    expect(server.settle()).toEqual(['read']);
+  });
+
+  it('gets no vote if another server was first at the swap', () => {
+    const server = aLeaderThatFinds(null);
+    server.turn();
+    server.answer();
+    server.record = by('peer-2', TERM + 1);
+    server.answer();
+    expect(server.link.healthyVoter).toBeNull();
+  });
+
+  it('gets a new generation if the store has lost the first one', () => {
+    const server = aLeaderThatFinds(null);
+    server.settle();
+    server.record = null;
+    server.settle(LOOK_MS);
+    expect(server.link.healthyVoter).toBe(witnessName({ generation: '7-2', address: ADDRESS }));
+  });
+
+  it('gets no vote with a record that the leader of a later term has replaced', () => {
+    const server = aLeaderThatFinds(null);
+    server.settle();
+    server.record = by('peer-2', TERM + 1);
+    server.settle(LOOK_MS);
+    expect(server.link.healthyVoter).toBeNull();
+  });
+
+  it('gets no vote with a record from an earlier term of this leader', () => {
+    const server = aLeaderThatFinds(null);
+    server.settle();
+    server.become('follower');
+    server.become('leader');
+    expect(server.link.healthyVoter).toBeNull();
+  });
+});
