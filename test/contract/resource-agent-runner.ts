@@ -11,9 +11,9 @@ import {
   refusalStories,
 } from '../resources/stories/durability.ts';
 import { filesystemStories } from '../resources/stories/filesystems.ts';
-import { flakyStories, hasDeviceMapper } from '../resources/stories/flaky-disks.ts';
+import { flakyStories } from '../resources/stories/flaky-disks.ts';
 import { flushStories } from '../resources/stories/flushes.ts';
-import { canFollow, followerStories } from '../resources/stories/followers.ts';
+import { followerStories } from '../resources/stories/followers.ts';
 import { heldDiskStories } from '../resources/stories/held-disks.ts';
 import { labs } from '../resources/stories/labs.ts';
 import { manyAddressStories } from '../resources/stories/many-addresses.ts';
@@ -30,6 +30,8 @@ if (directory === undefined)
   throw new Error('usage: resource-agent-runner.ts DIRECTORY [brief|rest]');
 /** A guest formats ten times slower than its host. So it plays the stories of many disks apart, as `rest`. */
 const [brief, rest] = [form !== 'rest', form !== 'brief'];
+/** Only a guest has dm-flakey for sure. But its kernel lacks nftables' family `inet`, which the followers need. */
+const inGuest = form !== undefined;
 
 const report = reporting();
 const network = await NetworkStage.build();
@@ -44,18 +46,12 @@ try {
     }
     await reset(lab);
   }
-  const following = canFollow() ? followerStories : [];
-  if (following.length === 0)
-    process.stderr.write('no two nodes on a switch: no inet family here\n');
-  const flaky = hasDeviceMapper() ? flakyStories(disks) : [];
-  if (flaky.length === 0)
-    process.stderr.write('dm-flakey is not tried: this kernel has none (the laboratory has)\n');
   const briefStories = () => [
-    ...flaky,
+    ...(inGuest ? flakyStories(disks) : []),
     ...addressStories(network),
     ...flushStories(network),
     ...sourceStories(network),
-    ...following,
+    ...(inGuest ? [] : followerStories),
     ...filesystemStories(disks),
     bindOnVolume(directory),
   ];

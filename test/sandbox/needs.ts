@@ -8,6 +8,7 @@ export const BASICS: Needs = {
   arping: 'iputils-arping',
   ps: 'procps',
   modprobe: 'kmod',
+  dmsetup: 'dmsetup',
   fuser: 'psmisc',
   fincore: 'util-linux-extra',
   'mkfs.ext4': 'e2fsprogs',

@@ -19,10 +19,6 @@ const context = contextOf();
 const NAME = 'hf-flaky';
 const STOP_MS = 8_000;
 
-export function hasDeviceMapper(): boolean {
-  return works('dmsetup', 'targets') && must('dmsetup', 'targets').includes('flakey');
-}
-
 /** A disk of ext4 below a table that can be exchanged while it is mounted. */
 class FlakyDisk {
   readonly #device: string;

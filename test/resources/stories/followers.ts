@@ -1,7 +1,7 @@
 /** Addresses for every kind of client: who follows a group to its next owner, and by what. */
 import { equal, notEqual } from 'node:assert/strict';
 import { until } from '../../system/support/until.ts';
-import { must, works } from '../support/shell.ts';
+import { must } from '../support/shell.ts';
 import { SwitchStage } from '../support/switch-stage.ts';
 import type { Story } from './addresses.ts';
 
@@ -16,11 +16,6 @@ async function staged(act: (stage: SwitchStage) => Promise<void>): Promise<void>
   } finally {
     await stage.destroy();
   }
-}
-
-/** User-mode Linux filters frames only on bridges; its nodes would need another stage. */
-export function canFollow(): boolean {
-  return works('nft', 'add table inet probe; delete table inet probe');
 }
 
 export const followerStories: readonly Story[] = [
