@@ -12,10 +12,11 @@ export async function reportsOf(
   timeoutMs: number,
   more: readonly string[] = [],
 ): Promise<readonly ClauseReport[]> {
+  // A timeout becomes a report too. A file that throws while it loads would not run its hooks, which clean up.
   const { status, stdout, stderr } = await run(
     [...NAMESPACES, ...more, process.execPath, runner, ...words],
     { signal: AbortSignal.timeout(2 * timeoutMs), timeoutMs },
-  );
+  ).catch((error: unknown) => ({ status: null, stdout: '', stderr: String(error) }));
   if (status !== 0) return [{ name: 'the runner', error: stderr, durationMs: 0 }];
   return stdout
     .trim()
