@@ -124,6 +124,13 @@ describe('a leader that is cut off', () => {
     expect(asks(server)).toBe(true);
   });
 
+  it('does not go on for an entry that the witness signed in an earlier term', () => {
+    const server = cutOff('leader', (one) => one.hearFollower(0));
+    server.record = { ...RECORD, sequence: 1, signed: { index: 5, term: RECORD.term } };
+    server.settle(TIMES.fitnessIntervalMs);
+    expect([server.link.record?.signed.index, asks(server)]).toEqual([5, false]);
+  });
+
   it('keeps the lease of a group that stops, and has nothing signed', () => {
     const server = cutOff('leader', set({ running: 'stopping' }));
     expect(asks(server)).toBe(true);

@@ -324,6 +324,36 @@ describe('a witness that is no voter yet', () => {
     expect(server.link.healthyVoter).toBeNull();
   });
 
+  it('never gets the name of a voter that was removed, and its store stays open', () => {
+    const server = aLeaderThatFinds(null);
+    server.settle();
+    server.forget().raft.configuration = votersOf('n1', 'n2', FIRST);
+    server.settle();
+    server.raft.configuration = votersOf('n1', 'n2');
+    server.turn();
+    expect([server.link.healthyVoter, ofKind(server.effects, 'use-witness')]).toEqual([null, []]);
+  });
+
+  it('keeps its record if it becomes a voter in the turn of an answer', () => {
+    const server = aLeaderThatFinds(RECORD);
+    server.turn();
+    server.raft.configuration = votersOf('n1', 'n2', WITNESS);
+    server.answer();
+    expect(server.command).toBeNull();
+  });
+
+  it('is reported if it answers each read and fails each swap', () => {
+    const server = aLeaderThatFinds(null);
+    for (const _ of [1, 2, 3]) {
+      server.isStoreDown = false;
+      server.turn(TIMES.heartbeatMs);
+      server.answer();
+      server.isStoreDown = true;
+      server.answer();
+    }
+    expect(server.reports).toEqual(['WITNESS_UNREACHABLE']);
+  });
+
   it('gets no vote with a record from an earlier term of this leader', () => {
     const server = aLeaderThatFinds(null);
     server.settle();

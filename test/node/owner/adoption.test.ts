@@ -63,6 +63,13 @@ describe('a new daemon without a log and without a majority', () => {
     expect(owner.asked('suspend')).toEqual(['ip', 'app']);
   });
 
+  it('gives the inherited extension up when its clock has stood still', () => {
+    const { owner } = aRestart();
+    owner.finish();
+    owner.step({ kind: 'paused', byMs: 5_000 });
+    expect(owner.asked('suspend')).toEqual(['ip', 'app']);
+  });
+
   it('leaves the old handover with the guardian until the last resource is adopted', () => {
     const { owner } = aRestart();
     for (const _ of ['disk', 'ip', 'data']) owner.finishOne();
@@ -167,6 +174,11 @@ describe('a new daemon that has caught up with the log', () => {
     owner.step({ kind: 'group-ended', group: 'web' });
     expect(owner.submitted).toMatchObject([GIVEN_BACK]);
     expect(owner.phase).toBe('down');
+  });
+
+  it('gives back no group of another node', () => {
+    const owner = new Owner(applyAll(serving, assign('web', 1, 'n2')));
+    expect(owner.step({ kind: 'caught-up' })).toEqual([]);
   });
 
   it('keeps the extension until the adoption is complete', () => {

@@ -139,6 +139,12 @@ describe('a daemon that restarts', () => {
     expect(owner.groups.idle).toBe(false);
   });
 
+  it('does not rely on an ordinary lease, even if that leaves a handover', () => {
+    const owner = servingOwner(0);
+    owner.step({ ...RESTART, withinMs: TIMES.leaseMs });
+    expect([owner.handover?.isExtended, owner.groups.idle]).toEqual([false, false]);
+  });
+
   it('begins no new group', () => {
     const owner = new Owner(founded);
     owner.step({ kind: 'caught-up' });
