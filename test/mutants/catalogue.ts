@@ -13,9 +13,11 @@ import { MANY_GROUPS } from './many-groups.ts';
 import { type Mutant, mutated } from './mutant.ts';
 import { RAFT } from './raft/index.ts';
 import { REBOOT } from './reboot.ts';
+import { STORAGE_LAYERS } from './storage-layers.ts';
 import { SYSTEM } from './system/index.ts';
 import { editsOf } from './system/system-mutant.ts';
 import { WITNESS_LINK } from './witness-link.ts';
+import { VOLUME_PLAN } from './volume-plan.ts';
 
 export type Area = {
   readonly name: string;
@@ -30,6 +32,8 @@ export const AREAS: readonly Area[] = [
     mutants: RAFT,
     wider: ['test/raft', 'test/spec', 'test/golden/raft'],
   },
+  { name: 'volume-plan', mutants: VOLUME_PLAN, wider: ['test/volume'] },
+  { name: 'storage-layers', mutants: STORAGE_LAYERS, wider: ['test/resources/stack'] },
   {
     name: 'reboot',
     mutants: REBOOT,
