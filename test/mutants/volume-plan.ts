@@ -1,8 +1,10 @@
-/** The leader's plan for a volume, and a member's part in it. `system/volumes.ts` has those for the simulation. */
+/** The rules of volumes that direct tests hunt. `system/volumes.ts` has those for the simulation. */
 import type { Mutant } from './mutant.ts';
 
 const plan = 'test/volume/plan.test.ts';
 const run = 'test/volume/member-run.test.ts';
+const planner = 'test/failover/volumes.test.ts';
+const wanted = 'test/cluster/wanted-volumes.test.ts';
 
 export const VOLUME_PLAN: readonly Mutant[] = [
   {
@@ -68,5 +70,21 @@ export const VOLUME_PLAN: readonly Mutant[] = [
     replace: "'stopped', generation: volume.generation",
     breaks: 'Volumes: a report counts only in its generation.',
     caughtBy: { file: run, test: 'does not get the report of a stop' },
+  },
+  {
+    name: 'rejoined-owner-keeps-its-group',
+    file: 'src/failover/volumes.ts',
+    find: '?? Infinity) > group.epoch',
+    replace: '?? Infinity) === Infinity',
+    breaks: 'Volumes: a group does not outlive the membership in which it started.',
+    caughtBy: { file: planner, test: 'has joined again' },
+  },
+  {
+    name: 'prune-without-a-list-of-volumes',
+    file: 'src/cluster/wanted-volumes.ts',
+    find: '!(prune && volumes !== undefined)',
+    replace: '!prune',
+    breaks: 'A file without `volumes:` prunes no volume.',
+    caughtBy: { file: wanted, test: 'has no `volumes:`' },
   },
 ];
