@@ -16,8 +16,8 @@ import { REBOOT } from './reboot.ts';
 import { STORAGE_LAYERS } from './storage-layers.ts';
 import { SYSTEM } from './system/index.ts';
 import { editsOf } from './system/system-mutant.ts';
-import { WITNESS_LINK } from './witness-link.ts';
 import { VOLUME_PLAN } from './volume-plan.ts';
+import { WITNESS_LINK } from './witness-link.ts';
 
 export type Area = {
   readonly name: string;
@@ -32,7 +32,11 @@ export const AREAS: readonly Area[] = [
     mutants: RAFT,
     wider: ['test/raft', 'test/spec', 'test/golden/raft'],
   },
-  { name: 'volume-plan', mutants: VOLUME_PLAN, wider: ['test/volume'] },
+  {
+    name: 'volume-plan',
+    mutants: VOLUME_PLAN,
+    wider: ['test/volume', 'test/cluster', 'test/failover'],
+  },
   { name: 'storage-layers', mutants: STORAGE_LAYERS, wider: ['test/resources/stack'] },
   {
     name: 'reboot',

@@ -87,4 +87,12 @@ export const VOLUME_PLAN: readonly Mutant[] = [
     breaks: 'A file without `volumes:` prunes no volume.',
     caughtBy: { file: wanted, test: 'has no `volumes:`' },
   },
+  {
+    name: 'any-member-may-report-the-fence',
+    file: 'src/cluster/apply-generation.ts',
+    find: 'if (volume.fencer !== node) return accept(state);',
+    replace: '',
+    breaks: "Volumes: only the fencer's report marks the dead as fenced.",
+    caughtBy: { file: 'test/cluster/apply-generation.test.ts', test: 'not the fencer' },
+  },
 ];
