@@ -17,7 +17,8 @@ it('without root, the demo says so and plays the embedded story', LIMIT, async (
       resolve({ failure, json, story }),
     );
   });
-  expect(failure, String(story)).toBeNull();
+  // Its message has the whole story.
+  expect(failure).toBeNull();
   expect(story).toMatch(/embedded story: real kernels need root on Debian, but .+\n/);
   const report = JSON.parse(String(json)) as DemoReport;
   expect(report).toMatchObject({ ok: true, mode: 'embedded' });

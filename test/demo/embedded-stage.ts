@@ -31,9 +31,8 @@ export async function embeddedStage(
     await cluster.served();
     return new EmbeddedStage(cluster, load);
   } catch (error) {
-    const words = cluster.logs();
     cluster.down();
-    throw new Error(`${String(error)}\n${words}`);
+    throw error;
   }
 }
 
