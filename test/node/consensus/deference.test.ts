@@ -108,6 +108,13 @@ describe('a follower that is cut off', () => {
     expect(asks(server)).toBe(true);
   });
 
+  it('stops waiting when it becomes fit', () => {
+    const server = cutOff('follower');
+    asks(server);
+    server.verdict = { fit: true, atMs: server.now };
+    expect([asks(server), server.link.defers(server.now)]).toEqual([true, false]);
+  });
+
   it('stops waiting when it hears the other server again', () => {
     const server = cutOff('follower');
     asks(server);

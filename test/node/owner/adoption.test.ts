@@ -70,6 +70,16 @@ describe('a new daemon without a log and without a majority', () => {
     expect(owner.asked('suspend')).toEqual(['ip', 'app']);
   });
 
+  it('may restart again on the inherited extension, while half of the time is left', () => {
+    const { owner, ends } = aRestart();
+    owner.finish();
+    owner.wait(ends.serveUntilMs - 5_001 - owner.now);
+    owner.step({ kind: 'restart', withinMs: 10_000 });
+    expect(owner.groups.idle).toBe(true);
+    owner.wait(1);
+    expect(owner.groups.idle).toBe(false);
+  });
+
   it('leaves the old handover with the guardian until the last resource is adopted', () => {
     const { owner } = aRestart();
     for (const _ of ['disk', 'ip', 'data']) owner.finishOne();

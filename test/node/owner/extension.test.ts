@@ -145,6 +145,13 @@ describe('a daemon that restarts', () => {
     expect([owner.handover?.isExtended, owner.groups.idle]).toEqual([false, false]);
   });
 
+  it('asks for no extension for a group that is stopping', () => {
+    const owner = servingOwner();
+    owner.step({ kind: 'leave' });
+    owner.step(RESTART);
+    expect([owner.phase, owner.submitted]).toEqual(['stopping', []]);
+  });
+
   it('begins no new group', () => {
     const owner = new Owner(founded);
     owner.step({ kind: 'caught-up' });
