@@ -264,7 +264,7 @@ export class Cluster {
     this.handled += 1;
     machine.handles();
     const { name } = machine;
-    if (event.kind === 'heartbeat') machine.standstills.heard(event.heartbeat, this.clock.now());
+    if (event.kind === 'heartbeat') machine.heard(event.heartbeat);
     if (event.kind === 'lease-round-reply') this.checkers.lease.answered(name, event);
     // A leader's request to itself does not pass the mesh, and arrives at once.
     if (event.kind === 'lease-round' && event.from === name) {
@@ -387,6 +387,11 @@ export class Cluster {
       this.#judgeVisible(name);
       this.judgeMounts(name);
     }
+    this.judgeAfter(excusedMs);
+  }
+
+  /** Judges what clients can see when an excuse has ended. */
+  judgeAfter(excusedMs: Millis): void {
     this.clock.schedule(excusedMs + 1, () => {
       for (const { name } of this.options.groups) this.#judgeVisible(name);
     });

@@ -172,6 +172,21 @@ export const pausedExtensions = (): readonly Strike[] =>
     strike(atMs + 1_850, 'isolated', 2_000, { aim: 'owner', amount: 3 }),
   ]);
 
+/**
+ * An owner's clock stands still beyond the end of its disarm. After the thaw it reaches neither peers nor disk. Later
+ * it hears its peers again, while it still believes in most of its extension.
+ */
+export const unawareExtensions = (seed: number): readonly Strike[] => {
+  const aim = 'owner';
+  const cutMs = 4_300 + 70 * (seed % 8);
+  return [
+    strike(FIRST_MS, 'disarm', 1, { amount: 999 }),
+    strike(500, 'machine-paused', 4_000, { aim }),
+    strike(510, 'isolated', cutMs, { aim, amount: 3 }),
+    ...[0, 1].map((amount) => strike(510, 'san-path-cut', 8_000, { aim, amount })),
+  ];
+};
+
 /** Two machines get one initiator name. Then each owner in turn stands still. */
 export const twinOwners = (): readonly Strike[] => [
   strike(FIRST_MS, 'twin-initiators', 12_000, {}),

@@ -1,8 +1,9 @@
 /** What happens to a group while its owner has a long lease. The checkers watch each story. */
-import { afterEach, beforeEach, expect, it } from 'vitest';
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { extensionOf } from '../../src/cluster/queries.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
 import { clusterStatus } from '../../src/node/operator/status.ts';
+import { AFTER_THAW_MS } from './checkers/visible.ts';
 import { Cluster } from './cluster.ts';
 import { ask } from './faults/operators.ts';
 import { faultNamed } from './faults.ts';
@@ -110,6 +111,46 @@ it('a disarmed owner that has rebooted frees its group, and the next owner is di
   owner.powerOn();
   await expectFailoverWithin(3_000);
   expect(extensionOf(group())).toMatchObject({ purpose: 'disarm', isHeld: true });
+});
+
+/** Its clock stands still beyond the end of its disarm. It then runs again, but reaches neither peers nor disk. */
+async function pauseUnnoticed(): Promise<() => void> {
+  await disarm(5_000);
+  owner.freeze(true);
+  const mend = assertDefined(isolate(owner), 'an end');
+  for (const path of ['a', 'b']) cluster.san.path(owner.name, path).lossPerMille = 1_000;
+  await expectFailoverWithin(6_000);
+  owner.thaw();
+  await pass(300);
+  expect([answering().length, cluster.violations]).toEqual([2, []]);
+  return mend;
+}
+
+/** Returns the time at which the owner handles its next heartbeat. */
+async function nextHeartbeatMs(): Promise<number> {
+  const heard = vi.spyOn(owner, 'heard');
+  expect(await cluster.clock.until(() => heard.mock.calls.length > 0, 1_000, 1)).toBe(true);
+  return cluster.clock.now();
+}
+
+it('a paused owner is excused only until 50 ms after a heartbeat has shown it the pause', async () => {
+  const mend = await pauseUnnoticed();
+  const thawedMs = cluster.clock.now() - 300;
+  mend();
+  const informedMs = await nextHeartbeatMs();
+  await pass(500);
+  expect(answering()).not.toContain('node1');
+  expect(owner.excuse.totalMs).toBeCloseTo(informedMs + AFTER_THAW_MS - thawedMs, -1);
+});
+
+it('control: a paused owner that answers on after that heartbeat is reported', async () => {
+  const mend = await pauseUnnoticed();
+  assertDefined(owner.kernel, 'a kernel').answers = () => true;
+  mend();
+  const informedMs = await nextHeartbeatMs();
+  await pass(100);
+  const first = cluster.violations.splice(0).find(({ rule }) => rule === 'one answer');
+  expect(first?.atMs).toBeCloseTo(informedMs + AFTER_THAW_MS, -1);
 });
 
 it('a disarmed group still moves on request', async () => {

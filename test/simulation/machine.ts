@@ -4,7 +4,9 @@
  * of its disks are all that outlives a power loss.
  */
 
+import type { Heartbeat } from '../../src/failure-detection/heartbeat.ts';
 import type { GuardianEvidence } from '../../src/guardian/messages.ts';
+import { assertDefined } from '../../src/lib/assert.ts';
 import type { Millis } from '../../src/lib/ids.ts';
 import { type Random, seededRandom } from '../../src/lib/random.ts';
 import { Driver } from '../../src/node/driver.ts';
@@ -15,6 +17,7 @@ import type { Restored } from '../../src/raft/types.ts';
 import { healthy, type Illness } from './agents.ts';
 import { AFTER_THAW_MS } from './checkers/visible.ts';
 import type { Cluster } from './cluster.ts';
+import { Excuse } from './excuse.ts';
 import { FreezableClock } from './freezable-clock.ts';
 import { GuardianProcess } from './guardian-process.ts';
 import { HostClock, SlowClock } from './host-clock.ts';
@@ -49,6 +52,7 @@ export class Machine {
   #realLog: LogDisk | null = null;
   readonly cluster: Cluster;
   readonly standstills: Standstills;
+  readonly excuse: Excuse;
   illness: Illness = healthy();
   /** How late the daemon is served, at most. */
   slowMs: Millis = 0;
@@ -58,9 +62,6 @@ export class Machine {
   #clock: HostClock;
   #slow: SlowClock | null = null;
   #daemon: Daemon | null = null;
-  /** Until when P4 excuses what it shows of what it had; and what its packet filter lets through. */
-  #excusedUntilMs: Millis = -Infinity;
-  #unawareUntilMs: Millis = -Infinity;
   #lives = 0;
   #boots = 0;
   /** A power loss or a kill leaves it down until somebody starts it. */
@@ -75,6 +76,7 @@ export class Machine {
     this.number = number;
     this.#rate = rate;
     this.standstills = new Standstills(name);
+    this.excuse = new Excuse(cluster.clock);
     this.#random = seededRandom(cluster.random.below(2 ** 31));
     this.#clock = this.#newClock();
     this.log.forgets = cluster.sabotage.has('log-forgets');
@@ -83,6 +85,15 @@ export class Machine {
 
   get daemon(): Daemon | null {
     return this.#daemon;
+  }
+
+  /** Throws if no daemon runs, and so does `driver`. */
+  get runtime(): Runtime {
+    return assertDefined(this.#daemon, `a daemon on ${this.name}`).runtime;
+  }
+
+  get driver(): Driver {
+    return this.runtime.driver;
   }
 
   get peerId(): string {
@@ -134,12 +145,12 @@ export class Machine {
 
   /** P4 excuses what it shows now: it was frozen a moment ago. */
   get isExcused(): boolean {
-    return this.cluster.clock.now() <= this.#excusedUntilMs;
+    return this.excuse.holds;
   }
 
   /** Its packet filter, too, has not noticed yet that time went by. */
   get isUnaware(): boolean {
-    return this.cluster.clock.now() <= this.#unawareUntilMs;
+    return this.excuse.coversAddresses;
   }
 
   get hostNow(): Millis {
@@ -166,6 +177,7 @@ export class Machine {
     const kernel = this.#kernel;
     if (kernel === null) return;
     this.#kernel = null;
+    this.excuse.end();
     this.cluster.network.powerOff(this.name);
     this.#end(kept);
     kernel.clock.end();
@@ -303,7 +315,7 @@ export class Machine {
 
   continueDaemon(): void {
     if (this.#daemon?.clock.frozen !== true) return;
-    if (!this.isFrozen) this.#excuse(AFTER_THAW_MS);
+    if (!this.isFrozen) this.excuse.thawed(AFTER_THAW_MS);
     this.#daemon.clock.thaw();
   }
 
@@ -333,20 +345,37 @@ export class Machine {
     if (this.#clock.stands) {
       const untilMs = this.cluster.clock.now();
       this.standstills.stoodStill({ fromMs: untilMs - this.#clock.goOn(), untilMs });
-      // On a slow host two timers are late, one after the other: that of the loop, and that of the deed.
-      excusedMs += 2 * this.slowMs;
+      excusedMs = this.#reactionMs;
       if (!this.#canFindOut) excusedMs += this.cluster.checkers.lease.termsOf(this.name).leaseMs;
       if (!this.#canFindOut) excusedMs += this.#extendedForMs;
-      this.#unawareUntilMs = this.cluster.clock.now() + excusedMs;
+      this.excuse.unaware(excusedMs);
     }
-    this.#excuse(excusedMs);
+    this.excuse.thawed(AFTER_THAW_MS);
     this.#daemon?.guardian.stoodStill();
     kernel.clock.thaw();
     this.cluster.thawed(excusedMs);
   }
 
-  #excuse(forMs: Millis): void {
-    this.#excusedUntilMs = Math.max(this.#excusedUntilMs, this.cluster.clock.now() + forMs);
+  /** Its driver has a heartbeat in hand. The first one that shows a pause ends the excuse for the rest of a lease. */
+  heard(heartbeat: Heartbeat): void {
+    const { cluster, standstills, excuse } = this;
+    standstills.heard(heartbeat, cluster.clock.now());
+    if (!this.isUnaware) return;
+    const sender = cluster.machine(heartbeat.from);
+    if (sender.daemon?.driver.incarnation !== heartbeat.incarnation) return;
+    const ageMs = sender.hostNow - heartbeat.sentMs;
+    const { heartbeatMs } = this.driver.config.times;
+    const isShown = standstills.areShownBy(
+      sender.standstills,
+      { ...heartbeat, ageMs },
+      heartbeatMs,
+    );
+    if (isShown && excuse.informed(this.#reactionMs)) cluster.judgeAfter(this.#reactionMs);
+  }
+
+  /** On a slow host two timers are late, one after the other: that of the loop, and that of the deed. */
+  get #reactionMs(): Millis {
+    return AFTER_THAW_MS + 2 * this.slowMs;
   }
 
   /** Its daemon runs, and hears somebody who has something to tell. */

@@ -31,6 +31,8 @@ export type Outcome = {
   readonly expulsions: number;
   readonly assignments: number;
   readonly acknowledged: number;
+  /** How long P4 has excused a machine, summed over the machines. */
+  readonly excusedMs: Millis;
   readonly score: (last: number) => string;
 };
 
@@ -96,6 +98,7 @@ class History {
         (sum, one) => sum + one.acknowledgements,
         checkers.records.acknowledgements,
       ),
+      excusedMs: machines.reduce((sum, { excuse }) => sum + excuse.totalMs, 0),
       score: (last) =>
         score.draw(
           machines.map(({ name }) => name),

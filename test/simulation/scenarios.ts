@@ -21,6 +21,7 @@ import {
   stoppedRestarts,
   survivingKey,
   twinOwners,
+  unawareExtensions,
   unheardOwners,
   unnoticedWork,
 } from './directed.ts';
@@ -163,6 +164,7 @@ export const SCENARIOS = {
   'relayed restart': { ...directed, unnoticed: true, strikes: relayedRestart },
   'silenced extensions': { ...directed, strikes: silencedExtensions },
   'paused extensions': { ...directed, strikes: pausedExtensions },
+  'unaware extensions': { ...directed, strikes: unawareExtensions },
   'lone pauses': { family: 'witness', groups: 2, safetyMs: 13_000, strikes: lonePauses },
   'equal pauses': { family: 'witness', groups: 2, safetyMs: 13_000, strikes: equalPauses },
   /** Only node2 is healed, so the clients get their answers there or nowhere. */

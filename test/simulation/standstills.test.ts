@@ -34,3 +34,27 @@ it('a peer that only an earlier daemon has heard shows no pause', () => {
   own.daemonStarted();
   expect(own.showAgainst(peer, 30)).toBe(false);
 });
+
+it.each([
+  ['a fresh one', {}, true],
+  ['one that has waited for most of the pause', { ageMs: 150 }, false],
+  ['one of another daemon', { incarnation: 2 }, false],
+  ['one of a peer that stood still too', { stillMs: 150 }, false],
+  ['one of a peer that was new', { firstMs: 950 }, false],
+])('a heartbeat after the pause: %s', (_, change, expected) => {
+  const { firstMs, stillMs, ...late } = {
+    firstMs: 100,
+    stillMs: 0,
+    incarnation: 1,
+    ageMs: 1,
+    ...change,
+  };
+  const [here, there] = [new Standstills('here'), new Standstills('there')];
+  const heartbeat = { from: 'there', incarnation: 1 } as Heartbeat;
+  for (const atMs of [firstMs, 990]) here.heard(heartbeat, atMs);
+  there.stoodStill({ fromMs: 1_000, untilMs: 1_000 + stillMs });
+  here.stoodStill({ fromMs: 1_000, untilMs: 1_200 });
+  // An old heartbeat that arrives first does not hide the pause from later ones.
+  here.heard(heartbeat, 1_500);
+  expect(here.areShownBy(there, late, HEARTBEAT_MS)).toBe(expected);
+});

@@ -1,7 +1,7 @@
 /**
- * When the clock of a machine stood still, and whose clock shows it: P4 gives 50 ms to who can find out, and the
- * rest of a lease to who cannot. All that two machines can see is what one clock has lost against the other
- * since they spoke last.
+ * When the clock of a machine stood still, and whose clock shows it: P4 gives a machine the rest of its lease,
+ * but only 50 ms from the moment at which it can find out. All that two machines can see is what one clock has
+ * lost against the other since they spoke last.
  */
 
 import type { Heartbeat } from '../../src/failure-detection/heartbeat.ts';
@@ -22,6 +22,8 @@ const SEEN_INTERVALS = 3;
 export class Standstills {
   readonly #name: string;
   readonly #heard = new Map<string, Acquaintance>();
+  /** `#heard` as it was when the last pause began. */
+  #heardBefore = new Map<string, Acquaintance>();
   #stills: readonly Still[] = [];
 
   constructor(name: string) {
@@ -37,10 +39,12 @@ export class Standstills {
   /** A new daemon has no sample of any peer's clock. */
   daemonStarted(): void {
     this.#heard.clear();
+    this.#heardBefore.clear();
   }
 
   stoodStill(still: Still): void {
     this.#stills = [...this.#stills, still];
+    this.#heardBefore = new Map(this.#heard);
   }
 
   /**
@@ -51,11 +55,29 @@ export class Standstills {
     const seenMs = SEEN_INTERVALS * heartbeatMs;
     const known = this.#heard.get(other.#name);
     if (known === undefined) return false;
-    const { sinceMs, lastMs } = known;
-    const pausedMs = this.#stills.at(-1)?.fromMs ?? 0;
-    if (pausedMs - sinceMs < seenMs) return false;
+    if (this.#wasNew(known, seenMs)) return false;
+    const { lastMs } = known;
     const othersMs = other.#since(lastMs);
     return othersMs === 0 || this.#since(lastMs) - othersMs > seenMs;
+  }
+
+  /**
+   * Whether this heartbeat of `sender` shows the last pause. `ageMs` is how long it has travelled and waited, on the
+   * sender's clock. That time hides as much of the pause, and so does a pause of the sender.
+   */
+  areShownBy(
+    sender: Standstills,
+    { incarnation, ageMs }: { readonly incarnation: number; readonly ageMs: Millis },
+    heartbeatMs: Millis,
+  ): boolean {
+    const seenMs = SEEN_INTERVALS * heartbeatMs;
+    const known = this.#heardBefore.get(sender.#name);
+    if (known?.incarnation !== incarnation || this.#wasNew(known, seenMs)) return false;
+    return this.#since(known.lastMs) - sender.#since(known.lastMs) - ageMs > seenMs;
+  }
+
+  #wasNew({ sinceMs }: Acquaintance, seenMs: Millis): boolean {
+    return (this.#stills.at(-1)?.fromMs ?? 0) - sinceMs < seenMs;
   }
 
   #since(sinceMs: Millis): Millis {

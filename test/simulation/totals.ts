@@ -11,6 +11,7 @@ export class Totals {
   #expulsions = 0;
   #assignments = 0;
   #acknowledged = 0;
+  #excusedMs = 0;
   /** Of scripts, and what they did to single messages and commands. */
   readonly #faults = new Map<string, number>();
   readonly #effects = new Map<string, number>();
@@ -27,6 +28,7 @@ export class Totals {
     this.#expulsions += outcome.expulsions;
     this.#assignments += outcome.assignments;
     this.#acknowledged += outcome.acknowledged;
+    this.#excusedMs += outcome.excusedMs;
     add(this.#faults, outcome.faults);
     add(this.#effects, outcome.effects);
   }
@@ -68,6 +70,7 @@ export class Totals {
       expulsions: this.#expulsions,
       assignments: this.#assignments,
       acknowledged: this.#acknowledged,
+      excusedSeconds: round(this.#excusedMs / 1_000),
     };
   }
 

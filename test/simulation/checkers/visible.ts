@@ -2,7 +2,8 @@
  * P4: an address is answered by one host, and an application runs on one. A machine that was frozen
  * is excused for 50 ms after it runs again, for its applications; its addresses are behind a packet
  * filter that runs out by itself, and are not excused. Where its clock stood still meanwhile the filter
- * has not run out either: excused for 50 ms, and where nobody on it can find out, for a lease more.
+ * has not run out either: excused for 50 ms, or for the rest of its lease until a heartbeat shows
+ * it the pause.
  */
 import type { Millis } from '../../../src/lib/ids.ts';
 import type { Report } from './report.ts';
