@@ -1,8 +1,9 @@
-/** The parts of the controls in `simulation.test.ts` that can run in a process with a mutant. */
+/** The parts of the controls that tests share, or that run in a process with a mutant. */
+import { createHash } from 'node:crypto';
 import { play } from './run.ts';
 import type { Sabotage } from './sabotage.ts';
 import { type ScenarioName, scenarioScript } from './scenarios.ts';
-import type { Script } from './script.ts';
+import { type Script, scriptOf } from './script.ts';
 import { shrink } from './shrink.ts';
 
 /** A change to the simulated world may move the harm to a neighbouring seed. */
@@ -30,4 +31,16 @@ export async function shrinkAndPlay(script: Script) {
   const [rule = ''] = await rulesBrokenBy(script);
   const { script: small } = await shrink({ script, rule, maxAttempts: 60 });
   return { rule, strikes: small.strikes.length, stillBroken: await rulesBrokenBy(small) };
+}
+
+/** A digest of every event of every node in the history of this seed. */
+export async function printOf(seed: number): Promise<{ lines: number; digest: string }> {
+  const hash = createHash('sha256');
+  let lines = 0;
+  const trace = (line: string): void => {
+    lines += 1;
+    hash.update(line);
+  };
+  await play({ script: scriptOf({ seed, safetyMs: 6_000 }), trace });
+  return { lines, digest: hash.digest('hex') };
 }

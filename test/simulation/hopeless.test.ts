@@ -45,4 +45,4 @@ it('a group that cannot start is tried once on each node, and again when it is m
   setMode(leader, { kind: 'group', group: 'g' }, 'online');
   await cluster.clock.advance(5_000);
   expect(group().phase).toBe('serving');
-}, 300_000);
+});

@@ -3,11 +3,12 @@
  * after the other, and ends with one line of JSON. A seed that breaks something is told with its
  * score, shrunk, and kept as a regression. `--help` says how it is asked.
  */
-import { closeSync, openSync, readFileSync, writeFileSync, writeSync } from 'node:fs';
-import { join } from 'node:path';
+import { closeSync, openSync, writeSync } from 'node:fs';
+import { resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { FAULTS } from './faults.ts';
 import { appendPiece, sumOf } from './pieces.ts';
+import { keepRegression, readRegression } from './regression.ts';
 import { type Outcome, play } from './run.ts';
 import { ALL_SABOTAGES, type Sabotage } from './sabotage.ts';
 import { FAMILIES, type Script, scriptOf } from './script.ts';
@@ -54,7 +55,6 @@ const { values } = parseArgs({
   },
 });
 
-const REGRESSIONS = join(import.meta.dirname, 'regressions');
 const PROGRESS_MS = 5_000;
 const SHRINK_ATTEMPTS = 300;
 
@@ -127,8 +127,7 @@ async function tell(script: Script, outcome: Outcome): Promise<void> {
     maxAttempts: SHRINK_ATTEMPTS,
     progress: (strikes) => say(`shrinking: ${strikes} faults are left`),
   });
-  const file = join(REGRESSIONS, `${first.rule.replace(/\W+/g, '-')}-${seed}.json`);
-  writeFileSync(file, `${JSON.stringify({ rule: first.rule, script: shrunk.script }, null, 2)}\n`);
+  const file = keepRegression(first.rule, shrunk.script);
   process.stdout.write(`${shrunk.script.strikes.length} faults are enough; kept as ${file}\n`);
   process.stdout.write(`again: npm run sim -- --script ${file}\n`);
 }
@@ -162,10 +161,10 @@ async function main(): Promise<number> {
   say(`faults and their rates: ${rates.join(', ')}`);
   const totals = new Totals();
   if (values.script !== undefined) {
-    const kept = JSON.parse(readFileSync(values.script, 'utf8')) as { readonly script: Script };
-    const outcome = await perform(kept.script);
+    const kept = readRegression(resolve(values.script));
+    const outcome = await perform(kept);
     totals.add(outcome);
-    await tell(kept.script, outcome);
+    await tell(kept, outcome);
     if (values.score !== undefined) say(outcome.score(number('score') ?? 120));
   } else {
     const seed = number('seed');

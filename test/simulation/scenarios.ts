@@ -37,7 +37,7 @@ const small = { nodes: 3, groups: 2, safetyMs: 15_000 } as const;
 const patient = { ...small, leaseMs: 1_200 } as const;
 const directed = { nodes: 3, groups: 1, safetyMs: 13_000, thinkMs: 15, powerFence: false } as const;
 
-export const SCENARIOS = {
+const SCENARIOS = {
   /** Everything, as `npm run sim` draws it. */
   mixed: {},
   storm: { family: 'storm', nodes: 3, groups: 4, safetyMs: 15_000 },
@@ -192,6 +192,8 @@ export const SCENARIOS = {
 } as const satisfies Readonly<Record<string, Scenario>>;
 
 export type ScenarioName = keyof typeof SCENARIOS | keyof typeof VOLUME_STRIKES;
+
+export const SCENARIO_NAMES = Object.keys({ ...SCENARIOS, ...VOLUME_STRIKES }) as ScenarioName[];
 
 const isOfVolumes = (name: string): name is keyof typeof VOLUME_STRIKES => name in VOLUME_STRIKES;
 

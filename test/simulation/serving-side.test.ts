@@ -3,8 +3,6 @@ import { describe, expect, it } from 'vitest';
 import type { Cluster } from './cluster.ts';
 import { setMode } from './faults/operators.ts';
 import type { Machine } from './machine.ts';
-import { play } from './run.ts';
-import { scenarioScript } from './scenarios.ts';
 import { daemonOf, SETTLE_MS, statusOf, twoServers } from './two-servers.ts';
 
 const signedIndex = ({ witness }: Cluster): number => JSON.parse(witness.text).signed.index;
@@ -89,10 +87,6 @@ describe('a dead card', () => {
     end?.();
     await pass();
     expect(statusOf(second)).toMatchObject({ leader: 'node2', groups: [{ served: true }] });
-  });
-
-  it.each([1, 2, 8])('keeps every promise, seed %i', { timeout: 300_000 }, async (seed) => {
-    expect((await play({ script: scenarioScript('dead cards', seed) })).violations).toEqual([]);
   });
 });
 

@@ -1,46 +1,20 @@
-/** Volumes in the simulation: some storms, the effect of each fault, and the contract of the simulated port. */
+/** Volumes in the simulation: a storm, the effect of each fault, and the contract of the simulated port. */
 import { describe, expect, it } from 'vitest';
 import { assertDefined } from '../../src/lib/assert.ts';
 import { volumePortContract } from '../contract/volume-port.ts';
 import { Cluster, memberOf } from './cluster.ts';
 import { volumeOf } from './definitions.ts';
+import { expectPromisesKept } from './expect-promises.ts';
 import { faultNamed } from './faults.ts';
-import { play } from './run.ts';
 import { scenarioScript } from './scenarios.ts';
 import { scriptOf } from './script.ts';
 
-const LONG = process.env['HOLDFAST_LONG'] === '1';
-const SEEDS = LONG ? 60 : 2;
 const NODES = ['node1', 'node2', 'node3'];
 const { setting } = scriptOf({ seed: 2, family: 'volume', nodes: 3, groups: 0 });
 
-it.each(Array.from({ length: SEEDS }, (_, i) => i + 1))(
-  'volumes keep every promise in a storm, seed %i',
-  { timeout: 180_000 },
-  async (seed) => {
-    const { violations, score } = await play({ script: scenarioScript('volume', seed) });
-    expect(violations, score(100)).toEqual([]);
-  },
-);
-
-const ONCE_BROKEN = [
-  ['all members die', 3],
-  ['orphaned mounts', 1],
-  ['members without a link', 1],
-  ['heirs without a guardian', 1],
-  ['paused heirs', 1],
-] as const;
-
-it.each(LONG ? ONCE_BROKEN : ONCE_BROKEN.slice(0, 2))(
-  'a script that once broke a volume breaks nothing: %s',
-  { timeout: 180_000 },
-  async (name, seed) => {
-    const { violations, score } = await play({
-      script: { ...scenarioScript(name, seed), safetyMs: 4_000 },
-    });
-    expect(violations, score(100)).toEqual([]);
-  },
-);
+it('volumes keep every promise in a storm', async () => {
+  await expectPromisesKept(scenarioScript('volume', 2));
+});
 
 it('a first start does not wait for a node that may not mount', async () => {
   const script = scriptOf({ seed: 2, family: 'volume', nodes: 3, groups: 1 });
@@ -52,7 +26,7 @@ it('a first start does not wait for a node that may not mount', async () => {
   cluster.end();
 });
 
-describe('a fault of node1', { timeout: 60_000 }, () => {
+describe('a fault of node1', () => {
   /** The nodes that have stood still by the end of this time. */
   async function idleAfter(cluster: Cluster, forMs: number): Promise<readonly string[]> {
     await cluster.clock.advance(forMs - 1_000);

@@ -4,8 +4,8 @@ import { describe, expect, it } from 'vitest';
 import { rebootWaitsFor } from '../../src/api/reboot-wait.ts';
 import { OperatorView, type OperatorViewOptions } from '../../src/node/operator/operator-view.ts';
 import { strike as blow } from './directed.ts';
+import { expectPromisesKept } from './expect-promises.ts';
 import { ask, setRole } from './faults/operators.ts';
-import { play } from './run.ts';
 import { scenarioScript } from './scenarios.ts';
 import { scriptOf } from './script.ts';
 import { daemonOf, SETTLE_MS, statusOf, twoServers } from './two-servers.ts';
@@ -217,24 +217,20 @@ describe('two servers and a witness', () => {
 
   it.each(['lone pauses', 'equal pauses'] as const)(
     'never both answer after a thaw: %s',
-    { timeout: 300_000 },
     async (name) => {
-      expect((await play({ script: scenarioScript(name, 1) })).violations).toEqual([]);
+      await expectPromisesKept(scenarioScript(name, 1));
     },
   );
 
   // Found by seed 100155: the healed disk had room again, but the simulation did not tell the daemon.
-  it('serve on one server whose disk was full until the faults ended', {
-    timeout: 300_000,
-  }, async () => {
+  it('serve on one server whose disk was full until the faults ended', async () => {
     const script = scriptOf({ seed: 2, family: 'witness', groups: 2, safetyMs: 2_000, faults: [] });
     const strikes = [0, 1].map((host) => blow(1_000, 'log-full', 60_000, { host }));
-    expect((await play({ script: { ...script, strikes } })).violations).toEqual([]);
+    await expectPromisesKept({ ...script, strikes });
   });
 
-  it.each([5])('keep every promise in a storm, seed %i', { timeout: 300_000 }, async (seed) => {
-    const { violations, failovers } = await play({ script: scenarioScript('witness', seed) });
-    expect(violations).toEqual([]);
+  it('keep every promise in a storm', async () => {
+    const { failovers } = await expectPromisesKept(scenarioScript('witness', 5));
     expect(failovers).toBeGreaterThan(0);
   });
 });

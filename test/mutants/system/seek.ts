@@ -3,9 +3,8 @@
  * `node seek.ts SCENARIO SEEDS`. Prints one line of JSON, `{"seed":…,"rule":…,"words":…}` or
  * `{"seed":null}`. `../hook.ts` loads the mutant.
  */
-import { readFileSync } from 'node:fs';
+import { readRegression } from '../../simulation/regression.ts';
 import type { ScenarioName } from '../../simulation/scenarios.ts';
-import type { Script } from '../../simulation/script.ts';
 import { EXPLORATION } from './system-mutant.ts';
 
 type Found = {
@@ -16,7 +15,6 @@ type Found = {
 
 const MOST_STATES = 4_000_000;
 const [scenario = 'mixed', seeds = '1'] = process.argv.slice(2);
-const root = new URL('../../../', import.meta.url);
 
 process.stdout.write(`${JSON.stringify(await found())}\n`);
 
@@ -26,7 +24,7 @@ async function found(): Promise<Found> {
   const { scenarioScript } = await import('../../simulation/scenarios.ts');
   for (let seed = 1; seed <= Number(seeds); seed += 1) {
     const script = scenario.endsWith('.json')
-      ? kept(scenario)
+      ? readRegression(scenario)
       : scenarioScript(scenario as ScenarioName, seed);
     const [first] = (await play({ script })).violations;
     if (first === undefined) continue;
@@ -44,9 +42,4 @@ async function explored(scope: string): Promise<Found> {
   const { finding } = explorer.run();
   if (finding === null) return { seed: null };
   return { seed: 1, rule: finding.harm, words: `after ${finding.path.length} steps` };
-}
-
-function kept(file: string): Script {
-  const text = readFileSync(new URL(`test/simulation/regressions/${file}`, root), 'utf8');
-  return (JSON.parse(text) as { readonly script: Script }).script;
 }

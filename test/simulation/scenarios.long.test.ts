@@ -1,0 +1,32 @@
+/** Every named scenario, and every script that once broke something. */
+import { expect, it } from 'vitest';
+import { expectPromisesKept } from './expect-promises.ts';
+import { readRegression, regressionFiles } from './regression.ts';
+import { SCENARIO_NAMES, scenarioScript } from './scenarios.ts';
+
+it.each(SCENARIO_NAMES)('the scenario "%s" keeps every promise', async (name) => {
+  const { faults } = await expectPromisesKept(scenarioScript(name, 1));
+  expect(faults).not.toEqual({});
+});
+
+it.each([
+  ['flushed owners', 2],
+  ['dead cards', 2],
+  ['dead cards', 8],
+] as const)('the scenario "%s" keeps every promise in seed %i', async (name, seed) => {
+  await expectPromisesKept(scenarioScript(name, seed));
+});
+
+it.each([
+  ['all members die', 3],
+  ['orphaned mounts', 1],
+  ['members without a link', 1],
+  ['heirs without a guardian', 1],
+  ['paused heirs', 1],
+] as const)('"%s" breaks no volume any more if the healing comes early', async (name, seed) => {
+  await expectPromisesKept({ ...scenarioScript(name, seed), safetyMs: 4_000 });
+});
+
+it.each(regressionFiles())('%s breaks nothing any more', async (file) => {
+  await expectPromisesKept(readRegression(file));
+});

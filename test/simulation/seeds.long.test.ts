@@ -1,0 +1,31 @@
+/** More seeds of each family than `npm test` and `scenarios.long.test.ts` play. `npm run sim` plays any number. */
+import { expect, it } from 'vitest';
+import { printOf } from './controls.ts';
+import { expectPromisesKept } from './expect-promises.ts';
+import { scenarioScript } from './scenarios.ts';
+import { scriptOf } from './script.ts';
+
+const seeds = (first: number, last: number) =>
+  Array.from({ length: last - first + 1 }, (_, i) => first + i);
+
+it.each(seeds(7, 100))('every promise holds: npm run sim -- --seed %i', async (seed) => {
+  const { acknowledged } = await expectPromisesKept(scriptOf({ seed }));
+  expect(acknowledged).toBeGreaterThan(0);
+});
+
+for (const name of ['storm', 'living', 'witness', 'volume'] as const) {
+  it.each(seeds(2, 10))(`every promise holds in the scenario "${name}", seed %i`, async (seed) => {
+    await expectPromisesKept(scenarioScript(name, seed));
+  });
+}
+
+it('each seed has one history, and a history of its own', async () => {
+  const digests = new Set<string>();
+  for (const seed of [1, 3]) {
+    const first = await printOf(seed);
+    expect(first.lines).toBeGreaterThan(3_000);
+    expect(await printOf(seed)).toEqual(first);
+    digests.add(first.digest);
+  }
+  expect(digests.size).toBe(2);
+});
