@@ -25,6 +25,8 @@ export type Illness = {
   /** Why: it passes by itself, or it does not. */
   failCode: 'MOUNT_FAILED' | 'USER_UNKNOWN';
   hangStart: string | null;
+  /** Its start takes long, and ignores its signal. */
+  stubbornStart: string | null;
   hangStop: string | null;
   /** The name that it shares with another machine at the storage. */
   initiator: string | null;
@@ -48,6 +50,7 @@ export function healthy(): Illness {
     failStart: null,
     failCode: 'MOUNT_FAILED',
     hangStart: null,
+    stubbornStart: null,
     hangStop: null,
     initiator: null,
     linkDown: false,
@@ -79,6 +82,7 @@ export type AgentOptions = {
 };
 
 const STOP_MS = 2;
+const STUBBORN_MS = 9_000;
 const FOREVER_MS = 3_600_000;
 const NO_LINK = failed('LINK_DOWN', 'the card is dead');
 
@@ -105,9 +109,10 @@ abstract class SimulatedAgent implements ResourceAgent {
 
   async start(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
     const { clock, illness } = this.options;
-    const { failStart, failCode, hangStart, startDelayMs } = illness();
+    const { failStart, failCode, hangStart, stubbornStart, startDelayMs } = illness();
     const hangs = hangStart === definition.name;
-    await clock.after(hangs ? FOREVER_MS : startDelayMs, context.signal);
+    if (stubbornStart === definition.name) await clock.after(STUBBORN_MS);
+    else await clock.after(hangs ? FOREVER_MS : startDelayMs, context.signal);
     if (failStart === definition.name) return failed(failCode, 'fate says no');
     return await this.up(definition, context);
   }

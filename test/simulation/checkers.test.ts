@@ -5,6 +5,7 @@ import { emptyState, type HistoryEntry } from '../../src/cluster/state.ts';
 import { firstTiming, wantedOf } from '../../src/cluster/timing.ts';
 import { defaultTimes } from '../../src/config/times.ts';
 import { packKey } from '../../src/fencing/protocol/key.ts';
+import { whyUnsettled } from './checkers/configuration.ts';
 import { checkHolders } from './checkers/holders.ts';
 import { Checkers } from './checkers/index.ts';
 import { JournalChecker } from './checkers/journals.ts';
@@ -32,7 +33,26 @@ const ASSIGNED: HistoryEntry = {
   detail: '',
 };
 
+it('a configuration that is not what the roles say, and a member that does not go', () => {
+  const configuration = { voters: ['b', 'a', 'witness:1'], outgoing: [], learners: ['c'] };
+  const leader = { configuration, configurationIndex: 4, commitIndex: 4 };
+  const roles = { a: { role: 'voter' }, b: { role: 'voter' }, c: { role: 'learner' } } as const;
+  expect(whyUnsettled(leader, roles)).toBeNull();
+  expect(whyUnsettled({ ...leader, commitIndex: 3 }, roles)).toBe('a change is under way');
+  expect(whyUnsettled(leader, { ...roles, c: { role: 'leaving' } })).toBe('c did not go');
+  expect(whyUnsettled(leader, { ...roles, c: { role: 'voter' } })).toBe(
+    'voters a b; learners c, and not voters a b c; learners ',
+  );
+});
+
 describe('ownership', () => {
+  it('two nodes that differ only in the names that were used', () => {
+    const { told, checkers } = bench();
+    checkers.ownership.state('node1', 7, emptyState);
+    checkers.ownership.state('node2', 7, { ...emptyState, usedNames: ['node9'] });
+    expect(told).toEqual(['one state: node2: differs after entry 7']);
+  });
+
   it('an epoch that is given out twice, or does not grow', () => {
     const { told, checkers } = bench();
     checkers.ownership.assigned('node1', ASSIGNED, 4);

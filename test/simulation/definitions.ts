@@ -55,7 +55,7 @@ export function groupOf(
   setting: GroupSetting,
   { preferred, nodes }: Record<'preferred' | 'nodes', readonly string[]>,
 ): GroupDefinition {
-  const { name, volume } = setting;
+  const { name, volume, policy } = setting;
   const power = setting.powerFence ? [powerFenceOf(name, nodes)] : [];
   const storage =
     volume === undefined
@@ -64,6 +64,7 @@ export function groupOf(
   return {
     group: name,
     preferred,
+    ...(policy && { policy }),
     resources: [
       ...storage,
       resource('ip', 'floating-ip', []),

@@ -124,6 +124,12 @@ export const hopelessStarts = (seed: number): readonly Strike[] => [
   strike(FIRST_MS + 10 * (seed % 8), 'daemon-killed', 500, { aim: 'owner' }),
 ];
 
+/** A group is moved to node2. There a start ignores its signal, and comes up late beside a third owner. */
+export const stubbornStarts = (seed: number): readonly Strike[] => [
+  strike(FIRST_MS, 'start-stubborn', 2_000, { host: 1, amount: seed }),
+  strike(FIRST_MS, 'move', 1, {}),
+];
+
 /** Groups leave machines on which the application, or the address, does not come down. */
 export const slowStops = (seed: number): readonly Strike[] =>
   rounds(3, (atMs, number) => {

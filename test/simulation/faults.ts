@@ -9,9 +9,9 @@ import type { Cluster } from './cluster.ts';
 import { hostFaults } from './faults/hosts.ts';
 import { livingFaults } from './faults/living.ts';
 import { networkFaults } from './faults/networks.ts';
-import { operatorFaults } from './faults/operators.ts';
+import { hastyFaults, operatorFaults } from './faults/operators.ts';
 import { powerFaults } from './faults/power.ts';
-import { resourceFaults } from './faults/resources.ts';
+import { resourceFaults, stubbornStart } from './faults/resources.ts';
 import { quirkFaults, storageFaults } from './faults/storage.ts';
 import { filterFlushed } from './faults/vanishing.ts';
 import { volumeFaults } from './faults/volumes.ts';
@@ -48,8 +48,13 @@ export const MIXED_FAULTS: readonly Fault[] = [
   ...operatorFaults,
 ];
 
-/** No family draws these. Together with other faults, each can break a promise in a documented way. */
-export const DIRECTED_FAULTS: readonly Fault[] = [...quirkFaults, filterFlushed];
+/** Only scenarios have these. Together with other faults, most can break a promise in a documented way. */
+export const DIRECTED_FAULTS: readonly Fault[] = [
+  ...quirkFaults,
+  filterFlushed,
+  stubbornStart,
+  ...hastyFaults,
+];
 
 export const FAULTS: readonly Fault[] = [
   ...MIXED_FAULTS,

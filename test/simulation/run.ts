@@ -10,6 +10,7 @@ import './engine.ts';
 import type { Millis } from '../../src/lib/ids.ts';
 import { clusterStatus } from '../../src/node/operator/status.ts';
 import { healthy } from './agents.ts';
+import { whyUnsettled } from './checkers/configuration.ts';
 import { Cluster, INTERCONNECTS, type Violation } from './cluster.ts';
 import type { Effect } from './effects.ts';
 import { CHANGES_OF_MEMBERS, setMode, setRole } from './faults/operators.ts';
@@ -163,6 +164,7 @@ class History {
     const groups = cluster.options.groups.map(({ name }) => name);
     await this.#pass(() => false, SETTLE_MS);
     await this.#volumesWork();
+    await this.#membersSettle();
     if (!(await this.#served(groups, LIVE_LIMIT_MS))) this.#broken('is not served in the end');
     const before = this.#epochs();
     await this.#pass(() => false, CALM_MS);
@@ -170,6 +172,7 @@ class History {
     if (before !== after) {
       cluster.report('calm', 'world', `groups move in calm weather: ${before} to ${after}`);
     }
+    if (!(await this.#served(groups, CALM_MS))) this.#broken('is not served in calm weather');
     const daemon = cluster.leader()?.daemon;
     if (daemon == null) return;
     const { state } = daemon.driver.replica;
@@ -188,6 +191,16 @@ class History {
       cluster.checkers.reservations.judge(held);
       cluster.checkers.reservations.judgeOlderKeys(held, registrations.values(), dangers);
     }
+  }
+
+  async #membersSettle(): Promise<void> {
+    const why = (): string | null => {
+      const driver = this.#cluster.leader()?.driver;
+      if (driver === undefined) return 'no node leads';
+      return whyUnsettled(driver.raft.status(), driver.replica.state.members);
+    };
+    if ((await this.#pass(() => why() === null, LIVE_LIMIT_MS)) || this.#isBroken) return;
+    this.#cluster.report('members settle', 'world', why() ?? '');
   }
 
   /** After all that has happened to it, the witness still stands in for a server. */
@@ -251,6 +264,9 @@ class History {
     const leader = well.find(({ daemon }) => daemon?.driver.raft.role === 'leader');
     const via = leader ?? cluster.machine(names[0] ?? 'node1');
     for (const { name: node } of cluster.machines) {
+      // Its operator may never have heard that it was admitted.
+      if (via.daemon?.driver.replica.state.members[node] && !cluster.isAdmitted(node))
+        cluster.admit(node);
       setMode(via, { kind: 'node', node }, 'online');
       setRole(via, node, 'voter');
     }

@@ -11,6 +11,8 @@ it.each(SCENARIO_NAMES)('the scenario "%s" keeps every promise', async (name) =>
 
 it.each([
   ['flushed owners', 2],
+  ['stubborn starts', 2],
+  ['stubborn starts', 3],
   ['dead cards', 2],
   ['dead cards', 8],
 ] as const)('the scenario "%s" keeps every promise in seed %i', async (name, seed) => {

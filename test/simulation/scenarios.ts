@@ -19,6 +19,7 @@ import {
   silencedOwners,
   slowStops,
   stoppedRestarts,
+  stubbornStarts,
   survivingKey,
   twinOwners,
   unawareExtensions,
@@ -128,6 +129,25 @@ const SCENARIOS = {
       'move',
     ],
   },
+  /** Members come and go at the worst moments. */
+  members: {
+    ...small,
+    spares: 2,
+    faults: [
+      'join',
+      'learner-joins',
+      'role-changed',
+      'power-loss',
+      'daemon-killed',
+      'machine-frozen',
+      'log-stalls',
+      'isolated',
+      'cut-pair',
+      'move',
+      'standby',
+      'leadership-transfer',
+    ],
+  },
   rollbacks: { ...small, family: 'living', faults: ['rolled-back', 'copy-runs', 'move'] },
   'faulty members': { ...small, family: 'living', faults: ['faulty-frame', 'daemon-killed'] },
   twins: { ...directed, strikes: twinOwners },
@@ -188,6 +208,7 @@ const SCENARIOS = {
   'late links': { ...directed, strikes: lateLinks },
   'failed fences': { ...directed, powerFence: true, strikes: failedFences },
   'interrupted fences': { ...directed, nodes: 5, powerFence: true, strikes: interruptedFences },
+  'stubborn starts': { ...directed, strikes: stubbornStarts },
   'slow stops': { ...directed, strikes: slowStops },
 } as const satisfies Readonly<Record<string, Scenario>>;
 

@@ -4,6 +4,7 @@
  * fault can be left out and the rest stays: that is how a failing script is shrunk.
  */
 
+import type { GroupPolicy } from '../../src/cluster/policy.ts';
 import type { Millis } from '../../src/lib/ids.ts';
 import { type Random, seededRandom } from '../../src/lib/random.ts';
 import type { TargetOptions } from '../fencing/emulated/commands.ts';
@@ -22,7 +23,11 @@ export type DiskSetting = {
 };
 
 /** A group with a `volume` has no disk of its own. */
-export type GroupSetting = DiskSetting & { readonly volume?: string; readonly powerFence?: true };
+export type GroupSetting = DiskSetting & {
+  readonly volume?: string;
+  readonly powerFence?: true;
+  readonly policy?: GroupPolicy;
+};
 
 export type VolumeSetting = DiskSetting & {
   /** The nodes that may mount it. */
@@ -90,6 +95,8 @@ export type ScriptOptions = {
   /** Longer histories: more faults in proportion. */
   readonly safetyMs?: Millis;
   readonly nodes?: number;
+  /** `mixed` only: machines that may join. Default: one in each sixth seed. */
+  readonly spares?: number;
   readonly groups?: number;
   readonly comebackMs?: Millis;
   readonly leaseMs?: Millis;
@@ -129,7 +136,7 @@ function mixedOf(options: ScriptOptions): Script {
   const drawnNodes = random.below(5) === 0 ? 5 : 3;
   const nodes = options.nodes ?? drawnNodes;
   const drawnGroups = 1 + random.below(3);
-  const spares = options.seed % 6 === 1 ? 1 : 0;
+  const { spares = options.seed % 6 === 1 ? 1 : 0 } = options;
   const groups = options.groups ?? drawnGroups;
   const setting: Setting = {
     seed: options.seed,

@@ -19,6 +19,10 @@ for (const name of ['storm', 'living', 'witness', 'volume'] as const) {
   });
 }
 
+it.each(seeds(2, 30))('every promise holds while members come and go, seed %i', async (seed) => {
+  await expectPromisesKept(scenarioScript('members', seed));
+});
+
 it('each seed has one history, and a history of its own', async () => {
   const digests = new Set<string>();
   for (const seed of [1, 3]) {

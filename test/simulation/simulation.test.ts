@@ -13,9 +13,12 @@ describe('a cluster under random faults', () => {
     expect(acknowledged).toBeGreaterThan(0);
   });
 
-  it('keeps every promise while operators work on it', async () => {
-    await expectPromisesKept(scenarioScript('living', 1));
-  });
+  it.each(['living', 'members'] as const)(
+    'keeps every promise while operators work on it: %s',
+    async (name) => {
+      await expectPromisesKept(scenarioScript(name, 1));
+    },
+  );
 
   it('has one history for each seed', async () => {
     const first = await printOf(2);

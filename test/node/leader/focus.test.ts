@@ -1,29 +1,28 @@
 /** Holds each plan for a few groups against the plan for all groups, in clusters under random faults. */
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
-import type { GroupDefinition } from '../../../src/cluster/definition.ts';
 import { DEFAULT_POLICY, type GroupPolicy } from '../../../src/cluster/policy.ts';
 import { Focus } from '../../../src/failover/focus.ts';
 import { type PlannerOutput, plan } from '../../../src/failover/planner.ts';
 import { assertDefined } from '../../../src/lib/assert.ts';
 import { Detection } from '../../../src/node/peers/detection.ts';
+import { expectPromisesKept } from '../../simulation/expect-promises.ts';
+import { scriptOf } from '../../simulation/script.ts';
 import { groupNamed, MemoryCluster } from '../memory-cluster.ts';
-import { randomRun } from '../random-run.ts';
 
-const FIRST_SEED = Number(process.env['HOLDFAST_FIRST_SEED'] ?? 1);
-const SEEDS = Number(process.env['HOLDFAST_SEEDS'] ?? 3);
-
-function aGroup(name: string, node: number, policy: Partial<GroupPolicy> = {}): GroupDefinition {
-  return { ...groupNamed(name, [`node${node}`]), policy: { ...DEFAULT_POLICY, ...policy } };
-}
-
-const GROUPS = [
-  aGroup('g', 1),
-  aGroup('beside', 1, { with: ['g'] }),
-  aGroup('later', 1, { after: ['g'] }),
-  aGroup('h', 2),
-  aGroup('rival', 3, { apart: ['h'] }),
-  aGroup('free', 2),
-];
+const POLICIES: Readonly<Record<string, Partial<GroupPolicy>>> = {
+  g: {},
+  beside: { with: ['g'] },
+  later: { after: ['g'] },
+  h: {},
+  rival: { apart: ['h'] },
+  free: {},
+};
+const GROUPS = Object.entries(POLICIES).map(([name, policy]) => ({
+  name,
+  paths: ['a'],
+  target: {},
+  policy: { ...DEFAULT_POLICY, ...policy },
+}));
 
 /** Returns the differences that it will find, and counts the plans that leave a group out. */
 function comparePlans(): { readonly differences: string[]; narrow: number } {
@@ -56,18 +55,15 @@ afterEach(() => {
   vi.restoreAllMocks();
 });
 
-test(
-  'a plan for some groups decides as the plan for all groups does',
-  async () => {
+test.each([1, 2])(
+  'a plan for some groups decides as the plan for all groups does, seed %i',
+  async (seed) => {
     const found = comparePlans();
-    for (let seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed += 1) {
-      const { broken } = await randomRun({ seed, groups: GROUPS });
-      expect([...broken, ...found.differences.slice(0, 3)], `seed ${seed}`).toEqual([]);
-      vi.clearAllMocks();
-    }
-    expect(found.narrow).toBeGreaterThan(10 * SEEDS);
+    const script = scriptOf({ seed, family: 'storm', nodes: 3, safetyMs: 5_000 });
+    await expectPromisesKept({ ...script, setting: { ...script.setting, groups: GROUPS } });
+    expect(found.differences.slice(0, 3)).toEqual([]);
+    expect(found.narrow).toBeGreaterThan(10);
   },
-  SEEDS * 30_000,
 );
 
 function aCluster(groups = [groupNamed('g', ['node1'])]): MemoryCluster {

@@ -2,15 +2,16 @@
  * P1, on what the nodes have committed: an epoch is given out once, epochs grow, and state machines
  * that have applied the same entry are equal (Raft §5.3).
  */
-import type { ClusterState, GroupState, HistoryEntry } from '../../../src/cluster/state.ts';
+import { hash } from 'node:crypto';
+import type { ClusterState, HistoryEntry } from '../../../src/cluster/state.ts';
 import type { Report } from './report.ts';
 
 export class OwnershipChecker {
   readonly #report: Report;
   readonly #owners = new Map<number, string>();
-  /** By index, a print of the state; old ones are forgotten. */
+  /** By index, a print of the state. */
   readonly #states = new Map<number, string>();
-  readonly #prints = new WeakMap<GroupState, string>();
+  readonly #prints = new WeakMap<object, string>();
   assignments = 0;
 
   constructor(report: Report) {
@@ -27,21 +28,21 @@ export class OwnershipChecker {
     }
   }
 
-  state(node: string, index: number, { lastEpoch, groups, members }: ClusterState): void {
-    const owners = Object.values(groups).map((group) => this.#printOf(group));
-    const print = `${lastEpoch} ${owners.join(' ')} ${Object.keys(members).join(' ')}`;
+  state(node: string, index: number, state: ClusterState): void {
+    const { lastEpoch, groups, members, invitations, usedNames } = state;
+    const parts = [...Object.values(groups), members, invitations, usedNames];
+    const print = `${lastEpoch} ${parts.map((part) => this.#printOf(part)).join(' ')}`;
     const known = this.#states.get(index);
     if (known === undefined) this.#states.set(index, print);
     else if (known !== print) this.#report('one state', node, `differs after entry ${index}`);
   }
 
-  /** `apply` makes a new group exactly when something changed. */
-  #printOf(group: GroupState): string {
-    const known = this.#prints.get(group);
+  /** `apply` makes a new object exactly when something in it changed. */
+  #printOf(part: object): string {
+    const known = this.#prints.get(part);
     if (known !== undefined) return known;
-    const { epoch, owner, phase, leaseRemainderMs, mode } = group;
-    const print = `${epoch}:${owner}:${phase}:${leaseRemainderMs}:${mode}`;
-    this.#prints.set(group, print);
+    const print = hash('md5', JSON.stringify(part), 'base64');
+    this.#prints.set(part, print);
     return print;
   }
 

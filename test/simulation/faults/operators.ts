@@ -26,26 +26,38 @@ export function setRole(via: Machine, node: string, role: MemberRole): void {
 const DEMOTION = 'demotion';
 const JOIN = 'join';
 const LEAVE = 'leave';
+const LEARNER_JOINS = 'learner-joins';
+const ROLE_CHANGED = 'role-changed';
 export const REPLACED = 'machine-replaced';
 
 /** After one of these another majority counts than that of the founders. */
-export const CHANGES_OF_MEMBERS: readonly string[] = [DEMOTION, JOIN, LEAVE, REPLACED];
+export const CHANGES_OF_MEMBERS: readonly string[] = [
+  DEMOTION,
+  JOIN,
+  LEAVE,
+  LEARNER_JOINS,
+  ROLE_CHANGED,
+  REPLACED,
+];
 
 const A_YEAR_MS = 31_536_000_000;
 /** Whoever leaves never comes back: so many voters stay. */
 const LEAST_VOTERS = 3;
 
-/** An invitation, the admission by it, and the first start of its daemon. */
-function join(via: Machine, spare: Machine): void {
+const ROLES: readonly MemberRole[] = ['voter', 'voter', 'learner', 'leaving'];
+
+/** An invitation of the next spare, the admission by it, and the first start of its daemon. */
+function join(via: Machine, role: 'voter' | 'learner'): undefined {
   const { daemon, cluster } = via;
-  if (daemon === null) return;
+  const spare = cluster.machines.find(({ name }) => !cluster.isAdmitted(name));
+  if (daemon === null || !via.isAwake || spare === undefined) return;
   const { name: node, number } = spare;
   const peerId = `invitation-${node}`;
   const invite: Command = {
     kind: 'invite',
     peerId,
     node,
-    role: 'voter',
+    role,
     expiresAtMs: EPOCH_MS + A_YEAR_MS,
     by: 'simulation',
   };
@@ -55,6 +67,18 @@ function join(via: Machine, spare: Machine): void {
     if (invited?.ok && (await runtime.submit(admission, LIMIT_MS))?.ok) cluster.admit(node);
   });
 }
+
+/** These operators do not look whether a change is wise. The cluster may shrink to one voter. */
+export const hastyFaults: readonly Fault[] = [
+  { name: LEARNER_JOINS, rate: 3, longestMs: 1, begin: ({ machine }) => join(machine, 'learner') },
+  {
+    name: ROLE_CHANGED,
+    rate: 16,
+    longestMs: 1,
+    begin: ({ machine, other, amount }) =>
+      void setRole(other, machine.name, ROLES[(amount + 1) % ROLES.length] ?? 'voter'),
+  },
+];
 
 export const operatorFaults: readonly Fault[] = [
   {
@@ -120,11 +144,7 @@ export const operatorFaults: readonly Fault[] = [
     name: JOIN,
     rate: 2,
     longestMs: 1,
-    begin: ({ cluster, machine }) => {
-      const spare = cluster.machines.find(({ name }) => !cluster.isAdmitted(name));
-      if (spare !== undefined && machine.isAwake) join(machine, spare);
-      return undefined;
-    },
+    begin: ({ machine }) => join(machine, 'voter'),
   },
   {
     name: LEAVE,

@@ -20,6 +20,15 @@ function named(amount: number): string {
   return NAMES[amount % NAMES.length] ?? 'app';
 }
 
+/** A start that ignores its signal. It comes up long after its timeout, when another node has the group. */
+export const stubbornStart: Fault = {
+  name: 'start-stubborn',
+  rate: 3,
+  longestMs: 4_000,
+  begin: ({ machine, amount }) =>
+    ill(machine, { stubbornStart: named(amount) }, { stubbornStart: null }),
+};
+
 export const resourceFaults: readonly Fault[] = [
   {
     name: 'start-slow',
