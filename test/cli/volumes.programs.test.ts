@@ -11,11 +11,14 @@ import { OperatorView } from '../../src/node/operator/operator-view.ts';
 import { createMetrics } from '../../src/observability/metrics.ts';
 import { notificationOf } from '../../src/operator/notify/notification.ts';
 import { createOperatorServer, type OperatorServer } from '../../src/operator/server.ts';
-import { INTERCONNECTS, MemoryCluster } from '../node/memory-cluster.ts';
+import { groupNamed, volumeNamed } from '../node/a-group.ts';
+import { VolumeCluster } from '../node/volumes/volume-cluster.ts';
+import { INTERCONNECTS } from '../simulation/cluster.ts';
+import { usingVolume } from '../volume/a-volume.ts';
 
 const VOLUME = `volumes:
   - name: shared
-    disk: {identity: naa.6001, device: /dev/sdx}
+    disk: {identity: naa.shared, device: 'emulated:/san#shared'}
     cluster-filesystem: {type: gfs2, directory: /srv/shared}
     interconnect: ic1
 `;
@@ -27,16 +30,16 @@ const GROUP = `groups:
       - {name: app, type: application, needs: [data], parameters: {command: [serve]}}
 `;
 
-let cluster: MemoryCluster;
+let cluster: VolumeCluster;
 let daemon: OperatorView;
 let server: OperatorServer;
 let directory: string;
 
-const state = () => cluster.host('node1').driver.replica.state;
+const state = () => cluster.machine('node1').driver.replica.state;
 const shared = () => state().volumes?.['shared'];
 
 async function until(holds: () => boolean): Promise<void> {
-  expect(await cluster.clock.until(holds, 40_000), cluster.log.slice(-20).join('\n')).toBe(true);
+  expect(await cluster.clock.until(holds, 40_000), cluster.story()).toBe(true);
 }
 
 async function settled(members: number, owner: string): Promise<void> {
@@ -89,11 +92,17 @@ function apply(text: string, ...more: string[]): Promise<string> {
 
 beforeEach(async () => {
   directory = mkdtempSync(join(tmpdir(), 'holdfast-volumes-'));
-  cluster = new MemoryCluster({ nodes: 3, profile: 'safe', groups: [] });
+  cluster = new VolumeCluster({
+    nodes: 3,
+    profile: 'safe',
+    groups: [{ ...groupNamed('web', []), resources: [usingVolume()] }],
+    volumes: [volumeNamed('shared')],
+    definedLater: true,
+  });
   cluster.start();
   await until(() => Object.keys(state().members).length === 3);
   const metrics = createMetrics({ processMetrics: false });
-  daemon = new OperatorView(cluster.host('node1').runtime, {
+  daemon = new OperatorView(cluster.machine('node1').runtime, {
     metrics,
     version: '0',
     issueToken: async () => '',
@@ -112,7 +121,7 @@ afterEach(async () => {
   await server.stop();
   cluster.end();
   rmSync(directory, { recursive: true });
-  expect([...cluster.crashes, ...cluster.volumes.violations]).toEqual([]);
+  expect(cluster.violations).toEqual([]);
 });
 
 it('a healthy volume is shown, predicted and restored', async () => {
@@ -141,8 +150,8 @@ it('a healthy volume is shown, predicted and restored', async () => {
 });
 
 it('an expulsion and a restarted recovery are told everywhere', async () => {
-  cluster.volumes.hanging.add('node3 clear');
-  cluster.volumes.stuckRecoveries = 2;
+  cluster.hanging.add('node3 clear');
+  cluster.machine('node1').illness.hangingRecoveries = 2;
   for (const over of INTERCONNECTS) cluster.cut('node3', over, true);
   await until(() => shared()?.retries === 1 && shared()?.phase === 'recovering');
   expect(await ask('status')).toMatch(
@@ -183,9 +192,9 @@ it('an expulsion and a restarted recovery are told everywhere', async () => {
 
 it('standby returns when the volume is unmounted, and a failed join is no expulsion', async () => {
   expect(await order('standby', 'node3')).toContain('volume shared is unmounted on node3');
-  expect(cluster.volumes.users()).toBe('node1,node2');
+  expect(cluster.users()).toBe('node1,node2');
   await order('standby', '--volume', 'shared');
-  expect(cluster.volumes.mounts).toBe(0);
+  expect(cluster.mounts).toBe(0);
   expect(await ask('status')).not.toContain('critical');
   expect(await ask('why', 'shared')).toContain('online --volume');
   expect(await apply(VOLUME.replace('/srv/shared', '/srv/new'))).toContain(
@@ -194,7 +203,7 @@ it('standby returns when the volume is unmounted, and a failed join is no expuls
   expect(await ask('why', 'web')).toContain('online --volume');
   await order('online', '--volume', 'shared');
   await settled(2, 'node2');
-  cluster.volumes.hanging.add('node3 join');
+  cluster.hanging.add('node3 join');
   await order('online', 'node3');
   await until(() => shared()?.offers['node3']?.code === 'VOLUME_TIMEOUT');
   expect(await ask('status')).toContain('node3 cannot mount shared: VOLUME_TIMEOUT');
@@ -210,7 +219,7 @@ it('apply refuses what would harm a mounted volume, and deletes it together with
     [`${VOLUME}    nodes: [node1]`]: 'WOULD_INTERRUPT',
     [VOLUME.replaceAll('shared', 'other')]: 'INVALID_DEFINITION',
     [GROUP.replace('shared', 'other')]: 'INVALID_DEFINITION',
-    'groups: [{name: db, resources: [{name: d, type: disk, parameters: {identity: naa.6001}}]}]':
+    'groups: [{name: db, resources: [{name: d, type: disk, parameters: {identity: naa.shared}}]}]':
       'INVALID_DEFINITION',
     'addresses: {node2: {ic1: "10.1.0.22:7100"}}': 'VOLUME_NEEDS_INTERCONNECT',
     'delete: [shared]': 'VOLUME_IN_USE',
@@ -218,10 +227,10 @@ it('apply refuses what would harm a mounted volume, and deletes it together with
   };
   for (const [text, code] of Object.entries(refusals))
     await expect(apply(text), text).rejects.toMatchObject({ code });
-  expect(cluster.volumes.mounts).toBe(3);
+  expect(cluster.mounts).toBe(3);
   await apply(`${VOLUME}    nodes: [node1, node2]`, '--yes');
   await settled(2, 'node2');
   await apply('delete: [shared, web]', '--yes');
-  expect(cluster.volumes.mounts).toBe(0);
+  expect(cluster.mounts).toBe(0);
   expect(await ask('volumes')).toContain('no volumes');
 });

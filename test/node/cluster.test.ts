@@ -1,19 +1,15 @@
-/** Whole failovers with the production driver, in memory: every situation of the README, and controls. */
+/** Whole failovers with the production driver, on a virtual clock: every situation of the README. */
 import { afterEach, describe, expect, it } from 'vitest';
 import type { Command } from '../../src/cluster/command.ts';
 import { clusterStatus } from '../../src/node/operator/status.ts';
-import {
-  groupNamed,
-  INTERCONNECTS,
-  MemoryCluster,
-  type MemoryClusterOptions,
-} from './memory-cluster.ts';
-import { wellBehaved } from './stage-agent.ts';
+import { INTERCONNECTS } from '../simulation/cluster.ts';
+import { StoryCluster, type StoryOptions } from '../simulation/story-cluster.ts';
+import { groupNamed } from './a-group.ts';
 
-let cluster: MemoryCluster;
+let cluster: StoryCluster;
 
-async function boot(options: Partial<MemoryClusterOptions> = {}): Promise<MemoryCluster> {
-  cluster = new MemoryCluster({ nodes: 3, ...options });
+async function boot(options: Partial<StoryOptions> = {}): Promise<StoryCluster> {
+  cluster = new StoryCluster({ nodes: 3, ...options });
   cluster.start();
   await served();
   return cluster;
@@ -25,7 +21,7 @@ async function served(node?: string, limitMs = 20_000): Promise<void> {
     const now = cluster.serving();
     return now !== null && (node === undefined || now === node);
   }, limitMs);
-  expect(ok, story()).toBe(true);
+  expect(ok, cluster.story()).toBe(true);
 }
 
 async function servedByAnother(than: string, limitMs = 20_000): Promise<string> {
@@ -33,22 +29,22 @@ async function servedByAnother(than: string, limitMs = 20_000): Promise<string> 
     const now = cluster.serving();
     return now !== null && now !== than;
   }, limitMs);
-  expect(ok, story()).toBe(true);
+  expect(ok, cluster.story()).toBe(true);
   return cluster.serving() ?? '';
 }
 
 async function nobodyServes(limitMs = 20_000): Promise<void> {
-  const shown = (): number =>
-    cluster.stage.owners('g/app').length + cluster.stage.owners('g/ip').length;
-  expect(await cluster.clock.until(() => shown() === 0, limitMs), story()).toBe(true);
+  expect(
+    await cluster.clock.until(() => cluster.showing().length === 0, limitMs),
+    cluster.story(),
+  ).toBe(true);
 }
 
-function story(): string {
-  return [...cluster.crashes, ...cluster.log.slice(-60)].join('\n');
-}
+const answering = () => cluster.answering('g').map(({ name }) => name);
+const holds = (node: string) => cluster.machine(node).kernel?.holds('g') === true;
 
 afterEach(() => {
-  expect(cluster.crashes).toEqual([]);
+  expect(cluster.violations).toEqual([]);
   cluster.end();
 });
 
@@ -65,67 +61,67 @@ function tellOfEpoch(owner: string, epoch: number): void {
     fitness: [],
     groups: [{ group: 'g', epoch, state: 'serving' }],
   } as const;
-  cluster.host(owner).runtime.post({ kind: 'heartbeat', over: 'lan-a', heartbeat });
+  cluster.machine(owner).runtime.post({ kind: 'heartbeat', over: 'lan-a', heartbeat });
 }
 
 describe('a cluster of three', () => {
   it('an owner is silent as soon as it hears that a newer epoch runs elsewhere', async () => {
     await boot();
-    const epoch = cluster.host('node1').driver.replica.state.groups['g']?.epoch ?? 0;
+    const epoch = cluster.machine('node1').driver.replica.state.groups['g']?.epoch ?? 0;
     tellOfEpoch('node1', epoch);
     expect(await cluster.clock.until(() => cluster.serving() !== 'node1', 100)).toBe(false);
     tellOfEpoch('node1', epoch + 1);
-    expect(await cluster.clock.until(() => cluster.serving() !== 'node1', 100), story()).toBe(true);
+    expect(
+      await cluster.clock.until(() => cluster.serving() !== 'node1', 100),
+      cluster.story(),
+    ).toBe(true);
     await served();
   });
 
   it('starts the group on its preferred node', async () => {
     await boot();
     expect(cluster.serving()).toBe('node1');
-    expect(cluster.stage.violations).toEqual([]);
   });
 
   it('serves from another node after the owner lost power, and takes the owner back', async () => {
     await boot();
-    cluster.host('node1').powerOff();
+    cluster.machine('node1').powerOff();
     const next = await servedByAnother('node1');
-    cluster.host('node1').powerOn();
+    cluster.machine('node1').powerOn();
     await cluster.clock.advance(5_000);
     expect(cluster.serving()).toBe(next);
-    expect(cluster.stage.violations).toEqual([]);
   });
 
   it('serves from another node when the owner’s daemon is killed, without waiting for the lease', async () => {
     await boot();
-    cluster.host('node1').killDaemon();
+    cluster.machine('node1').killDaemon();
     await servedByAnother('node1');
-    expect(cluster.stage.violations).toEqual([]);
   });
 
   it('a frozen owner is silent before another answers, and yields when thawed (pain 30: both active)', async () => {
     await boot();
-    cluster.host('node1').freeze();
+    cluster.machine('node1').freeze();
     const next = await cluster.clock.until(
-      () => cluster.stage.owners('g/ip').some((node) => node !== 'node1'),
+      () => answering().some((node) => node !== 'node1'),
       20_000,
     );
-    expect(next, story()).toBe(true);
-    expect(cluster.stage.owners('g/ip')).not.toContain('node1');
-    cluster.host('node1').thaw();
+    expect(next, cluster.story()).toBe(true);
+    expect(answering()).not.toContain('node1');
+    cluster.machine('node1').thaw();
     await served(undefined);
     expect(cluster.serving()).not.toBe('node1');
-    expect(cluster.stage.violations.filter((line) => line.startsWith('g/ip'))).toEqual([]);
   });
 
   it('replaces a machine that hangs (pain 28: stuck for minutes; pain 29: no power device)', async () => {
     await boot();
-    const types = cluster.groups.flatMap(({ resources }) => resources.map(({ type }) => type));
+    const types = cluster
+      .configOf('node1')
+      .groups.flatMap(({ resources }) => resources.map(({ type }) => type));
     expect(types).not.toContain('power-fence');
-    cluster.host('node1').freeze();
+    cluster.machine('node1').freeze();
     const sinceMs = cluster.clock.now();
-    // Frozen as it is, node1 still counts as having the application: the address tells who serves.
-    const others = () => cluster.stage.owners('g/ip').some((node) => node !== 'node1');
-    expect(await cluster.clock.until(others, 20_000), story()).toBe(true);
+    const others = () => answering().some((node) => node !== 'node1');
+    expect(await cluster.clock.until(others, 20_000), cluster.story()).toBe(true);
     expect(cluster.clock.now() - sinceMs).toBeLessThan(1_000);
   });
 
@@ -141,10 +137,9 @@ describe('a cluster of three', () => {
       await cluster.clock.advance(3_000);
       expect(cluster.serving()).toBe('node1');
       expect(cluster.leader()?.driver.raft.term).toBe(term);
-      expect(cluster.host('node1').driver.replica.state.groups['g']?.epoch).toBe(1);
-      cluster.host('node1').powerOff();
+      expect(cluster.machine('node1').driver.replica.state.groups['g']?.epoch).toBe(1);
+      cluster.machine('node1').powerOff();
       await servedByAnother('node1', 1_000);
-      expect(cluster.stage.violations).toEqual([]);
     },
   );
 
@@ -152,10 +147,8 @@ describe('a cluster of three', () => {
     await boot();
     for (const over of INTERCONNECTS) cluster.cut('node1', over, true);
     await servedByAnother('node1');
-    expect(cluster.stage.violations).toEqual([]);
     for (const over of INTERCONNECTS) cluster.cut('node1', over, false);
     await cluster.clock.advance(5_000);
-    expect(cluster.stage.violations).toEqual([]);
     expect(cluster.serving()).not.toBe('node1');
   });
 
@@ -166,19 +159,18 @@ describe('a cluster of three', () => {
     await cluster.clock.advance(5_000);
     expect(cluster.serving()).toBe('node1');
     expect(cluster.leader()?.driver.raft.term).toBe(term);
-    expect(cluster.host('node1').driver.replica.state.groups['g']?.epoch).toBe(1);
+    expect(cluster.machine('node1').driver.replica.state.groups['g']?.epoch).toBe(1);
   });
 
   it('serves nothing without a majority, and serves again when one node returns', async () => {
     await boot();
-    cluster.host('node2').powerOff();
-    cluster.host('node3').powerOff();
+    cluster.machine('node2').powerOff();
+    cluster.machine('node3').powerOff();
     await nobodyServes();
     await cluster.clock.advance(5_000);
     await nobodyServes(1);
-    cluster.host('node3').powerOn();
+    cluster.machine('node3').powerOn();
     await served();
-    expect(cluster.stage.violations).toEqual([]);
   });
 
   it('keeps the group where it is when only the leader fails', async () => {
@@ -192,10 +184,10 @@ describe('a cluster of three', () => {
     }
     const leading = cluster.leader()?.name ?? '';
     expect(leading).not.toBe('node1');
-    cluster.host(leading).powerOff();
+    cluster.machine(leading).powerOff();
     await cluster.clock.advance(5_000);
     expect(cluster.serving()).toBe('node1');
-    expect(cluster.host('node1').driver.replica.state.groups['g']?.epoch).toBe(1);
+    expect(cluster.machine('node1').driver.replica.state.groups['g']?.epoch).toBe(1);
   });
 
   /** Milliseconds from the leader's knowing that the group is down to its knowing the next owner. */
@@ -209,7 +201,7 @@ describe('a cluster of three', () => {
       }
     };
     stop();
-    expect(await clock.until(() => knownMs.has('assigned'), 5_000), story()).toBe(true);
+    expect(await clock.until(() => knownMs.has('assigned'), 5_000), cluster.story()).toBe(true);
     cluster.watched = null;
     return (knownMs.get('assigned') ?? 0) - (knownMs.get('stopped') ?? 0);
   }
@@ -217,7 +209,7 @@ describe('a cluster of three', () => {
   it('a move assigns after the stop is committed, and the next owner waits for no lease', async () => {
     await boot();
     const from = cluster.serving() ?? '';
-    const { driver, runtime } = cluster.leader() ?? cluster.host(from);
+    const { driver, runtime } = cluster.leader() ?? cluster.machine(from);
     const { epoch = 0 } = driver.replica.state.groups['g'] ?? {};
     const release = { kind: 'release', group: 'g', expectedEpoch: epoch, to: null } as const;
     const move = () => void runtime.submit({ ...release, reason: 'move', by: 'a test' }, Infinity);
@@ -232,27 +224,27 @@ describe('a cluster of three', () => {
 
   it('a stop that nobody asked for is judged when all that is said of it is known', async () => {
     await boot();
-    const owner = cluster.host(cluster.serving() ?? '');
+    const owner = cluster.machine(cluster.serving() ?? '');
     const leave = () => owner.runtime.post({ kind: 'leave' });
     expect(await betweenStopAndAssignment(leave)).toBeGreaterThan(0);
   });
 
   it('nobody is told that a node could take the group which has died since it said so', async () => {
     await boot();
-    const { runtime } = cluster.host(cluster.serving() ?? '');
+    const { runtime } = cluster.machine(cluster.serving() ?? '');
     const named = () => {
       const [group] = clusterStatus(runtime, '1').groups;
       return group?.fitness.map(({ node }) => node).join();
     };
     expect(await cluster.clock.until(() => named() === 'node2,node3', 20_000), named()).toBe(true);
-    cluster.host('node3').powerOff();
+    cluster.machine('node3').powerOff();
     expect(await cluster.clock.until(() => named() === 'node2', 5_000), named()).toBe(true);
   });
 
   it('goes to the next node when a takeover fails', async () => {
     await boot();
-    cluster.host('node2').behaviour = { ...wellBehaved(), failStart: new Set(['data']) };
-    cluster.host('node1').powerOff();
+    cluster.machine('node2').illness.failStart = 'data';
+    cluster.machine('node1').powerOff();
     await served('node3');
   });
 
@@ -260,43 +252,41 @@ describe('a cluster of three', () => {
     await boot();
     for (let round = 0; round < 10; round += 1) {
       const owner = cluster.serving() ?? '';
-      cluster.host(owner).powerOff();
+      cluster.machine(owner).powerOff();
       await servedByAnother(owner);
-      cluster.host(owner).powerOn();
+      cluster.machine(owner).powerOn();
       await cluster.clock.advance(3_000);
     }
-    expect(cluster.stage.violations).toEqual([]);
   });
 });
 
 describe('things that happen at a bad moment', () => {
   it('a guardian that dies alone costs nothing but its restart', async () => {
     await boot();
-    cluster.host('node1').killGuardian();
+    cluster.machine('node1').killGuardian();
     await cluster.clock.advance(3_000);
     expect(cluster.serving()).toBe('node1');
-    expect(cluster.host('node1').driver.replica.state.groups['g']?.epoch).toBe(1);
+    expect(cluster.machine('node1').driver.replica.state.groups['g']?.epoch).toBe(1);
   });
 
   it('a daemon killed between mount and first lease leaves nothing behind', async () => {
     await boot();
     const others = ['node2', 'node3'];
-    for (const name of others) cluster.host(name).behaviour.startDelayMs = 300;
-    cluster.host('node1').powerOff();
-    await cluster.clock.until(() => others.some((name) => cluster.stage.holds('g', name)), 5_000);
-    const taker = others.find((name) => cluster.stage.holds('g', name)) ?? '';
-    cluster.host(taker).killDaemon();
+    for (const name of others) cluster.machine(name).illness.startDelayMs = 300;
+    cluster.machine('node1').powerOff();
+    await cluster.clock.until(() => others.some(holds), 5_000);
+    const taker = others.find(holds) ?? '';
+    cluster.machine(taker).killDaemon();
     await cluster.clock.advance(50);
-    expect(cluster.stage.holds('g', taker)).toBe(false);
-    cluster.host(taker).start();
+    expect(holds(taker)).toBe(false);
+    cluster.machine(taker).start();
     await served(undefined);
-    expect(cluster.stage.violations).toEqual([]);
   });
 
   it('a resource that hangs on one node is tried on another, and stops are bounded', async () => {
     await boot();
-    cluster.host('node2').behaviour.hangStart = new Set(['data']);
-    cluster.host('node1').behaviour.hangStop = new Set(['app']);
+    cluster.machine('node2').illness.hangStart = 'data';
+    cluster.machine('node1').illness.hangStop = 'app';
     submit({
       kind: 'set-mode',
       subject: { kind: 'node', node: 'node1' },
@@ -304,19 +294,17 @@ describe('things that happen at a bad moment', () => {
       by: 't',
     });
     await served('node3', 30_000);
-    expect(cluster.stage.violations).toEqual([]);
   });
 
   it('a process stopped for long reads its mail before it judges anybody', async () => {
     await boot();
-    const term = (): number => cluster.host('node3').driver.raft.term;
-    cluster.host('node1').stopDaemon();
+    const term = (): number => cluster.machine('node3').driver.raft.term;
+    cluster.machine('node1').stopDaemon();
     await servedByAnother('node1');
     const before = term();
-    cluster.host('node1').continueDaemon();
+    cluster.machine('node1').continueDaemon();
     await cluster.clock.advance(3_000);
     expect(term()).toBe(before);
-    expect(cluster.stage.violations).toEqual([]);
   });
 
   it('a group is deleted and defined again under the same name', async () => {
@@ -327,21 +315,21 @@ describe('things that happen at a bad moment', () => {
     await cluster.clock.advance(500);
     submit({ kind: 'delete-group', group: 'g', by: 't' });
     await cluster.clock.advance(500);
-    expect(cluster.host('node2').driver.replica.state.groups['g']).toBe(undefined);
+    expect(cluster.machine('node2').driver.replica.state.groups['g']).toBe(undefined);
     const definition = groupNamed('g', ['node2']);
     submit({ kind: 'define-group', definition, expectedRevision: 0, by: 't' });
     // By whichever node has verified first that it could: nobody asked before there was such a group.
     await served();
-    expect(cluster.host('node2').driver.replica.state.groups['g']?.epoch).toBeGreaterThan(1);
+    expect(cluster.machine('node2').driver.replica.state.groups['g']?.epoch).toBeGreaterThan(1);
   });
 
   it('a group that is defined anew goes back to where it was, although others are fit earlier', async () => {
     await boot();
-    cluster.host('node1').powerOff();
+    cluster.machine('node1').powerOff();
     const was = await servedByAnother('node1');
-    cluster.host('node1').powerOn();
+    cluster.machine('node1').powerOn();
     await cluster.clock.advance(5_000);
-    const group = () => cluster.host('node1').driver.replica.state.groups['g'];
+    const group = () => cluster.machine('node1').driver.replica.state.groups['g'];
     const { epoch = 0, revision = 0 } = group() ?? {};
     // node1 is wanted most, and fit all the time.
     const { resources, ...rest } = groupNamed('g', ['node1']);
@@ -352,31 +340,31 @@ describe('things that happen at a bad moment', () => {
     const anew = { kind: 'define-group', definition, expectedRevision: revision } as const;
     submit({ ...anew, by: 't', whenDown: true });
     const again = () => group()?.epoch === epoch + 1 && cluster.serving() !== null;
-    expect(await cluster.clock.until(again, 20_000), story()).toBe(true);
+    expect(await cluster.clock.until(again, 20_000), cluster.story()).toBe(true);
     expect(cluster.serving()).toBe(was);
     expect(group()).toMatchObject({ revision: revision + 1, reason: 'restart' });
   });
 
   it('a node that was away for long comes back by a snapshot, and counts again', async () => {
     await boot({ compactEvery: 5 });
-    cluster.host('node3').powerOff();
+    cluster.machine('node3').powerOff();
     for (let round = 0; round < 4; round += 1) {
       const subject = { kind: 'node', node: 'node3' } as const;
       submit({ kind: 'set-mode', subject, mode: round % 2 ? 'online' : 'standby', by: 't' });
       await cluster.clock.advance(300);
     }
-    cluster.host('node3').powerOn();
+    cluster.machine('node3').powerOn();
     await cluster.clock.advance(2_000);
-    const [one, three] = ['node1', 'node3'].map((name) => cluster.host(name).driver.replica);
+    const [one, three] = ['node1', 'node3'].map((name) => cluster.machine(name).driver.replica);
     expect(three?.state).toEqual(one?.state);
-    cluster.host('node1').powerOff();
+    cluster.machine('node1').powerOff();
     await servedByAnother('node1');
   });
 });
 
 /** As an operator would, on a node that runs. */
 function submit(command: Command): void {
-  void cluster.host('node2').runtime.submit(command, 1_000);
+  void cluster.machine('node2').runtime.submit(command, 1_000);
 }
 
 /** Its disk is full: what it writes waits until there is room. */
@@ -391,12 +379,12 @@ describe('an owner whose log cannot be written', () => {
   }
 
   async function hasNoRoom(): Promise<void> {
-    const { log, driver } = cluster.host('node1');
+    const { log, driver } = cluster.machine('node1');
     log.syncMs = NO_ROOM_MS;
-    cluster.host('node1').runtime.post({ kind: 'log-problem', problem: 'DATA_DISK_FULL' });
+    cluster.machine('node1').runtime.post({ kind: 'log-problem', problem: 'DATA_DISK_FULL' });
     await anotherLeads();
     const isStalled = (): boolean => driver.raft.core.status().diskStalled;
-    expect(await cluster.clock.until(isStalled, 5_000), story()).toBe(true);
+    expect(await cluster.clock.until(isStalled, 5_000), cluster.story()).toBe(true);
   }
 
   /** Each node that follows has to write that. */
@@ -406,7 +394,7 @@ describe('an owner whose log cannot be written', () => {
     const transfer = { kind: 'transfer', to, timeoutMs: 500 } as const;
     leader?.runtime.post(transfer);
     const leads = (): boolean => cluster.leader()?.name === to;
-    expect(await cluster.clock.until(leads, 5_000), story()).toBe(true);
+    expect(await cluster.clock.until(leads, 5_000), cluster.story()).toBe(true);
   }
 
   it('serves without a gap under one leader after the other, and takes part again', async () => {
@@ -416,13 +404,13 @@ describe('an owner whose log cannot be written', () => {
     const isGone = (): boolean => cluster.serving() !== 'node1';
     for (let i = 0; i < 3; i += 1) {
       await anotherLeads();
-      expect(await cluster.clock.until(isGone, 10_000), story()).toBe(false);
+      expect(await cluster.clock.until(isGone, 10_000), cluster.story()).toBe(false);
       expect(isFullMember()).toBe(false);
     }
-    cluster.host('node1').log.syncMs = 1;
-    expect(await cluster.clock.until(isFullMember, NO_ROOM_MS), story()).toBe(true);
+    cluster.machine('node1').log.syncMs = 1;
+    expect(await cluster.clock.until(isFullMember, NO_ROOM_MS), cluster.story()).toBe(true);
     expect(cluster.serving()).toBe('node1');
-    expect(cluster.host('node1').driver.replica.state.groups['g']?.epoch).toBe(1);
+    expect(cluster.machine('node1').driver.replica.state.groups['g']?.epoch).toBe(1);
   });
 
   it('gives its group away when an operator wants that, and gets none', async () => {
@@ -431,7 +419,7 @@ describe('an owner whose log cannot be written', () => {
     await hasNoRoom();
     let owner = 'node1';
     for (let i = 0; i < 3; i += 1) {
-      const { driver, runtime } = cluster.leader() ?? cluster.host('node2');
+      const { driver, runtime } = cluster.leader() ?? cluster.machine('node2');
       const { epoch = 0 } = driver.replica.state.groups['g'] ?? {};
       const release = { kind: 'release', group: 'g', expectedEpoch: epoch, to: null } as const;
       void runtime.submit({ ...release, reason: 'move', by: 'a test' }, Infinity);

@@ -2,41 +2,38 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import type { Command, Mode } from '../../src/cluster/command.ts';
 import { clusterStatus } from '../../src/node/operator/status.ts';
-import { INTERCONNECTS, MemoryCluster } from './memory-cluster.ts';
+import { INTERCONNECTS } from '../simulation/cluster.ts';
+import { StoryCluster } from '../simulation/story-cluster.ts';
 
-let cluster: MemoryCluster;
+let cluster: StoryCluster;
 
 async function boot(): Promise<void> {
-  cluster = new MemoryCluster({ nodes: 3 });
+  cluster = new StoryCluster({ nodes: 3 });
   cluster.start();
   const isServed = (): boolean => cluster.serving() === 'node1';
-  expect(await cluster.clock.until(isServed, 20_000), story()).toBe(true);
-}
-
-function story(): string {
-  return [...cluster.crashes, ...cluster.log.slice(-60)].join('\n');
+  expect(await cluster.clock.until(isServed, 20_000), cluster.story()).toBe(true);
 }
 
 function submit(command: Command): void {
-  void cluster.host('node2').runtime.submit(command, 1_000);
+  void cluster.machine('node2').runtime.submit(command, 1_000);
 }
 
 afterEach(() => {
-  expect(cluster.crashes).toEqual([]);
+  expect(cluster.violations).toEqual([]);
   cluster.end();
 });
 
 describe('under maintenance', () => {
   const NAMES = ['node1', 'node2', 'node3'] as const;
   const startAnew = (name: string): void => {
-    cluster.host(name).killDaemon();
-    cluster.host(name).start();
+    cluster.machine(name).killDaemon();
+    cluster.machine(name).start();
   };
   const ENDS: readonly (readonly [string, () => void])[] = [
-    ['whose daemon stops in order', () => cluster.host('node1').runtime.post({ kind: 'leave' })],
+    ['whose daemon stops in order', () => cluster.machine('node1').runtime.post({ kind: 'leave' })],
     ['whose daemon is killed', () => startAnew('node1')],
     ['all of whose daemons are killed', () => NAMES.forEach(startAnew)],
-    ['whose machine loses its power', () => cluster.host('node1').powerOff()],
+    ['whose machine loses its power', () => cluster.machine('node1').powerOff()],
     [
       'that is cut off and loses its lease',
       () => {
@@ -54,7 +51,8 @@ describe('under maintenance', () => {
     await boot();
     submit({ kind: 'set-mode', subject: { kind: 'cluster' }, mode: 'maintenance', by: 't' });
     await cluster.clock.advance(200);
-    const whyAt = (name: string) => clusterStatus(cluster.host(name).runtime, '1').groups[0]?.why;
+    const whyAt = (name: string) =>
+      clusterStatus(cluster.machine(name).runtime, '1').groups[0]?.why;
     expect(NAMES.map(whyAt)).toEqual(['', '', '']);
   });
 
@@ -69,9 +67,9 @@ describe('under maintenance', () => {
     const beganMs = cluster.clock.now();
     end();
     const again = () =>
-      (cluster.host('node2').driver.replica.state.groups['g']?.servedEpoch ?? 0) > 1;
-    expect(await cluster.clock.until(again, 20_000), story()).toBe(true);
-    expect([...cluster.stage.violations, ...cluster.crashes]).toEqual([]);
+      (cluster.machine('node2').driver.replica.state.groups['g']?.servedEpoch ?? 0) > 1;
+    expect(await cluster.clock.until(again, 20_000), cluster.story()).toBe(true);
+    expect(cluster.violations).toEqual([]);
     return cluster.clock.now() - beganMs;
   }
 

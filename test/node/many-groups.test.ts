@@ -1,4 +1,4 @@
-/** Counts the work of a cluster in memory that gets many groups. `npm run bench -- groups` measures real daemons. */
+/** Counts the work of a cluster on a virtual clock that gets many groups. `npm run bench -- groups` measures real daemons. */
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { wantedOf } from '../../src/cluster/timing.ts';
 import { ASSUMED, defaultTimes } from '../../src/config/times.ts';
@@ -13,11 +13,14 @@ const GROUPS = 210;
 
 test('many groups start once each, and then cost a bounded amount of work', async () => {
   const cluster = new MembershipCluster({ nodes: 3, groups: [] });
-  onTestFinished(() => cluster.end());
+  onTestFinished(() => {
+    cluster.end();
+    vi.restoreAllMocks();
+  });
   cluster.start();
   await cluster.clock.advance(1_000);
   const term = cluster.leader()?.driver.raft.term;
-  const view = new OperatorView(cluster.host('node1').runtime, {} as OperatorViewOptions);
+  const view = new OperatorView(cluster.machine('node1').runtime, {} as OperatorViewOptions);
   const times = wantedOf({ times: defaultTimes('fast'), measured: ASSUMED.fast });
   const define = async (names: readonly string[]): Promise<void> => {
     const groups = names.map((group) => ({ group, resources: [], preferred: [] }));
@@ -79,5 +82,5 @@ test('many groups start once each, and then cost a bounded amount of work', asyn
 
   expect(cluster.state.lastEpoch).toBe(GROUPS + 2);
   expect(cluster.leader()?.driver.raft.term).toBe(term);
-  expect(cluster.crashes).toEqual([]);
-}, 120_000);
+  expect(cluster.violations).toEqual([]);
+});

@@ -1,5 +1,5 @@
 /**
- * A cluster in memory whose members change: operators that invite, promote and send away, and a
+ * A cluster on a virtual clock whose members change: operators that invite, promote and send away, and a
  * client that writes all the time and remembers what was acknowledged.
  *
  * The client's register is the revision of a group that nobody owns: each write names the revision
@@ -8,8 +8,9 @@
 import type { Applied } from '../../src/cluster/apply.ts';
 import type { Command, MemberRole } from '../../src/cluster/command.ts';
 import type { ClusterState } from '../../src/cluster/state.ts';
-import type { Host } from './host.ts';
-import { MemoryCluster, type MemoryClusterOptions } from './memory-cluster.ts';
+import { memberOf } from '../simulation/cluster.ts';
+import type { Machine } from '../simulation/machine.ts';
+import { StoryCluster } from '../simulation/story-cluster.ts';
 
 const REGISTER = 'register';
 const LIMIT_MS = 30_000;
@@ -17,16 +18,12 @@ const COMMAND_MS = 2_000;
 /** What an earlier attempt has done already, although nobody heard of it. */
 const DONE_BEFORE: readonly string[] = ['INVITATION_EXISTS', 'MEMBER_EXISTS', 'UNKNOWN_NODE'];
 
-export class MembershipCluster extends MemoryCluster {
-  constructor(options: MemoryClusterOptions) {
-    super({ seed: 1, ...options });
-  }
-
+export class MembershipCluster extends StoryCluster {
   /** What the leader has applied; what any daemon has while there is no leader. */
   get state(): ClusterState {
-    const host = this.leader() ?? this.hosts.find((one) => one.running);
-    if (host === undefined) throw new Error('nobody runs');
-    return host.driver.replica.state;
+    const machine = this.leader() ?? this.machines.find((one) => one.daemon !== null);
+    if (machine === undefined) throw new Error('nobody runs');
+    return machine.driver.replica.state;
   }
 
   /** Asks on the first daemon that runs and is a member, as an operator would, until it is done. */
@@ -55,14 +52,18 @@ export class MembershipCluster extends MemoryCluster {
     return this.command({ kind: 'set-role', node, role, by: 'operator' });
   }
 
-  /** Invites the machine, admits it, and starts its daemon. */
+  /** Invites the machine, admits it, and starts its daemon. Its file lists all machines. */
   async join(node: string, role: 'voter' | 'learner'): Promise<void> {
     const peerId = `key-${node}`;
     const by = 'operator';
     await this.command({ kind: 'invite', peerId, node, role, expiresAtMs: 4e12, by });
-    const member = this.memberOf(node);
+    const member = memberOf(this.machine(node).number);
     await this.command({ kind: 'admit-member', member, invitation: peerId });
-    this.host(node).start();
+    this.replace(
+      node,
+      this.machines.map(({ number }) => memberOf(number)),
+    );
+    this.admit(node);
   }
 
   /** The committed, simple configuration of the leader as words, or null while it changes. */
@@ -79,8 +80,7 @@ export class MembershipCluster extends MemoryCluster {
   async becomes(configuration: string, limitMs = LIMIT_MS): Promise<void> {
     const done = await this.clock.until(() => this.settled() === configuration, limitMs);
     if (done) return;
-    const last = this.log.slice(-60).join('\n');
-    throw new Error(`${this.settled()} and not ${configuration}\n${last}`);
+    throw new Error(`${this.settled()} and not ${configuration}\n${this.story()}`);
   }
 
   /** Answers whether there was anybody to ask. */
@@ -98,8 +98,8 @@ export class MembershipCluster extends MemoryCluster {
     return true;
   }
 
-  #member(): Host | undefined {
-    return this.hosts.find((host) => host.awake && !host.driver.members.isRemoved);
+  #member(): Machine | undefined {
+    return this.machines.find((machine) => machine.isAwake && !machine.driver.members.isRemoved);
   }
 }
 
@@ -156,8 +156,8 @@ class RegisterWriter implements Writer {
 
   #write(expected: number): void {
     if (this.#stopped) return;
-    const awake = this.#cluster.hosts.filter(
-      (host) => host.awake && !host.driver.members.isRemoved,
+    const awake = this.#cluster.machines.filter(
+      (machine) => machine.isAwake && !machine.driver.members.isRemoved,
     );
     const via = awake[this.#turn % Math.max(1, awake.length)];
     this.#turn += 1;

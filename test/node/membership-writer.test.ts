@@ -9,11 +9,11 @@ describe('a mechanism that is switched off is missed', () => {
     await liar.clock.until(() => liar.serving() !== null, 20_000);
     const told = await startWriter(liar);
     await liar.clock.until(() => told.acknowledged > 50, 20_000);
-    for (const host of liar.hosts) {
-      host.powerOff();
-      host.log.forgetEntries(40);
+    for (const machine of liar.machines) {
+      machine.powerOff();
+      machine.log.lose(40);
     }
-    for (const host of liar.hosts) host.powerOn();
+    for (const machine of liar.machines) machine.powerOn();
     await liar.clock.until(() => told.lost !== null, 20_000);
     expect(told.lost).toMatch(/was acknowledged/);
     told.stop();

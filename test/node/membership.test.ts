@@ -1,4 +1,4 @@
-/** Members come and go: the production driver in memory, under a client that writes all the time. */
+/** Members come and go: the production driver on a virtual clock, under a client that writes all the time. */
 import { afterEach, describe, expect, it } from 'vitest';
 import type { ClusterStatus } from '../../src/api/operator.ts';
 import { clusterStatus } from '../../src/node/operator/status.ts';
@@ -7,8 +7,8 @@ import { MembershipCluster, startWriter, type Writer } from './membership-cluste
 let cluster: MembershipCluster;
 let writer: Writer;
 
-async function boot(nodes: number, spare: number, compactEvery = 2_000): Promise<void> {
-  cluster = new MembershipCluster({ nodes, spare, compactEvery });
+async function boot(nodes: number, spares: number, compactEvery = 2_000): Promise<void> {
+  cluster = new MembershipCluster({ nodes, spares, compactEvery });
   cluster.start();
   await served();
   writer = await startWriter(cluster);
@@ -16,27 +16,22 @@ async function boot(nodes: number, spare: number, compactEvery = 2_000): Promise
 
 async function served(): Promise<void> {
   const ok = await cluster.clock.until(() => cluster.serving() !== null, 20_000);
-  expect(ok, story()).toBe(true);
-}
-
-function story(): string {
-  return [...cluster.crashes, ...cluster.log.slice(-60)].join('\n');
+  expect(ok, cluster.story()).toBe(true);
 }
 
 function statusOf(node: string): ClusterStatus {
-  return clusterStatus(cluster.host(node).runtime, '1');
+  return clusterStatus(cluster.machine(node).runtime, '1');
 }
 
 async function settles(holds: () => boolean): Promise<void> {
-  expect(await cluster.clock.until(holds, 30_000), story()).toBe(true);
+  expect(await cluster.clock.until(holds, 30_000), cluster.story()).toBe(true);
 }
 
 const isMember = (node: string): boolean => cluster.state.members[node] !== undefined;
 
 afterEach(() => {
   writer.stop();
-  expect(cluster.crashes).toEqual([]);
-  expect(cluster.stage.violations).toEqual([]);
+  expect(cluster.violations).toEqual([]);
   expect(writer.lost).toBeNull();
   cluster.end();
 });
@@ -65,7 +60,7 @@ describe('growing and shrinking', () => {
     await served();
     expect(cluster.serving()).toBe('node7');
     expect(writer.acknowledged).toBeGreaterThan(100);
-  }, 120_000);
+  });
 
   it('all six at once, and six away at once, with a snapshot at every turn', async () => {
     await boot(1, 6, 5);
@@ -76,20 +71,20 @@ describe('growing and shrinking', () => {
     await cluster.becomes('node1');
     await settles(() => Object.keys(cluster.state.members).join() === 'node1');
     await served();
-  }, 120_000);
+  });
 
   it('every daemon of a grown cluster is started anew, and they find each other', async () => {
     await boot(1, 2);
     for (const node of ['node2', 'node3']) await cluster.join(node, 'voter');
     await cluster.becomes('node1 node2 node3');
-    for (const host of cluster.hosts) {
-      host.powerOff();
-      host.log.forgetCommitIndex();
+    for (const machine of cluster.machines) {
+      machine.powerOff();
+      machine.log.lose();
     }
     await cluster.clock.advance(2_000);
-    for (const host of cluster.hosts) host.powerOn();
+    for (const machine of cluster.machines) machine.powerOn();
     // The list of node1 names nobody else; only its log does.
-    await settles(() => cluster.hosts.every((host) => host.driver.raft.leader !== null));
+    await settles(() => cluster.machines.every((machine) => machine.driver.raft.leader !== null));
     await served();
     await cluster.becomes('node1 node2 node3');
   });
@@ -145,7 +140,7 @@ describe('an owner that leaves', () => {
   it('stays while nobody else can take its group', async () => {
     await boot(3, 0);
     const owner = cluster.serving() ?? '';
-    const others = cluster.hosts.filter(({ name }) => name !== owner).map(({ name }) => name);
+    const others = cluster.machines.filter(({ name }) => name !== owner).map(({ name }) => name);
     for (const node of others) {
       const subject = { kind: 'node', node } as const;
       await cluster.command({ kind: 'set-mode', subject, mode: 'standby', by: 'operator' });
@@ -161,14 +156,14 @@ describe('an owner that leaves', () => {
 
   it('may be called back', async () => {
     await boot(3, 0);
-    cluster.host('node3').powerOff();
+    cluster.machine('node3').powerOff();
     await cluster.clock.advance(1_000);
     await cluster.setRole('node2', 'leaving');
     await cluster.clock.advance(2_000);
     // Without node2 there would be no majority: it has not gone.
     expect(cluster.settled()).toBe('node1 node2 node3');
     await cluster.setRole('node2', 'voter');
-    cluster.host('node3').powerOn();
+    cluster.machine('node3').powerOn();
     await cluster.clock.advance(3_000);
     expect(cluster.settled()).toBe('node1 node2 node3');
     await served();
@@ -194,12 +189,12 @@ describe('a learner that is to vote', () => {
 
   it('does not while its log disk is slower than the load', async () => {
     await boot(3, 1);
-    cluster.host('node4').log.syncMs = 700;
+    cluster.machine('node4').log.syncMs = 700;
     await cluster.join('node4', 'voter');
     await cluster.becomes('node1 node2 node3 (node4)');
     await cluster.clock.advance(5_000);
     expect(cluster.settled()).toBe('node1 node2 node3 (node4)');
-    cluster.host('node4').log.syncMs = 1;
+    cluster.machine('node4').log.syncMs = 1;
     await cluster.becomes('node1 node2 node3 node4');
   });
 });
@@ -207,24 +202,24 @@ describe('a learner that is to vote', () => {
 describe('a removed node', () => {
   it('that was away meanwhile comes back to closed doors and serves nothing', async () => {
     await boot(3, 0);
-    cluster.host('node3').powerOff();
+    cluster.machine('node3').powerOff();
     await cluster.clock.advance(1_000);
     await cluster.setRole('node3', 'leaving');
     await settles(() => !isMember('node3'));
     const term = cluster.leader()?.driver.raft.term;
-    cluster.host('node3').powerOn();
+    cluster.machine('node3').powerOn();
     await cluster.clock.advance(5_000);
     expect(cluster.settled()).toBe('node1 node2');
     expect(cluster.leader()?.driver.raft.term).toBe(term);
     expect(statusOf('node3').quorate).toBe(false);
-    expect(cluster.stage.owners('g/ip')).not.toContain('node3');
+    expect(cluster.showing()).not.toContain('node3');
   });
 });
 
 describe('a follower whose log disk stalls', () => {
   it('says so in its status', async () => {
     await boot(3, 0);
-    const follower = cluster.hosts.find((host) => host !== cluster.leader());
+    const follower = cluster.machines.find((machine) => machine !== cluster.leader());
     if (follower === undefined) throw new Error('two of three follow');
     expect(statusOf(follower.name).logStalled).toBe(false);
     follower.log.syncMs = 60_000;
@@ -235,7 +230,7 @@ describe('a follower whose log disk stalls', () => {
 
 describe('a cluster that owns nothing yet', () => {
   it('is not filled up from the list of a newcomer that leads', async () => {
-    cluster = new MembershipCluster({ nodes: 1, spare: 2, groups: [] });
+    cluster = new MembershipCluster({ nodes: 1, spares: 2, groups: [] });
     cluster.start();
     await settles(() => cluster.leader() !== null && isMember('node1'));
     await cluster.join('node2', 'voter');

@@ -2,7 +2,8 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { DEFAULT_POLICY } from '../../src/cluster/policy.ts';
 import { clusterStatus } from '../../src/node/operator/status.ts';
-import { groupNamed, MemoryCluster } from './memory-cluster.ts';
+import { StoryCluster } from '../simulation/story-cluster.ts';
+import { groupNamed } from './a-group.ts';
 
 it.each([
   [{ only: ['node1'] }, true],
@@ -10,10 +11,10 @@ it.each([
   [{ only: ['node1', 'node2'] }, undefined],
 ])('a healthy group with %j is no danger', async (rule, pinned) => {
   const groups = [{ ...groupNamed('g', ['node1']), policy: { ...DEFAULT_POLICY, ...rule } }];
-  const cluster = new MemoryCluster({ nodes: 3, profile: 'safe', groups });
+  const cluster = new StoryCluster({ nodes: 3, profile: 'safe', groups });
   onTestFinished(() => cluster.end());
   cluster.start();
   await cluster.clock.advance(10_000);
-  const status = clusterStatus(cluster.host('node3').runtime, '1');
+  const status = clusterStatus(cluster.machine('node3').runtime, '1');
   expect([status.verdict.line, status.groups[0]?.pinned]).toEqual(['served', pinned]);
 });

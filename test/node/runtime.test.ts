@@ -1,14 +1,16 @@
 /** What the runtime does when a port fails. */
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { MemoryCluster } from './memory-cluster.ts';
+import { StoryCluster } from '../simulation/story-cluster.ts';
 
 it('a failed write of the log ends the node, with one report', async () => {
-  const cluster = new MemoryCluster({ nodes: 3 });
+  const cluster = new StoryCluster({ nodes: 3 });
   onTestFinished(() => cluster.end());
   cluster.start();
-  const { runtime } = cluster.host('node3');
+  const { runtime } = cluster.machine('node3');
   vi.spyOn(runtime.world.log, 'append').mockRejectedValue(new Error('no medium'));
   expect(await cluster.clock.until(() => cluster.serving() !== null, 60_000)).toBe(true);
-  expect(cluster.crashes).toEqual([expect.stringContaining('node3: Error: no medium')]);
+  expect(cluster.violations).toMatchObject([
+    { rule: 'no crash', node: 'node3', words: expect.stringContaining('Error: no medium') },
+  ]);
   expect(runtime.isRunning).toBe(false);
 });

@@ -1,29 +1,30 @@
-/** Times and interconnects change while a cluster in memory serves. */
-import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+/** Times and interconnects change while a cluster on a virtual clock serves. */
+import { afterEach, beforeEach, expect, test } from 'vitest';
 import { nextStep, wantedOf } from '../../src/cluster/timing.ts';
 import type { WantedSettings } from '../../src/cluster/wanted-settings.ts';
 import { ASSUMED, defaultTimes } from '../../src/config/times.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
 import { OperatorView, type OperatorViewOptions } from '../../src/node/operator/operator-view.ts';
 import { whyTimes } from '../../src/observability/story/why-times.ts';
+import { memberOf } from '../simulation/cluster.ts';
 import { MembershipCluster } from './membership-cluster.ts';
-
-vi.setConfig({ testTimeout: 180_000 });
 
 let cluster: MembershipCluster;
 let term: number | undefined;
+let told: { readonly node: string; readonly kind: string }[];
 
 beforeEach(async () => {
   cluster = new MembershipCluster({ nodes: 3 });
   cluster.start();
   await cluster.clock.advance(3_000);
   term = cluster.leader()?.driver.raft.term;
-  for (const host of cluster.hosts) host.news = [];
+  told = [];
+  cluster.watched = (node, { kind }) => told.push({ node, kind });
 });
 
 afterEach(() => {
   cluster.end();
-  expect(cluster.crashes).toEqual([]);
+  expect(cluster.violations).toEqual([]);
 });
 
 const timing = () => assertDefined(cluster.state.timing, 'timing');
@@ -31,7 +32,7 @@ const MEASURED = wantedOf({ times: defaultTimes('fast'), measured: ASSUMED.fast 
 
 /** Returns `done`, or the code of the refusal. */
 async function apply(settings: WantedSettings, flags = {}): Promise<string> {
-  const view = new OperatorView(cluster.host('node1').runtime, {} as OperatorViewOptions);
+  const view = new OperatorView(cluster.machine('node1').runtime, {} as OperatorViewOptions);
   const request = { groups: [], gone: [], capacities: {}, prune: false, dryRun: false, yes: false };
   const results: string[] = [];
   view.apply({ ...request, ...settings, ...flags }, 'ada').then(
@@ -45,21 +46,19 @@ async function apply(settings: WantedSettings, flags = {}): Promise<string> {
 function expectUndisturbed(): void {
   expect(cluster.serving()).toBe('node1');
   expect(cluster.leader()?.driver.raft.term).toBe(term);
-  expect(cluster.host('node1').news.filter(({ kind }) => kind === 'local')).toEqual([]);
+  expect(told.filter(({ node, kind }) => node === 'node1' && kind === 'local')).toEqual([]);
 }
 
 test('longer and shorter times cause no suspicion, even on a node that learns of them late', async () => {
   for (const times of [defaultTimes('safe'), defaultTimes('fast')]) {
-    cluster.host('node3').stopDaemon();
-    cluster.clock.schedule(60, () => cluster.host('node3').continueDaemon());
+    cluster.machine('node3').stopDaemon();
+    cluster.clock.schedule(60, () => cluster.machine('node3').continueDaemon());
     expect(await apply({ times: wantedOf({ times }) })).toBe('done');
     await cluster.clock.advance(1_000);
-    for (const { driver } of cluster.hosts) expect(driver.config.times).toEqual(times);
+    for (const { driver } of cluster.machines) expect(driver.config.times).toEqual(times);
     expect(timing().longestLeaseMs).toBe(times.leaseMs);
   }
-  expect(
-    cluster.hosts.flatMap(({ news }) => news).filter(({ kind }) => kind === 'link-changed'),
-  ).toEqual([]);
+  expect(told.filter(({ kind }) => kind === 'link-changed')).toEqual([]);
   expectUndisturbed();
 });
 
@@ -72,9 +71,9 @@ test('measured times shrink on calm machines', async () => {
 async function slowDownOwner(): Promise<void> {
   await cluster.clock.advance(8_000);
   for (const pauseMs of [60, 90, 140, 210, 320, 480, 720]) {
-    cluster.host('node1').stopDaemon();
+    cluster.machine('node1').stopDaemon();
     await cluster.clock.advance(pauseMs);
-    cluster.host('node1').continueDaemon();
+    cluster.machine('node1').continueDaemon();
     await cluster.clock.advance(2_000);
   }
 }
@@ -113,7 +112,7 @@ const RENEWED = {
 test('every link is replaced, and no lease is lost', async () => {
   expect(await apply(RENEWED)).toBe('done');
   await cluster.clock.advance(1_000);
-  for (const { driver } of cluster.hosts)
+  for (const { driver } of cluster.machines)
     expect(driver.config.interconnects).toEqual(['ic1', 'ic3']);
   expectUndisturbed();
 });
@@ -121,9 +120,7 @@ test('every link is replaced, and no lease is lost', async () => {
 test('a new interconnect that stays silent stops the later steps', async () => {
   cluster.cut('node2', 'ic3', true);
   expect(await apply(RENEWED)).toBe('INTERCONNECT_SILENT');
-  expect(cluster.state.members['node2']?.member.addresses).toMatchObject(
-    cluster.memberOf('node2').addresses,
-  );
+  expect(cluster.state.members['node2']?.member.addresses).toMatchObject(memberOf(2).addresses);
   expectUndisturbed();
 });
 

@@ -7,9 +7,10 @@ import { clusterStatus } from '../../src/node/operator/status.ts';
 import { whyGroup } from '../../src/observability/story/why.ts';
 import type { ResourceAgent } from '../../src/resources/agent.ts';
 import { whileProgressing } from '../../src/resources/agents/start-progress.ts';
-import { groupNamed, MemoryCluster } from './memory-cluster.ts';
+import { StoryCluster } from '../simulation/story-cluster.ts';
+import { groupNamed } from './a-group.ts';
 
-let cluster: MemoryCluster;
+let cluster: StoryCluster;
 type Act = ResourceAgent['start'];
 
 function boot(times: Partial<ResourceDefinition>, verb: 'start' | 'stop', slow: (act: Act) => Act) {
@@ -17,16 +18,15 @@ function boot(times: Partial<ResourceDefinition>, verb: 'start' | 'stop', slow: 
   const resources = group.resources
     .map((one) => (one.name === 'app' ? { ...one, ...times } : one))
     .map((one) => ({ ...one, monitorIntervalMs: 60_000 }));
-  cluster = new MemoryCluster({ nodes: 3, profile: 'safe', groups: [{ ...group, resources }] });
+  cluster = new StoryCluster({ nodes: 3, profile: 'safe', groups: [{ ...group, resources }] });
   cluster.start();
-  for (const host of cluster.hosts) {
-    const agent = assertDefined(host.agent, 'agent');
-    const act = agent[verb].bind(agent);
-    agent[verb] = (one, context) => (one.name === 'app' ? slow(act) : act)(one, context);
+  for (const machine of cluster.machines) {
+    const agent = assertDefined(machine.runtime.world.agents.get('application'), 'agent');
+    agent[verb] = slow(agent[verb].bind(agent));
   }
 }
 
-const observer = () => cluster.host('node3').runtime;
+const observer = () => cluster.machine('node3').runtime;
 const status = () => clusterStatus(observer(), '1');
 const history = () => observer().driver.replica.state.history;
 const why = () => JSON.stringify(whyGroup(status(), history(), 'g'));
@@ -34,7 +34,7 @@ const stops = () => history().filter(({ event }) => event === 'stopped');
 
 async function until(holds: () => boolean): Promise<void> {
   for (let round = 0; round < 300 && !holds(); round += 1) await cluster.clock.advance(500);
-  expect(holds(), cluster.log.slice(-40).join('\n')).toBe(true);
+  expect(holds(), cluster.story()).toBe(true);
 }
 
 function move(): void {
@@ -43,7 +43,7 @@ function move(): void {
 }
 
 afterEach(() => {
-  expect(cluster.crashes).toEqual([]);
+  expect(cluster.violations).toEqual([]);
   cluster.end();
 });
 
@@ -76,9 +76,9 @@ describe('a start with a timeout of 3 s', () => {
     recovers(4_000, (percent) => `${percent} %`);
     await until(() => status().verdict.line === 'served');
     const exit = { resource: 'app', code: 'APPLICATION_EXITED', detail: '' };
-    cluster.host('node1').runtime.post({ kind: 'broken', group: 'g', epoch: 1, ...exit });
+    cluster.machine('node1').runtime.post({ kind: 'broken', group: 'g', epoch: 1, ...exit });
     await until(() => status().groups[0]?.resources[3]?.detail !== undefined);
-    for (const { runtime } of cluster.hosts) {
+    for (const { runtime } of cluster.machines) {
       const [group] = clusterStatus(runtime, '1').groups;
       expect(group).toMatchObject({ served: false, why: expect.stringContaining('(app: ') });
     }
@@ -112,7 +112,7 @@ describe('a start with a timeout of 3 s', () => {
   });
 });
 
-describe('a stop that needs 90 s of its 5 min', { timeout: 120_000 }, () => {
+describe('a stop that needs 90 s of its 5 min', () => {
   async function serve(): Promise<void> {
     boot({ stopTimeoutMs: 300_000 }, 'stop', (stop) => async (definition, context) => {
       await cluster.clock.after(90_000, context.signal);
@@ -130,7 +130,7 @@ describe('a stop that needs 90 s of its 5 min', { timeout: 120_000 }, () => {
 
   it('ends in order when the daemon ends, which asks systemd for the time', async () => {
     await serve();
-    const [owner, told] = [cluster.host('node1'), { EXTEND_TIMEOUT_USEC: 0 }];
+    const [owner, told] = [cluster.machine('node1'), { EXTEND_TIMEOUT_USEC: 0 }];
     void leave(owner.runtime, { tell: (state) => Object.assign(told, state) }).then(() =>
       owner.killDaemon(),
     );

@@ -21,8 +21,8 @@ import { aDashboard } from '../dashboard/a-dashboard.ts';
 import { NAMES } from '../mesh/support/cluster.ts';
 import { freePorts } from '../mesh/support/free-ports.ts';
 import { Libp2pCluster } from '../mesh/support/libp2p-cluster.ts';
-import { MemoryCluster } from '../node/memory-cluster.ts';
 import { silentLogger } from '../observability/silent-logger.ts';
+import { StoryCluster } from '../simulation/story-cluster.ts';
 import { FakeDaemon } from './fake-daemon.ts';
 import { sendBytes, until } from './unix-client.ts';
 
@@ -162,11 +162,11 @@ describe('the operator socket', { timeout: LIMIT_MS }, () => {
   });
 
   it('builds one status in each turn, also if a majority confirms many reads at once', async () => {
-    const cluster = new MemoryCluster({ nodes: 1 });
+    const cluster = new StoryCluster({ nodes: 1 });
     onTestFinished(() => cluster.end());
     cluster.start();
     await cluster.clock.until(() => cluster.serving() !== null, 10_000);
-    const { runtime } = cluster.host('node1');
+    const { runtime } = cluster.machine('node1');
     vi.spyOn(runtime, 'confirmRead').mockResolvedValue(true);
     const view = new OperatorView(runtime, {} as OperatorViewOptions);
     const { counted, count } = aCounter();

@@ -16,7 +16,7 @@ import {
 } from '../../src/operator/notify/danger-watch.ts';
 import type { Notification, Severity } from '../../src/operator/notify/notification.ts';
 import { Notifier, PAST_MS } from '../../src/operator/notify/notifier.ts';
-import { MemoryCluster } from '../node/memory-cluster.ts';
+import { StoryCluster } from '../simulation/story-cluster.ts';
 import { VirtualClock } from '../simulation/virtual-clock.ts';
 import { INQUORATE, QUORATE, SHARED, withVerdict } from './fake-daemon.ts';
 
@@ -263,11 +263,11 @@ it('a status that throws is logged once, and the notifier goes on', async () => 
 });
 
 it('a cluster tells each trouble once: a dead link, an outage that commits nothing, no majority', async () => {
-  const cluster = new MemoryCluster({ nodes: 3, profile: 'safe' });
+  const cluster = new StoryCluster({ nodes: 3, profile: 'safe' });
   onTestFinished(() => cluster.end());
   cluster.start();
   const told: Notification[] = [];
-  const notifiers = cluster.hosts.map(({ runtime }) =>
+  const notifiers = cluster.machines.map(({ runtime }) =>
     notify(cluster.clock, () => clusterStatus(runtime, '1'), { told, least: 'warning' }),
   );
   const after = async (forMs: number) => {
@@ -276,10 +276,10 @@ it('a cluster tells each trouble once: a dead link, an outage that commits nothi
   };
   const powerOff = (at: number) => {
     notifiers[at]?.stop();
-    cluster.hosts[at]?.powerOff();
+    cluster.machines[at]?.powerOff();
   };
   const order = { by: 'a test' } as const;
-  const { runtime, driver } = cluster.host('node3');
+  const { runtime, driver } = cluster.machine('node3');
   expect(await after(PAST_MS)).toEqual([]);
   for (const to of ['node2', 'node1']) {
     const expectedEpoch = driver.replica.state.groups['g']?.epoch ?? 0;
@@ -295,7 +295,7 @@ it('a cluster tells each trouble once: a dead link, an outage that commits nothi
   cluster.healAll();
   expect(await after(2 * CLEAR_MS)).toEqual([expect.stringMatching(/ended: .*ic2.*Now: served$/)]);
 
-  const [one = '', other = ''] = cluster.hosts
+  const [one = '', other = ''] = cluster.machines
     .map(({ name }) => name)
     .filter((name) => name !== driver.raft.leader);
   cluster.cutPath(one, other, 'ic1', true);

@@ -8,6 +8,7 @@ import type { Answer } from '../../src/api/operator.ts';
 import { decodeState, encodeState } from '../../src/cluster/codec.ts';
 import type { GroupDefinition } from '../../src/cluster/definition.ts';
 import type { NodeConfig } from '../../src/config/types.ts';
+import { assertDefined } from '../../src/lib/assert.ts';
 import { HIDDEN } from '../../src/lib/secrets.ts';
 import { OperatorView } from '../../src/node/operator/operator-view.ts';
 import { createMetrics } from '../../src/observability/metrics.ts';
@@ -15,8 +16,8 @@ import { writerFor } from '../../src/operator/disclosure.ts';
 import { ROUTES } from '../../src/operator/routes.ts';
 import { createOperatorServer, type OperatorServer } from '../../src/operator/server.ts';
 import { type Basis, whatIf } from '../../src/what-if/what-if.ts';
-import { groupNamed, MemoryCluster } from '../node/memory-cluster.ts';
-import { aVolume } from '../volume/a-volume.ts';
+import { groupNamed, volumeNamed } from '../node/a-group.ts';
+import { StoryCluster } from '../simulation/story-cluster.ts';
 import { askAs, type Request } from './as-another.ts';
 
 const SECRET = 'hunter2';
@@ -40,8 +41,14 @@ const secretive: GroupDefinition = {
   })),
 };
 
+/** The disk's agent takes only its own parameters. */
+const secretDisk = {
+  ...assertDefined(bare.resources[0], 'a disk'),
+  parameters: { device: `emulated:/${SECRET}#g` },
+};
+
 /** What measures latencies finds nothing, and stays on this machine. */
-class LocalCluster extends MemoryCluster {
+class LocalCluster extends StoryCluster {
   override configOf(node: string): NodeConfig {
     const config = super.configOf(node);
     const members = config.members.map((member) => {
@@ -54,7 +61,7 @@ class LocalCluster extends MemoryCluster {
 
 let directory = '';
 let socketPath = '';
-let cluster: MemoryCluster;
+let cluster: StoryCluster;
 let server: OperatorServer;
 
 beforeEach(async () => {
@@ -63,14 +70,14 @@ beforeEach(async () => {
   socketPath = join(directory, 'socket');
   cluster = new LocalCluster({
     nodes: 3,
-    groups: [secretive],
-    volumes: [aVolume({ interconnect: 'ic1' })],
+    groups: [{ ...secretive, resources: [secretDisk, ...secretive.resources.slice(1)] }],
+    volumes: [volumeNamed('shared')],
   });
   cluster.start();
   const { clock } = cluster;
-  const { driver, runtime } = cluster.host('node1');
+  const { driver, runtime } = cluster.machine('node1');
   const isServed = (): boolean => driver.replica.state.groups['g']?.phase === 'serving';
-  expect(await clock.until(isServed, 20_000), cluster.log.join('\n')).toBe(true);
+  expect(await clock.until(isServed, 20_000), cluster.story()).toBe(true);
   const daemon = new OperatorView(runtime, {
     metrics: createMetrics({ build: { version: '1', node: 'node1', cluster: 'memory' } }),
     version: '1',

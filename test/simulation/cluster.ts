@@ -14,7 +14,8 @@ import { assertDefined } from '../../src/lib/assert.ts';
 import type { Epoch, Interconnect, Millis } from '../../src/lib/ids.ts';
 import { type Random, seededRandom } from '../../src/lib/random.ts';
 import type { News } from '../../src/node/effects.ts';
-import type { NodeEvent } from '../../src/node/events.ts';
+import type { Step } from '../../src/node/world.ts';
+import type { Notify, VolumePort } from '../../src/volume/port.ts';
 import { Checkers } from './checkers/index.ts';
 import type { Act } from './checkers/lease.ts';
 import { Client } from './client.ts';
@@ -30,8 +31,10 @@ import { San } from './san.ts';
 import { Score } from './score.ts';
 import type { Setting } from './script.ts';
 import { VirtualClock } from './virtual-clock.ts';
+import { SimulatedVolumes } from './volume/port.ts';
 import { Volume } from './volume/volume.ts';
 import { SimulatedWitness, WITNESS_ADDRESS } from './witness.ts';
+import type { Parts } from './world.ts';
 
 export const INTERCONNECTS = ['ic1', 'ic2'] as const;
 
@@ -67,6 +70,8 @@ export class Cluster {
   handled = 0;
   failovers = 0;
   expulsions = 0;
+  /** How far the wall clocks of all machines are from the true time. */
+  wallSkewMs: Millis = 0;
   /** The operator replaces one machine at a time. */
   isReplacing = false;
   /** Failovers after which a client was served. */
@@ -161,6 +166,10 @@ export class Cluster {
     return this.volumes.find(({ files }) => files.includes(group));
   }
 
+  openVolumes(parts: Parts, notify: Notify): VolumePort {
+    return new SimulatedVolumes(parts, notify);
+  }
+
   /** The disk that a group writes to. */
   lun(name: string): Lun {
     return assertDefined(
@@ -193,7 +202,7 @@ export class Cluster {
       node,
       dataDirectory: '/nowhere',
       socketPath: '/nowhere/holdfast.sock',
-      profile: 'fast',
+      profile: options.profile ?? 'fast',
       times,
       interconnects: INTERCONNECTS,
       members,
@@ -259,7 +268,15 @@ export class Cluster {
     return this.machines.filter(({ kernel }) => kernel?.answers(`${group}/ip`) === true);
   }
 
-  recorded(machine: Machine, event: NodeEvent): void {
+  /** Where the application of a group runs now. */
+  running(group: string): readonly Machine[] {
+    return this.machines.filter(
+      ({ kernel }) =>
+        kernel?.clock.frozen === false && kernel.applications.get(`${group}/app`)?.isRunning,
+    );
+  }
+
+  recorded(machine: Machine, { event }: Step): void {
     if (event.kind === 'turn-ended' || event.kind === 'deadline' || event.kind === 'beat') return;
     this.handled += 1;
     machine.handles();
@@ -398,8 +415,8 @@ export class Cluster {
   }
 
   get #times() {
-    const { clockRates, leaseMs } = this.options;
-    const times = defaultTimes('fast', clockRates.length);
+    const { clockRates, leaseMs, profile = 'fast' } = this.options;
+    const times = defaultTimes(profile, clockRates.length);
     return leaseMs === undefined ? times : { ...times, leaseMs };
   }
 
@@ -439,13 +456,9 @@ export class Cluster {
       `${group}/ip`,
       this.answering(group).map(({ name, isUnaware }) => ({ host: name, isExcused: isUnaware })),
     );
-    const running = this.machines.filter(
-      ({ kernel }) =>
-        kernel?.clock.frozen === false && kernel.applications.get(`${group}/app`)?.isRunning,
-    );
     visible.application(
       `${group}/app`,
-      running.map(({ name, isExcused }) => ({ host: name, isExcused })),
+      this.running(group).map(({ name, isExcused }) => ({ host: name, isExcused })),
     );
   }
 }

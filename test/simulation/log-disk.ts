@@ -65,6 +65,17 @@ export class LogDisk {
     return copy;
   }
 
+  /** The commit index was not written yet, and the last `entries` are gone although they were synced. */
+  lose(entries = 0): void {
+    const { hardState, entries: all } = this.#content;
+    const kept = all.slice(0, Math.max(0, all.length - entries));
+    this.#content = {
+      ...this.#content,
+      hardState: { ...hardState, commitIndex: 0 },
+      entries: kept,
+    };
+  }
+
   /** Without keys, a signature is its author's name. */
   rollbackOptions(peerId: string): RollbackOptions {
     return {

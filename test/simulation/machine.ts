@@ -210,16 +210,20 @@ export class Machine {
       said: (line) => cluster.score.note(this.name, `guardian: ${line}`),
     });
     const random = this.#random;
-    const { compactEvery, comebackMs = Infinity } = cluster.options;
+    const { compactEvery, keepsHistory, comebackMs = Infinity } = cluster.options;
     const start = { config, incarnation, compactEvery, restored: this.log.restored() };
-    const host = { comebackMs, bootId: `boot ${this.#boots}`, historyLimit: HISTORY_LINES };
+    const host = {
+      comebackMs,
+      bootId: `boot ${this.#boots}`,
+      ...(!keepsHistory && { historyLimit: HISTORY_LINES }),
+    };
     const driver = new Driver({ ...start, ...host, seed: random.below(2 ** 31) }, clock.now());
     const recorder = cluster.score.recorderOf(driver);
     const runtime = new Runtime(driver, {
       ...worldOf({ machine: this, kernel, clock, mesh, guardian, random }),
       record: (step) => {
         recorder?.record(step);
-        cluster.recorded(this, step.event);
+        cluster.recorded(this, step);
       },
       crash: (error) => this.#crashed(error),
     });

@@ -8,8 +8,8 @@ import type { Interconnect, Millis, NodeId } from '../../src/lib/ids.ts';
 import type { Random } from '../../src/lib/random.ts';
 import type { Parcel, Wire } from '../mesh/memory/memory-network.ts';
 import { otherEnd, path } from '../mesh/memory/memory-network.ts';
-import { FreezableNetwork } from '../node/freezable-network.ts';
 import type { Effects } from './effects.ts';
+import { FreezableNetwork } from './freezable-network.ts';
 import type { VirtualClock } from './virtual-clock.ts';
 
 /** Of one direction of one interconnect between two hosts, or of all of them. */

@@ -5,6 +5,7 @@
  */
 
 import type { GroupPolicy } from '../../src/cluster/policy.ts';
+import type { NodeConfig } from '../../src/config/types.ts';
 import type { Millis } from '../../src/lib/ids.ts';
 import { type Random, seededRandom } from '../../src/lib/random.ts';
 import type { TargetOptions } from '../fencing/emulated/commands.ts';
@@ -33,6 +34,8 @@ export type VolumeSetting = DiskSetting & {
   /** The nodes that may mount it. */
   readonly nodes: readonly string[];
   readonly onExpulsion: 'wait' | 'reset';
+  /** Only groups use it; missing: the programs of `volume/programs.ts` do too. */
+  readonly isIdle?: boolean;
 };
 
 export type Setting = {
@@ -48,6 +51,10 @@ export type Setting = {
   readonly together?: boolean;
   /** Heartbeats carry marks against rollbacks, as in production; missing: they do not. */
   readonly marks?: boolean;
+  /** Missing: `fast`. */
+  readonly profile?: NodeConfig['profile'];
+  /** The nodes keep as much history as in production; missing: only a few lines. */
+  readonly keepsHistory?: boolean;
   /** Entries between two snapshots. */
   readonly compactEvery: number;
   /** How network cards gather what arrives (`network.ts`); missing: not at all. */

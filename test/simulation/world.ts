@@ -18,7 +18,6 @@ import { Mount } from './mount.ts';
 import { fenceProgramsOf } from './power.ts';
 import { SanDevice } from './san-device.ts';
 import { GroupFile } from './volume/group-file.ts';
-import { SimulatedVolumes } from './volume/port.ts';
 
 /** Some day: every history begins on it. */
 export const EPOCH_MS = 1_800_000_000_000;
@@ -45,13 +44,13 @@ export function worldOf(parts: Parts): Omit<World, 'record' | 'crash'> {
     openWitness: async () =>
       cluster.witness.open(name, clock, () => machine.daemon?.driver.witness.record ?? null),
     ...(cluster.options.marks ? { rollback: machine.log.rollbackOptions(machine.peerId) } : {}),
-    openVolumes: async (notify) => new SimulatedVolumes(parts, notify),
+    openVolumes: async (notify) => cluster.openVolumes(parts, notify),
     openLocks: async () => lockPortOf(parts),
     agents: agentsOf(parts),
     guardian,
     logger: { debug: quiet, info: say, warn: say, error: say, flush: quiet },
     secret: () => `${name}-${life}-${++secrets}`,
-    wallMs: () => EPOCH_MS + cluster.clock.now(),
+    wallMs: () => EPOCH_MS + cluster.clock.now() + cluster.wallSkewMs,
     observe: (news) => cluster.heard(machine, news),
     selfFence: (cause) => machine.selfFence(cause),
   };

@@ -7,8 +7,8 @@ import { GuardianLink } from '../../../src/node/adapters/guardian-link.ts';
 import type { NodeEvent } from '../../../src/node/events.ts';
 import { contextOf } from '../../../src/node/owner/owned-group.ts';
 import type { ResourceAgent } from '../../../src/resources/agent.ts';
+import { groupNamed } from '../a-group.ts';
 import { aNode } from '../a-node.ts';
-import { groupNamed } from '../memory-cluster.ts';
 
 /** Each group is armed in epoch 5, with the request ids 1, 2 and so on. */
 function aLink(...groups: string[]) {

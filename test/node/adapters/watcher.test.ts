@@ -4,7 +4,7 @@ import { Watcher } from '../../../src/node/adapters/watcher.ts';
 import { NOT_RUNNING, OK, type Outcome, type ResourceAgent } from '../../../src/resources/agent.ts';
 import { SILENCES } from '../../../src/resources/patience.ts';
 import { VirtualClock } from '../../simulation/virtual-clock.ts';
-import { groupNamed } from '../memory-cluster.ts';
+import { groupNamed } from '../a-group.ts';
 
 function aWatcher(
   monitor: (clock: VirtualClock) => Promise<Outcome>,

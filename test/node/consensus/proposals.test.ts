@@ -5,8 +5,8 @@ import type { Command } from '../../../src/cluster/command.ts';
 import { Proposals, type ProposalsEvent } from '../../../src/node/consensus/proposals.ts';
 import type { Asker, Effect } from '../../../src/node/effects.ts';
 import { applyAll, serving } from '../../cluster/a-cluster.ts';
+import { groupNamed } from '../a-group.ts';
 import { aNode, applied, elect, messages, OPERATOR, ofKind, TURN_ENDED } from '../a-node.ts';
-import { groupNamed } from '../memory-cluster.ts';
 
 const STANDBY: Command = {
   kind: 'set-mode',

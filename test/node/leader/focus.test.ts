@@ -7,7 +7,8 @@ import { assertDefined } from '../../../src/lib/assert.ts';
 import { Detection } from '../../../src/node/peers/detection.ts';
 import { expectPromisesKept } from '../../simulation/expect-promises.ts';
 import { scriptOf } from '../../simulation/script.ts';
-import { groupNamed, MemoryCluster } from '../memory-cluster.ts';
+import { StoryCluster } from '../../simulation/story-cluster.ts';
+import { groupNamed } from '../a-group.ts';
 
 const POLICIES: Readonly<Record<string, Partial<GroupPolicy>>> = {
   g: {},
@@ -66,8 +67,8 @@ test.each([1, 2])(
   },
 );
 
-function aCluster(groups = [groupNamed('g', ['node1'])]): MemoryCluster {
-  const cluster = new MemoryCluster({ nodes: 3, groups });
+function aCluster(groups = [groupNamed('g', ['node1'])]): StoryCluster {
+  const cluster = new StoryCluster({ nodes: 3, groups });
   onTestFinished(() => cluster.end());
   cluster.start();
   return cluster;
@@ -76,7 +77,7 @@ function aCluster(groups = [groupNamed('g', ['node1'])]): MemoryCluster {
 test('a group that waits for a time stays in the plans', async () => {
   const found = comparePlans();
   const cluster = aCluster();
-  for (const host of cluster.hosts) host.behaviour.failStart = new Set(['data']);
+  for (const machine of cluster.machines) machine.illness.failStart = 'data';
   const backsOff = () => cluster.leader()?.driver.leader.waiting[0]?.code === 'BACK_OFF';
   expect(await cluster.clock.until(backsOff, 20_000)).toBe(true);
   await cluster.clock.advance(8_000);
@@ -88,8 +89,8 @@ test('a group at rest comes into the plan when its owner reports a change', asyn
   const cluster = aCluster([groupNamed('g', ['node3'])]);
   await cluster.clock.advance(3_000);
   expect([cluster.serving(), cluster.leader()?.name]).toEqual(['node3', 'node1']);
-  cluster.host('node3').behaviour.hangStop = new Set(['app']);
-  cluster.host('node3').runtime.post({ kind: 'leave' });
+  cluster.machine('node3').illness.hangStop = 'app';
+  cluster.machine('node3').runtime.post({ kind: 'leave' });
   await cluster.clock.advance(500);
   expect(cluster.leader()?.driver.leader.waiting).toMatchObject([{ code: 'OWNER_STOPPING' }]);
   expect(found.differences).toEqual([]);
@@ -98,7 +99,7 @@ test('a group at rest comes into the plan when its owner reports a change', asyn
 test('a group at rest notices the passing of time', async () => {
   const cluster = aCluster();
   expect(await cluster.clock.until(() => cluster.serving() !== null, 20_000)).toBe(true);
-  const { runtime } = cluster.host('node1');
+  const { runtime } = cluster.machine('node1');
   const preference = () => runtime.driver.replica.state.groups['g']?.locationPreference;
   const move = {
     kind: 'release',

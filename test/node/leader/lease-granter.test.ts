@@ -6,8 +6,8 @@ import { emptyState, firstState } from '../../../src/cluster/state.ts';
 import { firstTiming, wantedOf } from '../../../src/cluster/timing.ts';
 import type { CommonList } from '../../../src/mesh/control.ts';
 import { LeaseGranter, ledgerFor } from '../../../src/node/leader/lease-granter.ts';
+import { groupNamed } from '../a-group.ts';
 import { aNode, elect, messages, TIMES } from '../a-node.ts';
-import { groupNamed } from '../memory-cluster.ts';
 
 const HEAD = { requestId: 1, incarnation: 9 };
 const ROUND = {

@@ -2,11 +2,12 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import type { Command } from '../../../src/cluster/command.ts';
 import { OwnReboot } from '../../../src/node/operator/own-reboot.ts';
-import { aVolume, usingVolume } from '../../volume/a-volume.ts';
-import { groupNamed, MemoryCluster } from '../memory-cluster.ts';
+import { usingVolume } from '../../volume/a-volume.ts';
+import { groupNamed, volumeNamed } from '../a-group.ts';
+import { VolumeCluster } from '../volumes/volume-cluster.ts';
 
 const NODES = ['node1', 'node2', 'node3'];
-let cluster: MemoryCluster;
+let cluster: VolumeCluster;
 let rebooted: string[];
 let machines: 'return' | 'stay down' | 'refuse';
 
@@ -16,35 +17,35 @@ const steps = () => NODES.flatMap((node) => state()?.members[node]?.reboot?.step
 const reach = async (holds: () => boolean) =>
   expect(await cluster.clock.until(holds, 60_000)).toBe(true);
 const pass = (ms: number) => cluster.clock.until(() => false, ms);
-const submit = (command: Command) => void cluster.host('node2').runtime.submit(command, 5_000);
+const submit = (command: Command) => void cluster.machine('node2').runtime.submit(command, 5_000);
 const queue = (node: string) =>
   submit({ kind: 'reboot', node, step: 'queued', bootId: '', detail: '' });
 
 function attend(node: string): void {
-  const host = cluster.host(node);
+  const machine = cluster.machine(node);
   const reboot = async (): Promise<void> => {
     if (machines === 'refuse') throw new Error('inhibited');
     rebooted.push(node);
     own.stop();
-    host.powerOff();
+    machine.powerOff();
     if (machines === 'stay down') return;
     await cluster.clock.after(3_000);
-    host.powerOn();
+    machine.powerOn();
     attend(node);
   };
-  const own = new OwnReboot(host.runtime, { bootId: String(rebooted.length), reboot });
+  const own = new OwnReboot(machine.runtime, { bootId: String(rebooted.length), reboot });
   own.start();
 }
 
 beforeEach(async () => {
-  [cluster, rebooted, machines] = [new MemoryCluster({ nodes: 3 }), [], 'return'];
+  [cluster, rebooted, machines] = [new VolumeCluster({ nodes: 3 }), [], 'return'];
   cluster.start();
   await reach(() => cluster.serving() === 'node1');
   NODES.forEach(attend);
 });
 
 afterEach(() => {
-  expect(cluster.crashes).toEqual([]);
+  expect(cluster.violations).toEqual([]);
   cluster.end();
 });
 
@@ -84,11 +85,11 @@ test('maintenance holds a reboot up, and a standby that is set meanwhile outlast
 });
 
 test('no node reboots while another voter is dead', async () => {
-  cluster.host('node3').powerOff();
+  cluster.machine('node3').powerOff();
   queue('node1');
   await pass(4_000);
   expect([rebooted, steps()]).toEqual([[], ['queued']]);
-  cluster.host('node3').powerOn();
+  cluster.machine('node3').powerOn();
   await reach(() => rebooted.length === 1);
 });
 
@@ -103,25 +104,25 @@ async function bootWithVolume(nodes: readonly string[], hasGroup = false): Promi
   const group = groupNamed('g', NODES);
   const resources = [usingVolume(), ...group.resources.slice(2)];
   const groups = hasGroup ? [{ ...group, resources }] : [];
-  const volumes = [aVolume({ interconnect: 'ic1', nodes })];
+  const volumes = [{ ...volumeNamed('shared'), nodes }];
   cluster.end();
-  cluster = new MemoryCluster({ nodes: 3, profile: 'safe', groups, volumes });
+  cluster = new VolumeCluster({ nodes: 3, profile: 'safe', groups, volumes });
   cluster.start();
-  await reach(() => cluster.volumes.users() === nodes.join());
+  await reach(() => cluster.users() === nodes.join());
   NODES.forEach(attend);
 }
 
 test('the last member of a volume waits until the rebooted one has mounted it again', async () => {
   await bootWithVolume(['node1', 'node2']);
-  cluster.volumes.hanging.add('node1 check');
+  cluster.hanging.add('node1 check');
   queue('node1');
   await reach(() => rebooted.length === 1);
   queue('node2');
   await reach(() => steps().length === 1 && modes()[0] === 'online');
   await pass(3_000);
-  expect([steps(), cluster.volumes.users()]).toEqual([['queued'], 'node2']);
-  cluster.volumes.hanging.clear();
-  await reach(() => rebooted.length === 2 && cluster.volumes.users() === 'node1,node2');
+  expect([steps(), cluster.users()]).toEqual([['queued'], 'node2']);
+  cluster.hanging.clear();
+  await reach(() => rebooted.length === 2 && cluster.users() === 'node1,node2');
   expect(state()?.history.filter(({ event }) => event === 'volume-expelled')).toEqual([]);
 });
 

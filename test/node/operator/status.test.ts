@@ -3,22 +3,23 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { encodeHeartbeat, MAX_HEARTBEAT_BYTES } from '../../../src/mesh/wire/codec.ts';
 import { clusterStatus } from '../../../src/node/operator/status.ts';
 import { LONGEST_DETAIL, packResources } from '../../../src/node/owner/resource-report.ts';
-import { groupNamed, MemoryCluster } from '../memory-cluster.ts';
+import { StoryCluster } from '../../simulation/story-cluster.ts';
+import { groupNamed } from '../a-group.ts';
 
 /** How often one status reads each list that has a line for every group. */
 async function readsFor(groups: readonly string[]): Promise<readonly number[]> {
-  const cluster = new MemoryCluster({
+  const cluster = new StoryCluster({
     nodes: 3,
     groups: groups.map((name) => groupNamed(name, ['node1'])),
   });
   onTestFinished(() => cluster.end());
   cluster.start();
   const all = (): boolean => {
-    const known = Object.values(cluster.host('node1').driver.replica.state.groups);
+    const known = Object.values(cluster.machine('node1').driver.replica.state.groups);
     return known.filter(({ phase }) => phase === 'serving').length === groups.length;
   };
-  expect(await cluster.clock.until(all, 60_000), cluster.log.join('\n')).toBe(true);
-  const { driver, runtime } = cluster.host('node1');
+  expect(await cluster.clock.until(all, 60_000), cluster.story()).toBe(true);
+  const { driver, runtime } = cluster.machine('node1');
   const lists = [
     vi.spyOn(driver.groups, 'states'),
     vi.spyOn(driver.fitness, 'verdicts'),
@@ -36,16 +37,16 @@ it('a status reads each list equally often, however many groups there are', asyn
 });
 
 it('a node that does not own the group follows its resources and the dangers', async () => {
-  const cluster = new MemoryCluster({ nodes: 3, groups: [groupNamed('g', ['node1', 'node2'])] });
+  const cluster = new StoryCluster({ nodes: 3, groups: [groupNamed('g', ['node1', 'node2'])] });
   onTestFinished(() => cluster.end());
   cluster.start();
-  const status = () => clusterStatus(cluster.host('node3').runtime, '1');
+  const status = () => clusterStatus(cluster.machine('node3').runtime, '1');
   const says = async (line: string) => {
     await cluster.clock.until(() => status().verdict.line === line, 10_000);
     expect(status().verdict.line).toBe(line);
   };
   await says('served');
-  const owner = cluster.host('node1');
+  const owner = cluster.machine('node1');
   const health = { kind: 'health', group: 'g', epoch: 1, resource: 'data', detail: '' } as const;
   owner.runtime.post({ ...health, code: 'SLOW' });
   await says('served; data of g is degraded: SLOW');
@@ -65,7 +66,7 @@ it('a node that does not own the group follows its resources and the dangers', a
   await says('not served: g; redundancy lost: node1 is dead');
   expect(status().verdict.level).toBe('critical');
   await says('served; redundancy lost: node1 is dead');
-  cluster.host('node2').powerOff();
+  cluster.machine('node2').powerOff();
   await says('no quorum: this node serves nothing; node1 is dead (and 1 more)');
   expect(status().groups[0]?.resources[0]?.state).toBe('unknown');
 });

@@ -3,8 +3,8 @@ import { expect, it } from 'vitest';
 import { emptyState, firstState, type GroupState } from '../../../src/cluster/state.ts';
 import { Fitness } from '../../../src/node/owner/fitness.ts';
 import type { OwnedGroup } from '../../../src/node/owner/owned-group.ts';
+import { groupNamed } from '../a-group.ts';
 import { aNode, applied, TIMES } from '../a-node.ts';
-import { groupNamed } from '../memory-cluster.ts';
 
 const SERVED: GroupState = {
   ...firstState(groupNamed('g', [])),

@@ -4,8 +4,8 @@ import { firstState } from '../../../src/cluster/state.ts';
 import type { Effect } from '../../../src/node/effects.ts';
 import { OwnedGroup, type OwnedGroupEvent } from '../../../src/node/owner/owned-group.ts';
 import { founded } from '../../cluster/a-cluster.ts';
+import { groupNamed } from '../a-group.ts';
 import { aNode, ofKind, TIMES } from '../a-node.ts';
-import { groupNamed } from '../memory-cluster.ts';
 
 const OWN = { group: 'g', epoch: 5 };
 const END = { ok: true, code: null, detail: '', startedMs: 0, endedMs: 0, spawnedMs: null };

@@ -1,12 +1,11 @@
 /** Traces of simulated clusters, for the tests of the replay. */
 import { expect } from 'vitest';
-import { Recorder } from '../../../src/node/trace/recorder.ts';
 import { Replay } from '../../../src/node/trace/replay.ts';
 import { RETAINED_ENTRIES } from '../../../src/raft/log.ts';
 import { play } from '../../simulation/run.ts';
 import { scriptOf } from '../../simulation/script.ts';
-import { groupNamed, MemoryCluster } from '../memory-cluster.ts';
-import { LineSink } from './line-sink.ts';
+import { StoryCluster } from '../../simulation/story-cluster.ts';
+import { groupNamed } from '../a-group.ts';
 
 /** Fails the test at the first effect that differs from the recorded one. */
 export function replayed(lines: readonly string[]): Replay {
@@ -27,24 +26,23 @@ export async function traceOf(seed: number): Promise<readonly string[]> {
 function withPassword(name: string, password: string) {
   const group = groupNamed(name, ['node1']);
   const parameters = { environment: [`PASSWORD=${password}`], address: `db://ö:${password}@db` };
-  return { ...group, resources: group.resources.map((one) => ({ ...one, parameters })) };
+  return {
+    ...group,
+    resources: group.resources.map((one) => (one.type === 'disk' ? one : { ...one, parameters })),
+  };
 }
 
 /** The trace of an incident with passwords, a snapshot and a crash. */
 export async function anIncident(): Promise<readonly string[]> {
   const lines: string[] = [];
   const groups = [withPassword('g', 'sesame1')];
-  const cluster = new MemoryCluster({ nodes: 3, groups, compactEvery: 3 });
-  const recorders = new Map<object, Recorder>();
-  cluster.traced = ({ driver }, step) => {
-    const sink = new LineSink((line) => lines.push(line));
-    if (!recorders.has(driver)) recorders.set(driver, new Recorder(driver, sink, '0.0.1'));
-    recorders.get(driver)?.record(step);
-  };
+  const cluster = new StoryCluster({ nodes: 3, groups, compactEvery: 3 });
+  // The score's own notes are no part of a daemon's trace.
+  cluster.score.trace = (line) => void ('note' in JSON.parse(line) || lines.push(line));
   cluster.start();
   expect(await cluster.clock.until(() => cluster.serving() === 'node1', 20_000)).toBe(true);
-  cluster.host('node3').powerOff();
-  const { runtime, driver } = cluster.host('node1');
+  cluster.machine('node3').powerOff();
+  const { runtime, driver } = cluster.machine('node1');
   const own = { group: 'g', epoch: 1, resource: 'lun' };
   runtime.post({ kind: 'broken', ...own, code: 'NOT_RUNNING', detail: 'it printed “sesame1”' });
   for (const [expectedRevision, password] of ['sesame2', 'sesame3'].entries()) {
@@ -63,7 +61,7 @@ export async function anIncident(): Promise<readonly string[]> {
   await cluster.clock.advance(1_500);
   expect(JSON.stringify(driver.replica.state)).toMatch(/printed “sesame1”/);
   expect(driver.replica.state.groups['h']?.revision).toBe(2);
-  cluster.host('node3').powerOn();
+  cluster.machine('node3').powerOn();
   await cluster.clock.advance(1_000);
   runtime.post({ kind: 'unknown' } as never);
   await cluster.clock.advance(1);

@@ -7,35 +7,28 @@ import { volumeStatuses } from '../../../src/node/operator/volume-status.ts';
 import { extendLeases } from '../../../src/node/restart.ts';
 import { Recorder } from '../../../src/node/trace/recorder.ts';
 import { Replay } from '../../../src/node/trace/replay.ts';
-import { aVolume, usingVolume } from '../../volume/a-volume.ts';
-import {
-  groupNamed,
-  INTERCONNECTS,
-  MemoryCluster,
-  type MemoryClusterOptions,
-} from '../memory-cluster.ts';
+import { INTERCONNECTS } from '../../simulation/cluster.ts';
+import type { StoryOptions } from '../../simulation/story-cluster.ts';
+import { usingVolume } from '../../volume/a-volume.ts';
+import { groupNamed, volumeNamed } from '../a-group.ts';
 import { LineSink } from '../trace/line-sink.ts';
+import { VolumeCluster } from './volume-cluster.ts';
 
 const ALL = 'node1,node2,node3';
 const WITHOUT_3 = 'node1,node2';
-const SHARED = aVolume({ interconnect: 'ic1' });
-const OTHER = {
-  ...SHARED,
-  volume: 'other',
-  disk: { ...SHARED.disk, parameters: { identity: 'naa.6002' } },
-  filesystem: { ...SHARED.filesystem, directory: '/srv/other' },
-};
-let cluster: MemoryCluster;
+const SHARED = volumeNamed('shared');
+const OTHER = volumeNamed('other');
+let cluster: VolumeCluster;
 
-const state = () => cluster.host('node1').driver.replica.state;
+const state = () => cluster.machine('node1').driver.replica.state;
 const volume = () => state().volumes?.['shared'];
 const lines = (event: string) => state().history.filter((line) => line.event === event);
-const node3 = () => cluster.host('node3');
-const submit = (command: Command) => void cluster.host('node1').runtime.submit(command, 5_000);
+const node3 = () => cluster.machine('node3');
+const submit = (command: Command) => void cluster.machine('node1').runtime.submit(command, 5_000);
 
 async function until(holds: () => boolean, limitMs = 20_000): Promise<void> {
   const came = await cluster.clock.until(holds, limitMs);
-  expect(came, [...cluster.crashes, ...cluster.log.slice(-30)].join('\n')).toBe(true);
+  expect(came, cluster.story()).toBe(true);
 }
 
 function runsOn(nodes: string, limitMs?: number): Promise<void> {
@@ -45,13 +38,13 @@ function runsOn(nodes: string, limitMs?: number): Promise<void> {
       .sort()
       .join();
   return until(
-    () => volume()?.phase === 'running' && members() === nodes && cluster.volumes.users() === nodes,
+    () => volume()?.phase === 'running' && members() === nodes && cluster.users() === nodes,
     limitMs,
   );
 }
 
-async function boot(options: Partial<MemoryClusterOptions> = {}): Promise<void> {
-  cluster = new MemoryCluster({
+async function boot(options: Partial<StoryOptions> = {}): Promise<void> {
+  cluster = new VolumeCluster({
     nodes: 3,
     profile: 'safe',
     groups: [],
@@ -76,9 +69,7 @@ async function finish(work: Promise<unknown>): Promise<void> {
 }
 
 afterEach(() => {
-  expect([...cluster.crashes, ...cluster.volumes.violations, ...cluster.stage.violations]).toEqual(
-    [],
-  );
+  expect(cluster.violations).toEqual([]);
   cluster.end();
 });
 
@@ -100,21 +91,21 @@ describe('a member of a volume', () => {
   it('that is degraded stays, and tells the operator on each node', async () => {
     await boot();
     const status = () => {
-      const view = cluster.host('node1').driver.detection.view(cluster.clock.now());
+      const view = cluster.machine('node1').driver.detection.view(cluster.machine('node1').hostNow);
       return volumeStatuses({ state: state(), view, noQuorum: '' })?.[0]?.nodes[2];
     };
-    cluster.volumes.warnings.set('node3', { code: 'DISK_PATH_LOST', detail: 'sdb' });
+    cluster.warnings.set('node3', { code: 'DISK_PATH_LOST', detail: 'sdb' });
     await until(() => lines('volume-degraded').length > 0);
     expect(status()).toMatchObject({ state: 'mounted', code: 'DISK_PATH_LOST', why: 'sdb' });
     // Notifications follow the dangers of the status.
-    const { runtime } = cluster.host('node1');
+    const { runtime } = cluster.machine('node1');
     expect(clusterStatus(runtime, '').verdict.dangers).toContainEqual(
       expect.objectContaining({
         level: 'warning',
         text: expect.stringContaining('DISK_PATH_LOST'),
       }),
     );
-    cluster.volumes.warnings.clear();
+    cluster.warnings.clear();
     await until(() => lines('volume-well').length > 0, 40_000);
     expect(status()).toMatchObject({ state: 'mounted', code: null });
     expect(lines('volume-expelled')).toEqual([]);
@@ -122,9 +113,9 @@ describe('a member of a volume', () => {
 
   it('that loses its key is expelled from all its volumes, without a wait for its lease', async () => {
     await boot({ volumes: [SHARED, OTHER] });
-    await until(() => cluster.volumes.users('other') === ALL);
-    cluster.volumes.hanging.add('node3 clear');
-    cluster.volumes.keys.delete(node3().driver.volumes.membership('other')?.run.epoch ?? 0);
+    await until(() => cluster.users('other') === ALL);
+    cluster.hanging.add('node3 clear');
+    cluster.removeKey('other', 'node3');
     await runsOn(WITHOUT_3, 1_000);
     expect(state().volumes?.['other']?.offers['node3']?.code).toBe('DISK_FENCED');
     expect(volume()?.offers['node3']?.code).toBe('VOLUME_EXPELLED');
@@ -132,8 +123,8 @@ describe('a member of a volume', () => {
 
   it('whose disk hangs resets its machine if that is configured', async () => {
     await boot({ volumes: [{ ...SHARED, onExpulsion: 'reset' }] });
-    cluster.volumes.hanging.add('node3 defend').add('node3 clear');
-    await until(() => !node3().powered);
+    cluster.hanging.add('node3 defend').add('node3 clear');
+    await until(() => node3().kernel === null);
     await runsOn(WITHOUT_3);
   });
 
@@ -141,10 +132,10 @@ describe('a member of a volume', () => {
     await boot();
     cut(ALL);
     await cluster.clock.advance(12_000);
-    expect(cluster.volumes.users()).toBe('');
+    expect(cluster.users()).toBe('');
     cluster.healAll();
     cut('node3');
-    await until(() => cluster.volumes.users() === WITHOUT_3);
+    await until(() => cluster.users() === WITHOUT_3);
     cluster.healAll();
     await runsOn(ALL);
     expect(volume()?.generation).toBe(3);
@@ -154,7 +145,7 @@ describe('a member of a volume', () => {
     await boot();
     node3().killDaemon();
     await cluster.clock.advance(5_000);
-    expect(cluster.volumes.users()).toBe(WITHOUT_3);
+    expect(cluster.users()).toBe(WITHOUT_3);
     node3().start();
     await runsOn(ALL);
     expect(volume()?.generation).toBe(3);
@@ -169,15 +160,15 @@ describe('a member of a volume', () => {
     const usersAtGrant: string[] = [];
     const lock = (node: string) =>
       cluster
-        .host(node)
-        .locks.call(1, { verb: 'wait' }, ({ result }) =>
-          usersAtGrant.push(`${result} ${cluster.volumes.users()}`),
+        .machine(node)
+        .kernel?.fileLocks.call(1, { verb: 'wait' }, ({ result }) =>
+          usersAtGrant.push(`${result} ${cluster.users()}`),
         );
     lock('node3');
     await until(() => usersAtGrant.length === 1);
     lock('node2');
-    for (const host of cluster.hosts) host.killDaemon();
-    cluster.start();
+    for (const machine of cluster.machines) machine.killDaemon();
+    for (const machine of cluster.machines) machine.start();
     await until(() => volume()?.locks?.files[0]?.waiting.length === 1);
     await runsOn(ALL);
     cut('node3');
@@ -190,7 +181,7 @@ describe('a member of a volume', () => {
     await boot();
     await finish(extendLeases(node3().runtime, 10_000));
     node3().killDaemon();
-    const isInterrupted = () => cluster.volumes.users() !== ALL;
+    const isInterrupted = () => cluster.users() !== ALL;
     expect(await cluster.clock.until(isInterrupted, 5_000)).toBe(false);
     node3().start();
     expect(await cluster.clock.until(isInterrupted, 5_000)).toBe(false);
@@ -202,7 +193,7 @@ describe('a member of a volume', () => {
 
   it('unmounts in order before it leaves the cluster; a stuck recovery begins again', async () => {
     await boot();
-    cluster.volumes.stuckRecoveries = 1;
+    cluster.machine('node1').illness.hangingRecoveries = 1;
     submit({ kind: 'set-role', node: 'node3', role: 'leaving', by: 'test' });
     await runsOn(WITHOUT_3);
     await until(() => state().members['node3'] === undefined);
@@ -225,18 +216,20 @@ describe('a member of a volume', () => {
     await boot();
     await finish(
       Promise.all(
-        cluster.hosts.map((host) => leave(host.runtime, null).then(() => host.killDaemon())),
+        cluster.machines.map((machine) =>
+          leave(machine.runtime, null).then(() => machine.killDaemon()),
+        ),
       ),
     );
-    expect(cluster.volumes.mounts).toBe(0);
-    cluster.start();
+    expect(cluster.mounts).toBe(0);
+    for (const machine of cluster.machines) machine.start();
     await runsOn(ALL);
   });
 
   it('mounts again after all nodes have lost their power', async () => {
     await boot();
-    for (const host of cluster.hosts) host.powerOff();
-    for (const host of cluster.hosts.slice(0, 2)) host.powerOn();
+    for (const machine of cluster.machines) machine.powerOff();
+    for (const machine of cluster.machines.slice(0, 2)) machine.powerOn();
     await runsOn(WITHOUT_3);
   });
 });
@@ -256,9 +249,13 @@ describe('a group on a volume', () => {
   it('gets its next owner only after the fence, and the trace replays', async () => {
     await bootWithGroup();
     const trace: string[] = [];
-    const host = cluster.host('node2');
-    const recorder = new Recorder(host.driver, new LineSink((line) => trace.push(line)), '0.0.1');
-    cluster.traced = (one, step) => void (one === host && recorder.record(step));
+    const machine = cluster.machine('node2');
+    const recorder = new Recorder(
+      machine.driver,
+      new LineSink((line) => trace.push(line)),
+      '0.0.1',
+    );
+    cluster.traced = (one, step) => void (one === machine && recorder.record(step));
     node3().freeze();
     await hasMoved();
     expect(lines('assigned')[1]?.index).toBeGreaterThan(
@@ -303,7 +300,7 @@ describe('a group on a volume', () => {
 
   it('follows the loss of the disk', async () => {
     await bootWithGroup();
-    cluster.volumes.hanging.add('node3 defend');
+    cluster.hanging.add('node3 defend');
     await hasMoved();
   });
 
@@ -334,18 +331,18 @@ describe('a group on a volume', () => {
 
   it('keeps all mounts of its node while it is disarmed', async () => {
     await bootWithGroup([SHARED, OTHER]);
-    await until(() => cluster.volumes.users('other') === ALL);
+    await until(() => cluster.users('other') === ALL);
     submit({
       kind: 'disarm',
       groups: ['g'],
       forMs: 600_000,
-      expiresAtMs: cluster.clock.now() + 600_000,
+      expiresAtMs: node3().runtime.world.wallMs() + 600_000,
       by: 'test',
     });
     await until(() => volume()?.members.some(({ extension }) => extension?.isHeld) === true);
     cut('node3');
     await cluster.clock.advance(8_000);
-    expect([cluster.serving(), cluster.volumes.users()]).toEqual(['node3', ALL]);
+    expect([cluster.serving(), cluster.users()]).toEqual(['node3', ALL]);
     expect(lines('volume-expelled')).toEqual([]);
     node3().powerOff();
     submit({ kind: 'arm', groups: ['g'], force: true, by: 'test' });

@@ -104,7 +104,7 @@ export class Volume {
 
   mounted(mount: SharedMount): void {
     this.#journalOwners.set(mount.machine.name, mount);
-    startPrograms(mount);
+    if (!this.setting.isIdle) startPrograms(mount);
   }
 
   granted(file: string): void {

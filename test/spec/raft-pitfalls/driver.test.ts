@@ -6,8 +6,9 @@ import type { Entry } from '../../../src/raft/types.ts';
 import { assign, definition, member } from '../../cluster/a-cluster.ts';
 import { thawed } from '../../node/a-reactor.ts';
 import { AReplica } from '../../node/consensus/a-replica.ts';
-import { INTERCONNECTS, MemoryCluster } from '../../node/memory-cluster.ts';
 import { command, configuration } from '../../raft/bench.ts';
+import { INTERCONNECTS } from '../../simulation/cluster.ts';
+import { StoryCluster } from '../../simulation/story-cluster.ts';
 import { VirtualClock } from '../../simulation/virtual-clock.ts';
 import { MemoryDisk, MemoryLogStore } from '../../storage/memory-log-store.ts';
 import { commits, led } from './a-cluster.ts';
@@ -165,45 +166,47 @@ describe('pitfall 21: what was applied is known from the state itself', () => {
 });
 
 describe('pitfall 15: where plain Raft can elect nobody, members that hear both relay', () => {
-  let cluster: MemoryCluster | null = null;
+  let cluster: StoryCluster | null = null;
   afterEach(() => {
     cluster?.end();
     cluster = null;
   });
 
   test('pitfall 15: a star whose hub is stale elects and commits (OmniPaxos, constrained election)', async () => {
-    const star = new MemoryCluster({ nodes: 5 });
+    const star = new StoryCluster({ nodes: 5 });
     cluster = star;
     star.start();
     expect(await star.clock.until(() => star.serving() !== null, 20_000)).toBe(true);
     const applied = (): number => {
-      const up = star.hosts.filter(({ running, frozen }) => running && !frozen);
+      const up = star.machines.filter(({ isAwake }) => isAwake);
       return Math.max(...up.map(({ driver }) => driver.replica.appliedIndex));
     };
     const submit = (mode: 'standby' | 'online'): void => {
       const subject = { kind: 'node', node: 'node5' } as const;
-      void star.host('node2').runtime.submit({ kind: 'set-mode', subject, mode, by: 't' }, 20_000);
+      void star
+        .machine('node2')
+        .runtime.submit({ kind: 'set-mode', subject, mode, by: 't' }, 20_000);
     };
-    star.host('node3').freeze();
+    star.machine('node3').freeze();
     const before = applied();
     submit('standby');
     expect(await star.clock.until(() => applied() > before, 5_000)).toBe(true);
-    for (const { name: from } of star.hosts) {
-      for (const { name: to } of star.hosts) {
+    for (const { name: from } of star.machines) {
+      for (const { name: to } of star.machines) {
         if (from === to || from === 'node3' || to === 'node3') continue;
         for (const over of INTERCONNECTS) star.cutPath(from, to, over, true);
       }
     }
-    const stale = star.host('node3').driver.replica.appliedIndex;
+    const stale = star.machine('node3').driver.replica.appliedIndex;
     expect(stale).toBeLessThan(applied());
-    star.host('node3').thaw();
+    star.machine('node3').thaw();
     const then = applied();
     submit('online');
     const on = (): boolean =>
-      star.host('node3').driver.replica.state.members['node5']?.mode === 'online' &&
-      star.host('node3').driver.replica.appliedIndex > then;
+      star.machine('node3').driver.replica.state.members['node5']?.mode === 'online' &&
+      star.machine('node3').driver.replica.appliedIndex > then;
     expect(await star.clock.until(on, 20_000)).toBe(true);
     expect(star.leader()).not.toBeNull();
-    expect(star.crashes).toEqual([]);
+    expect(star.violations).toEqual([]);
   });
 });

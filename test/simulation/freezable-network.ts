@@ -12,7 +12,7 @@ import {
   type Station,
   type Wire,
 } from '../mesh/memory/memory-network.ts';
-import type { FreezableClock } from '../simulation/freezable-clock.ts';
+import type { FreezableClock } from './freezable-clock.ts';
 
 type Frames = { readonly machine: FreezableClock; readonly daemon: FreezableClock };
 
