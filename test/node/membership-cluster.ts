@@ -8,6 +8,7 @@
 import type { Applied } from '../../src/cluster/apply.ts';
 import type { Command, MemberRole } from '../../src/cluster/command.ts';
 import type { ClusterState } from '../../src/cluster/state.ts';
+import type { NodeConfig } from '../../src/config/types.ts';
 import { memberOf } from '../simulation/cluster.ts';
 import type { Machine } from '../simulation/machine.ts';
 import { StoryCluster } from '../simulation/story-cluster.ts';
@@ -19,6 +20,13 @@ const COMMAND_MS = 2_000;
 const DONE_BEFORE: readonly string[] = ['INVITATION_EXISTS', 'MEMBER_EXISTS', 'UNKNOWN_NODE'];
 
 export class MembershipCluster extends StoryCluster {
+  /** A newcomer's file lists all machines. */
+  override configOf(node: string): NodeConfig {
+    const config = super.configOf(node);
+    if (!config.invited) return config;
+    return { ...config, members: this.machines.map(({ number }) => memberOf(number)) };
+  }
+
   /** What the leader has applied; what any daemon has while there is no leader. */
   get state(): ClusterState {
     const machine = this.leader() ?? this.machines.find((one) => one.daemon !== null);
@@ -52,17 +60,13 @@ export class MembershipCluster extends StoryCluster {
     return this.command({ kind: 'set-role', node, role, by: 'operator' });
   }
 
-  /** Invites the machine, admits it, and starts its daemon. Its file lists all machines. */
+  /** Invites the machine, admits it, and starts its daemon. */
   async join(node: string, role: 'voter' | 'learner'): Promise<void> {
     const peerId = `key-${node}`;
     const by = 'operator';
     await this.command({ kind: 'invite', peerId, node, role, expiresAtMs: 4e12, by });
     const member = memberOf(this.machine(node).number);
     await this.command({ kind: 'admit-member', member, invitation: peerId });
-    this.replace(
-      node,
-      this.machines.map(({ number }) => memberOf(number)),
-    );
     this.admit(node);
   }
 

@@ -7,8 +7,9 @@ import { MembershipCluster, startWriter, type Writer } from './membership-cluste
 let cluster: MembershipCluster;
 let writer: Writer;
 
+/** With one spare there are many similar stories, so only the others pay for the codec. */
 async function boot(nodes: number, spares: number, compactEvery = 2_000): Promise<void> {
-  cluster = new MembershipCluster({ nodes, spares, compactEvery });
+  cluster = new MembershipCluster({ nodes, spares, compactEvery, trusting: spares === 1 });
   cluster.start();
   await served();
   writer = await startWriter(cluster);
@@ -59,7 +60,7 @@ describe('growing and shrinking', () => {
     }
     await served();
     expect(cluster.serving()).toBe('node7');
-    expect(writer.acknowledged).toBeGreaterThan(100);
+    await settles(() => writer.acknowledged > 100);
   });
 
   it('all six at once, and six away at once, with a snapshot at every turn', async () => {

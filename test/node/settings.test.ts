@@ -14,7 +14,7 @@ let term: number | undefined;
 let told: { readonly node: string; readonly kind: string }[];
 
 beforeEach(async () => {
-  cluster = new MembershipCluster({ nodes: 3 });
+  cluster = new MembershipCluster({ nodes: 3, trusting: true });
   cluster.start();
   await cluster.clock.advance(3_000);
   term = cluster.leader()?.driver.raft.term;

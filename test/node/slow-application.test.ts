@@ -18,7 +18,12 @@ function boot(times: Partial<ResourceDefinition>, verb: 'start' | 'stop', slow: 
   const resources = group.resources
     .map((one) => (one.name === 'app' ? { ...one, ...times } : one))
     .map((one) => ({ ...one, monitorIntervalMs: 60_000 }));
-  cluster = new StoryCluster({ nodes: 3, profile: 'safe', groups: [{ ...group, resources }] });
+  cluster = new StoryCluster({
+    nodes: 3,
+    profile: 'safe',
+    trusting: true,
+    groups: [{ ...group, resources }],
+  });
   cluster.start();
   for (const machine of cluster.machines) {
     const agent = assertDefined(machine.runtime.world.agents.get('application'), 'agent');

@@ -8,19 +8,24 @@ import { scriptOf } from './script.ts';
 const seeds = (first: number, last: number) =>
   Array.from({ length: last - first + 1 }, (_, i) => first + i);
 
-it.each(seeds(7, 100))('every promise holds: npm run sim -- --seed %i', async (seed) => {
+it.each(seeds(4, 60))('every promise holds: npm run sim -- --seed %i', async (seed) => {
   const { acknowledged } = await expectPromisesKept(scriptOf({ seed }));
   expect(acknowledged).toBeGreaterThan(0);
 });
 
 for (const name of ['storm', 'living', 'witness', 'volume'] as const) {
-  it.each(seeds(2, 10))(`every promise holds in the scenario "${name}", seed %i`, async (seed) => {
+  it.each(seeds(2, 6))(`every promise holds in the scenario "${name}", seed %i`, async (seed) => {
     await expectPromisesKept(scenarioScript(name, seed));
   });
 }
 
-it.each(seeds(2, 30))('every promise holds while members come and go, seed %i', async (seed) => {
+it.each(seeds(2, 20))('every promise holds while members come and go, seed %i', async (seed) => {
   await expectPromisesKept(scenarioScript('members', seed));
+});
+
+it('two servers and a witness fail over in a storm', async () => {
+  const { failovers } = await expectPromisesKept(scenarioScript('witness', 5));
+  expect(failovers).toBeGreaterThan(0);
 });
 
 it('each seed has one history, and a history of its own', async () => {

@@ -8,7 +8,7 @@ import { SCENARIO_NAMES, scenarioScript } from './scenarios.ts';
 import { scriptOf } from './script.ts';
 
 describe('a cluster under random faults', () => {
-  it.each([1, 2, 3, 4, 5, 6])('keeps every promise: npm run sim -- --seed %i', async (seed) => {
+  it.each([1, 2, 3])('keeps every promise: npm run sim -- --seed %i', async (seed) => {
     const { acknowledged } = await expectPromisesKept(scriptOf({ seed }));
     expect(acknowledged).toBeGreaterThan(0);
   });

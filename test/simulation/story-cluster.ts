@@ -26,6 +26,8 @@ export type StoryOptions = {
   readonly profile?: NodeConfig['profile'];
   /** Entries between two snapshots. */
   readonly compactEvery?: number;
+  /** Frames travel without the codec, which is cheaper (`trusting-codec.ts`). */
+  readonly trusting?: boolean;
 };
 
 export class StoryCluster extends Cluster {
@@ -118,6 +120,7 @@ function settingOf(options: StoryOptions): Setting {
       isIdle: true,
     })),
     compactEvery: options.compactEvery ?? 2_000,
+    trusting: options.trusting ?? false,
     keepsHistory: true,
     gatherMs: 1,
     thinkMs: profile === 'fast' ? 200 : 2_000,

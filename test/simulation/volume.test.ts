@@ -1,20 +1,14 @@
-/** Volumes in the simulation: a storm, the effect of each fault, and the contract of the simulated port. */
+/** Volumes in the simulation: the effect of each fault, and the contract of the simulated port. */
 import { describe, expect, it } from 'vitest';
 import { assertDefined } from '../../src/lib/assert.ts';
 import { volumePortContract } from '../contract/volume-port.ts';
 import { Cluster, memberOf } from './cluster.ts';
 import { volumeOf } from './definitions.ts';
-import { expectPromisesKept } from './expect-promises.ts';
 import { faultNamed } from './faults.ts';
-import { scenarioScript } from './scenarios.ts';
 import { scriptOf } from './script.ts';
 
 const NODES = ['node1', 'node2', 'node3'];
 const { setting } = scriptOf({ seed: 2, family: 'volume', nodes: 3, groups: 0 });
-
-it('volumes keep every promise in a storm', async () => {
-  await expectPromisesKept(scenarioScript('volume', 2));
-});
 
 it('a first start does not wait for a node that may not mount', async () => {
   const script = scriptOf({ seed: 2, family: 'volume', nodes: 3, groups: 1 });

@@ -228,9 +228,4 @@ describe('two servers and a witness', () => {
     const strikes = [0, 1].map((host) => blow(1_000, 'log-full', 60_000, { host }));
     await expectPromisesKept({ ...script, strikes });
   });
-
-  it('keep every promise in a storm', async () => {
-    const { failovers } = await expectPromisesKept(scenarioScript('witness', 5));
-    expect(failovers).toBeGreaterThan(0);
-  });
 });

@@ -5,11 +5,7 @@ import { fromImage, toImage } from '../../../src/node/trace/image.ts';
 import { Mask } from '../../../src/node/trace/mask.ts';
 import { Cluster } from '../../simulation/cluster.ts';
 import { scriptOf } from '../../simulation/script.ts';
-import { anIncident, replayed, traceOf } from './a-trace.ts';
-
-it('a history of the simulation replays from each of its checkpoints', async () => {
-  expect(replayed(await traceOf(2)).steps).toBeGreaterThan(1_000);
-});
+import { anIncident, replayed } from './a-trace.ts';
 
 it('a history with volumes replays', async () => {
   const lines: string[] = [];

@@ -70,7 +70,7 @@ function join(via: Machine, role: 'voter' | 'learner'): undefined {
 
 /** These operators do not look whether a change is wise. The cluster may shrink to one voter. */
 export const hastyFaults: readonly Fault[] = [
-  { name: LEARNER_JOINS, rate: 3, longestMs: 1, begin: ({ machine }) => join(machine, 'learner') },
+  { name: LEARNER_JOINS, rate: 10, longestMs: 1, begin: ({ machine }) => join(machine, 'learner') },
   {
     name: ROLE_CHANGED,
     rate: 16,
