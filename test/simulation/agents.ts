@@ -78,6 +78,8 @@ export type AgentOptions = {
   readonly acts: (act: Act) => void;
   /** Something of the group can be seen here that could not. */
   readonly shown: (group: string) => void;
+  /** A start that has ignored its signal is about to end. */
+  readonly comesUpLate: () => void;
   readonly sabotage: ReadonlySet<string>;
 };
 
@@ -111,8 +113,10 @@ abstract class SimulatedAgent implements ResourceAgent {
     const { clock, illness } = this.options;
     const { failStart, failCode, hangStart, stubbornStart, startDelayMs } = illness();
     const hangs = hangStart === definition.name;
-    if (stubbornStart === definition.name) await clock.after(STUBBORN_MS);
-    else await clock.after(hangs ? FOREVER_MS : startDelayMs, context.signal);
+    if (stubbornStart === definition.name) {
+      await clock.after(STUBBORN_MS);
+      this.options.comesUpLate();
+    } else await clock.after(hangs ? FOREVER_MS : startDelayMs, context.signal);
     if (failStart === definition.name) return failed(failCode, 'fate says no');
     return await this.up(definition, context);
   }

@@ -13,8 +13,8 @@ describe('a cluster under random faults', () => {
     expect(acknowledged).toBeGreaterThan(0);
   });
 
-  it.each(['living', 'members'] as const)(
-    'keeps every promise while operators work on it: %s',
+  it.each(['living', 'members', 'stubborn starts'] as const)(
+    'keeps every promise in the scenario "%s"',
     async (name) => {
       await expectPromisesKept(scenarioScript(name, 1));
     },

@@ -22,6 +22,9 @@ import { GroupFile } from './volume/group-file.ts';
 /** Some day: every history begins on it. */
 export const EPOCH_MS = 1_800_000_000_000;
 
+/** No daemon can stop an agent that ignores its signal. It has so long to undo what comes up late. */
+const UNDO_MS = 50;
+
 export type Parts = {
   readonly machine: Machine;
   readonly kernel: Kernel;
@@ -90,6 +93,10 @@ function agentsOf({ machine, kernel, clock, random }: Parts): ReadonlyMap<string
     read: (group, mount, records) => cluster.wasRead(group, mount, records),
     acts: (act) => cluster.acted(machine, act),
     shown: (group) => cluster.shown(group),
+    comesUpLate: () => {
+      if (!machine.isUnaware) machine.excuse.unaware(UNDO_MS);
+      cluster.judgeAfter(UNDO_MS);
+    },
     sabotage,
   };
   const log = (line: string): void => cluster.score.note(name, line);
