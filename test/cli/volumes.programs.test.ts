@@ -11,14 +11,14 @@ import { OperatorView } from '../../src/node/operator/operator-view.ts';
 import { createMetrics } from '../../src/observability/metrics.ts';
 import { notificationOf } from '../../src/operator/notify/notification.ts';
 import { createOperatorServer, type OperatorServer } from '../../src/operator/server.ts';
-import { groupNamed, volumeNamed } from '../node/a-group.ts';
+import { groupNamed } from '../node/a-group.ts';
 import { VolumeCluster } from '../node/volumes/volume-cluster.ts';
 import { INTERCONNECTS } from '../simulation/cluster.ts';
-import { usingVolume } from '../volume/a-volume.ts';
+import { aVolume, usingVolume } from '../volume/a-volume.ts';
 
 const VOLUME = `volumes:
   - name: shared
-    disk: {identity: naa.shared, device: 'emulated:/san#shared'}
+    disk: {identity: naa.6001, device: 'emulated:/san#shared'}
     cluster-filesystem: {type: gfs2, directory: /srv/shared}
     interconnect: ic1
 `;
@@ -96,7 +96,7 @@ beforeEach(async () => {
     nodes: 3,
     profile: 'safe',
     groups: [{ ...groupNamed('web', []), resources: [usingVolume()] }],
-    volumes: [volumeNamed('shared')],
+    volumes: [aVolume()],
     definedLater: true,
   });
   cluster.start();
@@ -219,7 +219,7 @@ it('apply refuses what would harm a mounted volume, and deletes it together with
     [`${VOLUME}    nodes: [node1]`]: 'WOULD_INTERRUPT',
     [VOLUME.replaceAll('shared', 'other')]: 'INVALID_DEFINITION',
     [GROUP.replace('shared', 'other')]: 'INVALID_DEFINITION',
-    'groups: [{name: db, resources: [{name: d, type: disk, parameters: {identity: naa.shared}}]}]':
+    'groups: [{name: db, resources: [{name: d, type: disk, parameters: {identity: naa.6001}}]}]':
       'INVALID_DEFINITION',
     'addresses: {node2: {ic1: "10.1.0.22:7100"}}': 'VOLUME_NEEDS_INTERCONNECT',
     'delete: [shared]': 'VOLUME_IN_USE',
