@@ -1,4 +1,4 @@
-/** Counts the work of a cluster on a virtual clock that gets many groups. `npm run bench -- groups` measures real daemons. */
+/** Counts the work of a simulated cluster that gets many groups. `npm run bench -- groups` measures real daemons. */
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { wantedOf } from '../../src/cluster/timing.ts';
 import { ASSUMED, defaultTimes } from '../../src/config/times.ts';

@@ -1,4 +1,4 @@
-/** At the end: Raft's configuration is committed and simple, it is what the roles say, and no member is still leaving. */
+/** At the end: Raft's configuration is committed and simple, it is what the roles say, and no member is leaving. */
 import type { MemberRole } from '../../../src/cluster/command.ts';
 import type { RaftStatus } from '../../../src/raft/types.ts';
 
