@@ -6,9 +6,9 @@
  * `cpuPercent` is the share of one processor that the busiest daemon uses, without its guardian.
  */
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { get } from 'node:http';
-import { loadavg, tmpdir } from 'node:os';
+import { loadavg } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -16,7 +16,9 @@ import { parseArgs } from 'node:util';
 import { stringify } from 'yaml';
 import type { ClusterStatus } from '../src/api/operator.ts';
 import type { Basis } from '../src/what-if/what-if.ts';
-import { GrowingCluster } from '../test/e2e/support/growing-cluster.ts';
+import type { EmbeddedCluster } from '../test/demo/embedded-cluster.ts';
+import { NODES } from '../test/demo/embedded-config.ts';
+import { dataFrom, workspace } from '../test/e2e/support/workspace.ts';
 import { until } from '../test/lab/kernel/index.ts';
 import { ask } from '../test/operator/unix-client.ts';
 import { TICK_MS } from './clock-tick.ts';
@@ -57,16 +59,18 @@ async function timedMove(socketPath: string, group: string): Promise<number> {
   }
 }
 
-async function measure(cluster: GrowingCluster, groups: number): Promise<object[]> {
+async function measure(cluster: EmbeddedCluster, groups: number): Promise<object[]> {
   await cluster.startSan();
-  const pids = new Map(cluster.founders.map((node) => [node, cluster.run(node).pid ?? 0]));
-  let status = await cluster.whole(...cluster.founders);
+  const pids = new Map<string, number>(
+    NODES.map((node) => [node, cluster.startDaemon(node).pid ?? 0]),
+  );
+  let status = await cluster.whole(...NODES);
   const someNode = (): string => [...pids.keys()][0] ?? '';
   const lastEpoch = (one: ClusterStatus) => Math.max(...one.groups.map(({ epoch }) => epoch));
   const served = () =>
     status.groups.filter((one) => one.served && pids.has(one.owner ?? '')).length;
   const lapses = () =>
-    cluster.founders.flatMap((node) => cluster.logOf(node).match(/has lapsed/g) ?? []).length;
+    NODES.flatMap((node) => cluster.logOf(node).match(/has lapsed/g) ?? []).length;
   const lines: object[] = [];
   const movesMs: number[] = [];
 
@@ -91,7 +95,7 @@ async function measure(cluster: GrowingCluster, groups: number): Promise<object[
     const mostMs = Math.max(
       ...[...pids.values()].map((pid) => processorMs(pid) - (usedMs.get(pid) ?? 0)),
     );
-    const basis = await ask(cluster.socketOf(someNode()), 'GET', '/v1/plan/basis');
+    const basis = await ask(cluster.config.socketOf(someNode()), 'GET', '/v1/plan/basis');
     const line = {
       groups,
       ...times,
@@ -112,20 +116,23 @@ async function measure(cluster: GrowingCluster, groups: number): Promise<object[
   const file = join(cluster.directory, 'groups.yaml');
   const more = Array.from({ length: groups - 1 }, (_, i) => ({ name: `group${i}`, resources: [] }));
   writeFileSync(file, stringify({ ...times, groups: more }));
-  await phase('apply', () => cluster.data(someNode(), 'apply', '-f', file));
+  await phase('apply', () => dataFrom(cluster, someNode(), 'apply', '-f', file));
   await phase('idle', () => pause(phaseMs));
   const leader = status.leader ?? '';
   await phase('one move a second', async () => {
     for (const endMs = performance.now() + phaseMs; performance.now() < endMs; ) {
-      const move = timedMove(cluster.socketOf(leader), `group${movesMs.length % more.length}`);
+      const move = timedMove(
+        cluster.config.socketOf(leader),
+        `group${movesMs.length % more.length}`,
+      );
       const [moveMs] = await Promise.all([move, pause(1_000)]);
       movesMs.push(moveMs);
     }
   });
   await phase('status and plan', async () => {
     for (const endMs = performance.now() + phaseMs; performance.now() < endMs; ) {
-      await cluster.data(leader, 'status');
-      await cluster.data(leader, 'plan', '--if', `${leader} dies`);
+      await dataFrom(cluster, leader, 'status');
+      await dataFrom(cluster, leader, 'plan', '--if', `${leader} dies`);
     }
   });
   await phase('loss of the leader', async () => {
@@ -138,7 +145,7 @@ async function measure(cluster: GrowingCluster, groups: number): Promise<object[
 const table: object[] = [];
 for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(1));
 for (const groups of values.groups.split(',').map(Number)) {
-  const cluster = await GrowingCluster.lay(mkdtempSync(join(tmpdir(), 'holdfast-groups-')));
+  const cluster = await workspace({ growing: true });
   process.on('exit', () => cluster.down());
   table.push(...(await measure(cluster, groups)));
   cluster.down();

@@ -1,7 +1,7 @@
 /**
  * A whole cluster without privileges: three daemons on loopback as real processes, and a fourth that
  * holds the emulated disk (with the same reservations) and the emulated network segment. The
- * demonstration plays on it, and the end-to-end tests drive it.
+ * demonstration plays on it, and the end-to-end tests drive it. More nodes can join it.
  *
  * It judges nothing. Every process it starts carries a mark and is ended by its id in `down()`.
  */
@@ -41,6 +41,8 @@ export type Wanted = {
 export class EmbeddedCluster {
   readonly directory: string;
   readonly config: EmbeddedConfig;
+  /** These nodes run with the founders' file. Every other node has the file that `join` or `init` wrote. */
+  readonly sharingFile = new Set<string>(NODES);
   readonly #daemons = new Map<string, ChildProcess>();
   readonly #silent = new Set<string>();
   readonly #clients: ChildProcess[] = [];
@@ -87,11 +89,38 @@ export class EmbeddedCluster {
     });
   }
 
+  fileOf(node: string): string {
+    return this.sharingFile.has(node) ? this.config.path : join(this.directory, `${node}.yaml`);
+  }
+
+  /** The options that say which node is meant. */
+  which(node: string): readonly string[] {
+    return [
+      '--config',
+      this.fileOf(node),
+      '--node',
+      node,
+      '--data-directory',
+      this.config.dataOf(node),
+    ];
+  }
+
+  /** The options that give `join` or `init` the addresses of this node. */
+  addressWords(node: string): readonly string[] {
+    const addresses = Object.entries(this.config.addresses[node] ?? {});
+    return addresses.flatMap(([over, address]) => ['--address', `${over}=${address}`]);
+  }
+
   /** The words after `holdfast` that run this node. */
   runArguments(node: string): readonly string[] {
-    const { path, dataOf, socketOf } = this.config;
-    const which = ['run', '--config', path, '--node', node, '--log-format', 'json'];
-    return [...which, '--data-directory', dataOf(node), '--socket', socketOf(node)];
+    return [
+      'run',
+      ...this.which(node),
+      '--log-format',
+      'json',
+      '--socket',
+      this.config.socketOf(node),
+    ];
   }
 
   /** `program` is another release of it, or the bundled one. */
@@ -187,19 +216,44 @@ export class EmbeddedCluster {
     );
   }
 
-  /** Waits until this node hears all members. */
-  async rejoined(node: string): Promise<ClusterStatus> {
+  /** Waits until the status of this node is as wanted. */
+  async seen(
+    node: string,
+    what: string,
+    holds: (status: ClusterStatus) => boolean,
+  ): Promise<ClusterStatus> {
     return await until(
       async () => {
         const status = await this.status(node);
-        const whole = status?.members.every(({ state }) => state === 'alive') === true;
-        return status?.quorate === true && status.members.length === NODES.length && whole
-          ? status
-          : undefined;
+        return status !== undefined && holds(status) && status;
       },
-      { what: `${node} is a member again`, limitMs: PATIENCE_MS, intervalMs: 50 },
+      { what: `${node} sees that ${what}`, limitMs: PATIENCE_MS, intervalMs: 50 },
       () => this.logs(),
     );
+  }
+
+  /** Waits until this node hears all members. */
+  async rejoined(node: string): Promise<ClusterStatus> {
+    return await this.seen(node, 'it is a member again', ({ quorate, members }) => {
+      return (
+        quorate &&
+        members.length === NODES.length &&
+        members.every(({ state }) => state === 'alive')
+      );
+    });
+  }
+
+  /** Waits until exactly these nodes vote and are heard, and the group is served. */
+  async whole(...nodes: readonly string[]): Promise<ClusterStatus> {
+    const [first = ''] = nodes;
+    return await this.seen(first, `${nodes.join(', ')} vote and serve`, (status) => {
+      const names = status.members.map((member) => member.node).toSorted();
+      const settled = status.members.every(
+        ({ raft, role, state }) => raft === 'voter' && role === 'voter' && state === 'alive',
+      );
+      const served = status.groups.find(({ group }) => group === GROUP)?.phase === 'serving';
+      return String(names) === String(nodes.toSorted()) && settled && served && status.quorate;
+    });
   }
 
   /** Whom the network segment sends the clients of the floating address to. */
@@ -231,7 +285,7 @@ export class EmbeddedCluster {
 
   /** The end of every log, for the message of a failure. */
   logs(): string {
-    return ['san', ...NODES]
+    return [...new Set(['san', ...NODES, ...this.#daemons.keys()])]
       .map((name) => `--- ${name}\n${readTail(join(this.directory, `${name}.log`))}`)
       .join('\n');
   }

@@ -3,8 +3,8 @@
  * invitation, a newcomer that votes and serves, tokens that are no good, a member that was removed and
  * cannot come back without a new one. Each chapter leaves a whole cluster to the next.
  */
-import { mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+
+import { rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import type { InvitationStatus, InviteAnswer } from '../../src/api/operator.ts';
@@ -19,32 +19,48 @@ import { askToJoin } from '../../src/mesh/libp2p/join-client.ts';
 import type { StreamKind } from '../../src/mesh/libp2p/link.ts';
 import { encodeHello } from '../../src/mesh/wire/hello.ts';
 import { bearerOf, readToken } from '../../src/mesh/wire/join-token.ts';
-import { GROUP, GrowingCluster, INTERCONNECTS } from './support/growing-cluster.ts';
-import { type Ended, LIMIT_MS, problemIn } from './support/workspace.ts';
+import type { EmbeddedCluster } from '../demo/embedded-cluster.ts';
+import { GROUP, INTERCONNECTS, NODES } from '../demo/embedded-config.ts';
+import {
+  dataFrom,
+  type Ended,
+  joinWith,
+  LIMIT_MS,
+  on,
+  problemIn,
+  workspace,
+} from './support/workspace.ts';
 
 vi.setConfig({ testTimeout: LIMIT_MS * 2, hookTimeout: LIMIT_MS });
 
-let cluster: GrowingCluster;
+let cluster: EmbeddedCluster;
 /** Of the first newcomer, used up by it. */
 let used = '';
 
 beforeAll(async () => {
-  cluster = await GrowingCluster.lay(mkdtempSync(join(tmpdir(), 'holdfast-join-')));
+  cluster = await workspace({ growing: true });
   await cluster.startSan();
-  for (const node of cluster.founders) cluster.run(node);
-  await cluster.whole(...cluster.founders);
+  for (const node of NODES) cluster.startDaemon(node);
+  await cluster.whole(...NODES);
 });
 
 afterAll(() => cluster.down());
 
 const invited = (...words: readonly string[]): Promise<InviteAnswer> =>
-  cluster.data<InviteAnswer>('node1', 'invite', ...words);
+  dataFrom<InviteAnswer>(cluster, 'node1', 'invite', ...words);
 
 const joining = (token: string, node: string, ...words: readonly string[]): Promise<Ended> =>
-  cluster.join(
+  joinWith(
+    cluster,
     token,
     ...['--node', node, ...cluster.addressWords(node)],
-    ...['--data-directory', cluster.dataOf(node), '--config', cluster.fileOf(node), ...words],
+    ...[
+      '--data-directory',
+      cluster.config.dataOf(node),
+      '--config',
+      cluster.fileOf(node),
+      ...words,
+    ],
   );
 
 const refusalOf = (ended: Ended): string =>
@@ -61,18 +77,18 @@ test('an invited node joins, votes, and can own the group', async () => {
   // Its answer might have been lost: it asks again, and hears the same.
   expect(await askAgain()).toMatchObject({ ok: true, value: { node: 'node4', number: 4 } });
   expect(refusalOf(await joining(token, 'node4', '--json'))).toBe('CONFIG_EXISTS');
-  cluster.run('node4');
-  await cluster.whole(...cluster.founders, 'node4');
+  cluster.startDaemon('node4');
+  await cluster.whole(...NODES, 'node4');
 
   await cluster.seen('node4', 'it can take the group', ({ groups }) =>
     groups.some(({ fitness }) => fitness.some((one) => one.node === 'node4' && one.fit)),
   );
-  const moved = await cluster.on('node4', 'move', GROUP, 'node4');
+  const moved = await on(cluster, 'node4', 'move', GROUP, 'node4');
   expect(moved.status, moved.stderr).toBe(EXIT.ok);
   await cluster.seen('node1', 'node4 serves the group', ({ groups }) =>
     groups.some(({ owner, phase }) => owner === 'node4' && phase === 'serving'),
   );
-  const history = await cluster.on('node2', 'history');
+  const history = await on(cluster, 'node2', 'history');
   expect(history.stdout).toContain('node4 was invited (as voter, by ');
   expect(history.stdout).toContain('node4 was admitted (as voter, invited by ');
 });
@@ -83,7 +99,7 @@ test('a machine where the configuration cannot be written does not spend the inv
   writeFileSync(file, '');
   const refused = await joining(token, 'node6', '--json', '--config', join(file, 'holdfast.yaml'));
   expect(refusalOf(refused)).toBe('CONFIG_UNWRITABLE');
-  const listed = await cluster.data<readonly InvitationStatus[]>('node1', 'invite', '--list');
+  const listed = await dataFrom<readonly InvitationStatus[]>(cluster, 'node1', 'invite', '--list');
   expect(listed.find((one) => one.peerId === peerId)).toMatchObject({ usedBy: null });
 });
 
@@ -103,8 +119,8 @@ async function askAgain() {
   return await askToJoin({
     token: token.value,
     node: 'node4',
-    identity: await loadIdentity(cluster.dataOf('node4')),
-    addresses: cluster.addresses('node4'),
+    identity: await loadIdentity(cluster.config.dataOf('node4')),
+    addresses: cluster.config.addresses['node4'] ?? {},
     limitMs: 12_000,
   });
 }
@@ -141,12 +157,17 @@ describe('tokens that are no good', () => {
 
   test('one that was taken back', async () => {
     const { token, peerId } = await invited();
-    const listed = await cluster.data<readonly InvitationStatus[]>('node2', 'invite', '--list');
+    const listed = await dataFrom<readonly InvitationStatus[]>(
+      cluster,
+      'node2',
+      'invite',
+      '--list',
+    );
     expect(listed.map((one) => one.peerId)).toContain(peerId);
-    const revoked = await cluster.on('node3', 'invite', '--revoke', peerId);
+    const revoked = await on(cluster, 'node3', 'invite', '--revoke', peerId);
     expect(revoked.status, revoked.stderr).toBe(EXIT.ok);
     expect(refusalOf(await joining(token, 'node5', '--json'))).toBe('INVITATION_NOT_OPEN');
-    expect(refusalOf(await cluster.on('node3', 'invite', '--revoke', peerId, '--json'))).toBe(
+    expect(refusalOf(await on(cluster, 'node3', 'invite', '--revoke', peerId, '--json'))).toBe(
       'INVITATION_UNKNOWN',
     );
   });
@@ -155,13 +176,18 @@ describe('tokens that are no good', () => {
     const { token, peerId } = await invited('--expires', '1s');
     await vi.waitUntil(
       async () => {
-        const left = await cluster.data<readonly InvitationStatus[]>('node1', 'invite', '--list');
+        const left = await dataFrom<readonly InvitationStatus[]>(
+          cluster,
+          'node1',
+          'invite',
+          '--list',
+        );
         return left.every((one) => one.peerId !== peerId);
       },
       { timeout: 30_000, interval: 200 },
     );
     expect(refusalOf(await joining(token, 'node5', '--json'))).toBe('TOKEN_EXPIRED');
-    const history = await cluster.on('node1', 'history');
+    const history = await on(cluster, 'node1', 'history');
     expect(history.stdout).toContain('the leader: expired');
   });
 
@@ -172,22 +198,22 @@ describe('tokens that are no good', () => {
     );
     const other = [
       ...['--node', 'node2', ...cluster.addressWords('node6'), '--json'],
-      ...['--data-directory', cluster.dataOf('node6'), '--config', cluster.fileOf('node6')],
+      ...['--data-directory', cluster.config.dataOf('node6'), '--config', cluster.fileOf('node6')],
     ];
-    expect(refusalOf(await cluster.join(token, ...other))).toBe('MEMBER_EXISTS');
+    expect(refusalOf(await joinWith(cluster, token, ...other))).toBe('MEMBER_EXISTS');
   });
 
   test('addresses that do not fit', async () => {
     const { token } = await invited();
     const [flag = '', first = ''] = cluster.addressWords('node6');
     const base = [
-      ...['--node', 'node6', '--data-directory', cluster.dataOf('node6'), '--json'],
+      ...['--node', 'node6', '--data-directory', cluster.config.dataOf('node6'), '--json'],
       ...['--config', cluster.fileOf('node6')],
     ];
     const codes = [
-      await cluster.join(token, ...base, flag, first),
-      await cluster.join(token, ...base, flag, 'lan-a=nowhere'),
-      await cluster.join(token, ...base, flag, 'lan-a=0.0.0.0:7400'),
+      await joinWith(cluster, token, ...base, flag, first),
+      await joinWith(cluster, token, ...base, flag, 'lan-a=nowhere'),
+      await joinWith(cluster, token, ...base, flag, 'lan-a=0.0.0.0:7400'),
     ].map(refusalOf);
     expect(codes).toEqual(['ADDRESS_INVALID', 'ADDRESS_INVALID', 'ADDRESS_INVALID']);
   });
@@ -207,18 +233,18 @@ describe('somebody who found a token', () => {
       await expect
         .poll(() => cluster.logOf('node1'), { timeout: 30_000 })
         .toContain('INVITATION_ONLY');
-      const after = await cluster.whole(...cluster.founders, 'node4');
+      const after = await cluster.whole(...NODES, 'node4');
       expect(after.term).toBe(before?.term);
-      await cluster.on('node1', 'invite', '--revoke', found.peerId);
+      await on(cluster, 'node1', 'invite', '--revoke', found.peerId);
     },
   );
 });
 
 /** Opens a stream of the members' protocols at node1, greets as node2, and waits for the end. */
 async function connectionAfter(kind: StreamKind, identity: Identity): Promise<string> {
-  const { peerId: target } = await loadIdentity(cluster.dataOf('node1'));
+  const { peerId: target } = await loadIdentity(cluster.config.dataOf('node1'));
   const [over] = INTERCONNECTS;
-  const address = parseAddress(cluster.addresses('node1')[over] ?? '');
+  const address = parseAddress(cluster.config.addresses['node1']?.[over] ?? '');
   const endpoint = new Endpoint({
     identity,
     over,
@@ -247,31 +273,36 @@ async function connectionAfter(kind: StreamKind, identity: Identity): Promise<st
 
 describe('a member that was removed while it was off', () => {
   test('is told so when it comes back, serves nothing, and is not let in', async () => {
-    await cluster.whole(...cluster.founders, 'node4');
+    await cluster.whole(...NODES, 'node4');
     cluster.powerOff('node4');
-    const left = await cluster.on('node1', 'leave', 'node4');
+    const left = await on(cluster, 'node1', 'leave', 'node4');
     expect(left.status, left.stderr).toBe(EXIT.ok);
-    await cluster.whole(...cluster.founders);
-    cluster.run('node4');
+    await cluster.whole(...NODES);
+    cluster.startDaemon('node4');
     const status = await cluster.seen('node4', 'it was removed', ({ why }) =>
       why.includes('REMOVED'),
     );
     expect(status.quorate).toBe(false);
-    await cluster.whole(...cluster.founders);
+    await cluster.whole(...NODES);
     cluster.powerOff('node4');
   });
 
   test('cannot come back with the token that it had, nor with its old key', async () => {
     const again = [
       ...['--node', 'node4', ...cluster.addressWords('node4'), '--json'],
-      ...['--data-directory', cluster.dataOf('node4'), '--config', `${cluster.directory}/x.yaml`],
+      ...[
+        '--data-directory',
+        cluster.config.dataOf('node4'),
+        '--config',
+        `${cluster.directory}/x.yaml`,
+      ],
     ];
-    expect(refusalOf(await cluster.join(used, ...again))).toBe('DATA_DIRECTORY_USED');
-    rmSync(join(cluster.dataOf('node4'), 'log'), { recursive: true });
-    expect(refusalOf(await cluster.join(used, ...again))).toBe('INVITATION_USED');
+    expect(refusalOf(await joinWith(cluster, used, ...again))).toBe('DATA_DIRECTORY_USED');
+    rmSync(join(cluster.config.dataOf('node4'), 'log'), { recursive: true });
+    expect(refusalOf(await joinWith(cluster, used, ...again))).toBe('INVITATION_USED');
     const { token } = await invited();
     const anew = again.map((word) => (word === 'node4' ? 'node7' : word));
-    expect(refusalOf(await cluster.join(token, ...anew))).toBe('REMOVED');
+    expect(refusalOf(await joinWith(cluster, token, ...anew))).toBe('REMOVED');
   });
 
   test('joins anew as another node, with a new token, name and key', async () => {
@@ -279,7 +310,7 @@ describe('a member that was removed while it was off', () => {
     const joined = await joining(token, 'node5', '--json');
     expect(joined.status, joined.stdout + joined.stderr).toBe(EXIT.ok);
     expect(JSON.parse(joined.stdout)).toMatchObject({ node: 'node5', number: 5 });
-    cluster.run('node5');
-    await cluster.whole(...cluster.founders, 'node5');
+    cluster.startDaemon('node5');
+    await cluster.whole(...NODES, 'node5');
   });
 });

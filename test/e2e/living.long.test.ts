@@ -1,16 +1,17 @@
 /** Real daemons get new addresses, interconnects and times, and one is replaced. The group never moves. */
+
 import { once } from 'node:events';
-import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest';
 import type { InviteAnswer } from '../../src/api/operator.ts';
-import { GrowingCluster } from './support/growing-cluster.ts';
-import { LIMIT_MS } from './support/workspace.ts';
+import type { EmbeddedCluster } from '../demo/embedded-cluster.ts';
+import { NODES } from '../demo/embedded-config.ts';
+import { dataFrom, joinWith, LIMIT_MS, on, workspace } from './support/workspace.ts';
 
 vi.setConfig({ testTimeout: LIMIT_MS * 2, hookTimeout: LIMIT_MS });
 
-let cluster: GrowingCluster;
+let cluster: EmbeddedCluster;
 let epoch: number | undefined;
 let owner = '';
 let other = '';
@@ -18,28 +19,28 @@ let other = '';
 let addresses: Record<string, Record<string, string | undefined>>;
 
 beforeAll(async () => {
-  cluster = await GrowingCluster.lay(mkdtempSync(join(tmpdir(), 'holdfast-living-')));
+  cluster = await workspace({ growing: true });
   await cluster.startSan();
-  for (const node of cluster.founders) cluster.run(node);
-  const [group] = (await cluster.whole(...cluster.founders)).groups;
+  for (const node of NODES) cluster.startDaemon(node);
+  const [group] = (await cluster.whole(...NODES)).groups;
   epoch = group?.epoch;
   owner = group?.owner ?? '';
   other = owner === 'node3' ? 'node2' : 'node3';
   addresses = Object.fromEntries(
-    cluster.founders.map((node, at) => {
-      const free = cluster.addresses(`node${at + 4}`);
+    NODES.map((node, at) => {
+      const free = cluster.config.addresses[`node${at + 4}`] ?? {};
       return [node, { 'lan-a': free['lan-a'], 'lan-c': free['lan-b'] }];
     }),
   );
 });
 
 afterEach(async () => {
-  expect((await cluster.whole(...cluster.founders)).groups[0]?.epoch, cluster.logs()).toBe(epoch);
+  expect((await cluster.whole(...NODES)).groups[0]?.epoch, cluster.logs()).toBe(epoch);
 });
 
 afterAll(() => cluster.down());
 
-const logOf = (node: string) => join(cluster.dataOf(node), 'log');
+const logOf = (node: string) => join(cluster.config.dataOf(node), 'log');
 const linked = (node: string) =>
   cluster.seen(node, 'lan-a and lan-c are up', ({ members }) =>
     members.every(
@@ -55,13 +56,13 @@ test('one file changes the times and every address, and swaps an interconnect', 
     file,
     JSON.stringify({ times: { lease: '9s' }, interconnects: ['lan-a', 'lan-c'], addresses }),
   );
-  const { status, stdout, stderr } = await cluster.on(owner, 'apply', '-f', file);
+  const { status, stdout, stderr } = await on(cluster, owner, 'apply', '-f', file);
   expect(status, stderr + cluster.logs()).toBe(0);
   expect(stdout).toMatch(
     /lease: 2100ms → 9000ms.*\+ interconnect lan-c.*~ interconnect lan-a.*- interconnect lan-b/s,
   );
-  for (const node of cluster.founders) await linked(node);
-  expect((await cluster.on(other, 'why', 'times')).stdout).toMatch(/lasts\s+9.*fixed/s);
+  for (const node of NODES) await linked(node);
+  expect((await on(cluster, other, 'why', 'times')).stdout).toMatch(/lasts\s+9.*fixed/s);
 });
 
 test('a daemon starts with the committed addresses, although its file has the old ones', async () => {
@@ -70,7 +71,7 @@ test('a daemon starts with the committed addresses, although its file has the ol
     members.some((one) => one.state === 'dead'),
   );
   cpSync(logOf(other), `${logOf(other)}.yesterday`, { recursive: true });
-  cluster.run(other);
+  cluster.startDaemon(other);
   await linked(other);
 });
 
@@ -79,15 +80,15 @@ test('a machine that was put back replaces its former self, with a new key and i
     (await cluster.status(owner))?.members.find(({ node }) => node === other);
   const before = await find();
   const settings = `${readFileSync(cluster.fileOf(other))}log: {level: info}\n`;
-  cluster.replaced.add(other);
+  cluster.sharingFile.delete(other);
   writeFileSync(cluster.fileOf(other), settings);
-  const { token } = await cluster.data<InviteAnswer>(owner, 'invite', '--replace', other);
+  const { token } = await dataFrom<InviteAnswer>(cluster, owner, 'invite', '--replace', other);
   const words = [
     ...[
       '--replace',
       other,
       '--data-directory',
-      cluster.dataOf(other),
+      cluster.config.dataOf(other),
       '--config',
       cluster.fileOf(other),
     ],
@@ -96,7 +97,7 @@ test('a machine that was put back replaces its former self, with a new key and i
     '--address',
     pair.join('='),
   ]);
-  const early = await cluster.join(token, ...words, ...cluster.addressWords('node8'));
+  const early = await joinWith(cluster, token, ...words, ...cluster.addressWords('node8'));
   expect(early.stderr).toContain('DATA_DIRECTORY_LOCKED');
   cluster.powerOff(other);
   await cluster.seen(
@@ -106,13 +107,13 @@ test('a machine that was put back replaces its former self, with a new key and i
   );
   rmSync(logOf(other), { recursive: true });
   cpSync(`${logOf(other)}.yesterday`, logOf(other), { recursive: true });
-  await once(cluster.run(other), 'exit');
+  await once(cluster.startDaemon(other), 'exit');
   expect(cluster.logOf(other)).toContain('DATA_OUTDATED');
-  const { status, stderr } = await cluster.join(token, ...words, ...own);
+  const { status, stderr } = await joinWith(cluster, token, ...words, ...own);
   expect(status, stderr).toBe(0);
-  expect(readdirSync(cluster.dataOf(other)).join()).toContain('replaced-');
+  expect(readdirSync(cluster.config.dataOf(other)).join()).toContain('replaced-');
   expect(readFileSync(cluster.fileOf(other), 'utf8')).toContain('level: info');
-  cluster.run(other);
+  cluster.startDaemon(other);
   await linked(other);
   const after = await find();
   expect(after?.number).toBe(before?.number);

@@ -23,7 +23,14 @@ import { until } from '../lab/kernel/index.ts';
 import { dataSchema } from '../operator/data-schema.ts';
 import { ask } from '../operator/unix-client.ts';
 import { calmOf } from './support/calm.ts';
-import { type Ended, holdfast, LIMIT_MS, workspace } from './support/workspace.ts';
+import {
+  dataFrom,
+  type Ended,
+  holdfast,
+  joinWith,
+  LIMIT_MS,
+  workspace,
+} from './support/workspace.ts';
 
 vi.setConfig({ testTimeout: LIMIT_MS, hookTimeout: LIMIT_MS });
 
@@ -389,29 +396,29 @@ test('the status is drawn anew as things happen', async () => {
 
 describe('a beginning', () => {
   test('init, run, invite, join: one machine is a cluster, and a second one comes in', async () => {
-    const { GrowingCluster } = await import('./support/growing-cluster.ts');
     const hook = await receiver();
-    const place = await GrowingCluster.lay(join(cluster.directory, 'beginning'));
+    const place = await workspace();
     try {
       const file = place.fileOf('node4');
-      const flags = ['--node', 'node4', '--data-directory', place.dataOf('node4')];
-      const begun = await place.command(
+      const flags = ['--node', 'node4', '--data-directory', place.config.dataOf('node4')];
+      const begun = await holdfast(place, [
         ...['init', '--cluster', `begun-${process.pid}`, '--profile', 'safe', ...flags],
         ...[...place.addressWords('node4'), '--config', file],
-      );
+      ]);
       expect(begun.status, begun.stderr).toBe(EXIT.ok);
       const { appendFileSync } = await import('node:fs');
       appendFileSync(file, `notifications: [{ webhook: "${hook.url}", least: info }]\n`);
-      place.run('node4');
+      place.startDaemon('node4');
       await place.seen('node4', 'it leads alone', ({ leader }) => leader === 'node4');
-      const { token } = await place.data<{ readonly token: string }>('node4', 'invite');
-      const joined = await place.join(
+      const { token } = await dataFrom<{ readonly token: string }>(place, 'node4', 'invite');
+      const joined = await joinWith(
+        place,
         token,
-        ...['--node', 'node5', '--data-directory', place.dataOf('node5')],
+        ...['--node', 'node5', '--data-directory', place.config.dataOf('node5')],
         ...[...place.addressWords('node5'), '--config', place.fileOf('node5')],
       );
       expect(joined.status, joined.stderr).toBe(EXIT.ok);
-      place.run('node5');
+      place.startDaemon('node5');
       await place.seen('node4', 'both vote', ({ members }) =>
         ['node4', 'node5'].every((name) =>
           members.some(

@@ -2,8 +2,8 @@
  * The majority is lost for good: two of three nodes are gone with their data, and an operator makes
  * the third a cluster of its own, which grows to three again. Told as one story on real processes.
  */
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+
+import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import type { InviteAnswer } from '../../src/api/operator.ts';
@@ -13,28 +13,37 @@ import type { HistoryEntry } from '../../src/cluster/state.ts';
 import { parseEmulated } from '../../src/fencing/devices/emulated/address.ts';
 import { EmulatedDevice } from '../../src/fencing/devices/emulated/client.ts';
 import { clusterTag, packKey } from '../../src/fencing/protocol/key.ts';
-import { GROUP, GrowingCluster } from './support/growing-cluster.ts';
-import { LIMIT_MS, problemIn } from './support/workspace.ts';
+import type { EmbeddedCluster } from '../demo/embedded-cluster.ts';
+import { GROUP, NODES } from '../demo/embedded-config.ts';
+import {
+  dataFrom,
+  holdfast,
+  joinWith,
+  LIMIT_MS,
+  on,
+  problemIn,
+  workspace,
+} from './support/workspace.ts';
 
 vi.setConfig({ testTimeout: LIMIT_MS * 2, hookTimeout: LIMIT_MS });
 
 const LOST_EPOCH = 10 * EPOCH_MARGIN;
 
-let cluster: GrowingCluster;
+let cluster: EmbeddedCluster;
 let epochBefore = 0;
 
 beforeAll(async () => {
-  cluster = await GrowingCluster.lay(mkdtempSync(join(tmpdir(), 'holdfast-recover-')));
+  cluster = await workspace({ growing: true });
   await cluster.startSan();
-  for (const node of cluster.founders) cluster.run(node);
-  const { groups } = await cluster.whole(...cluster.founders);
+  for (const node of NODES) cluster.startDaemon(node);
+  const { groups } = await cluster.whole(...NODES);
   epochBefore = groups[0]?.epoch ?? 0;
 });
 
 afterAll(() => cluster.down());
 
 const recover = (...words: readonly string[]) =>
-  cluster.command('recover', ...cluster.which('node3'), ...words);
+  holdfast(cluster, ['recover', ...cluster.which('node3'), ...words]);
 
 test('while the daemon runs nothing can be recovered, and nothing is said to be', async () => {
   const refused = await recover('--force', '--json');
@@ -45,7 +54,7 @@ test('while the daemon runs nothing can be recovered, and nothing is said to be'
 test('two nodes are lost with their data: the third serves nothing, and says why', async () => {
   const lost = ['node1', 'node2'];
   for (const node of lost) cluster.powerOff(node);
-  for (const node of lost) rmSync(cluster.dataOf(node), { recursive: true });
+  for (const node of lost) rmSync(cluster.config.dataOf(node), { recursive: true });
   const alone = await cluster.seen('node3', 'there is no majority', ({ why }) =>
     why.includes('no majority'),
   );
@@ -113,13 +122,13 @@ test('a second recovery passes a key that the lost nodes wrote many epochs later
 });
 
 test('it runs under maintenance, and serves when the operator says so', async () => {
-  cluster.run('node3');
+  cluster.startDaemon('node3');
   const alone = await cluster.seen('node3', 'it leads alone', ({ leader, quorate }) => {
     return leader === 'node3' && quorate;
   });
   expect(alone).toMatchObject({ mode: 'maintenance', members: [{ node: 'node3' }] });
   expect(alone.groups).not.toMatchObject([{ phase: 'serving' }]);
-  const online = await cluster.on('node3', 'online', '--cluster');
+  const online = await on(cluster, 'node3', 'online', '--cluster');
   expect(online.status, online.stderr).toBe(EXIT.ok);
   const { groups } = await cluster.whole('node3');
   // No disk may hold a reservation of a newer epoch than this one.
@@ -128,23 +137,24 @@ test('it runs under maintenance, and serves when the operator says so', async ()
 });
 
 test('the history holds what was done, and by whom', async () => {
-  const history = await cluster.data<readonly HistoryEntry[]>('node3', 'history');
+  const history = await dataFrom<readonly HistoryEntry[]>(cluster, 'node3', 'history');
   const [record] = history.filter(({ event }) => event === 'recovered');
   expect(record?.detail).toMatch(/^with node3 without node1, node2, by ./);
-  const words = await cluster.on('node3', 'history');
+  const words = await on(cluster, 'node3', 'history');
   expect(words.stdout).toContain('an operator recovered the cluster');
 });
 
 test('two new nodes join, and it is a cluster of three again that outlives one of them', async () => {
   for (const node of ['node4', 'node5']) {
-    const { token } = await cluster.data<InviteAnswer>('node3', 'invite', '--node', node);
-    const joined = await cluster.join(
+    const { token } = await dataFrom<InviteAnswer>(cluster, 'node3', 'invite', '--node', node);
+    const joined = await joinWith(
+      cluster,
       token,
       ...cluster.addressWords(node),
-      ...['--data-directory', cluster.dataOf(node), '--config', cluster.fileOf(node)],
+      ...['--data-directory', cluster.config.dataOf(node), '--config', cluster.fileOf(node)],
     );
     expect(joined.status, joined.stderr).toBe(EXIT.ok);
-    cluster.run(node);
+    cluster.startDaemon(node);
   }
   await cluster.whole('node3', 'node4', 'node5');
   cluster.powerOff('node3');

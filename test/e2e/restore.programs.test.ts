@@ -2,6 +2,7 @@
  * All nodes are lost, and new machines get the cluster back from a backup. Then the old nodes return. Told as one
  * story on real processes and one emulated disk. A script plays systemd.
  */
+
 import { existsSync, mkdtempSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -10,9 +11,9 @@ import { EPOCH_MARGIN } from '../../src/cli/epoch-jump.ts';
 import { parseEmulated } from '../../src/fencing/devices/emulated/address.ts';
 import { EmulatedDevice } from '../../src/fencing/devices/emulated/client.ts';
 import { type KeyParts, unpackKey } from '../../src/fencing/protocol/key.ts';
-import { HOLDFAST } from '../demo/embedded-cluster.ts';
-import { GROUP, GrowingCluster } from './support/growing-cluster.ts';
-import { holdfast, LIMIT_MS, problemIn } from './support/workspace.ts';
+import { EmbeddedCluster, HOLDFAST } from '../demo/embedded-cluster.ts';
+import { GROUP, NODES } from '../demo/embedded-config.ts';
+import { dataFrom, holdfast, LIMIT_MS, on, problemIn } from './support/workspace.ts';
 
 vi.setConfig({ testTimeout: LIMIT_MS * 2, hookTimeout: LIMIT_MS });
 
@@ -25,18 +26,18 @@ esac
 
 const directory = mkdtempSync(join(tmpdir(), 'holdfast-restore-'));
 const file = join(directory, 'shop.backup');
-let cluster: GrowingCluster;
+let cluster: EmbeddedCluster;
 let restoredEpoch = 0;
 let lostEpoch = 0;
 
 beforeAll(async () => {
-  cluster = await GrowingCluster.lay(directory);
+  cluster = await EmbeddedCluster.lay(directory, { growing: true });
   writeFileSync(join(directory, 'systemctl'), SYSTEMCTL, { mode: 0o755 });
   const settings = 'notifications: [{ command: [/bin/true] }]\n';
   writeFileSync(cluster.fileOf('node1'), settings, { flag: 'a' });
   await cluster.startSan();
-  for (const node of cluster.founders) cluster.run(node);
-  await cluster.whole(...cluster.founders);
+  for (const node of NODES) cluster.startDaemon(node);
+  await cluster.whole(...NODES);
 });
 
 afterAll(() => cluster.down());
@@ -45,8 +46,13 @@ afterAll(() => cluster.down());
 function onNew(machine: string, words: readonly string[], input = '') {
   const FILE = cluster.fileOf(machine);
   const environment = { ...cluster.environment, FILE, PATH: `${directory}:${process.env['PATH']}` };
-  const places = ['--config', FILE, '--data-directory', cluster.dataOf(machine)];
-  const own = [...places, '--socket', cluster.socketOf(machine), ...cluster.addressWords(machine)];
+  const places = ['--config', FILE, '--data-directory', cluster.config.dataOf(machine)];
+  const own = [
+    ...places,
+    '--socket',
+    cluster.config.socketOf(machine),
+    ...cluster.addressWords(machine),
+  ];
   return holdfast({ environment }, [...words, ...own], { input });
 }
 
@@ -68,7 +74,7 @@ async function servedBy(machine: string, node: string): Promise<number> {
 }
 
 test('a backup is private, and cannot be restored beside the running cluster', async () => {
-  const saved = await cluster.on('node2', 'backup', file, '--config', cluster.fileOf('node2'));
+  const saved = await on(cluster, 'node2', 'backup', file, '--config', cluster.fileOf('node2'));
   expect(saved.status, saved.stderr).toBe(0);
   expect(statSync(file).mode & 0o777).toBe(0o600);
   const refused = await onNew('node4', ['restore', file, '--force', '--json']);
@@ -76,9 +82,9 @@ test('a backup is private, and cannot be restored beside the running cluster', a
 });
 
 test('the group moves after the backup, and all nodes are lost', async () => {
-  await cluster.data('node1', 'move', GROUP, 'node3');
+  await dataFrom(cluster, 'node1', 'move', GROUP, 'node3');
   lostEpoch = await servedBy('node1', 'node3');
-  for (const node of cluster.founders) cluster.powerOff(node);
+  for (const node of NODES) cluster.powerOff(node);
   expect(await keysOnDisk()).toMatchObject([{ node: 3, epoch: lostEpoch }]);
 });
 
@@ -86,7 +92,7 @@ test('without --force, the restore explains itself and writes nothing', async ()
   const { stdout, stderr } = await onNew('node4', ['restore', file]);
   expect(stdout).toContain('OFF FOR GOOD');
   expect(stderr).toContain('RESTORE_NOT_FORCED');
-  expect([cluster.dataOf('node4'), cluster.fileOf('node4')].filter(existsSync)).toEqual([]);
+  expect([cluster.config.dataOf('node4'), cluster.fileOf('node4')].filter(existsSync)).toEqual([]);
 });
 
 test('the restored cluster admits the old names, and does not touch the disk yet', async () => {
@@ -108,8 +114,8 @@ test('the restored cluster admits the old names, and does not touch the disk yet
 });
 
 test('the new node3 takes the disk through the port that the old one left registered', async () => {
-  await cluster.data('node4', 'standby', 'node1');
-  await cluster.data('node4', 'online', '--cluster');
+  await dataFrom(cluster, 'node4', 'standby', 'node1');
+  await dataFrom(cluster, 'node4', 'online', '--cluster');
   const epoch = await servedBy('node4', 'node3');
   expect(epoch).toBe(restoredEpoch + 1);
   expect(await keysOnDisk()).toMatchObject([{ node: 3, epoch }]);
@@ -117,7 +123,7 @@ test('the new node3 takes the disk through the port that the old one left regist
 
 test('a majority of the old nodes comes back, and leaves the disk alone', async () => {
   const keys = await keysOnDisk();
-  for (const node of ['node1', 'node2']) cluster.run(node);
+  for (const node of ['node1', 'node2']) cluster.startDaemon(node);
   await cluster.seen('node1', 'the old cluster finds a newer key', ({ quorate, groups }) => {
     return quorate && JSON.stringify(groups).split('STATE_ROLLED_BACK').length > 2;
   });

@@ -7,7 +7,6 @@ import { expect, onTestFinished, test } from 'vitest';
 import { MarkFile } from '../../src/storage/mark-file.ts';
 import { EmbeddedCluster, PATIENCE_MS } from '../demo/embedded-cluster.ts';
 import { until } from '../lab/kernel/index.ts';
-import { sees } from './support/sees.ts';
 
 test('a member that was put back ends, stays down, and is told the way back', async () => {
   const cluster = await EmbeddedCluster.lay(mkdtempSync(join(tmpdir(), 'holdfast-rollback-')));
@@ -16,7 +15,7 @@ test('a member that was put back ends, stays down, and is told the way back', as
   const yesterday = join(cluster.directory, 'yesterday');
 
   cluster.startDaemon('node2');
-  const { members } = await sees(cluster, 'node2', 'it runs', () => true);
+  const { members } = await cluster.seen('node2', 'it runs', () => true);
   const key = members.find(({ self }) => self)?.peerId;
   cpSync(logOf('node2'), yesterday, { recursive: true });
   cluster.startDaemon('node1');
@@ -37,7 +36,7 @@ test('a member that was put back ends, stays down, and is told the way back', as
   cluster.startDaemon('node1');
   await once(cluster.startDaemon('node2'), 'exit');
   expect(cluster.logOf('node2')).toMatch(/DATA_OUTDATED.*node1 knows/);
-  await sees(cluster, 'node1', 'node2 is outdated, and has elected no leader', (status) => {
+  await cluster.seen('node1', 'node2 is outdated, and has elected no leader', (status) => {
     return (
       status.leader === null && status.verdict.line.includes('node2 is refused: DATA_OUTDATED')
     );

@@ -8,33 +8,32 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { buildWitnessDeb } from '../../config/package/deb.ts';
 import { HOLDFAST } from '../demo/embedded-cluster.ts';
 import { witnessFootprint } from '../witness/footprint.ts';
-import { GrowingCluster } from './support/growing-cluster.ts';
-import { holdfast } from './support/workspace.ts';
+import { dataFrom, holdfast, joinWith, on, workspace } from './support/workspace.ts';
 
 vi.setConfig({ testTimeout: 600_000 });
 
 const aDirectory = () => mkdtempSync(join(tmpdir(), 'holdfast-witness-'));
 
 test('init --witness and one join make a cluster that survives the loss of a server', async () => {
-  const cluster = await GrowingCluster.lay(aDirectory());
+  const cluster = await workspace({ growing: true });
   onTestFinished(() => cluster.down());
   const [first, second] = ['node4', 'node5'];
-  const address = cluster.addresses('node6')['lan-a'] ?? '';
+  const address = cluster.config.addresses['node6']?.['lan-a'] ?? '';
   const argv = [
     HOLDFAST,
     'witness',
     '--listen',
     address,
     '--data-directory',
-    cluster.dataOf('witness'),
+    cluster.config.dataOf('witness'),
   ];
   const witness = spawn(process.execPath, argv, { env: cluster.environment });
   const [printed = '-'] = /\S+\/\S+/.exec(String(await once(witness.stdout, 'data'))) ?? [];
   const place = (node: string) => [...cluster.which(node), ...cluster.addressWords(node)];
   const said = async (...words: string[]) =>
-    (await cluster.on(second, ...words)).stdout.replace(/\s+/g, ' ');
+    (await on(cluster, second, ...words)).stdout.replace(/\s+/g, ' ');
 
-  const secret = { input: readFileSync(join(cluster.dataOf('witness'), 'secret'), 'utf8') };
+  const secret = { input: readFileSync(join(cluster.config.dataOf('witness'), 'secret'), 'utf8') };
 
   const init = [
     'init',
@@ -50,11 +49,11 @@ test('init --witness and one join make a cluster that survives the loss of a ser
     expect((await holdfast(cluster, init, { input })).stderr).toContain('WITNESS_NOT_ADMITTED');
   const founded = await holdfast(cluster, init, secret);
   expect(founded.stdout, founded.stderr).toContain(printed);
-  cluster.run(first);
+  cluster.startDaemon(first);
   await cluster.seen(first, 'has a witness', (status) => status.witness?.votes === false);
-  const { token } = await cluster.data<{ token: string }>(first, 'invite');
-  expect(await cluster.join(token, ...place(second))).toMatchObject({ status: 0 });
-  cluster.run(second);
+  const { token } = await dataFrom<{ token: string }>(cluster, first, 'invite');
+  expect(await joinWith(cluster, token, ...place(second))).toMatchObject({ status: 0 });
+  cluster.startDaemon(second);
   await cluster.seen(second, 'is in no danger', ({ verdict }) => verdict.level === 'ok');
   expect(await said('doctor')).toMatch(/3 of 3 voters are alive.*good witness/);
   expect(await said('plan', '--if', 'the witness dies')).toContain('nothing would happen');
@@ -64,13 +63,13 @@ test('init --witness and one join make a cluster that survives the loss of a ser
   expect(await said('witness', 'use', address)).toContain(printed);
   await cluster.seen(second, 'has it again', ({ verdict }) => verdict.level === 'ok');
 
-  rmSync(join(cluster.dataOf('witness'), 'two.json'));
+  rmSync(join(cluster.config.dataOf('witness'), 'two.json'));
   await cluster.seen(
     second,
     'is unknown',
     (status) => status.witness?.problem?.code === 'WITNESS_NOT_ADMITTED',
   );
-  const use = ['--socket', cluster.socketOf(second), 'witness', 'use', address];
+  const use = ['--socket', cluster.config.socketOf(second), 'witness', 'use', address];
   expect(await holdfast(cluster, use, secret)).toMatchObject({ status: 0 });
   await cluster.seen(second, 'has a new record', ({ verdict }) => verdict.level === 'ok');
 

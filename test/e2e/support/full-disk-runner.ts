@@ -11,7 +11,6 @@ import { PATIENT_TIMES } from '../../demo/embedded-config.ts';
 import { ask } from '../../operator/unix-client.ts';
 import { must } from '../../resources/support/shell.ts';
 import { SmallDisk } from '../../storage/full-disk.ts';
-import { sees } from './sees.ts';
 
 const OWNER = 'node1';
 const DISK_MEGABYTES = 96;
@@ -47,7 +46,7 @@ try {
   await cluster.start();
   const before = await cluster.served();
   const load = cluster.load();
-  await sees(cluster, OWNER, 'its log has a reserve', () =>
+  await cluster.seen(OWNER, 'its log has a reserve', () =>
     existsSync(join(data, 'log', 'RESERVE')),
   );
   const relent = disk.keepFull();
@@ -55,12 +54,12 @@ try {
   await report('the owner says that its disk is full', async () => {
     equal(before.node, OWNER);
     let isOdd = false;
-    await sees(cluster, OWNER, 'its disk is full', ({ logProblem }) => {
+    await cluster.seen(OWNER, 'its disk is full', ({ logProblem }) => {
       isOdd = !isOdd;
       for (let i = 0; i < 8; i += 1) void order('node2', isOdd ? 'standby' : 'online');
       return logProblem === 'DATA_DISK_FULL';
     });
-    await sees(cluster, OWNER, 'another node leads', ({ leader }) => {
+    await cluster.seen(OWNER, 'another node leads', ({ leader }) => {
       return leader !== OWNER && leader !== null;
     });
   });
@@ -68,7 +67,7 @@ try {
   await report('it serves on, and its lease never lapses', async () => {
     const { acknowledged } = await load.status();
     const fromMs = performance.now();
-    await sees(cluster, 'node2', 'nothing changes for several leases', ({ groups }) => {
+    await cluster.seen('node2', 'nothing changes for several leases', ({ groups }) => {
       deepEqual([groups[0]?.owner, groups[0]?.epoch], [OWNER, before.epoch]);
       return performance.now() - fromMs > LEASES_MS;
     });
@@ -88,22 +87,21 @@ try {
   await report('with room again it is a full member', async () => {
     relent();
     disk.empty();
-    await sees(cluster, OWNER, 'its disk has room', ({ logProblem, logStalled }) => {
+    await cluster.seen(OWNER, 'its disk has room', ({ logProblem, logStalled }) => {
       return logProblem === null && !logStalled;
     });
     // Of three, two are left: without its vote nothing could be decided.
     cluster.powerOff('node3');
-    await sees(cluster, OWNER, 'node3 is dead', ({ members }) =>
+    await cluster.seen(OWNER, 'node3 is dead', ({ members }) =>
       members.some(({ node, state }) => node === 'node3' && state === 'dead'),
     );
-    await sees(
-      cluster,
+    await cluster.seen(
       OWNER,
       'there is a leader',
       ({ leader }) => leader === 'node2' || leader === OWNER,
     );
     equal(await order('node2', 'online'), true);
-    const { groups } = await sees(cluster, OWNER, 'it serves', ({ quorate }) => quorate);
+    const { groups } = await cluster.seen(OWNER, 'it serves', ({ quorate }) => quorate);
     deepEqual([groups[0]?.owner, groups[0]?.epoch], [OWNER, before.epoch]);
     await load.stop();
     equal((await load.verify()).ok, true);
@@ -111,7 +109,7 @@ try {
 
   await report('control: a lease that lapses is seen', async () => {
     cluster.powerOff('node2');
-    await sees(cluster, OWNER, 'its lease has lapsed', () => /lapsed/.test(lapses().join()));
+    await cluster.seen(OWNER, 'its lease has lapsed', () => /lapsed/.test(lapses().join()));
   });
 } finally {
   disk.remove(); // it is a part of the directory that the cluster takes away

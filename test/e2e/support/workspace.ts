@@ -7,6 +7,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import type { Answer } from '../../../src/api/operator.ts';
 import type { Problem } from '../../../src/lib/error.ts';
 import { EmbeddedCluster, HOLDFAST } from '../../demo/embedded-cluster.ts';
 import type { EmbeddedOptions } from '../../demo/embedded-config.ts';
@@ -66,6 +67,35 @@ export function holdfast(
       });
     });
   });
+}
+
+/** Runs a command at the daemon of a node. */
+export function on(
+  cluster: EmbeddedCluster,
+  node: string,
+  ...words: readonly string[]
+): Promise<Ended> {
+  return holdfast(cluster, ['--socket', cluster.config.socketOf(node), ...words]);
+}
+
+/** The data of that command's answer. @throws if the command fails. */
+export async function dataFrom<T>(
+  cluster: EmbeddedCluster,
+  node: string,
+  ...words: readonly string[]
+): Promise<T> {
+  const { status, stdout, stderr } = await on(cluster, node, ...words, '--json');
+  if (status !== 0) throw new Error(`${words.join(' ')}: ${stdout}${stderr}`);
+  return (JSON.parse(stdout) as Answer<T>).data;
+}
+
+/** Runs `holdfast join`. The token comes through a pipe. */
+export function joinWith(
+  cluster: EmbeddedCluster,
+  token: string,
+  ...words: readonly string[]
+): Promise<Ended> {
+  return holdfast(cluster, ['join', ...words], { input: `${token}\n` });
 }
 
 /** The problem that `--json` printed, on one line and nothing else. */
