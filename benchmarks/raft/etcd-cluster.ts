@@ -7,10 +7,10 @@ import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { assertDefined } from '../../src/lib/assert.ts';
 import { freeEndpoints } from '../../test/demo/loopback.ts';
+import { until } from '../../test/until.ts';
 import { type Contender, MEMBERS, PATIENCE_MS } from './contender.ts';
 import type { Etcd } from './etcd-packages.ts';
 import { end, kill, signalGroup, startProgram } from './processes.ts';
-import { until } from './waiting.ts';
 
 const ASK_LIMIT_MS = 1_000;
 
@@ -51,7 +51,7 @@ export class EtcdCluster implements Contender {
     this.#clients = endpoints.slice(0, MEMBERS);
     this.#peers = endpoints.slice(MEMBERS);
     await Promise.all(this.#clients.map((_, i) => this.restart(i)));
-    await until('a leader of etcd', PATIENCE_MS, () => this.leader());
+    await until(() => this.leader(), { what: 'a leader of etcd', limitMs: PATIENCE_MS });
   }
 
   async stop(): Promise<void> {

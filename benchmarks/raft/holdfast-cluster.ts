@@ -9,12 +9,12 @@ import type { NodeConfig } from '../../src/config/types.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
 import { loadOrCreateIdentity } from '../../src/mesh/identity.ts';
 import { freeEndpoints } from '../../test/demo/loopback.ts';
+import { until } from '../../test/until.ts';
 import { type Contender, MEMBERS, PATIENCE_MS } from './contender.ts';
 import type { Measured } from './figures.ts';
 import type { Load } from './load.ts';
 import type { MemberSetup, Reply, Request } from './member.ts';
 import { end, kill, signalGroup, startModule } from './processes.ts';
-import { until } from './waiting.ts';
 
 const MEMBER = fileURLToPath(new URL('member.ts', import.meta.url));
 const INTERCONNECTS = ['red', 'blue'] as const;
@@ -42,7 +42,7 @@ export class HoldfastCluster implements Contender {
   async start(): Promise<void> {
     await this.#lay();
     await Promise.all(Array.from({ length: MEMBERS }, (_, i) => this.restart(i)));
-    await until('a leader of ours', PATIENCE_MS, () => this.leader());
+    await until(() => this.leader(), { what: 'a leader of ours', limitMs: PATIENCE_MS });
   }
 
   async stop(): Promise<void> {
@@ -63,7 +63,10 @@ export class HoldfastCluster implements Contender {
 
   /** A load from inside the leader's own process. */
   async loadLeader(load: Load): Promise<LeaderLoad> {
-    const leader = await until('a leader of ours', PATIENCE_MS, () => this.leader());
+    const leader = await until(() => this.leader(), {
+      what: 'a leader of ours',
+      limitMs: PATIENCE_MS,
+    });
     const child = assertDefined(this.#children.get(leader), 'leader');
     const { measured, cpuMs } = await this.#ask(child, { kind: 'load', load });
     return { measured: assertDefined(measured, 'measured'), cpuMs: assertDefined(cpuMs, 'cpuMs') };

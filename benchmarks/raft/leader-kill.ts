@@ -4,13 +4,15 @@
  * members. The client begins a write at each of them every few milliseconds and waits for all, so that
  * a write which was lost with the leader costs nothing.
  */
+
+import { setTimeout as pause } from 'node:timers/promises';
 import { assertDefined } from '../../src/lib/assert.ts';
 import { monotonicClock } from '../../src/system/clock.ts';
+import { until } from '../../test/until.ts';
 import { type Contender, PATIENCE_MS, type Say } from './contender.ts';
 import { type Latency, latency } from './figures.ts';
 import { payload } from './load.ts';
 import { PutClient } from './put-client.ts';
-import { pause, until } from './waiting.ts';
 
 const EVERY_MS = 5;
 /** More puts than these are not begun at one member; a member without a leader holds them back. */
@@ -25,9 +27,15 @@ export async function measureLeaderKills(
 ): Promise<Latency> {
   const timesMs: number[] = [];
   for (let run = 0; run < runs; run += 1) {
-    await until(`${contender.name} is whole`, PATIENCE_MS, () => isWhole(contender));
+    await until(() => isWhole(contender), {
+      what: `${contender.name} is whole`,
+      limitMs: PATIENCE_MS,
+    });
     await pause(REST_MS);
-    const leader = await until('a leader', PATIENCE_MS, () => contender.leader());
+    const leader = await until(() => contender.leader(), {
+      what: 'a leader',
+      limitMs: PATIENCE_MS,
+    });
     timesMs.push(await killOnce(contender, leader));
     await contender.restart(leader);
     say(
@@ -56,7 +64,10 @@ async function killOnce(contender: Contender, leader: number): Promise<number> {
     }
     await pause(EVERY_MS);
   }
-  const first = await until('a write after the kill', PATIENCE_MS, async () => endedMs);
+  const first = await until(async () => endedMs, {
+    what: 'a write after the kill',
+    limitMs: PATIENCE_MS,
+  });
   for (const client of survivors) client.close();
   return first - beganMs;
 }

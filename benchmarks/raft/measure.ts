@@ -5,6 +5,7 @@
 import { loadavg } from 'node:os';
 import { join } from 'node:path';
 import { assertDefined } from '../../src/lib/assert.ts';
+import { until } from '../../test/until.ts';
 import { type Contender, PATIENCE_MS, type Say } from './contender.ts';
 import { DEFAULT_TIMES, EtcdCluster, SHORT_TIMES } from './etcd-cluster.ts';
 import type { Etcd } from './etcd-packages.ts';
@@ -22,7 +23,6 @@ import { HoldfastCluster, type LeaderLoad } from './holdfast-cluster.ts';
 import { measureLeaderKills } from './leader-kill.ts';
 import { closedLoop, type Load } from './load.ts';
 import { PutClient } from './put-client.ts';
-import { until } from './waiting.ts';
 
 export type Plan = {
   readonly directory: string;
@@ -124,13 +124,13 @@ async function roundOfEtcd(plan: Plan, etcd: Etcd, round: number) {
   const cluster = new EtcdCluster(join(plan.directory, `etcd${round}`), etcd, DEFAULT_TIMES);
   return await whileUp(cluster, plan.say, async () => {
     const client = await clientLoads(cluster);
-    const leader = await until('a leader', PATIENCE_MS, () => cluster.leader());
+    const leader = await until(() => cluster.leader(), { what: 'a leader', limitMs: PATIENCE_MS });
     return { client, walSyncMeanMs: await cluster.walSyncMeanMs(leader) };
   });
 }
 
 async function clientLoads(contender: Contender): Promise<readonly Measured[]> {
-  const leader = await until('a leader', PATIENCE_MS, () => contender.leader());
+  const leader = await until(() => contender.leader(), { what: 'a leader', limitMs: PATIENCE_MS });
   const client = await PutClient.open(assertDefined(contender.doors[leader], 'door'));
   const measured: Measured[] = [];
   for (const load of loads()) measured.push(await closedLoop(load, (value) => client.put(value)));

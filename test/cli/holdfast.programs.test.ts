@@ -5,7 +5,7 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import { HoldfastError } from '../../src/lib/error.ts';
 import { edited, VALID } from '../config/fixture.ts';
 import { INQUORATE } from '../operator/fake-daemon.ts';
-import { until } from '../operator/unix-client.ts';
+import { until } from '../until.ts';
 import { answeringDaemon } from './answering.ts';
 import { holdfast, LAUNCHER, start } from './holdfast.ts';
 

@@ -33,7 +33,7 @@ import { contextOf, filesystemOn, resource } from '../resources/support/definiti
 import { DiskStage } from '../resources/support/disk-stage.ts';
 import { NetworkStage, PUBLIC } from '../resources/support/network-stage.ts';
 import { must } from '../resources/support/shell.ts';
-import { until } from '../system/support/until.ts';
+import { until } from '../until.ts';
 import { reporting } from './report-line.ts';
 
 const directory = assertDefined(process.argv[2], 'usage: blink-runner.ts DIRECTORY');
@@ -90,8 +90,8 @@ function begin(below: readonly ResourceDefinition[]) {
   /** Waits until the run has acted and all is up. Returns the actions since the last call. */
   const settled = async () => {
     await until(
-      'all is up',
       () => done.length > 0 && run.resources().every(({ state }) => state === 'started'),
+      { what: 'all is up' },
     );
     return done.splice(0);
   };
@@ -104,7 +104,7 @@ function begin(below: readonly ResourceDefinition[]) {
     return all.at(-1)?.atMs ?? Number.NaN;
   };
   const waits = () =>
-    until('it waits', () => run.resources().some(({ state }) => state === 'repairing'));
+    until(() => run.resources().some(({ state }) => state === 'repairing'), { what: 'it waits' });
   return { run, step, settled, repaired, waits };
 }
 
@@ -121,7 +121,7 @@ function story(
       await tell(group);
     } finally {
       group.step({ kind: 'stop' });
-      await until('it is down', () => group.run.phase === 'down');
+      await until(() => group.run.phase === 'down', { what: 'it is down' });
     }
   });
 }
@@ -168,7 +168,7 @@ try {
       ip(`link set ${PUBLIC} up`);
       await repaired();
       match(ip(`route get 198.51.100.1 from ${IP}`), /via 192.0.2.1 .* table 100/);
-      await until('both answer', () => stage.answers(IP) && stage.answers(IP6));
+      await until(() => stage.answers(IP) && stage.answers(IP6), { what: 'both answer' });
     },
   );
   await story(
@@ -176,8 +176,10 @@ try {
     [withGrace(100)],
     async ({ run }) => {
       stage.unplug();
-      await until('it is down', () => run.phase === 'down').finally(() => stage.plug(IP));
-      await until('the link is back', () => ip(`link show ${PUBLIC}`).includes('state UP'));
+      await until(() => run.phase === 'down', { what: 'it is down' }).finally(() => stage.plug(IP));
+      await until(() => ip(`link show ${PUBLIC}`).includes('state UP'), {
+        what: 'the link is back',
+      });
     },
   );
   await story(
@@ -186,7 +188,7 @@ try {
     async ({ repaired }) => {
       ip(`link del ${virtualMacDevice(MAC.name, contextOf())}`);
       await repaired();
-      await until('it answers', () => stage.answers(IP));
+      await until(() => stage.answers(IP), { what: 'it answers' });
     },
   );
   // The address keeps its prefix on such a device.

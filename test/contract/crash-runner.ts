@@ -17,7 +17,7 @@ import {
   receiptsIn,
 } from '../resources/support/database.ts';
 import { must } from '../resources/support/shell.ts';
-import { until } from '../system/support/until.ts';
+import { until } from '../until.ts';
 import { reporting } from './report-line.ts';
 
 const [directory] = process.argv.slice(2);
@@ -45,7 +45,7 @@ function postgres(stage: CrashStage, name: string, settings: string): () => Prom
     mkdirSync(logs);
     const ended = database.bench(logs, 100);
     const told = () => receiptsIn(logs, 100);
-    await until('clients have receipts', () => told().length > 200);
+    await until(() => told().length > 200, { what: 'clients have receipts' });
     const receipts = told();
     const image = stage.crash(name);
     await first.end();

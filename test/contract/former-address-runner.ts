@@ -13,7 +13,7 @@ import type { Teardown } from '../../src/system/teardown.ts';
 import { arm, GuardianProcess } from '../guardian/support/guardian-process.ts';
 import { NetworkStage, PUBLIC } from '../resources/support/network-stage.ts';
 import { must } from '../resources/support/shell.ts';
-import { until } from '../system/support/until.ts';
+import { until } from '../until.ts';
 import { reporting } from './report-line.ts';
 
 const [directory = ''] = process.argv.slice(2);
@@ -71,7 +71,7 @@ try {
     guardian.send(arm({ requestId: 2, addresses: PLACES, teardown: TEARDOWN }));
     await guardian.armed(2);
     guardian.send({ kind: 'disarm', requestId: 3, group: 'db', epoch: 7 });
-    await until('no rule names it', () => !isSilenced());
+    await until(() => !isSilenced(), { what: 'no rule names it' });
     await answersAgain();
     guardian.closePipe();
     await guardian.ended;

@@ -9,7 +9,7 @@ import { ApplicationAgent } from '../../src/resources/agents/application.ts';
 import { monotonicClock as clock } from '../../src/system/clock.ts';
 import { contextOf, resource } from '../resources/support/definitions.ts';
 import { SmallDisk } from '../storage/full-disk.ts';
-import { until } from '../system/support/until.ts';
+import { until } from '../until.ts';
 import { reporting } from './report-line.ts';
 
 const [directory] = process.argv.slice(2);
@@ -27,7 +27,7 @@ try {
     const { status, detail } = await agent.start(definition, context);
     equal(status, 0, detail);
     match(detail, /its output is lost/);
-    await until('it goes on after its first line', () => existsSync(printed));
+    await until(() => existsSync(printed), { what: 'it goes on after its first line' });
     equal((await agent.monitor(definition, context)).status, 0);
   });
 } finally {

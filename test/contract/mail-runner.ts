@@ -19,7 +19,7 @@ import {
   SPOOL,
 } from '../resources/support/mail-server.ts';
 import { must } from '../resources/support/shell.ts';
-import { until } from '../system/support/until.ts';
+import { until } from '../until.ts';
 import { reporting } from './report-line.ts';
 
 const [directory] = process.argv.slice(2);
@@ -40,7 +40,7 @@ async function lost(stage: CrashStage, name: string, options: readonly string[])
   let acknowledged: readonly number[] = [];
   let image = '';
   try {
-    await until('clients have receipts', () => clients.accepted.size >= ENOUGH);
+    await until(() => clients.accepted.size >= ENOUGH, { what: 'clients have receipts' });
     acknowledged = [...clients.accepted];
     image = stage.crash(name);
   } finally {
@@ -54,7 +54,7 @@ async function lost(stage: CrashStage, name: string, options: readonly string[])
       const there = delivered();
       return acknowledged.filter((number) => !there.has(number));
     };
-    await until('all is delivered', () => missing().length === 0 || queueIsEmpty());
+    await until(() => missing().length === 0 || queueIsEmpty(), { what: 'all is delivered' });
     return missing();
   } finally {
     await next.end();

@@ -18,7 +18,7 @@ import {
   sh,
   undoStep,
 } from '../resources/support/stack-stage.ts';
-import { until } from '../system/support/until.ts';
+import { until } from '../until.ts';
 import { reporting } from './report-line.ts';
 import { RESOURCE_AGENT_CONTRACT, reset } from './resource-agent.ts';
 
@@ -50,7 +50,7 @@ const changed = (name: string, parameters: object): Description => {
 };
 const withKey = (source: object) => changed('vault', { 'key-file': undefined, ...source });
 const maps = () => namesIn('/sys/block').filter((name) => name.startsWith('dm-'));
-const allGone = () => until('no map is left', () => maps().length === 0);
+const allGone = () => until(() => maps().length === 0, { what: 'no map is left' });
 const holders: ChildProcess[] = [];
 
 /** Starts a process that runs the script and then stays. */

@@ -25,7 +25,7 @@ import { startLongLived } from '../../src/system/process/long-lived.ts';
 import { undo } from '../../src/system/undo.ts';
 import { contextOf, resource } from '../resources/support/definitions.ts';
 import { must, works } from '../resources/support/shell.ts';
-import { until } from '../system/support/until.ts';
+import { until } from '../until.ts';
 import { reporting } from './report-line.ts';
 import { type AgentLab, RESOURCE_AGENT_CONTRACT, reset } from './resource-agent.ts';
 
@@ -102,7 +102,7 @@ const systemd = await startLongLived({
   output: { kind: 'file', path: join(directory, 'systemd.log') },
 });
 const systemctl = ['systemctl', '--user'];
-await until('systemd answers', () => works(...systemctl, 'is-system-running', '--wait'));
+await until(() => works(...systemctl, 'is-system-running', '--wait'), { what: 'systemd answers' });
 must(...systemctl, 'enable', 'enabled.service');
 
 const runtimeDirectory = '/run/user/systemd/user';
@@ -137,10 +137,9 @@ try {
     'a unit is told why it starts, and is not restarted behind the back of policy',
     async () => {
       equal((await agent.start(lab.definition, context)).status, 0);
-      await until(
-        'it has told',
-        () => existsSync(told) && readFileSync(told, 'utf8').includes('HOLDFAST'),
-      );
+      await until(() => existsSync(told) && readFileSync(told, 'utf8').includes('HOLDFAST'), {
+        what: 'it has told',
+      });
       match(readFileSync(told, 'utf8'), /^HOLDFAST_REASON=failover$/m);
       const heard: Outcome[] = [];
       const watching = new AbortController();
@@ -148,7 +147,7 @@ try {
         heard.push(one),
       );
       must(...systemctl, 'kill', '--signal=SIGKILL', 'daemon.service');
-      await until('its end is told', () => heard.length > 0);
+      await until(() => heard.length > 0, { what: 'its end is told' });
       equal(heard[0]?.code, 'UNIT_FAILED');
       equal((await agent.monitor(lab.definition, context)).status, 7);
       watching.abort();
@@ -168,20 +167,20 @@ try {
     const ticks = join(directory, 'ticks');
     const size = () => (existsSync(ticks) ? statSync(ticks).size : 0);
     equal((await agent.start(on('ticking'), context)).status, 0);
-    await until('it ticks', () => size() > 0);
+    await until(() => size() > 0, { what: 'it ticks' });
     await agent.suspend(on('ticking'), context);
     const still = size();
     equal((await agent.monitor(on('ticking'), context)).status, 0);
     await clock.after(500);
     equal(size(), still);
     await agent.resume(on('ticking'), context);
-    await until('it ticks again', () => size() > still);
+    await until(() => size() > still, { what: 'it ticks again' });
     equal((await agent.stop(on('ticking'), context)).status, 0);
   });
   await report('a unit that does not obey is killed after the timeout of its stop', async () => {
     const stubborn = on('stubborn', 2_000);
     equal((await agent.start(stubborn, context)).status, 0);
-    await until('it hears nothing', () => existsSync(deaf));
+    await until(() => existsSync(deaf), { what: 'it hears nothing' });
     const outcome = await agent.stop(stubborn, context);
     equal(outcome.status, 0, outcome.detail);
     match(outcome.detail, /killed/);
@@ -196,7 +195,7 @@ try {
         must(...systemctl, 'show', '--value', `--property=${key}`, 'leaky-1.0.service').trim();
       match(show('DropInPaths'), /holdfast/);
       const home = `/sys/fs/cgroup${show('ControlGroup')}`;
-      await until('its child hears nothing', () => existsSync(`${deaf}-child`));
+      await until(() => existsSync(`${deaf}-child`), { what: 'its child hears nothing' });
       equal((await agent.stop(leaky, context)).byForce, true);
       equal(textOf(`${home}/cgroup.procs`), '');
       equal((await agent.start(on('crashing'), context)).status, 0);
@@ -247,10 +246,9 @@ try {
 } finally {
   process.kill(systemd.mark.pid, 'SIGKILL');
   writeFileSync(join(cgroup, 'cgroup.kill'), '1');
-  await until(
-    'nothing runs',
-    () => !/populated 1/.test(readFileSync(join(cgroup, 'cgroup.events'), 'utf8')),
-  );
+  await until(() => !/populated 1/.test(readFileSync(join(cgroup, 'cgroup.events'), 'utf8')), {
+    what: 'nothing runs',
+  });
   removeTree(cgroup);
 }
 process.exit(0);

@@ -9,7 +9,7 @@ import { Gfs2 } from '../../src/system/disk/gfs2.ts';
 import { continueUsers, noteUsers, pauseMount } from '../../src/system/disk/gfs2-pause.ts';
 import { processStat } from '../../src/system/process/process.ts';
 import { checkRealLocks } from '../cluster-filesystem/real-locks.ts';
-import { until } from '../lab/kernel/until.ts';
+import { until } from '../until.ts';
 import { aVolume } from '../volume/a-volume.ts';
 import { volumePortContract } from './volume-port.ts';
 

@@ -23,7 +23,7 @@ import { ROUTES } from '../../src/operator/routes.ts';
 import { sourceOf } from '../../src/system/network/source.ts';
 import { QUORATE } from '../operator/fake-daemon.ts';
 import { HISTORY } from '../operator/fake-history.ts';
-import { until } from '../operator/unix-client.ts';
+import { until } from '../until.ts';
 import { aDashboard, PASSWORD } from './a-dashboard.ts';
 
 let the: Awaited<ReturnType<typeof aDashboard>>;

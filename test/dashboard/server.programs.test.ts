@@ -9,7 +9,7 @@ import { LinkEntrance } from '../../src/dashboard/entrance.ts';
 import { Dashboard } from '../../src/dashboard/server.ts';
 import { createOperatorServer, type OperatorServer } from '../../src/operator/server.ts';
 import { FakeDaemon } from '../operator/fake-daemon.ts';
-import { until } from '../operator/unix-client.ts';
+import { until } from '../until.ts';
 
 let directory = '';
 let daemon = new FakeDaemon();

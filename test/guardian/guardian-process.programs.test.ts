@@ -6,8 +6,9 @@ import { guardianArgv } from '../../src/guardian/argv.ts';
 import { monotonicClock } from '../../src/system/clock.ts';
 import { PacketFilter } from '../../src/system/network/packet-filter.ts';
 import type { LongLived } from '../../src/system/process/long-lived.ts';
+import { isAlive } from '../system/support/alive.ts';
 import { requireKernel } from '../system/support/kernel.ts';
-import { isAlive, until, untilTime } from '../system/support/until.ts';
+import { until } from '../until.ts';
 import {
   arm,
   destroy,
@@ -63,8 +64,8 @@ describe('the guardian process', () => {
     const [pid] = await once(daemon.stdout, 'data');
     expect(isAlive(victim.mark.pid)).toBe(true);
     process.kill(-(daemon.pid ?? Number.NaN), 'SIGKILL');
-    await until('the victim is down', () => !isAlive(victim.mark.pid));
-    await until('the proof is heard', () => ear.heard.length > 0);
+    await until(() => !isAlive(victim.mark.pid), { what: 'the victim is down' });
+    await until(() => ear.heard.length > 0, { what: 'the proof is heard' });
     expect(ear.heard[0]).toEqual({
       kind: 'torn-down',
       clusterId: 'test-cluster',
@@ -72,7 +73,7 @@ describe('the guardian process', () => {
       epoch: 7,
       secret: 's3cret',
     });
-    await until('the guardian has ended', () => !isAlive(Number(pid)));
+    await until(() => !isAlive(Number(pid)), { what: 'the guardian has ended' });
   });
 
   it('when the deadline passes under a daemon that hangs, tears down and publishes', async () => {
@@ -80,10 +81,12 @@ describe('the guardian process', () => {
     const downByMs = monotonicClock.now() + 700;
     guardian.send(arm({ downByMs, teardown: [killing(victim)], publishTo: [ear.address] }));
     await guardian.armed(1);
-    await until('the victim is down', () => !isAlive(victim.mark.pid));
+    await until(() => !isAlive(victim.mark.pid), { what: 'the victim is down' });
     expect(monotonicClock.now()).toBeGreaterThanOrEqual(downByMs);
-    await until('the daemon is told', () => guardian.has({ kind: 'torn-down', epoch: 7 }));
-    await until('the proof is repeated', () => ear.heard.length > 2);
+    await until(() => guardian.has({ kind: 'torn-down', epoch: 7 }), {
+      what: 'the daemon is told',
+    });
+    await until(() => ear.heard.length > 2, { what: 'the proof is repeated' });
   });
 
   it('a deadline that was renewed in time passes without harm', async () => {
@@ -93,7 +96,7 @@ describe('the guardian process', () => {
     await guardian.armed(1);
     guardian.send(arm({ requestId: 2, teardown: [killing(victim)] }));
     await guardian.armed(2);
-    await untilTime(firstMs + 200);
+    await until(() => monotonicClock.now() > firstMs + 200);
     expect(isAlive(victim.mark.pid)).toBe(true);
     expect(guardian.has({ kind: 'torn-down' })).toBe(false);
   });
@@ -103,7 +106,7 @@ describe('the guardian process', () => {
     guardian.send(arm({ teardown: [killing(victim)], publishTo: [ear.address] }));
     await guardian.armed(1);
     guardian.send({ kind: 'disarm', requestId: 2, group: 'db', epoch: 7 });
-    await until('disarmed', () => guardian.has({ kind: 'disarmed', requestId: 2 }));
+    await until(() => guardian.has({ kind: 'disarmed', requestId: 2 }), { what: 'disarmed' });
     guardian.closePipe();
     expect(await guardian.ended).toEqual({ status: 0, signal: null });
     expect(isAlive(victim.mark.pid)).toBe(true);
@@ -130,7 +133,7 @@ describe('the guardian process', () => {
     await guardian.armed(1);
     for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP'] as const)
       process.kill(guardian.pid, signal);
-    await until('it says so', () => guardian.errors.includes('ignores SIGHUP'));
+    await until(() => guardian.errors.includes('ignores SIGHUP'), { what: 'it says so' });
     guardian.send(arm({ requestId: 2, teardown: [killing(victim)] }));
     await guardian.armed(2);
     expect(isAlive(victim.mark.pid)).toBe(true);
@@ -143,7 +146,7 @@ describe('the guardian process', () => {
     await guardian.armed(1);
     process.kill(guardian.pid, 'SIGSTOP');
     guardian.send(arm({ requestId: 2, teardown: [killing(victim)] }));
-    await untilTime(downByMs + 10);
+    await until(() => monotonicClock.now() > downByMs + 10);
     process.kill(guardian.pid, 'SIGCONT');
     await guardian.armed(2);
     expect(isAlive(victim.mark.pid)).toBe(true);
@@ -156,11 +159,11 @@ describe('the guardian process', () => {
     await guardian.armed(1);
     process.kill(guardian.pid, 'SIGSTOP');
     guardian.send(arm({ requestId: 2, downByMs: downByMs + 5, teardown: [killing(victim)] }));
-    await untilTime(downByMs + 10);
+    await until(() => monotonicClock.now() > downByMs + 10);
     expect(isAlive(victim.mark.pid)).toBe(true);
     process.kill(guardian.pid, 'SIGCONT');
-    await until('the victim is down', () => !isAlive(victim.mark.pid));
-    await until('refused', () => guardian.has({ kind: 'refused', requestId: 2 }));
+    await until(() => !isAlive(victim.mark.pid), { what: 'the victim is down' });
+    await until(() => guardian.has({ kind: 'refused', requestId: 2 }), { what: 'refused' });
     expect(guardian.has({ kind: 'armed', requestId: 2 })).toBe(false);
   });
 
@@ -193,7 +196,7 @@ describe('the guardian process', () => {
       await guardian.armed(requestId);
     }
     process.kill(guardian.pid, 'SIGSTOP');
-    await until('the address is silent', () => !isLive());
+    await until(() => !isLive(), { what: 'the address is silent' });
     // Early is safe, and a busy machine may correct by some milliseconds; at once would be wrong.
     expect(monotonicClock.now()).toBeGreaterThan(serveUntilMs - 1_000);
     process.kill(guardian.pid, 'SIGCONT');

@@ -8,7 +8,8 @@ import { afterEach, beforeEach, expect, it } from 'vitest';
 import { guardianArgv } from '../../src/guardian/argv.ts';
 import { type LeftOver, leftOverPath, writeLeftOver } from '../../src/guardian/left-over.ts';
 import type { LongLived } from '../../src/system/process/long-lived.ts';
-import { isAlive, until } from '../system/support/until.ts';
+import { isAlive } from '../system/support/alive.ts';
+import { until } from '../until.ts';
 import { arm, destroy, GuardianProcess, killing, startVictim } from './support/guardian-process.ts';
 
 const IMPOSSIBLE = { kind: 'delete-address', device: 'lo', address: 'nowhere' } as const;
@@ -51,7 +52,7 @@ it('is written before the acknowledgement, and gone with the disarming', async (
   await guardian.armed(1);
   expect(groups()).toEqual([{ group: 'db', epoch: 7, teardown: [killing(victim)] }]);
   guardian.send({ kind: 'disarm', requestId: 2, group: 'db', epoch: 7 });
-  await until('it is disarmed', () => guardian.has({ kind: 'disarmed', requestId: 2 }));
+  await until(() => guardian.has({ kind: 'disarmed', requestId: 2 }), { what: 'it is disarmed' });
   expect(groups()).toEqual([]);
 });
 
@@ -64,7 +65,7 @@ it('is taken down when the guardian was killed as well', async () => {
   const { status, words } = await undone();
   expect(words).toContain('left over of db epoch 7: kill-process-group');
   expect(status).toBe(0);
-  await until('the victim is down', () => !isAlive(victim.mark.pid));
+  await until(() => !isAlive(victim.mark.pid), { what: 'the victim is down' });
   expect(existsSync(path)).toBe(false);
 });
 
@@ -88,7 +89,7 @@ it('stays, and is said, while something cannot be undone', async () => {
   expect(status).toBe(70);
   expect(words).toContain('db: delete-address: HoldfastError');
   // The rest goes down all the same.
-  await until('the victim is down', () => !isAlive(victim.mark.pid));
+  await until(() => !isAlive(victim.mark.pid), { what: 'the victim is down' });
   expect(existsSync(path)).toBe(true);
 });
 
@@ -109,11 +110,11 @@ it('is kept only where the service manager gave a directory', () => {
 
 it('leaves a staying guardian alone; if that one is killed, the next guardian ends its groups', async () => {
   guardian.send(arm({ teardown: [killing(victim)] }));
-  await until('the list is written', () => existsSync(path));
+  await until(() => existsSync(path), { what: 'the list is written' });
   writeLeftOver(path, { ...JSON.parse(readFileSync(path, 'utf8')), isStaying: true });
   expect((await undone()).status).toBe(0);
   await guardian.destroy();
   expect(isAlive(victim.mark.pid)).toBe(true);
   guardian = await GuardianProcess.start({ environment: { RUNTIME_DIRECTORY: directory } });
-  await until('the application has ended', () => !isAlive(victim.mark.pid));
+  await until(() => !isAlive(victim.mark.pid), { what: 'the application has ended' });
 });

@@ -29,12 +29,12 @@ export class Words {
     this.#report = report;
   }
 
-  /** Why it lets go of its group, in its own words. @throws LabError NOT_REACHED */
+  /** Why it lets go of its group, in its own words. @throws if it does not say so in time. */
   async letsGo(): Promise<string> {
     return (await this.#first(ENDS, 'says why it lets go', 'saidAfterMs')).detail;
   }
 
-  /** @throws LabError NOT_REACHED */
+  /** @throws if it does not say so in time. */
   async isOver(): Promise<End> {
     const { event, detail } = await this.#first(OVER, 'says how it ended', 'overAfterMs');
     return { how: event.startsWith('group') ? 'down' : 'reset', why: detail };

@@ -4,6 +4,7 @@
  */
 
 import { beforeEach, describe, expect, it, vi } from 'vitest';
+import { until } from '../until.ts';
 import { Ledger } from './ledger.ts';
 import { LedgerServer } from './ledger-server.ts';
 import { LineConnection } from './line-connection.ts';
@@ -19,8 +20,6 @@ const record = (seq: number, client = 'c'): LedgerRecord => ({
   node: 'node1',
   epoch: 1,
 });
-const until = (condition: () => boolean): Promise<void> =>
-  vi.waitUntil(condition, { timeout: 10_000, interval: 5 }).then(() => {});
 
 /** What all stores of one test share. */
 let disk: LedgerRecord[];

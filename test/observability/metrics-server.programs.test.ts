@@ -10,7 +10,7 @@ import {
 } from '../../src/observability/metrics-server.ts';
 import { openApiDocument } from '../../src/operator/openapi.ts';
 import { freePorts } from '../mesh/support/free-ports.ts';
-import { until } from '../operator/unix-client.ts';
+import { until } from '../until.ts';
 import { silentLogger } from './silent-logger.ts';
 
 const HOST = '127.0.0.1';

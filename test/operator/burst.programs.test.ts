@@ -23,8 +23,9 @@ import { freePorts } from '../mesh/support/free-ports.ts';
 import { Libp2pCluster } from '../mesh/support/libp2p-cluster.ts';
 import { silentLogger } from '../observability/silent-logger.ts';
 import { StoryCluster } from '../simulation/story-cluster.ts';
+import { until } from '../until.ts';
 import { FakeDaemon } from './fake-daemon.ts';
-import { sendBytes, until } from './unix-client.ts';
+import { sendBytes } from './unix-client.ts';
 
 const HOST = '127.0.0.1';
 const CONNECTIONS = 8;

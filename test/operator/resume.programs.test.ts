@@ -6,9 +6,10 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { Answer } from '../../src/api/operator.ts';
 import { HISTORY_LIMIT, type HistoryEntry } from '../../src/cluster/state.ts';
 import { createOperatorServer, type OperatorServer } from '../../src/operator/server.ts';
+import { until } from '../until.ts';
 import { FakeDaemon } from './fake-daemon.ts';
 import { HISTORY } from './fake-history.ts';
-import { ask, until } from './unix-client.ts';
+import { ask } from './unix-client.ts';
 
 /** Answers its history when the test says so. */
 class SlowDaemon extends FakeDaemon {

@@ -12,8 +12,9 @@ import {
   type OperatorServerOptions,
 } from '../../src/operator/server.ts';
 import { resource } from '../resources/support/definitions.ts';
+import { until } from '../until.ts';
 import { FakeDaemon, INQUORATE, SHARED } from './fake-daemon.ts';
-import { ask, sendBytes, until } from './unix-client.ts';
+import { ask, sendBytes } from './unix-client.ts';
 
 let directory = '';
 let socketPath = '';

@@ -63,12 +63,3 @@ export async function sendBytes(socketPath: string, bytes: string | Buffer): Pro
   await once(socket, 'close');
   return text;
 }
-
-/** Resolves when `condition` holds; the bound is generous, since it is only there to end a failure. */
-export async function until(condition: () => boolean, limitMs = 15_000): Promise<void> {
-  const end = performance.now() + limitMs;
-  while (!condition()) {
-    if (performance.now() > end) throw new Error(`not within ${limitMs} ms: ${condition}`);
-    await new Promise((resolve) => setImmediate(resolve));
-  }
-}

@@ -8,8 +8,9 @@ import type { ActionContext, Outcome } from '../../src/resources/agent.ts';
 import { ApplicationAgent } from '../../src/resources/agents/application.ts';
 import { monotonicClock as clock } from '../../src/system/clock.ts';
 import { killGroup } from '../../src/system/process/process.ts';
+import { isAlive } from '../system/support/alive.ts';
 import { requireKernel } from '../system/support/kernel.ts';
-import { isAlive, until } from '../system/support/until.ts';
+import { until } from '../until.ts';
 import { contextOf, resource } from './support/definitions.ts';
 
 const calm = new AbortController().signal;
@@ -54,7 +55,7 @@ describe('an application with a recovery step', () => {
       command: ['sh', '-c', `${tells('start')[2]}; exec sleep 600`],
     });
     expect(await agent.start(definition, told({}))).toMatchObject({ status: 0 });
-    await until('it has told', () => read('story').length === 2);
+    await until(() => read('story').length === 2, { what: 'it has told' });
     expect(read('story')).toEqual([
       'recover failover no 7 from node2',
       'start failover no 7 from node2',
@@ -92,26 +93,26 @@ describe('an application with a recovery step', () => {
     };
     const outcome = await agent.start(definition, told({}));
     expect(outcome).toMatchObject({ status: 1, code: 'START_TIMED_OUT' });
-    await until('it is gone', () => !isAlive(Number(read('pid')[0])));
+    await until(() => !isAlive(Number(read('pid')[0])), { what: 'it is gone' });
   });
 
   it('is told of a restart when it ended here, and whether it ended in order', async () => {
     const definition = app({ command: ['sh', '-c', `${tells('start')[2]}; exec sleep 600`] });
     const heard: Outcome[] = [];
     await agent.start(definition, told({ reason: 'boot', previousOwner: null, clean: true }));
-    await until('it has told', () => existsSync(path('story')));
+    await until(() => existsSync(path('story')), { what: 'it has told' });
     agent.watch(definition, told({}), (outcome) => heard.push(outcome));
     for (const item of agent.teardown(definition, told({}))) {
       if (item.kind === 'kill-process-group') {
         await killGroup(item, { clock, timeoutMs: 5_000, signal: calm });
       }
     }
-    await until('its end is told', () => heard.length > 0);
+    await until(() => heard.length > 0, { what: 'its end is told' });
     await agent.start(definition, told({ reason: 'boot' }));
-    await until('it has told again', () => read('story').length === 2);
+    await until(() => read('story').length === 2, { what: 'it has told again' });
     await agent.stop(definition, told({}));
     await agent.start(definition, told({ reason: 'boot' }));
-    await until('and again', () => read('story').length === 3);
+    await until(() => read('story').length === 3, { what: 'and again' });
     expect(read('story')).toEqual([
       'start boot yes 7 from ',
       'start restart no 7 from node2',
@@ -134,7 +135,7 @@ describe('an application with commands of its own', () => {
     const heard: Outcome[] = [];
     agent.watch(definition, told({}), (outcome) => heard.push(outcome));
     process.kill(Number(read('pid')[0]), 'SIGKILL');
-    await until('its end is told', () => heard.length > 0);
+    await until(() => heard.length > 0, { what: 'its end is told' });
     expect(heard).toMatchObject([{ status: 7, code: 'APPLICATION_EXITED' }]);
     expect(await agent.monitor(definition, told({}))).toMatchObject({ status: 7 });
   });
@@ -178,7 +179,7 @@ describe('an application with commands of its own', () => {
       'trap "echo fast >> story; exit 0" INT; trap "" TERM; touch up; while :; do sleep 0.01; done';
     const definition = app({ command: ['sh', '-c', script], 'stop-signal': 'SIGINT' });
     await agent.start(definition, told({}));
-    await until('it listens', () => existsSync(path('up')));
+    await until(() => existsSync(path('up')), { what: 'it listens' });
     expect(await agent.stop(definition, told({}))).toMatchObject({ status: 0, detail: '' });
     expect(read('story')).toEqual(['fast']);
   });
@@ -186,7 +187,9 @@ describe('an application with commands of its own', () => {
   it('runs in the name of its user, and an unknown one is refused', async () => {
     const definition = app({ command: ['sh', '-c', 'id -un >&2; exec sleep 600'], user: 'nobody' });
     await agent.start(definition, told({}));
-    await until('it has told', () => read(`db/${definition.name}.log`).includes('nobody'));
+    await until(() => read(`db/${definition.name}.log`).includes('nobody'), {
+      what: 'it has told',
+    });
     const unknown = app({ command: ['true'], user: 'nobody-at-all' });
     expect(await agent.validateAll(unknown, told({}))).toMatchObject({ code: 'USER_UNKNOWN' });
   });
@@ -231,7 +234,7 @@ describe.each(['command', 'start'])('a `%s` that forks', (key) => {
     const definition = forking({});
     expect(await agent.start(definition, told({}))).toMatchObject({ status: 0 });
     const end = endOf(definition);
-    await until('it has forked', () => existsSync(path('pid')) && read('pid')[0] !== '');
+    await until(() => existsSync(path('pid')) && read('pid')[0] !== '', { what: 'it has forked' });
     kill('pid');
     expect(await agent.monitor(definition, told({}))).toMatchObject({ status: 0 });
     kill('worker');

@@ -11,8 +11,9 @@ import { monotonicClock as clock } from '../../src/system/clock.ts';
 import { PacketFilter } from '../../src/system/network/packet-filter.ts';
 import { undo } from '../../src/system/undo.ts';
 import { type AgentLab, RESOURCE_AGENT_CONTRACT, reset } from '../contract/resource-agent.ts';
+import { isAlive } from '../system/support/alive.ts';
 import { requireKernel } from '../system/support/kernel.ts';
-import { isAlive, until } from '../system/support/until.ts';
+import { until } from '../until.ts';
 import { contextOf, resource } from './support/definitions.ts';
 
 const calm = new AbortController().signal;
@@ -142,7 +143,7 @@ describe.each([
       .find((candidate) => candidate.kind === 'kill-process-group');
     const { pid } = assertDefined(item, 'a process to be killed');
     process.kill(pid, 'SIGKILL');
-    await until('the end is told', () => heard.length > 0);
+    await until(() => heard.length > 0, { what: 'the end is told' });
     expect(heard).toMatchObject([{ status: 7, code: 'APPLICATION_EXITED' }]);
   });
 
@@ -159,7 +160,7 @@ describe.each([
     const script = 'trap "" TERM; sleep 600 & echo $! $$; while :; do wait; done';
     const definition = make({ command: ['sh', '-c', script] }, 1_000);
     await agent.start(definition, context);
-    await until('it has told its processes', () => /\d+ \d+\n/.test(log()));
+    await until(() => /\d+ \d+\n/.test(log()), { what: 'it has told its processes' });
     const pids = log().trim().split(' ').map(Number);
     const outcome = await agent.stop(definition, context);
     expect(outcome).toMatchObject({ status: 0, byForce: true });
@@ -171,7 +172,9 @@ describe.each([
     const early = (program = waiter) =>
       make({ command: ['sh', '-c', program], prestart: true }, 5_000);
     const toldAll = (...words: readonly string[]) =>
-      until(`it has said ${words}`, () => log() === words.map((word) => `${word}\n`).join(''));
+      until(() => log() === words.map((word) => `${word}\n`).join(''), {
+        what: `it has said ${words}`,
+      });
 
     it('runs from the preparation on, and begins when it is started', async () => {
       const definition = early();
@@ -214,10 +217,13 @@ describe.each([
       const flag = join(directory, 'second');
       const definition = early(`[ -e ${flag} ] || { touch ${flag}; exit 1; }; ${waiter}`);
       await agent.prepare(definition, context);
-      await until('the first has ended', async () => {
-        const { status } = await agent.monitor(definition, context);
-        return status === 7;
-      });
+      await until(
+        async () => {
+          const { status } = await agent.monitor(definition, context);
+          return status === 7;
+        },
+        { what: 'the first has ended' },
+      );
       expect(await agent.start(definition, context)).toMatchObject({ status: 0 });
       await toldAll('loaded', 'start');
       rmSync(flag);
@@ -236,19 +242,22 @@ describe.each([
   it('suspended, it does nothing at all until it is resumed', async () => {
     const definition = make({ command: ['sh', '-c', 'while :; do echo tick; sleep 0.01; done'] });
     await agent.start(definition, context);
-    await until('it ticks', () => log().length > 0);
+    await until(() => log().length > 0, { what: 'it ticks' });
     await agent.suspend(definition, context);
     // One tick may have been on its way when the stop arrived.
-    await until('the last tick is written', async () => {
-      const before = log().length;
-      await clock.after(200, calm);
-      return log().length === before;
-    });
+    await until(
+      async () => {
+        const before = log().length;
+        await clock.after(200, calm);
+        return log().length === before;
+      },
+      { what: 'the last tick is written' },
+    );
     const still = log().length;
     expect(await agent.monitor(definition, context)).toMatchObject({ status: 0 });
     expect(log().length).toBe(still);
     await agent.resume(definition, context);
-    await until('it ticks again', () => log().length > still);
+    await until(() => log().length > still, { what: 'it ticks again' });
   });
 
   it('whose program does not exist is a clear refusal', async () => {
@@ -265,7 +274,7 @@ it('an application in a control group cannot hide a child in a session of its ow
   rmSync(logPath(), { force: true });
   onTestFinished(async () => void (await agent.kill(definition, context)));
   await agent.start(definition, context);
-  await until('it has told the child', () => /\d+\n/.test(log()));
+  await until(() => /\d+\n/.test(log()), { what: 'it has told the child' });
   const child = Number(log());
   await agent.kill(definition, context);
   expect(isAlive(child)).toBe(false);

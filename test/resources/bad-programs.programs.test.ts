@@ -11,8 +11,9 @@ import type { Parameter } from '../../src/cluster/definition.ts';
 import { ApplicationAgent } from '../../src/resources/agents/application.ts';
 import { monotonicClock as clock } from '../../src/system/clock.ts';
 import { boundLog } from '../../src/system/process/program-log.ts';
+import { isAlive } from '../system/support/alive.ts';
 import { requireKernel } from '../system/support/kernel.ts';
-import { isAlive, until } from '../system/support/until.ts';
+import { until } from '../until.ts';
 import { contextOf, resource } from './support/definitions.ts';
 import { reportsOf } from './support/namespaced.ts';
 
@@ -68,7 +69,7 @@ describe('a monitor', () => {
     await agent.start(definition, context);
     expect(await agent.monitor(definition, context)).toMatchObject({ status: 0 });
     const pid = Number(readFileSync(join(directory, 'child'), 'utf8'));
-    await until('the child has ended', () => !isAlive(pid));
+    await until(() => !isAlive(pid), { what: 'the child has ended' });
   });
 });
 
@@ -114,12 +115,12 @@ describe('a program', () => {
   it('that has filled its log begins a new one, and goes on writing', async () => {
     const definition = app({ command: ['sh', '-c', 'while sleep 0.02; do echo on; done'] });
     await agent.start(definition, context);
-    await until('it writes', () => statSync(log).size > 0);
+    await until(() => statSync(log).size > 0, { what: 'it writes' });
     truncateSync(log, TOO_LONG_BYTES);
     expect(await agent.monitor(definition, context)).toMatchObject({ status: 0 });
-    await until('it is short again', () => statSync(log).size < TOO_LONG_BYTES);
+    await until(() => statSync(log).size < TOO_LONG_BYTES, { what: 'it is short again' });
     expect(statSync(`${log}.1`).size).toBeGreaterThanOrEqual(TOO_LONG_BYTES);
-    await until('it writes on', () => readFileSync(log, 'utf8').startsWith('on'));
+    await until(() => readFileSync(log, 'utf8').startsWith('on'), { what: 'it writes on' });
   });
 
   it('without a log has none to shorten', async () => {

@@ -11,7 +11,7 @@ import { askSegment } from '../../src/system/network/segment-client.ts';
 import { undo } from '../../src/system/undo.ts';
 import { type AgentLab, RESOURCE_AGENT_CONTRACT, reset } from '../contract/resource-agent.ts';
 import { Segment } from '../demo/segment.ts';
-import { until } from '../system/support/until.ts';
+import { until } from '../until.ts';
 import { contextOf, resource } from './support/definitions.ts';
 
 const calm = new AbortController().signal;
@@ -102,7 +102,7 @@ describe('an address on the emulated segment', () => {
     client.on('error', () => {});
     await once(client, 'data');
     await agent.start(second, contextOf({ node: 'node2' }));
-    await until('the old connection is cut', () => client.destroyed);
+    await until(() => client.destroyed, { what: 'the old connection is cut' });
     expect(await greeting()).toBe('two');
     expect(await agent.monitor(first, contextOf({ node: 'node1' }))).toMatchObject({ status: 7 });
     expect(await agent.monitor(second, contextOf({ node: 'node2' }))).toMatchObject({ status: 0 });

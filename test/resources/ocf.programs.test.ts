@@ -24,8 +24,9 @@ import { undo } from '../../src/system/undo.ts';
 import { RESOURCE_AGENT_CONTRACT, reset } from '../contract/resource-agent.ts';
 import { OCF_AGENTS } from '../sandbox/needs.ts';
 import { provide } from '../sandbox/packages.ts';
+import { isAlive } from '../system/support/alive.ts';
 import { requireKernel } from '../system/support/kernel.ts';
-import { isAlive, until } from '../system/support/until.ts';
+import { until } from '../until.ts';
 import { contextOf, resource } from './support/definitions.ts';
 
 const calm = new AbortController().signal;
@@ -229,7 +230,7 @@ describe('an OCF agent', () => {
     ).toMatch(/do_freezer_trap|\) [SD] /);
     expect(await agent.monitor(definition, context)).toMatchObject({ status: 0 });
     await agent.kill(definition, context);
-    await until('it is gone', () => !isAlive(pid));
+    await until(() => !isAlive(pid), { what: 'it is gone' });
   });
 });
 

@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { ownWords } from '../../src/resources/agents/own-words.ts';
-import { until } from '../system/support/until.ts';
+import { until } from '../until.ts';
 import { slowProgram } from './support/slow-program.ts';
 
 const READY = ['command', 'test', '-e', 'ready'];
@@ -24,7 +24,7 @@ it.each([
 ])('the words of %s are progress once', async (_name, parameters) => {
   const { directory, heard, act } = slowProgram({ command: ['sleep', '600'], ...parameters });
   const starting = act('start');
-  await until('it has spoken', () => heard.length > 0);
+  await until(() => heard.length > 0, { what: 'it has spoken' });
   writeFileSync(`${directory}/ready`, '');
   expect(await starting).toMatchObject({ status: 0 });
   expect(heard).toEqual(['62 %']);
@@ -38,7 +38,7 @@ it('a value of the environment is hidden in the progress, and does not hide the 
     command: sh('echo "[Note] InnoDB: 62 %"; exec sleep 600'),
   });
   const starting = act('start');
-  await until('it has spoken', () => heard.length > 0);
+  await until(() => heard.length > 0, { what: 'it has spoken' });
   writeFileSync(`${directory}/ready`, '');
   expect(await starting).toMatchObject({ status: 0 });
   expect(heard).toEqual(['(hidden): 62 %']);

@@ -13,7 +13,7 @@ import { objectPathOf, watchUnit } from '../../src/system/host/unit-events.ts';
 import { type LongLived, startLongLived } from '../../src/system/process/long-lived.ts';
 import { SYSTEMD } from '../sandbox/needs.ts';
 import { provide } from '../sandbox/packages.ts';
-import { until } from '../system/support/until.ts';
+import { until } from '../until.ts';
 import { contextOf, resource } from './support/definitions.ts';
 import { must, works } from './support/shell.ts';
 
@@ -32,7 +32,7 @@ beforeAll(async () => {
     argv: ['dbus-daemon', '--session', '--nofork', `--address=${address}`],
     output: { kind: 'file', path: join(directory, 'bus.log') },
   });
-  await until('the bus answers', () => works(...busctl, 'list'));
+  await until(() => works(...busctl, 'list'), { what: 'the bus answers' });
 });
 
 afterAll(() => {
@@ -66,23 +66,28 @@ describe('a unit of systemd, by D-Bus', () => {
     state('active');
     agent.watch(definition, contextOf({ signal: watching.signal }), (one) => heard.push(one));
     // The ear needs a moment; until then signals go by.
-    await until('it listens, and asks', () => {
-      signal(UNIT);
-      return existsSync(asked);
-    });
+    await until(
+      () => {
+        signal(UNIT);
+        return existsSync(asked);
+      },
+      { what: 'it listens, and asks' },
+    );
     expect(heard).toEqual([]);
     state('failed');
     signal('other.service');
     expect(heard).toEqual([]);
     signal(UNIT);
-    await until('it is told', () => heard.length > 0);
+    await until(() => heard.length > 0, { what: 'it is told' });
     expect(heard[0]).toMatchObject({ status: 7, code: 'UNIT_FAILED' });
     watching.abort();
     const ears = () =>
       must(...busctl, 'list', '--unique', '--no-legend')
         .trim()
         .split('\n');
-    await until('nobody listens any more', () => ears().every((line) => !/monitor/.test(line)));
+    await until(() => ears().every((line) => !/monitor/.test(line)), {
+      what: 'nobody listens any more',
+    });
   });
 
   it('is found by the path that systemd gives it', () => {

@@ -7,7 +7,7 @@ import {
   liveAddressesIn,
 } from '../../src/system/network/filter-listing.ts';
 import { SharedQuery } from '../../src/system/shared-query.ts';
-import { until } from './support/until.ts';
+import { until } from '../until.ts';
 
 describe('a shared query', () => {
   it('gives late callers one new answer, not the one that is under way', async () => {
@@ -18,11 +18,11 @@ describe('a shared query', () => {
       return read.promise;
     });
     const first = query.ask();
-    await until('the first query runs', () => reads.length === 1);
+    await until(() => reads.length === 1, { what: 'the first query runs' });
     const late = Array.from({ length: 1_000 }, () => query.ask());
     reads[0]?.reject(new Error('refused'));
     await expect(first).rejects.toThrow('refused');
-    await until('the second query runs', () => reads.length > 1);
+    await until(() => reads.length > 1, { what: 'the second query runs' });
     reads[1]?.resolve('new');
     expect(new Set(await Promise.all(late))).toEqual(new Set(['new']));
     expect(reads).toHaveLength(2);

@@ -9,7 +9,7 @@ import type { Ending } from '../../../src/system/process/launch.ts';
 import { type LongLived, startLongLived } from '../../../src/system/process/long-lived.ts';
 import { killGroup } from '../../../src/system/process/process.ts';
 import type { Teardown } from '../../../src/system/teardown.ts';
-import { until } from '../../system/support/until.ts';
+import { until } from '../../until.ts';
 
 export type GuardianOptions = {
   readonly ownNetwork?: boolean;
@@ -43,7 +43,7 @@ export class GuardianProcess {
     });
     const guardian = new GuardianProcess(process);
     void guardian.#listen();
-    await until('the guardian is ready', () => guardian.has({ kind: 'ready' }));
+    await until(() => guardian.has({ kind: 'ready' }), { what: 'the guardian is ready' });
     return guardian;
   }
 
@@ -67,7 +67,9 @@ export class GuardianProcess {
   }
 
   async armed(requestId: number): Promise<void> {
-    await until(`request ${requestId} is armed`, () => this.has({ kind: 'armed', requestId }));
+    await until(() => this.has({ kind: 'armed', requestId }), {
+      what: `request ${requestId} is armed`,
+    });
   }
 
   async destroy(): Promise<void> {

@@ -1,5 +1,6 @@
 /** The public face of the kernel laboratory. */
 
+export { until } from '../../until.ts';
 export type { Answer } from '../lab.ts';
 export type { ClientProcess } from './client.ts';
 export type { Guest } from './guest.ts';
@@ -15,4 +16,3 @@ export {
   networks,
   tapOf,
 } from './network.ts';
-export { until } from './until.ts';

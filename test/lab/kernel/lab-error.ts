@@ -11,7 +11,6 @@ export type LabErrorCode =
   | 'GUEST_NOT_BOOTED'
   | 'GUEST_OFF'
   | 'GUEST_COMMAND_FAILED'
-  | 'NOT_REACHED'
   | 'EXPECTATION_FAILED'
   | 'USAGE';
 

@@ -25,10 +25,10 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
+import { until } from '../../until.ts';
 import { CommandAgent } from '../kernel/command-agent.ts';
 import { LabError } from '../kernel/lab-error.ts';
 import { SerialLine } from '../kernel/serial-line.ts';
-import { until } from '../kernel/until.ts';
 import type { Answer, Machine } from '../lab.ts';
 import type { Cables } from './cables.ts';
 

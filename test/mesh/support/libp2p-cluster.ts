@@ -2,6 +2,7 @@
  * A test cluster over libp2p on the loopback. Each interconnect is a network of its own (127.0.1.x,
  * 127.0.2.x). With gates, each pair of nodes meets through a proxy that a test can cut.
  */
+
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -11,6 +12,7 @@ import type { Interconnect, NodeId } from '../../../src/lib/ids.ts';
 import { type Identity, loadOrCreateIdentity } from '../../../src/mesh/identity.ts';
 import { Libp2pMesh, type Libp2pMeshOptions } from '../../../src/mesh/libp2p/libp2p-mesh.ts';
 import { monotonicClock } from '../../../src/system/clock.ts';
+import { until } from '../../until.ts';
 import {
   type Adapter,
   INTERCONNECTS,
@@ -24,8 +26,6 @@ import { freePorts } from './free-ports.ts';
 import { TcpGate } from './tcp-gate.ts';
 
 /** Generous: the machine may be busy with something else. */
-const BOUND_MS = 20_000;
-const POLL_MS = 5;
 const SETTLE_MS = 300;
 
 export const libp2pAdapter: Adapter = { name: 'libp2p', create: () => Libp2pCluster.create(false) };
@@ -124,11 +124,7 @@ export class Libp2pCluster implements TestCluster {
   }
 
   async until(predicate: () => boolean, what: string): Promise<void> {
-    const limitMs = monotonicClock.now() + BOUND_MS;
-    while (!predicate()) {
-      if (monotonicClock.now() > limitMs) throw new Error(`not within ${BOUND_MS} ms: ${what}`);
-      await pause(POLL_MS);
-    }
+    await until(predicate, { what });
   }
 
   settle(): Promise<void> {

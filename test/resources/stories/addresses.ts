@@ -8,7 +8,7 @@ import { probeDuplicate } from '../../../src/system/network/announce.ts';
 import { addAddress, addressState, deleteLink, link } from '../../../src/system/network/network.ts';
 import { nftablesCommand, nftablesLibrary } from '../../../src/system/network/nftables.ts';
 import { PacketFilter } from '../../../src/system/network/packet-filter.ts';
-import { until } from '../../system/support/until.ts';
+import { until } from '../../until.ts';
 import { contextOf, resource } from '../support/definitions.ts';
 import { type NetworkStage, PUBLIC } from '../support/network-stage.ts';
 import { must } from '../support/shell.ts';
@@ -59,10 +59,9 @@ function lifeOf(stage: NetworkStage, address: string): readonly Story[] {
         await floatingIp.kill(definition, context);
         stage.mislead(address);
         await started();
-        await until(
-          'the neighbour knows',
-          async () => stage.macOf(address) === (await link(PUBLIC)).mac,
-        );
+        await until(async () => stage.macOf(address) === (await link(PUBLIC)).mac, {
+          what: 'the neighbour knows',
+        });
         await floatingIp.stop(definition, context);
       },
     },
@@ -71,7 +70,7 @@ function lifeOf(stage: NetworkStage, address: string): readonly Story[] {
       run: async () => {
         await started();
         await filter.open([address], clock.now() + 700);
-        await until('silence', async () => !(await filter.isLive(address)));
+        await until(async () => !(await filter.isLive(address)), { what: 'silence' });
         equal(await addressState(PUBLIC, address), 'usable', 'the address itself is still there');
         equal(stage.answers(address), false);
         stage.mislead(address);
@@ -84,9 +83,9 @@ function lifeOf(stage: NetworkStage, address: string): readonly Story[] {
       name: `${address} answers under a common lease, and not blocked, replaced or after its end`,
       run: async () => {
         const open = (addresses: ReadonlySet<string>, forMs = 60_000, changed: string[] = []) =>
-          until('the gate is open', () =>
-            filter.openCommon(addresses, clock.now() + forMs, changed),
-          );
+          until(() => filter.openCommon(addresses, clock.now() + forMs, changed), {
+            what: 'the gate is open',
+          });
         const seen = async () => [stage.answers(address), await filter.isLive(address)];
         await started();
         await filter.block([address]);
@@ -107,7 +106,7 @@ function lifeOf(stage: NetworkStage, address: string): readonly Story[] {
         const second = new Set([address]);
         await open(second);
         await open(second, 2_000);
-        await until('silence', async () => !(await filter.isLive(address)));
+        await until(async () => !(await filter.isLive(address)), { what: 'silence' });
         equal(stage.answers(address), false, 'after the end');
         stage.outside('ip', 'neigh', 'flush', 'all');
         await open(second);
@@ -193,18 +192,19 @@ function virtualMacStories(stage: NetworkStage): readonly Story[] {
         const watching = { ...context, signal: interest.signal };
         floatingIp.watch(plain, watching, (outcome) => heard.push(outcome.code));
         stage.unplug();
-        await until('the loss is told', () => heard.includes('LINK_DOWN'));
+        await until(() => heard.includes('LINK_DOWN'), { what: 'the loss is told' });
         equal((await floatingIp.monitor(plain, context)).code, 'LINK_DOWN');
         equal((await virtualMac.fitness(MAC, context)).code, 'LINK_DOWN');
         // A device above another one hears of it a moment later.
         const monitored = async () => (await virtualMac.monitor(MAC, context)).code;
-        await until('the virtual MAC knows', async () => (await monitored()) === 'LINK_DOWN');
+        await until(async () => (await monitored()) === 'LINK_DOWN', {
+          what: 'the virtual MAC knows',
+        });
         stage.plug('192.0.2.31');
-        await until('the return is told', () => heard.at(-1) === null);
-        await until(
-          'and announced',
-          async () => stage.macOf('192.0.2.31') === (await link(PUBLIC)).mac,
-        );
+        await until(() => heard.at(-1) === null, { what: 'the return is told' });
+        await until(async () => stage.macOf('192.0.2.31') === (await link(PUBLIC)).mac, {
+          what: 'and announced',
+        });
         interest.abort();
         await floatingIp.stop(plain, context);
         await virtualMac.stop(MAC, context);
@@ -236,9 +236,9 @@ function watchfulStories(stage: NetworkStage): readonly Story[] {
         match(shown(address), /valid_lft (5\d|60)sec/);
         await floatingIp.suspend(definition, context);
         const isAbsent = async () => (await addressState(PUBLIC, address)) === 'absent';
-        await until('the agent has removed it', isAbsent);
+        await until(isAbsent, { what: 'the agent has removed it' });
         await addAddress(PUBLIC, address, 1);
-        await until('the kernel has removed it', isAbsent);
+        await until(isAbsent, { what: 'the kernel has removed it' });
         await lease(address);
         equal((await floatingIp.resume(definition, context)).status, 0);
         match(shown(address), /valid_lft (5\d|60)sec/);
@@ -278,10 +278,12 @@ function watchfulStories(stage: NetworkStage): readonly Story[] {
         const nodad = address.includes(':') ? ['nodad'] : [];
         stage.outside('ip', 'addr', 'add', address, 'dev', 'wire0', ...nodad);
         const code = async () => (await watchful.monitor(definition, context)).code;
-        await until('the other is found', async () => (await code()) === 'ADDRESS_DUPLICATE');
+        await until(async () => (await code()) === 'ADDRESS_DUPLICATE', {
+          what: 'the other is found',
+        });
         equal((await watchful.monitor(definition, context)).status, 190);
         stage.outside('ip', 'addr', 'del', address, 'dev', 'wire0');
-        await until('it is alone again', async () => (await code()) === null);
+        await until(async () => (await code()) === null, { what: 'it is alone again' });
         interest.abort();
         await watchful.stop(definition, context);
       },
@@ -312,11 +314,15 @@ function filterStories(stage: NetworkStage): readonly Story[] {
         const addresses = new Set(['192.0.2.40']);
         await lease('192.0.2.40');
         await floatingIp.start(definition, context);
-        await until('it is open', () => filter.openCommon(addresses, clock.now() + 60_000));
+        await until(() => filter.openCommon(addresses, clock.now() + 60_000), {
+          what: 'it is open',
+        });
         must('nft', 'flush', 'ruleset');
         await filter.guard(['192.0.2.43']);
-        await until('it is open', () => filter.openCommon(addresses, clock.now() + 2_000));
-        await until('silence', async () => !(await filter.isLive('192.0.2.40')));
+        await until(() => filter.openCommon(addresses, clock.now() + 2_000), {
+          what: 'it is open',
+        });
+        await until(async () => !(await filter.isLive('192.0.2.40')), { what: 'silence' });
         equal(stage.answers('192.0.2.40'), false);
         await floatingIp.stop(definition, context);
       },
@@ -336,10 +342,10 @@ function filterStories(stage: NetworkStage): readonly Story[] {
           clock,
           nftables: { name: 'library', apply },
         });
-        await until('one is open', () => own.open(['192.0.2.52'], clock.now() + 60_000));
-        await until('both are', () =>
-          own.openCommon(new Set(['192.0.2.53']), clock.now() + 60_000),
-        );
+        await until(() => own.open(['192.0.2.52'], clock.now() + 60_000), { what: 'one is open' });
+        await until(() => own.openCommon(new Set(['192.0.2.53']), clock.now() + 60_000), {
+          what: 'both are',
+        });
         deepEqual([await own.isLive('192.0.2.52'), await own.isLive('192.0.2.53')], [true, true]);
         equal(failures, 0);
         await own.remove();
@@ -382,13 +388,13 @@ function filterStories(stage: NetworkStage): readonly Story[] {
         const addresses = ['192.0.2.50', '2001:db8::50/64'];
         await own.guard(addresses);
         // A command that takes longer than the one before it is taken back: asked again, it opens.
-        await until('they are open', () => own.open(addresses, clock.now() + 60_000));
+        await until(() => own.open(addresses, clock.now() + 60_000), { what: 'they are open' });
         for (const address of addresses) equal(await own.isLive(address), true);
         await own.block(['192.0.2.50']);
         equal(await own.isLive('192.0.2.50'), false);
         equal(await own.isLive('2001:db8::50'), true, 'one of them only');
         await own.open(['192.0.2.50'], clock.now() + 2_000);
-        await until('it runs out', async () => !(await own.isLive('192.0.2.50')));
+        await until(async () => !(await own.isLive('192.0.2.50')), { what: 'it runs out' });
         await own.forget(addresses);
         await own.remove();
         equal(must('nft', 'list', 'tables').includes(own.table), false);
@@ -414,7 +420,7 @@ function filterStories(stage: NetworkStage): readonly Story[] {
         });
         const untilMs = clock.now() + 900;
         await own.open(['192.0.2.51'], untilMs);
-        await until('silence', async () => !(await own.isLive('192.0.2.51')));
+        await until(async () => !(await own.isLive('192.0.2.51')), { what: 'silence' });
         ok(clock.now() < untilMs + 300, 'it lived for the time that was lost');
         await own.remove();
       },

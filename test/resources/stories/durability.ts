@@ -19,7 +19,8 @@ import { FilesystemHolders } from '../../../src/system/disk/filesystem-holders.t
 import { mountAt } from '../../../src/system/mounts.ts';
 import { startLongLived } from '../../../src/system/process/long-lived.ts';
 import { destroy } from '../../guardian/support/guardian-process.ts';
-import { isAlive, until } from '../../system/support/until.ts';
+import { isAlive } from '../../system/support/alive.ts';
+import { until } from '../../until.ts';
 import { contextOf, filesystemOn } from '../support/definitions.ts';
 import type { DiskStage } from '../support/disk-stage.ts';
 import { must, works } from '../support/shell.ts';
@@ -206,7 +207,7 @@ export function injuryStories(disks: DiskStage): readonly Story[] {
         equal(named.includes(stranger.mark.pid), false);
         const outcome = await filesystem.stop(definition, context);
         equal(outcome.code, 'UNMOUNT_FAILED', 'the other mount keeps it busy, and is not ours');
-        await until('the user is gone', () => !isAlive(user.mark.pid));
+        await until(() => !isAlive(user.mark.pid), { what: 'the user is gone' });
         equal(isAlive(stranger.mark.pid), true);
         await destroy(stranger);
         disks.destroy();

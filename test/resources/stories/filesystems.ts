@@ -10,7 +10,8 @@ import { mountAt } from '../../../src/system/mounts.ts';
 import { startLongLived } from '../../../src/system/process/long-lived.ts';
 import { trackFork } from '../../../src/system/process/pending-forks.ts';
 import { destroy } from '../../guardian/support/guardian-process.ts';
-import { isAlive, until } from '../../system/support/until.ts';
+import { isAlive } from '../../system/support/alive.ts';
+import { until } from '../../until.ts';
 import { contextOf, deviceOf, filesystemOn } from '../support/definitions.ts';
 import type { DiskStage } from '../support/disk-stage.ts';
 import { must, works } from '../support/shell.ts';
@@ -211,7 +212,9 @@ export function filesystemStories(disks: DiskStage): readonly Story[] {
         equal((await filesystem.start(definition, context)).status, 0);
         equal((await monitor()).status, 0);
         writeFileSync(`/sys/fs/ext4/${basename(device)}/trigger_fs_error`, 'story');
-        await until('it fails', async () => (await monitor()).code === 'FILESYSTEM_READ_ONLY');
+        await until(async () => (await monitor()).code === 'FILESYSTEM_READ_ONLY', {
+          what: 'it fails',
+        });
         await filesystem.stop(definition, context);
 
         equal((await filesystem.start(definition, context)).status, 0);
@@ -237,7 +240,9 @@ export function filesystemStories(disks: DiskStage): readonly Story[] {
         equal((await filesystem.start(definition, context)).status, 0);
         const kernel = `/sys/fs/ext4/${basename(device)}`;
         writeFileSync(`${kernel}/trigger_fs_error`, 'story');
-        await until('it counts', () => Number(readFileSync(`${kernel}/errors_count`, 'utf8')) > 0);
+        await until(() => Number(readFileSync(`${kernel}/errors_count`, 'utf8')) > 0, {
+          what: 'it counts',
+        });
         must('fsfreeze', '--freeze', directory);
         try {
           deepEqual([await code(), await code()], Array(2).fill('FILESYSTEM_HAS_ERRORS'));
@@ -255,9 +260,12 @@ export function filesystemStories(disks: DiskStage): readonly Story[] {
         equal((await filesystem.start(definition, context)).status, 0);
         const directory = String(definition.parameters['directory']);
         must('xfs_io', '-x', '-c', 'shutdown', directory);
-        await until('the monitor notices', async () => {
-          return (await filesystem.monitor(definition, context)).status !== 0;
-        });
+        await until(
+          async () => {
+            return (await filesystem.monitor(definition, context)).status !== 0;
+          },
+          { what: 'the monitor notices' },
+        );
         notEqual((await filesystem.monitor(definition, context)).status, 0);
         equal((await filesystem.stop(definition, context)).code, 'WRITES_LOST');
         equal(mountAt(directory), null);

@@ -8,7 +8,7 @@ import { equal, match, notEqual, ok, throws } from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { mountAt } from '../../../src/system/mounts.ts';
-import { until } from '../../system/support/until.ts';
+import { until } from '../../until.ts';
 import { contextOf, filesystemOn } from '../support/definitions.ts';
 import type { DiskStage } from '../support/disk-stage.ts';
 import { must, works } from '../support/shell.ts';
@@ -55,7 +55,7 @@ class FlakyDisk {
 
   /** Whoever has read the journal ahead lets go of it in a turn of this process' own loop. */
   async remove(): Promise<void> {
-    await until(`${NAME} is gone`, () => works('dmsetup', 'remove', NAME));
+    await until(() => works('dmsetup', 'remove', NAME), { what: `${NAME} is gone` });
   }
 
   #load(table: string): void {

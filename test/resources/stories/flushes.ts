@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import type { ResourceDefinition } from '../../../src/cluster/definition.ts';
 import { RouteAgent } from '../../../src/resources/agents/route.ts';
-import { until } from '../../system/support/until.ts';
+import { until } from '../../until.ts';
 import { contextOf, resource } from '../support/definitions.ts';
 import { type NetworkStage, PUBLIC } from '../support/network-stage.ts';
 import { must } from '../support/shell.ts';
@@ -74,5 +74,5 @@ async function outlast(): Promise<void> {
 async function suspend(definition: ResourceDefinition): Promise<void> {
   equal((await floatingIp.suspend(definition, context)).status, 0);
   const isAway = async () => (await floatingIp.monitor(definition, context)).status === 7;
-  await until('the address has left its device', isAway);
+  await until(isAway, { what: 'the address has left its device' });
 }

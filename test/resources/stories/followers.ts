@@ -1,6 +1,6 @@
 /** Addresses for every kind of client: who follows a group to its next owner, and by what. */
 import { equal, notEqual } from 'node:assert/strict';
-import { until } from '../../system/support/until.ts';
+import { until } from '../../until.ts';
 import { must } from '../support/shell.ts';
 import { SwitchStage } from '../support/switch-stage.ts';
 import type { Story } from './addresses.ts';
@@ -91,7 +91,7 @@ export const followerStories: readonly Story[] = [
         stage.powerOff('one');
         const after = await stage.serve('two', 'plain', `${SIX}/64`);
         notEqual(after, before);
-        await until('the client knows', () => stage.neighbour(SIX) === after);
+        await until(() => stage.neighbour(SIX) === after, { what: 'the client knows' });
         equal(stage.answersClient(SIX), true, 'the next owner');
       }),
   },

@@ -10,7 +10,8 @@ import type { ResourceDefinition } from '../../../src/cluster/definition.ts';
 import { whoHoldsStill } from '../../../src/fencing/idle-proof.ts';
 import { findBlockDevice, isFree } from '../../../src/system/disk/block-device.ts';
 import { mountAt, mounts } from '../../../src/system/mounts.ts';
-import { isAlive, until } from '../../system/support/until.ts';
+import { isAlive } from '../../system/support/alive.ts';
+import { until } from '../../until.ts';
 import { contextOf, filesystemOn } from '../support/definitions.ts';
 import type { DiskStage } from '../support/disk-stage.ts';
 import { must, works } from '../support/shell.ts';
@@ -58,7 +59,7 @@ export function heldDiskStories(disks: DiskStage): readonly Story[] {
         const stage = disks.directory('');
         const left = mounts().filter((mount) => mount.directory.startsWith(stage));
         for (const mount of left.reverse()) works('umount', '--lazy', mount.directory);
-        await until('nobody holds the disk', () => isFree(device));
+        await until(() => isFree(device), { what: 'nobody holds the disk' });
         disks.destroy();
       }
     },
@@ -107,7 +108,7 @@ export function heldDiskStories(disks: DiskStage): readonly Story[] {
       const kept = openSync(`/proc/${pid}/ns/mnt`, 'r');
       try {
         process.kill(pid, 'SIGKILL');
-        await until('no process lives there', () => !isAlive(pid));
+        await until(() => !isAlive(pid), { what: 'no process lives there' });
         await stopped(stage);
       } finally {
         closeSync(kept);

@@ -12,7 +12,7 @@ import { monotonicClock as clock } from '../../../src/system/clock.ts';
 import { PacketFilter } from '../../../src/system/network/packet-filter.ts';
 import { undo } from '../../../src/system/undo.ts';
 import type { AgentLab } from '../../contract/resource-agent.ts';
-import { until } from '../../system/support/until.ts';
+import { until } from '../../until.ts';
 import { contextOf, deviceOf, resource } from '../support/definitions.ts';
 import type { DiskStage } from '../support/disk-stage.ts';
 import { PUBLIC } from '../support/network-stage.ts';
@@ -29,7 +29,7 @@ const calm = new AbortController().signal;
 /** Plays the guardian for one address: the filter stays open for a minute. */
 export async function lease(address: string): Promise<void> {
   // A command that takes longer than the one before it is taken back; a guardian asks again too.
-  await until('it is open', () => filter.open([address], clock.now() + LEASE_MS));
+  await until(() => filter.open([address], clock.now() + LEASE_MS), { what: 'it is open' });
 }
 
 export const MAC = resource('virtual-mac', { parent: PUBLIC }, { name: 'mac' });

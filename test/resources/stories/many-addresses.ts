@@ -10,7 +10,7 @@ import {
 } from '../../../src/system/network/network.ts';
 import { nftablesLibrary } from '../../../src/system/network/nftables.ts';
 import { PacketFilter } from '../../../src/system/network/packet-filter.ts';
-import { until } from '../../system/support/until.ts';
+import { until } from '../../until.ts';
 import { must } from '../support/shell.ts';
 import type { Story } from './addresses.ts';
 
@@ -30,7 +30,7 @@ export const manyAddressStories: readonly Story[] = [
         nftables: { name: 'library', apply },
       });
       const addresses = Array.from({ length: 100 }, (_, i) => `198.51.100.${100 + i}`);
-      await until('they are open', () => own.open(addresses, clock.now() + 60_000));
+      await until(() => own.open(addresses, clock.now() + 60_000), { what: 'they are open' });
       transactions = 0;
       await Promise.all(addresses.map((address) => own.block([address])));
       equal(transactions, 1);

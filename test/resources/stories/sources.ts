@@ -6,7 +6,7 @@ import { RouteAgent } from '../../../src/resources/agents/route.ts';
 import { monotonicClock as clock } from '../../../src/system/clock.ts';
 import { addAddress } from '../../../src/system/network/network.ts';
 import { undo } from '../../../src/system/undo.ts';
-import { until } from '../../system/support/until.ts';
+import { until } from '../../until.ts';
 import { contextOf, resource } from '../support/definitions.ts';
 import { type NetworkStage, PUBLIC } from '../support/network-stage.ts';
 import { must } from '../support/shell.ts';
@@ -161,7 +161,7 @@ function routeStories(stage: NetworkStage): readonly Story[] {
         equal((await floatingIp.start(definition, context)).status, 0);
         must('ip', 'link', 'set', PUBLIC, 'down');
         must('ip', 'link', 'set', PUBLIC, 'up');
-        await until('it answers', () => stage.answers('203.0.113.9'));
+        await until(() => stage.answers('203.0.113.9'), { what: 'it answers' });
         equal((await floatingIp.stop(definition, context)).status, 0);
         stage.outside('ip', 'addr', 'del', '203.0.113.1/24', 'dev', 'wire0');
         // The kernel takes addresses of IPv6 from a device that goes down.

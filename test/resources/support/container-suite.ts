@@ -18,7 +18,7 @@ import { RESOURCE_AGENT_CONTRACT } from '../../contract/resource-agent.ts';
 import { ENGINES } from '../../sandbox/needs.ts';
 import { provide } from '../../sandbox/packages.ts';
 import { requireKernel } from '../../system/support/kernel.ts';
-import { until } from '../../system/support/until.ts';
+import { until } from '../../until.ts';
 import { busyboxImage } from './busybox-image.ts';
 import { contextOf, resource } from './definitions.ts';
 import { type EngineName, startEngine, startRegistry } from './engine-stage.ts';
@@ -94,7 +94,7 @@ export async function describeContainer(
     // First, because the other tests need the image.
     it('makes the node fit only after the image was pulled', async () => {
       expect(await agent.fitness(app(), context)).toMatchObject({ code: 'IMAGE_MISSING' });
-      await until('the pull has ended', () => logged.length > 0);
+      await until(() => logged.length > 0, { what: 'the pull has ended' });
       expect(logged).toEqual([`pulled ${image('app')}`]);
       expect(await agent.fitness(app(), context)).toMatchObject({ status: 0 });
       const unknown = app({ image: image('unknown') });
@@ -142,7 +142,7 @@ export async function describeContainer(
           cgroup: join(cgroup, 'late'),
           output,
         });
-        await until('it has entered', () => isPopulated(cgroup) === true);
+        await until(() => isPopulated(cgroup) === true, { what: 'it has entered' });
         await agent.fitness(app(), context);
         expect(await late.ended).toMatchObject({ signal: 'SIGKILL' });
         expect(textOf(path('late'))).toBe('');

@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';
 import { join } from 'node:path';
-import { until } from '../../system/support/until.ts';
+import { until } from '../../until.ts';
 
 export type EngineName = 'podman' | 'docker' | 'containerd';
 
@@ -58,7 +58,7 @@ export async function startEngine(
   const argv = ['--pdeathsig', 'TERM', 'unshare', ...namespaces, ...daemon.split(' ')];
   const child = spawn('setpriv', argv, { stdio: 'ignore' });
   const client = engine === 'docker' ? 'docker' : 'ctr';
-  await until(`${engine} answers`, () => spawnSync(client, ['version']).status === 0);
+  await until(() => spawnSync(client, ['version']).status === 0, { what: `${engine} answers` });
   return child;
 }
 

@@ -9,7 +9,7 @@ import { createConnection } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { type LongLived, startLongLived } from '../../../src/system/process/long-lived.ts';
 import { destroy } from '../../guardian/support/guardian-process.ts';
-import { until } from '../../system/support/until.ts';
+import { until } from '../../until.ts';
 import { must, works } from './shell.ts';
 
 export const PUBLIC = 'public0';
@@ -51,7 +51,9 @@ export class NetworkStage {
     });
     const { pid } = neighbour.mark;
     const namespace = (of: string) => readlinkSync(`/proc/${of}/ns/net`);
-    await until('the neighbour has a network', () => namespace(`${pid}`) !== namespace('self'));
+    await until(() => namespace(`${pid}`) !== namespace('self'), {
+      what: 'the neighbour has a network',
+    });
     const stage = new NetworkStage(neighbour);
     const end = needsBridge() ? 'port0' : PUBLIC;
     must('ip', 'link', 'add', end, 'type', 'veth', 'peer', 'name', 'wire0', 'netns', `${pid}`);

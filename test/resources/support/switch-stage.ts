@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { lines } from '../../../src/system/lines.ts';
 import { type LongLived, startLongLived } from '../../../src/system/process/long-lived.ts';
 import { destroy } from '../../guardian/support/guardian-process.ts';
-import { until } from '../../system/support/until.ts';
+import { until } from '../../until.ts';
 import { KNOCK } from './network-stage.ts';
 import { must, works } from './shell.ts';
 
@@ -38,7 +38,7 @@ export class SwitchStage {
     this.#machines.set(name, machine);
     const { pid } = machine.mark;
     const namespace = (of: string) => readlinkSync(`/proc/${of}/ns/net`);
-    await until('it has a network', () => namespace(`${pid}`) !== namespace('self'));
+    await until(() => namespace(`${pid}`) !== namespace('self'), { what: 'it has a network' });
     must(
       'ip',
       'link',

@@ -5,7 +5,7 @@ import { afterAll, describe, expect, it } from 'vitest';
 import { monotonicClock } from '../../../src/system/clock.ts';
 import { piecesOf, turned, withJournalInMemory } from '../../../src/system/disk/read-ahead.ts';
 import { readSuperblock } from '../../../src/system/disk/superblock.ts';
-import { until } from '../support/until.ts';
+import { until } from '../../until.ts';
 
 const JOURNAL_BYTES = 4 * 1024 * 1024;
 /** A piece of it is read whole, although the log ends in it. */
@@ -81,9 +81,9 @@ describe('the journal of a crashed file system', () => {
     const { replay } = await readSuperblock(image);
     expect(replay.length).toBeGreaterThan(0);
     const mounting = () =>
-      until('it is there', () => residentBytes() >= READ_BYTES).then(() => 'yes');
+      until(() => residentBytes() >= READ_BYTES, { what: 'it is there' }).then(() => 'yes');
     expect(await withJournalInMemory(image, replay, monotonicClock, mounting)).toBe('yes');
-    await until('it is forgotten', () => residentBytes() < READ_BYTES);
+    await until(() => residentBytes() < READ_BYTES, { what: 'it is forgotten' });
   });
 
   it('hinders no mount where the device cannot be read', async () => {

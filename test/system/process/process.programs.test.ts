@@ -14,8 +14,9 @@ import {
   waitingToRun,
 } from '../../../src/system/process/process.ts';
 import { run } from '../../../src/system/process/run.ts';
+import { until } from '../../until.ts';
+import { isAlive } from '../support/alive.ts';
 import { requireKernel } from '../support/kernel.ts';
-import { isAlive, until } from '../support/until.ts';
 
 const bound = { clock, timeoutMs: 20_000, signal: new AbortController().signal };
 const started: LongLived[] = [];
@@ -63,10 +64,10 @@ describe('a group of processes', () => {
 
   it('is signalled but for those who have been told', async () => {
     const { mark } = await start('sh', '-c', 'sleep 600 & sleep 600 & wait');
-    await until('all are there', () => groupMembers(mark).length === 3);
+    await until(() => groupMembers(mark).length === 3, { what: 'all are there' });
     const others = groupMembers(mark).filter(({ pid }) => pid !== mark.pid);
     expect(signalGroup(mark, 'SIGKILL', [mark.pid])).toBe(2);
-    await until('they end', () => others.every(({ pid }) => !isAlive(pid)));
+    await until(() => others.every(({ pid }) => !isAlive(pid)), { what: 'they end' });
     expect(signalGroup(mark, 'SIGKILL', [mark.pid])).toBe(0);
   });
 
@@ -85,7 +86,7 @@ describe('a group of processes', () => {
   it('that is gone is killed', async () => {
     const { mark, ended } = await start('true');
     await ended;
-    await until('it is gone', () => processStat(mark.pid) === null);
+    await until(() => processStat(mark.pid) === null, { what: 'it is gone' });
     await killGroup(mark, bound);
   });
 });
@@ -94,14 +95,17 @@ describe('a process that wants to run', () => {
   it('shows whether it was let; one that rests does not want to', async () => {
     const busy = await start('sh', '-c', 'while :; do :; done');
     const seen = new Set<string | null>();
-    await until('it computes, and comes further', () => {
-      seen.add(waitingToRun(busy.mark.pid));
-      return [...seen].filter((one) => one !== null).length > 2;
-    });
+    await until(
+      () => {
+        seen.add(waitingToRun(busy.mark.pid));
+        return [...seen].filter((one) => one !== null).length > 2;
+      },
+      { what: 'it computes, and comes further' },
+    );
     await killGroup(busy.mark, bound);
     expect(waitingToRun(busy.mark.pid)).toBeNull();
     const resting = await start('sleep', '60');
-    await until('it rests', () => waitingToRun(resting.mark.pid) === null);
+    await until(() => waitingToRun(resting.mark.pid) === null, { what: 'it rests' });
     await killGroup(resting.mark, bound);
   });
 });
@@ -156,7 +160,7 @@ describe('the real-time class', () => {
     expect(setRealTime(mark.pid, false)).toBe(true);
     expect(isRealTime(mark.pid)).toBe(false);
     await killGroup(mark, bound);
-    await until('it is gone', () => processStat(mark.pid) === null);
+    await until(() => processStat(mark.pid) === null, { what: 'it is gone' });
     expect(setRealTime(mark.pid, false)).toBe(false);
   });
 

@@ -1,0 +1,32 @@
+/**
+ * Waits in real time until a condition holds. Tests, laboratories and benchmarks all wait this way.
+ * The condition ends the wait. The limit only ends a failure, with an error that names the condition.
+ */
+import { setTimeout as pause } from 'node:timers/promises';
+
+export type Bound = {
+  /** What is waited for, for the error: "node2 serves group web". Default: the source text of the condition. */
+  readonly what?: string;
+  /** Default: 20 s, which is generous even on a busy machine. */
+  readonly limitMs?: number;
+  readonly intervalMs?: number;
+};
+
+/**
+ * Looks until `look` answers something other than `undefined`, `null` or `false`, and answers that. 0 and '' count.
+ * @throws Error after the limit, with what `describe` says then.
+ */
+export async function until<T>(
+  look: () => Promise<T | undefined | null | false> | T | undefined | null | false,
+  { what = String(look), limitMs = 20_000, intervalMs = 10 }: Bound = {},
+  describe: () => string = () => '',
+): Promise<T> {
+  const end = performance.now() + limitMs;
+  for (;;) {
+    const found = await look();
+    if (found !== undefined && found !== null && found !== false) return found;
+    if (performance.now() >= end)
+      throw new Error(`not within ${limitMs} ms: ${what} ${describe()}`);
+    await pause(intervalMs);
+  }
+}
