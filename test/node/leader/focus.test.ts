@@ -5,6 +5,7 @@ import { Focus } from '../../../src/failover/focus.ts';
 import { type PlannerOutput, plan } from '../../../src/failover/planner.ts';
 import { assertDefined } from '../../../src/lib/assert.ts';
 import { Detection } from '../../../src/node/peers/detection.ts';
+import { strike } from '../../simulation/directed.ts';
 import { expectPromisesKept } from '../../simulation/expect-promises.ts';
 import { scriptOf } from '../../simulation/script.ts';
 import { StoryCluster } from '../../simulation/story-cluster.ts';
@@ -56,12 +57,21 @@ afterEach(() => {
   vi.restoreAllMocks();
 });
 
-test.each([1, 2])(
-  'a plan for some groups decides as the plan for all groups does, seed %i',
-  async (seed) => {
+/** A storm strikes whole machines. These strikes meet one group, to which others are tied. */
+const ONE_GROUP = [
+  strike(500, 'move', 1, { aim: 'owner' }),
+  strike(1_500, 'standby', 1_000, { amount: 1 }),
+  strike(3_500, 'move', 1, { aim: 'owner', group: 3 }),
+  strike(4_200, 'application-dies', 1, {}),
+];
+
+test.each(['a storm', 'one group'])(
+  'a plan for some groups decides as the plan for all groups does: %s',
+  async (name) => {
     const found = comparePlans();
-    const script = scriptOf({ seed, family: 'storm', nodes: 3, safetyMs: 5_000 });
-    await expectPromisesKept({ ...script, setting: { ...script.setting, groups: GROUPS } });
+    const storm = scriptOf({ seed: 1, family: 'storm', nodes: 3, safetyMs: 5_000 });
+    const strikes = name === 'a storm' ? storm.strikes : ONE_GROUP;
+    await expectPromisesKept({ ...storm, strikes, setting: { ...storm.setting, groups: GROUPS } });
     expect(found.differences.slice(0, 3)).toEqual([]);
     expect(found.narrow).toBeGreaterThan(10);
   },
