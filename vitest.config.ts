@@ -20,6 +20,7 @@ export default defineConfig({
     env: { NODE_COMPILE_CACHE: `${import.meta.dirname}/node_modules/.cache/holdfast-tests` },
     setupFiles: ['test/one-seed.ts'],
     pool: 'forks',
+    slowTestThreshold: 10_000,
     projects: [
       // Steps bound these tests, so their time limit only ends a hang. They share one load of the modules.
       tier('fast', 0, {

@@ -28,7 +28,7 @@ it('a tier that cannot run fails, and says what it lacks', () => {
     ['unshare', '--mount', 'sh', '-c', asUser, 'sh'],
   );
   expect(stderr).toBe(
-    'The tier "machines" cannot run: it needs root on Debian, but you are not root.\n',
+    'The tier "machines" cannot run: it needs root on Debian 12, but you are not root.\n',
   );
   expect(status).toBe(1);
 });

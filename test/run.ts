@@ -30,6 +30,8 @@ const USAGE = `usage: npm test -- [${Object.keys(TIERS).join('|')}] [WORD…] [-
   --piece I/N  only the I-th of N pieces`;
 /** These tests need the engine and the images that `main.ts` of this folder makes. */
 const CONTAINERS = 'test/e2e/containers/';
+/** A command after these words is ended even if this process is killed. */
+const TIED = ['setpriv', '--pdeathsig', 'TERM'];
 
 const bin = (name: string): string => join(ROOT, 'node_modules/.bin', name);
 const CHECKS: Readonly<Record<string, readonly string[]>> = {
@@ -114,10 +116,12 @@ async function run(tier: TierName, files: readonly string[]): Promise<Counts> {
     files.filter((file) => !needsEngine(file)),
     files.filter(needsEngine),
   ];
-  const wrapper = tier === 'fast' ? [] : ['sh', 'test/sandbox/control-group.sh'];
+  const wrapper = tier === 'fast' ? [] : [...TIED, 'sh', 'test/sandbox/clean-up.sh'];
   if (plain.length > 0) results.push(await vitest(tier, plain, wrapper));
   if (contained.length > 0) {
-    results.push(await vitest(tier, contained, [process.execPath, `${CONTAINERS}main.ts`]));
+    results.push(
+      await vitest(tier, contained, [...TIED, process.execPath, `${CONTAINERS}main.ts`]),
+    );
   }
   const sum = (key: keyof Counts): number => results.reduce((all, one) => all + one[key], 0);
   return { passed: sum('passed'), failed: sum('failed'), skipped: sum('skipped') };
@@ -129,7 +133,7 @@ function otherTiers(): string {
     .map(([name, { holds, minutes }]) => {
       return `  npm test -- ${name.padEnd(8)} ${String(minutes).padStart(4)} min  ${holds}`;
     });
-  const needs = 'The other tiers need root on Debian. They change nothing on the machine:';
+  const needs = 'The other tiers need root on Debian 12. They change nothing on the machine:';
   return [needs, ...lines].join('\n');
 }
 
@@ -139,7 +143,7 @@ if (files.length === 0) misuse(`No file of the tier "${tier}" was chosen.`);
 if (tier !== 'fast') {
   const lack = whyNoSandbox();
   if (lack !== null) {
-    console.error(`The tier "${tier}" cannot run: it needs root on Debian, but ${lack}.`);
+    console.error(`The tier "${tier}" cannot run: it needs root on Debian 12, but ${lack}.`);
     process.exit(1);
   }
   enterSandbox();

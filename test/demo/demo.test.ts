@@ -19,7 +19,7 @@ it('without root, the demo says so and plays the embedded story', LIMIT, async (
   });
   // Its message has the whole story.
   expect(failure).toBeNull();
-  expect(story).toMatch(/embedded story: real kernels need root on Debian, but .+\n/);
+  expect(story).toMatch(/embedded story: real kernels need root on Debian 12, but .+\n/);
   const report = JSON.parse(String(json)) as DemoReport;
   expect(report).toMatchObject({ ok: true, mode: 'embedded' });
   expect(report.failovers).toMatchObject([

@@ -1,12 +1,14 @@
 /**
  * `npm run demo [-- --embedded --patient --json]`: a whole failover, twice, on what this machine has. As
- * root on Debian: on real kernels. Otherwise, or with `--embedded`: three daemons on loopback. With
+ * root on Debian 12: on real kernels. Otherwise, or with `--embedded`: three daemons on loopback. With
  * `--json` the last line of standard output is the report and the story goes to standard error.
  * `--patient` gives the embedded daemons long timeouts, for a machine that is very busy.
  */
 
 import { parseArgs } from 'node:util';
 import { terminalOf } from '../../src/cli/terminal.ts';
+import { ensurePackages } from '../lab/kernel/packages.ts';
+import { PackagesMissing } from '../sandbox/packages.ts';
 import { enterSandbox, whyNoSandbox } from '../sandbox/sandbox.ts';
 import { PATIENT_TIMES } from './embedded-config.ts';
 import { embeddedStage } from './embedded-stage.ts';
@@ -31,11 +33,18 @@ const say = (line: string): void => {
 function whyEmbedded(): string | null {
   if (values.embedded) return 'as asked';
   const lack = whyNoSandbox();
-  return lack === null ? null : `real kernels need root on Debian, but ${lack}`;
+  if (lack !== null) return `real kernels need root on Debian 12, but ${lack}`;
+  enterSandbox();
+  try {
+    ensurePackages(say);
+    return null;
+  } catch (error) {
+    if (!(error instanceof PackagesMissing)) throw error;
+    return `real kernels need ${error.packages}, which apt could not install`;
+  }
 }
 
 const why = whyEmbedded();
-if (why === null) enterSandbox();
 try {
   say('Clients write to a cluster of three nodes while two nodes fail, one after the other.');
   if (why !== null) say(`playing the embedded story: ${why}`);

@@ -381,7 +381,7 @@ test('the status is drawn anew as things happen', async () => {
   const socket = cluster.config.socketOf(bystander);
   const child = spawn(
     process.execPath,
-    [new URL('../../src/holdfast.js', import.meta.url).pathname, '--socket', socket, ...argv],
+    [`${import.meta.dirname}/../../src/holdfast.js`, '--socket', socket, ...argv],
     { stdio: ['ignore', 'pipe', 'ignore'], env: cluster.environment },
   );
   let seen = '';

@@ -7,7 +7,7 @@
  * `--part raft` or `--part system` hunts those of the consensus core, by tests, or those of the whole
  * system, by the simulation; both without it. `--reach N` gives the simulation N times the seeds.
  *
- * `--designated` asks only the test that is named for a mutant (what CI does), `--all` lists every
+ * `--designated` asks only the test that is named for a mutant (as the tier `long` does), `--all` lists every
  * test that catches it. With `--json` the last line of the standard output is one JSON object.
  */
 import { writeFile } from 'node:fs/promises';

@@ -16,10 +16,12 @@ rm -f /var/lib/man-db/auto-update
 
 export DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1
 without_modules() { setpriv --bounding-set -sys_module "$@"; }
-# An earlier installation may have been interrupted.
-without_modules dpkg --configure --pending
+# An earlier installation may have been interrupted. What dpkg cannot finish, apt does.
+: >/var/lib/dpkg/unfinished
+without_modules dpkg --configure --pending || true
 # If the lists cannot be refreshed, those of the machine may still do.
 [ -e /run/holdfast-lists ] || { apt-get update -q && : >/run/holdfast-lists; } || true
-without_modules apt-get install -y -q --no-install-recommends --no-upgrade \
+without_modules apt-get install -y -q --no-install-recommends --no-upgrade --fix-broken \
   -o Dpkg::Use-Pty=0 -o Dpkg::Options::=--force-unsafe-io -o Dpkg::Options::=--force-confold "$@"
 apt-get clean
+rm /var/lib/dpkg/unfinished

@@ -8,6 +8,8 @@ import { isInSandbox, whyNoSandbox } from './sandbox.ts';
 export type Needs = Readonly<Record<string, string>>;
 
 const PLACES = ['/usr/sbin', '/usr/bin', '/sbin', '/bin', '/usr/local/sbin', '/usr/local/bin'];
+/** `install.sh` keeps this file until its end. Before that, a program may exist and not work yet. */
+const UNFINISHED = '/var/lib/dpkg/unfinished';
 const LIMIT_MS = 1_200_000;
 /** One installation at a time, in namespaces whose processes end with it. */
 const ALONE = [
@@ -18,10 +20,12 @@ const ALONE = [
 /** Something that a test needs is not installed, and cannot be. */
 export class PackagesMissing extends Error {
   override readonly name = 'PackagesMissing';
+  readonly packages: string;
 
   constructor(missing: Needs, cause: string, remedy: string) {
     const packages = packagesOf(missing).join(' ');
     super(`PACKAGES_MISSING: this needs ${packages}, but ${cause}\n${remedy}`);
+    this.packages = packages;
   }
 }
 
@@ -32,12 +36,12 @@ export class PackagesMissing extends Error {
  * @throws PackagesMissing
  */
 export function provide(needs: Needs, say: (line: string) => void = console.error): void {
-  const missing = missingOf(needs);
+  const missing = existsSync(UNFINISHED) ? needs : missingOf(needs);
   const packages = packagesOf(missing);
   if (packages.length === 0) return;
   if (!isInSandbox()) {
     const cause = whyNoSandbox() ?? 'this command runs outside the sandbox';
-    const remedy = 'Run it through npm as root on Debian, or install these packages yourself.';
+    const remedy = 'Run it through npm as root on Debian 12, or install these packages yourself.';
     throw new PackagesMissing(missing, cause, remedy);
   }
   say(`installing into a private view of this machine, once: ${packages.join(' ')}`);

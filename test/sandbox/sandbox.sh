@@ -8,7 +8,7 @@ here=$PWD
 # Two overlays must not share their upper layer. So each command that runs at the same time gets its own image.
 mkdir -p "$folder/mount"
 slot=1
-until exec 9>>"$folder/$slot.img"; flock --nonblock --conflict-exit-code 75 9; do
+until exec 9>>"$folder/$slot.lock"; flock --nonblock --conflict-exit-code 75 9; do
   [ $? = 75 ]
   slot=$((slot + 1))
 done
@@ -17,7 +17,8 @@ image=$folder/$slot.img top=$folder/mount root=$folder/mount/root
 # The changes are valid only on top of the packages that the machine had then.
 packages=$(cksum </var/lib/dpkg/status)
 if [ ! -s "$image" ] || [ "$(cat "$image.made-for" 2>/dev/null)" != "$packages" ]; then
-  truncate -s 0 "$image"; truncate -s 16G "$image"
+  # A new file, because the old one may still be mounted. Only root may read it: it will hold a copy of /etc/shadow.
+  rm -f "$image" "$image.made-for"; install -m 600 /dev/null "$image"; truncate -s 16G "$image"
   mkfs.ext4 -q -J size=16 -E lazy_journal_init "$image"
   echo "$packages" >"$image.made-for"
 fi

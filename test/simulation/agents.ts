@@ -79,7 +79,7 @@ export type AgentOptions = {
   /** Something of the group can be seen here that could not. */
   readonly shown: (group: string) => void;
   /** A start that has ignored its signal is about to end. */
-  readonly comesUpLate: () => void;
+  readonly comesUpLate: (isAddress: boolean) => void;
   readonly sabotage: ReadonlySet<string>;
 };
 
@@ -115,7 +115,7 @@ abstract class SimulatedAgent implements ResourceAgent {
     const hangs = hangStart === definition.name;
     if (stubbornStart === definition.name) {
       await clock.after(STUBBORN_MS);
-      this.options.comesUpLate();
+      this.options.comesUpLate(this instanceof AddressAgent);
     } else await clock.after(hangs ? FOREVER_MS : startDelayMs, context.signal);
     if (failStart === definition.name) return failed(failCode, 'fate says no');
     return await this.up(definition, context);

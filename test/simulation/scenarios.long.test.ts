@@ -1,7 +1,6 @@
-/** Every named scenario, and every script that once broke something. */
+/** Every named scenario. */
 import { expect, it } from 'vitest';
 import { expectPromisesKept } from './expect-promises.ts';
-import { readRegression, regressionFiles } from './regression.ts';
 import { SCENARIO_NAMES, scenarioScript } from './scenarios.ts';
 
 it.each(SCENARIO_NAMES)('the scenario "%s" keeps every promise', async (name) => {
@@ -11,7 +10,6 @@ it.each(SCENARIO_NAMES)('the scenario "%s" keeps every promise', async (name) =>
 
 it.each([
   ['flushed owners', 2],
-  ['stubborn starts', 2],
   ['stubborn starts', 3],
   ['dead cards', 2],
   ['dead cards', 8],
@@ -27,8 +25,4 @@ it.each([
   ['paused heirs', 1],
 ] as const)('"%s" breaks no volume any more if the healing comes early', async (name, seed) => {
   await expectPromisesKept({ ...scenarioScript(name, seed), safetyMs: 4_000 });
-});
-
-it.each(regressionFiles())('%s breaks nothing any more', async (file) => {
-  await expectPromisesKept(readRegression(file));
 });

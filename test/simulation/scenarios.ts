@@ -209,6 +209,11 @@ const SCENARIOS = {
   'failed fences': { ...directed, powerFence: true, strikes: failedFences },
   'interrupted fences': { ...directed, nodes: 5, powerFence: true, strikes: interruptedFences },
   'stubborn starts': { ...directed, strikes: stubbornStarts },
+  'stubborn starts and faults': {
+    ...patient,
+    powerFence: false,
+    faults: ['start-stubborn', 'move', 'daemon-killed', 'machine-frozen', 'isolated'],
+  },
   'slow stops': { ...directed, strikes: slowStops },
 } as const satisfies Readonly<Record<string, Scenario>>;
 

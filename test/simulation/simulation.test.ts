@@ -2,8 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { printOf, seekHarm } from './controls.ts';
 import { expectPromisesKept } from './expect-promises.ts';
-import { DIRECTED_FAULTS, FAULTS, faultNamed } from './faults.ts';
-import { readRegression, regressionFiles } from './regression.ts';
+import { DIRECTED_FAULTS, FAULTS } from './faults.ts';
 import { SCENARIO_NAMES, scenarioScript } from './scenarios.ts';
 import { scriptOf } from './script.ts';
 
@@ -13,12 +12,14 @@ describe('a cluster under random faults', () => {
     expect(acknowledged).toBeGreaterThan(0);
   });
 
-  it.each(['living', 'members', 'stubborn starts'] as const)(
-    'keeps every promise in the scenario "%s"',
-    async (name) => {
-      await expectPromisesKept(scenarioScript(name, 1));
-    },
-  );
+  it.each([
+    ['living', 1],
+    ['members', 1],
+    ['stubborn starts', 1],
+    ['stubborn starts', 2],
+  ] as const)('keeps every promise in the scenario "%s", seed %i', async (name, seed) => {
+    await expectPromisesKept(scenarioScript(name, seed));
+  });
 
   it('has one history for each seed', async () => {
     const first = await printOf(2);
@@ -32,15 +33,6 @@ it.each([
   ['long-lease', /lease|one answer|one application/, 'silenced owners'],
 ] as const)('control: a checker reports the harm of %s', async (sabotage, rule, scenario) => {
   expect(await seekHarm(scenario, rule.source, [sabotage])).toMatch(rule);
-});
-
-it('each script that once broke something can be read, and names only faults that exist', () => {
-  const scripts = regressionFiles().map(readRegression);
-  expect(scripts.length).toBeGreaterThan(0);
-  for (const { setting, strikes } of scripts) {
-    expect(setting.seed).toBeGreaterThan(0);
-    for (const { fault } of strikes) expect(faultNamed(fault).name).toBe(fault);
-  }
 });
 
 describe('the faults', () => {

@@ -93,8 +93,10 @@ function agentsOf({ machine, kernel, clock, random }: Parts): ReadonlyMap<string
     read: (group, mount, records) => cluster.wasRead(group, mount, records),
     acts: (act) => cluster.acted(machine, act),
     shown: (group) => cluster.shown(group),
-    comesUpLate: () => {
-      if (!machine.isUnaware) machine.excuse.unaware(UNDO_MS);
+    comesUpLate: (isAddress) => {
+      // The packet filter has forgotten the address by now: an exception to P4 in docs/limits.md.
+      if (isAddress && !machine.isUnaware) machine.excuse.unaware(UNDO_MS);
+      else machine.excuse.thawed(UNDO_MS);
       cluster.judgeAfter(UNDO_MS);
     },
     sabotage,

@@ -47,7 +47,7 @@ function run(argv: readonly string[], environment: object): Promise<number> {
 
 const why = whyNoSandbox();
 if (why !== null) {
-  say(`the containers need root on Debian, but ${why}`);
+  say(`the containers need root on Debian 12, but ${why}`);
   process.exitCode = 1;
 } else {
   const engine = await Engine.start(say);

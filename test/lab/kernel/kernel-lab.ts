@@ -11,6 +11,7 @@
 import { mkdirSync, truncateSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { identityOf } from '../../../src/system/disk/block-device.ts';
+import { type Needs, provide } from '../../sandbox/packages.ts';
 import type { Lab, Reservation } from '../lab.ts';
 import { Client } from './client.ts';
 import { debianImage } from './debian-image.ts';
@@ -28,6 +29,8 @@ export type LabOptions = {
   readonly luns?: number;
   readonly lunSizeMb?: number;
   readonly memoryMb?: number;
+  /** More programs for the guests. A guest may not see a package that is installed after its boot. */
+  readonly needs?: Needs;
   /** The clocks of guests can be moved (`Guest.moveClock`). */
   readonly clocks?: boolean;
   /** Each node is a fresh Debian with its own systemd. It is not logged in to the target. */
@@ -55,11 +58,18 @@ export class KernelLab implements Lab {
   /** nothing → up. When it fails, nothing is left behind. */
   async up(options: LabOptions = {}): Promise<void> {
     if (this.#run !== undefined) throw new LabError('USAGE', 'the laboratory is already up');
+    if (/\s/.test(repositoryRoot)) {
+      throw new LabError(
+        'USAGE',
+        'a guest cannot boot from a path with a space: move the repository',
+      );
+    }
     const all = {
       nodes: 3,
       luns: 1,
       lunSizeMb: 512,
       memoryMb: 512,
+      needs: {},
       clocks: false,
       systemd: false,
       keep: false,
@@ -68,6 +78,7 @@ export class KernelLab implements Lab {
     };
     this.#options = all;
     ensurePackages(all.say);
+    provide(all.needs, all.say);
     const system = all.systemd ? await debianImage(all.say) : null;
     await goFirst();
     const directory = new RunDirectory();

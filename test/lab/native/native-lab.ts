@@ -3,8 +3,10 @@
  * with reservations, and for each node one session that carries its data and its commands. Boots in
  * half a second and fails over at the host's own speed; what it cannot do stands in README.md.
  */
+
 import { existsSync, mkdirSync, rmdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { type Needs, provide } from '../../sandbox/packages.ts';
 import { Client } from '../kernel/client.ts';
 import { run } from '../kernel/host.ts';
 import { repositoryRoot } from '../kernel/kernel-lab.ts';
@@ -21,6 +23,7 @@ export type NativeLabOptions = {
   readonly nodes?: number;
   readonly luns?: number;
   readonly lunSizeMb?: number;
+  readonly needs?: Needs;
   readonly keep?: boolean;
   readonly say?: (line: string) => void;
 };
@@ -39,9 +42,18 @@ export class NativeLab implements Lab {
   /** nothing → up. When it fails, nothing is left behind. */
   async up(options: NativeLabOptions = {}): Promise<void> {
     if (this.#run !== undefined) throw new LabError('USAGE', 'the laboratory is already up');
-    const all = { nodes: 3, luns: 1, lunSizeMb: 256, keep: false, say: () => {}, ...options };
+    const all = {
+      nodes: 3,
+      luns: 1,
+      lunSizeMb: 256,
+      needs: {},
+      keep: false,
+      say: () => {},
+      ...options,
+    };
     this.#options = all;
     ensureNativePackages(all.say);
+    provide(all.needs, all.say);
     const directory = new RunDirectory();
     await directory.open(all.keep);
     this.#run = directory;

@@ -14,7 +14,6 @@ import {
   SPOOL,
 } from '../../resources/support/mail-server.ts';
 import { MAIL_SERVER } from '../../sandbox/needs.ts';
-import { provide } from '../../sandbox/packages.ts';
 import { type ClientProcess, repositoryRoot, until } from '../kernel/index.ts';
 import type { Lab, Machine } from '../lab.ts';
 import { FLOATING_IP } from '../lab-config.ts';
@@ -39,10 +38,10 @@ export const mail: Scenario = receiptsScenario(
     name: 'mail',
     about:
       'the owner of a mail server loses its power under delivery: no acknowledged mail is lost',
+    lab: { needs: MAIL_SERVER },
     sabotages: ['sync'],
   },
   ({ lab, sabotage }) => {
-    provide(MAIL_SERVER);
     const options = sabotage === 'sync' ? {} : { options: ['sync'] };
     return {
       application: APPLICATION,

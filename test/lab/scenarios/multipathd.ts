@@ -5,7 +5,6 @@
  * The sabotage `rule` leaves Holdfast's udev rule out.
  */
 
-import { provide } from '../../sandbox/packages.ts';
 import { extraSession } from '../extra-session.ts';
 import { FailoverLab, type Owner } from '../failover-lab.ts';
 import { until } from '../kernel/index.ts';
@@ -33,13 +32,13 @@ const INSTALL_RULE = `install -D -t /usr/lib/holdfast $HOLDFAST_ROOT/config/udev
 export const multipathd: Scenario = {
   name: 'multipathd',
   about: 'paths come back under a real multipathd: the owner registers them first, and serves on',
+  lab: { needs: { multipathd: 'multipath-tools' } },
   sabotages: ['rule'],
   run,
 };
 
 async function run({ lab, report, sabotage }: ScenarioContext): Promise<ScenarioReport> {
   const say = (line: string) => report.say(line);
-  provide({ multipathd: 'multipath-tools' }, say);
   await secondPortal(lab);
   const [first, second] = [lab.guest(1), lab.guest(2)];
   const all = await FailoverLab.start({

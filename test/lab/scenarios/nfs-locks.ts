@@ -5,7 +5,6 @@
  * The storage guest is the client. The sabotage `memory` deletes what the server remembers of its clients.
  */
 
-import { provide } from '../../sandbox/packages.ts';
 import { Background } from '../background.ts';
 import { daemonFiles } from '../daemon-command.ts';
 import { FailoverLab, type Owner } from '../failover-lab.ts';
@@ -39,13 +38,13 @@ close F or die "error: close: $!"`;
 export const nfsLocks: Scenario = {
   name: 'nfs-locks',
   about: 'clients of NFSv3 and NFSv4 keep their files and locks over a move and a power loss',
+  lab: { needs: { 'rpc.nfsd': 'nfs-kernel-server' } },
   sabotages: ['memory'],
   run,
 };
 
 async function run({ lab, report, sabotage }: ScenarioContext): Promise<ScenarioReport> {
   const say = (line: string) => report.say(line);
-  provide({ 'rpc.nfsd': 'nfs-kernel-server' }, say);
   await Promise.all(lab.nodes.map((guest) => startRpcbind(guest, 'nfsd')));
   const all = await FailoverLab.start({ lab, say, clients: false, groups: [await group(lab)] });
   let owner = await all.served();

@@ -15,7 +15,6 @@ import {
 } from '../../resources/support/database.ts';
 import { must } from '../../resources/support/shell.ts';
 import { POSTGRESQL } from '../../sandbox/needs.ts';
-import { provide } from '../../sandbox/packages.ts';
 import type { Lab } from '../lab.ts';
 import { FLOATING_IP, MOUNT_POINT } from '../lab-config.ts';
 import type { Scenario } from '../scenario.ts';
@@ -51,10 +50,10 @@ export const postgresql: Scenario = receiptsScenario(
     name: 'postgresql',
     about:
       'the owner of PostgreSQL loses its power under pgbench: no committed transaction is lost',
+    lab: { needs: POSTGRESQL },
     sabotages: ['fsync'],
   },
   ({ lab, sabotage }) => {
-    provide(POSTGRESQL);
     const directory = mkdtempSync(join(tmpdir(), 'holdfast-pg-'));
     return {
       application: APPLICATION,

@@ -21,7 +21,6 @@ import {
   receiptsIn,
 } from '../../resources/support/database.ts';
 import { POSTGRESQL } from '../../sandbox/needs.ts';
-import { provide } from '../../sandbox/packages.ts';
 import { type Fault, freeze, powerLoss } from '../campaign/faults.ts';
 import { Landings } from '../campaign/landings.ts';
 import { AREA_MB, SECTOR_BYTES } from '../campaign/stamp.ts';
@@ -52,13 +51,17 @@ const FAULTS = Object.entries({ freeze, 'power-loss': powerLoss, move });
 export const storageStack: Scenario = {
   name: 'storage-stack',
   about: 'PostgreSQL on LVM, LUKS and a bind mount over two LUNs survives takeovers',
-  lab: { nodes: 3, luns: LUNS, lunSizeMb: 1024 },
+  lab: {
+    nodes: 3,
+    luns: LUNS,
+    lunSizeMb: 1024,
+    needs: { ...POSTGRESQL, lvm: 'lvm2', cryptsetup: 'cryptsetup-bin' },
+  },
   sabotages: ['fence'],
   repeatsItself: true,
   usualRuns: 5,
   run: async ({ lab, report, sabotage, runs }) => {
     const say = (line: string) => report.say(line);
-    provide({ ...POSTGRESQL, lvm: 'lvm2', cryptsetup: 'cryptsetup-bin' }, say);
     const directory = mkdtempSync(join(tmpdir(), 'holdfast-pg-'));
     try {
       const groups = [{ name: GROUP, resources: await resources(lab) }];

@@ -4,7 +4,6 @@
  * - A standby logs in under the owner's initiator name.
  */
 
-import { provide } from '../../sandbox/packages.ts';
 import { daemonFiles } from '../daemon-command.ts';
 import { extraSession } from '../extra-session.ts';
 import { FailoverLab } from '../failover-lab.ts';
@@ -18,13 +17,12 @@ const NO_AUTOACTIVATION =
 export const unfitNodes: Scenario = {
   name: 'unfit-nodes',
   about: 'a node that would touch the disk at boot, and two with one initiator name, get no disk',
-  lab: { luns: 2 },
+  lab: { luns: 2, needs: { lvm: 'lvm2' } },
   run,
 };
 
 async function run({ lab, report }: ScenarioContext): Promise<ScenarioReport> {
   const say = (line: string) => report.say(line);
-  provide({ lvm: 'lvm2' }, say);
   const third = lab.guest(3);
   const resources = [
     { name: 'a', type: 'disk', parameters: await lab.diskParameters(0) },

@@ -11,6 +11,6 @@ it('the handshake of a member does not wait for those of strangers', async () =>
     expect(limit.begin(handshake, host, 0)).toBe(true);
     handshake.onData?.(new Uint8Array(1));
   }
-  await vi.waitUntil(() => served.includes('member'));
+  await vi.waitUntil(() => served.includes('member'), 240_000);
   expect(served.indexOf('member')).toBeLessThanOrEqual(1);
 });

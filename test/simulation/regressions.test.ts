@@ -1,0 +1,12 @@
+/** Every script that once broke something. */
+import { expect, it } from 'vitest';
+import { expectPromisesKept } from './expect-promises.ts';
+import { readRegression, regressionFiles } from './regression.ts';
+
+it('there are such scripts', () => {
+  expect(regressionFiles()).not.toEqual([]);
+});
+
+it.each(regressionFiles())('%s breaks nothing any more', async (file) => {
+  await expectPromisesKept(readRegression(file));
+});
