@@ -11,7 +11,7 @@ describe('npm run demo', () => {
   it('shows a power loss and a freeze on real kernels, and loses nothing', {
     timeout: LIMIT_MS,
   }, () => {
-    const output = execFileSync(process.execPath, [MAIN, '--json'], {
+    const output = execFileSync(process.execPath, [MAIN, '--patient', '--json'], {
       encoding: 'utf8',
       stdio: ['ignore', 'pipe', 'inherit'],
       timeout: LIMIT_MS,

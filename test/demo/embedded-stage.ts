@@ -12,7 +12,7 @@ import type { Load } from '../lab/clients.ts';
 import { until } from '../lab/kernel/index.ts';
 import { EmbeddedCluster, PATIENCE_MS } from './embedded-cluster.ts';
 import type { EmbeddedOptions } from './embedded-config.ts';
-import { signalAll, treeOf } from './processes.ts';
+import { removeControlGroups, signalAll, treeOf } from './processes.ts';
 import type { Finding, Owner, Stage } from './stage.ts';
 
 /** Beyond what the ledger uses in a demonstration: a block of its own for the forbidden write. */
@@ -127,5 +127,6 @@ class EmbeddedStage implements Stage {
   async down(): Promise<void> {
     for (const node of [...this.#frozen.keys()]) await this.thaw(node);
     this.#cluster.down();
+    await removeControlGroups(this.#cluster.config.clusterId);
   }
 }

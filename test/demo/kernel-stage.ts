@@ -5,12 +5,13 @@ import { observe, violations } from '../lab/observer.ts';
 import { holdsNothing, staleWrite } from '../lab/scenarios/story.ts';
 import type { Finding, Stage } from './stage.ts';
 
-export async function kernelStage(say: (line: string) => void): Promise<Stage> {
+/** @param patient longer timeouts than those with which a new cluster begins */
+export async function kernelStage(say: (line: string) => void, patient: boolean): Promise<Stage> {
   const lab = new KernelLab();
   try {
     say('booting a SCSI target and three nodes, each with its own kernel (user-mode Linux)');
     await lab.up({ nodes: 3, luns: 1, say });
-    const all = await FailoverLab.start({ lab, say });
+    const all = await FailoverLab.start({ lab, say, profile: patient ? undefined : 'safe' });
     return new KernelStage(lab, all);
   } catch (error) {
     await lab.down();
@@ -20,7 +21,7 @@ export async function kernelStage(say: (line: string) => void): Promise<Stage> {
 
 class KernelStage implements Stage {
   readonly mode = 'kernel';
-  readonly aboutTimes = 'The timeouts are long here, because four kernels share this machine.';
+  readonly aboutTimes = 'Each phase is slow here, because four kernels share this machine.';
   readonly #lab: KernelLab;
   readonly #all: FailoverLab;
 

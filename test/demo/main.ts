@@ -2,7 +2,7 @@
  * `npm run demo [-- --embedded --patient --json]`: a whole failover, twice, on what this machine has. As
  * root on Debian 12: on real kernels. Otherwise, or with `--embedded`: three daemons on loopback. With
  * `--json` the last line of standard output is the report and the story goes to standard error.
- * `--patient` gives the embedded daemons long timeouts, for a machine that is very busy.
+ * `--patient` gives the daemons long timeouts, for a machine that is very busy.
  */
 
 import { parseArgs } from 'node:util';
@@ -49,7 +49,7 @@ try {
   say('Clients write to a cluster of three nodes while two nodes fail, one after the other.');
   if (why !== null) say(`playing the embedded story: ${why}`);
   const times = values.patient ? { times: PATIENT_TIMES } : {};
-  const stage = await (why === null ? kernelStage(say) : embeddedStage(say, times));
+  const stage = await (why === null ? kernelStage(say, values.patient) : embeddedStage(say, times));
   try {
     const whole = terminalOf(stream, process.env);
     const terminal = { ...whole, width: whole.width - CLOCK_WIDTH - 1 };

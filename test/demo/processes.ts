@@ -6,7 +6,10 @@
  * its daemon belongs to no tree any more.
  */
 import { execFileSync } from 'node:child_process';
-import { readdirSync, readFileSync } from 'node:fs';
+import { globSync, readdirSync, readFileSync, rmdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { cgroupBase, isPopulated } from '../../src/system/process/cgroup.ts';
+import { until } from '../until.ts';
 
 /** The variable that carries the mark; its value is chosen by whoever starts the processes. */
 export const MARK = 'HOLDFAST_STAGE_MARK';
@@ -57,6 +60,19 @@ export function cutPower(pid: number): void {
   signalAll(frozen, 'SIGSTOP');
   // What was started between the look and the stop is stopped and killed as well.
   signalAll([...new Set([...frozen, ...treeOf(pid)])], 'SIGKILL');
+}
+
+/** A daemon that lost its power cannot remove its control groups. Call this after the cluster's end. */
+export async function removeControlGroups(clusterId: string): Promise<void> {
+  const base = process.platform === 'linux' ? await cgroupBase() : null;
+  if (base === null) return;
+  const nodes = globSync(`holdfast/*@${clusterId}`, { cwd: base }).map((path) => join(base, path));
+  for (const node of nodes) {
+    await until(() => isPopulated(node) !== true, { what: `the end of the processes in ${node}` });
+    const below = readdirSync(node, { withFileTypes: true }).filter((one) => one.isDirectory());
+    for (const { name } of below) rmdirSync(join(node, name));
+    rmdirSync(node);
+  }
 }
 
 /** Each process with its parent. On Linux this needs no `ps`, which a small system lacks. */

@@ -4,7 +4,6 @@
  */
 
 import { describe, expect, it } from 'vitest';
-import { LabError, until } from './kernel/index.ts';
 import { parseReservation } from './kernel/kernel-lab.ts';
 import { type Observation, violations } from './observer.ts';
 import { relapses, stillHeardMs, turnsOf } from './watch/double-answers.ts';
@@ -107,16 +106,5 @@ iSCSI Node: iqn.2026-01.lab:node2,i,0x00023d000001 Key: 0x00000000000000a2 PRgen
     expect(fenced).toEqual([`${vip} is on node1 and node2`]);
     expect(violations(look({ 1: 'a1', 2: 'a2' }, 2))).toHaveLength(2);
     expect(violations(look({}, null))).toHaveLength(2);
-  });
-});
-
-describe('waiting', () => {
-  it('ends with the predicate, or with an error that says what was waited for', async () => {
-    let looks = 0;
-    const found = until(() => ++looks === 3 && 'yes', { what: 'x', limitMs: 5_000, intervalMs: 1 });
-    expect(await found).toBe('yes');
-    const never = until(() => false, { what: 'the moon', limitMs: 5, intervalMs: 1 });
-    await expect(never).rejects.toThrow(LabError);
-    await expect(never).rejects.toThrow('the moon within 5 ms');
   });
 });
