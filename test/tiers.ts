@@ -15,7 +15,7 @@ export const TIERS = {
   },
   machines: {
     holds: 'real kernels and containers: contracts, faults and their controls',
-    minutes: 22,
+    minutes: 18,
   },
   long: {
     holds: 'every other story, the wide explorations, all mutants',

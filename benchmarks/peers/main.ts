@@ -120,7 +120,7 @@ async function holdfast(profile: Profile, runs: number): Promise<object> {
       ...{ slowMs: Infinity, end: never, now: never },
     });
     const fault = assertDefined(FAULTS[0], 'power-loss');
-    const seen = await campaign.run(fault, runs);
+    const seen = await campaign.run(fault, runs).finally(() => campaign.stop());
     const outages = seen.runs.map(({ outageMs }) => outageMs);
     load.after = loadAverage();
     const what = { peer: 'holdfast', tuning: profile, fault: fault.name, runs: outages.length };
