@@ -6,8 +6,8 @@ import type { Rule } from './rules.ts';
 import { type Scope, scopeOf } from './scope.ts';
 import { story } from './story.ts';
 
-/** No complete scope is larger; a mistake must not fill the memory. */
-export const MAX_STATES = 4_000_000;
+/** No complete scope is larger, even without a rule. A mistake must not fill the memory. */
+export const MAX_STATES = 8_000_000;
 
 function told(explorer: Explorer, { finding }: Outcome): string {
   return finding === null ? 'nothing was found' : story(explorer, finding);

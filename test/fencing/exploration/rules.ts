@@ -242,8 +242,7 @@ export const RULES: readonly Rule[] = [
   {
     name: 'the defence preempts only older keys',
     scope: 'defence',
-    harm: null,
-    why: 'the newer one preempts the owner all the same; it would only take more rounds',
+    harm: 'stuck',
     patches: [
       { file: 'defence.ts', find: 'if (rival !== undefined)', replace: 'if (false)' },
       {
