@@ -122,7 +122,7 @@ test('the owner hands over in order, once, and nothing is lost', async () => {
   const after = await calmOf(cluster);
   expect(after.epoch).toBe(epoch + 1);
   const handed = (await assignments(owner)).find((entry) => entry.epoch === after.epoch);
-  // Nobody was found silent: the owner itself has said that it stopped.
+  // The leader found no node silent: the owner has reported its stop.
   expect(handed?.evidence?.kind).not.toBe('silence');
   for (const node of NODES) expect(programOf(node)).toBe(HOLDFAST);
   await load.waitForAcknowledged(ANSWERS, PATIENCE_MS);

@@ -1,9 +1,11 @@
 /** Follows `docs/volumes.md` on real kernels: apply, doctor, format, a further journal, standby and fsck. */
+
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import type { VolumeStatus } from '../../src/api/operator.ts';
 import type { Findings } from '../../src/cli/doctor/finding.ts';
+import { GFS2 } from '../sandbox/needs.ts';
 import { provide } from '../sandbox/packages.ts';
 import { FailoverLab } from './failover-lab.ts';
 import { GROUP } from './lab-config.ts';
@@ -14,7 +16,7 @@ const LIMIT_MS = 90_000;
 const say = (line: string) => void process.stderr.write(`${line}\n`);
 
 it('an operator sets a volume up, adds a journal and checks it', { timeout: 600_000 }, async () => {
-  provide({ 'mkfs.gfs2': 'gfs2-utils' }, say);
+  provide(GFS2, say);
   const lab = await openLab('kernel', { nodes: 2, luns: 2 });
   onTestFinished(() => lab.down());
   const all = await FailoverLab.start({

@@ -1,7 +1,7 @@
 /** Compiles `server.c`. The program is static, because a guest opens each library slowly. */
 import { join } from 'node:path';
 import { run } from '../lab/kernel/host.ts';
-import { COMPILER } from '../lab/kernel/packages.ts';
+import { COMPILER } from '../sandbox/needs.ts';
 import { provide } from '../sandbox/packages.ts';
 
 const FLAGS = ['-O2', '-Wall', '-Wextra', '-Werror', '-static', '-pthread'];

@@ -30,7 +30,7 @@ export class MembershipCluster extends StoryCluster {
   /** What the leader has applied; what any daemon has while there is no leader. */
   get state(): ClusterState {
     const machine = this.leader() ?? this.machines.find((one) => one.daemon !== null);
-    if (machine === undefined) throw new Error('nobody runs');
+    if (machine === undefined) throw new Error('no daemon runs');
     return machine.driver.replica.state;
   }
 

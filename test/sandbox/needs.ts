@@ -1,6 +1,8 @@
 /** The programs that tests start, beyond Debian's essential packages. */
 import type { Needs } from './packages.ts';
 
+export const COMPILER: Needs = { gcc: 'gcc', '/usr/include/stdio.h': 'libc6-dev' };
+
 /** Many tests start these, so the runner provides them for each tier in the sandbox. */
 export const BASICS: Needs = {
   ip: 'iproute2',
@@ -16,8 +18,7 @@ export const BASICS: Needs = {
   'mkfs.btrfs': 'btrfs-progs',
   openssl: 'openssl',
   git: 'git',
-  gcc: 'gcc',
-  '/usr/include/stdio.h': 'libc6-dev',
+  ...COMPILER,
 };
 
 export const BROWSER: Needs = { '/usr/bin/chromium': 'chromium' };

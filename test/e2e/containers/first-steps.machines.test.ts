@@ -24,7 +24,7 @@ vi.setConfig({ testTimeout: 900_000, hookTimeout: 120_000 });
 const plugin = spawnSync('docker', ['compose', 'version'], { stdio: 'ignore' }).status === 0;
 const environment: Record<string, string | undefined> = {
   ...process.env,
-  // Not the cluster of somebody who tries the page here by hand.
+  // The test uses its own name, so that it spares a cluster that a user has started by hand.
   COMPOSE_PROJECT_NAME: 'holdfast-first-steps',
   COMPOSE_FILE: join(root, 'docker/compose.yaml'),
 };

@@ -1,8 +1,7 @@
 /** What the kernel laboratory needs from Debian. */
+import { COMPILER } from '../../sandbox/needs.ts';
 import { type Needs, provide } from '../../sandbox/packages.ts';
 import { LabError } from './lab-error.ts';
-
-export const COMPILER: Needs = { gcc: 'gcc', '/usr/include/stdio.h': 'libc6-dev' };
 
 const PROGRAMS: Needs = {
   ...COMPILER,

@@ -3,10 +3,10 @@
  */
 import { existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { COMPILER } from '../../sandbox/needs.ts';
 import { provide } from '../../sandbox/packages.ts';
 import { run } from '../kernel/host.ts';
 import { LabError } from '../kernel/lab-error.ts';
-import { COMPILER } from '../kernel/packages.ts';
 
 const NEEDS = {
   ...COMPILER,

@@ -1,10 +1,10 @@
 /** Runs `user.c` in a guest, and reads its notes on the host. The notes survive a crash of the guest. */
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { COMPILER, GFS2 } from '../../sandbox/needs.ts';
 import { provide } from '../../sandbox/packages.ts';
 import { run } from '../kernel/host.ts';
 import { clientAddress } from '../kernel/network.ts';
-import { COMPILER } from '../kernel/packages.ts';
 import type { Lab, Machine } from '../lab.ts';
 
 export type Way = 'append' | 'flock' | 'fcntl' | 'draft' | 'read' | 'map' | 'path' | 'stamp';
@@ -13,7 +13,7 @@ export type Note = { readonly value: number; readonly beganAt: number; readonly 
 
 /** Installs the tools of GFS2, and gives each node `/lab/user`. */
 export async function installUser(lab: Lab, say: (line: string) => void): Promise<void> {
-  provide({ ...COMPILER, 'mkfs.gfs2': 'gfs2-utils' }, say);
+  provide({ ...COMPILER, ...GFS2 }, say);
   const program = join(lab.directory, 'user');
   await run([
     'gcc',
