@@ -118,7 +118,7 @@ groups:
     # budgets: {}                            # serve: 30s, total: 1min; `holdfast drill` checks them
 
     # A resource starts after those that it needs, and stops before them. Independent resources start together.
-    # Any resource may set start-timeout, stop-timeout, monitor-interval and monitor-timeout.
+    # Any resource may set start-timeout, stop-timeout, monitor-interval, monitor-timeout and failure-threshold.
     resources:
       # Name a disk by its identity (VPD page 83h), never as /dev/sdX. The new owner takes it with a SCSI-3
       # persistent reservation. After that the old owner cannot write, even if it was only frozen.

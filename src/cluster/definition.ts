@@ -19,8 +19,12 @@ export const resourceDefinitionSchema = fields({
   stopTimeoutMs: finite,
   monitorIntervalMs: finite,
   monitorTimeoutMs: finite,
+  /** So many failed checks in a row mean that the resource is broken. Missing: `DEFAULT_FAILURE_THRESHOLD`. */
+  failureThreshold: z.int().min(1).optional(),
 });
 export type ResourceDefinition = z.infer<typeof resourceDefinitionSchema>;
+
+export const DEFAULT_FAILURE_THRESHOLD = 3;
 
 export const groupDefinitionSchema = fields({
   group: name,

@@ -85,6 +85,7 @@ export const DESCRIPTIONS: Readonly<Record<string, string>> = {
   'stop-timeout': 'A stop fails after this time.',
   'monitor-interval': 'The time between two health checks.',
   'monitor-timeout': 'A health check fails after this time.',
+  'failure-threshold': 'So many failed health checks in a row mean a failure. Default: 3.',
   identity: 'Identifies the shared disk on every node (VPD page 83h).',
   'disk.device': 'The paths to the disk. Default: Holdfast finds them by the identity.',
   adapter: 'How Holdfast sends reservation commands. Default: by the kind of disk.',

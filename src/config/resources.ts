@@ -4,7 +4,11 @@
  *
  * A resource with per-node values is read once for each possible owner. This finds faults like "node3 has no device".
  */
-import type { Parameter, ResourceDefinition } from '../cluster/definition.ts';
+import {
+  DEFAULT_FAILURE_THRESHOLD,
+  type Parameter,
+  type ResourceDefinition,
+} from '../cluster/definition.ts';
 import { dependencyOrder } from '../cluster/dependency-order.ts';
 import { isName } from '../cluster/name.ts';
 import { parameterOnNode } from '../cluster/parameters.ts';
@@ -74,6 +78,7 @@ export function readResource(
   if (read === null || parameters === null) return null;
   const references = Object.keys(type.refersTo).flatMap((key) => parameters[key] ?? []);
   const needs = [...new Set([...read.needs, ...references.map(String)])];
+  const failureThreshold = read['failure-threshold'] ?? DEFAULT_FAILURE_THRESHOLD;
   return {
     path,
     definition: {
@@ -82,6 +87,8 @@ export function readResource(
       needs,
       parameters,
       ...actionTimes(read, type),
+      // Older releases refuse the field, so the default leaves it out.
+      ...(failureThreshold !== DEFAULT_FAILURE_THRESHOLD && { failureThreshold }),
     },
   };
 }

@@ -118,6 +118,7 @@ export const resourceSchema = z.strictObject({
   needs: z.array(name).default([]),
   parameters: z.record(z.string(), z.unknown()).default({}),
   ...actionTimesSchema.shape,
+  'failure-threshold': z.int().min(1).max(1_000).optional(),
 });
 
 export const clusterFilesystemSchema = z.strictObject({

@@ -3,10 +3,11 @@
  * Reading the result gives the same definition again.
  */
 import { isDeepStrictEqual } from 'node:util';
-import type {
-  GroupDefinition,
-  ResourceDefinition,
-  VolumeDefinition,
+import {
+  DEFAULT_FAILURE_THRESHOLD,
+  type GroupDefinition,
+  type ResourceDefinition,
+  type VolumeDefinition,
 } from '../cluster/definition.ts';
 import { DEFAULT_POLICY, type GroupPolicy, policyOf } from '../cluster/policy.ts';
 import { type ActionTimes, asWritten, RESOURCE_TYPES, VOLUME_DISK } from './resource-types.ts';
@@ -18,11 +19,15 @@ type Written = Record<string, unknown>;
 export function writtenGroup(definition: GroupDefinition, { defaults = false } = {}) {
   const own = (all: Written, usual: Written): Written => (defaults ? all : unusual(all, usual));
   const resources = definition.resources.map((resource) => {
-    const { name, type, needs } = resource;
+    const { name, type, needs, failureThreshold = DEFAULT_FAILURE_THRESHOLD } = resource;
     const usual = RESOURCE_TYPES[type]?.times;
     const times = own(writtenTimes(resource), usual === undefined ? {} : writtenTimes(usual));
     const parameters = writtenParameters(resource);
-    return { name, type, ...own({ needs }, { needs: [] }), ...times, parameters };
+    const threshold = own(
+      { 'failure-threshold': failureThreshold },
+      { 'failure-threshold': DEFAULT_FAILURE_THRESHOLD },
+    );
+    return { name, type, ...own({ needs }, { needs: [] }), ...times, ...threshold, parameters };
   });
   const { group: name, preferred } = definition;
   const policy = own(writtenPolicy(policyOf(definition)), writtenPolicy(DEFAULT_POLICY));

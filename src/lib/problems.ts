@@ -516,6 +516,10 @@ export const PROBLEMS = {
     cause: 'one of several paths to the disk does not answer, or cannot be put back into its map',
     remedy: 'check the storage network; `dmsetup status` and the kernel log name the path',
   },
+  DISK_SLOW: {
+    cause: 'the disk does not answer in time, and no path has failed for certain',
+    remedy: 'check the storage and its network; a group moves only to a node that reaches the disk',
+  },
   DISK_PATH_SLOW: {
     cause: 'a read from the disk timed out',
     remedy: 'check the storage network and the load of the storage',
@@ -1165,6 +1169,10 @@ export const PROBLEMS = {
   MOUNT_FAILED: {
     cause: 'the kernel refused to mount a file system',
     remedy: 'read the reason in the message and in the kernel log',
+  },
+  RESOURCE_BUSY: {
+    cause: 'the resource is alive, and says that it recovers or is overloaded',
+    remedy: 'wait, or lower its load; Holdfast leaves it alone while it makes progress',
   },
   RESOURCE_HELD: {
     cause: 'this node still holds part of a resource that it does not own',

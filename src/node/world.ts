@@ -53,8 +53,6 @@ export type World = {
   readonly agents: ReadonlyMap<string, ResourceAgent>;
   readonly guardian: Guardian;
   readonly logger: Logger;
-  /** Whether this host is short of processor time. */
-  readonly isLoaded?: () => boolean;
   /** Returns the secret of a new epoch: 32 random bytes in hex. */
   readonly secret: () => string;
   /** Gets each step before its outputs are performed. Never throws. */

@@ -3,25 +3,39 @@
  * runs, and the `start` of a running resource only teaches the agent what a stop needs.
  */
 import type { ResourceDefinition } from '../cluster/definition.ts';
+import type { Clock } from '../lib/clock.ts';
 import { type ActionContext, OK, type Outcome, type ResourceAgent } from './agent.ts';
-import { CALM, DEGRADED, judge } from './patience.ts';
+import { BETWEEN_TRIES_MS, DEGRADED, isStorage, judge } from './patience.ts';
 
-/** `note` comes from the earlier agent. A degraded resource is adopted, and a silent one is asked again. */
+/** `note` comes from the earlier agent. A degraded resource is adopted. */
 export async function adopt(
   agent: ResourceAgent,
   definition: ResourceDefinition,
   context: ActionContext,
   note: unknown,
 ): Promise<Outcome> {
-  for (let patience = CALM; ; ) {
-    const outcome = await (agent.adopt?.(definition, context, note) ??
-      monitorAndStart(agent, definition, context));
-    // A daemon that starts is busy, and may miss the deadline of a disk that has answered.
-    const code = outcome.code === 'DISK_PATHS_LOST' ? 'MONITOR_TIMED_OUT' : outcome.code;
-    const judged = judge(patience, { ...outcome, code }, false);
-    if (judged.verdict !== 'ask-again' || context.signal.aborted)
-      return runs(outcome) ? OK : outcome;
-    patience = judged.patience;
+  const outcome = await (agent.adopt?.(definition, context, note) ??
+    monitorAndStart(agent, definition, context));
+  return runs(outcome) ? OK : outcome;
+}
+
+/** Asks a suspect resource again up to its `failure-threshold`, and a stalled one until the signal aborts. */
+export async function adoptPatiently(
+  agent: ResourceAgent,
+  definition: ResourceDefinition,
+  context: ActionContext,
+  { note, clock }: { readonly note: unknown; readonly clock: Clock },
+): Promise<Outcome> {
+  const { signal } = context;
+  for (let failures = 0; ; ) {
+    const outcome = await adopt(agent, definition, context, note);
+    const judged = judge(definition, failures, outcome);
+    // The kernel reports a lost write only once, so a refusal of the storage is final (P3).
+    const mayPass = judged.verdict === 'suspect' && !isStorage(definition);
+    if (!mayPass && judged.verdict !== 'stalled') return outcome;
+    failures = judged.failures;
+    await clock.after(BETWEEN_TRIES_MS, signal).catch(() => {}); // The abort is seen below.
+    if (signal.aborted) return outcome;
   }
 }
 

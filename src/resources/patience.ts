@@ -1,48 +1,81 @@
 /**
- * Decides when the answers of a monitor mean that a resource is broken. Pure.
+ * Decides what an answer of a monitor means. Pure. Slow is not dead, so only proof counts at once.
  *
- * A loaded host answers late, and that must not move a healthy database. So "not running" counts at once, but silence
- * counts only when it repeats. A probe that cannot be started is silence too.
+ * | Answer | Verdict |
+ * |---|---|
+ * | status 0 | `well` |
+ * | status 190 or 191, also with RESOURCE_BUSY | `degraded`: a warning. It ends a suspicion. |
+ * | status 7, or a code in `PROOF` | `broken` |
+ * | the storage or the gateway is silent | `stalled`: all nodes may have this trouble, so the leader decides |
+ * | any other refusal or silence | `suspect`, and `broken` at the `failure-threshold` in a row |
+ *
+ * Reference: src/README.md, "Slow is not dead"; the kubelet's `failureThreshold`.
  */
-import type { Outcome } from './agent.ts';
+import { DEFAULT_FAILURE_THRESHOLD, type ResourceDefinition } from '../cluster/definition.ts';
+import type { Millis } from '../lib/ids.ts';
+import type { ProblemCode } from '../lib/problems.ts';
+import { type Outcome, RESOURCE_CLASSES } from './agent.ts';
 
-export type Patience = { readonly silences: number };
+export type Verdict = 'well' | 'degraded' | 'suspect' | 'stalled' | 'broken';
 
-export type Verdict = 'well' | 'degraded' | 'ask-again' | 'broken';
+/** `failures`: the refusals and silences in a row, this answer included. */
+export type Judgement = { readonly verdict: Verdict; readonly failures: number };
 
-export const CALM: Patience = { silences: 0 };
+/** The disk, the kernel or the log has stated a fact. A second question would get the same answer. */
+const PROOF: ReadonlySet<string | null> = new Set<ProblemCode>([
+  'DISK_FENCED',
+  'DISK_REGISTRATION_LOST',
+  'DISK_PATHS_LOST',
+  'DISK_IDENTITY_MISMATCH',
+  'FILESYSTEM_READ_ONLY',
+  'WRITES_LOST',
+  'VOLUME_NOT_MOUNTED',
+  'LINK_DOWN',
+  'ADDRESS_DUPLICATE',
+]);
 
-/** So many deadlines in a row may pass without an answer; the last one counts. */
-export const SILENCES = 3;
-/** The limit on a loaded host. It is finite because a hung program may itself cause the load. */
-export const SILENCES_UNDER_LOAD = 10;
+/** Something that all nodes share is silent. */
+const SHARED: ReadonlySet<string | null> = new Set<ProblemCode>(['DISK_SLOW', 'GATEWAY_SILENT']);
 
-/** The monitor timed out, or could not run. */
-const SILENT: ReadonlySet<string> = new Set([
+/** The monitor got no answer in time. */
+const SILENCE: ReadonlySet<string | null> = new Set<ProblemCode>([
   'MONITOR_TIMED_OUT',
   'COMMAND_TIMED_OUT',
-  'COMMAND_NOT_STARTED',
-  'COMMAND_NOT_FOUND',
-  'COMMAND_OUT_OF_REACH',
+  'TAKEOVER_TIMED_OUT',
+  'DISK_PATH_SLOW',
   'FILESYSTEM_HUNG',
-  'GATEWAY_SILENT',
 ]);
 
 /** OCF 1.1: running, yet not as it should be (190), also as the promoted one (191). */
 export const DEGRADED: ReadonlySet<number> = new Set([190, 191]);
 
-/** Judges the newest answer. `loaded`: this host is short of processor time. */
+/** Two tries never begin closer together, or one hiccup would count several times. */
+export const BETWEEN_TRIES_MS: Millis = 1_000;
+
+/** Judges the newest answer. `failures` comes from the last judgement, and is 0 at first. */
 export function judge(
-  { silences }: Patience,
+  definition: Pick<ResourceDefinition, 'type' | 'failureThreshold'>,
+  failures: number,
   outcome: Outcome,
-  loaded: boolean,
-): { readonly patience: Patience; readonly verdict: Verdict } {
-  if (outcome.status === 0) return { patience: CALM, verdict: 'well' };
-  if (DEGRADED.has(outcome.status)) return { patience: CALM, verdict: 'degraded' };
-  if (outcome.code === null || !SILENT.has(outcome.code)) {
-    return { patience: CALM, verdict: 'broken' };
+): Judgement {
+  const { status, code } = outcome;
+  if (status === 0) return { verdict: 'well', failures: 0 };
+  if (DEGRADED.has(status)) return { verdict: 'degraded', failures: 0 };
+  if (isProof(outcome)) return { verdict: 'broken', failures: 0 };
+  if (SHARED.has(code) || (isStorage(definition) && SILENCE.has(code))) {
+    return { verdict: 'stalled', failures };
   }
-  const patience = { silences: silences + 1 };
-  const most = loaded ? SILENCES_UNDER_LOAD : SILENCES;
-  return { patience, verdict: patience.silences >= most ? 'broken' : 'ask-again' };
+  const { failureThreshold = DEFAULT_FAILURE_THRESHOLD } = definition;
+  const verdict = failures + 1 < failureThreshold ? 'suspect' : 'broken';
+  return { verdict, failures: failures + 1 };
+}
+
+export function isProof({ status, code }: Outcome): boolean {
+  return status === 7 || (status !== 0 && !DEGRADED.has(status) && PROOF.has(code));
+}
+
+/** A disk, a layer on it, a mount or a volume. */
+export function isStorage({ type }: Pick<ResourceDefinition, 'type'>): boolean {
+  const kind = RESOURCE_CLASSES[type];
+  return kind === 'disk' || (kind === 'mount' && type !== 'power-fence');
 }

@@ -1,6 +1,6 @@
 /** What proves to a new daemon that a resource runs. */
 import { expect, it } from 'vitest';
-import { adopt } from '../../src/resources/adopt.ts';
+import { adoptPatiently } from '../../src/resources/adopt.ts';
 import {
   type ActionContext,
   NOT_RUNNING,
@@ -8,7 +8,6 @@ import {
   type Outcome,
   type ResourceAgent,
 } from '../../src/resources/agent.ts';
-import { SILENCES } from '../../src/resources/patience.ts';
 import { resource } from '../cluster/a-cluster.ts';
 
 const failed = (code: string): Outcome => ({ status: 1, code, detail: '' });
@@ -16,17 +15,30 @@ const SILENT = failed('MONITOR_TIMED_OUT');
 const DEGRADED: Outcome = { status: 190, code: 'DISK_PATH_LOST', detail: '' };
 
 /** The agent gives `answers` in turn, to any call. After them, each call succeeds. */
-async function adopting(answers: readonly Outcome[], { hasAdopt = false, isLate = false } = {}) {
+async function adopting(
+  answers: readonly Outcome[],
+  { hasAdopt = false, isLate = false, type = 'application' } = {},
+) {
   const calls: string[] = [];
-  const answer = async (call: string) => answers[calls.push(call) - 1] ?? OK;
+  const left = [...answers];
+  const answer = async (call: string) => {
+    calls.push(call);
+    return left.shift() ?? OK;
+  };
   const agent: Partial<ResourceAgent> = {
     monitor: () => answer('monitor'),
     start: () => answer('start'),
     ...(hasAdopt && { adopt: (_definition, _context, note) => answer(`adopt ${note}`) }),
   };
   const context = { signal: isLate ? AbortSignal.abort() : new AbortController().signal };
-  const definition = resource('app', 'application');
-  const outcome = await adopt(agent as ResourceAgent, definition, context as ActionContext, 4711);
+  const definition = resource('one', type);
+  const clock = { now: () => 0, after: async () => void calls.push('pause') };
+  const outcome = await adoptPatiently(
+    agent as ResourceAgent,
+    definition,
+    context as ActionContext,
+    { note: 4711, clock },
+  );
   return { outcome, calls };
 }
 
@@ -42,10 +54,10 @@ it('an agent with its own adoption gets the note of the earlier agent, and no ot
   expect(await adopting([], { hasAdopt: true })).toEqual({ outcome: OK, calls: ['adopt 4711'] });
 });
 
-it.each([SILENT, failed('DISK_PATHS_LOST')])(
+it.each([SILENT, failed('APPLICATION_NOT_ANSWERING')])(
   'a busy daemon asks again after $code',
   async (late) => {
-    const calls = ['monitor', 'monitor', 'start'];
+    const calls = ['monitor', 'pause', 'monitor', 'start'];
     expect(await adopting([late])).toEqual({ outcome: OK, calls });
   },
 );
@@ -56,13 +68,23 @@ it('a disk that another node has taken is not asked again', async () => {
 });
 
 it('a resource that stays silent is not adopted', async () => {
-  const { outcome, calls } = await adopting(Array(SILENCES).fill(SILENT));
-  expect([outcome, calls.length]).toEqual([SILENT, SILENCES]);
+  const { outcome, calls } = await adopting(Array(3).fill(SILENT));
+  expect([outcome, calls.join(' ')]).toEqual([SILENT, 'monitor pause monitor pause monitor']);
+});
+
+it('a disk is adopted after a pause of the storage', async () => {
+  const { outcome } = await adopting(Array(10).fill(failed('DISK_SLOW')), { type: 'disk' });
+  expect(outcome).toEqual(OK);
+});
+
+it('a mount that has refused once is not asked again', async () => {
+  const refusal = failed('FILESYSTEM_UNWRITABLE');
+  expect((await adopting([OK, refusal], { type: 'filesystem' })).outcome).toEqual(refusal);
 });
 
 it('a silent resource is not asked again after the deadline', async () => {
   expect(await adopting([SILENT], { isLate: true })).toEqual({
     outcome: SILENT,
-    calls: ['monitor'],
+    calls: ['monitor', 'pause'],
   });
 });

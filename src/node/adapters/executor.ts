@@ -12,7 +12,7 @@ import { groupOf, memberOf } from '../../cluster/queries.ts';
 import type { ActionEnd, ActionVerb } from '../../failover/group-run/run-types.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { GroupId, Millis, NodeId } from '../../lib/ids.ts';
-import { adopt } from '../../resources/adopt.ts';
+import { adoptPatiently } from '../../resources/adopt.ts';
 import type { ActionContext, Outcome, Progress, ResourceAgent } from '../../resources/agent.ts';
 import { withDeadline } from '../../system/deadline.ts';
 import type { GroupContext, Output } from '../effects.ts';
@@ -196,7 +196,9 @@ export class Executor {
     this.#making.add(key);
     try {
       const { inherited } = attempt;
-      if (inherited) return await adopt(agent, definition, context, inherited.note);
+      const { clock } = this.#ports;
+      if (inherited)
+        return await adoptPatiently(agent, definition, context, { ...inherited, clock });
       return await (agent[verb] ?? agent.start).call(agent, definition, context);
     } finally {
       if (attempt.isAbandoned) await this.#killAgain(agent, attempt);

@@ -1,24 +1,40 @@
 /**
- * Watches the resources that run here. An agent reports some failures at once, and the watcher calls its
- * monitor at intervals for the rest. `resources/patience.ts` judges the answers.
+ * Watches the resources that run here. An agent reports a proof at once, and the watcher calls its monitor at
+ * intervals for the rest. `resources/patience.ts` judges the answers.
+ *
+ * An application that waits for its disk looks like one that hangs, and its probe may notice that first. So after a
+ * failed probe, the watcher asks the group's storage. The failure counts only if the storage answers, and has not been
+ * stalled lately.
  *
  * The watcher reports a broken resource once, and repairs nothing.
  */
 import { WITHDRAWN } from '../../lib/clock.ts';
 import type { GroupId, Millis } from '../../lib/ids.ts';
 import { seededRandom } from '../../lib/random.ts';
-import type { Outcome } from '../../resources/agent.ts';
-import { CALM, judge, type Patience } from '../../resources/patience.ts';
+import { type Outcome, RESOURCE_CLASSES } from '../../resources/agent.ts';
+import {
+  BETWEEN_TRIES_MS,
+  isProof,
+  isStorage,
+  type Judgement,
+  judge,
+} from '../../resources/patience.ts';
 import type { Output } from '../effects.ts';
 import type { OfKind } from '../events.ts';
 import type { Ports } from '../world.ts';
 import { callAgent } from './call-agent.ts';
 
-type WatcherPorts = Pick<Ports, 'clock' | 'agents' | 'isLoaded' | 'post'>;
+type WatcherPorts = Pick<Ports, 'clock' | 'agents' | 'post'>;
 
 type Watch = OfKind<Output, 'watch'> & {
   readonly stop: AbortController;
-  patience: Patience;
+  /** Ends the pause before the next question. */
+  pause: AbortController;
+  /** Each is called when the monitor has answered a question that began later, or when the watch ends. */
+  readonly waiting: (() => void)[];
+  judgement: Judgement;
+  /** When the last stall ended. Infinity: it lasts. */
+  stalledUntilMs: Millis;
   /** The last complaint of the monitor. Null: the resource is well. */
   degraded: Outcome | null;
 };
@@ -26,8 +42,8 @@ type Watch = OfKind<Output, 'watch'> & {
 /** Jitter shortens an interval by up to this share, so that the monitors do not all run at once. */
 const JITTER = 0.2;
 const JITTER_STEPS = 1_000;
-/** A timeout that fires this late shows that the daemon itself was starved. */
-const LATE_MS: Millis = 200;
+/** After a stall of its storage, an application gets this time to work off its queue. */
+export const CATCH_UP_MS: Millis = 10_000;
 
 export class Watcher {
   readonly #ports: WatcherPorts;
@@ -43,17 +59,30 @@ export class Watcher {
     this.unwatch(context.group, definition.name);
     const agent = this.#ports.agents.get(definition.type);
     if (agent === undefined) return;
-    const watch: Watch = { ...output, stop: new AbortController(), patience: CALM, degraded: null };
+    const watch: Watch = {
+      ...output,
+      stop: new AbortController(),
+      pause: new AbortController(),
+      waiting: [],
+      judgement: { verdict: 'well', failures: 0 },
+      stalledUntilMs: -Infinity,
+      degraded: null,
+    };
     this.#watches.set(keyOf(context.group, definition.name), watch);
-    const { signal } = watch.stop;
-    agent.watch(definition, { ...context, signal }, (news) => this.#judge(watch, news, false));
-    // `unwatch` also ends the loop with an error, and `#reportBroken` ignores that one.
-    this.#poll(watch).catch((error) => this.#reportBroken(watch, 'INTERNAL', String(error)));
+    // News can come in bursts. So only the monitor's answers count towards the threshold.
+    agent.watch(definition, { ...context, signal: watch.stop.signal }, (news) => {
+      if (isProof(news)) this.#reportBroken(watch, news);
+      else if (watch.waiting.length === 0) void askSoon(watch);
+    });
+    this.#poll(watch).catch((error) =>
+      this.#reportBroken(watch, { code: 'INTERNAL', detail: String(error) }),
+    );
   }
 
   unwatch(group: GroupId, resource: string): void {
     const key = keyOf(group, resource);
-    this.#watches.get(key)?.stop.abort(WITHDRAWN);
+    const watch = this.#watches.get(key);
+    if (watch !== undefined) end(watch);
     this.#watches.delete(key);
   }
 
@@ -63,63 +92,107 @@ export class Watcher {
   }
 
   stop(): void {
-    for (const { stop } of this.#watches.values()) stop.abort(WITHDRAWN);
+    for (const watch of this.#watches.values()) end(watch);
     this.#watches.clear();
   }
 
   async #poll(watch: Watch): Promise<void> {
-    const { clock, isLoaded } = this.#ports;
-    const { definition, context, stop } = watch;
-    const { monitorIntervalMs, monitorTimeoutMs } = definition;
+    const { clock } = this.#ports;
+    const { definition, context, stop, waiting } = watch;
     let askedMs = clock.now();
     while (!stop.signal.aborted) {
-      const share = 1 - (JITTER * this.#random.below(JITTER_STEPS)) / JITTER_STEPS;
-      // A monitor that gave no answer is called again as soon as its timeout is over.
-      const leftMs = Math.max(0, askedMs + monitorTimeoutMs - clock.now());
-      const pauseMs = watch.patience.silences === 0 ? monitorIntervalMs * share : leftMs;
-      askedMs = clock.now() + pauseMs;
-      await clock.after(pauseMs, stop.signal);
+      if (watch.pause.signal.aborted) watch.pause = new AbortController();
+      const pauseMs = this.#pauseMs(watch, clock.now() - askedMs);
+      await clock.after(pauseMs, watch.pause.signal).catch(() => {}); // It was cut short.
+      if (stop.signal.aborted) return;
+      askedMs = clock.now();
+      const askers = waiting.length;
       const outcome = await callAgent(this.#ports, {
         type: definition.type,
-        timeoutMs: monitorTimeoutMs,
+        timeoutMs: definition.monitorTimeoutMs,
         outer: stop.signal,
         work: (agent, signal) => agent.monitor(definition, { ...context, signal }),
       });
-      const lateMs = clock.now() - askedMs - monitorTimeoutMs;
-      const isExcused = outcome.status !== 0 && (lateMs > LATE_MS || isLoaded?.() === true);
-      this.#judge(watch, outcome, isExcused);
+      await this.#judge(watch, outcome, askedMs);
+      for (const tell of waiting.splice(0, askers)) tell();
     }
   }
 
-  #judge(watch: Watch, outcome: Outcome, isLoaded: boolean): void {
-    const { patience, verdict } = judge(watch.patience, outcome, isLoaded);
-    watch.patience = patience;
-    if (verdict === 'broken') {
-      const often = patience.silences > 1 ? `, ${patience.silences} times in a row` : '';
-      this.#reportBroken(watch, outcome.code ?? 'NOT_RUNNING', `${outcome.detail}${often}`);
-    } else if (verdict !== 'ask-again') {
-      this.#reportHealth(watch, verdict === 'degraded' ? outcome : null);
+  /** `spentMs`: since the last question began. */
+  #pauseMs({ definition, judgement, waiting }: Watch, spentMs: Millis): Millis {
+    const { monitorIntervalMs, monitorTimeoutMs } = definition;
+    // A refusal gets as much time to pass as a silence does.
+    if (judgement.verdict === 'suspect')
+      return Math.max(0, Math.max(monitorTimeoutMs, BETWEEN_TRIES_MS) - spentMs);
+    // The leader must learn soon that a stall is over.
+    if (judgement.verdict === 'stalled') return Math.max(0, BETWEEN_TRIES_MS - spentMs);
+    if (waiting.length > 0) return 0;
+    return monitorIntervalMs * (1 - (JITTER * this.#random.below(JITTER_STEPS)) / JITTER_STEPS);
+  }
+
+  async #judge(watch: Watch, outcome: Outcome, askedMs: Millis): Promise<void> {
+    const judgement = judge(watch.definition, watch.judgement.failures, outcome);
+    const { verdict, failures } = judgement;
+    if (verdict !== 'broken' || failures > 0) this.#reportHealth(watch, outcome, judgement);
+    if (failures > 0 && (await this.#waitsForStorage(watch, askedMs))) {
+      watch.judgement = { verdict: 'suspect', failures: 0 };
+    } else if (verdict === 'broken') {
+      const often = failures > 1 ? `, ${failures} times in a row` : '';
+      this.#reportBroken(watch, { ...outcome, detail: `${outcome.detail}${often}` });
     }
   }
 
-  #reportHealth(watch: Watch, outcome: Outcome | null): void {
+  /** Whether the storage can explain the failure of an application's probe that began at `askedMs`. */
+  async #waitsForStorage({ definition, context }: Watch, askedMs: Millis): Promise<boolean> {
+    if (RESOURCE_CLASSES[definition.type] !== 'application') return false;
+    const storage = context.resources
+      .filter(isStorage)
+      .flatMap(({ name }) => this.#watches.get(keyOf(context.group, name)) ?? []);
+    const hasStalled = () => storage.some((one) => askedMs < one.stalledUntilMs + CATCH_UP_MS);
+    if (!hasStalled()) await Promise.all(storage.map(askSoon));
+    return hasStalled();
+  }
+
+  #reportHealth(watch: Watch, outcome: Outcome, judgement: Judgement): void {
     const { degraded: before, definition, stop } = watch;
     if (stop.signal.aborted) return;
-    watch.degraded = outcome;
-    if (before?.code === outcome?.code && before?.detail === outcome?.detail) return;
+    const wasStalled = watch.judgement.verdict === 'stalled';
+    const isStalled = judgement.verdict === 'stalled';
+    if (isStalled || wasStalled)
+      watch.stalledUntilMs = isStalled ? Infinity : this.#ports.clock.now();
+    const after = judgement.verdict === 'well' ? null : outcome;
+    watch.judgement = judgement;
+    watch.degraded = after;
+    const isSame = before?.code === after?.code && before?.detail === after?.detail;
+    if (isSame && isStalled === wasStalled) return;
     const { group, epoch } = watch.context;
     const resource = definition.name;
-    const code = outcome === null ? null : String(outcome.code ?? outcome.status);
-    const detail = outcome === null ? resource : `${resource}: ${code} ${outcome.detail}`;
-    this.#ports.post({ kind: 'health', group, epoch, resource, code, detail });
+    const code = after === null ? null : String(after.code ?? after.status);
+    const detail = after === null ? resource : `${resource}: ${code} ${after.detail}`;
+    const stall = isStalled && { isStalled };
+    this.#ports.post({ kind: 'health', group, epoch, resource, code, detail, ...stall });
   }
 
-  #reportBroken({ definition, context, stop }: Watch, code: string, detail: string): void {
-    if (stop.signal.aborted) return;
-    stop.abort(WITHDRAWN);
-    const { group, epoch } = context;
-    this.#ports.post({ kind: 'broken', group, epoch, resource: definition.name, code, detail });
+  #reportBroken(watch: Watch, { code, detail }: Pick<Outcome, 'code' | 'detail'>): void {
+    if (watch.stop.signal.aborted) return;
+    end(watch);
+    const { group, epoch } = watch.context;
+    const failure = { resource: watch.definition.name, code: code ?? 'NOT_RUNNING', detail };
+    this.#ports.post({ kind: 'broken', group, epoch, ...failure });
   }
+}
+
+/** Resolves when the monitor has answered a new question. A monitor that has just failed keeps its pause. */
+function askSoon({ stop, pause, waiting, judgement }: Watch): Promise<void> {
+  if (stop.signal.aborted) return Promise.resolve();
+  if (judgement.verdict === 'well' || judgement.verdict === 'degraded') pause.abort(WITHDRAWN);
+  return new Promise((resolve) => waiting.push(resolve));
+}
+
+function end({ stop, pause, waiting }: Watch): void {
+  stop.abort(WITHDRAWN);
+  pause.abort(WITHDRAWN);
+  for (const tell of waiting.splice(0)) tell();
 }
 
 function keyOf(group: GroupId, resource: string): string {

@@ -1,47 +1,44 @@
-/** What is broken is reported once, by whoever finds out first; what hangs is broken too. */
-import { expect, it } from 'vitest';
-import { Watcher } from '../../../src/node/adapters/watcher.ts';
+/** The watcher reports a proof at once, a suspicion when it has lasted, and no application that waits for its disk. */
+import { describe, expect, it } from 'vitest';
+import { CATCH_UP_MS, Watcher } from '../../../src/node/adapters/watcher.ts';
 import { NOT_RUNNING, OK, type Outcome, type ResourceAgent } from '../../../src/resources/agent.ts';
-import { SILENCES } from '../../../src/resources/patience.ts';
 import { VirtualClock } from '../../simulation/virtual-clock.ts';
 import { groupNamed } from '../a-group.ts';
 
+type Monitor = (clock: VirtualClock) => Outcome | Promise<Outcome>;
+
+const REFUSED: Outcome = { status: 1, code: 'APPLICATION_NOT_ANSWERING', detail: 'it says no' };
+const SLOW: Outcome = { status: 1, code: 'DISK_SLOW', detail: '' };
+const BEGIN_MS = new VirtualClock().now();
+const elapsedMs = (time: VirtualClock) => time.now() - BEGIN_MS;
+const hangs: Monitor = (time) => time.after(1e9).then(() => OK);
+const until =
+  (endMs: number, outcome: Outcome): Monitor =>
+  (time) =>
+    elapsedMs(time) < endMs ? outcome : OK;
+
+/** Watches the resources that have a monitor here. Each has an interval of 200 ms and a timeout of 1 s. */
 function aWatcher(
-  monitor: (clock: VirtualClock) => Promise<Outcome>,
-  isLoaded: () => boolean = () => false,
+  monitors: Readonly<Record<string, Monitor>>,
+  changes: Record<string, object> = {},
 ) {
   const clock = new VirtualClock();
-  const broken: string[] = [];
-  const details: string[] = [];
-  const degraded: string[] = [];
-  const told: ((outcome: Outcome) => void)[] = [];
-  const none = async (): Promise<Outcome> => OK;
-  const agent: ResourceAgent = {
-    validateAll: none,
-    fitness: none,
-    prepare: none,
-    start: none,
-    stop: none,
-    kill: none,
-    suspend: none,
-    resume: none,
-    monitor: () => monitor(clock),
-    watch: (_definition, _context, changed) => told.push(changed),
-    teardown: () => [],
+  const broken: { resource: string; code: string; detail: string }[] = [];
+  const health: string[] = [];
+  const told = new Map<string, (outcome: Outcome) => void>();
+  const agent: Partial<ResourceAgent> = {
+    monitor: async ({ name }) => (await monitors[name]?.(clock)) ?? OK,
+    watch: ({ name }, _context, changed) => told.set(name, changed),
   };
-  const definition = groupNamed('g', []).resources[0];
-  if (definition === undefined) throw new Error('no resource');
+  const resources = groupNamed('g', []).resources.map((one) => ({ ...one, ...changes[one.name] }));
   const watcher = new Watcher({
     clock,
-    agents: new Map([['disk', agent]]),
+    agents: new Map(resources.map(({ type }) => [type, agent as ResourceAgent])),
     post: (event) => {
+      if (event.kind === 'broken') broken.push(event);
       if (event.kind === 'health')
-        degraded.push(event.code === null ? 'well' : event.detail.replace(/^lun: \w+ /, ''));
-      if (event.kind !== 'broken') return;
-      broken.push(event.code);
-      details.push(event.detail);
+        health.push(`${event.detail.trim()}${event.isStalled ? ', stalled' : ''}`);
     },
-    isLoaded,
   });
   const context = {
     group: 'g',
@@ -51,94 +48,148 @@ function aWatcher(
     epoch: 1,
     reason: 'boot',
     previousOwner: null,
-    resources: [],
+    resources,
     predecessorFenced: true,
     lastEpoch: 1,
   } as const;
-  watcher.watch({ kind: 'watch', definition, context });
-  return { clock, broken, details, degraded, told, watcher };
+  for (const definition of resources)
+    if (definition.name in monitors) watcher.watch({ kind: 'watch', definition, context });
+  return { clock, broken, health, told, watcher };
 }
 
-it('a monitor that fails again and again is one piece of news', async () => {
-  const { clock, broken } = aWatcher(async () => NOT_RUNNING);
-  await clock.advance(2_000);
-  expect(broken).toEqual(['NOT_RUNNING']);
+describe('a proof', () => {
+  it('is reported once, at the first answer, though the storage hangs', async () => {
+    const { clock, broken, health } = aWatcher({ app: () => NOT_RUNNING, lun: hangs });
+    await clock.advance(200);
+    expect([broken.length, health]).toEqual([1, []]);
+    await clock.advance(5_000);
+    expect(broken).toMatchObject([{ code: 'NOT_RUNNING' }]);
+  });
+
+  it('comes at once as news, and not after the watch has ended', () => {
+    const { told, broken, watcher } = aWatcher({ lun: () => OK, app: () => OK });
+    told.get('lun')?.({ status: 1, code: 'DISK_FENCED', detail: '' });
+    watcher.unwatch('g', 'app');
+    told.get('app')?.(NOT_RUNNING);
+    expect(broken).toMatchObject([{ code: 'DISK_FENCED' }]);
+  });
 });
 
-const hangs = (time: VirtualClock) => time.after(1e9, new AbortController().signal).then(() => OK);
+describe('a suspicion', () => {
+  it('shows as degraded, and is reported with the last words of the probe', async () => {
+    let tries = 0;
+    const { clock, broken, watcher } = aWatcher({
+      app: () => ({ ...REFUSED, detail: `no ${++tries}` }),
+    });
+    await clock.advance(2_000);
+    expect([broken, watcher.degraded('g', 'app')?.detail]).toEqual([[], 'no 2']);
+    await clock.advance(10_000);
+    expect(broken).toMatchObject([{ code: REFUSED.code, detail: 'no 3, 3 times in a row' }]);
+  });
 
-it('a monitor that does not return in time is asked again, and counts when it stays silent', async () => {
-  const { clock, broken, details } = aWatcher(hangs);
-  await clock.advance(1_300);
-  expect(broken).toEqual([]);
-  await clock.advance(10_000);
-  expect(broken).toEqual(['MONITOR_TIMED_OUT']);
-  expect(details[0]).toContain('3 times in a row');
+  it('counts when an application hangs for good on healthy storage', async () => {
+    const { clock, broken } = aWatcher({ app: hangs, lun: () => OK, data: () => OK });
+    await clock.advance(3_300);
+    expect(broken).toMatchObject([{ resource: 'app', code: 'MONITOR_TIMED_OUT' }]);
+  });
+
+  it.each([
+    { monitorTimeoutMs: 5_000, passesMs: 10_000 },
+    { monitorTimeoutMs: 10, passesMs: 2_000 },
+  ])(
+    'may last $passesMs ms with a timeout of $monitorTimeoutMs ms',
+    async ({ monitorTimeoutMs, passesMs }) => {
+      const app = { monitorTimeoutMs, monitorIntervalMs: 5 };
+      const passing = aWatcher({ app: until(passesMs, REFUSED) }, { app });
+      const lasting = aWatcher({ app: until(passesMs + 10, REFUSED) }, { app });
+      for (const { clock } of [passing, lasting]) await clock.advance(passesMs + 100);
+      expect([passing.broken.length, lasting.broken.length]).toEqual([0, 1]);
+      expect(passing.health).toEqual([`app: ${REFUSED.code} it says no`, 'app']);
+    },
+  );
+
+  it('in a burst of news counts once, and the monitor is asked at once', async () => {
+    const { clock, broken, told, health } = aWatcher({ app: until(500, REFUSED) });
+    for (let news = 0; news < 10; news += 1) {
+      told.get('app')?.(REFUSED);
+      await clock.advance(1);
+    }
+    expect(health).toHaveLength(1);
+    await clock.advance(10_000);
+    expect(broken).toEqual([]);
+  });
 });
 
-it('a monitor that cannot be asked for a moment costs nobody his group, and is not asked in a hurry', async () => {
-  const missing: Outcome = { status: 5, code: 'COMMAND_NOT_FOUND', detail: 'pg_isready' };
-  let missingUntilMs = 2_500;
-  const asked: number[] = [];
-  const replaced = async (time: VirtualClock) => {
-    asked.push(time.now());
-    return time.now() < missingUntilMs ? missing : OK;
-  };
-  const upgraded = aWatcher(replaced);
-  await upgraded.clock.advance(30_000);
-  expect(upgraded.broken).toEqual([]);
-  expect(asked.filter((at) => at < missingUntilMs).length).toBeLessThan(SILENCES);
-  missingUntilMs = 1e9;
-  const removed = aWatcher(replaced);
-  await removed.clock.advance(30_000);
-  expect(removed.broken, 'the control: it stays away').toEqual(['COMMAND_NOT_FOUND']);
-});
+describe('a stall of the storage', () => {
+  it('is told and taken back within a second, and breaks nothing', async () => {
+    const lun = { monitorIntervalMs: 30_000 };
+    const { clock, broken, health } = aWatcher({ lun: until(90_000, SLOW) }, { lun });
+    await clock.advance(91_000);
+    expect([broken, health]).toEqual([[], ['lun: DISK_SLOW, stalled', 'lun']]);
+  });
 
-it('a monitor that was late on a loaded host costs nobody his group (pain 13: a false failover)', async () => {
-  let left = 5;
-  const slow = (time: VirtualClock) => (left-- > 0 ? hangs(time) : Promise.resolve(OK));
-  const loaded = aWatcher(slow, () => true);
-  await loaded.clock.advance(30_000);
-  expect(loaded.broken).toEqual([]);
-  left = 5;
-  const idle = aWatcher(slow);
-  await idle.clock.advance(30_000);
-  expect(idle.broken, 'the control: without load the same silence counts').toHaveLength(1);
+  it('excuses the application while it lasts, and while the application catches up', async () => {
+    const { clock, broken } = aWatcher({ lun: until(60_000, SLOW), app: () => REFUSED });
+    await clock.advance(60_000 + CATCH_UP_MS + 1_900);
+    expect(broken).toEqual([]);
+    await clock.advance(3_000);
+    expect(broken).toMatchObject([{ resource: 'app' }]);
+  });
+
+  it.each([3_500, 20_000])(
+    'excuses an application that notices it first, if it lasts %i ms',
+    async (endMs) => {
+      const { clock, broken } = aWatcher(
+        {
+          lun: (time) => time.after(Math.max(0, endMs - elapsedMs(time))).then(() => OK),
+          app: until(endMs, REFUSED),
+        },
+        { lun: { monitorIntervalMs: 30_000, monitorTimeoutMs: 4_000 } },
+      );
+      await clock.advance(40_000);
+      expect(broken).toEqual([]);
+    },
+  );
+
+  it('is not proven absent by a question that began before the probe failed', async () => {
+    const answersLate: Monitor = (time) =>
+      elapsedMs(time) > 250 ? SLOW : time.after(900).then(() => OK);
+    const app = { monitorIntervalMs: 500, failureThreshold: 1 };
+    const { clock, broken } = aWatcher({ lun: answersLate, app: () => REFUSED }, { app });
+    await clock.advance(10_000);
+    expect(broken).toEqual([]);
+  });
+
+  it('is not what a silent gateway causes', async () => {
+    const { clock, broken } = aWatcher({
+      ip: () => ({ ...SLOW, code: 'GATEWAY_SILENT' }),
+      app: hangs,
+    });
+    await clock.advance(10_000);
+    expect(broken).toMatchObject([{ resource: 'app' }]);
+  });
 });
 
 it('what is degraded is told once, shown, and taken back', async () => {
-  let status: 0 | 190 = 190;
-  const { clock, broken, degraded, watcher } = aWatcher(async () =>
-    status === 0 ? OK : { status, code: 'APPLICATION_DEGRADED', detail: 'no replica' },
-  );
-  await clock.advance(3_000);
-  expect(degraded).toEqual(['no replica']);
-  expect(watcher.degraded('g', 'lun')?.code).toBe('APPLICATION_DEGRADED');
-  status = 0;
-  await clock.advance(3_000);
-  expect(degraded).toEqual(['no replica', 'well']);
-  expect(watcher.degraded('g', 'lun')).toBeNull();
-  expect(broken).toEqual([]);
+  const busy: Outcome = { status: 190, code: 'RESOURCE_BUSY', detail: 'recovering' };
+  const { clock, broken, health, watcher } = aWatcher({ app: until(20_000, busy) });
+  await clock.advance(19_000);
+  expect(watcher.degraded('g', 'app')).toEqual(busy);
+  await clock.advance(2_000);
+  expect(health).toEqual(['app: RESOURCE_BUSY recovering', 'app']);
+  expect([broken, watcher.degraded('g', 'app')]).toEqual([[], null]);
 });
 
 it('questions come at uneven intervals, never later than asked for', async () => {
   const asked: number[] = [];
-  const { clock } = aWatcher(async (time) => {
-    asked.push(time.now());
-    return OK;
+  const { clock } = aWatcher({
+    lun: (time) => {
+      asked.push(elapsedMs(time));
+      return OK;
+    },
   });
   await clock.advance(30_000);
   const pauses = asked.slice(1).map((at, i) => Math.round(at - (asked[i] ?? 0)));
   expect(new Set(pauses).size).toBeGreaterThan(5);
   expect(Math.max(...pauses)).toBeLessThanOrEqual(200);
-});
-
-it('news comes at once, and not after the watch has ended', () => {
-  const first = aWatcher(async () => OK);
-  first.told[0]?.({ status: 1, code: 'DISK_FENCED', detail: '' });
-  expect(first.broken).toEqual(['DISK_FENCED']);
-  const second = aWatcher(async () => OK);
-  second.watcher.unwatch('g', 'lun');
-  second.told[0]?.({ status: 1, code: 'DISK_FENCED', detail: '' });
-  expect(second.broken).toEqual([]);
 });
