@@ -64,4 +64,6 @@ groups:
           progress: postgresql # The start timeout counts from the last step of a recovery.
           stop-signal: SIGINT # Ends the clients' sessions instead of waiting for them.
           readiness:
-            command: [setpriv, --reuid=postgres, --regid=postgres, --init-groups, pg_isready, -h, /srv/db/data]
+            # Status 1 of pg_isready means that PostgreSQL recovers. Status 75 tells Holdfast so.
+            command: [setpriv, --reuid=postgres, --regid=postgres, --init-groups,
+              sh, -c, 'pg_isready -t 0 -h /srv/db/data || exit $(($? == 1 ? 75 : 1))']

@@ -1024,9 +1024,8 @@ export const PROBLEMS = {
     remedy: 'read the log file of the application; the message names it',
   },
   APPLICATION_STARTING: {
-    cause:
-      'the probe of an application says that the application is not ready yet (exit status 75)',
-    remedy: 'wait during a start; afterwards, find out why the application recovers again',
+    cause: 'the probe of an application says that it is starting or busy (exit status 75)',
+    remedy: 'wait; Holdfast leaves the application alone while it makes progress',
   },
   START_TIMED_OUT: {
     cause: 'an application was not ready and showed no progress within its `start-timeout`',

@@ -46,6 +46,11 @@ export function stillRuns({ status }: Outcome): Outcome | null {
   return failed('STOP_FAILED', 'its agent reported a stop, but its monitor still finds it running');
 }
 
+/** A monitor's answer for a resource that is alive, and gets back to work by itself. */
+export function busy(detail: string): Outcome {
+  return { status: 190, code: 'RESOURCE_BUSY', detail };
+}
+
 export function notRunning(detail: string): Outcome {
   return { ...NOT_RUNNING, detail };
 }

@@ -5,6 +5,7 @@
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { ADOPTION } from './adoption.ts';
+import { APPLICATIONS } from './applications.ts';
 import { CONTROLS } from './controls.ts';
 import { EXTENSION } from './extension.ts';
 import { LAB_ONLY } from './lab-only.ts';
@@ -45,6 +46,7 @@ export const AREAS: readonly Area[] = [
   },
   { name: 'extension', mutants: EXTENSION, wider: ['test/lease', 'test/node/owner'] },
   { name: 'adoption', mutants: ADOPTION, wider: ['test/node/owner', 'test/node/adapters'] },
+  { name: 'applications', mutants: APPLICATIONS, wider: ['test/node/adapters'] },
   { name: 'witness-link', mutants: WITNESS_LINK, wider: ['test/node/consensus'] },
   { name: 'lapses', mutants: LAPSES, wider: ['test/node', 'test/failover'] },
   { name: 'many-groups', mutants: MANY_GROUPS, wider: ['test/node', 'test/guardian'] },

@@ -139,6 +139,14 @@ describe('an NFS export', () => {
     expect(await agent.fitness(definition, context)).toMatchObject({ code: 'NFS_SERVER_DOWN' });
   });
 
+  it("is only suspect while the node's server restarts, and has ended if it is gone afterwards", async () => {
+    await agent.stop(definition, context);
+    writeFileSync(join(nfsd, 'threads'), '0\n');
+    expect(await agent.monitor(definition, context)).toMatchObject({ code: 'NFS_SERVER_DOWN' });
+    writeFileSync(join(nfsd, 'threads'), '8\n');
+    expect(await agent.monitor(definition, context)).toMatchObject({ status: 7 });
+  });
+
   it('that the server refuses is told in its words', async () => {
     const refused = {
       ...definition,

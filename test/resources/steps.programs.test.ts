@@ -1,5 +1,5 @@
 /** Commands that run once at the start and once at the stop, and leave no process. */
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
@@ -81,6 +81,17 @@ describe('steps', () => {
     await agent.start(stuck, context);
     expect(await agent.stop(stuck, context)).toMatchObject({ code: 'STEP_FAILED' });
     expect(await agent.fitness(stuck, context)).toMatchObject({ code: 'RESOURCE_HELD' });
+  });
+
+  it('are asked again after a refusal, which proves nothing', async () => {
+    const watched = steps({ monitor: ['command', 'test', '!', '-e', 'hiccup'] });
+    expect((await agent.start(watched, context)).status).toBe(0);
+    const hiccup = join(directory, 'hiccup');
+    writeFileSync(hiccup, '');
+    for (const _ of [1, 2]) expect((await agent.monitor(watched, context)).status).toBe(1);
+    rmSync(hiccup);
+    expect((await agent.monitor(watched, context)).status).toBe(0);
+    expect((await agent.stop(watched, context)).status).toBe(0);
   });
 
   it('can be restarted when the monitor finds their effect gone', async () => {

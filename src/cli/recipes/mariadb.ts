@@ -11,6 +11,15 @@ printf '%s\\n' '[mariadbd]' character-set-server=utf8mb4 skip-name-resolve \\
 chmod 700 $new
 mariadb-install-db --defaults-file=${directory}/my.cnf --user=mysql --datadir=$new \\
   --skip-test-db --skip-name-resolve`;
+    const probe = `said=$(mariadb --no-defaults -u root -S ${run}/socket \\
+  -e 'select count(*) from mysql.innodb_table_stats' 2>&1) && exit
+case $said in
+  # Busy. A hung server also runs out of connections, so only a write counts as progress.
+  *'Too many connections'*) stat -c 'too many connections, last write at %y' ${data}/ib_logfile0; exit 75;;
+  *'No space left'*) echo "$said"; exit 190;; # degraded: a restart frees no space
+esac
+echo "$said"
+exit 1`;
     return {
       install: 'apt install mariadb-server',
       notes: [
@@ -33,8 +42,7 @@ mariadb-install-db --defaults-file=${directory}/my.cnf --user=mysql --datadir=$n
       --skip-log-error, --socket=${run}/socket, --pid-file=${run}/pid, "--bind-address=${ip}"]
     progress: mariadb
     readiness:
-      command: [mariadb, --no-defaults, -u, root, -S, ${run}/socket,
-        -e, "select count(*) from mysql.innodb_table_stats"]`,
+      command:${script(6, probe)}`,
     };
   },
 };

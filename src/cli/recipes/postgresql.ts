@@ -18,6 +18,19 @@ echo 'host all all samenet scram-sha-256' >> $new/pg_hba.conf`;
     const unlock = `# The lock file of a dead node may name an unrelated process of this node.
 cd ${data}
 [ "/proc/$(head -n 1 postmaster.pid 2>/dev/null)/cwd" -ef . ] || rm -f postmaster.pid ${run}/socket/.s.PGSQL.*`;
+    const probe = `ask() {
+  ${as('postgres').join(' ')} ${run}/bin/psql -Xw -h ${run}/socket \\
+    -c 'select count(*) from pg_database' "$@" 2>&1
+}
+said=$(ask) && exit
+echo "\${said##*FATAL:  }"
+case $said in
+  # Clients cannot take the slots of replication. A query there proves that the server works.
+  *'too many clients'*) ask replication=database > /dev/null && exit 190; exit 75;;
+  *'the database system is'*) exit 75;; # busy: it starts, recovers or stops
+  *'No space left'* | *'could not write init file'*) exit 190;; # degraded: a restart frees no space
+esac
+exit 1`;
     return {
       install: 'apt install postgresql',
       notes: [
@@ -42,8 +55,7 @@ cd ${data}
     stop-signal: SIGINT # Ends the clients' sessions instead of waiting for them.
     progress: postgresql
     readiness:
-      command: [${as('postgres').join(', ')},
-        ${run}/bin/psql, -Xw, -h, ${run}/socket, -c, "select count(*) from pg_database"]`,
+      command:${script(6, probe)}`,
     };
   },
 };

@@ -16,13 +16,15 @@ export const redis: Recipe = {
     const create = `chmod 700 $new
 echo "requirepass ${RANDOM_PASSWORD}" > $new/redis.conf`;
     const ask = `export REDISCLI_AUTH="$(sed -n 's/^requirepass //p' ${data}/redis.conf | tr -d '"')"
-state=$(redis-cli -s ${run}/socket info persistence)
+state=$(redis-cli -s ${run}/socket info persistence 2>&1) || true
 case $state in
   *loading_loaded_perc*) echo "$state" | grep loading_loaded_perc; exit 75;; # progress
   *aof_last_write_status:err*) echo 'Redis cannot write its log'; exit 190;; # degraded
-  BUSY*) echo "$state"; exit 190;;
+  *BUSY*) echo 'a script blocks Redis'; exit 75;; # busy, without progress
   *loading:0*) ;;
-  *) echo "$state"; exit 1;;
+  *) # Only a client on TCP can read this refusal. It shows that the one loop of Redis runs.
+    redis-cli -h ${ip} ping 2>&1 | grep -om1 'max number of clients' && exit 190
+    echo "$state"; exit 1;;
 esac`;
     return {
       install: 'apt install redis-server',

@@ -21,9 +21,10 @@ import { OK, type Outcome } from '../agent.ts';
 import { type Action, BaseAgent, type Changed, keyOf } from '../base-agent.ts';
 import { FROZEN, failed, notRunning } from '../outcome.ts';
 import { ApplicationRun } from './application-run.ts';
+import { BusySpells, isTrouble } from './busy-spells.ts';
 import { readEnvironmentFile } from './environment-file.ts';
 import { failoverEnvironment } from './failover-environment.ts';
-import { OUTPUT_BYTES, ownWords } from './own-words.ts';
+import { OUTPUT_BYTES, ownWords, tellsOfRecovery } from './own-words.ts';
 import { followPidFile, openPidFile } from './pid-file.ts';
 import { type ProcessHomeOptions, ProcessHomes } from './process-home.ts';
 import { ask, untilReady } from './readiness.ts';
@@ -51,6 +52,7 @@ export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
   readonly #homes: ProcessHomes;
   readonly #running = new Map<string, ApplicationRun>();
   readonly #past = new Map<string, Past>();
+  readonly #spells = new BusySpells();
 
   constructor(options: ProcessHomeOptions) {
     super();
@@ -97,17 +99,14 @@ export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
   }
 
   protected async onStart(action: ApplicationAction): Promise<Outcome> {
+    this.#spells.forget(action);
     return await whileProgressing({
       clock: this.#options.clock,
       action,
       work: ({ signal, heard }) => this.#start({ ...action, signal }, heard),
       look: async ({ report }) => {
-        const { progress } = action.parameters;
         const run = this.#running.get(keyOf(action));
-        if (progress === undefined || run === undefined) return;
-        const { cgroup, environment } = run.surroundings;
-        const output = await run.secretOutput(OUTPUT_BYTES);
-        report('words', hideValues(await ownWords(progress, { cgroup, output }), environment));
+        if (run !== undefined) report('words', await wordsOf(run, action));
       },
     });
   }
@@ -155,8 +154,9 @@ export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
     const untilMs = clock.now() + stopTimeoutMs;
     action.progress?.({ withinMs: stopTimeoutMs + WIND_UP_MS });
     run.stopping = true;
-    // A frozen program cannot obey.
+    // A program cannot obey while it is frozen, or stopped by a signal.
     if (run.suspended) await run.thaw(signal);
+    run.signal('SIGCONT');
     const refusal =
       stop === null || !run.isAlive() ? null : await run.command(stop, stopTimeoutMs, signal);
     const send = action.parameters['pid-file'] === undefined ? 'signal' : 'signalMain';
@@ -215,11 +215,11 @@ export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
     if (run.suspended) return FROZEN;
     const { monitor, readiness } = action.parameters;
     const timeoutMs = action.monitorTimeoutMs * PART;
-    return await ask(monitor ?? readiness, {
-      ...run.surroundings,
-      timeoutMs,
-      signal: action.signal,
-    });
+    const bound = { timeoutMs, signal: action.signal };
+    const answer = await ask(monitor ?? readiness, { ...run.surroundings, ...bound });
+    const mayRecover = isTrouble(answer) && tellsOfRecovery(action.parameters.progress);
+    const words = mayRecover ? await wordsOf(run, action) : '';
+    return this.#spells.judge(action, answer, { now: this.#options.clock.now(), words });
   }
 
   protected override onWatch(action: ApplicationAction, changed: Changed): void {
@@ -337,6 +337,13 @@ async function started(
   const failure = (await untilReady(parameters.readiness, options)) ?? (await ifEnded());
   const detail = logProblem === null ? '' : `its output is lost: ${logProblem}`;
   return failure ?? { ...OK, detail, ...(spawnedMs === null ? {} : { spawnedMs }) };
+}
+
+async function wordsOf(run: ApplicationRun, { parameters }: ApplicationAction): Promise<string> {
+  if (parameters.progress === undefined) return '';
+  const { cgroup, environment } = run.surroundings;
+  const output = await run.secretOutput(OUTPUT_BYTES);
+  return hideValues(await ownWords(parameters.progress, { cgroup, output }), environment);
 }
 
 /** Describes an exit. The status may arrive a moment after the process is gone. */

@@ -99,9 +99,11 @@ export class NfsExportAgent extends BaseAgent<typeof nfsExportSchema> {
   protected async onMonitor(action: ExportAction): Promise<Outcome> {
     const { directory, clients } = action.parameters;
     const exported = await this.#exported(action);
-    const missing = clients.filter((client) => !exported.includes(client));
-    if (missing.length > 0) return notRunning(`${directory} is not exported to ${missing[0]}`);
-    return await this.#serverRuns();
+    const missing = clients.find((client) => !exported.includes(client));
+    const server = await this.#serverRuns();
+    // A restart of the node's server drops all exports. A new export can succeed only when the server is back.
+    if (missing === undefined || (server.status !== 0 && !hasOwnServer(action))) return server;
+    return notRunning(`${directory} is not exported to ${missing}`);
   }
 
   protected onTeardown(action: ExportAction): readonly Teardown[] {

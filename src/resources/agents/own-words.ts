@@ -22,6 +22,11 @@ const RECOVERY_TITLE =
   /^postgres: (?:.*: )?(?:startup (recovering \w+)|checkpointer (performing end-of-recovery checkpoint))/;
 const MIB = 2 ** 20;
 
+/** Whether the words also show progress after the start. A hung program may print any line, at each probe. */
+export function tellsOfRecovery(source: ProgressSource | undefined): boolean {
+  return source !== undefined && source !== 'output';
+}
+
 /** Empty if the program has said nothing about its start. */
 export async function ownWords(
   source: ProgressSource,

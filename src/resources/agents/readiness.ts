@@ -1,11 +1,11 @@
 /**
  * Asks whether an application answers. A probe is one of:
  * - `['tcp', 'host:port']`: the connection succeeds;
- * - `['http', URL]`: the status is 2xx or 3xx;
- * - `['command', …words]`: the exit status is 0, or 190 for "degraded" as in OCF 1.1. Status 75 means "still
- *   starting", and the last line of the output says how far the application has come.
+ * - `['http', URL]`: the status is 2xx or 3xx, or 429 for "degraded";
+ * - `['command', …words]`: the exit status is 0, or 190 for "degraded" as in OCF 1.1. Status 75 means "starting
+ *   or busy", and the last line of the output says how far the application has come.
  *
- * A refusal and a timeout have different codes, because a timeout may only mean that this host is busy.
+ * No answer of a probe is proof, so none has status 7. A failure carries the probe's last words.
  */
 import { createConnection } from 'node:net';
 import { parseEndpoint } from '../../config/values.ts';
@@ -48,7 +48,14 @@ const FIRST_TIMEOUT_MS: Millis = 2_000;
 const LONGEST_PAUSE_MS: Millis = 1_000;
 /** sysexits(3) */
 const EX_TEMPFAIL = 75;
+/** RFC 6585 §4: the server works, and limits its clients. */
+const TOO_MANY_REQUESTS = 429;
 
+const degraded = (detail: string): Outcome => ({
+  status: 190,
+  code: 'APPLICATION_DEGRADED',
+  detail,
+});
 const refuses = (reason: string): Outcome => failed('APPLICATION_NOT_ANSWERING', reason);
 const silent = (reason: string): Outcome => failed('MONITOR_TIMED_OUT', reason);
 
@@ -116,7 +123,8 @@ async function askHttp(url: string, { timeoutMs, signal }: ProbeOptions): Promis
     const answer = await fetch(url, { signal: bounded, redirect: 'manual' });
     await answer.body?.cancel();
     if (answer.status < 400) return OK;
-    return refuses(`${place} answered ${answer.status}`);
+    const detail = `${place} answered ${answer.status}`;
+    return answer.status === TOO_MANY_REQUESTS ? degraded(detail) : refuses(detail);
   } catch (error) {
     const cause = error instanceof Error && error.cause instanceof Error ? error.cause : error;
     const reason = `${place}: ${cause instanceof Error ? cause.message : String(cause)}`;
@@ -138,8 +146,7 @@ async function askCommand(argv: readonly string[], bound: ProbeOptions): Promise
     }
     const said = (stderr.trim() || stdout.trim()).slice(-200);
     const detail = `status ${status}: ${said}`;
-    if (DEGRADED.has(status)) return { status: 190, code: 'APPLICATION_DEGRADED', detail };
-    return refuses(detail);
+    return DEGRADED.has(status) ? degraded(detail) : refuses(detail);
   } catch (error) {
     bound.signal.throwIfAborted();
     if (!(error instanceof HoldfastError)) return refuses(String(error));

@@ -17,6 +17,7 @@ import { OK, type Outcome } from '../agent.ts';
 import { type Action, BaseAgent, keyOf } from '../base-agent.ts';
 import { FROZEN, failed, notRunning, outcomeOf } from '../outcome.ts';
 import { ApplicationRun } from './application-run.ts';
+import { BusySpells, isTrouble } from './busy-spells.ts';
 import { readEnvironmentFile } from './environment-file.ts';
 import { failoverEnvironment } from './failover-environment.ts';
 import { type ProcessHomeOptions, ProcessHomes } from './process-home.ts';
@@ -24,15 +25,15 @@ import { ask } from './readiness.ts';
 
 type StepsAction = Action<typeof stepsSchema>;
 
-/** After `begun`, a failure of `stop` is ignored: the start may have left nothing to undo. */
-const STAGES = ['begun', 'done'] as const;
+/** `doubted`: the last probe was refused. `stop` may fail unless it is `done`: nothing may be left to undo. */
+const STAGES = ['begun', 'done', 'doubted'] as const;
 type Stage = (typeof STAGES)[number];
 
 /** The share of a timeout that a command gets. The rest leaves time to report why it failed. */
 const PART = 0.9;
 /** The guardian's form of `onStop`. Arguments: the link, the boot, then the command. */
 const STOP_ONCE =
-  'boot=$1; shift; case $(readlink "$0") in "done $boot") "$@" || exit;; "begun $boot") "$@";; esac; rm -f "$0"';
+  'boot=$1; shift; case $(readlink "$0") in "done $boot") "$@" || exit;; *" $boot") "$@";; esac; rm -f "$0"';
 
 const boot = (): string => textOf('/proc/sys/kernel/random/boot_id').trim();
 
@@ -41,6 +42,7 @@ export class StepsAgent extends BaseAgent<typeof stepsSchema> {
   readonly #options: ProcessHomeOptions;
   readonly #homes: ProcessHomes;
   readonly #runs = new Map<string, ApplicationRun>();
+  readonly #spells = new BusySpells();
 
   constructor(options: ProcessHomeOptions) {
     super();
@@ -65,6 +67,7 @@ export class StepsAgent extends BaseAgent<typeof stepsSchema> {
     const { parameters, startTimeoutMs, signal } = action;
     const run = await this.#open(action);
     if ((await this.#stage(action)) === 'done') return OK;
+    this.#spells.forget(action);
     await this.#note(action, 'begun');
     const refusal = await run.command(parameters.start, startTimeoutMs * PART, signal);
     if (refusal !== null) return failed('STEP_FAILED', refusal);
@@ -101,14 +104,16 @@ export class StepsAgent extends BaseAgent<typeof stepsSchema> {
   }
 
   protected async onMonitor(action: StepsAction): Promise<Outcome> {
-    if ((await this.#stage(action)) !== 'done') return notRunning('not started');
+    const stage = await this.#stage(action);
+    if (stage === null || stage === 'begun') return notRunning('not started');
     const { surroundings, suspended } = await this.#open(action);
     if (suspended) return FROZEN;
     this.#homes.boundLog(action);
     const bound = { timeoutMs: action.monitorTimeoutMs * PART, signal: action.signal };
-    const outcome = await ask(action.parameters.monitor, { ...surroundings, ...bound });
-    // The effect is gone, so the stop command may find nothing to undo.
-    if (outcome.code === 'APPLICATION_NOT_ANSWERING') await this.#note(action, 'begun');
+    const answer = await ask(action.parameters.monitor, { ...surroundings, ...bound });
+    const outcome = this.#spells.judge(action, answer, { now: this.#options.clock.now() });
+    if (outcome.code === 'APPLICATION_NOT_ANSWERING') await this.#note(action, 'doubted');
+    else if (stage === 'doubted' && !isTrouble(outcome)) await this.#note(action, 'done');
     return outcome;
   }
 

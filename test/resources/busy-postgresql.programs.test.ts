@@ -1,0 +1,75 @@
+/** The monitor of the PostgreSQL recipe tells a busy database from a broken one. */
+import { appendFileSync, readFileSync } from 'node:fs';
+import { describe, expect, it } from 'vitest';
+import { postgresql } from '../../src/cli/recipes/postgresql.ts';
+import { POSTGRESQL } from '../sandbox/needs.ts';
+import { provide } from '../sandbox/packages.ts';
+import { until } from '../until.ts';
+import { AS_POSTGRES } from './support/database.ts';
+import { runRecipe } from './support/recipe-run.ts';
+import { must, works } from './support/shell.ts';
+
+provide(POSTGRESQL);
+
+/** With this start timeout, a busy application has no time left. */
+const IMPATIENT = { startTimeoutMs: 0 };
+
+async function database() {
+  const service = await runRecipe(postgresql);
+  const data = `${service.directory}/data`;
+  const psql = `${AS_POSTGRES.join(' ')} ${service.run}/bin/psql -Xh ${service.run}/socket`;
+  const postmaster = () => readFileSync(`${data}/postmaster.pid`, 'utf8').split('\n')[0] ?? '';
+  const child = (title: string) => must('pgrep', '-P', postmaster(), '-f', title).trim();
+  return { ...service, data, psql, postmaster, child };
+}
+
+describe('the recipe for PostgreSQL', { timeout: 120_000 }, () => {
+  it('is only degraded while clients hold all connections, however long that lasts', async () => {
+    const { data, psql, act, client, complaint } = await database();
+    await act('stop');
+    appendFileSync(`${data}/postgresql.conf`, 'max_connections = 5\n');
+    await act('start');
+    for (let count = 0; count < 5; count++) client(psql);
+    const full = { status: 190, detail: expect.stringContaining('too many clients') };
+    expect(await complaint()).toMatchObject(full);
+    expect(await act('monitor', IMPATIENT)).toMatchObject(full);
+  });
+
+  it('is busy in its own recovery, suspect without progress, and well afterwards', async () => {
+    const { directory, data, act, postmaster, child } = await database();
+    const before = postmaster();
+    // The recovery reads this file, and waits while it is an empty pipe.
+    const gate = `${data}/pg_logical/replorigin_checkpoint`;
+    must('sh', '-c', `mv ${gate} ${directory}/kept && mkfifo -m 666 ${gate}`);
+    must('kill', '-KILL', child('checkpointer'));
+    await until(async () => (await act('monitor')).code === 'RESOURCE_BUSY', {
+      what: 'it is busy',
+    });
+    expect(await act('monitor', IMPATIENT)).toMatchObject({
+      status: 1,
+      detail: expect.stringMatching(/^no progress for .*: the database system is in recovery mode/),
+    });
+    must('sh', '-c', `exec > ${gate}; mv ${directory}/kept ${gate}; cat ${gate}`);
+    await until(async () => (await act('monitor')).status === 0, { what: 'it has recovered' });
+    expect(postmaster()).toBe(before);
+  });
+
+  it('is only degraded on a full disk', async () => {
+    const { directory, data, act } = await database();
+    // Each new session now tries to write this cache.
+    must('sh', '-c', `rm ${data}/global/pg_internal.init`);
+    expect(works('cp', '/dev/zero', `${directory}/ballast`)).toBe(false);
+    expect(await act('monitor')).toMatchObject({ status: 190 });
+  });
+
+  it('is suspect when all its processes are stopped, and then still stops in order', async () => {
+    const { act, postmaster, child } = await database();
+    must('kill', '-STOP', postmaster());
+    must('kill', '-STOP', ...child('postgres').split('\n'));
+    expect(await act('monitor', { monitorTimeoutMs: 500 })).toMatchObject({
+      status: 1,
+      code: 'MONITOR_TIMED_OUT',
+    });
+    expect(await act('stop')).toEqual({ status: 0, code: null, detail: '' });
+  });
+});
