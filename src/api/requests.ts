@@ -56,7 +56,11 @@ export const witnessBody = z.strictObject({
 
 const modeSubject = z.discriminatedUnion('kind', [
   z.strictObject({ kind: z.literal('node'), node: name }),
-  z.strictObject({ kind: z.literal('group'), group: name }),
+  z.strictObject({
+    kind: z.literal('group'),
+    group: name,
+    upTo: name.optional().describe('with `maintenance`: run only this resource and what it needs'),
+  }),
   z.strictObject({ kind: z.literal('volume'), volume: name }),
   z.strictObject({ kind: z.literal('cluster') }),
   z.strictObject({ kind: z.literal('resource'), group: name, resource: name }),

@@ -105,6 +105,9 @@ const groupStatus = fields({
   extension: state.extensionSchema.optional().describe('a long lease, which rules out a failover'),
   pinned: z.boolean().optional().describe('`only` or `never` allows no node but the owner'),
   volumes: list(name).optional().describe('the volumes that it uses'),
+  upTo: fields({ resource: name, isUp: z.boolean() })
+    .optional()
+    .describe('in maintenance, only this resource and what it needs shall run'),
   paused: list(name).optional().describe('the resources in maintenance'),
 });
 export type GroupStatus = z.infer<typeof groupStatus>;

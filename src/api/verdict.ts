@@ -205,6 +205,8 @@ function isOnItsWay({ phase, reason, owner }: GroupStatus, members: readonly Mem
   return isAlive && (starts || phase === 'releasing');
 }
 
+const RESTS = 'GROUP_RESTS: ';
+
 function groupDangers(status: GroupStatus, { members, volumes, mode: clusterMode }: Facts) {
   const { group, mode, served, owner, fitness, resources, paused = [] } = status;
   const danger = about('group', group);
@@ -213,12 +215,21 @@ function groupDangers(status: GroupStatus, { members, volumes, mode: clusterMode
   if (mode === 'standby' || clusterMode === 'standby') return unusual;
   if (volumes?.some((one) => one.mode === 'standby' && status.volumes?.includes(one.volume)))
     return unusual;
+  if (status.upTo !== undefined && !served) {
+    const { resource, isUp } = status.upTo;
+    const text = `${group} is in maintenance, ${isUp ? '' : 'and not yet '}up to ${resource}`;
+    return isUp ? danger(`${text} on ${owner}`, online) : danger(text, why);
+  }
   if (!served && status.extension?.isSilent === true) {
     return danger(
       `${group} may be down: ${owner} is silent, and has a long lease`,
       why,
       'critical',
     );
+  }
+  if (!served && status.why.startsWith(RESTS)) {
+    const rests = `${group} is not served, and rests: ${status.why.slice(RESTS.length)}`;
+    return [...danger(rests, 'problems GROUP_RESTS', 'critical'), ...unusual];
   }
   if (!served) {
     const down = danger(`${group} is not served`, why, 'critical');

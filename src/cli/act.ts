@@ -116,6 +116,24 @@ async function waitUntilUnmounted(
   return (await look()) ?? (await waitFor(context, look, limitMs));
 }
 
+/**
+ * Returns the node on which the part of the group is up.
+ *
+ * @throws {HoldfastError} GIVEN_UP if no node can start that part; REQUEST_TIMED_OUT
+ */
+function waitUntilUpTo(context: CommandContext, group: string, limitMs: number): Promise<string> {
+  const look = async (): Promise<string | null> => {
+    const { data } = await context.client.get<readonly GroupStatus[]>('/v1/groups');
+    const status = data.find((one) => one.group === group);
+    if (status === undefined) throw new HoldfastError('UNKNOWN_GROUP', { group });
+    if (status.upTo?.isUp) return status.owner;
+    if (status.why.startsWith('GIVEN_UP')) throw new HoldfastError('GIVEN_UP', { why: status.why });
+    context.progress(`waiting for ${inWords(status)}`);
+    return null;
+  };
+  return waitFor(context, look, limitMs);
+}
+
 function inWords({ group, why }: GroupStatus): string {
   return why === '' ? group : `${group} (${why})`;
 }
@@ -144,6 +162,7 @@ type ModeOptions = {
   group?: string;
   volume?: string;
   resource?: string;
+  upTo?: string;
   cluster?: boolean;
   wait?: boolean;
   timeout?: number;
@@ -155,16 +174,26 @@ export async function setMode(
   node: string | undefined,
   options: ModeOptions,
 ): Promise<ExitCode> {
-  const { group, volume, resource, wait, timeout = 0 } = options;
+  const { group, volume, resource, upTo, timeout = 0 } = options;
+  const wait = mode === 'standby' && options.wait === true;
   const answer = await context.client.post('/v1/mode', { subject: subjectOf(node, options), mode });
-  if (volume !== undefined && wait === true) {
+  if (group !== undefined && upTo !== undefined) {
+    const owner = options.wait === true ? await waitUntilUpTo(context, group, timeout) : null;
+    const reach = owner === null ? `comes up to ${upTo}` : `is up to ${upTo} on ${owner}`;
+    return printResult(context, answer, [
+      `${group} is in maintenance, and ${reach}; it is not served`,
+      'if its owner is lost, another node brings up the same part',
+      `\`holdfast online --group ${group}\` stops this part, and starts the whole group`,
+    ]);
+  }
+  if (volume !== undefined && wait) {
     await waitUntilUnmounted(context, { volume }, timeout);
     return printResult(context, answer, [
       `${volume} is in standby: it is unmounted, and its groups are stopped`,
       `\`holdfast online --volume ${volume}\` brings them back`,
     ]);
   }
-  if (node !== undefined && wait === true) {
+  if (node !== undefined && wait) {
     const stays = (await waitUntilEmpty(context, node, timeout)).map(
       ({ group: name }) =>
         `${name} stays, because it may run only there; \`holdfast standby --group ${name}\` stops it`,
@@ -183,7 +212,12 @@ export async function setMode(
 
 /** @throws {HoldfastError} USAGE unless exactly one of node, group, volume and cluster is named */
 function subjectOf(node: string | undefined, options: ModeOptions): ModeSubject {
-  const { group, volume, resource, cluster } = options;
+  const { group, volume, resource, upTo, cluster } = options;
+  if (upTo !== undefined && (group === undefined || resource !== undefined)) {
+    throw new HoldfastError('USAGE', {
+      detail: 'use --up-to with --group, and without --resource',
+    });
+  }
   const named = [node, group, volume, cluster].filter((one) => one !== undefined);
   if (named.length !== 1 || (resource !== undefined && group === undefined)) {
     const detail =
@@ -193,6 +227,7 @@ function subjectOf(node: string | undefined, options: ModeOptions): ModeSubject 
   if (node !== undefined) return { kind: 'node', node };
   if (volume !== undefined) return { kind: 'volume', volume };
   if (group === undefined) return { kind: 'cluster' };
+  if (upTo !== undefined) return { kind: 'group', group, upTo };
   return resource === undefined ? { kind: 'group', group } : { kind: 'resource', group, resource };
 }
 

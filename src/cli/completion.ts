@@ -51,6 +51,8 @@ function namesIn(
   const ofNodes = members.map(({ node }) => node);
   const ofVolumes = volumes.map(({ volume }) => volume);
   if (kind === 'groups') return ofGroups;
+  if (kind === 'resources')
+    return [...new Set(groups.flatMap(({ resources }) => resources.map((one) => one.resource)))];
   if (kind === 'volumes') return ofVolumes;
   if (kind === 'definitions') return [...ofGroups, ...ofVolumes];
   return kind === 'nodes' ? ofNodes : [...ofGroups, ...ofVolumes, ...ofNodes];
@@ -122,6 +124,7 @@ ${[...families, ...cases].join('\n')}
   case "\${COMP_WORDS[COMP_CWORD-1]}" in
     --group) candidates="$(holdfast complete-names groups 2>/dev/null)" ;;
     --volume) candidates="$(holdfast complete-names volumes 2>/dev/null)" ;;
+    --resource|--up-to) candidates="$(holdfast complete-names resources 2>/dev/null)" ;;
     --node) candidates="$(holdfast complete-names nodes 2>/dev/null)" ;;
     --config|--socket|--svg|--data-directory) candidates="$(compgen -f -- "$word")" ;;
   esac

@@ -85,7 +85,12 @@ hand stays down. \`holdfast online\` ends this.
 If the owner dies, is cut off or stops its daemon, the group fails over as usual. That also starts
 the resources that you stopped by hand. So:
   to rule out a failover from a silent node:  holdfast disarm --group ledger
-  to keep a group down in any case:           holdfast standby --group ledger`,
+  to keep a group down in any case:           holdfast standby --group ledger
+
+To delete a file or repair a database, bring up only a part of the group. A running group stops in
+order first. \`holdfast online\` unmounts and starts the whole group, so leave the mount before.
+
+  holdfast maintenance --group ledger --up-to data`,
   disarm: `Use it before work on the interconnects. The command returns when each owner has a long lease.
 The disk stays reserved. If an owner dies meanwhile, Holdfast reports that, but starts no failover.
 

@@ -241,7 +241,11 @@ function addModes(program: Command, act: Act): void {
   mode('online', 'bring a node, group or volume back, and forget past failures')
     .option(...volume)
     .option(...resource);
-  mode('maintenance', 'keep groups running, but do not monitor or move them').option(...resource);
+  mode('maintenance', 'keep groups running, but do not monitor or move them')
+    .option(...resource)
+    .option('--up-to <resource>', 'run only this resource of the group, and what it needs')
+    .option('--no-wait', 'with --up-to: do not wait until the resource is up')
+    .addOption(durationOption('--timeout', 'how long to wait', '5min'));
   program
     .command('disarm')
     .description('keep groups running while the nodes cannot hear each other; no failover')

@@ -148,10 +148,10 @@ export function renderGroups(terminal: Terminal, groups: readonly GroupStatus[])
   if (groups.length === 0) return ['no groups are defined; `holdfast apply -f FILE` defines them'];
   const head = ['GROUP', 'PHASE', 'OWNER', 'EPOCH', 'MODE', 'REASON'];
   const rows = groups.map(
-    ({ group, phase, served, owner, epoch, mode, reason }): readonly Cell[] => [
+    ({ group, phase, served, owner, epoch, mode, reason, upTo }): readonly Cell[] => [
       group,
       {
-        text: phase === 'serving' && !served ? 'unconfirmed' : phase,
+        text: phase === 'serving' && !served ? (upTo?.isUp ? 'partly up' : 'unconfirmed') : phase,
         style: served ? 'green' : 'yellow',
       },
       owner ?? '-',

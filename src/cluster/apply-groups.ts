@@ -39,6 +39,7 @@ export function defineGroup(state: ClusterState, command: CommandOf<'define-grou
   if (excess !== null) return refuse('TOO_MANY_GROUPS', excess);
   const fault =
     faultOf(definition) ??
+    faultInMaintenance(before?.upTo, definition) ??
     faultWithVolumes(state, definition) ??
     faultBetweenGroups(state, definition);
   if (fault !== null) return refuse('INVALID_DEFINITION', `group ${name}: ${fault}`);
@@ -112,6 +113,12 @@ function withoutFormerResources(group: GroupState): GroupState {
     powerDuties: hasPowerFence(definition) ? group.powerDuties : [],
     paused: group.paused.filter((one) => names.has(one)),
   };
+}
+
+/** Without that resource, the whole group would start in the middle of a repair. */
+function faultInMaintenance(upTo: string | undefined, { resources }: GroupDefinition) {
+  if (upTo === undefined || resources.some(({ name }) => name === upTo)) return null;
+  return `it is in maintenance up to ${upTo}; keep that resource, or choose another with --up-to`;
 }
 
 function faultWithVolumes(state: ClusterState, definition: GroupDefinition): string | null {

@@ -156,7 +156,7 @@ export function serving(
   command: CommandOf<'serving'>,
 ): Ruling {
   const { node, stamps } = command;
-  const { epoch, phase, previousOwner: from, reason } = group;
+  const { epoch, phase, previousOwner: from, reason, epochUpTo: upTo } = group;
   if (group.owner !== node) return notOwner(command);
   if (phase === 'serving') return acceptGroup(state, group);
   if (phase !== 'taking-over') return refuse('WRONG_PHASE', `group ${command.group} is ${phase}`);
@@ -166,10 +166,11 @@ export function serving(
     // Failures stay, or an application that dies soon after each start would alternate between two nodes.
     failures: group.failures.filter(({ code }) => code !== OWNER_RESTARTED),
     unfinished: group.unfinished.filter((unfinished) => unfinished.epoch >= epoch),
-    servedEpoch: epoch,
-    failedStarts: {},
+    // A part of the group proves nothing about its application, and recovers no database.
+    ...(upTo === undefined && { servedEpoch: epoch, failedStarts: {} }),
   };
-  return acceptGroup(state, served, { event: 'serving', node, from, reason, stamps });
+  const line = { event: 'serving', node, from, reason, stamps } as const;
+  return acceptGroup(state, served, { ...line, ...(upTo !== undefined && { upTo }) });
 }
 
 /** `any phase -> unowned`. The owner gives the epoch back, but the epoch stays unfinished until `stopped`. */

@@ -2,7 +2,7 @@
 import type { CommandOf } from './command.ts';
 import { withNamesInherited } from './initiators.ts';
 import { FEATURE_LEVEL } from './level.ts';
-import { groupOf, memberOf } from './queries.ts';
+import { groupOf, inMaintenance, memberOf, modeOf } from './queries.ts';
 import { accept, acceptGroup, type Ruling, refuse, withMember } from './ruling.ts';
 import type { ClusterState, GroupState } from './state.ts';
 
@@ -29,7 +29,8 @@ export function setMode(state: ClusterState, { subject, mode, by }: CommandOf<'s
   const group = groupOf(state, subject.group);
   if (group === null) return refuse('UNKNOWN_GROUP', `group ${subject.group}`);
   if (subject.kind === 'group') {
-    return acceptGroup(state, { ...group, mode, failures: isRepaired ? [] : group.failures }, line);
+    const { upTo: _, ...whole } = group;
+    return acceptGroup(state, { ...(isRepaired ? { ...whole, failures: [] } : group), mode }, line);
   }
   const { resource } = subject;
   if (!group.definition.resources.some((one) => one.name === resource)) {
@@ -42,6 +43,32 @@ export function setMode(state: ClusterState, { subject, mode, by }: CommandOf<'s
   const paused = mode === 'maintenance' ? [...others, resource] : others;
   const detail = `${mode} of ${resource}, by ${by}`;
   return acceptGroup(state, { ...group, paused }, { event: 'mode', detail });
+}
+
+/**
+ * The planner must stop and start the group for this order. So the order replaces the group's own mode, and clears
+ * its failures. It does not override the mode of the cluster, a node or a volume.
+ */
+export function setUpTo(
+  state: ClusterState,
+  group: GroupState,
+  { group: name, resource, by }: CommandOf<'set-up-to'>,
+): Ruling {
+  for (const { definition } of [group, group.pending ?? group]) {
+    const names = definition.resources.map((one) => one.name);
+    if (names.includes(resource)) continue;
+    const detail = `group ${name} has no resource ${resource}; it has ${names.join(', ') || 'none'}`;
+    return refuse('UNKNOWN_RESOURCE', detail);
+  }
+  const limited: GroupState = { ...group, mode: 'online', upTo: resource, failures: [] };
+  if (inMaintenance(state, limited)) {
+    return refuse('IN_MAINTENANCE', `set the cluster and the node of ${name} online first`);
+  }
+  if (modeOf(state, limited) === 'standby') {
+    return refuse('GROUP_STANDBY', `set the cluster and the volumes of ${name} online first`);
+  }
+  const detail = `maintenance up to ${resource}, by ${by}`;
+  return acceptGroup(state, limited, { event: 'mode', detail });
 }
 
 /** The level only rises. */

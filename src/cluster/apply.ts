@@ -136,6 +136,8 @@ function ruleOnGroup(state: ClusterState, command: Extract<Command, { group: str
       return groups.deleteGroup(state, group, command);
     case 'clear-location-preference':
       return policy.clearLocationPreference(state, group, command);
+    case 'set-up-to':
+      return policy.setUpTo(state, group, command);
     case 'assign':
       return ownership.assign(state, group, command);
     case 'release':

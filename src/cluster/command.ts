@@ -225,6 +225,8 @@ export const commandSchema = z.discriminatedUnion('kind', [
     mode: modeSchema,
     by,
   }),
+  // The group runs only this resource and what it needs, until it is set online (`up-to.ts`).
+  kind('set-up-to', { group: name, resource: name, by }),
   // Every member knows this feature level (`level.ts`).
   kind('set-level', { level: counter }),
   // Failures of a group, or losses of a node, no longer count up to this epoch.

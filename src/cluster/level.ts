@@ -10,9 +10,9 @@ import type { Command } from './command.ts';
 export const FIRST_LEVEL = 1;
 
 /** The highest level that this release knows. */
-export const FEATURE_LEVEL = 1;
+export const FEATURE_LEVEL = 2;
 
-const SINCE_LEVEL: Partial<Record<Command['kind'], number>> = {};
+const SINCE_LEVEL: Partial<Record<Command['kind'], number>> = { 'set-up-to': 2 };
 
 /** The level that a release must know to apply the command. */
 export function levelNeeded(command: Command): number {

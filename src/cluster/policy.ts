@@ -17,7 +17,7 @@ export const policySchema = fields({
   restarts: fields({ count, windowMs: finite }),
   /**
    * A failure is forgotten after `windowMs`. A group with `count` failures stays stopped until one is
-   * forgotten or an operator sets it online. With null, the group is tried for ever, with pauses.
+   * forgotten or an operator sets it online. With null, only `failover/rest.ts` limits the tries.
    */
   failovers: fields({ count: count.nullable(), windowMs: finite }),
   /** When a serving group may go back to a better node. `never` is stickiness. */

@@ -35,9 +35,10 @@ export function leftBehind(group: GroupState): LeftBehind {
 
 /** The group at the beginning of a new epoch. */
 export function inNextEpoch(group: GroupState, epoch: Epoch): GroupState {
-  const { mayLackEpochs, ...known } = group;
+  const { mayLackEpochs, epochUpTo: _, ...known } = group;
   return {
     ...known,
+    ...(group.upTo !== undefined && { epochUpTo: group.upTo }),
     epoch,
     previousEpoch: mayLackEpochs ? 0 : group.epoch,
     foundClean: group.leftClean,

@@ -11,6 +11,7 @@ import type {
   Tombstone,
   UnfinishedEpoch,
 } from './state.ts';
+import { runDefinition, runsUpTo } from './up-to.ts';
 
 /** Finds only the table's own entries, since an operator may call a group `constructor`. */
 export function lookup<T>(table: Readonly<Record<string, T>>, name: string): T | null {
@@ -110,8 +111,8 @@ export function homeOf(state: ClusterState, group: GroupState): NodeId | null {
 
 /** The resources in maintenance. Maintenance of the group, its owner or the cluster covers all of them. */
 export function pausedIn(state: ClusterState, group: GroupState): readonly string[] {
-  if (!inMaintenance(state, group)) return group.paused;
-  return group.definition.resources.map(({ name }) => name);
+  if (!inMaintenance(state, group) && runsUpTo(group) === undefined) return group.paused;
+  return runDefinition(group).resources.map(({ name }) => name);
 }
 
 /** The definitions to which `holdfast apply --rollback` can return, and the present one. Oldest first. */

@@ -46,7 +46,8 @@ export function restoredState(old: ClusterState, { founder, epochJump, by }: Fou
 
 /** It keeps no power duty: the operator has vouched that the old machines are off, and new ones get their names. */
 function unowned(group: GroupState, founder: string): GroupState {
-  const { definition, pending, revision, revisions, mode, owner, previousOwner } = group;
+  const { definition, pending, revision, revisions, mode, upTo, owner, previousOwner } = group;
   const first = firstState(pending?.definition ?? definition);
-  return { ...first, revision, revisions, mode, previousOwner: owner ?? previousOwner ?? founder };
+  const kept = { revision, revisions, mode, ...(upTo !== undefined && { upTo }) };
+  return { ...first, ...kept, previousOwner: owner ?? previousOwner ?? founder };
 }

@@ -185,6 +185,10 @@ export const groupStateSchema = fields({
   pending: fields({ definition: groupDefinitionSchema, by: text }).nullable(),
   /** The resources in maintenance. */
   paused: list(name),
+  /** An operator wants only this resource and what it needs (`up-to.ts`). */
+  upTo: name.optional(),
+  /** `upTo` at the newest `assign`. */
+  epochUpTo: name.optional(),
   /** The newest epoch in which clients were answered; 0: none. */
   servedEpoch: epoch,
   /** An operator's wish. It outlasts a change of the owner. */
@@ -319,6 +323,8 @@ export const historyEntrySchema = fields({
   detail: text,
   /** Only in `defined` and `deleted`: the definition that came or went. */
   defined: revisionSchema.optional(),
+  /** Only in `serving`: the epoch runs the group only up to this resource, and answers no client. */
+  upTo: name.optional(),
   /** Only in `stopped`: every resource was stopped in order, not by force. */
   clean: z.boolean().optional(),
   /** The wall clock in the log entry, in milliseconds since 1970. */

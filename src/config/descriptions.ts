@@ -66,7 +66,8 @@ export const DESCRIPTIONS: Readonly<Record<string, string>> = {
   preferred: 'The nodes that should run the group, first choice first.',
   resources: 'The disks, addresses and programs that move together.',
   restarts: 'Restarts and repairs on the same node before a failover. Default: 2 within 1min.',
-  failovers: 'The group stays stopped after this many failures. Default: no limit.',
+  failovers:
+    'The group stays stopped after this many failures. Default: it rests when each node has had a try.',
   count: 'The limit for the time `within`.',
   within: 'How long a failure counts.',
   failback: 'When the group returns to a more preferred node. Default: never.',

@@ -4,6 +4,7 @@ import { OWNER_RESTARTED } from '../cluster/apply-ownership.ts';
 import { policyOf } from '../cluster/policy.ts';
 import { groupOf, isInUse } from '../cluster/queries.ts';
 import type { ClusterState, GroupState } from '../cluster/state.ts';
+import { runsUpTo } from '../cluster/up-to.ts';
 import type { NodeId } from '../lib/ids.ts';
 import { lasts } from '../lib/problems.ts';
 import { type Decision, expire, waiting } from './decision.ts';
@@ -13,8 +14,9 @@ import { ageOf, type PlannerInput } from './planner-input.ts';
 export function waitForLeaders(state: ClusterState, { definition }: GroupState): Decision | null {
   for (const name of policyOf(definition).after) {
     const leader = groupOf(state, name);
-    if (leader?.phase === 'serving') continue;
-    const is = leader === null ? 'is not defined' : `is ${leader.phase}`;
+    const phase = leader && runsUpTo(leader) !== undefined ? 'in maintenance' : leader?.phase;
+    if (phase === 'serving') continue;
+    const is = phase === undefined ? 'is not defined' : `is ${phase}`;
     return waiting('WAITS_FOR_GROUP', `starts after ${name}, which ${is}`);
   }
   return null;

@@ -21,7 +21,9 @@ const DAY_MINUTES = 1_440;
 /** For a group that its owner serves, and may go on serving. */
 export function goElsewhere(input: PlannerInput, group: GroupState, owner: NodeId): Decision {
   if (group.phase !== 'serving') return nothing;
-  for (const rule of [leaveTwin, leaveExcluded, follow, keepApart, failBack]) {
+  // No policy takes the mount away from an operator who repairs the data.
+  const policies = group.upTo === undefined ? [leaveExcluded, follow, keepApart, failBack] : [];
+  for (const rule of [leaveTwin, ...policies]) {
     const decision = rule(input, group, owner);
     if (decision.kind !== 'nothing') return decision;
   }

@@ -1,8 +1,8 @@
 /** The leader remembers here since when each group has been in its state. The planner only reads the result. */
-import { groupOf } from '../cluster/queries.ts';
+import { groupOf, lookup, membersInOrder, modeOf } from '../cluster/queries.ts';
 import type { ClusterState, GroupState } from '../cluster/state.ts';
-import { localGroup, nodeView, type View } from '../failure-detection/view.ts';
-import type { Epoch, GroupId, Millis } from '../lib/ids.ts';
+import { fitnessFor, localGroup, nodeView, type View } from '../failure-detection/view.ts';
+import type { Epoch, GroupId, Millis, NodeId } from '../lib/ids.ts';
 import { groupsInFocus } from './planner-input.ts';
 
 export type GroupAge = {
@@ -14,6 +14,10 @@ export type GroupAge = {
   readonly lostSinceMs: Millis | null;
   /** When each failure that is committed was first seen, on this node's clock; in their order. */
   readonly failuresSinceMs: readonly Millis[];
+  /** The newest epoch that has served for `WELL_MS` and has ended; 0: none was seen. */
+  readonly wellEpoch: Epoch;
+  /** By node: the newest failed epoch after which the node was dead, unfit or in standby. */
+  readonly awayIn: Readonly<Record<NodeId, Epoch>>;
 };
 
 export type GroupAgesAt = ReadonlyMap<GroupId, GroupAge>;
@@ -21,7 +25,13 @@ export type GroupAgesAt = ReadonlyMap<GroupId, GroupAge>;
 type Known = GroupAge & {
   readonly state: GroupState;
   readonly failedMs: ReadonlyMap<Epoch, Millis>;
+  /** Since when the current epoch serves; null: it does not. */
+  readonly servingSinceMs: Millis | null;
 };
+
+const WELL_MS: Millis = 60_000;
+/** For so long after a failure, the remains of the group may make a node unfit. That is no news. */
+const REMAINS_MS: Millis = 5_000;
 
 export class GroupAges {
   private readonly known = new Map<GroupId, Known>();
@@ -35,8 +45,9 @@ export class GroupAges {
       const before = this.known.get(name);
       const idleSinceMs = runsSomewhere(group, view) ? null : (before?.idleSinceMs ?? now);
       // `apply` makes a new group state exactly when something changed.
-      if (before?.state === group && before.idleSinceMs === idleSinceMs) continue;
-      this.known.set(name, { ...ageAfter(before, group, now), idleSinceMs });
+      const isSame = before?.state === group && before.idleSinceMs === idleSinceMs;
+      const age = isSame ? before : { ...ageAfter(before, group, now), idleSinceMs };
+      this.known.set(name, withAbsences(age, state, view, now));
     }
     return this.known;
   }
@@ -57,13 +68,34 @@ function ageAfter(before: Known | undefined, state: GroupState, now: Millis) {
   const failedMs = new Map(
     state.failures.map(({ epoch }) => [epoch, before?.failedMs.get(epoch) ?? now]),
   );
+  const servedMs = now - (before?.servingSinceMs ?? now);
+  const sinceMs = before?.state.epoch === state.epoch ? before.servingSinceMs : null;
+  const servingSinceMs = state.phase === 'serving' ? (sinceMs ?? now) : null;
+  const hasEnded = servingSinceMs !== before?.servingSinceMs;
   return {
     state,
     failedMs,
+    servingSinceMs,
+    wellEpoch: (hasEnded && servedMs >= WELL_MS ? before?.state.epoch : before?.wellEpoch) ?? 0,
+    awayIn: before?.awayIn ?? {},
     failuresSinceMs: [...failedMs.values()],
     changedMs: before?.state === state ? before.changedMs : now,
     lostSinceMs: before?.state.epoch === state.epoch ? before.lostSinceMs : null,
   };
+}
+
+/** Notes the nodes that cannot take a group whose last epoch has failed (`rest.ts`). */
+function withAbsences(age: Known, state: ClusterState, view: View, now: Millis): Known {
+  const { state: group, failedMs, awayIn } = age;
+  const { definition, epoch } = group;
+  if (now - (failedMs.get(epoch) ?? now) < REMAINS_MS) return age;
+  const away = membersInOrder(state).flatMap(({ member: { node }, mode }) => {
+    const seen = nodeView(view, node);
+    const isFit = seen?.state !== 'dead' && fitnessFor(seen, definition.group)?.fit === true;
+    const isThere = isFit && mode !== 'standby' && modeOf(state, group) !== 'standby';
+    return isThere || lookup(awayIn, node) === epoch ? [] : [[node, epoch] as const];
+  });
+  return away.length === 0 ? age : { ...age, awayIn: { ...awayIn, ...Object.fromEntries(away) } };
 }
 
 /** Whether the owner reports the current epoch, or cannot be heard to deny it. */

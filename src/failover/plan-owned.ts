@@ -117,6 +117,11 @@ function wantedOff(input: PlannerInput, group: GroupState, owner: NodeId): Decis
   if (group.pending !== null) {
     return release(group, null, 'restart', `${group.pending.by}, for a new definition`);
   }
+  if (group.upTo !== group.epochUpTo) {
+    const by =
+      group.upTo === undefined ? 'the end of maintenance' : `maintenance up to ${group.upTo}`;
+    return release(group, null, 'restart', by);
+  }
   const member = memberOf(input.state, owner);
   const leaves = member?.role === 'leaving';
   const barring = barringVolume(input.state, group, owner);

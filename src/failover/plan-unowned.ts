@@ -16,11 +16,8 @@ import {
   placementOrder,
 } from './placement.ts';
 import { ageOf, BOOT_GRACE_DETECTIONS, type PlannerInput, toAppearMs } from './planner-input.ts';
+import { nextTry } from './rest.ts';
 import { waitForMount } from './volumes.ts';
-
-/** When every eligible node has failed: 1 s, 2 s, 4 s … up to this. */
-const FIRST_BACK_OFF_MS = 1_000;
-const LONGEST_BACK_OFF_MS = 60_000;
 
 export function planUnowned(input: PlannerInput, group: GroupState): Decision {
   const { state } = input;
@@ -43,11 +40,9 @@ export function planUnowned(input: PlannerInput, group: GroupState): Decision {
     return waiting('FITNESS_UNKNOWN', why, returnsMs);
   }
   if (best === undefined || !best.eligible) return noNode(group, candidates);
-  const retryMs = lastFailureMs(input, group) + backOffMs(best.failures);
-  if (input.now < retryMs) {
-    return waiting('BACK_OFF', `every fit node has failed: ${explain(candidates)}`, retryMs);
-  }
-  const { node } = best;
+  const next = nextTry(input, group, best, candidates);
+  if ('kind' in next) return next;
+  const { node } = next;
   const reason = reasonFor(group, node);
   return assign(input, group, { node, reason, evidence: evidence(input, group), silentMs: null });
 }
@@ -98,12 +93,6 @@ function returnGraceMs(
   return input.now < untilMs ? untilMs : null;
 }
 
-/** Pauses count from the last failure: what is done about the group meanwhile does not prolong them. */
-function lastFailureMs(input: PlannerInput, group: GroupState): Millis {
-  const { changedMs, failuresSinceMs } = ageOf(input, group.definition.group);
-  return failuresSinceMs.at(-1) ?? changedMs;
-}
-
 /** A group returns to its previous owner after a new definition or a restart of the daemon. */
 function comesBack(state: ClusterState, group: GroupState): boolean {
   const { previousOwner, releaseReason, failures } = group;
@@ -132,9 +121,4 @@ function evidence({ self }: PlannerInput, group: GroupState): Evidence {
   const fate = down ? 'has stopped the group' : 'is gone, and did not report a stop';
   const kind = releaseReason === 'move' ? 'operator' : 'reported';
   return { kind, ...seen, detail: `${group.previousOwner} ${fate}` };
-}
-
-function backOffMs(failures: number): Millis {
-  if (failures === 0) return 0;
-  return Math.min(FIRST_BACK_OFF_MS * 2 ** (failures - 1), LONGEST_BACK_OFF_MS);
 }

@@ -353,9 +353,10 @@ export const PROBLEMS = {
     cause: 'the leader is assigning the group to its next owner, so it renews no lease',
     remedy: 'nothing to do; the next owner serves it in a moment',
   },
-  BACK_OFF: {
-    cause: 'the takeover failed on every eligible node, so the leader waits before it retries',
-    remedy: 'read `holdfast why GROUP` and fix the cause; the leader retries automatically',
+  GROUP_RESTS: {
+    cause: 'the group has failed on every fit node, so the leader tries it only now and then',
+    remedy:
+      'repair it under `holdfast maintenance --group GROUP --up-to RESOURCE`, then run `holdfast online --group GROUP`',
   },
   NODE_BUSY: {
     cause: 'the node has just received many groups, and gets the rest in batches',

@@ -125,6 +125,10 @@ describe('a command', () => {
       ['setMode', { kind: 'resource', group: 'ledger', resource: 'app' }, 'maintenance'],
     ],
     [
+      ['maintenance', '--group', 'ledger', '--up-to', 'data', '--no-wait'],
+      ['setMode', { kind: 'group', group: 'ledger', upTo: 'data' }, 'maintenance'],
+    ],
+    [
       ['online', '--cluster'],
       ['setMode', { kind: 'cluster' }, 'online'],
     ],

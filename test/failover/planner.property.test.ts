@@ -205,7 +205,7 @@ function tell(troubles: readonly Trouble[], wrong: Wrong = {}): readonly string[
     world.happen(it);
   }
   world.heal();
-  // The longest back-off that so few failures can lead to, and a detection.
+  // The longest rest that so short a history can lead to, and a detection.
   world.pass(130_000);
   const groups = Object.values(world.state.groups);
   return [

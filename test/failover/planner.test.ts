@@ -152,33 +152,6 @@ describe('a takeover fails', () => {
     ]);
   });
 
-  test('every node has failed: back off, longer each round, then start again', () => {
-    const all = [1, 2, 3].reduce((state, epoch) => {
-      const node = `n${epoch}`;
-      const gaveUp = { kind: 'takeover-failed', group: 'web', expectedEpoch: epoch, node } as const;
-      return applyAll(state, assign('web', epoch - 1, node), {
-        ...gaveUp,
-        code: 'MOUNT',
-        detail: '',
-      });
-    }, founded);
-    const leader = new Leader(founded, { n1: fit, n2: fit, n3: fit });
-    leader.state = all;
-    expect(leader.plan()).toEqual(['web waits: BACK_OFF for 1000']);
-    leader.now += 1_000;
-    expect(leader.plan()).toEqual(['assign web@3 to n1: boot, reported']);
-    const again = { kind: 'takeover-failed', group: 'web', code: 'MOUNT', detail: '' } as const;
-    leader.state = [4, 5, 6].reduce((state, epoch) => {
-      const node = `n${epoch - 3}`;
-      return applyAll(state, assign('web', epoch - 1, node), {
-        ...again,
-        expectedEpoch: epoch,
-        node,
-      });
-    }, all);
-    expect(leader.plan()).toEqual(['web waits: BACK_OFF for 2000']);
-  });
-
   test('an owner whose daemon was started anew has not failed', () => {
     const restarted = applyAll(servedByN2, failed('OWNER_RESTARTED'));
     expect(new Leader(restarted, { n1: fit, n2: fit, n3: fit }).plan()).toEqual([

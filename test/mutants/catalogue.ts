@@ -14,6 +14,7 @@ import { MANY_GROUPS } from './many-groups.ts';
 import { type Mutant, mutated } from './mutant.ts';
 import { RAFT } from './raft/index.ts';
 import { REBOOT } from './reboot.ts';
+import { REPAIR } from './repair.ts';
 import { STORAGE_LAYERS } from './storage-layers.ts';
 import { SYSTEM } from './system/index.ts';
 import { editsOf } from './system/system-mutant.ts';
@@ -49,6 +50,7 @@ export const AREAS: readonly Area[] = [
   { name: 'applications', mutants: APPLICATIONS, wider: ['test/node/adapters'] },
   { name: 'witness-link', mutants: WITNESS_LINK, wider: ['test/node/consensus'] },
   { name: 'lapses', mutants: LAPSES, wider: ['test/node', 'test/failover'] },
+  { name: 'repair', mutants: REPAIR, wider: ['test/node', 'test/golden/failover'] },
   { name: 'many-groups', mutants: MANY_GROUPS, wider: ['test/node', 'test/guardian'] },
 ];
 

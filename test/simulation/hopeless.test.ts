@@ -1,12 +1,13 @@
 /** What one group that can never start costs the others: log entries, lines of the history, of the status. */
 import './engine.ts';
-import { afterEach, expect, it } from 'vitest';
+import { afterEach, describe, expect, it } from 'vitest';
 import { assertDefined } from '../../src/lib/assert.ts';
 import { clusterStatus } from '../../src/node/operator/status.ts';
 import { healthy } from './agents.ts';
 import { Cluster } from './cluster.ts';
 import { setMode } from './faults/operators.ts';
 import { scriptOf } from './script.ts';
+import { StoryCluster } from './story-cluster.ts';
 
 /** A group that is tried again and again is tried some twenty times in it. */
 const WHILE_MS = 120_000;
@@ -45,4 +46,57 @@ it('a group that cannot start is tried once on each node, and again when it is m
   setMode(leader, { kind: 'group', group: 'g' }, 'online');
   await cluster.clock.advance(5_000);
   expect(group().phase).toBe('serving');
+});
+
+describe('a group that fails everywhere for a reason that may pass', () => {
+  const statusOn = (node: string) => clusterStatus(cluster.machine(node).runtime, '1');
+  const tries = () => cluster.history.filter(({ event }) => event === 'assigned').length;
+  const isServed = () => statusOn('node1').groups[0]?.served === true;
+  const mend = () => {
+    for (const machine of cluster.machines) machine.illness = healthy();
+  };
+
+  async function rest(): Promise<void> {
+    cluster = new StoryCluster({ nodes: NODES, profile: 'safe', trusting: true });
+    for (const machine of cluster.machines) machine.illness.failStart = 'app';
+    cluster.start();
+    await cluster.clock.advance(20_000);
+    expect(tries()).toBe(NODES);
+  }
+
+  it('rests, and every node says so, with the last failure and the commands', async () => {
+    await rest();
+    for (const node of ['node1', 'node2', 'node3']) {
+      expect(statusOn(node).verdict.dangers, node).toMatchObject([
+        {
+          level: 'critical',
+          text:
+            'g is not served, and rests: it has failed on every fit node, last on node3 with MOUNT_FAILED ' +
+            '(start of app: fate says no); to repair it: `holdfast maintenance --group g --up-to data`; ' +
+            'to try again: `holdfast online --group g`',
+        },
+      ]);
+    }
+    await cluster.clock.advance(80_000);
+    expect(tries()).toBe(NODES + 1);
+  });
+
+  it('comes back without an operator, though the leader saw no change', async () => {
+    await rest();
+    mend();
+    expect(await cluster.clock.until(isServed, 30_000)).toBe(true);
+  });
+
+  it('comes back before the end of its rest when a node has rebooted', async () => {
+    await rest();
+    await cluster.clock.advance(25_000);
+    expect(tries()).toBe(NODES + 1);
+    mend();
+    cluster.machine('node3').powerOff();
+    await cluster.clock.advance(5_000);
+    cluster.machine('node3').powerOn();
+    cluster.machine('node3').start();
+    expect(await cluster.clock.until(isServed, 15_000)).toBe(true);
+    expect(statusOn('node1').groups[0]?.owner).toBe('node3');
+  });
 });

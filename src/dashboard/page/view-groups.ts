@@ -19,14 +19,15 @@ export function groupsView(facts: Facts, opened: ReadonlyMap<string, string>): r
   if (groups.length === 0)
     return [h('p', {}, 'No groups. Define one with holdfast apply -f FILE.')];
   return groups.map((status) => {
-    const { group, served, owner, mode, why } = status;
+    const { group, served, owner, mode, why, upTo } = status;
     const epoch = opened.get(group);
     const button = buttonsFor('group', group);
-    const down = mark(mode === 'standby' ? 'off' : 'bad', 'not served');
+    const down = mark(mode === 'standby' || upTo?.isUp ? 'off' : 'bad', 'not served');
+    const reach = upTo?.isUp ? `, up to ${upTo.resource} on ${owner}` : '';
     const next = mode === 'online' ? button('move', 'Move') : button('online', 'Online');
     return foldedLine(group, {
       state: served ? mark('good', `served by ${owner}`) : down,
-      note: mode === 'online' ? why : `in ${mode}`,
+      note: mode === 'online' ? why : `in ${mode}${reach}`,
       buttons: [button('why', 'Why'), may(facts.user, 'move', group) ? next : ''],
       inside: epoch === undefined ? null : insideView(facts, status, epoch),
     });

@@ -151,6 +151,12 @@ export class OperatorView implements Daemon {
     this.#order({ kind: 'clear-location-preference', group, by });
 
   readonly setMode: Daemon['setMode'] = async (subject, mode, by) => {
+    if (subject.kind === 'group' && subject.upTo !== undefined) {
+      const { group, upTo: resource } = subject;
+      if (mode === 'maintenance')
+        return await this.#order({ kind: 'set-up-to', group, resource, by });
+      throw new HoldfastError('BAD_REQUEST', { detail: '`upTo` needs the mode `maintenance`' });
+    }
     if (subject.kind !== 'volume')
       return await this.#order({ kind: 'set-mode', subject, mode, by });
     if (mode === 'maintenance') {

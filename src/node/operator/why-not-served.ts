@@ -4,12 +4,14 @@
  */
 import { extensionOf, inMaintenance } from '../../cluster/queries.ts';
 import type { GroupState } from '../../cluster/state.ts';
+import { runDefinition, runsUpTo } from '../../cluster/up-to.ts';
 import { noNode } from '../../failover/decision.ts';
 import { waitForExtension } from '../../failover/extension.ts';
 import { maintained } from '../../failover/maintenance.ts';
 import { ranking } from '../../failover/placement.ts';
 import type { Waiting } from '../../failover/planner.ts';
 import { maxFitnessAgeMs } from '../../failover/planner-input.ts';
+import { restOf } from '../../failover/rest.ts';
 import { localGroup, nodeView, type View } from '../../failure-detection/view.ts';
 import type { GroupId } from '../../lib/ids.ts';
 import type { NodeContext } from '../context.ts';
@@ -24,7 +26,13 @@ export type SeenGroups = {
 
 export function whyNotServed(seen: SeenGroups, group: GroupState): string {
   const isMaintained = inMaintenance(seen.driver.replica.state, group);
-  if (isMaintained && ownersReport(seen.view, group)?.state === 'serving') return '';
+  if (isUpTo(seen, group)) return `it is in maintenance, and runs only up to ${group.upTo}`;
+  if (
+    isMaintained &&
+    runsUpTo(group) === undefined &&
+    ownersReport(seen.view, group)?.state === 'serving'
+  )
+    return '';
   const extended = isServed(seen, group) ? null : waitForExtension(group);
   const waits = extended ?? seen.waiting.get(group.definition.group);
   if (waits !== undefined) return `${waits.code}: ${waits.why}`;
@@ -45,17 +53,17 @@ function progressOf(view: View, group: GroupState): string {
   const note = ownersReport(view, group)?.resources?.note;
   return note === undefined
     ? ''
-    : ` (${group.definition.resources[note.at]?.name}: ${note.detail})`;
+    : ` (${runDefinition(group).resources[note.at]?.name}: ${note.detail})`;
 }
 
-/** Null: a node could take it now. */
+/** Null: a node is about to get it. */
 function whyUnowned({ driver, view }: SeenGroups, group: GroupState): string | null {
   const { config, replica } = driver;
   const { state } = replica;
   const question = { state, group, view, maxFitnessAgeMs: maxFitnessAgeMs(config) };
   const candidates = ranking({ ...question, first: null, last: null });
-  if (candidates[0]?.eligible === true) return null;
-  const decision = noNode(group, candidates);
+  const decision = candidates[0]?.eligible ? restOf(group, candidates) : noNode(group, candidates);
+  if (decision === null) return null;
   const told = inMaintenance(state, group) ? maintained(state, group, decision) : decision;
   return told.kind === 'wait' ? `${told.code}: ${told.why}` : null;
 }
@@ -67,7 +75,17 @@ export function ownersReport(view: View, { definition, owner, epoch }: GroupStat
   return said?.epoch === epoch ? said : null;
 }
 
-export function isServed({ view }: SeenGroups, group: GroupState): boolean {
+export function isServed(seen: SeenGroups, group: GroupState): boolean {
+  return runsUpTo(group) === undefined && isUp(seen, group);
+}
+
+/** The owner runs the part of the group that an operator has asked for. */
+export function isUpTo(seen: SeenGroups, group: GroupState): boolean {
+  const { upTo, phase } = group;
+  return upTo !== undefined && upTo === runsUpTo(group) && phase === 'serving' && isUp(seen, group);
+}
+
+function isUp({ view }: SeenGroups, group: GroupState): boolean {
   const { phase, owner } = group;
   const { state, resources } = ownersReport(view, group) ?? {};
   if (state === 'serving') return true;

@@ -53,6 +53,7 @@ export function entryText(entry: HistoryEntry): string {
         ? `${who} had no machine to switch off`
         : `${who} ran the power fence against ${detail}`;
     case 'serving':
+      if (entry.upTo !== undefined) return `${who} brought it up to ${entry.upTo}, for maintenance`;
       return `served by ${who}${entry.stamps.length === 0 ? '' : ', '}${phasesText(entry.stamps)}${more}`;
     case 'takeover-failed':
       return `the group failed on ${who}${more}`;
@@ -142,7 +143,7 @@ export function mountText(volume: string, { node, state, code, why }: MountStatu
 /** Whether each epoch has answered clients. An epoch is missing if the history no longer shows that. */
 export function servedEpochs(history: readonly HistoryEntry[]): ReadonlyMap<Epoch, boolean> {
   const steps = history.filter(({ event }) => event === 'assigned' || event === 'serving');
-  return new Map(steps.map(({ epoch, event }) => [epoch, event === 'serving']));
+  return new Map(steps.map(({ epoch, event, upTo }) => [epoch, event === 'serving' && !upTo]));
 }
 
 type Failure = GroupStatus['failures'][number] & { readonly group: string; readonly times: number };

@@ -264,6 +264,7 @@ function fenced(entry: HistoryEntry): Sentence {
 }
 
 function served(group: GroupStatus, assigned: HistoryEntry, serving: HistoryEntry): Sentence {
+  if (serving.upTo !== undefined) return proven(serving, `${entryText(serving)}.`);
   const stamps = [...assigned.stamps, ...serving.stamps];
   const parts = [`${serving.node} began to answer clients.`];
   if (stamps.length > 0) parts.push(`Phases: ${phasesText(stamps)}.`);
@@ -278,7 +279,7 @@ function served(group: GroupStatus, assigned: HistoryEntry, serving: HistoryEntr
 /** The failures since the group last served: for each node, the newest one of each code. */
 function recentFailures(own: History): readonly Sentence[] {
   // A group that has just begun to serve shows the failures on its way there.
-  const since = own.slice(0, -1).findLastIndex(({ event }) => event === 'serving');
+  const since = own.slice(0, -1).findLastIndex(({ event, upTo }) => event === 'serving' && !upTo);
   const failures = own.slice(since + 1).filter(({ event }) => event === 'takeover-failed');
   const alike = Map.groupBy(failures, ({ node, detail }) => `${node} ${detail.split(':')[0]}`);
   return [...alike.values()].flatMap((all) =>

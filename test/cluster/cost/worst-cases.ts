@@ -157,6 +157,12 @@ export const WORST_CASES: Cases = {
   'takeover-failed': [[busy, { ...owner, code: 'X', detail: '' }]],
   expired: [[busy, { ...guard, detail: '' }]],
   'set-mode': [[busy, { subject: { kind: 'node', node: 'n1' }, mode: 'online', by }]],
+  'set-up-to': [
+    [
+      { ...busy, level: 2 },
+      { group: 'g1', resource: 'data', by },
+    ],
+  ],
   'set-level': [[busy, { level: 1 }]],
   'forget-failures': [[busy, { subject: { kind: 'node', node: 'n1' }, throughEpoch: 1, by }]],
   'clear-location-preference': [[busy, { group: 'g1', by }]],

@@ -120,7 +120,7 @@ const NOTICED: Readonly<Record<Exclude<Sabotage, 'none'>, readonly string[]>> = 
   ],
   'suspects-are-dead': ['asymmetric-hearing.txt', 'elections.txt', 'leases.txt'],
   'witnesses-ignored': ['asymmetric-hearing.txt', 'elections.txt'],
-  'no-back-off': ['elections.txt', 'nobody-fit.txt'],
+  'no-rest': ['elections.txt', 'nobody-fit.txt'],
   'deaf-nodes-hear': ['asymmetric-hearing.txt', 'nobody-fit.txt'],
 };
 

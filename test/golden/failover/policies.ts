@@ -67,6 +67,11 @@ export const POLICIES: readonly Form[] = [
       }),
   ],
   [
+    `maintenance of ${N} up to ${N}`,
+    (stage, [group = '', resource = '']) =>
+      stage.ask({ kind: 'set-up-to', group, resource, by: 'op' }),
+  ],
+  [
     `${N} was lost (\\d+) times`,
     (stage, [node = '', times]) => {
       const group = 'lost-with-it';

@@ -8,7 +8,7 @@ export type Sabotage =
   | 'everyone-is-fit'
   | 'suspects-are-dead'
   | 'witnesses-ignored'
-  | 'no-back-off'
+  | 'no-rest'
   | 'deaf-nodes-hear';
 
 export function sabotaged(how: Sabotage, input: PlannerInput): PlannerInput {
@@ -30,7 +30,7 @@ export function sabotaged(how: Sabotage, input: PlannerInput): PlannerInput {
       );
     case 'witnesses-ignored':
       return withNodes(input, (node) => ({ ...node, heardByOthers: false }));
-    case 'no-back-off':
+    case 'no-rest':
       return {
         ...input,
         ages: new Map(

@@ -1,6 +1,8 @@
 /** What a planner answers, and what is committed, as sentences. Milliseconds are whole. */
+
 import type { Command } from '../../../src/cluster/command.ts';
 import type { GroupState } from '../../../src/cluster/state.ts';
+import { runsUpTo } from '../../../src/cluster/up-to.ts';
 import type { ElectorateOutput } from '../../../src/failover/electorate/plan-membership.ts';
 import { ranking } from '../../../src/failover/placement.ts';
 import type { PlannerOutput, Waiting } from '../../../src/failover/planner.ts';
@@ -81,6 +83,7 @@ export function groupInWords(group: GroupState): string {
     `${definition.group} is ${phase}${place}`,
     epoch === 0 ? 'was never owned' : `epoch ${epoch}`,
     ...(mode === 'online' ? [] : [`in ${mode}`]),
+    ...(runsUpTo(group) === undefined ? [] : [`only up to ${runsUpTo(group)}`]),
     ...(phase === 'releasing' ? [`for ${group.releaseTo ?? 'nobody'}`] : []),
     ...group.unfinished
       .filter((one) => one.epoch !== epoch || owner === null)

@@ -135,6 +135,7 @@ export function everyCommand(): readonly Command[] {
       by: 'operator',
     },
     { kind: 'set-level', level: 3 },
+    { kind: 'set-up-to', group: 'ledger', resource: 'data', by: 'root' },
     {
       kind: 'forget-failures',
       subject: { kind: 'group', group: 'db' },

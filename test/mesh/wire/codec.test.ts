@@ -73,6 +73,7 @@ const COMMAND_KINDS: Readonly<Record<Command['kind'], true>> = {
   'takeover-failed': true,
   'set-mode': true,
   'set-level': true,
+  'set-up-to': true,
   'forget-failures': true,
   'clear-location-preference': true,
   'set-times': true,

@@ -88,8 +88,8 @@ test('a group that waits for a time stays in the plans', async () => {
   const found = comparePlans();
   const cluster = aCluster();
   for (const machine of cluster.machines) machine.illness.failStart = 'data';
-  const backsOff = () => cluster.leader()?.driver.leader.waiting[0]?.code === 'BACK_OFF';
-  expect(await cluster.clock.until(backsOff, 20_000)).toBe(true);
+  const rests = () => cluster.leader()?.driver.leader.waiting[0]?.code === 'GROUP_RESTS';
+  expect(await cluster.clock.until(rests, 20_000)).toBe(true);
   await cluster.clock.advance(8_000);
   expect(found.differences).toEqual([]);
 });

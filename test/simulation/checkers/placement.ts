@@ -35,9 +35,11 @@ export class PlacementChecker {
     switch (event) {
       case 'mode': {
         const subject = line.group ?? node ?? 'cluster';
-        if (detail.startsWith('maintenance')) this.#maintained.add(subject);
+        // For this order the group must stop and start, as after `online`.
+        const isUpTo = detail.startsWith('maintenance up to');
+        if (detail.startsWith('maintenance') && !isUpTo) this.#maintained.add(subject);
         else this.#maintained.delete(subject);
-        if (detail.startsWith('online')) this.#hopeless.delete(subject);
+        if (detail.startsWith('online') || isUpTo) this.#hopeless.delete(subject);
         break;
       }
       case 'released':

@@ -1,0 +1,42 @@
+/**
+ * Maintenance up to a resource: the group runs only that resource and what it needs, so that an operator can repair
+ * the data. An epoch keeps the list of resources with which it began. So each change of the list takes a new epoch.
+ *
+ * The resources that fence always run. The earlier owners are thus locked out as in any other epoch (P2).
+ */
+import type { GroupDefinition, ResourceDefinition } from './definition.ts';
+import type { GroupState } from './state.ts';
+
+const FENCING: readonly string[] = ['disk', 'volume', 'power-fence'];
+
+/** The resource up to which the owner runs the group. Undefined: it runs all of it, or there is no owner. */
+export function runsUpTo({ owner, epochUpTo }: GroupState): string | undefined {
+  return owner === null ? undefined : epochUpTo;
+}
+
+/** The definition with only the resources that the owner runs, in their order. */
+export function runDefinition(group: GroupState): GroupDefinition {
+  const { definition } = group;
+  const { resources } = definition;
+  const last = runsUpTo(group);
+  if (last === undefined) return definition;
+  // A disk may lie beyond the resource, as an image on its mount does.
+  const fences = resources
+    .filter(({ type }) => FENCING.includes(type))
+    .map(({ name }) => name)
+    .filter((name) => !withNeeds(resources, [name]).some((one) => one.name === last));
+  return { ...definition, resources: withNeeds(resources, [last, ...fences]) };
+}
+
+/** The named resources and all that they need, directly or through others, in the order of `resources`. */
+export function withNeeds(
+  resources: readonly ResourceDefinition[],
+  names: readonly string[],
+): readonly ResourceDefinition[] {
+  const found = new Set(names);
+  // The loop also reaches the names that it adds.
+  for (const name of found) {
+    for (const need of resources.find((one) => one.name === name)?.needs ?? []) found.add(need);
+  }
+  return resources.filter(({ name }) => found.has(name));
+}
