@@ -107,6 +107,7 @@ groups:
     # These are the defaults.
     # restarts: { count: 2, within: 1min }   # restarts on the same node, before the group fails over
     # failovers: { within: 10min }           # how long a failure counts; `count: 3` limits failovers in that time
+    # disk-timeout: 30s                      # how long only the owner may wait for the disk, before a failover
     # failback: never                        # now, or a window of the day in UTC: 02:00-04:00
     # only: [node1, node2]                   # on no other node
     # never: [node3]                         # on none of these nodes

@@ -243,6 +243,11 @@ function groupDangers(status: GroupStatus, { members, volumes, mode: clusterMode
       one.role !== 'leaving' &&
       fitness.some(({ node, fit }) => fit && node === one.node),
   );
+  if (status.stalled !== undefined) {
+    const outlook = hasSpare ? 'it moves if that lasts' : 'no move helps';
+    const text = `${group} waits for its ${status.stalled} on ${owner}; ${outlook}`;
+    return [...danger(text, why, 'critical'), ...unusual];
+  }
   return [
     ...unusual,
     ...(hasSpare || status.pinned ? [] : danger(`no other node can take ${group}`, why)),

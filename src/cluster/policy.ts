@@ -20,6 +20,8 @@ export const policySchema = fields({
    * forgotten or an operator sets it online. With null, only `failover/rest.ts` limits the tries.
    */
   failovers: fields({ count: count.nullable(), windowMs: finite }),
+  /** How long another node must be fit while the owner waits for its storage. Missing: `DEFAULT_DISK_TIMEOUT_MS`. */
+  diskTimeoutMs: finite.optional(),
   /** When a serving group may go back to a better node. `never` is stickiness. */
   failback: z.union([z.enum(['never', 'now']), dailyWindowSchema], {
     error: 'expected never, now, or a window of the day',
@@ -42,6 +44,8 @@ export const policySchema = fields({
   budgetsMs: z.partialRecord(z.enum([...PHASES, 'total']), finite),
 });
 export type GroupPolicy = z.infer<typeof policySchema>;
+
+export const DEFAULT_DISK_TIMEOUT_MS = 30_000;
 
 export const DEFAULT_POLICY: GroupPolicy = {
   restarts: { count: 2, windowMs: 60_000 },

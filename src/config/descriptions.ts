@@ -73,6 +73,8 @@ export const DESCRIPTIONS: Readonly<Record<string, string>> = {
   failback: 'When the group returns to a more preferred node. Default: never.',
   with: 'The group runs only on the node that runs these groups.',
   only: 'The group runs on no other nodes.',
+  'disk-timeout':
+    'The group moves if its owner waits for the disk while another node reaches it for this long. Default: 30s.',
   never: 'The group does not run on these nodes.',
   apart: 'The group never shares a node with these groups.',
   after: 'The group starts after these groups, and stops before them.',

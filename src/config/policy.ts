@@ -1,6 +1,6 @@
 /** Reads the policy of a group: restarts, failback, placement rules and time budgets. */
 import { z } from 'zod';
-import { DEFAULT_POLICY, type GroupPolicy } from '../cluster/policy.ts';
+import { DEFAULT_DISK_TIMEOUT_MS, DEFAULT_POLICY, type GroupPolicy } from '../cluster/policy.ts';
 import { PHASES } from '../lib/phases.ts';
 import { duration, name, parsed } from './values.ts';
 
@@ -24,6 +24,7 @@ const count = z.int().min(0).max(1_000);
 export const policyKeys = {
   restarts: z.strictObject({ count, within: duration }).optional(),
   failovers: z.strictObject({ count: count.optional(), within: duration.optional() }).optional(),
+  'disk-timeout': duration.optional(),
   failback: failback.optional(),
   only: names
     .min(1, 'expected at least one node; without `only`, all may run the group')
@@ -44,7 +45,7 @@ export function readPolicy(read: Read): GroupPolicy | null {
   const keys = Object.keys(policyKeys) as readonly (keyof typeof policyKeys)[];
   if (keys.every((key) => read[key] === undefined)) return null;
   const usual = DEFAULT_POLICY;
-  const { restarts, failovers } = read;
+  const { restarts, failovers, 'disk-timeout': diskTimeoutMs = DEFAULT_DISK_TIMEOUT_MS } = read;
   return {
     restarts:
       restarts === undefined
@@ -54,6 +55,8 @@ export function readPolicy(read: Read): GroupPolicy | null {
       count: failovers?.count ?? usual.failovers.count,
       windowMs: failovers?.within ?? usual.failovers.windowMs,
     },
+    // Older releases refuse the field, so the default leaves it out.
+    ...(diskTimeoutMs !== DEFAULT_DISK_TIMEOUT_MS && { diskTimeoutMs }),
     failback: read.failback ?? usual.failback,
     only: read.only ?? usual.only,
     never: read.never ?? usual.never,

@@ -9,7 +9,12 @@ import {
   type ResourceDefinition,
   type VolumeDefinition,
 } from '../cluster/definition.ts';
-import { DEFAULT_POLICY, type GroupPolicy, policyOf } from '../cluster/policy.ts';
+import {
+  DEFAULT_DISK_TIMEOUT_MS,
+  DEFAULT_POLICY,
+  type GroupPolicy,
+  policyOf,
+} from '../cluster/policy.ts';
 import { type ActionTimes, asWritten, RESOURCE_TYPES, VOLUME_DISK } from './resource-types.ts';
 import { isMap, isPerNode, PER_NODE } from './resources.ts';
 
@@ -73,11 +78,19 @@ const writtenTimes = (times: ActionTimes): Written => ({
   'monitor-timeout': duration(times.monitorTimeoutMs),
 });
 
-function writtenPolicy({ restarts, failovers, failback: back, budgetsMs, ...plain }: GroupPolicy) {
+function writtenPolicy({
+  restarts,
+  failovers,
+  diskTimeoutMs = DEFAULT_DISK_TIMEOUT_MS,
+  failback: back,
+  budgetsMs,
+  ...plain
+}: GroupPolicy) {
   const clock = (minute: number) => new Date(minute * 60_000).toISOString().slice(11, 16);
   return {
     restarts: { count: restarts.count, within: duration(restarts.windowMs) },
     failovers: { count: failovers.count ?? undefined, within: duration(failovers.windowMs) },
+    'disk-timeout': duration(diskTimeoutMs),
     failback: typeof back === 'string' ? back : `${clock(back.fromMinute)}-${clock(back.toMinute)}`,
     ...plain,
     budgets: Object.fromEntries(Object.entries(budgetsMs).map(([key, ms]) => [key, duration(ms)])),

@@ -1,9 +1,18 @@
 /** The leader remembers here since when each group has been in its state. The planner only reads the result. */
 import { groupOf, lookup, membersInOrder, modeOf } from '../cluster/queries.ts';
 import type { ClusterState, GroupState } from '../cluster/state.ts';
+import type { StallCause } from '../failure-detection/heartbeat.ts';
 import { fitnessFor, localGroup, nodeView, type View } from '../failure-detection/view.ts';
 import type { Epoch, GroupId, Millis, NodeId } from '../lib/ids.ts';
 import { groupsInFocus } from './planner-input.ts';
+
+/** One stall of an owner, without a break. All times are on this node's clock. */
+export type Stall = {
+  readonly cause: StallCause;
+  readonly sinceMs: Millis;
+  /** The nodes that are fit: since when without a break, and when their newest check began. */
+  readonly fit: ReadonlyMap<NodeId, { readonly sinceMs: Millis; readonly checkedMs: Millis }>;
+};
 
 export type GroupAge = {
   /** When the group's committed state was first seen as it is now, on this node's clock. */
@@ -18,6 +27,8 @@ export type GroupAge = {
   readonly wellEpoch: Epoch;
   /** By node: the newest failed epoch after which the node was dead, unfit or in standby. */
   readonly awayIn: Readonly<Record<NodeId, Epoch>>;
+  /** Missing: the owner reports no stall in the current epoch. */
+  readonly stall?: Stall | undefined;
 };
 
 export type GroupAgesAt = ReadonlyMap<GroupId, GroupAge>;
@@ -44,9 +55,11 @@ export class GroupAges {
       const name = group.definition.group;
       const before = this.known.get(name);
       const idleSinceMs = runsSomewhere(group, view) ? null : (before?.idleSinceMs ?? now);
+      const stall = stallAfter(before, group, view, now);
       // `apply` makes a new group state exactly when something changed.
-      const isSame = before?.state === group && before.idleSinceMs === idleSinceMs;
-      const age = isSame ? before : { ...ageAfter(before, group, now), idleSinceMs };
+      const isSame =
+        before?.state === group && before.idleSinceMs === idleSinceMs && before.stall === stall;
+      const age = isSame ? before : { ...ageAfter(before, group, now), idleSinceMs, stall };
       this.known.set(name, withAbsences(age, state, view, now));
     }
     return this.known;
@@ -96,6 +109,33 @@ function withAbsences(age: Known, state: ClusterState, view: View, now: Millis):
     return isThere || lookup(awayIn, node) === epoch ? [] : [[node, epoch] as const];
   });
   return away.length === 0 ? age : { ...age, awayIn: { ...awayIn, ...Object.fromEntries(away) } };
+}
+
+function stallAfter(
+  before: Known | undefined,
+  group: GroupState,
+  view: View,
+  now: Millis,
+): Stall | undefined {
+  const { group: name } = group.definition;
+  const local = group.owner === null ? null : localGroup(nodeView(view, group.owner), name);
+  const cause = local?.epoch === group.epoch ? local.stalled : undefined;
+  if (cause === undefined) return undefined;
+  const goesOn = before?.state.epoch === group.epoch && before.stall?.cause === cause;
+  const earlier = goesOn ? before.stall : undefined;
+  const sinceMs = earlier?.sinceMs ?? now;
+  const fit = Object.values(view.nodes).flatMap((seen) => {
+    const told = seen.state === 'dead' ? null : fitnessFor(seen, name);
+    // A check from before the stall says nothing about it.
+    if (told?.fit !== true || now - told.ageMs < sinceMs) return [];
+    // A check may have waited for the end of a pause, so the node is fit only since its answer.
+    const span = {
+      sinceMs: earlier?.fit.get(seen.node)?.sinceMs ?? now,
+      checkedMs: now - told.ageMs,
+    };
+    return [[seen.node, span] as const];
+  });
+  return { cause, sinceMs, fit: new Map(fit) };
 }
 
 /** Whether the owner reports the current epoch, or cannot be heard to deny it. */

@@ -13,6 +13,7 @@ import { dependentsOf } from './neighbours.ts';
 import { candidatesFor, isQuarantined } from './placement.ts';
 import { ageOf, type PlannerInput } from './planner-input.ts';
 import { judgeOwner, type OwnerVerdict } from './recovery.ts';
+import { planStalled } from './stall.ts';
 import { barringVolume } from './volumes.ts';
 
 type Gone = Extract<OwnerVerdict, { readonly kind: 'gone' }>;
@@ -27,7 +28,12 @@ export function planOwned(input: PlannerInput, group: GroupState, owner: NodeId)
     return waiting('OWNER_STOPPING', why);
   }
   const mayMove = input.appliedOwnTerm && !inMaintenance(input.state, group);
-  return mayMove ? moveOff(input, group, owner) : nothing;
+  if (!mayMove) return nothing;
+  const decision = moveOff(input, group, owner);
+  const { stall } = ageOf(input, group.definition.group);
+  return stall === undefined || decision.kind === 'propose'
+    ? decision
+    : planStalled(input, group, stall);
 }
 
 /**

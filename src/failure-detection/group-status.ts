@@ -207,6 +207,7 @@ function isSame(one: Entry = {}, other: Entry = {}): boolean {
     one.fitness?.fit === other.fitness?.fit &&
     one.fitness?.code === other.fitness?.code &&
     one.local?.epoch === other.local?.epoch &&
-    one.local?.state === other.local?.state
+    one.local?.state === other.local?.state &&
+    one.local?.stalled === other.local?.stalled
   );
 }

@@ -15,10 +15,15 @@ const fitness = z.object({
 /** Whether a node could take a group now: it has verified the disks and holds none of the resources. */
 export type Fitness = Readonly<z.infer<typeof fitness>>;
 
+const stallCauseSchema = z.enum(['storage', 'gateway']);
+export type StallCause = z.infer<typeof stallCauseSchema>;
+
 const localGroup = z.object({
   group: id,
   epoch,
   state: z.enum(['stopped', 'starting', 'serving', 'frozen', 'stopping', 'failed']),
+  /** What the group waits for (`failover/stall.ts`). Missing: nothing. */
+  stalled: stallCauseSchema.optional(),
   /** Only for `status`. Missing: all resources are started (`node/owner/resource-report.ts`). */
   resources: z
     .object({

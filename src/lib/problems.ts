@@ -402,6 +402,11 @@ export const PROBLEMS = {
     cause: 'the owner is alive, but does not report that it runs the group',
     remedy: 'nothing to do; the leader reassigns the group if this continues',
   },
+  OWNER_STALLED: {
+    cause:
+      'the owner waits for its storage or its gateway, and no other node has proven to be better',
+    remedy: 'check the storage or the gateway; the group goes on by itself when it answers again',
+  },
   OWNER_STOPPING: {
     cause: 'the owner was asked to stop the group and has not finished yet',
     remedy: 'wait; check the resources of the group on that node if it takes long',
@@ -1056,7 +1061,7 @@ export const PROBLEMS = {
     lasts: true,
   },
   FILESYSTEM_UNWRITABLE: {
-    cause: 'the write probe could not write and sync a small file',
+    cause: 'the file system answers with an error, or the write probe could not write a small file',
     remedy: 'look for disk errors in the kernel log; this is expected on a fenced node',
   },
   PARTITION_CHANGED: {

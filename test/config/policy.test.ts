@@ -25,6 +25,7 @@ describe('the policy of a group', () => {
       `preferred: [node1, node2]
     restarts: { count: 5, within: 2min }
     failovers: { count: 3 }
+    disk-timeout: 2min
     failback: 22:30-04:00
     uses: { memory: 4.5 }
     priority: 7
@@ -34,6 +35,7 @@ describe('the policy of a group', () => {
       ...DEFAULT_POLICY,
       restarts: { count: 5, windowMs: 120_000 },
       failovers: { count: 3, windowMs: 600_000 },
+      diskTimeoutMs: 120_000,
       failback: { fromMinute: 1_350, toMinute: 240 },
       uses: { memory: 4.5 },
       priority: 7,

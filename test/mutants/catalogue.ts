@@ -12,6 +12,7 @@ import { LAB_ONLY } from './lab-only.ts';
 import { LAPSES } from './lapses.ts';
 import { MANY_GROUPS } from './many-groups.ts';
 import { type Mutant, mutated } from './mutant.ts';
+import { PATIENCE } from './patience.ts';
 import { RAFT } from './raft/index.ts';
 import { REBOOT } from './reboot.ts';
 import { REPAIR } from './repair.ts';
@@ -46,6 +47,11 @@ export const AREAS: readonly Area[] = [
     wider: ['test/node/operator'],
   },
   { name: 'extension', mutants: EXTENSION, wider: ['test/lease', 'test/node/owner'] },
+  {
+    name: 'patience',
+    mutants: PATIENCE,
+    wider: ['test/node', 'test/resources', 'test/golden/failover'],
+  },
   { name: 'adoption', mutants: ADOPTION, wider: ['test/node/owner', 'test/node/adapters'] },
   { name: 'applications', mutants: APPLICATIONS, wider: ['test/node/adapters'] },
   { name: 'witness-link', mutants: WITNESS_LINK, wider: ['test/node/consensus'] },

@@ -8,10 +8,11 @@ import { runDefinition, runsUpTo } from '../../cluster/up-to.ts';
 import { noNode } from '../../failover/decision.ts';
 import { waitForExtension } from '../../failover/extension.ts';
 import { maintained } from '../../failover/maintenance.ts';
-import { ranking } from '../../failover/placement.ts';
+import { type Candidate, ranking } from '../../failover/placement.ts';
 import type { Waiting } from '../../failover/planner.ts';
 import { maxFitnessAgeMs } from '../../failover/planner-input.ts';
 import { restOf } from '../../failover/rest.ts';
+import { waitForStall } from '../../failover/stall.ts';
 import { localGroup, nodeView, type View } from '../../failure-detection/view.ts';
 import type { GroupId } from '../../lib/ids.ts';
 import type { NodeContext } from '../context.ts';
@@ -37,6 +38,11 @@ export function whyNotServed(seen: SeenGroups, group: GroupState): string {
   const waits = extended ?? seen.waiting.get(group.definition.group);
   if (waits !== undefined) return `${waits.code}: ${waits.why}`;
   const { phase, owner } = group;
+  const stalled = ownersReport(seen.view, group)?.stalled;
+  if (stalled !== undefined && phase !== 'releasing') {
+    const { code, why } = waitForStall(group, stalled, candidatesOf(seen, group));
+    return `${code}: ${why}`;
+  }
   if (phase === 'serving' && !isMaintained) {
     if (isServed(seen, group)) return '';
     return `its owner, ${owner}, does not report that it serves${progressOf(seen.view, group)}`;
@@ -56,12 +62,16 @@ function progressOf(view: View, group: GroupState): string {
     : ` (${runDefinition(group).resources[note.at]?.name}: ${note.detail})`;
 }
 
-/** Null: a node is about to get it. */
-function whyUnowned({ driver, view }: SeenGroups, group: GroupState): string | null {
+function candidatesOf({ driver, view }: SeenGroups, group: GroupState): readonly Candidate[] {
   const { config, replica } = driver;
-  const { state } = replica;
-  const question = { state, group, view, maxFitnessAgeMs: maxFitnessAgeMs(config) };
-  const candidates = ranking({ ...question, first: null, last: null });
+  const question = { state: replica.state, group, view, maxFitnessAgeMs: maxFitnessAgeMs(config) };
+  return ranking({ ...question, first: null, last: null });
+}
+
+/** Null: a node is about to get it. */
+function whyUnowned(seen: SeenGroups, group: GroupState): string | null {
+  const { state } = seen.driver.replica;
+  const candidates = candidatesOf(seen, group);
   const decision = candidates[0]?.eligible ? restOf(group, candidates) : noNode(group, candidates);
   if (decision === null) return null;
   const told = inMaintenance(state, group) ? maintained(state, group, decision) : decision;

@@ -114,6 +114,11 @@ export class LocalVolumes {
     );
   }
 
+  /** The last check of the volume's disk got no answer in time. */
+  isSlow(volume: string): boolean {
+    return this.memberships.get(volume)?.isSlow === true;
+  }
+
   isReadyForRestart(now: Millis): boolean {
     return [...this.memberships.values()].every((one) => one.isReadyForRestart(now));
   }

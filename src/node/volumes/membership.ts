@@ -49,6 +49,8 @@ export class Membership {
   readonly run: MemberRun;
   readonly lease: OwnerLease;
   nextDeadlineMs: Millis = Infinity;
+  /** The last defence got no answer in time. */
+  isSlow = false;
   private readonly node: NodeContext;
   private readonly mount: Mount;
   private readonly extension: OwnerExtension;
@@ -173,6 +175,7 @@ export class Membership {
   }
 
   private reportHealth(warning: Warning | null, now: Millis): void {
+    this.isSlow = warning?.code === 'DISK_SLOW';
     if (this.run.hasEnded || now < this.nextWarningMs || !this.lease.valid(now)) return;
     const self = this.volume?.members.find(({ epoch }) => epoch === this.run.epoch);
     if (self?.warning?.code === warning?.code) return;

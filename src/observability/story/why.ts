@@ -200,7 +200,7 @@ function decision({ node, from, reason, evidence, epoch }: HistoryEntry): string
     case 'proof-of-death':
       return `${given} by failover. ${leader} had proof that no daemon runs on ${loser}${detail}.${silence}`;
     case 'reported':
-      return `${given} by ${reason ?? 'failover'}. ${loser} had given the group up${detail}.`;
+      return `${given} by ${reason ?? 'failover'}. ${loser} could not keep the group${detail}.`;
     case 'operator':
       return `${given} by ${reason ?? 'move'}, as ordered${detail}.`;
   }

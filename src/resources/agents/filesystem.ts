@@ -300,7 +300,7 @@ export class FilesystemAgent extends BaseAgent<typeof filesystemSchema> {
     const answer = this.#asked.ask(directory, () =>
       answers(directory).then(
         () => (probes ? this.#write(mount) : OK),
-        (error: unknown) => failed('FILESYSTEM_HUNG', `${describe(mount)}: ${String(error)}`),
+        (error: unknown) => failed('FILESYSTEM_UNWRITABLE', `${describe(mount)}: ${String(error)}`),
       ),
     );
     return await withDeadline({

@@ -138,6 +138,8 @@ function define(
 function withPart(policy: GroupPolicy, part: string): GroupPolicy {
   const [key = '', ...words] = part.split(' ');
   switch (key) {
+    case 'disk-timeout':
+      return { ...policy, diskTimeoutMs: assertDefined(parseDuration(words[0]), part) };
     case 'only':
     case 'never':
     case 'with':

@@ -102,6 +102,15 @@ const SAYING: readonly Form[] = [
     },
   ],
   [
+    `${N} waits for the (storage|gateway) of ${N}`,
+    ({ running: world }, [node = '', cause, group = '']) => {
+      const stalled = cause === 'gateway' ? cause : 'storage';
+      const { epoch } = world.group(group);
+      world.network.machine(node).runs.set(group, { epoch, state: 'serving', stalled });
+      return undefined;
+    },
+  ],
+  [
     `${N} reports nothing of ${N}`,
     ({ running: world }, [node = '', group = '']) => {
       world.network.machine(node).runs.set(group, null);

@@ -1,0 +1,70 @@
+/**
+ * The rule for an owner that is *stalled*: it waits for its storage or its gateway, which all nodes share.
+ *
+ * The owner cannot tell its own trouble from that of all nodes, so it does nothing. The leader moves the group only
+ * with evidence that a move helps: another node has been fit for the whole `disk-timeout`, while the owner stayed
+ * stalled. So nothing moves if a standby recovers from a common pause some seconds before the owner.
+ *
+ * `group-ages.ts` keeps the times, and a new leader begins to count again.
+ *
+ * Reference: src/README.md, "Slow is not dead".
+ */
+import { DEFAULT_DISK_TIMEOUT_MS, policyOf } from '../cluster/policy.ts';
+import type { GroupState } from '../cluster/state.ts';
+import { durationText } from '../lib/duration.ts';
+import type { Millis } from '../lib/ids.ts';
+import { preferredLocation, waitForLeaders } from './constraints.ts';
+import { assign, type Decision, release, type Wait, waiting } from './decision.ts';
+import type { Stall } from './group-ages.ts';
+import { type Candidate, candidatesFor, explain } from './placement.ts';
+import type { PlannerInput } from './planner-input.ts';
+
+/** A move for the gateway is an orderly one. It costs less, so it needs less evidence. */
+const GATEWAY_TIMEOUT_MS: Millis = 10_000;
+
+/** Moves the group off its stalled owner, or says why it stays. */
+export function planStalled(input: PlannerInput, group: GroupState, stall: Stall): Decision {
+  const { cause, fit } = stall;
+  const timeoutMs = timeoutOf(group, cause);
+  const candidates = candidatesFor(input, group, { first: preferredLocation(group) });
+  const best = candidates.find(({ node, eligible }) => {
+    const span = fit.get(node);
+    return eligible && span !== undefined && span.checkedMs - span.sinceMs >= timeoutMs;
+  });
+  if (best === undefined) return waitForStall(group, cause, candidates);
+  const { node } = best;
+  const detail = `${group.owner} waits for its ${cause}, and ${node} has reached it for ${durationText(timeoutMs)}`;
+  if (cause === 'gateway') return release(group, node, 'move', `the leader: ${detail}`);
+  // The applications hang in their writes, so no orderly stop can end. The next owner fences them.
+  const evidence = {
+    kind: 'reported',
+    observer: input.self,
+    perInterconnectMs: {},
+    detail,
+  } as const;
+  return (
+    waitForLeaders(input.state, group) ??
+    assign(input, group, { node, reason: 'failover', evidence, silentMs: null })
+  );
+}
+
+/** Says what a stalled group waits for. `candidates`: all members, the best one first. */
+export function waitForStall(
+  group: GroupState,
+  cause: Stall['cause'],
+  candidates: readonly Candidate[],
+): Wait {
+  const others = candidates.filter(({ node }) => node !== group.owner);
+  const [best] = others;
+  const timeout = durationText(timeoutOf(group, cause));
+  const outlook =
+    best?.eligible === true
+      ? `the group moves if ${best.node} stays fit for ${timeout} meanwhile`
+      : `no move helps (${explain(others) || 'there is no other node'})`;
+  return waiting('OWNER_STALLED', `${group.owner} waits for its ${cause}; ${outlook}`);
+}
+
+function timeoutOf({ definition }: GroupState, cause: Stall['cause']): Millis {
+  const { diskTimeoutMs = DEFAULT_DISK_TIMEOUT_MS } = policyOf(definition);
+  return cause === 'gateway' ? GATEWAY_TIMEOUT_MS : diskTimeoutMs;
+}

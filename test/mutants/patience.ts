@@ -1,0 +1,93 @@
+/** Mutants of the rule "slow is not dead": what counts as broken, and when a stalled group moves. */
+import type { Mutant } from './mutant.ts';
+
+const patience = 'src/resources/patience.ts';
+const watcher = 'src/node/adapters/watcher.ts';
+const ages = 'src/failover/group-ages.ts';
+const judged = 'test/resources/patience.test.ts';
+const watched = 'test/node/adapters/watcher.test.ts';
+const story = 'test/node/stall.test.ts';
+const golden = { file: 'test/golden/failover/golden.test.ts', test: 'stalls' };
+
+export const PATIENCE: readonly Mutant[] = [
+  {
+    name: 'one-refusal-is-enough',
+    file: patience,
+    find: 'failures + 1 < failureThreshold',
+    replace: 'failures + 1 > failureThreshold',
+    breaks: 'A suspicion counts only at the threshold.',
+    caughtBy: { file: judged, test: 'counts at the third refusal' },
+  },
+  {
+    name: 'silent-storage-is-broken',
+    file: patience,
+    find: ' || (isStorage(definition) && SILENCE.has(code))',
+    replace: '',
+    breaks: 'The owner never acts on the silence of its storage.',
+    caughtBy: { file: judged, test: 'is stalled, and never broken' },
+  },
+  {
+    name: 'tries-in-a-hurry',
+    file: watcher,
+    find: 'Math.max(monitorTimeoutMs, BETWEEN_TRIES_MS) - spentMs',
+    replace: 'monitorIntervalMs',
+    breaks: 'A suspicion must last.',
+    caughtBy: { file: watched, test: 'may last' },
+  },
+  {
+    name: 'storage-is-not-asked',
+    file: watcher,
+    find: '    if (!hasStalled()) await Promise.all(storage.map(askSoon));\n',
+    replace: '',
+    breaks: 'A failed probe counts only after the storage has answered.',
+    caughtBy: { file: watched, test: 'notices it first' },
+  },
+  {
+    name: 'no-time-to-catch-up',
+    file: watcher,
+    find: 'one.stalledUntilMs + CATCH_UP_MS',
+    replace: 'one.stalledUntilMs',
+    breaks: 'An application gets time to catch up after a stall.',
+    caughtBy: { file: watched, test: 'while the application catches up' },
+  },
+  {
+    name: 'fitness-from-before-the-stall',
+    file: ages,
+    find: ' || now - told.ageMs < sinceMs',
+    replace: '',
+    breaks: 'Only checks that began during a stall show that a move helps.',
+    caughtBy: golden,
+  },
+  {
+    name: 'standby-need-not-stay-fit',
+    file: 'src/failover/stall.ts',
+    find: 'span.checkedMs - span.sinceMs',
+    replace: 'span.checkedMs - stall.sinceMs',
+    breaks: 'Nothing moves if a standby recovers from a common pause before the owner.',
+    caughtBy: { file: story, test: 'though the standbys recover first' },
+  },
+  {
+    name: 'no-check-after-the-timeout',
+    file: 'src/failover/stall.ts',
+    find: 'span.checkedMs - span.sinceMs',
+    replace: 'input.now - span.sinceMs',
+    breaks: 'A node whose check hangs has not stayed fit.',
+    caughtBy: golden,
+  },
+  {
+    name: 'stall-is-not-told',
+    file: 'src/node/owner/local-groups.ts',
+    find: '      ...(stalled && { stalled }),\n',
+    replace: '',
+    breaks: 'P6: a group leaves an owner that alone has lost its storage.',
+    caughtBy: { file: story, test: 'for the owner alone' },
+  },
+  {
+    name: 'volume-is-never-slow',
+    file: 'src/resources/agents/volume.ts',
+    find: 'memberships.isSlow(volume)',
+    replace: "memberships.isSlow('')",
+    breaks: 'A pause of the storage kills no application on a volume.',
+    caughtBy: { file: story, test: 'for all members of a volume' },
+  },
+];
