@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { DEFAULT_POLICY } from '../../src/cluster/policy.ts';
 import { checkGroupsFile } from '../../src/config/groups-file.ts';
 import { checkConfig } from '../../src/config/load.ts';
+import { writtenGroup } from '../../src/config/written.ts';
 import { edited, VALID } from './fixture.ts';
 
 const NODES = ['node1', 'node2', 'node3'];
@@ -58,6 +59,36 @@ describe('the policy of a group', () => {
   ])('%s: %s', (what, fault) => {
     const text = `groups:\n${GROUP('a', what)}${GROUP('b')}${GROUP('c', 'with: [a]')}`;
     expect(read(text).faults).toContain(fault);
+  });
+});
+
+describe('`disk-timeout` and `failure-threshold`', () => {
+  const withKeys = (timeout: string, threshold: number) =>
+    read(`groups:
+  - name: a
+    disk-timeout: ${timeout}
+    resources:
+      - { name: one, type: steps, failure-threshold: ${threshold}, parameters: { start: [/bin/true] } }
+`);
+
+  test('are committed and shown as they were written', () => {
+    const [group] = withKeys('90s', 5).wanted?.groups ?? [];
+    expect(group && writtenGroup(group)).toMatchObject({
+      'disk-timeout': '90s',
+      resources: [{ 'failure-threshold': 5 }],
+    });
+  });
+
+  test('add no field with their defaults, so an older release can read the group', () => {
+    const [group] = withKeys('30s', 3).wanted?.groups ?? [];
+    expect(group?.policy).toEqual(DEFAULT_POLICY);
+    expect(group?.resources[0]).not.toHaveProperty('failureThreshold');
+  });
+
+  test('refuse a threshold of 0', () => {
+    expect(withKeys('30s', 0).faults).toEqual([
+      'error CONFIG_INVALID groups[0].resources[0].failure-threshold',
+    ]);
   });
 });
 
