@@ -142,7 +142,7 @@ describe('storage that does not answer', () => {
   });
 });
 
-it('a gateway that is gone for all moves nothing, and one that the owner alone lacks moves the group in order', async () => {
+it('a gateway that is gone moves the group only if the owner alone lacks it, and in order', async () => {
   await boot();
   withoutGateway = new Set(ALL);
   await cluster.clock.advance(20_000);

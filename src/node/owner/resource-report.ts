@@ -1,8 +1,13 @@
 /**
  * Packs the states of a group's resources for the owner's heartbeat, so that every node can show them. A healthy
- * group adds no byte. No decision reads the report, so a change waits for the next round of `group-status.ts`.
+ * group adds no byte. The leader's planner reads only `stalled`. Other changes wait for the next round of
+ * `group-status.ts`.
  */
+import type { RunResource } from '../../failover/group-run/run-types.ts';
+import { timeThatSuffices } from '../../failover/group-run/start-time.ts';
 import type { LocalGroup } from '../../failure-detection/heartbeat.ts';
+import type { Millis } from '../../lib/ids.ts';
+import { isStorage } from '../../resources/patience.ts';
 
 /** A heartbeat carries positions in this list. So add new states at the end. */
 const STATES = [
@@ -14,6 +19,32 @@ const MAX = { states: 128, codes: 2, codeLength: 40 };
 export const LONGEST_DETAIL = 80;
 
 type Condition = { readonly state: string; readonly code: string | null; readonly detail?: string };
+
+export type ResourceReport = Pick<LocalGroup, 'resources' | 'stalled'>;
+
+/** The last answer of a monitor. `code` is null if the resource is well. */
+export type Health = { readonly code: string | null; readonly isStalled?: true };
+
+/**
+ * `resources` are in the order of the group's definition. Both maps go by their names. `neededMs` has the starts that
+ * would have failed with their configured timeout.
+ */
+export function reportOn(
+  resources: readonly RunResource[],
+  health: ReadonlyMap<string, Health>,
+  neededMs: ReadonlyMap<string, Millis>,
+): ResourceReport {
+  const conditions = resources.map((one) => {
+    const code = health.get(one.name)?.code ?? null;
+    if (code !== null) return { state: 'degraded', code };
+    const tookMs = neededMs.get(one.name);
+    if (tookMs === undefined || one.state !== 'started') return one;
+    return { state: 'degraded', code: 'START_TIMEOUT_SHORT', detail: timeThatSuffices(tookMs) };
+  });
+  const stalled = resources.filter(({ name, paused }) => !paused && health.get(name)?.isStalled);
+  const cause = stalled.some(isStorage) ? 'storage' : 'gateway';
+  return { ...packResources(conditions), ...(stalled.length > 0 && { stalled: cause }) };
+}
 
 /** `resources` are in the order of the group's definition. */
 export function packResources(resources: readonly Condition[]): Pick<LocalGroup, 'resources'> {
