@@ -17,11 +17,10 @@ const LEAST_NODE = 24;
 /** EX_UNAVAILABLE of sysexits.h: neither a cluster nor a configuration is to blame. */
 const UNAVAILABLE = 69;
 
-/**
- * Disk commands and log writes share libuv's thread pool. The pool is large, so that a dead disk cannot block the log.
- */
-const THREADS = '32';
-process.env['UV_THREADPOOL_SIZE'] ??= THREADS;
+const isDaemon = process.argv[2] === 'run';
+/** The daemon divides a pool of this size into shares: see `system/thread-pool.ts`. */
+if (isDaemon) process.env['UV_THREADPOOL_SIZE'] = '128';
+else process.env['UV_THREADPOOL_SIZE'] ??= '32';
 
 const bundled = typeof HOLDFAST_BUNDLED_VERSION === 'string';
 /** A tight heap and no optimizing compilers: less memory, but slower takeovers and fewer groups. */
@@ -50,7 +49,7 @@ const DAEMON_OPTIONS = [
 ];
 /** To choose other options, start Node with `--no-flush-bytecode` and those options. */
 const needsOptions =
-  process.argv[2] === 'run' &&
+  isDaemon &&
   typeof process.execve === 'function' &&
   !process.execArgv.includes('--no-flush-bytecode');
 

@@ -17,6 +17,7 @@ import type { Receiver } from './operator/notify/outbox.ts';
 import { receiverOf } from './operator/notify/receivers.ts';
 import { monotonicClock } from './system/clock.ts';
 import { groupId } from './system/host/accounts.ts';
+import { exitAtOnce } from './system/host/exit.ts';
 import { lockFileMaps } from './system/host/locked-maps.ts';
 import { shareMallocArenas, trimMalloc } from './system/host/malloc.ts';
 import { avoidOutOfMemoryKill, DAEMON_OOM_SCORE } from './system/host/out-of-memory.ts';
@@ -24,6 +25,7 @@ import { releaseVersion } from './system/host/release.ts';
 import { comeFirst, DAEMON_NICE, enterRealTime, isRealTime } from './system/host/scheduling.ts';
 import { Supervisor } from './system/host/sd-notify.ts';
 import { onLogRotation } from './system/host/signals.ts';
+import { shareNameLookups } from './system/network/name-lookup.ts';
 
 /**
  * A new daemon is busy with handshakes, the log and V8's compilers. At a high priority it would take two
@@ -49,6 +51,7 @@ export type MainOptions = {
  */
 export async function main(options: MainOptions): Promise<void> {
   shareMallocArenas();
+  shareNameLookups(monotonicClock);
   // One small buffer keeps its whole slab alive. With Node's slabs of 64 KB, heartbeats hold several MB.
   Buffer.poolSize = 8_192;
   const supervisor = Supervisor.of(process.env, process.pid);
@@ -66,22 +69,23 @@ export async function main(options: MainOptions): Promise<void> {
   onLogRotation(() => void logger.reopen());
   logger.info('protection from a lack of memory', { ...avoidOutOfMemoryKill(DAEMON_OOM_SCORE) });
   for (const warning of warnings) logger.warn('check the configuration', { warning });
-  const logFatal = (event: string, error: unknown): void => {
+  const logFatal = (event: string, error: unknown): Promise<void> => {
     const detail = error instanceof Error ? (error.stack ?? error.message) : String(error);
     const code = error instanceof HoldfastError ? error.code : 'INTERNAL';
     logger.error(event, { code, detail });
-    logger.flush();
+    return logger.flush();
   };
   const crash = (error: unknown): void => {
-    logFatal('the daemon ends', error);
     // The guardian sees its pipe close and tears down what was served.
-    process.exit(70);
+    void logFatal('the daemon ends', error).then(() => exitAtOnce(70));
   };
   process.on('uncaughtException', crash);
   process.on('unhandledRejection', crash);
   const { startDaemon } = await import('./node/daemon.ts');
   const { createOperatorServer } = await import('./operator/server.ts');
   const { MetricsServer } = await import('./observability/metrics-server.ts');
+  // With NODE_COMPILE_CACHE the next start is quicker. The call writes files, so it comes before the node serves.
+  flushCompileCache();
   const version = releaseVersion();
   const access = accessRules(config);
   const receivers = (config.notifications ?? []).map(receiverOf);
@@ -93,8 +97,8 @@ export async function main(options: MainOptions): Promise<void> {
     ending = true;
     logger.info('asked to end', { signal });
     if (running !== null) {
-      if (signal === 'SIGUSR2') running.restart().then(() => process.exit(EXIT_RESTART), crash);
-      else running.stop().then(() => process.exit(0), crash);
+      if (signal === 'SIGUSR2') running.restart().then(() => exitAtOnce(EXIT_RESTART), crash);
+      else running.stop().then(() => exitAtOnce(0), crash);
       return;
     }
     // The daemon serves nothing yet, so the signal's default action ends it.
@@ -137,14 +141,12 @@ export async function main(options: MainOptions): Promise<void> {
     },
     supervisor,
     crash,
-  }).catch((error: unknown) => {
-    logFatal('the daemon does not start', error);
+  }).catch(async (error: unknown) => {
+    await logFatal('the daemon does not start', error);
     throw error;
   });
   running = daemon;
   logger.info('code locked in memory', { ...lockFileMaps() });
-  // With NODE_COMPILE_CACHE the next start is quicker, also when this process is killed one day.
-  flushCompileCache();
   monotonicClock.alarm(SETTLE_MS, () => {
     trimMalloc();
     // A volume may have made the daemon real-time already.

@@ -7,6 +7,7 @@ import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join, normalize, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
+import { blockingProblems, EXCEPTIONS } from './blocking-calls.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 
@@ -317,6 +318,7 @@ const CHECKS = [
   purityProblems,
   nativeProblems,
   loopProblems,
+  ({ path, text }: Source) => blockingProblems({ path, text: withoutComments(text) }),
   sizeProblems,
   styleProblems,
   ...CHECKS_OF_ANY_FILE,
@@ -340,6 +342,11 @@ describe('the tree', () => {
       return CODE.test(path) ? [...sizeProblems(source), ...always] : always;
     });
     expect(problems).toEqual([]);
+  });
+
+  it('has each file that may block the loop', () => {
+    const excepted = Object.values(EXCEPTIONS).flatMap((files) => Object.keys(files));
+    expect(excepted.filter((path) => !sources.includes(`src/${path}`))).toEqual([]);
   });
 
   it('has one page for each module', () => {
@@ -433,6 +440,17 @@ describe('each rule reports a file that breaks it', () => {
       { path: 'src/cluster/x.ts', text: '/** x */\nconst last = state.history.at(-1);' },
       /reads the history/,
     ],
+    ...(
+      [
+        ['a synchronous read of a disk', "readFileSync('/etc/fstab');", /block the loop in 1 /],
+        ['a synchronous call on an unknown path', 'fs.statSync(path);', /block the loop in 1 /],
+        ['a read of the memory of a process', "readFileSync('/proc/1/maps');", /block the loop/],
+        ['a late import', "await import('./y.ts');", /block the loop in 1 /],
+        ['an unknown C function', "call('int fsync(int fd)');", /binds fsync/],
+        ['a C call that waits', 'cLibrary().syncfs(fd);', /use callInThreadPool/],
+        ['a call outside the shares', "import { stat } from 'node:fs/promises';", /all threads/],
+      ] as const
+    ).map(([name, text, expected]) => [name, { path: 'src/node/x.ts', text }, expected] as const),
     ['a long file', { path: 'src/node/x.ts', text: `/** x */${'\n'.repeat(500)}` }, /split before/],
   ];
   it.each(cases)('%s', (_name, source, expected) => {

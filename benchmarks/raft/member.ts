@@ -62,10 +62,9 @@ async function answer(request: Request): Promise<Reply> {
   }
 }
 
-function crash(error: unknown): never {
+function crash(error: unknown): void {
   logger.error('the member ends', { error: String(error) });
-  logger.flush();
-  process.exit(70);
+  void logger.flush().then(() => process.exit(70));
 }
 
 process.on('disconnect', () => process.exit(1));

@@ -16,10 +16,10 @@ import {
   rmdirSync,
   writeSync,
 } from 'node:fs';
-import { mkdir, rmdir, writeFile } from 'node:fs/promises';
 import { HoldfastError } from '../lib/error.ts';
 import { holdDlmMonitor } from '../system/disk/gfs2.ts';
 import { namesIn, textOf } from '../system/disk/kernel-files.ts';
+import { mkdir, rmdir, writeFile } from '../system/files.ts';
 import { KeyedMutex } from '../system/keyed-mutex.ts';
 import { familyNumber, parseAddress } from '../system/network/address.ts';
 

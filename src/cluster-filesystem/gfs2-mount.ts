@@ -6,7 +6,6 @@
  * unreplayed. A file in /run marks that time, so that the next daemon knows it too.
  */
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
-import { mkdir } from 'node:fs/promises';
 import type { Clock } from '../lib/clock.ts';
 import { HoldfastError } from '../lib/error.ts';
 import type { Millis } from '../lib/ids.ts';
@@ -15,6 +14,7 @@ import { pollUntil } from '../system/deadline.ts';
 import { Gfs2, holdDlmMonitor } from '../system/disk/gfs2.ts';
 import { continueUsers, forgetUsers, isPaused, pauseMount } from '../system/disk/gfs2-pause.ts';
 import { deviceNumber } from '../system/disk/superblock.ts';
+import { mkdir } from '../system/files.ts';
 import { trustedPath } from '../system/host/trusted-path.ts';
 import { mountAt, mounts } from '../system/mounts.ts';
 import { run } from '../system/process/run.ts';

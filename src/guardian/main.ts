@@ -14,12 +14,14 @@ import { HoldfastError } from '../lib/error.ts';
 import { monotonicClock as clock } from '../system/clock.ts';
 import { Gfs2, holdDlmMonitor } from '../system/disk/gfs2.ts';
 import { noteUsers } from '../system/disk/gfs2-pause.ts';
+import { exitAtOnce } from '../system/host/exit.ts';
 import { tellKernel } from '../system/host/kernel-log.ts';
 import { shareMallocArenas } from '../system/host/malloc.ts';
 import { avoidOutOfMemoryKill, GUARDIAN_OOM_SCORE } from '../system/host/out-of-memory.ts';
 import { comeFirst, GUARDIAN_NICE, isRealTime, setRealTime } from '../system/host/scheduling.ts';
 import { openWatchdog, type Watchdog, type WatchdogOptions } from '../system/host/watchdog.ts';
 import { linesTogether } from '../system/lines.ts';
+import { shareNameLookups } from '../system/network/name-lookup.ts';
 import { hasAddress } from '../system/network/network.ts';
 import { nftables } from '../system/network/nftables.ts';
 import { PacketFilter } from '../system/network/packet-filter.ts';
@@ -152,6 +154,9 @@ function volumeGuard(filter: PacketFilter, file: LeftOverFile): VolumeGuard {
 async function main({ clusterId, watchdog: wanted, socketPath }: GuardianArguments): Promise<void> {
   protectProcess();
   shareMallocArenas();
+  shareNameLookups(clock);
+  // The call writes files, so it comes before the guardian holds a group.
+  flushCompileCache();
   const filter = new PacketFilter({ clusterId, clock, nftables: nftables() });
   const path = leftOverPath(process.env);
   if (path !== null && isAbandoned(path)) await undoFile(path);
@@ -190,7 +195,7 @@ async function main({ clusterId, watchdog: wanted, socketPath }: GuardianArgumen
     // Feeding has stopped. If a group is still up, the watchdog resets the machine.
     if (left === null) watchdog?.disarm();
     else if (watchdog !== null) logToKernel(`the watchdog is left running: ${left}`);
-    process.exit(status);
+    exitAtOnce(status);
   };
   const crash = (error: unknown) => end(EXIT_SOFTWARE, String(error));
   process.on('uncaughtException', crash);
@@ -220,10 +225,7 @@ async function main({ clusterId, watchdog: wanted, socketPath }: GuardianArgumen
     inherited: guardian.groups,
   });
   // Loads the packet filter's library now, so that the first takeover does not wait for it.
-  void filter
-    .layout()
-    .catch(() => {}) // The first `arm` reports the error.
-    .finally(() => flushCompileCache());
+  filter.layout().catch(() => {}); // The first `arm` reports the error.
   const closed = async () => {
     await linger(guardian, clock);
     if (socketPath !== undefined) await stay(guardian, volumes, socketPath, file);

@@ -9,18 +9,22 @@ import { fstatSync, open, openSync } from 'node:fs';
 import { promisify } from 'node:util';
 import { pino } from 'pino';
 import { HoldfastError } from '../lib/error.ts';
+import type { Millis } from '../lib/ids.ts';
+import { monotonicClock } from '../system/clock.ts';
+import { withDeadline } from '../system/deadline.ts';
+import { LineWriter } from './line-writer.ts';
 import { readable } from './plain-data.ts';
 
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error';
 
-/** No method throws. Only `flush` waits. */
+/** No method throws or blocks. */
 export type Logger = {
   debug(event: string, facts?: object): void;
   info(event: string, facts?: object): void;
   warn(event: string, facts?: object): void;
   error(event: string, facts?: object): void;
-  /** Writes the waiting lines synchronously. A write that is already in progress may end later. */
-  flush(): void;
+  /** Resolves when the lines are written and synced, or after half a second. */
+  flush(): Promise<void>;
 };
 
 export type RotatingLogger = Logger & {
@@ -39,7 +43,8 @@ export type LoggerOptions = {
 };
 
 const FILE_MODE = 0o640;
-const MAX_WAITING_BYTES = 1 << 20;
+/** A frozen log must not keep the daemon from ending, or the machine from its reset. */
+const FLUSH_LIMIT_MS: Millis = 500;
 /** journald reads these prefixes as priorities, and removes them. See sd-daemon(3). */
 const PRIORITIES = { debug: '<7>', info: '<6>', warn: '<4>', error: '<3>' };
 
@@ -50,15 +55,10 @@ export function createLogger(options: LoggerOptions): RotatingLogger {
   const { dev, ino } = fstatSync(fd, { bigint: true });
   const isJournal = process.env['JOURNAL_STREAM'] === `${dev}:${ino}`;
   let dropped = 0;
-  const writerTo = (to: number) =>
-    pino
-      .destination({ fd: to, sync: false, maxLength: MAX_WAITING_BYTES })
-      .on('drop', () => {
-        dropped += 1;
-      })
-      // A reader that went away (EPIPE) must not end the daemon.
-      .on('error', () => undefined);
-  let destination = writerTo(fd);
+  let destination = new LineWriter(fd);
+  const put = (line: string): void => {
+    if (!destination.write(line)) dropped += 1;
+  };
   const lines = pino(
     {
       level: options.level,
@@ -67,7 +67,7 @@ export function createLogger(options: LoggerOptions): RotatingLogger {
       timestamp: pino.stdTimeFunctions.isoTime,
       formatters: { level: (label) => ({ level: label }) },
     },
-    { write: (line) => destination.write(line) },
+    { write: put },
   );
   const emit = (level: LogLevel, event: string, facts: object | undefined): void => {
     if (format === 'json') lines[level](facts === undefined ? {} : { facts: plain(facts) }, event);
@@ -75,7 +75,7 @@ export function createLogger(options: LoggerOptions): RotatingLogger {
       const head = isJournal
         ? PRIORITIES[level]
         : `${new Date().toISOString()} ${level.padEnd(5)} `;
-      destination.write(`${head}${textOf(event, plain(facts ?? {}))}\n`);
+      put(`${head}${textOf(event, plain(facts ?? {}))}\n`);
     }
   };
   const write = (level: LogLevel, event: string, facts: object | undefined): void => {
@@ -95,21 +95,21 @@ export function createLogger(options: LoggerOptions): RotatingLogger {
     reopen: async () => {
       if (file === null) return;
       try {
-        const next = writerTo(await promisify(open)(file, 'a', FILE_MODE));
-        destination.end();
+        const next = new LineWriter(await promisify(open)(file, 'a', FILE_MODE));
+        void destination.end();
         destination = next;
         write('info', 'the log file was opened again', undefined);
       } catch (error) {
         write('error', 'the log file cannot be opened again', { code: 'LOG_UNWRITABLE', error });
       }
     },
-    flush: () => {
-      try {
-        destination.flushSync();
-      } catch {
-        // The reader is gone, and the process must still be able to exit.
-      }
-    },
+    flush: () =>
+      withDeadline({
+        clock: monotonicClock,
+        timeoutMs: FLUSH_LIMIT_MS,
+        work: () => destination.flush(),
+        late: () => undefined,
+      }),
   };
 }
 

@@ -8,6 +8,7 @@ import { createRequire } from 'node:module';
 import { getSystemErrorName } from 'node:util';
 import type { KoffiFunc, LibraryHandle } from 'koffi';
 import { HoldfastError } from '../lib/error.ts';
+import { inShare, type Share } from './thread-pool.ts';
 
 /** The TypeScript type of one parameter of a C prototype. */
 type Argument<P> = P extends `${string}void *${string}`
@@ -21,34 +22,24 @@ type Arguments<P> = P extends `${infer First},${infer Rest}`
   ? [Argument<First>, ...Arguments<Rest>]
   : [Argument<P>];
 
-/** koffi refuses more than 256 calls at once. The pool has far fewer threads, so a wait here costs nothing. */
-const MOST_CALLS = 128;
-let calls = 0;
-const waiting: (() => void)[] = [];
-
 /**
- * Makes a blocking call on a thread of the pool. A result of -1 becomes the negative errno, as in the kernel, because
- * `lastError` does not see that thread.
+ * Makes a blocking call on a thread of this share of the pool. A result of -1 becomes the negative errno, as in the
+ * kernel, because `lastError` does not see that thread.
  */
-export async function callInThreadPool<T extends unknown[]>(
+export function callInThreadPool<T extends unknown[]>(
+  share: Share,
   call: KoffiFunc<(...values: T) => number>,
   ...values: T
 ): Promise<number> {
-  if (calls < MOST_CALLS) calls += 1;
-  else await new Promise<void>((resolve) => waiting.push(resolve));
-  try {
-    return await new Promise((resolve, reject) => {
+  const begin = () =>
+    new Promise<number>((resolve, reject) => {
       call.async(...values, (error: unknown, answer: number) => {
         if (error) reject(error);
         // koffi keeps the thread's errno only during this callback.
         else resolve(answer === -1 ? -nativeModule().errno() || answer : answer);
       });
     });
-  } finally {
-    const next = waiting.shift();
-    if (next === undefined) calls -= 1;
-    else next();
-  }
+  return inShare(share, begin);
 }
 
 const F_SETFD = 2;
@@ -111,6 +102,7 @@ function bind() {
     ),
     adjtimex: call('int adjtimex(_Inout_ void *timex)'),
     close: call('int close(int fd)'),
+    exit: call('void _exit(int status)'),
     syncfs: call('int syncfs(int fd)'),
     mlock2: call('int mlock2(uintptr_t from, size_t length, uint flags)'),
     mount: call('int mount(str source, str target, str type, unsigned long flags, str data)'),

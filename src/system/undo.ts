@@ -1,12 +1,12 @@
 /** Executes one teardown step, for the guardian. Each step is idempotent and has a deadline. */
 import { existsSync } from 'node:fs';
-import { rm, rmdir } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { HoldfastError } from '../lib/error.ts';
 import type { Bound } from './deadline.ts';
 import { Gfs2 } from './disk/gfs2.ts';
 import { pauseMount } from './disk/gfs2-pause.ts';
 import { removeMapsLazily } from './disk/maps.ts';
+import { rm, rmdir } from './files.ts';
 import { trustedPath } from './host/trusted-path.ts';
 import { mountAt } from './mounts.ts';
 import { deleteAddress, deleteLink } from './network/network.ts';

@@ -20,6 +20,7 @@ import { STORAGE_LAYERS } from './storage-layers.ts';
 import { SYSTEM } from './system/index.ts';
 import { editsOf } from './system/system-mutant.ts';
 import { VOLUME_PLAN } from './volume-plan.ts';
+import { WAITING } from './waiting.ts';
 import { WITNESS_LINK } from './witness-link.ts';
 
 export type Area = {
@@ -54,6 +55,7 @@ export const AREAS: readonly Area[] = [
   },
   { name: 'adoption', mutants: ADOPTION, wider: ['test/node/owner', 'test/node/adapters'] },
   { name: 'applications', mutants: APPLICATIONS, wider: ['test/node/adapters'] },
+  { name: 'waiting', mutants: WAITING, wider: ['test/system'] },
   { name: 'witness-link', mutants: WITNESS_LINK, wider: ['test/node/consensus'] },
   { name: 'lapses', mutants: LAPSES, wider: ['test/node', 'test/failover'] },
   { name: 'repair', mutants: REPAIR, wider: ['test/node', 'test/golden/failover'] },

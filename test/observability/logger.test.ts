@@ -38,7 +38,7 @@ describe('createLogger', () => {
     const file = join(directory, 'log');
     const log = logTo(file);
     log.warn('the disk of group ledger answers slowly', { group: 'ledger', durationMs: 812 });
-    log.flush();
+    await log.flush();
     expect(await linesOf(file)).toMatchObject([
       {
         level: 'warn',
@@ -95,7 +95,7 @@ describe('createLogger', () => {
     const log = logTo(file, 'error');
     log.info('nothing');
     log.error('something');
-    log.flush();
+    await log.flush();
     expect((await linesOf(file)).map((line) => line['event'])).toEqual(['something']);
   });
 
@@ -108,7 +108,7 @@ describe('createLogger', () => {
       bytes: Buffer.from([1, 2, 3]),
       error: new HoldfastError('NO_QUORUM', { alive: 1 }, { cause }),
     });
-    log.flush();
+    await log.flush();
     expect((await linesOf(file))[0]?.['facts']).toMatchObject({
       key: '0xabcd000100000002',
       bytes: '3 bytes',
@@ -122,7 +122,7 @@ describe('createLogger', () => {
     const circle: { self?: object } = {};
     circle.self = circle;
     log.info('round', circle);
-    log.flush();
+    await log.flush();
     const [line] = await linesOf(file);
     expect(line).toMatchObject({ event: 'round' });
     expect(JSON.stringify(line)).toContain('unprintable');

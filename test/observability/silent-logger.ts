@@ -7,5 +7,5 @@ export const silentLogger: Logger = {
   info: drop,
   warn: drop,
   error: drop,
-  flush: drop,
+  flush: () => Promise.resolve(),
 };

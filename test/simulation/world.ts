@@ -51,7 +51,7 @@ export function worldOf(parts: Parts): Omit<World, 'record' | 'crash'> {
     openLocks: async () => lockPortOf(parts),
     agents: agentsOf(parts),
     guardian,
-    logger: { debug: quiet, info: say, warn: say, error: say, flush: quiet },
+    logger: { debug: quiet, info: say, warn: say, error: say, flush: () => Promise.resolve() },
     secret: () => `${name}-${life}-${++secrets}`,
     wallMs: () => EPOCH_MS + cluster.clock.now() + cluster.wallSkewMs,
     observe: (news) => cluster.heard(machine, news),

@@ -31,7 +31,9 @@ describe('a shared query', () => {
 
 describe('the thread pool', () => {
   it('takes a call from each of a thousand groups at once', async () => {
-    const calls = Array.from({ length: 1_000 }, () => callInThreadPool(cLibrary().close, -1));
+    const calls = Array.from({ length: 1_000 }, () =>
+      callInThreadPool('storage', cLibrary().close, -1),
+    );
     expect(new Set(await Promise.all(calls))).toEqual(new Set([-constants.errno.EBADF]));
   });
 });

@@ -2,11 +2,12 @@
  * Runs a program of the fence-agents package. Options go to its standard input as `name=value` lines, so no secret
  * appears in the process list. Reference: FenceAgentAPI.md of ClusterLabs/fence-agents.
  */
-import { access, constants } from 'node:fs/promises';
+
 import { join } from 'node:path';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { hideValues } from '../../lib/secrets.ts';
+import { access, constants } from '../../system/files.ts';
 import { commandEnvironment, run } from '../../system/process/run.ts';
 
 export type PowerDevice = {

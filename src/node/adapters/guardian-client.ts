@@ -46,6 +46,8 @@ const WORDS: readonly Answer['kind'][] = [
   'refused',
   'torn-down',
 ];
+/** The guardian tears many groups down at once. It has no log to protect, so it needs fewer threads than the daemon. */
+const THREADS = { UV_THREADPOOL_SIZE: '32' };
 const READY_LIMIT_MS: Millis = 30_000;
 const RESTART_DELAY_MS: Millis = 200;
 /** Longer than it tries to bring down what resists (`guardian.ts`). */
@@ -108,7 +110,7 @@ export class GuardianClient implements Guardian {
   async #launch(): Promise<void> {
     const { clusterId, watchdog, socketPath, clock, logger } = this.#options;
     const argv = this.#options.argv ?? guardianArgv({ clusterId, watchdog, socketPath });
-    const started = await startLongLived({ argv, output: { kind: 'pipes' } });
+    const started = await startLongLived({ argv, environment: THREADS, output: { kind: 'pipes' } });
     this.#process = started;
     const pipes = started.pipes;
     if (pipes === null) throw new HoldfastError('GUARDIAN_NOT_STARTED', { reason: 'no pipes' });

@@ -6,22 +6,23 @@
  */
 import { writeFileSync } from 'node:fs';
 import type { Logger } from '../../observability/logger.ts';
+import { exitAtOnce } from '../../system/host/exit.ts';
 import { tellKernel } from '../../system/host/kernel-log.ts';
 
 const SYSRQ_ENABLE = '/proc/sys/kernel/sysrq';
 const SYSRQ_TRIGGER = '/proc/sysrq-trigger';
 
-export function selfFence(cause: string, logger: Logger): void {
+export async function selfFence(cause: string, logger: Logger): Promise<void> {
   if (process.env['HOLDFAST_SELF_FENCE'] === 'exit') {
     logger.error('the daemon ends, because it may not reset this machine', { cause });
-  } else reset(cause, logger);
-  logger.flush();
-  process.exit(1);
+  } else await reset(cause, logger);
+  await logger.flush();
+  exitAtOnce(1);
 }
 
-function reset(cause: string, logger: Logger): void {
+async function reset(cause: string, logger: Logger): Promise<void> {
   logger.error('this machine resets itself', { cause });
-  logger.flush();
+  await logger.flush();
   tellKernel(`this machine resets itself: ${cause}`);
   try {
     writeFileSync(SYSRQ_ENABLE, '1');

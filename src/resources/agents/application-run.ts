@@ -25,7 +25,7 @@ import {
   sendSignal,
   signalGroup,
 } from '../../system/process/process.ts';
-import { lengthOf, tailOf, whyUnwritable } from '../../system/process/program-log.ts';
+import { prepareLog, tailOf } from '../../system/process/program-log.ts';
 import { commandEnvironment } from '../../system/process/run.ts';
 
 type Command = readonly string[];
@@ -114,7 +114,7 @@ export class ApplicationRun {
 
   /** Starts a foreground program. Returns when it is inside its control group. */
   async supervise(argv: Command, signal: AbortSignal): Promise<void> {
-    await this.#supervise(await this.#launch(argv), signal);
+    await this.#supervise(await this.#launch(argv, signal), signal);
   }
 
   /** Follows a main process that is no child of this daemon. Null: follows the whole control group. */
@@ -125,7 +125,7 @@ export class ApplicationRun {
 
   /** Like `supervise`, but the program waits for `begin`. */
   async prestart(argv: Command, signal: AbortSignal): Promise<void> {
-    await this.#supervise(await this.#launch(argv, 'pipe'), signal);
+    await this.#supervise(await this.#launch(argv, signal, 'pipe'), signal);
     this.#waits = true;
   }
 
@@ -190,7 +190,7 @@ export class ApplicationRun {
   async perform(argv: Command, timeoutMs: Millis, signal: AbortSignal): Promise<CommandEnd> {
     const { clock } = this.surroundings;
     // The launch itself may hang on a dead disk, so the deadline covers it too.
-    const launching = this.#launch(argv);
+    const launching = this.#launch(argv, signal);
     const done = launching.then(async (process) => {
       this.#command = process;
       const { status, signal: by } = await process.ended;
@@ -270,15 +270,20 @@ export class ApplicationRun {
     for (const mark of this.marks) await killGroup(mark, bound);
   }
 
-  async #launch(argv: Command, input: 'pipe' | 'nothing' = 'nothing'): Promise<LongLived> {
+  async #launch(
+    argv: Command,
+    signal: AbortSignal,
+    input: 'pipe' | 'nothing' = 'nothing',
+  ): Promise<LongLived> {
     const { directory, environment, prefix, cgroup } = this.surroundings;
-    await this.#require(argv);
+    const [path] = await Promise.all([this.#openLog(), this.#require(argv)]);
     return await startLongLived({
       argv: [...prefix, ...argv],
       environment,
       directory,
       cgroup,
-      output: { kind: 'file', path: this.#openLog(), input },
+      signal,
+      output: { kind: 'file', path, input },
     });
   }
 
@@ -290,10 +295,9 @@ export class ApplicationRun {
   }
 
   /** Returns the file for the output of the next program. */
-  #openLog(): string {
-    const { logPath } = this.surroundings;
-    this.logProblem = whyUnwritable(logPath);
-    this.#logOffset = this.logProblem === null ? lengthOf(logPath) : 0;
+  async #openLog(): Promise<string> {
+    const { logPath, clock } = this.surroundings;
+    ({ problem: this.logProblem, bytes: this.#logOffset } = await prepareLog(logPath, clock));
     return this.logProblem === null ? logPath : NOWHERE;
   }
 

@@ -7,13 +7,14 @@
  *
  * An engine may finish a start after its client was killed. So the control group stays frozen between two runs.
  */
-import { rm } from 'node:fs/promises';
+
 import { dirname } from 'node:path';
 import type { Parameter, ResourceDefinition } from '../../cluster/definition.ts';
 import { containerSchema } from '../../config/resource-types.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { abortable, type Bound } from '../../system/deadline.ts';
 import { textOf } from '../../system/disk/kernel-files.ts';
+import { rm } from '../../system/files.ts';
 import {
   createCgroup,
   freezeCgroup,

@@ -5,7 +5,7 @@
  * A finding makes the node unfit, so only a certain one counts. A disk or program that does not answer gives none.
  * Reference: lvmautoactivation(7).
  */
-import { realpath } from 'node:fs/promises';
+
 import { basename } from 'node:path';
 import type { ResourceDefinition } from '../../cluster/definition.ts';
 import { mountPointOf } from '../../config/stack.ts';
@@ -14,6 +14,7 @@ import { abortable } from '../../system/deadline.ts';
 import { findByIdentity, multipathAbove, partitions } from '../../system/disk/block-device.ts';
 import { hasStem, mapName } from '../../system/disk/map-names.ts';
 import { parseSuperblock, readBlock, withDashes } from '../../system/disk/superblock.ts';
+import { realpath } from '../../system/files.ts';
 import type { BootEntry } from '../../system/host/boot-entries.ts';
 import { isWithin } from '../../system/mounts.ts';
 import { run } from '../../system/process/run.ts';

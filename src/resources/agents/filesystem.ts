@@ -11,7 +11,7 @@
  *
  * Reference: mount(8), umount(8), ext4(5), xfs(5).
  */
-import { mkdir, opendir, statfs } from 'node:fs/promises';
+
 import { GIVES_UP_BARRIERS } from '../../config/mount-options.ts';
 import { filesystemSchema } from '../../config/stack-types.ts';
 import type { Millis } from '../../lib/ids.ts';
@@ -24,6 +24,7 @@ import { MountWrites } from '../../system/disk/mount-writes.ts';
 import { withJournalInMemory } from '../../system/disk/read-ahead.ts';
 import { deviceNumber } from '../../system/disk/superblock.ts';
 import { hiddenCache } from '../../system/disk/write-cache.ts';
+import { mkdir, opendir, statfs } from '../../system/files.ts';
 import { trustedPath, withPinned } from '../../system/host/trusted-path.ts';
 import { isReadOnly, type Mount, mountAt, mounts } from '../../system/mounts.ts';
 import { run } from '../../system/process/run.ts';
@@ -228,7 +229,7 @@ export class FilesystemAgent extends BaseAgent<typeof filesystemSchema> {
     if (unsafe === undefined && !isReadOnly(mount)) {
       const { directory: name } = action.parameters;
       void this.#letGo(name);
-      this.#writesOf(name, directory);
+      await this.#writesOf(name, directory).opened;
       return OK;
     }
     await this.#undo(directory, action);

@@ -4,13 +4,14 @@
  *
  * It runs inside the daemon. So it must belong to root, and its actions must obey their signal.
  */
-import { existsSync } from 'node:fs';
+
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { ResourceDefinition } from '../../cluster/definition.ts';
 import { moduleSchema } from '../../config/resource-types.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { HoldfastError } from '../../lib/error.ts';
+import { readFile } from '../../system/files.ts';
 import { variablesIn } from '../../system/process/variables.ts';
 import type { Teardown } from '../../system/teardown.ts';
 import { adopt } from '../adopt.ts';
@@ -119,7 +120,9 @@ export class ModuleAgent implements ResourceAgent {
     if (known !== undefined) return known;
     const { agentsDirectory, clock, log } = this.#options;
     const places = ENDINGS.map((ending) => join(agentsDirectory, `${name}${ending}`));
-    const path = places.find((place) => existsSync(place));
+    // `import` reads on the event loop. So a thread reads the file first, and leaves it in memory.
+    const texts = await Promise.all(places.map((place) => readFile(place).catch(() => null)));
+    const path = places.find((_, index) => texts[index] !== null);
     if (path === undefined) throw new HoldfastError('MODULE_AGENT_INVALID', { places });
     await refuseStrangers(path);
     const found: unknown = await import(pathToFileURL(path).href).catch((cause: unknown) => {

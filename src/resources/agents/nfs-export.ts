@@ -6,7 +6,7 @@
  *
  * Reference: exportfs(8), exports(5); Linux Documentation/filesystems/nfs/knfsd-stats.rst, nfsctl.
  */
-import { mkdir, readFile, realpath } from 'node:fs/promises';
+
 import { nfsExportSchema } from '../../config/nfs-types.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { HoldfastError } from '../../lib/error.ts';
@@ -16,6 +16,7 @@ import {
   forgetClients,
   type NfsServerPlaces,
 } from '../../system/disk/nfs-server.ts';
+import { mkdir, readFile, realpath } from '../../system/files.ts';
 import { trustedPath } from '../../system/host/trusted-path.ts';
 import { unescaped } from '../../system/mounts.ts';
 import { run } from '../../system/process/run.ts';

@@ -10,7 +10,6 @@
  * Reference: RFC 8881 §2.10.4 (server scope), §8.4.2 (grace period); rpc.nfsd(8).
  */
 import { existsSync } from 'node:fs';
-import { lstat, mkdir, stat, symlink, writeFile } from 'node:fs/promises';
 import type { ResourceDefinition } from '../../cluster/definition.ts';
 import { nfsServerSchema } from '../../config/nfs-types.ts';
 import type { Clock } from '../../lib/clock.ts';
@@ -24,6 +23,7 @@ import {
   inheritNfsMemory,
   nfsMemory,
 } from '../../system/disk/nfs-memory.ts';
+import { lstat, mkdir, readFile, stat, symlink, writeFile } from '../../system/files.ts';
 import { mountAt, mounts } from '../../system/mounts.ts';
 import { notifyOfRestart } from '../../system/network/status-notify.ts';
 import { requireProgram } from '../../system/process/launch.ts';
@@ -89,7 +89,7 @@ export class NfsServerAgent extends BaseAgent<typeof nfsServerSchema> {
   }
 
   protected async onStart(action: ServerAction): Promise<Outcome> {
-    if (isOurs(action) && threads() > 0) return await this.#recallClients(action);
+    if (isOurs(action) && (await threads()) > 0) return await this.#recallClients(action);
     const fitness = await this.onFitness(action);
     if (fitness.status !== 0) return fitness;
     await mountOnce('nfsd', NFSD, action);
@@ -132,7 +132,8 @@ export class NfsServerAgent extends BaseAgent<typeof nfsServerSchema> {
   }
 
   protected async onMonitor(action: ServerAction): Promise<Outcome> {
-    if (!isOurs(action) || threads() === 0) return notRunning('the NFS server has no threads');
+    if (!isOurs(action) || (await threads()) === 0)
+      return notRunning('the NFS server has no threads');
     return await this.#each('monitor', action);
   }
 
@@ -238,12 +239,13 @@ function helpersOf(action: ServerAction) {
 
 const graceSeconds = ({ parameters }: ServerAction) => parameters['grace-seconds'] ?? 90;
 const isOurs = (action: ServerAction) => linkOf(CLAIM) === keyOf(action);
-const threads = () => Number(textOf(`${NFSD}/threads`));
+/** The read waits while the server ends, and the server may wait for its disk. */
+const threads = async () => Number(await readFile(`${NFSD}/threads`, 'utf8').catch(() => ''));
 
 /** Says what else uses the NFS server or the lock manager of this kernel. */
 async function otherUser(): Promise<string | null> {
   if (linkOf(CLAIM) !== '') return `${linkOf(CLAIM)} runs the NFS server`;
-  if (threads() > 0) return 'an NFS server runs already';
+  if ((await threads()) > 0) return 'an NFS server runs already';
   // Such a mount keeps the lock manager running, so the server would start without a grace period.
   const client = mounts().find((one) => one.type === 'nfs' && !one.superOptions.includes('nolock'));
   if (client !== undefined) return `${client.directory} is mounted by NFSv3 with locks`;

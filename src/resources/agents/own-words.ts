@@ -4,8 +4,9 @@
  *
  * Reference: PostgreSQL's `log_startup_progress_interval` and `update_process_title`; proc(5).
  */
-import { readFile } from 'node:fs/promises';
+
 import type { ProgressSource } from '../../config/resource-types.ts';
+import { readFile } from '../../system/files.ts';
 import { processesBelow } from '../../system/process/cgroup.ts';
 
 /** So much of the end of a program's output is searched. */

@@ -4,8 +4,9 @@
  * A file that a dead node has left may name any process of this node. So the file counts only if it has changed since
  * the start, and if it names a member of the application's control group.
  */
-import { readFile, stat } from 'node:fs/promises';
+
 import type { Millis } from '../../lib/ids.ts';
+import { readFile, stat } from '../../system/files.ts';
 import { isMember } from '../../system/process/cgroup.ts';
 import { markOf, type ProcessMark } from '../../system/process/process.ts';
 import type { ApplicationRun } from './application-run.ts';

@@ -5,11 +5,12 @@
  * runs once for each start, whether this daemon, the guardian or the next daemon runs it. The link names the boot of
  * the machine, and counts for nothing after a reboot. It needs no free block on the disk.
  */
-import { mkdir, readlink, rename, rm, symlink } from 'node:fs/promises';
+
 import { dirname } from 'node:path';
 import { stepsSchema } from '../../config/resource-types.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import { textOf } from '../../system/disk/kernel-files.ts';
+import { mkdir, readlink, rename, rm, symlink } from '../../system/files.ts';
 import { asUser, withoutRights } from '../../system/process/user.ts';
 import { assignments, variablesIn } from '../../system/process/variables.ts';
 import type { Teardown } from '../../system/teardown.ts';

@@ -8,13 +8,14 @@
  *
  * Reference: systemctl(1), systemd.unit(5), systemd.service(5), systemd.kill(5).
  */
-import { mkdir, readFile, writeFile } from 'node:fs/promises';
+
 import { dirname, join } from 'node:path';
 import { systemdSchema } from '../../config/resource-types.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { pollUntil } from '../../system/deadline.ts';
+import { mkdir, readFile, writeFile } from '../../system/files.ts';
 import { watchUnit } from '../../system/host/unit-events.ts';
 import { mounts } from '../../system/mounts.ts';
 import {

@@ -8,11 +8,11 @@
  * in the thread pool. Reference: linux/block/bdev.c (bd_may_claim); SPC-4 §7.8.6 (VPD page 83h).
  */
 import { constants, existsSync, readlinkSync, realpathSync, statSync } from 'node:fs';
-import { type FileHandle, open, readdir, readFile, readlink } from 'node:fs/promises';
 import { basename } from 'node:path';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { abortable } from '../deadline.ts';
+import { type FileHandle, open, readdir, readFile, readlink } from '../files.ts';
 import { parseMountInfo } from '../mounts.ts';
 import { retryAfterForks } from '../process/pending-forks.ts';
 import { namesIn, textOf } from './kernel-files.ts';

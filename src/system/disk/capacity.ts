@@ -3,8 +3,8 @@
  * since, the contents end beyond this node's disk. NVMe announces a new size by itself.
  */
 import { existsSync } from 'node:fs';
-import { writeFile } from 'node:fs/promises';
 import { HoldfastError } from '../../lib/error.ts';
+import { writeFile } from '../files.ts';
 import { run } from '../process/run.ts';
 import { kernelName, multipathMembers } from './block-device.ts';
 import { isManaged, type MapOptions } from './device-mapper.ts';

@@ -2,10 +2,11 @@
  * Adds a path to a dm-multipath map by loading a new table. The kernel queues requests meanwhile. Use it only if
  * multipathd does not run (`isManaged`). Reference: dmsetup(8); Linux drivers/md/dm-mpath.c.
  */
-import { readFile } from 'node:fs/promises';
+
 import { assert } from '../../lib/assert.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
+import { readFile } from '../files.ts';
 import { type RunOptions, run } from '../process/run.ts';
 import { textOf } from './kernel-files.ts';
 

@@ -8,8 +8,8 @@
  * Reference: Linux Documentation/admin-guide/ext4.rst, "errors=remount-ro".
  */
 import { constants, readFileSync, readlinkSync } from 'node:fs';
-import { type FileHandle, open } from 'node:fs/promises';
 import { basename } from 'node:path';
+import { type FileHandle, open } from '../files.ts';
 import type { Mount } from '../mounts.ts';
 
 /** linux/fcntl.h: a file without a name, in a directory that is given instead. */

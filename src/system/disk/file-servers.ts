@@ -4,8 +4,9 @@
  *
  * Reference: fstab(5), autofs(5), proc(5) `/proc/pid/mountinfo`.
  */
+
+import { readFile } from '../files.ts';
 import { isWithin, type Mount, mountOver, mounts } from '../mounts.ts';
-import { textOf } from './kernel-files.ts';
 
 const OF_SERVERS = /^(nfs4?|cifs|smb3|ceph|lustre|afs|9p|gfs2|ocfs2|autofs|fuse(\..+)?)$/;
 
@@ -15,10 +16,11 @@ export type MountTables = {
   readonly wanted: string;
 };
 
-export function mayComeByItself(
-  path: string,
-  { mounted, wanted }: MountTables = { mounted: mounts(), wanted: textOf('/etc/fstab') },
-): boolean {
+export async function mountTables(): Promise<MountTables> {
+  return { mounted: mounts(), wanted: await readFile('/etc/fstab', 'utf8').catch(() => '') };
+}
+
+export function mayComeByItself(path: string, { mounted, wanted }: MountTables): boolean {
   const nearest = mountOver(path, mounted);
   // The root of a machine or container is there as long as this program runs, wherever it comes from.
   const isRoot = nearest === null || nearest.directory === '/';

@@ -13,7 +13,7 @@
  *
  * Reference: proc(5) `mountinfo`, `fdinfo`, `maps`; mount_namespaces(7).
  */
-import { readFile, stat } from 'node:fs/promises';
+import { readFile, stat } from '../files.ts';
 import { isWithin, type Mount, mountOver, mounts, parseMountInfo } from '../mounts.ts';
 import { markOf, type ProcessMark, processStat } from '../process/process.ts';
 import { Slices } from '../process/slices.ts';

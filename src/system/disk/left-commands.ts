@@ -4,8 +4,9 @@
  * The command of a killed process stays in the kernel and can reach the disk seconds later. The kernel lists it until
  * it ends. Reference: linux/drivers/scsi/sg.c (`sg_proc_debug_helper`).
  */
-import { readFile } from 'node:fs/promises';
+
 import { basename } from 'node:path';
+import { readFile } from '../files.ts';
 
 const LIST = '/proc/scsi/sg/debug';
 

@@ -46,13 +46,15 @@ export async function mountDirectly(wanted: MountCall): Promise<boolean> {
   const { device, directory, type, options } = wanted;
   const { flags, data } = mountArguments(options);
   return await succeeds(() =>
-    callInThreadPool(cLibrary().mount, device, directory, type, flags, data),
+    callInThreadPool('storage', cLibrary().mount, device, directory, type, flags, data),
   );
 }
 
 /** False as above. It may never return if the disk is gone, so the caller needs a deadline. */
 export async function unmountDirectly(directory: string): Promise<boolean> {
-  return await succeeds(() => callInThreadPool(cLibrary().umount2, directory, UMOUNT_NOFOLLOW));
+  return await succeeds(() =>
+    callInThreadPool('storage', cLibrary().umount2, directory, UMOUNT_NOFOLLOW),
+  );
 }
 
 /** A call that could not be made is a refusal as well. */

@@ -7,20 +7,23 @@
  *
  * Reference: syncfs(2) (errors are reported since Linux 5.8), linux/Documentation/errseq.rst.
  */
-import { openSync } from 'node:fs';
-import { closeInThreadPool } from '../close-in-thread-pool.ts';
+import { constants } from 'node:fs';
+import { closeInThreadPool, NO_DESCRIPTOR, openInThreadPool } from '../descriptors.ts';
 import { callInThreadPool, cLibrary } from '../native.ts';
 
 export class MountWrites {
-  readonly #fd: number;
+  /** Rejects with the error of open(2). A write that is lost before this moment is not noticed. */
+  readonly opened: Promise<unknown>;
+  readonly #fd: Promise<number>;
   #asked: Promise<boolean> = Promise.resolve(true);
   #closed = false;
   /** Questions that are not answered yet. */
   #open = 0;
 
-  /** @throws Error of open(2) when there is no such directory. */
   constructor(directory: string) {
-    this.#fd = openSync(directory, 'r');
+    const opening = openInThreadPool(directory, constants.O_RDONLY);
+    this.opened = opening;
+    this.#fd = opening.catch(() => NO_DESCRIPTOR);
   }
 
   /**
@@ -32,7 +35,7 @@ export class MountWrites {
     // The kernel tells a descriptor only once.
     this.#open += 1;
     this.#asked = this.#asked
-      .then(async (before) => (await sync(this.#fd)) && before)
+      .then(async (before) => (await sync(await this.#fd)) && before)
       .finally(() => {
         this.#open -= 1;
       });
@@ -43,12 +46,12 @@ export class MountWrites {
   async close(): Promise<void> {
     if (this.#closed) return;
     this.#closed = true;
-    const close = (): Promise<void> => closeInThreadPool(this.#fd);
+    const close = (): Promise<void> => this.#fd.then(closeInThreadPool);
     if (this.#open === 0) await close();
     else void this.#asked.then(close, close);
   }
 }
 
 async function sync(fd: number): Promise<boolean> {
-  return (await callInThreadPool(cLibrary().syncfs, fd)) === 0;
+  return (await callInThreadPool('storage', cLibrary().syncfs, fd)) === 0;
 }

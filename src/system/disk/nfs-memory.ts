@@ -3,9 +3,10 @@
  *
  * Reference: nfsdcld(8), statd(8) "NSM OPERATION IN DETAIL".
  */
-import { lchown, mkdir, readdir, readFile, rename, rm } from 'node:fs/promises';
+
 import { join } from 'node:path';
 import { HoldfastError } from '../../lib/error.ts';
+import { lchown, mkdir, readdir, readFile, rename, rm } from '../files.ts';
 import { trustedPath, withPinned } from '../host/trusted-path.ts';
 
 export function nfsMemory(directory: string) {

@@ -6,9 +6,10 @@
  *
  * Reference: Linux Documentation/filesystems/nfs/rpc-cache.rst; nfsctl in fs/nfsd.
  */
-import { readdir, readFile, stat, writeFile } from 'node:fs/promises';
+
 import type { Clock } from '../../lib/clock.ts';
 import type { Millis } from '../../lib/ids.ts';
+import { readdir, readFile, stat, writeFile } from '../files.ts';
 import { inHexadecimal } from './filesystem-holders.ts';
 import { numberIn } from './superblock.ts';
 

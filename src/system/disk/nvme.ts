@@ -2,10 +2,10 @@
  * Sends NVMe commands by the kernel's passthrough ioctls, in the thread pool. `fencing` interprets the status.
  * Reference: linux/nvme_ioctl.h (struct nvme_passthru_cmd); NVM Express Base Specification 2.0, §3.3.3, §4.6.1.
  */
-import { constants, openSync } from 'node:fs';
+import { constants, statSync } from 'node:fs';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
-import { closeInThreadPool } from '../close-in-thread-pool.ts';
+import { closeInThreadPool, NO_DESCRIPTOR, openInThreadPool } from '../descriptors.ts';
 import { KeyedMutex } from '../keyed-mutex.ts';
 import { addressOf, ioctl } from './sg-io.ts';
 
@@ -40,17 +40,18 @@ const COMMAND_BYTES = 72;
 const STATUS_MASK = 0x7ff;
 
 export class NvmeDevice implements NvmePort {
-  readonly #fd: number;
+  readonly #fd: Promise<number>;
   /** One command at a time, so a device that hangs takes only one thread of the pool. */
   readonly #mutex = new KeyedMutex();
   #namespaceId: number | null = null;
   #closed = false;
 
-  /** @throws HoldfastError DISK_DEVICE_INVALID when it cannot be opened. */
+  /** @throws HoldfastError DISK_DEVICE_INVALID when it is missing. If it cannot be opened, each command fails. */
   constructor(path: string) {
     try {
+      statSync(path);
       // Read only: passthrough asks for privileges and not for an open for writing.
-      this.#fd = openSync(path, constants.O_RDONLY);
+      this.#fd = openInThreadPool(path, constants.O_RDONLY).catch(() => NO_DESCRIPTOR);
     } catch (cause) {
       throw new HoldfastError('DISK_DEVICE_INVALID', { device: path }, { cause });
     }
@@ -58,15 +59,16 @@ export class NvmeDevice implements NvmePort {
 
   submit(command: NvmeCommand, signal: AbortSignal): Promise<NvmeResult> {
     return this.#mutex.run(this.#fd, async () => {
+      const fd = await this.#fd;
       if (this.#closed || signal.aborted) return { kind: 'transport' };
-      this.#namespaceId ??= await ioctl(this.#fd, NVME_IOCTL_ID, null);
+      this.#namespaceId ??= await ioctl(fd, NVME_IOCTL_ID, null);
       if (this.#namespaceId <= 0) return { kind: 'transport' };
       const data = Buffer.from(command.out ?? Buffer.alloc(command.inLength));
       const request = layOut(command, { namespaceId: this.#namespaceId, data });
       const admin = command.queue === 'admin';
       const code = admin ? NVME_IOCTL_ADMIN_CMD : NVME_IOCTL_IO_CMD;
       // `data` is used below, so it is alive while the kernel writes to it.
-      const answer = await ioctl(this.#fd, code, request);
+      const answer = await ioctl(fd, code, request);
       if (answer < 0) return { kind: 'transport' };
       return { kind: 'completed', status: answer & STATUS_MASK, data };
     });
@@ -76,7 +78,7 @@ export class NvmeDevice implements NvmePort {
   async close(): Promise<void> {
     if (this.#closed) return;
     this.#closed = true;
-    await this.#mutex.run(this.#fd, () => closeInThreadPool(this.#fd));
+    await this.#mutex.run(this.#fd, () => this.#fd.then(closeInThreadPool));
   }
 }
 

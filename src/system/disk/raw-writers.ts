@@ -6,8 +6,8 @@
  * starts before the takeover. A second scan confirms each writer that was found. Reference: proc(5).
  */
 import { constants, statSync } from 'node:fs';
-import { readFile, stat } from 'node:fs/promises';
 import type { Millis } from '../../lib/ids.ts';
+import { readFile, stat } from '../files.ts';
 import { Slices } from '../process/slices.ts';
 import { type BlockDevice, partitions, processes } from './block-device.ts';
 import { linkOf, namesIn } from './kernel-files.ts';

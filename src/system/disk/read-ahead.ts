@@ -9,9 +9,9 @@
  * Reference: Linux fs/ext4/super.c (ext4_load_super), block/bdev.c (set_blocksize), fs/jbd2/recovery.c.
  */
 import { once } from 'node:events';
-import { type FileHandle, open } from 'node:fs/promises';
 import { type Clock, WITHDRAWN } from '../../lib/clock.ts';
 import type { Millis } from '../../lib/ids.ts';
+import { type FileHandle, open } from '../files.ts';
 import { callInThreadPool, cLibrary } from '../native.ts';
 import { ioctl } from './sg-io.ts';
 import { type Extent, readBlock } from './superblock.ts';
@@ -112,7 +112,7 @@ async function read(
 }
 
 function advise(fd: number, { offset, length }: Extent, advice: number): Promise<number> {
-  return callInThreadPool(cLibrary().posixFadvise, fd, offset, length, advice);
+  return callInThreadPool('storage', cLibrary().posixFadvise, fd, offset, length, advice);
 }
 
 async function setBlockBytes({ fd }: FileHandle, bytes: number): Promise<void> {

@@ -11,7 +11,7 @@ import type { KoffiFunc } from 'koffi';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { monotonicClock as clock } from '../clock.ts';
-import { closeInThreadPool } from '../close-in-thread-pool.ts';
+import { closeInThreadPool, NO_DESCRIPTOR, openInThreadPool } from '../descriptors.ts';
 import { KeyedMutex } from '../keyed-mutex.ts';
 import { callInThreadPool, nativeModule } from '../native.ts';
 
@@ -57,7 +57,7 @@ const resets = new KeyedMutex();
 
 export class SgDevice {
   readonly path: string;
-  readonly #fd: number;
+  readonly #fd: Promise<number>;
   readonly #host: string;
   /** One command at a time, so a device that hangs takes only one thread of the pool. */
   readonly #mutex = new KeyedMutex();
@@ -69,9 +69,12 @@ export class SgDevice {
     try {
       // The sg node wants writing; a block device open for writing would be a raw writer.
       const node = statSync(path);
-      const access = node.isCharacterDevice() ? constants.O_RDWR : constants.O_RDONLY;
+      const { O_NONBLOCK, O_RDONLY, O_RDWR } = constants;
       this.#host = hostOf(node);
-      this.#fd = openSync(path, access | constants.O_NONBLOCK);
+      // Only the sg driver heeds O_NONBLOCK. If a thread cannot open the disk, each command fails.
+      this.#fd = node.isCharacterDevice()
+        ? Promise.resolve(openSync(path, O_RDWR | O_NONBLOCK))
+        : openInThreadPool(path, O_RDONLY | O_NONBLOCK).catch(() => NO_DESCRIPTOR);
     } catch (cause) {
       throw new HoldfastError('DISK_DEVICE_INVALID', { device: path }, { cause });
     }
@@ -80,6 +83,7 @@ export class SgDevice {
   /** Waits for the previous command. Sends nothing if the signal aborts meanwhile. */
   execute(command: ScsiCommand, signal: AbortSignal): Promise<ScsiResult> {
     return this.#mutex.run(this.#fd, async () => {
+      await this.#fd;
       if (this.#closed || signal.aborted) return NOT_SENT;
       const data = Buffer.alloc(Math.max(1, command.inLength));
       if (command.out !== null) return await this.#submit(command, Buffer.from(command.out), 'out');
@@ -95,11 +99,12 @@ export class SgDevice {
    */
   resetLogicalUnit(signal: AbortSignal): Promise<boolean> {
     return this.#mutex.run(this.#fd, async () => {
+      const fd = await this.#fd;
       for (let attempt = 1; attempt <= RESET_ATTEMPTS; attempt += 1) {
         if (this.#closed || signal.aborted) return false;
         const argument = Buffer.alloc(4);
         argument.writeInt32LE(RESET_DEVICE_NO_ESCALATE);
-        const reset = () => ioctl(this.#fd, SG_SCSI_RESET, argument);
+        const reset = () => ioctl(fd, SG_SCSI_RESET, argument);
         if ((await resets.run(this.#host, reset)) >= 0) return true;
         await clock.after(RESET_PAUSE_MS, signal).catch(() => {}); // looked at next
       }
@@ -111,7 +116,7 @@ export class SgDevice {
   async close(): Promise<void> {
     if (this.#closed) return;
     this.#closed = true;
-    await this.#mutex.run(this.#fd, () => closeInThreadPool(this.#fd));
+    await this.#mutex.run(this.#fd, () => this.#fd.then(closeInThreadPool));
   }
 
   async #submit(
@@ -133,7 +138,7 @@ export class SgDevice {
     header.writeBigUInt64LE(addressOf(sense), 32);
     header.writeUInt32LE(command.timeoutMs, 40);
     // `cdb`, `sense` and `data` are used below, so they are alive while the kernel writes to them.
-    const answer = await ioctl(this.#fd, SG_IO, header);
+    const answer = await ioctl(await this.#fd, SG_IO, header);
     if (answer < 0 || cdb.length === 0) return NOT_SENT;
     return result(header, sense, direction === 'in' ? data : Buffer.alloc(0));
   }
@@ -193,7 +198,7 @@ export function ioctl(fd: number, request: number, argument: Uint8Array | null):
   ioctlFunction ??= nativeModule()
     .load('libc.so.6')
     .func('int ioctl(int fd, unsigned long request, void *argument)') as unknown as Ioctl;
-  return callInThreadPool(ioctlFunction, fd, request, argument);
+  return callInThreadPool('storage', ioctlFunction, fd, request, argument);
 }
 
 /** Where a buffer lies in memory, for structures that carry pointers and for aligned reads. */

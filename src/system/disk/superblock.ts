@@ -6,8 +6,8 @@
  * btrfs.readthedocs.io, "On-disk format: superblock".
  */
 import { constants, statSync } from 'node:fs';
-import { open } from 'node:fs/promises';
 import { HoldfastError } from '../../lib/error.ts';
+import { open } from '../files.ts';
 import { addressOf } from './sg-io.ts';
 
 export type Superblock = {

@@ -5,9 +5,10 @@
  * It asks the disk itself by MODE SENSE. A disk without a caching page counts as safe.
  * Reference: SPC-4 §6.13; SBC-3 §6.5.5 (WCE); Linux Documentation/ABI/stable/sysfs-block (write_cache).
  */
-import { existsSync, readdirSync, readFileSync, realpathSync } from 'node:fs';
+import { existsSync, readdirSync, realpathSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import type { Millis } from '../../lib/ids.ts';
+import { readFile } from '../files.ts';
 import { SgDevice } from './sg-io.ts';
 import { deviceNumber } from './superblock.ts';
 
@@ -35,7 +36,8 @@ async function hiddenBelow(place: string, signal: AbortSignal): Promise<string |
     if (found !== null) return found;
   }
   const cache = `${place}/queue/write_cache`;
-  if (!existsSync(cache) || readFileSync(cache, 'utf8').trim() !== 'write through') return null;
+  // The read waits while the kernel asks the disk for its limits.
+  if (!existsSync(cache) || (await readFile(cache, 'utf8')).trim() !== 'write through') return null;
   const [generic] = entriesOf(`${place}/device/scsi_generic`);
   if (generic === undefined) return null;
   return (await hasCache(`/dev/${generic}`, signal)) ? basename(place) : null;

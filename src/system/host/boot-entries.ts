@@ -4,7 +4,7 @@
  *
  * Reference: fstab(5), crypttab(5), systemd.mount(5), udev(7).
  */
-import { readdir, readFile } from 'node:fs/promises';
+import { readdir, readFile } from '../files.ts';
 import { unescaped } from '../mounts.ts';
 
 export type BootEntry = {

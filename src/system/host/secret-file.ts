@@ -1,7 +1,7 @@
 /** Reads a secret from a file. Refuses a file that other users can read or write. */
 import { closeSync, constants, fstatSync, openSync, readFileSync, type Stats } from 'node:fs';
-import { open, stat } from 'node:fs/promises';
 import { HoldfastError } from '../../lib/error.ts';
+import { open, stat } from '../files.ts';
 import { SingleFlight } from '../single-flight.ts';
 
 const OTHERS = 0o077;

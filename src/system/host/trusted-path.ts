@@ -4,9 +4,10 @@
  *
  * Reference: symlink(7); sysctl `fs.protected_symlinks`, which covers sticky directories only.
  */
-import { constants, lstat, open, readlink } from 'node:fs/promises';
+
 import { dirname, isAbsolute, join } from 'node:path';
 import { HoldfastError } from '../../lib/error.ts';
+import { constants, lstat, open, readlink } from '../files.ts';
 
 /** As the kernel has it. */
 const MOST_LINKS = 40;

@@ -110,7 +110,7 @@ async function askWire(
     }
     return null;
   } finally {
-    void callInThreadPool(cLibrary().close, fd);
+    void callInThreadPool('network', cLibrary().close, fd);
   }
 }
 

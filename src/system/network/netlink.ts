@@ -65,7 +65,7 @@ async function askOnce(request: NetlinkRequest): Promise<NetlinkAnswer> {
   const fd = open();
   try {
     const message = encode(request);
-    const sent = await callInThreadPool(cLibrary().send, fd, message, message.length, 0);
+    const sent = await callInThreadPool('network', cLibrary().send, fd, message, message.length, 0);
     check(sent, 'send', getSystemErrorName);
     return await receive(fd, (request.flags & NLM_F_DUMP) === NLM_F_DUMP);
   } finally {
@@ -137,7 +137,11 @@ async function receive(fd: number, isList: boolean): Promise<NetlinkAnswer> {
   for (let round = 0; round < MOST_ANSWERS; round += 1) {
     // A short answer is there already. The kernel looks up each part of a list when that part is read.
     const count = isList
-      ? check(await callInThreadPool(recv, fd, chunk, chunk.length, 0), 'recv', getSystemErrorName)
+      ? check(
+          await callInThreadPool('network', recv, fd, chunk, chunk.length, 0),
+          'recv',
+          getSystemErrorName,
+        )
       : check(recv(fd, chunk, chunk.length, 0), 'recv', lastError);
     for (let at = 0; at + HEADER <= count; ) {
       const length = chunk.readUInt32LE(at);

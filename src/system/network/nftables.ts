@@ -61,7 +61,7 @@ export function nftablesLibrary(longMs = LONG_MS): Nftables {
     const beganMs = clock.now();
     const inPool = beganMs < poolUntilMs;
     const status = inPool
-      ? await callInThreadPool(library.perform, context, script)
+      ? await callInThreadPool('network', library.perform, context, script)
       : library.perform(context, script);
     if (!inPool && clock.now() - beganMs > longMs) poolUntilMs = clock.now() + POOL_FOR_MS;
     return { ok: status === 0, output: library.output(context), error: library.error(context) };

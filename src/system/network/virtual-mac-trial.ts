@@ -5,10 +5,10 @@
  * answer is sent to the asking address, so the trial covers both directions. It uses no IP address of this node.
  */
 import { createHash } from 'node:crypto';
-import { readFile } from 'node:fs/promises';
 import { isIP } from 'node:net';
 import type { Clock } from '../../lib/clock.ts';
 import { HoldfastError } from '../../lib/error.ts';
+import { readFile } from '../files.ts';
 import { probeNeighbour } from './announce.ts';
 import {
   addMacvlan,

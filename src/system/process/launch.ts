@@ -11,8 +11,6 @@
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { accessSync, constants, statSync } from 'node:fs';
-import { access, stat } from 'node:fs/promises';
 import { Socket } from 'node:net';
 import { constants as machine } from 'node:os';
 import { join, resolve } from 'node:path';
@@ -22,8 +20,10 @@ import { assertDefined } from '../../lib/assert.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import type { ProblemCode } from '../../lib/problems.ts';
-import { mayComeByItself } from '../disk/file-servers.ts';
+import { mayComeByItself, mountTables } from '../disk/file-servers.ts';
+import { access, constants, stat } from '../files.ts';
 import { withoutProtection } from '../host/out-of-memory.ts';
+import { KeyedMutex } from '../keyed-mutex.ts';
 import { cLibrary } from '../native.ts';
 import { SingleFlight } from '../single-flight.ts';
 import { trackFork } from './pending-forks.ts';
@@ -42,6 +42,8 @@ export type Launch = Program & {
   readonly input: 'pipe' | 'nothing';
   /** Pipes to this process, or a descriptor for both outputs, which stays the caller's. */
   readonly output: 'pipes' | number;
+  /** A launch may wait for a disk. If this signal aborts meanwhile, the program does not start. */
+  readonly signal?: AbortSignal | undefined;
 };
 
 export type Ending = { readonly status: number | null; readonly signal: NodeJS.Signals | null };
@@ -64,39 +66,46 @@ type Child = { readonly pid: number; readonly end: (ending: Ending) => void; hol
 const LOOK_EVERY_MS: Millis = 1_000;
 const { ENOEXEC } = machine.errno;
 const children = new Map<number, Child>();
+/** One start at a time in each directory, so a dead directory holds one thread. */
+const directories = new KeyedMutex();
 let looking: NodeJS.Timeout | null = null;
 
-/** @throws HoldfastError COMMAND_NOT_FOUND, COMMAND_NOT_STARTED */
+/** @throws HoldfastError COMMAND_NOT_FOUND, COMMAND_NOT_STARTED; the signal's reason when it aborts. */
 export async function launch(options: Launch): Promise<Launched> {
   const path = await requireProgram(options);
   const prefix = withoutProtection();
   const whole = { ...options, argv: [...prefix, ...options.argv] };
   const calls = isMainThread ? spawnCalls() : null;
-  return calls === null ? await byNode(whole) : await byKernel(calls, prefix[0] ?? path, whole);
+  const start = async (): Promise<Launched> => {
+    options.signal?.throwIfAborted();
+    return calls === null ? await byNode(whole) : await byKernel(calls, prefix[0] ?? path, whole);
+  };
+  return await (options.directory === null ? start() : directories.run(options.directory, start));
 }
 
 /**
  * ENOENT and EACCES mean that the tool is missing; anything else that the host is short of something. Only
  * the program is named: its arguments may hold a password, and errors reach the history and the logs.
  */
-function notStarted(
+async function notStarted(
   { argv, directory }: Pick<Launch, 'argv' | 'directory'>,
   reason: string,
   cause?: unknown,
-): HoldfastError {
+): Promise<HoldfastError> {
   const isMissing = reason === 'ENOENT' || reason === 'EACCES';
-  const code = isMissing ? codeOfMissing([directory ?? '/']) : 'COMMAND_NOT_STARTED';
+  const code = isMissing ? await codeOfMissing([directory ?? '/']) : 'COMMAND_NOT_STARTED';
   return new HoldfastError(code, { command: argv[0], reason }, { cause });
 }
 
-function codeOfMissing(places: readonly string[]): ProblemCode {
-  return places.some((path) => mayComeByItself(path))
+async function codeOfMissing(places: readonly string[]): Promise<ProblemCode> {
+  const tables = await mountTables();
+  return places.some((path) => mayComeByItself(path, tables))
     ? 'COMMAND_OUT_OF_REACH'
     : 'COMMAND_NOT_FOUND';
 }
 
 /**
- * Finds the program as execvp(3) does, with the child's PATH. A thread checks an explicit path, because it may lie on
+ * Finds the program as execvp(3) does, with the child's PATH. A thread checks each path, because it may lie on
  * a dead disk. `byAnother`: another user will run it, so this process need not have access.
  *
  * @throws HoldfastError COMMAND_NOT_FOUND; COMMAND_OUT_OF_REACH where it may come by itself; COMMAND_NOT_STARTED where
@@ -106,17 +115,17 @@ export async function requireProgram(program: Program, byAnother = false): Promi
   const { argv, environment, directory } = program;
   const [file = ''] = argv;
   if (!file.includes('/')) {
-    const places = (environment['PATH'] ?? '').split(':').map((place) => join(place, file));
-    const found = places.find((path) => file !== '' && isProgram(path));
-    if (found !== undefined) return found;
-    throw new HoldfastError(codeOfMissing(places), { command: file });
+    const places = [...new Set((environment['PATH'] ?? '').split(':'))].map((at) => join(at, file));
+    // All at once, to save turns of the loop. A directory that hangs delays only the programs behind it.
+    const asked = places.map((path) => ({ path, reason: whyNoProgram(path, false) }));
+    for (const { path, reason } of asked) if ((await reason) === null) return path;
+    throw new HoldfastError(await codeOfMissing(places), { command: file });
   }
   const named = resolve(directory ?? '.', file);
-  const ask = () => whyNoProgram(named, byAnother);
-  const reason = await looks.ask(`${named} ${byAnother}`, ask);
+  const reason = await whyNoProgram(named, byAnother);
   if (reason === null) return named;
   // A disk that fails may answer again: the program is not missing.
-  const code = MISSING.has(reason) ? codeOfMissing([named]) : 'COMMAND_NOT_STARTED';
+  const code = MISSING.has(reason) ? await codeOfMissing([named]) : 'COMMAND_NOT_STARTED';
   throw new HoldfastError(code, { command: file, reason });
 }
 
@@ -124,7 +133,11 @@ const MISSING = new Set(['ENOENT', 'ENOTDIR', 'EACCES', 'ELOOP', 'EISDIR', 'ENAM
 const looks = new SingleFlight<string | null>();
 
 /** The error code of the system, or null: it can be run. */
-async function whyNoProgram(path: string, byAnother: boolean): Promise<string | null> {
+function whyNoProgram(path: string, byAnother: boolean): Promise<string | null> {
+  return looks.ask(`${path} ${byAnother}`, () => lookAt(path, byAnother));
+}
+
+async function lookAt(path: string, byAnother: boolean): Promise<string | null> {
   try {
     const facts = await stat(path);
     if (!byAnother) await access(path, constants.X_OK);
@@ -133,15 +146,6 @@ async function whyNoProgram(path: string, byAnother: boolean): Promise<string | 
   } catch (error) {
     const code = error instanceof Error && 'code' in error ? String(error.code) : String(error);
     return byAnother && code === 'EACCES' ? null : code;
-  }
-}
-
-function isProgram(path: string): boolean {
-  try {
-    accessSync(path, constants.X_OK);
-    return statSync(path).isFile();
-  } catch {
-    return false; // not there, or not for us: whichever it is, it cannot be run
   }
 }
 
@@ -166,7 +170,7 @@ async function byKernel(calls: SpawnCalls, path: string, options: Launch): Promi
   closeAll(input?.read, output?.write, errors?.write);
   if (answer.error !== 0) {
     closeAll(input?.write, output?.read, errors?.read);
-    throw notStarted(options, getSystemErrorName(-answer.error));
+    throw await notStarted(options, getSystemErrorName(-answer.error));
   }
   // The child is not reaped yet, so /proc has its start time even if it has exited.
   const mark = { pid: answer.pid, startTicks: processStat(answer.pid)?.startTicks ?? 0 };
@@ -186,8 +190,8 @@ function closeAll(...descriptors: readonly (number | undefined)[]): void {
 
 function openPipe(calls: SpawnCalls, argv: readonly string[]) {
   const pipe = calls.pipe();
-  if (typeof pipe === 'string') throw notStarted({ argv, directory: null }, pipe);
-  return pipe;
+  if (typeof pipe !== 'string') return pipe;
+  throw new HoldfastError('COMMAND_NOT_STARTED', { command: argv[0], reason: pipe });
 }
 
 /** Watches the child until it is reaped. */
@@ -251,8 +255,8 @@ async function byNode(options: Launch): Promise<Launched> {
   const ended = new Promise<Ending>((done) => {
     child.once('exit', (status, signal) => done({ status, signal }));
   });
-  await once(child, 'spawn').catch((error: NodeJS.ErrnoException) => {
-    throw notStarted(options, error.code ?? 'unknown', error);
+  await once(child, 'spawn').catch(async (error: NodeJS.ErrnoException) => {
+    throw await notStarted(options, error.code ?? 'unknown', error);
   });
   const pid = assertDefined(child.pid, 'the pid of a process that was started');
   return {

@@ -2,8 +2,9 @@
  * Starts a long-running process: an application, or the guardian. It gets its own session, so a signal to the daemon's
  * process group does not reach it. Short commands use `run.ts`.
  */
-import { closeSync, openSync } from 'node:fs';
+
 import { join } from 'node:path';
+import { open } from '../files.ts';
 import { type Ending, type Launched, launch, requireProgram } from './launch.ts';
 import { isRunning, type ProcessMark } from './process.ts';
 import { commandEnvironment } from './run.ts';
@@ -24,6 +25,8 @@ export type LongLivedOptions = {
   /** Added to the daemon's own environment. */
   readonly environment?: Readonly<Record<string, string>>;
   readonly directory?: string | null;
+  /** The program does not start if this signal aborts first. */
+  readonly signal?: AbortSignal | undefined;
   /** Joined before the program runs, so that nothing it starts is ever outside. */
   readonly cgroup?: string | null;
   /** A file for both outputs, appended to; or pipes to this process, one for its input among them. */
@@ -56,20 +59,26 @@ export function adoptLongLived(mark: ProcessMark): LongLived {
 }
 
 async function begin({ argv, ...options }: LongLivedOptions): Promise<Launched> {
-  const { cgroup = null, output, directory = null } = options;
+  const { cgroup = null, output, directory = null, signal } = options;
   const environment = { ...commandEnvironment(), ...options.environment };
-  const wanted = { environment, directory };
+  const wanted = { environment, directory, signal };
   // The shell would be started, and only end with status 127 a moment later.
   if (cgroup !== null) await requireProgram({ argv, ...wanted });
   const words =
-    cgroup === null ? argv : ['sh', '-c', ENTER_CGROUP, join(cgroup, 'cgroup.procs'), ...argv];
+    cgroup === null ? argv : ['/bin/sh', '-c', ENTER_CGROUP, join(cgroup, 'cgroup.procs'), ...argv];
   if (output.kind === 'pipes') {
     return await launch({ argv: words, ...wanted, input: 'pipe', output: 'pipes' });
   }
-  const log = openSync(output.path, 'a', 0o640);
+  const log = await open(output.path, 'a', 0o640);
   try {
-    return await launch({ argv: words, ...wanted, input: output.input ?? 'nothing', output: log });
+    return await launch({
+      argv: words,
+      ...wanted,
+      input: output.input ?? 'nothing',
+      output: log.fd,
+    });
   } finally {
-    closeSync(log);
+    // The program runs already, so its caller must not wait for a disk now.
+    log.close().catch(() => undefined);
   }
 }

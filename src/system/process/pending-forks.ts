@@ -4,11 +4,19 @@
  *
  * Reference: fork(2), open(2) O_CLOEXEC (closed by execve, not by fork).
  */
+import type { Millis } from '../../lib/ids.ts';
+import { monotonicClock as clock } from '../clock.ts';
+import { withDeadline } from '../deadline.ts';
+
+/** A fork that takes longer hangs in a dead directory. The disks of other groups must not wait for it. */
+const LONGEST_FORK_MS: Millis = 5_000;
+
 const pending = new Set<Promise<unknown>>();
 
-/** The fork is pending until the promise settles. */
+/** The fork is pending until the promise settles, but not for ever. */
 export function trackFork<T>(fork: Promise<T>): Promise<T> {
-  const over: Promise<unknown> = fork.then(
+  const bound = { clock, timeoutMs: LONGEST_FORK_MS, work: () => fork, late: () => null };
+  const over: Promise<unknown> = withDeadline<unknown>(bound).then(
     () => pending.delete(over),
     () => pending.delete(over),
   );

@@ -4,10 +4,23 @@
  *
  * Reference: logrotate(8), copytruncate.
  */
-import { closeSync, createReadStream, mkdirSync, openSync, statfsSync, statSync } from 'node:fs';
-import { appendFile, constants, copyFile, readdir, rm, stat, truncate } from 'node:fs/promises';
+
 import { dirname, join } from 'node:path';
-import { text } from 'node:stream/consumers';
+import type { Clock } from '../../lib/clock.ts';
+import type { Millis } from '../../lib/ids.ts';
+import { withDeadline } from '../deadline.ts';
+import {
+  appendFile,
+  constants,
+  copyFile,
+  mkdir,
+  open,
+  readdir,
+  rm,
+  stat,
+  statfs,
+  truncate,
+} from '../files.ts';
 import { SingleFlight } from '../single-flight.ts';
 
 const MOST_BYTES = 64 * 1024 * 1024;
@@ -16,21 +29,37 @@ const shortening = new SingleFlight<void>();
 /** Some programs end when they cannot print: on a full disk these would never start again. */
 const LEAST_FREE_BYTES = 1024 * 1024;
 
-/** Makes the file; null, or why it cannot be written. */
-export function whyUnwritable(path: string): string | null {
-  try {
-    mkdirSync(dirname(path), { recursive: true, mode: 0o750 });
-    closeSync(openSync(path, 'a', 0o640));
-    const { bavail, bsize } = statfsSync(path);
-    return bavail * bsize < LEAST_FREE_BYTES ? `${dirname(path)} has no room left` : null;
-  } catch (error) {
-    return String(error);
-  }
-}
+/** A service matters more than its output, so a start does not wait longer for a frozen file system. */
+const OPEN_LIMIT_MS: Millis = 2_000;
+const preparing = new SingleFlight<LogState>();
 
-/** The size in bytes; 0 if there is no file. */
-export function lengthOf(path: string): number {
-  return statSync(path, { throwIfNoEntry: false })?.size ?? 0;
+export type LogState = {
+  /** Why the file cannot be written; null if it can. */
+  readonly problem: string | null;
+  readonly bytes: number;
+};
+
+/** Makes the file. Answers within `OPEN_LIMIT_MS`, and never rejects. */
+export function prepareLog(path: string, clock: Clock): Promise<LogState> {
+  const unwritable = (why: unknown): LogState => ({ problem: String(why), bytes: 0 });
+  const prepare = async (): Promise<LogState> => {
+    await mkdir(dirname(path), { recursive: true, mode: 0o750 });
+    const file = await open(path, 'a', 0o640);
+    const [{ size }, { bavail, bsize }] = await Promise.all([
+      file.stat().finally(() => file.close()),
+      statfs(path),
+    ]);
+    const isFull = bavail * bsize < LEAST_FREE_BYTES;
+    return isFull
+      ? unwritable(`${dirname(path)} has no room left`)
+      : { problem: null, bytes: size };
+  };
+  return withDeadline({
+    clock,
+    timeoutMs: OPEN_LIMIT_MS,
+    work: () => preparing.ask(path, () => prepare().catch(unwritable)),
+    late: () => unwritable(`${dirname(path)} does not answer`),
+  });
 }
 
 /** The end of what was printed since the file had `fromBytes`. Empty if the file cannot be read. */
@@ -38,7 +67,10 @@ export async function tailOf(path: string, fromBytes: number, mostBytes: number)
   try {
     const { size } = await stat(path);
     const start = Math.max(fromBytes <= size ? fromBytes : 0, size - mostBytes);
-    return await text(createReadStream(path, { start, end: start + mostBytes - 1 }));
+    const file = await open(path, 'r');
+    const reading = file.read(Buffer.alloc(mostBytes), 0, mostBytes, start);
+    const { buffer, bytesRead } = await reading.finally(() => file.close());
+    return buffer.toString('utf8', 0, bytesRead);
   } catch {
     return ''; // the caller still learns how the program ended
   }

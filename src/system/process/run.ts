@@ -5,13 +5,13 @@
  * the process group and answers without waiting for it.
  */
 
-import { access, constants as modes } from 'node:fs/promises';
 import { constants } from 'node:os';
 import { resolve as resolvePath } from 'node:path';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { monotonicClock as clock } from '../clock.ts';
 import { abortable, withDeadline } from '../deadline.ts';
+import { access, constants as modes } from '../files.ts';
 import { type Launched, launch, type Pipe } from './launch.ts';
 import { processStat, sendSignal } from './process.ts';
 
@@ -48,11 +48,12 @@ const LISTEN_EVERY_MS: Millis = 5;
 /** A background child may keep the pipes open; what the command itself wrote is there at once. */
 const DRAIN_MS: Millis = 200;
 
-/** Sets English messages, and adds the sbin directories to PATH. */
+/** Sets English messages, and adds the sbin directories to PATH. The size of the thread pool is not passed on. */
 export function commandEnvironment(): Record<string, string | undefined> {
   const path = process.env['PATH'] ?? '';
   return {
     ...process.env,
+    UV_THREADPOOL_SIZE: undefined,
     LC_ALL: 'C',
     PATH: `${path}:/usr/local/sbin:/usr/sbin:/sbin:/usr/bin:/bin`,
   };
@@ -79,8 +80,10 @@ export async function run(argv: readonly string[], options: RunOptions): Promise
   const mostBytes = options.keep === 'end' ? END_BYTES : ALL_BYTES;
   const [stdout, stderr] = [new Tail(mostBytes), new Tail(mostBytes)];
   const context = { command: argv.join(' ') };
+  const over = new AbortController();
   const starting = launch({
     argv,
+    signal: over.signal,
     environment: { ...commandEnvironment(), ...options.environment },
     directory: options.directory ?? null,
     input: options.input === undefined ? 'nothing' : 'pipe',
@@ -110,6 +113,7 @@ export async function run(argv: readonly string[], options: RunOptions): Promise
     await withDeadline({ clock, timeoutMs, outer, work, late });
     return { status: await status, stdout: stdout.text, stderr: stderr.text };
   } catch (error) {
+    over.abort(error);
     starting.then(abandon, () => {}); // it never started
     throw error;
   }

@@ -5,6 +5,7 @@
  * Reference: posix_spawn(3), posix_spawnattr_setflags(3), <spawn.h> of glibc, wait(2).
  */
 import { binder, callInThreadPool, lastError, nativeModule } from '../native.ts';
+import { shareOf } from '../thread-pool.ts';
 
 export type SpawnRequest = {
   /** The file; nothing is searched. */
@@ -43,6 +44,14 @@ export function spawnCalls(): SpawnCalls | null {
   return calls;
 }
 
+function ifKnown<T>(find: () => T): T | null {
+  try {
+    return find();
+  } catch {
+    return null; // glibc before 2.34
+  }
+}
+
 function bind() {
   const call = binder(nativeModule().load('libc.so.6'));
   const spawn = call(
@@ -55,6 +64,9 @@ function bind() {
     'int posix_spawn_file_actions_addopen(void *actions, int fd, str path, int flags, int mode)',
   );
   const addDirectory = call('int posix_spawn_file_actions_addchdir_np(void *actions, str path)');
+  const addCloseFrom = ifKnown(() =>
+    call('int posix_spawn_file_actions_addclosefrom_np(void *actions, int from)'),
+  );
   const attributesInit = call('int posix_spawnattr_init(void *attributes)');
   const setFlags = call('int posix_spawnattr_setflags(void *attributes, short flags)');
   const setDefaults = call('int posix_spawnattr_setsigdefault(void *attributes, const void *set)');
@@ -82,11 +94,25 @@ function bind() {
       else addDup(actions, input, 0);
       addDup(actions, output, 1);
       addDup(actions, errors, 2);
-      if (directory !== null) addDirectory(actions, directory);
+      if (directory !== null) {
+        // The child may hang in this directory. It must not keep the disks and pipes of the daemon open meanwhile.
+        addCloseFrom?.(actions, 3);
+        addDirectory(actions, directory);
+      }
       const args = [...argv, null];
       const words = [...environment, null];
+      const share = directory === null ? 'machine' : shareOf(directory);
       try {
-        const error = await callInThreadPool(spawn, pid, program, actions, attributes, args, words);
+        const error = await callInThreadPool(
+          share,
+          spawn,
+          pid,
+          program,
+          actions,
+          attributes,
+          args,
+          words,
+        );
         return { error, pid: pid.readInt32LE() };
       } finally {
         actionsDestroy(actions);

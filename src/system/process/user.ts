@@ -6,7 +6,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { HoldfastError } from '../../lib/error.ts';
-import { textOf } from '../disk/kernel-files.ts';
+import { readFile } from '../files.ts';
 import { type RunOptions, run } from './run.ts';
 
 /** Sources of users on the machine itself; any other asks a server, and may know more users later. */
@@ -25,9 +25,9 @@ export function withoutRights(): readonly string[] {
 export async function asUser(user: string, bound: RunOptions): Promise<readonly string[]> {
   const number = async (of: '-u' | '-g'): Promise<string> => {
     const { status, stdout } = await run(['id', of, '--', user], bound);
-    if (status !== 0)
-      throw new HoldfastError(asksServers() ? 'USER_OUT_OF_REACH' : 'USER_UNKNOWN', { user });
-    return stdout.trim();
+    if (status === 0) return stdout.trim();
+    const nsswitch = await readFile('/etc/nsswitch.conf', 'utf8').catch(() => '');
+    throw new HoldfastError(asksServers(nsswitch) ? 'USER_OUT_OF_REACH' : 'USER_UNKNOWN', { user });
   };
   const [uid, gid] = await Promise.all([number('-u'), number('-g')]);
   const identity = [`--reuid=${uid}`, `--regid=${gid}`];
@@ -40,7 +40,7 @@ function handsRightsOn(): boolean {
 }
 
 /** Whether users come from a server (LDAP, SSSD, NIS). Then an unknown user may become known later. */
-export function asksServers(nsswitch: string = textOf('/etc/nsswitch.conf')): boolean {
+export function asksServers(nsswitch: string): boolean {
   const [, sources = ''] = /^\s*passwd:([^#\n]*)/m.exec(nsswitch) ?? [];
   const names = sources.replace(/\[.*?\]/g, ' ').split(/\s+/);
   return names.some((name) => name !== '' && !LOCAL.includes(name));

@@ -3,7 +3,9 @@ import { writeFileSync } from 'node:fs';
 import { afterEach, expect, it, vi } from 'vitest';
 import { selfFence } from '../../../src/node/adapters/self-fence.ts';
 import type { Logger } from '../../../src/observability/logger.ts';
+import { exitAtOnce } from '../../../src/system/host/exit.ts';
 
+vi.mock('../../../src/system/host/exit.ts', () => ({ exitAtOnce: vi.fn() }));
 vi.mock('node:fs', () => ({ writeFileSync: vi.fn() }));
 vi.mock('../../../src/system/host/kernel-log.ts', () => ({ tellKernel: vi.fn() }));
 
@@ -15,12 +17,11 @@ afterEach(() => {
 it.each([
   [undefined, ['/proc/sysrq-trigger', 'b']],
   ['exit', undefined],
-])('with HOLDFAST_SELF_FENCE=%s the last write is %j, and the daemon ends', (mode, write) => {
+])('with HOLDFAST_SELF_FENCE=%s the last write is %j, and the daemon ends', async (mode, write) => {
   // Without the mock, this test would reset the machine.
   expect(vi.isMockFunction(writeFileSync)).toBe(true);
   vi.stubEnv('HOLDFAST_SELF_FENCE', mode);
-  const exit = vi.spyOn(process, 'exit').mockReturnValue(undefined as never);
-  selfFence('a test', { error: vi.fn(), flush: vi.fn() } as unknown as Logger);
+  await selfFence('a test', { error: vi.fn(), flush: vi.fn() } as unknown as Logger);
   expect(vi.mocked(writeFileSync).mock.lastCall).toEqual(write);
-  expect(exit).toHaveBeenCalledWith(1);
+  expect(exitAtOnce).toHaveBeenCalledWith(1);
 });

@@ -7,9 +7,9 @@
  */
 import { hash } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { HoldfastError } from '../../../lib/error.ts';
+import { mkdir, writeFile } from '../../../system/files.ts';
 import { mountedHierarchy } from '../../../system/process/cgroup.ts';
 import { assignments, type Variables } from '../../../system/process/variables.ts';
 import { homeOf } from '../process-home.ts';

@@ -5,10 +5,11 @@
  *
  * Reference: OCF Resource Agent API 1.1, "Locating resource agents".
  */
-import { access, constants, mkdir, stat } from 'node:fs/promises';
+
 import { dirname, join } from 'node:path';
 import { HoldfastError } from '../../../lib/error.ts';
 import { hideValues } from '../../../lib/secrets.ts';
+import { access, constants, mkdir, stat } from '../../../system/files.ts';
 import { type Completion, run } from '../../../system/process/run.ts';
 import { OCF_SCRATCH, type OcfCall, ocfEnvironment } from './environment.ts';
 import { type OcfMetaData, parseMetaData } from './meta-data.ts';

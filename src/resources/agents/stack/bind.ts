@@ -4,11 +4,12 @@
  * A bind mount has no data of its own. The stop of its file system comes next, ends all users, and proves that the
  * device is free. Reference: mount(2), MS_BIND.
  */
-import { mkdir } from 'node:fs/promises';
+
 import { join, relative } from 'node:path';
 import { bindSchema } from '../../../config/stack-types.ts';
 import type { Clock } from '../../../lib/clock.ts';
 import { unmountDirectly } from '../../../system/disk/mount-call.ts';
+import { mkdir } from '../../../system/files.ts';
 import { trustedPath, withPinned } from '../../../system/host/trusted-path.ts';
 import { isWithin, mountAt, mountOver, mounts } from '../../../system/mounts.ts';
 import type { Teardown } from '../../../system/teardown.ts';

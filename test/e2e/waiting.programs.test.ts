@@ -1,0 +1,35 @@
+/** The chapters of `support/frozen-runner.ts` and `support/dead-directory-runner.ts`, in namespaces of their own. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { afterAll, describe, expect, test } from 'vitest';
+import { detachLoops, reportsOf } from '../resources/support/namespaced.ts';
+import { requireKernel } from '../system/support/kernel.ts';
+
+const LIMIT_MS = 400_000;
+
+await requireKernel('namespaces', 'FUSE');
+const place = mkdtempSync(join(tmpdir(), 'holdfast-e2e-waiting-'));
+afterAll(() => {
+  detachLoops(place);
+  rmSync(place, { recursive: true, force: true });
+});
+
+function chaptersOf(runner: string) {
+  const path = fileURLToPath(new URL(`./support/${runner}`, import.meta.url));
+  return reportsOf(path, [place], LIMIT_MS, ['env', 'UV_THREADPOOL_SIZE=128']);
+}
+
+describe.each([
+  ['an owner', 3, await chaptersOf('frozen-runner.ts')],
+  ['a directory that never answers', 4, await chaptersOf('dead-directory-runner.ts')],
+])('%s', (_, chapters, reports) => {
+  test('was watched to the end', () => {
+    expect(reports.map(({ error }) => error)).toEqual(Array(chapters).fill(null));
+  });
+
+  test.each(reports)('$name', ({ error }) => {
+    expect(error).toBeNull();
+  });
+});
