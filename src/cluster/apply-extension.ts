@@ -108,7 +108,12 @@ export function arm(state: ClusterState, command: CommandOf<'arm'>): Ruling {
   return changeGroups(before, groups, line, (group) => {
     const { disarmed, ...armed } = group;
     if (disarmed !== undefined && disarmed.expiresAtMs > expiredByMs) return group;
-    return force ? withoutFormerOwners(withExtension(armed, null)) : armed;
+    if (!force) return armed;
+    // The next start needs no power fence, so the group must not rest for it. Level 1 keeps the failures.
+    const failures = armed.failures.filter(
+      ({ code }) => state.level < 2 || code !== 'POWER_FENCE_FAILED',
+    );
+    return withoutFormerOwners(withExtension({ ...armed, failures }, null));
   });
 }
 

@@ -14,6 +14,8 @@ let repairBoard: () => void;
 const pass = (ms: number) => cluster.clock.advance(ms);
 const group = () =>
   assertDefined(cluster.machine('node2').daemon?.driver.replica.state.groups['g'], 'the group');
+/** No node sees that a board works again. */
+const endOfRest = () => cluster.clock.until(() => group().phase === 'serving', 32_000);
 const running = () =>
   cluster.machines.flatMap(({ name, kernel }) => (kernel?.holds('g') ? name : []));
 
@@ -41,7 +43,7 @@ afterEach(() => {
 it('the group stays down until the board works, and then its first owner is switched off', async () => {
   const hung = owner.kernel;
   repairBoard();
-  await pass(5_000);
+  await endOfRest();
   expect(group().phase).toBe('serving');
   expect(owner.kernel).not.toBe(hung);
 });
@@ -59,7 +61,7 @@ it.each([true, false])('a target that has rebooted is spared; it is fit: %s', as
   if (!isFit) kernel.holds = () => true;
   await pass(2_000);
   repairBoard();
-  await pass(5_000);
+  await endOfRest();
   expect(group().phase).toBe('serving');
   expect(owner.kernel).toBe(kernel);
 });
