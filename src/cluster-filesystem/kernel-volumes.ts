@@ -145,7 +145,7 @@ export class KernelVolumes implements VolumePort {
     demand(outcome);
     const { code, detail, status } = outcome;
     const degraded = status === DEGRADED && code ? { code, detail } : null;
-    if (code === 'FENCED_NODE_CAN_WRITE') return degraded;
+    if (code === 'FENCED_NODE_CAN_WRITE' || code === 'DISK_SLOW') return degraded;
     return this.#blockedLocks(mount, generation) ?? degraded;
   }
 

@@ -1,4 +1,5 @@
 /** The port for a disk with SCSI-3 persistent reservations. Each command goes to one path. The names are SPC-4's. */
+import { HoldfastError } from '../lib/error.ts';
 import type { Millis } from '../lib/ids.ts';
 
 /** Cluster tag (16) | node number (16) | epoch (32). 0 means "not registered". */
@@ -62,11 +63,14 @@ export type PrAnswer =
       readonly kind:
         | 'good'
         | 'reservation-conflict'
+        /** The command was NOT executed, and may succeed later. */
         | 'busy'
         | 'not-supported'
         /** INSUFFICIENT REGISTRATION RESOURCES: nothing was registered. */
         | 'no-room'
+        /** The path has failed for certain: its device is offline or gone, or gave a definite error. */
         | 'path-lost'
+        /** No answer has come. The disk may have executed the command, or may execute it later. */
         | 'timeout';
     }
   | {
@@ -78,6 +82,22 @@ export type PrAnswer =
 
 /** How a command ended, without its data. */
 export type PrStatus = Exclude<PrAnswer['kind'], 'keys' | 'reservation'>;
+
+/** The path has neither executed the command nor failed, so it may answer the next one. */
+export function isSlow(kind: PrAnswer['kind']): boolean {
+  return kind === 'timeout' || kind === 'busy' || kind === 'unit-attention';
+}
+
+/** The error for a question that a path has not answered: DISK_SLOW, or DISK_PATHS_LOST. */
+export function unanswered(kind: PrAnswer['kind'], path: PathId): HoldfastError {
+  return new HoldfastError(isSlow(kind) ? 'DISK_SLOW' : 'DISK_PATHS_LOST', { path });
+}
+
+/** False if the disk has refused a question. @throws HoldfastError DISK_SLOW, DISK_PATHS_LOST */
+export function isAnswered(kind: PrStatus, path: PathId): boolean {
+  if (isSlow(kind) || kind === 'path-lost') throw unanswered(kind, path);
+  return kind === 'good';
+}
 
 const MAX_ATTENTIONS = 8;
 
@@ -120,6 +140,10 @@ export type PathGate = {
   waiting(): readonly PathId[];
 };
 
+/**
+ * A call has no timeout of its own: it waits for a slow disk until its signal aborts. Then `execute` answers `timeout`,
+ * and the other calls throw DISK_SLOW. Only a failure that is certain gives `path-lost`, or DISK_PATHS_LOST.
+ */
 export type FenceDevice = {
   /** Multipath only. */
   readonly gate?: PathGate | undefined;

@@ -3,6 +3,7 @@
  *
  * A caller gets its answer at the deadline, but its last command may still be in the kernel. So only one protocol
  * runs on a disk at a time, and a device sends one command at a time. Two attempts of one node never interleave.
+ * `conversation.ts` decides how long a command waits.
  *
  * It does not prove that the node is idle (`idle-proof.ts`). Reference: src/README.md, "Fencing".
  */
@@ -13,6 +14,7 @@ import type { Epoch, Millis } from '../lib/ids.ts';
 import type { ProblemCode } from '../lib/problems.ts';
 import { failure, type Result, success } from '../lib/result.ts';
 import { KeyedMutex } from '../system/keyed-mutex.ts';
+import { Conversation } from './conversation.ts';
 import {
   changesDisk,
   type FenceCapabilities,
@@ -28,6 +30,7 @@ import { beginDefence, type DefenceVerdict, defend } from './protocol/defence.ts
 import { formatKey } from './protocol/key.ts';
 import type { ProtocolStep } from './protocol/protocol-step.ts';
 import type { Registrants } from './protocol/registrants.ts';
+import { beginSharing, type SharingGoal, share } from './protocol/sharing.ts';
 import { begin, step } from './protocol/takeover.ts';
 import type { TakeoverState } from './protocol/takeover-state.ts';
 
@@ -84,11 +87,13 @@ export type Defend = {
   readonly held: Pick<Held, 'key' | 'type' | 'paths' | 'identity' | 'durable'>;
   /** Only for the disk of a volume. */
   readonly registrants?: Registrants;
+  /** See `ConversationOptions`. */
+  readonly patienceMs?: Millis;
   readonly signal: AbortSignal;
 };
 
-/** A target that says BUSY is given this long before it is asked again. */
-const BUSY_PAUSE_MS: Millis = 25;
+/** `unreachable`: every path has failed for certain. `slow`: no path has answered yet. */
+export type DiskVerdict = DefenceVerdict | { readonly kind: 'slow' };
 
 export type FenceOptions = {
   readonly clock: Clock;
@@ -111,7 +116,7 @@ export class Fence {
 
   /**
    * After success, no write of an older owner can reach the disk (P2), unless `guaranteed` is false. A failed attempt
-   * keeps the reservation if it got that far.
+   * keeps the reservation if it got that far. After DISK_SLOW, another attempt may succeed.
    */
   async takeOver(options: TakeOver): Promise<Result<Held, TakeoverError>> {
     const { device, signal } = options;
@@ -136,10 +141,11 @@ export class Fence {
     if (!capabilities.aptpl && !options.volatileReservations)
       return failed('VOLATILE_RESERVATIONS');
     if (!capabilities.types.includes(options.type)) return failed('RESERVATION_TYPE_UNSUPPORTED');
+    const paths = await device.paths();
     const first = begin({
       key: options.key,
       type: options.type,
-      paths: await device.paths(),
+      paths,
       abort: capabilities.abort,
       predecessorFenced: options.predecessorFenced,
       predecessor: options.predecessor,
@@ -149,8 +155,7 @@ export class Fence {
       acceptLateWrites: options.acceptLateWrites,
     });
     let commands = 0;
-    // A command that hangs in the target can block its whole session, so the first one on each path counts.
-    const unanswered = new Map<PathId, string>();
+    const talk = new Conversation({ clock: this.#clock, device, paths, signal });
     const state = await runProtocol(
       first,
       (now, reply) => step(now, signal.aborted ? { kind: 'deadline' } : { kind: 'reply', reply }),
@@ -159,16 +164,16 @@ export class Fence {
         if (changesDisk(command) && (await isIdle?.()) === false) {
           throw new HoldfastError('DISK_IN_USE', { identity });
         }
-        const reply = await this.#ask(device, command, signal);
-        const isSilent = reply.kind === 'timeout' || reply.kind === 'path-lost';
-        if (isSilent && !unanswered.has(command.path)) {
-          unanswered.set(command.path, `${command.path} did not answer ${command.kind}`);
+        const reply = await talk.send(command);
+        // The protocol would go on without this path, although it may only have paused with all others.
+        if (reply.kind === 'timeout' && paths.length > 1 && (await talk.answers(command.path))) {
+          throw new HoldfastError('DISK_SLOW', { detail: talk.silences });
         }
         return reply;
       },
     );
     if (state.kind === 'failed' && state.by === null) {
-      return failed(state.code, [...unanswered.values()].join('; '));
+      return failed(talk.explain(state.code), talk.silences);
     }
     if (state.kind === 'held' && device.gate !== undefined) {
       const unverified = (await device.paths()).filter((path) => !state.paths.includes(path));
@@ -177,16 +182,17 @@ export class Fence {
     return await this.#conclude(state, options, { identity, commands }, capabilities.aptpl);
   }
 
-  /** Checks key and reservation on every path, and preempts older keys. Gives `unreachable` at the deadline. */
-  async defend({ device, held, registrants, signal }: Defend): Promise<DefenceVerdict> {
-    const late: DefenceVerdict = { kind: 'unreachable' };
-    return await this.#mutex.take(held.identity, signal, late, async () => {
+  /** Checks key and reservation on every path, and preempts older keys. Gives `slow` at the deadline. */
+  async defend({ device, held, registrants, patienceMs, signal }: Defend): Promise<DiskVerdict> {
+    const late: DiskVerdict = { kind: 'slow' };
+    return await this.#mutex.take<DiskVerdict>(held.identity, signal, late, async () => {
       const { key, type } = held;
       // Check the map's new paths too: one without a registration ends the ownership.
       const live = (await device.livePaths?.()) ?? [];
       const paths = [...new Set([...held.paths, ...live])];
+      const talk = new Conversation({ clock: this.#clock, device, paths, patienceMs, signal });
       const ask = async (command: PrCommand) => {
-        const reply = await this.#ask(device, command, signal);
+        const reply = await talk.send(command);
         this.#logPreempt(held.identity, command, reply);
         return reply;
       };
@@ -194,6 +200,7 @@ export class Fence {
       const state = await runProtocol(first, defend, ask);
       if (signal.aborted || state.kind !== 'over') return late;
       const { verdict } = state;
+      if (verdict.kind === 'unreachable' && talk.isSlow) return late;
       if (verdict.kind !== 'mine') return verdict;
       this.#survivors.set(held.identity, verdict.survivors);
       await rejoinPaths({ device, held: { ...held, paths }, signal }, verdict.silent, ask);
@@ -211,16 +218,25 @@ export class Fence {
     this.#log?.(`disk ${identity}: the defence sent ${command.kind} for key ${key}: ${reply.kind}`);
   }
 
-  /** Runs any protocol to its end. At the deadline, it returns the first state. */
-  async run<State>(
+  /**
+   * Joins the disk of a volume, or fences its dead members. Returns the paths that answered.
+   *
+   * @throws HoldfastError DISK_SLOW, or the code of `protocol/sharing.ts`
+   */
+  async share(
     disk: { readonly device: FenceDevice; readonly identity: string; readonly signal: AbortSignal },
-    first: ProtocolStep<State>,
-    next: (state: State, reply: PrReply) => ProtocolStep<State>,
-  ): Promise<State> {
+    goal: SharingGoal,
+  ): Promise<readonly PathId[]> {
     const { device, identity, signal } = disk;
-    return await this.#mutex.take(identity, signal, first.state, () =>
-      runProtocol(first, next, (command) => this.#ask(device, command, signal)),
+    const talk = new Conversation({ clock: this.#clock, device, paths: goal.paths, signal });
+    const first = beginSharing(goal);
+    const state = await this.#mutex.take(identity, signal, first.state, () =>
+      runProtocol(first, share, (command) => talk.send(command)),
     );
+    if (state.kind === 'done') return state.paths;
+    if (state.kind !== 'failed') throw new HoldfastError('DISK_SLOW', { identity });
+    const context = state.by ? { key: formatKey(state.by) } : { identity };
+    throw new HoldfastError(talk.explain(state.code), context);
   }
 
   /** Reads PTPL_A back, since a successful REGISTER with APTPL does not prove that the target set it. */
@@ -251,16 +267,6 @@ export class Fence {
       rounds,
       durable: aptplActive,
     });
-  }
-
-  async #ask(device: FenceDevice, command: PrCommand, signal: AbortSignal): Promise<PrReply> {
-    if (signal.aborted) return { kind: 'timeout', path: command.path };
-    const answer = await device.execute(command, signal);
-    if (answer.kind === 'busy') {
-      // Aborted meanwhile: the caller looks at the signal next.
-      await this.#clock.after(BUSY_PAUSE_MS, signal).catch(() => {});
-    }
-    return answer;
   }
 }
 

@@ -515,7 +515,7 @@ export const PROBLEMS = {
     remedy: 'look for a new login on the storage network; the group restarts in a new epoch',
   },
   DISK_PATHS_LOST: {
-    cause: 'no path to the disk answers',
+    cause: 'every path to the disk has failed',
     remedy: 'check the storage network and the storage; `lsscsi` and the kernel log name the path',
   },
   DISK_PATH_LOST: {
@@ -525,10 +525,6 @@ export const PROBLEMS = {
   DISK_SLOW: {
     cause: 'the disk does not answer in time, and no path has failed for certain',
     remedy: 'check the storage and its network; a group moves only to a node that reaches the disk',
-  },
-  DISK_PATH_SLOW: {
-    cause: 'a read from the disk timed out',
-    remedy: 'check the storage network and the load of the storage',
   },
   DISK_NOT_FOUND: {
     cause: 'no disk of this machine has the identity that the group or volume names',

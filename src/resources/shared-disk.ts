@@ -7,28 +7,30 @@
  * - It joins an epoch in one daemon only. A later daemon adopts the epoch or gives it up.
  */
 import type { ResourceDefinition } from '../cluster/definition.ts';
+import { hasCode } from '../fencing/ask-paths.ts';
 import { type OpenDevice, openFenceDevice } from '../fencing/devices/choose.ts';
 import { type Defend, Fence, ignoreOperatingError } from '../fencing/fence.ts';
-import { type PathId, pastAttentions } from '../fencing/fence-device.ts';
+import type { PathId } from '../fencing/fence-device.ts';
 import { proveIdle } from '../fencing/idle-proof.ts';
-import type { DefenceVerdict } from '../fencing/protocol/defence.ts';
-import { clusterTag, formatKey, packKey } from '../fencing/protocol/key.ts';
+import { clusterTag, packKey } from '../fencing/protocol/key.ts';
 import { SHARED_TYPE } from '../fencing/protocol/registrants.ts';
-import { beginSharing, type SharingGoal, share } from '../fencing/protocol/sharing.ts';
+import type { SharingGoal } from '../fencing/protocol/sharing.ts';
 import { assertDefined } from '../lib/assert.ts';
+import type { Clock } from '../lib/clock.ts';
 import { HoldfastError } from '../lib/error.ts';
 import { type Epoch, MAX_EPOCH } from '../lib/ids.ts';
 import { monotonicClock } from '../system/clock.ts';
-import { withDeadline } from '../system/deadline.ts';
 import { KeyedMutex } from '../system/keyed-mutex.ts';
 import { OK, type Outcome } from './agent.ts';
 import type { DiskAgentOptions } from './agents/disk.ts';
 import {
+  checked,
   checkKeys,
   failed,
   guarded,
   LATE,
   notIdle,
+  pastPause,
   verdictOutcome,
 } from './agents/disk-outcomes.ts';
 import { type DiskParameters, diskParameters } from './agents/disk-parameters.ts';
@@ -54,13 +56,13 @@ type Opened = {
 };
 type Joined = Opened & { readonly held: Defend['held'] };
 
-/** The share of the monitor timeout that a defence may take. Its verdict must come before the caller gives up. */
-const DEFENCE_SHARE = 0.8;
+const DEGRADED = 190;
 const NOT_JOINED = failed('DISK_FENCED', 'this epoch has not joined the disk');
 
 export class SharedDisk {
   readonly #definition: ResourceDefinition;
   readonly #options: DiskAgentOptions;
+  readonly #clock: Clock;
   readonly #fence: Fence;
   readonly #mutex = new KeyedMutex();
   /** Stays open across epochs, so that a new command waits for an abandoned one on its path. */
@@ -72,7 +74,8 @@ export class SharedDisk {
   constructor(definition: ResourceDefinition, options: DiskAgentOptions) {
     this.#definition = definition;
     this.#options = options;
-    this.#fence = new Fence({ clock: options.clock ?? monotonicClock, log: options.log });
+    this.#clock = options.clock ?? monotonicClock;
+    this.#fence = new Fence({ clock: this.#clock, log: options.log });
   }
 
   /** The device to mount, after `join` or `adopt`. */
@@ -86,19 +89,21 @@ export class SharedDisk {
   }
 
   /** Checks that the disk answers and can carry a volume. It changes nothing. */
-  async fitness(clusterId: string, signal: AbortSignal): Promise<Outcome> {
-    return await this.#withDisk(signal, async ({ device }) => {
-      // A join that fails on a foreign key would stop all members for nothing.
-      const foreign = await checkKeys(device, { clusterId, signal, lastEpoch: MAX_EPOCH });
-      if (foreign !== null) return foreign;
-      await device.probe(signal);
-      return OK;
-    });
+  fitness(clusterId: string, deadline: AbortSignal): Promise<Outcome> {
+    return checked({ ...this.#definition, clock: this.#clock, signal: deadline }, ({ signal }) =>
+      this.#withDisk(signal, async ({ device }) => {
+        // A join that fails on a foreign key would stop all members for nothing.
+        const foreign = await checkKeys(device, { clusterId, signal, lastEpoch: MAX_EPOCH });
+        if (foreign !== null) return foreign;
+        await device.probe(signal);
+        return OK;
+      }),
+    );
   }
 
   /** Registers this member. A second call for an epoch only checks, since the disk may be mounted by then. */
   async join(view: SharedView, signal: AbortSignal): Promise<Outcome> {
-    if (this.#joinedAs(view) !== null) return await this.defend(view, signal);
+    if (this.#joinedAs(view) !== null) return await this.#prove(view, signal);
     return await this.#withDisk(signal, async (opened) => {
       const { device } = opened;
       const proof = await (this.#options.proveIdle?.(device) ?? proveIdle(device.blockDevices));
@@ -129,10 +134,9 @@ export class SharedDisk {
 
   /** Continues the epoch of an earlier daemon. It registers nothing, because the disk may be mounted. */
   async adopt(view: SharedView, signal: AbortSignal): Promise<Outcome> {
-    const kept = await this.#withDisk(signal, async (opened) =>
-      this.#keep(opened, view, await opened.device.paths()),
-    );
-    return kept.status === 0 ? await this.defend(view, signal) : kept;
+    const keep = async (opened: Opened) => this.#keep(opened, view, await opened.device.paths());
+    const kept = await pastPause({ clock: this.#clock, signal }, () => this.#withDisk(signal, keep));
+    return kept.status === 0 ? await this.#prove(view, signal) : kept;
   }
 
   /** After success, no write of a dead member reaches the disk. DISK_FENCED means that the own key is gone. */
@@ -147,31 +151,11 @@ export class SharedDisk {
     });
   }
 
-  /** Checks the own key and preempts dead ones. DISK_PATHS_LOST means that no path answered in time. */
+  /** Checks the own key and preempts dead ones. A slow disk is only degraded: the leader decides about this member. */
   async defend(view: SharedView, signal: AbortSignal): Promise<Outcome> {
-    const joined = this.#joinedAs(view);
-    if (joined === null) return NOT_JOINED;
-    return await guarded(signal, async () => {
-      const { device, held } = joined;
-      const { registrants } = keysOf(view);
-      const surveyed = survey(joined, await pathsInUse(joined), signal);
-      const check = (bound: AbortSignal) =>
-        this.#fence.defend({ device, held, registrants, signal: bound });
-      const found = await withDeadline<DefenceVerdict>({
-        clock: this.#options.clock ?? monotonicClock,
-        timeoutMs: this.#definition.monitorTimeoutMs * DEFENCE_SHARE,
-        outer: signal,
-        work: async (bound) => {
-          // The reset of another member's fence may end a command without an answer.
-          const first = await check(bound);
-          return first.kind === 'unreachable' ? await check(bound) : first;
-        },
-        late: () => ({ kind: 'unreachable' }),
-      });
-      const verdict = found.kind === 'unreachable' ? surveyed() : found;
-      if (verdict.kind === 'mine') this.#silent = verdict.silent;
-      return verdictOutcome(verdict, held.type);
-    });
+    const limit = { ...this.#definition, clock: this.#clock, signal };
+    const outcome = await checked(limit, (bound) => this.#defend(view, bound));
+    return outcome.code === 'DISK_SLOW' ? { ...outcome, status: DEGRADED } : outcome;
   }
 
   /** The key stays on the disk until another member preempts it. So the disk stays reserved. */
@@ -186,6 +170,21 @@ export class SharedDisk {
   close(): void {
     this.#joined = null;
     this.#drop();
+  }
+
+  /** A defence that waits for the disk. */
+  #prove(view: SharedView, signal: AbortSignal): Promise<Outcome> {
+    return guarded(signal, () => this.#defend(view, { signal }));
+  }
+
+  async #defend(view: SharedView, bound: Pick<Defend, 'signal' | 'patienceMs'>): Promise<Outcome> {
+    const joined = this.#joinedAs(view);
+    if (joined === null) return NOT_JOINED;
+    const { device, held } = joined;
+    const { registrants } = keysOf(view);
+    const verdict = await this.#fence.defend({ device, held, registrants, ...bound });
+    if (verdict.kind === 'mine') this.#silent = verdict.silent;
+    return verdictOutcome(verdict, held.type);
   }
 
   #joinedAs(view: SharedView): Joined | null {
@@ -203,11 +202,7 @@ export class SharedDisk {
   /** Returns the paths that answered. @throws HoldfastError with the protocol's code */
   async #run(disk: Opened, goal: Omit<SharingGoal, 'aptpl'>, signal: AbortSignal) {
     const { device, identity, durable } = disk;
-    const first = beginSharing({ ...goal, aptpl: durable });
-    const state = await this.#fence.run({ device, identity, signal }, first, share);
-    if (state.kind === 'done') return state.paths;
-    if (state.kind !== 'failed') throw new HoldfastError('TAKEOVER_TIMED_OUT', { identity });
-    throw new HoldfastError(state.code, state.by ? { key: formatKey(state.by) } : { identity });
+    return await this.#fence.share({ device, identity, signal }, { ...goal, aptpl: durable });
   }
 
   async #withDisk(signal: AbortSignal, work: (disk: Opened) => Promise<Outcome>): Promise<Outcome> {
@@ -217,7 +212,7 @@ export class SharedDisk {
       guarded(signal, async () => {
         const opened = await this.#examine(parameters.value, signal).catch((error: unknown) => {
           // The name may lead to another device after a new login.
-          this.#drop();
+          if (!hasCode(error, 'DISK_SLOW')) this.#drop();
           throw error;
         });
         return await work(opened);
@@ -270,24 +265,4 @@ function keysOf({ clusterId, self, members, lastEpoch }: SharedView) {
 
 async function pathsInUse({ device, held }: Joined): Promise<readonly PathId[]> {
   return (await device.livePaths?.()) ?? held.paths;
-}
-
-/**
- * Reads the keys on all paths at once, and gives the verdict so far. The defence asks one path after the other, so one
- * hanging path can use up a short deadline. That must not count as the loss of the disk.
- */
-function survey(joined: Joined, paths: readonly PathId[], signal: AbortSignal) {
-  const hasKey = new Map<PathId, boolean>();
-  for (const path of paths.length > 1 ? paths : []) {
-    void pastAttentions(() => joined.device.execute({ kind: 'read-keys', path }, signal)).then(
-      (reply) => reply.kind === 'keys' && hasKey.set(path, reply.keys.includes(joined.held.key)),
-      ignoreOperatingError,
-    );
-  }
-  return (): DefenceVerdict => {
-    if (hasKey.size === 0) return { kind: 'unreachable' };
-    if ([...hasKey.values()].includes(false)) return { kind: 'fenced', by: null };
-    const silent = paths.filter((path) => !hasKey.has(path));
-    return { kind: 'mine', silent, strangers: [], survivors: [] };
-  };
 }

@@ -29,6 +29,7 @@ import { type NodeView, nodeView } from '../failure-detection/view.ts';
 import type { LeaseLedger } from '../lease/lease-ledger.ts';
 import { durationText } from '../lib/duration.ts';
 import type { Millis, NodeId } from '../lib/ids.ts';
+import { STORAGE_PAUSE_MS } from '../lib/storage-pause.ts';
 import { objectionToJoin } from './eligibility.ts';
 import { unreadyJoiner } from './member-run.ts';
 
@@ -38,6 +39,8 @@ const DAEMON_PATIENCE_MS: Millis = 30_000;
 const OWNER_PATIENCE_MS: Millis = 5_000;
 export const REPORT_LIMIT_MS: Millis = 15_000;
 export const UNMOUNT_LIMIT_MS: Millis = 60_000;
+/** A member may wait so long for its disk while another member reaches it. */
+const SLOW_DISK_LIMIT_MS: Millis = 30_000;
 /** Doubles with each retry, because a large journal takes its time. */
 const RECOVERY_LIMIT_MS: Millis = 5_000;
 /** About so long before the end of a silent member's lease, the others begin to stop and to fence. */
@@ -119,11 +122,22 @@ function faultOf(
     return 'it did not unmount';
   if (status === 'joining' && volume.members.length > 1 && volume.gone.some(({ isDead }) => isDead))
     return 'a member died during its join';
+  if (isSlowAlone(planning, volume, node) && hasLasted(planning, `slow ${epoch}`, SLOW_DISK_LIMIT_MS))
+    return `it has not reached the disk for ${durationText(SLOW_DISK_LIMIT_MS)} (DISK_SLOW)`;
   const blocked = awaitingFenceOf(planning, node);
   const { times, ledger } = planning;
   const limitMs = PROOF_INTERVALS * times.fitnessIntervalMs + ledger.longestLeaseMs;
   if (blocked === undefined || !hasLasted(planning, `unproven ${epoch}`, limitMs)) return null;
   return `it has not proven that group ${blocked.group} is down`;
+}
+
+/** An expulsion helps only if another member reaches the disk. A member in the `stopping` phase does not check it. */
+function isSlowAlone({ view }: Planning, { phase, members }: VolumeState, node: NodeId): boolean {
+  const isSlow = ({ warning }: VolumeMember) => warning?.code === 'DISK_SLOW';
+  const reachesDisk = (one: VolumeMember) =>
+    one.status === 'mounted' && !isSlow(one) && nodeView(view, one.node)?.state === 'alive';
+  const self = members.filter((one) => one.node === node);
+  return phase !== 'stopping' && self.some(isSlow) && members.some(reachesDisk);
 }
 
 /** A group that gets no next owner while this node can write. */
@@ -210,11 +224,14 @@ function whileStopping(planning: Planning, volume: VolumeState): readonly Comman
   const joiner = unreadyJoiner(volume);
   const awaited = joiner === undefined ? awaitedBeforeStart(volume) : [joiner];
   if (awaited.length > 0) {
-    const limitMs = REPORT_LIMIT_MS + (joiner === undefined ? 0 : definition.disk.startTimeoutMs);
-    const detail = `it did not report within ${durationText(limitMs)}`;
-    return awaited
-      .filter(({ epoch }) => hasLasted(planning, `awaited ${epoch} ${generation}`, limitMs))
-      .map(({ node }) => begin(volume, 'remove', reported(planning, node, detail)));
+    return awaited.flatMap(({ node, epoch, step }) => {
+      // A member that has stopped is awaited only for its fence, which needs the disk.
+      const fenceMs = step === 'stopped' ? STORAGE_PAUSE_MS : 0;
+      const limitMs = REPORT_LIMIT_MS + (joiner ? definition.disk.startTimeoutMs : fenceMs);
+      if (!hasLasted(planning, `awaited ${epoch} ${generation}`, limitMs)) return [];
+      const detail = `it did not report within ${durationText(limitMs)}`;
+      return [begin(volume, 'remove', reported(planning, node, detail))];
+    });
   }
   // The fence stops the writes of the dead. Only the end of their leases stops their reads from the cache.
   const readers = gone.filter(({ isPaused }) => !isPaused);

@@ -9,9 +9,8 @@ const adapter = ADAPTERS.find((candidate) => candidate === name);
 if (adapter === undefined) throw new Error(`adapter ${name} is not one of ${ADAPTERS.join(', ')}`);
 
 // Longer than the kernel holds a command for a session that does not answer.
-const timeoutMs = 60_000;
-const signal = AbortSignal.timeout(2 * timeoutMs);
-const disk = await openFenceDevice({ device, adapter, initiator: 'unused', timeoutMs });
+const signal = AbortSignal.timeout(120_000);
+const disk = await openFenceDevice({ device, adapter, initiator: 'unused' });
 const [path = ''] = await disk.paths();
 const answers: Record<string, string> = {};
 for (const kind of ['read-keys', 'test-unit-ready', 'read-reservation'] as const) {

@@ -22,8 +22,8 @@ const [name, first = '', second = ''] = process.argv.slice(2);
 const adapter = ADAPTERS.find((candidate) => candidate === name);
 if (adapter === undefined) throw new Error(`adapter ${name} is not one of ${ADAPTERS.join(', ')}`);
 
-const a = await openFenceDevice({ device: first, adapter, initiator: 'a', timeoutMs: 10_000 });
-const b = await openFenceDevice({ device: second, adapter, initiator: 'b', timeoutMs: 10_000 });
+const a = await openFenceDevice({ device: first, adapter, initiator: 'a' });
+const b = await openFenceDevice({ device: second, adapter, initiator: 'b' });
 
 async function write(who: 'a' | 'b'): Promise<'good' | 'reservation-conflict'> {
   const of = `of=${who === 'a' ? first : second}`;

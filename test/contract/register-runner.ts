@@ -9,7 +9,7 @@ import { findBlockDevice, scsiGeneric } from '../../src/system/disk/block-device
 const [path = ''] = process.argv.slice(2);
 const node = await scsiGeneric(await findBlockDevice(path));
 if (node === null) throw new Error(`${path} has no sg node`);
-const disk = new ScsiPath({ path, node, timeoutMs: 60_000 });
+const disk = new ScsiPath({ path, node });
 const command = { kind: 'register', path, current: 0n, key: 0x1234n, aptpl: false } as const;
 process.stdout.write('ready\n');
 await once(process.stdin, 'data');

@@ -10,8 +10,8 @@ export const STORAGE_LAYERS: readonly Mutant[] = [
   {
     name: 'start-revives-an-old-map',
     file: 'src/resources/agents/stack/layer.ts',
-    find: 'startTimeoutMs };\n    await this.#refuseOldMaps(action);',
-    replace: 'startTimeoutMs };',
+    find: 'allowPause(action) };\n    await this.#refuseOldMaps(action);',
+    replace: 'allowPause(action) };',
     breaks: 'An old map never writes with new rights.',
     caughtBy: { file: group, test: 'refuse a map on a device that a new login' },
   },

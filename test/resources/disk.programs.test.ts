@@ -134,7 +134,7 @@ describe('the disk agent', () => {
         probe: (signal: AbortSignal) =>
           new Promise((_, reject) => {
             hung();
-            signal.onabort = () => reject(new HoldfastError('DISK_PATH_SLOW', {}));
+            signal.onabort = () => reject(new HoldfastError('DISK_SLOW', {}));
           }),
       });
     const agent = createDiskAgent({ initiator: 'node1', open });

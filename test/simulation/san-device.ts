@@ -1,10 +1,10 @@
 /**
- * The port of a fence device over the simulated storage network: one command at a time, as the
- * kernel sends them, and one that was given up keeps its place until its answer is in.
+ * The port of a fence device over the simulated storage network: one command at a time on each
+ * path, and one that was given up keeps its place until its answer is in.
  */
+import { askPaths } from '../../src/fencing/ask-paths.ts';
 import type { OpenDevice } from '../../src/fencing/devices/choose.ts';
-import type { FenceCapabilities, PrCommand, PrReply } from '../../src/fencing/fence-device.ts';
-import { HoldfastError } from '../../src/lib/error.ts';
+import { type FenceCapabilities, type PrCommand, type PrReply, unanswered } from '../../src/fencing/fence-device.ts';
 import type { Random } from '../../src/lib/random.ts';
 import type { FreezableClock } from './freezable-clock.ts';
 import type { Lun } from './lun.ts';
@@ -24,7 +24,8 @@ export class SanDevice implements OpenDevice {
   readonly blockDevices = null;
   readonly lun: Lun;
   readonly #options: SanDeviceOptions;
-  #last: Promise<void> = Promise.resolve();
+  /** By path. */
+  readonly #last = new Map<string, Promise<void>>();
 
   constructor(options: SanDeviceOptions) {
     this.#options = options;
@@ -43,11 +44,9 @@ export class SanDevice implements OpenDevice {
   }
 
   async capabilities(signal: AbortSignal): Promise<FenceCapabilities> {
-    for (const path of this.lun.options.paths) {
-      const answer = await this.#ask(path, () => this.lun.target.capabilities(), signal);
-      if (typeof answer === 'object') return answer;
-    }
-    throw new HoldfastError('DISK_PATHS_LOST', { device: this.lun.name });
+    return await askPaths(this.lun.options.paths, signal, async (path, bound) =>
+      this.#found(await this.#ask(path, () => this.lun.target.capabilities(), bound)),
+    );
   }
 
   async probe(signal: AbortSignal): Promise<{ readonly durationMs: number }> {
@@ -80,9 +79,8 @@ export class SanDevice implements OpenDevice {
   }
 
   #found<T>(answer: T | Lost): T {
-    if (answer === 'path-lost' || answer === 'timeout') {
-      throw new HoldfastError('DISK_PATHS_LOST', { device: this.lun.name });
-    }
+    if (answer === 'path-lost') throw unanswered('path-lost', this.lun.name);
+    if (answer === 'timeout') throw unanswered('timeout', this.lun.name);
     return answer;
   }
 
@@ -95,7 +93,7 @@ export class SanDevice implements OpenDevice {
       }
       const aborted = (): void => resolve('timeout');
       signal.addEventListener('abort', aborted, { once: true });
-      this.#last = this.#last.then(
+      const turn = (this.#last.get(path) ?? Promise.resolve()).then(
         () =>
           new Promise<void>((free) => {
             if (signal.aborted) {
@@ -118,6 +116,7 @@ export class SanDevice implements OpenDevice {
             });
           }),
       );
+      this.#last.set(path, turn);
     });
   }
 }

@@ -5,7 +5,6 @@
 
 import { assertDefined } from '../../lib/assert.ts';
 import { HoldfastError } from '../../lib/error.ts';
-import type { Millis } from '../../lib/ids.ts';
 import { monotonicClock } from '../../system/clock.ts';
 import {
   type BlockDevice,
@@ -39,8 +38,6 @@ export type DeviceChoice = {
   readonly initiator: string;
   /** Each path must report this identity before a command changes the disk. */
   readonly identity?: string | null;
-  /** Of one command; default 2000. */
-  readonly timeoutMs?: Millis;
 };
 
 export type OpenDevice = FenceDevice & {
@@ -49,26 +46,23 @@ export type OpenDevice = FenceDevice & {
   close(): Promise<void>;
 };
 
-const COMMAND_TIMEOUT_MS: Millis = 2000;
-
 /** @throws HoldfastError DISK_DEVICE_INVALID */
 export async function openFenceDevice(choice: DeviceChoice): Promise<OpenDevice> {
   const names = typeof choice.device === 'string' ? [choice.device] : choice.device;
-  const timeoutMs = choice.timeoutMs ?? COMMAND_TIMEOUT_MS;
   const [first] = names;
   if (first !== undefined && (choice.adapter === 'emulated' || isEmulated(first))) {
     // Loaded on demand: a node with real disks need not keep the client and its schemas in memory.
     const { EmulatedDevice } = await import('./emulated/client.ts');
-    const options = { ...parseEmulated(first), initiator: choice.initiator, timeoutMs };
+    const options = { ...parseEmulated(first), initiator: choice.initiator };
     return Object.assign(new EmulatedDevice(options), { blockDevices: null });
   }
   const disks = await Promise.all(names.map(findBlockDevice));
   const adapter = choice.adapter ?? (await adapterFor(disks));
   const identity = choice.identity ?? null;
-  if (adapter === 'multipath') return await multipath(disks, identity, timeoutMs);
+  if (adapter === 'multipath') return await multipath(disks, identity);
   const opened = new Map<string, PathCommands>();
-  for (const disk of disks) opened.set(disk.path, await openPath(disk, adapter, timeoutMs));
-  const options = { paths: [...opened.keys()], identity, timeoutMs };
+  for (const disk of disks) opened.set(disk.path, await openPath(disk, adapter));
+  const options = { paths: [...opened.keys()], identity };
   const device = new RealDisk(options, (path) =>
     assertDefined(opened.get(path), 'a path that was opened'),
   );
@@ -85,34 +79,32 @@ async function adapterFor(disks: readonly BlockDevice[]): Promise<Adapter> {
 async function openPath(
   disk: BlockDevice,
   adapter: Adapter,
-  timeoutMs: Millis,
 ): Promise<PathCommands> {
   const { path } = disk;
   switch (adapter) {
     case 'sg-persist':
-      return new SgPersistPath({ path, timeoutMs });
+      return new SgPersistPath({ path });
     case 'nvme':
-      return new NvmePath({ path, port: new NvmeDevice(path), timeoutMs });
+      return new NvmePath({ path, port: new NvmeDevice(path) });
     default:
-      return await scsiPath(disk, timeoutMs);
+      return await scsiPath(disk);
   }
 }
 
 /** Prefers the sg node. Only there can a command outlive its process, so only there must a path wait for one. */
-async function scsiPath(disk: BlockDevice, timeoutMs: Millis): Promise<PathCommands> {
+async function scsiPath(disk: BlockDevice): Promise<PathCommands> {
   const { path } = disk;
   const node = await scsiGeneric(disk);
-  if (node === null) return new ScsiPath({ path, node: path, timeoutMs });
+  if (node === null) return new ScsiPath({ path, node: path });
   const isThere = async () => (await commandsUnderWay(node)).includes(RESERVE_OUT);
   const predecessor = { clock: monotonicClock, isThere };
-  return afterPredecessor(new ScsiPath({ path, node, timeoutMs }), predecessor);
+  return afterPredecessor(new ScsiPath({ path, node }), predecessor);
 }
 
 /** @throws HoldfastError DISK_DEVICE_INVALID unless it is one map. */
 async function multipath(
   disks: readonly BlockDevice[],
   identity: string | null,
-  timeoutMs: Millis,
 ): Promise<OpenDevice> {
   const [map, another] = disks;
   const members = map === undefined ? null : await multipathMembers(map);
@@ -122,10 +114,10 @@ async function multipath(
   }
   const device = new MultipathDisk({
     members: async () => (await multipathMembers(map)) ?? [],
-    open: async (path) => openPath(await findBlockDevice(path), 'scsi', timeoutMs),
-    returned: (name) => returnedPathsOf(map, name, timeoutMs),
+    open: async (path) => openPath(await findBlockDevice(path), 'scsi'),
+    returned: (name) => returnedPathsOf(map, name),
     identity,
-    timeoutMs,
+    clock: monotonicClock,
   });
   const gate = identity === null ? undefined : new MultipathdGate(identity);
   return Object.assign(device, { blockDevices: [map], gate });

@@ -1,5 +1,5 @@
 /**
- * The part that all adapters for real disks share: the identity check and a deadline for each command.
+ * The part that all adapters for real disks share: the identity check, and an answer at the caller's deadline.
  *
  * `/dev/sda` can become another disk, and a PREEMPT would then take the wrong one. So a path must report the expected
  * VPD page 83h before a command changes the disk. That check holds for a short time, because a target announces a new
@@ -12,6 +12,7 @@ import type { Millis } from '../../lib/ids.ts';
 import { monotonicClock } from '../../system/clock.ts';
 import { abortable } from '../../system/deadline.ts';
 import { readDirect } from '../../system/disk/block-device.ts';
+import { askPaths, hasCode } from '../ask-paths.ts';
 import {
   changesDisk,
   type FenceCapabilities,
@@ -21,12 +22,12 @@ import {
   type PrReply,
 } from '../fence-device.ts';
 
-/** One path, as an adapter provides it. An error of the disk is an answer, not an exception. */
+/** One path, as an adapter provides it. `identity` and `capabilities` throw DISK_SLOW or DISK_PATHS_LOST. */
 export type PathCommands = {
   execute(command: PrCommand, signal: AbortSignal): Promise<PrReply>;
   /** Read from the disk now, never from what the kernel remembers; null when it gives none. */
   identity(signal: AbortSignal): Promise<string | null>;
-  /** REPORT CAPABILITIES; null when the path gives no answer. */
+  /** REPORT CAPABILITIES; null when the disk refuses it. */
   capabilities(signal: AbortSignal): Promise<FenceCapabilities | null>;
   close(): Promise<void>;
 };
@@ -36,16 +37,11 @@ export type RealDiskOptions = {
   readonly paths: readonly PathId[];
   /** As `identityOf` writes it; null takes the first path's, and holds the others to it. */
   readonly identity: string | null;
-  /** The adapter's own bound on one command. */
-  readonly timeoutMs: Millis;
   readonly now?: (() => Millis) | undefined;
 };
 
 /** How long an identity check holds: longer than a quick takeover, shorter than remapping a LUN. */
 const SURE_MS: Millis = 100;
-
-/** The time that the kernel's error handling may add to a command's timeout. */
-const GRACE_MS: Millis = 500;
 
 export class RealDisk implements FenceDevice {
   readonly #options: RealDiskOptions;
@@ -64,7 +60,7 @@ export class RealDisk implements FenceDevice {
     this.#commands = new Map(options.paths.map((path) => [path, open(path)]));
   }
 
-  /** @throws HoldfastError DISK_IDENTITY_MISMATCH, DISK_IDENTITY_UNKNOWN */
+  /** @throws HoldfastError DISK_IDENTITY_MISMATCH, DISK_IDENTITY_UNKNOWN, DISK_SLOW, DISK_PATHS_LOST */
   async identity(signal: AbortSignal): Promise<string> {
     for (const path of this.#commands.keys()) await this.#confirm(path, signal);
     if (this.#identity === null) throw new HoldfastError('DISK_IDENTITY_UNKNOWN', {});
@@ -79,36 +75,41 @@ export class RealDisk implements FenceDevice {
   async execute(command: PrCommand, signal: AbortSignal): Promise<PrReply> {
     const { path } = command;
     if (signal.aborted) return { kind: 'timeout', path };
-    if (changesDisk(command) && !this.#isSure(path)) await this.#confirm(path, signal);
-    const late: PrReply = { kind: 'timeout', path };
-    const reply = await this.#bounded(
-      signal,
-      (bound) => this.#path(path).execute(command, bound),
-      late,
-    );
+    const reply = await this.#send(command, signal).catch((error: unknown): PrReply => {
+      if (signal.aborted) return { kind: 'timeout', path };
+      // Only the check of the identity throws these, so the command was not sent.
+      if (hasCode(error, 'DISK_SLOW')) return { kind: 'busy', path };
+      if (hasCode(error, 'DISK_PATHS_LOST')) return { kind: 'path-lost', path };
+      throw error;
+    });
     if (!ANSWERS.has(reply.kind)) this.#sureMs.delete(path);
     if (command.kind === 'preempt-and-abort') this.#aborts = reply.kind !== 'not-supported';
     return reply;
   }
 
-  /** @throws HoldfastError RESERVATIONS_UNSUPPORTED */
-  async capabilities(signal: AbortSignal): Promise<FenceCapabilities> {
-    for (const commands of this.#commands.values()) {
-      const found = await this.#bounded(signal, (bound) => commands.capabilities(bound), null);
-      if (found !== null) return { ...found, abort: found.abort && this.#aborts };
-    }
-    throw new HoldfastError('RESERVATIONS_UNSUPPORTED', { paths: this.#options.paths });
+  /** @throws HoldfastError RESERVATIONS_UNSUPPORTED, DISK_SLOW, DISK_PATHS_LOST */
+  capabilities(signal: AbortSignal): Promise<FenceCapabilities> {
+    return askPaths(this.#options.paths, signal, async (path, bound) => {
+      const found = await inTime(this.#path(path).capabilities(bound), path, bound);
+      if (found === null) throw new HoldfastError('RESERVATIONS_UNSUPPORTED', { path });
+      return { ...found, abort: found.abort && this.#aborts };
+    });
   }
 
-  /** @throws HoldfastError DISK_PATH_SLOW, DISK_PATHS_LOST */
+  /** @throws HoldfastError DISK_SLOW, DISK_PATHS_LOST */
   async probe(signal: AbortSignal): Promise<{ readonly durationMs: Millis }> {
-    const bound = AbortSignal.any([signal, AbortSignal.timeout(this.#options.timeoutMs)]);
-    const times = this.#options.paths.map((path) => readDirect(path, bound));
+    const times = this.#options.paths.map((path) => readDirect(path, signal));
     return { durationMs: Math.max(...(await Promise.all(times))) };
   }
 
   async close(): Promise<void> {
     await Promise.all([...this.#commands.values()].map((commands) => commands.close()));
+  }
+
+  async #send(command: PrCommand, signal: AbortSignal): Promise<PrReply> {
+    const { path } = command;
+    if (changesDisk(command) && !this.#isSure(path)) await this.#confirm(path, signal);
+    return await abortable(this.#path(path).execute(command, signal), signal);
   }
 
   #isSure(path: PathId): boolean {
@@ -118,7 +119,7 @@ export class RealDisk implements FenceDevice {
   async #confirm(path: PathId, signal: AbortSignal): Promise<void> {
     this.#sureMs.delete(path);
     const askedMs = this.#now();
-    const found = await this.#bounded(signal, (bound) => this.#path(path).identity(bound), null);
+    const found = await inTime(this.#path(path).identity(signal), path, signal);
     if (found === null) throw new HoldfastError('DISK_IDENTITY_UNKNOWN', { path });
     this.#identity ??= found;
     if (found !== this.#identity) {
@@ -132,22 +133,13 @@ export class RealDisk implements FenceDevice {
     if (commands === undefined) throw new HoldfastError('DISK_DEVICE_INVALID', { device: path });
     return commands;
   }
+}
 
-  /** Returns `late` at the deadline, even if the kernel's error handling still holds the command. */
-  async #bounded<T>(
-    signal: AbortSignal,
-    work: (bound: AbortSignal) => Promise<T>,
-    late: T,
-  ): Promise<T> {
-    const bound = AbortSignal.any([
-      signal,
-      AbortSignal.timeout(this.#options.timeoutMs + GRACE_MS),
-    ]);
-    return await abortable(work(bound), bound).catch((error: unknown) => {
-      if (bound.aborted) return late;
-      throw error;
-    });
-  }
+/** @throws HoldfastError DISK_SLOW at the deadline, although the kernel still holds the command */
+function inTime<T>(answer: Promise<T>, path: PathId, signal: AbortSignal): Promise<T> {
+  return abortable(answer, signal).catch((error: unknown) => {
+    throw signal.aborted ? new HoldfastError('DISK_SLOW', { path }) : error;
+  });
 }
 
 /** The replies after which the identity check still holds. */

@@ -49,7 +49,7 @@ export type DefenceVerdict =
   | { readonly kind: 'fenced'; readonly by: ReservationKey | null }
   /** The reservation is ours, but this live path cannot write. The owner stops, and a new epoch registers it. */
   | { readonly kind: 'registration-lost'; readonly path: PathId }
-  /** No path answers: nothing is known. The path monitor decides, not the defence. */
+  /** No path answers: nothing is known. `fence.ts` tells a slow disk from a lost one. */
   | { readonly kind: 'unreachable' };
 
 type Facts = {

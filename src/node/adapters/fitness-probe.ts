@@ -6,11 +6,12 @@ import { RESOURCE_CLASSES } from '../../resources/agent.ts';
 import type { GroupContext } from '../effects.ts';
 import { contextOf } from '../owner/owned-group.ts';
 import type { Ports } from '../world.ts';
-import { callAgent } from './call-agent.ts';
+import { callAgent, failed } from './call-agent.ts';
 import type { Executor } from './executor.ts';
 
 /** A check may take this many intervals. Then the node counts as unfit. */
 const PATIENCE = 5;
+const SLOW_DISK = failed('DISK_SLOW', 'the disk has not answered its check');
 
 export class FitnessProbe {
   readonly #ports: Ports;
@@ -50,6 +51,7 @@ export class FitnessProbe {
         timeoutMs: this.#ports.node.config.times.fitnessIntervalMs * PATIENCE,
         outer: this.#stop.signal,
         work: (agent, signal) => agent.fitness(resource, { ...context, signal }),
+        ...(RESOURCE_CLASSES[resource.type] === 'disk' && { late: SLOW_DISK }),
       }),
     );
     const bad = (await Promise.all(calls)).find(({ status }) => status !== 0);

@@ -5,6 +5,7 @@
 import { WITHDRAWN } from '../../lib/clock.ts';
 import { HoldfastError, messageOf } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
+import { STORAGE_PAUSE_MS } from '../../lib/storage-pause.ts';
 import { withDeadline } from '../../system/deadline.ts';
 import { KeyedMutex } from '../../system/keyed-mutex.ts';
 import type { Failure } from '../../volume/member-run.ts';
@@ -117,7 +118,9 @@ async function dispatch(
 }
 
 function limitMs({ definition: { disk } }: Mount, { verb }: TimedCall): Millis {
-  if (verb === 'check' || verb === 'join' || verb === 'adopt') return disk.startTimeoutMs;
+  if (verb === 'check' || verb === 'join') return disk.startTimeoutMs;
+  if (verb === 'adopt') return disk.startTimeoutMs + STORAGE_PAUSE_MS;
+  if (verb === 'fence') return REPORT_LIMIT_MS + STORAGE_PAUSE_MS;
   if (verb === 'defend') return disk.monitorTimeoutMs;
   if (verb === 'unmount') return UNMOUNT_LIMIT_MS;
   return verb === 'clear' ? CLEAR_LIMIT_MS : REPORT_LIMIT_MS;

@@ -1,4 +1,5 @@
 /** Performs the commands to the witness. Each command gets exactly one answer, at its deadline at the latest. */
+import { parseWitnessAddress } from '../../cluster/witness-address.ts';
 import { HoldfastError, messageOf } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import type { WitnessCommand } from '../../raft/witness/proxy.ts';
@@ -8,6 +9,8 @@ import type { Roster, WitnessAnswer, WitnessStore } from '../../witness/store.ts
 import type { Ports } from '../world.ts';
 
 const TRIAL_LIMIT_MS: Millis = 5_000;
+/** How long a disk may take for a command that no lease waits for. */
+const SLOW_DISK_LIMIT_MS: Millis = 15_000;
 
 export class WitnessCaller {
   readonly #ports: Ports;
@@ -31,9 +34,12 @@ export class WitnessCaller {
   }
 
   async ask(command: WitnessCommand): Promise<void> {
-    const { node, post } = this.#ports;
-    // A later answer could not keep a leader in office.
-    const answer = await this.#answer(command, node.config.times.checkQuorumMs);
+    const { clock, node, post } = this.#ports;
+    const isDisk = parseWitnessAddress(node.witness.address ?? '')?.kind === 'disk';
+    const untilMs = clock.now() + SLOW_DISK_LIMIT_MS;
+    const mayWait = () => isDisk && clock.now() < untilMs && node.witness.mayBeSlow(clock.now());
+    // A later answer could not keep a lone leader in office.
+    const answer = await this.#answer(command, node.config.times.checkQuorumMs, mayWait);
     post({ kind: 'witness-answer', answer });
   }
 
@@ -44,13 +50,24 @@ export class WitnessCaller {
     return await other.#answer({ kind: 'read' }, TRIAL_LIMIT_MS).finally(() => other.use(null));
   }
 
-  #answer(command: WitnessCommand, timeoutMs: Millis): Promise<WitnessAnswer> {
-    return withDeadline({
-      clock: this.#ports.clock,
-      timeoutMs,
-      work: (signal) => this.#perform(command, signal).catch(failed),
-      late: () => failed(`no answer within ${timeoutMs} ms`),
-    });
+  /** After `timeoutMs`, it asks `mayWait` once in each heartbeat interval. */
+  async #answer(
+    command: WitnessCommand,
+    timeoutMs: Millis,
+    mayWait = () => false,
+  ): Promise<WitnessAnswer> {
+    const { clock, node } = this.#ports;
+    const askedMs = clock.now();
+    const over = new AbortController();
+    const work = this.#perform(command, over.signal).catch(failed);
+    for (let waitMs = timeoutMs; ; waitMs = node.config.times.heartbeatMs) {
+      const limit = { clock, timeoutMs: waitMs, work: () => work, late: () => null };
+      const answer = await withDeadline<WitnessAnswer | null>(limit);
+      if (answer !== null) return answer;
+      if (!mayWait()) break;
+    }
+    over.abort(new HoldfastError('ACTION_TIMED_OUT'));
+    return failed(`no answer within ${Math.round(clock.now() - askedMs)} ms`);
   }
 
   async #perform(command: WitnessCommand, signal: AbortSignal): Promise<WitnessAnswer> {

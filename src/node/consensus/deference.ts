@@ -7,7 +7,7 @@
  */
 import { isPowerTarget } from '../../cluster/power-duty.ts';
 import { groupCount, memberOf } from '../../cluster/queries.ts';
-import { isHeardBy, type NodeView } from '../../failure-detection/view.ts';
+import { isHeardBy, type NodeView, type View } from '../../failure-detection/view.ts';
 import type { Millis } from '../../lib/ids.ts';
 import type { RaftStatus } from '../../raft/types.ts';
 import { serversAmong } from '../../raft/witness/voter.ts';
@@ -41,21 +41,24 @@ export class Deference {
   }
 
   /** Call this in each turn. */
-  observe({ configuration, role }: RaftStatus, now: Millis): void {
-    const { config, detection } = this.node;
-    const view = detection.view(now, []);
-    const others = serversAmong(configuration.voters).flatMap((server) =>
-      server === config.node ? [] : (view.nodes[server] ?? []),
-    );
-    const isNear = (other: NodeView): boolean =>
-      (other.silentMs ?? Infinity) < config.times.electionTimeoutMs / 2 && isHeardBy(view, other);
-    if (others.some(isNear)) {
+  observe(status: RaftStatus, now: Millis): void {
+    if (this.hearsOtherServer(status, now)) {
       this.separation = null;
       return;
     }
+    const { role } = status;
+    const others = this.otherServers(status, this.node.detection.view(now, []));
     const checkedFromMs = role === 'leader' ? now : -Infinity;
     this.separation ??= { checkedFromMs, isOtherDown: false, defersSinceMs: null };
     this.separation.isOtherDown = others.every(({ proofOfDeath }) => proofOfDeath);
+  }
+
+  hearsOtherServer(status: RaftStatus, now: Millis): boolean {
+    const view = this.node.detection.view(now, []);
+    const nearMs = this.node.config.times.electionTimeoutMs / 2;
+    return this.otherServers(status, view).some(
+      (other) => (other.silentMs ?? Infinity) < nearMs && isHeardBy(view, other),
+    );
   }
 
   /** The other server may not have reached the witness either. So the wait begins again. */
@@ -79,6 +82,12 @@ export class Deference {
   defers(now: Millis): boolean {
     const patienceMs = PATIENCE_ELECTION_TIMEOUTS * this.node.config.times.electionTimeoutMs;
     return now < (this.separation?.defersSinceMs ?? -Infinity) + patienceMs;
+  }
+
+  private otherServers({ configuration }: RaftStatus, view: View): readonly NodeView[] {
+    return serversAmong(configuration.voters).flatMap((server) =>
+      server === this.node.config.node ? [] : (view.nodes[server] ?? []),
+    );
   }
 
   /** The witness has signed an entry of this leader that no other server has. So none of them could go on. */

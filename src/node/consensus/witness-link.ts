@@ -118,6 +118,11 @@ export class WitnessLink {
     return this.deference.defers(now);
   }
 
+  /** While the servers hear each other, no election and no lease waits for the witness. */
+  mayBeSlow(now: Millis): boolean {
+    return this.command === 'sent' && this.deference.hearsOtherServer(this.node.raft.status(), now);
+  }
+
   /** Each signed entry is committed, and a leader has all committed entries up to its term (Raft §5.4.3). */
   private get isForged(): boolean {
     const { role, term } = this.node.raft;

@@ -176,9 +176,12 @@ export class Membership {
 
   private reportHealth(warning: Warning | null, now: Millis): void {
     this.isSlow = warning?.code === 'DISK_SLOW';
-    if (this.run.hasEnded || now < this.nextWarningMs || !this.lease.valid(now)) return;
+    if (this.run.hasEnded || !this.lease.valid(now)) return;
     const self = this.volume?.members.find(({ epoch }) => epoch === this.run.epoch);
     if (self?.warning?.code === warning?.code) return;
+    // The leader compares the members by this code, so it must be current.
+    const isUrgent = [self?.warning?.code, warning?.code].includes('DISK_SLOW');
+    if (now < this.nextWarningMs && !isUrgent) return;
     this.nextWarningMs = now + WARNING_EVERY_MS;
     this.report({ kind: 'health', code: warning?.code ?? null, detail: warning?.detail ?? '' });
   }

@@ -1,23 +1,27 @@
 /** Turns what the disk agent finds into OCF outcomes. */
-import type { Held } from '../../fencing/fence.ts';
+import { askPaths } from '../../fencing/ask-paths.ts';
+import { PATH_PATIENCE_MS } from '../../fencing/conversation.ts';
+import type { Defend, DiskVerdict, Held } from '../../fencing/fence.ts';
 import {
   type FenceDevice,
-  type PrAnswer,
   pastAttentions,
   type ReservationType,
   registrantsWrite,
+  unanswered,
 } from '../../fencing/fence-device.ts';
 import type { NotIdle } from '../../fencing/idle-proof.ts';
-import type { DefenceVerdict } from '../../fencing/protocol/defence.ts';
 import { clusterTag, formatKey, isOurs, unpackKey } from '../../fencing/protocol/key.ts';
+import type { Clock } from '../../lib/clock.ts';
 import { HoldfastError } from '../../lib/error.ts';
+import type { Millis } from '../../lib/ids.ts';
 import type { ProblemCode } from '../../lib/problems.ts';
+import { withDeadline } from '../../system/deadline.ts';
 import { type ActionContext, OK, type Outcome } from '../agent.ts';
 
 const DEGRADED = 190;
 
 /** A key that survives only degrades the disk. A stop would not take the right to write from that key. */
-export function verdictOutcome(verdict: DefenceVerdict, type: ReservationType): Outcome {
+export function verdictOutcome(verdict: DiskVerdict, type: ReservationType): Outcome {
   switch (verdict.kind) {
     case 'mine': {
       if (verdict.survivors.length > 0) {
@@ -39,8 +43,10 @@ export function verdictOutcome(verdict: DefenceVerdict, type: ReservationType): 
       return failed('DISK_FENCED', verdict.by === null ? '' : `key ${formatKey(verdict.by)}`);
     case 'registration-lost':
       return failed('DISK_REGISTRATION_LOST', verdict.path);
-    default:
-      return failed('DISK_PATHS_LOST', 'no path answered the check of the reservation');
+    case 'unreachable':
+      return failed('DISK_PATHS_LOST', 'the check of the reservation has failed on every path');
+    case 'slow':
+      return LATE;
   }
 }
 
@@ -58,24 +64,25 @@ export function summary({ rounds, commands, wasReset, guaranteed }: Held): strin
   return `${commands} commands in ${rounds} round(s)${reset}${doubt}`;
 }
 
-/** Fails for a key of another cluster, or of an epoch that this cluster does not know. Null if there is none. */
+/**
+ * Fails for a key of another cluster, or of an epoch that this cluster does not know. Null if there is none.
+ *
+ * @throws HoldfastError DISK_SLOW, DISK_PATHS_LOST, RESERVATIONS_UNSUPPORTED
+ */
 export async function checkKeys(
   device: FenceDevice,
   context: Pick<ActionContext, 'clusterId' | 'lastEpoch' | 'signal'>,
 ): Promise<Outcome | null> {
-  let reply: PrAnswer = { kind: 'path-lost' };
-  // Below a multipath map, one path that answers is enough.
-  for (const path of await device.paths()) {
-    reply = await pastAttentions(() => device.execute({ kind: 'read-keys', path }, context.signal));
-    if (reply.kind === 'keys' || device.livePaths === undefined) break;
-  }
-  if (reply.kind !== 'keys') {
-    return failed(reply.kind === 'not-supported' ? 'RESERVATIONS_UNSUPPORTED' : 'DISK_PATHS_LOST');
-  }
+  const keys = await askPaths(await device.paths(), context.signal, async (path, signal) => {
+    const reply = await pastAttentions(() => device.execute({ kind: 'read-keys', path }, signal));
+    if (reply.kind === 'keys') return reply.keys;
+    if (reply.kind !== 'not-supported') throw unanswered(reply.kind, path);
+    throw new HoldfastError('RESERVATIONS_UNSUPPORTED', { path });
+  });
   const tag = clusterTag(context.clusterId);
-  const stranger = reply.keys.find((key) => !isOurs(key, tag));
+  const stranger = keys.find((key) => !isOurs(key, tag));
   if (stranger !== undefined) return failed('FOREIGN_RESERVATION', `key ${formatKey(stranger)}`);
-  const newer = reply.keys.find((key) => unpackKey(key).epoch > context.lastEpoch);
+  const newer = keys.find((key) => unpackKey(key).epoch > context.lastEpoch);
   return newer === undefined ? null : failed('STATE_ROLLED_BACK', `key ${formatKey(newer)}`);
 }
 
@@ -91,7 +98,39 @@ export async function guarded(signal: AbortSignal, work: () => Promise<Outcome>)
   }
 }
 
-export const LATE: Outcome = failed(
-  'TAKEOVER_TIMED_OUT',
-  'the disk did not answer within the deadline',
-);
+export const LATE: Outcome = failed('DISK_SLOW', 'the disk did not answer within the deadline');
+
+/** The share of the monitor timeout that a check may take. Its verdict must come before the caller gives up. */
+const CHECK_SHARE = 0.8;
+
+/** Runs a check of the disk. Gives `LATE` if the disk has not answered shortly before the monitor timeout. */
+export function checked(
+  limit: { readonly clock: Clock; readonly monitorTimeoutMs: Millis; readonly signal: AbortSignal },
+  check: (bound: Pick<Defend, 'signal' | 'patienceMs'>) => Promise<Outcome>,
+): Promise<Outcome> {
+  const { clock, monitorTimeoutMs } = limit;
+  // One slow path must not use up a short timeout.
+  const patienceMs = Math.min(PATH_PATIENCE_MS, monitorTimeoutMs / 2);
+  return withDeadline({
+    clock,
+    timeoutMs: monitorTimeoutMs * CHECK_SHARE,
+    outer: limit.signal,
+    work: (signal) => guarded(signal, () => check({ signal, patienceMs })),
+    late: () => LATE,
+  });
+}
+
+const AGAIN_MS: Millis = 250;
+
+/** Repeats an attempt while it ends with DISK_SLOW, until the signal aborts. */
+export async function pastPause(
+  { clock, signal }: { readonly clock: Clock; readonly signal: AbortSignal },
+  attempt: () => Promise<Outcome>,
+): Promise<Outcome> {
+  for (;;) {
+    const outcome = await attempt();
+    if (outcome.code !== 'DISK_SLOW') return outcome;
+    await clock.after(AGAIN_MS, signal).catch(() => {}); // The abort is seen below.
+    if (signal.aborted) return outcome;
+  }
+}

@@ -5,10 +5,14 @@
  * key and reservation in place, since a thawed machine could write to an unreserved disk. A stop fails while this
  * node still claims the disk, because its cached writes would be lost.
  *
+ * A start waits for a disk that pauses. A monitor or a fitness check answers DISK_SLOW.
+ *
  * It does not mount and never unregisters. Reference: src/README.md, "Fencing".
  */
 import { z } from 'zod';
 import type { ResourceDefinition } from '../../cluster/definition.ts';
+import { hasCode } from '../../fencing/ask-paths.ts';
+import { PATH_PATIENCE_MS } from '../../fencing/conversation.ts';
 import {
   type DeviceChoice,
   type OpenDevice,
@@ -16,6 +20,7 @@ import {
 } from '../../fencing/devices/choose.ts';
 import {
   type Defend,
+  type DiskVerdict,
   Fence,
   type FenceOptions,
   ignoreOperatingError,
@@ -28,27 +33,30 @@ import {
   whoHoldsStill,
 } from '../../fencing/idle-proof.ts';
 import { clusterTag, packKey } from '../../fencing/protocol/key.ts';
-import type { Clock } from '../../lib/clock.ts';
+import { type Clock, WITHDRAWN } from '../../lib/clock.ts';
 import type { Epoch, Millis } from '../../lib/ids.ts';
 import type { Result } from '../../lib/result.ts';
 import { monotonicClock } from '../../system/clock.ts';
-import { withDeadline } from '../../system/deadline.ts';
 import { initiatorNames } from '../../system/disk/initiator-names.ts';
 import { lookAheadForWriters } from '../../system/disk/raw-writers.ts';
 import { KeyedMutex } from '../../system/keyed-mutex.ts';
+import { SingleFlight } from '../../system/single-flight.ts';
 import type { ActionContext, Outcome, ResourceAgent } from '../agent.ts';
 import { NOT_RUNNING, OK } from '../agent.ts';
 import {
+  checked,
   checkKeys,
   failed,
   guarded,
   LATE,
   notIdle,
+  pastPause,
   summary,
   verdictOutcome,
 } from './disk-outcomes.ts';
 import { type DiskParameters, diskParameters, isRealDisk } from './disk-parameters.ts';
 import { whereabouts } from './disk-whereabouts.ts';
+import { allowPause } from './pause-allowance.ts';
 
 export type DiskAgentOptions = {
   /** Name of this node's initiator port on emulated disks. */
@@ -85,10 +93,13 @@ export function createDiskAgent(options: DiskAgentOptions): ResourceAgent {
     fitness: (definition, context) => agent.fitness(definition, context),
     initiators: (definition) => (isRealDisk(definition) ? initiatorNames() : []),
     expect: (definition) => agent.expect(definition),
-    prepare: (definition, context) => agent.validate(definition, context),
-    start: (definition, context) => agent.start(definition, context),
+    prepare: (definition, context) =>
+      agent.patiently(definition, context, () => agent.validate(definition, context)),
+    start: (definition, context) =>
+      agent.patiently(definition, context, () => agent.start(definition, context)),
     note: (definition, context) => agent.note(definition, context),
-    adopt: (definition, context, note) => agent.adopt(definition, context, note),
+    adopt: (definition, context, note) =>
+      agent.patiently(definition, context, () => agent.adopt(definition, context, note)),
     stop: (definition, context) => agent.stop(definition, context),
     kill: async (definition, context) => agent.forget(definition, context),
     // A disk is not visible outside, and a reservation stays in place.
@@ -107,6 +118,8 @@ class DiskAgent {
   readonly #fence: Fence;
   /** A fitness check claims the disk for a moment. A start must not run into that claim. */
   readonly #mutex = new KeyedMutex();
+  /** Monitor and watch share a defence, so neither waits for a slow path twice. */
+  readonly #defences = new SingleFlight<DiskVerdict>();
   readonly #open = new Map<string, OpenDevice>();
   readonly #taken = new Map<string, Taken>();
   /** From the last fitness check, so that a takeover need not ask again. */
@@ -118,6 +131,23 @@ class DiskAgent {
     this.#options = options;
     this.#clock = options.clock ?? monotonicClock;
     this.#fence = new Fence({ clock: this.#clock, log: options.log });
+  }
+
+  /** Lets an action outlast a pause of the storage, and tells the operator that it waits. */
+  async patiently(
+    { startTimeoutMs }: ResourceDefinition,
+    context: ActionContext,
+    attempt: () => Promise<Outcome>,
+  ): Promise<Outcome> {
+    const withinMs = allowPause({ ...context, startTimeoutMs }) - PATH_PATIENCE_MS;
+    const over = new AbortController();
+    const tell = () => context.progress?.({ withinMs, detail: 'waiting for the disk' });
+    this.#clock.after(PATH_PATIENCE_MS, over.signal).then(tell, () => {}); // The action has ended.
+    try {
+      return await pastPause({ clock: this.#clock, signal: context.signal }, attempt);
+    } finally {
+      over.abort(WITHDRAWN);
+    }
   }
 
   /** Parameters, and a disk with that identity; nothing is changed. */
@@ -233,7 +263,7 @@ class DiskAgent {
       const held = { ...verified, paths, type, key: keyIn(context) };
       const taken = { epoch: context.epoch, device, held };
       this.#taken.set(nameOf(definition, context), taken);
-      return await this.#defend(taken, context.signal);
+      return await this.#defend(taken, { signal: context.signal });
     });
   }
 
@@ -268,10 +298,10 @@ class DiskAgent {
   async monitor(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
     const taken = this.#takenNow(definition, context);
     if (taken === null) return NOT_RUNNING;
-    return await guarded(context.signal, async () => {
-      const verdict = await this.#defend(taken, context.signal);
+    return await checked({ ...definition, ...context, clock: this.#clock }, async (bound) => {
+      const verdict = await this.#defend(taken, bound);
       if (verdict.status !== 0) return verdict;
-      await taken.device.probe(context.signal);
+      await taken.device.probe(bound.signal);
       return OK;
     });
   }
@@ -287,13 +317,8 @@ class DiskAgent {
       await this.#clock.after(definition.monitorIntervalMs, signal).catch(() => {}); // The abort is seen below.
       const taken = this.#takenNow(definition, context);
       if (signal.aborted || taken === null) return;
-      const outcome = await withDeadline({
-        clock: this.#clock,
-        timeoutMs: definition.monitorTimeoutMs,
-        outer: signal,
-        work: (bound) => guarded(bound, () => this.#defend(taken, bound)),
-        late: () => LATE,
-      });
+      const limit = { ...definition, signal, clock: this.#clock };
+      const outcome = await checked(limit, (bound) => this.#defend(taken, bound));
       const lost = outcome.code === 'DISK_FENCED' || outcome.code === 'DISK_REGISTRATION_LOST';
       if (!lost || signal.aborted) continue;
       changed(outcome);
@@ -301,11 +326,10 @@ class DiskAgent {
     }
   }
 
-  async #defend(taken: Taken, signal: AbortSignal): Promise<Outcome> {
-    return verdictOutcome(
-      await this.#fence.defend({ device: taken.device, held: taken.held, signal }),
-      taken.held.type,
-    );
+  async #defend(taken: Taken, bound: Pick<Defend, 'signal' | 'patienceMs'>): Promise<Outcome> {
+    const { device, held } = taken;
+    const defend = () => this.#fence.defend({ device, held, ...bound });
+    return verdictOutcome(await this.#defences.ask(`${held.identity} ${held.key}`, defend), held.type);
   }
 
   async #makeIdle(device: OpenDevice): Promise<Result<IdleProof, NotIdle>> {
@@ -348,7 +372,8 @@ class DiskAgent {
           return await work(parameters.value, device);
         } catch (error) {
           // The names may lead elsewhere by now (a new login): the next attempt opens them anew.
-          this.#drop(name, device);
+          // A slow disk stays open, so that its next command waits for the last one.
+          if (!hasCode(error, 'DISK_SLOW')) this.#drop(name, device);
           throw error;
         }
       }),

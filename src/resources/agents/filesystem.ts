@@ -44,7 +44,9 @@ import {
 } from './filesystem-checks.ts';
 import { FilesystemCopies, rivalsOf } from './filesystem-copies.ts';
 import { FilesystemStop } from './filesystem-stop.ts';
+import { allowPause } from './pause-allowance.ts';
 import { deviceAt, resourceNamed, type StackOptions } from './stack/devices.ts';
+import type { Limit } from './stack/layer.ts';
 
 /** `id`: the kernel's number of the mount; null until it was seen in the table. */
 type Mounted = MountedFilesystem & { readonly id: number | null; readonly refusal?: WriteRefusal };
@@ -93,6 +95,7 @@ export class FilesystemAgent extends BaseAgent<typeof filesystemSchema> {
 
   protected async onStart(action: FilesystemAction): Promise<Outcome> {
     const wanted = action.parameters;
+    const limit = { signal: action.signal, timeoutMs: allowPause(action) };
     const device = await deviceAt(wanted, action, this.#options);
     const number = deviceNumber(device);
     // These two checks run in parallel with the next steps.
@@ -112,7 +115,7 @@ export class FilesystemAgent extends BaseAgent<typeof filesystemSchema> {
     const { replay, uuid } = await superblock;
     this.#mounted.set(wanted.directory, { source: device, number, directory, id: null });
     const refusal = await withJournalInMemory(device, replay, this.#options.clock, () =>
-      mount({ device, directory, type: wanted.type, options: wanted.options ?? [] }, action),
+      mount({ device, directory, type: wanted.type, options: wanted.options ?? [] }, limit),
     );
     if (refusal !== null) {
       return (await this.#findCopy(action, uuid)) ?? failed('MOUNT_FAILED', refusal);
@@ -316,17 +319,17 @@ export class FilesystemAgent extends BaseAgent<typeof filesystemSchema> {
 /** Null when it is mounted, else why not. */
 async function mount(
   wanted: MountCall,
-  { startTimeoutMs, signal }: FilesystemAction,
+  limit: Limit,
 ): Promise<string | null> {
   const { device, directory, type } = wanted;
   return await withPinned(directory, async (place) => {
     if (await mountDirectly({ ...wanted, directory: place })) return null;
-    signal.throwIfAborted();
+    limit.signal.throwIfAborted();
     // The file system may have grown with its LUN on another node.
-    await refreshCapacity(device, { signal, timeoutMs: startTimeoutMs });
+    await refreshCapacity(device, limit);
     const options = wanted.options.length === 0 ? [] : ['-o', wanted.options.join(',')];
     const argv = ['mount', '-i', '--no-canonicalize', '-t', type, ...options, device, place];
-    const { status, stderr } = await run(argv, { signal, timeoutMs: startTimeoutMs });
+    const { status, stderr } = await run(argv, limit);
     return status === 0 ? null : stderr.trim().replaceAll(place, directory);
   });
 }

@@ -15,6 +15,7 @@ import { abortable } from '../deadline.ts';
 import { type FileHandle, open, readdir, readFile, readlink } from '../files.ts';
 import { parseMountInfo } from '../mounts.ts';
 import { retryAfterForks } from '../process/pending-forks.ts';
+import { SingleFlight } from '../single-flight.ts';
 import { namesIn, textOf } from './kernel-files.ts';
 import { addressOf, ioctl } from './sg-io.ts';
 import { deviceNumber, numberIn } from './superblock.ts';
@@ -265,23 +266,20 @@ const MULTIPATH_UUID = 'mpath-';
 const READ_BYTES = 4096;
 /** EBADE, which Node has no name for: what Linux makes of the status RESERVATION CONFLICT. */
 const RESERVATION_CONFLICT = -52;
-/** Paths with an unfinished read. A dead disk may block one thread, not one for each attempt. */
-const outstanding = new Set<string>();
+/** By path. A slow disk may block one thread, not one for each attempt. */
+const reads = new SingleFlight<void>();
 
 /**
  * Reads the first 4 KiB with O_DIRECT and returns how long that took. The signal is the deadline.
  *
- * @throws HoldfastError DISK_PATH_SLOW (this read or an earlier one hangs), DISK_PATHS_LOST (the read failed)
+ * @throws HoldfastError DISK_SLOW (no answer yet), DISK_PATHS_LOST (the read failed)
  */
 export async function readDirect(path: string, signal: AbortSignal): Promise<Millis> {
-  if (outstanding.has(path) || signal.aborted) {
-    throw new HoldfastError('DISK_PATH_SLOW', { device: path });
-  }
+  if (signal.aborted) throw new HoldfastError('DISK_SLOW', { device: path });
   const begunMs = performance.now();
-  outstanding.add(path);
-  const read = readFirst(path).finally(() => outstanding.delete(path));
+  const read = reads.ask(path, () => readFirst(path));
   await abortable(read, signal).catch((cause: unknown) => {
-    const code = signal.aborted ? 'DISK_PATH_SLOW' : 'DISK_PATHS_LOST';
+    const code = signal.aborted ? 'DISK_SLOW' : 'DISK_PATHS_LOST';
     throw new HoldfastError(code, { device: path }, { cause });
   });
   return performance.now() - begunMs;

@@ -6,7 +6,7 @@ import { constants, statSync } from 'node:fs';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { closeInThreadPool, NO_DESCRIPTOR, openInThreadPool } from '../descriptors.ts';
-import { KeyedMutex } from '../keyed-mutex.ts';
+import { CommandQueue, KERNEL_TIMEOUT_MS } from './command-queue.ts';
 import { addressOf, ioctl } from './sg-io.ts';
 
 export type NvmeCommand = {
@@ -18,14 +18,15 @@ export type NvmeCommand = {
   /** Bytes for the controller, or room for its answer; null for neither. */
   readonly out: Uint8Array | null;
   readonly inLength: number;
-  readonly timeoutMs: Millis;
+  /** For the kernel, which resets the controller at its end. Default: `KERNEL_TIMEOUT_MS`. */
+  readonly timeoutMs?: Millis | undefined;
 };
 
 export type NvmeResult =
   /** Status code type (3 bits) and status code (8 bits): 0 is success, 0x83 a reservation conflict. */
   | { readonly kind: 'completed'; readonly status: number; readonly data: Buffer }
-  /** The command did not reach the controller; whether it was executed is unknown. */
-  | { readonly kind: 'transport' };
+  /** No answer came, so the command may have been executed. `timedOut`: the path may still work. */
+  | { readonly kind: 'transport'; readonly timedOut: boolean };
 
 /** How an adapter reaches a namespace: the kernel, or a controller that is emulated. */
 export type NvmePort = {
@@ -38,11 +39,12 @@ const NVME_IOCTL_ADMIN_CMD = 0xc048_4e41;
 const NVME_IOCTL_IO_CMD = 0xc048_4e43;
 const COMMAND_BYTES = 72;
 const STATUS_MASK = 0x7ff;
+/** Negative errnos of a controller that resets or reconnects: EINTR, EAGAIN and EBUSY. */
+const RECOVERING: ReadonlySet<number> = new Set([-4, -11, -16]);
 
 export class NvmeDevice implements NvmePort {
   readonly #fd: Promise<number>;
-  /** One command at a time, so a device that hangs takes only one thread of the pool. */
-  readonly #mutex = new KeyedMutex();
+  readonly #queue = new CommandQueue();
   #namespaceId: number | null = null;
   #closed = false;
 
@@ -57,34 +59,38 @@ export class NvmeDevice implements NvmePort {
     }
   }
 
-  submit(command: NvmeCommand, signal: AbortSignal): Promise<NvmeResult> {
-    return this.#mutex.run(this.#fd, async () => {
-      const fd = await this.#fd;
-      if (this.#closed || signal.aborted) return { kind: 'transport' };
-      this.#namespaceId ??= await ioctl(fd, NVME_IOCTL_ID, null);
-      if (this.#namespaceId <= 0) return { kind: 'transport' };
-      const data = Buffer.from(command.out ?? Buffer.alloc(command.inLength));
-      const request = layOut(command, { namespaceId: this.#namespaceId, data });
-      const admin = command.queue === 'admin';
-      const code = admin ? NVME_IOCTL_ADMIN_CMD : NVME_IOCTL_IO_CMD;
-      // `data` is used below, so it is alive while the kernel writes to it.
-      const answer = await ioctl(fd, code, request);
-      if (answer < 0) return { kind: 'transport' };
-      return { kind: 'completed', status: answer & STATUS_MASK, data };
-    });
+  async submit(command: NvmeCommand, signal: AbortSignal): Promise<NvmeResult> {
+    const turn = { signal, isRead: command.inLength > 0 };
+    const result = await this.#queue.run(turn, () => this.#send(command, signal));
+    return result ?? { kind: 'transport', timedOut: true };
   }
 
   /** After the command that is at work. */
   async close(): Promise<void> {
     if (this.#closed) return;
     this.#closed = true;
-    await this.#mutex.run(this.#fd, () => this.#fd.then(closeInThreadPool));
+    await this.#queue.idle();
+    await closeInThreadPool(await this.#fd);
+  }
+
+  async #send(command: NvmeCommand, signal: AbortSignal): Promise<NvmeResult> {
+    const fd = await this.#fd;
+    if (this.#closed || signal.aborted) return { kind: 'transport', timedOut: !this.#closed };
+    const namespaceId = this.#namespaceId ?? (await ioctl(fd, NVME_IOCTL_ID, null));
+    if (namespaceId <= 0) return { kind: 'transport', timedOut: RECOVERING.has(namespaceId) };
+    this.#namespaceId = namespaceId;
+    const data = Buffer.from(command.out ?? Buffer.alloc(command.inLength));
+    const code = command.queue === 'admin' ? NVME_IOCTL_ADMIN_CMD : NVME_IOCTL_IO_CMD;
+    // `data` is used below, so it is alive while the kernel writes to it.
+    const answer = await ioctl(fd, code, layOut(command, { namespaceId, data }));
+    if (answer < 0) return { kind: 'transport', timedOut: RECOVERING.has(answer) };
+    return { kind: 'completed', status: answer & STATUS_MASK, data };
   }
 }
 
 /** struct nvme_passthru_cmd of a command. */
 export function layOut(
-  { opcode, cdw10, cdw11, cdw12 = 0, timeoutMs }: NvmeCommand,
+  { opcode, cdw10, cdw11, cdw12 = 0, timeoutMs = KERNEL_TIMEOUT_MS }: NvmeCommand,
   { namespaceId, data }: { readonly namespaceId: number; readonly data: Buffer },
 ): Buffer {
   const request = Buffer.alloc(COMMAND_BYTES);

@@ -1,7 +1,7 @@
 /**
  * Sends SCSI commands and resets by ioctl (SG_IO, SG_SCSI_RESET). `fencing` interprets status and sense.
  *
- * A dead path blocks its thread until the kernel's timeout, so each call runs in the thread pool. Prefer `/dev/sgN`
+ * A slow path blocks its thread, so each call runs in the thread pool (`command-queue.ts`). Prefer `/dev/sgN`
  * to `/dev/sdX`: an open sg node does not keep the page cache alive.
  * Reference: linux/include/scsi/sg.h (sg_io_hdr, 88 bytes on 64-bit); SPC-4 §4.5.
  */
@@ -14,6 +14,7 @@ import { monotonicClock as clock } from '../clock.ts';
 import { closeInThreadPool, NO_DESCRIPTOR, openInThreadPool } from '../descriptors.ts';
 import { KeyedMutex } from '../keyed-mutex.ts';
 import { callInThreadPool, nativeModule } from '../native.ts';
+import { CommandQueue, KERNEL_TIMEOUT_MS } from './command-queue.ts';
 
 export type ScsiRequest = {
   readonly cdb: readonly number[];
@@ -21,7 +22,8 @@ export type ScsiRequest = {
   readonly out: Uint8Array | null;
   readonly inLength: number;
 };
-export type ScsiCommand = ScsiRequest & { readonly timeoutMs: Millis };
+/** `timeoutMs` goes to the kernel. Default: `KERNEL_TIMEOUT_MS`. */
+export type ScsiCommand = ScsiRequest & { readonly timeoutMs?: Millis };
 
 export type Sense = { readonly key: number; readonly asc: number; readonly ascq: number };
 
@@ -34,7 +36,7 @@ export type ScsiResult =
       /** What the device sent, without what it left out. */
       readonly data: Buffer;
     }
-  /** The command or its answer was lost. The device may have executed it. */
+  /** The command or its answer was lost. The device may have executed it. `timedOut`: the path may still work. */
   | { readonly kind: 'transport'; readonly timedOut: boolean; readonly hostStatus: number };
 
 const SG_IO = 0x2285;
@@ -45,7 +47,13 @@ const RESET_DEVICE_NO_ESCALATE = 0x101;
 const HEADER_BYTES = 88;
 const SENSE_BYTES = 64;
 const DIRECTION = { none: -1, out: -2, in: -3 } as const;
-const DID_TIME_OUT = 3;
+/** DID_NO_CONNECT, DID_BAD_TARGET and DID_TRANSPORT_FAILFAST, from linux/include/scsi/scsi_status.h. */
+const PATH_FAILED: ReadonlySet<number> = new Set([0x01, 0x04, 0x0f]);
+
+/** Whether the kernel has given the path up. After any other status, as that of a session in recovery, it tries on. */
+export function hasPathFailed(hostStatus: number): boolean {
+  return PATH_FAILED.has(hostStatus);
+}
 
 const RESET_ATTEMPTS = 4;
 const RESET_PAUSE_MS: Millis = 50;
@@ -59,8 +67,7 @@ export class SgDevice {
   readonly path: string;
   readonly #fd: Promise<number>;
   readonly #host: string;
-  /** One command at a time, so a device that hangs takes only one thread of the pool. */
-  readonly #mutex = new KeyedMutex();
+  readonly #queue = new CommandQueue();
   #closed = false;
 
   /** @throws HoldfastError DISK_DEVICE_INVALID when it cannot be opened or is no SCSI device. */
@@ -81,14 +88,15 @@ export class SgDevice {
   }
 
   /** Waits for the previous command. Sends nothing if the signal aborts meanwhile. */
-  execute(command: ScsiCommand, signal: AbortSignal): Promise<ScsiResult> {
-    return this.#mutex.run(this.#fd, async () => {
+  async execute(command: ScsiCommand, signal: AbortSignal): Promise<ScsiResult> {
+    const result = await this.#queue.run({ signal, isRead: command.inLength > 0 }, async () => {
       await this.#fd;
-      if (this.#closed || signal.aborted) return NOT_SENT;
+      if (this.#closed || signal.aborted) return this.#closed ? REFUSED : NOT_SENT;
       const data = Buffer.alloc(Math.max(1, command.inLength));
       if (command.out !== null) return await this.#submit(command, Buffer.from(command.out), 'out');
       return await this.#submit(command, data, command.inLength > 0 ? 'in' : 'none');
     });
+    return result ?? NOT_SENT;
   }
 
   /**
@@ -97,8 +105,8 @@ export class SgDevice {
    * An iSCSI session fails a reset while another one runs, with the same error as an adapter without resets. So the
    * disks of one host take turns. A failed reset is repeated, since the kernel may be running its own abort.
    */
-  resetLogicalUnit(signal: AbortSignal): Promise<boolean> {
-    return this.#mutex.run(this.#fd, async () => {
+  async resetLogicalUnit(signal: AbortSignal): Promise<boolean> {
+    const isDone = await this.#queue.run({ signal, isRead: false }, async () => {
       const fd = await this.#fd;
       for (let attempt = 1; attempt <= RESET_ATTEMPTS; attempt += 1) {
         if (this.#closed || signal.aborted) return false;
@@ -110,13 +118,15 @@ export class SgDevice {
       }
       return false;
     });
+    return isDone === true;
   }
 
   /** After the command that is at work. */
   async close(): Promise<void> {
     if (this.#closed) return;
     this.#closed = true;
-    await this.#mutex.run(this.#fd, () => this.#fd.then(closeInThreadPool));
+    await this.#queue.idle();
+    await closeInThreadPool(await this.#fd);
   }
 
   async #submit(
@@ -136,15 +146,18 @@ export class SgDevice {
     header.writeBigUInt64LE(length === 0 ? 0n : addressOf(data), 16);
     header.writeBigUInt64LE(addressOf(cdb), 24);
     header.writeBigUInt64LE(addressOf(sense), 32);
-    header.writeUInt32LE(command.timeoutMs, 40);
+    header.writeUInt32LE(command.timeoutMs ?? KERNEL_TIMEOUT_MS, 40);
     // `cdb`, `sense` and `data` are used below, so they are alive while the kernel writes to them.
     const answer = await ioctl(await this.#fd, SG_IO, header);
-    if (answer < 0 || cdb.length === 0) return NOT_SENT;
+    if (answer < 0 || cdb.length === 0) return REFUSED;
     return result(header, sense, direction === 'in' ? data : Buffer.alloc(0));
   }
 }
 
-const NOT_SENT: ScsiResult = { kind: 'transport', timedOut: false, hostStatus: -1 };
+/** The device is closed, offline or gone. */
+const REFUSED: ScsiResult = { kind: 'transport', timedOut: false, hostStatus: -1 };
+/** The caller gave up while an earlier command was under way. */
+const NOT_SENT: ScsiResult = { kind: 'transport', timedOut: true, hostStatus: -1 };
 
 /** The first number of the SCSI address; a device that has none is a host of its own. */
 function hostOf(node: Stats): string {
@@ -166,7 +179,7 @@ function result(header: Buffer, sense: Buffer, data: Buffer): ScsiResult {
   const hostStatus = header.readUInt16LE(68);
   const left = header.readInt32LE(72);
   if (hostStatus !== 0 && status === 0) {
-    return { kind: 'transport', timedOut: hostStatus === DID_TIME_OUT, hostStatus };
+    return { kind: 'transport', timedOut: !hasPathFailed(hostStatus), hostStatus };
   }
   const received = data.subarray(0, Math.max(0, data.length - Math.max(0, left)));
   return {

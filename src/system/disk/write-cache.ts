@@ -8,11 +8,14 @@
 import { existsSync, readdirSync, realpathSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import type { Millis } from '../../lib/ids.ts';
+import { monotonicClock } from '../clock.ts';
+import { withDeadline } from '../deadline.ts';
 import { readFile } from '../files.ts';
+import { multipathMembers } from './block-device.ts';
 import { SgDevice } from './sg-io.ts';
 import { deviceNumber } from './superblock.ts';
 
-const TIMEOUT_MS: Millis = 2_000;
+const OTHER_PATHS_MS: Millis = 1_000;
 const MAX_ATTENTIONS = 8;
 const CACHING_PAGE = 0x08;
 const WRITE_CACHE_ENABLED = 0x04;
@@ -31,16 +34,30 @@ export async function hiddenCache(device: string, signal: AbortSignal): Promise<
 }
 
 async function hiddenBelow(place: string, signal: AbortSignal): Promise<string | null> {
-  for (const slave of entriesOf(`${place}/slaves`)) {
-    const found = await hiddenBelow(realpathSync(`/sys/class/block/${slave}`), signal);
-    if (found !== null) return found;
-  }
+  const found = await hiddenInSlaves(place, signal);
+  if (found !== null) return found;
   const cache = `${place}/queue/write_cache`;
   // The read waits while the kernel asks the disk for its limits.
   if (!existsSync(cache) || (await readFile(cache, 'utf8')).trim() !== 'write through') return null;
   const [generic] = entriesOf(`${place}/device/scsi_generic`);
   if (generic === undefined) return null;
   return (await hasCache(`/dev/${generic}`, signal)) ? basename(place) : null;
+}
+
+/** The paths of a multipath map lead to one disk, so a slow path is not awaited. */
+async function hiddenInSlaves(place: string, signal: AbortSignal): Promise<string | null> {
+  const found: (string | null)[] = [];
+  const looks = entriesOf(`${place}/slaves`).map(async (slave) => {
+    found.push(await hiddenBelow(realpathSync(`/sys/class/block/${slave}`), signal));
+  });
+  const all = Promise.all(looks);
+  all.catch(() => {}); // Awaited below.
+  if (looks.length > 1 && (await multipathMembers({ name: basename(place) })) !== null) {
+    await Promise.race(looks);
+    const limit = { clock: monotonicClock, timeoutMs: OTHER_PATHS_MS };
+    await withDeadline({ ...limit, work: () => all, late: () => [] });
+  } else await all;
+  return found.find((name) => name !== null) ?? null;
 }
 
 /** Unlike the readers of `kernel-files.ts`, it throws on a read error. An error must not mean "no cache". */
@@ -52,10 +69,10 @@ async function hasCache(node: string, signal: AbortSignal): Promise<boolean> {
   const device = new SgDevice(node);
   try {
     for (let attempt = 0; attempt <= MAX_ATTENTIONS; attempt += 1) {
-      const command = { cdb: MODE_SENSE, out: null, inLength: 64, timeoutMs: TIMEOUT_MS };
+      const command = { cdb: MODE_SENSE, out: null, inLength: 64 };
       const result = await device.execute(command, signal);
-      if (result.kind !== 'completed') return false;
-      if (result.status === 0) return isWriteBack(result.data);
+      if (result.kind === 'transport' && !result.timedOut) return false;
+      if (result.kind === 'completed' && result.status === 0) return isWriteBack(result.data);
     }
     return false;
   } finally {

@@ -31,8 +31,6 @@ export const TEST_BLOCK = 1;
 
 /** Partition tables, file systems and volume managers put a signature into this many bytes. */
 const BLANK_BYTES = 128 * 1024;
-/** Callers give up much earlier. A short timeout would make the kernel reset a session that other disks share. */
-const KERNEL_TIMEOUT_MS = 30_000;
 const FUA = 0x08;
 const MISCOMPARE = 0x0e;
 
@@ -130,9 +128,8 @@ export class SwapPath {
 
   /** A unit attention says that the command was not carried out, so it is sent again. */
   async #send(request: ScsiRequest, signal: AbortSignal) {
-    const command = { ...request, timeoutMs: KERNEL_TIMEOUT_MS };
     const { kind, result } = await pastAttentions(async () => {
-      const result = await abortable(this.#port.execute(command, signal), signal);
+      const result = await abortable(this.#port.execute(request, signal), signal);
       return { kind: outcomeOf(result), result };
     });
     const isMiscompare = result.kind === 'completed' && result.sense?.key === MISCOMPARE;

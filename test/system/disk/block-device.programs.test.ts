@@ -83,7 +83,7 @@ describe('a read that no cache answers', () => {
     await expect(readDirect(path, soon)).rejects.toMatchObject({ code: 'DISK_PATHS_LOST' });
     await writeFile(path, 'x');
     const late = AbortSignal.abort();
-    await expect(readDirect(path, late)).rejects.toMatchObject({ code: 'DISK_PATH_SLOW' });
+    await expect(readDirect(path, late)).rejects.toMatchObject({ code: 'DISK_SLOW' });
     await rm(directory, { recursive: true });
   });
 });

@@ -16,7 +16,8 @@ import { type DiskAnswer, diskAnswerSchema, MAX_LINE_BYTES, type Operation } fro
 export type EmulatedOptions = EmulatedAddress & {
   /** The initiator port. A node and its application use the same name, so they share one I_T nexus. */
   readonly initiator: string;
-  readonly timeoutMs: Millis;
+  /** Ends a request before its signal does. */
+  readonly timeoutMs?: Millis;
 };
 
 /** An emulated disk has one path. */
@@ -73,13 +74,14 @@ export class EmulatedDevice implements FenceDevice {
     if (this.#closed) return { kind: 'path-lost' };
     const { lun, initiator, timeoutMs } = this.#options;
     const request = { lun, nexus: `${initiator}:${EMULATED_PATH}`, operation };
-    const bound = AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]);
+    const bound = timeoutMs ? AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]) : signal;
     return await this.#pending.send(request, (line) => this.#open().write(line), bound);
   }
 
   /** The error for a request that did not reach the disk. */
   errorOf(answer: DiskAnswer | NoAnswer): HoldfastError {
     const { address, lun } = this.#options;
+    if (answer.kind === 'timeout') return new HoldfastError('DISK_SLOW', { address, lun });
     const missing = answer.kind === 'failed' && answer.reason === 'no-such-lun';
     return new HoldfastError(missing ? 'DISK_NOT_FOUND' : 'DISK_PATHS_LOST', { address, lun });
   }

@@ -10,8 +10,11 @@
  * `multipathd-gate.ts` keeps such a path outside. The `reservation_key` of multipathd must stay unset.
  * Reference: multipath.conf(5).
  */
+import { type Clock, WITHDRAWN } from '../../../lib/clock.ts';
 import { HoldfastError } from '../../../lib/error.ts';
 import type { Millis } from '../../../lib/ids.ts';
+import { askPaths, firstAnswer, hasCode } from '../../ask-paths.ts';
+import { PATH_PATIENCE_MS } from '../../conversation.ts';
 import type {
   FenceCapabilities,
   FenceDevice,
@@ -27,11 +30,13 @@ export type MultipathOptions = {
   readonly members: () => Promise<readonly PathId[]>;
   readonly open: (path: PathId) => Promise<PathCommands>;
   readonly identity: string | null;
-  readonly timeoutMs: Millis;
-  readonly now?: () => Millis;
+  readonly clock: Clock;
   /** Paths of the disk that the map does not have, each of them claimed. */
   readonly returned?: (identity: string) => Promise<readonly ReturnedPath[]>;
 };
+
+/** The errors of a path that is gone, or that names no disk. */
+const GONE = ['DISK_PATHS_LOST', 'DISK_IDENTITY_UNKNOWN', 'DISK_DEVICE_INVALID'];
 
 export class MultipathDisk implements FenceDevice {
   readonly #options: MultipathOptions;
@@ -45,19 +50,26 @@ export class MultipathDisk implements FenceDevice {
     this.#identity = options.identity;
   }
 
-  /** Skips silent members. @throws HoldfastError DISK_IDENTITY_MISMATCH, DISK_IDENTITY_UNKNOWN */
+  /**
+   * Skips a member that does not follow the first one soon. Such a member is checked before its first change.
+   *
+   * @throws HoldfastError DISK_IDENTITY_MISMATCH, DISK_IDENTITY_UNKNOWN, DISK_SLOW, DISK_PATHS_LOST
+   */
   async identity(signal: AbortSignal): Promise<string> {
+    const paths = await this.paths();
+    const over = new AbortController();
+    const bound = AbortSignal.any([signal, over.signal]);
+    const answers = paths.map((path) => this.#on(path, (disk) => disk.identity(bound)));
+    const all = Promise.allSettled(answers);
+    const grace = () => this.#options.clock.after(PATH_PATIENCE_MS / 2, bound);
+    await Promise.race([all, Promise.any(answers).then(grace)]).catch(() => {}); // Judged below.
+    over.abort(WITHDRAWN);
     const found: string[] = [];
-    for (const path of await this.paths()) {
-      try {
-        found.push(await (await this.#disk(path)).identity(signal));
-      } catch (error) {
-        if (!isCode(error, 'DISK_IDENTITY_UNKNOWN', 'DISK_DEVICE_INVALID')) throw error;
-        this.#forget(path);
-      }
+    for (const answer of await all) {
+      if (answer.status === 'fulfilled') found.push(answer.value);
+      else if (!hasCode(answer.reason, 'DISK_SLOW', ...GONE)) throw answer.reason;
     }
-    const [identity] = found;
-    if (identity === undefined) throw new HoldfastError('DISK_IDENTITY_UNKNOWN', {});
+    const identity = await firstAnswer(answers);
     if (found.some((other) => other !== identity)) {
       throw new HoldfastError('DISK_IDENTITY_MISMATCH', { found });
     }
@@ -97,41 +109,28 @@ export class MultipathDisk implements FenceDevice {
     const known = (await this.paths()).includes(path) || this.#returned.has(path);
     if (!known) return { kind: 'path-lost', path };
     try {
-      const reply = await (await this.#disk(path)).execute(command, signal);
-      // Its name may lead to another device when it is back: then it is opened anew.
+      const reply = await this.#on(path, (disk) => disk.execute(command, signal));
       if (reply.kind === 'path-lost') this.#forget(path);
       return reply;
     } catch (error) {
       // A path that reports no identity gets no command.
-      if (!isCode(error, 'DISK_IDENTITY_UNKNOWN', 'DISK_DEVICE_INVALID')) throw error;
-      this.#forget(path);
+      if (!hasCode(error, ...GONE)) throw error;
       return { kind: 'path-lost', path };
     }
   }
 
-  /** @throws HoldfastError RESERVATIONS_UNSUPPORTED when no member answers. */
+  /** @throws HoldfastError RESERVATIONS_UNSUPPORTED, DISK_SLOW, DISK_PATHS_LOST */
   async capabilities(signal: AbortSignal): Promise<FenceCapabilities> {
-    const paths = await this.paths();
-    for (const path of paths) {
-      try {
-        return await (await this.#disk(path)).capabilities(signal);
-      } catch (error) {
-        if (!isCode(error, 'RESERVATIONS_UNSUPPORTED', 'DISK_DEVICE_INVALID')) throw error;
-        this.#forget(path);
-      }
-    }
-    throw new HoldfastError('RESERVATIONS_UNSUPPORTED', { paths });
+    return await askPaths(await this.paths(), signal, (path, bound) =>
+      this.#on(path, (disk) => disk.capabilities(bound)),
+    );
   }
 
-  /** One path that answers is enough, as for the map. @throws HoldfastError DISK_PATHS_LOST */
+  /** One path that answers is enough, as for the map. @throws HoldfastError DISK_SLOW, DISK_PATHS_LOST */
   async probe(signal: AbortSignal): Promise<{ readonly durationMs: Millis }> {
-    const paths = await this.paths();
-    const probes = paths.map(async (path) => (await this.#disk(path)).probe(signal));
-    try {
-      return await Promise.any(probes);
-    } catch (cause) {
-      throw new HoldfastError('DISK_PATHS_LOST', { paths }, { cause });
-    }
+    return await askPaths(await this.paths(), signal, (path, bound) =>
+      this.#on(path, (disk) => disk.probe(bound)),
+    );
   }
 
   async close(): Promise<void> {
@@ -142,16 +141,26 @@ export class MultipathDisk implements FenceDevice {
     }
   }
 
-  #disk(path: PathId): Promise<RealDisk> {
+  /**
+   * A path that is gone is opened anew, since its name may lead to another device when it is back. A slow path stays
+   * open, so that its next command waits for the last one.
+   */
+  async #on<T>(path: PathId, ask: (disk: RealDisk) => Promise<T>): Promise<T> {
     const open = this.#open.get(path) ?? this.#openPath(path);
     this.#open.set(path, open);
-    return open;
+    try {
+      return await ask(await open);
+    } catch (cause) {
+      if (hasCode(cause, ...GONE)) this.#forget(path);
+      if (!hasCode(cause, 'DISK_DEVICE_INVALID')) throw cause;
+      throw new HoldfastError('DISK_PATHS_LOST', { path }, { cause });
+    }
   }
 
   async #openPath(path: PathId): Promise<RealDisk> {
     const commands = await this.#options.open(path);
-    const { timeoutMs, now } = this.#options;
-    const options = { paths: [path], identity: this.#identity, timeoutMs, now };
+    const now = () => this.#options.clock.now();
+    const options = { paths: [path], identity: this.#identity, now };
     return new RealDisk(options, () => commands);
   }
 
@@ -161,8 +170,4 @@ export class MultipathDisk implements FenceDevice {
     // Not awaited: the open may have failed, or the last command may hang.
     void open?.then((disk) => disk.close()).catch(() => {});
   }
-}
-
-function isCode(error: unknown, ...codes: readonly string[]): boolean {
-  return error instanceof HoldfastError && codes.includes(error.code);
 }

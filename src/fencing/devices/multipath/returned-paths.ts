@@ -19,10 +19,11 @@ import type { ReturnedPath } from '../../fence-device.ts';
 import { type IdleProof, proveIdle } from '../../idle-proof.ts';
 import { MultipathdGate } from './multipathd-gate.ts';
 
+const DMSETUP_TIMEOUT_MS: Millis = 2_000;
+
 export async function returnedPathsOf(
   map: BlockDevice,
   identity: string,
-  timeoutMs: Millis,
 ): Promise<readonly ReturnedPath[]> {
   // This check comes first: each defence gets here, and the search below reads every disk of the machine.
   if (await isManaged()) return await waitingAt(new MultipathdGate(identity));
@@ -32,7 +33,7 @@ export async function returnedPathsOf(
   for (const path of outside) {
     const proof = await idle(path);
     const add = (signal: AbortSignal) =>
-      addToMap(map.name, deviceNumber(path), { timeoutMs, signal });
+      addToMap(map.name, deviceNumber(path), { timeoutMs: DMSETUP_TIMEOUT_MS, signal });
     if (proof !== null) returned.push(returnedPath(path, proof, add));
   }
   return returned;

@@ -155,7 +155,7 @@ export function parseIdentity(descriptors: Buffer): string | null {
 export const HOST_IDENTIFIER_INCONSISTENT = 0x018;
 
 export function outcomeOf(result: NvmeResult): PrStatus {
-  if (result.kind === 'transport') return 'path-lost';
+  if (result.kind === 'transport') return result.timedOut ? 'timeout' : 'path-lost';
   switch (result.status) {
     case 0x000:
       return 'good';
@@ -166,8 +166,10 @@ export function outcomeOf(result: NvmeResult): PrStatus {
       return 'not-supported';
     case 0x082: // Namespace Not Ready
     case 0x084: // Format In Progress
+    case 0x303: // Asymmetric Access Transition
       return 'busy';
     case 0x007: // Command Abort Requested
+    case 0x370: // Host Pathing Error: the controller reconnects
     case 0x371: // Command Aborted By Host: the kernel's timeout
       return 'timeout';
     default:

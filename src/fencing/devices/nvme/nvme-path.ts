@@ -6,7 +6,7 @@
  */
 import type { Millis } from '../../../lib/ids.ts';
 import type { NvmePort, NvmeResult } from '../../../system/disk/nvme.ts';
-import type { FenceCapabilities, PathId, PrCommand, PrReply } from '../../fence-device.ts';
+import { type FenceCapabilities, isAnswered, type PathId, type PrCommand, type PrReply } from '../../fence-device.ts';
 import type { PathCommands } from '../real-disk.ts';
 import {
   HOST_IDENTIFIER_INCONSISTENT,
@@ -25,7 +25,8 @@ import {
 export type NvmePathOptions = {
   readonly path: PathId;
   readonly port: NvmePort;
-  readonly timeoutMs: Millis;
+  /** See `NvmeCommand`. */
+  readonly timeoutMs?: Millis;
 };
 
 export class NvmePath implements PathCommands {
@@ -54,13 +55,16 @@ export class NvmePath implements PathCommands {
 
   async identity(signal: AbortSignal): Promise<string | null> {
     const result = await this.#send(IDENTIFY_DESCRIPTORS, signal);
-    return outcomeOf(result) === 'good' ? parseIdentity(dataOf(result)) : null;
+    return isAnswered(outcomeOf(result), this.#options.path) ? parseIdentity(dataOf(result)) : null;
   }
 
   async capabilities(signal: AbortSignal): Promise<FenceCapabilities | null> {
     const result = await this.#send(IDENTIFY_NAMESPACE, signal);
-    if (outcomeOf(result) !== 'good') return null;
+    const { path } = this.#options;
+    if (!isAnswered(outcomeOf(result), path)) return null;
     const found = await this.#report(signal);
+    // Silence must not be taken for a disk that forgets its reservations.
+    if (typeof found === 'string') isAnswered(found, path);
     return parseCapabilities(dataOf(result), typeof found === 'object' && found.persists);
   }
 

@@ -35,7 +35,7 @@ export function toBytes(command: PrVerb): ScsiRequest | null {
     case 'read-reservation':
       return persistentReserveIn(1, 24);
     case 'test-unit-ready':
-      return { cdb: [0, 0, 0, 0, 0, 0], out: null, inLength: 0 };
+      return TEST_UNIT_READY;
     case 'synchronize-cache':
       // Block 0 and length 0: the whole medium.
       return { cdb: [0x35, 0, 0, 0, 0, 0, 0, 0, 0, 0], out: null, inLength: 0 };
@@ -50,6 +50,7 @@ export function toBytes(command: PrVerb): ScsiRequest | null {
   }
 }
 
+export const TEST_UNIT_READY: ScsiRequest = { cdb: [0, 0, 0, 0, 0, 0], out: null, inLength: 0 };
 export const REPORT_CAPABILITIES: ScsiRequest = persistentReserveIn(2, 8);
 
 /** INQUIRY of VPD page 83h. */
@@ -153,12 +154,17 @@ export function outcomeOf(result: ScsiResult): PrStatus {
   }
 }
 
+/** Becoming ready, changing its ALUA state, and the other states in which Linux repeats a write (`scsi_lib.c`). */
+const READY_LATER: ReadonlySet<number> = new Set([
+  0x01, 0x04, 0x05, 0x06, 0x07, 0x08, 0x09, 0x0a, 0x11, 0x14, 0x1a, 0x1b, 0x1d,
+]);
+
 function outcomeOfSense({ key, asc, ascq }: Sense): PrStatus {
   switch (key) {
     case 0x1: // RECOVERED ERROR
       return 'good';
-    case 0x2: // NOT READY: becoming ready, or changing its ALUA state
-      return asc === 0x04 && (ascq === 0x01 || ascq === 0x0a) ? 'busy' : 'path-lost';
+    case 0x2: // NOT READY
+      return asc === 0x04 && READY_LATER.has(ascq) ? 'busy' : 'path-lost';
     case 0x5: // ILLEGAL REQUEST, among them INSUFFICIENT REGISTRATION RESOURCES
       return asc === 0x55 && ascq === 0x04 ? 'no-room' : 'not-supported';
     case 0x6:

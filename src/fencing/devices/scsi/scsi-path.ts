@@ -1,9 +1,8 @@
 /** Sends commands to one path of a real disk by SG_IO. It never repeats a command that changes the disk. */
-import type { Millis } from '../../../lib/ids.ts';
 import { identityOf } from '../../../system/disk/block-device.ts';
-import { type ScsiRequest, type ScsiResult, SgDevice } from '../../../system/disk/sg-io.ts';
-import type { FenceCapabilities, PathId, PrCommand, PrReply } from '../../fence-device.ts';
-import { pastAttentions } from '../../fence-device.ts';
+import { type ScsiRequest, SgDevice } from '../../../system/disk/sg-io.ts';
+import type { FenceCapabilities, PathId, PrCommand, PrReply, PrStatus } from '../../fence-device.ts';
+import { isAnswered, pastAttentions } from '../../fence-device.ts';
 import type { PathCommands } from '../real-disk.ts';
 import {
   dataOf,
@@ -13,6 +12,7 @@ import {
   parseAnswer,
   parseCapabilities,
   REPORT_CAPABILITIES,
+  TEST_UNIT_READY,
   toBytes,
   withoutQuirk,
 } from './commands.ts';
@@ -20,23 +20,20 @@ import {
 export class ScsiPath implements PathCommands {
   readonly #path: PathId;
   readonly #device: SgDevice;
-  readonly #timeoutMs: Millis;
 
   /** @throws HoldfastError DISK_DEVICE_INVALID */
-  constructor(options: { path: PathId; node: string; timeoutMs: Millis }) {
+  constructor(options: { path: PathId; node: string }) {
     this.#path = options.path;
     this.#device = new SgDevice(options.node);
-    this.#timeoutMs = options.timeoutMs;
   }
 
   async execute(command: PrCommand, signal: AbortSignal): Promise<PrReply> {
     const path = this.#path;
     const bytes = toBytes(command);
     if (bytes === null) {
-      const done = await this.#device.resetLogicalUnit(signal);
-      return { kind: done ? 'good' : 'not-supported', path };
+      return { kind: await this.#reset(signal), path };
     }
-    const result = await this.#send(bytes, signal);
+    const result = await this.#device.execute(bytes, signal);
     const kind = withoutQuirk(command.kind, isNotReady(result), outcomeOf(result));
     return kind === 'good' ? { ...parseAnswer(command, dataOf(result)), path } : { kind, path };
   }
@@ -55,15 +52,19 @@ export class ScsiPath implements PathCommands {
     return this.#device.close();
   }
 
-  async #read(bytes: ScsiRequest, signal: AbortSignal): Promise<Buffer | null> {
-    const { kind, result } = await pastAttentions(async () => {
-      const result = await this.#send(bytes, signal);
-      return { kind: outcomeOf(result), result };
-    });
-    return kind === 'good' ? dataOf(result) : null;
+  /** The kernel gives one error for an adapter without resets and for a silent target. TEST UNIT READY tells which. */
+  async #reset(signal: AbortSignal): Promise<PrStatus> {
+    if (await this.#device.resetLogicalUnit(signal)) return 'good';
+    const kind = outcomeOf(await this.#device.execute(TEST_UNIT_READY, signal));
+    if (kind === 'path-lost' || kind === 'timeout') return kind;
+    return (await this.#device.resetLogicalUnit(signal)) ? 'good' : 'not-supported';
   }
 
-  #send(bytes: ScsiRequest, signal: AbortSignal): Promise<ScsiResult> {
-    return this.#device.execute({ ...bytes, timeoutMs: this.#timeoutMs }, signal);
+  async #read(bytes: ScsiRequest, signal: AbortSignal): Promise<Buffer | null> {
+    const { kind, result } = await pastAttentions(async () => {
+      const result = await this.#device.execute(bytes, signal);
+      return { kind: outcomeOf(result), result };
+    });
+    return isAnswered(kind, this.#path) ? dataOf(result) : null;
   }
 }

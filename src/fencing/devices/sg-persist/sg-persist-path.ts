@@ -9,8 +9,9 @@
  * Reference: sg3_utils(8) "EXIT STATUS", sg_persist(8), sg_vpd(8), sg_reset(8).
  */
 import { HoldfastError } from '../../../lib/error.ts';
-import type { Millis } from '../../../lib/ids.ts';
 import { identityOf } from '../../../system/disk/block-device.ts';
+import { CommandQueue, KERNEL_TIMEOUT_MS, type Turn } from '../../../system/disk/command-queue.ts';
+import { hasPathFailed } from '../../../system/disk/sg-io.ts';
 import { type Completion, run } from '../../../system/process/run.ts';
 import type {
   FenceCapabilities,
@@ -19,30 +20,27 @@ import type {
   PrReply,
   PrStatus,
 } from '../../fence-device.ts';
-import { pastAttentions } from '../../fence-device.ts';
+import { changesDisk, isAnswered, pastAttentions } from '../../fence-device.ts';
 import { formatKey } from '../../protocol/key.ts';
 import type { PathCommands } from '../real-disk.ts';
 import { parseAnswer, parseCapabilities, withoutQuirk } from '../scsi/commands.ts';
 
 const NOT_READY = 2;
 const TIMED_OUT = 33;
-/** linux/include/scsi/scsi_status.h */
-const DID_TIME_OUT = 3;
 const IN = ['sg_persist', '--in', '--no-inquiry', '--readonly', '--hex'];
 const OUT = ['sg_persist', '--out', '--no-inquiry'];
 
 export class SgPersistPath implements PathCommands {
   readonly #path: PathId;
-  readonly #timeoutMs: Millis;
+  readonly #queue = new CommandQueue();
 
-  constructor(options: { path: PathId; timeoutMs: Millis }) {
+  constructor(options: { path: PathId }) {
     this.#path = options.path;
-    this.#timeoutMs = options.timeoutMs;
   }
 
   async execute(command: PrCommand, signal: AbortSignal): Promise<PrReply> {
     const path = this.#path;
-    const ended = await this.#run(toArguments(command), signal);
+    const ended = await this.#run(toArguments(command), { signal, isRead: !changesDisk(command) });
     const notReady = ended?.status === NOT_READY;
     const kind = withoutQuirk(command.kind, notReady, outcomeOfCompletion(ended));
     if (kind !== 'good' || ended === null) return { kind, path };
@@ -66,18 +64,22 @@ export class SgPersistPath implements PathCommands {
 
   async #read(argv: readonly string[], signal: AbortSignal): Promise<string | null> {
     const { kind, ended } = await pastAttentions(async () => {
-      const ended = await this.#run(argv, signal);
+      const ended = await this.#run(argv, { signal, isRead: true });
       return { kind: outcomeOfCompletion(ended), ended };
     });
-    return kind === 'good' && ended !== null ? ended.stdout : null;
+    return isAnswered(kind, this.#path) && ended !== null ? ended.stdout : null;
   }
 
-  /** Null: no answer within the deadline. @throws HoldfastError COMMAND_NOT_FOUND */
-  async #run(argv: readonly string[], signal: AbortSignal): Promise<Completion | null> {
+  /**
+   * Null: no answer. The signal kills no program, because its command would stay in the kernel.
+   *
+   * @throws HoldfastError COMMAND_NOT_FOUND
+   */
+  async #run(argv: readonly string[], turn: Turn): Promise<Completion | null> {
+    const send = () => run([...argv, this.#path], { timeoutMs: KERNEL_TIMEOUT_MS });
     try {
-      return await run([...argv, this.#path], { signal, timeoutMs: this.#timeoutMs });
+      return await this.#queue.run(turn, send);
     } catch (error) {
-      if (signal.aborted) return null;
       if (error instanceof HoldfastError && error.code === 'COMMAND_TIMED_OUT') return null;
       throw error;
     }
@@ -127,7 +129,7 @@ export function outcomeOfCompletion(ended: Completion | null): PrStatus {
   if (ended === null) return 'timeout';
   const host = /Host_status=0x([0-9a-f]+)/.exec(ended.stderr + ended.stdout)?.[1];
   if (host === undefined) return outcomeOfStatus(ended.status);
-  return Number.parseInt(host, 16) === DID_TIME_OUT ? 'timeout' : 'path-lost';
+  return hasPathFailed(Number.parseInt(host, 16)) ? 'path-lost' : 'timeout';
 }
 
 /** sg3_utils(8), "EXIT STATUS". */
@@ -141,6 +143,7 @@ export function outcomeOfStatus(status: number): PrStatus {
       return 'not-supported';
     case 6:
       return 'unit-attention';
+    case NOT_READY: // The status does not say whether that will last.
     case 11: // aborted command
     case 26: // busy
     case 27: // task set full

@@ -13,6 +13,7 @@ import {
   readRequest,
   writeRequest,
 } from '../../devices/nvme/media-commands.ts';
+import { hasCode } from '../../ask-paths.ts';
 import { NvmePath } from '../../devices/nvme/nvme-path.ts';
 import { type Region, regionOf } from '../../devices/scsi/media-commands.ts';
 import type { Answer, Initiator, Verb } from '../words.ts';
@@ -47,11 +48,11 @@ export class NvmeInitiator implements Initiator {
   async ask(verb: Verb, signal: AbortSignal): Promise<Answer> {
     switch (verb.kind) {
       case 'identity': {
-        const identity = await this.#path.identity(signal);
+        const identity = await this.#path.identity(signal).catch(noAnswer);
         return identity === null ? { kind: 'not-supported' } : { kind: 'identity', identity };
       }
       case 'capabilities': {
-        const capabilities = await this.#path.capabilities(signal);
+        const capabilities = await this.#path.capabilities(signal).catch(noAnswer);
         return capabilities ? { kind: 'capabilities', capabilities } : { kind: 'not-supported' };
       }
       case 'read':
@@ -126,4 +127,9 @@ export class NvmeInitiator implements Initiator {
     const hasData = kind === 'good' && request.inLength > 0;
     return hasData ? { kind: 'data', data: result.data.toString('base64') } : { kind };
   }
+}
+
+function noAnswer(error: unknown): null {
+  if (!hasCode(error, 'DISK_SLOW', 'DISK_PATHS_LOST')) throw error;
+  return null;
 }

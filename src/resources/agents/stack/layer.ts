@@ -12,6 +12,7 @@ import { OK, type Outcome } from '../../agent.ts';
 import { type Action, BaseAgent } from '../../base-agent.ts';
 import { failed, notRunning, outcomeOf } from '../../outcome.ts';
 import type { ParameterSchema } from '../../parameters.ts';
+import { allowPause } from '../pause-allowance.ts';
 import { deviceAt, type Place, type StackOptions, sharedDisks } from './devices.ts';
 import { LINUX, type StackHost } from './host.ts';
 
@@ -71,7 +72,7 @@ export abstract class LayerAgent<S extends ParameterSchema> extends BaseAgent<S>
   }
 
   protected async onStart(action: Action<S>): Promise<Outcome> {
-    const limit = { signal: action.signal, timeoutMs: action.startTimeoutMs };
+    const limit = { signal: action.signal, timeoutMs: allowPause(action) };
     await this.#refuseOldMaps(action);
     for (const place of this.placesOf(action)) {
       await this.host.refreshCapacity(await this.deviceAt(place, action), limit);

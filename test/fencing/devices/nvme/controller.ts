@@ -52,7 +52,7 @@ export class EmulatedNamespace {
   port(host: string): NvmePort {
     return {
       submit: async (command, signal) => {
-        if (signal.aborted) return { kind: 'transport' };
+        if (signal.aborted) return { kind: 'transport', timedOut: true };
         return this.#execute(host, command);
       },
       close: async () => {},

@@ -27,7 +27,7 @@ function deviceOn(namespace: EmulatedNamespace, host: string): FenceDevice {
     port: namespace.port(host),
     timeoutMs: 1000,
   });
-  const disk = new RealDisk({ paths: [PATH], identity: null, timeoutMs: 1000 }, () => path);
+  const disk = new RealDisk({ paths: [PATH], identity: null }, () => path);
   // A block device of that name is not here to be read.
   return {
     identity: (signal) => disk.identity(signal),
