@@ -88,7 +88,10 @@ export class Conversation {
     const over = new AbortController();
     const bound = AbortSignal.any([signal, over.signal]);
     try {
-      return await Promise.race([this.#persist(command, bound), this.#outrunBy(others, path, bound)]);
+      return await Promise.race([
+        this.#persist(command, bound),
+        this.#outrunBy(others, path, bound),
+      ]);
     } finally {
       over.abort(WITHDRAWN);
     }
@@ -119,7 +122,8 @@ export class Conversation {
     const { clock, device } = this.#options;
     while (!signal.aborted) {
       const reply = await device.execute(command, signal);
-      const isHarmless = reply.kind === 'busy' || (reply.kind === 'timeout' && !changesDisk(command));
+      const isHarmless =
+        reply.kind === 'busy' || (reply.kind === 'timeout' && !changesDisk(command));
       if (!isHarmless) return reply;
       await clock.after(REPEAT_AFTER_MS, signal).catch(() => {}); // The abort is seen above.
     }

@@ -41,8 +41,6 @@ const SHARED: ReadonlySet<string | null> = new Set<ProblemCode>(['DISK_SLOW', 'G
 const SILENCE: ReadonlySet<string | null> = new Set<ProblemCode>([
   'MONITOR_TIMED_OUT',
   'COMMAND_TIMED_OUT',
-  'TAKEOVER_TIMED_OUT',
-  'DISK_PATH_SLOW',
   'FILESYSTEM_HUNG',
 ]);
 

@@ -135,7 +135,9 @@ export class SharedDisk {
   /** Continues the epoch of an earlier daemon. It registers nothing, because the disk may be mounted. */
   async adopt(view: SharedView, signal: AbortSignal): Promise<Outcome> {
     const keep = async (opened: Opened) => this.#keep(opened, view, await opened.device.paths());
-    const kept = await pastPause({ clock: this.#clock, signal }, () => this.#withDisk(signal, keep));
+    const kept = await pastPause({ clock: this.#clock, signal }, () =>
+      this.#withDisk(signal, keep),
+    );
     return kept.status === 0 ? await this.#prove(view, signal) : kept;
   }
 

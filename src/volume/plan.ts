@@ -122,7 +122,10 @@ function faultOf(
     return 'it did not unmount';
   if (status === 'joining' && volume.members.length > 1 && volume.gone.some(({ isDead }) => isDead))
     return 'a member died during its join';
-  if (isSlowAlone(planning, volume, node) && hasLasted(planning, `slow ${epoch}`, SLOW_DISK_LIMIT_MS))
+  if (
+    isSlowAlone(planning, volume, node) &&
+    hasLasted(planning, `slow ${epoch}`, SLOW_DISK_LIMIT_MS)
+  )
     return `it has not reached the disk for ${durationText(SLOW_DISK_LIMIT_MS)} (DISK_SLOW)`;
   const blocked = awaitingFenceOf(planning, node);
   const { times, ledger } = planning;

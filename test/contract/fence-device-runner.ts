@@ -4,6 +4,7 @@
  * disk. Everything on the disk is lost. It runs in a guest of the laboratory, where starting vitest
  * would take longer than the suite.
  */
+import { basename } from 'node:path';
 import { ADAPTERS, openFenceDevice } from '../../src/fencing/devices/choose.ts';
 import { Fence } from '../../src/fencing/fence.ts';
 import { proveIdle } from '../../src/fencing/idle-proof.ts';
@@ -36,7 +37,22 @@ async function write(who: 'a' | 'b'): Promise<'good' | 'reservation-conflict'> {
   throw new Error(stderr);
 }
 
-const lab: FenceLab = { a, b, write };
+/** The laboratory's initiator bears five seconds of silence on `eth0`, its storage network. */
+const strike: FenceLab['strike'] = async (fault) => {
+  const state = `/sys/block/${basename(first)}/device/state`;
+  const [begin, end] =
+    fault === 'pause'
+      ? ['tc qdisc add dev eth0 root netem loss 100%', 'tc qdisc del dev eth0 root']
+      : [`echo offline > ${state}`, `echo running > ${state}`];
+  const shell = async (line: string) => {
+    const { status, stderr } = await run(['sh', '-c', line], { timeoutMs: 30_000 });
+    if (status !== 0) throw new Error(stderr);
+  };
+  await shell(begin);
+  return () => shell(end);
+};
+
+const lab: FenceLab = { a, b, write, strike, patienceMs: 2_600 };
 
 const takeover: Clause = {
   name: 'a whole takeover: idle proof, fence, page drop; the old owner writes no more',

@@ -6,7 +6,7 @@
  *
  * Reference: SPC-4 §5.13.
  */
-import { deepEqual, equal, notEqual, ok } from 'node:assert/strict';
+import { deepEqual, equal, notEqual, ok, rejects } from 'node:assert/strict';
 import type {
   FenceDevice,
   PrCommand,
@@ -21,6 +21,10 @@ export type FenceLab = {
   readonly b: FenceDevice;
   /** One write of a block through that nexus, as an application would do it. */
   write(who: 'a' | 'b'): Promise<'good' | 'reservation-conflict'>;
+  /** Makes every path of `a` pause, or fail for certain. Returns the end of the fault. */
+  strike(fault: 'pause' | 'loss'): Promise<() => Promise<void>>;
+  /** How long a caller waits during a pause. Default: 1 ms. */
+  readonly patienceMs?: number;
   /** What this kind of disk does not have by its standard: then it must say so. */
   readonly lacks?: readonly ('reset' | 'attentions')[];
 };
@@ -89,6 +93,18 @@ async function attentionOnce(lab: FenceLab, who: 'a' | 'b'): Promise<void> {
   const first = await device.execute({ kind: 'test-unit-ready', path }, signal);
   equal(first.kind, lab.lacks?.includes('attentions') ? 'good' : 'unit-attention');
   equal((await ask(device, { kind: 'test-unit-ready' })).kind, 'good');
+}
+
+/** Asks `a` all questions at once, and expects one answer and one code. */
+async function expectNoAnswer({ a }: FenceLab, signal: AbortSignal, kind: string, code: string) {
+  const [path = ''] = await a.paths();
+  const [reply] = await Promise.all([
+    a.execute({ kind: 'read-keys', path }, signal),
+    ...[a.identity(signal), a.capabilities(signal), a.probe(signal)].map((one) =>
+      rejects(one, { code }),
+    ),
+  ]);
+  equal(reply.kind, kind);
 }
 
 export const FENCE_DEVICE_CONTRACT: readonly Clause[] = [
@@ -331,6 +347,26 @@ export const FENCE_DEVICE_CONTRACT: readonly Clause[] = [
         const { durationMs } = await device.probe(AbortSignal.timeout(TIMEOUT_MS));
         ok(durationMs >= 0);
       }
+    },
+  },
+  {
+    name: 'a disk that pauses is slow, and a command that waits is executed after the pause',
+    run: async (lab) => {
+      const end = await lab.strike('pause');
+      const waiting = verbs(lab.a).register(0n, A);
+      const signal = AbortSignal.timeout(lab.patienceMs ?? 1);
+      await expectNoAnswer(lab, signal, 'timeout', 'DISK_SLOW').finally(end);
+      equal(await waiting, 'good');
+      deepEqual((await verbs(lab.a).keys()).keys, [A]);
+    },
+  },
+  {
+    name: 'a disk whose paths have failed is lost, and answers again when they are back',
+    run: async (lab) => {
+      const end = await lab.strike('loss');
+      const signal = AbortSignal.timeout(TIMEOUT_MS);
+      await expectNoAnswer(lab, signal, 'path-lost', 'DISK_PATHS_LOST').finally(end);
+      deepEqual((await verbs(lab.a).keys()).keys, []);
     },
   },
   {

@@ -1,8 +1,11 @@
 /** The emulated disk, over its socket, keeps the same contract as a real one. */
+import { once } from 'node:events';
 import { mkdtemp, rm } from 'node:fs/promises';
+import { type AddressInfo, connect, createServer, type Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, it } from 'vitest';
+import { toSocket } from '../../src/fencing/devices/emulated/address.ts';
 import { EmulatedDevice } from '../../src/fencing/devices/emulated/client.ts';
 import { HoldfastError } from '../../src/lib/error.ts';
 import { monotonicClock } from '../../src/system/clock.ts';
@@ -10,6 +13,35 @@ import { blank, FENCE_DEVICE_CONTRACT, type FenceLab } from '../contract/fence-d
 import { DEFAULT_TARGET } from './emulated/commands.ts';
 import { EmulatedDisk } from './emulated/disk.ts';
 import { DiskServer } from './emulated/server.ts';
+import { Pausable } from './pausable.ts';
+
+/** Relays the connections to the server, so that they can pause and break. */
+class Cable extends Pausable {
+  readonly #relay: Server;
+
+  constructor(address: string) {
+    super();
+    this.#relay = createServer((near) => {
+      const far = connect(toSocket(address));
+      for (const end of [near, far]) end.on('error', () => near.destroy());
+      near.on('close', () => far.destroy());
+      near.on('data', (data) => {
+        if (this.isLost) near.destroy();
+        else void this.passed().then(() => far.write(data));
+      });
+      far.pipe(near);
+    });
+  }
+
+  async open(): Promise<string> {
+    await once(this.#relay.listen(0, '127.0.0.1'), 'listening');
+    return `127.0.0.1:${(this.#relay.address() as AddressInfo).port}`;
+  }
+
+  close(): void {
+    this.#relay.close();
+  }
+}
 
 describe.each(['a Unix socket', 'loopback TCP'])('an emulated disk on %s', (where) => {
   let directory: string;
@@ -51,7 +83,11 @@ describe.each(['a Unix socket', 'loopback TCP'])('an emulated disk on %s', (wher
         throw error;
       }
     };
-    lab = { a: device('a'), b: device('b'), write };
+    const cable = new Cable(address);
+    opened.push(cable);
+    const a = new EmulatedDevice({ address: await cable.open(), lun: '0', initiator: 'a' });
+    opened.push(a);
+    lab = { a, b: device('b'), write, strike: (fault) => cable.strike(fault), patienceMs: 100 };
   });
 
   afterAll(async () => {

@@ -77,13 +77,13 @@ describe('a path that is lost', () => {
     expect(await ask(adapter)).toMatchObject({ 'read-keys': 'keys', identity: 'known' });
     await lab.cut({ guest: first.id, network: 0 });
     try {
-      // The first question is on its way when the kernel gives the path up, the others come after.
+      // The first question may be on its way when the session begins its recovery. The others wait for its end.
       expect(await ask(adapter)).toEqual({
         'test-unit-ready': 'path-lost',
-        'read-keys': 'path-lost',
+        'read-keys': expect.stringMatching(/^(timeout|path-lost)$/),
         'read-reservation': 'path-lost',
-        identity: 'DISK_IDENTITY_UNKNOWN',
-        capabilities: 'RESERVATIONS_UNSUPPORTED',
+        identity: 'DISK_PATHS_LOST',
+        capabilities: 'DISK_PATHS_LOST',
       });
     } finally {
       await lab.restoreAll();

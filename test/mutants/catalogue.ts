@@ -16,6 +16,7 @@ import { PATIENCE } from './patience.ts';
 import { RAFT } from './raft/index.ts';
 import { REBOOT } from './reboot.ts';
 import { REPAIR } from './repair.ts';
+import { SLOW_STORAGE } from './slow-storage.ts';
 import { STORAGE_LAYERS } from './storage-layers.ts';
 import { SYSTEM } from './system/index.ts';
 import { editsOf } from './system/system-mutant.ts';
@@ -41,6 +42,7 @@ export const AREAS: readonly Area[] = [
     mutants: VOLUME_PLAN,
     wider: ['test/volume', 'test/cluster', 'test/failover'],
   },
+  { name: 'slow-storage', mutants: SLOW_STORAGE, wider: ['test/fencing/devices'] },
   { name: 'storage-layers', mutants: STORAGE_LAYERS, wider: ['test/resources/stack'] },
   {
     name: 'reboot',

@@ -111,16 +111,18 @@ describe('the disk agent', () => {
   });
 
   it.each([
-    [2, '0'],
-    [3, 'DISK_PATHS_LOST'],
-  ])('ends an adoption after %i missed answers with %s', async (missed, expected) => {
+    ['DISK_SLOW', '0'],
+    ['DISK_PATHS_LOST', 'DISK_PATHS_LOST'],
+  ] as const)('ends an adoption after three times %s with %s', async (trouble, expected) => {
     const first = agentOf('node1');
     await first.start(definition(), context(1, 1));
-    let opened = 0;
+    let asked = 0;
     const open = async (choice: DeviceChoice): Promise<OpenDevice> => {
       const device = await openFenceDevice(choice);
-      if (++opened <= missed) await device.close();
-      return device;
+      const ask = device.identity.bind(device);
+      const identity: typeof ask = (signal) =>
+        ++asked <= 3 ? Promise.reject(new HoldfastError(trouble)) : ask(signal);
+      return Object.assign(device, { identity });
     };
     const next = createDiskAgent({ initiator: 'node1', open });
     const note = first.note?.(definition(), context(1, 1));
@@ -141,7 +143,7 @@ describe('the disk agent', () => {
     const fitness = agent.fitness(definition(), context(1, 1));
     await hangs;
     expect(await agent.start(definition(), context(1, 1))).toMatchObject({ status: 0 });
-    expect(code(await fitness)).toBe('TAKEOVER_TIMED_OUT');
+    expect(code(await fitness)).toBe('DISK_SLOW');
   });
 
   it('start takes the disk: this node writes, the others do not', async () => {
@@ -331,7 +333,7 @@ describe('the disk agent', () => {
       status: 0,
     });
     const late = context(1, 3, { signal: AbortSignal.abort() });
-    expect(code(await agent.start(definition(), late))).toBe('TAKEOVER_TIMED_OUT');
+    expect(code(await agent.start(definition(), late))).toBe('DISK_SLOW');
   });
 
   it('control: without the fence it starts, and the old owner still writes', async () => {

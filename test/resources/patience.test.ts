@@ -64,7 +64,6 @@ describe('a suspicion', () => {
 it.each([
   ['disk', 'DISK_SLOW'],
   ['disk', 'MONITOR_TIMED_OUT'],
-  ['disk', 'TAKEOVER_TIMED_OUT'],
   ['volume-group', 'COMMAND_TIMED_OUT'],
   ['filesystem', 'FILESYSTEM_HUNG'],
   ['floating-ip', 'GATEWAY_SILENT'],

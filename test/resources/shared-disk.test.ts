@@ -4,6 +4,7 @@ import { MultipathDisk } from '../../src/fencing/devices/multipath/multipath-dis
 import { IdleProof } from '../../src/fencing/idle-proof.ts';
 import { failure, success } from '../../src/lib/result.ts';
 import { SharedDisk } from '../../src/resources/shared-disk.ts';
+import { monotonicClock } from '../../src/system/clock.ts';
 import { DEFAULT_TARGET, type TargetOptions } from '../fencing/emulated/commands.ts';
 import { EmulatedTarget } from '../fencing/emulated/target.ts';
 import { execute } from '../fencing/emulated/verbs.ts';
@@ -32,7 +33,7 @@ function diskOf(node: number, { isMounted = false, outside = [] as string[] } = 
   const inMap = [`${node}a`, `${node}b`];
   const device = new MultipathDisk({
     identity: null,
-    timeoutMs: 60_000,
+    clock: monotonicClock,
     members: async () => inMap,
     returned: async () =>
       outside
@@ -120,18 +121,18 @@ it('a new daemon adopts a mounted disk, and admits a returned path beside a newe
   expect(registered()).toBe('1a,1b,1c,2a,2b');
 });
 
-it('one hanging path costs neither the disk nor a fence, and two are the loss of the disk', async () => {
+it('one hanging path costs neither the disk nor a fence, and two make the disk slow', async () => {
   const disk = await joined(1);
   hanging = ['1a'];
   expect(await disk.defend(view(1), signal)).toMatchObject({ status: 190, detail: '1a' });
   expect((await disk.fence(view(1), soon())).status).toBe(0);
   hanging = ['1a', '1b'];
-  expect((await disk.defend(view(1), soon())).code).toBe('DISK_PATHS_LOST');
+  expect((await disk.defend(view(1), soon())).code).toBe('DISK_SLOW');
 });
 
 it('commands that a reset has dropped are not the loss of the disk', async () => {
   const disk = await joined(1);
-  dropping = ['survey of 1a', 'survey of 1b', 'defence of 1a', 'defence of 1b'];
+  dropping = ['a read', 'its repetition'];
   expect((await disk.defend(view(1), signal)).status).toBe(0);
 });
 

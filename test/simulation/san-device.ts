@@ -4,7 +4,12 @@
  */
 import { askPaths } from '../../src/fencing/ask-paths.ts';
 import type { OpenDevice } from '../../src/fencing/devices/choose.ts';
-import { type FenceCapabilities, type PrCommand, type PrReply, unanswered } from '../../src/fencing/fence-device.ts';
+import {
+  type FenceCapabilities,
+  type PrCommand,
+  type PrReply,
+  unanswered,
+} from '../../src/fencing/fence-device.ts';
 import type { Random } from '../../src/lib/random.ts';
 import type { FreezableClock } from './freezable-clock.ts';
 import type { Lun } from './lun.ts';

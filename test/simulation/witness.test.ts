@@ -56,6 +56,24 @@ describe('two servers and a witness', () => {
     expect(statusOf(second).verdict.line).toBe('served');
   });
 
+  it('keep leader and group while commands take seconds, and still get them done', async () => {
+    const { cluster, first, second, pass, strike } = await twoServers();
+    const { term } = statusOf(first);
+    const end = strike('isolated', second);
+    await pass();
+    end?.();
+    cluster.witness.trouble.swapsLateMs = 3_000;
+    cluster.witness.trouble.readsLateMs = 3_000;
+    const isReleased = () => statusOf(first).witness?.countedBy === null;
+    expect(isReleased()).toBe(false);
+    expect(await pass(20_000)).toEqual(['node1']);
+    expect([statusOf(first).term, isReleased()]).toEqual([term, true]);
+    expect(statusOf(first).verdict.line).toContain('the witness fails');
+    cluster.witness.heal();
+    await pass(5_000);
+    expect(statusOf(first).verdict.line).toBe('served');
+  });
+
   it('serve nothing when one server is lost and the swaps are late', async () => {
     const { second, pass, strike } = await twoServers();
     strike('witness-swaps-late', second, 900);

@@ -7,9 +7,10 @@ import type { San } from './san.ts';
 
 export const WITNESS_ADDRESS = 'disk:naa.600f';
 const KEPT_COPIES = 200;
+const WELL = { isGone: false, losesAnswers: false, swapsLateMs: 0, readsLateMs: 0 };
 
 export class SimulatedWitness {
-  readonly trouble = { isGone: false, losesAnswers: false, swapsLateMs: 0 as Millis };
+  readonly trouble = { ...WELL };
   /** This host alone does not reach it. */
   hiddenFrom: string | null = null;
   text = '';
@@ -23,7 +24,7 @@ export class SimulatedWitness {
   }
 
   heal(): void {
-    Object.assign(this.trouble, { isGone: false, losesAnswers: false, swapsLateMs: 0 });
+    Object.assign(this.trouble, WELL);
   }
 
   putBack(changes: number): void {
@@ -48,7 +49,7 @@ export class SimulatedWitness {
         });
       });
     return {
-      read: () => send(0, () => this.text),
+      read: () => send(this.trouble.readsLateMs, () => this.text),
       swap: ({ expected, next }) =>
         send(this.trouble.swapsLateMs, () => this.#swap(expected, next)),
       close: async () => undefined,

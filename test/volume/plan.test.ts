@@ -12,6 +12,7 @@ import { former, member, volume } from './a-volume-state.ts';
 
 const OFFER = { incarnation: 1, code: null, detail: '' };
 const BROKEN = { code: 'DISK_PATHS_LOST', detail: 'no path' };
+const SLOW = { code: 'DISK_SLOW', detail: 'no answer' };
 const NO_DAEMON = dead(250, { proofOfDeath: true });
 
 /** n1 leads, and hears all nodes unless `seen` says otherwise. */
@@ -93,6 +94,15 @@ describe('a living member', () => {
     ['has a new daemon and a stopped lock manager', { step: 'stalled' }, 'retry n2 after 0 ms'],
   ])('that %s', (_, change, expected) => {
     expect(leading(running(change)).next()).toBe(expected);
+  });
+
+  it.each<[string, Partial<VolumeMember>, string]>([
+    ['reaches the disk', {}, 'remove n2 after 30000 ms'],
+    ['waits for the disk too', { warning: SLOW }, 'nothing'],
+    ['has not mounted yet', { status: 'mounting' }, 'nothing'],
+  ])('whose disk is slow, while the other member %s', (_, other, expected) => {
+    const members = [member(1, other), member(2, { warning: SLOW })];
+    expect(leading(volume('running', members)).next()).toBe(expected);
   });
 
   it('is removed for a failure in the middle of a recovery', () => {
@@ -192,9 +202,9 @@ describe('a generation that stops', () => {
     ['starts when all members have stopped', stopping({}), 'start-generation after 0 ms'],
     ['expels a member that does not stop', stopping({ step: 'none' }), 'remove n2 after 15000 ms'],
     [
-      'expels a fencer that does not fence',
+      'expels a fencer that does not fence, after a pause of the storage',
       stopping({}, { fencer: 'n1' }),
-      'remove n1 after 15000 ms',
+      'remove n1 after 75000 ms',
     ],
   ])('%s', (_, state, expected) => {
     expect(leading(state).next()).toBe(expected);

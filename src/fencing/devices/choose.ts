@@ -76,10 +76,7 @@ async function adapterFor(disks: readonly BlockDevice[]): Promise<Adapter> {
   return (await multipathMembers(disk)) === null ? 'scsi' : 'multipath';
 }
 
-async function openPath(
-  disk: BlockDevice,
-  adapter: Adapter,
-): Promise<PathCommands> {
+async function openPath(disk: BlockDevice, adapter: Adapter): Promise<PathCommands> {
   const { path } = disk;
   switch (adapter) {
     case 'sg-persist':

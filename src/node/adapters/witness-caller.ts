@@ -9,12 +9,15 @@ import type { Roster, WitnessAnswer, WitnessStore } from '../../witness/store.ts
 import type { Ports } from '../world.ts';
 
 const TRIAL_LIMIT_MS: Millis = 5_000;
-/** How long a disk may take for a command that no lease waits for. */
+/** A disk gets as long as it has been slow already, up to this limit, while no lease waits for the command. */
 const SLOW_DISK_LIMIT_MS: Millis = 15_000;
 
 export class WitnessCaller {
   readonly #ports: Ports;
   #store: Promise<WitnessStore> | undefined;
+  #isDisk = false;
+  /** Since then, no command has succeeded in time. */
+  #slowSinceMs: Millis | null = null;
 
   constructor(ports: Ports) {
     this.#ports = ports;
@@ -28,6 +31,7 @@ export class WitnessCaller {
       .catch((error: unknown) =>
         logger.warn('the witness was not closed', { detail: String(error) }),
       );
+    this.#isDisk = parseWitnessAddress(address ?? '')?.kind === 'disk';
     this.#store = address === null ? undefined : openWitness?.(address, () => this.#roster());
     // Each command reports a store that did not open.
     this.#store?.catch(() => undefined);
@@ -35,11 +39,16 @@ export class WitnessCaller {
 
   async ask(command: WitnessCommand): Promise<void> {
     const { clock, node, post } = this.#ports;
-    const isDisk = parseWitnessAddress(node.witness.address ?? '')?.kind === 'disk';
-    const untilMs = clock.now() + SLOW_DISK_LIMIT_MS;
-    const mayWait = () => isDisk && clock.now() < untilMs && node.witness.mayBeSlow(clock.now());
+    const { checkQuorumMs } = node.config.times;
+    const askedMs = clock.now();
+    this.#slowSinceMs ??= askedMs;
+    const untilMs = askedMs + Math.min(askedMs - this.#slowSinceMs, SLOW_DISK_LIMIT_MS);
+    const mayWait = () =>
+      this.#isDisk && clock.now() < untilMs && node.witness.mayBeSlow(clock.now());
     // A later answer could not keep a lone leader in office.
-    const answer = await this.#answer(command, node.config.times.checkQuorumMs, mayWait);
+    const answer = await this.#answer(command, checkQuorumMs, mayWait);
+    if (answer.kind !== 'failed' && clock.now() - askedMs <= checkQuorumMs)
+      this.#slowSinceMs = null;
     post({ kind: 'witness-answer', answer });
   }
 

@@ -30,6 +30,7 @@ type WitnessLinkEvent =
 
 /** A single lost command is not worth an alarm. */
 const FAILURES_TO_TELL = 3;
+const TOO_SLOW: WitnessProblem = { code: 'WITNESS_UNREACHABLE', detail: 'it answers too late' };
 
 export class WitnessLink {
   /** Null: the cluster has no witness. */
@@ -48,6 +49,7 @@ export class WitnessLink {
   private message: Extract<WitnessRequest, RaftMessage> | null = null;
   /** `stale`: the command under way went to an earlier witness. */
   private command: 'none' | 'sent' | 'stale' = 'none';
+  private sentMs: Millis = 0;
   private failures = 0;
   private nextLookMs: Millis = 0;
 
@@ -155,7 +157,7 @@ export class WitnessLink {
   /** Needs no deadline of its own, because each heartbeat ends a turn. */
   private askNext(now: Millis): readonly Effect[] {
     if (this.address === null || this.command !== 'none') return [];
-    if (this.voter === null) return now < this.nextLookMs ? [] : this.send({ kind: 'read' });
+    if (this.voter === null) return now < this.nextLookMs ? [] : this.send({ kind: 'read' }, now);
     this.voter.proxy.stickyMs = this.node.config.times.electionTimeoutMs;
     this.voter.proxy.isLost ||= this.isForged;
     const request = this.nextRequest(now);
@@ -193,18 +195,21 @@ export class WitnessLink {
     if (answer.kind === 'failed') this.deference.witnessFailed(now);
     const effects =
       this.voter === null
-        ? this.create(answer)
+        ? this.create(answer, now)
         : this.follow(this.voter.proxy.answered(answer, now), now);
     if (this.command !== 'none') return effects;
-    this.failures = answer.kind === 'failed' ? this.failures + 1 : 0;
+    // A late answer is used, but such a witness could not keep a lone server's leases.
+    const isLate = now - this.sentMs > this.node.config.times.checkQuorumMs;
+    this.failures = answer.kind === 'failed' || isLate ? this.failures + 1 : 0;
     const isInDoubt = this.failures > 0 && this.failures < FAILURES_TO_TELL;
     const { heartbeatMs, fitnessIntervalMs } = this.node.config.times;
     this.nextLookMs = now + (isInDoubt ? heartbeatMs : fitnessIntervalMs);
-    return isInDoubt ? effects : [...effects, ...this.report(this.problemIn(answer))];
+    if (isInDoubt) return effects;
+    return [...effects, ...this.report(this.problemIn(answer) ?? (isLate ? TOO_SLOW : null))];
   }
 
   private follow({ command, reply }: ProxyStep, now: Millis): readonly Effect[] {
-    if (command !== null) return this.send(command);
+    if (command !== null) return this.send(command, now);
     if (reply === null) return [];
     const toRaft = { kind: 'raft', event: { kind: 'message', message: reply } } as const;
     if (reply.kind !== 'append-reply') return [toRaft];
@@ -216,13 +221,14 @@ export class WitnessLink {
       : [toRaft];
   }
 
-  private send(command: WitnessCommand): readonly Effect[] {
+  private send(command: WitnessCommand, now: Millis): readonly Effect[] {
+    this.sentMs = now;
     this.command = 'sent';
     return [{ kind: 'ask-witness', command }];
   }
 
   /** Writes a new generation unless the store holds this leader's. That also ends every earlier generation. */
-  private create(answer: WitnessAnswer): readonly Effect[] {
+  private create(answer: WitnessAnswer, now: Millis): readonly Effect[] {
     const { config, incarnation, raft, replica } = this.node;
     if (answer.kind === 'swapped' && this.created !== null) {
       this.created = { ...this.created, isStored: true };
@@ -236,11 +242,8 @@ export class WitnessLink {
     if (peerId === undefined || !this.mayReplace(expected)) return [];
     const generation = `${incarnation.toString(36)}-${++this.generations}`;
     this.created = { generation, isStored: false };
-    return this.send({
-      kind: 'swap',
-      expected,
-      next: firstRecord(generation, { peerId, term: raft.term }),
-    });
+    const next = firstRecord(generation, { peerId, term: raft.term });
+    return this.send({ kind: 'swap', expected, next }, now);
   }
 
   private mayReplace(record: WitnessRecord | null): boolean {

@@ -329,7 +329,10 @@ class DiskAgent {
   async #defend(taken: Taken, bound: Pick<Defend, 'signal' | 'patienceMs'>): Promise<Outcome> {
     const { device, held } = taken;
     const defend = () => this.#fence.defend({ device, held, ...bound });
-    return verdictOutcome(await this.#defences.ask(`${held.identity} ${held.key}`, defend), held.type);
+    return verdictOutcome(
+      await this.#defences.ask(`${held.identity} ${held.key}`, defend),
+      held.type,
+    );
   }
 
   async #makeIdle(device: OpenDevice): Promise<Result<IdleProof, NotIdle>> {

@@ -317,10 +317,7 @@ export class FilesystemAgent extends BaseAgent<typeof filesystemSchema> {
 }
 
 /** Null when it is mounted, else why not. */
-async function mount(
-  wanted: MountCall,
-  limit: Limit,
-): Promise<string | null> {
+async function mount(wanted: MountCall, limit: Limit): Promise<string | null> {
   const { device, directory, type } = wanted;
   return await withPinned(directory, async (place) => {
     if (await mountDirectly({ ...wanted, directory: place })) return null;

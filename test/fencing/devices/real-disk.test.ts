@@ -14,7 +14,7 @@ const CAPABILITIES = {
 } as const;
 const ABORT = { kind: 'preempt-and-abort', path: 'a', key: 2n, victim: 1n, type: 1 } as const;
 
-function disk(answer: (command: PrCommand) => PrReply['kind'] | null, timeoutMs = 1_000): RealDisk {
+function disk(answer: (command: PrCommand) => PrReply['kind'] | null): RealDisk {
   const path: PathCommands = {
     execute: async (command) => {
       const kind = answer(command);
@@ -25,7 +25,7 @@ function disk(answer: (command: PrCommand) => PrReply['kind'] | null, timeoutMs 
     capabilities: async () => CAPABILITIES,
     close: async () => {},
   };
-  return new RealDisk({ paths: ['a'], identity: 'naa.1', timeoutMs }, () => path);
+  return new RealDisk({ paths: ['a'], identity: 'naa.1' }, () => path);
 }
 
 it('PREEMPT AND ABORT counts as there until the target refuses it, and is not tried again then', async () => {
@@ -63,7 +63,7 @@ describe('which disk a path is', () => {
       capabilities: async () => CAPABILITIES,
       close: async () => {},
     };
-    const options = { paths: ['a'], identity: 'naa.1', timeoutMs: 1_000, now: () => nowMs };
+    const options = { paths: ['a'], identity: 'naa.1', now: () => nowMs };
     return new RealDisk(options, () => path);
   };
 
@@ -99,14 +99,7 @@ describe('which disk a path is', () => {
   );
 });
 
-it('a command that never comes back is over when its time is', async () => {
-  const device = disk(() => null, -450);
-  expect(await device.execute({ kind: 'read-keys', path: 'a' }, calm)).toMatchObject({
-    kind: 'timeout',
-  });
-});
-
-it('and when its caller gives up', async () => {
+it('a command that never comes back is over when its caller gives up', async () => {
   const caller = new AbortController();
   const reply = disk(() => null).execute({ kind: 'read-keys', path: 'a' }, caller.signal);
   caller.abort();

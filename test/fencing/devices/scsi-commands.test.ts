@@ -13,7 +13,7 @@ import {
   outcomeOfStatus,
   toArguments,
 } from '../../../src/fencing/devices/sg-persist/sg-persist-path.ts';
-import { parseSense } from '../../../src/system/disk/sg-io.ts';
+import { hasPathFailed, parseSense } from '../../../src/system/disk/sg-io.ts';
 
 const hex = (text: string) => Buffer.from(text.replaceAll(' ', ''), 'hex');
 const path = '/dev/sda';
@@ -101,6 +101,9 @@ describe('status and sense', () => {
   });
 
   it('a command that never came back is a timeout, one that never left a lost path', () => {
+    // A timeout, a reset, and a session that begins its recovery are no failure of the path.
+    const failed = [0x01, 0x03, 0x04, 0x07, 0x08, 0x0e, 0x0f].filter(hasPathFailed);
+    expect(failed).toEqual([0x01, 0x04, 0x0f]);
     expect(outcomeOf({ kind: 'transport', timedOut: true, hostStatus: 3 })).toBe('timeout');
     expect(outcomeOf({ kind: 'transport', timedOut: false, hostStatus: 1 })).toBe('path-lost');
   });

@@ -14,10 +14,10 @@ import { HoldfastError } from '../../../src/lib/error.ts';
 const MAX_ATTENTIONS = 8;
 
 export class EmulatedDisk {
-  readonly #options: EmulatedOptions;
+  readonly #options: Required<EmulatedOptions>;
   readonly #device: EmulatedDevice;
 
-  constructor(options: EmulatedOptions) {
+  constructor(options: Required<EmulatedOptions>) {
     this.#options = options;
     this.#device = new EmulatedDevice(options);
   }

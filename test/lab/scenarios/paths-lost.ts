@@ -3,8 +3,7 @@
  * fast, and what it says. Then the paths come back. First, as the control, a node that owns nothing loses
  * its paths: it says that it could not take the group, and nothing else happens.
  *
- * A process that waits for the dead disk cannot be ended before the initiator gives the disk up (`login.sh`:
- * after 5 to 10 s). Where that takes longer than three kills it is left behind, and the machine goes on.
+ * The disk is only slow until the initiator gives it up (`login.sh`: after 5 to 10 s). Then the owner acts at once.
  */
 import type { FailoverLab, Owner } from '../failover-lab.ts';
 import type { Report } from '../scenario.ts';
@@ -23,7 +22,11 @@ export const act: Act = async (all, report) => {
   const cut = { guest: owner.id, network: 0 } as const;
   await lab.cut(cut);
   const told = await words.letsGo();
-  report.check('the owner says that it lost its disk', /^(DISK|MONITOR)_/.test(told), told);
+  report.check(
+    'the owner lets go only when its paths have failed',
+    /^(DISK_PATHS_LOST|FILESYSTEM_READ_ONLY)/.test(told),
+    told,
+  );
   const { how, why } = await words.isOver();
   report.check('with its paths still gone it is over there', why !== '', why);
   report.check('the machine goes on, for the sake of its other groups', how === 'down', how);

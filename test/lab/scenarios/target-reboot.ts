@@ -38,10 +38,10 @@ const reboot =
       remembers ? first?.holder === owner.id : first?.holder === null,
       JSON.stringify(first),
     );
-    // A target that is off for longer than the owner waits for an answer ends the ownership either way.
+    // A target that is off for longer than the initiator's replacement timeout ends the ownership either way.
     if (!remembers || words.hasLetGo()) {
       const told = await words.letsGo();
-      report.check('the owner says why it lets go', /^DISK_|^MONITOR_/.test(told), told);
+      report.check('the owner says why it lets go', /^(DISK|FILESYSTEM)_/.test(told), told);
       const { how, why } = await words.isOver();
       report.check('and ends what it had', why !== '', `${how}: ${why}`);
       await all.served({ after: owner.epoch });

@@ -111,6 +111,20 @@ describe('a member of a volume', () => {
     expect(lines('volume-expelled')).toEqual([]);
   });
 
+  it('whose disk is slow stays during a pause of the array, and goes if it alone stays slow', async () => {
+    await boot();
+    const slow = { code: 'DISK_SLOW', detail: '' };
+    cluster.warnings.set('node1', { code: 'DISK_PATH_LOST', detail: 'sdb' });
+    await until(() => lines('volume-degraded').length > 0);
+    for (const node of ['node1', 'node2', 'node3']) cluster.warnings.set(node, slow);
+    await until(() => lines('volume-degraded').length === 4, 2_000);
+    await cluster.clock.advance(35_000);
+    expect([cluster.users('shared'), lines('volume-expelled')]).toEqual([ALL, []]);
+    for (const node of ['node1', 'node2']) cluster.warnings.delete(node);
+    await until(() => lines('volume-expelled').length > 0, 32_000);
+    expect(lines('volume-expelled')).toMatchObject([{ detail: expect.stringContaining('node3') }]);
+  });
+
   it('that loses its key is expelled from all its volumes, without a wait for its lease', async () => {
     await boot({ volumes: [SHARED, OTHER] });
     await until(() => cluster.users('other') === ALL);

@@ -6,7 +6,13 @@
  */
 import type { Millis } from '../../../lib/ids.ts';
 import type { NvmePort, NvmeResult } from '../../../system/disk/nvme.ts';
-import { type FenceCapabilities, isAnswered, type PathId, type PrCommand, type PrReply } from '../../fence-device.ts';
+import {
+  type FenceCapabilities,
+  isAnswered,
+  type PathId,
+  type PrCommand,
+  type PrReply,
+} from '../../fence-device.ts';
 import type { PathCommands } from '../real-disk.ts';
 import {
   HOST_IDENTIFIER_INCONSISTENT,

@@ -1,7 +1,13 @@
 /** Sends commands to one path of a real disk by SG_IO. It never repeats a command that changes the disk. */
 import { identityOf } from '../../../system/disk/block-device.ts';
 import { type ScsiRequest, SgDevice } from '../../../system/disk/sg-io.ts';
-import type { FenceCapabilities, PathId, PrCommand, PrReply, PrStatus } from '../../fence-device.ts';
+import type {
+  FenceCapabilities,
+  PathId,
+  PrCommand,
+  PrReply,
+  PrStatus,
+} from '../../fence-device.ts';
 import { isAnswered, pastAttentions } from '../../fence-device.ts';
 import type { PathCommands } from '../real-disk.ts';
 import {

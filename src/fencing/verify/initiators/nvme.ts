@@ -5,6 +5,7 @@
 import { HoldfastError } from '../../../lib/error.ts';
 import type { Millis } from '../../../lib/ids.ts';
 import type { NvmePort } from '../../../system/disk/nvme.ts';
+import { hasCode } from '../../ask-paths.ts';
 import { IDENTIFY_NAMESPACE, type NvmeRequest, outcomeOf } from '../../devices/nvme/commands.ts';
 import {
   NVME_WRITE_OPCODES,
@@ -13,7 +14,6 @@ import {
   readRequest,
   writeRequest,
 } from '../../devices/nvme/media-commands.ts';
-import { hasCode } from '../../ask-paths.ts';
 import { NvmePath } from '../../devices/nvme/nvme-path.ts';
 import { type Region, regionOf } from '../../devices/scsi/media-commands.ts';
 import type { Answer, Initiator, Verb } from '../words.ts';

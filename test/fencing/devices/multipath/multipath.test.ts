@@ -9,7 +9,11 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import { MultipathDisk } from '../../../../src/fencing/devices/multipath/multipath-disk.ts';
 import type { PathCommands } from '../../../../src/fencing/devices/real-disk.ts';
 import { Fence, type Held } from '../../../../src/fencing/fence.ts';
-import type { FenceDevice, ReturnedPath } from '../../../../src/fencing/fence-device.ts';
+import {
+  type FenceDevice,
+  isAnswered,
+  type ReturnedPath,
+} from '../../../../src/fencing/fence-device.ts';
 import { packKey } from '../../../../src/fencing/protocol/key.ts';
 import { checkKeys } from '../../../../src/resources/agents/disk-outcomes.ts';
 import { monotonicClock } from '../../../../src/system/clock.ts';
@@ -24,6 +28,7 @@ import { contextOf } from '../../../resources/support/definitions.ts';
 import { DEFAULT_TARGET } from '../../emulated/commands.ts';
 import { EmulatedTarget } from '../../emulated/target.ts';
 import { execute, word } from '../../emulated/verbs.ts';
+import { Pausable } from '../../pausable.ts';
 
 const IDENTITY = 'naa.1';
 const calm = new AbortController().signal;
@@ -39,6 +44,8 @@ class Room {
   /** A new login of a path is another nexus under the old name. */
   readonly logins = new Map<string, number>();
   identities: Record<string, string | null> = {};
+  /** All paths of n1. */
+  readonly cable = new Pausable();
   opened: string[] = [];
   nowMs = 0;
 
@@ -47,11 +54,9 @@ class Room {
       members: async () => this.maps[node] ?? [],
       open: async (path) => this.#open(node, path),
       identity: IDENTITY,
-      timeoutMs: 1000,
-      now: () => this.nowMs,
+      clock: { now: () => this.nowMs, after: (ms, signal) => monotonicClock.after(ms, signal) },
       returned: async () => (this.outside[node] ?? []).map((path) => this.#returned(node, path)),
     });
-    const { target } = this;
     return {
       identity: (signal) => disk.identity(signal),
       paths: () => disk.paths(),
@@ -59,7 +64,7 @@ class Room {
       returnedPaths: (signal) => disk.returnedPaths(signal),
       execute: (command, signal) => disk.execute(command, signal),
       capabilities: (signal) => disk.capabilities(signal),
-      probe: async () => ({ durationMs: target.inspect().tasks.length }),
+      probe: (signal) => disk.identity(signal).then(() => ({ durationMs: 0 })),
     };
   }
 
@@ -87,14 +92,24 @@ class Room {
 
   #open(node: string, path: string): PathCommands {
     this.opened.push(path);
-    const lost = { kind: 'path-lost', path } as const;
     // As an open device file does, it stays with the login that it was opened under.
     const nexus = this.nexus(node, path);
-    const gone = () => this.dead.has(path) || nexus !== this.nexus(node, path);
+    const arrive = async () => {
+      if (node === 'n1') await this.cable.passed();
+      const isCut = node === 'n1' && this.cable.isLost;
+      return isCut || this.dead.has(path) || nexus !== this.nexus(node, path)
+        ? 'path-lost'
+        : 'good';
+    };
     return {
-      execute: async (command) => (gone() ? lost : execute(this.target, nexus, command)),
-      identity: async () => (gone() ? null : (this.identities[path] ?? IDENTITY)),
-      capabilities: async () => (gone() ? null : this.target.capabilities()),
+      execute: async (command) => {
+        const kind = await arrive();
+        return kind === 'good' ? execute(this.target, nexus, command) : { kind, path };
+      },
+      identity: async () =>
+        isAnswered(await arrive(), path) ? (this.identities[path] ?? IDENTITY) : null,
+      capabilities: async () =>
+        isAnswered(await arrive(), path) ? this.target.capabilities() : null,
       close: async () => {},
     };
   }
@@ -128,6 +143,7 @@ describe('the contract through a map', () => {
     const lab: FenceLab = {
       a: room.device('n1'),
       b: room.device('n2'),
+      strike: (fault) => room.cable.strike(fault),
       write: async (who) => {
         return room.write(who === 'a' ? 'n1' : 'n2', who === 'a' ? 'sda' : 'sdc') === 'good'
           ? 'good'
@@ -163,7 +179,7 @@ describe('a takeover', () => {
 
   it('of a map without paths says so', async () => {
     room.maps['n1'] = [];
-    await expect(take(room.device('n1'), 1)).rejects.toThrow('DISK_IDENTITY_UNKNOWN');
+    await expect(take(room.device('n1'), 1)).rejects.toThrow('DISK_PATHS_LOST');
   });
 });
 
@@ -206,7 +222,7 @@ describe('an owner whose paths come and go', () => {
     room.dead.add('sda');
     expect(await checkKeys(room.device('n1'), contextOf())).toBeNull();
     room.dead.add('sdb');
-    expect(await checkKeys(room.device('n1'), contextOf())).toMatchObject({
+    await expect(checkKeys(room.device('n1'), contextOf())).rejects.toMatchObject({
       code: 'DISK_PATHS_LOST',
     });
   });

@@ -15,17 +15,24 @@ import { verify } from '../../../../src/fencing/verify/verification.ts';
 import { monotonicClock } from '../../../../src/system/clock.ts';
 import { layOut } from '../../../../src/system/disk/nvme.ts';
 import { blank, FENCE_DEVICE_CONTRACT, type FenceLab } from '../../../contract/fence-device.ts';
+import { Pausable } from '../../pausable.ts';
 import { EmulatedNamespace, type NamespaceOptions } from './controller.ts';
 
 const PATH = '/dev/nvme0n1';
 const IDENTITY = `eui.${'0011223344556677'.repeat(2)}`;
 const calm = new AbortController().signal;
 
-function deviceOn(namespace: EmulatedNamespace, host: string): FenceDevice {
+function deviceOn(namespace: EmulatedNamespace, host: string, cable = new Pausable()): FenceDevice {
+  const port = namespace.port(host);
+  const submit: typeof port.submit = async (command, signal) => {
+    await cable.passed();
+    return cable.isLost
+      ? { kind: 'transport', timedOut: false }
+      : await port.submit(command, signal);
+  };
   const path: PathCommands = new NvmePath({
     path: PATH,
-    port: namespace.port(host),
-    timeoutMs: 1000,
+    port: { ...port, submit },
   });
   const disk = new RealDisk({ paths: [PATH], identity: null }, () => path);
   // A block device of that name is not here to be read.
@@ -34,7 +41,7 @@ function deviceOn(namespace: EmulatedNamespace, host: string): FenceDevice {
     paths: () => disk.paths(),
     execute: (command, signal) => disk.execute(command, signal),
     capabilities: (signal) => disk.capabilities(signal),
-    probe: async () => ({ durationMs: 0 }),
+    probe: (signal) => disk.identity(signal).then(() => ({ durationMs: 0 })),
   };
 }
 
@@ -49,8 +56,10 @@ describe.each(VARIANTS)('a namespace: %s', (_, options) => {
 
   beforeEach(() => {
     const namespace = new EmulatedNamespace(options);
+    const cable = new Pausable();
     lab = {
-      a: deviceOn(namespace, 'a'),
+      strike: (fault) => cable.strike(fault),
+      a: deviceOn(namespace, 'a', cable),
       b: deviceOn(namespace, 'b'),
       write: async (who) => {
         const { status, land } = namespace.write(who, who);

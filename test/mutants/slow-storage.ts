@@ -1,0 +1,82 @@
+/** A slow disk is not a lost one. Reference: src/fencing/README.md, "Slow or lost". */
+import type { Mutant } from './mutant.ts';
+
+const conversation = 'src/fencing/conversation.ts';
+const queue = 'src/system/disk/command-queue.ts';
+const pause = 'test/resources/storage-pause.test.ts';
+const queued = 'test/system/disk/command-queue.test.ts';
+
+export const SLOW_STORAGE: readonly Mutant[] = [
+  {
+    name: 'slow-disk-counts-as-lost',
+    file: 'src/fencing/fence.ts',
+    find: "verdict.kind === 'unreachable' && talk.isSlow",
+    replace: 'false',
+    breaks: 'Only paths that have failed for certain end an ownership at once.',
+    caughtBy: { file: pause, test: 'loses the answer to each change' },
+  },
+  {
+    name: 'path-given-up-in-a-pause',
+    file: conversation,
+    find: 'await firstAnswer(others.map(ask))',
+    replace: "answered.add('none');\n      void firstAnswer(others.map(ask))",
+    breaks: 'A path is slow only beside another one that answers.',
+    caughtBy: { file: pause, test: 'meets the pause at register' },
+  },
+  {
+    name: 'takeover-drops-an-interrupted-path',
+    file: 'src/fencing/fence.ts',
+    find: "reply.kind === 'timeout' && paths.length > 1",
+    replace: 'paths.length < 0',
+    breaks: 'A takeover that meets a pause registers every path.',
+    caughtBy: { file: pause, test: 'meets the pause at register' },
+  },
+  {
+    name: 'start-without-time-for-a-pause',
+    file: 'src/resources/agents/pause-allowance.ts',
+    find: 'startTimeoutMs + STORAGE_PAUSE_MS',
+    replace: 'startTimeoutMs',
+    breaks: 'A takeover outlasts a pause of the storage.',
+    caughtBy: { file: pause, test: 'a preparation waits' },
+  },
+  {
+    name: 'slow-disk-opened-anew',
+    file: 'src/resources/agents/disk.ts',
+    find: "if (!hasCode(error, 'DISK_SLOW')) this.#drop",
+    replace: 'this.#drop',
+    breaks: 'Commands to a slow disk do not pile up.',
+    caughtBy: { file: pause, test: 'a preparation waits' },
+  },
+  {
+    name: 'abandoned-change-overtaken',
+    file: queue,
+    find: 'isRead && signal.aborted',
+    replace: 'signal.aborted',
+    breaks: 'P2: a command that was given up may still execute, so no later one overtakes it.',
+    caughtBy: { file: queued, test: 'no command overtakes a change' },
+  },
+  {
+    name: 'disks-take-the-whole-pool',
+    file: 'src/system/disk/disk-threads.ts',
+    find: 'poolSize * DISK_SHARE',
+    replace: 'poolSize',
+    breaks: 'The log gets a thread during a pause of the storage.',
+    caughtBy: { file: queued, test: 'a quarter of the pool' },
+  },
+  {
+    name: 'pause-of-the-array-expels',
+    file: 'src/volume/plan.ts',
+    find: ' && members.some(reachesDisk)',
+    replace: '',
+    breaks: 'A slow member is expelled only while another member reaches the disk.',
+    caughtBy: { file: 'test/volume/plan.test.ts', test: 'whose disk is slow' },
+  },
+  {
+    name: 'slow-witness-never-awaited',
+    file: 'src/node/adapters/witness-caller.ts',
+    find: 'if (!mayWait()) break;',
+    replace: 'break;',
+    breaks: 'A disk witness gets time while the servers hear each other.',
+    caughtBy: { file: 'test/simulation/witness.test.ts', test: 'commands take seconds' },
+  },
+];

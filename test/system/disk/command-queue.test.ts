@@ -1,0 +1,77 @@
+/** Commands to a path that pauses: they keep their order, and do not pile up. */
+import { expect, it } from 'vitest';
+import { CommandQueue } from '../../../src/system/disk/command-queue.ts';
+import { DiskThreads } from '../../../src/system/disk/disk-threads.ts';
+import { playOut } from '../../simulation/microtasks.ts';
+
+function aPath() {
+  const queue = new CommandQueue();
+  const pause = Promise.withResolvers<void>();
+  const sent: string[] = [];
+  const send = async (name: string) => {
+    const caller = new AbortController();
+    const answer = queue.run({ signal: caller.signal, isRead: name.startsWith('read') }, () => {
+      sent.push(name);
+      return pause.promise.then(() => name);
+    });
+    await playOut();
+    return { answer, giveUp: () => caller.abort() };
+  };
+  return { queue, sent, send, resume: pause.resolve };
+}
+
+it('no command overtakes a change whose caller has given up', async () => {
+  const { sent, send, resume } = aPath();
+  (await send('register')).giveUp();
+  const { answer } = await send('read');
+  expect(sent).toEqual(['register']);
+  resume();
+  expect(await answer).toBe('read');
+});
+
+it('a read is overtaken only after its caller has given up', async () => {
+  const { sent, send, resume, queue } = aPath();
+  const { giveUp } = await send('read');
+  await send('register');
+  expect(sent).toEqual(['read']);
+  giveUp();
+  await playOut();
+  expect(sent).toEqual(['read', 'register']);
+  resume();
+  await queue.idle();
+});
+
+it('a long pause holds two commands, and those that waited in vain are never sent', async () => {
+  const { sent, send, resume, queue } = aPath();
+  for (const name of ['read 1', 'read 2']) (await send(name)).giveUp();
+  for (const name of ['read 3', 'register']) {
+    const { answer, giveUp } = await send(name);
+    giveUp();
+    expect(await answer).toBeNull();
+  }
+  let isIdle = false;
+  const idle = queue.idle().then(() => {
+    isIdle = true;
+  });
+  await playOut();
+  expect(isIdle).toBe(false);
+  resume();
+  await idle;
+  expect(sent).toEqual(['read 1', 'read 2']);
+});
+
+it('disks that pause leave a quarter of the pool to the log', async () => {
+  const threads = new DiskThreads(8);
+  const pause = Promise.withResolvers<void>();
+  let begun = 0;
+  const block = () => {
+    begun += 1;
+    return pause.promise;
+  };
+  const calls = Array.from({ length: 20 }, () => threads.run(block));
+  await playOut();
+  expect(begun).toBe(6);
+  pause.resolve();
+  await Promise.all(calls);
+  expect(begun).toBe(20);
+});
