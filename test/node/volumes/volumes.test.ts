@@ -122,7 +122,7 @@ describe('a member of a volume', () => {
     expect([cluster.users('shared'), lines('volume-expelled')]).toEqual([ALL, []]);
     for (const node of ['node1', 'node2']) cluster.warnings.delete(node);
     await until(() => lines('volume-expelled').length > 0, 32_000);
-    expect(lines('volume-expelled')).toMatchObject([{ detail: expect.stringContaining('node3') }]);
+    expect(lines('volume-expelled')).toMatchObject([{ node: 'node3' }]);
   });
 
   it('that loses its key is expelled from all its volumes, without a wait for its lease', async () => {
