@@ -155,6 +155,8 @@ export type FenceDevice = {
   livePaths?(): Promise<readonly PathId[]>;
   /** Multipath only: the disk's paths outside the map. Each stays claimed until `join` or `letGo`. */
   returnedPaths?(signal: AbortSignal): Promise<readonly ReturnedPath[]>;
+  /** Multipath only: writes wait, and do not fail, while the map has no path. It may throw a HoldfastError. */
+  queuesWrites?(): Promise<boolean>;
   execute(command: PrCommand, signal: AbortSignal): Promise<PrReply>;
   capabilities(signal: AbortSignal): Promise<FenceCapabilities>;
   /** One O_DIRECT (or emulated) read: does the path work, and how long did it take. */

@@ -201,6 +201,12 @@ export class Fence {
       if (signal.aborted || state.kind !== 'over') return late;
       const { verdict } = state;
       if (verdict.kind === 'unreachable' && talk.isSlow) return late;
+      // While the map queues, no write has failed, and the paths may return.
+      if (
+        verdict.kind === 'unreachable' &&
+        (await device.queuesWrites?.().catch(ignoreOperatingError))
+      )
+        return late;
       if (verdict.kind !== 'mine') return verdict;
       this.#survivors.set(held.identity, verdict.survivors);
       await rejoinPaths({ device, held: { ...held, paths }, signal }, verdict.silent, ask);

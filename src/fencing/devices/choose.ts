@@ -12,6 +12,7 @@ import {
   multipathMembers,
   scsiGeneric,
 } from '../../system/disk/block-device.ts';
+import { DMSETUP_TIMEOUT_MS, isQueueing } from '../../system/disk/device-mapper.ts';
 import { commandsUnderWay } from '../../system/disk/left-commands.ts';
 import { NvmeDevice } from '../../system/disk/nvme.ts';
 import type { FenceDevice } from '../fence-device.ts';
@@ -117,5 +118,6 @@ async function multipath(
     clock: monotonicClock,
   });
   const gate = identity === null ? undefined : new MultipathdGate(identity);
-  return Object.assign(device, { blockDevices: [map], gate });
+  const queuesWrites = () => isQueueing(map.name, { timeoutMs: DMSETUP_TIMEOUT_MS });
+  return Object.assign(device, { blockDevices: [map], gate, queuesWrites });
 }

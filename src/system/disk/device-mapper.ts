@@ -10,6 +10,8 @@ import { readFile } from '../files.ts';
 import { type RunOptions, run } from '../process/run.ts';
 import { textOf } from './kernel-files.ts';
 
+export const DMSETUP_TIMEOUT_MS: Millis = 2_000;
+
 export type MapOptions = { readonly timeoutMs: Millis; readonly signal?: AbortSignal | undefined };
 
 /** The abstract socket of multipathd, which would undo our change of a map. */
@@ -38,6 +40,16 @@ export async function addToMap(map: string, device: string, options: MapOptions)
   } finally {
     await dmsetup(['resume', name], { timeoutMs });
   }
+}
+
+/**
+ * Whether the map holds requests back while it has no path. multipathd ends that after `no_path_retry`.
+ *
+ * @throws HoldfastError DISK_PATH_LOST, COMMAND_*
+ */
+export async function isQueueing(map: string, options: MapOptions): Promise<boolean> {
+  const table = await dmsetup(['table', textOf(`/sys/block/${map}/dm/name`)], options);
+  return table.includes(' queue_if_no_path ');
 }
 
 /**

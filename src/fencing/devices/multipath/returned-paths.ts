@@ -5,21 +5,18 @@
 
 import { basename } from 'node:path';
 import { HoldfastError } from '../../../lib/error.ts';
-import type { Millis } from '../../../lib/ids.ts';
 import {
   type BlockDevice,
   findBlockDevice,
   findByIdentity,
   multipathMembers,
 } from '../../../system/disk/block-device.ts';
-import { addToMap, isManaged } from '../../../system/disk/device-mapper.ts';
+import { addToMap, DMSETUP_TIMEOUT_MS, isManaged } from '../../../system/disk/device-mapper.ts';
 import { textOf } from '../../../system/disk/kernel-files.ts';
 import { deviceNumber } from '../../../system/disk/superblock.ts';
 import type { ReturnedPath } from '../../fence-device.ts';
 import { type IdleProof, proveIdle } from '../../idle-proof.ts';
 import { MultipathdGate } from './multipathd-gate.ts';
-
-const DMSETUP_TIMEOUT_MS: Millis = 2_000;
 
 export async function returnedPathsOf(
   map: BlockDevice,

@@ -325,6 +325,13 @@ describe('an owner whose paths come and go', () => {
     expect(await defend(device, held)).toEqual({ kind: 'unreachable' });
   });
 
+  it('only waits when all are gone and the map queues its writes', async () => {
+    const device = { ...room.device('n1'), queuesWrites: async () => true };
+    const held = await take(device, 1);
+    room.maps['n1'] = [];
+    expect(await defend(device, held)).toEqual({ kind: 'slow' });
+  });
+
   it('asks nothing of a name that leads to another disk', async () => {
     const device = room.device('n1');
     const held = await take(device, 1);
