@@ -56,14 +56,6 @@ export const SLOW_STORAGE: readonly Mutant[] = [
     caughtBy: { file: queued, test: 'no command overtakes a change' },
   },
   {
-    name: 'disks-take-the-whole-pool',
-    file: 'src/system/disk/disk-threads.ts',
-    find: 'poolSize * DISK_SHARE',
-    replace: 'poolSize',
-    breaks: 'The log gets a thread during a pause of the storage.',
-    caughtBy: { file: queued, test: 'a quarter of the pool' },
-  },
-  {
     name: 'pause-of-the-array-expels',
     file: 'src/volume/plan.ts',
     find: ' && members.some(reachesDisk)',

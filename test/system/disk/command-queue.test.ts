@@ -1,7 +1,6 @@
 /** Commands to a path that pauses: they keep their order, and do not pile up. */
 import { expect, it } from 'vitest';
 import { CommandQueue } from '../../../src/system/disk/command-queue.ts';
-import { DiskThreads } from '../../../src/system/disk/disk-threads.ts';
 import { playOut } from '../../simulation/microtasks.ts';
 
 function aPath() {
@@ -58,20 +57,4 @@ it('a long pause holds two commands, and those that waited in vain are never sen
   resume();
   await idle;
   expect(sent).toEqual(['read 1', 'read 2']);
-});
-
-it('disks that pause leave a quarter of the pool to the log', async () => {
-  const threads = new DiskThreads(8);
-  const pause = Promise.withResolvers<void>();
-  let begun = 0;
-  const block = () => {
-    begun += 1;
-    return pause.promise;
-  };
-  const calls = Array.from({ length: 20 }, () => threads.run(block));
-  await playOut();
-  expect(begun).toBe(6);
-  pause.resolve();
-  await Promise.all(calls);
-  expect(begun).toBe(20);
 });
