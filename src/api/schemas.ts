@@ -73,6 +73,7 @@ const resources = list(
   fields({
     resource: name,
     type: name,
+    unit: text.optional().describe('of the type `systemd`'),
     state: text,
     code: text.nullable(),
     detail: text.optional().describe('the progress of a start, or advice'),

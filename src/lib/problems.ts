@@ -1269,6 +1269,10 @@ export const PROBLEMS = {
     cause: 'the container engine of this node does not answer',
     remedy: 'start it; try `podman info`, `docker info` or `ctr version` as root on that node',
   },
+  CONTAINER_DETACHED: {
+    cause: "the engine's client has ended, as in a restart of the engine, but the container runs",
+    remedy: 'wait: Holdfast stops the container in order and starts it again, to get its output',
+  },
   CONTAINER_ESCAPED: {
     cause: 'the engine ran a container outside its control group, where the lease cannot stop it',
     remedy: 'use an engine that runs as root on this machine, with control groups of version 2',
@@ -1281,18 +1285,27 @@ export const PROBLEMS = {
     cause: 'the recovery command of an application failed, so the application does not start',
     remedy: 'read its output in the log file of the application',
   },
+  SYSTEMD_SILENT: {
+    cause: 'systemd does not answer a question about a unit',
+    remedy:
+      'run `systemctl status`; Holdfast leaves a unit alone while it runs and passes its probe',
+  },
   UNIT_ENABLED: {
     cause: 'systemd would start the unit at boot, even on a node that does not own the group',
     remedy: 'disable the unit on every node (`systemctl disable`); the cluster starts it',
     lasts: true,
   },
   UNIT_FAILED: {
-    cause: 'systemd reports that a unit failed, or does not answer',
+    cause: 'systemd reports that a unit failed',
     remedy: 'read the message, and `journalctl -u` with the name of the unit',
   },
   UNIT_NOT_FOUND: {
     cause: 'systemd does not know the unit, or cannot read its file',
     remedy: 'install the unit on every node that may own the group, or correct its name',
+  },
+  UNIT_STRAY: {
+    cause: 'a unit of the group was started on a node that does not own the group',
+    remedy: 'wait until Holdfast has stopped it; in maintenance, run `systemctl stop` there',
   },
   // observability
   LOG_UNWRITABLE: {

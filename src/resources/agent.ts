@@ -76,6 +76,11 @@ export type ResourceAgent = {
    * regularly. `code` says why not.
    */
   fitness(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
+  /**
+   * Stops in order what another program has started on a node that does not own the group. The node calls it after
+   * `fitness` has answered UNIT_STRAY, and never in maintenance.
+   */
+  stopStray?(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
   /** Disks only: the names under which the storage knows this node now, sorted. */
   initiators?(definition: ResourceDefinition): readonly string[];
   /** A hint that a takeover is near, so the agent may begin slow checks. It may come often and in vain. */

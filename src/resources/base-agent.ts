@@ -18,23 +18,23 @@ export type Changed = (outcome: Outcome) => void;
 export abstract class BaseAgent<S extends ParameterSchema> implements ResourceAgent {
   protected abstract readonly schema: S;
 
-  readonly validateAll = this.#verb((action) => this.onValidateAll?.(action));
-  readonly fitness = this.#verb((action) => this.onFitness(action));
-  readonly prepare = this.#verb((action) => this.onPrepare?.(action));
-  readonly start = this.#verb((action) => this.onStart(action));
+  readonly validateAll = this.verb((action) => this.onValidateAll?.(action));
+  readonly fitness = this.verb((action) => this.onFitness(action));
+  readonly prepare = this.verb((action) => this.onPrepare?.(action));
+  readonly start = this.verb((action) => this.onStart(action));
   readonly stop = this.#ending((action) => this.onStop(action));
   readonly kill = this.#ending((action) => this.onKill?.(action) ?? this.onStop(action));
-  readonly suspend = this.#verb((action) => this.onSuspend?.(action));
-  readonly resume = this.#verb((action) => this.onResume?.(action));
-  readonly repair = this.#verb((action) => this.onRepair?.(action) ?? this.onStart(action));
-  readonly monitor = this.#verb((action) => this.onMonitor(action));
+  readonly suspend = this.verb((action) => this.onSuspend?.(action));
+  readonly resume = this.verb((action) => this.onResume?.(action));
+  readonly repair = this.verb((action) => this.onRepair?.(action) ?? this.onStart(action));
+  readonly monitor = this.verb((action) => this.onMonitor(action));
 
   note(definition: ResourceDefinition, context: Omit<ActionContext, 'signal'>): unknown {
     return this.onNote?.(this.#action(definition, context));
   }
 
   adopt(definition: ResourceDefinition, context: ActionContext, note: unknown): Promise<Outcome> {
-    return this.#verb(
+    return this.verb(
       (action) => this.onAdopt?.(action, note) ?? monitorAndStart(this, definition, context),
     )(definition, context);
   }
@@ -66,12 +66,12 @@ export abstract class BaseAgent<S extends ParameterSchema> implements ResourceAg
   protected onRepair?(action: Action<S>): Promise<Outcome>;
   protected onWatch?(action: Action<S>, changed: Changed): void;
 
-  #verb(act: (action: Action<S>) => Promise<Outcome> | undefined): ResourceAgent['start'] {
+  protected verb(act: (action: Action<S>) => Promise<Outcome> | undefined): ResourceAgent['start'] {
     return (definition, context) => outcomeOf(async () => act(this.#action(definition, context)));
   }
 
   #ending(act: (action: Action<S>) => Promise<Outcome>): ResourceAgent['stop'] {
-    const verb = this.#verb(act);
+    const verb = this.verb(act);
     return async (definition, context) =>
       this.#canStart(definition) ? await verb(definition, context) : OK;
   }

@@ -28,6 +28,7 @@ import { must, works } from '../resources/support/shell.ts';
 import { until } from '../until.ts';
 import { reporting } from './report-line.ts';
 import { type AgentLab, RESOURCE_AGENT_CONTRACT, reset } from './resource-agent.ts';
+import { otherHands } from './systemd-other-hands.ts';
 
 const [directory] = process.argv.slice(2);
 if (directory === undefined) throw new Error('usage: systemd-runner.ts DIRECTORY');
@@ -224,6 +225,15 @@ try {
       [null, null, 'START_TIMED_OUT'],
     );
     match(heard.join(), /step \d/);
+  });
+  await otherHands({
+    directory,
+    agent,
+    newAgent,
+    unit,
+    report,
+    undo: lab.undo,
+    systemdPid: systemd.mark.pid,
   });
   await report('at a shutdown a unit waits until the daemon or the guardian ends it', async () => {
     const units = ['daemon', 'ticking', 'stubborn'];

@@ -2,6 +2,8 @@
 import type { Mutant } from './mutant.ts';
 
 const spells = 'test/resources/busy-spells.test.ts';
+const units = 'test/resources/unit-state.test.ts';
+const strays = 'test/node/stray-unit.test.ts';
 
 export const APPLICATIONS: readonly Mutant[] = [
   {
@@ -19,5 +21,37 @@ export const APPLICATIONS: readonly Mutant[] = [
     replace: "own !== '';",
     breaks: 'A line about an earlier recovery does not excuse a program that hangs.',
     caughtBy: { file: spells, test: 'only if they have changed' },
+  },
+  {
+    name: 'restart-is-an-end',
+    file: 'src/resources/agents/systemd/unit-state.ts',
+    find: 'return hasFailed && !hasJob(state);',
+    replace: 'return hasFailed || !isUp(state);',
+    breaks: 'A unit between two states is no proof.',
+    caughtBy: { file: units, test: 'a slow stop' },
+  },
+  {
+    name: 'unit-restarts-on-lost-writes',
+    file: 'src/resources/agents/systemd/drop-in.ts',
+    find: "type === 'filesystem' && needed.has(name)",
+    replace: "type === 'filesystem' && needs.includes(name)",
+    breaks: 'P3: a unit does not start again on a mount that has lost a write.',
+    caughtBy: { file: units, test: 'the file systems that it needs' },
+  },
+  {
+    name: 'stray-stopped-in-maintenance',
+    file: 'src/node/adapters/fitness-probe.ts',
+    find: 'return !isLeftAlone && ',
+    replace: 'return ',
+    breaks: 'Holdfast stops no unit in maintenance.',
+    caughtBy: { file: strays, test: 'maintenance of the resource' },
+  },
+  {
+    name: 'stray-stays',
+    file: 'src/node/adapters/fitness-probe.ts',
+    find: "if (code === 'UNIT_STRAY') void",
+    replace: "if (code === 'UNIT_FAILED') void",
+    breaks: 'P6: a unit that was started on a standby does not keep it unfit.',
+    caughtBy: { file: strays, test: 'then a standby takes over' },
   },
 ];

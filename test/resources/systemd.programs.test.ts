@@ -14,12 +14,12 @@ const PRIVATE_PROCESSES = ['--pid', '--fork', '--kill-child', '--mount-proc'];
 provide(SYSTEMD);
 await requireKernel('namespaces', 'control groups v2');
 const directory = mkdtempSync(join(tmpdir(), 'holdfast-systemd-'));
-const reports = await reportsOf(RUNNER, [directory], 120_000, PRIVATE_PROCESSES);
+const reports = await reportsOf(RUNNER, [directory], 240_000, PRIVATE_PROCESSES);
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
 describe('units of systemd', () => {
   it('were all asked', () => {
-    expect(reports.length).toBeGreaterThan(12);
+    expect(reports.length).toBeGreaterThan(22);
   });
 
   it.each(reports)('$name', ({ error }) => {

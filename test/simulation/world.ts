@@ -111,6 +111,7 @@ function agentsOf({ machine, kernel, clock, random }: Parts): ReadonlyMap<string
     ['filesystem', new FilesystemAgent(options)],
     ['floating-ip', new AddressAgent(options)],
     ['application', new ApplicationAgent(options)],
+    ['systemd', new ApplicationAgent(options)],
   ]);
 }
 

@@ -1,8 +1,12 @@
-/** Asks the agents of a group whether this node could take it over. `owner/fitness.ts` says when. */
-import { groupOf } from '../../cluster/queries.ts';
+/**
+ * Asks the agents of a group whether this node could take it over. `owner/fitness.ts` says when.
+ * It also ends what would keep this node unfit for ever: the leftovers of a run, and stray units.
+ */
+import type { ResourceDefinition } from '../../cluster/definition.ts';
+import { groupOf, inMaintenance, memberOf, modeOf } from '../../cluster/queries.ts';
 import { WITHDRAWN } from '../../lib/clock.ts';
 import type { GroupId } from '../../lib/ids.ts';
-import { RESOURCE_CLASSES } from '../../resources/agent.ts';
+import { OK, type Progress, RESOURCE_CLASSES } from '../../resources/agent.ts';
 import type { GroupContext } from '../effects.ts';
 import { contextOf } from '../owner/owned-group.ts';
 import type { Ports } from '../world.ts';
@@ -17,6 +21,8 @@ export class FitnessProbe {
   readonly #ports: Ports;
   readonly #executor: Executor;
   readonly #stop = new AbortController();
+  /** `group/resource` of each stray unit that is stopping. */
+  readonly #strays = new Set<string>();
 
   constructor(ports: Ports, executor: Executor) {
     this.#ports = ports;
@@ -54,10 +60,54 @@ export class FitnessProbe {
         ...(RESOURCE_CLASSES[resource.type] === 'disk' && { late: SLOW_DISK }),
       }),
     );
-    const bad = (await Promise.all(calls)).find(({ status }) => status !== 0);
+    const outcomes = await Promise.all(calls);
+    for (const [at, resource] of context.resources.entries()) {
+      const { code, detail = '' } = outcomes[at] ?? {};
+      if (code === 'UNIT_STRAY') void this.#stopStray(resource, context, detail);
+    }
+    const bad = outcomes.find(({ status }) => status !== 0);
     if (bad === undefined) return null;
     this.#killLeftovers(group);
     return bad.code ?? 'NODE_NOT_ELIGIBLE';
+  }
+
+  async #stopStray(
+    resource: ResourceDefinition,
+    context: GroupContext,
+    why: string,
+  ): Promise<void> {
+    const key = `${context.group}/${resource.name}`;
+    if (this.#strays.has(key) || !this.#isStandbyFor(context.group, resource.name)) return;
+    const { logger } = this.#ports;
+    const warn = (sentence: string) => logger.warn('stray', { group: context.group, sentence });
+    warn(`${why}, but this node does not own ${context.group}. Holdfast stops the unit.`);
+    this.#strays.add(key);
+    const { status, detail } = await callAgent(this.#ports, {
+      type: resource.type,
+      timeoutMs: resource.stopTimeoutMs,
+      outer: this.#stop.signal,
+      work: async (agent, signal, renew) => {
+        const progress = ({ withinMs }: Progress) => renew(withinMs);
+        return (await agent.stopStray?.(resource, { ...context, signal, progress })) ?? OK;
+      },
+    });
+    this.#strays.delete(key);
+    if (status !== 0) warn(`${key} has not stopped: ${detail}`);
+  }
+
+  /** A node that does not follow a leader may not know that a maintenance has begun. */
+  #isStandbyFor(name: GroupId, resource: string): boolean {
+    const { config, groups, raft, replica } = this.#ports.node;
+    const { state } = replica;
+    const group = groupOf(state, name);
+    if (group === null || group.owner === config.node || groups.owned(name) !== undefined)
+      return false;
+    if (raft.leader === null || replica.appliedIndex < raft.status().commitIndex) return false;
+    const isLeftAlone =
+      inMaintenance(state, group) ||
+      group.paused.includes(resource) ||
+      memberOf(state, config.node)?.mode === 'maintenance';
+    return !isLeftAlone && modeOf(state, group) === 'online' && !this.#stop.signal.aborted;
   }
 
   /** A run gives up after three kills. What it has left behind would keep this node unfit for ever. */

@@ -256,7 +256,8 @@ export class LocalVolumes {
       const [verdict] = fitness.verdicts([group]);
       const isUnknown =
         verdict === undefined && epoch > 0 && allowsNode(policyOf(definition), config.node);
-      if (isUnknown || verdict?.code === 'RESOURCE_HELD' || groups.owned(group) !== undefined)
+      const isHeld = verdict?.code === 'RESOURCE_HELD' || verdict?.code === 'UNIT_STRAY';
+      if (isUnknown || isHeld || groups.owned(group) !== undefined)
         return { code: 'RESOURCE_HELD', detail: `a part of group ${group} may still run there` };
     }
     return null;

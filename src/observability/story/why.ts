@@ -96,8 +96,8 @@ export function whyNode(status: ClusterStatus, history: History, name: string): 
     return name === 'witness' ? whyWitness(status, history) : null;
   const owned = status.groups.filter(({ owner }) => owner === name);
   const failures = own.filter(({ event }) => event === 'takeover-failed').slice(-NEWEST);
-  const fitness = status.groups.flatMap(({ group, fitness }) =>
-    fitness.filter(({ node }) => node === name).map((one) => ({ ...one, group })),
+  const fitness = status.groups.flatMap((group) =>
+    group.fitness.filter(({ node }) => node === name).map((one) => ({ ...one, group })),
   );
   const mounts = (status.volumes ?? []).flatMap(({ volume, nodes }) =>
     nodes.filter(({ node }) => node === name).map((one) => ({ ...one, volume })),
@@ -308,7 +308,8 @@ function unusualMode(subject: string, mode: string, own: History): readonly Sent
   return [proven(entry, `${subject} is in ${mode}${inParentheses(entry?.detail ?? '')}.`)];
 }
 
-function candidates({ group, owner, fitness }: GroupStatus): readonly Sentence[] {
+function candidates(group: GroupStatus): readonly Sentence[] {
+  const { owner, fitness } = group;
   const others = fitness.filter(({ node }) => node !== owner);
   const fit = others.filter((one) => one.fit).map(({ node }) => node);
   return [
@@ -317,9 +318,11 @@ function candidates({ group, owner, fitness }: GroupStatus): readonly Sentence[]
   ];
 }
 
-function unfit(node: string, group: string, code: string | null): Sentence {
+function unfit(node: string, { group, resources }: GroupStatus, code: string | null): Sentence {
   const cause = code !== null && isProblemCode(code) ? `: ${PROBLEMS[code].cause}` : '';
-  return now(`${node} cannot take ${group}: ${code ?? 'unknown'}${cause}.`);
+  const units = code === 'UNIT_STRAY' ? resources.flatMap(({ unit }) => unit ?? []) : [];
+  const which = inParentheses(units.join(' or '));
+  return now(`${node} cannot take ${group}: ${code ?? 'unknown'}${which}${cause}.`);
 }
 
 const RAFT_ROLES: Readonly<Record<MemberStatus['raft'], string>> = {

@@ -5,6 +5,8 @@
  * as an event. The container itself runs in a control group that this agent has made. So the kernel freezes and kills
  * it, even if the engine hangs.
  *
+ * The client also ends when its engine restarts. If the container survives that, the end is only a suspicion.
+ *
  * An engine may finish a start after its client was killed. So the control group stays frozen between two runs.
  */
 
@@ -12,16 +14,19 @@ import { dirname } from 'node:path';
 import type { Parameter, ResourceDefinition } from '../../cluster/definition.ts';
 import { containerSchema } from '../../config/resource-types.ts';
 import type { Millis } from '../../lib/ids.ts';
-import { abortable, type Bound } from '../../system/deadline.ts';
+import { abortable, type Bound, pollUntil } from '../../system/deadline.ts';
 import { textOf } from '../../system/disk/kernel-files.ts';
 import { rm } from '../../system/files.ts';
 import {
   createCgroup,
   freezeCgroup,
   isPopulated,
+  processesBelow,
   sealCgroup,
   thawCgroup,
+  watchUntilEmpty,
 } from '../../system/process/cgroup.ts';
+import { sendSignal } from '../../system/process/process.ts';
 import { run } from '../../system/process/run.ts';
 import { variablesIn } from '../../system/process/variables.ts';
 import type { Teardown } from '../../system/teardown.ts';
@@ -29,11 +34,12 @@ import type { Outcome } from '../agent.ts';
 import { type Action, BaseAgent, type Changed } from '../base-agent.ts';
 import { failed } from '../outcome.ts';
 import { ApplicationAgent } from './application.ts';
-import { engineOf } from './container/engines.ts';
+import { type Container, engineOf } from './container/engines.ts';
 import { ImageSupply } from './container/image-supply.ts';
 import { placeOf, writeFiles } from './container/place.ts';
 import { readEnvironmentFile } from './environment-file.ts';
 import type { ProcessHomeOptions } from './process-home.ts';
+import { WIND_UP_MS } from './start-progress.ts';
 
 type ContainerAction = Action<typeof containerSchema>;
 type Resource = Omit<ContainerAction, 'signal'>;
@@ -48,6 +54,8 @@ export class ContainerAgent extends BaseAgent<typeof containerSchema> {
   readonly #options: Options;
   readonly #clients: ApplicationAgent;
   readonly #supplies = new Map<string, ImageSupply>();
+  /** The control groups of the containers that have started, until they are sealed. */
+  readonly #open = new Set<string>();
 
   constructor(options: Options) {
     super();
@@ -86,6 +94,7 @@ export class ContainerAgent extends BaseAgent<typeof containerSchema> {
       const readiness = ['command', ...engineOf(action.parameters).exists(name)];
       const outcome = await this.#clients.start(this.#client(action, { readiness }), action);
       if (outcome.status !== 0) supply.forget();
+      else this.#open.add(cgroup);
       if (outcome.status !== 0 || isPopulated(cgroup) === true) return outcome;
       await this.#remove(action);
       return failed('CONTAINER_ESCAPED', `its probe succeeded, but no process runs in ${cgroup}`);
@@ -98,13 +107,16 @@ export class ContainerAgent extends BaseAgent<typeof containerSchema> {
     return this.#clients.note(this.#client(action), action);
   }
 
-  protected override onAdopt(action: ContainerAction, note: unknown): Promise<Outcome> {
-    return this.#clients.adopt(this.#client(action), action, note);
+  protected override async onAdopt(action: ContainerAction, note: unknown): Promise<Outcome> {
+    const outcome = await this.#clients.adopt(this.#client(action), action, note);
+    if (outcome.status === 0) this.#open.add(placeOf(action).cgroup);
+    return outcome;
   }
 
   protected async onStop(action: ContainerAction): Promise<Outcome> {
     // A frozen container cannot obey.
     await this.onResume(action);
+    if (this.#lives(action) && !this.#clients.runs(action)) await this.#stopWithoutClient(action);
     const outcome = await this.#clients.stop(this.#client(action), action);
     const byForce = isPopulated(placeOf(action).cgroup) === true;
     await this.#seal(action);
@@ -124,21 +136,46 @@ export class ContainerAgent extends BaseAgent<typeof containerSchema> {
   }
 
   protected override async onResume(action: ContainerAction): Promise<Outcome> {
-    if (this.#clients.runs(action)) await thawCgroup(placeOf(action).cgroup, this.#bound(action));
+    if (this.#clients.runs(action) || this.#lives(action))
+      await thawCgroup(placeOf(action).cgroup, this.#bound(action));
     return await this.#clients.resume(this.#client(action), action);
   }
 
-  protected onMonitor(action: ContainerAction): Promise<Outcome> {
-    return this.#clients.monitor(this.#client(action), action);
+  protected async onMonitor(action: ContainerAction): Promise<Outcome> {
+    const outcome = await this.#clients.monitor(this.#client(action), action);
+    if (outcome.status !== 7 || !this.#lives(action)) return outcome;
+    return failed('CONTAINER_DETACHED', outcome.detail);
   }
 
   protected override onWatch(action: ContainerAction, changed: Changed): void {
-    this.#clients.watch(this.#client(action), action, changed);
+    this.#clients.watch(this.#client(action), action, (end) => {
+      const tell = () => changed(end);
+      if (!watchUntilEmpty(placeOf(action).cgroup, action.signal, tell)) tell();
+    });
   }
 
   protected onTeardown(action: Resource): readonly Teardown[] {
     const ofClient = this.#clients.teardown(this.#client(action), action);
     return [{ kind: 'seal-cgroup', path: placeOf(action).cgroup }, ...ofClient];
+  }
+
+  #lives(action: ContainerAction): boolean {
+    const { cgroup } = placeOf(action);
+    return this.#open.has(cgroup) && isPopulated(cgroup) === true;
+  }
+
+  /** Waits for the container's end. If the engine refuses, the kernel brings the usual signal. */
+  async #stopWithoutClient(action: ContainerAction): Promise<void> {
+    const { cgroup } = placeOf(action);
+    const { stopTimeoutMs, signal, parameters } = action;
+    const untilMs = this.#options.clock.now() + stopTimeoutMs;
+    action.progress?.({ withinMs: stopTimeoutMs + WIND_UP_MS });
+    const stop = engineOf(parameters).stop(this.#container(action));
+    const answer = await run(stop, { timeoutMs: stopTimeoutMs, signal }).catch(() => null);
+    const name = (parameters['stop-signal'] ?? 'SIGTERM') as NodeJS.Signals;
+    if (answer?.status !== 0) for (const pid of processesBelow(cgroup)) sendSignal(pid, name);
+    const bound = this.#bound(action, untilMs - this.#options.clock.now());
+    await pollUntil(bound, () => isPopulated(cgroup) !== true);
   }
 
   /** Removes what the last run has left, and opens the control group. */
@@ -163,6 +200,7 @@ export class ContainerAgent extends BaseAgent<typeof containerSchema> {
   }
 
   #seal(action: ContainerAction): Promise<void> {
+    this.#open.delete(placeOf(action).cgroup);
     return sealCgroup(placeOf(action).cgroup, this.#bound(action, action.stopTimeoutMs));
   }
 
@@ -173,12 +211,16 @@ export class ContainerAgent extends BaseAgent<typeof containerSchema> {
   /** The engine's client, as an application. */
   #client(action: Resource, defaults: Record<string, Parameter> = {}): ResourceDefinition {
     const engine = engineOf(action.parameters);
-    const container = { ...action.parameters, ...placeOf(action), info: this.#supply(action).info };
+    const container = this.#container(action);
     const passed = Object.entries(action.parameters).flatMap(([key, value]) =>
       PASSED_ON.includes(key) && value !== undefined ? [[key, value] as const] : [],
     );
     const commands = { command: engine.run(container), stop: engine.stop(container) };
     return { ...action, parameters: { ...defaults, ...Object.fromEntries(passed), ...commands } };
+  }
+
+  #container(action: Resource): Container {
+    return { ...action.parameters, ...placeOf(action), info: this.#supply(action).info };
   }
 
   #supply({ parameters }: Resource): ImageSupply {

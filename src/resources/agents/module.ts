@@ -31,7 +31,7 @@ export type ModuleOptions = ModuleTools & { readonly agentsDirectory: string };
 
 type Verb = Exclude<
   keyof ResourceAgent,
-  'watch' | 'teardown' | 'expect' | 'initiators' | 'repair' | 'note' | 'adopt'
+  'watch' | 'teardown' | 'expect' | 'initiators' | 'repair' | 'note' | 'adopt' | 'stopStray'
 >;
 
 const VERBS = [

@@ -1,21 +1,21 @@
 /**
  * Starts and stops a systemd unit. An enabled unit makes the node unfit, because it would start at boot.
  *
- * While this node owns the unit, a drop-in below /run turns `Restart=` off, so only the cluster counts restarts. The
- * drop-in also sets the HOLDFAST_* variables and the timeouts. At a shutdown it makes the unit wait for the daemon.
+ * While this node owns the unit, it has a drop-in below /run (`systemd/drop-in.ts`). Other programs may stop, restart
+ * and reload the unit and systemd. The unit is busy then, for as long as such a job may take.
+ *
+ * A unit that runs without the drop-in is *stray*: it has started without the group's disks and addresses.
  *
  * The agent learns of an exit at once, from the unit's control group and from D-Bus.
  *
  * Reference: systemctl(1), systemd.unit(5), systemd.service(5), systemd.kill(5).
  */
-
 import { dirname, join } from 'node:path';
 import { systemdSchema } from '../../config/resource-types.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
-import { pollUntil } from '../../system/deadline.ts';
-import { mkdir, readFile, writeFile } from '../../system/files.ts';
+import { abortable, pollUntil } from '../../system/deadline.ts';
 import { watchUnit } from '../../system/host/unit-events.ts';
 import { mounts } from '../../system/mounts.ts';
 import {
@@ -25,17 +25,28 @@ import {
   thawCgroup,
   watchUntilEmpty,
 } from '../../system/process/cgroup.ts';
-import { type Completion, run } from '../../system/process/run.ts';
+import { run } from '../../system/process/run.ts';
 import type { Teardown } from '../../system/teardown.ts';
-import { removeDropIn } from '../../system/undo.ts';
 import { OK, type Outcome } from '../agent.ts';
-import { type Action, BaseAgent, type Changed } from '../base-agent.ts';
-import { FROZEN, failed, notRunning } from '../outcome.ts';
-import { failoverEnvironment } from './failover-environment.ts';
-import { ownWords } from './own-words.ts';
-import { ask, untilReady } from './readiness.ts';
+import { BaseAgent, type Changed } from '../base-agent.ts';
+import { FROZEN, failed } from '../outcome.ts';
+import { BusySpells, isTrouble } from './busy-spells.ts';
+import { ownWords, tellsOfRecovery } from './own-words.ts';
+import { ask, pauseBeforeAskingMs, untilReady } from './readiness.ts';
 import { LONGEST_START_MS, type Start, WIND_UP_MS, whileProgressing } from './start-progress.ts';
 import { STRAGGLERS_KILLED, stragglersEnd } from './stragglers.ts';
+import { DAEMON_UNIT, DropIns, mayAskForTime } from './systemd/drop-in.ts';
+import { Systemctl, type UnitAction, unitOf } from './systemd/systemctl.ts';
+import {
+  describe,
+  ended,
+  hasEnded,
+  hasJob,
+  isDown,
+  isUp,
+  type UnitState,
+  usersOf,
+} from './systemd/unit-state.ts';
 
 export type SystemdOptions = {
   readonly clock: Clock;
@@ -48,67 +59,70 @@ export type SystemdOptions = {
   readonly freezeTimeoutMs?: Millis;
 };
 
-const PROPERTIES = {
-  load: 'LoadState',
-  active: 'ActiveState',
-  sub: 'SubState',
-  file: 'UnitFileState',
-  cgroup: 'ControlGroup',
-  result: 'Result',
-  status: 'StatusText',
-  type: 'Type',
-  pid: 'MainPID',
-  invocation: 'InvocationID',
-} as const;
-
-type UnitState = Readonly<Record<keyof typeof PROPERTIES, string>>;
-
-const DAEMON_UNIT = 'holdfast.service';
 /** While the daemon stops, an ordinary stop of the unit waits for the daemon's end. */
 const OUT_OF_TURN = '--job-mode=ignore-dependencies';
-const DROP_IN = '50-holdfast.conf';
 const ASK_EVERY_MS: Millis = 50;
 const FREEZE_TIMEOUT_MS: Millis = 500;
+/** The shares of the monitor's timeout for the question to systemd, and for that question and the probe together. */
+const STATE_PART = 0.4;
 const PART = 0.9;
-
-type UnitAction = Action<typeof systemdSchema>;
+/** Cancels a restart that is under way, and kills what it has started. Arguments: the unit, then systemctl. */
+const CANCEL_AND_KILL = '"$@" stop --no-block "$0" && { "$@" kill --signal=SIGKILL "$0"; true; }';
 
 export class SystemdAgent extends BaseAgent<typeof systemdSchema> {
   protected readonly schema = systemdSchema;
   readonly #clock: Clock;
-  readonly #systemctl: readonly string[];
+  readonly #systemctl: Systemctl;
+  readonly #dropIns: DropIns;
   readonly #busctl: readonly string[];
   readonly #runtime: string;
   readonly #freezeTimeoutMs: Millis;
-  /** The control group of each unit that this daemon started. */
+  /** The control group of each unit that this daemon started. Each invocation of a unit has the same path. */
   readonly #cgroups = new Map<string, string>();
+  /** For each unit, the last invocation that has answered its probe. */
+  readonly #answered = new Map<string, string>();
+  readonly #strayStops = new Map<string, Promise<Outcome>>();
+  readonly #spells = new BusySpells();
 
   constructor({ clock, systemctl, busctl, runtimeDirectory, freezeTimeoutMs }: SystemdOptions) {
     super();
     this.#clock = clock;
-    this.#systemctl = systemctl ?? ['systemctl'];
+    this.#systemctl = new Systemctl(systemctl ?? ['systemctl'], clock);
     this.#busctl = busctl ?? ['busctl'];
     this.#runtime = runtimeDirectory ?? '/run/systemd/system';
+    this.#dropIns = new DropIns(this.#runtime);
     this.#freezeTimeoutMs = freezeTimeoutMs ?? FREEZE_TIMEOUT_MS;
   }
 
+  readonly stopStray = this.verb((action) => this.#stopStray(action));
+
   protected override async onValidateAll(action: UnitAction): Promise<Outcome> {
-    return usable(await this.#state(action));
+    return usable(await this.#systemctl.state(action));
   }
 
   protected async onFitness(action: UnitAction): Promise<Outcome> {
-    const state = await this.#state(action);
+    const state = await this.#systemctl.state(action);
     const refusal = usable(state);
     if (refusal.status !== 0) return refusal;
     if (isDown(state)) return OK;
-    return failed('RESOURCE_HELD', `${unitOf(action)} is ${state.active} here`);
+    const code = (await this.#isStray(action, state)) ? 'UNIT_STRAY' : 'RESOURCE_HELD';
+    return failed(code, `${unitOf(action)} is ${state.active} here`);
   }
 
   protected async onStart(action: UnitAction): Promise<Outcome> {
-    const state = await this.#state(action);
+    const state = await this.#systemctl.state(action);
     const refusal = usable(state);
     if (refusal.status !== 0) return refusal;
-    await this.#writeDropIn(action, state);
+    // The unit may have started after the last check of this node's fitness.
+    if (this.#strayStops.has(unitOf(action)) || (await this.#isStray(action, state))) {
+      action.progress?.({ withinMs: action.stopTimeoutMs + WIND_UP_MS });
+      const stopped = await this.#stopStray(action);
+      if (stopped.status !== 0) return stopped;
+      action.progress?.({ withinMs: action.startTimeoutMs });
+    } else if (state.sub === 'auto-restart') await this.#halt(action);
+    this.#spells.forget(action);
+    if (await this.#dropIns.write(action, state))
+      await this.#systemctl.ask(['daemon-reload'], action, action.startTimeoutMs);
     return await whileProgressing({
       clock: this.#clock,
       action,
@@ -120,12 +134,13 @@ export class SystemdAgent extends BaseAgent<typeof systemdSchema> {
   async #start(action: UnitAction, heard: Start['heard']): Promise<Outcome> {
     const untilMs = this.#clock.now() + LONGEST_START_MS;
     const unit = unitOf(action);
-    await this.#ask(['reset-failed', unit], action, action.startTimeoutMs);
-    const { status, stderr } = await this.#ask(['start', unit], action, LONGEST_START_MS);
-    const begun = await this.#state(action);
+    await this.#systemctl.ask(['reset-failed', unit], action, action.startTimeoutMs);
+    const { status, stderr } = await this.#systemctl.ask(['start', unit], action, LONGEST_START_MS);
+    const begun = await this.#systemctl.state(action);
     if (status !== 0)
       return failed(begun.result === 'timeout' ? 'START_TIMED_OUT' : 'UNIT_FAILED', stderr.trim());
-    this.#remember(unit, begun);
+    this.#remember(unit, cgroupOf(begun));
+    this.#answered.set(unit, begun.invocation);
     const spawnedMs = this.#clock.now();
     const failure = await untilReady(action.parameters.readiness, {
       clock: this.#clock,
@@ -134,15 +149,15 @@ export class SystemdAgent extends BaseAgent<typeof systemdSchema> {
       leastPauseMs: ASK_EVERY_MS,
       signal: action.signal,
       ended: async () => {
-        const state = await this.#state(action);
-        return isDown(state) ? ended(action, state) : null;
+        const state = await this.#systemctl.state(action);
+        return isDown(state) || hasEnded(state) ? ended(state) : null;
       },
     });
     return failure ?? { ...OK, spawnedMs };
   }
 
   async #lookForProgress(action: UnitAction, { report, wait }: Start): Promise<void> {
-    const state = await this.#state(action);
+    const state = await this.#systemctl.state(action);
     const isTimedBySystemd = mayAskForTime(action, state) && state.active === 'activating';
     if (isTimedBySystemd) wait('systemd waits for the unit');
     const news = [
@@ -177,28 +192,49 @@ export class SystemdAgent extends BaseAgent<typeof systemdSchema> {
     return await ownWords(progress, { cgroup: cgroupOf(state), output: stdout });
   }
 
+  protected override onNote(action: UnitAction): unknown {
+    return this.#cgroups.get(unitOf(action));
+  }
+
   /** Learns the control group first: a unit in maintenance stays up even if its probe fails. */
-  protected override async onAdopt(action: UnitAction): Promise<Outcome> {
-    this.#remember(unitOf(action), await this.#state(action));
+  protected override async onAdopt(action: UnitAction, note: unknown): Promise<Outcome> {
+    const state = await this.#systemctl.state(action);
+    // A unit between two invocations has no control group. Without its path, the next one could not be frozen.
+    const cgroup = cgroupOf(state) ?? (typeof note === 'string' ? note : null);
+    if (cgroup === null && !isUp(state)) return ended(state);
+    this.#remember(unitOf(action), cgroup);
+    if (isUp(state)) this.#answered.set(unitOf(action), state.invocation);
     return await this.onMonitor(action);
   }
 
   protected async onStop(action: UnitAction): Promise<Outcome> {
-    const unit = unitOf(action);
     await this.onResume(action);
-    const { stopTimeoutMs } = action;
-    const job = await this.#ask(
-      ['show', '--value', '--property=Job', DAEMON_UNIT],
-      action,
-      stopTimeoutMs,
+    const daemonEnds = await this.#daemonEnds(action);
+    const outcome = await this.#halt(action, daemonEnds);
+    await this.#dropIns.remove(unitOf(action));
+    // At a reload, systemd forgets that the daemon has asked for more time.
+    if (!daemonEnds) await this.#systemctl.ask(['daemon-reload'], action, action.stopTimeoutMs);
+    return outcome;
+  }
+
+  async #daemonEnds(action: UnitAction): Promise<boolean> {
+    const words = ['show', '--value', '--property=Job', DAEMON_UNIT];
+    return (
+      Number.parseInt((await this.#systemctl.ask(words, action, action.stopTimeoutMs)).stdout, 10) >
+      0
     );
-    const daemonEnds = Number.parseInt(job.stdout, 10) > 0;
+  }
+
+  /** Stops the unit, and kills it after the stop timeout. */
+  async #halt(action: UnitAction, daemonEnds = false): Promise<Outcome> {
+    const unit = unitOf(action);
+    const { stopTimeoutMs } = action;
     const mode = daemonEnds ? [OUT_OF_TURN] : [];
     // Only an ordinary stop reaches the units that are part of this one.
-    if (daemonEnds) await this.#ask(['stop', '--no-block', unit], action, stopTimeoutMs);
+    if (daemonEnds) await this.#systemctl.ask(['stop', '--no-block', unit], action, stopTimeoutMs);
     action.progress?.({ withinMs: stopTimeoutMs + WIND_UP_MS });
     const untilMs = this.#clock.now() + stopTimeoutMs;
-    const late = await this.#ask(['stop', ...mode, unit], action, stopTimeoutMs).then(
+    const late = await this.#systemctl.ask(['stop', ...mode, unit], action, stopTimeoutMs).then(
       ({ status, stderr }) => (status === 0 ? null : stderr.trim()),
       (error: unknown) => {
         action.signal.throwIfAborted();
@@ -210,14 +246,36 @@ export class SystemdAgent extends BaseAgent<typeof systemdSchema> {
         ? await this.#proveStopped(action, untilMs)
         : { ...OK, detail: `${late}; killed`, byForce: true };
     if (outcome.byForce) await this.#endByForce(action);
-    // At a reload, systemd forgets that the daemon has asked for more time.
-    await (daemonEnds ? removeDropIn(this.#dropIn(action)) : this.#removeDropIn(action));
     return outcome;
+  }
+
+  /** Calls that overlap share one stop. */
+  #stopStray(action: UnitAction): Promise<Outcome> {
+    const unit = unitOf(action);
+    const stop =
+      this.#strayStops.get(unit) ??
+      this.#stopIfStray(action).finally(() => this.#strayStops.delete(unit));
+    this.#strayStops.set(unit, stop);
+    return abortable(stop, action.signal);
+  }
+
+  async #stopIfStray(action: UnitAction): Promise<Outcome> {
+    const state = await this.#systemctl.state(action);
+    if (!(await this.#isStray(action, state))) return OK;
+    this.#remember(unitOf(action), cgroupOf(state));
+    return await this.#halt(action);
+  }
+
+  /** A unit that a group runs here is not stray, and neither is a unit that such a unit pulls in. */
+  async #isStray(action: UnitAction, state: UnitState): Promise<boolean> {
+    if (isDown(state)) return false;
+    const units = [unitOf(action), state.id, ...usersOf(state)];
+    return !(await Promise.all(units.map((unit) => this.#dropIns.exists(unit)))).includes(true);
   }
 
   /** `systemctl stop` also succeeds if the unit crashed meanwhile, or left processes (KillMode=process). */
   async #proveStopped(action: UnitAction, untilMs: Millis): Promise<Outcome> {
-    const state = await this.#state(action);
+    const state = await this.#systemctl.state(action);
     if (!isDown(state) || ['timeout', 'signal', 'core-dump', 'oom-kill'].includes(state.result)) {
       return {
         ...OK,
@@ -237,68 +295,142 @@ export class SystemdAgent extends BaseAgent<typeof systemdSchema> {
 
   protected override async onKill(action: UnitAction): Promise<Outcome> {
     await this.#endByForce(action);
-    await this.#removeDropIn(action);
+    await this.#dropIns.remove(unitOf(action));
+    await this.#systemctl.ask(['daemon-reload'], action, action.stopTimeoutMs);
     return OK;
   }
 
   /** Freezes the control group directly, because asking systemd could take too long. */
   protected override async onSuspend(action: UnitAction): Promise<Outcome> {
+    const cgroup = this.#cgroups.get(unitOf(action));
+    if (cgroup === undefined) return OK;
+    await this.#changeCgroup(action, freezeCgroup);
+    // A restart makes a new control group, which is not frozen. So no start may follow.
+    await this.#dropIns.barStarts(unitOf(action));
+    // systemd may have begun a start a moment ago. When it answers, it has made that control group.
+    if (isPopulated(cgroup) !== true) await this.#systemctl.state(action);
     return await this.#changeCgroup(action, freezeCgroup);
   }
 
   protected override async onResume(action: UnitAction): Promise<Outcome> {
-    return await this.#changeCgroup(action, thawCgroup);
+    await this.#changeCgroup(action, thawCgroup);
+    await this.#dropIns.allowStarts(unitOf(action));
+    return OK;
   }
 
   protected async onMonitor(action: UnitAction): Promise<Outcome> {
-    const state = await this.#state(action);
-    if (state.active !== 'active' && state.active !== 'reloading') return ended(action, state);
+    const untilMs = this.#clock.now() + action.monitorTimeoutMs * PART;
+    const { monitor, readiness } = action.parameters;
+    const probe = () =>
+      ask(monitor ?? readiness, { timeoutMs: untilMs - this.#clock.now(), signal: action.signal });
+    let state: UnitState;
+    try {
+      state = await this.#systemctl.state(action, action.monitorTimeoutMs * STATE_PART);
+    } catch (error) {
+      if (!(error instanceof HoldfastError)) throw error;
+      return await this.#withoutSystemd(action, error, probe);
+    }
+    if (hasEnded(state)) return ended(state);
     if (state.sub === 'frozen') return FROZEN;
-    const probe = action.parameters.monitor ?? action.parameters.readiness;
-    const timeoutMs = action.monitorTimeoutMs * PART;
-    return await ask(probe, { timeoutMs, signal: action.signal });
+    if (!isUp(state)) return await this.#between(action, state);
+    const answer = await probe();
+    if (!isTrouble(answer)) this.#answered.set(unitOf(action), state.invocation);
+    const isSettled =
+      state.active === 'active' && this.#answered.get(unitOf(action)) === state.invocation;
+    if (isSettled || answer.code === 'APPLICATION_STARTING' || !isTrouble(answer))
+      return await this.#judge(action, state, answer);
+    const judged = await this.#judge(action, state, starting(`${describe(state)}, but not ready`));
+    return isTrouble(judged) ? answer : judged;
+  }
+
+  /** A restart needs systemd, so it cannot help a unit that works. */
+  async #withoutSystemd(
+    action: UnitAction,
+    error: HoldfastError,
+    probe: () => Promise<Outcome>,
+  ): Promise<Outcome> {
+    const silence = failed('SYSTEMD_SILENT', error.message);
+    const cgroup = this.#cgroups.get(unitOf(action));
+    if (cgroup === undefined || isPopulated(cgroup) !== true) return silence;
+    const answer = this.#spells.judge(action, await probe(), { now: this.#clock.now() });
+    return answer.status === 0 ? { ...silence, status: 190 } : answer;
+  }
+
+  /** Another program stops or starts the unit. A stopped unit gets the start timeout to come back. */
+  async #between(action: UnitAction, state: UnitState): Promise<Outcome> {
+    if (!(await this.#dropIns.exists(unitOf(action)))) return ended(state);
+    const patienceMs =
+      state.active === 'deactivating'
+        ? action.stopTimeoutMs + WIND_UP_MS
+        : state.active === 'activating' && mayAskForTime(action, state)
+          ? LONGEST_START_MS
+          : action.startTimeoutMs;
+    const words = [describe(state), state.status].filter(Boolean).join(': ');
+    const judged = await this.#judge(action, state, starting(words), patienceMs);
+    return isTrouble(judged) && isDown(state) ? ended(state) : judged;
+  }
+
+  async #judge(
+    action: UnitAction,
+    state: UnitState,
+    answer: Outcome,
+    patienceMs = action.startTimeoutMs,
+  ): Promise<Outcome> {
+    const mayRecover = isTrouble(answer) && tellsOfRecovery(action.parameters.progress);
+    // Without the journal, the probe's answer still stands.
+    const words = mayRecover ? await this.#ownWords(action, state).catch(() => '') : '';
+    return this.#spells.judge(action, answer, { now: this.#clock.now(), words, patienceMs });
   }
 
   protected override onWatch(action: UnitAction, changed: Changed): void {
     const unit = unitOf(action);
     const look = (): void => {
-      this.#state(action).then(
-        (state) => isDown(state) && changed(ended(action, state)),
+      this.#systemctl.state(action).then(
+        (state) => hasEnded(state) && changed(ended(state)),
         () => undefined, // the watch has ended, or the monitor will report the error
       );
     };
     void watchUnit({ busctl: this.#busctl, unit, signal: action.signal, changed: look });
     const cgroup = this.#cgroups.get(unit);
     if (cgroup === undefined) return;
-    watchUntilEmpty(cgroup, action.signal, () => {
-      this.#settled(action).then(
-        (outcome) => changed(outcome),
-        () => undefined, // the watch has ended
-      );
-    });
+    this.#untilEnded(action, cgroup).then(changed, () => undefined); // the watch has ended
+  }
+
+  /** Follows the control group through all invocations. The kernel knows of an end a moment before systemd does. */
+  async #untilEnded(action: UnitAction, cgroup: string): Promise<Outcome> {
+    const { signal } = action;
+    // A unit that was stopped before the watch, as in maintenance, has nothing to wait for.
+    let mayReturn = false;
+    for (let emptiedMs = this.#clock.now(); ; ) {
+      const emptied = Promise.withResolvers<void>();
+      if (watchUntilEmpty(cgroup, signal, emptied.resolve)) {
+        await abortable(emptied.promise, signal);
+        emptiedMs = this.#clock.now();
+        mayReturn = true;
+      }
+      const state = await this.#systemctl.state(action).catch(() => null); // The monitor reports it.
+      if (state !== null && isPopulated(cgroup) !== true) {
+        const isLeft = !mayReturn && isDown(state) && !hasJob(state);
+        if (hasEnded(state) || isLeft || state.sub === 'exited') return ended(state);
+        mayReturn = true;
+      }
+      const pauseMs = pauseBeforeAskingMs(ASK_EVERY_MS, this.#clock.now() - emptiedMs);
+      await this.#clock.after(pauseMs, signal);
+    }
   }
 
   protected onTeardown(action: UnitAction): readonly Teardown[] {
     const unit = unitOf(action);
     const path = this.#cgroups.get(unit);
-    const stop = [...this.#systemctl, 'stop', unit];
-    const reload = [...this.#systemctl, 'daemon-reload'];
+    const cancel = ['sh', '-c', CANCEL_AND_KILL, unit, ...this.#systemctl.command];
+    const stop = [...this.#systemctl.command, 'stop', unit, OUT_OF_TURN];
+    const reload = [...this.#systemctl.command, 'daemon-reload'];
     return [
       ...(path === undefined ? [] : [{ kind: 'kill-cgroup', path } as const]),
-      { kind: 'run-command', argv: [...stop, '--no-block'], environment: [] },
-      { kind: 'run-command', argv: [...stop, OUT_OF_TURN], environment: [] },
-      { kind: 'remove-drop-in', path: this.#dropIn(action), reload },
+      { kind: 'run-command', argv: cancel, environment: [] },
+      { kind: 'run-command', argv: stop, environment: [] },
+      { kind: 'remove-drop-in', path: this.#dropIns.pathOf(unit), reload },
     ];
-  }
-
-  /** The kernel knows that all processes have ended a moment before systemd does. */
-  async #settled(action: UnitAction): Promise<Outcome> {
-    const untilMs = this.#clock.now() + action.monitorTimeoutMs;
-    for (;;) {
-      const state = await this.#state(action);
-      if (isDown(state) || this.#clock.now() > untilMs) return ended(action, state);
-      await this.#clock.after(ASK_EVERY_MS, action.signal);
-    }
   }
 
   /** Also asks systemd to stop the unit, or systemd might react to the kill as to a failure. */
@@ -306,11 +438,11 @@ export class SystemdAgent extends BaseAgent<typeof systemdSchema> {
     const unit = unitOf(action);
     const timeoutMs = action.stopTimeoutMs;
     const untilMs = this.#clock.now() + timeoutMs;
-    await this.#ask(['stop', '--no-block', unit], action, timeoutMs);
+    await this.#systemctl.ask(['stop', '--no-block', unit], action, timeoutMs);
     for (;;) {
-      await this.#ask(['kill', '--signal=SIGKILL', unit], action, timeoutMs);
-      if (isDown(await this.#state(action))) break;
-      await this.#ask(['stop', '--no-block', OUT_OF_TURN, unit], action, timeoutMs);
+      await this.#systemctl.ask(['kill', '--signal=SIGKILL', unit], action, timeoutMs);
+      if (isDown(await this.#systemctl.state(action))) break;
+      await this.#systemctl.ask(['stop', '--no-block', OUT_OF_TURN, unit], action, timeoutMs);
       if (this.#clock.now() > untilMs) throw new HoldfastError('PROCESS_NOT_KILLED', { unit });
       await this.#clock.after(ASK_EVERY_MS, action.signal);
     }
@@ -322,88 +454,24 @@ export class SystemdAgent extends BaseAgent<typeof systemdSchema> {
     ) {
       throw new HoldfastError('PROCESS_NOT_KILLED', { unit });
     }
-    await this.#ask(['reset-failed', unit], action, timeoutMs);
+    await this.#systemctl.ask(['reset-failed', unit], action, timeoutMs);
   }
 
   async #changeCgroup(action: UnitAction, change: typeof freezeCgroup): Promise<Outcome> {
     const cgroup = this.#cgroups.get(unitOf(action));
     const bound = { clock: this.#clock, timeoutMs: this.#freezeTimeoutMs, signal: action.signal };
-    if (cgroup !== undefined && isPopulated(cgroup) === true) await change(cgroup, bound);
+    if (cgroup === undefined || isPopulated(cgroup) === null) return OK;
+    await change(cgroup, bound).catch((error: unknown) => {
+      // systemd removes the control group at the end of a stop.
+      if (isPopulated(cgroup) !== null) throw error;
+    });
     return OK;
   }
 
-  #remember(unit: string, state: UnitState): void {
-    const path = cgroupOf(state);
-    if (path === null) this.#cgroups.delete(unit);
-    else this.#cgroups.set(unit, path);
+  #remember(unit: string, cgroup: string | null): void {
+    if (cgroup === null) this.#cgroups.delete(unit);
+    else this.#cgroups.set(unit, cgroup);
   }
-
-  async #state(action: UnitAction): Promise<UnitState> {
-    const wanted = `--property=${Object.values(PROPERTIES).join()}`;
-    const { stdout, stderr, status } = await this.#ask(
-      ['show', wanted, '--', unitOf(action)],
-      action,
-      action.monitorTimeoutMs,
-    );
-    if (status !== 0) throw new HoldfastError('UNIT_FAILED', { detail: stderr.trim() });
-    const of = (key: string) => new RegExp(`^${key}=(.*)$`, 'm').exec(stdout)?.[1] ?? '';
-    const values = Object.entries(PROPERTIES).map(([field, key]) => [field, of(key)]);
-    return Object.fromEntries(values) as UnitState;
-  }
-
-  async #ask(
-    words: readonly string[],
-    { signal }: UnitAction,
-    timeoutMs: Millis,
-  ): Promise<Completion> {
-    return await run([...this.#systemctl, ...words], { signal, timeoutMs });
-  }
-
-  async #writeDropIn(action: UnitAction, state: UnitState): Promise<void> {
-    const circumstances = Object.entries(failoverEnvironment(action));
-    const lines = circumstances.map(([name, value]) => `Environment="${name}=${value}"`);
-    const text = [
-      '# By Holdfast, for one ownership.',
-      '[Unit]',
-      `Before=${DAEMON_UNIT}`,
-      '[Service]',
-      'Restart=no',
-      `TimeoutStartSec=${mayAskForTime(action, state) ? `${Math.ceil(action.startTimeoutMs)}ms` : 'infinity'}`,
-      `TimeoutStopSec=${Math.ceil(action.stopTimeoutMs + WIND_UP_MS)}ms`,
-      ...lines,
-      '',
-    ];
-    const path = this.#dropIn(action);
-    const wanted = text.join('\n');
-    if ((await readFile(path, 'utf8').catch(() => '')) === wanted) return;
-    await mkdir(dirname(path), { recursive: true });
-    await writeFile(path, wanted);
-    await this.#ask(['daemon-reload'], action, action.startTimeoutMs);
-  }
-
-  async #removeDropIn(action: UnitAction): Promise<void> {
-    await removeDropIn(this.#dropIn(action));
-    await this.#ask(['daemon-reload'], action, action.stopTimeoutMs);
-  }
-
-  #dropIn(action: UnitAction): string {
-    return join(this.#runtime, `${unitOf(action)}.d`, DROP_IN);
-  }
-}
-
-function unitOf(action: UnitAction): string {
-  const { unit } = action.parameters;
-  return /\.(service|socket|target|timer|path|(auto)?mount|swap|slice|scope)$/.test(unit)
-    ? unit
-    : `${unit}.service`;
-}
-
-/**
- * Only systemd hears EXTEND_TIMEOUT_USEC, so systemd times the start of such a unit. But it forgets the extension at
- * a reload. So the agent keeps the time itself if the resource has `progress`.
- */
-function mayAskForTime({ parameters }: UnitAction, { type }: UnitState): boolean {
-  return type.startsWith('notify') && parameters.progress === undefined;
 }
 
 function cgroupOf({ cgroup }: UnitState): string | null {
@@ -420,14 +488,6 @@ function usable({ load, file }: UnitState): Outcome {
   return OK;
 }
 
-function isDown({ active }: UnitState): boolean {
-  return active === 'inactive' || active === 'failed';
-}
-
-function ended(action: UnitAction, { active, sub, result }: UnitState): Outcome {
-  const detail = `${unitOf(action)} is ${active} (${sub}), result ${result || 'unknown'}`;
-  if (active === 'inactive') return notRunning(detail);
-  return active === 'failed'
-    ? { status: 7, code: 'UNIT_FAILED', detail }
-    : failed('UNIT_FAILED', detail);
+function starting(words: string): Outcome {
+  return failed('APPLICATION_STARTING', words);
 }

@@ -133,6 +133,20 @@ export async function describeContainer(
         expect((await ended).detail).toMatch(/status 3.*out of luck/);
       });
 
+      it('is only suspect if it outlives its client, and still stops in order', async () => {
+        await start();
+        const heard: Outcome[] = [];
+        agent.watch(app(), context, (one) => heard.push(one));
+        process.kill((agent.note(app(), context) as { pid: number }).pid, 'SIGKILL');
+        await until(
+          async () => (await agent.monitor(app(), context)).code === 'CONTAINER_DETACHED',
+        );
+        await agent.suspend(app(), context);
+        expect(heard).toEqual([]);
+        expect(await agent.stop(app(), context)).toMatchObject({ status: 0 });
+        expect(textOf(path('end'))).toContain('clean');
+      });
+
       it('never runs if the engine starts it after the kill', async () => {
         mkdirSync(join(cgroup, 'late'), { recursive: true });
         await agent.kill(app(), context);

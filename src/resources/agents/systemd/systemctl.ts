@@ -1,0 +1,66 @@
+/**
+ * Asks systemd through `systemctl`. It asks again while systemd executes itself again, as in an upgrade of its package.
+ * So each command must be safe to repeat.
+ *
+ * Reference: systemctl(1).
+ */
+import type { systemdSchema } from '../../../config/resource-types.ts';
+import type { Clock } from '../../../lib/clock.ts';
+import { HoldfastError } from '../../../lib/error.ts';
+import type { Millis } from '../../../lib/ids.ts';
+import { type Completion, run } from '../../../system/process/run.ts';
+import type { Action } from '../../base-agent.ts';
+import { ALL_PROPERTIES, parseState, type UnitState } from './unit-state.ts';
+
+export type UnitAction = Action<typeof systemdSchema>;
+
+/** systemctl says this while systemd executes itself again. */
+const BUS_LOST = /Failed to connect|not connected|Connection (reset|terminated)|disconnected/;
+const NO_SYSTEMD = /not been booted/;
+const BUS_RETURNS_MS: Millis = 10_000;
+const ASK_EVERY_MS: Millis = 50;
+
+export class Systemctl {
+  /** The program, with options that always go with it. */
+  readonly command: readonly string[];
+  readonly #clock: Clock;
+
+  constructor(command: readonly string[], clock: Clock) {
+    this.command = command;
+    this.#clock = clock;
+  }
+
+  /** @throws HoldfastError SYSTEMD_SILENT, and the errors of `ask` */
+  async state(action: UnitAction, timeoutMs = action.monitorTimeoutMs): Promise<UnitState> {
+    const words = ['show', ALL_PROPERTIES, '--', unitOf(action)];
+    const { stdout, stderr, status } = await this.ask(words, action, timeoutMs);
+    if (status !== 0) throw new HoldfastError('SYSTEMD_SILENT', { detail: stderr.trim() });
+    return parseState(stdout);
+  }
+
+  /** @throws HoldfastError COMMAND_TIMED_OUT, COMMAND_NOT_FOUND */
+  async ask(
+    words: readonly string[],
+    { signal }: UnitAction,
+    timeoutMs: Millis,
+  ): Promise<Completion> {
+    const untilMs = this.#clock.now() + timeoutMs;
+    for (let lostMs: Millis | undefined; ; ) {
+      const leftMs = Math.max(1, untilMs - this.#clock.now());
+      const answer = await run([...this.command, ...words], { signal, timeoutMs: leftMs });
+      const { status, stderr } = answer;
+      if (status === 0 || !BUS_LOST.test(stderr) || NO_SYSTEMD.test(stderr)) return answer;
+      lostMs ??= this.#clock.now();
+      await this.#clock.after(ASK_EVERY_MS, signal);
+      if (this.#clock.now() >= Math.min(untilMs, lostMs + BUS_RETURNS_MS)) return answer;
+    }
+  }
+}
+
+/** The unit's whole name. */
+export function unitOf(action: UnitAction): string {
+  const { unit } = action.parameters;
+  return /\.(service|socket|target|timer|path|(auto)?mount|swap|slice|scope)$/.test(unit)
+    ? unit
+    : `${unit}.service`;
+}
