@@ -251,6 +251,9 @@ function groupDangers(status: GroupStatus, { members, volumes, mode: clusterMode
   return [
     ...unusual,
     ...(hasSpare || status.pinned ? [] : danger(`no other node can take ${group}`, why)),
+    ...fitness.flatMap(({ node, fit, code }) =>
+      fit && code !== null ? danger(`${group} may not work on ${node}: ${code}`, why) : [],
+    ),
     ...resources.flatMap(({ resource, state, code, detail }) => {
       const subject = `${resource} of ${group} is`;
       if (code === 'FENCED_NODE_CAN_WRITE') {

@@ -10,6 +10,7 @@ import { isName, NAME_RULE } from '../cluster/name.ts';
 import { isUnspecific, parseEndpoint } from '../config/values.ts';
 import { HoldfastError } from '../lib/error.ts';
 import { listenProblem } from '../system/network/listen-problem.ts';
+import { refuseLoopbackNames } from '../system/network/own-name.ts';
 import { renderError } from './render-faults.ts';
 import { terminalOf } from './terminal.ts';
 
@@ -69,7 +70,7 @@ export async function askAddresses(interconnects: readonly string[], known: Addr
 
 /**
  * Adds words such as `lan-a=10.1.0.1:7400` to `known`, and tries to listen on each address.
- * @throws {HoldfastError} ADDRESS_*, NAME_INVALID, DUPLICATE_*, PORT_IN_USE, LISTEN_FAILED
+ * @throws {HoldfastError} ADDRESS_*, NAME_*, DUPLICATE_*, PORT_IN_USE, LISTEN_FAILED
  */
 export async function addressesOf(words: readonly string[], known: Addresses = {}) {
   const addresses = { ...known };
@@ -88,6 +89,7 @@ export async function addressesOf(words: readonly string[], known: Addresses = {
     }
     addresses[over] = address;
   }
+  await refuseLoopbackNames(addresses);
   for (const address of Object.values(addresses)) await tryListening(address);
   return addresses;
 }

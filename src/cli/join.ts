@@ -9,6 +9,7 @@ import type { Command } from 'commander';
 import { joinedFileText, writeConfig } from '../config/new-file.ts';
 import { HoldfastError } from '../lib/error.ts';
 import type { JoinToken } from '../mesh/wire/join-token.ts';
+import { refuseLoopbackNames } from '../system/network/own-name.ts';
 import { addressesOf, askAddresses, askNode, checkName, expectAnswers } from './answers.ts';
 import { type CommandContext, contextOf, printResult } from './command.ts';
 import type { ExitCode } from './exit-codes.ts';
@@ -50,6 +51,7 @@ export async function join(
   const interconnects = Object.keys(token.peers[0]?.addresses ?? {});
   const asks = process.stdin.isTTY === true && address.length < interconnects.length;
   const addresses = asks ? await askAddresses(interconnects, given) : given;
+  await refuseLoopbackNames(addresses, token.peers);
   const identity = await prepare(old?.staging ?? place, addresses);
   const { askToJoin } = await import('../mesh/libp2p/join-client.ts');
   const asking = (member: string) => context.progress(`asks ${member}`);

@@ -183,7 +183,9 @@ function detail(terminal: Terminal, status: GroupStatus): Lines {
     ...(why === '' ? [] : [`${served ? 'waits' : 'not served'}: ${why}`]),
     ...(isBehind ? [`epoch ${local.epoch} is still ${local.state} on this node`] : []),
     ...fitness.flatMap(({ node, fit, code }) =>
-      fit ? [] : `${node} cannot take it: ${code ?? 'unknown'}`,
+      fit && code === null
+        ? []
+        : `${node} ${fit ? 'may fail with' : 'cannot take'} it: ${code ?? 'unknown'}`,
     ),
     ...failureLines(status),
   ];

@@ -118,6 +118,7 @@ export const DESCRIPTIONS: Readonly<Record<string, string>> = {
   device: 'The network device. Set either this or `on`.',
   on: 'The virtual-mac resource to use instead of `device`.',
   'floating-ip.gateway': 'A node takes the group only if this neighbour answers.',
+  ports: 'The TCP ports of the service. Each node checks that they are free and open.',
   'gateway-loss': 'What the owner does when the gateway falls silent. Default: report.',
   'application.command': 'The program and its arguments. It may go into the background.',
   prestart: 'Runs `command` early. It must wait for the line `start` on standard input.',

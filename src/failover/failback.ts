@@ -1,7 +1,7 @@
 /**
  * A serving group stays where it is, unless its policy moves it: `only`, `never`, `with`, `apart` or `failback`.
  * A location preference overrides `preferred` for failback. A group never fails back to a node where it failed, or to
- * one in quarantine.
+ * one in quarantine or with a warning.
  *
  * A group also leaves an owner that shares its initiator name with another member.
  */
@@ -12,7 +12,7 @@ import type { GroupState } from '../cluster/state.ts';
 import type { Millis, NodeId } from '../lib/ids.ts';
 import { type Decision, nothing, release, waiting } from './decision.ts';
 import { placingOrder, rivalsOf, whereabouts } from './neighbours.ts';
-import { candidatesFor, explain, preference } from './placement.ts';
+import { candidatesFor, explain, preference, warningAbout } from './placement.ts';
 import { groupsInFocus, type PlannerInput } from './planner-input.ts';
 
 const MINUTE_MS = 60_000;
@@ -83,7 +83,9 @@ function failBack(input: PlannerInput, group: GroupState, owner: NodeId): Decisi
   if (failback !== 'now' && !isWithin(failback, input.wallMs ?? null)) return nothing;
   const movedTo = group.locationPreference?.node ?? null;
   const all = candidatesFor(input, group, { first: movedTo });
-  const best = all.find((one) => one.eligible && one.failures === 0 && !one.quarantined);
+  const best = all
+    .filter((one) => one.eligible && one.failures === 0 && !one.quarantined)
+    .find(({ node }) => warningAbout(input.view, group, node) === null);
   if (best === undefined || movedTo === owner) return nothing;
   const better =
     movedTo === null

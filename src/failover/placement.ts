@@ -15,6 +15,7 @@ import { missingVolume } from '../cluster/volume-queries.ts';
 import {
   fitnessFor,
   isHeardBy,
+  localGroup,
   type NodeView,
   nodeView,
   type View,
@@ -131,7 +132,9 @@ function judge(question: PlacementQuestion, { member, mode, role }: MemberState)
   const lasting = lastingFailure(question.group, node);
   if (lasting !== null) return no('GIVEN_UP', `failed with ${lasting.code}`);
   const last = faults.at(-1);
+  const warning = warningAbout(question.view, group, node);
   const buts = [
+    ...(warning === null ? [] : [`warns of ${warning}`]),
     ...(last === undefined ? [] : [`failed ${times(failures)} with ${last.code}`]),
     ...(quarantined ? ['is in quarantine: it died several times lately'] : []),
   ];
@@ -151,6 +154,19 @@ export function lastingFailure(
     return one.node === node && one.epoch > servedEpoch && lasts(one.code);
   });
   return lasting ?? null;
+}
+
+/**
+ * Why the service will probably not work on a fit node; null: no reason is known. A warning may be wrong, and all
+ * nodes may have it. So it only ranks the node behind its equals.
+ */
+export function warningAbout(view: View, group: GroupState, node: NodeId): string | null {
+  const name = group.definition.group;
+  const told = fitnessFor(nodeView(view, node), name);
+  if (told?.fit !== true) return null;
+  const owners = group.owner === null ? null : localGroup(nodeView(view, group.owner), name);
+  const areKnown = told.accounts !== undefined && owners?.accounts !== undefined;
+  return told.code ?? (areKnown && told.accounts !== owners.accounts ? 'USER_DIFFERS' : null);
 }
 
 function times(failures: number): string {
@@ -182,6 +198,7 @@ function rankOf(
     candidate.failures,
     followersLeftBehind(question, candidate.node),
     candidate.node === question.last ? 1 : 0,
+    warningAbout(question.view, question.group, candidate.node) === null ? 0 : 1,
     place,
   ];
 }

@@ -193,12 +193,12 @@ export class GroupStatusReceiver {
   }
 }
 
-function verified({ group, fit, code, ageMs }: Fitness, now: Millis): Verified {
-  return { group, fit, code, verifiedMs: now - ageMs };
+function verified({ ageMs, ...rest }: Fitness, now: Millis): Verified {
+  return { ...rest, verifiedMs: now - ageMs };
 }
 
-function aged({ group, fit, code, verifiedMs }: Verified, now: Millis): Fitness {
-  return { group, fit, code, ageMs: now - verifiedMs };
+function aged({ verifiedMs, ...rest }: Verified, now: Millis): Fitness {
+  return { ...rest, ageMs: now - verifiedMs };
 }
 
 /** Ignores the age of the fitness and the states of the resources. */

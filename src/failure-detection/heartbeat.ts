@@ -4,13 +4,17 @@ import { bytes, counter, epoch, id, list, millis, name } from '../lib/schema.ts'
 
 export type LinkState = 'alive' | 'suspect' | 'dead';
 
+/** A digest of the uids and gids of the users that write to a group's file systems. */
+const accounts = counter.optional();
+
 const fitness = z.object({
   group: id,
   fit: z.boolean(),
-  /** Why not; null when fit. */
+  /** Why not. With `fit`, it is a warning: the service will probably not work there. */
   code: id.nullable(),
   /** How long ago the sender verified this. */
   ageMs: millis,
+  accounts,
 });
 /** Whether a node could take a group now: it has verified the disks and holds none of the resources. */
 export type Fitness = Readonly<z.infer<typeof fitness>>;
@@ -24,6 +28,7 @@ const localGroup = z.object({
   state: z.enum(['stopped', 'starting', 'serving', 'frozen', 'stopping', 'failed']),
   /** What the group waits for (`failover/stall.ts`). Missing: nothing. */
   stalled: stallCauseSchema.optional(),
+  accounts,
   /** Only for `status`. Missing: all resources are started (`node/owner/resource-report.ts`). */
   resources: z
     .object({

@@ -635,6 +635,10 @@ export const PROBLEMS = {
     cause: 'the address to listen on belongs to no network device of this machine',
     remedy: 'bring the device up (`ip address`) or correct the address in the configuration',
   },
+  NAME_IS_LOOPBACK: {
+    cause: "this node's name leads to its loopback device, where no other machine reaches it",
+    remedy: "write the node's IP address instead of its name, or correct the name in /etc/hosts",
+  },
   LISTEN_FAILED: {
     cause: 'the operating system does not let this node listen on its address',
     remedy: 'read the reason; ports below 1024 need a capability',
@@ -856,6 +860,11 @@ export const PROBLEMS = {
     cause: 'the user that should run a program does not exist on this node',
     remedy: 'create the user on every node with the same id, or correct the definition',
     lasts: true,
+  },
+  USER_DIFFERS: {
+    cause:
+      "an application's user has another uid or gid than on the owner, so it may not own its files",
+    remedy: 'compare `id USER` on the nodes, and give the user the same numbers everywhere',
   },
   USER_OUT_OF_REACH: {
     cause: 'this node does not know the user, but its user directory (LDAP, SSSD, NIS) may',
@@ -1153,6 +1162,19 @@ export const PROBLEMS = {
   GATEWAY_SILENT: {
     cause: 'the gateway of a floating address does not answer',
     remedy: 'check gateway, cable and switch; until it answers, this node cannot take the group',
+  },
+  FIREWALL_CLOSED: {
+    cause: "the node's firewall admits no client to a port of a floating address",
+    remedy: 'open the port on that node; `holdfast doctor` there names the port and the chain',
+  },
+  FIREWALL_OMITS_MAC: {
+    cause: "the node's firewall admits clients on the parent device, but not on the virtual MAC",
+    remedy:
+      'repeat the parent rule with `iifname "hf*"` (nftables), or for the interface `hf+` (iptables, ufw, firewalld)',
+  },
+  IPV6_DISABLED: {
+    cause: 'IPv6 is switched off on the device of a floating IPv6 address',
+    remedy: 'run `sysctl net.ipv6.conf.DEVICE.disable_ipv6=0`, and correct /etc/sysctl.d',
   },
   LINK_DOWN: {
     cause: 'the network device of an address or of a virtual MAC address has no carrier',

@@ -10,6 +10,7 @@ import type { Mesh } from '../mesh/mesh.ts';
 import type { Logger } from '../observability/logger.ts';
 import type { LogStore } from '../raft/log-store.ts';
 import type { ResourceAgent } from '../resources/agent.ts';
+import type { Prerequisites } from '../resources/prerequisites/prerequisites.ts';
 import type { LockPort } from '../volume/lock-port.ts';
 import type { Notify, VolumePort } from '../volume/port.ts';
 import type { Roster, WitnessStore } from '../witness/store.ts';
@@ -51,6 +52,8 @@ export type World = {
   /** Missing: no disk of this world is ever put back. */
   readonly rollback?: RollbackOptions;
   readonly agents: ReadonlyMap<string, ResourceAgent>;
+  /** Missing: the machines of this world do not differ. */
+  readonly prerequisites?: Pick<Prerequisites, 'ofStandby'>;
   readonly guardian: Guardian;
   readonly logger: Logger;
   /** Returns the secret of a new epoch: 32 random bytes in hex. */

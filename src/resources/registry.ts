@@ -22,10 +22,12 @@ import { BindAgent } from './agents/stack/bind.ts';
 import { StepsAgent } from './agents/steps.ts';
 import { SystemdAgent } from './agents/systemd.ts';
 import { VirtualMacAgent } from './agents/virtual-mac.ts';
+import type { Prerequisites } from './prerequisites/prerequisites.ts';
 
 export type RegistryOptions = {
   readonly clock: Clock;
   readonly filter: PacketFilter;
+  readonly prerequisites?: Prerequisites;
   /** Where the output of applications goes. */
   readonly logDirectory: string;
   readonly log: (line: string) => void;
@@ -35,14 +37,14 @@ export type RegistryOptions = {
 };
 
 export function createAgents(options: RegistryOptions): ReadonlyMap<string, ResourceAgent> {
-  const { clock, filter, logDirectory, log, disk, deviceOf } = options;
+  const { clock, logDirectory, log, disk, deviceOf } = options;
   return new Map<string, ResourceAgent>([
     ['disk', withBootFitness(disk, { clock, log })],
     ...layerAgents({ clock, deviceOf }),
     ['bind', new BindAgent({ clock })],
     ['filesystem', new FilesystemAgent({ clock, deviceOf })],
     ['virtual-mac', new VirtualMacAgent({ clock, log })],
-    ['floating-ip', new FloatingIpAgent({ clock, filter, log })],
+    ['floating-ip', new FloatingIpAgent(options)],
     ['route', new RouteAgent()],
     ['routing-rule', new RoutingRuleAgent()],
     ['application', new ApplicationAgent({ clock, logDirectory })],

@@ -14,6 +14,7 @@ import { MANY_GROUPS } from './many-groups.ts';
 import { type Mutant, mutated } from './mutant.ts';
 import { PATIENCE } from './patience.ts';
 import { RAFT } from './raft/index.ts';
+import { READINESS } from './readiness.ts';
 import { REBOOT } from './reboot.ts';
 import { REPAIR } from './repair.ts';
 import { SLOW_STORAGE } from './slow-storage.ts';
@@ -59,6 +60,7 @@ export const AREAS: readonly Area[] = [
   { name: 'applications', mutants: APPLICATIONS, wider: ['test/node/adapters'] },
   { name: 'waiting', mutants: WAITING, wider: ['test/system'] },
   { name: 'witness-link', mutants: WITNESS_LINK, wider: ['test/node/consensus'] },
+  { name: 'readiness', mutants: READINESS, wider: ['test/resources', 'test/node'] },
   { name: 'lapses', mutants: LAPSES, wider: ['test/node', 'test/failover'] },
   { name: 'repair', mutants: REPAIR, wider: ['test/node', 'test/golden/failover'] },
   { name: 'many-groups', mutants: MANY_GROUPS, wider: ['test/node', 'test/guardian'] },

@@ -23,6 +23,7 @@ export const BASICS: Needs = {
 
 export const BROWSER: Needs = { '/usr/bin/chromium': 'chromium' };
 export const GFS2: Needs = { 'mkfs.gfs2': 'gfs2-utils' };
+export const IPTABLES: Needs = { iptables: 'iptables' };
 export const MAIL_SERVER: Needs = { '/usr/sbin/smtpd': 'opensmtpd' };
 export const NGINX: Needs = { nginx: 'nginx' };
 export const OCF_AGENTS: Needs = { '/usr/lib/ocf/resource.d/heartbeat/Dummy': 'resource-agents' };
@@ -44,6 +45,6 @@ export const ENGINES = {
  * Otherwise a file could start a program that is only half installed.
  */
 export const PROGRAMS_TIER: Needs = {
-  ...{ ...BASICS, ...BROWSER, ...ENGINES.docker, ...GFS2, ...MAIL_SERVER, ...NGINX },
+  ...{ ...BASICS, ...BROWSER, ...ENGINES.docker, ...GFS2, ...IPTABLES, ...MAIL_SERVER, ...NGINX },
   ...{ ...OCF_AGENTS, ...POSTGRESQL, ...SHELLS, ...STRACE, ...SYSTEMD },
 };

@@ -39,15 +39,8 @@ import {
   versionFacts,
   watchdogFacts,
 } from './machine.ts';
-import {
-  checkAddresses,
-  checkInterconnects,
-  checkMetrics,
-  checkPorts,
-  interconnectFacts,
-  metricsFacts,
-  portFacts,
-} from './network.ts';
+import { checkAddresses, checkMetrics, examineNetwork, metricsFacts } from './network.ts';
+import { examinePrerequisites } from './prerequisites.ts';
 import { examineVirtualMacs } from './virtual-mac.ts';
 import { examineVolumes } from './volumes.ts';
 
@@ -105,7 +98,6 @@ async function examine(
 ): Promise<Findings> {
   const members = status?.members ?? config?.members ?? [];
   const self = status?.node ?? config?.node;
-  const own = members.find(({ node }) => node === self)?.addresses;
   const groups = defined?.groups ?? [];
   const types = groups.flatMap(({ resources }) => resources.map(({ type }) => type));
   const unguarded = groups.filter(isUnfenced).map(({ group }) => group);
@@ -122,9 +114,9 @@ async function examine(
     ...checkClocks(await clockFacts()),
     ...checkScheduling(await schedulingFacts(pid, config?.profile ?? null, hasVolume)),
     ...checkWatchdog(await watchdogFacts(pid, unguarded)),
-    ...(own === undefined ? [] : checkInterconnects(await interconnectFacts(own))),
-    ...checkPorts(await portFacts(members)),
+    ...(await examineNetwork(members, self)),
     ...checkAddresses({ floating, arpIgnore: arpIgnore === null ? null : Number(arpIgnore) }),
+    ...(await examinePrerequisites(defined, status)),
     ...(await examineDisks(defined, status)),
     ...(defined === null ? [] : await examineVolumes(defined, members, status)),
   ];

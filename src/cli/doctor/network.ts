@@ -5,6 +5,10 @@ import { connect } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { basename } from 'node:path';
 import { type Endpoint, parseEndpoint } from '../../config/values.ts';
+import { HoldfastError } from '../../lib/error.ts';
+import { PROBLEMS } from '../../lib/problems.ts';
+import { resolveHost } from '../../system/network/name-lookup.ts';
+import { refuseLoopbackNames } from '../../system/network/own-name.ts';
 import { run } from '../../system/process/run.ts';
 import { type Finding, type Findings, findingsOf } from './finding.ts';
 import { kernelText } from './machine.ts';
@@ -19,12 +23,33 @@ const SYS_NET = '/sys/class/net';
 const LLDP_LIMIT_MS = 3_000;
 const CONNECT_LIMIT_MS = 1_500;
 
+/** A name that leads to loopback is the only finding, because all other checks would name a wrong cause. */
+export async function examineNetwork(
+  members: readonly { node: string; addresses: Addresses }[],
+  self: string | undefined,
+): Promise<Findings> {
+  const own = members.find(({ node }) => node === self)?.addresses;
+  const peers = members.filter(({ node }) => node !== self);
+  try {
+    await refuseLoopbackNames(own ?? {}, peers);
+  } catch (error) {
+    if (!(error instanceof HoldfastError)) throw error;
+    const { interconnect, detail } = error.context;
+    const { cause, remedy } = PROBLEMS[error.code];
+    return [failure(`${interconnect}: ${cause}: ${detail}`, remedy)];
+  }
+  return [
+    ...(own === undefined ? [] : checkInterconnects(await interconnectFacts(own))),
+    ...checkPorts(await portFacts(members)),
+  ];
+}
+
 export async function interconnectFacts(own: Addresses) {
   const switches = await switchesByDevice();
   return await Promise.all(
     Object.entries(own).map(async ([interconnect, address]) => {
       const host = parseEndpoint(address)?.host ?? '';
-      const found = localDevice(host);
+      const found = localDevice((await resolveHost(host)) ?? host);
       const cards = found === null ? [] : await cardsOf(found.device);
       const slots = await Promise.all(cards.map(slotOf));
       const carrier =

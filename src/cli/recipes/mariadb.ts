@@ -22,6 +22,7 @@ echo "$said"
 exit 1`;
     return {
       install: 'apt install mariadb-server',
+      ports: [3306],
       notes: [
         `The first start creates the database. Its settings are in ${directory}/my.cnf.`,
         'Use InnoDB tables: MyISAM does not survive a crash. Create users as root on the owner:',

@@ -6,6 +6,7 @@ export const nfs: Recipe = {
   write: ({ directory, ip, host, address }) => ({
     install:
       'apt install nfs-kernel-server && systemctl mask --now nfs-server nfs-mountd nfsdcld rpc-statd',
+    ports: [2049],
     notes: [
       `After the first start, create directories for your users in ${directory}/files. On a client:`,
       `  mount -t nfs4 -o hard ${host}:/ /mnt`,

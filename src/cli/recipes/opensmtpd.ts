@@ -20,6 +20,7 @@ install -d ${run}
 printf 'listen on ${ip}\\ninclude "${directory}/settings/rules.conf"\\n' > ${run}/smtpd.conf`;
     return {
       install: 'apt install opensmtpd curl && systemctl disable --now opensmtpd',
+      ports: [25],
       notes: [
         `After the first start, enter your domains in ${directory}/settings/rules.conf.`,
         'A recipient needs the same user number on every node. The server relays no mail.',

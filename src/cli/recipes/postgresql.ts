@@ -33,6 +33,7 @@ esac
 exit 1`;
     return {
       install: 'apt install postgresql',
+      ports: [5432],
       notes: [
         `The first start creates the database. Its settings are in ${data}. Set a password on the owner:`,
         `  su - postgres -c "psql -h ${run}/socket -c '\\password'"`,

@@ -39,6 +39,8 @@ export type Recipe = {
     readonly install: string;
     /** What the operator does after the first start. */
     readonly notes: readonly string[];
+    /** The TCP ports of the service, unless its probe names them. */
+    readonly ports?: readonly number[];
     /** A mount option without which the service loses acknowledged data. */
     readonly mountOption?: string;
     /** The resource that must run before the address appears. */
@@ -85,7 +87,7 @@ export function ownedBy(owner: string, path: string): string {
 export const RANDOM_PASSWORD = "$(od -An -N16 -tx1 /dev/urandom | tr -d ' ')";
 
 export function groupsFile(recipe: Recipe, site: Site): string {
-  const { install, notes, mountOption, beforeAddress, resources } = recipe.write(site);
+  const { install, notes, ports, mountOption, beforeAddress, resources } = recipe.write(site);
   const header = [`${recipe.about}.`, '', 'Prepare every node:', `  ${install}`, '', ...notes];
   const storage = `- name: disk
   type: disk
@@ -110,7 +112,7 @@ export function groupsFile(recipe: Recipe, site: Site): string {
 - name: address
   type: floating-ip${beforeAddress === undefined ? '' : `\n  needs: [${beforeAddress}]`}
   parameters:
-    address: ${site.address}
+    address: ${site.address}${ports === undefined ? '' : `\n    ${portsLine(ports)}`}
     ${site.virtualMac ? 'on: mac' : `device: "${site.device}"`}`;
   const all = [storage, ...(site.virtualMac ? [mac] : []), address, resources];
   return `${header.map((line) => `# ${line}`.trim()).join('\n')}
@@ -119,6 +121,10 @@ groups:
     resources:
 ${indented(6, all.join('\n\n'))}
 `;
+}
+
+function portsLine(ports: readonly number[]): string {
+  return `ports: [${ports.join(', ')}] # Each node checks that they are free and open.`;
 }
 
 function indented(depth: number, text: string): string {

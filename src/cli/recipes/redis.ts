@@ -28,6 +28,7 @@ case $state in
 esac`;
     return {
       install: 'apt install redis-server',
+      ports: [6379],
       notes: [
         `The first start writes a random password into ${data}/redis.conf. Add your settings there.`,
       ],

@@ -41,6 +41,7 @@ if [ ! -s $login ]; then
 fi`;
     return {
       install: 'apt install samba smbclient && systemctl disable --now smbd nmbd',
+      ports: [445],
       notes: [
         `The shares are in ${home}/shares.conf. Clients must open their files again after a failover.`,
         'A user needs the same number on every node, and the group `users`. Then run on the owner:',

@@ -80,7 +80,8 @@ function insideView({ user, history, timelines }: Facts, status: GroupStatus, ep
   });
   const others = status.fitness.filter(({ node }) => node !== owner);
   const spares = others.map(
-    ({ node, fit, code }) => `${node} ${fit ? 'is ready for it' : `cannot take it: ${code}`}.`,
+    ({ node, fit, code }) =>
+      `${node} ${fit && code === null ? 'is ready for it' : `${fit ? 'may fail with' : 'cannot take'} it: ${code}`}.`,
   );
   const button = buttonsFor('group', group);
   const buttons = [

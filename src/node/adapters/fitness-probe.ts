@@ -7,6 +7,7 @@ import { groupOf, inMaintenance, memberOf, modeOf } from '../../cluster/queries.
 import { WITHDRAWN } from '../../lib/clock.ts';
 import type { GroupId } from '../../lib/ids.ts';
 import { OK, type Progress, RESOURCE_CLASSES } from '../../resources/agent.ts';
+import type { Survey } from '../../resources/prerequisites/survey.ts';
 import type { GroupContext } from '../effects.ts';
 import { contextOf } from '../owner/owned-group.ts';
 import type { Ports } from '../world.ts';
@@ -31,11 +32,22 @@ export class FitnessProbe {
 
   /** Always ends with a `fitness-checked` event. */
   async check(group: GroupId): Promise<void> {
-    const code = this.#executor.busy(group) ? 'RESOURCE_HELD' : await this.#hindrance(group);
+    const context = this.#context(group);
+    const { prerequisites } = this.#ports;
+    const surveying = context === null ? undefined : prerequisites?.ofStandby(context);
+    const hindrance = this.#executor.busy(group) ? 'RESOURCE_HELD' : await this.#hindrance(group);
+    const { lacks, accounts }: Survey = surveying === undefined ? { lacks: [] } : await surveying;
+    const code = hindrance ?? lacks.find(({ isCertain }) => isCertain)?.code ?? null;
+    const warning = code === null ? lacks[0]?.code : undefined;
     const initiators = this.#context(group)
       ?.resources.map((one) => this.#ports.agents.get(one.type)?.initiators?.(one) ?? [])
       .find((names) => names.length > 0);
-    this.#ports.post({ kind: 'fitness-checked', group, code, ...(initiators && { initiators }) });
+    this.#ports.post({
+      ...{ kind: 'fitness-checked', group, code },
+      ...(initiators && { initiators }),
+      ...(warning && { warning }),
+      ...(accounts !== undefined && { accounts }),
+    });
   }
 
   expect(group: GroupId): void {

@@ -4,17 +4,18 @@ import { join } from 'node:path';
 import type { NodeConfig } from '../../config/types.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Logger } from '../../observability/logger.ts';
-import type { ResourceAgent } from '../../resources/agent.ts';
 import { createDiskAgent } from '../../resources/agents/disk.ts';
 import { deviceOfDisk } from '../../resources/agents/disk-whereabouts.ts';
+import { Prerequisites } from '../../resources/prerequisites/prerequisites.ts';
 import { createAgents } from '../../resources/registry.ts';
 import { monotonicClock } from '../../system/clock.ts';
 import { PacketFilter } from '../../system/network/packet-filter.ts';
+import type { World } from '../world.ts';
 
 export async function productionAgents(
   config: NodeConfig,
   logger: Logger,
-): Promise<ReadonlyMap<string, ResourceAgent>> {
+): Promise<Pick<World, 'agents' | 'prerequisites'>> {
   const clock = monotonicClock;
   const logDirectory = join(config.dataDirectory, 'output');
   await mkdir(logDirectory, { recursive: true, mode: 0o750 }).catch((cause: unknown) => {
@@ -22,12 +23,15 @@ export async function productionAgents(
     throw new HoldfastError('DATA_DIRECTORY_UNUSABLE', context, { cause });
   });
   const log = (line: string) => logger.info('resource', { line, sentence: line });
-  return createAgents({
+  const prerequisites = new Prerequisites({ clock, log });
+  const agents = createAgents({
     clock,
+    prerequisites,
     filter: new PacketFilter({ clusterId: config.clusterId, clock }),
     logDirectory,
     log,
     disk: createDiskAgent({ initiator: config.node, clock, log }),
     deviceOf: (disk) => deviceOfDisk(disk),
   });
+  return { agents, prerequisites };
 }

@@ -75,10 +75,11 @@ export class Detection {
       fitness: (isOffering ? fitness.verdicts(only) : []).map(({ group, fit, code, atMs }) => ({
         group,
         fit: fit && hindrance === null,
-        code: code ?? hindrance,
+        code: fit ? (hindrance ?? code) : code,
         ageMs: now - atMs,
+        ...fitness.accountsOf(group),
       })),
-      groups: groups.states(only),
+      groups: groups.states(only).map((one) => ({ ...one, ...fitness.accountsOf(one.group) })),
     });
     return { revision: `${isOffering} ${hindrance}`, read };
   }

@@ -75,7 +75,7 @@ export function whyGroup(
     ...candidates(group),
   );
   const troubles = group.served
-    ? [group.why, ...unwell.map(({ code }) => code ?? '')]
+    ? [group.why, ...[...unwell, ...group.fitness].map(({ code }) => code ?? '')]
     : [group.why, ...group.failures.map(({ code }) => code)];
   // `online --group` would not help.
   const isUnmounted = volumes.some(({ mode }) => mode === 'standby');
@@ -109,7 +109,7 @@ export function whyNode(status: ClusterStatus, history: History, name: string): 
     ...mounts.map((one) => now(`${mountText(one.volume, one)}.`)),
     ...lostGroups(history, name),
     ...failures.map((entry) => failure(history, entry, 1)),
-    ...fitness.filter(({ fit }) => !fit).map(({ group, code }) => unfit(name, group, code)),
+    ...fitness.flatMap((one) => objection(one.group, one)),
   ];
   const codes = fitness.map(({ code }) => code ?? '');
   const troubles = [
@@ -314,15 +314,20 @@ function candidates(group: GroupStatus): readonly Sentence[] {
   const fit = others.filter((one) => one.fit).map(({ node }) => node);
   return [
     now(`${fit.join(' or ') || 'No other node'} could take it now.`),
-    ...others.filter((one) => !one.fit).map(({ node, code }) => unfit(node, group, code)),
+    ...others.flatMap((one) => objection(group, one)),
   ];
 }
 
-function unfit(node: string, { group, resources }: GroupStatus, code: string | null): Sentence {
+function objection(
+  { group, resources }: GroupStatus,
+  { node, fit, code }: GroupStatus['fitness'][number],
+): readonly Sentence[] {
+  if (fit && code === null) return [];
   const cause = code !== null && isProblemCode(code) ? `: ${PROBLEMS[code].cause}` : '';
   const units = code === 'UNIT_STRAY' ? resources.flatMap(({ unit }) => unit ?? []) : [];
   const which = inParentheses(units.join(' or '));
-  return now(`${node} cannot take ${group}: ${code ?? 'unknown'}${which}${cause}.`);
+  const what = fit ? `${group} may not work on ${node}` : `${node} cannot take ${group}`;
+  return [now(`${what}: ${code ?? 'unknown'}${which}${cause}.`)];
 }
 
 const RAFT_ROLES: Readonly<Record<MemberStatus['raft'], string>> = {

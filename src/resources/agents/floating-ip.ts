@@ -31,6 +31,7 @@ import type { Teardown } from '../../system/teardown.ts';
 import { OK, type Outcome } from '../agent.ts';
 import { type Action, BaseAgent, type Changed, keyOf } from '../base-agent.ts';
 import { failed, notRunning, outcomeOf } from '../outcome.ts';
+import type { Prerequisites } from '../prerequisites/prerequisites.ts';
 import { Announcer, LIFETIME_S } from './announcer.ts';
 import { withinLinkGrace } from './link-grace.ts';
 import { devicesOf } from './virtual-mac.ts';
@@ -39,6 +40,8 @@ export type FloatingIpOptions = {
   readonly clock: Clock;
   readonly filter: PacketFilter;
   readonly log: (line: string) => void;
+  /** Missing: the monitor does not look at the firewall. */
+  readonly prerequisites?: Pick<Prerequisites, 'ofOwner'>;
   /** The interval of the duplicate probe while the address is served. */
   readonly aloneEveryMs?: Millis;
 };
@@ -179,7 +182,11 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
       const detail = `${intruder} has ${action.parameters.address} too`;
       return { status: 190, code: 'ADDRESS_DUPLICATE', detail };
     }
-    return await this.#askGateway(action);
+    const gateway = await this.#askGateway(action);
+    const { lacks = [] } = this.#options.prerequisites?.ofOwner(action) ?? {};
+    const lack = lacks.find(({ resource }) => resource === action.name);
+    if (gateway.status !== 0 || lack === undefined) return gateway;
+    return { status: 190, code: lack.code, detail: lack.detail };
   }
 
   protected override onWatch(action: AddressAction, changed: Changed): void {

@@ -53,6 +53,13 @@ export class NameLookup {
   }
 }
 
+/** The address at which a program would listen. Null: the name is not known. */
+export function resolveHost(host: string): Promise<string | null> {
+  return new Promise((resolve) =>
+    dns.lookup(host, (error, found) => resolve(error ? null : found)),
+  );
+}
+
 /** Replaces `dns.lookup` in this process. Node's sockets, `http` and `fetch` all use it, also in libraries. */
 export function shareNameLookups(clock: Clock): void {
   const names = new NameLookup(clock);

@@ -18,21 +18,28 @@ export function withoutRights(): readonly string[] {
   return handsRightsOn() ? ['setpriv', ...NO_RIGHTS, '--'] : [];
 }
 
+/** @throws HoldfastError as `idsOf` */
+export async function asUser(user: string, bound: RunOptions): Promise<readonly string[]> {
+  const [uid, gid] = await idsOf(user, bound);
+  const identity = [`--reuid=${uid}`, `--regid=${gid}`];
+  const rights = handsRightsOn() ? NO_RIGHTS : [];
+  return ['setpriv', ...identity, '--init-groups', ...rights, '--'];
+}
+
 /**
+ * The uid and the gid of a user.
+ *
  * @throws HoldfastError USER_UNKNOWN when this node does not know the user, USER_OUT_OF_REACH when a
  * server of users may know it; as `run` does.
  */
-export async function asUser(user: string, bound: RunOptions): Promise<readonly string[]> {
+export async function idsOf(user: string, bound: RunOptions): Promise<readonly [string, string]> {
   const number = async (of: '-u' | '-g'): Promise<string> => {
     const { status, stdout } = await run(['id', of, '--', user], bound);
     if (status === 0) return stdout.trim();
     const nsswitch = await readFile('/etc/nsswitch.conf', 'utf8').catch(() => '');
     throw new HoldfastError(asksServers(nsswitch) ? 'USER_OUT_OF_REACH' : 'USER_UNKNOWN', { user });
   };
-  const [uid, gid] = await Promise.all([number('-u'), number('-g')]);
-  const identity = [`--reuid=${uid}`, `--regid=${gid}`];
-  const rights = handsRightsOn() ? NO_RIGHTS : [];
-  return ['setpriv', ...identity, '--init-groups', ...rights, '--'];
+  return await Promise.all([number('-u'), number('-g')]);
 }
 
 function handsRightsOn(): boolean {

@@ -80,8 +80,14 @@ it.each([{}, { detail: 'x'.repeat(LONGEST_DETAIL) }])(
     );
     const frame = encodeHeartbeat({
       ...{ from: group, incarnation: 1, sequence: 1, sentMs: 0, hears: [], lateMs: 0, level: 1 },
-      fitness: Array(100).fill({ group, fit: false, code, ageMs: 0.5 }),
-      groups: Array(100).fill({ group, epoch: 2 ** 31, state: 'stopping', ...report }),
+      fitness: Array(100).fill({ group, fit: false, code, ageMs: 0.5, accounts: 2 ** 31 }),
+      groups: Array(100).fill({
+        group,
+        epoch: 2 ** 31,
+        state: 'stopping',
+        accounts: 2 ** 31,
+        ...report,
+      }),
     });
     expect(frame.byteLength).toBeLessThan(MAX_HEARTBEAT_BYTES - 10_000);
   },

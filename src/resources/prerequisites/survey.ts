@@ -1,0 +1,185 @@
+/**
+ * Compares what a group needs with what this machine has. The daemon and `holdfast doctor` both use it.
+ *
+ * A guess must never cause an outage. So a lack is *certain* only if the start would fail whatever the group does
+ * first. A group may open its own port, and bring its own program.
+ */
+import { createHash } from 'node:crypto';
+import { isIP } from 'node:net';
+import type { ResourceDefinition } from '../../cluster/definition.ts';
+import { floatingIpSchema } from '../../config/resource-types.ts';
+import { canonicalAddress, parseEndpoint } from '../../config/values.ts';
+import type { ProblemCode } from '../../lib/problems.ts';
+import type { ActionContext } from '../agent.ts';
+import { virtualMacDevice } from '../agents/virtual-mac.ts';
+import type { HostFacts } from './host-facts.ts';
+
+/** A group with the parameters of this node. */
+export type Needs = Pick<ActionContext, 'clusterId' | 'group' | 'resources' | 'volumeDirectories'>;
+
+export type Lack = {
+  readonly resource: string;
+  readonly code: ProblemCode;
+  readonly detail: string;
+  readonly isCertain: boolean;
+};
+
+export type Survey = {
+  readonly lacks: readonly Lack[];
+  /** A digest of the uids and gids that own the group's files. Missing: it has no such user, or one is not known. */
+  readonly accounts?: number;
+};
+
+/** These open a port of their own when the group starts. */
+const SERVERS = ['application', 'container', 'systemd', 'ocf', 'nfs-server'];
+/** Their `user` and commands mean those of this machine. */
+const COMMANDS = ['application', 'steps'];
+/** These can run any command before the resources that follow them. */
+const SCRIPTS = [...COMMANDS, 'systemd', 'ocf', 'module'];
+
+/** `owner`: the group runs here, so only the firewall and the accounts are of interest. */
+export async function survey(
+  needs: Needs,
+  host: HostFacts,
+  role: 'owner' | 'standby',
+): Promise<Survey> {
+  const checks =
+    role === 'owner' ? [firewall] : [missingUser, missingProgram, noIpv6, takenPort, firewall];
+  const found = checks.flatMap((check) => needs.resources.map((one) => check(one, needs, host)));
+  const lacks = (await Promise.all(found)).filter((lack) => lack !== null);
+  const accounts = await accountsOf(needs, host);
+  return { lacks, ...(accounts !== null && { accounts }) };
+}
+
+type Check = (resource: ResourceDefinition, needs: Needs, host: HostFacts) => Promise<Lack | null>;
+
+const firewall: Check = async (resource, needs, host) => {
+  const place = placeOf(resource, needs);
+  const rules = place && (await host.firewall());
+  if (!rules) return null;
+  const { address, device, parent, ports } = place;
+  for (const port of ports.length > 0 ? ports : [null]) {
+    const obstacle = rules.obstacle({ address, port, device }, parent);
+    if (obstacle === null) continue;
+    const what = port === null ? `connections to ${address}` : `TCP port ${port} of ${address}`;
+    const [code, words] =
+      obstacle.kind === 'closed'
+        ? (['FIREWALL_CLOSED', `does not admit ${what} on ${device}`] as const)
+        : (['FIREWALL_OMITS_MAC', `admits ${what} on ${parent}, but not on ${device}`] as const);
+    return likely(resource, code, `the chain ${obstacle.chain} ${words}`);
+  }
+  return null;
+};
+
+/** The other program may let go in time, or be the one that the group takes over. */
+const takenPort: Check = async (resource, needs, host) => {
+  const place = placeOf(resource, needs);
+  if (!place?.ports.length || !needs.resources.some(({ type }) => SERVERS.includes(type)))
+    return null;
+  // A listener of IPv6 usually takes the port of IPv4 too.
+  const families = isIP(place.address) === 4 ? ([4, 6] as const) : ([6] as const);
+  const taken = await Promise.all(families.map((family) => host.takenPorts(family)));
+  const port = place.ports.find((one) => taken.some((ports) => ports.has(one)));
+  if (port === undefined) return null;
+  return likely(resource, 'PORT_IN_USE', `a program listens on TCP port ${port} of all addresses`);
+};
+
+const noIpv6: Check = async (resource, needs, host) => {
+  const place = placeOf(resource, needs);
+  if (place === null || isIP(place.address) !== 6 || place.device !== place.parent) return null;
+  if (!(await host.lacksIpv6(place.device))) return null;
+  const lack = likely(resource, 'IPV6_DISABLED', `${place.device} cannot have ${place.address}`);
+  return { ...lack, isCertain: isOnlyScript(resource, needs) };
+};
+
+const missingUser: Check = async (resource, needs, host) => {
+  if (!COMMANDS.includes(resource.type)) return null;
+  const { user: given, recover } = resource.parameters;
+  const user = given ?? commandOf(resource).user;
+  if (typeof user !== 'string' || (await host.ids(user)) !== 'unknown') return null;
+  const isCertain = isOnlyScript(resource, needs) && (given !== undefined || recover === undefined);
+  return { ...likely(resource, 'USER_UNKNOWN', `there is no user ${user}`), isCertain };
+};
+
+const missingProgram: Check = async (resource, needs, host) => {
+  if (!COMMANDS.includes(resource.type)) return null;
+  const { program } = commandOf(resource);
+  const { recover, environment } = resource.parameters;
+  const hasOwnPath = wordsOf(environment).some((one) => one.startsWith('PATH='));
+  // `recover` may make a path, and a relative one depends on the directory.
+  const isKnown = program.includes('/') ? program.startsWith('/') && !recover : !hasOwnPath;
+  const path = isKnown ? await host.missingProgram(program) : null;
+  if (path === null || mountsOf(needs).some((mount) => path.startsWith(`${mount}/`))) return null;
+  const lack = likely(resource, 'COMMAND_NOT_FOUND', `there is no program ${program}`);
+  const mayCome = recover !== undefined || 'environment-file' in resource.parameters;
+  const isCertain = !mayCome && mountsOf(needs).length === 0 && isOnlyScript(resource, needs);
+  return { ...lack, isCertain };
+};
+
+/** The users that write to the group's file systems. The recipes name none, because they change the files' owner. */
+export function writersOf(needs: Needs): readonly string[] {
+  if (mountsOf(needs).length === 0) return [];
+  return needs.resources.flatMap(({ type, parameters: { user } }) =>
+    COMMANDS.includes(type) && typeof user === 'string' ? user : [],
+  );
+}
+
+async function accountsOf(needs: Needs, host: HostFacts): Promise<number | null> {
+  const ids = await Promise.all(writersOf(needs).map((user) => host.ids(user)));
+  if (ids.length === 0 || ids.some((one) => one === null || one === 'unknown')) return null;
+  return createHash('sha256').update(ids.join()).digest().readUInt32BE();
+}
+
+/** Null for another type, and for a definition that its agent refuses. */
+function placeOf({ type, parameters }: ResourceDefinition, needs: Needs) {
+  const given = type === 'floating-ip' ? floatingIpSchema.safeParse(parameters).data : undefined;
+  if (given === undefined) return null;
+  const [address = ''] = given.address.split('/');
+  const mac = needs.resources.find(({ name }) => name === given.on);
+  const device = given.device ?? virtualMacDevice(given.on ?? '', needs);
+  const parent = given.device ?? String(mac?.parameters['parent']);
+  const ports = given.ports?.map(Number) ?? needs.resources.flatMap((one) => probed(one, address));
+  return { address, device, parent, ports };
+}
+
+/** The ports of `address` that the probes of a resource ask. */
+function probed({ parameters }: ResourceDefinition, address: string): readonly number[] {
+  // The engine of a container with its own network opens the firewall itself.
+  if (wordsOf(parameters['options']).some((word) => word.startsWith('--net'))) return [];
+  return [parameters['readiness'], parameters['monitor']].flatMap((probe) => {
+    const [kind, target = ''] = wordsOf(probe);
+    const url = kind === 'http' ? URL.parse(target) : null;
+    const usual = url?.protocol === 'https:' ? 443 : 80;
+    const asked = parseEndpoint(url === null ? target : `${url.hostname}:${url.port || usual}`);
+    return kind !== 'command' && asked?.host === canonicalAddress(address) ? asked.port : [];
+  });
+}
+
+/** Looks behind `setpriv --reuid=USER …`, with which the recipes change the user. */
+function commandOf({ parameters }: ResourceDefinition) {
+  const [first = '', ...rest] = wordsOf(parameters['command'] ?? parameters['start']);
+  const at = rest.findIndex((word) => !word.startsWith('-'));
+  const user = rest.slice(0, at).flatMap((word) => /^--reuid=(\D.*)/.exec(word)?.[1] ?? [])[0];
+  const isPlain = rest.slice(0, at).every((word) => /=|^--(\w+-groups)?$/.test(word));
+  if (first !== 'setpriv' || at < 0 || !isPlain) return { program: first, user: undefined };
+  return { program: rest[at] ?? first, user };
+}
+
+function mountsOf({ resources, volumeDirectories = {} }: Needs): readonly string[] {
+  const mounts = resources.filter(({ type }) => type === 'filesystem' || type === 'bind');
+  const own = mounts.map(({ parameters }) => String(parameters['directory']));
+  return [...own, ...Object.values(volumeDirectories)];
+}
+
+/** No other resource of the group can change the machine before this one starts. */
+function isOnlyScript(resource: ResourceDefinition, { resources }: Needs): boolean {
+  return resources.every((one) => one === resource || !SCRIPTS.includes(one.type));
+}
+
+function likely({ name }: ResourceDefinition, code: ProblemCode, detail: string): Lack {
+  return { resource: name, code, detail, isCertain: false };
+}
+
+function wordsOf(value: unknown): readonly string[] {
+  return Array.isArray(value) ? value : [];
+}

@@ -1,0 +1,51 @@
+/** The checks that tell whether a service would work on a node. */
+import type { Mutant } from './mutant.ts';
+
+const cluster = 'test/node/warnings.test.ts';
+const rules = 'test/system/network/firewall-rules.test.ts';
+
+export const READINESS: readonly Mutant[] = [
+  {
+    name: 'guess-makes-unfit',
+    file: 'src/node/adapters/fitness-probe.ts',
+    find: 'lacks.find(({ isCertain }) => isCertain)',
+    replace: 'lacks.at(0)',
+    breaks: 'P6: a lack that is only likely makes no node unfit.',
+    caughtBy: {
+      file: 'test/resources/prerequisites/prerequisites.test.ts',
+      test: 'is only a warning',
+    },
+  },
+  {
+    name: 'warning-does-not-rank',
+    file: 'src/failover/placement.ts',
+    find: 'candidate.node) === null ? 0 : 1,',
+    replace: 'candidate.node) === null ? 0 : 0,',
+    breaks: 'A node with a warning ranks behind its equals.',
+    caughtBy: { file: cluster, test: 'is named, and passed over' },
+  },
+  {
+    name: 'firewall-ignores-the-parent',
+    file: 'src/system/network/firewall-rules.ts',
+    find: 'endsOn(parent)',
+    replace: 'endsOn(STRANGER)',
+    breaks: 'A firewall that admits clients only on the parent device is named.',
+    caughtBy: { file: rules, test: 'a rule for the parent' },
+  },
+  {
+    name: 'unknown-client-never-matches',
+    file: 'src/system/network/firewall-rules.ts',
+    find: "if (found === null) return 'unlikely';",
+    replace: "if (found === null) return 'no';",
+    breaks: 'A rule that asks for an unknown fact may admit the client.',
+    caughtBy: { file: rules, test: 'only if no client can pass' },
+  },
+  {
+    name: 'loopback-name-accepted',
+    file: 'src/system/network/own-name.ts',
+    find: '.every(isLoopback)',
+    replace: '.some(isLoopback)',
+    breaks: 'A name that leads to loopback is refused if a peer is elsewhere.',
+    caughtBy: { file: 'test/system/network/own-name.test.ts', test: 'refuses localhost' },
+  },
+];

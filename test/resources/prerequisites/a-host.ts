@@ -1,0 +1,13 @@
+import type { HostFacts } from '../../../src/resources/prerequisites/host-facts.ts';
+
+/** A machine that has everything, except as `changes` say. */
+export function aHost(changes: Partial<HostFacts> = {}): HostFacts {
+  return {
+    firewall: async () => null,
+    takenPorts: async () => new Set(),
+    ids: async () => '100:100',
+    missingProgram: async () => null,
+    lacksIpv6: async () => false,
+    ...changes,
+  };
+}

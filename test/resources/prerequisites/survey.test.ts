@@ -1,0 +1,91 @@
+/** What a machine lacks, and whether that is certain. */
+import { describe, expect, it } from 'vitest';
+import type { ResourceDefinition } from '../../../src/cluster/definition.ts';
+import type { HostFacts } from '../../../src/resources/prerequisites/host-facts.ts';
+import { survey } from '../../../src/resources/prerequisites/survey.ts';
+import { contextOf, resource } from '../support/definitions.ts';
+import { aHost } from './a-host.ts';
+
+const app = (parameters = {}) => resource('application', { command: ['/opt/db'], ...parameters });
+const address = (parameters = {}) =>
+  resource('floating-ip', { address: '192.0.2.10/24', device: 'eth0', ...parameters });
+const DATA = resource('filesystem', { directory: '/srv/data' });
+const STEPS = resource('steps', { start: ['./install'] });
+
+const surveyOf = (host: Partial<HostFacts>, resources: readonly ResourceDefinition[]) =>
+  survey(contextOf({ resources }), aHost(host), 'standby');
+const lacksOn =
+  (host: Partial<HostFacts>) =>
+  async (...resources: readonly ResourceDefinition[]) =>
+    (await surveyOf(host, resources)).lacks.map(
+      (one) => `${one.isCertain ? 'certain' : 'likely'}: ${one.detail}`,
+    );
+
+describe('a missing user', () => {
+  const lacks = lacksOn({ ids: async () => 'unknown' });
+
+  it('is certain, unless the group may create it', async () => {
+    expect(await lacks(app({ user: 'db' }))).toEqual(['certain: there is no user db']);
+    expect(await lacks(STEPS, app({ user: 'db' }))).toEqual(['likely: there is no user db']);
+  });
+
+  it('is found in the command of a recipe', async () => {
+    const command = ['setpriv', '--reuid=db', '--regid=db', '--init-groups', 'db'];
+    expect(await lacks(app({ command, recover: ['sh'] }))).toEqual(['likely: there is no user db']);
+  });
+
+  it('is not reported if a directory server may know it', async () => {
+    expect(await lacksOn({ ids: async () => null })(app({ user: 'db' }))).toEqual([]);
+  });
+});
+
+describe('a missing program', () => {
+  const lacks = lacksOn({ missingProgram: async (path) => path.replace('/linked', '/srv/data') });
+
+  it('is certain only if nothing in the group can bring it', async () => {
+    expect(await lacks(app())).toEqual(['certain: there is no program /opt/db']);
+    expect(await lacks(DATA, app())).toEqual(['likely: there is no program /opt/db']);
+  });
+
+  it.each([
+    { command: ['/srv/data/db'] },
+    { command: ['/linked/db'] },
+    { command: ['./db'] },
+    { recover: ['make'] },
+    { command: ['db'], environment: ['PATH=/srv/data'] },
+  ])('is not reported for %j', async (parameters) => {
+    expect(await lacks(DATA, app(parameters))).toEqual([]);
+  });
+});
+
+describe('a taken port', () => {
+  const lacks = lacksOn({ takenPorts: async () => new Set([80]) });
+  const TAKEN = ['likely: a program listens on TCP port 80 of all addresses'];
+
+  it('is known from `ports`, or from a probe of the floating address', async () => {
+    expect(await lacks(address({ ports: ['80'] }), app())).toEqual(TAKEN);
+    expect(await lacks(address(), app({ readiness: ['http', 'http://192.0.2.10/'] }))).toEqual(
+      TAKEN,
+    );
+    expect(await lacks(address(), app({ monitor: ['tcp', '192.0.2.10:80'] }))).toEqual(TAKEN);
+    expect(await lacks(address(), app({ monitor: ['tcp', '192.0.2.11:80'] }))).toEqual([]);
+  });
+
+  it('is wanted if the group has only the address', async () => {
+    expect(await lacks(address({ ports: ['80'] }))).toEqual([]);
+  });
+});
+
+it('a device without IPv6 hinders only an address of IPv6', async () => {
+  const lacks = lacksOn({ lacksIpv6: async () => true });
+  const six = address({ address: '2001:db8::10/64' });
+  expect(await lacks(address(), six)).toEqual(['certain: eth0 cannot have 2001:db8::10']);
+});
+
+it('the accounts differ with a gid, and count only if the group has files', async () => {
+  const accounts = async (ids: string, below = [DATA]) =>
+    (await surveyOf({ ids: async () => ids }, [...below, app({ user: 'db' })])).accounts;
+  expect(await accounts('100:100')).toBe(await accounts('100:100'));
+  expect(await accounts('100:100')).not.toBe(await accounts('100:101'));
+  expect(await accounts('100:100', [])).toBeUndefined();
+});
