@@ -104,7 +104,7 @@ const groupStatus = fields({
   locationPreference: state.locationPreferenceSchema.nullish().describe('set by a move'),
   disarmed: state.disarmedSchema.optional().describe('set by `holdfast disarm`'),
   extension: state.extensionSchema.optional().describe('a long lease, which rules out a failover'),
-  stalled: z.enum(['storage', 'gateway']).optional().describe('what its owner waits for'),
+  stalled: z.enum(['storage', 'gateway', 'link']).optional().describe('what its owner waits for'),
   pinned: z.boolean().optional().describe('`only` or `never` allows no node but the owner'),
   volumes: list(name).optional().describe('the volumes that it uses'),
   upTo: fields({ resource: name, isUp: z.boolean() })

@@ -157,7 +157,7 @@ export const DESCRIPTIONS: Readonly<Record<string, string>> = {
   to: 'The rule applies to packets to this address or network.',
   mark: 'The rule applies to packets with this firewall mark.',
   'routing-rule.priority': 'The kernel tries rules with lower numbers first. Default: 21200.',
-  'link-grace': 'How long the group waits for a lost link before it moves. Default: 5s.',
+  'link-grace': 'How long another node must have a link while the owner has none. Default: 5s.',
   unit: 'The systemd unit. Disable it on every node.',
   agent: 'An OCF agent such as heartbeat:pgsql, or a program in /etc/holdfast/agents.',
   'check-level': 'The depth of the health check (OCF_CHECK_LEVEL).',

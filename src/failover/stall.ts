@@ -1,5 +1,5 @@
 /**
- * The rule for an owner that is *stalled*: it waits for its storage or its gateway, which all nodes share.
+ * The rule for an owner that is *stalled*: it waits for its storage, its gateway or its link. All nodes may too.
  *
  * The owner cannot tell its own trouble from that of all nodes, so it does nothing. The leader moves the group only
  * with evidence that a move helps: another node has been fit for the whole `disk-timeout`, while the owner stayed
@@ -9,6 +9,7 @@
  *
  * Reference: src/README.md, "Slow is not dead".
  */
+import type { ResourceDefinition } from '../cluster/definition.ts';
 import { DEFAULT_DISK_TIMEOUT_MS, policyOf } from '../cluster/policy.ts';
 import type { GroupState } from '../cluster/state.ts';
 import { durationText } from '../lib/duration.ts';
@@ -21,20 +22,27 @@ import type { PlannerInput } from './planner-input.ts';
 
 /** A move for the gateway is an orderly one. It costs less, so it needs less evidence. */
 const GATEWAY_TIMEOUT_MS: Millis = 10_000;
+/** A copper link negotiates for two to four seconds. */
+const DEFAULT_LINK_GRACE_MS: Millis = 5_000;
 
 /** Moves the group off its stalled owner, or says why it stays. */
 export function planStalled(input: PlannerInput, group: GroupState, stall: Stall): Decision {
   const { cause, fit } = stall;
   const timeoutMs = timeoutOf(group, cause);
   const candidates = candidatesFor(input, group, { first: preferredLocation(group) });
-  const best = candidates.find(({ node, eligible }) => {
-    const span = fit.get(node);
-    return eligible && span !== undefined && span.checkedMs - span.sinceMs >= timeoutMs;
-  });
-  if (best === undefined) return waitForStall(group, cause, candidates);
+  const bestAfter = (leastMs: Millis) =>
+    candidates.find(({ node, eligible }) => {
+      const span = fit.get(node);
+      return eligible && span !== undefined && span.checkedMs - span.sinceMs >= leastMs;
+    });
+  const best = bestAfter(timeoutMs);
+  // The nodes check at different moments. A better one must not lose because its next check is not due yet.
+  const isBetterNear = bestAfter(timeoutMs - 1.5 * input.times.fitnessIntervalMs) !== best;
+  if (best === undefined || isBetterNear) return waitForStall(group, cause, candidates);
   const { node } = best;
-  const detail = `${group.owner} waits for its ${cause}, and ${node} has reached it for ${durationText(timeoutMs)}`;
-  if (cause === 'gateway') return release(group, node, 'move', `the leader: ${detail}`);
+  const has = cause === 'link' ? 'has had one' : 'has reached it';
+  const detail = `${group.owner} waits for its ${cause}, and ${node} ${has} for ${durationText(timeoutMs)}`;
+  if (cause !== 'storage') return release(group, node, 'move', `the leader: ${detail}`);
   // The applications hang in their writes, so no orderly stop can end. The next owner fences them.
   const evidence = {
     kind: 'reported',
@@ -64,7 +72,14 @@ export function waitForStall(
   return waiting('OWNER_STALLED', `${group.owner} waits for its ${cause}; ${outlook}`);
 }
 
+/** The addresses of a group wait together, so the longest `link-grace` holds for all of them. */
+export function linkGraceMs(resources: readonly ResourceDefinition[]): Millis {
+  const given = resources.flatMap(({ parameters }) => parameters['link-grace'] ?? []);
+  return given.length === 0 ? DEFAULT_LINK_GRACE_MS : Math.max(...given.map(Number));
+}
+
 function timeoutOf({ definition }: GroupState, cause: Stall['cause']): Millis {
   const { diskTimeoutMs = DEFAULT_DISK_TIMEOUT_MS } = policyOf(definition);
+  if (cause === 'link') return linkGraceMs(definition.resources);
   return cause === 'gateway' ? GATEWAY_TIMEOUT_MS : diskTimeoutMs;
 }

@@ -19,7 +19,7 @@ const fitness = z.object({
 /** Whether a node could take a group now: it has verified the disks and holds none of the resources. */
 export type Fitness = Readonly<z.infer<typeof fitness>>;
 
-const stallCauseSchema = z.enum(['storage', 'gateway']);
+const stallCauseSchema = z.enum(['storage', 'gateway', 'link']);
 export type StallCause = z.infer<typeof stallCauseSchema>;
 
 const localGroup = z.object({

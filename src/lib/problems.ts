@@ -404,8 +404,8 @@ export const PROBLEMS = {
   },
   OWNER_STALLED: {
     cause:
-      'the owner waits for its storage or its gateway, and no other node has proven to be better',
-    remedy: 'check the storage or the gateway; the group goes on by itself when it answers again',
+      'the owner waits for its storage, gateway or link, and no other node has proven to be better',
+    remedy: 'check what it waits for; the group goes on by itself when that is back',
   },
   OWNER_STOPPING: {
     cause: 'the owner was asked to stop the group and has not finished yet',

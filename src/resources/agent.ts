@@ -37,6 +37,8 @@ export type ActionContext = {
   readonly powerTargets?: () => readonly NodeId[] | null;
   /** Whether the node belongs to the cluster now. The executor gives it to every action. */
   readonly isMember?: (node: NodeId) => boolean;
+  /** Whether this node has lost contact with all other nodes, which may still run. The executor gives it too. */
+  readonly isCutOff?: () => boolean;
   readonly signal: AbortSignal;
   /** Moves the deadline of a start or a stop. It has no effect in `kill` and `suspend`. */
   readonly progress?: (progress: Progress) => void;

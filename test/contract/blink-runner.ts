@@ -49,7 +49,7 @@ const agents = new Map<string, ResourceAgent>([
 const ip = (words: string) => must('ip', ...words.split(' '));
 
 /** Runs an application on top of `below`. Each resource needs the one before it. */
-function begin(below: readonly ResourceDefinition[]) {
+function begin(below: readonly ResourceDefinition[], isCutOff: boolean) {
   const resources = [
     ...below,
     resource('application', { command: ['sleep', '600'] }, { name: 'db' }),
@@ -62,7 +62,7 @@ function begin(below: readonly ResourceDefinition[]) {
   const run = new GroupRun({
     ...{ ...context, resources, incarnation: 1, visibleFromMs: 0, killTimeoutMs: 20_000 },
     classOf: ({ type }) => RESOURCE_CLASSES[type] ?? 'application',
-    restarts: { count: 10, windowMs: 60_000 },
+    restarts: { count: 1, windowMs: 60_000 },
   });
   const done: { readonly act: string; readonly atMs: number }[] = [];
   const post = (event: NodeEvent): void => {
@@ -70,7 +70,9 @@ function begin(below: readonly ResourceDefinition[]) {
       done.push({ act: `${event.verb} ${event.resource}`, atMs: clock.now() });
     if (event.kind === 'action-done' || event.kind === 'broken') step(event);
   };
-  const node = { replica: { state: { groups: {} } } } as NodeContext;
+  const peers = { self: context.node, nodes: isCutOff ? { node2: { links: {} } } : {} };
+  const detection = { view: () => peers };
+  const node = { replica: { state: { groups: {} } }, detection } as unknown as NodeContext;
   const executor = new Executor({ clock, agents, post, node });
   const watcher = new Watcher({ clock, agents, post });
   const step = (event: RunEvent): void => {
@@ -112,10 +114,11 @@ function story(
   name: string,
   below: readonly ResourceDefinition[],
   tell: (group: ReturnType<typeof begin>) => Promise<void>,
+  isCutOff = false,
 ) {
   return reporting()(name, async () => {
     for (const address of [IP, IP6]) await lease(address);
-    const group = begin(below);
+    const group = begin(below, isCutOff);
     try {
       await group.settled();
       await tell(group);
@@ -153,26 +156,34 @@ try {
     equal(await hasRule(wide), false);
   });
   const routed = [
-    withGrace(60_000),
+    withGrace(1),
     { ...addressOn(PUBLIC, `${IP6}/64`), name: 'six' },
     resource('route', { destination: 'default', device: PUBLIC, gateway: '192.0.2.1', table: 100 }),
     resource('routing-rule', { from: IP, table: 100 }),
   ];
   await story(
-    'a link that blinks gets back its addresses, routes and rules',
+    'each restart of the network and the firewall gives back the addresses, routes and rules',
     routed,
     async ({ repaired, waits }) => {
-      ip(`link set ${PUBLIC} down`);
-      ip('rule del table 100');
-      await waits();
-      ip(`link set ${PUBLIC} up`);
-      await repaired();
-      match(ip(`route get 198.51.100.1 from ${IP}`), /via 192.0.2.1 .* table 100/);
-      await until(() => stage.answers(IP) && stage.answers(IP6), { what: 'both answer' });
+      for (let round = 0; round < 4; round += 1) {
+        ip(`link set ${PUBLIC} down`);
+        ip(`addr flush dev ${PUBLIC}`);
+        ip('rule del table 100');
+        must('nft', 'flush', 'ruleset');
+        await waits();
+        const elsewhere = resource('route', { destination: 'default', device: PUBLIC });
+        equal((await new RouteAgent().fitness(elsewhere, contextOf())).code, 'LINK_DOWN');
+        ip(`link set ${PUBLIC} up`);
+        ip(`addr add 192.0.2.2/24 dev ${PUBLIC}`);
+        for (const address of [IP, IP6]) await lease(address);
+        await repaired();
+        match(ip(`route get 198.51.100.1 from ${IP}`), /via 192.0.2.1 .* table 100/);
+        await until(() => stage.answers(IP) && stage.answers(IP6), { what: 'both answer' });
+      }
     },
   );
   await story(
-    'a link that stays down ends the group after its grace',
+    'a link that stays down ends the group of an owner that is cut off',
     [withGrace(100)],
     async ({ run }) => {
       stage.unplug();
@@ -181,6 +192,7 @@ try {
         what: 'the link is back',
       });
     },
+    true,
   );
   await story(
     'a removed virtual MAC is made again',

@@ -41,6 +41,25 @@ export const READINESS: readonly Mutant[] = [
     caughtBy: { file: rules, test: 'only if no client can pass' },
   },
   {
+    name: 'repair-gives-up',
+    file: 'src/resources/agents/link-grace.ts',
+    find: '(isLate && action.isCutOff?.() === true)',
+    replace: 'isLate',
+    breaks: 'An owner that hears the other nodes waits for its link, and kills nothing.',
+    caughtBy: { file: 'test/resources/link-grace.test.ts', test: 'outlasts a lost link' },
+  },
+  {
+    name: 'lost-link-is-no-stall',
+    file: 'src/node/owner/resource-report.ts',
+    find: 'lacksLink || stalled',
+    replace: 'stalled',
+    breaks: 'P6: a group leaves an owner that alone has lost its link.',
+    caughtBy: {
+      file: 'test/node/stall.test.ts',
+      test: 'of the owner alone moves the group in order',
+    },
+  },
+  {
     name: 'loopback-name-accepted',
     file: 'src/system/network/own-name.ts',
     find: '.every(isLoopback)',

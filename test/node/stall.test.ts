@@ -153,6 +153,45 @@ it('a gateway that is gone moves the group only if the owner alone lacks it, and
   expect(ends).toEqual(['node1 stop']);
 });
 
+describe('a lost link', () => {
+  function setLinks(nodes: readonly string[], areUp: boolean): void {
+    for (const machine of nodes.map((node) => cluster.machine(node))) {
+      machine.illness = { ...machine.illness, cardDead: !areUp };
+      if (!areUp) for (const tell of machine.kernel?.linkWatchers ?? []) tell();
+    }
+  }
+
+  it('costs nothing in many restarts of the network', async () => {
+    await boot();
+    for (let round = 0; round < 6; round += 1) {
+      setLinks(['node1'], false);
+      await cluster.clock.advance(4_500);
+      setLinks(['node1'], true);
+      await cluster.clock.advance(1_000);
+    }
+    await expectUntouched();
+  });
+
+  it('of all nodes moves nothing, though the standbys get theirs first', async () => {
+    await boot();
+    setLinks(ALL, false);
+    await cluster.clock.advance(20_000);
+    expect(status().verdict.line).toBe('served; g waits for its link on node1; no move helps');
+    setLinks(['node2', 'node3'], true);
+    await cluster.clock.advance(4_000);
+    setLinks(['node1'], true);
+    await expectUntouched();
+  });
+
+  it('of the owner alone moves the group in order', async () => {
+    await boot();
+    setLinks(['node1'], false);
+    await until(() => cluster.serving() === 'node2', 10_000);
+    expect(ends).toEqual(['node1 stop']);
+    expect(why()).toContain('node1 waits for its link, and node2 has had one for 5.0');
+  });
+});
+
 it('an application that hangs for good is restarted twice, and then moved', async () => {
   await boot();
   hanging.add('node1 application');

@@ -268,8 +268,13 @@ export class AddressAgent extends SimulatedAgent {
 
   async repair(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
     const { clock, illness } = this.options;
-    do await clock.after(5, context.signal);
-    while (illness().linkDown || illness().cardDead);
+    // As in `link-grace.ts`, only an owner that is cut off gives up.
+    const graceEndsMs = clock.now() + definition.startTimeoutMs;
+    do {
+      if (clock.now() >= graceEndsMs && context.isCutOff?.()) return NO_LINK;
+      context.progress?.({ withinMs: definition.startTimeoutMs });
+      await clock.after(5, context.signal);
+    } while (illness().linkDown || illness().cardDead);
     this.acts('repair-address', context);
     return await this.up(definition, context);
   }

@@ -10,6 +10,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { powerTargets } from '../../cluster/power-duty.ts';
 import { groupOf, memberOf } from '../../cluster/queries.ts';
 import type { ActionEnd, ActionVerb } from '../../failover/group-run/run-types.ts';
+import { isHeardBy } from '../../failure-detection/view.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { GroupId, Millis, NodeId } from '../../lib/ids.ts';
 import { adoptPatiently } from '../../resources/adopt.ts';
@@ -153,6 +154,7 @@ export class Executor {
           signal,
           progress: this.#progress(attempt, renew),
           powerTargets: () => this.#powerTargets(attempt.context),
+          isCutOff: () => this.#isCutOff(),
           isMember: (node) => memberOf(this.#ports.node.replica.state, node) !== null,
         }),
       late: failed('ACTION_TIMED_OUT', `${verb} took longer than ${Math.round(timeoutMs)} ms`),
@@ -167,6 +169,14 @@ export class Executor {
     const targets = powerTargets(known, node);
     const isLeased = owned.lease.remainingMs(this.#ports.clock.now()) !== null;
     return isLeased || targets.length === 0 ? targets : null;
+  }
+
+  #isCutOff(): boolean {
+    const view = this.#ports.node.detection.view(this.#ports.clock.now(), []);
+    const others = Object.values(view.nodes).filter(
+      (one) => one.node !== view.self && !one.proofOfDeath,
+    );
+    return others.length > 0 && !others.some((other) => isHeardBy(view, other));
   }
 
   #progress(attempt: Attempt, renew: (timeoutMs: Millis) => void): (progress: Progress) => void {

@@ -42,8 +42,10 @@ export function reportOn(
     return { state: 'degraded', code: 'START_TIMEOUT_SHORT', detail: timeThatSuffices(tookMs) };
   });
   const stalled = resources.filter(({ name, paused }) => !paused && health.get(name)?.isStalled);
-  const cause = stalled.some(isStorage) ? 'storage' : 'gateway';
-  return { ...packResources(conditions), ...(stalled.length > 0 && { stalled: cause }) };
+  const lacksLink = resources.some(({ state }) => state === 'repairing');
+  const cause = stalled.some(isStorage) ? 'storage' : lacksLink ? 'link' : 'gateway';
+  const waits = lacksLink || stalled.length > 0;
+  return { ...packResources(conditions), ...(waits && { stalled: cause }) };
 }
 
 /** `resources` are in the order of the group's definition. */

@@ -33,7 +33,7 @@ import { type Action, BaseAgent, type Changed, keyOf } from '../base-agent.ts';
 import { failed, notRunning, outcomeOf } from '../outcome.ts';
 import type { Prerequisites } from '../prerequisites/prerequisites.ts';
 import { Announcer, LIFETIME_S } from './announcer.ts';
-import { withinLinkGrace } from './link-grace.ts';
+import { whenLinkIsBack } from './link-grace.ts';
 import { devicesOf } from './virtual-mac.ts';
 
 export type FloatingIpOptions = {
@@ -168,7 +168,7 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
 
   protected override async onRepair(action: AddressAction): Promise<Outcome> {
     const { address, device } = placeOf(action);
-    return await withinLinkGrace(action, { clock: this.#options.clock, device }, async () => {
+    return await whenLinkIsBack(action, { clock: this.#options.clock, device }, async () => {
       if ((await addressState(device, address)) === 'ahead') await deleteAddress(device, address);
       return await this.onStart(action);
     });

@@ -1,35 +1,43 @@
 /**
  * Puts an address, a virtual MAC or a route back as soon as its device has a link. The network may be in the middle of
- * a restart, so a refusal is tried again too, until the grace time is over.
+ * a restart, so a refusal is tried again too.
+ *
+ * The owner cannot tell whether a move would help. So it goes on waiting, and the leader decides (`failover/stall.ts`).
+ * Only an owner that is also cut off from the other nodes gives up. The other server may need its witness.
  */
+import { linkGraceMs } from '../../failover/stall.ts';
 import type { Clock } from '../../lib/clock.ts';
-import { durationText } from '../../lib/duration.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { findLink } from '../../system/network/network.ts';
 import type { Outcome } from '../agent.ts';
 import type { Action } from '../base-agent.ts';
 import { failed, outcomeOf } from '../outcome.ts';
 
-/** A copper link negotiates for two to four seconds. */
-const DEFAULT_GRACE_MS: Millis = 5_000;
 const LOOK_EVERY_MS: Millis = 20;
+/** After the grace time, the trouble may last for hours. */
+const LOOK_SELDOM_MS: Millis = 200;
 
-export async function withinLinkGrace(
-  action: Pick<Action, 'resources' | 'startTimeoutMs' | 'signal' | 'progress'>,
-  { clock, device }: { readonly clock: Clock; readonly device: string },
+type Repair = Pick<Action, 'resources' | 'startTimeoutMs' | 'signal' | 'progress' | 'isCutOff'>;
+
+export async function whenLinkIsBack(
+  action: Repair,
+  {
+    clock,
+    device,
+    find = findLink,
+  }: { readonly clock: Clock; readonly device: string; readonly find?: typeof findLink },
   putBack: () => Promise<Outcome>,
 ): Promise<Outcome> {
-  // The resources of a group wait together, so the longest grace holds for all of them.
-  const given = action.resources.flatMap(({ parameters }) => parameters['link-grace'] ?? []);
-  const graceMs = given.length === 0 ? DEFAULT_GRACE_MS : Math.max(...given.map(Number));
-  const untilMs = clock.now() + graceMs;
-  action.progress?.({ withinMs: graceMs + action.startTimeoutMs });
-  const down = failed('LINK_DOWN', `${device} has no link after ${durationText(graceMs)}`);
+  const graceEndsMs = clock.now() + linkGraceMs(action.resources);
+  const down = failed('LINK_DOWN', `${device} has no link`);
   for (;;) {
-    const found = await findLink(device);
+    const found = await find(device);
     action.signal.throwIfAborted();
     const outcome = found?.up === true && found.carrier ? await outcomeOf(putBack) : down;
-    if (outcome.status === 0 || clock.now() >= untilMs) return outcome;
-    await clock.after(LOOK_EVERY_MS, action.signal);
+    const isLate = clock.now() >= graceEndsMs;
+    if (outcome.status === 0 || (isLate && action.isCutOff?.() === true)) return outcome;
+    const pauseMs = isLate ? LOOK_SELDOM_MS : LOOK_EVERY_MS;
+    action.progress?.({ withinMs: pauseMs + action.startTimeoutMs, detail: outcome.detail });
+    await clock.after(pauseMs, action.signal);
   }
 }

@@ -11,10 +11,10 @@ import { link } from '../../system/network/network.ts';
 import type { Route } from '../../system/network/route-message.ts';
 import { addRoute, deleteRoute, hasRoute } from '../../system/network/routes.ts';
 import type { Teardown } from '../../system/teardown.ts';
-import { OK, type Outcome } from '../agent.ts';
+import { OK, type Outcome, RESOURCE_CLASSES } from '../agent.ts';
 import { type Action, BaseAgent } from '../base-agent.ts';
 import { failed, notRunning, outcomeOf } from '../outcome.ts';
-import { withinLinkGrace } from './link-grace.ts';
+import { whenLinkIsBack } from './link-grace.ts';
 import { devicesOf } from './virtual-mac.ts';
 
 type RouteAction = Action<typeof routeSchema>;
@@ -30,7 +30,12 @@ export class RouteAgent extends BaseAgent<typeof routeSchema> {
   protected async onFitness(action: RouteAction): Promise<Outcome> {
     const route = routeOf(action);
     // A virtual MAC's device is made only on the owner.
-    if (action.parameters.on === undefined) await link(route.device);
+    const isDown = action.parameters.on === undefined && !(await link(route.device)).up;
+    // A script that the route needs may set the device up.
+    const isScripted = action.resources.some(
+      ({ name, type }) => action.needs.includes(name) && RESOURCE_CLASSES[type] === 'application',
+    );
+    if (isDown && !isScripted) return failed('LINK_DOWN', route.device);
     return (await hasRoute(route))
       ? failed('RESOURCE_HELD', `a route to ${route.destination} is still here`)
       : OK;
@@ -54,7 +59,7 @@ export class RouteAgent extends BaseAgent<typeof routeSchema> {
 
   protected override async onRepair(action: RouteAction): Promise<Outcome> {
     const { device } = devicesOf(action);
-    return await withinLinkGrace(action, { clock, device }, () => this.onStart(action));
+    return await whenLinkIsBack(action, { clock, device }, () => this.onStart(action));
   }
 
   protected async onMonitor(action: RouteAction): Promise<Outcome> {

@@ -35,7 +35,7 @@ import { type ActionContext, OK, type Outcome } from '../agent.ts';
 import { type Action, BaseAgent } from '../base-agent.ts';
 import { failed, notRunning, outcomeOf } from '../outcome.ts';
 import { misconfigured } from '../parameters.ts';
-import { withinLinkGrace } from './link-grace.ts';
+import { whenLinkIsBack } from './link-grace.ts';
 
 type Place = Pick<ActionContext, 'clusterId' | 'group'>;
 
@@ -153,7 +153,7 @@ export class VirtualMacAgent extends BaseAgent<typeof virtualMacSchema> {
 
   protected override async onRepair(action: MacAction): Promise<Outcome> {
     const place = { clock: this.#clock, device: action.parameters.parent };
-    return await withinLinkGrace(action, place, async () => {
+    return await whenLinkIsBack(action, place, async () => {
       const outcome = await this.onStart(action);
       return outcome.status === 0 ? await this.onMonitor(action) : outcome;
     });

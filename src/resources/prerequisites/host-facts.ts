@@ -1,7 +1,7 @@
 /** What one round of checks knows about this machine. Each fact is read once, however many groups ask for it. */
-import { readFile } from 'node:fs/promises';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
+import { readFile } from '../../system/files.ts';
 import { trustedPath } from '../../system/host/trusted-path.ts';
 import { readFirewall } from '../../system/network/firewall.ts';
 import type { FirewallRules } from '../../system/network/firewall-rules.ts';
