@@ -247,7 +247,7 @@ export class GroupRun {
   /** What removed one address has probably removed the others too. So all are repaired, which harms no healthy one. */
   private repairAddresses(slot: Slot, code: string, detail: string, now: Millis): void {
     const what = `${slot.definition.name}: ${detail}`;
-    const incidents = withRepair(this.incidents, this.options.restarts, now);
+    const incidents = withRepair(this.incidents, now);
     if (incidents === null || (code !== 'NOT_RUNNING' && code !== 'LINK_DOWN')) {
       this.kill(code, what);
       return;

@@ -30,10 +30,9 @@ describe('a repair in place', () => {
     },
   );
 
-  it('is made as often as the group allows', () => {
+  it('is made until the addresses have vanished a hundred times in a minute', () => {
     const run = serving();
-    for (const now of [0, 1, 2, 3, 4, 2_000, 2_001, 2_002, 2_003, 2_004])
-      play(run, breaks(run, 'ip', 'NOT_RUNNING', now), now);
+    for (let now = 0; now < 100; now += 1) play(run, breaks(run, 'ip', 'NOT_RUNNING', now), now);
     expect(run.phase).toBe('serving');
     breaks(run, 'ip', 'NOT_RUNNING', 2_005);
     expect(run.phase).toBe('killing');
