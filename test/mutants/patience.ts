@@ -77,7 +77,7 @@ export const PATIENCE: readonly Mutant[] = [
   {
     name: 'stall-is-not-told',
     file: 'src/node/owner/resource-report.ts',
-    find: ', ...(stalled.length > 0 && { stalled: cause })',
+    find: ', ...(waits && { stalled: cause })',
     replace: '',
     breaks: 'P6: a group leaves an owner that alone has lost its storage.',
     caughtBy: { file: story, test: 'for the owner alone' },
