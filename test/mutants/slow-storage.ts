@@ -21,7 +21,7 @@ export const SLOW_STORAGE: readonly Mutant[] = [
     find: 'await firstAnswer(others.map(ask))',
     replace: "answered.add('none');\n      void firstAnswer(others.map(ask))",
     breaks: 'A path is slow only beside another one that answers.',
-    caughtBy: { file: pause, test: 'meets the pause at register' },
+    caughtBy: { file: pause, test: 'takes three seconds' },
   },
   {
     name: 'takeover-drops-an-interrupted-path',

@@ -24,7 +24,7 @@ export const act: Act = async (all, report) => {
   const told = await words.letsGo();
   report.check(
     'the owner lets go only when its paths have failed',
-    /^(DISK_PATHS_LOST|FILESYSTEM_READ_ONLY)/.test(told),
+    /^(DISK_PATHS_LOST|FILESYSTEM_READ_ONLY|WRITES_LOST)/.test(told),
     told,
   );
   const { how, why } = await words.isOver();

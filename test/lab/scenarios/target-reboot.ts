@@ -41,7 +41,11 @@ const reboot =
     // A target that is off for longer than the initiator's replacement timeout ends the ownership either way.
     if (!remembers || words.hasLetGo()) {
       const told = await words.letsGo();
-      report.check('the owner says why it lets go', /^(DISK|FILESYSTEM)_/.test(told), told);
+      report.check(
+        'the owner says why it lets go',
+        /^(DISK_|FILESYSTEM_READ_ONLY|WRITES_LOST)/.test(told),
+        told,
+      );
       const { how, why } = await words.isOver();
       report.check('and ends what it had', why !== '', `${how}: ${why}`);
       await all.served({ after: owner.epoch });
