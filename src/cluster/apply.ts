@@ -19,7 +19,7 @@ import { reboot } from './apply-reboot.ts';
 import * as settings from './apply-settings.ts';
 import { defineVolume, ruleOnVolume } from './apply-volumes.ts';
 import type { Command, CommandEnvelope } from './command.ts';
-import { report, withLine } from './history.ts';
+import { repair, report, withLine } from './history.ts';
 import { setInitiators } from './initiators.ts';
 import { isTooNew, levelNeeded } from './level.ts';
 import { extensionOf, groupOf } from './queries.ts';
@@ -160,6 +160,8 @@ function ruleOnGroup(state: ClusterState, command: Extract<Command, { group: str
       return ownership.serving(state, group, command);
     case 'report':
       return report(state, group, command);
+    case 'repair':
+      return repair(state, group, command);
     case 'takeover-failed':
       return ownership.takeoverFailed(state, group, command);
     case 'stopped':

@@ -89,6 +89,8 @@ export const disarmFields = { forMs, expiresAtMs, by };
 /** Set: after a crash of the daemon, the guardian waits for a new one while the lease lasts. */
 export const awaitsDaemon = z.literal(true).optional();
 
+export const repairFields = { resource: name, action: z.enum(['restart', 'remount', 'put-back']) };
+
 /** `apply` compares the expected epoch, so a command that was planned on an old state is harmless. */
 const guard = { group: name, expectedEpoch: epoch };
 
@@ -217,6 +219,8 @@ export const commandSchema = z.discriminatedUnion('kind', [
   kind('serving', { ...guard, node: name, stamps }),
   // Adds phases that were measured after the `assign`, such as the leader's `decide`.
   kind('report', { ...guard, node: name, stamps }),
+  // The owner repairs a broken resource in place. Only the history keeps it.
+  kind('repair', { ...guard, node: name, ...repairFields, code: name, detail: text }),
   kind('takeover-failed', { ...guard, node: name, code: name, detail: text }),
   // The owner is gone, and the leader has seen the last lease of every unfinished epoch run out.
   kind('expired', { ...guard, detail: text }),

@@ -2,7 +2,13 @@
 import type { PhaseStamp } from '../lib/phases.ts';
 import type { CommandOf } from './command.ts';
 import { acceptGroup, clipped, type Line, type Ruling } from './ruling.ts';
-import { type ClusterState, type GroupState, type HistoryEntry, STAMP_LIMIT } from './state.ts';
+import {
+  type ClusterState,
+  type GroupState,
+  type HistoryEntry,
+  REPAIR_LIMIT,
+  STAMP_LIMIT,
+} from './state.ts';
 
 type Place = { readonly index: number; readonly atMs: number | undefined; readonly limit: number };
 
@@ -45,6 +51,23 @@ export function report(
   const added = command.stamps.filter((stamp) => !known.has(key(stamp)));
   const stamps = [...line.stamps, ...added].slice(0, STAMP_LIMIT);
   return acceptGroup({ ...state, history: state.history.with(at, { ...line, stamps }) }, group);
+}
+
+/** A group may restart all day. So its newest repairs replace its older ones, and push no other line out. */
+export function repair(
+  state: ClusterState,
+  group: GroupState,
+  { group: name, node, resource, action, code, detail }: CommandOf<'repair'>,
+): Ruling {
+  const own = state.history.filter((one) => one.event === 'repair' && one.group === name);
+  const old = own.slice(0, 1 - REPAIR_LIMIT);
+  const history = state.history.filter((one) => !old.includes(one));
+  return acceptGroup({ ...state, history }, group, {
+    event: 'repair',
+    node,
+    repair: { resource, action },
+    detail: detail === '' ? code : `${code}: ${detail}`,
+  });
 }
 
 /** The lines that the log entry at `index` has written. */

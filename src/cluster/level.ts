@@ -12,7 +12,7 @@ export const FIRST_LEVEL = 1;
 /** The highest level that this release knows. */
 export const FEATURE_LEVEL = 2;
 
-const SINCE_LEVEL: Partial<Record<Command['kind'], number>> = { 'set-up-to': 2 };
+const SINCE_LEVEL: Partial<Record<Command['kind'], number>> = { 'set-up-to': 2, repair: 2 };
 
 /** The level that a release must know to apply the command. */
 export function levelNeeded(command: Command): number {

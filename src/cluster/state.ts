@@ -16,6 +16,7 @@ import {
   offerFields,
   reasonSchema,
   rebootStepSchema,
+  repairFields,
   roleSchema,
   stampSchema,
 } from './command.ts';
@@ -44,6 +45,8 @@ export const REVISION_LIMIT = 8;
 export const RESTORABLE_LIMIT = 512;
 /** Epochs that are remembered for one disk. */
 export const WRITER_LIMIT = 8;
+/** Lines of the history about the repairs of one group. */
+export const REPAIR_LIMIT = 5;
 /** Phases in one line of the history. */
 export const STAMP_LIMIT = 64;
 
@@ -282,6 +285,7 @@ export const historyEntrySchema = fields({
     'fenced',
     'power-fenced',
     'serving',
+    'repair',
     'takeover-failed',
     'mode',
     'level',
@@ -325,6 +329,8 @@ export const historyEntrySchema = fields({
   defined: revisionSchema.optional(),
   /** Only in `serving`: the epoch runs the group only up to this resource, and answers no client. */
   upTo: name.optional(),
+  /** Only in `repair`. */
+  repair: fields(repairFields).optional(),
   /** Only in `stopped`: every resource was stopped in order, not by force. */
   clean: z.boolean().optional(),
   /** The wall clock in the log entry, in milliseconds since 1970. */

@@ -38,11 +38,12 @@ export function planOwned(input: PlannerInput, group: GroupState, owner: NodeId)
 
 /**
  * `releasing`: the group waits until the owner has stopped or is gone. An owner that exceeds its stop budget counts
- * as gone: the leader stops renewing its lease, and the next owner fences its disks.
+ * as gone: the leader stops renewing its lease, and the next owner fences its disks. A blocked group stays.
  */
 export function planReleasing(input: PlannerInput, group: GroupState, owner: NodeId): Decision {
   const verdict = judgeOwner(input, group, owner);
   if (verdict.kind === 'gone') return failOver(input, group, owner, verdict);
+  if (verdict.kind === 'wait' && verdict.code === 'STOP_BLOCKED') return verdict;
   const why = `${owner} has not stopped the group yet`;
   if (verdict.kind === 'wait') return waiting('OWNER_STOPPING', why, verdict.untilMs);
   const { now, self: observer, leaderSinceMs, times } = input;

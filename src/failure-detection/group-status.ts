@@ -208,6 +208,7 @@ function isSame(one: Entry = {}, other: Entry = {}): boolean {
     one.fitness?.code === other.fitness?.code &&
     one.local?.epoch === other.local?.epoch &&
     one.local?.state === other.local?.state &&
+    one.local?.blockedBy === other.local?.blockedBy &&
     one.local?.stalled === other.local?.stalled
   );
 }

@@ -29,6 +29,8 @@ const localGroup = z.object({
   /** What the group waits for (`failover/stall.ts`). Missing: nothing. */
   stalled: stallCauseSchema.optional(),
   accounts,
+  /** This application cannot be brought down. The owner keeps its lease, or it must reset its machine. */
+  blockedBy: name.optional(),
   /** Only for `status`. Missing: all resources are started (`node/owner/resource-report.ts`). */
   resources: z
     .object({

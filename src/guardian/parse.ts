@@ -8,7 +8,7 @@ import type { ArmedVolume, ToGuardian } from './messages.ts';
 type Check = (value: unknown) => boolean;
 /** A check for each field of each kind. The compiler finds a missing one. */
 type Kinds<T extends { kind: string }> = {
-  [One in T as One['kind']]: Record<Exclude<keyof One, 'kind'>, Check>;
+  [One in T as One['kind']]: Record<Exclude<keyof One, 'kind' | 'isFenced'>, Check>;
 };
 
 const text: Check = (value) => typeof value === 'string';
@@ -54,7 +54,7 @@ const teardown = oneOf<Teardown>({
   'unmount-lazily': { path: text },
   'pause-volume': { table: text },
   'remove-maps': { stem: text, disks: list(text) },
-  'run-command': { argv: command, environment: list(text) },
+  'run-command': { argv: command, environment: list(text), timeoutMs: optional(number) },
   'remove-drop-in': { path: text, reload: command },
   'withdraw-port': { segment: text, address: text, node: text },
 });

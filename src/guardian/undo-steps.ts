@@ -1,5 +1,5 @@
 /** Runs the steps of a teardown: first those that the proof waits for, and then the rest. */
-import type { Clock } from '../lib/clock.ts';
+import { type Clock, WITHDRAWN } from '../lib/clock.ts';
 import type { Millis } from '../lib/ids.ts';
 import type { Teardown } from '../system/teardown.ts';
 
@@ -9,6 +9,10 @@ type Ports = { readonly clock: Clock; readonly undo: (item: Teardown) => Promise
 /** A step that fails may succeed later: a process that waits in the kernel dies late. */
 const ATTEMPTS = 50;
 const RETRY_AFTER_MS: Millis = 200;
+/** No attempt begins later. Each attempt of a command may take minutes. */
+const RETRY_FOR_MS: Millis = 120_000;
+/** A slow command goes on beside the next step after this time. */
+const NEXT_STEP_AFTER_MS: Millis = 2_000;
 
 /**
  * The steps that the proof waits for. The others can be slow, and what they remove is harmless: a mount or map of a
@@ -19,9 +23,19 @@ const isEssential = ({ kind }: Teardown) =>
   kind !== 'remove-maps' &&
   kind !== 'delete-link' &&
   kind !== 'remove-drop-in';
-/** Addresses go first, because clients can see them. A block is the slower step if the packet filter was flushed. */
+/**
+ * Addresses go first, because clients can see them. A block is the slower step if the packet filter was flushed.
+ * Commands go last, so that no process waits for them.
+ */
 const rankOf = ({ kind }: Teardown) =>
-  kind === 'delete-address' ? 0 : kind === 'block-address' ? 1 : 2;
+  kind === 'delete-address' ? 0 : kind === 'block-address' ? 1 : kind === 'run-command' ? 3 : 2;
+
+/** The steps whose failure calls for a reset. */
+export const isVital = (item: Teardown) => isEssential(item) && item.isFenced !== true;
+
+/** How long a step may take by its own right. */
+export const timeOf = (item: Teardown): Millis =>
+  item.kind === 'run-command' ? (item.timeoutMs ?? 0) : 0;
 
 /** Repeats the essential steps that fail. Returns those that have failed in the last attempt. */
 export async function undoEssential(
@@ -29,8 +43,10 @@ export async function undoEssential(
   ports: Ports,
 ): Promise<readonly UndoFailure[]> {
   const essential = items.filter(isEssential).toSorted((a, b) => rankOf(a) - rankOf(b));
+  const untilMs = ports.clock.now() + RETRY_FOR_MS;
   let failures = await undoOnce(essential, ports);
   for (let attempt = 1; attempt < ATTEMPTS && failures.length > 0; attempt += 1) {
+    if (ports.clock.now() > untilMs) break;
     await ports.clock.after(RETRY_AFTER_MS);
     failures = await undoOnce(
       failures.map(({ item }) => item),
@@ -54,10 +70,20 @@ export function undoRest(
 /** Tries every step in order, even after a failure. */
 async function undoOnce(items: readonly Teardown[], ports: Ports): Promise<readonly UndoFailure[]> {
   const failures: UndoFailure[] = [];
+  const steps: Promise<void>[] = [];
   for (const item of items) {
-    await ports.undo(item).catch((error: unknown) => {
+    const step = ports.undo(item).catch((error: unknown) => {
       failures.push({ item, reason: String(error) });
     });
+    steps.push(step);
+    await (timeOf(item) > NEXT_STEP_AFTER_MS ? briefly(step, ports.clock) : step);
   }
+  await Promise.all(steps);
   return failures;
+}
+
+async function briefly(step: Promise<void>, clock: Clock): Promise<void> {
+  const wait = new AbortController();
+  void step.then(() => wait.abort(WITHDRAWN));
+  await clock.after(NEXT_STEP_AFTER_MS, wait.signal).catch(() => {}); // The step has ended.
 }

@@ -1229,6 +1229,11 @@ export const PROBLEMS = {
       'run `systemctl mask --now nfs-server nfs-mountd nfsdcld rpc-statd`; ' +
       'on nodes, mount with NFSv4 or `nolock`; keep NFS groups `apart`',
   },
+  STOP_BLOCKED: {
+    cause: 'an application outlives its stop and its kills, and no fenced disk makes it harmless',
+    remedy:
+      'end it on its owner, or correct its `stop`; Holdfast tries again. If that daemon ends, it resets its machine',
+  },
   STOP_FAILED: {
     cause: 'the agent of a resource could not stop it',
     remedy: 'end the resource by hand on that node, and correct the `stop` of its agent',

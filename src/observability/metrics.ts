@@ -7,6 +7,7 @@
 
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from 'prom-client';
 import type { Danger, VolumeStatus } from '../api/operator.ts';
+import { repairFields } from '../cluster/command.ts';
 import type { GroupPhase } from '../cluster/state.ts';
 import type { LinkState } from '../failure-detection/heartbeat.ts';
 import { LONGEST_TIMER_MS } from '../lib/clock.ts';
@@ -42,6 +43,8 @@ export type Metrics = {
   observeWitness(fails: boolean): void;
   observeGroup(group: GroupObservation): void;
   forgetGroup(group: GroupId): void;
+  /** A committed repair in place, on any node. */
+  countRepair(group: GroupId, action: string): void;
   /** All volumes. It forgets the others. */
   observeVolumes(volumes: readonly VolumeStatus[]): void;
   /** For all groups together: a histogram for each would make the answer seven times as long. */
@@ -123,6 +126,7 @@ type ClusterMetrics = Pick<
   | 'observeWitness'
   | 'observeGroup'
   | 'forgetGroup'
+  | 'countRepair'
   | 'observePhase'
 >;
 
@@ -194,6 +198,12 @@ function observeCluster(registry: Registry): ClusterMetrics {
     buckets: PHASE_BUCKETS,
     registers: [registry],
   });
+  const repairs = new Counter({
+    name: 'holdfast_repairs_total',
+    help: 'How often an owner began to restart, remount or put back a resource of the group',
+    labelNames: ['group', 'action'],
+    registers: [registry],
+  });
   const owners = new Map<GroupId, NodeId>();
   const forgetOwner = (group: GroupId): void => {
     const node = owners.get(group);
@@ -223,9 +233,11 @@ function observeCluster(registry: Registry): ClusterMetrics {
     },
     forgetGroup(group) {
       for (const each of GROUP_PHASES) phase.remove({ group, phase: each });
+      for (const action of repairFields.action.options) repairs.remove({ group, action });
       epoch.remove({ group });
       forgetOwner(group);
     },
+    countRepair: (group, action) => repairs.inc({ group, action }),
     observePhase: ({ phase, durationMs }) => phases.observe({ phase }, durationMs / 1000),
   };
 }

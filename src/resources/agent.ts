@@ -91,7 +91,7 @@ export type ResourceAgent = {
   prepare(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
   start(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
   stop(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
-  /** As fast and as hard as possible; used when the lease is lost or a stop failed. */
+  /** As fast and as hard as possible; used when the lease or the storage is lost, or a stop failed. */
   kill(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
   /** Soft expiry: the resource falls silent or freezes. `resume` undoes that at once. */
   suspend(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;

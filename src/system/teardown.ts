@@ -3,7 +3,12 @@
 import type { Route } from './network/route-message.ts';
 import type { Rule } from './network/rules.ts';
 
-export type Teardown =
+export type Teardown = Step & {
+  /** The next owner fences the disk of this resource. So a failure of this step needs no reset. */
+  readonly isFenced?: boolean;
+};
+
+type Step =
   /** Removes the address from the packet filter's set: it falls silent at once. */
   | { readonly kind: 'block-address'; readonly group: string; readonly address: string }
   | { readonly kind: 'delete-address'; readonly device: string; readonly address: string }
@@ -29,6 +34,8 @@ export type Teardown =
       readonly kind: 'run-command';
       readonly argv: readonly string[];
       readonly environment: readonly string[];
+      /** Default: the stop timeout of its resource. */
+      readonly timeoutMs?: number;
     }
   /** Removes the drop-in of a systemd unit. The command `reload` makes systemd read the unit again. */
   | { readonly kind: 'remove-drop-in'; readonly path: string; readonly reload: readonly string[] }

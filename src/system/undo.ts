@@ -50,7 +50,7 @@ export async function undo(item: Teardown, options: UndoOptions): Promise<void> 
     case 'remove-maps':
       return await removeMapsLazily(item, options);
     case 'run-command':
-      return await runCommand(item, options);
+      return await runCommand(item, { ...options, timeoutMs: item.timeoutMs ?? options.timeoutMs });
     case 'remove-drop-in':
       if (!existsSync(item.path)) return;
       await removeDropIn(item.path);

@@ -193,12 +193,12 @@ describe('a move', () => {
   test('nobody comes before the owner has stopped', () => {
     const leader = new Leader(moving, { n1: fit, n2: alive(runs(1, 'stopping')), n3: fit });
     leader.now = leader.leaderSinceMs + 1_000;
-    expect(leader.plan()).toEqual(['web waits: OWNER_STOPPING for 37000']);
+    expect(leader.plan()).toEqual(['web waits: OWNER_STOPPING for 69000']);
   });
 
   test('an owner that should have stopped long ago is not waited for (pain 11: waited for for ever)', () => {
     const leader = new Leader(moving, { n1: fit, n2: alive(runs(1, 'stopping')), n3: fit });
-    leader.now = leader.leaderSinceMs + 38_000;
+    leader.now = leader.leaderSinceMs + 70_000;
     expect(leader.plan()).toEqual(['assign web@1 to n3: move, reported']);
     const alone = new Leader(moving, { n2: alive(runs(1, 'stopping')) });
     expect(alone.plan()).toEqual(['web waits: OWNER_STOP_OVERDUE']);

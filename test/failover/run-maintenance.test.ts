@@ -132,7 +132,7 @@ describe('a stop that hangs (pain 11: a stop that times out powers the node off)
     bench.step(stop);
     expect(bench.said).toEqual([
       'stopping: ',
-      'killing: ACTION_TIMED_OUT: stop of app: stop took too long',
+      'stopping: ACTION_TIMED_OUT: stop of app: stop took too long',
       'down: ACTION_TIMED_OUT',
     ]);
   });
@@ -144,10 +144,10 @@ describe('a stop that hangs (pain 11: a stop that times out powers the node off)
     bench.step(stop);
     expect(bench.said).toEqual([
       'stopping: ',
-      'killing: ACTION_TIMED_OUT: stop of data: stop took too long',
-      'killing: kill 1 of 3 of data failed, it is tried again: kill took too long',
-      'killing: kill 2 of 3 of data failed, it is tried again: kill took too long',
-      'killing: kill 3 of 3 of data failed, it is left behind, and the next owner fences its disk: kill took too long',
+      'stopping: ACTION_TIMED_OUT: stop of data: stop took too long',
+      'stopping: kill 1 of 3 of data failed, it is tried again: kill took too long',
+      'stopping: kill 2 of 3 of data failed, it is tried again: kill took too long',
+      'stopping: kill 3 of 3 of data failed, it is left behind, and the next owner fences its disk: kill took too long',
       'down: ACTION_TIMED_OUT',
     ]);
     const proposed = bench.effects.flatMap((one) => (one.kind === 'propose' ? [one.command] : []));
@@ -172,15 +172,12 @@ describe('a stop that hangs (pain 11: a stop that times out powers the node off)
     expect(said.slice(-2)).toEqual(['stopped', 'takeover-failed']);
   });
 
-  test.each([
-    ['an address', resources, 'ip'],
-    ['an application without a disk', resources.map((one) => ({ ...one, needs: [] })), 'app'],
-  ])('%s that cannot be killed resets the machine, which says so first', (_, of, stuck) => {
-    const bench = new Bench(of).serve();
-    for (const verb of ['stop', 'kill']) bench.hangs.add(`${verb} ${stuck}`);
+  test('an address that cannot be killed resets the machine, which says so first', () => {
+    const bench = new Bench().serve();
+    for (const verb of ['stop', 'kill']) bench.hangs.add(`${verb} ip`);
     bench.step(stop);
     expect(bench.said).toContain(
-      `killing: kill 3 of 3 of ${stuck} failed, the machine is reset: kill took too long`,
+      'stopping: kill 3 of 3 of ip failed, the machine is reset: kill took too long',
     );
     expect(bench.effects).toContainEqual(expect.objectContaining({ kind: 'self-fence' }));
     const proposed = bench.effects.flatMap((one) =>
@@ -198,8 +195,7 @@ describe('a stop that hangs (pain 11: a stop that times out powers the node off)
     bench.step(stop);
     expect(bench.run.phase).toBe('down');
     // Here one thing after the other, in the product what may go together goes together.
-    const oneByOne = resources.length * 3 * killTimeoutMs(50) + 5_000;
-    expect(bench.now - began).toBeLessThanOrEqual(oneByOne);
-    expect(stopBudgetMs(definition('web'), 50)).toBe(4 * 5_000 + 9 * 2_000);
+    expect(bench.now - began).toBeLessThanOrEqual(stopBudgetMs(definition('web'), 50));
+    expect(stopBudgetMs(definition('web'), 50)).toBe(4 * 2 * 5_000 + 5 * 3 * 2_000);
   });
 });

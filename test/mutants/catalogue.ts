@@ -17,6 +17,7 @@ import { RAFT } from './raft/index.ts';
 import { READINESS } from './readiness.ts';
 import { REBOOT } from './reboot.ts';
 import { REPAIR } from './repair.ts';
+import { RESTART } from './restart.ts';
 import { SLOW_STORAGE } from './slow-storage.ts';
 import { STORAGE_LAYERS } from './storage-layers.ts';
 import { SYSTEM } from './system/index.ts';
@@ -61,6 +62,7 @@ export const AREAS: readonly Area[] = [
   { name: 'waiting', mutants: WAITING, wider: ['test/system'] },
   { name: 'witness-link', mutants: WITNESS_LINK, wider: ['test/node/consensus'] },
   { name: 'readiness', mutants: READINESS, wider: ['test/resources', 'test/node'] },
+  { name: 'restart', mutants: RESTART, wider: ['test/failover', 'test/node', 'test/guardian'] },
   { name: 'lapses', mutants: LAPSES, wider: ['test/node', 'test/failover'] },
   { name: 'repair', mutants: REPAIR, wider: ['test/node', 'test/golden/failover'] },
   { name: 'many-groups', mutants: MANY_GROUPS, wider: ['test/node', 'test/guardian'] },

@@ -15,9 +15,9 @@ export const LAPSES: readonly Mutant[] = [
   },
   {
     name: 'stop-thaws-in-the-grace',
-    file: 'src/failover/group-run/group-run.ts',
-    find: "slot.class === 'application' && slot.state === 'suspended'",
-    replace: "slot.class === 'disk' && slot.state === 'suspended'",
+    file: 'src/failover/group-run/run-slots.ts',
+    find: "slot.class === 'application' && ['suspending', 'suspended']",
+    replace: "slot.class === 'disk' && ['suspending', 'suspended']",
     breaks: 'P5: an orderly stop thaws no application without a lease.',
     caughtBy: { file: run, test: 'thaws no application for a stop' },
   },

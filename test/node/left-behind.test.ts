@@ -21,6 +21,7 @@ it('a fitness check repeats the kill, so that the node becomes fit again', async
   machine.illness.failStart = 'app';
   agent.fitness = async (one, context) =>
     isStuck() ? failed('DISK_MOUNTED', '') : fitness.call(agent, one, context);
+  agent.stop = async () => failed('UNMOUNT_FAILED', '');
   agent.kill = async (one, context) => {
     kills += 1;
     return isStuck() ? failed('UNMOUNT_FAILED', '') : kill.call(agent, one, context);

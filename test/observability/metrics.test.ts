@@ -51,6 +51,7 @@ describe('createMetrics', () => {
   it('a deleted group leaves nothing behind', async () => {
     const metrics = createMetrics({ processMetrics: false });
     metrics.observeGroup({ group: 'ledger', phase: 'serving', owner: 'node1', epoch: 3 });
+    metrics.countRepair('ledger', 'restart');
     metrics.forgetGroup('ledger');
     expect((await lines(metrics)).filter((line) => line.includes('ledger'))).toEqual([]);
   });

@@ -132,7 +132,7 @@ describe('why a group', () => {
       line(5, { node: 'node2', from: 'node1' }),
     ];
     expect(told(whyGroup(QUORATE, history, 'ledger')).slice(2, 4)).toEqual([
-      "3 node1 reported that it killed the group's processes.",
+      '3 node1 reported that it stopped the group after a failure or by force.',
       '4 node1 stopped serving ledger: app: exit 1 (DIED, epoch 5).',
     ]);
   });

@@ -265,3 +265,20 @@ describe.each(['command', 'start'])('a `%s` that forks', (key) => {
     expect(await agent.start(definition, told({}))).toMatchObject({ code: 'PID_FILE_INVALID' });
   });
 });
+
+it('the stop after a crash waits for no child, and the next start is told of the crash', async () => {
+  const child = '(trap "" TERM; touch deaf; exec sleep 600) &';
+  const script = `${tells('start')[2]}; ${child} echo $$ > pid; exec sleep 600`;
+  const definition = app({ command: ['sh', '-c', script] }, 600_000);
+  await agent.start(definition, told({ clean: true }));
+  const isUp = () =>
+    ['deaf', 'pid'].every((name) => existsSync(path(name))) && read('pid')[0] !== '';
+  await until(isUp, { what: 'it runs' });
+  const pid = Number(read('pid')[0]);
+  process.kill(pid, 'SIGKILL');
+  await until(() => !isAlive(pid), { what: 'it has crashed' });
+  expect(await agent.stop(definition, told({}))).toMatchObject({ status: 0, byForce: true });
+  await agent.start(definition, told({ clean: true }));
+  await until(() => read('story').length === 2, { what: 'it has told' });
+  expect(read('story')[1]).toMatch(/^start restart no /);
+});

@@ -74,9 +74,10 @@ class Ownership {
   }
 }
 
-/** The commands of this owner are committed, but for its complaint, which follows when it owns nothing any more. */
+/** The commands of this owner are committed, except those that only explain a failure. */
 function committed(state: ClusterState, { commands }: Ownership): ClusterState {
-  return applyAll(state, ...commands.filter(({ kind }) => kind !== 'takeover-failed'));
+  const reports = commands.filter(({ kind }) => kind !== 'takeover-failed' && kind !== 'repair');
+  return applyAll(state, ...reports);
 }
 
 function given(state: ClusterState, node: string): ClusterState {

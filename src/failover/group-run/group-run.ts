@@ -6,30 +6,32 @@
  * application that may overlap skips the second wait (src/README.md, "Ownership and lease").
  *
  * A run stops its resources in one of three ways:
- * - Stop: in the reverse order of the dependencies.
+ * - Stop: dependents first, each with its own timeout. A resource is killed only if its stop fails (`kills.ts`).
  * - Suspend, at soft expiry: addresses fall silent and applications freeze. A renewal undoes it, addresses first.
- * - Kill: addresses and applications first, then mounts, then disks.
+ * - Kill, when the lease or the storage is lost: addresses and applications first, then mounts, then disks.
  *
- * It repairs a broken resource in place, as often as the group allows:
+ * It repairs a broken resource in place, as often as the group allows. Then it stops, and gives the group back.
  * - An address is put back, and no application is touched.
- * - An application restarts, with all that needs it.
- * - A mount that has vanished is stopped in order and started again, with all that needs it.
+ * - An application stops and starts again, with all that needs it.
+ * - So does a mount that has vanished. Its applications have lost their storage, so they are killed.
  *
  * Each resource waits for one answer at a time and ignores late ones. The driver performs the effects.
  */
 import { isPowerFence } from '../../cluster/power-duty.ts';
 import type { Epoch, GroupId, Millis } from '../../lib/ids.ts';
 import type { PhaseStamp } from '../../lib/phases.ts';
-import { type Incident, withRepair } from './repair-budget.ts';
-import { type Report, reportOf, stampsOf } from './run-report.ts';
+import { Kills } from './kills.ts';
+import { RepairBudget } from './repair-budget.ts';
+import { type Report, type Reporter, repairOf, reportOf, stampsOf } from './run-report.ts';
 import {
+  begin,
   isGivenUp,
+  isInUse,
   isOver,
   isVisible,
-  MAX_KILLS,
-  needsPreparation,
   type Slot,
   Slots,
+  succeed,
   WAITING_FOR,
 } from './run-slots.ts';
 import type {
@@ -40,17 +42,15 @@ import type {
   RunOptions,
   RunPhase,
   RunResource,
-  RunResourceState,
 } from './run-types.ts';
 
 export class GroupRun {
   readonly group: GroupId;
   readonly epoch: Epoch;
-  private readonly options: Omit<
-    Required<RunOptions>,
-    'resources' | 'classOf' | 'overlaps' | 'visibleFromMs'
-  >;
+  private readonly options: Reporter & { readonly bootId: string };
   private readonly slots: Slots;
+  private readonly kills: Kills;
+  private readonly budget: RepairBudget;
   private currentPhase: RunPhase = 'starting';
   private leaseValid = false;
   private isSuspended = false;
@@ -61,18 +61,22 @@ export class GroupRun {
   private ending: { readonly code: string; readonly detail: string } | null = null;
   /** By resource: what is started anew is stamped anew, the rest stays as it was. */
   private readonly stamps = new Map<string, readonly PhaseStamp[]>();
-  private restartedMs: Millis[] = [];
-  private incidents: readonly Incident[] = [];
   /** Addresses are being put back. The applications are not watched meanwhile, because their probes may use them. */
   isRepairing = false;
+  /** It waits for the end of that repair. With a dead card, a commit through a witness would bar the other server. */
+  private repairReport: Report | null = null;
   private effects: RunEffect[] = [];
+  /** The time of the current step. */
+  private now: Millis = 0;
 
   constructor(options: RunOptions) {
     this.group = options.group;
     this.epoch = options.epoch;
-    const { group, epoch, node, incarnation, bootId = '', restarts, killTimeoutMs } = options;
-    this.options = { group, epoch, node, incarnation, bootId, restarts, killTimeoutMs };
+    const { group, epoch, node, incarnation, bootId = '' } = options;
+    this.options = { group, epoch, node, incarnation, bootId };
     this.slots = new Slots(options);
+    this.kills = new Kills(this.slots, options.killTimeoutMs);
+    this.budget = new RepairBudget(options.restarts);
     this.visibleFromMs = options.visibleFromMs;
   }
 
@@ -89,6 +93,11 @@ export class GroupRun {
     return this.slots.silent;
   }
 
+  /** The application that cannot be brought down, and keeps the group on this node. */
+  get blockedBy(): string | undefined {
+    return this.runs ? undefined : this.kills.blocker?.definition.name;
+  }
+
   resources(): readonly RunResource[] {
     return this.slots.all.map(({ definition: { name, type }, state, code, detail, paused }) => {
       return { name, type, state, code, paused, ...(detail !== null && { detail }) };
@@ -97,11 +106,14 @@ export class GroupRun {
 
   /** When `step({kind: 'deadline'})` is wanted; Infinity when only events can change anything. */
   get nextDeadlineMs(): Millis {
-    return this.currentPhase === 'starting' && !this.mayBeSeen ? this.visibleFromMs : Infinity;
+    if (this.currentPhase === 'down') return Infinity;
+    const waits = this.currentPhase === 'starting' && !this.mayBeSeen;
+    return waits ? this.visibleFromMs : this.kills.nextDeadlineMs;
   }
 
   step(event: RunEvent, now: Millis): readonly RunEffect[] {
     this.effects = [];
+    this.now = now;
     switch (event.kind) {
       case 'begin':
         if (event.adopts) this.slots.adopt();
@@ -114,7 +126,7 @@ export class GroupRun {
         this.slots.named(event.resource).detail = event.detail;
         break;
       case 'broken':
-        this.broken(this.slots.named(event.resource), event.code, event.detail, now);
+        this.broken(this.slots.named(event.resource), event.code, event.detail);
         break;
       case 'lease':
         this.lease(event.state);
@@ -126,7 +138,7 @@ export class GroupRun {
         this.pause(event.resources);
         break;
       case 'superseded':
-        this.kill('SUPERSEDED', 'a newer epoch of the group exists');
+        this.lose('SUPERSEDED', 'a newer epoch of the group exists');
         break;
       case 'predecessors':
         this.visibleFromMs = Math.min(this.visibleFromMs, event.untilMs);
@@ -154,56 +166,41 @@ export class GroupRun {
   private actionDone(slot: Slot, verb: ActionVerb, end: ActionEnd): void {
     if (slot.state !== WAITING_FOR[verb]) return; // a late answer to a question that is settled
     slot.detail = null;
-    if (verb === slot.owed) slot.owed = null;
+    if (verb === 'repair' && slot.owed === 'repair') slot.owed = null;
     // A link that stays down is no reason to kill a database that is stopping in order.
     const putsBack = slot.class === 'address' && (verb === 'repair' || verb === 'resume');
     if (!end.ok && (!putsBack || this.runs)) {
       this.actionFailed(slot, verb, end);
       return;
     }
-    slot.code = null;
-    switch (verb) {
-      case 'prepare':
-        slot.prepared = true;
-        slot.state = 'prepared';
-        break;
-      case 'start':
-        this.started(slot, end);
-        break;
-      case 'suspend':
-        slot.state = 'suspended';
-        break;
-      case 'repair':
-      case 'resume':
-        slot.state = 'started';
-        this.watch(slot);
-        break;
-      case 'stop':
-      case 'kill':
-        slot.state = 'stopped';
-        slot.killed ||= end.byForce === true;
-        break;
-    }
+    succeed(slot, verb, end);
+    if (verb === 'start') this.started(slot, end);
+    if (verb === 'repair' || verb === 'resume') this.watch(slot);
   }
 
   private actionFailed(slot: Slot, verb: ActionVerb, end: ActionEnd): void {
+    const ends = verb === 'stop' || verb === 'kill';
+    const code = end.code ?? (ends ? 'STOP_FAILED' : 'START_FAILED');
+    const what = `${verb} of ${slot.definition.name}: ${end.detail}`;
     slot.state = 'failed';
-    if (verb === 'kill') this.killFailed(slot, end);
-    slot.code = end.code ?? (verb === 'stop' || verb === 'kill' ? 'STOP_FAILED' : 'START_FAILED');
-    const { name } = slot.definition;
-    const what =
-      verb === 'kill' && this.runs
-        ? `${name} had to restart, and did not end`
-        : `${verb} of ${name}`;
-    this.kill(slot.code, `${what}: ${end.detail}`);
+    slot.code = code;
+    slot.forced = ends;
+    slot.unclean ||= slot.class !== 'address';
+    // A proof that fails shows that the storage is lost. So does a takeover that fails.
+    const isStorageLost = verb === 'start' && (slot.class === 'disk' || slot.proof !== 'given');
+    if (isStorageLost || verb === 'suspend') this.kill(code, what);
+    else if (verb === 'stop' && this.runs && isVisible(slot)) this.say(`${code}: ${what}`);
+    else this.giveUp(code, what);
+    if (verb !== 'kill') return;
+    const words = this.kills.failed(slot, this.now);
+    if (words !== null) this.say(`${words}: ${end.detail}`);
+    if (this.kills.dangers.includes(slot)) this.reset(slot, end.detail);
   }
 
   private started(slot: Slot, end: ActionEnd): void {
-    slot.state = 'started';
-    slot.killed = false;
     this.watch(slot);
-    const again = slot.proof === 'asked';
-    slot.proof = 'given';
+    const again = slot.proof !== 'given';
+    if (slot.proof === 'asked') slot.proof = 'given';
     if (again) return;
     this.stamps.set(slot.definition.name, stampsOf(this.options, slot.class, end));
     if (slot.class === 'disk') this.report({ kind: 'fenced', disk: slot.definition.name });
@@ -214,51 +211,35 @@ export class GroupRun {
     if (this.isSuspended && this.followsLease && isVisible(slot)) this.act(slot, 'suspend');
   }
 
-  private killFailed(slot: Slot, end: ActionEnd): void {
-    slot.failures += 1;
-    const { name } = slot.definition;
-    // A process that hangs on a fenced disk is harmless. An address, or an application without a disk, is not.
-    const harms = isVisible(slot) && !this.slots.isFenced(slot);
-    const next =
-      slot.failures < MAX_KILLS
-        ? 'it is tried again'
-        : harms
-          ? 'the machine is reset'
-          : 'it is left behind, and the next owner fences its disk';
-    const times = `kill ${slot.failures} of ${MAX_KILLS} of ${name} failed`;
-    this.enter(this.currentPhase, `${times}, ${next}: ${end.detail}`);
-    if (slot.failures < MAX_KILLS || !harms) return;
-    this.effects.push({
-      kind: 'self-fence',
-      cause: `${slot.definition.name} cannot be brought down: ${end.detail}`,
-    });
-  }
-
-  private broken(slot: Slot, code: string, detail: string, now: Millis): void {
+  private broken(slot: Slot, code: string, detail: string): void {
     // A resource that is being changed is not watched, so this report is stale.
-    if (slot.state !== 'started' || slot.owed !== null || !this.runs) return;
+    if (slot.state !== 'started' || slot.owed === 'repair') return;
     // A disk that another node has taken is lost, even in maintenance.
     if (slot.paused && code !== 'DISK_FENCED') return;
     if (this.isRepairing && slot.class === 'application') return;
-    if (slot.class === 'address') this.repairAddresses(slot, code, detail, now);
-    else this.restart(slot, code, detail, now);
+    slot.unclean ||= slot.class === 'application';
+    // What is about to stop needs no repair. But no stop can end in order without its storage.
+    if (slot.owed === 'stop' || (!this.runs && isVisible(slot))) return;
+    if (slot.class === 'address') this.repairAddresses(slot, code, detail);
+    else this.restart(slot, code, detail);
   }
 
   /** What removed one address has probably removed the others too. So all are repaired, which harms no healthy one. */
-  private repairAddresses(slot: Slot, code: string, detail: string, now: Millis): void {
+  private repairAddresses(slot: Slot, code: string, detail: string): void {
     const what = `${slot.definition.name}: ${detail}`;
-    const incidents = withRepair(this.incidents, now);
-    if (incidents === null || (code !== 'NOT_RUNNING' && code !== 'LINK_DOWN')) {
-      this.kill(code, what);
+    const mayHelp = code === 'NOT_RUNNING' || code === 'LINK_DOWN';
+    const incident = mayHelp ? this.budget.takeRepair(this.now) : null;
+    if (incident === null) {
+      this.giveUp(code, what);
       return;
     }
-    this.incidents = incidents;
     this.isRepairing = true;
     slot.code = code;
-    this.enter(this.currentPhase, `${code}, repair of ${what}`);
+    this.say(`${code}, repair of ${what}`);
+    if (incident === 'new') this.repairReport = repairOf(slot, code, detail);
     for (const one of this.slots.all) {
       if (one.state !== 'started' || one.paused || !isVisible(one)) continue;
-      if (one.class === 'address') one.owed = 'repair';
+      if (one.class === 'address') one.owed ??= 'repair';
       this.effects.push({ kind: 'unwatch', resource: one.definition.name });
     }
   }
@@ -271,46 +252,40 @@ export class GroupRun {
     }
     if (due.length > 0) return;
     this.isRepairing = false;
+    if (this.repairReport !== null) this.report(this.repairReport);
+    this.repairReport = null;
     for (const slot of this.slots.all) {
       if (slot.class === 'application' && slot.state === 'started') this.watch(slot);
     }
   }
 
-  private restart(slot: Slot, code: string, detail: string, now: Millis): void {
-    const { count, windowMs } = this.options.restarts;
-    this.restartedMs = this.restartedMs.filter((at) => now - at < windowMs);
-    const affected = this.slots.withDependents(slot);
+  private restart(slot: Slot, code: string, detail: string): void {
+    const what = `${slot.definition.name}: ${detail}`;
+    const isStorage = !isVisible(slot);
     // A mount that is read-only or hangs has a sick disk or path, so another node does better.
-    const hasVanished = code === 'NOT_RUNNING' && this.currentPhase === 'serving';
-    // Mounts come back before addresses and applications, so none may need one that is killed.
-    const isInOrder = affected
-      .filter(isVisible)
-      .every((one) => this.slots.withDependents(one).every(isVisible));
-    const local =
-      slot.class === 'application'
-        ? affected.every(isVisible)
-        : hasVanished && isInOrder && affected.every((one) => one.class !== 'disk' && !one.paused);
-    if (!local || this.restartedMs.length >= count || !this.leaseValid) {
-      this.kill(code, `${slot.definition.name}: ${detail}`);
+    const mayHelp = !isStorage || (code === 'NOT_RUNNING' && this.currentPhase === 'serving');
+    const isPossible = mayHelp && this.leaseValid && this.slots.mayRestart(slot);
+    if (!isPossible || !this.budget.takeRestart(this.now)) {
+      if (isStorage) this.kill(code, what);
+      else this.giveUp(code, what);
       return;
     }
-    this.restartedMs.push(now);
-    for (const one of affected) this.stamps.delete(one.definition.name);
-    this.enter('starting', `restart of ${slot.definition.name}: ${detail}`);
+    this.enter('starting', `restart of ${what}`);
+    this.report(repairOf(slot, code, detail));
     // It may have ended because a write failed, or because the disk was taken away. What the page cache then holds
     // was never written, and a new process would serve it as durable (P3).
-    for (const one of this.slots.storage) if (one.state === 'started') one.proof = 'due';
-    // Only the orderly stop of a mount proves that its device is free, and that no write was lost.
-    for (const one of affected) if (!isVisible(one)) one.owed = 'stop';
-    // It may only have stopped to answer: a `start` would find it running and change nothing.
-    for (const one of affected.filter(isVisible)) {
-      if (one.touched && !isOver(one)) this.act(one, 'kill');
+    for (const one of this.slots.storage) if (isInUse(one)) one.proof = 'due';
+    for (const one of this.slots.withDependents(slot)) {
+      this.stamps.delete(one.definition.name);
+      if (one.state !== 'stopped') one.owed = 'stop';
+      // During a stop, an application would acknowledge what it writes into the bare directory (P3).
+      if (isStorage && isVisible(one)) one.forced = true;
     }
   }
 
   private lease(state: 'serve' | 'suspend' | 'resume' | 'lost'): void {
     if (state === 'lost') {
-      this.kill('LEASE_LOST', 'the lease ran out');
+      this.lose('LEASE_LOST', 'the lease ran out');
       return;
     }
     this.leaseValid = state !== 'suspend';
@@ -333,10 +308,11 @@ export class GroupRun {
     if (!this.isSuspended && this.followsLease) this.resumeWhatMay();
     if (this.isRepairing && this.runs) this.repairWhatMay();
     if (this.currentPhase === 'starting') this.startWhatMay();
-    if (this.currentPhase === 'stopping') this.stopWhatMay();
+    if (this.currentPhase === 'stopping') this.stopWhatMay(this.slots.all);
     if (this.currentPhase === 'killing') this.killWhatMay();
-    const ending = this.currentPhase === 'stopping' || this.currentPhase === 'killing';
-    if (ending && this.slots.all.every(isOver)) this.down();
+    if (this.runs || this.currentPhase === 'down') return;
+    for (const slot of this.kills.retries(this.now)) this.act(slot, 'kill');
+    if (this.slots.all.every(isOver) && this.blockedBy === undefined) this.down();
   }
 
   /**
@@ -344,9 +320,8 @@ export class GroupRun {
    * All writers must be dead before that.
    */
   private proveStorage(): void {
-    if (this.slots.all.some(({ state }) => state === 'killing')) return;
     for (const slot of this.slots.storage) {
-      if (slot.proof !== 'due') continue;
+      if (slot.proof !== 'due' || slot.state === 'starting') continue;
       if (!this.slots.needsAre(slot, ({ proof }) => proof === 'given')) continue;
       slot.proof = 'asked';
       this.act(slot, 'start');
@@ -354,11 +329,9 @@ export class GroupRun {
   }
 
   private startWhatMay(): void {
-    const remounts = this.slots.all.filter(({ owed }) => owed === 'stop');
-    for (const slot of remounts) {
-      if (slot.state === 'started' && this.slots.unneeded(slot)) this.act(slot, 'stop');
-    }
-    if (remounts.length > 0) return;
+    const ending = this.slots.all.filter(({ owed }) => owed === 'stop');
+    this.stopWhatMay(ending);
+    if (ending.length > 0) return;
     this.proveStorage();
     const proven = this.slots.storage.every(({ proof }) => proof === 'given');
     for (const slot of this.slots.all) {
@@ -389,35 +362,50 @@ export class GroupRun {
     return this.leaseValid && !this.isSuspended && (this.mayBeSeen || overlaps);
   }
 
-  private stopWhatMay(): void {
-    const busy: readonly RunResourceState[] = ['stopped', 'stopping', 'starting', 'preparing'];
-    for (const slot of this.slots.all) {
-      // A start that makes progress may take hours, so the stop interrupts it.
-      const isLongStart = slot.state === 'starting' && slot.detail !== null;
-      // A kill that was under way when the stop came is as good as a stop.
-      if ((busy.includes(slot.state) && !isLongStart) || slot.state === 'killing') continue;
-      // A stop would thaw the application. Only a renewal may do that (P5).
-      if (slot.class === 'application' && slot.state === 'suspended') continue;
-      if (this.slots.unneeded(slot)) this.act(slot, 'stop');
+  private stopWhatMay(slots: readonly Slot[]): void {
+    for (const slot of slots) {
+      const verb = this.slots.nextEnding(slot, slot.owed === 'stop' || this.ending !== null);
+      if (verb !== null) this.act(slot, verb);
     }
   }
 
   /** Addresses, then applications, then mounts; a later rank waits until the earlier one is down. */
   private killWhatMay(): void {
+    for (const { definition } of this.kills.leaveBehind(this.now)) {
+      this.say(`${definition.name} is slow to end, and the next owner fences its disk`);
+    }
     for (const slot of this.slots.lossOrder()) {
       if (slot.state === 'killing' || slot.state === 'stopped' || isGivenUp(slot)) continue;
       if (this.slots.mayBeKilled(slot)) this.act(slot, 'kill');
     }
   }
 
+  /** Stops in order, and then reports the first failure. */
+  private giveUp(code: string, detail: string): void {
+    if (this.ending !== null) return;
+    this.ending = { code, detail };
+    this.enter('stopping', `${code}: ${detail}`);
+  }
+
   private kill(code: string, detail: string): void {
     if (this.currentPhase === 'killing' || this.currentPhase === 'down') return;
-    this.ending = { code, detail };
-    // `stopped` may hide something half-made; everything that was ever touched is killed.
-    for (const slot of this.slots.all) {
-      if (slot.state === 'stopped' && slot.touched) slot.state = 'failed';
-    }
+    this.ending ??= { code, detail };
+    this.kills.hurry(this.now);
+    this.slots.doubtStops();
     this.enter('killing', `${code}: ${detail}`);
+  }
+
+  /** Another node may start the group now, so a block protects nothing any more. */
+  private lose(code: string, detail: string): void {
+    const { blocker } = this.kills;
+    this.kills.isLeaseLost = true;
+    if (blocker !== undefined) this.reset(blocker, `it has blocked its group, and ${detail}`);
+    this.kill(code, detail);
+  }
+
+  private reset({ definition }: Slot, why: string): void {
+    const cause = `${definition.name} cannot be brought down: ${why}`;
+    this.effects.push({ kind: 'self-fence', cause });
   }
 
   private down(): void {
@@ -425,9 +413,7 @@ export class GroupRun {
     this.effects.push({ kind: 'lease', verb: 'end' });
     // `stopped` comes first: with it in the log the next owner need not wait for this lease.
     if (this.slots.areHarmless) {
-      // What was killed, and was not started since, has left its data as a crash does.
-      const clean = this.ending === null && !this.slots.all.some(({ killed }) => killed);
-      this.report({ kind: 'stopped', clean });
+      this.report({ kind: 'stopped', clean: !this.slots.all.some(({ unclean }) => unclean) });
     }
     const failed = this.ending;
     if (failed !== null && failed.code !== 'SUPERSEDED' && failed.code !== 'LEASE_LOST') {
@@ -436,26 +422,20 @@ export class GroupRun {
   }
 
   private act(slot: Slot, verb: ActionVerb): void {
-    const { name, startTimeoutMs, stopTimeoutMs } = slot.definition;
+    const { name } = slot.definition;
     // What is being changed is not watched: a frozen application does not answer, and that is no news.
     if (verb === 'stop' || verb === 'kill' || verb === 'suspend') {
       this.effects.push({ kind: 'unwatch', resource: name });
     }
-    if (verb === 'kill') {
-      slot.killed = true;
-      slot.owed = null;
-      slot.prepared = !needsPreparation(slot.class);
-    }
-    slot.detail = null;
-    slot.touched = true;
-    slot.state = WAITING_FOR[verb];
-    const timeoutMs =
-      verb === 'prepare' || verb === 'start' || verb === 'repair'
-        ? startTimeoutMs
-        : verb === 'stop'
-          ? stopTimeoutMs
-          : this.options.killTimeoutMs;
+    begin(slot, verb);
+    const timeoutMs = this.timeoutOf(slot, verb);
     this.effects.push({ kind: 'act', resource: name, verb, timeoutMs });
+  }
+
+  private timeoutOf(slot: Slot, verb: ActionVerb): Millis {
+    if (verb === 'kill') return this.kills.begin(slot, this.now);
+    if (verb === 'suspend' || verb === 'resume') return this.kills.briefMs;
+    return verb === 'stop' ? slot.definition.stopTimeoutMs : slot.definition.startTimeoutMs;
   }
 
   /** What comes back from maintenance is watched anew: what broke meanwhile is found then. */
@@ -480,6 +460,10 @@ export class GroupRun {
   private enter(phase: RunPhase, detail: string): void {
     this.currentPhase = phase;
     this.effects.push({ kind: 'state', phase, detail });
+  }
+
+  private say(detail: string): void {
+    this.enter(this.currentPhase, detail);
   }
 
   private report(report: Report): void {

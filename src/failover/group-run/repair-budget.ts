@@ -1,27 +1,46 @@
 /**
- * Counts how often a run has put its addresses back. A repair harms no application, so the group's `restarts` do not
- * limit it. Only an endless fight with another program does.
+ * Counts the repairs in place. The group's `restarts` limit the restarts. The repair of an address harms no
+ * application, so only an endless fight with another program limits it.
  *
  * One restart of the network removes an address, takes the link down and removes the address again. So a few repairs
  * in quick succession count as one incident.
  */
 import type { Millis } from '../../lib/ids.ts';
+import type { RunOptions } from './run-types.ts';
 
 const INCIDENT = { lastsMs: 5_000, mostRepairs: 5 } as const;
 /** One incident after the other stays below this. */
 const FIGHT = { incidents: 20, windowMs: 60_000 } as const;
 
-export type Incident = { readonly sinceMs: Millis; readonly repairs: number };
+type Incident = { readonly sinceMs: Millis; repairs: number };
 
-/** The recent incidents, with one more repair. Null: there have been too many. */
-export function withRepair(
-  incidents: readonly Incident[],
-  now: Millis,
-): readonly Incident[] | null {
-  const recent = incidents.filter(({ sinceMs }) => now - sinceMs < FIGHT.windowMs);
-  const last = recent.at(-1);
-  if (last && now - last.sinceMs < INCIDENT.lastsMs && last.repairs < INCIDENT.mostRepairs) {
-    return recent.with(-1, { ...last, repairs: last.repairs + 1 });
+export class RepairBudget {
+  private readonly allowed: RunOptions['restarts'];
+  private restartedMs: Millis[] = [];
+  private incidents: Incident[] = [];
+
+  constructor(allowed: RunOptions['restarts']) {
+    this.allowed = allowed;
   }
-  return recent.length < FIGHT.incidents ? [...recent, { sinceMs: now, repairs: 1 }] : null;
+
+  /** False: the group allows no more. */
+  takeRestart(now: Millis): boolean {
+    this.restartedMs = this.restartedMs.filter((at) => now - at < this.allowed.windowMs);
+    if (this.restartedMs.length >= this.allowed.count) return false;
+    this.restartedMs.push(now);
+    return true;
+  }
+
+  /** Says to which incident the repair belongs. Null: there have been too many. */
+  takeRepair(now: Millis): 'new' | 'same' | null {
+    this.incidents = this.incidents.filter(({ sinceMs }) => now - sinceMs < FIGHT.windowMs);
+    const last = this.incidents.at(-1);
+    if (last && now - last.sinceMs < INCIDENT.lastsMs && last.repairs < INCIDENT.mostRepairs) {
+      last.repairs += 1;
+      return 'same';
+    }
+    if (this.incidents.length >= FIGHT.incidents) return null;
+    this.incidents.push({ sinceMs: now, repairs: 1 });
+    return 'new';
+  }
 }

@@ -1,15 +1,17 @@
 /** The commands and phase stamps that a run reports to the cluster. */
-import type { Command } from '../../cluster/command.ts';
+import type { Command, CommandOf } from '../../cluster/command.ts';
 import type { Millis } from '../../lib/ids.ts';
 import type { Phase, PhaseStamp } from '../../lib/phases.ts';
+import type { Slot } from './run-slots.ts';
 import type { ActionEnd, RunClass, RunOptions } from './run-types.ts';
 
-type Reporter = Pick<RunOptions, 'group' | 'epoch' | 'node' | 'incarnation'>;
+export type Reporter = Pick<RunOptions, 'group' | 'epoch' | 'node' | 'incarnation'>;
 
 export type Report =
   | { readonly kind: 'fenced'; readonly disk: string }
   | { readonly kind: 'power-fenced'; readonly bootId: string }
   | { readonly kind: 'serving'; readonly stamps: readonly PhaseStamp[] }
+  | Pick<CommandOf<'repair'>, 'kind' | 'resource' | 'action' | 'code' | 'detail'>
   | { readonly kind: 'stopped'; readonly clean: boolean }
   | { readonly kind: 'takeover-failed'; readonly code: string; readonly detail: string };
 
@@ -18,6 +20,19 @@ export function reportOf({ group, epoch, node }: Reporter, report: Report): Comm
   return report.kind === 'stopped'
     ? { ...guard, ...report, proof: 'owner', secret: null }
     : { ...guard, ...report };
+}
+
+const LONGEST_WORDS = 500;
+
+/** `words` come from a probe or a program, and reach terminals and mails. So they become one short line. */
+export function repairOf(slot: Slot, code: string, words: string): Report {
+  const action =
+    slot.class === 'address' ? 'put-back' : slot.class === 'application' ? 'restart' : 'remount';
+  const detail = words
+    .slice(0, LONGEST_WORDS)
+    .replace(/[\p{C}\s]+/gu, ' ')
+    .trim();
+  return { kind: 'repair', resource: slot.definition.name, action, code, detail };
 }
 
 /** The phases that one start is worth; an application has two, since it runs before it answers. */

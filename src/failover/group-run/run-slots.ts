@@ -1,8 +1,8 @@
-/** The resources of one run: their states, their dependencies, and the order in which they are killed. */
+/** The resources of one run: their states, their dependencies, and the order in which they end. */
 import type { ResourceDefinition } from '../../cluster/definition.ts';
 import { isPowerFence } from '../../cluster/power-duty.ts';
 import { assert } from '../../lib/assert.ts';
-import type { ActionVerb, RunClass, RunOptions, RunResourceState } from './run-types.ts';
+import type { ActionEnd, ActionVerb, RunClass, RunOptions, RunResourceState } from './run-types.ts';
 
 export type Slot = {
   readonly definition: ResourceDefinition;
@@ -14,9 +14,11 @@ export type Slot = {
   prepared: boolean;
   /** Something was done to it once: even when it counts as stopped, something half-made may be left. */
   touched: boolean;
-  /** Ended by force, and not started since. */
-  killed: boolean;
-  /** Kills that failed. */
+  /** It has failed or was killed, and was not started since. So its data may be half-written. */
+  unclean: boolean;
+  /** Its stop has failed, or a kill has begun. Until it is made anew, only a kill ends it. */
+  forced: boolean;
+  /** Kills in a row that failed. */
   failures: number;
   /** How the last action on it failed; null: it did not. */
   code: string | null;
@@ -42,6 +44,16 @@ export const WAITING_FOR: Readonly<Record<ActionVerb, RunResourceState>> = {
   suspend: 'suspending',
   resume: 'resuming',
   repair: 'repairing',
+};
+
+const REACHED_BY: Readonly<Record<ActionVerb, RunResourceState>> = {
+  prepare: 'prepared',
+  start: 'started',
+  stop: 'stopped',
+  kill: 'stopped',
+  suspend: 'suspended',
+  resume: 'started',
+  repair: 'started',
 };
 
 /** A kill is repeated this often before the thing counts as beyond our reach. */
@@ -77,7 +89,8 @@ export class Slots {
         state: 'stopped',
         prepared: !needsPreparation(kind),
         touched: false,
-        killed: false,
+        unclean: false,
+        forced: false,
         failures: 0,
         code: null,
         detail: null,
@@ -94,6 +107,12 @@ export class Slots {
       slot.prepared = true;
       slot.touched = true;
     }
+  }
+
+  /** `stopped` may hide something half-made. So a kill covers everything that was ever touched. */
+  doubtStops(): void {
+    for (const slot of this.all)
+      if (slot.state === 'stopped' && slot.touched) slot.state = 'failed';
   }
 
   named(name: string): Slot {
@@ -154,27 +173,52 @@ export class Slots {
     return [...found];
   }
 
-  /** Whether fencing makes the resource harmless: it needs a disk or a volume, which this node then loses. */
-  isFenced(slot: Slot): boolean {
-    if (slot.class === 'address') return false;
-    return this.all.some(
-      (disk) =>
-        (disk.class === 'disk' || isVolume(disk)) && this.withDependents(disk).includes(slot),
-    );
+  /** Whether the slot can end and start again in this epoch, with all that needs it. */
+  mayRestart(slot: Slot): boolean {
+    const affected = this.withDependents(slot);
+    // Mounts come back before addresses and applications, so none may need one that ends.
+    const isInOrder = affected
+      .filter(isVisible)
+      .every((one) => this.withDependents(one).every(isVisible));
+    if (slot.class === 'application') return isInOrder;
+    return isInOrder && affected.every((one) => one.class !== 'disk' && !one.paused);
   }
 
-  /** `stopped` may be reported. If that spares this node a volume's fence or a power fence, no process may be left. */
+  isFenced(slot: Slot): boolean {
+    const resources = this.all.map(({ definition }) => definition);
+    return slot.class !== 'address' && needsFencedStorage(slot.definition, resources);
+  }
+
+  /** `stopped` spares this node a volume's fence or a power fence. */
+  get sparesAFence(): boolean {
+    return this.all.some((one) => one.definition.type === 'volume' || isPowerFence(one.definition));
+  }
+
+  /** `stopped` may be reported. If that spares this node a fence, no process may be left. */
   get areHarmless(): boolean {
-    const isSpared = this.all.some((one) => isVolume(one) || isPowerFence(one.definition));
+    const isSpared = this.sparesAFence;
     const harmful = this.all.filter((one) => isVisible(one) && (isSpared || !this.isFenced(one)));
     return harmful.every(({ state }) => state === 'stopped');
   }
 
-  /** Everything that needs this slot is down. */
-  unneeded(slot: Slot): boolean {
-    return this.all
-      .filter((other) => other.definition.needs.includes(slot.definition.name))
-      .every((other) => other.state === 'stopped');
+  /**
+   * The next action of an orderly stop; null: none now. `afterFailure`: the start of an application may wait in vain
+   * for what has failed.
+   */
+  nextEnding(slot: Slot, afterFailure: boolean): 'stop' | 'kill' | null {
+    const { state, definition } = slot;
+    if (isOver(slot) || ['preparing', 'stopping', 'killing'].includes(state)) return null;
+    // A start that makes progress may take hours, so the stop interrupts it.
+    const interrupts = slot.detail !== null || (afterFailure && slot.class === 'application');
+    if (state === 'starting' && !interrupts) return null;
+    if (slot.forced) return 'kill';
+    // A stop would thaw the application. Only a renewal may do that (P5).
+    if (slot.class === 'application' && ['suspending', 'suspended'].includes(state)) return null;
+    const users = this.all.filter((other) => other.definition.needs.includes(definition.name));
+    if (!users.every(isOver)) return null;
+    // Storage cannot stop in order below a process that is left, or below a mount that was only detached.
+    const holds = (one: Slot) => (isVisible(one) ? isGivenUp(one) : one.forced);
+    return !isVisible(slot) && this.withDependents(slot).some(holds) ? 'kill' : 'stop';
   }
 
   lossOrder(): Slot[] {
@@ -195,20 +239,57 @@ export class Slots {
   }
 }
 
+/** any state -> `WAITING_FOR[verb]` */
+export function begin(slot: Slot, verb: ActionVerb): void {
+  slot.state = WAITING_FOR[verb];
+  slot.detail = null;
+  slot.touched = true;
+  slot.forced = verb === 'kill';
+  slot.unclean ||= slot.forced;
+}
+
+/** `WAITING_FOR[verb]` -> `REACHED_BY[verb]` */
+export function succeed(slot: Slot, verb: ActionVerb, { byForce = false }: ActionEnd): void {
+  slot.state = REACHED_BY[verb];
+  slot.code = null;
+  if (verb === 'prepare') slot.prepared = true;
+  if (verb === 'start') slot.unclean = false;
+  if (slot.state !== 'stopped') return;
+  slot.prepared = !needsPreparation(slot.class);
+  slot.owed = null;
+  slot.failures = 0;
+  slot.unclean ||= byForce;
+}
+
 export function isVisible(slot: Slot): boolean {
   return slot.class === 'address' || slot.class === 'application';
 }
 
-function isVolume(slot: Slot): boolean {
-  return slot.definition.type === 'volume';
+/** Whether fencing makes an application harmless: it needs a disk or a volume, which this node then loses. */
+export function needsFencedStorage(
+  { needs }: ResourceDefinition,
+  all: readonly ResourceDefinition[],
+): boolean {
+  const names = new Set(needs);
+  for (const name of names) {
+    const need = all.find((one) => one.name === name);
+    if (need?.type === 'disk' || need?.type === 'volume') return true;
+    for (const next of need?.needs ?? []) names.add(next);
+  }
+  return false;
 }
 
-export function needsPreparation(kind: RunClass): boolean {
+function needsPreparation(kind: RunClass): boolean {
   return kind === 'address' || kind === 'application';
 }
 
+/** Storage only: it is started, even if a proof is under way. */
+export function isInUse({ state, proof }: Slot): boolean {
+  return state === 'started' || proof === 'asked';
+}
+
 export function isGivenUp(slot: Slot): boolean {
-  return slot.state === 'failed' && slot.failures >= MAX_KILLS;
+  return slot.failures >= MAX_KILLS;
 }
 
 export function isOver(slot: Slot): boolean {

@@ -41,6 +41,9 @@ const INTERRUPTS: Partial<Record<ActionVerb, readonly ActionVerb[]>> = {
   stop: ['start', 'repair'],
 };
 
+/** A kill may have a long timeout, but it begins soon even if the interrupted action goes on. */
+const KILL_WAITS_MS: Millis = 1_000;
+
 export class Executor {
   readonly #ports: ExecutorPorts;
   /** The newest attempt of each resource. */
@@ -75,9 +78,9 @@ export class Executor {
     });
   }
 
-  /** An action of this group is still making something, so a new start would fail. */
+  /** An action of this group is still making or ending something, so a new start would fail. */
   busy(group: GroupId): boolean {
-    return [...this.#making].some((key) => key.startsWith(`${group}/`));
+    return [...this.#making, ...this.#attempts.keys()].some((key) => key.startsWith(`${group}/`));
   }
 
   /** Repeats the failed kills of a group that does not run here. Each one gets its resource's whole stop timeout. */
@@ -103,7 +106,10 @@ export class Executor {
     if (before !== undefined) {
       await withDeadline<void>({
         clock,
-        timeoutMs: attempt.timeoutMs / 2,
+        timeoutMs: Math.min(
+          attempt.timeoutMs / 2,
+          attempt.verb === 'kill' ? KILL_WAITS_MS : Infinity,
+        ),
         work: () => before.ended.promise,
         late: () => {
           before.isAbandoned = true;

@@ -40,7 +40,7 @@ export function observe(news: News, metrics: Metrics, logger: Logger): void {
       const isTrouble =
         state === 'killing' ||
         state === 'degraded' ||
-        (['starting', 'serving'].includes(state) && detail !== '');
+        (['starting', 'serving', 'stopping'].includes(state) && detail !== '');
       const is = state === 'killing' ? 'being killed' : state;
       const sentence = `${group} (epoch ${epoch}) is ${is} on this node${inParentheses(detail)}`;
       logger[isTrouble ? 'warn' : 'info'](`group ${group} is ${state} here`, {
@@ -66,6 +66,8 @@ export function observe(news: News, metrics: Metrics, logger: Logger): void {
           sentence: isOld ? `earlier: ${sentence}` : sentence,
         };
         logger[isOld ? 'info' : levelOf(entry)](`history: ${event}`, facts);
+        if (entry.repair && group !== null && !isOld)
+          metrics.countRepair(group, entry.repair.action);
         // The histogram describes takeovers, and a mount of a volume would distort it.
         if (entry.volume !== undefined) continue;
         for (const stamp of entry.stamps) metrics.observePhase(stamp);
@@ -81,7 +83,8 @@ export function observe(news: News, metrics: Metrics, logger: Logger): void {
 }
 
 function levelOf({ event, reason }: HistoryEntry): LogLevel {
-  if (['volume-expelled', 'volume-retried', 'volume-degraded'].includes(event)) return 'warn';
+  if (['repair', 'volume-expelled', 'volume-retried', 'volume-degraded'].includes(event))
+    return 'warn';
   if (event === 'takeover-failed') return 'error';
   return event === 'recovered' || (event === 'assigned' && reason === 'failover') ? 'warn' : 'info';
 }

@@ -11,11 +11,13 @@ import { maintained } from '../../failover/maintenance.ts';
 import { type Candidate, ranking } from '../../failover/placement.ts';
 import type { Waiting } from '../../failover/planner.ts';
 import { maxFitnessAgeMs } from '../../failover/planner-input.ts';
+import { waitForBlock } from '../../failover/recovery.ts';
 import { restOf } from '../../failover/rest.ts';
 import { waitForStall } from '../../failover/stall.ts';
 import { localGroup, nodeView, type View } from '../../failure-detection/view.ts';
 import type { GroupId } from '../../lib/ids.ts';
 import type { NodeContext } from '../context.ts';
+import { isAnyStopping } from '../owner/resource-report.ts';
 
 export type SeenGroups = {
   readonly driver: NodeContext;
@@ -35,12 +37,13 @@ export function whyNotServed(seen: SeenGroups, group: GroupState): string {
   )
     return '';
   const extended = isServed(seen, group) ? null : waitForExtension(group);
-  const waits = extended ?? seen.waiting.get(group.definition.group);
-  if (waits !== undefined) return `${waits.code}: ${waits.why}`;
   const { phase, owner } = group;
-  const stalled = ownersReport(seen.view, group)?.stalled;
-  if (stalled !== undefined && phase !== 'releasing') {
-    const { code, why } = waitForStall(group, stalled, candidatesOf(seen, group));
+  const said = ownersReport(seen.view, group);
+  const blocked = owner !== null && said !== null ? waitForBlock(owner, said) : null;
+  const waits = blocked ?? extended ?? seen.waiting.get(group.definition.group);
+  if (waits !== undefined) return `${waits.code}: ${waits.why}`;
+  if (said?.stalled !== undefined && phase !== 'releasing') {
+    const { code, why } = waitForStall(group, said.stalled, candidatesOf(seen, group));
     return `${code}: ${why}`;
   }
   if (phase === 'serving' && !isMaintained) {
@@ -99,8 +102,9 @@ function isUp({ view }: SeenGroups, group: GroupState): boolean {
   const { phase, owner } = group;
   const { state, resources } = ownersReport(view, group) ?? {};
   if (state === 'serving') return true;
-  // A restart in place keeps the committed phase, but its recovery may take hours.
-  if (state === 'starting' && resources?.note !== undefined) return false;
+  // A restart in place keeps the committed phase, but its stop may take minutes, and its recovery hours.
+  if (state === 'starting' && (resources?.note !== undefined || isAnyStopping(resources)))
+    return false;
   // The commit of `serving` may arrive before the heartbeat. And only this node may be cut off from the owner.
   const seen = owner === null ? null : nodeView(view, owner);
   const isHeardElsewhere = seen?.state !== 'alive' && seen?.heardByOthers === true;

@@ -63,6 +63,10 @@ export function packResources(resources: readonly Condition[]): Pick<LocalGroup,
   return { resources: { states: states.slice(0, MAX.states / 2), codes: codes.slice(0, 1), note } };
 }
 
+export function isAnyStopping(resources: LocalGroup['resources']): boolean {
+  return resources?.states.includes(STATES.indexOf('stopping')) === true;
+}
+
 /** `report` is null if the owner is not heard. */
 export function unpackResource(report: LocalGroup | null, at: number): Condition {
   if (report?.resources === undefined) {

@@ -11,6 +11,12 @@ import type { HistoryEntry } from '../../cluster/state.ts';
 import { durationText } from '../../lib/duration.ts';
 import type { Epoch, Millis } from '../../lib/ids.ts';
 
+const REPAIR_WORDS = {
+  restart: 'began to restart',
+  remount: 'began to remount',
+  'put-back': 'put back',
+} as const;
+
 export function entryText(entry: HistoryEntry): string {
   const { event, node, from, reason, detail } = entry;
   const who = node ?? 'no node';
@@ -41,11 +47,10 @@ export function entryText(entry: HistoryEntry): string {
       return `${reason ?? 'assigned'}: ${from ?? 'no owner'} -> ${who}${evidenceText(entry)}${more}`;
     case 'released':
       return `${reason ?? 'release'}: ${from ?? 'the owner'} was told to hand it over${aim}${more}`;
-    case 'stopped': {
-      const actor = detail.endsWith('guardian') ? `${who}'s guardian` : who;
-      const act = entry.clean ? 'stopped the group cleanly' : "killed the group's processes";
-      return `${actor} reported that it ${act}`;
-    }
+    case 'stopped':
+      if (detail.endsWith('guardian'))
+        return `${who}'s guardian reported that it killed the group's processes`;
+      return `${who} reported that it stopped the group ${entry.clean ? 'cleanly' : 'after a failure or by force'}`;
     case 'fenced':
       return `${who} reserved ${detail || 'the disk'}`;
     case 'power-fenced':
@@ -55,6 +60,8 @@ export function entryText(entry: HistoryEntry): string {
     case 'serving':
       if (entry.upTo !== undefined) return `${who} brought it up to ${entry.upTo}, for maintenance`;
       return `served by ${who}${entry.stamps.length === 0 ? '' : ', '}${phasesText(entry.stamps)}${more}`;
+    case 'repair':
+      return `${who} ${REPAIR_WORDS[entry.repair?.action ?? 'restart']} ${entry.repair?.resource}${more}`;
     case 'takeover-failed':
       return `the group failed on ${who}${more}`;
     case 'mode':

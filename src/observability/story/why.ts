@@ -34,7 +34,7 @@ type History = readonly HistoryEntry[];
 
 /** Shorter pauses lie between any two phases, and need no explanation. */
 const NOTABLE_WAIT_MS = 250;
-/** `why NODE` shows this many failures and lost groups. `holdfast history` has the rest. */
+/** `why` shows this many failures, repairs and lost groups. `holdfast history` has the rest. */
 const NEWEST = 3;
 const NODE_EVENTS = ['member-admitted', 'member-removed', 'role', 'mode'];
 
@@ -69,6 +69,7 @@ export function whyGroup(
       now(`Its data lie on volume ${volume}${served ? '' : `, which is not served: ${why}`}.`),
     ),
     ...recentFailures(own),
+    ...recentRepairs(own),
     ...unwell.map((one) => now(`${one.resource} is ${conditionText(one)}.`)),
     ...unusualMode(name, group.mode, own),
     ...unusualMode('The whole cluster', status.mode, ofCluster),
@@ -285,6 +286,13 @@ function recentFailures(own: History): readonly Sentence[] {
   return [...alike.values()].flatMap((all) =>
     all.slice(-1).map((one) => failure(own, one, all.length)),
   );
+}
+
+function recentRepairs(own: History): readonly Sentence[] {
+  return own
+    .filter(({ event }) => event === 'repair')
+    .slice(-NEWEST)
+    .map((entry) => proven(entry, `${entryText(entry)}.`));
 }
 
 function failure(history: History, entry: HistoryEntry, times: number): Sentence {

@@ -43,6 +43,7 @@ const SEVERITY_OF: Partial<Readonly<Record<HistoryEntry['event'], Severity>>> = 
   recovered: 'critical',
   assigned: 'info',
   serving: 'info',
+  repair: 'warning',
   'takeover-failed': 'critical',
   mode: 'info',
   disarmed: 'info',

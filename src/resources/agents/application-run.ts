@@ -99,6 +99,11 @@ export class ApplicationRun {
     return this.#waits && this.isAlive();
   }
 
+  /** The application has run, and runs no more. Some of its children may. */
+  get hasEnded(): boolean {
+    return (this.#main !== null || this.#background) && !this.isAlive();
+  }
+
   isAlive(): boolean {
     const { cgroup } = this.surroundings;
     if (this.#background) return cgroup !== null && isPopulated(cgroup) === true;

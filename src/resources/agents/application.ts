@@ -148,6 +148,8 @@ export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
     const key = keyOf(action);
     const run = this.#running.get(key);
     if (run === undefined) return await this.#clear(action);
+    // What a crash has left cannot end in order, and must not delay the restart.
+    if (run.hasEnded) return { ...(await this.onKill(action)), byForce: true };
     const { clock } = this.#options;
     const { stop = null, 'stop-signal': stopSignal = 'SIGTERM' } = action.parameters;
     const { stopTimeoutMs, signal } = action;

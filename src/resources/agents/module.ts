@@ -104,7 +104,7 @@ export class ModuleAgent implements ResourceAgent {
   #ending(verb: 'stop' | 'kill'): ResourceAgent[Verb] {
     return async (definition, context) => {
       const outcome = await this.#forward(verb)(definition, context);
-      // A module that cannot be loaded has started nothing. A failed kill would reset the machine.
+      // A module that cannot be loaded has started nothing. A failed kill would block the group.
       if (
         !this.#loaded.has(String(definition.parameters['module'])) &&
         !this.#adopted.has(context.group)

@@ -154,6 +154,12 @@ export const WORST_CASES: Cases = {
   'power-fenced': [[powered, { ...owner, bootId: '' }]],
   serving: [[takingOver, { group: 'g1', expectedEpoch: 2, node: 'n2', stamps: [] }]],
   report: [[busy, { ...owner, stamps: [] }]],
+  repair: [
+    [
+      { ...busy, level: 2 },
+      { ...owner, resource: 'app', action: 'restart', code: 'X', detail: '' },
+    ],
+  ],
   'takeover-failed': [[busy, { ...owner, code: 'X', detail: '' }]],
   expired: [[busy, { ...guard, detail: '' }]],
   'set-mode': [[busy, { subject: { kind: 'node', node: 'n1' }, mode: 'online', by }]],

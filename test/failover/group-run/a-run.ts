@@ -9,6 +9,7 @@ const CLASSES: Readonly<Record<string, RunClass>> = {
   filesystem: 'mount',
   'virtual-mac': 'address',
   'floating-ip': 'address',
+  route: 'address',
   application: 'application',
 };
 
@@ -36,6 +37,7 @@ export const RESOURCES = [
 export function begin(
   visibleFromMs = 0,
   resources: readonly ResourceDefinition[] = RESOURCES,
+  restarts = 1,
 ): { run: GroupRun; effects: readonly RunEffect[] } {
   const run = new GroupRun({
     group: 'g',
@@ -45,7 +47,7 @@ export function begin(
     resources,
     classOf: (one) => CLASSES[one.type] ?? 'application',
     visibleFromMs,
-    restarts: { count: 1, windowMs: 1_000 },
+    restarts: { count: restarts, windowMs: 1_000 },
     killTimeoutMs: 1_000,
   });
   return { run, effects: run.step({ kind: 'begin' }, 0) };
@@ -102,8 +104,8 @@ export function play(run: GroupRun, effects: readonly RunEffect[], now = 0): Run
   return all;
 }
 
-export function serving(): GroupRun {
-  const { run, effects } = begin();
+export function serving(resources: readonly ResourceDefinition[] = RESOURCES): GroupRun {
+  const { run, effects } = begin(0, resources);
   play(run, [...effects, ...run.step({ kind: 'lease', state: 'serve' }, 0)]);
   expect(run.phase).toBe('serving');
   return run;

@@ -101,7 +101,7 @@ describe('starting', () => {
     play(run, run.step({ kind: 'lease', state: 'serve' }, 0));
     done(run, 'start', 'lun');
     const failed = play(run, [...done(run, 'start', 'data', 0, false)]);
-    expect(acts(failed)).toContain('kill data');
+    expect(acts(failed)).toContain('stop data');
     play(
       run,
       effects.filter((e) => e.kind === 'act' && e.verb === 'prepare'),
@@ -181,7 +181,7 @@ describe('a lease that stutters', () => {
     expect(acts(run.step(broken, 0))).toEqual([]);
     const resumed = play(run, run.step({ kind: 'lease', state: 'resume' }, 0));
     expect(watching(resumed)).toEqual(['watch mac', 'watch ip', 'watch ledger']);
-    expect(acts(run.step(broken, 0))).toEqual(['kill ledger']);
+    expect(acts(run.step(broken, 0))).toEqual(['stop ledger']);
   });
 
   it('does not overlook a fenced disk while everything stands still', () => {
@@ -365,10 +365,10 @@ describe('an application that dies', () => {
     const run = serving();
     const broken = { kind: 'broken', resource: 'ledger', code: 'EXITED', detail: '' } as const;
     const again = run.step(broken, 10);
-    // Killed first: it may only have ceased to answer, and a start would find it running.
-    expect(acts(again)).toEqual(['kill ledger']);
+    // Stopped first: it may only have ceased to answer, and a start would find it running.
+    expect(acts(again)).toEqual(['stop ledger']);
     expect(acts(play(run, again, 10)).toSorted()).toEqual(
-      ['kill ledger', 'start lun', 'start data', 'prepare ledger', 'start ledger'].toSorted(),
+      ['stop ledger', 'start lun', 'start data', 'prepare ledger', 'start ledger'].toSorted(),
     );
     expect(run.phase).toBe('serving');
     const gone = play(run, run.step(broken, 20), 20);
@@ -380,7 +380,7 @@ describe('an application that dies', () => {
     const broken = { kind: 'broken', resource: 'ledger', code: 'EXITED', detail: '' } as const;
     run.step(broken, 10);
     // Not before the old one is gone: its last write could still fail after the disk was asked.
-    expect(acts(done(run, 'kill', 'ledger', 11))).toEqual(['start lun', 'prepare ledger']);
+    expect(acts(done(run, 'stop', 'ledger', 11))).toEqual(['start lun', 'prepare ledger']);
     expect(acts(done(run, 'prepare', 'ledger', 12))).toEqual([]);
     const ours = done(run, 'start', 'lun', 13);
     expect(acts(ours)).toEqual(['start data']);
@@ -395,7 +395,7 @@ describe('an application that dies', () => {
     const run = serving();
     const broken = { kind: 'broken', resource: 'ledger', code: 'EXITED', detail: '' } as const;
     run.step(broken, 10);
-    done(run, 'kill', 'ledger', 11);
+    done(run, 'stop', 'ledger', 11);
     done(run, 'prepare', 'ledger', 12);
     done(run, 'start', 'lun', 13);
     const lost = done(run, 'start', 'data', 14, false);
@@ -407,7 +407,7 @@ describe('an application that dies', () => {
     const run = serving();
     const broken = { kind: 'broken', resource: 'ledger', code: 'EXITED', detail: '' } as const;
     run.step(broken, 10);
-    done(run, 'kill', 'ledger', 11);
+    done(run, 'stop', 'ledger', 11);
     done(run, 'prepare', 'ledger', 12);
     const fenced = done(run, 'start', 'lun', 13, false);
     expect(acts(fenced)).not.toContain('start ledger');
@@ -419,7 +419,7 @@ describe('an application that dies', () => {
     const run = serving();
     const broken = { kind: 'broken', resource: 'ledger', code: 'EXITED', detail: '' } as const;
     play(run, run.step(broken, 10), 10);
-    expect(acts(run.step(broken, 2_000))).toEqual(['kill ledger']);
+    expect(acts(run.step(broken, 2_000))).toEqual(['stop ledger']);
   });
 
   it('takes along what cannot work without it', () => {
@@ -430,7 +430,7 @@ describe('an application that dies', () => {
     expect(run.phase).toBe('serving');
     const broken = { kind: 'broken', resource: 'ledger', code: 'EXITED', detail: '' } as const;
     const again = run.step(broken, 10);
-    expect(acts(again)).toEqual(['kill ledger', 'kill web']);
+    expect(acts(again)).toEqual(['stop web']);
     expect(acts(play(run, again, 10)).slice(-1)).toEqual(['start web']);
     expect(run.phase).toBe('serving');
   });
@@ -438,7 +438,8 @@ describe('an application that dies', () => {
   it('gives the group away when what hangs cannot be killed for a restart', () => {
     const run = serving();
     run.step({ kind: 'broken', resource: 'ledger', code: 'EXITED', detail: '' }, 10);
+    done(run, 'stop', 'ledger', 10, false);
     done(run, 'kill', 'ledger', 10, false);
-    expect(run.phase).toBe('killing');
+    expect(run.phase).toBe('stopping');
   });
 });

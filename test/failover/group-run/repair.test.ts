@@ -26,7 +26,7 @@ describe('a repair in place', () => {
       const all = play(run, begun);
       expect(acts(all)).toEqual(['repair mac', 'repair ip']);
       expect(watching(all).slice(-3)).toEqual(['watch mac', 'watch ip', 'watch ledger']);
-      expect([run.phase, ...proposed(all)]).toEqual(['serving']);
+      expect([run.phase, ...proposed(all)]).toEqual(['serving', 'repair']);
     },
   );
 
@@ -35,7 +35,7 @@ describe('a repair in place', () => {
     for (let now = 0; now < 100; now += 1) play(run, breaks(run, 'ip', 'NOT_RUNNING', now), now);
     expect(run.phase).toBe('serving');
     breaks(run, 'ip', 'NOT_RUNNING', 2_005);
-    expect(run.phase).toBe('killing');
+    expect(run.phase).toBe('stopping');
   });
 
   it('pauses without a lease', () => {
@@ -84,12 +84,12 @@ describe('a repair in place', () => {
   });
 
   it.each([
-    ['ip', 'GATEWAY_SILENT'],
-    ['data', 'FILESYSTEM_READ_ONLY'],
-    ['lun', 'NOT_RUNNING'],
-  ])('is not tried for %s with %s', (name, code) => {
+    ['ip', 'GATEWAY_SILENT', 'stopping'],
+    ['data', 'FILESYSTEM_READ_ONLY', 'killing'],
+    ['lun', 'NOT_RUNNING', 'killing'],
+  ])('is not tried for %s with %s', (name, code, phase) => {
     const run = serving();
     breaks(run, name, code);
-    expect(run.phase).toBe('killing');
+    expect(run.phase).toBe(phase);
   });
 });

@@ -2,8 +2,9 @@
  * A stop that hangs for good: a process of the group waits in the kernel for a device that never
  * answers, so no signal ends it. Once with a daemon that is killed at the same time: the guardian
  * silences the address, cannot end the process, stops feeding the kernel's watchdog, and softdog resets
- * the machine. Once with a daemon that lives and was asked to move the group: it resets the machine
- * itself. The group is served elsewhere either way, and nobody hears two machines at its address.
+ * the machine. Once with a daemon that lives and was asked to move the group: it keeps the group blocked,
+ * and resets the machine itself only when it must end. The group is served elsewhere either way, and nobody
+ * hears two machines at its address.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -163,8 +164,16 @@ const moved: Blow = async (all, owner, report) => {
   report.say(`an operator moves the group away from ${owner.node}`);
   const to = all.lab.nodes.find(({ id }) => id !== owner.id)?.name;
   const move = `${HOLDFAST} move ${GROUP} ${to} --socket ${daemonFiles.socket}`;
+  const guest = all.lab.guest(owner.id);
   // The machine is reset while the command waits: its answer is of no interest.
-  await all.lab.guest(owner.id).exec(`(${move}) >/dev/null 2>&1 &`);
+  await guest.exec(`(${move}) >/dev/null 2>&1 &`);
+  const why = `${HOLDFAST} why ${GROUP} --socket ${daemonFiles.socket}`;
+  await until(async () => (await guest.exec(why)).output.includes('STOP_BLOCKED'), {
+    what: `${guest.name} keeps the group blocked`,
+    limitMs: RESET_LIMIT_MS,
+  });
+  report.say(`the group is blocked; an operator ends the daemon of ${owner.node}`);
+  await all.cluster.node(owner.id).daemon.signal('TERM');
 };
 
 export const watchdog: Scenario = {
@@ -177,6 +186,7 @@ export const watchdog: Scenario = {
 
 export const stopHangs: Scenario = {
   name: 'stop-hangs',
-  about: 'a stop that hangs for good: the daemon resets its machine, another serves',
+  about:
+    'a stop that hangs for good: the group is blocked until the daemon ends and resets its machine',
   run: hangs(moved, /this machine resets itself/),
 };

@@ -126,6 +126,15 @@ export function everyCommand(): readonly Command[] {
     { ...guard, kind: 'power-fenced', node: 'b', bootId: 'f00d' },
     { ...guard, kind: 'serving', node: 'b', stamps },
     { ...guard, kind: 'report', node: 'c', stamps },
+    {
+      ...guard,
+      kind: 'repair',
+      node: 'b',
+      resource: 'db',
+      action: 'restart',
+      code: 'X',
+      detail: '',
+    },
     { ...guard, kind: 'takeover-failed', node: 'b', code: 'NO_JOURNAL', detail: '' },
     { kind: 'set-mode', subject: { kind: 'cluster' }, mode: 'maintenance', by: 'operator' },
     {

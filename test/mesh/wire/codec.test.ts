@@ -70,6 +70,7 @@ const COMMAND_KINDS: Readonly<Record<Command['kind'], true>> = {
   'power-fenced': true,
   serving: true,
   report: true,
+  repair: true,
   'takeover-failed': true,
   'set-mode': true,
   'set-level': true,

@@ -59,7 +59,7 @@ export const GROUPS: readonly SystemMutant[] = [
     also: [
       {
         file: run,
-        find: "        this.kill('SUPERSEDED', 'a newer epoch of the group exists');\n",
+        find: "        this.lose('SUPERSEDED', 'a newer epoch of the group exists');\n",
         replace: '',
       },
     ],
@@ -70,7 +70,7 @@ export const GROUPS: readonly SystemMutant[] = [
   {
     name: 'restart-without-asking-the-disk',
     file: run,
-    find: "    for (const one of this.slots.storage) if (one.state === 'started') one.proof = 'due';\n",
+    find: "    for (const one of this.slots.storage) if (isInUse(one)) one.proof = 'due';\n",
     replace: '',
     breaks: 'P3: an application starts anew only on what is on the disk',
     scenario: 'applications',
@@ -79,7 +79,7 @@ export const GROUPS: readonly SystemMutant[] = [
   {
     name: 'epoch-not-compared',
     file: run,
-    find: "        this.kill('SUPERSEDED', 'a newer epoch of the group exists');\n",
+    find: "        this.lose('SUPERSEDED', 'a newer epoch of the group exists');\n",
     replace: '',
     also: [
       {

@@ -197,9 +197,8 @@ export const LEASES: readonly SystemMutant[] = [
   {
     name: 'teardown-forgets-the-address',
     file: guardian,
-    find: 'undoEssential(arm.teardown, this.#options)',
-    replace:
-      "undoEssential(arm.teardown.filter(({ kind }) => kind === 'kill-cgroup'), this.#options)",
+    find: 'undoEssential(arm.teardown,',
+    replace: "undoEssential(arm.teardown.filter(({ kind }) => kind === 'kill-cgroup'),",
     breaks: 'Ownership and lease: the proof goes out when every address is down',
     scenario: 'guardians',
     within: 12,
@@ -207,9 +206,8 @@ export const LEASES: readonly SystemMutant[] = [
   {
     name: 'teardown-forgets-the-application',
     file: guardian,
-    find: 'undoEssential(arm.teardown, this.#options)',
-    replace:
-      "undoEssential(arm.teardown.filter(({ kind }) => kind === 'block-address'), this.#options)",
+    find: 'undoEssential(arm.teardown,',
+    replace: "undoEssential(arm.teardown.filter(({ kind }) => kind === 'block-address'),",
     breaks: 'Ownership and lease: the proof goes out when every process is down',
     scenario: 'guardians',
     within: 12,

@@ -122,3 +122,22 @@ it('a group that has left the common lease keeps the deadlines that it had', () 
   expect(sent[1]).toEqual({ kind: 'leave-common', group: 'db' });
   expect(sent.at(-1)).toMatchObject({ kind: 'arm', serveUntilMs: 400, downByMs: 460 });
 });
+
+it('the guardian learns the stop timeout of a command, and whether a fence makes its resource harmless', () => {
+  const step = { kind: 'run-command', argv: ['stop'], environment: [] };
+  const agent = { teardown: () => [step] } as unknown as ResourceAgent;
+  const sent: ToGuardian[] = [];
+  const link = new GuardianLink({
+    agents: new Map(['floating-ip', 'application'].map((type) => [type, agent])),
+    guardian: { send: (message) => sent.push(message) },
+    secret: () => 'the secret',
+    post: () => {},
+  });
+  const context = contextOf(aNode(), { ...firstState(groupNamed('db', [])), epoch: 5 });
+  link.perform({ kind: 'guard', context, publishTo: [] });
+  link.perform({ kind: 'arm', group: 'db', epoch: 5, serveUntilMs: 1, downByMs: 2, requestId: 1 });
+  expect(sent.flatMap((one) => (one.kind === 'arm' ? one.teardown : []))).toEqual([
+    { ...step, timeoutMs: 2_000 },
+    { ...step, timeoutMs: 2_000, isFenced: true },
+  ]);
+});

@@ -175,7 +175,7 @@ it('the guardian loses the handover before an agent changes a resource', () => {
   const owner = restartingOwner().forget();
   owner.step({ kind: 'broken', ...WEB, resource: 'app', code: 'NOT_RUNNING', detail: '' });
   const order = owner.effects.filter(({ kind }) => kind === 'handover' || kind === 'act');
-  expect(order).toMatchObject([{ kind: 'handover', handover: null }, { verb: 'kill' }]);
+  expect(order).toMatchObject([{ kind: 'handover', handover: null }, { verb: 'stop' }]);
   expect(owner.groups.idle).toBe(false);
   owner.finish();
   expect([owner.groups.idle, owner.handover?.isExtended]).toEqual([true, true]);

@@ -1,0 +1,58 @@
+/** A teardown gives a stop command its time, and calls for a reset only if a step of it can do harm. */
+import { expect, it } from 'vitest';
+import { Guardian } from '../../src/guardian/guardian.ts';
+import type { Teardown } from '../../src/system/teardown.ts';
+import { VirtualClock } from '../simulation/virtual-clock.ts';
+import { Stage } from './support/stage.ts';
+
+const GRACE_MS = 2_000;
+const command = (name: string): Teardown => ({
+  kind: 'run-command',
+  argv: [name],
+  environment: [],
+  timeoutMs: 90_000,
+});
+const PROCESS = { kind: 'kill-cgroup', path: 'process' } as const;
+
+/** `takesMs`: how long each step needs, by its name. */
+async function tearingDown(teardown: readonly Teardown[], takesMs: Record<string, number>) {
+  const clock = new VirtualClock();
+  const done: string[] = [];
+  const nothing = async () => {};
+  const open = async () => true;
+  const guardian = new Guardian({
+    ...{ clusterId: 'c', clock, tell: () => {}, log: () => {}, hasAddress: async () => false },
+    filter: { open, openCommon: open, block: nothing, forget: nothing },
+    publish: async () => void done.push('publish'),
+    undo: async (item) => {
+      const name = item.kind === 'run-command' ? item.argv.join() : 'process';
+      await clock.after(takesMs[name] ?? 1);
+      done.push(name);
+    },
+  });
+  const arm = new Stage().message({ teardown, downByMs: clock.now() + 1 });
+  await guardian.receive(arm);
+  guardian.tearDown(arm);
+  return { clock, done, trouble: () => guardian.trouble(GRACE_MS) };
+}
+
+it('a slow command delays no other step, and the watchdog is fed until its time is over', async () => {
+  const steps = [command('slow'), PROCESS, command('quick')];
+  const { clock, done, trouble } = await tearingDown(steps, { slow: 95_000 });
+  await clock.advance(90_000);
+  expect([done, trouble()]).toEqual([['process', 'quick'], null]);
+  await clock.advance(3_000);
+  expect(trouble()).toMatch(/had to be down: run-command$/);
+  await clock.advance(3_000);
+  expect([done.at(-1), trouble()]).toEqual(['publish', null]);
+});
+
+it.each([
+  [false, 'group db epoch 7 had to be down: kill-cgroup'],
+  [true, null],
+])('a process that hangs withholds the proof; its disk is fenced: %s', async (isFenced, words) => {
+  const steps = [{ ...PROCESS, isFenced }, command('slow')];
+  const { clock, done, trouble } = await tearingDown(steps, { process: 60_000 });
+  await clock.advance(3_000);
+  expect([done, trouble()]).toEqual([[], words]);
+});
