@@ -139,8 +139,7 @@ function whyNoProgram(path: string, byAnother: boolean): Promise<string | null> 
 
 async function lookAt(path: string, byAnother: boolean): Promise<string | null> {
   try {
-    const facts = await stat(path);
-    if (!byAnother) await access(path, constants.X_OK);
+    const [facts] = await Promise.all([stat(path), byAnother || access(path, constants.X_OK)]);
     if (!facts.isFile()) return 'EISDIR';
     return (facts.mode & 0o111) === 0 ? 'EACCES' : null;
   } catch (error) {

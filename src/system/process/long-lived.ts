@@ -62,23 +62,17 @@ async function begin({ argv, ...options }: LongLivedOptions): Promise<Launched> 
   const { cgroup = null, output, directory = null, signal } = options;
   const environment = { ...commandEnvironment(), ...options.environment };
   const wanted = { environment, directory, signal };
-  // The shell would be started, and only end with status 127 a moment later.
-  if (cgroup !== null) await requireProgram({ argv, ...wanted });
   const words =
     cgroup === null ? argv : ['/bin/sh', '-c', ENTER_CGROUP, join(cgroup, 'cgroup.procs'), ...argv];
-  if (output.kind === 'pipes') {
-    return await launch({ argv: words, ...wanted, input: 'pipe', output: 'pipes' });
-  }
-  const log = await open(output.path, 'a', 0o640);
+  const input = output.kind === 'pipes' ? 'pipe' : (output.input ?? 'nothing');
+  const opening = output.kind === 'pipes' ? null : open(output.path, 'a', 0o640);
+  // The shell would be started, and only end with status 127 a moment later.
+  const checking = cgroup === null ? null : requireProgram({ argv, ...wanted });
   try {
-    return await launch({
-      argv: words,
-      ...wanted,
-      input: output.input ?? 'nothing',
-      output: log.fd,
-    });
+    const [log] = await Promise.all([opening, checking]);
+    return await launch({ argv: words, ...wanted, input, output: log?.fd ?? 'pipes' });
   } finally {
-    // The program runs already, so its caller must not wait for a disk now.
-    log.close().catch(() => undefined);
+    // The program may run already, so its caller must not wait for a disk now.
+    opening?.then((log) => log.close()).catch(() => undefined);
   }
 }

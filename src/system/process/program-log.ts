@@ -42,13 +42,15 @@ export type LogState = {
 /** Makes the file. Answers within `OPEN_LIMIT_MS`, and never rejects. */
 export function prepareLog(path: string, clock: Clock): Promise<LogState> {
   const unwritable = (why: unknown): LogState => ({ problem: String(why), bytes: 0 });
-  const prepare = async (): Promise<LogState> => {
-    await mkdir(dirname(path), { recursive: true, mode: 0o750 });
+  const touch = async (): Promise<void> => {
     const file = await open(path, 'a', 0o640);
-    const [{ size }, { bavail, bsize }] = await Promise.all([
-      file.stat().finally(() => file.close()),
-      statfs(path),
-    ]);
+    file.close().catch(() => undefined); // nothing was written
+  };
+  // Each turn of the loop delays the start, so the usual case makes all calls at once.
+  const look = () => Promise.all([stat(path), statfs(path), touch()]);
+  const create = () => mkdir(dirname(path), { recursive: true, mode: 0o750 }).then(touch);
+  const prepare = async (): Promise<LogState> => {
+    const [{ size }, { bavail, bsize }] = await look().catch(() => create().then(look));
     const isFull = bavail * bsize < LEAST_FREE_BYTES;
     return isFull
       ? unwritable(`${dirname(path)} has no room left`)
