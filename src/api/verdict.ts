@@ -205,6 +205,7 @@ function isOnItsWay({ phase, reason, owner }: GroupStatus, members: readonly Mem
   return isAlive && (starts || phase === 'releasing');
 }
 
+const FULL = 'FILESYSTEM_FULL';
 const RESTS = 'GROUP_RESTS: ';
 
 function groupDangers(status: GroupStatus, { members, volumes, mode: clusterMode }: Facts) {
@@ -226,6 +227,11 @@ function groupDangers(status: GroupStatus, { members, volumes, mode: clusterMode
       why,
       'critical',
     );
+  }
+  const full = resources.find(({ type, code }) => type === 'filesystem' && code === FULL);
+  if (!served && full !== undefined) {
+    const text = `${group} is not served, and ${full.resource} is full: delete files on ${owner}`;
+    return [...danger(text, `problems ${FULL}`, 'critical'), ...unusual];
   }
   if (!served && status.why.startsWith(RESTS)) {
     const rests = `${group} is not served, and rests: ${status.why.slice(RESTS.length)}`;

@@ -1056,9 +1056,13 @@ export const PROBLEMS = {
     cause: 'the device or the directory of a file system is already in use on this node',
     remedy: 'unmount what the message names; a node that holds the disk may not take it',
   },
+  FILESYSTEM_FILLING: {
+    cause: 'a shared file system has used 90 % or more of its blocks or its inodes',
+    remedy: 'delete files on the owner, or enlarge the file system; compare `df -h` and `df -i`',
+  },
   FILESYSTEM_FULL: {
-    cause: 'a file system has no room left for the write probe',
-    remedy: 'free some space; the group stays here, because every node would see the same disk',
+    cause: 'a shared file system is full, and no move helps, because every node sees the same disk',
+    remedy: 'delete files on the owner; an application that has failed then starts by itself',
   },
   FILESYSTEM_GONE: {
     cause: 'Linux 6.13 removed ReiserFS, so current kernels cannot replay its journal',

@@ -6,7 +6,7 @@
  */
 
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from 'prom-client';
-import type { Danger, VolumeStatus } from '../api/operator.ts';
+import type { Danger, GroupStatus, VolumeStatus } from '../api/operator.ts';
 import { repairFields } from '../cluster/command.ts';
 import type { GroupPhase } from '../cluster/state.ts';
 import type { LinkState } from '../failure-detection/heartbeat.ts';
@@ -45,6 +45,8 @@ export type Metrics = {
   forgetGroup(group: GroupId): void;
   /** A committed repair in place, on any node. */
   countRepair(group: GroupId, action: string): void;
+  /** The file systems of all groups that run out of room. It forgets the others. */
+  observeRoom(groups: readonly GroupStatus[]): void;
   /** All volumes. It forgets the others. */
   observeVolumes(volumes: readonly VolumeStatus[]): void;
   /** For all groups together: a histogram for each would make the answer seven times as long. */
@@ -83,6 +85,7 @@ export function createMetrics(options: Options = {}): Metrics {
     ...observeCluster(registry),
     ...observeNode(registry),
     observeDangers: dangerObserver(registry),
+    observeRoom: roomObserver(registry),
     observeVolumes: volumeObserver(registry),
     text: () => registry.metrics(),
   };
@@ -142,6 +145,20 @@ function dangerObserver(registry: Registry): Metrics['observeDangers'] {
     danger.reset();
     for (const { level, kind, name, isPlanned = false } of dangers)
       danger.set({ level, kind, name, planned: String(isPlanned) }, 1);
+  };
+}
+
+function roomObserver(registry: Registry): Metrics['observeRoom'] {
+  const help = '1 for a shared file system that is `filling` (90 % or more) or `full`';
+  const short = gaugesOf(registry)('filesystem_short_of_room', help, 'group', 'name', 'state');
+  return (groups) => {
+    short.reset();
+    for (const { group, resources } of groups) {
+      for (const { resource: name, type, code } of resources) {
+        const state = /^FILESYSTEM_(FILLING|FULL)$/.exec(code ?? '')?.[1]?.toLowerCase();
+        if (type === 'filesystem' && state !== undefined) short.set({ group, name, state }, 1);
+      }
+    }
   };
 }
 

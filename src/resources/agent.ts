@@ -99,6 +99,8 @@ export type ResourceAgent = {
   /** Class `address` only: puts back what has vanished, while the group serves. Default: `start`. */
   repair?(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
   monitor(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
+  /** File systems only: the answer of `monitor` about free space, without any I/O. FILESYSTEM_FULL: there is none. */
+  room?(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
   /** Reports a change at once (a process exit, a lost key), until the context's signal aborts. */
   watch(
     definition: ResourceDefinition,

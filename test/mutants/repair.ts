@@ -1,7 +1,7 @@
 /** The rules for a group that needs a repair: its rest, `maintenance --up-to`, and a full file system. */
 import type { Mutant } from './mutant.ts';
 
-const hopeless = 'test/simulation/hopeless.test.ts';
+const rests = { file: 'test/golden/failover/golden.test.ts', test: 'rests.txt' };
 
 export const REPAIR: readonly Mutant[] = [
   {
@@ -10,7 +10,7 @@ export const REPAIR: readonly Mutant[] = [
     find: 'return input.now < untilMs ? { ...rest, untilMs } : best;',
     replace: 'return best;',
     breaks: 'A group that has failed on every fit node rests.',
-    caughtBy: { file: hopeless, test: 'rests, and every node says so' },
+    caughtBy: rests,
   },
   {
     name: 'rest-outlasts-a-reboot',
@@ -18,7 +18,7 @@ export const REPAIR: readonly Mutant[] = [
     find: 'withAbsences(age, state, view, now));',
     replace: 'age);',
     breaks: 'P6: a node that was away has a new try.',
-    caughtBy: { file: hopeless, test: 'when a node has rebooted' },
+    caughtBy: rests,
   },
   {
     name: 'part-counts-as-served',
@@ -35,5 +35,29 @@ export const REPAIR: readonly Mutant[] = [
     replace: '[last]',
     breaks: 'P2: each epoch locks the earlier owners out of all disks of its group.',
     caughtBy: { file: 'test/cluster/up-to.test.ts', test: 'all that fences' },
+  },
+  {
+    name: 'full-disk-uses-up-restarts',
+    file: 'src/failover/group-run/group-run.ts',
+    find: '(!isFull && !this.budget.takeRestart(this.now))',
+    replace: '!this.budget.takeRestart(this.now)',
+    breaks: 'An application that fails on a full file system causes no move.',
+    caughtBy: { file: 'test/node/full-filesystem.test.ts', test: 'an application that exits' },
+  },
+  {
+    name: 'start-without-room',
+    file: 'src/node/adapters/room.ts',
+    find: 'if (full === null) return;',
+    replace: 'if (full !== undefined) return;',
+    breaks: 'An application that has failed on a full file system waits for room.',
+    caughtBy: { file: 'test/node/full-filesystem.test.ts', test: 'an application that exits' },
+  },
+  {
+    name: 'warning-flaps',
+    file: 'src/resources/agents/filesystem-room.ts',
+    find: 'const STEP_ENDS_BELOW_BY = 2;',
+    replace: 'const STEP_ENDS_BELOW_BY = 0;',
+    breaks: 'A file system at the edge of a step gives one warning.',
+    caughtBy: { file: 'test/resources/filesystem-room.test.ts', test: 'once for each step' },
   },
 ];

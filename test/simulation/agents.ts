@@ -31,6 +31,8 @@ export type Illness = {
   /** The name that it shares with another machine at the storage. */
   initiator: string | null;
   linkDown: boolean;
+  /** The file systems have no room. That alone harms no application. */
+  isFull: boolean;
   /** Its management board. */
   board: 'works' | 'fails' | 'lies' | 'silent';
   /** No client reaches the machine, and its addresses have no link. */
@@ -54,6 +56,7 @@ export function healthy(): Illness {
     hangStop: null,
     initiator: null,
     linkDown: false,
+    isFull: false,
     board: 'works',
     cardDead: false,
     mountFails: false,
@@ -86,6 +89,7 @@ export type AgentOptions = {
 const STOP_MS = 2;
 const STUBBORN_MS = 9_000;
 const FOREVER_MS = 3_600_000;
+const FULL: Outcome = { status: 190, code: 'FILESYSTEM_FULL', detail: 'no block is free' };
 const NO_LINK = failed('LINK_DOWN', 'the card is dead');
 
 abstract class SimulatedAgent implements ResourceAgent {
@@ -180,6 +184,10 @@ abstract class SimulatedAgent implements ResourceAgent {
 }
 
 export class FilesystemAgent extends SimulatedAgent {
+  async room(): Promise<Outcome> {
+    return this.options.illness().isFull ? FULL : OK;
+  }
+
   teardown(_definition: ResourceDefinition, { group }: ActionContext): readonly Teardown[] {
     return [{ kind: 'unmount-lazily', path: group }];
   }
@@ -234,7 +242,8 @@ export class FilesystemAgent extends SimulatedAgent {
   protected look(_definition: ResourceDefinition, { group }: ActionContext): Outcome {
     const mount = this.options.kernel.mounts.get(group);
     if (mount === undefined || !mount.isInTree) return NOT_RUNNING;
-    return mount.isWritable ? OK : failed('FILESYSTEM_READ_ONLY', 'the disk refused a write');
+    if (!mount.isWritable) return failed('FILESYSTEM_READ_ONLY', 'the disk refused a write');
+    return this.options.illness().isFull ? FULL : OK;
   }
 }
 

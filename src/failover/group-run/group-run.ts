@@ -12,7 +12,7 @@
  *
  * It repairs a broken resource in place, as often as the group allows. Then it stops, and gives the group back.
  * - An address is put back, and no application is touched.
- * - An application stops and starts again, with all that needs it.
+ * - An application stops and starts again, with all that needs it. On a full file system it waits for room, at no cost.
  * - So does a mount that has vanished. Its applications have lost their storage, so they are killed.
  *
  * Each resource waits for one answer at a time and ignores late ones. The driver performs the effects.
@@ -29,6 +29,7 @@ import {
   isInUse,
   isOver,
   isVisible,
+  lacksRoom,
   type Slot,
   Slots,
   succeed,
@@ -189,6 +190,7 @@ export class GroupRun {
     // A proof that fails shows that the storage is lost. So does a takeover that fails.
     const isStorageLost = verb === 'start' && (slot.class === 'disk' || slot.proof !== 'given');
     if (isStorageLost || verb === 'suspend') this.kill(code, what);
+    else if (this.runs && lacksRoom(slot, code)) this.restart(slot, code, end.detail);
     else if (verb === 'stop' && this.runs && isVisible(slot)) this.say(`${code}: ${what}`);
     else this.giveUp(code, what);
     if (verb !== 'kill') return;
@@ -265,11 +267,13 @@ export class GroupRun {
     // A mount that is read-only or hangs has a sick disk or path, so another node does better.
     const mayHelp = !isStorage || (code === 'NOT_RUNNING' && this.currentPhase === 'serving');
     const isPossible = mayHelp && this.leaseValid && this.slots.mayRestart(slot);
-    if (!isPossible || !this.budget.takeRestart(this.now)) {
+    const isFull = lacksRoom(slot, code);
+    if (!isPossible || (!isFull && !this.budget.takeRestart(this.now))) {
       if (isStorage) this.kill(code, what);
       else this.giveUp(code, what);
       return;
     }
+    slot.awaitsRoom = isFull;
     this.enter('starting', `restart of ${what}`);
     this.report(repairOf(slot, code, detail));
     // It may have ended because a write failed, or because the disk was taken away. What the page cache then holds
@@ -429,7 +433,8 @@ export class GroupRun {
     }
     begin(slot, verb);
     const timeoutMs = this.timeoutOf(slot, verb);
-    this.effects.push({ kind: 'act', resource: name, verb, timeoutMs });
+    const waits = verb === 'prepare' && slot.awaitsRoom && ({ awaitsRoom: true } as const);
+    this.effects.push({ kind: 'act', resource: name, verb, timeoutMs, ...waits });
   }
 
   private timeoutOf(slot: Slot, verb: ActionVerb): Millis {

@@ -25,6 +25,8 @@ export type Slot = {
   /** The last progress of the running action; null: it has reported none. */
   detail: string | null;
   paused: boolean;
+  /** It has failed on a full file system, so its next `prepare` waits for room. */
+  awaitsRoom: boolean;
   /** The action that a repair in place still owes this resource. */
   owed: 'repair' | 'stop' | null;
   /**
@@ -95,6 +97,7 @@ export class Slots {
         code: null,
         detail: null,
         paused: false,
+        awaitsRoom: false,
         owed: null,
         proof: 'given',
       };
@@ -207,7 +210,8 @@ export class Slots {
    */
   nextEnding(slot: Slot, afterFailure: boolean): 'stop' | 'kill' | null {
     const { state, definition } = slot;
-    if (isOver(slot) || ['preparing', 'stopping', 'killing'].includes(state)) return null;
+    if (isOver(slot) || ['stopping', 'killing'].includes(state)) return null;
+    if (state === 'preparing' && !slot.awaitsRoom) return null;
     // A start that makes progress may take hours, so the stop interrupts it.
     const interrupts = slot.detail !== null || (afterFailure && slot.class === 'application');
     if (state === 'starting' && !interrupts) return null;
@@ -252,7 +256,7 @@ export function begin(slot: Slot, verb: ActionVerb): void {
 export function succeed(slot: Slot, verb: ActionVerb, { byForce = false }: ActionEnd): void {
   slot.state = REACHED_BY[verb];
   slot.code = null;
-  if (verb === 'prepare') slot.prepared = true;
+  if (verb === 'prepare') Object.assign(slot, { prepared: true, awaitsRoom: false });
   if (verb === 'start') slot.unclean = false;
   if (slot.state !== 'stopped') return;
   slot.prepared = !needsPreparation(slot.class);
@@ -277,6 +281,11 @@ export function needsFencedStorage(
     for (const next of need?.needs ?? []) names.add(next);
   }
   return false;
+}
+
+/** The application has failed while its file system was full. Every node would find that disk as full. */
+export function lacksRoom(slot: Slot, code: string): boolean {
+  return slot.class === 'application' && code === 'FILESYSTEM_FULL';
 }
 
 function needsPreparation(kind: RunClass): boolean {

@@ -75,6 +75,8 @@ export type RunEffect =
       readonly resource: string;
       readonly verb: ActionVerb;
       readonly timeoutMs: Millis;
+      /** `prepare` only: it first waits until the application's file systems have room. */
+      readonly awaitsRoom?: true;
     }
   | { readonly kind: 'watch'; readonly resource: string }
   | { readonly kind: 'unwatch'; readonly resource: string }

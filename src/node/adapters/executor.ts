@@ -21,6 +21,7 @@ import type { OfKind } from '../events.ts';
 import { LONGEST_DETAIL } from '../owner/resource-report.ts';
 import type { Ports } from '../world.ts';
 import { callAgent, failed } from './call-agent.ts';
+import { blamedOn, waitForRoom, whatIsFull } from './room.ts';
 
 /** With `inherited`, a `start` adopts the resource. */
 export type Action = OfKind<Output, 'act'> & { readonly inherited?: { readonly note: unknown } };
@@ -38,7 +39,7 @@ type Attempt = Action & {
 
 const INTERRUPTS: Partial<Record<ActionVerb, readonly ActionVerb[]>> = {
   suspend: ['resume', 'repair'],
-  stop: ['start', 'repair'],
+  stop: ['prepare', 'start', 'repair'],
 };
 
 /** A kill may have a long timeout, but it begins soon even if the interrupted action goes on. */
@@ -118,8 +119,12 @@ export class Executor {
     }
     const startedMs = clock.now();
     const leftMs = attempt.timeoutMs - (startedMs - askedMs);
-    const outcome = this.#refusal(attempt) ?? (await this.#call(attempt, leftMs));
+    let outcome = this.#refusal(attempt) ?? (await this.#call(attempt, leftMs));
     attempt.isAbandoned = true;
+    if (attempt.verb === 'start' && outcome.status !== 0 && !attempt.inherited) {
+      const context = { ...attempt.context, signal: attempt.abort.signal };
+      outcome = blamedOn(await whatIsFull(this.#ports, attempt.definition, context), outcome);
+    }
     const { status, code, detail, spawnedMs = null, byForce = false, quietMs } = outcome;
     const ok = status === 0 || (isStop(attempt.verb) && status === 7);
     return {
@@ -209,6 +214,7 @@ export class Executor {
   async #work(agent: ResourceAgent, attempt: Attempt, context: ActionContext): Promise<Outcome> {
     const { definition, verb, key } = attempt;
     if (!makes(verb)) return await agent[verb](definition, context);
+    if (attempt.awaitsRoom) await waitForRoom(this.#ports, definition, context);
     this.#making.add(key);
     try {
       const { inherited } = attempt;

@@ -3,8 +3,8 @@
  * intervals for the rest. `resources/patience.ts` judges the answers.
  *
  * An application that waits for its disk looks like one that hangs, and its probe may notice that first. So after a
- * failed probe, the watcher asks the group's storage. The failure counts only if the storage answers, and has not been
- * stalled lately.
+ * failed probe, the watcher asks the group's storage. The failure counts only if the storage answers, has not been
+ * stalled lately, and is not full (`room.ts`).
  *
  * The watcher reports a broken resource once, and repairs nothing.
  */
@@ -23,6 +23,7 @@ import type { Output } from '../effects.ts';
 import type { OfKind } from '../events.ts';
 import type { Ports } from '../world.ts';
 import { callAgent } from './call-agent.ts';
+import { blamedOn, filesystemsBelow, whatIsFull } from './room.ts';
 
 type WatcherPorts = Pick<Ports, 'clock' | 'agents' | 'post'>;
 
@@ -150,7 +151,7 @@ export class Watcher {
       .flatMap(({ name }) => this.#watches.get(keyOf(context.group, name)) ?? []);
     const hasStalled = () => storage.some((one) => askedMs < one.stalledUntilMs + CATCH_UP_MS);
     if (!hasStalled()) await Promise.all(storage.map(askSoon));
-    return hasStalled();
+    return hasStalled() || storage.some(({ degraded }) => degraded?.code === 'FILESYSTEM_FULL');
   }
 
   #reportHealth(watch: Watch, outcome: Outcome, judgement: Judgement): void {
@@ -176,9 +177,16 @@ export class Watcher {
   #reportBroken(watch: Watch, { code, detail }: Pick<Outcome, 'code' | 'detail'>): void {
     if (watch.stop.signal.aborted) return;
     end(watch);
-    const { group, epoch } = watch.context;
-    const failure = { resource: watch.definition.name, code: code ?? 'NOT_RUNNING', detail };
-    this.#ports.post({ kind: 'broken', group, epoch, ...failure });
+    const { definition, context } = watch;
+    const { group, epoch, resources } = context;
+    const failure = { resource: definition.name, code: code ?? 'NOT_RUNNING', detail };
+    const report = (full: string | null): void => {
+      if (this.#watches.get(keyOf(group, definition.name)) !== watch) return;
+      this.#ports.post({ kind: 'broken', group, epoch, ...blamedOn(full, failure) });
+    };
+    const { signal } = new AbortController();
+    if (filesystemsBelow(this.#ports, definition, resources).length === 0) report(null);
+    else void whatIsFull(this.#ports, definition, { ...context, signal }).then(report);
   }
 }
 

@@ -104,6 +104,7 @@ export function observeStatus(metrics: Metrics, status: ClusterStatus, appliedIn
   const role = ROLES.find((one) => one === status.role) ?? 'follower';
   metrics.observeRaft({ role, leader, term, commitIndex, appliedIndex, logStalled, logProblem });
   metrics.observeDangers(status.verdict.dangers);
+  metrics.observeRoom(groups);
   metrics.observeVolumes(status.volumes ?? []);
   metrics.observeQuorate(quorate);
   metrics.observeWitness(status.witness?.problem != null);

@@ -19,11 +19,17 @@ const MAX = { states: 128, codes: 2, codeLength: 40 };
 export const LONGEST_DETAIL = 80;
 
 type Condition = { readonly state: string; readonly code: string | null; readonly detail?: string };
+/** `figures` say how full a file system is. */
+type Reported = Condition & { readonly figures?: string | undefined };
 
 export type ResourceReport = Pick<LocalGroup, 'resources' | 'stalled'>;
 
 /** The last answer of a monitor. `code` is null if the resource is well. */
-export type Health = { readonly code: string | null; readonly isStalled?: true };
+export type Health = {
+  readonly code: string | null;
+  readonly detail?: string;
+  readonly isStalled?: true;
+};
 
 /**
  * `resources` are in the order of the group's definition. Both maps go by their names. `neededMs` has the starts that
@@ -35,8 +41,9 @@ export function reportOn(
   neededMs: ReadonlyMap<string, Millis>,
 ): ResourceReport {
   const conditions = resources.map((one) => {
-    const code = health.get(one.name)?.code ?? null;
-    if (code !== null) return { state: 'degraded', code };
+    const { code = null, detail = '' } = health.get(one.name) ?? {};
+    const figures = /^\S+: FILESYSTEM_(?:FILLING|FULL) (.*)/.exec(detail)?.[1];
+    if (code !== null) return { state: 'degraded', code, figures };
     const tookMs = neededMs.get(one.name);
     if (tookMs === undefined || one.state !== 'started') return one;
     return { state: 'degraded', code: 'START_TIMEOUT_SHORT', detail: timeThatSuffices(tookMs) };
@@ -49,15 +56,18 @@ export function reportOn(
 }
 
 /** `resources` are in the order of the group's definition. */
-export function packResources(resources: readonly Condition[]): Pick<LocalGroup, 'resources'> {
+export function packResources(resources: readonly Reported[]): Pick<LocalGroup, 'resources'> {
   if (resources.every(({ state }) => state === 'started')) return {};
   const states = resources.slice(0, MAX.states).map(({ state }) => STATES.indexOf(state));
   const codes = resources.flatMap(({ state, code }, at) =>
     code === null || state === 'started' ? [] : [{ at, code: code.slice(0, MAX.codeLength) }],
   );
-  const [note] = resources.flatMap(({ detail }, at) =>
-    detail === undefined ? [] : { at, detail },
-  );
+  // A file system may warn for months, so its figures must not hide the news of another resource.
+  const isAlone = codes.length === 1 && resources.every((one) => one.detail === undefined);
+  const [note] = resources.flatMap(({ detail, figures }, at) => {
+    const words = detail ?? (isAlone ? figures : undefined);
+    return words === undefined ? [] : { at, detail: words.slice(0, LONGEST_DETAIL) };
+  });
   if (note === undefined) return { resources: { states, codes: codes.slice(0, MAX.codes) } };
   // The note takes its room from the other fields.
   return { resources: { states: states.slice(0, MAX.states / 2), codes: codes.slice(0, 1), note } };

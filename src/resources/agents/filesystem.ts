@@ -43,13 +43,18 @@ import {
   numberOf,
 } from './filesystem-checks.ts';
 import { FilesystemCopies, rivalsOf } from './filesystem-copies.ts';
+import { FilesystemRoom } from './filesystem-room.ts';
 import { FilesystemStop } from './filesystem-stop.ts';
 import { allowPause } from './pause-allowance.ts';
 import { deviceAt, resourceNamed, type StackOptions } from './stack/devices.ts';
 import type { Limit } from './stack/layer.ts';
 
 /** `id`: the kernel's number of the mount; null until it was seen in the table. */
-type Mounted = MountedFilesystem & { readonly id: number | null; readonly refusal?: WriteRefusal };
+type Mounted = MountedFilesystem & {
+  readonly id: number | null;
+  readonly refusal?: WriteRefusal;
+  readonly room?: FilesystemRoom;
+};
 
 export type FilesystemOptions = StackOptions & {
   /** Default: `write-cache.ts`. */
@@ -60,6 +65,7 @@ const PROBE_BYTES = 4_096;
 const QUESTION_TIMEOUT_MS: Millis = 60_000;
 
 type FilesystemAction = Action<typeof filesystemSchema>;
+type Named = { readonly parameters: { readonly directory?: unknown } };
 
 export class FilesystemAgent extends BaseAgent<typeof filesystemSchema> {
   protected readonly schema = filesystemSchema;
@@ -190,10 +196,17 @@ export class FilesystemAgent extends BaseAgent<typeof filesystemSchema> {
       return failed('FILESYSTEM_READ_ONLY', describe(mount));
     }
     const outcome = await this.#ask(mount, action);
-    if (outcome.status !== 0 || errors === 0) return outcome;
+    if (outcome.status !== 0) return outcome;
+    if (errors === 0) return await this.room(action);
     // It is only "degraded", because every node would mount the same errors.
     const detail = `${describe(mount)} needs \`e2fsck -f ${mount.source}\``;
     return { status: 190, code: 'FILESYSTEM_HAS_ERRORS', detail };
+  }
+
+  async room(resource: Named): Promise<Outcome> {
+    const { room } = this.#mounted.get(String(resource.parameters.directory)) ?? {};
+    const place = await this.#placeOf(resource);
+    return room && mountAt(place) !== null ? room.judge(await statfs(place)) : OK;
   }
 
   protected onTeardown(action: FilesystemAction): readonly Teardown[] {
@@ -242,8 +255,8 @@ export class FilesystemAgent extends BaseAgent<typeof filesystemSchema> {
   }
 
   /** The current mount point. The owner of a parent directory may have moved it, so the mount ID decides. */
-  async #placeOf(action: FilesystemAction): Promise<string> {
-    const { directory } = action.parameters;
+  async #placeOf({ parameters }: Named): Promise<string> {
+    const directory = String(parameters.directory);
     const known = this.#mounted.get(directory);
     const now = mounts().find(
       ({ id, directory: at }) => id === known?.id && mountOn(at, known) !== null,
@@ -261,6 +274,7 @@ export class FilesystemAgent extends BaseAgent<typeof filesystemSchema> {
       number: numberOf(mount),
       directory,
       refusal: new WriteRefusal(),
+      room: this.#mounted.get(name)?.room ?? new FilesystemRoom(),
     });
   }
 

@@ -31,7 +31,15 @@ export type ModuleOptions = ModuleTools & { readonly agentsDirectory: string };
 
 type Verb = Exclude<
   keyof ResourceAgent,
-  'watch' | 'teardown' | 'expect' | 'initiators' | 'repair' | 'note' | 'adopt' | 'stopStray'
+  | 'watch'
+  | 'teardown'
+  | 'expect'
+  | 'initiators'
+  | 'repair'
+  | 'note'
+  | 'adopt'
+  | 'stopStray'
+  | 'room'
 >;
 
 const VERBS = [

@@ -130,7 +130,7 @@ export function injuryStories(disks: DiskStage): readonly Story[] {
         const { status, code } = await filesystem.monitor(definition, context);
         equal(status, 190);
         equal(code, 'FILESYSTEM_FULL');
-        equal((await filesystem.monitor(on('x'), context)).status, 0, 'without the probe');
+        equal((await filesystem.monitor(on('x'), context)).code, code, 'without the probe');
         must('rm', join(directory, 'fill'), join(directory, 'rest'));
         equal((await filesystem.monitor(definition, context)).status, 0);
         equal(works('test', '-e', join(directory, '.holdfast-probe')), false, 'nothing stays');

@@ -1,0 +1,86 @@
+/**
+ * The PostgreSQL recipe in two bad nights. First a forgotten dump fills its file system. Then a broken configuration
+ * makes it fail on every node, and the operator repairs that under `maintenance --up-to`.
+ */
+import { execFileSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { parse } from 'yaml';
+import { POSTGRESQL } from '../sandbox/needs.ts';
+import { daemonFiles } from './daemon-command.ts';
+import { FailoverLab } from './failover-lab.ts';
+import type { Lab } from './lab.ts';
+import { FLOATING_IP, GROUP } from './lab-config.ts';
+import { openLab } from './open-lab.ts';
+import { bundledProgram } from './program.ts';
+
+const DIRECTORY = '/srv/postgresql';
+const PSQL = `cd /; setpriv --reuid=postgres psql -XAt -U postgres -h /run/holdfast.postgresql/socket`;
+const LIMIT_MS = 120_000;
+
+/** What `holdfast recipe` writes, on the laboratory's disk. */
+async function recipe(lab: Lab, program: string): Promise<object> {
+  const parameters = await lab.diskParameters(0);
+  const file = join(lab.directory, 'recipe.yaml');
+  const site = `--disk ${parameters['identity']} --address ${FLOATING_IP}/24 --device eth3 --no-virtual-mac`;
+  execFileSync(process.execPath, [program, 'recipe', 'postgresql', ...site.split(' '), '-o', file]);
+  const [group] = parse(readFileSync(file, 'utf8')).groups;
+  group.resources.find(({ type }: { type: string }) => type === 'disk').parameters = parameters;
+  return { ...group, name: GROUP, preferred: ['node1'] };
+}
+
+it('a full disk moves nothing, and a group that fails everywhere rests until it is repaired', async () => {
+  const say = (): void => undefined;
+  const lab = await openLab('native', { nodes: 3, luns: 1, needs: POSTGRESQL, say });
+  onTestFinished(() => lab.down());
+  const program = await bundledProgram();
+  const groups = [await recipe(lab, program)];
+  const all = await FailoverLab.start({ lab, say, groups, clients: false, bundled: true });
+  const { id, epoch } = await all.served();
+  const owner = lab.guest(id);
+  const holdfast = (words: string) =>
+    owner.ok(`node ${program} --socket ${daemonFiles.socket} ${words}`, LIMIT_MS);
+  const told = async (words: RegExp) => {
+    const { groups: seen } = await all.waitForStatus(
+      (id % 3) + 1,
+      ({ verdict }) =>
+        [verdict.line, ...verdict.dangers.map(({ text }) => text)].some((text) => words.test(text)),
+      `says ${words}`,
+    );
+    return seen[0];
+  };
+  await owner.ok(`${PSQL} -c 'create table kept as select 42'`, LIMIT_MS);
+
+  await owner.ok(
+    `cd ${DIRECTORY}; set -- $(df -k --output=used,avail . | tail -n 1)
+     fallocate -l $(($2 - ($1 + $2) * 8 / 100))K dump`,
+  );
+  await told(/^served; .* is degraded: FILESYSTEM_FILLING: it has reached 90 % of \d+ MiB/);
+
+  await owner.exec(`cat /dev/zero > ${DIRECTORY}/dump2; sync -f ${DIRECTORY}`, LIMIT_MS);
+  const writes = ['a', 'b', 'c', 'd'].map(
+    (role) => `-c 'select pg_switch_wal()' -c 'create role ${role}'`,
+  );
+  await owner.exec(`${PSQL} ${writes.join(' ')}`, LIMIT_MS);
+  // PostgreSQL may have survived its PANIC.
+  await owner.exec(`kill -QUIT $(head -n 1 ${DIRECTORY}/data/postmaster.pid)`);
+  await told(new RegExp(`is not served, and .* is full: delete files on node${id}`));
+  await owner.ok(`rm ${DIRECTORY}/dump ${DIRECTORY}/dump2`);
+  expect(await told(/^served$/)).toMatchObject({ epoch, failures: [] });
+
+  const settings = `${DIRECTORY}/data/postgresql.conf`;
+  await owner.ok(
+    `echo nonsense here >> ${settings}; kill -INT $(head -n 1 ${DIRECTORY}/data/postmaster.pid)`,
+  );
+  const resting = await told(/is not served, and rests: it has failed on every fit node/);
+  // The first owner has a second try if it had served for a minute.
+  expect(resting?.epoch).toBeLessThanOrEqual(epoch + 3);
+  const order = /`holdfast (maintenance [^`]+)`/.exec(resting?.why ?? '')?.[1] ?? '';
+  const [, repairer] = /is up to \S+ on node(\d)/.exec(await holdfast(order)) ?? [];
+  expect(await told(/is in maintenance, up to/)).toMatchObject({ served: false });
+  await lab.guest(Number(repairer)).ok(`sed -i /^nonsense/d ${settings}`);
+  await holdfast(`online --group ${GROUP}`);
+  expect(await told(/^served$/)).toMatchObject({ owner: `node${repairer}` });
+  expect(await lab.guest(Number(repairer)).ok(`${PSQL} -c 'table kept'`, LIMIT_MS)).toContain('42');
+}, 450_000);
