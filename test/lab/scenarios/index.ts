@@ -6,6 +6,7 @@ import { daemonKill } from './daemon-kill.ts';
 import { disarm, restart } from './extensions.ts';
 import { firstHour } from './first-hour.ts';
 import { freeze, freezeForAnHour } from './freeze.ts';
+import { hiccups } from './hiccups.ts';
 import { interconnectCut } from './interconnect-cut.ts';
 import { isolate } from './isolate.ts';
 import { leftovers } from './leftovers.ts';
@@ -65,6 +66,7 @@ export const scenarios: readonly Scenario[] = [
   watchdog,
   stopHangs,
   postgresql,
+  hiccups,
   mail,
   storageStack,
   nfsLocks,
