@@ -170,8 +170,7 @@ function deathOf(
     return isOver ? dead('proof-of-death', 'its daemon has ended, and no new one has come') : null;
   }
   // Without a leader for so long, every mount is paused already.
-  const followsOutage =
-    leaderSinceMs - (now - (seen.silentMs ?? Infinity)) > 2 * ledger.longestLeaseMs;
+  const followsOutage = leaderSinceMs - (now - (seen.silentMs ?? Infinity)) > ledger.longestLeaseMs;
   const graceMs = Math.max(LEAST_RETURN_GRACE_MS, BOOT_GRACE_DETECTIONS * times.detectionMs);
   if (followsOutage && !hasCome(planning, leaderSinceMs + graceMs)) return null;
   // An earlier expulsion would only keep all lock managers stopped until the end of this lease.

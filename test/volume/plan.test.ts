@@ -188,6 +188,15 @@ describe('a silent member', () => {
     leader.leaderSinceMs = leader.now;
     expect(leader.next()).toBe(`remove n2 after ${waitMs} ms`);
   });
+
+  it.each([
+    [L, ['remove n2']],
+    [L + 1, []],
+  ])('gets that time as soon as every mount is paused: silent for %d ms', (silentMs, expected) => {
+    const leader = leading(running(), { n2: dead(silentMs) });
+    leader.leaderSinceMs = leader.now;
+    expect(leader.plan()).toEqual(expected);
+  });
 });
 
 describe('a generation that stops', () => {
