@@ -52,6 +52,11 @@ async function takeAllConnections({ lab }: Site): Promise<void> {
       if (!/^1$|too many clients/m.test(answer)) throw new Error(`a session has failed: ${answer}`);
     }
     await pause(LASTING_MS);
+    // A guest's whole kernel stands still while it ends a hundred processes at once. That would be a real fault.
+    for (const psql of sessions) {
+      psql.kill();
+      await pause(100);
+    }
   } finally {
     for (const psql of sessions) psql.kill();
   }
