@@ -65,7 +65,7 @@ export const DESCRIPTIONS: Readonly<Record<string, string>> = {
   addresses: 'Where the node listens on each interconnect.',
   preferred: 'The nodes that should run the group, first choice first.',
   resources: 'The disks, addresses and programs that move together.',
-  restarts: 'Restarts and repairs on the same node before a failover. Default: 2 within 1min.',
+  restarts: 'Restarts on the same node before a failover. Default: 2 within 1min of service.',
   failovers:
     'The group stays stopped after this many failures. Default: it rests when each node has had a try.',
   count: 'The limit for the time `within`.',

@@ -39,8 +39,8 @@ export const REPAIR: readonly Mutant[] = [
   {
     name: 'full-disk-uses-up-restarts',
     file: 'src/failover/group-run/group-run.ts',
-    find: '(!isFull && !this.budget.takeRestart(this.now))',
-    replace: '!this.budget.takeRestart(this.now)',
+    find: '(!isFull && !this.budget.takeRestart())',
+    replace: '!this.budget.takeRestart()',
     breaks: 'An application that fails on a full file system causes no move.',
     caughtBy: { file: 'test/node/full-filesystem.test.ts', test: 'an application that exits' },
   },

@@ -17,6 +17,14 @@ export const RESTART: readonly Mutant[] = [
     caughtBy: { file: unit, test: 'stops the dependents first' },
   },
   {
+    name: 'hang-counts-as-service',
+    file: run,
+    find: 'this.budget.endService(this.now - lastedMs);',
+    replace: 'this.budget.endService(this.now);',
+    breaks: 'An application that always hangs on its node moves.',
+    caughtBy: { file: unit, test: 'hangs again soon after each start' },
+  },
+  {
     name: 'crash-counts-as-clean',
     file: run,
     find: "    slot.unclean ||= slot.class === 'application';\n",

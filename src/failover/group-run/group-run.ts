@@ -127,7 +127,7 @@ export class GroupRun {
         this.slots.named(event.resource).detail = event.detail;
         break;
       case 'broken':
-        this.broken(this.slots.named(event.resource), event.code, event.detail);
+        this.broken(this.slots.named(event.resource), event);
         break;
       case 'lease':
         this.lease(event.state);
@@ -213,7 +213,10 @@ export class GroupRun {
     if (this.isSuspended && this.followsLease && isVisible(slot)) this.act(slot, 'suspend');
   }
 
-  private broken(slot: Slot, code: string, detail: string): void {
+  private broken(
+    slot: Slot,
+    { code, detail, lastedMs = 0 }: Extract<RunEvent, { kind: 'broken' }>,
+  ): void {
     // A resource that is being changed is not watched, so this report is stale.
     if (slot.state !== 'started' || slot.owed === 'repair') return;
     // A disk that another node has taken is lost, even in maintenance.
@@ -223,7 +226,7 @@ export class GroupRun {
     // What is about to stop needs no repair. But no stop can end in order without its storage.
     if (slot.owed === 'stop' || (!this.runs && isVisible(slot))) return;
     if (slot.class === 'address') this.repairAddresses(slot, code, detail);
-    else this.restart(slot, code, detail);
+    else this.restart(slot, code, detail, lastedMs);
   }
 
   /** What removed one address has probably removed the others too. So all are repaired, which harms no healthy one. */
@@ -261,14 +264,15 @@ export class GroupRun {
     }
   }
 
-  private restart(slot: Slot, code: string, detail: string): void {
+  private restart(slot: Slot, code: string, detail: string, lastedMs: Millis = 0): void {
+    this.budget.endService(this.now - lastedMs);
     const what = `${slot.definition.name}: ${detail}`;
     const isStorage = !isVisible(slot);
     // A mount that is read-only or hangs has a sick disk or path, so another node does better.
     const mayHelp = !isStorage || (code === 'NOT_RUNNING' && this.currentPhase === 'serving');
     const isPossible = mayHelp && this.leaseValid && this.slots.mayRestart(slot);
     const isFull = lacksRoom(slot, code);
-    if (!isPossible || (!isFull && !this.budget.takeRestart(this.now))) {
+    if (!isPossible || (!isFull && !this.budget.takeRestart())) {
       if (isStorage) this.kill(code, what);
       else this.giveUp(code, what);
       return;
@@ -358,6 +362,7 @@ export class GroupRun {
   }
 
   private serving(): void {
+    this.budget.beginService(this.now);
     this.enter('serving', '');
     this.report({ kind: 'serving', stamps: [...this.stamps.values()].flat() });
   }

@@ -2,6 +2,9 @@
  * Counts the repairs in place. The group's `restarts` limit the restarts. The repair of an address harms no
  * application, so only an endless fight with another program limits it.
  *
+ * The window of the restarts counts only time in which the group has served. A hang may take minutes to notice and
+ * to end, and an application that always hangs here must still leave.
+ *
  * One restart of the network removes an address, takes the link down and removes the address again. So a few repairs
  * in quick succession count as one incident.
  */
@@ -16,6 +19,10 @@ type Incident = { readonly sinceMs: Millis; repairs: number };
 
 export class RepairBudget {
   private readonly allowed: RunOptions['restarts'];
+  private servedMs: Millis = 0;
+  /** Infinity: the group does not serve. */
+  private servesSinceMs: Millis = Infinity;
+  /** The value of `servedMs` at each restart. */
   private restartedMs: Millis[] = [];
   private incidents: Incident[] = [];
 
@@ -23,11 +30,21 @@ export class RepairBudget {
     this.allowed = allowed;
   }
 
+  beginService(now: Millis): void {
+    this.servesSinceMs = now;
+  }
+
+  endService(atMs: Millis): void {
+    this.servedMs += Math.max(0, atMs - this.servesSinceMs);
+    this.servesSinceMs = Infinity;
+  }
+
   /** False: the group allows no more. */
-  takeRestart(now: Millis): boolean {
-    this.restartedMs = this.restartedMs.filter((at) => now - at < this.allowed.windowMs);
-    if (this.restartedMs.length >= this.allowed.count) return false;
-    this.restartedMs.push(now);
+  takeRestart(): boolean {
+    const { servedMs, allowed } = this;
+    this.restartedMs = this.restartedMs.filter((at) => servedMs - at < allowed.windowMs);
+    if (this.restartedMs.length >= allowed.count) return false;
+    this.restartedMs.push(servedMs);
     return true;
   }
 

@@ -55,6 +55,8 @@ export type RunEvent =
       readonly resource: string;
       readonly code: string;
       readonly detail: string;
+      /** For a suspicion: the time since the resource was last found well. Default: 0. */
+      readonly lastedMs?: Millis;
     }
   | { readonly kind: 'lease'; readonly state: 'serve' | 'suspend' | 'resume' | 'lost' }
   /** A committed `release`, or the daemon is asked to stop. */

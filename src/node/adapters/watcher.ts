@@ -34,6 +34,8 @@ type Watch = OfKind<Output, 'watch'> & {
   /** Each is called when the monitor has answered a question that began later, or when the watch ends. */
   readonly waiting: (() => void)[];
   judgement: Judgement;
+  /** When the monitor last found the resource well, or the watch began. */
+  wellMs: Millis;
   /** When the last stall ended. Infinity: it lasts. */
   stalledUntilMs: Millis;
   /** The last complaint of the monitor. Null: the resource is well. */
@@ -66,6 +68,7 @@ export class Watcher {
       pause: new AbortController(),
       waiting: [],
       judgement: { verdict: 'well', failures: 0 },
+      wellMs: this.#ports.clock.now(),
       stalledUntilMs: -Infinity,
       degraded: null,
     };
@@ -139,7 +142,8 @@ export class Watcher {
       watch.judgement = { verdict: 'suspect', failures: 0 };
     } else if (verdict === 'broken') {
       const often = failures > 1 ? `, ${failures} times in a row` : '';
-      this.#reportBroken(watch, { ...outcome, detail: `${outcome.detail}${often}` });
+      const lastedMs = failures > 0 ? this.#ports.clock.now() - watch.wellMs : 0;
+      this.#reportBroken(watch, { ...outcome, detail: `${outcome.detail}${often}` }, lastedMs);
     }
   }
 
@@ -162,6 +166,7 @@ export class Watcher {
     if (isStalled || wasStalled)
       watch.stalledUntilMs = isStalled ? Infinity : this.#ports.clock.now();
     const after = judgement.verdict === 'well' ? null : outcome;
+    if (after === null) watch.wellMs = this.#ports.clock.now();
     watch.judgement = judgement;
     watch.degraded = after;
     const isSame = before?.code === after?.code && before?.detail === after?.detail;
@@ -174,12 +179,16 @@ export class Watcher {
     this.#ports.post({ kind: 'health', group, epoch, resource, code, detail, ...stall });
   }
 
-  #reportBroken(watch: Watch, { code, detail }: Pick<Outcome, 'code' | 'detail'>): void {
+  #reportBroken(
+    watch: Watch,
+    { code, detail }: Pick<Outcome, 'code' | 'detail'>,
+    lastedMs: Millis = 0,
+  ): void {
     if (watch.stop.signal.aborted) return;
     end(watch);
     const { definition, context } = watch;
     const { group, epoch, resources } = context;
-    const failure = { resource: definition.name, code: code ?? 'NOT_RUNNING', detail };
+    const failure = { resource: definition.name, code: code ?? 'NOT_RUNNING', detail, lastedMs };
     const report = (full: string | null): void => {
       if (this.#watches.get(keyOf(group, definition.name)) !== watch) return;
       this.#ports.post({ kind: 'broken', group, epoch, ...blamedOn(full, failure) });

@@ -41,6 +41,24 @@ describe('a restart in place', () => {
     expect([run.phase, ...proposed(all)]).toEqual(['serving', 'repair', 'serving']);
   });
 
+  it.each([
+    ['gives the group up if it hangs again soon after each start', 59_500, 'stopping'],
+    ['forgets a restart when the group has served for the window', 59_000, 'starting'],
+  ])('%s', (_, lastedMs, phase) => {
+    const { run, effects } = begin(0, RESOURCES, 1);
+    play(run, [...effects, ...run.step({ kind: 'lease', state: 'serve' }, 0)]);
+    const hangs = {
+      kind: 'broken',
+      resource: 'ledger',
+      code: 'MONITOR_TIMED_OUT',
+      detail: '',
+      lastedMs,
+    } as const;
+    play(run, run.step(hangs, 60_000), 120_000);
+    run.step(hangs, 180_000);
+    expect(run.phase).toBe(phase);
+  });
+
   it('kills only what has not stopped, and goes on', () => {
     const run = serving(WITH_WEB);
     breaks(run, 'ledger');
