@@ -2,8 +2,9 @@
  * A negative control: a scenario plays with one mechanism switched off, and an observer outside must report the harm.
  * A checker that stays content here would prove nothing elsewhere. The control ends when the harm is reported.
  */
+
+import { play } from './play.ts';
 import { Report, type Scenario } from './scenario.ts';
-import { play } from './volume/play.ts';
 
 export type Control = {
   readonly scenario: Scenario;

@@ -1,9 +1,9 @@
 /** The laboratory itself, and what kernel and storage hold without Holdfast. Every other story rests on these. */
 import { expect, it } from 'vitest';
+import { play } from './play.ts';
 import { boot } from './scenarios/boot.ts';
 import { leftovers } from './scenarios/leftovers.ts';
 import { takeoverByHand } from './scenarios/takeover-by-hand.ts';
-import { play } from './volume/play.ts';
 
 it.each([boot, leftovers, takeoverByHand])('$name: $about', async (scenario) => {
   expect((await play(scenario)).failed).toEqual([]);

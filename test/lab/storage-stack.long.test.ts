@@ -1,7 +1,7 @@
 /** The negative control of `storage-stack.machines.test.ts`. */
 import { expect, it } from 'vitest';
+import { play } from './play.ts';
 import { storageStack } from './scenarios/storage-stack.ts';
-import { play } from './volume/play.ts';
 
 const LIMIT = { timeout: 1_200_000 };
 

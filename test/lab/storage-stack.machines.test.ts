@@ -1,7 +1,7 @@
 /** The scenario `storage-stack`, with each of its faults once. `storage-stack.long.test.ts` has its control. */
 import { expect, it } from 'vitest';
+import { play } from './play.ts';
 import { storageStack } from './scenarios/storage-stack.ts';
-import { play } from './volume/play.ts';
 
 it(storageStack.about, { timeout: 1_200_000 }, async () => {
   const { failed, summary } = await play(storageStack, { runs: 3 });

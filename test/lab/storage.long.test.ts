@@ -9,14 +9,12 @@ import { Report } from './scenario.ts';
 import { act as loginAnew } from './scenarios/login-anew.ts';
 import { act as movedWhileFrozen } from './scenarios/moved-while-frozen.ts';
 import { act as pathsLost } from './scenarios/paths-lost.ts';
-import { act as storagePause } from './scenarios/storage-pause.ts';
 import { type Act, verdict } from './scenarios/story.ts';
 import { act as stranger } from './scenarios/stranger.ts';
 import { actForgets, actReboot } from './scenarios/target-reboot.ts';
 import { act as thirdHand } from './scenarios/third-hand.ts';
 
 const ACTS: readonly (readonly [string, Act])[] = [
-  ['the storage pauses', storagePause],
   ['a third hand clears the disk', thirdHand],
   ['a former owner thaws after the group was moved on', movedWhileFrozen],
   ['the session of the owner is logged in anew', loginAnew],

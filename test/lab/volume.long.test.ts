@@ -1,9 +1,9 @@
 /** The scenarios of volumes, with each fault once, and their controls. */
 import { expect, it } from 'vitest';
+import { play } from './play.ts';
 import { volume } from './scenarios/volume.ts';
 import { volumeFailover } from './scenarios/volume-failover.ts';
 import { volumeUpkeep } from './scenarios/volume-upkeep.ts';
-import { play } from './volume/play.ts';
 import { FAULTS } from './volume/round.ts';
 
 it('a volume loses nothing through each fault', async () => {

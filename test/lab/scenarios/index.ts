@@ -23,7 +23,6 @@ import { powerLoss } from './power-loss.ts';
 import { recipes } from './recipes.ts';
 import { secondDay } from './second-day.ts';
 import { slowReboot } from './slow-reboot.ts';
-import { storagePause } from './storage-pause.ts';
 import { storageStack } from './storage-stack.ts';
 import { stranger } from './stranger.ts';
 import { takeoverByHand } from './takeover-by-hand.ts';
@@ -60,7 +59,6 @@ export const scenarios: readonly Scenario[] = [
   targetRestart,
   loginAnew,
   pathsLost,
-  storagePause,
   onePath,
   multipathd,
   watchdog,

@@ -1,7 +1,7 @@
 /** Runs a scenario inside a test, in a kernel laboratory of its own. */
 import { onTestFinished } from 'vitest';
-import { openLab } from '../open-lab.ts';
-import { Report, type Scenario, type ScenarioContext } from '../scenario.ts';
+import { openLab } from './open-lab.ts';
+import { Report, type Scenario, type ScenarioContext } from './scenario.ts';
 
 export async function play(scenario: Scenario, wishes: Partial<ScenarioContext> = {}) {
   const options = { nodes: 3, luns: 1, ...scenario.lab };
