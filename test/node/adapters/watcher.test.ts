@@ -85,7 +85,7 @@ describe('a suspicion', () => {
     expect([broken, watcher.degraded('g', 'app')?.detail]).toEqual([[], 'no 2']);
     await clock.advance(10_000);
     expect(broken).toMatchObject([{ code: REFUSED.code, detail: 'no 3, 3 times in a row' }]);
-    expect(broken[0]?.lastedMs).toBeGreaterThan(2_000);
+    expect(broken).toMatchObject([{ lastedMs: expect.toSatisfy((ms: number) => ms > 2_000) }]);
   });
 
   it('counts when an application hangs for good on healthy storage', async () => {
