@@ -17,7 +17,8 @@ export const DATABASE = 'postgresql';
 export const DIRECTORY = `/srv/${DATABASE}`;
 export const LOCAL_PSQL = `setpriv --reuid=postgres ${PSQL} -XAt -U postgres -h /run/holdfast.${DATABASE}/socket`;
 /** The keepalives end a connection to a former owner. The kernel of a waiting server answers them. */
-export const TARGET = `host=${FLOATING_IP} user=postgres password=lab connect_timeout=20 keepalives_idle=10 keepalives_interval=5`;
+const KEEPALIVES = 'keepalives_idle=10 keepalives_interval=5';
+export const TARGET = `host=${FLOATING_IP} user=postgres password=lab connect_timeout=20 ${KEEPALIVES}`;
 export const PATIENCE_MS = 300_000;
 
 /** `/run/pool.hiccup` fails one monitor, and `/run/pool.sick` fails all until the next stop. */

@@ -133,8 +133,9 @@ async function fillDisk(site: Site): Promise<void> {
     resources.some(({ type, state }) => type === 'filesystem' && state === 'degraded'),
   );
   await owner.exec(`cat /dev/zero > ${ballast}-rest; sync`, PATIENCE_MS);
+  const newSegment = "-c 'select pg_switch_wal()'";
   const { output } = await owner.exec(
-    `${LOCAL_PSQL} -c 'select pg_switch_wal()' -c 'create table more (a int)' -c 'select pg_switch_wal()' -c checkpoint`,
+    `${LOCAL_PSQL} ${newSegment} -c 'create table more (a int)' ${newSegment} -c checkpoint`,
     PATIENCE_MS,
   );
   report.check(
