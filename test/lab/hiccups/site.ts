@@ -19,6 +19,8 @@ export const LOCAL_PSQL = `setpriv --reuid=postgres ${PSQL} -XAt -U postgres -h 
 /** The keepalives end a connection to a former owner. The kernel of a waiting server answers them. */
 const KEEPALIVES = 'keepalives_idle=10 keepalives_interval=5';
 export const TARGET = `host=${FLOATING_IP} user=postgres password=lab connect_timeout=20 ${KEEPALIVES}`;
+/** What the programs of a node have printed. */
+export const OUTPUT = '/var/lib/holdfast/output/*/*.log';
 export const PATIENCE_MS = 300_000;
 
 /** `/run/pool.hiccup` fails one monitor, and `/run/pool.sick` fails all until the next stop. */
@@ -129,7 +131,7 @@ export class Site {
       this.lab.nodes.map((node) => node.exec('[ -e /run/not-reset ]')),
     );
     const { output } = await this.owner.exec(
-      `cat /lab/pool.log; grep -ohE 'starting PostgreSQL|LOG: +database system is shut down' /var/lib/holdfast/output/*/*.log`,
+      `cat /lab/pool.log; grep -ohE 'starting PostgreSQL|LOG: +database system is shut down' ${OUTPUT}`,
     );
     const count = (words: RegExp) => output.split('\n').filter((line) => words.test(line)).length;
     // PostgreSQL says that it is shut down whenever it ends by its own hand, also after a failure.

@@ -2,7 +2,16 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { guestAddress, until } from '../kernel/index.ts';
 import { GROUP } from '../lab-config.ts';
-import { DIRECTORY, holdfast, isWell, LOCAL_PSQL, PATIENCE_MS, type Site, TARGET } from './site.ts';
+import {
+  DIRECTORY,
+  holdfast,
+  isWell,
+  LOCAL_PSQL,
+  OUTPUT,
+  PATIENCE_MS,
+  type Site,
+  TARGET,
+} from './site.ts';
 import { PSQL } from './writers.ts';
 
 export type Hiccup = {
@@ -118,7 +127,6 @@ async function upsetSlowAgent(site: Site): Promise<void> {
   report.check(
     "`why` on another node has the monitor's last words",
     why.includes('the pool is sick'),
-    why,
   );
 }
 
@@ -134,16 +142,13 @@ async function fillDisk(site: Site): Promise<void> {
   );
   await owner.exec(`cat /dev/zero > ${ballast}-rest; sync`, PATIENCE_MS);
   const newSegment = "-c 'select pg_switch_wal()'";
-  const { output } = await owner.exec(
+  await owner.exec(
     `${LOCAL_PSQL} ${newSegment} -c 'create table more (a int)' ${newSegment} -c checkpoint`,
     PATIENCE_MS,
   );
-  report.check(
-    'the disk is full',
-    output.includes('No space left'),
-    /^.*No space left.*$/m.exec(output)?.[0] ?? output,
-  );
   await pause(LASTING_MS);
+  const { output } = await owner.exec(`grep -hm 1 'No space left' ${OUTPUT}`);
+  report.check('PostgreSQL has met the full disk', output.includes('No space left'), output.trim());
   report.check(
     'the operator can delete a file',
     (await owner.exec(`rm ${ballast} ${ballast}-rest`)).status === 0,

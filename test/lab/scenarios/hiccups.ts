@@ -3,7 +3,7 @@
  * faults that do not pass must each move the group (src/README.md, "Slow is not dead").
  */
 import { POSTGRESQL } from '../../sandbox/needs.ts';
-import { isWell, Site } from '../hiccups/site.ts';
+import { isWell, OUTPUT, Site } from '../hiccups/site.ts';
 import { FAULTS, HICCUPS, type Hiccup } from '../hiccups/troubles.ts';
 import type { Scenario, ScenarioContext, ScenarioReport } from '../scenario.ts';
 
@@ -40,7 +40,7 @@ async function runHiccups({ lab, report, only }: ScenarioContext): Promise<Scena
     report.check('every acknowledged row is there', lost === 0, `${lost} lost`);
     return { ...report.done(), summary: { hiccups: played.length, ...harm, lost } };
   } catch (error) {
-    const { output } = await site.owner.exec('tail -v -n 40 /var/lib/holdfast/output/*/*.log');
+    const { output } = await site.owner.exec(`tail -v -n 40 ${OUTPUT}`);
     report.say(`${output}\n${site.all.cluster.logTails}`);
     throw error;
   } finally {
