@@ -2,7 +2,7 @@
  * Runs the protocols of `protocol/` on a device: takeover, defence, and the admission of returned paths.
  *
  * A caller gets its answer at the deadline, but its last command may still be in the kernel. So only one protocol
- * runs on a disk at a time, and a device sends one command at a time. Two attempts of one node never interleave.
+ * runs on a disk at a time, and no command overtakes a change on its path. Two attempts of one node never interleave.
  * `conversation.ts` decides how long a command waits.
  *
  * It does not prove that the node is idle (`idle-proof.ts`). Reference: src/README.md, "Fencing".
@@ -106,6 +106,8 @@ export class Fence {
   readonly #log: FenceOptions['log'];
   /** Of the last defence, by the disk's identity. Each defence preempts them again, and that must not fill the log. */
   readonly #survivors = new Map<string, readonly ReservationKey[]>();
+  /** The key of the last attempt that has sent a change, by the disk's identity. */
+  readonly #attempted = new Map<string, ReservationKey>();
   /** Keyed by the disk's identity. */
   readonly #mutex = new KeyedMutex();
 
@@ -142,12 +144,14 @@ export class Fence {
       return failed('VOLATILE_RESERVATIONS');
     if (!capabilities.types.includes(options.type)) return failed('RESERVATION_TYPE_UNSUPPORTED');
     const paths = await device.paths();
+    // An earlier attempt may have removed a key without a confirmed abort, or seen the disk without a reservation.
+    const isFirst = this.#attempted.get(identity) !== options.key;
     const first = begin({
       key: options.key,
       type: options.type,
       paths,
       abort: capabilities.abort,
-      predecessorFenced: options.predecessorFenced,
+      predecessorFenced: options.predecessorFenced && isFirst,
       predecessor: options.predecessor,
       past: options.past,
       lastEpoch: options.lastEpoch,
@@ -164,6 +168,7 @@ export class Fence {
         if (changesDisk(command) && (await isIdle?.()) === false) {
           throw new HoldfastError('DISK_IN_USE', { identity });
         }
+        if (changesDisk(command)) this.#attempted.set(identity, options.key);
         const reply = await talk.send(command);
         // The protocol would go on without this path, although it may only have paused with all others.
         if (reply.kind === 'timeout' && paths.length > 1 && (await talk.answers(command.path))) {

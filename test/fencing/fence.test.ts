@@ -3,7 +3,7 @@
  */
 import { describe, expect, it } from 'vitest';
 import { Fence, type TakeOver } from '../../src/fencing/fence.ts';
-import type { FenceDevice, PrReply } from '../../src/fencing/fence-device.ts';
+import { type FenceDevice, type PrReply, pastAttentions } from '../../src/fencing/fence-device.ts';
 import { packKey } from '../../src/fencing/protocol/key.ts';
 import { HoldfastError } from '../../src/lib/error.ts';
 import { monotonicClock } from '../../src/system/clock.ts';
@@ -99,6 +99,28 @@ describe('a takeover', () => {
     expect(await fence.takeOver({ ...wanted(device), key: key(2, 2) })).toMatchObject({
       error: { code: 'DISK_PATHS_LOST', detail: 'a did not answer preempt-and-abort' },
     });
+  });
+
+  it('that is tried again resets, because the first attempt may have left an abort unconfirmed', async () => {
+    const fence = new Fence({ clock: monotonicClock });
+    const target = disk();
+    await fence.takeOver({ ...wanted(deviceOn(target, 'n2')), key: key(2, 2), type: 5 });
+    const late = { kind: 'register', path: 'a', current: 0n, key: key(3, 1), aptpl: true } as const;
+    const reply = await pastAttentions(async () => execute(target, 'n3:a', late));
+    expect(reply.kind).toBe('good');
+    const real = deviceOn(target, 'n1');
+    const device: FenceDevice = {
+      ...real,
+      paths: async () => ['a', 'b'],
+      execute: async (command, signal) => {
+        const reply = await real.execute(command, signal);
+        const isLost = 'victim' in command && command.victim === late.key;
+        return isLost ? { kind: 'timeout', path: command.path } : reply;
+      },
+    };
+    const options = { ...wanted(device, 3), type: 5, predecessorFenced: true } as const;
+    expect(await fence.takeOver(options)).toMatchObject({ error: { code: 'DISK_SLOW' } });
+    expect(await fence.takeOver(options)).toMatchObject({ value: { wasReset: true } });
   });
 
   it('turns what a device throws into its end, and lets a bug be a bug', async () => {

@@ -56,6 +56,14 @@ export const SLOW_STORAGE: readonly Mutant[] = [
     caughtBy: { file: queued, test: 'no command overtakes a change' },
   },
   {
+    name: 'second-attempt-trusts-its-aborts',
+    file: 'src/fencing/fence.ts',
+    find: 'options.predecessorFenced && isFirst',
+    replace: 'options.predecessorFenced',
+    breaks: 'P2: an attempt that follows an interrupted one resets the disk.',
+    caughtBy: { file: 'test/fencing/fence.test.ts', test: 'tried again resets' },
+  },
+  {
     name: 'pause-of-the-array-expels',
     file: 'src/volume/plan.ts',
     find: ' && members.some(reachesDisk)',

@@ -73,6 +73,10 @@ export class MultipathDisk implements FenceDevice {
     if (found.some((other) => other !== identity)) {
       throw new HoldfastError('DISK_IDENTITY_MISMATCH', { found });
     }
+    // A skipped member was opened without an identity, so it would accept any disk. It has got no change yet.
+    if (this.#identity === null && found.length < paths.length) {
+      for (const path of paths) this.#forget(path);
+    }
     this.#identity ??= identity;
     return identity;
   }

@@ -39,6 +39,7 @@ class Room {
   readonly target = new EmulatedTarget({ ...DEFAULT_TARGET, identity: IDENTITY });
   readonly maps: Record<string, string[]> = { n1: ['sda', 'sdb'], n2: ['sdc', 'sdd'] };
   readonly dead = new Set<string>();
+  readonly busy = new Set<string>();
   /** Paths that a node has beside its map. */
   readonly outside: Record<string, string[]> = {};
   /** A new login of a path is another nexus under the old name. */
@@ -49,11 +50,11 @@ class Room {
   opened: string[] = [];
   nowMs = 0;
 
-  device(node: string): FenceDevice {
+  device(node: string, identity: string | null = IDENTITY): FenceDevice {
     const disk = new MultipathDisk({
       members: async () => this.maps[node] ?? [],
       open: async (path) => this.#open(node, path),
-      identity: IDENTITY,
+      identity,
       clock: { now: () => this.nowMs, after: (ms, signal) => monotonicClock.after(ms, signal) },
       returned: async () => (this.outside[node] ?? []).map((path) => this.#returned(node, path)),
     });
@@ -96,6 +97,7 @@ class Room {
     const nexus = this.nexus(node, path);
     const arrive = async () => {
       if (node === 'n1') await this.cable.passed();
+      if (this.busy.has(path)) return 'busy';
       const isCut = node === 'n1' && this.cable.isLost;
       return isCut || this.dead.has(path) || nexus !== this.nexus(node, path)
         ? 'path-lost'
@@ -137,6 +139,18 @@ async function take(device: FenceDevice, epoch: number, node = 1): Promise<Held>
   if (!taken.ok) throw new Error(JSON.stringify(taken.error));
   return taken.value;
 }
+
+it('a path that was slow gets no change if it leads to another disk than the others', async () => {
+  const device = room.device('n1', null);
+  room.identities = { sdb: 'naa.2' };
+  room.busy.add('sdb');
+  expect(await device.identity(calm)).toBe(IDENTITY);
+  room.busy.clear();
+  const register = { kind: 'register', path: 'sdb', current: 0n, key: 1n, aptpl: true } as const;
+  await expect(device.execute(register, calm)).rejects.toMatchObject({
+    code: 'DISK_IDENTITY_MISMATCH',
+  });
+});
 
 describe('the contract through a map', () => {
   it.each(FENCE_DEVICE_CONTRACT)('$name', async ({ run }) => {
