@@ -22,15 +22,19 @@ type Arguments<P> = P extends `${infer First},${infer Rest}`
   ? [Argument<First>, ...Arguments<Rest>]
   : [Argument<P>];
 
+/** -ECANCELED: the signal aborted while the call waited for a thread. */
+export const NOT_CALLED = -125;
+
 /**
  * Makes a blocking call on a thread of this share of the pool. A result of -1 becomes the negative errno, as in the
- * kernel, because `lastError` does not see that thread.
+ * kernel, because `lastError` does not see that thread. With a signal, the result may be `NOT_CALLED`.
  */
 export function callInThreadPool<T extends unknown[]>(
-  share: Share,
+  turn: Share | { readonly share: Share; readonly signal: AbortSignal | undefined },
   call: KoffiFunc<(...values: T) => number>,
   ...values: T
 ): Promise<number> {
+  const { share, signal } = typeof turn === 'string' ? { share: turn, signal: undefined } : turn;
   const begin = () =>
     new Promise<number>((resolve, reject) => {
       call.async(...values, (error: unknown, answer: number) => {
@@ -39,7 +43,7 @@ export function callInThreadPool<T extends unknown[]>(
         else resolve(answer === -1 ? -nativeModule().errno() || answer : answer);
       });
     });
-  return inShare(share, begin);
+  return inShare(share, () => (signal?.aborted ? Promise.resolve(NOT_CALLED) : begin()));
 }
 
 const F_SETFD = 2;

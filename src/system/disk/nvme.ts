@@ -6,6 +6,7 @@ import { constants, statSync } from 'node:fs';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { closeInThreadPool, NO_DESCRIPTOR, openInThreadPool } from '../descriptors.ts';
+import { NOT_CALLED } from '../native.ts';
 import { CommandQueue, KERNEL_TIMEOUT_MS } from './command-queue.ts';
 import { addressOf, ioctl } from './sg-io.ts';
 
@@ -82,7 +83,8 @@ export class NvmeDevice implements NvmePort {
     const data = Buffer.from(command.out ?? Buffer.alloc(command.inLength));
     const code = command.queue === 'admin' ? NVME_IOCTL_ADMIN_CMD : NVME_IOCTL_IO_CMD;
     // `data` is used below, so it is alive while the kernel writes to it.
-    const answer = await ioctl(fd, code, layOut(command, { namespaceId, data }));
+    const answer = await ioctl(fd, code, layOut(command, { namespaceId, data }), signal);
+    if (answer === NOT_CALLED) return { kind: 'transport', timedOut: true };
     if (answer < 0) return { kind: 'transport', timedOut: RECOVERING.has(answer) };
     return { kind: 'completed', status: answer & STATUS_MASK, data };
   }

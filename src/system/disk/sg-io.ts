@@ -13,7 +13,7 @@ import type { Millis } from '../../lib/ids.ts';
 import { monotonicClock as clock } from '../clock.ts';
 import { closeInThreadPool, NO_DESCRIPTOR, openInThreadPool } from '../descriptors.ts';
 import { KeyedMutex } from '../keyed-mutex.ts';
-import { callInThreadPool, nativeModule } from '../native.ts';
+import { callInThreadPool, NOT_CALLED, nativeModule } from '../native.ts';
 import { CommandQueue, KERNEL_TIMEOUT_MS } from './command-queue.ts';
 
 export type ScsiRequest = {
@@ -93,8 +93,9 @@ export class SgDevice {
       await this.#fd;
       if (this.#closed || signal.aborted) return this.#closed ? REFUSED : NOT_SENT;
       const data = Buffer.alloc(Math.max(1, command.inLength));
-      if (command.out !== null) return await this.#submit(command, Buffer.from(command.out), 'out');
-      return await this.#submit(command, data, command.inLength > 0 ? 'in' : 'none');
+      if (command.out !== null)
+        return await this.#submit(command, Buffer.from(command.out), 'out', signal);
+      return await this.#submit(command, data, command.inLength > 0 ? 'in' : 'none', signal);
     });
     return result ?? NOT_SENT;
   }
@@ -112,7 +113,7 @@ export class SgDevice {
         if (this.#closed || signal.aborted) return false;
         const argument = Buffer.alloc(4);
         argument.writeInt32LE(RESET_DEVICE_NO_ESCALATE);
-        const reset = () => ioctl(fd, SG_SCSI_RESET, argument);
+        const reset = () => ioctl(fd, SG_SCSI_RESET, argument, signal);
         if ((await resets.run(this.#host, reset)) >= 0) return true;
         await clock.after(RESET_PAUSE_MS, signal).catch(() => {}); // looked at next
       }
@@ -133,6 +134,7 @@ export class SgDevice {
     command: ScsiCommand,
     data: Buffer,
     direction: keyof typeof DIRECTION,
+    signal: AbortSignal,
   ): Promise<ScsiResult> {
     const cdb = Buffer.from(command.cdb);
     const sense = Buffer.alloc(SENSE_BYTES);
@@ -148,7 +150,8 @@ export class SgDevice {
     header.writeBigUInt64LE(addressOf(sense), 32);
     header.writeUInt32LE(command.timeoutMs ?? KERNEL_TIMEOUT_MS, 40);
     // `cdb`, `sense` and `data` are used below, so they are alive while the kernel writes to them.
-    const answer = await ioctl(await this.#fd, SG_IO, header);
+    const answer = await ioctl(await this.#fd, SG_IO, header, signal);
+    if (answer === NOT_CALLED) return NOT_SENT;
     if (answer < 0 || cdb.length === 0) return REFUSED;
     return result(header, sense, direction === 'in' ? data : Buffer.alloc(0));
   }
@@ -156,7 +159,7 @@ export class SgDevice {
 
 /** The device is closed, offline or gone. */
 const REFUSED: ScsiResult = { kind: 'transport', timedOut: false, hostStatus: -1 };
-/** The caller gave up while an earlier command was under way. */
+/** The caller gave up while the command waited for its turn. */
 const NOT_SENT: ScsiResult = { kind: 'transport', timedOut: true, hostStatus: -1 };
 
 /** The first number of the SCSI address; a device that has none is a host of its own. */
@@ -207,11 +210,16 @@ export function parseSense(sense: Uint8Array): Sense | null {
  *
  * @throws HoldfastError NATIVE_CALLS_UNAVAILABLE
  */
-export function ioctl(fd: number, request: number, argument: Uint8Array | null): Promise<number> {
+export function ioctl(
+  fd: number,
+  request: number,
+  argument: Uint8Array | null,
+  signal?: AbortSignal,
+): Promise<number> {
   ioctlFunction ??= nativeModule()
     .load('libc.so.6')
     .func('int ioctl(int fd, unsigned long request, void *argument)') as unknown as Ioctl;
-  return callInThreadPool('storage', ioctlFunction, fd, request, argument);
+  return callInThreadPool({ share: 'storage', signal }, ioctlFunction, fd, request, argument);
 }
 
 /** Where a buffer lies in memory, for structures that carry pointers and for aligned reads. */

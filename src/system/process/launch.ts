@@ -149,7 +149,7 @@ async function lookAt(path: string, byAnother: boolean): Promise<string | null> 
 }
 
 async function byKernel(calls: SpawnCalls, path: string, options: Launch): Promise<Launched> {
-  const { argv, directory, environment } = options;
+  const { argv, directory, environment, signal } = options;
   const input = options.input === 'pipe' ? openPipe(calls, argv) : null;
   const output = options.output === 'pipes' ? openPipe(calls, argv) : null;
   const errors = options.output === 'pipes' ? openPipe(calls, argv) : null;
@@ -162,13 +162,16 @@ async function byKernel(calls: SpawnCalls, path: string, options: Launch): Promi
   const [, ...rest] = argv;
   const words = assignments(environment);
   const start = (program: string, args: readonly string[]) =>
-    trackFork(calls.spawn({ program, argv: args, environment: words, directory, ...theirs }));
+    trackFork(
+      calls.spawn({ program, argv: args, environment: words, directory, signal, ...theirs }),
+    );
   let answer = await start(path, argv);
   // The shell runs a script that has no `#!` line.
   if (answer.error === ENOEXEC) answer = await start('/bin/sh', ['sh', path, ...rest]);
   closeAll(input?.read, output?.write, errors?.write);
   if (answer.error !== 0) {
     closeAll(input?.write, output?.read, errors?.read);
+    signal?.throwIfAborted();
     throw await notStarted(options, getSystemErrorName(-answer.error));
   }
   // The child is not reaped yet, so /proc has its start time even if it has exited.

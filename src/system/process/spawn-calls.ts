@@ -18,6 +18,7 @@ export type SpawnRequest = {
   readonly input: number | null;
   readonly output: number;
   readonly errors: number;
+  readonly signal?: AbortSignal | undefined;
 };
 
 export type SpawnCalls = ReturnType<typeof bind>;
@@ -84,7 +85,7 @@ function bind() {
   setMask(attributes, Buffer.alloc(ROOM_BYTES));
 
   return {
-    /** Runs on a thread of the pool. `error` is an errno, or 0. */
+    /** Runs on a thread of the pool. `error` is an errno, 0, or `NOT_CALLED` after an abort. */
     spawn: async (request: SpawnRequest) => {
       const { program, argv, environment, directory, input, output, errors } = request;
       const actions = Buffer.alloc(ROOM_BYTES);
@@ -104,7 +105,7 @@ function bind() {
       const share = directory === null ? 'machine' : shareOf(directory);
       try {
         const error = await callInThreadPool(
-          share,
+          { share, signal: request.signal },
           spawn,
           pid,
           program,
