@@ -5,10 +5,12 @@
  */
 import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { assertDefined } from '../lib/assert.ts';
 import type { Clock } from '../lib/clock.ts';
 import type { Epoch, GroupId, Millis } from '../lib/ids.ts';
 import { type ProcessMark, processStat } from '../system/process/process.ts';
 import type { Teardown } from '../system/teardown.ts';
+import { undoEssential, undoRest } from './undo-steps.ts';
 
 export type LeftOverGroup = {
   readonly group: GroupId;
@@ -82,7 +84,7 @@ const LOOK_EVERY_MS: Millis = 50;
  * It leaves a guardian alone that stays for the next daemon.
  */
 export async function undoLeftOver(options: UndoLeftOverOptions): Promise<boolean> {
-  const { path, log, undo } = options;
+  const { path, clock, log, undo } = options;
   const first = read(path);
   if (first === null) return true;
   const fate = await waitForEnd(first.guardian, options);
@@ -96,12 +98,15 @@ export async function undoLeftOver(options: UndoLeftOverOptions): Promise<boolea
       log(`${name}: ${item.kind}: ${String(error)}`);
     });
   for (const table of volumes) await attempt(table, { kind: 'pause-volume', table });
-  for (const { group, epoch, teardown } of groups) {
-    for (const item of teardown) {
-      log(`left over of ${group} epoch ${epoch}: ${item.kind}`);
-      await attempt(group, item);
-    }
-  }
+  // All groups share one order, so that no address and no process waits for the stop command of another group.
+  const owners = new Map(groups.flatMap((one) => one.teardown.map((item) => [item, one] as const)));
+  const once = (item: Teardown): Promise<void> => {
+    const { group, epoch } = assertDefined(owners.get(item), 'the group of a step');
+    log(`left over of ${group} epoch ${epoch}: ${item.kind}`);
+    return attempt(group, item);
+  };
+  await undoEssential([...owners.keys()], { clock, undo: once });
+  await undoRest([...owners.keys()], { clock, undo: once });
   if (whole) rmSync(path, { force: true });
   return whole;
 }

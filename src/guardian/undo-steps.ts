@@ -37,23 +37,13 @@ export const isVital = (item: Teardown) => isEssential(item) && item.isFenced !=
 export const timeOf = (item: Teardown): Millis =>
   item.kind === 'run-command' ? (item.timeoutMs ?? 0) : 0;
 
-/** Repeats the essential steps that fail. Returns those that have failed in the last attempt. */
-export async function undoEssential(
+/** Repeats the essential steps that fail. Returns those that have failed in their last attempt. */
+export function undoEssential(
   items: readonly Teardown[],
   ports: Ports,
 ): Promise<readonly UndoFailure[]> {
   const essential = items.filter(isEssential).toSorted((a, b) => rankOf(a) - rankOf(b));
-  const untilMs = ports.clock.now() + RETRY_FOR_MS;
-  let failures = await undoOnce(essential, ports);
-  for (let attempt = 1; attempt < ATTEMPTS && failures.length > 0; attempt += 1) {
-    if (ports.clock.now() > untilMs) break;
-    await ports.clock.after(RETRY_AFTER_MS);
-    failures = await undoOnce(
-      failures.map(({ item }) => item),
-      ports,
-    );
-  }
-  return failures;
+  return undoInOrder(essential, ATTEMPTS, ports);
 }
 
 /** Tries each of the other steps once. */
@@ -61,25 +51,36 @@ export function undoRest(
   items: readonly Teardown[],
   ports: Ports,
 ): Promise<readonly UndoFailure[]> {
-  return undoOnce(
-    items.filter((item) => !isEssential(item)),
-    ports,
-  );
+  const rest = items.filter((item) => !isEssential(item));
+  return undoInOrder(rest, 1, ports);
 }
 
-/** Tries every step in order, even after a failure. */
-async function undoOnce(items: readonly Teardown[], ports: Ports): Promise<readonly UndoFailure[]> {
-  const failures: UndoFailure[] = [];
-  const steps: Promise<void>[] = [];
+/** Begins every step in order, even after a failure. The repetitions of a step wait for no other step. */
+async function undoInOrder(
+  items: readonly Teardown[],
+  attempts: number,
+  { clock, undo }: Ports,
+): Promise<readonly UndoFailure[]> {
+  const untilMs = clock.now() + RETRY_FOR_MS;
+  const repeat = async (item: Teardown, first: Promise<void>): Promise<readonly UndoFailure[]> => {
+    for (let attempt = 1; ; attempt += 1) {
+      try {
+        await (attempt === 1 ? first : undo(item));
+        return [];
+      } catch (error) {
+        if (attempt >= attempts || clock.now() > untilMs) return [{ item, reason: String(error) }];
+      }
+      await clock.after(RETRY_AFTER_MS);
+    }
+  };
+  const ends: Promise<readonly UndoFailure[]>[] = [];
   for (const item of items) {
-    const step = ports.undo(item).catch((error: unknown) => {
-      failures.push({ item, reason: String(error) });
-    });
-    steps.push(step);
-    await (timeOf(item) > NEXT_STEP_AFTER_MS ? briefly(step, ports.clock) : step);
+    const first = undo(item);
+    ends.push(repeat(item, first));
+    const tried = first.catch(() => {}); // `repeat` sees the failure.
+    await (timeOf(item) > NEXT_STEP_AFTER_MS ? briefly(tried, clock) : tried);
   }
-  await Promise.all(steps);
-  return failures;
+  return (await Promise.all(ends)).flat();
 }
 
 async function briefly(step: Promise<void>, clock: Clock): Promise<void> {

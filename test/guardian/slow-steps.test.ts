@@ -1,6 +1,11 @@
 /** A teardown gives a stop command its time, and calls for a reset only if a step of it can do harm. */
-import { expect, it } from 'vitest';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
 import { Guardian } from '../../src/guardian/guardian.ts';
+import { undoLeftOver, writeLeftOver } from '../../src/guardian/left-over.ts';
+import { HoldfastError } from '../../src/lib/error.ts';
 import type { Teardown } from '../../src/system/teardown.ts';
 import { VirtualClock } from '../simulation/virtual-clock.ts';
 import { Stage } from './support/stage.ts';
@@ -14,8 +19,13 @@ const command = (name: string): Teardown => ({
 });
 const PROCESS = { kind: 'kill-cgroup', path: 'process' } as const;
 
-/** `takesMs`: how long each step needs, by its name. */
-async function tearingDown(teardown: readonly Teardown[], takesMs: Record<string, number>) {
+/** `takesMs`: how long each step needs, by its name. The steps in `failsOnce` need a second attempt. */
+async function tearingDown(
+  teardown: readonly Teardown[],
+  takesMs: Record<string, number>,
+  failsOnce: readonly string[] = [],
+) {
+  const failing = new Set(failsOnce);
   const clock = new VirtualClock();
   const done: string[] = [];
   const nothing = async () => {};
@@ -27,6 +37,7 @@ async function tearingDown(teardown: readonly Teardown[], takesMs: Record<string
     undo: async (item) => {
       const name = item.kind === 'run-command' ? item.argv.join() : 'process';
       await clock.after(takesMs[name] ?? 1);
+      if (failing.delete(name)) throw new HoldfastError('PROCESS_NOT_KILLED');
       done.push(name);
     },
   });
@@ -45,6 +56,35 @@ it('a slow command delays no other step, and the watchdog is fed until its time 
   expect(trouble()).toMatch(/had to be down: run-command$/);
   await clock.advance(3_000);
   expect([done.at(-1), trouble()]).toEqual(['publish', null]);
+});
+
+it('a step that has failed is tried again while a slow command runs', async () => {
+  const steps = [PROCESS, command('slow')];
+  const { clock, done, trouble } = await tearingDown(steps, { slow: 60_000 }, ['process']);
+  await clock.advance(3_000);
+  expect([done, trouble()]).toEqual([['process'], null]);
+});
+
+it('after the death of the guardian, a slow command delays no step of another group', async () => {
+  const directory = mkdtempSync(join(tmpdir(), 'holdfast-slow-steps-'));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const path = join(directory, 'left-over.json');
+  const groups = [
+    { group: 'mail', epoch: 1, teardown: [command('slow')] },
+    { group: 'db', epoch: 2, teardown: [PROCESS] },
+  ];
+  writeLeftOver(path, { clusterId: 'c', guardian: { pid: process.pid, startTicks: -1 }, groups });
+  const clock = new VirtualClock();
+  const done: string[] = [];
+  const undo = async (_: string, item: Teardown) => {
+    await clock.after(item.kind === 'run-command' ? 60_000 : 1);
+    done.push(item.kind);
+  };
+  const whole = undoLeftOver({ path, clock, log: () => {}, undo });
+  await clock.advance(100);
+  expect(done).toEqual(['kill-cgroup']);
+  await clock.advance(60_000);
+  expect([await whole, done]).toEqual([true, ['kill-cgroup', 'run-command']]);
 });
 
 it.each([

@@ -50,7 +50,7 @@ const WORDS: readonly Answer['kind'][] = [
 const THREADS = { UV_THREADPOOL_SIZE: '32' };
 const READY_LIMIT_MS: Millis = 30_000;
 const RESTART_DELAY_MS: Millis = 200;
-/** Longer than it tries to bring down what resists (`guardian.ts`). */
+/** The guardian goes on alone after this time, as with a slow stop command (`undo-steps.ts`). */
 const END_LIMIT_MS: Millis = 15_000;
 
 export class GuardianClient implements Guardian {
