@@ -17,6 +17,7 @@
  *
  * Each resource waits for one answer at a time and ignores late ones. The driver performs the effects.
  */
+import { OWNER_RESTARTED } from '../../cluster/apply-ownership.ts';
 import { isPowerFence } from '../../cluster/power-duty.ts';
 import type { Epoch, GroupId, Millis } from '../../lib/ids.ts';
 import type { PhaseStamp } from '../../lib/phases.ts';
@@ -183,6 +184,13 @@ export class GroupRun {
     const ends = verb === 'stop' || verb === 'kill';
     const code = end.code ?? (ends ? 'STOP_FAILED' : 'START_FAILED');
     const what = `${verb} of ${slot.definition.name}: ${end.detail}`;
+    // An adopted mount cannot give its proof. But it is not lost, so the other applications stop in order.
+    if (code === OWNER_RESTARTED && slot.proof !== 'given') {
+      slot.state = 'started';
+      this.watch(slot);
+      this.giveUp(code, what);
+      return;
+    }
     slot.state = 'failed';
     slot.code = code;
     slot.forced = ends;

@@ -153,6 +153,18 @@ describe('a group that is given back', () => {
     expect(acts(play(run, done(run, 'start', 'web', 0, false)))).toEqual(['stop web', ...IN_ORDER]);
   });
 
+  it.each([
+    ['OWNER_RESTARTED', ['stop mail', 'stop ledger']],
+    ['WRITES_LOST', ['kill mac', 'kill ip', 'kill ledger', 'kill mail']],
+  ])('kills a healthy application only if the proof finds a loss: %s', (code, expected) => {
+    const run = serving([resource('mail', 'application', ['data']), ...RESOURCES]);
+    playUntil(run, breaks(run, 'ledger'), 'start data');
+    const end = { ok: false, code, detail: '', startedMs: 0, endedMs: 0, spawnedMs: null };
+    const first = run.step({ kind: 'action-done', resource: 'data', verb: 'start', end }, 0);
+    expect(acts(first).toSorted()).toEqual(expected.toSorted());
+    expect(commands(play(run, first))).toMatchObject([{ clean: false }, { code }]);
+  });
+
   it('kills the storage below a mount that has not stopped', () => {
     const run = serving();
     playUntil(run, run.step({ kind: 'stop' }, 0), 'stop data');
