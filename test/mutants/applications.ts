@@ -33,8 +33,8 @@ export const APPLICATIONS: readonly Mutant[] = [
   {
     name: 'unit-restarts-on-lost-writes',
     file: 'src/resources/agents/systemd/drop-in.ts',
-    find: "type === 'filesystem' && needed.has(name)",
-    replace: "type === 'filesystem' && needs.includes(name)",
+    find: 'withNeeds(resources, needs)',
+    replace: 'withNeeds(resources, needs).filter(({ name }) => needs.includes(name))',
     breaks: 'P3: a unit does not start again on a mount that has lost a write.',
     caughtBy: { file: units, test: 'the file systems that it needs' },
   },

@@ -1,6 +1,7 @@
 /** The resources of one run: their states, their dependencies, and the order in which they end. */
 import type { ResourceDefinition } from '../../cluster/definition.ts';
 import { isPowerFence } from '../../cluster/power-duty.ts';
+import { withNeeds } from '../../cluster/up-to.ts';
 import { assert } from '../../lib/assert.ts';
 import type { ActionEnd, ActionVerb, RunClass, RunOptions, RunResourceState } from './run-types.ts';
 
@@ -274,13 +275,7 @@ export function needsFencedStorage(
   { needs }: ResourceDefinition,
   all: readonly ResourceDefinition[],
 ): boolean {
-  const names = new Set(needs);
-  for (const name of names) {
-    const need = all.find((one) => one.name === name);
-    if (need?.type === 'disk' || need?.type === 'volume') return true;
-    for (const next of need?.needs ?? []) names.add(next);
-  }
-  return false;
+  return withNeeds(all, needs).some(({ type }) => type === 'disk' || type === 'volume');
 }
 
 /** The application has failed while its file system was full. Every node would find that disk as full. */

@@ -63,6 +63,7 @@ export async function waitForRoom(
   const withinMs = ASK_EVERY_MS + ANSWER_MS + definition.startTimeoutMs;
   for (;;) {
     const full = await whatIsFull(ports, definition, context);
+    context.signal.throwIfAborted();
     if (full === null) return;
     context.progress?.({ withinMs, detail: `waits, because ${full}` });
     await ports.clock.after(ASK_EVERY_MS, context.signal);

@@ -7,6 +7,7 @@
  * Reference: systemd.unit(5), systemd.service(5), syncfs(2).
  */
 import { dirname, join } from 'node:path';
+import { withNeeds } from '../../../cluster/up-to.ts';
 import { mkdir, readFile, rm, writeFile } from '../../../system/files.ts';
 import { removeDropIn } from '../../../system/undo.ts';
 import { failoverEnvironment } from '../failover-environment.ts';
@@ -100,13 +101,8 @@ export function mayAskForTime({ parameters }: UnitAction, { type }: UnitState): 
 
 /** The mount points of the file systems that the unit needs, directly or through other resources. */
 function directoriesBelow({ needs, resources }: UnitAction): readonly string[] {
-  const needed = new Set(needs);
-  // The loop also visits the names that it adds.
-  for (const name of needed) {
-    for (const next of resources.find((one) => one.name === name)?.needs ?? []) needed.add(next);
-  }
-  return resources
-    .filter(({ name, type }) => type === 'filesystem' && needed.has(name))
+  return withNeeds(resources, needs)
+    .filter(({ type }) => type === 'filesystem')
     .map(({ parameters }) => String(parameters['directory']));
 }
 
