@@ -6,6 +6,7 @@
  * that changes what a command does keeps the old result while `state.level` is lower.
  */
 import type { Command } from './command.ts';
+import type { GroupDefinition } from './definition.ts';
 
 export const FIRST_LEVEL = 1;
 
@@ -16,8 +17,18 @@ const SINCE_LEVEL: Partial<Record<Command['kind'], number>> = { 'set-up-to': 2, 
 
 /** The level that a release must know to apply the command. */
 export function levelNeeded(command: Command): number {
+  if (command.kind === 'define-group') return levelOf(command.definition);
   if (command.kind !== 'set-level') return SINCE_LEVEL[command.kind] ?? FIRST_LEVEL;
   return Math.max(FIRST_LEVEL, Math.min(command.level, FEATURE_LEVEL));
+}
+
+/** An older daemon ends at an entry with an unknown field. Its agents refuse an unknown parameter. */
+function levelOf({ policy, resources }: GroupDefinition): number {
+  const hasNewKey = resources.some(
+    ({ type, parameters, failureThreshold }) =>
+      failureThreshold !== undefined || (type === 'floating-ip' && 'ports' in parameters),
+  );
+  return hasNewKey || policy?.diskTimeoutMs !== undefined ? 2 : FIRST_LEVEL;
 }
 
 /** Whether the command must wait until the level has been raised. */

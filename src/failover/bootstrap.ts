@@ -4,7 +4,7 @@
  */
 
 import type { Command } from '../cluster/command.ts';
-import { FEATURE_LEVEL } from '../cluster/level.ts';
+import { FEATURE_LEVEL, isTooNew } from '../cluster/level.ts';
 import { groupOf } from '../cluster/queries.ts';
 import { volumeOf } from '../cluster/volume-queries.ts';
 import { nodeView } from '../failure-detection/view.ts';
@@ -20,13 +20,17 @@ const DEFINED_AT_ONCE = 50;
 /** In the order in which they must be applied; those that are in flight are among them. */
 export function bootstrap(input: PlannerInput): readonly Proposal[] {
   if (!input.appliedOwnTerm) return [];
+  const level = foundLevel(input);
+  const groups = defineGroups(input);
+  // The leader appends no command that the committed level forbids.
+  const areEarly = level.length > 0 && groups.some(({ command }) => isTooNew(input.state, command));
   return [
     ...createCluster(input),
     ...admitMembers(input),
-    ...foundLevel(input),
+    ...level,
     ...setWitness(input),
     ...defineVolumes(input),
-    ...defineGroups(input),
+    ...(areEarly ? [] : groups),
   ];
 }
 

@@ -13,7 +13,7 @@ import type { Millis, NodeId } from '../lib/ids.ts';
 import { type Decision, nothing, release, waiting } from './decision.ts';
 import { placingOrder, rivalsOf, whereabouts } from './neighbours.ts';
 import { candidatesFor, explain, preference, warningAbout } from './placement.ts';
-import { groupsInFocus, type PlannerInput } from './planner-input.ts';
+import { ageOf, groupsInFocus, type PlannerInput } from './planner-input.ts';
 
 const MINUTE_MS = 60_000;
 const DAY_MINUTES = 1_440;
@@ -21,8 +21,11 @@ const DAY_MINUTES = 1_440;
 /** For a group that its owner serves, and may go on serving. */
 export function goElsewhere(input: PlannerInput, group: GroupState, owner: NodeId): Decision {
   if (group.phase !== 'serving') return nothing;
+  // An orderly stop cannot end without the storage, so `stall.ts` moves such a group.
+  const hangs = ageOf(input, group.definition.group).stall?.cause === 'storage';
   // No policy takes the mount away from an operator who repairs the data.
-  const policies = group.upTo === undefined ? [leaveExcluded, follow, keepApart, failBack] : [];
+  const stays = hangs || group.upTo !== undefined;
+  const policies = stays ? [] : [leaveExcluded, follow, keepApart, failBack];
   for (const rule of [leaveTwin, ...policies]) {
     const decision = rule(input, group, owner);
     if (decision.kind !== 'nothing') return decision;

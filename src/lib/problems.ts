@@ -284,7 +284,7 @@ export const PROBLEMS = {
     remedy: 'run the same version on all nodes; if they already do, replace this data directory',
   },
   FEATURE_LEVEL_LOW: {
-    cause: 'a member may run a release that does not know this command yet',
+    cause: 'a member may run a release that does not know this command or key yet',
     remedy: 'upgrade every member; the leader raises the level when all report the new release',
   },
   UNKNOWN_RESOURCE: {

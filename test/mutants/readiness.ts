@@ -17,6 +17,17 @@ export const READINESS: readonly Mutant[] = [
     },
   },
   {
+    name: 'other-group-brings-nothing',
+    file: 'src/resources/prerequisites/survey.ts',
+    find: 'const all = [...resources, ...beside];',
+    replace: 'const all = resources;',
+    breaks: 'A program on the mount of a group that comes first is not missing.',
+    caughtBy: {
+      file: 'test/resources/prerequisites/survey.test.ts',
+      test: 'may come with a group',
+    },
+  },
+  {
     name: 'warning-does-not-rank',
     file: 'src/failover/placement.ts',
     find: 'candidate.node) === null ? 0 : 1,',

@@ -4,7 +4,12 @@ import { resolveGroup } from '../../cluster/parameters.ts';
 import { PROBLEMS } from '../../lib/problems.ts';
 import { hasHiddenValues } from '../../operator/disclosure.ts';
 import { type HostFacts, hostFacts } from '../../resources/prerequisites/host-facts.ts';
-import { type Needs, survey, writersOf } from '../../resources/prerequisites/survey.ts';
+import {
+  type Needs,
+  resourcesBeside,
+  survey,
+  writersOf,
+} from '../../resources/prerequisites/survey.ts';
 import { type Defined, resourcesOf } from './disks.ts';
 import { type Findings, findingsOf } from './finding.ts';
 
@@ -26,7 +31,8 @@ export async function examinePrerequisites(
         .filter(({ volume }) => resources.some((one) => one.parameters['volume'] === volume))
         .map(({ volume, filesystem }) => [volume, filesystem.directory]),
     );
-    const needs = { clusterId, group, resources, volumeDirectories };
+    const beside = resourcesBeside(group, node, (name) => groups.find((one) => one.group === name));
+    const needs = { clusterId, group, resources, beside, volumeDirectories };
     const known = status?.groups.find((one) => one.group === group);
     const { lacks } = await survey(needs, host, known?.owner === node ? 'owner' : 'standby');
     const own = lacks.map(({ resource, code, detail, isCertain }) =>

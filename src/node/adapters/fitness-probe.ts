@@ -7,7 +7,7 @@ import { groupOf, inMaintenance, memberOf, modeOf } from '../../cluster/queries.
 import { WITHDRAWN } from '../../lib/clock.ts';
 import type { GroupId } from '../../lib/ids.ts';
 import { OK, type Progress, RESOURCE_CLASSES } from '../../resources/agent.ts';
-import type { Survey } from '../../resources/prerequisites/survey.ts';
+import { resourcesBeside, type Survey } from '../../resources/prerequisites/survey.ts';
 import type { GroupContext } from '../effects.ts';
 import { contextOf } from '../owner/owned-group.ts';
 import type { Ports } from '../world.ts';
@@ -33,8 +33,7 @@ export class FitnessProbe {
   /** Always ends with a `fitness-checked` event. */
   async check(group: GroupId): Promise<void> {
     const context = this.#context(group);
-    const { prerequisites } = this.#ports;
-    const surveying = context === null ? undefined : prerequisites?.ofStandby(context);
+    const surveying = context === null ? undefined : this.#survey(context);
     const hindrance = this.#executor.busy(group) ? 'RESOURCE_HELD' : await this.#hindrance(group);
     const { lacks, accounts }: Survey = surveying === undefined ? { lacks: [] } : await surveying;
     const code = hindrance ?? lacks.find(({ isCertain }) => isCertain)?.code ?? null;
@@ -81,6 +80,15 @@ export class FitnessProbe {
     if (bad === undefined) return null;
     this.#killLeftovers(group);
     return bad.code ?? 'NODE_NOT_ELIGIBLE';
+  }
+
+  #survey(context: GroupContext): Promise<Survey> | undefined {
+    const { prerequisites, node } = this.#ports;
+    const find = (name: GroupId) => groupOf(node.replica.state, name)?.definition;
+    return prerequisites?.ofStandby({
+      ...context,
+      beside: resourcesBeside(context.group, context.node, find),
+    });
   }
 
   async #stopStray(

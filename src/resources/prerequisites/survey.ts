@@ -6,16 +6,25 @@
  */
 import { createHash } from 'node:crypto';
 import { isIP } from 'node:net';
-import type { ResourceDefinition } from '../../cluster/definition.ts';
+import type { GroupDefinition, ResourceDefinition } from '../../cluster/definition.ts';
+import { resolveGroup } from '../../cluster/parameters.ts';
+import { policyOf } from '../../cluster/policy.ts';
 import { floatingIpSchema } from '../../config/resource-types.ts';
 import { canonicalAddress, parseEndpoint } from '../../config/values.ts';
+import type { GroupId, NodeId } from '../../lib/ids.ts';
 import type { ProblemCode } from '../../lib/problems.ts';
 import type { ActionContext } from '../agent.ts';
 import { virtualMacDevice } from '../agents/virtual-mac.ts';
 import type { HostFacts } from './host-facts.ts';
 
 /** A group with the parameters of this node. */
-export type Needs = Pick<ActionContext, 'clusterId' | 'group' | 'resources' | 'volumeDirectories'>;
+export type Needs = Pick<
+  ActionContext,
+  'clusterId' | 'group' | 'resources' | 'volumeDirectories'
+> & {
+  /** From `resourcesBeside`. They may bring a program or a user. */
+  readonly beside?: readonly ResourceDefinition[];
+};
 
 export type Lack = {
   readonly resource: string;
@@ -49,6 +58,24 @@ export async function survey(
   const lacks = (await Promise.all(found)).filter((lack) => lack !== null);
   const accounts = await accountsOf(needs, host);
   return { lacks, ...(accounts !== null && { accounts }) };
+}
+
+/** The resources of the groups that `group` runs `with`, directly or through others, as `node` reads them. */
+export function resourcesBeside(
+  group: GroupId,
+  node: NodeId,
+  find: (name: GroupId) => GroupDefinition | undefined,
+): readonly ResourceDefinition[] {
+  const names = new Set([group]);
+  const found: ResourceDefinition[] = [];
+  // The loop also reaches the names that it adds.
+  for (const name of names) {
+    const definition = find(name);
+    if (definition === undefined) continue;
+    for (const leader of policyOf(definition).with) names.add(leader);
+    if (name !== group) found.push(...resolveGroup(definition, node).resources);
+  }
+  return found;
 }
 
 type Check = (resource: ResourceDefinition, needs: Needs, host: HostFacts) => Promise<Lack | null>;
@@ -165,14 +192,16 @@ function commandOf({ parameters }: ResourceDefinition) {
   return { program: rest[at] ?? first, user };
 }
 
-function mountsOf({ resources, volumeDirectories = {} }: Needs): readonly string[] {
-  const mounts = resources.filter(({ type }) => type === 'filesystem' || type === 'bind');
+function mountsOf({ resources, beside = [], volumeDirectories = {} }: Needs): readonly string[] {
+  const all = [...resources, ...beside];
+  const mounts = all.filter(({ type }) => type === 'filesystem' || type === 'bind');
   const own = mounts.map(({ parameters }) => String(parameters['directory']));
   return [...own, ...Object.values(volumeDirectories)];
 }
 
-/** No other resource of the group can change the machine before this one starts. */
-function isOnlyScript(resource: ResourceDefinition, { resources }: Needs): boolean {
+/** No other resource can change the machine before this one starts. */
+function isOnlyScript(resource: ResourceDefinition, { resources, beside = [] }: Needs): boolean {
+  if (beside.length > 0) return false;
   return resources.every((one) => one === resource || !SCRIPTS.includes(one.type));
 }
 

@@ -1,8 +1,9 @@
 /** What a machine lacks, and whether that is certain. */
 import { describe, expect, it } from 'vitest';
 import type { ResourceDefinition } from '../../../src/cluster/definition.ts';
+import { DEFAULT_POLICY } from '../../../src/cluster/policy.ts';
 import type { HostFacts } from '../../../src/resources/prerequisites/host-facts.ts';
-import { survey } from '../../../src/resources/prerequisites/survey.ts';
+import { resourcesBeside, survey } from '../../../src/resources/prerequisites/survey.ts';
 import { contextOf, resource } from '../support/definitions.ts';
 import { aHost } from './a-host.ts';
 
@@ -55,6 +56,22 @@ describe('a missing program', () => {
     { command: ['db'], environment: ['PATH=/srv/data'] },
   ])('is not reported for %j', async (parameters) => {
     expect(await lacks(DATA, app(parameters))).toEqual([]);
+  });
+
+  it('may come with a group that this one runs `with`', async () => {
+    const group = (name: string, leaders: string[], ...resources: ResourceDefinition[]) => {
+      const policy = { ...DEFAULT_POLICY, with: leaders };
+      return { group: name, resources, preferred: [], policy };
+    };
+    const groups = [group('web', ['ip']), group('ip', ['files']), group('files', [], DATA)];
+    const beside = resourcesBeside('web', 'n1', (name) => groups.find((one) => one.group === name));
+    const host = aHost({ missingProgram: async (path) => path });
+    const lacksFor = async (program: string) => {
+      const needs = { ...contextOf({ resources: [app({ command: [program] })] }), beside };
+      return (await survey(needs, host, 'standby')).lacks;
+    };
+    expect(await lacksFor('/srv/data/db')).toEqual([]);
+    expect(await lacksFor('/opt/db')).toMatchObject([{ isCertain: false }]);
   });
 });
 
