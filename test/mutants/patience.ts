@@ -27,6 +27,14 @@ export const PATIENCE: readonly Mutant[] = [
     caughtBy: { file: judged, test: 'is stalled, and never broken' },
   },
   {
+    name: 'slow-disk-is-proof',
+    file: patience,
+    find: "  'DISK_PATHS_LOST',\n",
+    replace: "  'DISK_PATHS_LOST',\n  'DISK_SLOW',\n",
+    breaks: 'A pause of the storage kills nothing.',
+    caughtBy: { file: 'test/simulation/hiccups.test.ts', test: 'do no harm' },
+  },
+  {
     name: 'tries-in-a-hurry',
     file: watcher,
     find: 'Math.max(monitorTimeoutMs, BETWEEN_TRIES_MS) - spentMs',
@@ -41,6 +49,14 @@ export const PATIENCE: readonly Mutant[] = [
     replace: '',
     breaks: 'A failed probe counts only after the storage has answered.',
     caughtBy: { file: watched, test: 'notices it first' },
+  },
+  {
+    name: 'probes-count-in-a-stall',
+    file: watcher,
+    find: 'return hasStalled() || ',
+    replace: 'return ',
+    breaks: 'An application that waits for its storage is not broken.',
+    caughtBy: { file: 'test/simulation/hiccups.test.ts', test: 'do no harm' },
   },
   {
     name: 'no-time-to-catch-up',
@@ -81,6 +97,14 @@ export const PATIENCE: readonly Mutant[] = [
     replace: '',
     breaks: 'P6: a group leaves an owner that alone has lost its storage.',
     caughtBy: { file: story, test: 'for the owner alone' },
+  },
+  {
+    name: 'slow-takeover-is-no-stall',
+    file: 'src/node/owner/resource-report.ts',
+    find: "type === 'disk' &&",
+    replace: "type === '' &&",
+    breaks: 'P6: a group leaves a new owner that alone has lost its storage.',
+    caughtBy: { file: 'test/simulation/hiccups.test.ts', test: 'gives way after' },
   },
   {
     name: 'volume-is-never-slow',

@@ -10,12 +10,13 @@ import {
   type Outcome,
   type ResourceAgent,
 } from '../../src/resources/agent.ts';
+import { allowPause } from '../../src/resources/agents/pause-allowance.ts';
 import { failed } from '../../src/resources/outcome.ts';
 import type { Teardown } from '../../src/system/teardown.ts';
 import type { Act } from './checkers/lease.ts';
 import type { FreezableClock } from './freezable-clock.ts';
 import type { Kernel } from './kernel.ts';
-import { Ledger, type LedgerFile } from './ledger.ts';
+import { type Ending, Ledger, type LedgerFile } from './ledger.ts';
 import type { Mount } from './mount.ts';
 
 /** What is wrong with one machine's resources at the moment: names of resources. */
@@ -28,6 +29,11 @@ export type Illness = {
   /** Its start takes long, and ignores its signal. */
   stubbornStart: string | null;
   hangStop: string | null;
+  /** The orderly stop of an application takes this share of its `stop-timeout`. */
+  stopShare: number;
+  /** Applications answer neither clients nor probes, and only a kill ends them. */
+  hangs: boolean;
+  gatewayGone: boolean;
   /** The name that it shares with another machine at the storage. */
   initiator: string | null;
   linkDown: boolean;
@@ -54,6 +60,9 @@ export function healthy(): Illness {
     hangStart: null,
     stubbornStart: null,
     hangStop: null,
+    stopShare: 0,
+    hangs: false,
+    gatewayGone: false,
     initiator: null,
     linkDown: false,
     isFull: false,
@@ -74,6 +83,8 @@ export type AgentOptions = {
   readonly mount: (group: string, epoch: number) => Mount;
   /** Where the group's application writes: on its own mount, or on a volume. */
   readonly fileOf: (group: string, epoch: number) => LedgerFile | undefined;
+  readonly isStoragePaused: () => boolean;
+  readonly ended: (group: string, how: Ending, isWedged: boolean) => void;
   /** A mount is through, and what it found. */
   readonly mounted: (group: string, mount: Mount) => void;
   /** Readers of the group are shown these records. */
@@ -89,8 +100,13 @@ export type AgentOptions = {
 const STOP_MS = 2;
 const STUBBORN_MS = 9_000;
 const FOREVER_MS = 3_600_000;
+/** How often a probe that waits for the storage looks again. */
+const WAIT_MS = 100;
+const NO_LINK = failed('LINK_DOWN', 'the card has no link');
+const NO_GATEWAY = failed('GATEWAY_SILENT', 'the gateway is gone');
+const REFUSED = failed('APPLICATION_NOT_ANSWERING', 'the probe is refused');
+const BUSY: Outcome = { status: 190, code: 'RESOURCE_BUSY', detail: 'it recovers' };
 const FULL: Outcome = { status: 190, code: 'FILESYSTEM_FULL', detail: 'no block is free' };
-const NO_LINK = failed('LINK_DOWN', 'the card is dead');
 
 abstract class SimulatedAgent implements ResourceAgent {
   protected readonly options: AgentOptions;
@@ -151,8 +167,9 @@ abstract class SimulatedAgent implements ResourceAgent {
 
   async monitor(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
     const lie = this.options.illness().lyingMonitor;
-    if (lie?.resource !== definition.name) return this.look(definition, context);
-    return lie.says === 'well' ? OK : failed('APPLICATION_NOT_ANSWERING', 'a lie');
+    if (lie?.resource === definition.name) return lie.says === 'well' ? OK : REFUSED;
+    const found = this.look(definition, context);
+    return found === OK ? await this.probe(definition, context) : found;
   }
 
   watch(
@@ -173,6 +190,12 @@ abstract class SimulatedAgent implements ResourceAgent {
 
   protected abstract look(definition: ResourceDefinition, context: ActionContext): Outcome;
 
+  /** Asks a resource that is there how it is. */
+  protected abstract probe(
+    definition: ResourceDefinition,
+    context: ActionContext,
+  ): Promise<Outcome>;
+
   /** The kernel's answer, heard when the daemon runs. */
   protected answer<T>(ask: (done: (answer: T) => void) => void): Promise<T> {
     return new Promise((resolve) => ask((answer) => this.options.clock.run(() => resolve(answer))));
@@ -192,8 +215,9 @@ export class FilesystemAgent extends SimulatedAgent {
     return [{ kind: 'unmount-lazily', path: group }];
   }
 
-  protected async up(_definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
+  protected async up(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
     const { kernel, mount: make, mounted } = this.options;
+    allowPause({ ...definition, ...context });
     const { group, epoch } = context;
     const before = kernel.mounts.get(group);
     if (before?.isInTree === true) {
@@ -245,6 +269,16 @@ export class FilesystemAgent extends SimulatedAgent {
     if (!mount.isWritable) return failed('FILESYSTEM_READ_ONLY', 'the disk refused a write');
     return this.options.illness().isFull ? FULL : OK;
   }
+
+  protected async probe(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
+    const { clock, isStoragePaused } = this.options;
+    const untilMs = clock.now() + 0.8 * definition.monitorTimeoutMs;
+    while (isStoragePaused()) {
+      if (clock.now() >= untilMs) return failed('FILESYSTEM_HUNG', 'it does not answer');
+      await clock.after(WAIT_MS, context.signal);
+    }
+    return OK;
+  }
 }
 
 export class AddressAgent extends SimulatedAgent {
@@ -255,10 +289,11 @@ export class AddressAgent extends SimulatedAgent {
 
   /** On a volume, a fit node reports `stopped`. That relies on this check of the real agent. */
   override fitness(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
-    if (this.options.illness().cardDead) return Promise.resolve(NO_LINK);
+    const { cardDead, linkDown, gatewayGone } = this.options.illness();
+    if (cardDead || linkDown) return Promise.resolve(NO_LINK);
     if (context.volumeDirectories && this.look(definition, context) === OK)
       return Promise.resolve(failed('ADDRESS_DUPLICATE', 'it is still here'));
-    return super.fitness(definition, context);
+    return gatewayGone ? Promise.resolve(NO_GATEWAY) : super.fitness(definition, context);
   }
 
   override watch(
@@ -317,11 +352,25 @@ export class AddressAgent extends SimulatedAgent {
     if (this.options.illness().cardDead) return NO_LINK;
     return this.options.kernel.addresses.has(`${group}/${name}`) ? OK : NOT_RUNNING;
   }
+
+  /** As with `gateway-loss: move`. */
+  protected async probe(): Promise<Outcome> {
+    return this.options.illness().gatewayGone ? NO_GATEWAY : OK;
+  }
 }
 
 export class ApplicationAgent extends SimulatedAgent {
   teardown({ name }: ResourceDefinition, { group }: ActionContext): readonly Teardown[] {
     return [{ kind: 'kill-cgroup', path: `${group}/${name}` }];
+  }
+
+  override async stop(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
+    const { clock, illness } = this.options;
+    const { hangs, stopShare } = illness();
+    const takesMs = hangs ? FOREVER_MS : stopShare * definition.stopTimeoutMs;
+    if (takesMs > 0 && this.look(definition, context) === OK)
+      await clock.after(takesMs, context.signal);
+    return await super.stop(definition, context);
   }
 
   override async suspend({ name }: ResourceDefinition, { group, signal }: ActionContext) {
@@ -365,7 +414,13 @@ export class ApplicationAgent extends SimulatedAgent {
       this.options.acts({ what, group, epoch });
     const acknowledgesAtOnce = this.options.sabotage.has('fsync');
     const shows = (records: readonly string[]): void => this.options.read(group, mount, records);
-    const ledger = new Ledger(mount, { acts, acknowledgesAtOnce, shows });
+    const ledger = new Ledger(mount, {
+      acts,
+      acknowledgesAtOnce,
+      shows,
+      refuses: () => this.options.illness().hangs,
+      ended: (how, isWedged) => this.options.ended(group, how, isWedged),
+    });
     kernel.applications.set(key, ledger);
     ledger.start();
     this.options.shown(group);
@@ -375,10 +430,11 @@ export class ApplicationAgent extends SimulatedAgent {
   protected async down(
     { name }: ResourceDefinition,
     { group, signal }: ActionContext,
+    force: boolean,
   ): Promise<Outcome> {
     const { kernel, clock } = this.options;
     const application = kernel.applications.get(`${group}/${name}`);
-    application?.kill();
+    application?.kill(force ? 'killed' : 'stopped');
     while (application?.isAlive) await clock.after(5 * STOP_MS, signal);
     return OK;
   }
@@ -386,5 +442,16 @@ export class ApplicationAgent extends SimulatedAgent {
   protected look({ name }: ResourceDefinition, { group }: ActionContext): Outcome {
     const application = this.options.kernel.applications.get(`${group}/${name}`);
     return application?.isAlive === true ? OK : NOT_RUNNING;
+  }
+
+  /** The probe goes to the group's address, and reads from its disk. */
+  protected async probe({ name }: ResourceDefinition, { group, signal }: ActionContext) {
+    const { clock, kernel, illness, isStoragePaused } = this.options;
+    const probes = kernel.applications.get(`${group}/${name}`)?.probes;
+    const miss = probes?.misses.shift();
+    if (miss === 'silent' || illness().hangs) await clock.after(FOREVER_MS, signal);
+    if (miss === 'refused' || probes?.isWedged || illness().linkDown) return REFUSED;
+    while (isStoragePaused()) await clock.after(WAIT_MS, signal);
+    return probes?.isBusy ? BUSY : OK;
   }
 }

@@ -307,6 +307,31 @@ describe('work on a living cluster', () => {
   });
 });
 
+it('a kill, a restart, a move and a reset, while only hiccups strike', () => {
+  const { told, checkers } = bench();
+  const { harm } = checkers;
+  const harmAll = (): void => {
+    harm.applicationEnded('node1', 'g', 'killed', true);
+    harm.applicationEnded('node1', 'g', 'stopped', false);
+    harm.committed(ASSIGNED);
+    harm.committed({ ...ASSIGNED, event: 'volume-expelled', volume: 'v', detail: 'slow' });
+    harm.reset('node1', 'app cannot be brought down');
+  };
+  harmAll();
+  harm.isWatching = true;
+  harm.applicationEnded('node1', 'g', 'stopped', true);
+  harm.committed({ ...ASSIGNED, event: 'serving' });
+  expect(told).toEqual([]);
+  harmAll();
+  expect(told).toEqual([
+    'no needless kill: node1: g/app is killed',
+    'no needless restart: node1: g/app has stopped',
+    'no needless move: node1: g assigned ',
+    'no needless move: node1: v volume-expelled slow',
+    'no needless reset: node1: app cannot be brought down',
+  ]);
+});
+
 describe('volumes', () => {
   const first = { id: 1, previous: EMPTY };
   const second = { id: 2, previous: first };

@@ -13,6 +13,8 @@ export class Client {
   readonly group: string;
   /** World time of the newest request that was acknowledged, when it was sent. */
   servedMs: Millis = -Infinity;
+  /** The machine that has sent the newest acknowledgement. */
+  servedBy: string | null = null;
   /** World time of the newest request that got no answer, when it was sent. */
   missedMs: Millis = -Infinity;
   readonly #cluster: Cluster;
@@ -65,6 +67,7 @@ export class Client {
         // The answer leaves through the same filter.
         if (machine.kernel !== kernel || kernel?.answers(`${this.group}/ip`) !== true) return;
         this.#cluster.checkers.records.acknowledged(this.group, record);
+        this.servedBy = machine.name;
         this.#cluster.served(this.group, ledger.mount.epoch, machine.name);
         this.#cluster.clock.schedule(TRAVEL_MS, () => this.#acknowledged(record, sentMs));
       });

@@ -194,9 +194,11 @@ export class Cluster {
     const members = isFounder ? founders : [...founders, memberOf(this.machine(node).number)];
     const times = this.#times;
     const nodes = this.machines.map(({ name }) => name);
+    const { defaults = false } = options;
     const groups = options.groups.map((one, i) =>
-      groupOf(one, { preferred: this.#wanted(i), nodes }),
+      groupOf(one, { preferred: this.#wanted(i), nodes, defaults }),
     );
+    const volumes = options.volumes?.map((one) => volumeOf(one, defaults));
     const config: NodeConfig = {
       clusterId: CLUSTER_ID,
       node,
@@ -209,7 +211,7 @@ export class Cluster {
       ...joined,
       witness: options.witness ? WITNESS_ADDRESS : undefined,
       groups: isFounder ? groups : [],
-      ...(isFounder && options.volumes ? { volumes: options.volumes.map(volumeOf) } : {}),
+      ...(isFounder && volumes ? { volumes } : {}),
     };
     this.#configs.set(node, config);
     return config;
@@ -431,7 +433,10 @@ export class Cluster {
         this.checkers.lease.extendedMember(node, epoch, extension, this.machine(node).hostNow);
     }
     this.history.push(...history);
-    for (const line of history) this.checkers.power.committed(line);
+    for (const line of history) {
+      this.checkers.power.committed(line);
+      this.checkers.harm.committed(line);
+    }
     for (const line of history.filter(({ volume }) => volume)) {
       const { volume, generation, event, node, detail } = line;
       if (event === 'volume-expelled') this.expulsions += 1;

@@ -17,6 +17,13 @@ const MUTANTS: readonly (readonly [string, RegExp, ScenarioName])[] = [
   ['power-duty-not-inherited', /one fenced application/, 'failed fences'],
   ['suspended-address-not-removed', /one answer/, 'flushed owners'],
   ['no-guardian', /lease|one answer|one application/, 'silenced owners'],
+  ['one-refusal-is-enough', /no needless restart/, 'missed probes'],
+  ['slow-disk-is-proof', /no needless kill/, 'paused arrays'],
+  ['standby-need-not-stay-fit', /no needless move/, 'paused arrays'],
+  ['pause-of-the-array-expels', /no needless move/, 'paused arrays'],
+  ['probes-count-in-a-stall', /no needless (kill|restart)/, 'paused arrays'],
+  ['restart-kills', /no needless kill/, 'slow restarts'],
+  ['stall-is-not-told', /liveness/, 'silent storage'],
 ];
 const CONTROLS: readonly (readonly [Sabotage, RegExp, ScenarioName])[] = [
   ['log-forgets', /Raft|one owner|one state|epochs grow/, 'forgetful voters'],

@@ -5,9 +5,14 @@ import type {
   ResourceDefinition,
   VolumeDefinition,
 } from '../../src/cluster/definition.ts';
+import { DEFAULT_POLICY } from '../../src/cluster/policy.ts';
+import { RESOURCE_TYPES, VOLUME_DISK } from '../../src/config/resource-types.ts';
 import type { DiskSetting, GroupSetting, VolumeSetting } from './script.ts';
 
 type Parameters = Readonly<Record<string, Parameter>>;
+
+/** So short that stalled owners lose their groups in the midst of other faults. */
+const DISK_TIMEOUT_MS = 1_000;
 
 function resource(
   name: string,
@@ -36,10 +41,11 @@ function diskOf({ name, paths, target }: DiskSetting): ResourceDefinition {
   });
 }
 
-export function volumeOf(setting: VolumeSetting): VolumeDefinition {
+export function volumeOf(setting: VolumeSetting, defaults = false): VolumeDefinition {
   const { name: volume, nodes, onExpulsion } = setting;
   const filesystem = { type: 'gfs2', directory: `/srv/${volume}`, options: [] } as const;
-  return { volume, disk: diskOf(setting), filesystem, nodes, interconnect: 'ic1', onExpulsion };
+  const disk = { ...diskOf(setting), ...(defaults && VOLUME_DISK.times) };
+  return { volume, disk, filesystem, nodes, interconnect: 'ic1', onExpulsion };
 }
 
 function powerFenceOf(group: string, nodes: readonly string[]): ResourceDefinition {
@@ -51,11 +57,16 @@ function powerFenceOf(group: string, nodes: readonly string[]): ResourceDefiniti
   return resource('power', 'power-fence', [], { devices });
 }
 
+type Surroundings = Record<'preferred' | 'nodes', readonly string[]> & {
+  /** See `Setting`. */
+  readonly defaults?: boolean;
+};
+
 export function groupOf(
   setting: GroupSetting,
-  { preferred, nodes }: Record<'preferred' | 'nodes', readonly string[]>,
+  { preferred, nodes, defaults }: Surroundings,
 ): GroupDefinition {
-  const { name, volume, policy } = setting;
+  const { name, volume, policy = DEFAULT_POLICY } = setting;
   const power = setting.powerFence ? [powerFenceOf(name, nodes)] : [];
   const storage =
     volume === undefined
@@ -64,12 +75,12 @@ export function groupOf(
   return {
     group: name,
     preferred,
-    ...(policy && { policy }),
+    policy: { ...policy, ...(!defaults && { diskTimeoutMs: DISK_TIMEOUT_MS }) },
     resources: [
       ...storage,
       resource('ip', 'floating-ip', []),
       resource('app', 'application', ['data', 'ip', ...power.map((one) => one.name)]),
       ...power,
-    ],
+    ].map((one) => ({ ...one, ...(defaults && RESOURCE_TYPES[one.type]?.times) })),
   };
 }

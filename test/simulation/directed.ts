@@ -12,6 +12,7 @@ type Round = (atMs: Millis, number: number) => readonly Strike[];
 
 const ROUND_MS: Millis = 4_000;
 const FIRST_MS: Millis = 300;
+const FOR_GOOD_MS: Millis = 600_000;
 
 /** Of three machines: who is A, B and C in this round. */
 const PERMUTATIONS = [
@@ -281,3 +282,25 @@ export const interruptedFences = (seed: number): readonly Strike[] =>
       strike(atMs + afterMs, 'machine-frozen', 2_500, { aim: 'owner' }),
     ];
   });
+
+/** An application needs a restart, and its stop needs nearly all of its `stop-timeout`. */
+export const slowRestarts = (): readonly Strike[] => [
+  strike(FIRST_MS, 'stop-slow', FOR_GOOD_MS, { aim: 'owner', amount: 999 }),
+  strike(FIRST_MS, 'application-wedged', 1, {}),
+];
+
+/** The owner alone gets no answer from its storage any more. In even seeds, that begins with a pause for all. */
+export const silentStorage = (seed: number): readonly Strike[] => [
+  strike(FIRST_MS + 100 * (seed % 20), 'storage-paused', FOR_GOOD_MS, { aim: 'owner' }),
+  ...(seed % 2 === 0 ? [strike(FIRST_MS, 'array-paused', 4_000, { amount: seed })] : []),
+];
+
+export const hungApplications = (seed: number): readonly Strike[] => [
+  strike(FIRST_MS + 100 * (seed % 20), 'applications-hang', FOR_GOOD_MS, { aim: 'owner' }),
+];
+
+/** The owner loses its power. The storage of node2, which comes next, falls silent a moment before. */
+export const silentHeirs = (): readonly Strike[] => [
+  strike(FIRST_MS, 'storage-paused', FOR_GOOD_MS, { host: 1 }),
+  strike(FIRST_MS, 'power-loss', FOR_GOOD_MS, { aim: 'owner' }),
+];

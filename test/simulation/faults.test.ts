@@ -36,7 +36,11 @@ function portrait(cluster: Cluster): string {
     illness,
     guarded: [...(kernel?.addresses.keys() ?? [])].map((address) => kernel?.isGuarded(address)),
     mounts: [...(kernel?.mounts ?? [])].map(([name, { isInTree }]) => [name, isInTree]),
-    applications: [...(kernel?.applications ?? [])].map(([name, { isAlive }]) => [name, isAlive]),
+    applications: [...(kernel?.applications ?? [])].map(([name, { isAlive, probes }]) => [
+      name,
+      isAlive,
+      probes,
+    ]),
   }));
   const paths = names.flatMap((from) =>
     names.flatMap((to) =>
@@ -47,6 +51,7 @@ function portrait(cluster: Cluster): string {
     ),
   );
   const storage = names.flatMap((name) => ['a', 'b'].map((path) => cluster.san.path(name, path)));
+  const paused = names.filter((name) => cluster.san.isPaused(name));
   const disks = cluster.luns.map((lun) => {
     const { serviceMs, busyUntilMs, powerLosses, strangerThere } = lun;
     const attentions = [...lun.target.inspect().attentions];
@@ -64,7 +69,7 @@ function portrait(cluster: Cluster): string {
   });
   const committed = { leader: leader?.name, mode, owners, roles, timing };
   const faulty = cluster.effects.counts['message-faulty'];
-  return JSON.stringify({ faulty, machines, paths, storage, disks, committed });
+  return JSON.stringify({ faulty, machines, paths, storage, paused, disks, committed });
 }
 
 describe('a calm cluster', () => {

@@ -6,6 +6,7 @@
 import { assertDefined } from '../../src/lib/assert.ts';
 import type { Millis } from '../../src/lib/ids.ts';
 import type { Cluster } from './cluster.ts';
+import { hiccupFaults, lastingFaults } from './faults/hiccups.ts';
 import { hostFaults } from './faults/hosts.ts';
 import { livingFaults } from './faults/living.ts';
 import { networkFaults } from './faults/networks.ts';
@@ -13,7 +14,6 @@ import { hastyFaults, operatorFaults } from './faults/operators.ts';
 import { powerFaults } from './faults/power.ts';
 import { resourceFaults, stubbornStart } from './faults/resources.ts';
 import { quirkFaults, storageFaults } from './faults/storage.ts';
-import { filterFlushed } from './faults/vanishing.ts';
 import { volumeFaults } from './faults/volumes.ts';
 import { witnessFaults } from './faults/witness.ts';
 import type { Machine } from './machine.ts';
@@ -49,12 +49,7 @@ export const MIXED_FAULTS: readonly Fault[] = [
 ];
 
 /** Only scenarios have these. Together with other faults, most can break a promise in a documented way. */
-export const DIRECTED_FAULTS: readonly Fault[] = [
-  ...quirkFaults,
-  filterFlushed,
-  stubbornStart,
-  ...hastyFaults,
-];
+export const DIRECTED_FAULTS: readonly Fault[] = [...quirkFaults, stubbornStart, ...hastyFaults];
 
 export const FAULTS: readonly Fault[] = [
   ...MIXED_FAULTS,
@@ -62,6 +57,8 @@ export const FAULTS: readonly Fault[] = [
   ...witnessFaults,
   ...volumeFaults,
   ...powerFaults,
+  ...hiccupFaults,
+  ...lastingFaults,
   ...DIRECTED_FAULTS,
 ];
 

@@ -9,13 +9,13 @@ import type { Mount, OpenFile } from './mount.ts';
 
 export type Acted = 'append' | 'acknowledge';
 
+/** `exited`: by itself, because its fsync has failed. */
+export type Ending = 'stopped' | 'killed' | 'exited';
+
 export type LedgerFile = Pick<
   Mount,
-  'epoch' | 'records' | 'isWritable' | 'openFile' | 'append' | 'sync'
-> & {
-  /** The process waits in the kernel, where no signal reaches it. */
-  readonly holdsProcess?: boolean;
-};
+  'epoch' | 'records' | 'isWritable' | 'holdsProcess' | 'openFile' | 'append' | 'sync'
+>;
 
 export type LedgerOptions = {
   readonly acts: (what: Acted) => void;
@@ -23,16 +23,23 @@ export type LedgerOptions = {
   readonly acknowledgesAtOnce: boolean;
   /** Readers are shown these records. */
   readonly shows: (records: readonly string[]) => void;
+  /** It hangs, and takes no record. */
+  readonly refuses: () => boolean;
+  readonly ended: (how: Ending, isWedged: boolean) => void;
 };
 
 export class Ledger {
   readonly mount: LedgerFile;
+  /** How this process answers its monitor. Each probe takes one of the `misses`. */
+  readonly probes = { misses: [] as ('refused' | 'silent')[], isBusy: false, isWedged: false };
   readonly #options: LedgerOptions;
   readonly #file: OpenFile;
   #state: 'running' | 'frozen' | 'dead' = 'running';
   /** Answers that a frozen process could not give yet. */
   #held: (() => void)[] = [];
   #exited: (() => void) | null = null;
+  /** Calls of fsync that have not returned. */
+  #syncs = 0;
 
   constructor(mount: LedgerFile, options: LedgerOptions) {
     this.mount = mount;
@@ -42,12 +49,7 @@ export class Ledger {
 
   start(): void {
     const found = [...this.mount.records];
-    this.mount.sync(this.#file, (ok) =>
-      this.#run(() => {
-        if (ok) this.#options.shows(found);
-        else this.kill();
-      }),
-    );
+    this.#sync(() => this.#options.shows(found));
   }
 
   get isRunning(): boolean {
@@ -55,28 +57,22 @@ export class Ledger {
   }
 
   get isAlive(): boolean {
-    return this.#state !== 'dead' || this.mount.holdsProcess === true;
+    return this.#state !== 'dead' || (this.#syncs > 0 && this.mount.holdsProcess);
   }
 
   /** A client's record. No answer is an answer, too: the client gives up. */
   handle(record: string, acknowledge: () => void): void {
     this.#run(() => {
-      if (!this.mount.isWritable) return;
+      if (!this.mount.isWritable || this.probes.isWedged || this.#options.refuses()) return;
       const { acts, acknowledgesAtOnce } = this.#options;
       acts('append');
       this.mount.append(record);
       if (acknowledgesAtOnce) acknowledge();
       else {
-        this.mount.sync(this.#file, (ok) =>
-          this.#run(() => {
-            if (!ok) {
-              this.kill();
-              return;
-            }
-            acts('acknowledge');
-            acknowledge();
-          }),
-        );
+        this.#sync(() => {
+          acts('acknowledge');
+          acknowledge();
+        });
       }
     });
   }
@@ -91,8 +87,9 @@ export class Ledger {
     for (const action of this.#held.splice(0)) this.#run(action);
   }
 
-  kill(): void {
+  kill(how: Ending = 'killed'): void {
     if (this.#state === 'dead') return;
+    this.#options.ended(how, this.probes.isWedged);
     this.#state = 'dead';
     this.#held = [];
     this.#exited?.();
@@ -100,6 +97,14 @@ export class Ledger {
 
   onExit(tell: () => void): void {
     this.#exited = tell;
+  }
+
+  #sync(then: () => void): void {
+    this.#syncs += 1;
+    this.mount.sync(this.#file, (ok) => {
+      this.#syncs -= 1;
+      this.#run(() => (ok ? then() : this.kill('exited')));
+    });
   }
 
   #run(action: () => void): void {

@@ -402,6 +402,7 @@ export class Machine {
   /** The daemon resets the machine. */
   selfFence(cause: string): void {
     this.cluster.score.note(this.name, `resets itself: ${cause}`);
+    this.cluster.checkers.harm.reset(this.name, cause);
     this.powerOff();
     this.cluster.clock.schedule(RESET_MS, () => {
       if (!this.#keptDown) this.powerOn();

@@ -21,7 +21,7 @@ const USAGE = `usage: npm run sim -- [options]
   --hours H     simulated hours instead of a number of seeds
   --family NAME mixed (default); storm: many groups, whose owners are struck down as they serve;
                 living: a storm while operators work on the cluster; witness: a storm on two servers;
-                volume: a storm on volumes that all nodes write
+                volume: a storm on volumes that all nodes write; hiccups: only trouble that passes by itself
   --faults LIST only these (names with commas); --faults list prints them
   --trace FILE  writes the last history for holdfast replay
   --script FILE a script that was kept

@@ -66,6 +66,11 @@ export class Mount {
     return this.#state === 'live';
   }
 
+  /** No signal reaches a process that waits in fsync for a storage that pauses. */
+  get holdsProcess(): boolean {
+    return this.#syncing && this.#options.san.isPaused(this.#options.host);
+  }
+
   get isInTree(): boolean {
     return !this.#leaving && !this.isGone;
   }

@@ -77,9 +77,11 @@ class History {
     if (this.#script.maintained) {
       setMode(cluster.leader() ?? cluster.machine('node1'), { kind: 'cluster' }, 'maintenance');
     }
+    cluster.checkers.harm.isWatching = this.#script.harmless === true;
     await this.#safety();
     if (!this.#isBroken) await this.#liveness();
     if (!this.#isBroken) await this.#calm();
+    cluster.checkers.harm.isWatching = false;
     if (!this.#isBroken && cluster.options.witness) await this.#lastBlow(all);
     const simulatedMs = cluster.clock.now() - beganMs;
     cluster.end();
@@ -119,7 +121,11 @@ class History {
     for (const strike of this.#script.strikes) {
       clock.schedule(strike.atMs, () => this.#strike(strike));
     }
-    await this.#pass(() => false, beganMs + this.#script.safetyMs - clock.now());
+    const { moves, safetyMs } = this.#script;
+    const servers = clients.map(({ servedBy }) => servedBy);
+    const haveMoved = (): boolean => clients.every(({ servedBy }, i) => servedBy !== servers[i]);
+    const isOver = await this.#pass(() => moves === true && haveMoved(), safetyMs);
+    if (moves && !isOver) this.#broken(`is not served by another node within ${safetyMs} ms`);
     if (this.#script.unnoticed)
       checkers.unnoticed.judge({ beganMs, before, after: this.#epochs(), clients });
   }

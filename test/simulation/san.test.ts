@@ -20,3 +20,26 @@ test('what a killed daemon has sent to a disk does not arrive after what its suc
   await clock.advance(2_000);
   expect(arrived).toEqual(['by the other path', 'late', 'next']);
 });
+
+test('commands wait until the last pause of their host is over, and then complete in order', async () => {
+  const clock = new VirtualClock();
+  const san = new San(clock, seededRandom(1), new Effects());
+  const answers: string[] = [];
+  const send = (host: string, words: string): void =>
+    san.send<string>({
+      ...{ host, path: 'a', kernel: new FreezableClock(clock), inOrderAt: 'lun' },
+      arrive: (reply) => reply(`${words} as number ${++arrived}`),
+      answer: (answer) => void answers.push(answer),
+    });
+  let arrived = 0;
+  const [endOne, endOther] = [san.pause('node1'), san.pause('node1')];
+  send('node1', 'first');
+  send('node1', 'second');
+  send('node2', 'elsewhere');
+  endOne();
+  await clock.advance(60_000);
+  expect(answers.splice(0)).toEqual(['elsewhere as number 1']);
+  endOther();
+  await clock.advance(1);
+  expect(answers.toSorted()).toEqual(['first as number 2', 'second as number 3']);
+});

@@ -2,7 +2,7 @@
  * The storage network: every command of a host travels to the target and its answer travels back,
  * each on one path. A path that is cut swallows both; the host learns it late. What was sent is not
  * called back when its sender dies, gives up or stands still: it arrives, which is what fencing is
- * about.
+ * about. While the storage pauses for a host, its commands and their answers wait, and keep their order.
  */
 import type { Millis } from '../../src/lib/ids.ts';
 import type { Random } from '../../src/lib/random.ts';
@@ -57,6 +57,8 @@ export class San {
   readonly #troubles = new Map<string, PathTrouble>();
   /** By host, path and disk: when the last that a fence device has sent arrives. */
   readonly #arrivals = new Map<string, Millis>();
+  /** By host: the faults that pause its storage, and what waits for their end. */
+  readonly #pauses = new Map<string, { causes: Set<symbol>; waiting: (() => void)[] }>();
 
   constructor(clock: VirtualClock, random: Random, effects: Effects) {
     this.#clock = clock;
@@ -79,6 +81,23 @@ export class San {
         Object.assign(trouble, WELL);
       }
     }
+    this.#resume(host);
+  }
+
+  /** Returns the end of the pause. */
+  pause(host: string): () => void {
+    const pause = this.#pauses.get(host) ?? { causes: new Set(), waiting: [] };
+    const cause = Symbol(host);
+    this.#pauses.set(host, pause);
+    pause.causes.add(cause);
+    return () => {
+      pause.causes.delete(cause);
+      if (pause.causes.size === 0 && this.#pauses.get(host) === pause) this.#resume(host);
+    };
+  }
+
+  isPaused(host: string): boolean {
+    return this.#pauses.has(host);
   }
 
   failsWrite(host: string, path: string): boolean {
@@ -120,7 +139,7 @@ export class San {
       lost();
       return;
     }
-    this.#clock.schedule(this.#wayMs(errand, trouble), () => {
+    this.#travel(host, this.#wayMs(errand, trouble), () => {
       if (trouble.cut) {
         lost();
         return;
@@ -130,9 +149,24 @@ export class San {
           lost();
           return;
         }
-        this.#clock.schedule(this.#travelMs(trouble), () => (trouble.cut ? lost() : answer(what)));
+        this.#travel(host, this.#travelMs(trouble), () => (trouble.cut ? lost() : answer(what)));
       });
     });
+  }
+
+  #travel(host: string, wayMs: Millis, arrive: () => void): void {
+    this.#clock.schedule(wayMs, () => {
+      const pause = this.#pauses.get(host);
+      if (pause === undefined) return arrive();
+      this.#effects.count('storage-command-late');
+      pause.waiting.push(arrive);
+    });
+  }
+
+  #resume(host: string): void {
+    const { waiting = [] } = this.#pauses.get(host) ?? {};
+    this.#pauses.delete(host);
+    for (const arrive of waiting) arrive();
   }
 
   #wayMs<T>({ host, path, lateMs = 0, inOrderAt }: Errand<T>, trouble: PathTrouble): Millis {

@@ -8,6 +8,7 @@ import {
   forgetfulVoters,
   fullVoters,
   hopelessStarts,
+  hungApplications,
   inheritedKey,
   interruptedFences,
   lateLinks,
@@ -17,6 +18,9 @@ import {
   relayedRestart,
   silencedExtensions,
   silencedOwners,
+  silentHeirs,
+  silentStorage,
+  slowRestarts,
   slowStops,
   stoppedRestarts,
   stubbornStarts,
@@ -32,11 +36,13 @@ import { VOLUME_STRIKES } from './volume/directed.ts';
 /** `strikes`: instead of those that are drawn. */
 type Scenario = Omit<ScriptOptions, 'seed'> & {
   readonly strikes?: (seed: number) => readonly Strike[];
-} & Partial<Pick<Script, 'maintained' | 'unnoticed' | 'quorum'>>;
+} & Partial<Pick<Script, 'maintained' | 'unnoticed' | 'moves' | 'quorum'>>;
 
 const small = { nodes: 3, groups: 2, safetyMs: 15_000 } as const;
 const patient = { ...small, leaseMs: 1_200 } as const;
 const directed = { nodes: 3, groups: 1, safetyMs: 13_000, thinkMs: 15, powerFence: false } as const;
+
+const slow = { family: 'hiccups', groups: 1 } as const;
 
 const SCENARIOS = {
   /** Everything, as `npm run sim` draws it. */
@@ -45,6 +51,15 @@ const SCENARIOS = {
   living: { family: 'living', nodes: 3, groups: 4, safetyMs: 15_000 },
   witness: { family: 'witness', groups: 2, safetyMs: 15_000 },
   volume: { family: 'volume', safetyMs: 10_000 },
+  hiccups: { family: 'hiccups' },
+  'paused arrays': { ...slow, faults: ['array-paused'] },
+  'paused owners': { ...slow, faults: ['storage-paused'] },
+  'missed probes': { ...slow, safetyMs: 60_000, faults: ['probes-missed'] },
+  'slow restarts': { ...slow, safetyMs: 30_000, strikes: slowRestarts },
+  /** The times are the bounds for the move: `disk-timeout`, or two restarts in place, and the stops that hang. */
+  'silent storage': { ...slow, safetyMs: 75_000, moves: true, strikes: silentStorage },
+  'hung applications': { ...slow, safetyMs: 110_000, moves: true, strikes: hungApplications },
+  'silent heirs': { ...directed, safetyMs: 10_000, moves: true, strikes: silentHeirs },
   /** The owner's side fails, or is not heard. */
   owners: {
     ...patient,
@@ -228,8 +243,20 @@ export function scenarioScript(name: ScenarioName, seed: number): Script {
     const script = scriptOf({ ...directed, seed, family: 'volume', safetyMs: 8_000 });
     return { ...script, strikes: VOLUME_STRIKES[name](), quorum: ['node1', 'node2'] };
   }
-  const { strikes, maintained = false, unnoticed = false, ...drawn }: Scenario = SCENARIOS[name];
+  const {
+    strikes,
+    maintained = false,
+    unnoticed = false,
+    moves,
+    ...drawn
+  }: Scenario = SCENARIOS[name];
   const whole = scriptOf({ ...drawn, seed });
-  const script = { ...whole, quorum: drawn.quorum ?? whole.quorum, maintained, unnoticed };
+  const script = {
+    ...whole,
+    quorum: drawn.quorum ?? whole.quorum,
+    maintained,
+    unnoticed,
+    ...(moves && { moves, harmless: false }),
+  };
   return strikes === undefined ? script : { ...script, strikes: strikes(seed) };
 }

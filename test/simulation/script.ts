@@ -9,8 +9,10 @@ import type { NodeConfig } from '../../src/config/types.ts';
 import type { Millis } from '../../src/lib/ids.ts';
 import { type Random, seededRandom } from '../../src/lib/random.ts';
 import type { TargetOptions } from '../fencing/emulated/commands.ts';
+import { AIMS, strikeOf, weighed } from './drawing.ts';
 import { powerFaults } from './faults/power.ts';
 import { FAULTS, type FaultName, MIXED_FAULTS } from './faults.ts';
+import { hiccupStrikes, withHiccups } from './hiccups.ts';
 import type { Sabotage } from './sabotage.ts';
 import { LIVING, SHARING, STORM, type StormFault, WITNESSED } from './storm.ts';
 
@@ -53,6 +55,8 @@ export type Setting = {
   readonly marks?: boolean;
   /** Missing: `fast`. */
   readonly profile?: NodeConfig['profile'];
+  /** Resources have the timeouts of production; missing: far shorter ones (`definitions.ts`). */
+  readonly defaults?: boolean;
   /** The nodes keep as much history as in production; missing: only a few lines. */
   readonly keepsHistory?: boolean;
   /** Entries between two snapshots. */
@@ -93,6 +97,10 @@ export type Script = {
   readonly maintained?: boolean;
   /** Clients must not notice the strikes. */
   readonly unnoticed?: boolean;
+  /** The strikes are no reason for a kill, a move or a reset (`checkers/harm.ts`). */
+  readonly harmless?: boolean;
+  /** Before the first phase ends, each group must be served again, by another node. */
+  readonly moves?: boolean;
 };
 
 export type ScriptOptions = {
@@ -118,18 +126,41 @@ const LONG_LEASE_MS: Millis = 1_200;
 /** One seed in so many has it; where failover follows failover it makes most of them wait. */
 const LONG_LEASE_EVERY = { mixed: 5, storm: 20, living: 20, witness: 20, volume: 5 } as const;
 const BOARD_GAP_MS: Millis = 5_000;
-const AIMS: readonly Strike['aim'][] = ['any', 'any', 'leader', 'owner'];
 
 /**
  * `mixed`: everything that can happen, to a few groups. `storm`: many groups, most often all on
  * one node, and whoever owns most of them is struck down as soon as it serves. `living`: a
  * storm with the faults of `faults/living.ts` as well. `witness`: a storm on two servers and a witness.
- * `volume`: a storm on one or two volumes, and on the groups that use them.
+ * `volume`: a storm on one or two volumes, and on the groups that use them. `hiccups`: no real fault, and the default
+ * settings. Unless `faults` are chosen, half of the seeds of the other families have hiccups too.
  */
-export const FAMILIES = ['mixed', 'storm', 'living', 'witness', 'volume'] as const;
+export const FAMILIES = ['mixed', 'storm', 'living', 'witness', 'volume', 'hiccups'] as const;
 export type Family = (typeof FAMILIES)[number];
 
 export function scriptOf(options: ScriptOptions): Script {
+  if (options.family === 'hiccups') return hiccupsOf(options);
+  const script = realFaultsOf(options);
+  return options.faults === undefined ? withHiccups(script) : script;
+}
+
+/** The seeds take turns: two with plain disks, one with two servers and a witness, and one with volumes. */
+function hiccupsOf(options: ScriptOptions): Script {
+  const { seed, safetyMs = 120_000, groups = 2 } = options;
+  const family = (['mixed', 'mixed', 'witness', 'volume'] as const)[seed % 4] ?? 'mixed';
+  const { setting } = realFaultsOf({ ...options, family, groups, spares: 0, faults: [] });
+  const { leaseMs: _, comebackMs: __, ...plain } = setting;
+  // The fast profile costs six times the processor time.
+  const profile = seed % 9 === 0 ? 'fast' : 'safe';
+  return {
+    setting: { ...plain, profile, defaults: true, thinkMs: 300 },
+    strikes: hiccupStrikes(seededRandom(seed + 2 ** 29), safetyMs, options.faults),
+    safetyMs,
+    quorum: setting.clockRates.map((_, i) => `node${i + 1}`),
+    harmless: true,
+  };
+}
+
+function realFaultsOf(options: ScriptOptions): Script {
   const { family = 'mixed' } = options;
   const { powerFence = options.faults === undefined && options.seed % 3 === 2 } = options;
   if (family === 'mixed') return powerFence ? withPowerFence(mixedOf(options)) : mixedOf(options);
@@ -177,11 +208,7 @@ function withPowerFence(script: Script): Script {
   const random = seededRandom(setting.seed + 2 ** 30);
   const boards = Array.from({ length: Math.ceil(safetyMs / BOARD_GAP_MS) }, (): Strike => {
     const { name: fault, longestMs } = weighed(random, powerFaults);
-    const drawn = strikeOf(
-      random,
-      { fault, longestMs, rate: 1, blow: false },
-      random.below(safetyMs),
-    );
+    const drawn = strikeOf(random, { fault, longestMs, blow: false }, random.below(safetyMs));
     return { ...drawn, group: 0, aim: random.below(4) === 0 ? 'any' : 'owner' };
   });
   const strikes = [...script.strikes, ...boards].toSorted((a, b) => a.atMs - b.atMs);
@@ -258,7 +285,9 @@ function sharingOf(options: ScriptOptions): Script {
 /** A lease that is long beside the detection of failures leaves room between the two. */
 function leaseOf({ seed, leaseMs, family = 'mixed' }: ScriptOptions): Pick<Setting, 'leaseMs'> {
   if (leaseMs !== undefined) return { leaseMs };
-  return seed % LONG_LEASE_EVERY[family] === 0 ? { leaseMs: LONG_LEASE_MS } : {};
+  return family !== 'hiccups' && seed % LONG_LEASE_EVERY[family] === 0
+    ? { leaseMs: LONG_LEASE_MS }
+    : {};
 }
 
 /** In each fifth history of `living` and `volume`, a daemon that comes back soon after a crash adopts its groups. */
@@ -285,28 +314,6 @@ function stormStrikes(
 
 function rateOf(random: Random): number {
   return RATES[random.below(RATES.length)] ?? 1;
-}
-
-function strikeOf(random: Random, { fault, blow, longestMs }: StormFault, atMs: Millis): Strike {
-  return {
-    atMs,
-    fault,
-    forMs: 10 + random.below(longestMs),
-    aim: blow && random.below(8) > 0 ? 'busiest' : (AIMS[random.below(AIMS.length)] ?? 'any'),
-    host: random.below(60),
-    other: random.below(60),
-    group: random.below(60),
-    amount: random.below(1_000),
-  };
-}
-
-function weighed<T extends { readonly rate: number }>(random: Random, all: readonly T[]): T {
-  let left = random.below(all.reduce((sum, { rate }) => sum + rate, 0));
-  for (const one of all) {
-    left -= one.rate;
-    if (left < 0) return one;
-  }
-  throw new Error('nothing to draw from');
 }
 
 /** A majority, or everybody. */

@@ -23,6 +23,19 @@ it.each(seeds(2, 20))('every promise holds while members come and go, seed %i', 
   await expectPromisesKept(scenarioScript('members', seed));
 });
 
+it.each(seeds(3, 40))(
+  'hiccups do no harm: npm run sim -- --family hiccups --seed %i',
+  async (seed) => {
+    await expectPromisesKept(scriptOf({ seed, family: 'hiccups' }));
+  },
+);
+
+for (const name of ['slow restarts', 'silent storage', 'hung applications'] as const) {
+  it.each(seeds(2, 8))(`the scenario "${name}" ends in time, seed %i`, async (seed) => {
+    await expectPromisesKept(scenarioScript(name, seed));
+  });
+}
+
 it('two servers and a witness fail over in a storm', async () => {
   const { failovers } = await expectPromisesKept(scenarioScript('witness', 5));
   expect(failovers).toBeGreaterThan(0);

@@ -89,6 +89,8 @@ function agentsOf({ machine, kernel, clock, random }: Parts): ReadonlyMap<string
       const shared = cluster.volumeUnder(group)?.on(name);
       return shared ? new GroupFile(shared, group, epoch) : kernel.mounts.get(group);
     },
+    isStoragePaused: () => san.isPaused(name),
+    ended: (...what) => cluster.checkers.harm.applicationEnded(name, ...what),
     mounted: (group, mount) => cluster.mounted(machine, group, mount),
     read: (group, mount, records) => cluster.wasRead(group, mount, records),
     acts: (act) => cluster.acted(machine, act),

@@ -1,5 +1,6 @@
 /** All checkers of one history. Each has a file of its own and a test that makes it speak. */
 
+import { HarmChecker } from './harm.ts';
 import { HistoryChecker } from './history.ts';
 import { LateWriteChecker } from './late-writes.ts';
 import { LeaseChecker } from './lease.ts';
@@ -33,6 +34,7 @@ export class Checkers {
   readonly unnoticed: UnnoticedChecker;
   readonly placement: PlacementChecker;
   readonly power: PowerChecker;
+  readonly harm: HarmChecker;
 
   constructor(report: Report, times: ConstructorParameters<typeof LeaseChecker>[1]) {
     this.raft = new RaftChecker(report);
@@ -50,5 +52,6 @@ export class Checkers {
     this.unnoticed = new UnnoticedChecker(report);
     this.placement = new PlacementChecker(report);
     this.power = new PowerChecker(report);
+    this.harm = new HarmChecker(report);
   }
 }

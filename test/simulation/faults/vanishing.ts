@@ -1,4 +1,4 @@
-/** Another program takes an address, a mount or the packet filter away from an owner. */
+/** Another program takes an address or a mount away from an owner. */
 import type { Fault } from '../faults.ts';
 
 export const vanishingFaults: readonly Fault[] = [
@@ -22,14 +22,3 @@ export const vanishingFaults: readonly Fault[] = [
     begin: ({ cluster, group }) => void cluster.owner(group)?.kernel?.detach(group),
   },
 ];
-
-/** All machines reload their firewall. While a daemon hangs, that breaks P4 for some milliseconds. */
-export const filterFlushed: Fault = {
-  name: 'filter-flushed',
-  rate: 1,
-  longestMs: 1,
-  begin: ({ cluster }) => {
-    for (const { kernel } of cluster.machines) kernel?.flushFilter();
-    return undefined;
-  },
-};

@@ -82,8 +82,11 @@ export class SimulatedVolumes implements VolumePort {
     this.#found(mount)?.skipReplays();
   }
 
-  async defend(mount: Mount, generation: Generation, signal: AbortSignal): Promise<void> {
-    demand(await this.#disk(mount).defend(viewOf(mount, generation), signal));
+  async defend(mount: Mount, generation: Generation, signal: AbortSignal) {
+    const outcome = await this.#disk(mount).defend(viewOf(mount, generation), signal);
+    demand(outcome);
+    const { code, detail } = outcome;
+    return code === null ? null : { code, detail };
   }
 
   async arm(mount: Mount, { serveUntilMs }: LeaseEnd): Promise<void> {

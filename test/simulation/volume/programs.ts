@@ -20,6 +20,8 @@ const PROGRAMS: readonly Program[] = [
 
 export function startPrograms(mount: SharedMount): void {
   const { volume, machine, kernel } = mount;
+  // Histories with the default settings last for minutes.
+  const pace = machine.cluster.options.defaults ? 10 : 1;
   const progressMs = PROGRAMS.map(() => -Infinity);
   volume.progressMs.set(machine.name, progressMs);
   for (const [index, { thinkMs, round }] of PROGRAMS.entries()) {
@@ -27,7 +29,7 @@ export function startPrograms(mount: SharedMount): void {
       const beganMs = machine.cluster.clock.now();
       await round(mount);
       progressMs[index] = beganMs;
-      kernel.later(1 + volume.random.below(thinkMs), next);
+      kernel.later(1 + volume.random.below(pace * thinkMs), next);
     };
     kernel.later(1, next);
   }
