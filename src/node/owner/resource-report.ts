@@ -48,11 +48,18 @@ export function reportOn(
     if (tookMs === undefined || one.state !== 'started') return one;
     return { state: 'degraded', code: 'START_TIMEOUT_SHORT', detail: timeThatSuffices(tookMs) };
   });
-  const stalled = resources.filter(({ name, paused }) => !paused && health.get(name)?.isStalled);
+  const stalled = resources.filter(
+    (one) => !one.paused && (health.get(one.name)?.isStalled || isSlowTakeover(one)),
+  );
   const lacksLink = resources.some(({ state }) => state === 'repairing');
   const cause = stalled.some(isStorage) ? 'storage' : lacksLink ? 'link' : 'gateway';
   const waits = lacksLink || stalled.length > 0;
   return { ...packResources(conditions), ...(waits && { stalled: cause }) };
+}
+
+/** No monitor watches a disk yet while it starts. Its agent has words for the operator only while it waits. */
+function isSlowTakeover({ type, state, detail }: RunResource): boolean {
+  return type === 'disk' && (state === 'preparing' || state === 'starting') && detail !== undefined;
 }
 
 /** `resources` are in the order of the group's definition. */
