@@ -25,7 +25,7 @@ export function planOwned(input: PlannerInput, group: GroupState, owner: NodeId)
   if (verdict.kind === 'gone') return failOver(input, group, owner, verdict);
   if (stateAt(input, group, owner) === 'stopping') {
     const why = `${owner} is stopping the group, because its daemon ends or a resource has failed`;
-    return waiting('OWNER_STOPPING', why);
+    return endStalledStop(input, group, owner) ?? waiting('OWNER_STOPPING', why);
   }
   const mayMove = input.appliedOwnTerm && !inMaintenance(input.state, group);
   if (!mayMove) return nothing;
@@ -49,12 +49,22 @@ export function planReleasing(input: PlannerInput, group: GroupState, owner: Nod
   const { now, self: observer, leaderSinceMs, times } = input;
   const askedMs = Math.max(ageOf(input, group.definition.group).changedMs, leaderSinceMs);
   const dueMs = askedMs + stopBudgetMs(group.definition, times.teardownMs ?? 0);
-  if (now < dueMs) return waiting('OWNER_STOPPING', why, dueMs);
+  if (now < dueMs)
+    return endStalledStop(input, group, owner) ?? waiting('OWNER_STOPPING', why, dueMs);
   const late = `${owner} should have stopped the group ${Math.round(now - dueMs)} ms ago, by force`;
   const detail = `${late}; its lease is not renewed, its disks are fenced`;
   const evidence = { kind: 'reported', observer, perInterconnectMs: {}, detail } as const;
   const decision = failOver(input, group, owner, { kind: 'gone', evidence, silentMs: null });
   return decision.kind === 'propose' ? decision : waiting('OWNER_STOP_OVERDUE', late);
+}
+
+/** No stop can end without its storage. So a stall moves a stopping group as soon as it would move a serving one. */
+function endStalledStop(input: PlannerInput, group: GroupState, owner: NodeId): Decision | null {
+  const { stall } = ageOf(input, group.definition.group);
+  const decision = stall && planStalled(input, group, stall);
+  if (decision?.kind !== 'propose' || decision.command.kind !== 'assign') return null;
+  const { evidence } = decision.command;
+  return failOver(input, group, owner, { kind: 'gone', evidence, silentMs: null });
 }
 
 function stateAt({ view }: PlannerInput, group: GroupState, owner: NodeId): string | null {
