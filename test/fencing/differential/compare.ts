@@ -59,7 +59,9 @@ export async function compareSequence(one: Bench, other: Bench, scope: Scope): P
     const command = randomCommand(random, key);
     const mine = await carryOut(one, nexuses, nexus, command, from);
     const told = await carryOut(other, nexuses, nexus, command, otherFrom);
-    if ('aptpl' in command && told.answer === 'good') forgot = false;
+    // A REGISTER of key 0 by an unregistered nexus does nothing (SPC-4 §5.13.7), so it sets no APTPL either.
+    const registers = 'aptpl' in command && (key !== 0n || command.serviceKey !== 0n);
+    if (registers && told.answer === 'good') forgot = false;
     const theirs: Seen = forgot ? withAptpl(told, mine.state.aptplActive) : told;
     const found: Difference[] = ASPECTS.filter(
       (aspect) => text(mine[aspect]) !== text(theirs[aspect]),
@@ -125,7 +127,7 @@ function note(
 }
 
 /** No registration, no attention; answers the generation to count from. */
-async function blank(bench: Bench, nexuses: readonly number[]): Promise<number> {
+export async function blank(bench: Bench, nexuses: readonly number[]): Promise<number> {
   for (const nexus of nexuses) await bench.attentions(nexus);
   const register = { action: 'register-and-ignore', key: 0n, aptpl: false } as const;
   await bench.out(0, { ...register, serviceKey: CLEARING_KEY });

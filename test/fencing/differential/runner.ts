@@ -7,7 +7,7 @@
 import { DEFAULT_TARGET } from '../emulated/commands.ts';
 import { EmulatedTarget } from '../emulated/target.ts';
 import { EmulatedBench } from './bench.ts';
-import { compareSequence, type Difference, text } from './compare.ts';
+import { blank, compareSequence, type Difference, text } from './compare.ts';
 import { knownDifference, type TargetName } from './known.ts';
 import { RealBench } from './real-bench.ts';
 
@@ -55,5 +55,7 @@ const report = {
   known,
   unknown,
 };
+// Whoever uses the disk next expects no reservation.
+await blank(real, [...devices.keys()]);
 await real.close();
 process.stdout.write(`${text({ ...report, durationMs: performance.now() - beganMs })}\n`);
