@@ -31,7 +31,7 @@ export const EXCEPTIONS: Readonly<Record<string, Readonly<Record<string, number>
     'cluster-filesystem/gfs2-mount.ts': 4,
     'fencing/devices/multipath/multipathd-gate.ts': 10,
     'guardian/left-over.ts': 4,
-    'guardian/succession.ts': 2,
+    'guardian/succession.ts': 5,
     'resources/agents/container.ts': 1,
     'system/disk/block-device.ts': 7,
     'system/disk/capacity.ts': 1,

@@ -38,7 +38,7 @@ import type { ArmedVolume, FromGuardian, ToGuardian, VolumeArmed } from './messa
 import { parseMessage } from './parse.ts';
 import { publish } from './publish.ts';
 import { StarvedDaemon } from './starved-daemon.ts';
-import { inheritGroups, offerGroups } from './succession.ts';
+import { hasNewerGuardian, inheritGroups, markAsNewest, offerGroups } from './succession.ts';
 import { VolumeGuard } from './volume-guard.ts';
 
 const UNDO_TIMEOUT_MS = 2_000;
@@ -135,7 +135,9 @@ async function stay(
     file.update({ isStaying: true });
     tell({ kind: 'staying' });
   };
-  await offerGroups(guardian, { path, clock, volumes, listening, found: () => file.leave() }).catch(
+  const found = () => file.leave();
+  const isOvertaken = () => hasNewerGuardian(path);
+  await offerGroups(guardian, { path, clock, volumes, listening, found, isOvertaken }).catch(
     (error: unknown) => logToKernel(`cannot wait for the next daemon: ${String(error)}`),
   );
 }
@@ -177,7 +179,10 @@ async function main({ clusterId, watchdog: wanted, socketPath }: GuardianArgumen
   const over = new AbortController();
   const watching = guardian.watch(over.signal);
   // The earlier guardian lets go of the watchdog only after this.
-  if (socketPath !== undefined) await inheritGroups(guardian, socketPath, log, volumes);
+  if (socketPath !== undefined) {
+    await inheritGroups(guardian, socketPath, log, volumes);
+    markAsNewest(socketPath, log);
+  }
   const watchdog =
     wanted === undefined
       ? null

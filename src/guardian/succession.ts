@@ -7,9 +7,13 @@
  * 3. The old one lets go. It sends the name of each group that it has not begun to tear down, and an empty line.
  *
  * The new guardian tears down each group that step 3 does not confirm. A newer release must still speak this protocol.
+ *
+ * The new guardian asks only once, and the old one may be too late for that. Its groups would then run beside a daemon
+ * that does not know them, and that cannot end their lease after a pause of the machine (P4). So each guardian leaves a
+ * mark after it has asked. A guardian that finds the mark of another one is *overtaken*, and tears its groups down.
  */
 import { once } from 'node:events';
-import { lstatSync, rmSync } from 'node:fs';
+import { lstatSync, readlinkSync, rmSync, symlinkSync } from 'node:fs';
 import { connect, createServer, type Socket } from 'node:net';
 import { createInterface } from 'node:readline';
 import type { Clock } from '../lib/clock.ts';
@@ -31,12 +35,13 @@ type Offer = {
   readonly listening: () => void;
   /** A successor has connected. */
   readonly found: () => void;
+  readonly isOvertaken: () => boolean;
 };
 
-/** Resolves when each group is handed over or has run out of time. @throws an error of listen(2) */
+/** Resolves when each group is handed over or its teardown has begun. @throws an error of listen(2) */
 export async function offerGroups(
   guardian: Guardian,
-  { path, clock, volumes, listening, found }: Offer,
+  { path, clock, volumes, listening, found, isOvertaken }: Offer,
 ): Promise<void> {
   const server = createServer((socket) => {
     found();
@@ -56,15 +61,43 @@ export async function offerGroups(
   await once(server, 'listening');
   listening();
   const untilMs = clock.now() + LONGEST_STAY_MS;
-  await untilUnarmed(guardian, clock);
+  await untilUnarmed(guardian, clock, isOvertaken);
   // `systemctl stop` removes the socket. A guardian that no successor can find would keep pausing its volumes.
   while (volumes?.armed.length && isOwnSocket(path) && clock.now() < untilMs)
     await clock.after(LOOK_EVERY_MS);
   await once(server.close(), 'close');
 }
 
-export async function untilUnarmed(guardian: Guardian, clock: Clock): Promise<void> {
-  while (guardian.groups.length > 0) await clock.after(LOOK_EVERY_MS);
+export async function untilUnarmed(
+  guardian: Guardian,
+  clock: Clock,
+  isOvertaken: () => boolean,
+): Promise<void> {
+  while (guardian.groups.length > 0 && !isOvertaken()) await clock.after(LOOK_EVERY_MS);
+  for (const arm of guardian.groups) guardian.tearDown(arm);
+}
+
+/** Call it after `inheritGroups`. The mark is a symbolic link, which needs no free block. A failure is only logged. */
+export function markAsNewest(path: string, log: (line: string) => void): void {
+  try {
+    rmSync(markOf(path), { force: true });
+    symlinkSync(String(process.pid), markOf(path));
+  } catch (error) {
+    log(`cannot tell an earlier guardian that it is overtaken: ${String(error)}`);
+  }
+}
+
+/** Whether another guardian has asked for groups at `path` since this process did. */
+export function hasNewerGuardian(path: string): boolean {
+  try {
+    return readlinkSync(markOf(path)) !== String(process.pid);
+  } catch {
+    return false; // No mark: the next guardian may still come.
+  }
+}
+
+function markOf(path: string): string {
+  return `${path}.newest`;
 }
 
 /** Takes over the groups of a guardian that waits at `path`, if there is one. */

@@ -1,6 +1,7 @@
 /** How long a guardian keeps a group between two daemons. `succession.ts` only carries the messages. */
 import { expect, it } from 'vitest';
 import { LONGEST_STAY_MS } from '../../src/guardian/messages.ts';
+import { untilUnarmed } from '../../src/guardian/succession.ts';
 import { type Arm, Stage } from './support/stage.ts';
 
 const EXTENDED = { serveUntilMs: 11_000, downByMs: 11_050, handover: 'text' };
@@ -70,4 +71,15 @@ it('the old guardian harms no group that it has handed over', async () => {
   expect(stage.guardian.release()).toEqual(['db']);
   await stage.guardian.tearDownAll();
   expect(stage.done).toEqual([]);
+});
+
+it('a guardian keeps its group until it is overtaken, and no longer', async () => {
+  const { guardian, clock } = await withoutDaemon(DISARMED);
+  const kept: number[] = [];
+  const after = async () => {
+    if (kept.push(guardian.groups.length) > 2) throw new Error('it still waits');
+  };
+  await untilUnarmed(guardian, { ...clock, after }, () => kept.length === 2);
+  expect(kept).toEqual([1, 1]);
+  expect(guardian.groups).toEqual([]);
 });

@@ -4,11 +4,13 @@ import { mkdtempSync, rmSync, statSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, expect, test } from 'vitest';
+import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { Guardian } from '../../src/guardian/guardian.ts';
 import type { ArmedGroup } from '../../src/guardian/messages.ts';
 import { inheritGroups, offerGroups } from '../../src/guardian/succession.ts';
 import { monotonicClock as clock } from '../../src/system/clock.ts';
+import { until } from '../until.ts';
+import { arm, GuardianProcess } from './support/guardian-process.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'holdfast-succession-'));
 const path = join(directory, 'next');
@@ -43,7 +45,8 @@ test('the next guardian gets the groups with a handover, and the old one tears t
   await old.guardian.receive(kept, armed('other'));
   expect(old.guardian.keepForNextDaemon()).toBe(true);
   const { promise, resolve: listening } = Promise.withResolvers<void>();
-  const offered = offerGroups(old.guardian, { path, clock, listening, found: nothing });
+  const offer = { path, clock, listening, found: nothing, isOvertaken: () => false };
+  const offered = offerGroups(old.guardian, offer);
   await promise;
   expect(statSync(path).mode & 0o777).toBe(0o600);
   await inheritGroups(next.guardian, path, nothing);
@@ -68,4 +71,39 @@ test.each([
   expect(guardian.groups).toEqual([]);
   await guardian.tearDownAll();
   expect(proven).toEqual(tornDown);
+});
+
+async function aProcess(): Promise<GuardianProcess> {
+  const started = await GuardianProcess.start({ socketPath: path });
+  onTestFinished(() => started.destroy());
+  return started;
+}
+
+async function aProcessWithAHandover(): Promise<GuardianProcess> {
+  const old = await aProcess();
+  old.send(arm({ handover: 'text' }));
+  await old.armed(1);
+  return old;
+}
+
+test('a guardian that offers its group in time keeps it for the next one', async () => {
+  const old = await aProcessWithAHandover();
+  old.closePipe();
+  await until(() => old.has({ kind: 'staying' }), { what: 'the old guardian stays' });
+  const next = await aProcess();
+  await old.ended;
+  expect(next.heard).toMatchObject([{ kind: 'ready', inherited: [{ group: 'db' }] }]);
+  expect(old.errors).not.toContain('tearing down');
+});
+
+test('a guardian that the next one has overtaken tears its group down', async () => {
+  const old = await aProcessWithAHandover();
+  process.kill(old.pid, 'SIGSTOP');
+  old.closePipe();
+  const next = await aProcess();
+  expect(next.heard).toMatchObject([{ kind: 'ready', inherited: [] }]);
+  process.kill(old.pid, 'SIGCONT');
+  // The wait is shorter than the 35 s after which any guardian gives up.
+  await until(() => old.has({ kind: 'torn-down' }), { what: 'the teardown' });
+  expect(old.heard).toContainEqual({ kind: 'torn-down', group: 'db', epoch: 7, failures: [] });
 });

@@ -24,6 +24,7 @@ it('the next guardian gets the deadline and holds the monitor', async () => {
       volumes: old.guard,
       listening,
       found: () => {},
+      isOvertaken: () => false,
     }),
     promise.then(() => inheritGroups(noGroups, path, next.log, next.guard)),
   ]);
@@ -42,6 +43,7 @@ it('waits for no successor after systemd has removed the socket', async () => {
     volumes: guard,
     listening: () => {},
     found: () => {},
+    isOvertaken: () => false,
   });
   expect(after).toHaveBeenCalledOnce();
   expect(guard.armed).toHaveLength(1);

@@ -62,6 +62,14 @@ export const ADOPTION: readonly Mutant[] = [
     caughtBy: { file: 'test/node/adapters/inherited-groups.test.ts', test: 'keeps its secret' },
   },
   {
+    name: 'overtaken-guardian-stays',
+    file: 'src/guardian/succession.ts',
+    find: ' && !isOvertaken()',
+    replace: '',
+    breaks: 'P4: no group runs beside a daemon that does not know it.',
+    caughtBy: { file: 'test/guardian/inheritance.test.ts', test: 'is overtaken' },
+  },
+  {
     name: 'each-crash-prolongs-the-stay',
     file: 'src/guardian/guardian.ts',
     find: '{ staysUntilMs: Math.min(arm.serveUntilMs, latestMs), ...arm }',

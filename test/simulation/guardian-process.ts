@@ -144,7 +144,8 @@ export class GuardianProcess implements GuardianPort {
     if (!guardian.keepForNextDaemon()) return null;
     const { kernel } = this.#options;
     kernel.staying = guardian;
-    return untilUnarmed(guardian, kernel.clock).then(() => guardian.tearDownAll());
+    const isOvertaken = () => kernel.newestGuardian !== guardian;
+    return untilUnarmed(guardian, kernel.clock, isOvertaken).then(() => guardian.tearDownAll());
   }
 
   #launch(): Guardian {
@@ -188,6 +189,7 @@ export class GuardianProcess implements GuardianPort {
       pause: async (volume) => kernel.setPaused(volume, true),
       log: said,
     });
+    kernel.newestGuardian = guardian;
     this.#process = { guardian, over, tail: Promise.resolve() };
     this.volumes.guardianReady(kernel.volumeGuard.armed);
     guardian.watch(over.signal).catch(() => undefined); // it ends with its process

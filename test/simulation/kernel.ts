@@ -36,6 +36,8 @@ export class Kernel {
   readonly linkWatchers = new Set<() => void>();
   /** The guardian that waits for the next daemon. */
   staying: Guardian | null = null;
+  /** The guardian that was started last. */
+  newestGuardian: Guardian | null = null;
   /** One guardian hands it to the next. A killed guardian leaves it empty. */
   volumeGuard: VolumeGuard | null = null;
   readonly volumes = new Map<string, SharedMount>();

@@ -13,6 +13,7 @@ import { until } from '../../until.ts';
 
 export type GuardianOptions = {
   readonly ownNetwork?: boolean;
+  readonly socketPath?: string;
   readonly environment?: Readonly<Record<string, string>>;
 };
 
@@ -35,7 +36,7 @@ export class GuardianProcess {
 
   /** In a network namespace of its own when asked. */
   static async start(options: GuardianOptions = {}): Promise<GuardianProcess> {
-    const argv = guardianArgv({ clusterId: 'test-cluster' });
+    const argv = guardianArgv({ clusterId: 'test-cluster', socketPath: options.socketPath });
     const process = await startLongLived({
       argv: options.ownNetwork === true ? ['unshare', '-n', ...argv] : argv,
       output: { kind: 'pipes' },
