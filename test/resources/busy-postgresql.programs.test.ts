@@ -45,7 +45,12 @@ describe('the recipe for PostgreSQL', { timeout: 120_000 }, () => {
     await until(async () => (await act('monitor')).code === 'RESOURCE_BUSY', {
       what: 'it is busy',
     });
-    expect(await act('monitor', IMPATIENT)).toMatchObject({
+    // On its way to the pipe, the recovery still makes progress.
+    const complaint = await until(async () => {
+      const answer = await act('monitor', IMPATIENT);
+      return answer.code !== 'RESOURCE_BUSY' && answer;
+    });
+    expect(complaint).toMatchObject({
       status: 1,
       detail: expect.stringMatching(/^no progress for .*: the database system is in recovery mode/),
     });
