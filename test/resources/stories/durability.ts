@@ -5,14 +5,7 @@
  * that was written to the device is in it, so it shows the replay, not the loss of a disk's own cache.
  */
 import { equal, match, ok } from 'node:assert/strict';
-import {
-  appendFileSync,
-  closeSync,
-  copyFileSync,
-  openSync,
-  readFileSync,
-  writeFileSync,
-} from 'node:fs';
+import { appendFileSync, closeSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { assertDefined } from '../../../src/lib/assert.ts';
 import { FilesystemHolders } from '../../../src/system/disk/filesystem-holders.ts';
@@ -87,7 +80,8 @@ export function durabilityStories(disks: DiskStage): readonly Story[] {
         writeFileSync(join(directory, 'unsynced'), 'nobody was told');
         const image = disks.image(`image-${type}`);
         const copy = disks.image(`copy-${type}`);
-        copyFileSync(image, copy);
+        // A guest keeps its files in memory, so the holes must stay.
+        must('cp', '--sparse=always', image, copy);
         equal((await filesystem.stop(definition, context)).status, 0);
         if (type.startsWith('ext')) match(must('dumpe2fs', '-h', copy), /needs_recovery/);
         must('losetup', '--detach', device);

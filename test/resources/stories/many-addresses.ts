@@ -40,7 +40,9 @@ export const manyAddressStories: readonly Story[] = [
       );
       const [first = '', second = ''] = addresses;
       await Promise.all([own.forget([first]), own.guard([first, second]), own.forget([second])]);
-      const guarded = guardedAddressesIn(must('nft', 'list', 'table', 'inet', own.table));
+      // The table's family depends on the kernel.
+      const tables = must('nft', 'list', 'ruleset').split(/^table /m);
+      const guarded = guardedAddressesIn(tables.find((one) => one.includes(own.table)) ?? '');
       deepEqual([guarded.includes(first), guarded.includes(second)], [true, false]);
       await own.remove();
     },
