@@ -6,6 +6,7 @@ import { EXIT } from '../../src/cli/exit-codes.ts';
 import { run } from '../../src/system/process/run.ts';
 import { LAUNCHER } from '../cli/holdfast.ts';
 import type { EmbeddedCluster } from '../demo/embedded-cluster.ts';
+import { until } from '../until.ts';
 import { changed } from './support/spoiled.ts';
 import { LIMIT_MS, workspace } from './support/workspace.ts';
 
@@ -13,18 +14,24 @@ vi.setConfig({ testTimeout: LIMIT_MS, hookTimeout: LIMIT_MS });
 
 const CAUSE = 'node1 is 127.0.1.1 on this machine';
 let place: EmbeddedCluster;
-let config: string;
 
 beforeAll(async () => {
   place = await workspace();
   writeFileSync(join(place.directory, 'hosts'), '127.0.1.1 node1\n192.0.2.12 node2\n');
-  const named = (at: number) =>
-    [['members', at, 'addresses', 'lan-a'], `node${at + 1}:7400`] as const;
-  config = changed(place, named(0), named(1));
 });
 afterAll(() => place.down());
 
-function holdfast(...words: readonly string[]) {
+/** A configuration that names the first two nodes on these interconnects. */
+function naming(...interconnects: readonly string[]): string {
+  const names = interconnects.flatMap((over, port) =>
+    [0, 1].map(
+      (at) => [['members', at, 'addresses', over], `node${at + 1}:${7400 + port}`] as const,
+    ),
+  );
+  return changed(place, ...names);
+}
+
+function holdfast(words: readonly string[], signal?: AbortSignal) {
   const script = [
     'sh',
     '-c',
@@ -32,29 +39,56 @@ function holdfast(...words: readonly string[]) {
     join(place.directory, 'hosts'),
   ];
   return run(['unshare', '--mount', ...script, process.execPath, LAUNCHER, ...words], {
+    signal,
     timeoutMs: LIMIT_MS,
     environment: { HOLDFAST_SELF_FENCE: 'exit' },
   });
 }
 
-test('the daemon does not start, and names the cause', async () => {
-  const { status, stderr } = await holdfast(...place.runArguments('node1'), '--config', config);
+test('with such a name on each interconnect, the daemon does not start, and names the cause', async () => {
+  const { status, stderr } = await holdfast([
+    ...place.runArguments('node1'),
+    '--config',
+    naming('lan-a', 'lan-b'),
+  ]);
   expect(status).toBe(EXIT.notStarted);
   expect(stderr).toContain('NAME_IS_LOOPBACK');
   expect(stderr).toContain(CAUSE);
 });
 
+test('with one good interconnect, the daemon runs, and its status names the other', async () => {
+  const over = new AbortController();
+  const running = holdfast(
+    [...place.runArguments('node1'), '--config', naming('lan-a')],
+    over.signal,
+  );
+  const ended = running.catch(() => undefined); // The test ends it.
+  const status = await until(() => place.status('node1'), {
+    what: 'it answers',
+    limitMs: LIMIT_MS / 2,
+  }).finally(() => over.abort());
+  await ended;
+  expect(status.listenProblems).toEqual([{ interconnect: 'lan-a', code: 'NAME_IS_LOOPBACK' }]);
+});
+
 test.each([['init', '--cluster', 'c'], ['join']])('%s is refused', async (...command) => {
-  const { status, stderr } = await holdfast(
+  const { status, stderr } = await holdfast([
     ...[...command, '--node', 'node1', '--data-directory', join(place.directory, 'new')],
     ...['--address', 'lan-a=node1:7400', '--address', 'lan-b=127.0.0.1:7400'],
-  );
+  ]);
   expect(status).toBe(EXIT.refused);
   expect(stderr).toContain(CAUSE);
 });
 
 test('doctor names this cause, and no other about the network', async () => {
-  const { stdout } = await holdfast('doctor', '--config', config, '--node', 'node1', '--json');
+  const { stdout } = await holdfast([
+    'doctor',
+    '--config',
+    naming('lan-a'),
+    '--node',
+    'node1',
+    '--json',
+  ]);
   const findings: readonly { readonly check: string }[] = JSON.parse(stdout).findings;
   expect(
     findings.filter(({ check }) => check === 'interconnects' || check === 'ports'),

@@ -69,6 +69,8 @@ export type Libp2pMeshOptions = {
   readonly release?: string;
   /** The mesh starts even if a port is in use. Otherwise it refuses, because a second daemon may have that port. */
   readonly toleratesUsedPort?: boolean;
+  /** Rejects with a HoldfastError if no peer could reach this own address. The mesh then does not listen on it. */
+  readonly checkAddress?: (over: Interconnect, address: string) => Promise<void>;
   /** Starts another listener on each own address. It stops with the mesh's listener there. */
   readonly alsoListen?: (address: string) => Promise<Pick<Listener, 'stop'>>;
   /** Answers the bearer of an invitation. Missing: this node refuses each request to join. */
@@ -133,7 +135,7 @@ export class Libp2pMesh implements Mesh {
   /**
    * Listens on at least one interconnect, and keeps trying the others.
    * @throws {HoldfastError} IDENTITY_MISMATCH, ADDRESS_INVALID, PORT_IN_USE, ADDRESS_NOT_LOCAL,
-   *   LISTEN_FAILED
+   *   LISTEN_FAILED, or an error of `checkAddress`
    */
   async start(): Promise<void> {
     assert(this.#state === 'new', 'a mesh is started once');
@@ -218,6 +220,7 @@ export class Libp2pMesh implements Mesh {
   }
 
   async #listen(over: Interconnect, address: string): Promise<Own> {
+    await this.#options.checkAddress?.(over, address);
     const endpoint = this.#endpoint(over, parseAddress(address));
     const other = await this.#options.alsoListen?.(address);
     const stop = async () => void (await Promise.all([endpoint.stop(), other?.stop()]));
