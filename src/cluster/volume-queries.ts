@@ -25,14 +25,19 @@ export function volumeHeldBy(state: ClusterState, node: NodeId): VolumeState | n
 }
 
 /** The volumes that a group names in its resources of type `volume`. */
-export function volumesUsedBy({ resources }: GroupDefinition): readonly string[] {
+export function volumesUsedBy({
+  resources,
+}: Pick<GroupDefinition, 'resources'>): readonly string[] {
   return resources.flatMap(({ type, parameters }) =>
     type === 'volume' ? String(parameters['volume']) : [],
   );
 }
 
 /** For the agents of a group. Null: it uses no volume. */
-export function volumeDirectoriesOf(state: ClusterState, group: GroupDefinition) {
+export function volumeDirectoriesOf(
+  state: ClusterState,
+  group: Pick<GroupDefinition, 'resources'>,
+) {
   const used = volumesUsedBy(group).flatMap((name) => volumeOf(state, name)?.definition ?? []);
   const pairs = used.map(({ volume, filesystem }) => [volume, filesystem.directory] as const);
   return used.length === 0 ? null : { volumeDirectories: Object.fromEntries(pairs) };

@@ -1,6 +1,7 @@
 /** Checks what the groups need of this machine: users, programs, free ports and an open firewall. */
 import type { GroupStatus } from '../../api/operator.ts';
 import { resolveGroup } from '../../cluster/parameters.ts';
+import { volumesUsedBy } from '../../cluster/volume-queries.ts';
 import { PROBLEMS } from '../../lib/problems.ts';
 import { hasHiddenValues } from '../../operator/disclosure.ts';
 import { type HostFacts, hostFacts } from '../../resources/prerequisites/host-facts.ts';
@@ -26,12 +27,13 @@ export async function examinePrerequisites(
   const { clusterId, node, groups, volumes = [] } = defined;
   const all = groups.map(async (definition) => {
     const { group, resources } = resolveGroup(definition, node);
+    const beside = resourcesBeside(group, node, (name) => groups.find((one) => one.group === name));
+    const used = volumesUsedBy({ resources: [...resources, ...beside] });
     const volumeDirectories = Object.fromEntries(
       volumes
-        .filter(({ volume }) => resources.some((one) => one.parameters['volume'] === volume))
+        .filter(({ volume }) => used.includes(volume))
         .map(({ volume, filesystem }) => [volume, filesystem.directory]),
     );
-    const beside = resourcesBeside(group, node, (name) => groups.find((one) => one.group === name));
     const needs = { clusterId, group, resources, beside, volumeDirectories };
     const known = status?.groups.find((one) => one.group === group);
     const { lacks } = await survey(needs, host, known?.owner === node ? 'owner' : 'standby');

@@ -4,6 +4,7 @@
  */
 import type { ResourceDefinition } from '../../cluster/definition.ts';
 import { groupOf, inMaintenance, memberOf, modeOf } from '../../cluster/queries.ts';
+import { volumeDirectoriesOf } from '../../cluster/volume-queries.ts';
 import { WITHDRAWN } from '../../lib/clock.ts';
 import type { GroupId } from '../../lib/ids.ts';
 import { OK, type Progress, RESOURCE_CLASSES } from '../../resources/agent.ts';
@@ -85,10 +86,10 @@ export class FitnessProbe {
   #survey(context: GroupContext): Promise<Survey> | undefined {
     const { prerequisites, node } = this.#ports;
     const find = (name: GroupId) => groupOf(node.replica.state, name)?.definition;
-    return prerequisites?.ofStandby({
-      ...context,
-      beside: resourcesBeside(context.group, context.node, find),
-    });
+    const beside = resourcesBeside(context.group, context.node, find);
+    const resources = [...context.resources, ...beside];
+    const volumes = volumeDirectoriesOf(node.replica.state, { resources });
+    return prerequisites?.ofStandby({ ...context, ...volumes, beside });
   }
 
   async #stopStray(

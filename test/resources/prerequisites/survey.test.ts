@@ -1,9 +1,11 @@
 /** What a machine lacks, and whether that is certain. */
 import { describe, expect, it } from 'vitest';
+import { examinePrerequisites } from '../../../src/cli/doctor/prerequisites.ts';
 import type { ResourceDefinition } from '../../../src/cluster/definition.ts';
 import { DEFAULT_POLICY } from '../../../src/cluster/policy.ts';
 import type { HostFacts } from '../../../src/resources/prerequisites/host-facts.ts';
 import { resourcesBeside, survey } from '../../../src/resources/prerequisites/survey.ts';
+import { aVolume, usingVolume } from '../../volume/a-volume.ts';
 import { contextOf, resource } from '../support/definitions.ts';
 import { aHost } from './a-host.ts';
 
@@ -105,4 +107,23 @@ it('the accounts differ with a gid, and count only if the group has files', asyn
   expect(await accounts('100:100')).toBe(await accounts('100:100'));
   expect(await accounts('100:100')).not.toBe(await accounts('100:101'));
   expect(await accounts('100:100', [])).toBeUndefined();
+});
+
+it('doctor misses no program on the volume of a group that this one runs `with`', async () => {
+  const policy = { ...DEFAULT_POLICY, with: ['files'] };
+  const warningsOf = async (program: string) => {
+    const groups = [
+      { group: 'web', resources: [app({ command: [program] })], preferred: [], policy },
+      { group: 'files', resources: [usingVolume()], preferred: [] },
+    ];
+    const defined = { clusterId: 'c', node: 'n1', groups, volumes: [aVolume()] };
+    const findings = await examinePrerequisites(
+      defined,
+      null,
+      aHost({ missingProgram: async (path) => path }),
+    );
+    return findings.filter(({ level }) => level === 'warning');
+  };
+  expect(await warningsOf('/srv/shared/web')).toEqual([]);
+  expect(await warningsOf('/opt/web')).toHaveLength(1);
 });
