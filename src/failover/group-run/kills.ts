@@ -28,7 +28,7 @@ const FATES = {
 } as const;
 
 export class Kills {
-  /** Another node may start the group, whatever this run reports. */
+  /** Another node may start the group, even if this run reports a block. */
   isLeaseLost = false;
   /** The time for an action that waits for no program. */
   readonly briefMs: Millis;

@@ -1,8 +1,8 @@
 /**
  * Compares what a group needs with what this machine has. The daemon and `holdfast doctor` both use it.
  *
- * A guess must never cause an outage. So a lack is *certain* only if the start would fail whatever the group does
- * first. A group may open its own port, and bring its own program.
+ * A guess must never cause an outage. So a lack is *certain* only if no resource of the group can remove it before the
+ * start. A group may open its own port, and bring its own program.
  */
 import { createHash } from 'node:crypto';
 import { isIP } from 'node:net';

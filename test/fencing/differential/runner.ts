@@ -55,7 +55,7 @@ const report = {
   known,
   unknown,
 };
-// Whoever uses the disk next expects no reservation.
+// The next test expects a disk without a reservation.
 await blank(real, [...devices.keys()]);
 await real.close();
 process.stdout.write(`${text({ ...report, durationMs: performance.now() - beganMs })}\n`);

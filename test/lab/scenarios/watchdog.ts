@@ -3,7 +3,7 @@
  * answers, so no signal ends it. Once with a daemon that is killed at the same time: the guardian
  * silences the address, cannot end the process, stops feeding the kernel's watchdog, and softdog resets
  * the machine. Once with a daemon that lives and was asked to move the group: it keeps the group blocked,
- * and resets the machine itself only when it must end. The group is served elsewhere either way, and nobody
+ * and resets the machine itself only when it must end. Another node serves the group either way, and no client
  * hears two machines at its address.
  */
 import { readFileSync } from 'node:fs';
