@@ -90,7 +90,7 @@ async function mount(): Promise<void> {
   await ioctl(openSync(device, 'r'), BLKFLSBUF, null);
   const { replay } = await readSuperblock(device);
   const mounted = await withJournalInMemory(device, replay, monotonicClock, () =>
-    mountDirectly({ device, directory, type: 'ext4', options: [] }),
+    mountDirectly({ device, directory, type: 'ext4', options: [] }, never),
   );
   if (!mounted) throw new Error('the mount failed');
 }

@@ -5,6 +5,7 @@
 import type { Reason } from '../cluster/command.ts';
 import type { ResourceDefinition } from '../cluster/definition.ts';
 import type { DiskPast } from '../cluster/disk-past.ts';
+import type { Clock } from '../lib/clock.ts';
 import type { Epoch, GroupId, Millis, NodeId } from '../lib/ids.ts';
 import type { Teardown } from '../system/teardown.ts';
 
@@ -42,6 +43,11 @@ export type ActionContext = {
   readonly signal: AbortSignal;
   /** Moves the deadline of a start or a stop. It has no effect in `kill` and `suspend`. */
   readonly progress?: (progress: Progress) => void;
+  /**
+   * The clock for the timeout of a start or a stop. It stands still during a pause of the group's storage, so its times
+   * mean nothing on another clock. Missing: the action gets no such time.
+   */
+  readonly storageClock?: Clock | undefined;
 };
 
 export type Progress = {

@@ -73,8 +73,8 @@ function begin(below: readonly ResourceDefinition[], isCutOff: boolean) {
   const peers = { self: context.node, nodes: isCutOff ? { node2: { links: {} } } : {} };
   const detection = { view: () => peers };
   const node = { replica: { state: { groups: {} } }, detection } as unknown as NodeContext;
-  const executor = new Executor({ clock, agents, post, node });
   const watcher = new Watcher({ clock, agents, post });
+  const executor = new Executor({ clock, agents, post, node }, watcher);
   const step = (event: RunEvent): void => {
     for (const effect of run.step(event, clock.now())) {
       if (effect.kind === 'unwatch') watcher.unwatch(context.group, effect.resource);

@@ -5,9 +5,12 @@ import { join } from 'node:path';
 import type { ResourceDefinition } from '../../src/cluster/definition.ts';
 import { OK, type Outcome } from '../../src/resources/agent.ts';
 import type { SystemdAgent } from '../../src/resources/agents/systemd.ts';
+import { monotonicClock as clock } from '../../src/system/clock.ts';
 import { textOf } from '../../src/system/disk/kernel-files.ts';
 import { contextOf, resource } from '../resources/support/definitions.ts';
 import { must, works } from '../resources/support/shell.ts';
+import { BRIEF_MS, stalledClock } from '../resources/support/stalled-clock.ts';
+import { isAlive } from '../system/support/alive.ts';
 import { until } from '../until.ts';
 import type { AgentLab } from './resource-agent.ts';
 
@@ -36,6 +39,12 @@ export async function otherHands(stage: Stage): Promise<void> {
   );
   unit('db', [`ExecStart=/bin/sh ${file('script')}`, 'ExecReload=/bin/true', 'KillMode=mixed']);
   unit('shop', ['ExecStart=/bin/sleep 600', '[Unit]', 'Requires=db.service']);
+  unit('mall', ['ExecStart=/bin/sleep 600', '[Unit]', 'Wants=shop.service']);
+  unit('once', [
+    'Type=oneshot',
+    'RemainAfterExit=yes',
+    `ExecStart=/bin/sh -c 'echo start >> ${file('log')}'`,
+  ]);
   const readiness = ['command', 'test', '!', '-e', file('cold')];
   const db = resource('systemd', { unit: 'db', readiness }, { name: 'db' });
   const story = () => textOf(file('log')).split('\n').join(' ').trim();
@@ -111,6 +120,35 @@ export async function otherHands(stage: Stage): Promise<void> {
       process.kill(stage.systemdPid, 'SIGCONT');
     }
   });
+  await owned('a kill does not wait for a silent systemd', async () => {
+    const pid = Number(show('MainPID'));
+    process.kill(stage.systemdPid, 'SIGSTOP');
+    const killing = agent.kill({ ...db, stopTimeoutMs: 120_000 }, context);
+    await until(() => !isAlive(pid), { what: 'the unit is dead' }).finally(() =>
+      process.kill(stage.systemdPid, 'SIGCONT'),
+    );
+    deepEqual(await killing, OK);
+  });
+  await owned('a stop outlasts its timeout while the storage is stalled', async () => {
+    writeFileSync(file('slow'), '');
+    const stalled = { ...context, storageClock: stalledClock };
+    const stopping = agent.stop({ ...db, stopTimeoutMs: BRIEF_MS }, stalled);
+    await becomes('deactivating');
+    await clock.after(3 * BRIEF_MS);
+    rmSync(file('slow'));
+    deepEqual([await stopping, story()], [OK, 'start stop']);
+  });
+  await clause('a oneshot unit does not run again until the renewal', async () => {
+    const once = resource('systemd', { unit: 'once' });
+    equal((await agent.start(once, context)).status, 0);
+    deepEqual(await agent.suspend(once, context), OK);
+    systemctl('restart', 'once');
+    equal(story(), 'start');
+    await agent.resume(once, context);
+    systemctl('restart', 'once');
+    equal(story(), 'start start');
+    await agent.kill(once, context);
+  });
   await owned('a new invocation is frozen, and none begins until the renewal', async () => {
     systemctl('restart', 'db');
     await tells('start stop start');
@@ -164,13 +202,14 @@ export async function otherHands(stage: Stage): Promise<void> {
     await tells('start stop start stop start');
   });
   await clause('a unit that a group runs or needs here is not stray', async () => {
+    const mall = resource('systemd', { unit: 'mall' });
     const shop = resource('systemd', { unit: 'shop' });
-    equal((await agent.start(shop, context)).status, 0);
-    for (const one of [shop, db]) {
+    equal((await agent.start(mall, context)).status, 0);
+    for (const one of [mall, shop, db]) {
       equal((await agent.fitness(one, context)).code, 'RESOURCE_HELD');
       await agent.stopStray(one, context);
       notEqual((await agent.fitness(one, context)).status, 0);
     }
-    await agent.kill(shop, context);
+    for (const one of [mall, shop]) await agent.kill(one, context);
   });
 }

@@ -13,11 +13,16 @@ import { groupNamed } from './a-group.ts';
 let cluster: StoryCluster;
 type Act = ResourceAgent['start'];
 
-function boot(times: Partial<ResourceDefinition>, verb: 'start' | 'stop', slow: (act: Act) => Act) {
+function boot(
+  times: Partial<ResourceDefinition>,
+  verb: 'start' | 'stop',
+  slow: (act: Act) => Act,
+  monitorIntervalMs = 60_000,
+) {
   const group = groupNamed('g', ['node1']);
   const resources = group.resources
     .map((one) => (one.name === 'app' ? { ...one, ...times } : one))
-    .map((one) => ({ ...one, monitorIntervalMs: 60_000 }));
+    .map((one) => ({ ...one, monitorIntervalMs }));
   cluster = new StoryCluster({
     nodes: 3,
     profile: 'safe',
@@ -142,5 +147,42 @@ describe('a stop that needs 90 s of its 5 min', () => {
     await until(() => cluster.serving() === 'node2');
     expect(stops()).toMatchObject([{ clean: true }]);
     expect(told.EXTEND_TIMEOUT_USEC).toBeGreaterThan(300e6);
+  });
+});
+
+describe('a pause of the storage for 40 s', () => {
+  const TIMEOUTS = { startTimeoutMs: 5_000, stopTimeoutMs: 5_000 };
+
+  /** The first such action begins the pause on all nodes, and waits for its end. */
+  function meets(verb: 'start' | 'stop'): void {
+    let isFirst = true;
+    boot(
+      TIMEOUTS,
+      verb,
+      (act) => async (definition, context) => {
+        if (isFirst) {
+          isFirst = false;
+          const ends = cluster.machines.map(({ name }) => cluster.san.pause(name));
+          await cluster.clock.after(40_000);
+          for (const end of ends) end();
+        }
+        return await act(definition, context);
+      },
+      1_000,
+    );
+  }
+
+  it('does not fail a start with a timeout of 5 s', async () => {
+    meets('start');
+    await until(() => status().verdict.line === 'served');
+    expect(status().groups[0]).toMatchObject({ epoch: 1, failures: [] });
+  });
+
+  it('does not turn a stop with a timeout of 5 s into a kill', async () => {
+    meets('stop');
+    await until(() => status().verdict.line === 'served');
+    move();
+    await until(() => stops().length > 0);
+    expect(stops()).toMatchObject([{ clean: true }]);
   });
 });

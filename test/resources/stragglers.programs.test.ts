@@ -6,7 +6,9 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { OK } from '../../src/resources/agent.ts';
 import { ApplicationAgent } from '../../src/resources/agents/application.ts';
 import { monotonicClock as clock } from '../../src/system/clock.ts';
+import { textOf } from '../../src/system/disk/kernel-files.ts';
 import { requireKernel } from '../system/support/kernel.ts';
+import { until } from '../until.ts';
 import { contextOf, resource } from './support/definitions.ts';
 
 await requireKernel('control groups v2');
@@ -37,4 +39,29 @@ describe('the stop of a wrapper', () => {
   it('is not clean if the child must be killed', async () => {
     expect(await stop('', 300)).toMatchObject({ status: 0, byForce: true });
   });
+});
+
+it('the child of a dead main process is frozen with the lease, and thawed', async () => {
+  const directory = mkdtempSync(join(tmpdir(), 'holdfast-stragglers-'));
+  const definition = resource('application', {
+    command: ['sh', '-c', 'sleep 600 & echo $$ > pid; wait'],
+    directory,
+    readiness: ['command', 'test', '-s', 'pid'],
+  });
+  const agent = new ApplicationAgent({ clock, logDirectory: directory });
+  const context = contextOf();
+  onTestFinished(() =>
+    agent.kill(definition, context).then(() => rmSync(directory, { recursive: true })),
+  );
+  await agent.start(definition, context);
+  process.kill(Number(textOf(join(directory, 'pid'))), 'SIGKILL');
+  await until(async () => (await agent.monitor(definition, context)).status === 7, {
+    what: 'it has ended',
+  });
+  const step = agent.teardown(definition, context).find((one) => one.kind === 'kill-cgroup');
+  const events = () => textOf(`${step?.path}/cgroup.events`);
+  expect(await agent.suspend(definition, context)).toEqual(OK);
+  expect(events()).toMatch(/populated 1\s+frozen 1/);
+  expect(await agent.resume(definition, context)).toEqual(OK);
+  expect(events()).toMatch(/populated 1\s+frozen 0/);
 });

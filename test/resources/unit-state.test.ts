@@ -29,3 +29,14 @@ it('a unit checks the lease and the file systems that it needs before each start
     'ExecStartPre=+sync -f "/srv/$$a 5%%"',
   ]);
 });
+
+it('systemd leaves a unit with storage the time of a pause for its stop', () => {
+  const unit = { ...resource('systemd', {}, { stopTimeoutMs: 1_000 }), parameters: { unit: 'db' } };
+  const limits = [[], [resource('disk', {})]].map(
+    (resources) =>
+      dropInText({ ...contextOf({ resources }), ...unit }, parseState(''), '').match(
+        /TimeoutStopSec=(.*)/,
+      )?.[1],
+  );
+  expect(limits).toEqual(['6000ms', '66000ms']);
+});

@@ -1,6 +1,7 @@
 /**
  * The longest time that an owner needs to bring a group down: for each resource a stop, then its kills (`kills.ts`).
  * By then a working owner has stopped each resource, left it to fencing, reported a block, or reset its machine.
+ * A pause of the storage does not lengthen this time. A stop that waits for its disk uses up the time of the kills.
  */
 import type { GroupDefinition } from '../../cluster/definition.ts';
 import type { Millis } from '../../lib/ids.ts';

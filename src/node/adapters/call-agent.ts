@@ -1,4 +1,5 @@
 /** Calls a resource agent with a deadline. A missing agent, a timeout and an exception become outcomes. */
+import type { Clock } from '../../lib/clock.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import type { Outcome, ResourceAgent } from '../../resources/agent.ts';
@@ -19,7 +20,7 @@ type Call = {
 };
 
 export async function callAgent(
-  { clock, agents }: Pick<Ports, 'clock' | 'agents'>,
+  { clock, agents }: Pick<Ports, 'agents'> & { readonly clock: Clock },
   { type, timeoutMs, outer, work, late }: Call,
 ): Promise<Outcome> {
   const agent = agents.get(type);

@@ -15,6 +15,7 @@ import { HoldfastError } from '../../lib/error.ts';
 import type { GroupId, Millis, NodeId } from '../../lib/ids.ts';
 import { adoptPatiently } from '../../resources/adopt.ts';
 import type { ActionContext, Outcome, Progress, ResourceAgent } from '../../resources/agent.ts';
+import { isStorage } from '../../resources/patience.ts';
 import { withDeadline } from '../../system/deadline.ts';
 import type { GroupContext, Output } from '../effects.ts';
 import type { OfKind } from '../events.ts';
@@ -22,6 +23,7 @@ import { LONGEST_DETAIL } from '../owner/resource-report.ts';
 import type { Ports } from '../world.ts';
 import { callAgent, failed } from './call-agent.ts';
 import { blamedOn, waitForRoom, whatIsFull } from './room.ts';
+import type { Watcher } from './watcher.ts';
 
 /** With `inherited`, a `start` adopts the resource. */
 export type Action = OfKind<Output, 'act'> & { readonly inherited?: { readonly note: unknown } };
@@ -47,6 +49,7 @@ const KILL_WAITS_MS: Millis = 1_000;
 
 export class Executor {
   readonly #ports: ExecutorPorts;
+  readonly #watcher: Pick<Watcher, 'storageClock'>;
   /** The newest attempt of each resource. */
   readonly #attempts = new Map<string, Attempt>();
   /** Resources whose agent is still making something, abandoned or not, or repeats a kill. */
@@ -54,8 +57,9 @@ export class Executor {
   /** Resources whose newest action is a kill that failed. */
   readonly #leftBehind = new Map<string, Attempt>();
 
-  constructor(ports: ExecutorPorts) {
+  constructor(ports: ExecutorPorts, watcher: Pick<Watcher, 'storageClock'>) {
     this.#ports = ports;
+    this.#watcher = watcher;
   }
 
   perform(action: Action): void {
@@ -155,7 +159,12 @@ export class Executor {
 
   #call(attempt: Attempt, timeoutMs: Millis): Promise<Outcome> {
     const { definition, abort, verb } = attempt;
-    return callAgent(this.#ports, {
+    // The start of storage has its own time for a pause (`pause-allowance.ts`). An adoption is bound by the lease.
+    const mayWait =
+      verb === 'stop' || (verb === 'start' && !isStorage(definition) && !attempt.inherited);
+    const storageClock = mayWait ? this.#watcher.storageClock(attempt.context) : undefined;
+    const ports = { agents: this.#ports.agents, clock: storageClock ?? this.#ports.clock };
+    return callAgent(ports, {
       type: definition.type,
       timeoutMs,
       outer: abort.signal,
@@ -163,6 +172,7 @@ export class Executor {
         this.#work(agent, attempt, {
           ...attempt.context,
           signal,
+          storageClock,
           progress: this.#progress(attempt, renew),
           powerTargets: () => this.#powerTargets(attempt.context),
           isCutOff: () => this.#isCutOff(),

@@ -8,7 +8,7 @@
  *
  * The watcher reports a broken resource once, and repairs nothing.
  */
-import { WITHDRAWN } from '../../lib/clock.ts';
+import { type Clock, WITHDRAWN } from '../../lib/clock.ts';
 import type { GroupId, Millis } from '../../lib/ids.ts';
 import { seededRandom } from '../../lib/random.ts';
 import { type Outcome, RESOURCE_CLASSES } from '../../resources/agent.ts';
@@ -19,11 +19,12 @@ import {
   type Judgement,
   judge,
 } from '../../resources/patience.ts';
-import type { Output } from '../effects.ts';
+import type { GroupContext, Output } from '../effects.ts';
 import type { OfKind } from '../events.ts';
 import type { Ports } from '../world.ts';
 import { callAgent } from './call-agent.ts';
 import { blamedOn, filesystemsBelow, whatIsFull } from './room.ts';
+import { StorageClock } from './storage-clock.ts';
 
 type WatcherPorts = Pick<Ports, 'clock' | 'agents' | 'post'>;
 
@@ -40,6 +41,8 @@ type Watch = OfKind<Output, 'watch'> & {
   stalledUntilMs: Millis;
   /** The last complaint of the monitor. Null: the resource is well. */
   degraded: Outcome | null;
+  /** All storage of a group shares one. Null: the resource is no storage. */
+  readonly storageClock: StorageClock | null;
 };
 
 /** Jitter shortens an interval by up to this share, so that the monitors do not all run at once. */
@@ -71,6 +74,9 @@ export class Watcher {
       wellMs: this.#ports.clock.now(),
       stalledUntilMs: -Infinity,
       degraded: null,
+      storageClock: isStorage(definition)
+        ? (this.#storageOf(context)[0]?.storageClock ?? new StorageClock(this.#ports.clock))
+        : null,
     };
     this.#watches.set(keyOf(context.group, definition.name), watch);
     // News can come in bursts. So only the monitor's answers count towards the threshold.
@@ -93,6 +99,11 @@ export class Watcher {
   /** The last complaint about a running resource. Null: it is well, or not watched. */
   degraded(group: GroupId, resource: string): Outcome | null {
     return this.#watches.get(keyOf(group, resource))?.degraded ?? null;
+  }
+
+  /** Undefined: no storage of the group is watched. */
+  storageClock(context: GroupContext): Clock | undefined {
+    return this.#storageOf(context)[0]?.storageClock ?? undefined;
   }
 
   stop(): void {
@@ -150,12 +161,16 @@ export class Watcher {
   /** Whether the storage can explain the failure of an application's probe that began at `askedMs`. */
   async #waitsForStorage({ definition, context }: Watch, askedMs: Millis): Promise<boolean> {
     if (RESOURCE_CLASSES[definition.type] !== 'application') return false;
-    const storage = context.resources
-      .filter(isStorage)
-      .flatMap(({ name }) => this.#watches.get(keyOf(context.group, name)) ?? []);
+    const storage = this.#storageOf(context);
     const hasStalled = () => storage.some((one) => askedMs < one.stalledUntilMs + CATCH_UP_MS);
     if (!hasStalled()) await Promise.all(storage.map(askSoon));
     return hasStalled() || storage.some(({ degraded }) => degraded?.code === 'FILESYSTEM_FULL');
+  }
+
+  #storageOf({ group, resources }: GroupContext): readonly Watch[] {
+    return resources
+      .filter(isStorage)
+      .flatMap(({ name }) => this.#watches.get(keyOf(group, name)) ?? []);
   }
 
   #reportHealth(watch: Watch, outcome: Outcome, judgement: Judgement): void {
@@ -163,6 +178,7 @@ export class Watcher {
     if (stop.signal.aborted) return;
     const wasStalled = watch.judgement.verdict === 'stalled';
     const isStalled = judgement.verdict === 'stalled';
+    watch.storageClock?.note(definition.name, isStalled);
     if (isStalled || wasStalled)
       watch.stalledUntilMs = isStalled ? Infinity : this.#ports.clock.now();
     const after = judgement.verdict === 'well' ? null : outcome;
@@ -206,7 +222,8 @@ function askSoon({ stop, pause, waiting, judgement }: Watch): Promise<void> {
   return new Promise((resolve) => waiting.push(resolve));
 }
 
-function end({ stop, pause, waiting }: Watch): void {
+function end({ definition, stop, pause, waiting, storageClock }: Watch): void {
+  storageClock?.note(definition.name, false);
   stop.abort(WITHDRAWN);
   pause.abort(WITHDRAWN);
   for (const tell of waiting.splice(0)) tell();

@@ -27,8 +27,10 @@ import {
 } from '../../system/process/process.ts';
 import { prepareLog, tailOf } from '../../system/process/program-log.ts';
 import { commandEnvironment } from '../../system/process/run.ts';
+import type { ActionContext } from '../agent.ts';
 
 type Command = readonly string[];
+type Caller = Pick<ActionContext, 'signal' | 'storageClock'>;
 
 export type Surroundings = {
   readonly clock: Clock;
@@ -104,6 +106,12 @@ export class ApplicationRun {
     return (this.#main !== null || this.#background) && !this.isAlive();
   }
 
+  /** A process may be left, also after the end of the main one. */
+  get hasProcesses(): boolean {
+    const { cgroup } = this.surroundings;
+    return cgroup === null ? this.marks.length > 0 : isPopulated(cgroup) === true;
+  }
+
   isAlive(): boolean {
     const { cgroup } = this.surroundings;
     if (this.#background) return cgroup !== null && isPopulated(cgroup) === true;
@@ -161,15 +169,15 @@ export class ApplicationRun {
     timeoutMs: Millis,
     signal: AbortSignal,
   ): Promise<string | null> {
-    const refusal = await this.command(argv, timeoutMs, signal);
+    const refusal = await this.command(argv, timeoutMs, { signal });
     this.#background = refusal === null;
     this.spawnedMs = this.surroundings.clock.now();
     return refusal;
   }
 
   /** Runs a command to its end, or to its deadline. Null when its status was 0, else why not. */
-  async command(argv: Command, timeoutMs: Millis, signal: AbortSignal): Promise<string | null> {
-    const { status, how } = await this.perform(argv, timeoutMs, signal);
+  async command(argv: Command, timeoutMs: Millis, caller: Caller): Promise<string | null> {
+    const { status, how } = await this.perform(argv, timeoutMs, caller);
     return status === 0 ? null : `${argv[0]} ${how}${await this.lastLine()}`;
   }
 
@@ -192,8 +200,8 @@ export class ApplicationRun {
   }
 
   /** Runs a command and returns its status. Kills it at the deadline. */
-  async perform(argv: Command, timeoutMs: Millis, signal: AbortSignal): Promise<CommandEnd> {
-    const { clock } = this.surroundings;
+  async perform(argv: Command, timeoutMs: Millis, caller: Caller): Promise<CommandEnd> {
+    const { signal, storageClock: clock = this.surroundings.clock } = caller;
     // The launch itself may hang on a dead disk, so the deadline covers it too.
     const launching = this.#launch(argv, signal);
     const done = launching.then(async (process) => {
@@ -255,9 +263,9 @@ export class ApplicationRun {
     this.suspended = false;
   }
 
-  /** Bounded wait for it to end by itself. */
-  async untilGone(untilMs: Millis, signal: AbortSignal): Promise<boolean> {
-    const { clock } = this.surroundings;
+  /** Bounded wait for it to end by itself. `untilMs` is on the caller's `storageClock`, if it has one. */
+  async untilGone(untilMs: Millis, caller: Caller): Promise<boolean> {
+    const { signal, storageClock: clock = this.surroundings.clock } = caller;
     while (this.isAlive()) {
       if (clock.now() >= untilMs) return false;
       const again = clock.after(LOOK_EVERY_MS, signal);

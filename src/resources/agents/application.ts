@@ -150,7 +150,7 @@ export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
     if (run === undefined) return await this.#clear(action);
     // What a crash has left cannot end in order, and must not delay the restart.
     if (run.hasEnded) return { ...(await this.onKill(action)), byForce: true };
-    const { clock } = this.#options;
+    const clock = action.storageClock ?? this.#options.clock;
     const { stop = null, 'stop-signal': stopSignal = 'SIGTERM' } = action.parameters;
     const { stopTimeoutMs, signal } = action;
     const untilMs = clock.now() + stopTimeoutMs;
@@ -160,7 +160,7 @@ export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
     if (run.suspended) await run.thaw(signal);
     run.signal('SIGCONT');
     const refusal =
-      stop === null || !run.isAlive() ? null : await run.command(stop, stopTimeoutMs, signal);
+      stop === null || !run.isAlive() ? null : await run.command(stop, stopTimeoutMs, action);
     const send = action.parameters['pid-file'] === undefined ? 'signal' : 'signalMain';
     if (stop === null || refusal !== null) run[send](stopSignal as NodeJS.Signals);
     const leastMs = refusal === null ? 0 : WIND_UP_MS * LAST_CHANCE;
@@ -168,7 +168,7 @@ export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
     const areTold =
       (stop === null || refusal !== null) && send === 'signal' && stopSignal === 'SIGTERM';
     const obeyed =
-      (await run.untilGone(lastMs, signal)) &&
+      (await run.untilGone(lastMs, action)) &&
       (await stragglersEnd(run.surroundings.cgroup, {
         clock,
         timeoutMs: lastMs - clock.now(),
@@ -198,13 +198,13 @@ export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
 
   protected override async onSuspend(action: ApplicationAction): Promise<Outcome> {
     const run = this.#running.get(keyOf(action));
-    if (run?.isAlive() === true) await run.freeze(action.signal);
+    if (run?.hasProcesses === true) await run.freeze(action.signal);
     return OK;
   }
 
   protected override async onResume(action: ApplicationAction): Promise<Outcome> {
     const run = this.#running.get(keyOf(action));
-    if (run?.isAlive() === true) await run.thaw(action.signal);
+    if (run?.hasProcesses === true) await run.thaw(action.signal);
     return OK;
   }
 
@@ -290,7 +290,7 @@ export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
     const { recover, command, prestart, start = [] } = parameters;
     const leftMs = () => Math.max(1, untilMs - this.#options.clock.now());
     if (recover !== undefined) {
-      const refusal = await run.command(recover, leftMs(), signal);
+      const refusal = await run.command(recover, leftMs(), { signal });
       if (refusal !== null) return failed('RECOVERY_FAILED', refusal);
     }
     if (command === undefined) {

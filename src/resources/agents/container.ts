@@ -168,13 +168,14 @@ export class ContainerAgent extends BaseAgent<typeof containerSchema> {
   async #stopWithoutClient(action: ContainerAction): Promise<void> {
     const { cgroup } = placeOf(action);
     const { stopTimeoutMs, signal, parameters } = action;
-    const untilMs = this.#options.clock.now() + stopTimeoutMs;
+    const clock = action.storageClock ?? this.#options.clock;
+    const untilMs = clock.now() + stopTimeoutMs;
     action.progress?.({ withinMs: stopTimeoutMs + WIND_UP_MS });
     const stop = engineOf(parameters).stop(this.#container(action));
-    const answer = await run(stop, { timeoutMs: stopTimeoutMs, signal }).catch(() => null);
+    const answer = await run(stop, { clock, timeoutMs: stopTimeoutMs, signal }).catch(() => null);
     const name = (parameters['stop-signal'] ?? 'SIGTERM') as NodeJS.Signals;
     if (answer?.status !== 0) for (const pid of processesBelow(cgroup)) sendSignal(pid, name);
-    const bound = this.#bound(action, untilMs - this.#options.clock.now());
+    const bound = { clock, timeoutMs: untilMs - clock.now(), signal };
     await pollUntil(bound, () => isPopulated(cgroup) !== true);
   }
 

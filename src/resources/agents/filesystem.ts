@@ -166,7 +166,7 @@ export class FilesystemAgent extends BaseAgent<typeof filesystemSchema> {
     const outcome = await new FilesystemStop({
       subject,
       writes,
-      clock: this.#options.clock,
+      clock: action.storageClock ?? this.#options.clock,
       timeoutMs: action.stopTimeoutMs,
       signal: action.signal,
     }).run();
@@ -334,7 +334,7 @@ export class FilesystemAgent extends BaseAgent<typeof filesystemSchema> {
 async function mount(wanted: MountCall, limit: Limit): Promise<string | null> {
   const { device, directory, type } = wanted;
   return await withPinned(directory, async (place) => {
-    if (await mountDirectly({ ...wanted, directory: place })) return null;
+    if (await mountDirectly({ ...wanted, directory: place }, limit.signal)) return null;
     limit.signal.throwIfAborted();
     // The file system may have grown with its LUN on another node.
     await refreshCapacity(device, limit);

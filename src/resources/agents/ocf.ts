@@ -106,7 +106,7 @@ export class OcfAgent extends BaseAgent<typeof ocfSchema> {
     const { stopTimeoutMs } = action;
     this.#probed.delete(keyOf(action));
     await this.onResume(action);
-    const { clock } = this.#options;
+    const clock = action.storageClock ?? this.#options.clock;
     const untilMs = clock.now() + stopTimeoutMs;
     const outcome = await this.#inside(action, 'stop', stopTimeoutMs);
     if (outcome.status !== 0) return outcome;
@@ -177,7 +177,7 @@ export class OcfAgent extends BaseAgent<typeof ocfSchema> {
     const environment = this.#environment(action, verb, timeoutMs * PART);
     const run = this.#run(action, environment);
     action.progress?.({ withinMs: timeoutMs + WIND_UP_MS });
-    const end = await run.perform([program.path, verb], timeoutMs, action.signal);
+    const end = await run.perform([program.path, verb], timeoutMs, action);
     const said = run.logProblem ?? reasonIn(await run.output(LOG_TAIL_BYTES));
     if (end.status !== null) return outcomeOfStatus(end.status, program.type, said);
     const code = verb === 'start' ? 'START_TIMED_OUT' : 'ACTION_TIMED_OUT';

@@ -31,7 +31,7 @@ export type Start = {
 
 type StartOptions = {
   readonly clock: Clock;
-  readonly action: Pick<Action, 'startTimeoutMs' | 'signal' | 'progress'>;
+  readonly action: Pick<Action, 'startTimeoutMs' | 'signal' | 'progress' | 'storageClock'>;
   readonly work: (start: Start) => Promise<Outcome>;
   /** Looks for progress at intervals. A quick start ends before the first look. */
   readonly look: (start: Start) => Promise<void>;
@@ -39,7 +39,8 @@ type StartOptions = {
 
 /** Returns the outcome of the work, or START_TIMED_OUT. */
 export async function whileProgressing(options: StartOptions): Promise<Outcome> {
-  const { clock, action, work, look } = options;
+  const { action, work, look } = options;
+  const clock = action.storageClock ?? options.clock;
   const timeoutMs = action.startTimeoutMs;
   const withinMs = timeoutMs + WIND_UP_MS;
   const reports = new Map<string, string>();

@@ -65,12 +65,12 @@ export class StepsAgent extends BaseAgent<typeof stepsSchema> {
   }
 
   protected async onStart(action: StepsAction): Promise<Outcome> {
-    const { parameters, startTimeoutMs, signal } = action;
+    const { parameters, startTimeoutMs } = action;
     const run = await this.#open(action);
     if ((await this.#stage(action)) === 'done') return OK;
     this.#spells.forget(action);
     await this.#note(action, 'begun');
-    const refusal = await run.command(parameters.start, startTimeoutMs * PART, signal);
+    const refusal = await run.command(parameters.start, startTimeoutMs * PART, action);
     if (refusal !== null) return failed('STEP_FAILED', refusal);
     await this.#note(action, 'done');
     return OK;
@@ -136,7 +136,7 @@ export class StepsAgent extends BaseAgent<typeof stepsSchema> {
     const { stop } = action.parameters;
     if (stop === undefined) return OK;
     const run = await this.#open(action);
-    const refusal = await run.command(stop, action.stopTimeoutMs * PART, action.signal);
+    const refusal = await run.command(stop, action.stopTimeoutMs * PART, action);
     return refusal === null ? OK : failed('STEP_FAILED', refusal);
   }
 

@@ -45,7 +45,6 @@ import {
   isDown,
   isUp,
   type UnitState,
-  usersOf,
 } from './systemd/unit-state.ts';
 
 export type SystemdOptions = {
@@ -233,7 +232,8 @@ export class SystemdAgent extends BaseAgent<typeof systemdSchema> {
     // Only an ordinary stop reaches the units that are part of this one.
     if (daemonEnds) await this.#systemctl.ask(['stop', '--no-block', unit], action, stopTimeoutMs);
     action.progress?.({ withinMs: stopTimeoutMs + WIND_UP_MS });
-    const untilMs = this.#clock.now() + stopTimeoutMs;
+    const clock = action.storageClock ?? this.#clock;
+    const untilMs = clock.now() + stopTimeoutMs;
     const late = await this.#systemctl.ask(['stop', ...mode, unit], action, stopTimeoutMs).then(
       ({ status, stderr }) => (status === 0 ? null : stderr.trim()),
       (error: unknown) => {
@@ -243,7 +243,7 @@ export class SystemdAgent extends BaseAgent<typeof systemdSchema> {
     );
     const outcome =
       late === null
-        ? await this.#proveStopped(action, untilMs)
+        ? await this.#proveStopped(action, clock, untilMs)
         : { ...OK, detail: `${late}; killed`, byForce: true };
     if (outcome.byForce) await this.#endByForce(action);
     return outcome;
@@ -269,12 +269,14 @@ export class SystemdAgent extends BaseAgent<typeof systemdSchema> {
   /** A unit that a group runs here is not stray, and neither is a unit that such a unit pulls in. */
   async #isStray(action: UnitAction, state: UnitState): Promise<boolean> {
     if (isDown(state)) return false;
-    const units = [unitOf(action), state.id, ...usersOf(state)];
-    return !(await Promise.all(units.map((unit) => this.#dropIns.exists(unit)))).includes(true);
+    const isOwned = async (units: readonly string[]) =>
+      (await Promise.all(units.map((unit) => this.#dropIns.exists(unit)))).includes(true);
+    if (await isOwned([unitOf(action), state.id])) return false;
+    return !(await isOwned(await this.#systemctl.usersOf(action, state)));
   }
 
   /** `systemctl stop` also succeeds if the unit crashed meanwhile, or left processes (KillMode=process). */
-  async #proveStopped(action: UnitAction, untilMs: Millis): Promise<Outcome> {
+  async #proveStopped(action: UnitAction, clock: Clock, untilMs: Millis): Promise<Outcome> {
     const state = await this.#systemctl.state(action);
     if (!isDown(state) || ['timeout', 'signal', 'core-dump', 'oom-kill'].includes(state.result)) {
       return {
@@ -283,11 +285,7 @@ export class SystemdAgent extends BaseAgent<typeof systemdSchema> {
         byForce: true,
       };
     }
-    const bound = {
-      clock: this.#clock,
-      timeoutMs: untilMs - this.#clock.now(),
-      signal: action.signal,
-    };
+    const bound = { clock, timeoutMs: untilMs - clock.now(), signal: action.signal };
     return (await stragglersEnd(this.#cgroups.get(unitOf(action)) ?? null, bound))
       ? OK
       : STRAGGLERS_KILLED;
@@ -303,10 +301,11 @@ export class SystemdAgent extends BaseAgent<typeof systemdSchema> {
   /** Freezes the control group directly, because asking systemd could take too long. */
   protected override async onSuspend(action: UnitAction): Promise<Outcome> {
     const cgroup = this.#cgroups.get(unitOf(action));
-    if (cgroup === undefined) return OK;
     await this.#changeCgroup(action, freezeCgroup);
     // A restart makes a new control group, which is not frozen. So no start may follow.
     await this.#dropIns.barStarts(unitOf(action));
+    // A oneshot unit has no control group after its start.
+    if (cgroup === undefined) return OK;
     // systemd may have begun a start a moment ago. When it answers, it has made that control group.
     if (isPopulated(cgroup) !== true) await this.#systemctl.state(action);
     return await this.#changeCgroup(action, freezeCgroup);
@@ -433,11 +432,13 @@ export class SystemdAgent extends BaseAgent<typeof systemdSchema> {
     ];
   }
 
-  /** Also asks systemd to stop the unit, or systemd might react to the kill as to a failure. */
+  /** Kills first, because systemd may be silent. The stop then keeps systemd from starting the unit again. */
   async #endByForce(action: UnitAction): Promise<void> {
     const unit = unitOf(action);
     const timeoutMs = action.stopTimeoutMs;
     const untilMs = this.#clock.now() + timeoutMs;
+    const cgroup = this.#cgroups.get(unit);
+    if (cgroup !== undefined) signalCgroup(cgroup, 'SIGKILL');
     await this.#systemctl.ask(['stop', '--no-block', unit], action, timeoutMs);
     for (;;) {
       await this.#systemctl.ask(['kill', '--signal=SIGKILL', unit], action, timeoutMs);
@@ -446,7 +447,6 @@ export class SystemdAgent extends BaseAgent<typeof systemdSchema> {
       if (this.#clock.now() > untilMs) throw new HoldfastError('PROCESS_NOT_KILLED', { unit });
       await this.#clock.after(ASK_EVERY_MS, action.signal);
     }
-    const cgroup = this.#cgroups.get(unit);
     const bound = { clock: this.#clock, timeoutMs, signal: action.signal };
     if (
       cgroup !== undefined &&

@@ -1,6 +1,7 @@
 /**
  * Calls mount(2) and umount2(2) on a thread of the pool, which saves a takeover the start of a process. No signal
- * interrupts them. After a refusal the caller runs mount(8), which gives a reason and knows more options.
+ * interrupts a call that has begun. After a refusal the caller runs mount(8), which gives a reason and knows more
+ * options.
  *
  * Reference: mount(2), umount(2), mount(8) "FILESYSTEM-INDEPENDENT MOUNT OPTIONS".
  */
@@ -41,12 +42,20 @@ export function mountArguments(options: readonly string[]): { flags: number; dat
   return { flags, data: own.join(',') };
 }
 
-/** False: the kernel refused, or cannot be called from here; nothing was mounted. */
-export async function mountDirectly(wanted: MountCall): Promise<boolean> {
+/** False: nothing was mounted. The kernel refused or cannot be called, or the signal aborted before the call. */
+export async function mountDirectly(wanted: MountCall, signal: AbortSignal): Promise<boolean> {
   const { device, directory, type, options } = wanted;
   const { flags, data } = mountArguments(options);
   return await succeeds(() =>
-    callInThreadPool('storage', cLibrary().mount, device, directory, type, flags, data),
+    callInThreadPool(
+      { share: 'storage', signal },
+      cLibrary().mount,
+      device,
+      directory,
+      type,
+      flags,
+      data,
+    ),
   );
 }
 

@@ -7,6 +7,7 @@
 
 import { constants } from 'node:os';
 import { resolve as resolvePath } from 'node:path';
+import type { Clock } from '../../lib/clock.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { monotonicClock as clock } from '../clock.ts';
@@ -23,6 +24,8 @@ export type RunOptions = {
   /** Added to the daemon's own environment. */
   readonly environment?: Readonly<Record<string, string>>;
   readonly timeoutMs: Millis;
+  /** Counts the timeout. Default: the monotonic clock. */
+  readonly clock?: Clock | undefined;
   /** Where it runs; without: where the daemon does. */
   readonly directory?: string | null;
   /** `all` (default) fails if the output is too long. `end` keeps only the end of it. */
@@ -110,7 +113,7 @@ export async function run(argv: readonly string[], options: RunOptions): Promise
     throw new HoldfastError('COMMAND_TIMED_OUT', { ...context, timeoutMs, stderr: printed });
   };
   try {
-    await withDeadline({ clock, timeoutMs, outer, work, late });
+    await withDeadline({ clock: options.clock ?? clock, timeoutMs, outer, work, late });
     return { status: await status, stdout: stdout.text, stderr: stderr.text };
   } catch (error) {
     over.abort(error);

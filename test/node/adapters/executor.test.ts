@@ -31,14 +31,17 @@ function anExecutor(change: (clock: VirtualClock, done: string[]) => Partial<Res
     teardown: () => [],
     ...change(clock, did),
   };
-  const executor = new Executor({
-    clock,
-    agents: new Map([['thing', agent]]),
-    node: aNode({
-      replica: { state: { ...emptyState, groups: { g: { epoch: 5 } as GroupState } } },
-    }),
-    post: (event) => event.kind === 'action-done' && ends.push([event.verb, event.end]),
-  });
+  const executor = new Executor(
+    {
+      clock,
+      agents: new Map([['thing', agent]]),
+      node: aNode({
+        replica: { state: { ...emptyState, groups: { g: { epoch: 5 } as GroupState } } },
+      }),
+      post: (event) => event.kind === 'action-done' && ends.push([event.verb, event.end]),
+    },
+    { storageClock: () => undefined },
+  );
   const perform = (verb: ActionVerb, epoch = 5): void => executor.perform(action(verb, epoch));
   return { clock, did, ends, executor, perform };
 }

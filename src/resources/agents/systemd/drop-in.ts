@@ -8,8 +8,10 @@
  */
 import { dirname, join } from 'node:path';
 import { withNeeds } from '../../../cluster/up-to.ts';
+import { STORAGE_PAUSE_MS } from '../../../lib/storage-pause.ts';
 import { mkdir, readFile, rm, writeFile } from '../../../system/files.ts';
 import { removeDropIn } from '../../../system/undo.ts';
+import { isStorage } from '../../patience.ts';
 import { failoverEnvironment } from '../failover-environment.ts';
 import { WIND_UP_MS } from '../start-progress.ts';
 import { type UnitAction, unitOf } from './systemctl.ts';
@@ -73,6 +75,8 @@ export class DropIns {
 /** While the file `frozenMark` exists, systemd skips each start of the unit. */
 export function dropInText(action: UnitAction, state: UnitState, frozenMark: string): string {
   const circumstances = Object.entries(failoverEnvironment(action));
+  // systemd does not see a pause of the storage. The agent does, and kills the unit in time by itself.
+  const pauseMs = action.resources.some(isStorage) ? STORAGE_PAUSE_MS : 0;
   return [
     '# By Holdfast, for one ownership.',
     '[Unit]',
@@ -85,7 +89,7 @@ export function dropInText(action: UnitAction, state: UnitState, frozenMark: str
     // syncfs fails after a lost write that no earlier syncfs has reported.
     ...directoriesBelow(action).map((directory) => `ExecStartPre=+sync -f ${quoted(directory)}`),
     `TimeoutStartSec=${mayAskForTime(action, state) ? `${Math.ceil(action.startTimeoutMs)}ms` : 'infinity'}`,
-    `TimeoutStopSec=${Math.ceil(action.stopTimeoutMs + WIND_UP_MS)}ms`,
+    `TimeoutStopSec=${Math.ceil(action.stopTimeoutMs + WIND_UP_MS + pauseMs)}ms`,
     ...circumstances.map(([name, value]) => `Environment="${name}=${value}"`),
     '',
   ].join('\n');

@@ -10,7 +10,7 @@ import { HoldfastError } from '../../../lib/error.ts';
 import type { Millis } from '../../../lib/ids.ts';
 import { type Completion, run } from '../../../system/process/run.ts';
 import type { Action } from '../../base-agent.ts';
-import { ALL_PROPERTIES, parseState, type UnitState } from './unit-state.ts';
+import { ALL_PROPERTIES, parseState, type UnitState, usersOf } from './unit-state.ts';
 
 export type UnitAction = Action<typeof systemdSchema>;
 
@@ -38,21 +38,37 @@ export class Systemctl {
     return parseState(stdout);
   }
 
+  /** The units that pull this one in, directly or through others. @throws the errors of `state` */
+  async usersOf(action: UnitAction, state: UnitState): Promise<readonly string[]> {
+    const users = new Set(usersOf(state));
+    // The loop also reaches the units that it adds.
+    for (const unit of users) {
+      for (const user of usersOf(await this.state({ ...action, parameters: { unit } })))
+        users.add(user);
+    }
+    return [...users];
+  }
+
   /** @throws HoldfastError COMMAND_TIMED_OUT, COMMAND_NOT_FOUND */
   async ask(
     words: readonly string[],
-    { signal }: UnitAction,
+    { signal, storageClock }: UnitAction,
     timeoutMs: Millis,
   ): Promise<Completion> {
-    const untilMs = this.#clock.now() + timeoutMs;
+    const clock = storageClock ?? this.#clock;
+    const untilMs = clock.now() + timeoutMs;
     for (let lostMs: Millis | undefined; ; ) {
-      const leftMs = Math.max(1, untilMs - this.#clock.now());
-      const answer = await run([...this.command, ...words], { signal, timeoutMs: leftMs });
+      const leftMs = Math.max(1, untilMs - clock.now());
+      const answer = await run([...this.command, ...words], {
+        signal,
+        clock: storageClock,
+        timeoutMs: leftMs,
+      });
       const { status, stderr } = answer;
       if (status === 0 || !BUS_LOST.test(stderr) || NO_SYSTEMD.test(stderr)) return answer;
-      lostMs ??= this.#clock.now();
-      await this.#clock.after(ASK_EVERY_MS, signal);
-      if (this.#clock.now() >= Math.min(untilMs, lostMs + BUS_RETURNS_MS)) return answer;
+      lostMs ??= clock.now();
+      await clock.after(ASK_EVERY_MS, signal);
+      if (clock.now() >= Math.min(untilMs, lostMs + BUS_RETURNS_MS)) return answer;
     }
   }
 }
