@@ -3,15 +3,25 @@
  * look like a fault of theirs. A guest's kernel follows each of its processes by ptrace, so at each
  * system call it waits for its turn twice: beside twenty busy processes a heartbeat took seconds.
  *
- * So the laboratory runs under the lowest real-time priority, guests and clients by inheritance,
- * until it ends. The host's kernel leaves 5 % of the time to the others, and whatever the guests do
- * not use. A nice value does not do: where the scheduler groups by session, it counts only within one.
+ * So the laboratory and its clients run under the lowest real-time priority, and each guest gets a large fair share.
+ * Guests must not be real-time: one that computes would hold its processor for 100 ms at each system call of another.
  *
  * Reference: sched(7), chrt(1).
  */
+import { writeFile } from 'node:fs/promises';
 import { run } from './host.ts';
 
 const ALL_THREADS = '--all-tasks';
+const GUEST_NICE = '-15';
+
+/** A command after these words leaves the real-time class. */
+export const AS_A_GUEST = ['chrt', '--other', '0', 'nice', '-n', GUEST_NICE];
+
+/** Where the scheduler groups by session, a nice value counts only within one. A guest has its own session. */
+export async function favourSessionOf(pid: number): Promise<void> {
+  // A kernel without such groups lacks the file.
+  await writeFile(`/proc/${pid}/autogroup`, GUEST_NICE).catch(() => {});
+}
 
 export async function goFirst(): Promise<void> {
   await schedule('--rr', '1');

@@ -17,6 +17,7 @@ import { availableParallelism, cpus } from 'node:os';
 import { join } from 'node:path';
 import type { Answer, Machine } from '../lab.ts';
 import { CommandAgent } from './command-agent.ts';
+import { AS_A_GUEST, favourSessionOf } from './go-first.ts';
 import { LabError } from './lab-error.ts';
 import { guestMac, networks, tapOf } from './network.ts';
 import { SerialLine } from './serial-line.ts';
@@ -93,6 +94,7 @@ export class Guest implements Machine {
       throw new LabError('GUEST_NOT_BOOTED', `${this.name}: ${text.slice(-2000)}`);
     }
     this.#kernelPid = childrenOf(child.pid)[0];
+    await favourSessionOf(this.#pid());
   }
 
   /** Runs a shell command; a program that it leaves in the background must have its output redirected. */
@@ -143,7 +145,7 @@ export class Guest implements Machine {
   #argv(): string[] {
     const { id, namespace, directory, root, memoryMb, disks, preload } = this.#options;
     return [
-      ...['netns', 'exec', namespace, 'setpriv', '--pdeathsig', 'KILL'],
+      ...['netns', 'exec', namespace, 'setpriv', '--pdeathsig', 'KILL', ...AS_A_GUEST],
       ...(this.#options.isPinned ? onOneProcessor(id) : []),
       ...['unshare', '--pid', '--fork', '--kill-child'],
       ...(preload.length === 0
