@@ -46,25 +46,33 @@ async function pauseStorage({ lab }: Site, seconds: number): Promise<void> {
 }
 
 /** Sessions of the superuser also take the places that are reserved for it, so the probe gets none. */
-async function takeAllConnections({ lab }: Site): Promise<void> {
+async function takeAllConnections({ lab, owner }: Site): Promise<void> {
   const sessions = [];
+  const backends: number[] = [];
   try {
     for (let answer = ''; !answer.includes('too many clients'); ) {
       const psql = lab.client.spawn([PSQL, '-XAt', TARGET]);
       sessions.push(psql);
       // A psql that is refused ends before it reads.
-      psql.stdin.on('error', () => undefined).write('select 1;\n');
+      psql.stdin.on('error', () => undefined).write('select pg_backend_pid();\n');
       answer = await new Promise((resolve) => {
         for (const stream of [psql.stdout, psql.stderr])
           stream.once('data', (text) => resolve(String(text)));
       });
-      if (!/^1$|too many clients/m.test(answer)) throw new Error(`a session has failed: ${answer}`);
+      if (/^\d+$/m.test(answer)) backends.push(Number(answer));
+      else if (!answer.includes('too many clients'))
+        throw new Error(`a session has failed: ${answer}`);
     }
     await pause(LASTING_MS);
     // A guest's whole kernel stands still while it ends a hundred processes at once. That would be a real fault.
-    for (const psql of sessions) {
-      psql.kill();
-      await pause(100);
+    for (const [at, pid] of backends.entries()) {
+      sessions[at]?.kill();
+      const hasEnded = async () => (await owner.exec(`[ -e /proc/${pid} ]`)).status !== 0;
+      await until(hasEnded, {
+        what: `backend ${pid} has ended`,
+        limitMs: PATIENCE_MS,
+        intervalMs: 100,
+      });
     }
   } finally {
     for (const psql of sessions) psql.kill();
