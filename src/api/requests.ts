@@ -68,16 +68,16 @@ const modeSubject = z.discriminatedUnion('kind', [
 export const modeBody = z.strictObject({ subject: modeSubject, mode: modeSchema });
 export type ModeSubject = z.infer<typeof modeSubject>;
 
-const oneOrAll = name.nullable().default(null).describe('null: all groups');
-
 export const disarmBody = z.strictObject({
-  group: oneOrAll,
   forMs: z.int().min(10_000).max(LONGEST_EXTENSION_MS).describe('from ten seconds to twelve hours'),
 });
 export type DisarmRequest = z.infer<typeof disarmBody>;
 
 export const armBody = z.strictObject({
-  group: oneOrAll,
+  group: name
+    .nullable()
+    .default(null)
+    .describe('with `force`: vouches only for the owner of this group, and ends no disarm'),
   force: flag('do not wait for the owners; you vouch that a silent one is off'),
 });
 export type ArmRequest = z.infer<typeof armBody>;

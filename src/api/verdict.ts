@@ -73,20 +73,13 @@ function namesOf(groups: readonly GroupStatus[]): string {
     : groups.map(({ group }) => group).join(', ');
 }
 
-/** One danger for each disarm, however many groups it covers. */
+/** A disarm covers all groups. */
 function disarmDangers(groups: readonly GroupStatus[]): Danger[] {
-  return [...Map.groupBy(groups, ({ disarmed }) => disarmed?.expiresAtMs)].flatMap(
-    ([untilMs, all]) => {
-      if (untilMs === undefined) return [];
-      const until = `${new Date(untilMs).toISOString().slice(11, 19)} UTC`;
-      const text = `disarmed until ${until}: no failover for ${namesOf(all)}`;
-      return about('cluster', '')(
-        text,
-        all.length === 1 ? `arm --group ${namesOf(all)}` : 'arm',
-        'critical',
-      );
-    },
-  );
+  const untilMs = groups[0]?.disarmed?.expiresAtMs;
+  if (untilMs === undefined) return [];
+  const until = `${new Date(untilMs).toISOString().slice(11, 19)} UTC`;
+  const text = `disarmed until ${until}: no failover for ${namesOf(groups)}`;
+  return about('cluster', '')(text, 'arm', 'critical');
 }
 
 function about(kind: Danger['kind'], name: string) {

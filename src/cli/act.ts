@@ -50,11 +50,11 @@ export async function unmove(context: CommandContext, group: string): Promise<Ex
 
 export async function disarm(
   context: CommandContext,
-  { group, for: forMs }: { readonly group?: string; readonly for: number },
+  { for: forMs }: { readonly for: number },
 ): Promise<ExitCode> {
-  const answer = await context.client.post('/v1/disarm', { group, forMs });
+  const answer = await context.client.post('/v1/disarm', { forMs });
   return printResult(context, answer, [
-    `${group ?? 'every group'} is disarmed for ${durationText(forMs)}: it runs on without a majority`,
+    `every group is disarmed for ${durationText(forMs)}: it runs on without a majority`,
     'if its owner dies, no other node takes over; `holdfast arm` ends the disarm early',
   ]);
 }
@@ -64,7 +64,11 @@ export async function arm(
   { group, force }: { readonly group?: string; readonly force?: boolean },
 ): Promise<ExitCode> {
   const answer = await context.client.post('/v1/arm', { group, force });
-  return printResult(context, answer, [`${group ?? 'every group'} is armed: it fails over again`]);
+  return printResult(context, answer, [
+    group === undefined
+      ? 'every group is armed: it fails over again'
+      : `${group} no longer waits for the machine that ran it`,
+  ]);
 }
 
 /**

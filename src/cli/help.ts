@@ -84,7 +84,7 @@ hand stays down. \`holdfast online\` ends this.
 
 If the owner dies, is cut off or stops its daemon, the group fails over as usual. That also starts
 the resources that you stopped by hand. So:
-  to rule out a failover from a silent node:  holdfast disarm --group ledger
+  to rule out a failover from a silent node:  holdfast disarm
   to keep a group down in any case:           holdfast standby --group ledger
 
 To delete a file or repair a database, bring up only a part of the group. A running group stops in
@@ -97,7 +97,8 @@ The disk stays reserved. If an owner dies meanwhile, Holdfast reports that, but 
   holdfast disarm --for 30min --because 'new switch'`,
   arm: `A silent owner keeps its long lease. Use --force only if its machine is off: otherwise two nodes may
 answer one address. The disk is safe in both cases. With --force you also vouch for the machines
-that a power-fence could not switch off.`,
+that a power-fence could not switch off. With --group you vouch only for that group's machine,
+and the other nodes stay disarmed.`,
   reboot: `One node reboots at a time, and only if the others keep a majority. If a node does not come back,
 the others wait. The reboot goes on when you end this command; \`holdfast online NODE\` cancels it.
 All nodes may run this line in the same minute of the night:

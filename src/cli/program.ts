@@ -250,12 +250,11 @@ function addModes(program: Command, act: Act): void {
     .command('disarm')
     .description('keep groups running while the nodes cannot hear each other; no failover')
     .addOption(durationOption('--for', 'how long, from 10s to 12h', '30min'))
-    .option('--group <group>', 'one group instead of all')
     .action(act(orders, 'disarm'));
   program
     .command('arm')
     .description('end a disarm early')
-    .option('--group <group>', 'one group instead of all')
+    .option('--group <group>', 'with --force: vouch only for the machine that ran this group')
     .option('--force', 'do not wait for a silent owner; its machine must be off')
     .action(act(orders, 'arm'));
 }

@@ -4,7 +4,7 @@
  */
 import { isIP } from 'node:net';
 import { isDeepStrictEqual } from 'node:util';
-import type { LeaseEnd } from '../lease/owner-lease.ts';
+import type { LeaseEnd } from '../lease/node-lease.ts';
 import type { AlarmClock } from '../lib/clock.ts';
 import { HoldfastError } from '../lib/error.ts';
 import type { Millis } from '../lib/ids.ts';

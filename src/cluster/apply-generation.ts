@@ -8,7 +8,7 @@ import { MAX_EPOCH, type NodeId } from '../lib/ids.ts';
 import type { CommandOf, MemberReport } from './command.ts';
 import { withMembersOnly } from './file-locks/table.ts';
 import { clashOf } from './initiators.ts';
-import { lookup, memberOf } from './queries.ts';
+import { extensionOfNode, lookup, memberOf } from './queries.ts';
 import {
   accept,
   acceptVolume,
@@ -31,7 +31,8 @@ export function begin(state: ClusterState, volume: VolumeState, command: Begin):
   const member = membershipOf(volume, node);
   if (member === null) return refuse('VOLUME_NOT_MOUNTED', `${command.volume} on ${node}`);
   if (change === 'retry') return next(state, volume, command, 'volume-retried');
-  if (member.extension !== null) return refuse('LEASE_EXTENDED', `${command.volume} on ${node}`);
+  if (!member.isPaused && extensionOfNode(state, node) !== null)
+    return refuse('LEASE_EXTENDED', `${command.volume} on ${node}`);
   const reduced = withoutMember(volume, member);
   if (member.status === 'left') return next(state, reduced, command, 'volume-left');
   const after = member.status === 'joining' ? state : failedEverywhere(state, command);
@@ -65,7 +66,6 @@ function join(state: ClusterState, volume: VolumeState, command: Begin): Ruling 
     step: 'none',
     wantsToLeave: false,
     failure: null,
-    extension: null,
   };
   const joined = {
     ...volume,
@@ -239,7 +239,7 @@ function health(
 }
 
 function changeOf(
-  { step, failure, extension, isPaused }: VolumeMember,
+  { step, failure }: VolumeMember,
   report: Exclude<MemberReport, { kind: 'fenced' | 'recovered' | 'health' }>,
 ): Partial<VolumeMember> {
   switch (report.kind) {
@@ -250,20 +250,11 @@ function changeOf(
     case 'wants-to-leave':
       return { wantsToLeave: true };
     case 'left':
-      return { status: 'left', isPaused: true, extension: null };
+      return { status: 'left', isPaused: true };
     case 'failed':
       return { failure: failure ?? { code: report.code, detail: clipped(report.detail) } };
     case 'paused':
-      return { isPaused: true, extension: null };
-    case 'extend': {
-      const { id, purpose, forMs } = report;
-      if (isPaused) return {};
-      return { extension: extension ?? { id, purpose, forMs, isHeld: false, isSilent: false } };
-    }
-    case 'extension-held':
-      return extension?.id === report.id ? { extension: { ...extension, isHeld: true } } : {};
-    case 'end-extension':
-      return extension?.id === report.id ? { extension: null } : {};
+      return { isPaused: true };
   }
 }
 

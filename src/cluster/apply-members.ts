@@ -5,6 +5,7 @@
  */
 
 import { MAX_EPOCH, type NodeId } from '../lib/ids.ts';
+import { withExtension } from './apply-extension.ts';
 import { withoutMemberships } from './apply-generation.ts';
 import { disowned } from './apply-ownership.ts';
 import type { CommandOf } from './command.ts';
@@ -202,7 +203,10 @@ export function removeMember(state: ClusterState, { node }: CommandOf<'remove-me
   }
   const volume = volumeHeldBy(state, node)?.definition.volume;
   if (volume !== undefined) return refuse('MEMBER_IN_USE', `${node} has mounted ${volume}`);
-  return accept(withTombstone(state, one), { event: 'member-removed', node });
+  return accept(withTombstone(withExtension(state, node, null), one), {
+    event: 'member-removed',
+    node,
+  });
 }
 
 /**

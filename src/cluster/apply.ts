@@ -100,6 +100,16 @@ function rule(state: ClusterState, command: Command): Ruling {
       return settings.setInterconnect(state, command);
     case 'set-capacity':
       return policy.setCapacity(state, command);
+    case 'extend':
+      return extension.extend(state, command);
+    case 'extension-held':
+      return extension.extensionHeld(state, command);
+    case 'end-extension':
+      return extension.endExtension(state, command);
+    case 'owner-silent':
+      return extension.ownerSilent(state, command);
+    case 'vouch':
+      return extension.vouch(state, command);
     case 'extensions-counted':
       return extension.extensionsCounted(state, command);
     case 'disarm':
@@ -122,11 +132,10 @@ function ruleOnGroup(state: ClusterState, command: Extract<Command, { group: str
     const detail = `group ${command.group} is in epoch ${group.epoch}, not ${command.expectedEpoch}`;
     return refuse('STALE_EPOCH', detail);
   }
-  // The leader may have planned these before the extension was applied.
-  if ((command.kind === 'assign' || command.kind === 'expired') && extensionOf(group) !== null) {
-    return refuse('LEASE_EXTENDED', `group ${command.group}`);
-  }
   if (command.kind === 'assign' || command.kind === 'expired') {
+    // The leader may have planned these before the extension was applied.
+    if (extensionOf(state, group) !== null)
+      return refuse('LEASE_EXTENDED', `group ${command.group}`);
     const [writer] = unfencedOwners(state, group);
     if (writer)
       return refuse('VOLUME_NOT_FENCED', `${writer.node} can still write to ${writer.volume}`);
@@ -144,14 +153,8 @@ function ruleOnGroup(state: ClusterState, command: Extract<Command, { group: str
       return ownership.release(state, group, command);
     case 'pledge':
       return ownership.pledge(state, group, command);
-    case 'extend':
-      return extension.extend(state, group, command);
-    case 'extension-held':
-      return extension.extensionHeld(state, group, command);
-    case 'end-extension':
-      return extension.endExtension(state, group, command);
-    case 'owner-silent':
-      return extension.ownerSilent(state, group, command);
+    case 'vacated':
+      return extension.vacated(state, group, command);
     case 'fenced':
       return ownership.fenced(state, group, command);
     case 'power-fenced':

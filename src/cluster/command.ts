@@ -125,9 +125,6 @@ const memberReportSchema = z.discriminatedUnion('kind', [
   kind('health', { code: name.nullable(), detail: text }),
   // No process uses the mount in this epoch again, so its lease needs no wait.
   kind('paused', {}),
-  kind('extend', extensionFields),
-  kind('extension-held', { id: name }),
-  kind('end-extension', { id: name, detail: text }),
 ]);
 export type MemberReport = Readonly<z.infer<typeof memberReportSchema>>;
 
@@ -183,26 +180,24 @@ export const commandSchema = z.discriminatedUnion('kind', [
   }),
   // The hash of the secret whose publication proves that this epoch was torn down (`pledge.ts`).
   kind('pledge', { ...guard, node: name, secretHash: name, awaitsDaemon }),
-  // The owner asks for one long lease, and the commit grants it (`apply-extension.ts`).
-  kind('extend', { ...guard, node: name, ...extensionFields }),
-  // The owner's guardian has acknowledged the long lease.
-  kind('extension-held', { ...guard, node: name, id: name }),
-  // The owner has given the long lease up, or `node` has seen it run out.
-  kind('end-extension', { ...guard, node: name, id: name, detail: text }),
+  // A node asks for one long lease, and the commit grants it (`apply-extension.ts`).
+  kind('extend', { node: name, ...extensionFields }),
+  // Its guardian has acknowledged the long lease.
+  kind('extension-held', { node: name, id: name }),
+  // It has given the long lease up, or any node has seen it run out.
+  kind('end-extension', { node: name, id: name, detail: text }),
+  // The node holds nothing of this epoch, so its extension no longer keeps the group.
+  kind('vacated', { ...guard, node: name }),
   // From this entry on, each of these extensions lasts at most `leftMs`. A new daemon then counts only that.
-  kind('extensions-counted', { left: list(fields({ epoch, id: name, leftMs: finite }), 65_536) }),
+  kind('extensions-counted', { left: list(fields({ node: name, id: name, leftMs: finite })) }),
   // No failover tells of the death of a disarmed owner, so the leader reports its silence.
-  kind('owner-silent', { ...guard, isSilent: z.boolean() }),
-  // An operator wants the owners of these groups to extend their leases.
-  kind('disarm', { groups: list(name), ...disarmFields }),
-  kind('arm', {
-    groups: list(name),
-    /** The operator vouches that the owners are off, so their extensions and power duties end at once. */
-    force: z.boolean(),
-    /** Ends only a disarm that expires no later. */
-    expiredByMs: expiresAtMs.optional(),
-    by,
-  }),
+  kind('owner-silent', { node: name, isSilent: z.boolean() }),
+  // An operator wants all owners to extend their leases.
+  kind('disarm', disarmFields),
+  // With `expiredByMs`, it ends only a disarm that expires no later.
+  kind('arm', { expiredByMs: expiresAtMs.optional(), by }),
+  // An operator vouches that the owners of these groups are off. Their extensions and power duties end at once.
+  kind('vouch', { groups: list(name), by }),
   kind('stopped', {
     ...guard,
     node: name,

@@ -1,5 +1,5 @@
 /**
- * How many groups a cluster may have. A whole plan, a snapshot and the end of a common lease each cost work for all
+ * How many groups a cluster may have. A whole plan, a snapshot and a lapse of the lease each cost work for all
  * groups, and delay the heartbeats. So more groups need longer times.
  *
  * `npm run bench -- groups` and `test/lab/many-addresses.long.test.ts` try the limits.

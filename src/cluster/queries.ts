@@ -67,9 +67,20 @@ export function unfinishedEpoch(group: GroupState, epoch: Epoch): UnfinishedEpoc
   return group.unfinished.find((one) => one.epoch === epoch) ?? null;
 }
 
-/** The long lease of the group's newest epoch, or null. No older epoch can have one. */
-export function extensionOf(group: GroupState): Extension | null {
-  return unfinishedEpoch(group, group.epoch)?.extension ?? null;
+/** The node that may still run the group's newest epoch, or null. It need not be the owner any more. */
+export function holderOf(group: GroupState): NodeId | null {
+  const newest = unfinishedEpoch(group, group.epoch);
+  return newest === null || newest.isVacated ? null : newest.node;
+}
+
+export function extensionOfNode(state: ClusterState, node: NodeId): Extension | null {
+  return lookup(state.extensions ?? {}, node);
+}
+
+/** The long lease that keeps the group on its node, or null. No long lease covers an older epoch. */
+export function extensionOf(state: ClusterState, group: GroupState): Extension | null {
+  const holder = holderOf(group);
+  return holder === null ? null : extensionOfNode(state, holder);
 }
 
 /** The modes of the cluster, the group and its volumes. */

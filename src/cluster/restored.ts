@@ -30,8 +30,9 @@ export function restoredState(old: ClusterState, { founder, epochJump, by }: Fou
   const others = former.filter((one) => one.node !== node);
   const capacity = old.members[node]?.capacity ?? null;
   const groups = Object.entries(old.groups).map(([name, one]) => [name, unowned(one, node)]);
+  const { extensions: _, disarmed: __, ...armed } = old;
   const state: ClusterState = {
-    ...old,
+    ...armed,
     members: { [node]: { member: founder, mode: 'online', role: 'voter', losses: [], capacity } },
     invitations: [],
     // The old keys are refused. Names and numbers are free again, because the definitions and the disks refer to them.

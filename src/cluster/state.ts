@@ -105,7 +105,8 @@ const unfinishedEpochSchema = fields({
   node: name,
   secretHash: name.nullable(),
   awaitsDaemon,
-  extension: extensionSchema.optional(),
+  /** Its node has found that it holds nothing of the group. Only the ordinary lease counts. */
+  isVacated: z.literal(true).optional(),
 });
 export type UnfinishedEpoch = z.infer<typeof unfinishedEpochSchema>;
 
@@ -194,8 +195,6 @@ export const groupStateSchema = fields({
   epochUpTo: name.optional(),
   /** The newest epoch in which clients were answered; 0: none. */
   servedEpoch: epoch,
-  /** An operator's wish. It outlasts a change of the owner. */
-  disarmed: disarmedSchema.optional(),
 });
 export type GroupState = z.infer<typeof groupStateSchema>;
 
@@ -221,7 +220,6 @@ const volumeMemberSchema = fields({
   warning: fields({ code: name, detail: text }).nullable().optional(),
   /** Why it must be expelled. */
   failure: fields({ code: name, detail: text }).nullable(),
-  extension: extensionSchema.nullable(),
 });
 export type VolumeMember = z.infer<typeof volumeMemberSchema>;
 
@@ -356,6 +354,10 @@ export const stateSchema = fields({
   /** Numbers and names are given again only to a replacement. */
   usedNumbers: list(memberNumberSchema, MAX_MEMBER_NUMBER),
   usedNames: list(name, MAX_MEMBER_NUMBER),
+  /** By node. One outlasts a member that `recover` removes, because that machine may still serve. Missing: none. */
+  extensions: table(extensionSchema).optional(),
+  /** An operator wants each owner to have an extension. */
+  disarmed: disarmedSchema.optional(),
   groups: table(groupStateSchema),
   /** Missing: there never was one. */
   volumes: table(volumeStateSchema).optional(),

@@ -104,7 +104,8 @@ function planGroup(input: PlannerInput, group: GroupState, bootstrapping: boolea
   if (IN_FLIGHT.some((what) => input.inFlight.has(`${what}:${name}`))) return nothing;
   const decision = planByOwner(input, group, bootstrapping);
   const replacesOwner = decision.kind === 'propose' && endsLeases(decision.command);
-  if (replacesOwner) return waitForExtension(group) ?? waitForFence(input.state, group) ?? decision;
+  if (replacesOwner)
+    return waitForExtension(input.state, group) ?? waitForFence(input.state, group) ?? decision;
   return inMaintenance(input.state, group) ? maintained(input.state, group, decision) : decision;
 }
 

@@ -230,7 +230,7 @@ async function main({ clusterId, watchdog: wanted, socketPath }: GuardianArgumen
     inherited: guardian.groups,
   });
   // Loads the packet filter's library now, so that the first takeover does not wait for it.
-  filter.layout().catch(() => {}); // The first `arm` reports the error.
+  filter.layout().catch(() => {}); // The first `renew` reports the error.
   const closed = async () => {
     await linger(guardian, clock);
     if (socketPath !== undefined) await stay(guardian, volumes, socketPath, file);

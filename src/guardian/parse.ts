@@ -62,7 +62,6 @@ const teardown = oneOf<Teardown>({
 const isMessage = oneOf<ToGuardian | ArmedVolume>({
   'arm-volume': { requestId: number, table: text, serveUntilMs: orNull(number) },
   arm: {
-    requestId: number,
     group: text,
     epoch: number,
     serveUntilMs: number,
@@ -76,15 +75,8 @@ const isMessage = oneOf<ToGuardian | ArmedVolume>({
   },
   'tear-down': { group: text, epoch: number },
   renew: { requestId: number, serveUntilMs: number, downByMs: number, subjects: list(subject) },
-  'renew-common': {
-    requestId: number,
-    serveUntilMs: number,
-    downByMs: number,
-    subjects: optional(list(subject)),
-    joined: optional(list(subject)),
-  },
-  'leave-common': { group: text },
-  disarm: { requestId: number, group: text, epoch: number },
+  frozen: { group: text, epoch: number, downByMs: number },
+  disarm: { group: text, epoch: number },
 });
 
 /** Returns null if the line is not a message. */

@@ -10,7 +10,7 @@
  *
  * Reference: src/README.md, "Restart and disarm".
  */
-import type { Extension, GroupState } from '../cluster/state.ts';
+import type { ClusterState, Extension } from '../cluster/state.ts';
 import type { Millis } from '../lib/ids.ts';
 
 /** `key` tells wishes apart. An extension for another key ends before the owner asks again. */
@@ -25,7 +25,7 @@ type Facts = {
 };
 
 export type ExtensionEffect =
-  /** For `OwnerLease`. */
+  /** For `NodeLease`. */
   | { readonly kind: 'extend-lease'; readonly downByMs: Millis | null }
   /** These three become commands. */
   | ({ readonly kind: 'extend' } & Omit<Extension, 'isHeld' | 'isSilent'>)
@@ -87,9 +87,9 @@ export class OwnerExtension {
     return { kind: 'extend-lease', downByMs: null };
   }
 
-  /** This daemon neither has nor expects an extension of its own. */
-  get isIdle(): boolean {
-    return this.state.kind === 'none';
+  /** It waits for the guardian. Only then does `isSettled` matter. */
+  get isChanging(): boolean {
+    return this.state.kind === 'granted' || this.state.kind === 'ending';
   }
 
   private ask({ purpose, forMs, key }: Wish, now: Millis): ExtensionEffect {
@@ -100,6 +100,7 @@ export class OwnerExtension {
 }
 
 type WishTimes = {
+  readonly disarmed: ClusterState['disarmed'];
   /** Null: the daemon does not restart. */
   readonly restartWithinMs: Millis | null;
   readonly leaseMs: Millis;
@@ -107,11 +108,7 @@ type WishTimes = {
 };
 
 /** The longer one of a disarm and a restart. A wrong wall clock changes only how much the owner asks for. */
-export function wishFor(
-  { phase, disarmed }: Pick<GroupState, 'phase' | 'disarmed'>,
-  times: WishTimes,
-): Wish | null {
-  if (phase !== 'serving') return null;
+export function wishFor({ disarmed, ...times }: WishTimes): Wish | null {
   const leastMs = times.leaseMs + (times.restartWithinMs ?? 0);
   if (disarmed !== undefined) {
     const forMs = Math.min(disarmed.forMs, disarmed.expiresAtMs - times.wallMs);

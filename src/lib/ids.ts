@@ -8,3 +8,6 @@ export type Millis = number;
 
 /** The last epoch that fits the 32 bits of a reservation key; the counter is refused there. */
 export const MAX_EPOCH: Epoch = 0xffff_ffff;
+
+/** What a lease can cover: a group or a volume, and the epoch in which a node runs it. */
+export type LeaseSubject = readonly [name: string, epoch: Epoch];

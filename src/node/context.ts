@@ -4,6 +4,7 @@
  */
 
 import type { NodeConfig } from '../config/types.ts';
+import type { NodeLease } from '../lease/node-lease.ts';
 import type { Millis } from '../lib/ids.ts';
 import type { RaftLoop } from './consensus/raft-loop.ts';
 import type { Replica } from './consensus/replica.ts';
@@ -47,6 +48,7 @@ export type NodeContext = {
   readonly members: Readable<Members>;
   readonly detection: Readable<Detection>;
   readonly leader: Readable<Leader>;
+  readonly lease: Readable<NodeLease>;
   readonly groups: Readable<LocalGroups>;
   readonly volumes: Readable<LocalVolumes>;
   readonly fitness: Readable<Fitness>;

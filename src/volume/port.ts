@@ -11,7 +11,7 @@
  * A node that dies in one volume is expelled from all, because the lockspaces of a kernel share their connections.
  */
 import type { VolumeDefinition } from '../cluster/definition.ts';
-import type { LeaseEnd } from '../lease/owner-lease.ts';
+import type { LeaseEnd } from '../lease/node-lease.ts';
 import type { Epoch, NodeId } from '../lib/ids.ts';
 
 /** One membership of this node. Its key is made of `clusterId`, `nodeNumber` and `epoch`. */

@@ -32,11 +32,10 @@ test.each<Command>([
   },
   { kind: 'set-capacity', node: 'n1', capacity: { memory: 8 }, by },
   { kind: 'set-interconnect', interconnect: 'net-a', addresses: { n1: '10.0.9.1:7000' }, by },
-  { kind: 'arm', groups: ['web'], force: true, by },
+  { kind: 'arm', by },
 ])('an order writes a line, and the same order again writes none: %j', (order) => {
   const before = applyAll(serving, {
     kind: 'disarm',
-    groups: ['web'],
     forMs: 1,
     expiresAtMs: 1,
     by,

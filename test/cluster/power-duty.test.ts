@@ -36,7 +36,7 @@ const define = (expectedRevision: number, ...resources: ResourceDefinition[]): C
   };
 };
 const EXPIRED: Command = { kind: 'expired', group: 'web', expectedEpoch: 1, detail: '' };
-const VOUCH: Command = { kind: 'arm', groups: ['web'], force: true, by };
+const VOUCH: Command = { kind: 'vouch', groups: ['web'], by };
 const TO_N2 = assign('web', 1, 'n2');
 
 const onN1 = applyAll(founded, define(1, POWER), assign('web', 0, 'n1'), fenced('n1', 1));
@@ -63,7 +63,7 @@ test.each<readonly [string, readonly Command[], readonly string[]]>([
   ['the own machine ran it', [assign('web', 1, 'n3'), fenced('n3', 2), assign('web', 2, 'n3')], []],
   ['an operator vouches for the former owner', [TO_N2, VOUCH], []],
   ['an operator vouches while the owner is there', [VOUCH], ['n1']],
-  ['an operator arms without force', [TO_N2, { ...VOUCH, force: false }], ['n1']],
+  ['an operator arms without force', [TO_N2, { kind: 'arm', by }], ['n1']],
   ['the fence has a new name', [EXPIRED, define(2, { ...POWER, name: 'board' })], ['n1']],
   ['the fence was removed', [EXPIRED, define(2)], []],
   [

@@ -117,7 +117,7 @@ function story(
   isCutOff = false,
 ) {
   return reporting()(name, async () => {
-    for (const address of [IP, IP6]) await lease(address);
+    await lease(IP, IP6);
     const group = begin(below, isCutOff);
     try {
       await group.settled();
@@ -175,7 +175,7 @@ try {
         equal((await new RouteAgent().fitness(elsewhere, contextOf())).code, 'LINK_DOWN');
         ip(`link set ${PUBLIC} up`);
         ip(`addr add 192.0.2.2/24 dev ${PUBLIC}`);
-        for (const address of [IP, IP6]) await lease(address);
+        await lease(IP, IP6);
         await repaired();
         match(ip(`route get 198.51.100.1 from ${IP}`), /via 192.0.2.1 .* table 100/);
         await until(() => stage.answers(IP) && stage.answers(IP6), { what: 'both answer' });

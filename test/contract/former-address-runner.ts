@@ -10,7 +10,7 @@ import { monotonicClock as clock } from '../../src/system/clock.ts';
 import { addAddress, addMacvlan, deleteAddress } from '../../src/system/network/network.ts';
 import { PacketFilter } from '../../src/system/network/packet-filter.ts';
 import type { Teardown } from '../../src/system/teardown.ts';
-import { arm, GuardianProcess } from '../guardian/support/guardian-process.ts';
+import { GuardianProcess } from '../guardian/support/guardian-process.ts';
 import { NetworkStage, PUBLIC } from '../resources/support/network-stage.ts';
 import { must } from '../resources/support/shell.ts';
 import { until } from '../until.ts';
@@ -35,7 +35,7 @@ const isSilenced = (): boolean => ADDRESSES.some((address) => rules().includes(a
 /** The addresses are served. */
 async function serving(teardown = TEARDOWN): Promise<GuardianProcess> {
   const guardian = await GuardianProcess.start({ environment });
-  guardian.send(arm({ addresses: PLACES, teardown }));
+  guardian.grant({ addresses: PLACES, teardown });
   await guardian.armed(1);
   for (const place of PLACES) await addAddress(PUBLIC, place);
   equal(isSilenced(), true);
@@ -68,9 +68,9 @@ try {
     const guardian = await serving();
     for (const place of PLACES) await deleteAddress(PUBLIC, place);
     // The lease is renewed until the whole group is down, and its addresses with it.
-    guardian.send(arm({ requestId: 2, addresses: PLACES, teardown: TEARDOWN }));
+    guardian.grant({ requestId: 2, addresses: PLACES, teardown: TEARDOWN });
     await guardian.armed(2);
-    guardian.send({ kind: 'disarm', requestId: 3, group: 'db', epoch: 7 });
+    guardian.send({ kind: 'disarm', group: 'db', epoch: 7 });
     await until(() => !isSilenced(), { what: 'no rule names it' });
     await answersAgain();
     guardian.closePipe();

@@ -5,15 +5,14 @@ import { tendDisarmed } from '../../src/failover/extension.ts';
 import { applyAll, serving } from '../cluster/a-cluster.ts';
 import { alive, dead, Leader, runs, type Seen } from './a-plan.ts';
 
-const GUARD = { group: 'web', expectedEpoch: 1 } as const;
-const EXTEND = { kind: 'extend', ...GUARD, node: 'n1', id: 'x', forMs: 60_000 } as const;
+const EXTEND = { kind: 'extend', node: 'n1', id: 'x', forMs: 60_000 } as const;
 const EXPIRES_MS = 1_000_000;
-const SILENT = { kind: 'owner-silent', ...GUARD, isSilent: true } as const;
+const SILENT = { kind: 'owner-silent', node: 'n1', isSilent: true } as const;
 
 const restarting = applyAll(serving, { ...EXTEND, purpose: 'restart' });
 const disarmed = applyAll(
   serving,
-  { kind: 'disarm', groups: ['web'], forMs: 60_000, expiresAtMs: EXPIRES_MS, by: 'me' },
+  { kind: 'disarm', forMs: 60_000, expiresAtMs: EXPIRES_MS, by: 'me' },
   { ...EXTEND, purpose: 'disarm' },
 );
 
@@ -30,7 +29,7 @@ it('a daemon that is proven dead during its restart keeps its group until the ex
   expect(leader.plan()).toEqual(['web waits: LEASE_EXTENDED']);
   expect(leader.last?.refused).toEqual([]);
   expect(leader.last?.waiting[0]?.why).toContain('the daemon on n1 restarts');
-  const end = { kind: 'end-extension', ...GUARD, node: 'n2', id: 'x', detail: '' } as const;
+  const end = { kind: 'end-extension', node: 'n1', id: 'x', detail: '' } as const;
   leader.state = applyAll(restarting, end);
   expect(leader.plan()).toEqual(['assign web@1 to n2: failover, proof-of-death']);
 });
@@ -55,6 +54,6 @@ it('a disarmed owner that is only suspect raises no alarm', () => {
 it('the leader arms an expired disarm without force, because its wall clock may be wrong', () => {
   expect(tended(disarmed, alive(runs(1)), EXPIRES_MS - 1)).toEqual([]);
   expect(tended(disarmed, alive(runs(1)), EXPIRES_MS)).toEqual([
-    { kind: 'arm', groups: ['web'], force: false, expiredByMs: EXPIRES_MS, by: 'expiry' },
+    { kind: 'arm', expiredByMs: EXPIRES_MS, by: 'expiry' },
   ]);
 });

@@ -11,11 +11,11 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { LeaseLedger } from '../../src/lease/lease-ledger.ts';
-import { OwnerLease } from '../../src/lease/owner-lease.ts';
+import { NodeLease } from '../../src/lease/node-lease.ts';
 import { seededRandom } from '../../src/lib/random.ts';
 import { group, serving } from '../cluster/a-cluster.ts';
 
-const LEASE = { leaseMs: 360, leaseRenewMs: 50, teardownMs: 60, quorumLossGraceMs: 2_000 };
+const LEASE = { leaseMs: 360, leaseRenewMs: 50, teardownMs: 60 };
 const DRIFT = 0.02;
 const STEP = 1;
 
@@ -56,7 +56,7 @@ function overlap(fate: Fate, wrong: Wrong): number {
   };
   let ledger = new LeaseLedger(options);
   ledger.becameLeader(Number.NEGATIVE_INFINITY);
-  const lease = new OwnerLease('web', 1, LEASE, owner(0));
+  const lease = new NodeLease();
   const mail: { at: number; deliver: (realMs: number) => void }[] = [];
   const delay = (): number => random.below(fate.maxDelayMs);
   let lastRoundReal = -1;
@@ -67,7 +67,7 @@ function overlap(fate: Fate, wrong: Wrong): number {
     const end = wrong === 'count-from-grant' ? owner(realMs) + LEASE.leaseMs : downByMs;
     // The guardian and the kernel hold the deadline, frozen owner or not.
     seenUntilReal = Math.max(seenUntilReal, (end - owner(0)) / fate.ownerRate);
-    perform(realMs, { kind: 'armed', requestId });
+    perform(realMs, { kind: 'renewed', requestId, refused: [] });
   };
   const request = (realMs: number, requestId: number): void => {
     if (random.below(5) === 0) return; // lost
@@ -86,21 +86,22 @@ function overlap(fate: Fate, wrong: Wrong): number {
             lastRoundReal = Math.max(lastRoundReal, receivedReal);
             mail.push({
               at: roundReal + delay(),
-              deliver: (at) => perform(at, { kind: 'granted', terms: LEASE, requestId }),
+              deliver: (at) =>
+                perform(at, { kind: 'granted', terms: LEASE, requestId, refused: [] }),
             });
           },
         });
       },
     });
   };
-  function perform(realMs: number, event: Parameters<OwnerLease['step']>[0]): void {
-    for (const effect of lease.step(event, owner(realMs)).effects) {
+  function perform(realMs: number, event: Parameters<NodeLease['step']>[0]): void {
+    for (const effect of lease.step(event, owner(realMs))) {
       if (effect.kind === 'request') request(realMs, effect.requestId);
-      if (effect.kind === 'arm') arm(realMs, effect.requestId, effect.downByMs);
+      if (effect.kind === 'renew') arm(realMs, effect.requestId, effect.downByMs);
     }
   }
 
-  perform(0, { kind: 'begin' });
+  perform(0, { kind: 'add', subject: ['web', 1] });
   let nextSeenReal = Number.POSITIVE_INFINITY;
   for (let real = 0; real < fate.assignAtMs + 2_000; real += STEP) {
     if (random.below(400) === 0) frozenUntil = real + random.below(600);
@@ -122,7 +123,7 @@ function overlap(fate: Fate, wrong: Wrong): number {
       mail.splice(mail.indexOf(one), 1);
       one.deliver(real);
     }
-    perform(real, { kind: 'deadline' });
+    perform(real, { kind: 'ask', againInMs: LEASE.leaseRenewMs });
   }
   return Math.max(0, seenUntilReal - nextSeenReal);
 }

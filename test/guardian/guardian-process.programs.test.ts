@@ -4,6 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { guardianArgv } from '../../src/guardian/argv.ts';
 import { monotonicClock } from '../../src/system/clock.ts';
+import { liveAddressesIn } from '../../src/system/network/filter-listing.ts';
 import { PacketFilter } from '../../src/system/network/packet-filter.ts';
 import type { LongLived } from '../../src/system/process/long-lived.ts';
 import { isAlive } from '../system/support/alive.ts';
@@ -79,7 +80,7 @@ describe('the guardian process', () => {
   it('when the deadline passes under a daemon that hangs, tears down and publishes', async () => {
     const guardian = await startGuardian();
     const downByMs = monotonicClock.now() + 700;
-    guardian.send(arm({ downByMs, teardown: [killing(victim)], publishTo: [ear.address] }));
+    guardian.grant({ downByMs, teardown: [killing(victim)], publishTo: [ear.address] });
     await guardian.armed(1);
     await until(() => !isAlive(victim.mark.pid), { what: 'the victim is down' });
     expect(monotonicClock.now()).toBeGreaterThanOrEqual(downByMs);
@@ -92,9 +93,9 @@ describe('the guardian process', () => {
   it('a deadline that was renewed in time passes without harm', async () => {
     const guardian = await startGuardian();
     const firstMs = monotonicClock.now() + 1_500;
-    guardian.send(arm({ downByMs: firstMs, teardown: [killing(victim)] }));
+    guardian.grant({ downByMs: firstMs, teardown: [killing(victim)] });
     await guardian.armed(1);
-    guardian.send(arm({ requestId: 2, teardown: [killing(victim)] }));
+    guardian.grant({ requestId: 2, teardown: [killing(victim)] });
     await guardian.armed(2);
     await until(() => monotonicClock.now() > firstMs + 200);
     expect(isAlive(victim.mark.pid)).toBe(true);
@@ -103,10 +104,9 @@ describe('the guardian process', () => {
 
   it('disarmed, it harms nobody when the pipe closes', async () => {
     const guardian = await startGuardian();
-    guardian.send(arm({ teardown: [killing(victim)], publishTo: [ear.address] }));
+    guardian.grant({ teardown: [killing(victim)], publishTo: [ear.address] });
     await guardian.armed(1);
-    guardian.send({ kind: 'disarm', requestId: 2, group: 'db', epoch: 7 });
-    await until(() => guardian.has({ kind: 'disarmed', requestId: 2 }), { what: 'disarmed' });
+    guardian.send({ kind: 'disarm', group: 'db', epoch: 7 });
     guardian.closePipe();
     expect(await guardian.ended).toEqual({ status: 0, signal: null });
     expect(isAlive(victim.mark.pid)).toBe(true);
@@ -119,7 +119,7 @@ describe('the guardian process', () => {
     ['a line without end', 'x'.repeat(2_000_000)],
   ])('%s on the pipe: says so, and takes the daemon for dead', async (_, text) => {
     const guardian = await startGuardian();
-    guardian.send(arm({ teardown: [killing(victim)] }));
+    guardian.grant({ teardown: [killing(victim)] });
     await guardian.armed(1);
     guardian.write(text);
     expect(await guardian.ended).toEqual({ status: 70, signal: null });
@@ -129,12 +129,12 @@ describe('the guardian process', () => {
 
   it('is not impressed by the signals that stop a service', async () => {
     const guardian = await startGuardian();
-    guardian.send(arm({ teardown: [killing(victim)] }));
+    guardian.grant({ teardown: [killing(victim)] });
     await guardian.armed(1);
     for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP'] as const)
       process.kill(guardian.pid, signal);
     await until(() => guardian.errors.includes('ignores SIGHUP'), { what: 'it says so' });
-    guardian.send(arm({ requestId: 2, teardown: [killing(victim)] }));
+    guardian.grant({ requestId: 2, teardown: [killing(victim)] });
     await guardian.armed(2);
     expect(isAlive(victim.mark.pid)).toBe(true);
   });
@@ -142,10 +142,10 @@ describe('the guardian process', () => {
   it('stopped over its deadline, leaves up what was renewed meanwhile', async () => {
     const guardian = await startGuardian();
     const downByMs = monotonicClock.now() + 1_500;
-    guardian.send(arm({ downByMs, teardown: [killing(victim)] }));
+    guardian.grant({ downByMs, teardown: [killing(victim)] });
     await guardian.armed(1);
     process.kill(guardian.pid, 'SIGSTOP');
-    guardian.send(arm({ requestId: 2, teardown: [killing(victim)] }));
+    guardian.grant({ requestId: 2, teardown: [killing(victim)] });
     await until(() => monotonicClock.now() > downByMs + 10);
     process.kill(guardian.pid, 'SIGCONT');
     await guardian.armed(2);
@@ -155,23 +155,23 @@ describe('the guardian process', () => {
   it('stopped over its deadline, does not believe what is queued and has run out as well', async () => {
     const guardian = await startGuardian();
     const downByMs = monotonicClock.now() + 1_500;
-    guardian.send(arm({ downByMs, teardown: [killing(victim)] }));
+    guardian.grant({ downByMs, teardown: [killing(victim)] });
     await guardian.armed(1);
     process.kill(guardian.pid, 'SIGSTOP');
-    guardian.send(arm({ requestId: 2, downByMs: downByMs + 5, teardown: [killing(victim)] }));
+    guardian.grant({ requestId: 2, downByMs: downByMs + 5, teardown: [killing(victim)] });
     await until(() => monotonicClock.now() > downByMs + 10);
     expect(isAlive(victim.mark.pid)).toBe(true);
     process.kill(guardian.pid, 'SIGCONT');
     await until(() => !isAlive(victim.mark.pid), { what: 'the victim is down' });
-    await until(() => guardian.has({ kind: 'refused', requestId: 2 }), { what: 'refused' });
-    expect(guardian.has({ kind: 'armed', requestId: 2 })).toBe(false);
+    await until(() => guardian.has({ kind: 'torn-down' }), { what: 'the daemon is told' });
+    expect(guardian.has({ kind: 'renewed', requestId: 2 })).toBe(false);
   });
 
   it('kills nobody who was given the pid of a process that ended', async () => {
     const guardian = await startGuardian();
     const { pid, startTicks } = victim.mark;
     const stale = { kind: 'kill-process-group', pid, startTicks: startTicks - 1 } as const;
-    guardian.send(arm({ teardown: [stale], publishTo: [ear.address] }));
+    guardian.grant({ teardown: [stale], publishTo: [ear.address] });
     await guardian.armed(1);
     guardian.closePipe();
     expect(await guardian.ended).toEqual({ status: 0, signal: null });
@@ -184,15 +184,15 @@ describe('the guardian process', () => {
     const guardian = await startGuardian({ ownNetwork: true });
     const filter = new PacketFilter({ clusterId: 'test-cluster', clock: monotonicClock });
     const isLive = () => {
-      const element = `get element inet ${filter.table} live4 { 192.0.2.9 }`;
-      const argv = ['-t', String(guardian.pid), '--net', 'nft', element];
-      return spawnSync('nsenter', argv, { timeout: 20_000 }).status === 0;
+      const argv = ['-t', String(guardian.pid), '--net', 'nft', `list table inet ${filter.table}`];
+      const { stdout } = spawnSync('nsenter', argv, { encoding: 'utf8', timeout: 20_000 });
+      return (liveAddressesIn(stdout, 0).get('192.0.2.9') ?? 0) > 0;
     };
     let serveUntilMs = 0;
     // On a busy machine the filter gives up opening an address; the daemon then asks again, as here.
     for (let requestId = 1; serveUntilMs === 0 || !isLive(); requestId += 1) {
       serveUntilMs = monotonicClock.now() + 4_000;
-      guardian.send(arm({ requestId, serveUntilMs, addresses: ['192.0.2.9/24'] }));
+      guardian.grant({ requestId, serveUntilMs, addresses: ['192.0.2.9/24'] });
       await guardian.armed(requestId);
     }
     process.kill(guardian.pid, 'SIGSTOP');

@@ -38,14 +38,14 @@ describe('the guardian', () => {
   it('renews the packet filter before it acknowledges', async () => {
     const stage = new Stage();
     await stage.arm();
-    expect(stage.done).toEqual(['open 192.0.2.9 until 1300', 'armed']);
+    expect(stage.done).toEqual(['open 192.0.2.9 until 1300', 'renewed']);
   });
 
   it('acknowledges nothing when the packet filter fails, yet undoes it when its time comes', async () => {
     const stage = new Stage();
     stage.filterFails = true;
     await stage.arm();
-    expect(stage.told).toMatchObject([{ kind: 'refused', requestId: 1 }]);
+    expect(stage.told).toMatchObject([{ refused: ['db'], requestId: 1 }]);
     await stage.guardian.tearDownAll();
     expect(stage.done).toContain('kill-process-group');
   });
@@ -59,7 +59,7 @@ describe('the guardian', () => {
     stage.filterFails = false;
     await stage.arm({ requestId: 3, downByMs: 9_500 });
     expect(stage.done).toContain('block-address');
-    expect(stage.told.at(-1)).toMatchObject({ kind: 'refused', requestId: 3 });
+    expect(stage.told.at(-1)).toMatchObject({ refused: ['db'], requestId: 3 });
   });
 
   it('kept waiting, finds what was renewed all the time, and leaves it up', async () => {
@@ -67,11 +67,11 @@ describe('the guardian', () => {
     await stage.arm();
     stage.nowMs = 1_500;
     const renewals = [1_400, 1_450, 1_700].map((downByMs, i) =>
-      stage.message({ requestId: 2 + i, downByMs }),
+      stage.renewal({ requestId: 2 + i, downByMs }),
     );
     stage.guardian.hear(renewals);
     for (const renewal of renewals) await stage.guardian.receive(renewal);
-    expect(stage.told.map(({ kind }) => kind)).toEqual(['armed', 'refused', 'refused', 'armed']);
+    expect(stage.told).toMatchObject([{ requestId: 1 }, { requestId: 4, refused: [] }]);
     expect(stage.done).not.toContain('block-address');
   });
 
@@ -79,11 +79,11 @@ describe('the guardian', () => {
     const stage = new Stage();
     await stage.arm();
     stage.nowMs = 1_500;
-    const renewal = stage.message({ requestId: 2, downByMs: 1_450 });
+    const renewal = stage.renewal({ requestId: 2, downByMs: 1_450 });
     stage.guardian.hear([renewal]);
     await stage.guardian.receive(renewal);
     expect(stage.done).toContain('block-address');
-    expect(stage.told.at(-1)).toMatchObject({ kind: 'refused', requestId: 2 });
+    expect(stage.told).not.toContainEqual(expect.objectContaining({ requestId: 2 }));
   });
 
   it('heeds the earlier deadline again when the renewal that it heard fails', async () => {
@@ -91,7 +91,7 @@ describe('the guardian', () => {
     await stage.arm();
     stage.nowMs = 1_500;
     stage.filterFails = true;
-    const renewal = stage.message({ requestId: 2, downByMs: 9_000 });
+    const renewal = stage.renewal({ requestId: 2, downByMs: 9_000 });
     stage.guardian.hear([renewal]);
     await stage.guardian.receive(renewal);
     expect(stage.done).not.toContain('block-address');
@@ -124,14 +124,39 @@ describe('the guardian', () => {
 
     it('does not renew what is not armed in this epoch, and says which', async () => {
       const stage = await two();
-      await stage.guardian.receive(renewal(['db', 6], ['web', 8], ['mail', 1]));
-      expect(stage.told.at(-1)).toMatchObject({ kind: 'renewed', refused: ['db', 'mail'] });
+      await stage.guardian.receive(renewal(['db', 6], ['web', 8]));
+      expect(stage.told.at(-1)).toMatchObject({ kind: 'renewed', refused: ['db'] });
       expect(stage.done).toContain('open 192.0.2.10 until 1600');
     });
 
-    it('an address that the packet filter refuses is the trouble of its own group', async () => {
+    it('moves neither the deadline nor the address of a group that it leaves out', async () => {
       const stage = await two();
-      stage.badAddress = '192.0.2.9';
+      await stage.guardian.receive(renewal(['web', 8]));
+      expect(stage.done).toEqual(['open 192.0.2.10 until 1600', 'renewed']);
+      expect(stage.guardian.groups).toMatchObject([{ downByMs: 1_350 }, { downByMs: 1_650 }]);
+    });
+
+    it('changes nothing while the list of one group has not arrived', async () => {
+      const stage = await two();
+      await stage.guardian.receive(renewal(['db', 7], ['mail', 1]));
+      expect(stage.done).toEqual([]);
+    });
+
+    it('ends the grace of a frozen group, whose address is blocked until then', async () => {
+      const stage = await two();
+      await stage.guardian.receive({ kind: 'frozen', group: 'db', epoch: 7, downByMs: 9_000 });
+      expect([stage.done, stage.guardian.groups[0]?.downByMs]).toEqual([
+        ['block 192.0.2.9'],
+        9_000,
+      ]);
+      await stage.guardian.receive(renewal(['db', 7], ['web', 8]));
+      expect(stage.guardian.groups[0]?.downByMs).toBe(1_650);
+    });
+
+    it('covers a group without an address although the packet filter fails', async () => {
+      const stage = await two();
+      await stage.arm({ group: 'web', epoch: 8, addresses: [] });
+      stage.filterFails = true;
       await stage.guardian.receive(renewal(['db', 7], ['web', 8]));
       expect(stage.told.at(-1)).toMatchObject({ kind: 'renewed', refused: ['db'] });
       stage.nowMs = 1_400;
@@ -161,7 +186,7 @@ describe('the guardian', () => {
     while (stage.published.length === 0 || stage.told.at(-1)?.kind !== 'torn-down') await turn();
     await turn();
     await stage.arm({ requestId: 3, epoch: 8, downByMs: 2_000 });
-    expect(stage.told.at(-1)).toEqual({ kind: 'armed', requestId: 3 });
+    expect(stage.told.at(-1)).toEqual({ kind: 'renewed', refused: [], requestId: 3 });
     let isDown = false;
     const down = stage.guardian.tearDownAll().then(() => {
       isDown = true;
@@ -173,25 +198,11 @@ describe('the guardian', () => {
     await down;
   });
 
-  it('arms what arrived together in one transaction, and answers for each', async () => {
+  it('opens no address and moves no deadline for a new list', async () => {
     const stage = new Stage();
-    const web = { group: 'web', addresses: ['192.0.2.10'] };
-    await stage.guardian.receive(
-      stage.message({ requestId: 1 }),
-      stage.message({ requestId: 2, ...web, epoch: 8 }),
-      // The same group once more, and another moment: each in its turn.
-      stage.message({ requestId: 3, ...web, epoch: 7 }),
-      stage.message({ requestId: 4, ...web, epoch: 8, serveUntilMs: 1_500, downByMs: 1_550 }),
-    );
-    const opened = stage.done.filter((line) => line.startsWith('open'));
-    expect(opened).toHaveLength(2);
-    expect(opened[0]).toContain('open 192.0.2.9,192.0.2.10 until');
-    expect(stage.told).toMatchObject([
-      { kind: 'armed', requestId: 1 },
-      { kind: 'armed', requestId: 2 },
-      { kind: 'refused', requestId: 3 },
-      { kind: 'armed', requestId: 4 },
-    ]);
+    await stage.guardian.receive(stage.message(), stage.message({ downByMs: 9_000, teardown: [] }));
+    expect(stage.done).toEqual([]);
+    expect(stage.guardian.groups).toMatchObject([{ downByMs: 1_350, teardown: [] }]);
   });
 
   it('undoes in the written order, and publishes before it unmounts', async () => {
@@ -250,9 +261,12 @@ describe('the guardian', () => {
     const stage = new Stage();
     await stage.arm({ epoch: 8 });
     await stage.arm({ requestId: 2, epoch: 7 });
-    expect(stage.told).toMatchObject([{ kind: 'armed' }, { kind: 'refused', requestId: 2 }]);
+    expect(stage.told).toMatchObject([
+      { kind: 'renewed', refused: [] },
+      { refused: ['db'], requestId: 2 },
+    ]);
     await stage.arm({ requestId: 3, epoch: 9 });
-    expect(stage.told.at(-1)).toMatchObject({ kind: 'armed', requestId: 3 });
+    expect(stage.told.at(-1)).toMatchObject({ kind: 'renewed', refused: [], requestId: 3 });
   });
 
   it('never arms an epoch again that it has torn down: its secret is out', async () => {
@@ -261,25 +275,25 @@ describe('the guardian', () => {
     await stage.guardian.tearDownAll();
     stage.nowMs = 1_001;
     await stage.arm({ requestId: 2, downByMs: 9_000_000 });
-    expect(stage.told.at(-1)).toMatchObject({ kind: 'refused', requestId: 2 });
+    expect(stage.told.at(-1)).toMatchObject({ refused: ['db'], requestId: 2 });
     await stage.arm({ requestId: 3, epoch: 8, downByMs: 9_000_000 });
-    expect(stage.told.at(-1)).toMatchObject({ kind: 'armed', requestId: 3 });
+    expect(stage.told.at(-1)).toMatchObject({ kind: 'renewed', refused: [], requestId: 3 });
   });
 
   it('disarmed, has nothing to undo, and does not arm that epoch again', async () => {
     const stage = new Stage();
     await stage.arm();
-    await stage.guardian.receive({ kind: 'disarm', requestId: 2, group: 'db', epoch: 7 });
+    await stage.guardian.receive({ kind: 'disarm', group: 'db', epoch: 7 });
     await stage.guardian.tearDownAll();
     expect(stage.published).toEqual([]);
     await stage.arm({ requestId: 3 });
-    expect(stage.told.at(-1)).toMatchObject({ kind: 'refused', requestId: 3 });
+    expect(stage.told.at(-1)).toMatchObject({ refused: ['db'], requestId: 3 });
   });
 
   it('a disarm of an older epoch leaves the newer one armed', async () => {
     const stage = new Stage();
     await stage.arm({ epoch: 8 });
-    await stage.guardian.receive({ kind: 'disarm', requestId: 2, group: 'db', epoch: 7 });
+    await stage.guardian.receive({ kind: 'disarm', group: 'db', epoch: 7 });
     await stage.guardian.tearDownAll();
     expect(stage.published).toMatchObject([{ epoch: 8 }]);
   });
@@ -296,7 +310,7 @@ describe('the guardian', () => {
 });
 
 describe('the silence of an address', () => {
-  const disarm = { kind: 'disarm', requestId: 2, group: 'db', epoch: 7 } as const;
+  const disarm = { kind: 'disarm', group: 'db', epoch: 7 } as const;
 
   it('ends when its group was stopped in order, or torn down', async () => {
     const stopped = new Stage();
@@ -337,8 +351,12 @@ describe('the silence of an address', () => {
   it('stays for a group that came back before the machine was asked', async () => {
     const stage = new Stage();
     await stage.arm();
-    await stage.guardian.receive(disarm, stage.message({ requestId: 3, epoch: 8 }));
-    expect(stage.told.at(-1)).toEqual({ kind: 'armed', requestId: 3 });
+    await stage.guardian.receive(
+      disarm,
+      stage.message({ epoch: 8 }),
+      stage.renewal({ requestId: 3, epoch: 8 }),
+    );
+    expect(stage.told.at(-1)).toEqual({ kind: 'renewed', refused: [], requestId: 3 });
     await turn();
     expect(stage.forgotten).toEqual([]);
   });
@@ -352,7 +370,7 @@ describe('what the watchdog is told', () => {
     expect(stage.guardian.trouble(GRACE_MS)).toBeNull();
     await stage.arm();
     expect(stage.guardian.trouble(GRACE_MS)).toBeNull();
-    await stage.guardian.receive({ kind: 'disarm', requestId: 2, group: 'db', epoch: 7 });
+    await stage.guardian.receive({ kind: 'disarm', group: 'db', epoch: 7 });
     stage.nowMs = 1_000_000;
     expect(stage.guardian.trouble(GRACE_MS)).toBeNull();
   });

@@ -1,16 +1,18 @@
 /** What a guardian leaves when it is killed together with its daemon, and who takes it down then. */
+
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { guardianArgv } from '../../src/guardian/argv.ts';
 import { type LeftOver, leftOverPath, writeLeftOver } from '../../src/guardian/left-over.ts';
 import type { LongLived } from '../../src/system/process/long-lived.ts';
 import { isAlive } from '../system/support/alive.ts';
 import { until } from '../until.ts';
-import { arm, destroy, GuardianProcess, killing, startVictim } from './support/guardian-process.ts';
+import { destroy, GuardianProcess, killing, startVictim } from './support/guardian-process.ts';
 
 const IMPOSSIBLE = { kind: 'delete-address', device: 'lo', address: 'nowhere' } as const;
 
@@ -48,16 +50,15 @@ async function undone(): Promise<{ readonly status: unknown; readonly words: str
 }
 
 it('is written before the acknowledgement, and gone with the disarming', async () => {
-  guardian.send(arm({ teardown: [killing(victim)] }));
+  guardian.grant({ teardown: [killing(victim)] });
   await guardian.armed(1);
   expect(groups()).toEqual([{ group: 'db', epoch: 7, teardown: [killing(victim)] }]);
-  guardian.send({ kind: 'disarm', requestId: 2, group: 'db', epoch: 7 });
-  await until(() => guardian.has({ kind: 'disarmed', requestId: 2 }), { what: 'it is disarmed' });
-  expect(groups()).toEqual([]);
+  guardian.send({ kind: 'disarm', group: 'db', epoch: 7 });
+  await until(() => isDeepStrictEqual(groups(), []), { what: 'it is disarmed' });
 });
 
 it('is taken down when the guardian was killed as well', async () => {
-  guardian.send(arm({ teardown: [killing(victim)] }));
+  guardian.grant({ teardown: [killing(victim)] });
   await guardian.armed(1);
   process.kill(guardian.pid, 'SIGKILL');
   await guardian.ended;
@@ -70,7 +71,7 @@ it('is taken down when the guardian was killed as well', async () => {
 });
 
 it('is left to a guardian that is still at work', async () => {
-  guardian.send(arm({ teardown: [killing(victim)] }));
+  guardian.grant({ teardown: [killing(victim)] });
   await guardian.armed(1);
   const done = undone();
   guardian.closePipe();
@@ -81,7 +82,7 @@ it('is left to a guardian that is still at work', async () => {
 });
 
 it('stays, and is said, while something cannot be undone', async () => {
-  guardian.send(arm({ teardown: [IMPOSSIBLE, killing(victim)] }));
+  guardian.grant({ teardown: [IMPOSSIBLE, killing(victim)] });
   await guardian.armed(1);
   process.kill(guardian.pid, 'SIGKILL');
   await guardian.ended;
@@ -109,7 +110,7 @@ it('is kept only where the service manager gave a directory', () => {
 });
 
 it('leaves a staying guardian alone; if that one is killed, the next guardian ends its groups', async () => {
-  guardian.send(arm({ teardown: [killing(victim)] }));
+  guardian.grant({ teardown: [killing(victim)] });
   await until(() => existsSync(path), { what: 'the list is written' });
   writeLeftOver(path, { ...JSON.parse(readFileSync(path, 'utf8')), isStaying: true });
   expect((await undone()).status).toBe(0);

@@ -14,7 +14,7 @@ const whole = arm({
 describe('a line on the pipe', () => {
   it('that was written by the daemon is read as it was meant', () => {
     expect(parseMessage(JSON.stringify(whole))).toEqual(whole);
-    const disarm = { kind: 'disarm', requestId: 1, group: 'db', epoch: 7 } as const;
+    const disarm = { kind: 'disarm', group: 'db', epoch: 7 } as const;
     expect(parseMessage(JSON.stringify(disarm))).toEqual(disarm);
   });
 

@@ -10,7 +10,7 @@ import type { ArmedGroup } from '../../src/guardian/messages.ts';
 import { inheritGroups, offerGroups } from '../../src/guardian/succession.ts';
 import { monotonicClock as clock } from '../../src/system/clock.ts';
 import { until } from '../until.ts';
-import { arm, GuardianProcess } from './support/guardian-process.ts';
+import { GuardianProcess } from './support/guardian-process.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'holdfast-succession-'));
 const path = join(directory, 'next');
@@ -23,7 +23,6 @@ function aGuardian() {
     ...{ clusterId: 'c', clock, undo: nothing, tell: nothing, log: nothing },
     filter: {
       open: async () => true,
-      openCommon: async () => true,
       block: nothing,
       forget: nothing,
     },
@@ -36,7 +35,7 @@ function aGuardian() {
 function armed(group: string): ArmedGroup {
   const ends = { serveUntilMs: clock.now() + 600_000, downByMs: clock.now() + 601_000 };
   const lists = { addresses: [], teardown: [], publishTo: [] };
-  return { kind: 'arm', requestId: 1, group, epoch: 1, secret: 's', ...ends, ...lists };
+  return { kind: 'arm', group, epoch: 1, secret: 's', ...ends, ...lists };
 }
 
 test('the next guardian gets the groups with a handover, and the old one tears the others down', async () => {
@@ -81,7 +80,7 @@ async function aProcess(): Promise<GuardianProcess> {
 
 async function aProcessWithAHandover(): Promise<GuardianProcess> {
   const old = await aProcess();
-  old.send(arm({ handover: 'text' }));
+  old.grant({ handover: 'text' });
   await old.armed(1);
   return old;
 }

@@ -68,7 +68,7 @@ it('with `safe`, all groups resume in their epochs after a short loss of the maj
   expect(await epochs()).toEqual(before);
 });
 
-it('no address misses a packet while groups leave and join the common lease', async () => {
+it('no address misses a packet while other groups come and go', async () => {
   const all = await start('safe');
   await calm(all);
   const order = (words: string) =>
@@ -85,7 +85,7 @@ it('no address misses a packet while groups leave and join the common lease', as
     );
   for (const group of ['group1', 'group4']) await order(`move ${group} node2`);
   await calm(all);
-  // group1 leaves at `unmove`, and serves on. group2 stays. group3 moves between their owners.
+  // group1 gets an entry of the log, and serves on. group2 stays. group3 moves between their owners.
   const pings = Promise.all(['10.99.3.101', '10.99.3.102'].map(ping));
   await order('unmove group1');
   for (const node of ['node2', 'node1', 'node2', 'node1']) {
@@ -93,9 +93,5 @@ it('no address misses a packet while groups leave and join the common lease', as
     await calm(all);
   }
   for (const summary of await pings) expect(summary).toContain('2000 packets received');
-  // An address with a timeout of its own is outside the common lease.
-  const hasJoined = async () =>
-    !(await all.lab.guest(1).ok('nft list ruleset')).includes('10.99.3.103 timeout');
-  await until(hasJoined, { what: 'group3 is in the common lease', ...WAIT });
   expect(await all.lab.client.reaches('10.99.3.103')).toBe(true);
 });

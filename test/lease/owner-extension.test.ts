@@ -39,10 +39,10 @@ function holding() {
 
 describe('an owner that wishes an extension', () => {
   it('asks once, and keeps its ordinary lease until the commit', () => {
-    const { extension, step } = anOwner();
-    expect([step(), extension.isIdle]).toEqual([null, true]);
+    const { step } = anOwner();
+    expect(step()).toBeNull();
     expect(step({ wish: WISH })).toEqual({ kind: 'extend', id: '7-1', ...TERMS });
-    expect([step({}, 60_999), extension.isIdle]).toEqual([null, false]);
+    expect(step({}, 60_999)).toBeNull();
   });
 
   it('counts from its request, however late the commit comes', () => {
@@ -122,7 +122,7 @@ describe('a new daemon with an inherited extension', () => {
 describe('the wish', () => {
   const disarmed = { forMs: 60_000, expiresAtMs: 100_000, by: 'me' };
   const wish = (wallMs: number, restartWithinMs: number | null = null) =>
-    wishFor({ phase: 'serving', disarmed }, { leaseMs: 6_000, restartWithinMs, wallMs });
+    wishFor({ disarmed, leaseMs: 6_000, restartWithinMs, wallMs });
 
   it('is the rest of a disarm', () => {
     expect(wish(70_000)).toEqual({ purpose: 'disarm', forMs: 30_000, key: 100_000 });
@@ -139,10 +139,5 @@ describe('the wish', () => {
   it('is the longer one of a disarm and a restart', () => {
     expect(wish(83_999, 10_000)?.purpose).toBe('disarm');
     expect(wish(84_000, 10_000)).toEqual({ purpose: 'restart', forMs: 16_000, key: 0 });
-  });
-
-  it.each(['taking-over', 'releasing'] as const)('is missing in the phase %s', (phase) => {
-    const times = { leaseMs: 6_000, restartWithinMs: 10_000, wallMs: 70_000 };
-    expect(wishFor({ phase, disarmed }, times)).toBeNull();
   });
 });

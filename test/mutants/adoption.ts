@@ -56,7 +56,7 @@ export const ADOPTION: readonly Mutant[] = [
   {
     name: 'inherited-teardown-list-forgotten',
     file: 'src/node/adapters/guardian-link.ts',
-    find: 'this.#inherited.get(context.group)?.teardown ?? ',
+    find: 'this.#inherited.get(group)?.teardown ?? ',
     replace: '',
     breaks: 'P4: the guardian keeps the old teardown list until each resource is adopted.',
     caughtBy: { file: 'test/node/adapters/inherited-groups.test.ts', test: 'keeps its secret' },

@@ -12,6 +12,7 @@ import { LAB_ONLY } from './lab-only.ts';
 import { LAPSES } from './lapses.ts';
 import { MANY_GROUPS } from './many-groups.ts';
 import { type Mutant, mutated } from './mutant.ts';
+import { NODE_LEASE } from './node-lease.ts';
 import { PATIENCE } from './patience.ts';
 import { RAFT } from './raft/index.ts';
 import { READINESS } from './readiness.ts';
@@ -51,6 +52,7 @@ export const AREAS: readonly Area[] = [
     mutants: REBOOT,
     wider: ['test/node/operator'],
   },
+  { name: 'node-lease', mutants: NODE_LEASE, wider: ['test/lease', 'test/node/owner'] },
   { name: 'extension', mutants: EXTENSION, wider: ['test/lease', 'test/node/owner'] },
   {
     name: 'patience',

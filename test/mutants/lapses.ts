@@ -7,9 +7,9 @@ const run = 'test/failover/group-run/group-run.test.ts';
 export const LAPSES: readonly Mutant[] = [
   {
     name: 'grant-from-before-the-grace',
-    file: 'src/lease/owner-lease.ts',
-    find: 'quorumLossGraceMs;\n        this.forgetUnacknowledged(now);',
-    replace: 'quorumLossGraceMs;',
+    file: 'src/lease/node-lease.ts',
+    find: 'this.nextRequestMs = now;\n        this.uncover(event.epoch);',
+    replace: 'this.nextRequestMs = now;',
     breaks: 'P5: only a grant that the guardian got after the freeze thaws an application.',
     caughtBy: { file: owner, test: 'before the grace thaws nothing' },
   },
@@ -39,10 +39,10 @@ export const LAPSES: readonly Mutant[] = [
   },
   {
     name: 'extension-without-a-filter',
-    file: 'src/node/owner/owned-group.ts',
-    find: '        this.keepFilter(now);\n',
-    replace: '        this.keepFilter(Infinity);\n',
+    file: 'src/lease/node-lease.ts',
+    find: 'this.requests.size > 0',
+    replace: 'this.requests.size < 0',
     breaks: 'P4: an extension rebuilds a flushed packet filter, even without grants.',
-    caughtBy: { file: owner, test: 'keeps renewing the packet filter' },
+    caughtBy: { file: 'test/lease/node-lease.test.ts', test: 'keeps renewing the packet filter' },
   },
 ];

@@ -1,52 +1,9 @@
-/** The rules that let an event cost no work for other groups: the common lease's list, news, and the focus. */
+/** The rules that let an event cost no work for other groups: news and the focus. */
 import type { Mutant } from './mutant.ts';
 
-const owner = 'test/node/owner/common-lease.test.ts';
-const guardian = 'test/guardian/common-guard.test.ts';
-const leader = 'test/node/leader/lease-granter.test.ts';
 const focus = 'test/node/leader/focus.test.ts';
 
 export const MANY_GROUPS: readonly Mutant[] = [
-  {
-    name: 'joining-lengthens-a-lease',
-    file: 'src/lease/owner-lease.ts',
-    find: ' || follower.serveUntilMs < this.serveUntilMs',
-    replace: '',
-    breaks: 'No earlier grant of a common lease covers a group that joins it.',
-    caughtBy: { file: owner, test: 'gains no grant' },
-  },
-  {
-    name: 'joining-during-a-request',
-    file: 'src/lease/owner-lease.ts',
-    find: '!this.mayFollow(now) || ',
-    replace: '',
-    breaks: 'No earlier request of a common lease covers a group that joins it.',
-    caughtBy: { file: owner, test: 'gains no grant' },
-  },
-  {
-    name: 'change-of-an-unknown-list',
-    file: 'src/lease/lease-ledger.ts',
-    find: '{ ...id, number: since }',
-    replace: '{ ...id, number: Math.min(since, 0) }',
-    breaks: 'The leader grants no common lease after it has missed a change of the list.',
-    caughtBy: { file: leader, test: 'has missed a change' },
-  },
-  {
-    name: 'leaving-silences-a-group',
-    file: 'src/guardian/guardian.ts',
-    find: '    await this.#openFilter([arm], reasons);\n    if (reasons.size > 0)',
-    replace: '    if (reasons.size > 0)',
-    breaks: 'A group that leaves a common lease answers until its deadline.',
-    caughtBy: { file: guardian, test: 'lets one group leave' },
-  },
-  {
-    name: 'left-group-stays-open',
-    file: 'src/guardian/common-guard.ts',
-    find: 'this.#addresses.delete(address);',
-    replace: '',
-    breaks: 'A common renewal opens no address of a group that has left.',
-    caughtBy: { file: guardian, test: 'lets one group leave' },
-  },
   {
     name: 'older-round-replaces-news',
     file: 'src/failure-detection/group-status.ts',

@@ -35,19 +35,16 @@ test('many groups start once each, and then cost a bounded amount of work', asyn
 
   const step = vi.spyOn(OwnedGroup.prototype, 'step');
   const told = (kind: string) => step.mock.calls.filter(([event]) => event.kind === kind).length;
-  let [mostChecks, renewals, named] = [0, 0, 0];
+  let [mostChecks, renewals] = [0, 0];
   cluster.traced = (_, { event, outputs }) => {
-    if (event.kind === 'common-armed' && !event.isRefused) renewals += 1;
-    if (event.kind === 'lease-round')
-      named += event.subjects.length - 1 + (event.common?.length ?? 0);
+    if (event.kind === 'renewed' && event.refused.length === 0) renewals += 1;
     const checks = outputs?.filter(({ kind }) => kind === 'check-fitness') ?? [];
     mostChecks = Math.max(mostChecks, checks.length);
   };
   await cluster.clock.advance(2_000);
-  // The common lease is renewed in their place, and its messages name no group.
+  // A renewal of the node's lease steps no group.
   expect(step.mock.calls).toEqual([]);
   expect(renewals).toBeGreaterThan(10);
-  expect(named).toBe(0);
   expect(mostChecks).toBeGreaterThan(0);
   expect(mostChecks).toBeLessThanOrEqual(CHECKED_AT_ONCE);
 
@@ -61,19 +58,17 @@ test('many groups start once each, and then cost a bounded amount of work', asyn
   const planned = vi.spyOn(Focus.prototype, 'planned');
   const reported = vi.spyOn(GroupStatusSender.prototype, 'again');
   step.mockClear();
-  named = 0;
   await Promise.all([
     view.move({ group: 'g0', to: null, locationPreferenceMs: 0 }, 'ada'),
     cluster.clock.advance(30),
   ]);
   expect(cluster.state.groups['g0']).toMatchObject({ phase: 'serving', epoch: GROUPS + 2 });
 
-  // The move steps no other group, lists none for the leader, and starts no round of a report.
+  // The move steps no other group, and starts no round of a report.
   await cluster.clock.advance(2_000);
   expect(new Set(step.mock.contexts.map((owned) => (owned as OwnedGroup).run.group))).toEqual(
     new Set(['g0']),
   );
-  expect(named).toBeLessThan(10);
   expect(reported).not.toHaveBeenCalled();
   const plans = planned.mock.calls.map(([{ focus }]) => focus?.join() ?? 'all');
   expect(new Set(plans.filter((one) => one !== 'all' && one !== ''))).toEqual(new Set(['g0']));

@@ -338,7 +338,7 @@ export class AddressAgent extends SimulatedAgent {
     this.options.shown(context.group);
     if (this.options.sabotage.has('forget-address')) {
       // Nobody holds the filter to the lease, so the agent opens it for good.
-      this.options.kernel.open(`${context.group}/${name}`, Number.MAX_SAFE_INTEGER);
+      this.options.kernel.forget(`${context.group}/${name}`);
     }
     return OK;
   }

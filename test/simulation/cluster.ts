@@ -6,7 +6,6 @@
 
 import type { Member } from '../../src/cluster/definition.ts';
 import type { HistoryEntry } from '../../src/cluster/state.ts';
-import { allVolumes } from '../../src/cluster/volume-queries.ts';
 import { defaultTimes } from '../../src/config/times.ts';
 import type { NodeConfig } from '../../src/config/types.ts';
 import type { GuardianEvidence } from '../../src/guardian/messages.ts';
@@ -422,16 +421,9 @@ export class Cluster {
     return leaseMs === undefined ? times : { ...times, leaseMs };
   }
 
-  #committed({ index, history, before, after }: Extract<News, { kind: 'applied' }>): void {
+  #committed({ index, history, after }: Extract<News, { kind: 'applied' }>): void {
     this.#committedIndex = index;
-    for (const [name, group] of Object.entries(after.groups)) {
-      if (group !== before.groups[name])
-        this.checkers.lease.committed(group, (node) => this.machine(node).hostNow);
-    }
-    for (const { node, epoch, extension } of allVolumes(after).flatMap(({ members }) => members)) {
-      if (extension !== null)
-        this.checkers.lease.extendedMember(node, epoch, extension, this.machine(node).hostNow);
-    }
+    this.checkers.lease.committed(after, (node) => this.machine(node).hostNow);
     this.history.push(...history);
     for (const line of history) {
       this.checkers.power.committed(line);

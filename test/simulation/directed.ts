@@ -62,7 +62,7 @@ export const flushedOwners = (seed: number): readonly Strike[] =>
     strike(atMs + 750 + 40 * ((seed + 2 * number) % 6), 'filter-flushed', 1, {}),
   ]);
 
-/** The owner's daemon stops just after it has restarted an application. The group is not in the common lease then. */
+/** The owner's daemon stops just after it has restarted an application. */
 export const stoppedRestarts = (seed: number): readonly Strike[] =>
   rounds(3, (atMs, number) => [
     strike(atMs + 700, 'application-dies', 1, { aim: 'owner' }),

@@ -26,9 +26,9 @@ const isolate = (machine: Machine) =>
 
 async function disarm(forMs: number): Promise<void> {
   const expiresAtMs = EPOCH_MS + cluster.clock.now() + forMs;
-  ask(other, { kind: 'disarm', groups: ['g'], forMs, expiresAtMs, by: 'test' });
+  ask(other, { kind: 'disarm', forMs, expiresAtMs, by: 'test' });
   await pass(200);
-  expect(extensionOf(group())).toMatchObject({ purpose: 'disarm', isHeld: true });
+  expect(extensionOf(state(), group())).toMatchObject({ purpose: 'disarm', isHeld: true });
 }
 
 async function expectFailoverWithin(ms: number): Promise<void> {
@@ -64,7 +64,7 @@ it('a disarm ends by itself, also while the owner is cut off', async () => {
   await pass(4_500);
   expect(answering()).toEqual(['node1']);
   await expectFailoverWithin(800);
-  expect(group().disarmed).toBeUndefined();
+  expect(state().disarmed).toBeUndefined();
 });
 
 it('a shorter disarm replaces a longer one, and its end interrupts nothing', async () => {
@@ -72,7 +72,11 @@ it('a shorter disarm replaces a longer one, and its end interrupts nothing', asy
   await disarm(60_000);
   await disarm(1_000);
   await pass(1_500);
-  expect([group().epoch, group().disarmed, extensionOf(group())]).toEqual([1, undefined, null]);
+  expect([group().epoch, state().disarmed, extensionOf(state(), group())]).toEqual([
+    1,
+    undefined,
+    null,
+  ]);
   expect(cluster.clients[0]?.missedMs).toBeLessThan(beganMs);
 });
 
@@ -84,10 +88,10 @@ it('a disarmed owner that dies is reported, and only `arm --force` replaces it',
   const { verdict, groups } = clusterStatus(daemonOf(other).runtime, '1');
   expect(verdict.level).toBe('critical');
   expect(groups[0]?.why).toContain('holdfast arm --force --group g');
-  ask(other, { kind: 'arm', groups: ['g'], force: false, by: 'test' });
+  ask(other, { kind: 'arm', by: 'test' });
   await pass(1_000);
   expect(group().epoch).toBe(1);
-  ask(other, { kind: 'arm', groups: ['g'], force: true, by: 'test' });
+  ask(other, { kind: 'vouch', groups: ['g'], by: 'test' });
   await expectFailoverWithin(500);
 });
 
@@ -110,7 +114,7 @@ it('a disarmed owner that has rebooted frees its group, and the next owner is di
   owner.powerOff();
   owner.powerOn();
   await expectFailoverWithin(3_000);
-  expect(extensionOf(group())).toMatchObject({ purpose: 'disarm', isHeld: true });
+  expect(extensionOf(state(), group())).toMatchObject({ purpose: 'disarm', isHeld: true });
 });
 
 /** Its clock stands still beyond the end of its disarm. It then runs again, but reaches neither peers nor disk. */
@@ -186,7 +190,7 @@ it('an application that was stopped under maintenance stays down through a resta
   owner.kernel?.kill('g/app');
   void owner.restartDaemon(300);
   await pass(1_500);
-  expect([owner.life, group().epoch, extensionOf(group())]).toEqual([2, 1, null]);
+  expect([owner.life, group().epoch, extensionOf(state(), group())]).toEqual([2, 1, null]);
   expect(owner.kernel?.applications.get('g/app')?.isAlive).toBe(false);
 });
 

@@ -58,16 +58,12 @@ function portrait(cluster: Cluster): string {
     return { serviceMs, busyUntilMs, powerLosses, strangerThere, attentions };
   });
   const leader = cluster.leader();
-  const { timing, members, groups, mode } = leader?.daemon?.driver.replica.state ?? {};
-  const owners = Object.values(groups ?? {}).map(({ epoch, mode, disarmed }) => [
-    epoch,
-    mode,
-    disarmed,
-  ]);
+  const { timing, members, groups, mode, disarmed } = leader?.daemon?.driver.replica.state ?? {};
+  const owners = Object.values(groups ?? {}).map(({ epoch, mode }) => [epoch, mode]);
   const roles = Object.values(members ?? {}).map(({ member, role, mode }) => {
     return [member, role, mode];
   });
-  const committed = { leader: leader?.name, mode, owners, roles, timing };
+  const committed = { leader: leader?.name, mode, disarmed, owners, roles, timing };
   const faulty = cluster.effects.counts['message-faulty'];
   return JSON.stringify({ faulty, machines, paths, storage, paused, disks, committed });
 }

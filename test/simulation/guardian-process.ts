@@ -157,19 +157,14 @@ export class GuardianProcess implements GuardianPort {
       filter: {
         open: async (addresses, untilMs) => {
           if (over.signal.aborted) return false;
-          for (const address of addresses) kernel.open(address, untilMs);
-          return true;
-        },
-        openCommon: async (addresses, untilMs, changed = []) => {
-          if (over.signal.aborted) return false;
-          kernel.openCommon(addresses, untilMs, changed);
+          kernel.open(addresses, untilMs);
           return true;
         },
         block: async (addresses) => {
-          for (const address of addresses) kernel.open(address, 0);
+          for (const address of addresses) kernel.block(address);
         },
         forget: async (addresses) => {
-          for (const address of addresses) kernel.open(address, Infinity);
+          for (const address of addresses) kernel.forget(address);
         },
       },
       hasAddress: async (address) => kernel.addresses.has(address),
@@ -199,7 +194,7 @@ export class GuardianProcess implements GuardianPort {
   async #undo(item: Teardown): Promise<void> {
     const { kernel } = this.#options;
     if (item.kind === 'block-address') {
-      kernel.open(item.address, 0);
+      kernel.block(item.address);
       kernel.addresses.delete(item.address);
     } else if (item.kind === 'kill-cgroup') {
       kernel.kill(item.path);

@@ -45,9 +45,9 @@ export class Kernel {
   readonly lockConnections = new Map<string, symbol>();
   readonly fileLocks = new LockKernel();
   lastPid = 0;
-  readonly #openUntilMs = new Map<string, Millis>();
-  /** The addresses that pass while the gate is open, and the set that named them. */
-  #common = { listed: null as ReadonlySet<string> | null, addresses: new Set<string>() };
+  readonly #unguarded = new Set<string>();
+  /** These pass while the gate is open. */
+  #open = new Set<string>();
   #gateUntilMs: Millis = 0;
 
   constructor(options: KernelOptions) {
@@ -59,43 +59,38 @@ export class Kernel {
     this.#options.clock.schedule(delayMs, () => this.clock.run(action));
   }
 
-  /** `untilMs` on the machine's clock; 0: blocked; Infinity: no rule silences it any more. */
-  open(address: string, untilMs: Millis): void {
-    this.#openUntilMs.set(address, untilMs);
-    if (untilMs <= this.#options.clock.now()) this.#common.addresses.delete(address);
+  /** As `PacketFilter.open`. `untilMs` is on the machine's clock. */
+  open(addresses: readonly string[], untilMs: Millis): void {
+    if (addresses.length === 0) return;
+    for (const address of addresses) this.#unguarded.delete(address);
+    this.#open = new Set(addresses);
+    this.#gateUntilMs = untilMs;
   }
 
-  openCommon(listed: ReadonlySet<string>, untilMs: Millis, changed: readonly string[]): void {
-    if (listed.size === 0) {
-      this.#common.listed = null;
-      return;
-    }
-    if (listed !== this.#common.listed) {
-      this.#common = { listed, addresses: new Set(listed) };
-      for (const address of listed) if (!this.isGuarded(address)) this.#openUntilMs.delete(address);
-    }
-    for (const address of changed) {
-      if (listed.has(address)) this.#common.addresses.add(address);
-      else this.#common.addresses.delete(address);
-    }
-    this.#gateUntilMs = untilMs;
+  block(address: string): void {
+    this.#unguarded.delete(address);
+    this.#open.delete(address);
+  }
+
+  /** No rule silences the address any more. */
+  forget(address: string): void {
+    this.#unguarded.add(address);
   }
 
   /** `nft flush ruleset`. An address is guarded again when the guardian next opens or blocks it. */
   flushFilter(): void {
-    this.#common.listed = null;
-    for (const address of this.addresses.keys()) this.open(address, Infinity);
+    for (const address of this.addresses.keys()) this.forget(address);
   }
 
   isGuarded(address: string): boolean {
-    return this.#openUntilMs.get(address) !== Infinity;
+    return !this.#unguarded.has(address);
   }
 
   /** Clients get an answer from here: it is up, let through, and somebody is awake to give it. */
   answers(address: string): boolean {
     if (this.clock.frozen || !this.addresses.has(address)) return false;
-    const commonMs = this.#common.addresses.has(address) ? this.#gateUntilMs : 0;
-    return this.#options.clock.now() < Math.max(commonMs, this.#openUntilMs.get(address) ?? 0);
+    const isLive = this.#open.has(address) && this.#options.clock.now() < this.#gateUntilMs;
+    return isLive || !this.isGuarded(address);
   }
 
   mount(group: string, mount: Mount): void {
@@ -143,7 +138,7 @@ export class Kernel {
       mount.stop();
     }
     for (const application of this.applications.values()) application.kill();
-    for (const address of this.addresses.keys()) this.open(address, 0);
+    for (const address of this.addresses.keys()) this.block(address);
     this.addresses.clear();
     for (const group of this.mounts.keys()) void this.detach(group);
   }

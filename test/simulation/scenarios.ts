@@ -78,8 +78,8 @@ const SCENARIOS = {
       'slow-interconnect',
     ],
   },
-  /** Groups leave and join the common lease of an owner that is then cut off. */
-  'common leases': {
+  /** Groups come to and leave an owner that is then cut off. */
+  'many epochs': {
     ...patient,
     groups: 6,
     faults: ['move', 'application-dies', 'isolated', 'daemon-stopped'],

@@ -42,25 +42,22 @@ describe('the listing of the packet filter', () => {
   const listing = (gate: string) => `table inet holdfast {
     set gate { type ether_type
       elements = { ${gate}0xffff } }
-    set common4 { type ipv4_addr
-      elements = { 192.0.2.1, 192.0.2.2 } }
-    set live4 { type ipv4_addr
-      elements = { 192.0.2.2 timeout 2m expires 1m1s5ms,
-                   192.0.2.3 timeout 1s } }
-    set common6 { type ipv6_addr }
+    set open4 { type ipv4_addr
+      elements = { 192.0.2.1,
+                   192.0.2.2 } }
+    set guarded4 { type ipv4_addr }
     set guarded6 { type ipv6_addr
       elements = { 2001:db8::8, 2001:db8::9 } }
-    set live6 { type ipv6_addr
-      elements = { 2001:db8::9 timeout 1s expires 20ms } }
+    set open6 { type ipv6_addr
+      elements = { 2001:db8::9 } }
   }`;
 
-  it('gives each address the later of its own end and that of the gate', () => {
-    const gate = 'ip6 timeout 2s expires 1s, ip timeout 2s expires 1s996ms, ';
+  it('gives each open address the end of the gate', () => {
+    const gate = 'ip6 timeout 2s expires 1s, ip timeout 2m expires 1m1s5ms, ';
     expect(Object.fromEntries(liveAddressesIn(listing(gate), 100))).toEqual({
-      '192.0.2.1': 2_096,
+      '192.0.2.1': 61_105,
       '192.0.2.2': 61_105,
-      '192.0.2.3': 100,
-      [canonical('2001:DB8:0::9/64')]: 120,
+      [canonical('2001:DB8:0::9/64')]: 61_105,
     });
   });
 

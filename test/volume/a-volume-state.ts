@@ -9,7 +9,7 @@ export function member(number: number, change: Partial<VolumeMember> = {}): Volu
   return {
     ...{ node: `n${number}`, number, epoch: number, addresses: {} },
     ...{ status: 'mounted', step: 'recovered', isPaused: false, wantsToLeave: false },
-    ...{ failure: null, extension: null },
+    failure: null,
     ...change,
   };
 }

@@ -264,10 +264,12 @@ describe('a recovery that does not end', () => {
       isHeld: true,
       isSilent: false,
     } as const;
-    const state = volume('recovering', [member(1), member(2, { ...late, extension })], {
+    const state = volume('recovering', [member(1), member(2, late)], {
       retries: 3,
     });
-    expect(leading(state).next()).toBe('retry n2 after 40000 ms');
+    const leader = leading(state);
+    leader.state = { ...leader.state, extensions: { n2: extension } };
+    expect(leader.next()).toBe('retry n2 after 40000 ms');
   });
 });
 

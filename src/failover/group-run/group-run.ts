@@ -156,7 +156,7 @@ export class GroupRun {
     return this.effects;
   }
 
-  private get runs(): boolean {
+  get runs(): boolean {
     return this.currentPhase === 'starting' || this.currentPhase === 'serving';
   }
 

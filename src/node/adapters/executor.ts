@@ -188,7 +188,7 @@ export class Executor {
     const owned = groups.owned(group);
     if (known?.epoch !== epoch || owned?.run.epoch !== epoch) return null;
     const targets = powerTargets(known, node);
-    const isLeased = owned.lease.remainingMs(this.#ports.clock.now()) !== null;
+    const isLeased = this.#ports.node.lease.covers(owned.run.epoch, this.#ports.clock.now());
     return isLeased || targets.length === 0 ? targets : null;
   }
 

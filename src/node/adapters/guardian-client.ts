@@ -40,10 +40,7 @@ const WORDS: readonly Answer['kind'][] = [
   'volume-armed',
   'ready',
   'staying',
-  'armed',
   'renewed',
-  'disarmed',
-  'refused',
   'torn-down',
 ];
 /** The guardian tears many groups down at once. It has no log to protect, so it needs fewer threads than the daemon. */

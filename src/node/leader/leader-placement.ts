@@ -65,6 +65,6 @@ function leadsBetter(
   const owned = Object.values(state.groups).filter(({ owner }) => owner !== null);
   if (owned.some(({ phase }) => phase !== 'serving')) return false;
   const servedBy = (node: NodeId): number =>
-    owned.filter((group) => group.owner === node && extensionOf(group) === null).length;
+    owned.filter((group) => group.owner === node && extensionOf(state, group) === null).length;
   return servedBy(server) > servedBy(leader);
 }

@@ -165,20 +165,31 @@ export class OperatorView implements Daemon {
     return await this.#order({ kind: 'set-volume-mode', volume: subject.volume, mode, by });
   };
 
-  readonly disarm: Daemon['disarm'] = async ({ group, forMs }, by) => {
-    const groups = this.#oneOrAll(group);
+  readonly disarm: Daemon['disarm'] = async ({ forMs }, by) => {
+    const groups = this.#oneOrAll(null);
     const expiresAtMs = this.#runtime.world.wallMs() + forMs;
-    await this.#order({ kind: 'disarm', groups, forMs, expiresAtMs, by });
+    await this.#order({ kind: 'disarm', forMs, expiresAtMs, by });
     return await this.#confirmed(groups, 'DISARM_UNCONFIRMED', (one) => {
-      const extension = extensionOf(one);
+      const extension = extensionOf(this.#state, one);
       return one.owner === null || (extension?.purpose === 'disarm' && extension.isHeld);
     });
   };
 
   readonly arm: Daemon['arm'] = async ({ group, force }, by) => {
+    if (group !== null && !force) {
+      const detail = 'a disarm covers all groups; name a group only together with force';
+      throw new HoldfastError('BAD_REQUEST', { detail });
+    }
     const groups = this.#oneOrAll(group);
-    await this.#order({ kind: 'arm', groups, force, by });
-    return await this.#confirmed(groups, 'LEASE_EXTENDED', (one) => extensionOf(one) === null);
+    // The operator may still need the disarm for the other nodes.
+    if (group !== null) return await this.#order({ kind: 'vouch', groups, by });
+    await this.#order({ kind: 'arm', by });
+    if (force) await this.#order({ kind: 'vouch', groups, by });
+    return await this.#confirmed(
+      groups,
+      'LEASE_EXTENDED',
+      (one) => extensionOf(this.#state, one) === null,
+    );
   };
 
   readonly reboot: Daemon['reboot'] = (node, by) =>

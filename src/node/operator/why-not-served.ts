@@ -36,7 +36,9 @@ export function whyNotServed(seen: SeenGroups, group: GroupState): string {
     ownersReport(seen.view, group)?.state === 'serving'
   )
     return '';
-  const extended = isServed(seen, group) ? null : waitForExtension(group);
+  const extended = isServed(seen, group)
+    ? null
+    : waitForExtension(seen.driver.replica.state, group);
   const { phase, owner } = group;
   const said = ownersReport(seen.view, group);
   const blocked = owner !== null && said !== null ? waitForBlock(owner, said) : null;
@@ -98,7 +100,7 @@ export function isUpTo(seen: SeenGroups, group: GroupState): boolean {
   return upTo !== undefined && upTo === runsUpTo(group) && phase === 'serving' && isUp(seen, group);
 }
 
-function isUp({ view }: SeenGroups, group: GroupState): boolean {
+function isUp({ view, driver }: SeenGroups, group: GroupState): boolean {
   const { phase, owner } = group;
   const { state, resources } = ownersReport(view, group) ?? {};
   if (state === 'serving') return true;
@@ -111,6 +113,6 @@ function isUp({ view }: SeenGroups, group: GroupState): boolean {
   const isEarly = seen?.state === 'alive' && (state === undefined || state === 'starting');
   // A host that refuses connections is running, and so is the guardian that keeps the group.
   const isHostUp = seen?.proofOfDeath === true || seen?.isStarting === true;
-  const isRestarting = isHostUp && extensionOf(group) !== null;
+  const isRestarting = isHostUp && extensionOf(driver.replica.state, group) !== null;
   return phase === 'serving' && (isEarly || isHeardElsewhere || isRestarting);
 }

@@ -6,8 +6,6 @@ import { z } from 'zod';
 import { reasonSchema } from '../../cluster/command.ts';
 import { groupDefinitionSchema } from '../../cluster/definition.ts';
 import type { GroupState } from '../../cluster/state.ts';
-import type { OwnerLease } from '../../lease/owner-lease.ts';
-import type { Millis } from '../../lib/ids.ts';
 import { counter, epoch, list, name, table, text } from '../../lib/schema.ts';
 import type { NodeContext } from '../context.ts';
 
@@ -45,10 +43,4 @@ export function handoverState({
 /** Whether a new daemon could come within an ordinary lease after a crash. The times may change within an epoch. */
 export function comesBackInTime({ comebackMs, config: { times } }: NodeContext): boolean {
   return comebackMs < times.leaseMs - times.teardownMs - times.leaseRenewMs;
-}
-
-/** Whether a peer has not heard this new daemon yet, and the inherited extension leaves time to wait for it. */
-export function isUnheardWith(node: NodeContext, lease: OwnerLease, now: Millis): boolean {
-  if (!lease.isExtended || (lease.remainingMs(now) ?? 0) <= node.config.times.leaseMs) return false;
-  return node.detection.isNewToPeers(now);
 }

@@ -29,11 +29,8 @@ import { Membership, type MembershipEvent } from './membership.ts';
 
 type LocalVolumesEvent =
   | VolumeEvent
-  | OfKind<NodeEvent, 'deadline' | 'woke-late' | 'turn-ended' | 'leave' | 'restart'>
-  | OfKind<
-      Effect,
-      'applied' | 'restore' | 'group-ended' | 'paused' | 'isolated' | 'lease-answer' | 'times'
-    >
+  | OfKind<NodeEvent, 'turn-ended' | 'leave' | 'restart'>
+  | OfKind<Effect, 'applied' | 'restore' | 'group-ended' | 'lease-renewed' | 'lease-changed'>
   | { readonly kind: 'caught-up' | 'heartbeat-due' };
 
 /** What this daemon remembers of a volume between two memberships. */
@@ -70,28 +67,16 @@ export class LocalVolumes {
         return this.hasNews || this.node.members.isRemoved ? this.reconcile(now) : [];
       case 'heartbeat-due':
         return [...this.tellAll({ kind: event.kind }, now), ...this.checkDue(now)];
-      case 'deadline':
-      case 'times':
+      case 'lease-renewed':
         return this.tellAll(event, now);
-      case 'woke-late':
-        return this.tellAll(
-          { kind: event.byMs < this.node.config.times.detectionMs ? 'deadline' : 'void' },
-          now,
-        );
-      case 'paused':
-        return [
-          { kind: 'pause-inherited-volumes' },
-          ...this.tellAll({ kind: 'clock-stood-still' }, now),
-        ];
-      case 'isolated':
-        return this.tellAll({ kind: 'void' }, now);
+      case 'lease-changed':
+        return event.subjects.flatMap(([name]) => this.tell(name, event, now));
       case 'volume-checked':
         return this.checked(event, now);
-      case 'lease-answer':
       case 'volume-done':
       case 'volume-armed':
       case 'volume-notice': {
-        const name = event.kind === 'lease-answer' ? event.group : event.volume;
+        const name = event.volume;
         return this.membership(name)?.run.epoch === event.epoch ? this.tell(name, event, now) : [];
       }
       default:
@@ -103,8 +88,12 @@ export class LocalVolumes {
     }
   }
 
-  membership(volume: string): Pick<Membership, 'run' | 'lease'> | undefined {
+  membership(volume: string): Pick<Membership, 'run' | 'hasLease' | 'isSettled'> | undefined {
     return this.memberships.get(volume);
+  }
+
+  get mountsAny(): boolean {
+    return this.memberships.values().some(({ run }) => run.phase === 'member');
   }
 
   /** False also while a new daemon does not know yet. */
@@ -120,7 +109,8 @@ export class LocalVolumes {
   }
 
   isReadyForRestart(now: Millis): boolean {
-    return [...this.memberships.values()].every((one) => one.isReadyForRestart(now));
+    const withinMs = this.restartWithinMs ?? Infinity;
+    return [...this.memberships.values()].every((one) => one.isReadyForRestart(withinMs, now));
   }
 
   /** An orderly unmount is under way that needs no majority any more. */
@@ -139,32 +129,18 @@ export class LocalVolumes {
     return !this.isUnmounting && !allVolumes(replica.state).some(isNeeded);
   }
 
-  get nextDeadlineMs(): Millis {
-    let next: Millis = Infinity;
-    for (const one of this.memberships.values()) next = Math.min(next, one.nextDeadlineMs);
-    return next;
-  }
-
   private reconcile(now: Millis): readonly Effect[] {
-    const { config, replica, groups } = this.node;
+    const { replica, groups } = this.node;
     const { restartWithinMs } = this;
     this.hasNews = false;
     const begun = allVolumes(replica.state).flatMap((volume) => this.begin(volume, now));
     const names = [...this.memberships.keys()];
     const usersOf = (name: string) =>
       groupsOn(replica.state, name).filter(({ definition }) => groups.owned(definition.group));
-    // A disarm covers all memberships, because the expulsion from one volume ends the others too.
-    const disarmed = names
-      .flatMap(usersOf)
-      .find((one) => one.owner === config.node && one.disarmed)?.disarmed;
     const followed = names.flatMap((name) => {
       const users = usersOf(name);
       const mustLeave = this.isLeaving && restartWithinMs === null && users.length === 0;
-      return this.tell(
-        name,
-        { kind: 'follow', wishes: { mustLeave, restartWithinMs, disarmed } },
-        now,
-      );
+      return this.tell(name, { kind: 'follow', mustLeave }, now);
     });
     return [...begun, ...followed];
   }
@@ -181,7 +157,7 @@ export class LocalVolumes {
       return [];
     candidacy.lastEpoch = epoch;
     const phase = epoch > this.lastEpochAtStart ? 'joining' : 'adopting';
-    this.memberships.set(name, new Membership(this.node, this.mountOf(volume, epoch), phase, now));
+    this.memberships.set(name, new Membership(this.node, this.mountOf(volume, epoch), phase));
     // The offer may be older than the hindrance.
     const hindrance = phase === 'joining' ? this.hindrance(name) : null;
     if (hindrance === null) return [];
@@ -224,10 +200,7 @@ export class LocalVolumes {
       { kind: 'submit', asker: { kind: 'owner' }, command, deadlineMs },
     ];
     if (failure?.code === 'VOLUME_LEFT_OVER')
-      this.memberships.set(
-        name,
-        new Membership(this.node, this.mountOf(volume, 0), 'expelled', now),
-      );
+      this.memberships.set(name, new Membership(this.node, this.mountOf(volume, 0), 'expelled'));
     // The leader compares the committed names before it lets a node join.
     if (
       initiators.length > 0 &&

@@ -1,16 +1,15 @@
 /**
- * One membership of this node in a volume. It joins the run (`volume/member-run.ts`) with a lease.
+ * One membership of this node in a volume. It joins the run (`volume/member-run.ts`) with the node's lease.
  *
- * The lease is that of a group, but it has no hard expiry: the mount stays paused until a grant or an expulsion comes.
+ * A mount has no hard expiry: it stays paused until a grant or an expulsion comes.
  * Reference: src/README.md, "Volumes".
  */
 
 import type { MemberReport } from '../../cluster/command.ts';
-import type { GroupState, VolumeState } from '../../cluster/state.ts';
-import type { Times } from '../../cluster/timing.ts';
+import { extensionOfNode } from '../../cluster/queries.ts';
+import type { VolumeState } from '../../cluster/state.ts';
 import { volumeOf } from '../../cluster/volume-queries.ts';
-import { type ExtensionEffect, OwnerExtension, wishFor } from '../../lease/owner-extension.ts';
-import { type LeaseEnd, type LeaseEvent, OwnerLease } from '../../lease/owner-lease.ts';
+import type { LeaseEnd } from '../../lease/node-lease.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { missingRoute } from '../../volume/lock-routes.ts';
 import { type MemberEffect, type MemberEvent, MemberRun } from '../../volume/member-run.ts';
@@ -18,22 +17,14 @@ import type { Mount, Warning } from '../../volume/port.ts';
 import type { NodeContext } from '../context.ts';
 import { type Effect, log, type VolumeCall } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
-import { isUnheardWith } from '../owner/handover.ts';
 import { report } from '../owner/owned-group.ts';
 
 export type MembershipEvent =
-  | OfKind<NodeEvent, 'volume-done' | 'volume-armed' | 'volume-notice' | 'deadline'>
-  | OfKind<Effect, 'lease-answer' | 'times'>
-  | { readonly kind: 'heartbeat-due' | 'void' | 'clock-stood-still' }
-  /** The committed state or the wishes have changed. */
-  | { readonly kind: 'follow'; readonly wishes: Wishes };
-
-type Wishes = {
-  readonly mustLeave: boolean;
-  readonly restartWithinMs: Millis | null;
-  /** Of a group that runs here on any volume. */
-  readonly disarmed: GroupState['disarmed'];
-};
+  | OfKind<NodeEvent, 'volume-done' | 'volume-armed' | 'volume-notice'>
+  | OfKind<Effect, 'lease-renewed' | 'lease-changed'>
+  | { readonly kind: 'heartbeat-due' }
+  /** The committed state or `mustLeave` has changed. */
+  | { readonly kind: 'follow'; readonly mustLeave: boolean };
 
 /** Request ids of the two sorts of pause. Those of a lease begin at 1. */
 const PAUSE = 0;
@@ -47,15 +38,16 @@ const WARNING_EVERY_MS: Millis = 30_000;
 
 export class Membership {
   readonly run: MemberRun;
-  readonly lease: OwnerLease;
-  nextDeadlineMs: Millis = Infinity;
   /** The last defence got no answer in time. */
   isSlow = false;
   private readonly node: NodeContext;
   private readonly mount: Mount;
-  private readonly extension: OwnerExtension;
-  private wishes: Wishes = { mustLeave: false, restartWithinMs: null, disarmed: undefined };
-  private hasAskedForLease = false;
+  private mustLeave = false;
+  /** The requests for the node's lease name this epoch. */
+  private isNamed = false;
+  private hasLapsed = false;
+  /** The last deadline that the port has acknowledged, and the id of its request. */
+  private armed = { requestId: PAUSE, serveUntilMs: 0 };
   private nextIntervalMs: Millis = 0;
   private nextWarningMs: Millis = 0;
   private unroutedSinceMs: Millis = Infinity;
@@ -66,22 +58,10 @@ export class Membership {
   private lastCode: string | null = null;
   private readonly effects: Effect[] = [];
 
-  constructor(
-    node: NodeContext,
-    mount: Mount,
-    phase: 'joining' | 'adopting' | 'expelled',
-    now: Millis,
-  ) {
+  constructor(node: NodeContext, mount: Mount, phase: 'joining' | 'adopting' | 'expelled') {
     this.node = node;
     this.mount = mount;
     this.run = new MemberRun(mount.epoch, phase);
-    this.lease = new OwnerLease(
-      mount.definition.volume,
-      mount.epoch,
-      withoutHardExpiry(node.config.times),
-      now,
-    );
-    this.extension = new OwnerExtension(node.incarnation);
   }
 
   step(event: MembershipEvent, now: Millis): readonly Effect[] {
@@ -91,7 +71,7 @@ export class Membership {
     }
     switch (event.kind) {
       case 'follow':
-        this.wishes = event.wishes;
+        this.mustLeave = event.mustLeave;
         this.stepRun({ kind: 'look' }, now);
         break;
       case 'volume-done':
@@ -103,49 +83,45 @@ export class Membership {
         break;
       case 'volume-armed':
         if (event.failure !== null) break;
-        this.stepLease({ kind: 'armed', requestId: event.requestId }, now);
+        this.armed = { requestId: event.requestId, serveUntilMs: event.end.serveUntilMs };
         this.stepRun({ kind: event.requestId === LAST_PAUSE ? 'paused' : 'look' }, now);
         break;
       case 'heartbeat-due':
-        if (this.hasAskedForLease)
-          this.stepLease({ kind: 'heartbeat', againInMs: this.node.config.times.heartbeatMs }, now);
         this.checkIntervals(now);
         break;
-      case 'deadline':
-        this.stepLease(event, now);
+      case 'lease-renewed':
+        if (this.isCovered(now)) this.arm(event.end, event.requestId);
         break;
-      case 'lease-answer':
-        this.stepLease(event.answer, now);
-        break;
-      case 'times':
-        this.stepLease({ kind: 'times', times: withoutHardExpiry(event.times) }, now);
-        break;
-      case 'void':
-        if (!this.lease.isExtended) this.voidLease(now);
-        break;
-      case 'clock-stood-still':
-        this.followExtension(this.extension.giveUp(), now);
-        this.voidLease(now);
+      case 'lease-changed':
+        this.followLease(now);
         break;
     }
-    if (this.run.phase === 'member') this.stepExtension(now);
     return this.effects.splice(0);
   }
 
+  /** Processes may use the mount, and the guardian knows when to pause it. */
+  hasLease(now: Millis): boolean {
+    return this.isCovered(now) && now < this.armed.serveUntilMs;
+  }
+
+  /** The mount has a deadline from after the last change of the node's extension. */
+  get isSettled(): boolean {
+    return this.armed.requestId >= this.node.lease.settlingId;
+  }
+
   /** The mount stays usable until the next daemon has come. */
-  isReadyForRestart(now: Millis): boolean {
-    const { lease, wishes, run } = this;
-    return (
-      run.hasEnded ||
-      (lease.isExtended &&
-        lease.isSettled &&
-        (lease.remainingMs(now) ?? 0) > (wishes.restartWithinMs ?? Infinity) / 2)
-    );
+  isReadyForRestart(withinMs: Millis, now: Millis): boolean {
+    const hasTime = this.hasLease(now) && this.armed.serveUntilMs > now + withinMs / 2;
+    return this.run.hasEnded || (this.node.lease.isExtended && this.isSettled && hasTime);
+  }
+
+  private isCovered(now: Millis): boolean {
+    return this.node.lease.covers(this.run.epoch, now);
   }
 
   private get volume(): VolumeState | null {
     const { members, replica } = this.node;
-    return members.isRemoved ? null : volumeOf(replica.state, this.lease.group);
+    return members.isRemoved ? null : volumeOf(replica.state, this.mount.definition.volume);
   }
 
   private checkIntervals(now: Millis): void {
@@ -167,7 +143,9 @@ export class Membership {
   private checkRoutes(now: Millis): void {
     const members = this.volume?.members ?? [];
     const older = members.filter(({ epoch }) => epoch < this.run.epoch);
-    const mayJudge = this.lease.valid(now) && members.every(({ extension }) => extension === null);
+    const mayJudge =
+      this.hasLease(now) &&
+      members.every(({ node }) => extensionOfNode(this.node.replica.state, node) === null);
     const missing = mayJudge ? missingRoute(this.node.detection.view(now, []), older) : null;
     this.unroutedSinceMs = missing === null ? Infinity : Math.min(this.unroutedSinceMs, now);
     if (missing !== null && now >= this.unroutedSinceMs + ROUTE_LIMIT_MS)
@@ -176,7 +154,7 @@ export class Membership {
 
   private reportHealth(warning: Warning | null, now: Millis): void {
     this.isSlow = warning?.code === 'DISK_SLOW';
-    if (this.run.hasEnded || !this.lease.valid(now)) return;
+    if (this.run.hasEnded || !this.hasLease(now)) return;
     const self = this.volume?.members.find(({ epoch }) => epoch === this.run.epoch);
     if (self?.warning?.code === warning?.code) return;
     // The leader compares the members by this code, so it must be current.
@@ -189,14 +167,18 @@ export class Membership {
   private stepRun(event: MemberEvent, now: Millis): void {
     const facts = {
       volume: this.volume,
-      hasLease: this.lease.valid(now),
-      mustLeave: this.wishes.mustLeave,
+      hasLease: this.hasLease(now),
+      mustLeave: this.mustLeave,
     };
     for (const effect of this.run.step(event, facts)) this.followRun(effect, now);
-    if (this.run.hasEnded) this.stepLease({ kind: 'end' }, now);
-    if (this.run.phase !== 'member' || this.hasAskedForLease) return;
-    this.hasAskedForLease = true;
-    this.stepLease({ kind: 'begin' }, now);
+    if (this.isNamed === (this.run.phase === 'member')) return;
+    this.isNamed = !this.isNamed;
+    const { definition, epoch } = this.mount;
+    const subject = [definition.volume, epoch] as const;
+    this.effects.push({
+      kind: 'lease',
+      event: this.isNamed ? { kind: 'add', subject } : { kind: 'remove', epoch },
+    });
   }
 
   private followRun(effect: MemberEffect, now: Millis): void {
@@ -229,45 +211,16 @@ export class Membership {
     };
   }
 
-  private stepLease(event: LeaseEvent, now: Millis): void {
-    const { group, epoch } = this.lease;
-    const { effects, nextDeadlineMs } = this.lease.step(event, now);
-    this.nextDeadlineMs = nextDeadlineMs;
-    for (const effect of this.run.hasEnded ? [] : effects) {
-      if (effect.kind === 'request')
-        this.effects.push({ ...effect, kind: 'ask-lease', group, epoch });
-      if (effect.kind === 'arm') this.arm(effect, effect.requestId);
-      if (effect.kind === 'resume')
-        this.effects.push(log('warn', `volume ${group} is usable again`));
-      if (effect.kind !== 'suspend') continue;
-      // The guardian has the same deadline, and pauses the mount by itself.
-      this.effects.push(log('warn', `the lease of volume ${group} has lapsed, so it is paused`));
-      this.stepLease({ kind: 'silent' }, now);
-    }
-  }
-
-  private voidLease(now: Millis): void {
-    if (this.run.phase !== 'member') return;
-    this.arm({ serveUntilMs: now, downByMs: now }, PAUSE);
-    this.stepLease({ kind: 'void' }, now);
-  }
-
-  private stepExtension(now: Millis): void {
-    const { config, groups } = this.node;
-    const self = this.volume?.members.find(({ epoch }) => epoch === this.run.epoch);
-    const { restartWithinMs, disarmed } = this.wishes;
-    const times = { restartWithinMs, leaseMs: config.times.leaseMs, wallMs: groups.wallMs };
-    const wish = self?.status === 'mounted' ? wishFor({ phase: 'serving', disarmed }, times) : null;
-    const { lease } = this;
-    const committed = self?.extension ?? null;
-    const isUnheard = isUnheardWith(this.node, lease, now);
-    const effect = this.extension.step({ committed, wish, lease, isUnheard }, now);
-    if (effect !== null) this.followExtension(effect, now);
-  }
-
-  private followExtension(effect: ExtensionEffect, now: Millis): void {
-    if (effect.kind !== 'extend-lease') this.report(effect);
-    else if (this.hasAskedForLease) this.stepLease({ ...effect, kind: 'extend' }, now);
+  private followLease(now: Millis): void {
+    const { volume } = this.mount.definition;
+    if (this.hasLapsed !== this.isCovered(now)) return;
+    this.hasLapsed = !this.hasLapsed;
+    // A void lease ends before the deadline that the guardian has.
+    if (this.hasLapsed) this.arm({ serveUntilMs: now, downByMs: now }, PAUSE);
+    const text = this.hasLapsed
+      ? `the lease of volume ${volume} has lapsed, so it is paused`
+      : `volume ${volume} is usable again`;
+    this.effects.push(log('warn', text));
   }
 
   private arm({ serveUntilMs, downByMs }: LeaseEnd, requestId: number): void {
@@ -279,11 +232,8 @@ export class Membership {
   }
 
   private report(said: MemberReport): void {
-    const { group: volume, epoch } = this.lease;
+    const { definition, epoch } = this.mount;
+    const { volume } = definition;
     this.effects.push(report({ kind: 'member-report', volume, epoch, report: said }));
   }
-}
-
-function withoutHardExpiry(times: Times): Times {
-  return { ...times, quorumLossGraceMs: Infinity };
 }

@@ -87,9 +87,9 @@ export function entryText(entry: HistoryEntry): string {
     case 'extended':
       return `${who} has a long lease${more}`;
     case 'extension-ended':
-      return `${who} reported the end of the long lease${more}`;
+      return `the long lease of ${who} has ended${more}`;
     case 'owner-silent':
-      return `${who} is silent, but it was disarmed, so no other node takes the group`;
+      return `${who} is silent, but it was disarmed, so no other node takes its groups`;
     case 'disarmed':
     case 'armed':
       return `${entry.group ?? 'the cluster'} was ${entry.event}${more}`;

@@ -13,17 +13,9 @@ const UNIT_MS: Readonly<Record<string, Millis>> = { d: 864e5, h: 36e5, m: 6e4, s
  * end is too late.
  */
 export function liveAddressesIn(listing: string, askedMs: Millis): ReadonlyMap<string, Millis> {
-  const ends = new Map<string, Millis>();
-  const note = (element: string, leftMs: Millis) => {
-    const address = canonical(element.split(' ', 1)[0] ?? '');
-    ends.set(address, Math.max(askedMs + leftMs, ends.get(address) ?? -Infinity));
-  };
   const gateMs = leftMsOf(elementsOf(listing, 'gate').find((one) => one.startsWith('ip ')) ?? '');
-  for (const version of [4, 6]) {
-    for (const one of elementsOf(listing, `live${version}`)) note(one, leftMsOf(one));
-    for (const one of elementsOf(listing, `common${version}`)) note(one, gateMs);
-  }
-  return ends;
+  const listed = [4, 6].flatMap((version) => elementsOf(listing, `open${version}`));
+  return new Map(listed.map((address) => [canonical(address), askedMs + gateMs]));
 }
 
 export function guardedAddressesIn(listing: string): readonly string[] {
@@ -41,7 +33,7 @@ function elementsOf(listing: string, set: string): readonly string[] {
   return found?.trim().split(/,\s*/) ?? [];
 }
 
-/** An element reads `192.0.2.9 timeout 2s expires 1s996ms`. One without a time left has expired. */
+/** An element reads `ip timeout 2s expires 1s996ms`. One without a time left has expired. */
 function leftMsOf(element: string): Millis {
   const left = element.split(' expires ')[1] ?? '';
   let sumMs = 0;

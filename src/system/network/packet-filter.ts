@@ -1,12 +1,9 @@
 /**
  * Makes the kernel enforce the lease, because a frozen process cannot remove its own address.
  *
- * A packet to or from a *guarded* address passes only while the address is also *live*. "Live" is a set element with a
- * timeout, which each lease renews. "Guarded" has no timeout, so the filter fails closed. If the rule set is flushed,
- * the next renewal rebuilds it.
- *
- * The addresses of a common lease are in the set *common*. They pass while the *gate* has its element, so a renewal
- * changes that one element for all of them.
+ * A packet to or from a *guarded* address passes only while the address is *live*: it is in the set *open*, and the
+ * *gate* has its element. That element times out with the node's lease, so one change renews all addresses. "Guarded"
+ * has no timeout, so the filter fails closed. If the rule set is flushed, the next renewal rebuilds it.
  *
  * The filter covers IP (also forwarded), ARP and IPv6 neighbour advertisements. It does not cover packet sockets:
  * their users ask `liveUntilMs` first. All state is in the kernel, so both daemon and guardian can call each method.
@@ -38,7 +35,7 @@ export type PacketFilterOptions = {
   readonly nftables?: Nftables;
 };
 
-type AddressSet = 'guarded' | 'live' | 'common';
+type AddressSet = 'guarded' | 'open';
 type Lines = (place: Place, addresses: readonly Address[]) => readonly string[];
 type Change = {
   readonly lines: Lines;
@@ -51,7 +48,7 @@ const OVERSHOOT_MS: Millis = 5;
 const OPEN_ATTEMPTS = 3;
 /** A large transaction takes longer than the overshoot. Its elements end earlier, so that one attempt suffices. */
 const MARGIN_PER_ADDRESS_MS: Millis = 0.1;
-/** The gate holds the protocols that may pass. This reserved one only marks that `common` was filled. */
+/** The gate holds the protocols that may pass. This reserved one only marks that `open` has its whole list. */
 const LISTED = '0xffff';
 
 export class PacketFilter {
@@ -60,8 +57,8 @@ export class PacketFilter {
   readonly #clock: Clock;
   #engine: Nftables | undefined;
   #layout: FilterLayout | null = null;
-  /** The list that this process has put into the set `common`. */
-  #common: ReadonlySet<string> | null = null;
+  /** The list that this process has put into the set `open`, joined by commas. */
+  #listed = '';
   readonly #changes = new KeyedMutex();
   /** The newest change, until its transaction begins. */
   #queued: Change | null = null;
@@ -89,62 +86,29 @@ export class PacketFilter {
   }
 
   /**
-   * Guards the addresses and opens them until `untilMs` (monotonic). Returns whether they are open. A stall during the
-   * call would lengthen the timeout, so the call measures itself and corrects.
+   * Guards the addresses and opens them until `untilMs` (monotonic). The same transaction closes all others. An empty
+   * list changes nothing. Returns whether they are open.
+   *
+   * A stall during the call would lengthen the timeout, so the call measures itself and corrects.
    *
    * @throws HoldfastError PACKET_FILTER_FAILED
    */
   async open(addresses: readonly string[], untilMs: Millis): Promise<boolean> {
     if (addresses.length === 0) return false;
-    const isOpen = await this.#openUntil(untilMs, addresses.length, (timeoutMs) =>
-      this.#tend(addresses, (place, all) => [
-        ...guarding(place, all),
-        ...living(place, all, timeoutMs),
-      ]),
-    );
+    const written = addresses.join() === this.#listed ? 0 : addresses.length;
+    const isOpen = await this.#openUntil(untilMs, written, (ms) => this.#write(addresses, ms));
     if (!isOpen) await this.block(addresses);
     return isOpen;
   }
 
-  /**
-   * As `open`, for the addresses of a common lease. They replace those of the last one.
-   *
-   * A call with the same set renews the gate, and writes only the `changed` addresses: those that the caller has added
-   * or deleted since. So a blocked address stays blocked, unless it is named there.
-   *
-   * @throws HoldfastError PACKET_FILTER_FAILED
-   */
-  async openCommon(
-    addresses: ReadonlySet<string>,
-    untilMs: Millis,
-    changed: readonly string[] = [],
-  ): Promise<boolean> {
-    const written = addresses === this.#common ? changed.length : addresses.size;
-    const write = (timeoutMs: Millis) => this.#writeCommon(addresses, changed, timeoutMs);
-    if (addresses.size > 0 && (await this.#openUntil(untilMs, written, write))) return true;
-    this.#common = null;
-    await this.block([...addresses]);
-    return false;
-  }
-
-  async #writeCommon(
-    addresses: ReadonlySet<string>,
-    changed: readonly string[],
-    timeoutMs: Millis,
-  ): Promise<void> {
+  /** Renews only the gate if the kernel still has this list. */
+  async #write(addresses: readonly string[], timeoutMs: Millis): Promise<void> {
     const place = { table: this.table, layout: await this.layout() };
     const renewal = openingGate(place, timeoutMs);
-    if (addresses === this.#common && changed.length > 0) {
-      const joined = changed.filter((address) => addresses.has(address)).map(parseAddress);
-      return this.#tend(changed, (_, all) => [
-        ...removing(place, all, 'common'),
-        ...joining(place, joined),
-        ...renewal,
-      ]);
-    }
-    if (addresses === this.#common && (await this.#nftables().apply(renewal.join('\n'))).ok) return;
-    await this.#tend([...addresses], (_, all) => [...listing(place, all), ...renewal]);
-    this.#common = addresses;
+    const list = addresses.join();
+    if (list === this.#listed && (await this.#nftables().apply(renewal.join('\n'))).ok) return;
+    await this.#tend(addresses, (_, all) => [...listing(place, all), ...renewal]);
+    this.#listed = list;
   }
 
   /** Repeats `write` until its timeout ends in time. `changed`: how many addresses it writes. */
@@ -168,18 +132,20 @@ export class PacketFilter {
   }
 
   /**
-   * Silence at once. The addresses stay guarded.
+   * Silence at once. The addresses stay guarded, and the next `open` that names them opens them again.
    *
    * @throws HoldfastError PACKET_FILTER_FAILED
    */
   async block(addresses: readonly string[]): Promise<void> {
     if (addresses.length === 0) return;
+    this.#listed = '';
     await this.#tend(addresses, silencing);
   }
 
   /** Neither guarded nor live any more: only for an address that this machine does not have. */
   async forget(addresses: readonly string[]): Promise<void> {
     if (addresses.length === 0) return;
+    this.#listed = '';
     await this.#tend(addresses, forgetting);
   }
 
@@ -265,10 +231,9 @@ function elements(
   addresses: readonly Address[],
   verb: 'add' | 'delete',
   set: AddressSet,
-  timeout = '',
 ): readonly string[] {
   return ([4, 6] as const).flatMap((family) => {
-    const texts = addresses.flatMap((one) => (one.family === family ? one.text + timeout : []));
+    const texts = addresses.flatMap((one) => (one.family === family ? one.text : []));
     if (texts.length === 0) return [];
     const list = [...new Set(texts)].join(', ');
     const families = family === 4 ? familiesOf(layout) : [mainFamily(layout)];
@@ -281,13 +246,17 @@ const guarding = (place: Place, addresses: readonly Address[]) =>
 
 /** The first line makes the second one succeed whether or not the element was there. */
 const removing = (place: Place, addresses: readonly Address[], set: AddressSet) => [
-  ...elements(place, addresses, 'add', set, set === 'live' ? ' timeout 1s' : ''),
+  ...elements(place, addresses, 'add', set),
   ...elements(place, addresses, 'delete', set),
 ];
 
+const marking = ({ table, layout }: Place, verb: 'add' | 'delete') =>
+  familiesOf(layout).map((family) => `${verb} element ${family} ${table} gate { ${LISTED} }`);
+
 const blocking = (place: Place, addresses: readonly Address[]) => [
-  ...removing(place, addresses, 'live'),
-  ...removing(place, addresses, 'common'),
+  ...removing(place, addresses, 'open'),
+  ...marking(place, 'add'),
+  ...marking(place, 'delete'),
 ];
 
 const installing: Lines = (place, addresses) => [
@@ -305,27 +274,20 @@ const forgetting: Lines = (place, addresses) => [
   ...removing(place, addresses, 'guarded'),
 ];
 
-/** Adding an element that is there leaves its old timeout; so it goes and comes in one transaction. */
-const living = (place: Place, addresses: readonly Address[], timeoutMs: Millis) => [
-  ...removing(place, addresses, 'live'),
-  ...elements(place, addresses, 'add', 'live', ` timeout ${timeoutMs}ms`),
-];
-
-const joining = (place: Place, addresses: readonly Address[]) => [
-  ...guarding(place, addresses),
-  ...elements(place, addresses, 'add', 'common'),
-];
-
-/** Makes `common` hold exactly these addresses. */
+/** Makes `open` hold exactly these addresses. */
 const listing = (place: Place, addresses: readonly Address[]) => [
-  ...familiesOf(place.layout).flatMap((family) => [
-    ...versionsIn(family).map((version) => `flush set ${family} ${place.table} common${version}`),
-    `add element ${family} ${place.table} gate { ${LISTED} }`,
-  ]),
-  ...joining(place, addresses),
+  ...familiesOf(place.layout).flatMap((family) =>
+    versionsIn(family).map((version) => `flush set ${family} ${place.table} open${version}`),
+  ),
+  ...marking(place, 'add'),
+  ...guarding(place, addresses),
+  ...elements(place, addresses, 'add', 'open'),
 ];
 
-/** Fails if the tables were built anew after `listing`, because they then lack the addresses. */
+/**
+ * Adding an element that is there leaves its old timeout; so it goes and comes in one transaction. That fails if any
+ * process has blocked an address or rebuilt the tables since `listing`.
+ */
 function openingGate({ table, layout }: Place, timeoutMs: Millis): readonly string[] {
   const protocols = (timeout: string) =>
     ['ip', 'ip6', 'arp'].map((one) => one + timeout).join(', ');
@@ -360,21 +322,21 @@ function installation({ table, layout }: Place): string {
   const frame = `
 ${sets(ip, table)}
 ${chains(ip, table, 'prerouting', 'postrouting')}
-add rule ${ip} ${table} arriving ip daddr @common4 meta protocol @gate accept
-add rule ${ip} ${table} arriving ip6 daddr @common6 meta protocol @gate accept
-add rule ${ip} ${table} leaving ip saddr @common4 meta protocol @gate accept
-add rule ${ip} ${table} leaving ip6 saddr @common6 meta protocol @gate accept
-add rule ${ip} ${table} arriving ip daddr @guarded4 ip daddr != @live4 drop
-add rule ${ip} ${table} arriving ip6 daddr @guarded6 ip6 daddr != @live6 drop
-add rule ${ip} ${table} leaving ip saddr @guarded4 ip saddr != @live4 drop
-add rule ${ip} ${table} leaving ip6 saddr @guarded6 ip6 saddr != @live6 drop`;
+add rule ${ip} ${table} arriving ip daddr @open4 meta protocol @gate accept
+add rule ${ip} ${table} arriving ip6 daddr @open6 meta protocol @gate accept
+add rule ${ip} ${table} leaving ip saddr @open4 meta protocol @gate accept
+add rule ${ip} ${table} leaving ip6 saddr @open6 meta protocol @gate accept
+add rule ${ip} ${table} arriving ip daddr @guarded4 drop
+add rule ${ip} ${table} arriving ip6 daddr @guarded6 drop
+add rule ${ip} ${table} leaving ip saddr @guarded4 drop
+add rule ${ip} ${table} leaving ip6 saddr @guarded6 drop`;
   const own =
     layout === 'layers' ? `\n${sets(arp, table)}\n${chains(arp, table, 'input', 'output')}` : '';
   return `${frame}${own}
-add rule ${arp} ${table} arriving arp daddr ip @common4 meta protocol @gate accept
-add rule ${arp} ${table} leaving arp saddr ip @common4 meta protocol @gate accept
-add rule ${arp} ${table} arriving arp daddr ip @guarded4 arp daddr ip != @live4 arp saddr ip != @guarded4 drop
-add rule ${arp} ${table} leaving arp saddr ip @guarded4 arp saddr ip != @live4 drop`.trim();
+add rule ${arp} ${table} arriving arp daddr ip @open4 meta protocol @gate accept
+add rule ${arp} ${table} leaving arp saddr ip @open4 meta protocol @gate accept
+add rule ${arp} ${table} arriving arp daddr ip @guarded4 arp saddr ip != @guarded4 drop
+add rule ${arp} ${table} leaving arp saddr ip @guarded4 drop`.trim();
 }
 
 function versionsIn(family: string): readonly number[] {
@@ -386,9 +348,8 @@ function sets(family: string, table: string): string {
     `add table ${family} ${table}`,
     `add set ${family} ${table} gate { type ether_type; flags timeout; }`,
     ...versionsIn(family).flatMap((kind) => [
-      `add set ${family} ${table} common${kind} { type ipv${kind}_addr; }`,
+      `add set ${family} ${table} open${kind} { type ipv${kind}_addr; }`,
       `add set ${family} ${table} guarded${kind} { type ipv${kind}_addr; }`,
-      `add set ${family} ${table} live${kind} { type ipv${kind}_addr; flags timeout; }`,
     ]),
   ].join('\n');
 }

@@ -38,7 +38,6 @@ const wanted = {
   measured: null,
 };
 const terms = { id: 'x', purpose: 'disarm', forMs: 9 } as const;
-const extension = { ...terms, isHeld: false, isSilent: false };
 const guard = { group: 'g1', expectedEpoch: 1 };
 const owner = { ...guard, node: 'n1' };
 const volume = 'shared';
@@ -62,7 +61,7 @@ const mounted: VolumeState = {
       status: 'mounted',
       step: 'stopped',
     },
-    ...{ isPaused: false, wantsToLeave: false, failure: null, extension: null },
+    ...{ isPaused: false, wantsToLeave: false, failure: null },
   })) as VolumeState['members'],
 };
 
@@ -90,9 +89,7 @@ function large(small: ClusterState, shared: Partial<VolumeState> = {}): ClusterS
 
 const idle = large(founded, { members: [] });
 const busy = large(serving);
-const extended = large(applyAll(serving, { kind: 'extend', ...owner, group: 'web', ...terms }), {
-  members: mounted.members.map((one) => ({ ...one, extension })),
-});
+const extended = applyAll(busy, { kind: 'extend', node: 'n1', ...terms });
 const takingOver = applyAll(busy, assign('g1', 1, 'n2'));
 const power = { ...definition('g1'), resources: [resource('power', 'power-fence')] };
 const powered = {
@@ -140,15 +137,20 @@ export const WORST_CASES: Cases = {
   assign: [[busy, assign('g1', 1, 'n2')]],
   release: [[busy, { ...guard, to: 'n2', reason: 'move', by }]],
   pledge: [[busy, { ...owner, secretHash: 'ab'.repeat(32) }]],
-  extend: [[busy, { ...owner, ...terms }]],
-  'extension-held': [[extended, { ...owner, id: 'x' }]],
-  'end-extension': [[extended, { ...owner, id: 'x', detail: '' }]],
+  extend: [[busy, { node: 'n1', ...terms }]],
+  'extension-held': [[extended, { node: 'n1', id: 'x' }]],
+  'end-extension': [[extended, { node: 'n1', id: 'x', detail: '' }]],
   'extensions-counted': [
-    [extended, { left: numbers(MOST_GROUPS).map((epoch) => ({ epoch, id: 'x', leftMs: 1 })) }],
+    [
+      extended,
+      { left: Object.keys(extended.members).map((node) => ({ node, id: 'x', leftMs: 1 })) },
+    ],
   ],
-  'owner-silent': [[extended, { ...guard, isSilent: true }]],
-  disarm: [[extended, { groups: names, forMs: 9, expiresAtMs: 9, by }]],
-  arm: [[extended, { groups: names, force: true, by }]],
+  'owner-silent': [[extended, { node: 'n1', isSilent: true }]],
+  disarm: [[extended, { forMs: 9, expiresAtMs: 9, by }]],
+  arm: [[{ ...extended, disarmed: { forMs: 9, expiresAtMs: 9, by } }, { by }]],
+  vouch: [[extended, { groups: names, by }]],
+  vacated: [[extended, owner]],
   stopped: [[busy, { ...owner, clean: true, proof: 'owner', secret: null }]],
   fenced: [[busy, { ...owner, disk: 'disk' }]],
   'power-fenced': [[powered, { ...owner, bootId: '' }]],

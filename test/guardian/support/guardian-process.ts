@@ -1,6 +1,7 @@
 /** A real guardian process, a victim for its teardown, and an ear for its proof. */
 import { createSocket, type Socket } from 'node:dgram';
 import { once } from 'node:events';
+import { isDeepStrictEqual } from 'node:util';
 import { guardianArgv } from '../../../src/guardian/argv.ts';
 import type { FromGuardian, GuardianEvidence, ToGuardian } from '../../../src/guardian/messages.ts';
 import { monotonicClock } from '../../../src/system/clock.ts';
@@ -10,6 +11,7 @@ import { type LongLived, startLongLived } from '../../../src/system/process/long
 import { killGroup } from '../../../src/system/process/process.ts';
 import type { Teardown } from '../../../src/system/teardown.ts';
 import { until } from '../../until.ts';
+import { type Arm, type Grant, renewalOf } from './stage.ts';
 
 export type GuardianOptions = {
   readonly ownNetwork?: boolean;
@@ -52,6 +54,12 @@ export class GuardianProcess {
     this.write(`${JSON.stringify(message)}\n`);
   }
 
+  /** Sends the list of a group, and a renewal for that group alone. */
+  grant({ requestId = 1, ...fields }: Grant): void {
+    const list = arm(fields);
+    this.write(`${JSON.stringify(list)}\n${JSON.stringify(renewalOf(list, requestId))}\n`);
+  }
+
   write(text: string): void {
     this.#process.pipes?.input.write(text);
   }
@@ -68,7 +76,8 @@ export class GuardianProcess {
   }
 
   async armed(requestId: number): Promise<void> {
-    await until(() => this.has({ kind: 'armed', requestId }), {
+    const answer = { kind: 'renewed', requestId, refused: [] };
+    await until(() => this.heard.some((one) => isDeepStrictEqual(one, answer)), {
       what: `request ${requestId} is armed`,
     });
   }
@@ -119,11 +128,10 @@ export class Ear {
   }
 }
 
-export function arm(fields: Partial<Extract<ToGuardian, { kind: 'arm' }>>): ToGuardian {
+export function arm(fields: Partial<Arm>): Arm {
   const now = monotonicClock.now();
   return {
     kind: 'arm',
-    requestId: 1,
     group: 'db',
     epoch: 7,
     serveUntilMs: now + 60_000,

@@ -6,7 +6,7 @@ import { assertDefined } from '../../../src/lib/assert.ts';
 import { GuardianProcess } from './guardian-process.ts';
 
 const guardian = await GuardianProcess.start();
-guardian.write(`${assertDefined(process.argv[2], 'a message')}\n`);
+guardian.grant(JSON.parse(assertDefined(process.argv[2], 'a message')));
 await guardian.armed(1);
 process.stdout.write(`${guardian.pid}\n`);
 setInterval(() => {}, 60_000);

@@ -5,6 +5,14 @@ import { HoldfastError } from '../../../src/lib/error.ts';
 import type { Teardown } from '../../../src/system/teardown.ts';
 
 export type Arm = Extract<ToGuardian, { kind: 'arm' }>;
+export type Grant = Partial<Arm> & { readonly requestId?: number };
+
+export function renewalOf(
+  { group, epoch, serveUntilMs, downByMs }: Arm,
+  requestId: number,
+): ToGuardian {
+  return { kind: 'renew', requestId, serveUntilMs, downByMs, subjects: [[group, epoch]] };
+}
 
 export class Stage {
   nowMs = 1_000;
@@ -19,7 +27,6 @@ export class Stage {
   readonly forgotten: string[] = [];
   readonly here = new Set<string>();
   filterFails = false;
-  badAddress = '';
   readonly clock: Clock = {
     now: () => this.nowMs,
     after: async (delayMs) => {
@@ -31,18 +38,11 @@ export class Stage {
     clock: this.clock,
     filter: {
       open: async (addresses, untilMs) => {
-        if (this.filterFails || addresses.includes(this.badAddress))
-          throw new HoldfastError('PACKET_FILTER_FAILED');
+        if (this.filterFails) throw new HoldfastError('PACKET_FILTER_FAILED');
         this.done.push(`open ${addresses.join()} until ${untilMs}`);
         return true;
       },
-      openCommon: async (addresses, untilMs, changed = []) => {
-        if (this.filterFails) throw new HoldfastError('PACKET_FILTER_FAILED');
-        this.done.push(`gate for ${[...addresses].join()} until ${untilMs}`);
-        this.done.push(...changed.map((address) => `changed ${address}`));
-        return true;
-      },
-      block: async () => {},
+      block: async (addresses) => void this.done.push(`block ${addresses.join()}`),
       forget: async (addresses) => {
         this.forgotten.push(...addresses);
       },
@@ -66,14 +66,18 @@ export class Stage {
     log: () => {},
   });
 
-  async arm(fields: Partial<Arm> = {}): Promise<void> {
-    await this.guardian.receive(this.message(fields));
+  /** Sends the list of a group, and a renewal for that group alone. */
+  async arm({ requestId = 1, ...fields }: Grant = {}): Promise<void> {
+    await this.guardian.receive(this.message(fields), this.renewal({ requestId, ...fields }));
+  }
+
+  renewal({ requestId = 1, ...fields }: Grant): ToGuardian {
+    return renewalOf(this.message(fields), requestId);
   }
 
   message(fields: Partial<Arm> = {}): Arm {
     return {
       kind: 'arm',
-      requestId: 1,
       group: 'db',
       epoch: 7,
       serveUntilMs: 1_300,

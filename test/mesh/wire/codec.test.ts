@@ -102,6 +102,8 @@ const COMMAND_KINDS: Readonly<Record<Command['kind'], true>> = {
   'owner-silent': true,
   'extensions-counted': true,
   arm: true,
+  vouch: true,
+  vacated: true,
 };
 
 const kinds = (messages: readonly { kind: string }[]) =>

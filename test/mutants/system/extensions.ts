@@ -1,7 +1,7 @@
 /** The long lease of a restart or a disarm, and the adoption of running groups. */
 import type { SystemMutant } from './system-mutant.ts';
 
-const owned = 'src/node/owner/owned-group.ts';
+const holder = 'src/node/owner/lease-holder.ts';
 const expiry = 'src/node/peers/extension-expiry.ts';
 const silenced = { scenario: 'silenced extensions', within: 3 } as const;
 const unnoticed = { scenario: 'unnoticed work', within: 2 } as const;
@@ -10,12 +10,12 @@ export const EXTENSIONS: readonly SystemMutant[] = [
   {
     name: 'extension-not-honoured',
     file: 'src/cluster/apply.ts',
-    find: '&& extensionOf(group) !== null',
-    replace: '&& false',
+    find: 'extensionOf(state, group) !== null',
+    replace: 'false',
     also: [
       {
         file: 'src/failover/planner.ts',
-        find: 'waitForExtension(group) ?? waitForFence',
+        find: 'waitForExtension(input.state, group) ?? waitForFence',
         replace: 'waitForFence',
       },
     ],
@@ -58,9 +58,9 @@ export const EXTENSIONS: readonly SystemMutant[] = [
   },
   {
     name: 'extension-outlasts-a-pause',
-    file: owned,
-    find: 'if (this.extension.isIdle && !this.lease.isExtended) break;',
-    replace: 'break;',
+    file: holder,
+    find: "case 'paused':",
+    replace: "case 'paused': if (this.lease.isExtended) return [];",
     breaks: 'P4: a node that notices a pause of its clock gives its extension up',
     scenario: 'paused extensions',
     within: 3,
@@ -83,9 +83,9 @@ export const EXTENSIONS: readonly SystemMutant[] = [
   },
   {
     name: 'silence-voids-an-extension',
-    file: owned,
-    find: 'if (!this.lease.isExtended) this.stepLease(event, now);',
-    replace: 'this.stepLease(event, now);',
+    file: holder,
+    find: "this.lease.isExtended ? 'deadline' : 'void'",
+    replace: "'void'",
     breaks: 'Restart and disarm: a disarmed owner serves without any connection',
     ...unnoticed,
   },

@@ -5,25 +5,25 @@
 import type { Edit, SystemMutant } from './system-mutant.ts';
 
 const disk = 'src/resources/agents/disk.ts';
-const lease = 'src/lease/owner-lease.ts';
+const lease = 'src/lease/node-lease.ts';
 const run = 'src/failover/group-run/group-run.ts';
 
 /** The guardian opens the packet filter for an hour, and meets no deadline before then. */
 const ARMED_FOR_AN_HOUR: Edit = {
   file: lease,
-  find: "{ kind: 'arm', requestId, serveUntilMs, downByMs }",
+  find: 'requestId, ...end, subjects',
   replace:
-    "{ kind: 'arm', requestId, serveUntilMs: serveUntilMs + 3_600_000, downByMs: downByMs + 3_600_000 }",
+    'requestId, serveUntilMs: end.serveUntilMs + 3_600_000, downByMs: end.downByMs + 3_600_000, subjects',
 };
 const NEVER_SUSPENDED: Edit = {
-  file: lease,
-  find: "this.effects.push({ kind: 'suspend' });",
-  replace: '',
+  file: 'src/node/owner/owned-group.ts',
+  find: "if (before === 'over' ||",
+  replace: "if (before === 'over' || this.cover.kind === 'covered' ||",
 };
 const NEVER_LOST: Edit = {
-  file: lease,
-  find: "this.effects.push({ kind: 'lost', cause });",
-  replace: '',
+  file: 'src/node/owner/lease-holder.ts',
+  find: 'refusal.newestEpoch > epoch',
+  replace: 'false',
 };
 
 export const MECHANISMS: readonly SystemMutant[] = [

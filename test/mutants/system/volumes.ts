@@ -96,8 +96,8 @@ export const VOLUMES: readonly SystemMutant[] = [
   {
     name: 'member-ignores-its-standstill',
     file: 'src/node/volumes/membership.ts',
-    find: 'private voidLease(now: Millis): void {',
-    replace: 'private voidLease(now: Millis): void {\n    if (now > 0) return;',
+    find: 'if (this.hasLapsed) this.arm(',
+    replace: 'if (false) this.arm(',
     breaks: 'Volumes: a member whose clock stood still pauses its mount',
     scenario: 'paused members',
     within: 6,
@@ -115,8 +115,8 @@ export const VOLUMES: readonly SystemMutant[] = [
   {
     name: 'extended-member-is-expelled',
     file: 'src/cluster/apply-generation.ts',
-    find: 'if (member.extension !== null) return',
-    replace: 'if (false) return',
+    find: '!member.isPaused && extensionOfNode(state, node) !== null',
+    replace: 'false',
     breaks: 'Volumes: a member stays while its extension stands',
     scenario: 'disarmed members',
     within: 6,

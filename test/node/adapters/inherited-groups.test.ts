@@ -37,7 +37,7 @@ function aDaemon(pid: number, secret: string, inherited: readonly ArmedGroup[] =
   const guard = (epoch: number) => {
     const context = contextOf(aNode(), { ...group(serving), epoch });
     link.perform({ kind: 'guard', context, publishTo: [`told to ${secret}`] });
-    link.perform({ kind: 'arm', ...WEB, epoch, ...ENDS, requestId: null });
+    link.perform({ kind: 'renew', requestId: 1, ...ENDS, subjects: [['web', epoch]] });
   };
   const lastArm = () => sent.findLast((one) => one.kind === 'arm') ?? expect.fail('no arm');
   return { link, sent, events, guard, lastArm };
@@ -74,7 +74,7 @@ it('an inherited group keeps its secret for good, and its teardown list until it
   const { link, guard, lastArm } = aNewDaemon();
   guard(1);
   link.perform({ kind: 'update-teardown', ...WEB });
-  expect(lastArm()).toEqual({ ...leftWithTheGuardian(), requestId: 1 });
+  expect(lastArm()).toEqual(leftWithTheGuardian());
   link.perform({ kind: 'handover', ...WEB, handover: null });
   expect(lastArm()).toMatchObject({ secret: 'old', teardown: [{ pid: 99 }] });
   expect(lastArm().handover).toBeUndefined();

@@ -4,7 +4,6 @@ import { expect, it } from 'vitest';
 import { encodeEnvelope } from '../../../src/cluster/codec.ts';
 import { emptyState, firstState } from '../../../src/cluster/state.ts';
 import { firstTiming, wantedOf } from '../../../src/cluster/timing.ts';
-import type { CommonList } from '../../../src/mesh/control.ts';
 import { LeaseGranter, ledgerFor } from '../../../src/node/leader/lease-granter.ts';
 import { groupNamed } from '../a-group.ts';
 import { aNode, elect, messages, TIMES } from '../a-node.ts';
@@ -111,79 +110,4 @@ it('a new leader counts a longer lease that it has in its log, but has not appli
   const ledger = ledgerFor(TIMES);
   new LeaseGranter(node, ledger).step(elect(node, 'node1'), 0);
   expect(ledger.longestLeaseMs).toBeGreaterThan(9_000);
-});
-
-const COMMON = { ...ROUND, subjects: [['*', 1]] } as const;
-const LISTING = { ...COMMON, common: ROUND.subjects } as const;
-
-it('a common grant counts for each listed group, also after the list was replaced', () => {
-  const { ledger, granter } = aGranter();
-  granter.step(LISTING, 100);
-  granter.step(CONFIRMED, 110);
-  granter.step(COMMON, 130);
-  expect(messages(granter.step({ ...CONFIRMED, readId: -2 }, 140))).toMatchObject([
-    { refused: [] },
-  ]);
-  expect(ledger.lastGrantMs('g', 5)).toBe(130);
-  granter.step({ ...ROUND, subjects: [['*', 2]], common: [] }, 160);
-  granter.step({ ...CONFIRMED, readId: -3 }, 170);
-  expect(ledger.lastGrantMs('g', 5)).toBe(130);
-});
-
-it('a common lease is refused when one of its groups is closed or has a new epoch', () => {
-  const { node, ledger, granter } = aGranter();
-  granter.step(LISTING, 100);
-  ledger.close('g');
-  expect(granter.step(CONFIRMED, 110)).toMatchObject(refusedWith('ASSIGN_PENDING'));
-  ledger.reopen('g');
-  expect(granter.step(COMMON, 130)).toMatchObject([{ kind: 'raft' }]);
-  const g = { ...firstState(groupNamed('g', [])), owner: 'node3', epoch: 6 };
-  node.replica.state = { ...emptyState, groups: { g } };
-  expect(granter.step({ ...CONFIRMED, readId: -2 }, 140)).toMatchObject(refusedWith('STALE_EPOCH'));
-  expect(ledger.lastGrantMs('g', 5)).toBe(null);
-});
-
-it('the list of a common lease holds for one number of one daemon', () => {
-  const { granter } = aGranter();
-  granter.step(LISTING, 100);
-  for (const other of [{ incarnation: 10 }, { subjects: [['*', 2]] }, { from: 'node3' }] as const) {
-    expect(granter.step({ ...COMMON, ...other }, 130)).toMatchObject(refusedWith('UNKNOWN_GROUP'));
-  }
-});
-
-function changed(number: number, change: Partial<NonNullable<CommonList['commonChange']>>) {
-  const commonChange = { since: number - 1, joined: [], left: [], ...change };
-  return { ...ROUND, subjects: [['*', number]], commonChange } as const;
-}
-
-it('a common grant counts for a group from its joining until its leaving', () => {
-  const { ledger, granter } = aGranter();
-  const rounds = [
-    { ...COMMON, common: [] },
-    changed(2, { joined: ROUND.subjects }),
-    changed(3, { left: ['g'] }),
-    // This one was overtaken.
-    changed(2, { joined: ROUND.subjects }),
-  ];
-  const grantsMs = rounds.map((round, at) => {
-    granter.step(round, 100 * at);
-    const replies = messages(granter.step({ ...CONFIRMED, readId: -1 - at }, 100 * at + 10));
-    expect(replies).toMatchObject([{ refused: [] }]);
-    return ledger.lastGrantMs('g', 5);
-  });
-  expect(grantsMs).toEqual([null, 100, 100, 100]);
-});
-
-it('a leader that has missed a change refuses the common lease', () => {
-  const { granter } = aGranter();
-  granter.step(LISTING, 100);
-  expect(granter.step(changed(3, {}), 130)).toMatchObject(refusedWith('UNKNOWN_GROUP'));
-});
-
-it('a group that joins is checked, though the state is the same', () => {
-  const { granter } = aGranter();
-  granter.step({ ...COMMON, common: [] }, 100);
-  expect(granter.step(changed(2, { joined: [['g', 4]] }), 130)).toMatchObject(
-    refusedWith('STALE_EPOCH'),
-  );
 });

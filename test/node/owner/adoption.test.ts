@@ -56,7 +56,7 @@ describe('a new daemon without a log and without a majority', () => {
   it('keeps the inherited deadlines, and falls silent at their end', () => {
     const { owner, ends } = aRestart();
     owner.finish();
-    expect(ofKind(owner.effects, 'arm')).toMatchObject([ends]);
+    expect(ofKind(owner.effects, 'renew')).toEqual([]);
     owner.wait(ends.serveUntilMs - owner.now - 1);
     expect(owner.asked('suspend')).toEqual([]);
     owner.wait(1);

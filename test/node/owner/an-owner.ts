@@ -1,8 +1,10 @@
-/** The groups of the node n1, driven by hand. The test plays the log, the leader, the guardian and the agents. */
+/** The groups and the lease of n1, driven by hand. The test plays the log, the leader, the guardian and the agents. */
 import type { Command } from '../../../src/cluster/command.ts';
 import type { ClusterState } from '../../../src/cluster/state.ts';
 import { assertDefined } from '../../../src/lib/assert.ts';
+import type { LeaseRefusal } from '../../../src/mesh/control.ts';
 import type { Effect } from '../../../src/node/effects.ts';
+import { LeaseHolder, type LeaseHolderEvent } from '../../../src/node/owner/lease-holder.ts';
 import { LocalGroups } from '../../../src/node/owner/local-groups.ts';
 import { applyAll, assign, founded } from '../../cluster/a-cluster.ts';
 import { aNode, applied, ofKind, TIMES, TURN_ENDED } from '../a-node.ts';
@@ -10,6 +12,21 @@ import { aNode, applied, ofKind, TIMES, TURN_ENDED } from '../a-node.ts';
 export const WEB = { group: 'web', epoch: 1 } as const;
 
 const END = { code: null, detail: '', startedMs: 0, endedMs: 0, spawnedMs: null };
+
+type GroupsEvent = Parameters<LocalGroups['step']>[0];
+
+/** As the driver routes them. */
+const FOR_BOTH = ['deadline', 'heartbeat-due', 'turn-ended', 'restart'];
+const FOR_THE_LEASE = [
+  'lease',
+  'frozen',
+  'lease-round-reply',
+  'renewed',
+  'woke-late',
+  'paused',
+  'isolated',
+];
+const INNER = ['lease', 'frozen', 'lease-changed', 'predecessors', 'superseded'];
 
 export class Owner {
   now = 1_000;
@@ -20,7 +37,13 @@ export class Owner {
   readonly effects: Effect[] = [];
   /** Submitted, and not committed yet. */
   readonly submitted: Command[] = [];
-  readonly #actions: { readonly resource: string; readonly verb: Verb }[] = [];
+  readonly #actions: {
+    readonly group: string;
+    readonly epoch: number;
+    readonly resource: string;
+    readonly verb: Verb;
+  }[] = [];
+  readonly #holder: LeaseHolder;
   #requestId = 0;
 
   /** `comebackMs`: how long the next daemon needs after a crash. */
@@ -29,25 +52,42 @@ export class Owner {
       comebackMs,
       config: { node: 'n1' },
       replica: { state },
+      raft: { leader: 'n2' },
+      volumes: { mountsAny: false },
       members: { isRemoved: false },
       detection: { isNewToPeers: () => this.isNewToPeers },
     });
     this.groups = new LocalGroups(this.node);
-    Object.assign(this.node, { groups: this.groups });
-    this.step(TURN_ENDED);
+    this.#holder = new LeaseHolder(this.node);
+    Object.assign(this.node, { groups: this.groups, lease: this.#holder.lease });
   }
 
-  step(event: Parameters<LocalGroups['step']>[0]): readonly Effect[] {
-    const effects = this.groups.step(event, this.now);
-    this.effects.push(...effects);
+  /** One turn with one event. */
+  step(event: GroupsEvent | LeaseHolderEvent): readonly Effect[] {
+    const { length } = this.effects;
+    this.#deliver(event);
+    this.#deliver(TURN_ENDED);
+    return this.effects.slice(length);
+  }
+
+  #deliver(event: { readonly kind: string }): void {
+    const isForLease = FOR_THE_LEASE.includes(event.kind);
+    if (isForLease || FOR_BOTH.includes(event.kind))
+      this.#route(this.#holder.step(event as LeaseHolderEvent, this.now));
+    if (!isForLease) this.#route(this.groups.step(event as GroupsEvent, this.now));
+  }
+
+  #route(effects: readonly Effect[]): void {
     for (const effect of effects) {
+      this.effects.push(effect);
+      if (INNER.includes(effect.kind)) this.#deliver(effect);
       if (effect.kind === 'submit') this.submitted.push(effect.command);
-      if (effect.kind === 'ask-lease') this.#requestId = effect.requestId;
+      if (effect.kind === 'send') this.#requestId = effect.message.requestId;
       if (effect.kind !== 'act' && effect.kind !== 'adopt') continue;
       const verb = effect.kind === 'act' ? effect.verb : 'start';
-      this.#actions.push({ resource: effect.definition.name, verb });
+      const { group, epoch } = effect.context;
+      this.#actions.push({ group, epoch, resource: effect.definition.name, verb });
     }
-    return effects;
   }
 
   /** Lets the time pass in one leap. */
@@ -67,16 +107,21 @@ export class Owner {
     }
   }
 
+  /** The leader answers the newest request. */
+  answer(changes: Partial<Extract<LeaseHolderEvent, { kind: 'lease-round-reply' }>>) {
+    const head = { from: 'n2', to: 'n1', requestId: this.#requestId, incarnation: 7 };
+    const grant = { terms: TIMES, refused: [], waits: [] };
+    return this.step({ kind: 'lease-round-reply', ...head, ...grant, ...changes });
+  }
+
   /** The leader grants the newest request. Returns what the guardian is told. */
-  grant() {
-    const answer = { kind: 'granted', terms: TIMES, requestId: this.#requestId } as const;
-    const effects = this.step({ kind: 'lease-answer', ...WEB, answer, waitMs: null });
-    return assertDefined(ofKind(effects, 'arm')[0], 'the deadlines of a grant');
+  grant(...refused: LeaseRefusal[]) {
+    return assertDefined(ofKind(this.answer({ refused }), 'renew')[0], 'the deadlines of a grant');
   }
 
   /** The guardian acknowledges a grant. Returns the end of that lease. */
   acknowledge({ requestId, downByMs } = this.grant()): number {
-    this.step({ kind: 'armed', ...WEB, requestId: assertDefined(requestId, 'a grant') });
+    this.step({ kind: 'renewed', requestId, refused: [] });
     return downByMs;
   }
 
@@ -88,7 +133,7 @@ export class Owner {
   finishOne(failing?: string): void {
     const action = assertDefined(this.#actions.shift(), 'an action');
     const ok = action.resource !== failing || action.verb !== 'start';
-    this.step({ kind: 'action-done', ...WEB, ...action, end: { ...END, ok } });
+    this.step({ kind: 'action-done', ...action, end: { ...END, ok } });
   }
 
   forget(): this {
@@ -114,11 +159,17 @@ export class Owner {
 
 type Verb = Extract<Effect, { kind: 'act' }>['verb'];
 
-/** It serves `web` in epoch 1, with an ordinary lease. */
-export function servingOwner(comebackMs?: number): Owner {
+/** It has got `web` in epoch 1, and has asked for a lease. */
+export function newOwner(comebackMs?: number): Owner {
   const owner = new Owner(founded, comebackMs);
   owner.step({ kind: 'caught-up' });
   owner.commit(assign('web', 0, 'n1'));
+  return owner;
+}
+
+/** It serves `web` in epoch 1, with an ordinary lease. */
+export function servingOwner(comebackMs?: number): Owner {
+  const owner = newOwner(comebackMs);
   owner.acknowledge();
   owner.finish();
   owner.commit();

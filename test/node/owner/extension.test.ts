@@ -1,17 +1,17 @@
 /** An owner under a restart or a disarm: what its guardian is told, what it submits, and what it stops. */
 import { describe, expect, it } from 'vitest';
-import { extensionOf } from '../../../src/cluster/queries.ts';
+import { extensionOfNode } from '../../../src/cluster/queries.ts';
 import { LONGEST_STAY_MS } from '../../../src/guardian/messages.ts';
 import { restartWindowMs } from '../../../src/node/restart.ts';
-import { assign, founded, group } from '../../cluster/a-cluster.ts';
+import { assign, founded } from '../../cluster/a-cluster.ts';
 import { TIMES, TURN_ENDED } from '../a-node.ts';
 import { extend, Owner, servingOwner, WEB } from './an-owner.ts';
 
 const HOUR_MS = 3_600_000;
 const RESTART = { kind: 'restart', withinMs: 10_000 } as const;
 const TERMS = { forMs: HOUR_MS, expiresAtMs: TURN_ENDED.wallMs + HOUR_MS };
-const DISARM = { kind: 'disarm', groups: ['web'], ...TERMS, by: 'me' } as const;
-const ARM = { kind: 'arm', groups: ['web'], force: false, by: 'me' } as const;
+const DISARM = { kind: 'disarm', ...TERMS, by: 'me' } as const;
+const ARM = { kind: 'arm', by: 'me' } as const;
 
 function disarmedOwner(): Owner {
   const owner = servingOwner();
@@ -36,7 +36,7 @@ describe('a disarm', () => {
     expect(owner.acknowledge()).toBe(owner.now + TIMES.leaseMs);
     owner.now += 1;
     expect(extend(owner)).toBe(askedMs + HOUR_MS);
-    expect(extensionOf(group(owner.node.replica.state))?.isHeld).toBe(true);
+    expect(extensionOfNode(owner.node.replica.state, 'n1')?.isHeld).toBe(true);
   });
 
   it('lets the group serve without grants until its end, and no longer', () => {

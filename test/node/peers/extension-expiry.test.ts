@@ -2,25 +2,16 @@
 import { describe, expect, it } from 'vitest';
 import type { Command } from '../../../src/cluster/command.ts';
 import { extensionOf } from '../../../src/cluster/queries.ts';
-import {
-  type ClusterState,
-  firstVolumeState,
-  type VolumeMember,
-} from '../../../src/cluster/state.ts';
+import type { ClusterState } from '../../../src/cluster/state.ts';
 import type { View } from '../../../src/failure-detection/view.ts';
 import { EPSILON_MS } from '../../../src/node/leader/lease-granter.ts';
 import { ExtensionExpiry } from '../../../src/node/peers/extension-expiry.ts';
 import { applyAll, group, serving } from '../../cluster/a-cluster.ts';
-import { aVolume } from '../../volume/a-volume.ts';
 import { aNode, applied, ofKind, TIMES } from '../a-node.ts';
 
 const HOUR_MS = 3_600_000;
 const TERMS = { id: 'x', purpose: 'disarm', forMs: 12 * HOUR_MS } as const;
-const mount = { epoch: 2, extension: { ...TERMS, isHeld: true, isSilent: false } } as VolumeMember;
-const disarmed: ClusterState = {
-  ...applyAll(serving, { kind: 'extend', group: 'web', expectedEpoch: 1, node: 'n1', ...TERMS }),
-  volumes: { shared: { ...firstVolumeState(aVolume(), 1), members: [mount] } },
-};
+const disarmed = applyAll(serving, { kind: 'extend', node: 'n1', ...TERMS });
 
 /** What a daemon submits, and when, in the time after its start. */
 function submittedBy(
@@ -41,11 +32,11 @@ function submittedBy(
   return all;
 }
 
-it('after 11 of 12 hours, a new daemon waits one hour for a group and for a mount', () => {
+it('after 11 of 12 hours, a new daemon waits one hour', () => {
   const notes = submittedBy(disarmed, 11 * HOUR_MS).map(({ command }) => command);
   expect(notes).toHaveLength(44);
   const ends = submittedBy(applyAll(disarmed, ...notes), 13 * HOUR_MS, { leader: 'node2' });
-  expect(ends.map(({ command }) => command.kind)).toEqual(['end-extension', 'member-report']);
+  expect(ends.map(({ command }) => command.kind)).toEqual(['end-extension']);
   for (const { atMs } of ends) {
     expect(atMs).toBeGreaterThan(HOUR_MS);
     expect(atMs).toBeLessThan(1.1 * HOUR_MS);
@@ -57,21 +48,21 @@ it.each([{ leader: 'node2' }, { peer: 'dead' }])('a node with %o commits no rest
 });
 
 it('a late note, or one about another extension, changes nothing', () => {
-  const note = (epoch: number, id: string, leftMs: number) =>
-    ({ kind: 'extensions-counted', left: [{ epoch, id, leftMs }] }) as const;
+  const note = (node: string, id: string, leftMs: number) =>
+    ({ kind: 'extensions-counted', left: [{ node, id, leftMs }] }) as const;
   const after = applyAll(
     disarmed,
-    note(1, 'x', 50),
-    note(1, 'x', 60),
-    note(1, 'y', 5),
-    note(3, 'x', 5),
+    note('n1', 'x', 50),
+    note('n1', 'x', 60),
+    note('n1', 'y', 5),
+    note('n3', 'x', 5),
   );
-  expect(extensionOf(group(after))?.leftMs).toBe(50);
+  expect(extensionOf(after, group(after))?.leftMs).toBe(50);
 });
 
 describe('a node that applies an extension', () => {
   const RESTART = { id: 'r', purpose: 'restart', forMs: 10_000 } as const;
-  const ON_N1 = { group: 'web', expectedEpoch: 1, node: 'n1' } as const;
+  const ON_N1 = { node: 'n1' } as const;
   const END = { kind: 'end-extension', ...ON_N1, id: 'r', detail: '' } as const;
   const LASTS_MS = RESTART.forMs * (1 + 2 * TIMES.clockDrift) + EPSILON_MS;
   const FIT = { kind: 'fitness-checked', group: 'web', code: null } as const;
@@ -100,7 +91,7 @@ describe('a node that applies an extension', () => {
     expect(expiry.nextDeadlineMs).toBe(Infinity);
   });
 
-  it('does not count again at a later entry about the group', () => {
+  it('does not count again at a later entry about it', () => {
     const { expiry, commit } = aCounter('n2');
     commit({ kind: 'extension-held', ...ON_N1, id: 'r' }, 5_000);
     expect(expiry.nextDeadlineMs).toBe(500 + LASTS_MS);
@@ -120,9 +111,9 @@ describe('a node that applies an extension', () => {
     expect(expiry.nextDeadlineMs).toBe(9_000 + LASTS_MS);
   });
 
-  it('ends its own at once if it is fit for the group again, as after a reboot', () => {
+  it('frees a group from its own at once if it is fit for it again, as after a reboot', () => {
     const { step } = aCounter('n1');
-    expect(step(FIT, 600)).toMatchObject([{ kind: END.kind, id: 'r' }]);
+    expect(step(FIT, 600)).toEqual([{ kind: 'vacated', group: 'web', expectedEpoch: 1, ...ON_N1 }]);
     expect(step(FIT, 700)).toEqual([]);
   });
 
@@ -130,7 +121,7 @@ describe('a node that applies an extension', () => {
     ['is another node', 'n2', false, null],
     ['still holds a resource', 'n1', false, 'RESOURCE_HELD'],
     ['runs the group', 'n1', true, null],
-  ])('does not end it after a check of its fitness if it %s', (_, name, runsGroup, code) => {
+  ])('frees no group after a check of its fitness if it %s', (_, name, runsGroup, code) => {
     expect(aCounter(name, { runsGroup }).step({ ...FIT, code }, 600)).toEqual([]);
   });
 });

@@ -26,7 +26,6 @@ class Log {
       isPaused: false,
       wantsToLeave: false,
       failure: null,
-      extension: null,
     };
     const members = [1, 2].map(
       (epoch): VolumeMember => ({

@@ -199,7 +199,7 @@ describe('a member of a volume', () => {
     expect(await cluster.clock.until(isInterrupted, 5_000)).toBe(false);
     node3().start();
     expect(await cluster.clock.until(isInterrupted, 5_000)).toBe(false);
-    expect(volume()?.members.map(({ extension }) => extension)).toEqual([null, null, null]);
+    expect(state().extensions).toBeUndefined();
     await finish(extendLeases(node3().runtime, 10_000));
     cut('node3');
     await runsOn(WITHOUT_3);
@@ -348,18 +348,17 @@ describe('a group on a volume', () => {
     await until(() => cluster.users('other') === ALL);
     submit({
       kind: 'disarm',
-      groups: ['g'],
       forMs: 600_000,
       expiresAtMs: node3().runtime.world.wallMs() + 600_000,
       by: 'test',
     });
-    await until(() => volume()?.members.some(({ extension }) => extension?.isHeld) === true);
+    await until(() => state().extensions?.['node3']?.isHeld === true);
     cut('node3');
     await cluster.clock.advance(8_000);
     expect([cluster.serving(), cluster.users()]).toEqual(['node3', ALL]);
     expect(lines('volume-expelled')).toEqual([]);
     node3().powerOff();
-    submit({ kind: 'arm', groups: ['g'], force: true, by: 'test' });
+    submit({ kind: 'vouch', groups: ['g'], by: 'test' });
     await hasMoved();
   });
 });

@@ -80,39 +80,28 @@ function lifeOf(stage: NetworkStage, address: string): readonly Story[] {
       },
     },
     {
-      name: `${address} answers under a common lease, and not blocked, replaced or after its end`,
+      name: `${address} answers while the newest renewal names it, and not after its end`,
       run: async () => {
-        const open = (addresses: ReadonlySet<string>, forMs = 60_000, changed: string[] = []) =>
-          until(() => filter.openCommon(addresses, clock.now() + forMs, changed), {
-            what: 'the gate is open',
-          });
-        const seen = async () => [stage.answers(address), await filter.isLive(address)];
+        const both = [address, '192.0.2.21'];
+        const seen = async () => {
+          stage.outside('ip', 'neigh', 'flush', 'all');
+          return [stage.answers(address), await filter.isLive(address)];
+        };
         await started();
-        await filter.block([address]);
-        const first = new Set([address, '192.0.2.21']);
-        await open(first);
-        stage.outside('ip', 'neigh', 'flush', 'all');
+        await lease(...both);
         deepEqual(await seen(), [true, true], 'listed');
-        await filter.block([address]);
-        await open(first);
-        deepEqual(await seen(), [false, false], 'blocked, though the gate was renewed');
-        await open(first, 60_000, [address]);
-        stage.outside('ip', 'neigh', 'flush', 'all');
-        deepEqual(await seen(), [true, true], 'joined again');
-        first.delete(address);
-        await open(first, 60_000, [address]);
-        deepEqual(await seen(), [false, false], 'left');
+        await new PacketFilter({ clusterId: 'stage', clock }).block([address]);
+        deepEqual(await seen(), [false, false], 'blocked by another process');
         equal(await filter.isLive('192.0.2.21'), true, 'stayed');
-        const second = new Set([address]);
-        await open(second);
-        await open(second, 2_000);
+        await lease(...both);
+        deepEqual(await seen(), [true, true], 'named again');
+        await filter.open(both, clock.now() + 2_000);
         await until(async () => !(await filter.isLive(address)), { what: 'silence' });
         equal(stage.answers(address), false, 'after the end');
-        stage.outside('ip', 'neigh', 'flush', 'all');
-        await open(second);
+        await lease(...both);
         deepEqual(await seen(), [true, true], 'renewed');
-        await open(new Set(['192.0.2.21']));
-        deepEqual(await seen(), [false, false], 'replaced');
+        await lease('192.0.2.21');
+        deepEqual(await seen(), [false, false], 'left out');
         await floatingIp.stop(definition, context);
       },
     },
@@ -309,17 +298,17 @@ function filterStories(stage: NetworkStage): readonly Story[] {
       },
     },
     {
-      name: 'a common lease guards its addresses again, also if another process has rebuilt the tables',
+      name: 'a renewal guards its addresses again, also if another process has rebuilt the tables',
       run: async () => {
-        const addresses = new Set(['192.0.2.40']);
+        const addresses = ['192.0.2.40'];
         await lease('192.0.2.40');
         await floatingIp.start(definition, context);
-        await until(() => filter.openCommon(addresses, clock.now() + 60_000), {
+        await until(() => filter.open(addresses, clock.now() + 60_000), {
           what: 'it is open',
         });
         must('nft', 'flush', 'ruleset');
         await filter.guard(['192.0.2.43']);
-        await until(() => filter.openCommon(addresses, clock.now() + 2_000), {
+        await until(() => filter.open(addresses, clock.now() + 2_000), {
           what: 'it is open',
         });
         await until(async () => !(await filter.isLive('192.0.2.40')), { what: 'silence' });
@@ -343,10 +332,7 @@ function filterStories(stage: NetworkStage): readonly Story[] {
           nftables: { name: 'library', apply },
         });
         await until(() => own.open(['192.0.2.52'], clock.now() + 60_000), { what: 'one is open' });
-        await until(() => own.openCommon(new Set(['192.0.2.53']), clock.now() + 60_000), {
-          what: 'both are',
-        });
-        deepEqual([await own.isLive('192.0.2.52'), await own.isLive('192.0.2.53')], [true, true]);
+        deepEqual([await own.isLive('192.0.2.52'), await own.isLive('192.0.2.53')], [true, false]);
         equal(failures, 0);
         await own.remove();
       },
@@ -368,8 +354,7 @@ function filterStories(stage: NetworkStage): readonly Story[] {
       run: async () => {
         const first = addressOn(PUBLIC, '198.51.100.1/24');
         const second = { ...addressOn(PUBLIC, '198.51.100.2/24'), name: 'second' };
-        await lease('198.51.100.1');
-        await lease('198.51.100.2');
+        await lease('198.51.100.1', '198.51.100.2');
         await floatingIp.start(first, context);
         await floatingIp.start(second, context);
         await floatingIp.stop(first, context);

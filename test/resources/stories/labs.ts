@@ -26,10 +26,10 @@ export const filesystem = new FilesystemAgent({ clock, deviceOf });
 const LEASE_MS = 60_000;
 const calm = new AbortController().signal;
 
-/** Plays the guardian for one address: the filter stays open for a minute. */
-export async function lease(address: string): Promise<void> {
+/** Plays the guardian and opens these addresses for a minute. */
+export async function lease(...addresses: string[]): Promise<void> {
   // A command that takes longer than the one before it is taken back; a guardian asks again too.
-  await until(() => filter.open([address], clock.now() + LEASE_MS), { what: 'it is open' });
+  await until(() => filter.open(addresses, clock.now() + LEASE_MS), { what: 'it is open' });
 }
 
 export const MAC = resource('virtual-mac', { parent: PUBLIC }, { name: 'mac' });

@@ -17,18 +17,15 @@ export const extensionFaults: readonly Fault[] = [
     },
   },
   {
-    // An odd amount disarms all groups. One disarm in three is left to end by itself.
+    // One disarm in three is left to end by itself.
     name: 'disarm',
     rate: 4,
     longestMs: 2_000,
-    begin: ({ cluster, machine, group, amount }) => {
-      const groups = amount % 2 === 1 ? cluster.options.groups.map(({ name }) => name) : [group];
+    begin: ({ cluster, machine, amount }) => {
       const forMs = 500 + 3 * amount;
       const expiresAtMs = EPOCH_MS + cluster.clock.now() + forMs;
-      ask(machine, { kind: 'disarm', groups, forMs, expiresAtMs, by });
-      return amount % 3 === 0
-        ? undefined
-        : () => ask(machine, { kind: 'arm', groups, force: false, by });
+      ask(machine, { kind: 'disarm', forMs, expiresAtMs, by });
+      return amount % 3 === 0 ? undefined : () => ask(machine, { kind: 'arm', by });
     },
   },
 ];

@@ -1,7 +1,7 @@
 /** The port of volumes on a simulated kernel. It follows `src/cluster-filesystem`, with the real `SharedDisk`. */
 import { demand, viewOf } from '../../../src/cluster-filesystem/kernel-volumes.ts';
 import { IdleProof } from '../../../src/fencing/idle-proof.ts';
-import type { LeaseEnd } from '../../../src/lease/owner-lease.ts';
+import type { LeaseEnd } from '../../../src/lease/node-lease.ts';
 import { HoldfastError } from '../../../src/lib/error.ts';
 import type { Millis } from '../../../src/lib/ids.ts';
 import { failure, success } from '../../../src/lib/result.ts';

@@ -1,7 +1,7 @@
 /** Reads that must not be stale, and handing over without standing still. */
 import { describe, expect, test } from 'vitest';
 import { LeaseLedger } from '../../../src/lease/lease-ledger.ts';
-import { OwnerLease } from '../../../src/lease/owner-lease.ts';
+import { NodeLease } from '../../../src/lease/node-lease.ts';
 import { Reads } from '../../../src/node/consensus/reads.ts';
 import { aNode, messages, OPERATOR, TURN_ENDED } from '../../node/a-node.ts';
 import { Bench, configuration } from '../../raft/bench.ts';
@@ -131,16 +131,16 @@ describe('pitfall 35: no read, and no ownership, rests on a clock that somebody 
   });
 
   test('pitfall 35: an owner counts its lease from asking, the leader from a later moment, longer (tikv#964)', () => {
-    const times = { leaseMs: 400, leaseRenewMs: 100, teardownMs: 50, quorumLossGraceMs: 1_000 };
-    const lease = new OwnerLease('web', 1, times, 0);
-    lease.step({ kind: 'begin' }, 1_000);
-    const { effects } = lease.step({ kind: 'granted', terms: times, requestId: 1 }, 1_300);
-    const arm = effects.find(({ kind }) => kind === 'arm');
+    const answer = { requestId: 1, refused: [], terms: { leaseMs: 400, teardownMs: 50 } };
+    const lease = new NodeLease();
+    lease.step({ kind: 'add', subject: ['web', 1] }, 1_000);
+    lease.step({ kind: 'ask', againInMs: 100 }, 1_000);
+    const [arm] = lease.step({ kind: 'granted', ...answer }, 1_300);
     expect(arm).toMatchObject({ serveUntilMs: 1_350, downByMs: 1_400 });
-    lease.step({ kind: 'armed', requestId: 1 }, 1_301);
-    expect([lease.valid(1_349), lease.valid(1_350)]).toEqual([true, false]);
+    lease.step({ kind: 'renewed', ...answer }, 1_301);
+    expect([lease.covers(1, 1_349), lease.covers(1, 1_350)]).toEqual([true, false]);
     // A pause that nobody told it of: it answers by the clock, stepped or not.
-    expect(lease.valid(9_000)).toBe(false);
+    expect(lease.covers(1, 9_000)).toBe(false);
     const ledger = new LeaseLedger({ leaseMs: 400, clockDrift: 0.01, epsilonMs: 1 });
     expect(ledger.longestLeaseMs).toBe(400 * 1.02 + 1);
   });

@@ -1,0 +1,146 @@
+/**
+ * Holds this node's lease (`lease/node-lease.ts`) and its extension (`lease/owner-extension.ts`). It exchanges their
+ * messages with the leader, and voids the lease when this node's clock cannot be trusted.
+ *
+ * Groups and memberships of volumes add their epochs. After a `lease-changed`, they look whether they are covered.
+ *
+ * Reference: src/README.md, "Ownership and lease" and "Restart and disarm".
+ */
+import { extensionOfNode, holderOf } from '../../cluster/queries.ts';
+import { allVolumes, membershipOf } from '../../cluster/volume-queries.ts';
+import { type LeaseEvent, NodeLease } from '../../lease/node-lease.ts';
+import { type ExtensionEffect, OwnerExtension, wishFor } from '../../lease/owner-extension.ts';
+import type { Millis } from '../../lib/ids.ts';
+import type { NodeContext } from '../context.ts';
+import { type Effect, log } from '../effects.ts';
+import type { NodeEvent, OfKind } from '../events.ts';
+import { report } from './owned-group.ts';
+
+export type LeaseHolderEvent =
+  | OfKind<NodeEvent, 'deadline' | 'woke-late' | 'turn-ended' | 'restart'>
+  | OfKind<NodeEvent, 'lease-round-reply' | 'renewed'>
+  | OfKind<Effect, 'lease' | 'frozen' | 'paused' | 'isolated'>
+  | { readonly kind: 'heartbeat-due' };
+
+export class LeaseHolder {
+  readonly lease = new NodeLease();
+  private readonly node: NodeContext;
+  private readonly extension: OwnerExtension;
+  private restartWithinMs: Millis | null = null;
+
+  constructor(node: NodeContext) {
+    this.node = node;
+    this.extension = new OwnerExtension(node.incarnation);
+  }
+
+  step(event: LeaseHolderEvent, now: Millis): readonly Effect[] {
+    const { heartbeatMs, leaseRenewMs, detectionMs } = this.node.config.times;
+    switch (event.kind) {
+      case 'lease':
+        return this.stepLease(event.event, now);
+      case 'heartbeat-due':
+        return this.stepLease({ kind: 'heartbeat', againInMs: heartbeatMs }, now);
+      case 'turn-ended':
+        return [
+          ...this.stepExtension(event.wallMs, now),
+          ...this.stepLease({ kind: 'ask', againInMs: leaseRenewMs }, now),
+        ];
+      case 'lease-round-reply':
+        // An earlier run of the daemon used the same request ids for other epochs.
+        return event.incarnation === this.node.incarnation ? this.answered(event, now) : [];
+      case 'restart':
+        this.restartWithinMs = event.withinMs;
+        return [];
+      case 'woke-late':
+        // After a shorter delay, the peers cannot have declared this node dead.
+        return event.byMs < detectionMs
+          ? this.stepLease({ kind: 'deadline' }, now)
+          : this.doubt(now);
+      case 'isolated':
+        return [...this.doubt(now), log('warn', event.why)];
+      case 'paused':
+        // The clock has lost time, so an extension may be over.
+        return [
+          ...this.follow(this.extension.giveUp(), now),
+          ...this.stepLease({ kind: 'void' }, now),
+          { kind: 'pause-inherited-volumes' },
+          log('warn', 'this machine was paused', { byMs: Math.round(event.byMs) }),
+        ];
+      default:
+        return this.stepLease(event, now);
+    }
+  }
+
+  /** An extension exists to outlast silence. Only a clock that is known to be wrong ends it. */
+  private doubt(now: Millis): readonly Effect[] {
+    return this.stepLease({ kind: this.lease.isExtended ? 'deadline' : 'void' }, now);
+  }
+
+  private answered(reply: OfKind<NodeEvent, 'lease-round-reply'>, now: Millis): readonly Effect[] {
+    const { requestId, terms } = reply;
+    const refusals = new Map(reply.refused.map((refusal) => [refusal.group, refusal]));
+    const waits = new Map(reply.waits);
+    const news: Effect[] = [];
+    for (const [group, epoch] of this.lease.subjectsOf(requestId)) {
+      const [refusal, waitMs] = [refusals.get(group), waits.get(group)];
+      if (waitMs !== undefined)
+        news.push({ kind: 'predecessors', group, epoch, untilMs: now + waitMs });
+      // Only the leader's word about epochs counts.
+      if (refusal !== undefined && refusal.code !== 'NOT_LEADER' && refusal.newestEpoch > epoch)
+        news.push({ kind: 'superseded', group, epoch });
+    }
+    const refused = [...refusals.keys()];
+    return [...this.stepLease({ kind: 'granted', requestId, terms, refused }, now), ...news];
+  }
+
+  private stepLease(event: LeaseEvent, now: Millis): readonly Effect[] {
+    const { config, incarnation, raft } = this.node;
+    return this.lease.step(event, now).flatMap((effect): Effect[] => {
+      if (effect.kind !== 'request') return [effect];
+      if (raft.leader === null) return [];
+      const head = { from: config.node, to: raft.leader, incarnation };
+      return [{ kind: 'send', message: { ...effect, ...head, kind: 'lease-round' } }];
+    });
+  }
+
+  private stepExtension(wallMs: Millis, now: Millis): readonly Effect[] {
+    const { config, replica, groups, volumes, detection } = this.node;
+    if (!groups.isCaughtUp || groups.isAdopting) return [];
+    const { lease, restartWithinMs } = this;
+    const { leaseMs } = config.times;
+    // A node that only mounts volumes keeps its short lease, so that its death holds no locks for hours.
+    const disarmed = groups.runsAny ? replica.state.disarmed : undefined;
+    const isInUse = groups.runsAny || volumes.mountsAny;
+    const { isExtended } = lease;
+    const facts = {
+      committed: extensionOfNode(replica.state, config.node),
+      wish: isInUse ? wishFor({ disarmed, restartWithinMs, leaseMs, wallMs }) : null,
+      lease: { isExtended, isSettled: this.extension.isChanging && this.isSettled(now) },
+      isUnheard: isExtended && lease.remainingMs(now) > leaseMs && detection.isNewToPeers(now),
+    };
+    const effect = this.extension.step(facts, now);
+    return effect === null ? [] : this.follow(effect, now);
+  }
+
+  /** Each epoch that an extension protects has a deadline from after the last change of that extension. */
+  private isSettled(now: Millis): boolean {
+    const { config, replica, volumes } = this.node;
+    const { lease } = this;
+    if (!lease.isSettled) return false;
+    if (extensionOfNode(replica.state, config.node) === null) return true;
+    const areGroupsSettled = Object.values(replica.state.groups).every(
+      (group) => holderOf(group) !== config.node || lease.covers(group.epoch, now),
+    );
+    const areMountsSettled = allVolumes(replica.state).every(
+      (volume) =>
+        (membershipOf(volume, config.node)?.isPaused ?? true) ||
+        volumes.membership(volume.definition.volume)?.isSettled,
+    );
+    return areGroupsSettled && areMountsSettled;
+  }
+
+  private follow(effect: ExtensionEffect, now: Millis): readonly Effect[] {
+    if (effect.kind === 'extend-lease') return this.stepLease({ ...effect, kind: 'extend' }, now);
+    return [report({ ...effect, node: this.node.config.node })];
+  }
+}

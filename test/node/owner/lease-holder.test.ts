@@ -1,0 +1,105 @@
+/** What the leader's answer means for each of a node's groups. */
+import { describe, expect, it } from 'vitest';
+import { assign, definition, resource } from '../../cluster/a-cluster.ts';
+import { messages, ofKind, TIMES, TURN_ENDED } from '../a-node.ts';
+import { extend, newOwner, type Owner, servingOwner, WEB } from './an-owner.ts';
+
+const PENDING = { group: 'web', code: 'ASSIGN_PENDING', newestEpoch: 1 };
+const states = ({ groups }: Owner) =>
+  groups.states().map(({ group, state }) => `${group} ${state}`);
+
+/** It serves `web` and `mail`, and a request is under way. */
+function ownerOfTwo(): Owner {
+  const owner = servingOwner();
+  const mail = { ...definition('mail'), resources: [resource('app', 'application')] };
+  owner.commit({ kind: 'define-group', definition: mail, expectedRevision: 0, by: 'me' });
+  owner.commit(assign('mail', 0, 'n1'));
+  owner.acknowledge();
+  owner.finish();
+  owner.commit();
+  owner.forget().wait(TIMES.leaseRenewMs);
+  return owner;
+}
+
+it('one request names all groups', () => {
+  const subjects = Object.entries({ web: 1, mail: 2 });
+  expect(messages(ownerOfTwo().effects)).toMatchObject([{ to: 'n2', incarnation: 7, subjects }]);
+});
+
+it('a group that the leader may give away freezes alone, and goes on if it stays', () => {
+  const owner = ownerOfTwo();
+  owner.acknowledge(owner.grant(PENDING));
+  owner.finish();
+  expect(states(owner)).toEqual(['web frozen', 'mail serving']);
+  owner.wait(TIMES.leaseRenewMs);
+  owner.acknowledge();
+  expect(states(owner)).toEqual(['web serving', 'mail serving']);
+});
+
+it.each([
+  ['STALE_EPOCH', 'web stopping'],
+  ['NOT_LEADER', 'web serving'],
+])('a newer epoch in a refusal with %s leaves %s', (code, state) => {
+  const owner = ownerOfTwo();
+  owner.grant({ group: 'web', code, newestEpoch: 8 });
+  expect(states(owner)).toEqual([state, 'mail serving']);
+});
+
+it('a group that is being taken over hears for how long its predecessor may still be seen', () => {
+  const owner = newOwner();
+  const news = { kind: 'predecessors', ...WEB, untilMs: owner.now + 40 };
+  expect(owner.answer({ waits: [['web', 40]] })).toContainEqual(news);
+});
+
+it('an answer to an earlier run of the daemon grants nothing', () => {
+  const owner = newOwner();
+  expect(owner.answer({ incarnation: 6 })).toEqual([]);
+  expect(ofKind(owner.answer({}), 'renew')).toHaveLength(1);
+});
+
+it('without a leader nothing is sent', () => {
+  const owner = servingOwner();
+  owner.node.raft.leader = null;
+  expect(owner.wait(TIMES.leaseRenewMs)).toEqual([]);
+});
+
+it('a restart asks for one extension for all groups', () => {
+  const owner = ownerOfTwo();
+  owner.step({ kind: 'restart', withinMs: 10_000 });
+  expect(owner.submitted).toMatchObject([{ kind: 'extend', node: 'n1' }]);
+  extend(owner);
+  expect(owner.groups.idle).toBe(true);
+});
+
+describe('an extension stands while a group may still have the long deadline, because', () => {
+  const ends = ({ submitted }: Owner) => submitted.filter(({ kind }) => kind === 'end-extension');
+
+  function armedAgain(): Owner {
+    const owner = ownerOfTwo();
+    const expiresAtMs = TURN_ENDED.wallMs + 60_000;
+    owner.commit({ kind: 'disarm', forMs: 60_000, expiresAtMs, by: 'me' });
+    extend(owner);
+    owner.commit({ kind: 'arm', by: 'me' });
+    return owner;
+  }
+
+  it('the short grant has left it out', () => {
+    const owner = armedAgain();
+    owner.acknowledge(owner.grant(PENDING));
+    expect(ends(owner)).toEqual([]);
+    owner.finish();
+    owner.wait(TIMES.leaseRenewMs);
+    owner.acknowledge();
+    expect(ends(owner)).toHaveLength(1);
+  });
+
+  it('its stop is not proven', () => {
+    const owner = armedAgain();
+    owner.step({ kind: 'torn-down', ...WEB });
+    owner.acknowledge();
+    expect(ends(owner)).toEqual([]);
+    owner.finish();
+    owner.commit();
+    expect(ends(owner)).toHaveLength(1);
+  });
+});
