@@ -148,9 +148,11 @@ export class Guest implements Machine {
       ...['netns', 'exec', namespace, 'setpriv', '--pdeathsig', 'KILL', ...AS_A_GUEST],
       ...(this.#options.isPinned ? onOneProcessor(id) : []),
       ...['unshare', '--pid', '--fork', '--kill-child'],
+      // The guest's memory is a file in the first of these directories, or else in /dev/shm. A disk would stall it.
+      ...['env', '-u', 'TMPDIR', '-u', 'TMP', '-u', 'TEMP'],
       ...(preload.length === 0
         ? []
-        : ['env', `LD_PRELOAD=${preload.join(':')}`, `LAB_CLOCK_SHIFT=${this.#clockShift}`]),
+        : [`LD_PRELOAD=${preload.join(':')}`, `LAB_CLOCK_SHIFT=${this.#clockShift}`]),
       'linux.uml',
       ...[`mem=${memoryMb}M`, `uml_dir=${directory}/`, `umid=uml-${this.name}`],
       ...(this.#options.bootsFromDisk
