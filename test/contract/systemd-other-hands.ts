@@ -120,6 +120,23 @@ export async function otherHands(stage: Stage): Promise<void> {
       process.kill(stage.systemdPid, 'SIGCONT');
     }
   });
+  await clause('a start bears a systemd that is silent for longer than a monitor', async () => {
+    const monitorTimeoutMs = 500;
+    const silence = async () => {
+      process.kill(stage.systemdPid, 'SIGSTOP');
+      await clock.after(3 * monitorTimeoutMs);
+      process.kill(stage.systemdPid, 'SIGCONT');
+    };
+    writeFileSync(file('cold'), '');
+    const before = silence();
+    const starting = agent.start({ ...db, monitorTimeoutMs, startTimeoutMs: 60_000 }, context);
+    await before;
+    await Promise.race([starting, tells('start')]);
+    await silence();
+    rmSync(file('cold'));
+    const { status, detail } = await starting;
+    equal(status, 0, detail);
+  });
   await owned('a kill does not wait for a silent systemd', async () => {
     const pid = Number(show('MainPID'));
     process.kill(stage.systemdPid, 'SIGSTOP');

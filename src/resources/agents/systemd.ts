@@ -109,7 +109,7 @@ export class SystemdAgent extends BaseAgent<typeof systemdSchema> {
   }
 
   protected async onStart(action: UnitAction): Promise<Outcome> {
-    const state = await this.#systemctl.state(action);
+    const state = await this.#systemctl.state(action, action.startTimeoutMs);
     const refusal = usable(state);
     if (refusal.status !== 0) return refusal;
     // The unit may have started after the last check of this node's fitness.
@@ -130,12 +130,13 @@ export class SystemdAgent extends BaseAgent<typeof systemdSchema> {
     });
   }
 
+  /** Only the start's own timeout ends a wait for systemd, which answers nothing during a reload. */
   async #start(action: UnitAction, heard: Start['heard']): Promise<Outcome> {
     const untilMs = this.#clock.now() + LONGEST_START_MS;
     const unit = unitOf(action);
     await this.#systemctl.ask(['reset-failed', unit], action, action.startTimeoutMs);
     const { status, stderr } = await this.#systemctl.ask(['start', unit], action, LONGEST_START_MS);
-    const begun = await this.#systemctl.state(action);
+    const begun = await this.#systemctl.state(action, LONGEST_START_MS);
     if (status !== 0)
       return failed(begun.result === 'timeout' ? 'START_TIMED_OUT' : 'UNIT_FAILED', stderr.trim());
     this.#remember(unit, cgroupOf(begun));
@@ -148,7 +149,7 @@ export class SystemdAgent extends BaseAgent<typeof systemdSchema> {
       leastPauseMs: ASK_EVERY_MS,
       signal: action.signal,
       ended: async () => {
-        const state = await this.#systemctl.state(action);
+        const state = await this.#systemctl.state(action, LONGEST_START_MS);
         return isDown(state) || hasEnded(state) ? ended(state) : null;
       },
     });
