@@ -70,6 +70,23 @@ export function allowsNode({ only, never }: GroupPolicy, node: NodeId): boolean 
   return (only.length === 0 || only.includes(node)) && !never.includes(node);
 }
 
+/** The groups that `group` runs `with`, directly or through others. */
+export function groupsBeside(
+  group: GroupId,
+  find: (name: GroupId) => GroupDefinition | undefined,
+): readonly GroupDefinition[] {
+  const names = new Set([group]);
+  const found: GroupDefinition[] = [];
+  // The loop also reaches the names that it adds.
+  for (const name of names) {
+    const definition = find(name);
+    if (definition === undefined) continue;
+    for (const leader of policyOf(definition).with) names.add(leader);
+    if (name !== group) found.push(definition);
+  }
+  return found;
+}
+
 /** Groups that must be there before this one: it runs where they run, or after them. */
 export function leadersOf(definition: GroupDefinition): readonly GroupId[] {
   const { with: beside, after } = policyOf(definition);

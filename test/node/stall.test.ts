@@ -13,16 +13,20 @@ import { VolumeCluster } from './volumes/volume-cluster.ts';
 const ALL = ['node1', 'node2', 'node3'];
 const GROUP = groupNamed('g', ['node1', 'node2']);
 let cluster: VolumeCluster;
-/** Entries such as `node1 disk`: the agent of that type waits on that node. */
+/** Entries such as `node1 disk`: the agent of that type waits on that node. Only the disk of `g` waits. */
 let hanging: Set<string>;
 let withoutGateway: Set<string>;
 /** The stops and kills of the application, such as `node1 kill`. */
 let ends: string[];
 
-async function boot(group: GroupDefinition = GROUP, volumes?: readonly VolumeDefinition[]) {
+async function boot(
+  group: GroupDefinition = GROUP,
+  volumes?: readonly VolumeDefinition[],
+  others: readonly GroupDefinition[] = [],
+) {
   [hanging, withoutGateway, ends] = [new Set(), new Set(), []];
   const resources = group.resources.map((one) => ({ ...one, monitorIntervalMs: 1_000 }));
-  const groups = [{ ...group, resources }];
+  const groups = [{ ...group, resources }, ...others];
   cluster = new VolumeCluster({
     nodes: 3,
     profile: 'safe',
@@ -49,6 +53,7 @@ function intercept(node: string, type: string, verb: 'monitor' | 'fitness' | 'st
   const hangs = () => hanging.has(`${node} ${type}`) && (!isEnd || hanging.has(`${node} disk`));
   agent[verb] = async (definition, context) => {
     if (isEnd) ends.push(`${node} ${verb}`);
+    if (type === 'disk' && context.group !== 'g') return await act(definition, context);
     while (hangs()) await cluster.clock.after(250, context.signal);
     if (type === 'floating-ip' && withoutGateway.has(node)) return failed('GATEWAY_SILENT', '');
     return await act(definition, context);
@@ -99,6 +104,15 @@ describe('storage that does not answer', () => {
     await cluster.clock.advance(20_000);
     expect(why()).toContain('the group moves if node2 stays fit for 30.0 s');
     pause(['node1'], false);
+    await expectUntouched();
+  });
+
+  it('restarts no application of a group that runs `with` the group of that storage', async () => {
+    const policy = { ...DEFAULT_POLICY, with: ['g'] };
+    await boot(GROUP, undefined, [{ ...groupNamed('web', []), policy }]);
+    pause(ALL);
+    await cluster.clock.advance(20_000);
+    pause(ALL, false);
     await expectUntouched();
   });
 

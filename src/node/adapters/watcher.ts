@@ -8,6 +8,8 @@
  *
  * The watcher reports a broken resource once, and repairs nothing.
  */
+import { groupsBeside } from '../../cluster/policy.ts';
+import { groupOf } from '../../cluster/queries.ts';
 import { type Clock, WITHDRAWN } from '../../lib/clock.ts';
 import type { GroupId, Millis } from '../../lib/ids.ts';
 import { seededRandom } from '../../lib/random.ts';
@@ -26,7 +28,7 @@ import { callAgent } from './call-agent.ts';
 import { blamedOn, filesystemsBelow, whatIsFull } from './room.ts';
 import { StorageClock } from './storage-clock.ts';
 
-type WatcherPorts = Pick<Ports, 'clock' | 'agents' | 'post'>;
+type WatcherPorts = Pick<Ports, 'clock' | 'agents' | 'post'> & Partial<Pick<Ports, 'node'>>;
 
 type Watch = OfKind<Output, 'watch'> & {
   readonly stop: AbortController;
@@ -101,9 +103,9 @@ export class Watcher {
     return this.#watches.get(keyOf(group, resource))?.degraded ?? null;
   }
 
-  /** Undefined: no storage of the group is watched. */
+  /** Undefined: no storage that the group may use is watched. */
   storageClock(context: GroupContext): Clock | undefined {
-    return this.#storageOf(context)[0]?.storageClock ?? undefined;
+    return this.#storageUsedBy(context)[0]?.storageClock ?? undefined;
   }
 
   stop(): void {
@@ -161,13 +163,20 @@ export class Watcher {
   /** Whether the storage can explain the failure of an application's probe that began at `askedMs`. */
   async #waitsForStorage({ definition, context }: Watch, askedMs: Millis): Promise<boolean> {
     if (RESOURCE_CLASSES[definition.type] !== 'application') return false;
-    const storage = this.#storageOf(context);
+    const storage = this.#storageUsedBy(context);
     const hasStalled = () => storage.some((one) => askedMs < one.stalledUntilMs + CATCH_UP_MS);
     if (!hasStalled()) await Promise.all(storage.map(askSoon));
     return hasStalled() || storage.some(({ degraded }) => degraded?.code === 'FILESYSTEM_FULL');
   }
 
-  #storageOf({ group, resources }: GroupContext): readonly Watch[] {
+  /** The group's own storage comes first. Its applications may also use that of the groups that it runs `with`. */
+  #storageUsedBy(context: GroupContext): readonly Watch[] {
+    const state = this.#ports.node?.replica.state;
+    const beside = groupsBeside(context.group, (name) => state && groupOf(state, name)?.definition);
+    return [context, ...beside].flatMap((one) => this.#storageOf(one));
+  }
+
+  #storageOf({ group, resources }: Pick<GroupContext, 'group' | 'resources'>): readonly Watch[] {
     return resources
       .filter(isStorage)
       .flatMap(({ name }) => this.#watches.get(keyOf(group, name)) ?? []);

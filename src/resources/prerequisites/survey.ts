@@ -8,7 +8,7 @@ import { createHash } from 'node:crypto';
 import { isIP } from 'node:net';
 import type { GroupDefinition, ResourceDefinition } from '../../cluster/definition.ts';
 import { resolveGroup } from '../../cluster/parameters.ts';
-import { policyOf } from '../../cluster/policy.ts';
+import { groupsBeside } from '../../cluster/policy.ts';
 import { floatingIpSchema } from '../../config/resource-types.ts';
 import { canonicalAddress, parseEndpoint } from '../../config/values.ts';
 import type { GroupId, NodeId } from '../../lib/ids.ts';
@@ -66,16 +66,7 @@ export function resourcesBeside(
   node: NodeId,
   find: (name: GroupId) => GroupDefinition | undefined,
 ): readonly ResourceDefinition[] {
-  const names = new Set([group]);
-  const found: ResourceDefinition[] = [];
-  // The loop also reaches the names that it adds.
-  for (const name of names) {
-    const definition = find(name);
-    if (definition === undefined) continue;
-    for (const leader of policyOf(definition).with) names.add(leader);
-    if (name !== group) found.push(...resolveGroup(definition, node).resources);
-  }
-  return found;
+  return groupsBeside(group, find).flatMap((one) => resolveGroup(one, node).resources);
 }
 
 type Check = (resource: ResourceDefinition, needs: Needs, host: HostFacts) => Promise<Lack | null>;
