@@ -190,14 +190,16 @@ try {
   await report(
     'a stop leaves no process of the unit, and is not clean after a kill or a crash',
     async () => {
-      const leaky = on('leaky-1.0', 1_000);
+      // Each call of systemctl in the stop has this timeout too, and a reload is slow on a busy machine.
+      const leaky = on('leaky-1.0', 5_000);
       equal((await agent.start(leaky, context)).status, 0);
       const show = (key: string) =>
         must(...systemctl, 'show', '--value', `--property=${key}`, 'leaky-1.0.service').trim();
       match(show('DropInPaths'), /holdfast/);
       const home = `/sys/fs/cgroup${show('ControlGroup')}`;
       await until(() => existsSync(`${deaf}-child`), { what: 'its child hears nothing' });
-      equal((await agent.stop(leaky, context)).byForce, true);
+      const { byForce, detail } = await agent.stop(leaky, context);
+      equal(byForce, true, detail);
       equal(textOf(`${home}/cgroup.procs`), '');
       equal((await agent.start(on('crashing'), context)).status, 0);
       equal((await agent.stop(on('crashing'), context)).byForce, true);
