@@ -8,7 +8,7 @@ import type { Answer, ClusterStatus, MemberStatus, RoleAnswer } from '../../src/
 import { EXIT } from '../../src/cli/exit-codes.ts';
 import type { HistoryEntry } from '../../src/cluster/state.ts';
 import { type EmbeddedCluster, PATIENCE_MS } from '../demo/embedded-cluster.ts';
-import { NODES } from '../demo/embedded-config.ts';
+import { NODES, PATIENT_TIMES } from '../demo/embedded-config.ts';
 import type { Load } from '../lab/clients.ts';
 import { until } from '../lab/kernel/index.ts';
 import { calmOf } from './support/calm.ts';
@@ -20,12 +20,15 @@ vi.setConfig({ testTimeout: LIMIT_MS, hookTimeout: LIMIT_MS });
 
 let cluster: EmbeddedCluster;
 let load: Load;
+let firstEpoch = 0;
+/** The node that has left. Its daemon still runs. */
+let left = '';
 
 beforeAll(async () => {
-  cluster = await workspace();
+  cluster = await workspace({ times: PATIENT_TIMES });
   await cluster.start();
   load = cluster.load();
-  await calmOf(cluster);
+  ({ epoch: firstEpoch } = await calmOf(cluster));
 });
 
 afterAll(() => cluster.down());
@@ -103,8 +106,10 @@ test('a wish that would leave no majority is refused in words, and nothing is ch
 
 test('the owner leaves: its group is served elsewhere, and it says that it was removed', async () => {
   const { owner, epoch } = await calmOf(cluster);
+  expect(epoch, `the earlier chapters have moved the group\n${cluster.logs()}`).toBe(firstEpoch);
   const [asked = '', other = ''] = NODES.filter((one) => one !== owner);
   await json<RoleAnswer>(asked, 'leave', owner);
+  left = owner;
   const next = await cluster.served({ not: owner, after: epoch });
   expect([asked, other]).toContain(next.node);
   await becomes(asked, owner, null);
@@ -112,15 +117,18 @@ test('the owner leaves: its group is served elsewhere, and it says that it was r
   const { data } = await json<readonly HistoryEntry[]>(asked, 'history', '--limit', '500');
   const told = data.filter(({ node, event }) => node === owner && /role|removed/.test(event));
   expect(told.slice(-2).map(({ event }) => event)).toEqual(['role', 'member-removed']);
-  const status = await cluster.status(owner);
-  expect(status).toMatchObject({ quorate: false, why: expect.stringMatching(/^REMOVED: /) });
+  await cluster.seen(
+    owner,
+    'it was removed',
+    ({ quorate, why }) => !quorate && why.startsWith('REMOVED: '),
+  );
   const current = await on(owner, 'status', '--current');
   expect(current.status).toBe(EXIT.stale);
   expect(problemIn((await on(owner, 'promote', owner, '--json')).stdout).code).toBe('NO_QUORUM');
 });
 
 test('whoever left stays away, also when it is started anew', async () => {
-  const [asked = ''] = NODES.filter((node) => cluster.running.includes(node)).toReversed();
+  const [asked = ''] = NODES.filter((node) => node !== left);
   const before = await json<ClusterStatus>(asked, 'status', '--current');
   const gone = NODES.filter((node) => !before.data.members.some((one) => one.node === node));
   for (const node of gone) {
@@ -133,7 +141,7 @@ test('whoever left stays away, also when it is started anew', async () => {
   }
   await load.waitForAcknowledged(ANSWERS, PATIENCE_MS);
   const after = await json<ClusterStatus>(asked, 'status', '--current');
-  expect(gone).toHaveLength(1);
+  expect(gone).toEqual([left]);
   expect(after.data.members.map(({ node }) => node)).toEqual(
     before.data.members.map(({ node }) => node),
   );
