@@ -17,11 +17,11 @@ import type { ClusterState, Extension, GroupState } from './state.ts';
 
 export function extend(
   state: ClusterState,
-  { node, id, purpose, forMs }: CommandOf<'extend'>,
+  { kind: _, node, ...terms }: CommandOf<'extend'>,
 ): Ruling {
   if (memberOf(state, node) === null) return refuse('UNKNOWN_NODE', `node ${node}`);
   if (extensionOfNode(state, node) !== null) return refuse('LEASE_EXTENDED', `node ${node}`);
-  return accept(withExtension(state, node, { id, purpose, forMs, isHeld: false, isSilent: false }));
+  return accept(withExtension(state, node, { ...terms, isHeld: false, isSilent: false }));
 }
 
 export function extensionHeld(
@@ -95,15 +95,12 @@ export function arm(state: ClusterState, command: CommandOf<'arm'>): Ruling {
   return accept(armed, { event: 'armed', detail: `by ${by}` });
 }
 
-/** The machine is off, so its extension ends for all its groups and mounts. */
 export function vouch(before: ClusterState, command: CommandOf<'vouch'>): Ruling {
-  let state = before;
+  const state = command.nodes.reduce((each, node) => withExtension(each, node, null), before);
   const groups = { ...state.groups };
   for (const name of command.groups) {
     const group = groupOf(state, name);
     if (group === null) return refuse('UNKNOWN_GROUP', `group ${name}`);
-    const holder = holderOf(group);
-    if (holder !== null) state = withExtension(state, holder, null);
     // The next start needs no power fence, so the group must not rest for it.
     const failures = group.failures.filter(({ code }) => code !== 'POWER_FENCE_FAILED');
     groups[name] = withoutFormerOwners({ ...group, failures });

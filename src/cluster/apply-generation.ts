@@ -31,7 +31,9 @@ export function begin(state: ClusterState, volume: VolumeState, command: Begin):
   const member = membershipOf(volume, node);
   if (member === null) return refuse('VOLUME_NOT_MOUNTED', `${command.volume} on ${node}`);
   if (change === 'retry') return next(state, volume, command, 'volume-retried');
-  if (!member.isPaused && extensionOfNode(state, node) !== null)
+  // A joiner has no usable mount before its first generation starts.
+  const mayBeUsed = !member.isPaused && member.status !== 'joining';
+  if (mayBeUsed && extensionOfNode(state, node) !== null)
     return refuse('LEASE_EXTENDED', `${command.volume} on ${node}`);
   const reduced = withoutMember(volume, member);
   if (member.status === 'left') return next(state, reduced, command, 'volume-left');

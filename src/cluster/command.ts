@@ -82,6 +82,8 @@ export const extensionFields = {
   purpose: z.enum(['restart', 'disarm']),
   /** Counted from the moment at which the owner asked. */
   forMs,
+  /** Of the node's machine. No deadline outlives that boot. Missing: unknown. */
+  bootId: text.optional(),
 };
 
 export const disarmFields = { forMs, expiresAtMs, by };
@@ -186,7 +188,7 @@ export const commandSchema = z.discriminatedUnion('kind', [
   kind('extension-held', { node: name, id: name }),
   // It has given the long lease up, or any node has seen it run out.
   kind('end-extension', { node: name, id: name, detail: text }),
-  // The node holds nothing of this epoch, so its extension no longer keeps the group.
+  // This epoch has no long deadline and gets none, so the node's extension does not keep the group.
   kind('vacated', { ...guard, node: name }),
   // From this entry on, each of these extensions lasts at most `leftMs`. A new daemon then counts only that.
   kind('extensions-counted', { left: list(fields({ node: name, id: name, leftMs: finite })) }),
@@ -196,8 +198,8 @@ export const commandSchema = z.discriminatedUnion('kind', [
   kind('disarm', disarmFields),
   // With `expiredByMs`, it ends only a disarm that expires no later.
   kind('arm', { expiredByMs: expiresAtMs.optional(), by }),
-  // An operator vouches that the owners of these groups are off. Their extensions and power duties end at once.
-  kind('vouch', { groups: list(name), by }),
+  // An operator vouches that machines are off: these nodes with an extension, and the former owners of these groups.
+  kind('vouch', { nodes: list(name), groups: list(name), by }),
   kind('stopped', {
     ...guard,
     node: name,

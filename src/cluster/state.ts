@@ -105,7 +105,7 @@ const unfinishedEpochSchema = fields({
   node: name,
   secretHash: name.nullable(),
   awaitsDaemon,
-  /** Its node has found that it holds nothing of the group. Only the ordinary lease counts. */
+  /** It has ended on its node, and has no long deadline there. Only the ordinary lease counts. */
   isVacated: z.literal(true).optional(),
 });
 export type UnfinishedEpoch = z.infer<typeof unfinishedEpochSchema>;

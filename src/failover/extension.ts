@@ -1,8 +1,9 @@
 /** The leader's rules for a group with an extended lease. It gets no new owner, which `cluster/apply.ts` enforces. */
 
-import { extensionOf } from '../cluster/queries.ts';
+import { extensionOf, groupOf, holderOf } from '../cluster/queries.ts';
 import type { ClusterState, GroupState } from '../cluster/state.ts';
-import { nodeView } from '../failure-detection/view.ts';
+import { nodeView, type View } from '../failure-detection/view.ts';
+import type { GroupId, NodeId } from '../lib/ids.ts';
 import type { Proposal } from './bootstrap.ts';
 import { type Wait, waiting } from './decision.ts';
 import type { PlannerInput } from './planner-input.ts';
@@ -20,6 +21,23 @@ export function waitForExtension(state: ClusterState, group: GroupState): Wait |
   }
   const remedy = `if that machine is off, run \`holdfast arm --force --group ${group.definition.group}\``;
   return waiting('LEASE_EXTENDED', `${holder} was disarmed and may still serve; ${remedy}`);
+}
+
+/**
+ * The nodes whose extension `arm --force` ends. `group`: only the node that holds it. A node that is heard is not off.
+ * It may be the group's next owner, and serve other groups under its long lease.
+ */
+export function vouchedFor(
+  state: ClusterState,
+  view: View,
+  group: GroupId | null,
+): readonly NodeId[] {
+  const named = group === null ? null : groupOf(state, group);
+  return Object.keys(state.extensions ?? {}).filter((node) => {
+    const seen = nodeView(view, node);
+    const isHeard = seen?.state === 'alive' || seen?.heardByOthers === true;
+    return !isHeard && (group === null || (named !== null && holderOf(named) === node));
+  });
 }
 
 /** Ends a disarm that has expired, and reports each disarmed owner that is silent. */

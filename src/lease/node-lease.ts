@@ -168,8 +168,10 @@ export class NodeLease {
 
   private ask(now: Millis, againInMs: Millis): void {
     // Each renewal rebuilds a flushed packet filter. An extension lasts without grants, so it repeats its deadlines.
-    const isUnanswered = this.requests.size > 0 && this.renewals.size === 0;
-    if (this.held !== null && this.isExtended && isUnanswered) this.renew(REPEATED, this.held);
+    if (this.held !== null && this.isExtended && this.requests.size > 0) {
+      const [lastId, last] = [...this.renewals].at(-1) ?? [REPEATED, this.held];
+      this.renew(lastId, last);
+    }
     const requestId = ++this.lastRequestId;
     const subjects = this.named(this.names.keys());
     keepNewest(this.requests.set(requestId, { askedMs: now, subjects }), MAX_REQUESTS);

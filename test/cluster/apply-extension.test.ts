@@ -15,7 +15,7 @@ const DISARM = {
   by: 'me',
 } as const;
 const ARM = { kind: 'arm', by: 'me' } as const;
-const VOUCH = { kind: 'vouch', groups: ['web'], by: 'me' } as const;
+const VOUCH = { kind: 'vouch', nodes: ['n1'], groups: ['web'], by: 'me' } as const;
 const FAILOVER = assign('web', 1, 'n2');
 
 const held = (id: string): Command => ({ kind: 'extension-held', node: 'n1', id });

@@ -36,7 +36,7 @@ const define = (expectedRevision: number, ...resources: ResourceDefinition[]): C
   };
 };
 const EXPIRED: Command = { kind: 'expired', group: 'web', expectedEpoch: 1, detail: '' };
-const VOUCH: Command = { kind: 'vouch', groups: ['web'], by };
+const VOUCH: Command = { kind: 'vouch', nodes: [], groups: ['web'], by };
 const TO_N2 = assign('web', 1, 'n2');
 
 const onN1 = applyAll(founded, define(1, POWER), assign('web', 0, 'n1'), fenced('n1', 1));

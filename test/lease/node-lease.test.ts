@@ -204,7 +204,8 @@ describe('an extension', () => {
     holder.step({ kind: 'extend', downByMs: null });
     holder.ask(0);
     holder.grant(5);
-    expect([...holder.ask(), ...holder.ask()].map(({ kind }) => kind)).not.toContain('renew');
+    holder.ask();
+    expect(holder.ask()[0]).toMatchObject({ kind: 'renew', downByMs: 1_050 + L });
   });
 });
 

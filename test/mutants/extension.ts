@@ -26,7 +26,7 @@ export const EXTENSION: readonly Mutant[] = [
     name: 'expiry-arms-with-force',
     file: 'src/failover/extension.ts',
     find: "kind: 'arm', expiredByMs,",
-    replace: "kind: 'vouch', groups: Object.keys(state.groups),",
+    replace: "kind: 'vouch', nodes: Object.keys(state.members), groups: [],",
     breaks: 'P4: no wall clock ends an extension.',
     caughtBy: { file: 'test/failover/extension.test.ts', test: 'arms an expired disarm' },
   },

@@ -43,8 +43,8 @@ export const NODE_LEASE: readonly Mutant[] = [
   {
     name: 'long-deadline-repeated-after-the-short',
     file: lease,
-    find: ' && this.renewals.size === 0',
-    replace: '',
+    find: 'this.renew(lastId, last);',
+    replace: 'this.renew(lastId, { ...last, ...this.held });',
     breaks: 'P4: the guardian keeps the short deadline that ends an extension.',
     caughtBy: { file: ofLease, test: 'does not come back' },
   },

@@ -91,7 +91,7 @@ it('a disarmed owner that dies is reported, and only `arm --force` replaces it',
   ask(other, { kind: 'arm', by: 'test' });
   await pass(1_000);
   expect(group().epoch).toBe(1);
-  ask(other, { kind: 'vouch', groups: ['g'], by: 'test' });
+  ask(other, { kind: 'vouch', nodes: ['node1'], groups: ['g'], by: 'test' });
   await expectFailoverWithin(500);
 });
 

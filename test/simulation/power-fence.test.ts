@@ -68,7 +68,7 @@ it.each([true, false])('a target that has rebooted is spared; it is fit: %s', as
 
 it('an operator who has switched the target off says so, and the group starts', async () => {
   owner.powerOff();
-  ask(cluster.machine('node2'), { kind: 'vouch', groups: ['g'], by: 'test' });
+  ask(cluster.machine('node2'), { kind: 'vouch', nodes: [], groups: ['g'], by: 'test' });
   await pass(5_000);
   expect(group().phase).toBe('serving');
 });

@@ -13,6 +13,7 @@ import { former, member, volume } from './a-volume-state.ts';
 const OFFER = { incarnation: 1, code: null, detail: '' };
 const BROKEN = { code: 'DISK_PATHS_LOST', detail: 'no path' };
 const SLOW = { code: 'DISK_SLOW', detail: 'no answer' };
+const EXTENSION = { id: 'x', purpose: 'restart', forMs: 9, isHeld: true, isSilent: false } as const;
 const NO_DAEMON = dead(250, { proofOfDeath: true });
 
 /** n1 leads, and hears all nodes unless `seen` says otherwise. */
@@ -224,6 +225,13 @@ describe('a generation that stops', () => {
     expect(leading(volume('stopping', members)).next()).toBe('remove n2 after 20000 ms');
   });
 
+  it('removes a late joiner although its node has an extension', () => {
+    const members = [member(1, { step: 'none' }), member(2, { status: 'joining', step: 'none' })];
+    const leader = leading(volume('stopping', members));
+    leader.state = { ...leader.state, extensions: { n2: EXTENSION } };
+    expect(leader.next()).toBe('remove n2 after 20000 ms');
+  });
+
   it('counts the time for a report again in the next generation', () => {
     const leader = leading(stopping({ step: 'none' }));
     leader.plan();
@@ -257,18 +265,11 @@ describe('a recovery that does not end', () => {
   });
 
   it('begins again if the log refuses to expel the late member', () => {
-    const extension = {
-      id: 'x',
-      purpose: 'restart',
-      forMs: 9,
-      isHeld: true,
-      isSilent: false,
-    } as const;
     const state = volume('recovering', [member(1), member(2, late)], {
       retries: 3,
     });
     const leader = leading(state);
-    leader.state = { ...leader.state, extensions: { n2: extension } };
+    leader.state = { ...leader.state, extensions: { n2: EXTENSION } };
     expect(leader.next()).toBe('retry n2 after 40000 ms');
   });
 });

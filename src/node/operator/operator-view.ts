@@ -30,6 +30,7 @@ import { type Change, changesFor, tryChanges } from '../../cluster/wanted.ts';
 import { isWitnessAddress } from '../../cluster/witness-address.ts';
 import { overruns } from '../../failover/budget.ts';
 import { canSetRole } from '../../failover/electorate/change-role.ts';
+import { vouchedFor } from '../../failover/extension.ts';
 import { withTiedGroups } from '../../failover/neighbours.ts';
 import { canMove } from '../../failover/planner.ts';
 import { maxFitnessAgeMs } from '../../failover/planner-input.ts';
@@ -181,14 +182,14 @@ export class OperatorView implements Daemon {
       throw new HoldfastError('BAD_REQUEST', { detail });
     }
     const groups = this.#oneOrAll(group);
-    // The operator may still need the disarm for the other nodes.
-    if (group !== null) return await this.#order({ kind: 'vouch', groups, by });
-    await this.#order({ kind: 'arm', by });
-    if (force) await this.#order({ kind: 'vouch', groups, by });
+    // With a group, the disarm stays. The operator may still need it for the other nodes.
+    if (group === null) await this.#order({ kind: 'arm', by });
+    const nodes = vouchedFor(this.#state, this.#view(), group);
+    if (force) await this.#order({ kind: 'vouch', nodes, groups, by });
     return await this.#confirmed(
       groups,
       'LEASE_EXTENDED',
-      (one) => extensionOf(this.#state, one) === null,
+      (one) => extensionOf(this.#state, one) === null || (group !== null && one.owner !== null),
     );
   };
 

@@ -141,6 +141,13 @@ export class LeaseHolder {
 
   private follow(effect: ExtensionEffect, now: Millis): readonly Effect[] {
     if (effect.kind === 'extend-lease') return this.stepLease({ ...effect, kind: 'extend' }, now);
-    return [report({ ...effect, node: this.node.config.node })];
+    const { config, replica, groups, bootId } = this.node;
+    const { node } = config;
+    if (effect.kind !== 'extend') return [report({ ...effect, node })];
+    // An epoch that has ended here never gets this long deadline, so it must not keep the extension from ending.
+    const ended = Object.entries(replica.state.groups)
+      .filter(([group, known]) => holderOf(known) === node && groups.owned(group) === undefined)
+      .map(([group, { epoch }]) => report({ kind: 'vacated', group, expectedEpoch: epoch, node }));
+    return [...ended, report({ ...effect, node, ...(bootId !== '' && { bootId }) })];
   }
 }

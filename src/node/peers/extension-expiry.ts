@@ -4,7 +4,7 @@
  * - A node counts an extension from the moment at which it applied the entry. The owner began to count earlier.
  * - A new daemon cannot know when that was, because no wall clock can be trusted. So the leader commits the rest of
  *   each disarm at intervals, and a node also counts from that entry. Time in which all nodes were off does not count.
- * - A node that is fit for a group holds nothing of it. It reports that, so its extension does not keep the group.
+ * - A node that has rebooted, or is fit for a group, holds nothing of it. Its report frees the group.
  *
  * Reference: src/README.md, "Restart and disarm".
  */
@@ -51,7 +51,7 @@ export class ExtensionExpiry {
       case 'deadline':
         return [...this.endOverdue(now), ...this.noteRests(now)];
       case 'fitness-checked':
-        return event.code === null ? this.vacate(event.group) : [];
+        return this.vacate(event.group, event.code === null);
       default: {
         const extensions = Object.entries(this.node.replica.state.extensions ?? {});
         this.all = extensions.map(([node, extension]) => this.counted(node, extension, now));
@@ -111,11 +111,14 @@ export class ExtensionExpiry {
   }
 
   /** The newest epoch is this node's, but this daemon does not run it. */
-  private vacate(group: GroupId): Effect[] {
-    const { config, replica, groups } = this.node;
+  private vacate(group: GroupId, isFit: boolean): Effect[] {
+    const { config, replica, groups, bootId } = this.node;
     const { node } = config;
     const known = groupOf(replica.state, group);
-    if (known === null || extensionOf(replica.state, known) === null) return [];
+    const extension = known && extensionOf(replica.state, known);
+    if (known === null || extension === null) return [];
+    const hasRebooted = bootId !== '' && (extension.bootId ?? bootId) !== bootId;
+    if (!isFit && !hasRebooted) return [];
     if (holderOf(known) !== node || groups.owned(group) !== undefined) return [];
     if (this.vacated.has(known.epoch)) return [];
     this.vacated.add(known.epoch);

@@ -95,8 +95,9 @@ export class PacketFilter {
    */
   async open(addresses: readonly string[], untilMs: Millis): Promise<boolean> {
     if (addresses.length === 0) return false;
-    const written = addresses.join() === this.#listed ? 0 : addresses.length;
-    const isOpen = await this.#openUntil(untilMs, written, (ms) => this.#write(addresses, ms));
+    const isOpen = await this.#openUntil(untilMs, addresses.length, (ms) =>
+      this.#write(addresses, ms),
+    );
     if (!isOpen) await this.block(addresses);
     return isOpen;
   }
@@ -111,7 +112,7 @@ export class PacketFilter {
     this.#listed = list;
   }
 
-  /** Repeats `write` until its timeout ends in time. `changed`: how many addresses it writes. */
+  /** Repeats `write` until its timeout ends in time. `changed`: how many addresses it may write. */
   async #openUntil(
     untilMs: Millis,
     changed: number,

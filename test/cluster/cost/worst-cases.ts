@@ -149,7 +149,7 @@ export const WORST_CASES: Cases = {
   'owner-silent': [[extended, { node: 'n1', isSilent: true }]],
   disarm: [[extended, { forMs: 9, expiresAtMs: 9, by }]],
   arm: [[{ ...extended, disarmed: { forMs: 9, expiresAtMs: 9, by } }, { by }]],
-  vouch: [[extended, { groups: names, by }]],
+  vouch: [[extended, { nodes: ['n1'], groups: names, by }]],
   vacated: [[extended, owner]],
   stopped: [[busy, { ...owner, clean: true, proof: 'owner', secret: null }]],
   fenced: [[busy, { ...owner, disk: 'disk' }]],

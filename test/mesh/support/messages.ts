@@ -162,7 +162,7 @@ export function everyCommand(): readonly Command[] {
     { kind: 'end-extension', node: 'a', id: '1-1', detail: '' },
     { kind: 'extensions-counted', left: [{ node: 'a', id: '1-1', leftMs: 5 }] },
     { kind: 'vacated', group: 'db', expectedEpoch: 7, node: 'a' },
-    { kind: 'vouch', groups: ['db'], by: 'operator' },
+    { kind: 'vouch', nodes: ['a'], groups: ['db'], by: 'operator' },
     { kind: 'owner-silent', node: 'a', isSilent: true },
     { kind: 'disarm', forMs: 9, expiresAtMs: 10, by: 'operator' },
     { kind: 'arm', by: 'operator' },

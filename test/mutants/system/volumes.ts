@@ -115,7 +115,7 @@ export const VOLUMES: readonly SystemMutant[] = [
   {
     name: 'extended-member-is-expelled',
     file: 'src/cluster/apply-generation.ts',
-    find: '!member.isPaused && extensionOfNode(state, node) !== null',
+    find: 'mayBeUsed && extensionOfNode(state, node) !== null',
     replace: 'false',
     breaks: 'Volumes: a member stays while its extension stands',
     scenario: 'disarmed members',

@@ -71,6 +71,16 @@ it('a restart asks for one extension for all groups', () => {
   expect(owner.groups.idle).toBe(true);
 });
 
+it('an extension does not wait for a group that had ended before it, without a proof', () => {
+  const owner = ownerOfTwo();
+  owner.step({ kind: 'torn-down', ...WEB });
+  owner.finish();
+  owner.submitted.length = 0;
+  owner.step({ kind: 'restart', withinMs: 10_000 });
+  extend(owner);
+  expect(owner.node.replica.state.extensions).toMatchObject({ n1: { isHeld: true } });
+});
+
 describe('an extension stands while a group may still have the long deadline, because', () => {
   const ends = ({ submitted }: Owner) => submitted.filter(({ kind }) => kind === 'end-extension');
 

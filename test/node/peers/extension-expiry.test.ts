@@ -61,16 +61,21 @@ it('a late note, or one about another extension, changes nothing', () => {
 });
 
 describe('a node that applies an extension', () => {
-  const RESTART = { id: 'r', purpose: 'restart', forMs: 10_000 } as const;
+  const RESTART = { id: 'r', purpose: 'restart', forMs: 10_000, bootId: 'first' } as const;
   const ON_N1 = { node: 'n1' } as const;
   const END = { kind: 'end-extension', ...ON_N1, id: 'r', detail: '' } as const;
   const LASTS_MS = RESTART.forMs * (1 + 2 * TIMES.clockDrift) + EPSILON_MS;
   const FIT = { kind: 'fitness-checked', group: 'web', code: null } as const;
 
   /** It applies the extension of n1 at 500 ms. */
-  function aCounter(name: string, { runsGroup = false } = {}) {
+  function aCounter(name: string, { runsGroup = false, bootId = 'first' } = {}) {
     const owned = () => (runsGroup ? ({} as never) : undefined);
-    const node = aNode({ config: { node: name }, replica: { state: serving }, groups: { owned } });
+    const node = aNode({
+      bootId,
+      config: { node: name },
+      replica: { state: serving },
+      groups: { owned },
+    });
     const expiry = new ExtensionExpiry(node);
     const step = (...args: Parameters<ExtensionExpiry['step']>) =>
       ofKind(expiry.step(...args), 'submit').map(({ command }) => command);
@@ -111,10 +116,15 @@ describe('a node that applies an extension', () => {
     expect(expiry.nextDeadlineMs).toBe(9_000 + LASTS_MS);
   });
 
-  it('frees a group from its own at once if it is fit for it again, as after a reboot', () => {
+  it('frees a group from its own at once if it is fit for it again', () => {
     const { step } = aCounter('n1');
     expect(step(FIT, 600)).toEqual([{ kind: 'vacated', group: 'web', expectedEpoch: 1, ...ON_N1 }]);
     expect(step(FIT, 700)).toEqual([]);
+  });
+
+  it('frees a group after a reboot, even if it is not fit', () => {
+    const { step } = aCounter('n1', { bootId: 'second' });
+    expect(step({ ...FIT, code: 'DISK_NOT_FOUND' }, 600)).toMatchObject([{ kind: 'vacated' }]);
   });
 
   it.each([

@@ -358,7 +358,7 @@ describe('a group on a volume', () => {
     expect([cluster.serving(), cluster.users()]).toEqual(['node3', ALL]);
     expect(lines('volume-expelled')).toEqual([]);
     node3().powerOff();
-    submit({ kind: 'vouch', groups: ['g'], by: 'test' });
+    submit({ kind: 'vouch', nodes: ['node3'], groups: ['g'], by: 'test' });
     await hasMoved();
   });
 });

@@ -57,7 +57,7 @@ function vouchForOldMachine(cluster: Cluster): void {
     const groups = Object.entries(via?.daemon?.driver.replica.state.groups ?? {})
       .filter(([, { powerDuties }]) => powerDuties.some(({ node }) => node.endsWith('(replaced)')))
       .map(([name]) => name);
-    if (via !== null && groups.length > 0) ask(via, { kind: 'vouch', groups, by });
+    if (via !== null && groups.length > 0) ask(via, { kind: 'vouch', nodes: [], groups, by });
     vouchForOldMachine(cluster);
   });
 }
