@@ -1,5 +1,6 @@
 /** One ownership between run, lease and guardian: what the guardian is told, and when. */
 import { expect, it } from 'vitest';
+import { FEATURE_LEVEL } from '../../../src/cluster/level.ts';
 import { ofKind, TIMES } from '../a-node.ts';
 import { newOwner, servingOwner, WEB } from './an-owner.ts';
 
@@ -79,4 +80,17 @@ it('a grant that the guardian got before the grace thaws nothing, and the next o
   owner.acknowledge();
   owner.finish();
   expect(owner.asked('resume')).toEqual(['ip', 'app']);
+});
+
+it('a quick restart is reported after its end, and a slow one while it runs', () => {
+  const [quick, slow] = [servingOwner(), servingOwner()];
+  for (const owner of [quick, slow]) {
+    owner.commit({ kind: 'set-level', level: FEATURE_LEVEL });
+    owner.step({ kind: 'broken', ...WEB, resource: 'app', code: 'NOT_RUNNING', detail: '' });
+    expect(owner.submitted).toEqual([]);
+  }
+  quick.finish();
+  slow.wait(200);
+  expect(quick.submitted).toMatchObject([{ kind: 'repair' }, { kind: 'serving' }]);
+  expect(slow.submitted).toMatchObject([{ kind: 'repair' }]);
 });
