@@ -73,7 +73,7 @@ describe('a cluster on real kernels', () => {
       HOLDFAST_MUTANT: 'guardian-told-a-later-deadline',
     };
     const changed = await holdfast(['replay', trace], mutant);
-    expect(changed.stdout).toMatch(/recorded: arm group=ledger .*\n *replayed: arm group=ledger/);
+    expect(changed.stdout).toMatch(/recorded: renew .*\n *replayed: renew /);
     expect(changed.code).toBe(1);
   });
 });

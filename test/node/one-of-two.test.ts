@@ -30,7 +30,8 @@ test('an owner that learns only from its grants loses one group, and serves the 
   const release = { kind: 'release', ...guard, to: 'node3', reason: 'move', by: 'test' } as const;
   void cluster.machine('node2').runtime.submit(release, 5_000);
   const sights = new Set<string>();
-  await cluster.clock.until(() => sights.add(seen()).has('node3 / node1'), 120_000, 20);
+  const hasArrived = () => [...sights.add(seen())].some((sight) => sight.includes('node3'));
+  await cluster.clock.until(hasArrived, 120_000, 20);
   sights.delete(' / node1'); // The gap of the group that moves may lie between two looks.
   expect([...sights]).toEqual(['node1 / node1', 'node3 / node1']);
   expect(cluster.violations).toEqual([]);

@@ -138,9 +138,9 @@ export const LEASES: readonly SystemMutant[] = [
   },
   {
     name: 'guardian-told-a-later-deadline',
-    file: 'src/node/adapters/guardian-link.ts',
-    find: '{ ...output, subjects }',
-    replace: '{ ...output, subjects, downByMs: end.downByMs + 2_000 }',
+    file: 'src/lease/node-lease.ts',
+    find: 'requestId, ...end, subjects',
+    replace: 'requestId, ...end, downByMs: end.downByMs + 2_000, subjects',
     breaks: 'Ownership and lease: everything is down by t + L, also when the daemon stands still',
     scenario: 'stopped restarts',
     within: 12,
