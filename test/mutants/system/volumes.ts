@@ -80,6 +80,13 @@ export const VOLUMES: readonly SystemMutant[] = [
     file: 'src/node/adapters/volume-deadlines.ts',
     find: 'delete(requestId));\n    this.#ownGuard.arm(message);',
     replace: 'delete(requestId));',
+    also: [
+      {
+        file: 'src/node/volumes/membership.ts',
+        find: 'if (this.hasLapsed) this.arm(',
+        replace: 'if (false) this.arm(',
+      },
+    ],
     breaks: 'Volumes: without a guardian, the daemon pauses a mount',
     scenario: 'members without a guardian',
     within: 6,
