@@ -12,6 +12,7 @@ import { livingFaults } from './faults/living.ts';
 import { networkFaults } from './faults/networks.ts';
 import { hastyFaults, operatorFaults } from './faults/operators.ts';
 import { powerFaults } from './faults/power.ts';
+import { pulseFaults } from './faults/pulse.ts';
 import { resourceFaults, stubbornStart } from './faults/resources.ts';
 import { quirkFaults, storageFaults } from './faults/storage.ts';
 import { volumeFaults } from './faults/volumes.ts';
@@ -57,6 +58,7 @@ export const FAULTS: readonly Fault[] = [
   ...witnessFaults,
   ...volumeFaults,
   ...powerFaults,
+  ...pulseFaults,
   ...hiccupFaults,
   ...lastingFaults,
   ...DIRECTED_FAULTS,
