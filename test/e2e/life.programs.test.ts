@@ -229,10 +229,10 @@ function lastRemainderMs(): number {
     .filter((line) => line.includes('a new owner is proposed'))
     .map((line) => JSON.parse(line) as Proposed);
   const last = proposals.toSorted((a, b) => a.time.localeCompare(b.time)).at(-1);
-  return last?.facts.leaseRemainderMs ?? Infinity;
+  return last?.facts.waitMs ?? Infinity;
 }
 
-type Proposed = { readonly time: string; readonly facts: { readonly leaseRemainderMs: number } };
+type Proposed = { readonly time: string; readonly facts: { readonly waitMs: number } };
 
 describe('SIGTERM', () => {
   test('the owner stops in order, and another serves without waiting for the lease', async () => {

@@ -30,7 +30,7 @@ const isShort = async () => (await cluster.group(owner))?.extension === undefine
 
 beforeAll(async () => {
   // On a busy machine, a new daemon needs a long lease to come in time.
-  cluster = await workspace({ timeouts: { ...PATIENT_TIMEOUTS, leaseMs: 15_000 } });
+  cluster = await workspace({ timeouts: { ...PATIENT_TIMEOUTS, leaseMs: 30_000 } });
   // The test plays the service manager.
   vi.stubEnv('NOTIFY_SOCKET', join(cluster.directory, 'notify'));
   await cluster.start();
