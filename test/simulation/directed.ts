@@ -341,3 +341,17 @@ export const slowButAlive = (seed: number): readonly Strike[] => [
   strike(13_000, 'interconnect-down', 1_000, { amount: seed }),
   strike(15_000, 'pings-dropped', 3_000, { aim: 'owner', amount: seed }),
 ];
+
+/** Only the leader, node2, finds the owner dark. */
+export const cutFromLeader = (): readonly Strike[] => [
+  strike(FIRST_MS, 'leadership-transfer', 1, {}),
+  strike(1_000, 'storage-paused', 2_000, {}),
+  strike(1_001, 'cut-pair', 2_000, { amount: 1 }),
+];
+
+/** The owner thaws soon after its successor serves. Its connections are in order, and their news comes late. */
+export const shortFreeze = (seed: number): readonly Strike[] => [
+  strike(1_000, 'storage-paused', 2_000, {}),
+  strike(1_001, 'machine-frozen', 250 + 10 * seed, {}),
+  strike(1_002, 'streams-stalled', 900, {}),
+];

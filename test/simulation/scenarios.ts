@@ -1,6 +1,7 @@
 /** Scripts drawn from few faults, or directed at one rule, so that what is rare among all comes often. */
 
 import {
+  cutFromLeader,
   darkOwners,
   deadCards,
   deceivedOwners,
@@ -19,6 +20,7 @@ import {
   pausedExtensions,
   pausedMinority,
   relayedRestart,
+  shortFreeze,
   silencedExtensions,
   silencedOwners,
   silentHeirs,
@@ -79,6 +81,8 @@ const SCENARIOS = {
     strikes: ownerMeets('power-loss', 4_000),
   },
   'slow is not dark': { ...pulsed, unnoticed: true, safetyMs: 20_000, strikes: slowButAlive },
+  'cut from the leader': { ...pulsed, safetyMs: 4_000, strikes: cutFromLeader },
+  'short freezes': { ...pulsed, safetyMs: 4_000, strikes: shortFreeze },
   'flapping cuts': {
     ...pulsed,
     nodes: 5,

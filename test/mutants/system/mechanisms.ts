@@ -72,7 +72,7 @@ export const MECHANISMS: readonly SystemMutant[] = [
     replace: '[]',
     also: [NEVER_PROBED],
     breaks: 'The short wait: an owner that has lost its majority falls silent at once',
-    scenario: 'dark and cut',
+    scenario: 'dark and deceived',
     within: 2,
   },
   {

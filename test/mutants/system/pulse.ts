@@ -29,8 +29,8 @@ export const PULSE: readonly SystemMutant[] = [
     find: "this.#effects.push({ kind: 'marked', node: watch.peer.node });",
     replace: '',
     breaks: 'The short wait: a marked ping counts as the loss of its sender',
-    scenario: 'dark and frozen',
-    within: 12,
+    scenario: 'short freezes',
+    within: 4,
   },
   {
     name: 'answer-for-the-address-ignored',
@@ -81,7 +81,7 @@ export const PULSE: readonly SystemMutant[] = [
       },
     ],
     breaks: 'The short wait: half of the servers must find the owner dark',
-    scenario: 'flapping cuts',
-    within: 12,
+    scenario: 'cut from the leader',
+    within: 2,
   },
 ];

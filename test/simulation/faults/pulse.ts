@@ -1,5 +1,6 @@
 /** Firewalls and strangers meddle with the pulse, and owners stand still while they are cut off. */
 import type { Illness } from '../agents.ts';
+import { INTERCONNECTS } from '../cluster.ts';
 import type { Fault, Target } from '../faults.ts';
 import { deadCard, networkFaults } from './networks.ts';
 import { ill } from './resources.ts';
@@ -35,3 +36,19 @@ export const pulseFaults: readonly Fault[] = [
     },
   },
 ];
+
+/** TCP backs off after a loss. So pings reach a machine again long before its connections deliver. */
+export const stalledStreams: Fault = {
+  name: 'streams-stalled',
+  rate: 1,
+  longestMs: 1_000,
+  begin: ({ cluster, machine }) => {
+    const change = (verb: 'cut' | 'heal') => {
+      for (const { name } of cluster.machines)
+        for (const over of INTERCONNECTS) cluster.network[verb](name, machine.name, over);
+    };
+    change('cut');
+    cluster.effects.count('message-late');
+    return () => change('heal');
+  },
+};
