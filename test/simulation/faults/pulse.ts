@@ -48,7 +48,6 @@ export const stalledStreams: Fault = {
         for (const over of INTERCONNECTS) cluster.network[verb](name, machine.name, over);
     };
     change('cut');
-    cluster.effects.count('message-late');
     return () => change('heal');
   },
 };
