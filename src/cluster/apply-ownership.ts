@@ -27,7 +27,7 @@ export function assign(
   group: GroupState,
   command: CommandOf<'assign'>,
 ): Ruling {
-  const { node, reason, evidence, stamps, leaseRemainderMs, shortWaitMs } = command;
+  const { node, reason, evidence, stamps, leaseRemainderMs } = command;
   const isMaintained = inMaintenance(state, group);
   const home = homeOf(state, group);
   const staysHome = isMaintained && node === home;
@@ -45,10 +45,8 @@ export function assign(
   const from = group.owner ?? group.previousOwner;
   // A remainder of 0 says that no earlier lease runs. So the list does not grow with each failed takeover.
   const stillUnfinished = leaseRemainderMs === 0 ? [] : group.unfinished;
-  const { shortWaitMs: _, ...next } = inNextEpoch(group, epoch);
   const assigned: GroupState = {
-    ...next,
-    ...(shortWaitMs !== undefined && { shortWaitMs }),
+    ...inNextEpoch(group, epoch),
     phase: 'taking-over',
     owner: node,
     previousOwner: from,

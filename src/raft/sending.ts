@@ -23,9 +23,8 @@ import type { Entry } from './types.ts';
 import { askWitness, signableIndex } from './witness/signing.ts';
 import { isWitness } from './witness/voter.ts';
 
-/** Chunks of snapshots to all followers together: so many in a heartbeat interval, and more in a long one. */
+/** Chunks of snapshots in the time of one heartbeat, to all followers together. */
 const CHUNKS_PER_HEARTBEAT = 4;
-const CHUNK_EVERY_MS = 50;
 /** Unanswered appends to a follower that still needs entries which are committed already. */
 const CATCHING_UP_APPENDS = 2;
 
@@ -137,8 +136,7 @@ function takesChunk({ now, options }: State, { bulk }: Leadership): boolean {
     bulk.sinceMs = now;
     bulk.chunks = 0;
   }
-  const most = Math.max(CHUNKS_PER_HEARTBEAT, options.heartbeatMs / CHUNK_EVERY_MS);
-  if (bulk.chunks >= most) return false;
+  if (bulk.chunks >= CHUNKS_PER_HEARTBEAT) return false;
   bulk.chunks += 1;
   return true;
 }

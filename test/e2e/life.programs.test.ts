@@ -8,8 +8,9 @@ import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import type { Answer, ClusterStatus, MoveAnswer, Timeline } from '../../src/api/operator.ts';
 import { EXIT } from '../../src/cli/exit-codes.ts';
 import type { HistoryEntry } from '../../src/cluster/state.ts';
+import { defaultTimes } from '../../src/config/times.ts';
 import { type EmbeddedCluster, HOLDFAST, PATIENCE_MS } from '../demo/embedded-cluster.ts';
-import { BRISK_TIMEOUTS, GROUP, NODES } from '../demo/embedded-config.ts';
+import { GROUP, NODES } from '../demo/embedded-config.ts';
 import type { Load } from '../lab/clients.ts';
 import { until } from '../lab/kernel/index.ts';
 import { ask } from '../operator/unix-client.ts';
@@ -26,7 +27,7 @@ import {
 } from './support/workspace.ts';
 
 const ANSWERS = 10;
-const { leaseMs } = BRISK_TIMEOUTS;
+const { leaseMs } = defaultTimes('safe');
 
 vi.setConfig({ testTimeout: LIMIT_MS, hookTimeout: LIMIT_MS });
 
@@ -229,10 +230,10 @@ function lastRemainderMs(): number {
     .filter((line) => line.includes('a new owner is proposed'))
     .map((line) => JSON.parse(line) as Proposed);
   const last = proposals.toSorted((a, b) => a.time.localeCompare(b.time)).at(-1);
-  return last?.facts.waitMs ?? Infinity;
+  return last?.facts.leaseRemainderMs ?? Infinity;
 }
 
-type Proposed = { readonly time: string; readonly facts: { readonly waitMs: number } };
+type Proposed = { readonly time: string; readonly facts: { readonly leaseRemainderMs: number } };
 
 describe('SIGTERM', () => {
   test('the owner stops in order, and another serves without waiting for the lease', async () => {

@@ -25,7 +25,7 @@ function boot(
     .map((one) => ({ ...one, monitorIntervalMs }));
   cluster = new StoryCluster({
     nodes: 3,
-    leaseMs: 6_000,
+    profile: 'safe',
     trusting: true,
     groups: [{ ...group, resources }],
   });

@@ -56,7 +56,7 @@ export class Client {
     const answering = this.#cluster.answering(this.group);
     this.#cluster.checkers.visible.address(
       `${this.group}/ip`,
-      answering.map((one) => ({ host: one.name, isExcused: one.mayAnswer(this.group) })),
+      answering.map(({ name, isUnaware }) => ({ host: name, isExcused: isUnaware })),
     );
     for (const machine of answering.filter(({ illness }) => !illness.cardDead)) {
       const { kernel } = machine;

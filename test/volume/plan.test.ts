@@ -43,11 +43,11 @@ class VolumeLeader extends Leader {
   }
 
   override plan(): readonly string[] {
-    const shortWaitOfMs = (_name: string, members: readonly unknown[], now: Millis) =>
+    const remainderOfMs = (_name: string, members: readonly unknown[], now: Millis) =>
       members.length === 0 ? 0 : Math.max(0, this.#firstMs + this.leaseMs - now);
     const { proposals, since, nextLookMs } = planVolumes({
       ...this.input(),
-      ledger: { longestLeaseMs: L, shortWaitOfMs },
+      ledger: { longestLeaseMs: L, remainderOfMs },
       waiting: this.waiting,
       since: this.#since,
     });

@@ -7,7 +7,8 @@
 
 import { z } from 'zod';
 import { memberSchema } from '../../cluster/definition.ts';
-import { timeoutsSchema } from '../../cluster/timing.ts';
+import { timesSchema, wantedTimesSchema } from '../../cluster/timing.ts';
+import { PROFILES } from '../../config/types.ts';
 import { encode } from '../../lib/codec.ts';
 import { isProblemCode } from '../../lib/error.ts';
 import type { Result } from '../../lib/result.ts';
@@ -34,7 +35,10 @@ const grantSchema = z.object({
   clusterId: id,
   node: id,
   number: counter,
-  timeouts: timeoutsSchema,
+  /** From the answering member's file. `committed` is set if the cluster has other times by now. */
+  profile: z.enum(PROFILES),
+  times: timesSchema,
+  committed: wantedTimesSchema.optional(),
   interconnects: list(id, 64),
   /** Includes the new member. */
   members: list(memberSchema, 65_535),

@@ -5,7 +5,6 @@
  * A reconciler lasts for one term. It remembers how well the learners follow, and how many transfers of
  * leadership failed. If Raft refuses a change, the next plan asks for it again.
  */
-import { soonMs } from '../../cluster/timing.ts';
 import type { Proposal } from '../../failover/bootstrap.ts';
 import { CatchUp, type CatchUpTimes } from '../../failover/electorate/catch-up.ts';
 import { type MemberWaiting, planMembership } from '../../failover/electorate/plan-membership.ts';
@@ -96,7 +95,7 @@ export class MembershipReconciler {
 
 function catchUpTimes({ config: { times } }: NodeContext): CatchUpTimes {
   return {
-    shortestRoundMs: soonMs(times),
+    shortestRoundMs: times.heartbeatMs,
     longestRoundMs: times.electionTimeoutMs,
     freshMs: times.checkQuorumMs,
   };

@@ -31,8 +31,7 @@ const NEVER_FORWARDED: readonly Command['kind'][] = [
   'assign',
   'expired',
   'start-generation',
-  'advance-timeouts',
-  'returned',
+  'advance-times',
   'recover',
 ];
 

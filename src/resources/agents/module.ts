@@ -32,7 +32,6 @@ export type ModuleOptions = ModuleTools & { readonly agentsDirectory: string };
 type Verb = Exclude<
   keyof ResourceAgent,
   | 'watch'
-  | 'isAnswered'
   | 'teardown'
   | 'expect'
   | 'initiators'

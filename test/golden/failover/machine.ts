@@ -59,7 +59,7 @@ export class Machine {
         self: this.node,
         interconnects: INTERCONNECTS,
         heartbeatMs: TIMES.heartbeatMs,
-        silenceMs: TIMES.silenceMs,
+        detectionMs: TIMES.detectionMs,
       },
       now,
     );

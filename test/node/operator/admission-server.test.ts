@@ -55,7 +55,8 @@ type Changes = { readonly wallMs?: () => number; readonly voters?: readonly stri
 function aServer({ wallMs = () => NOW, voters = [] }: Changes = {}): AdmissionServer {
   const config = {
     clusterId: 'lab',
-    timeouts: {},
+    profile: 'safe',
+    times: {},
     interconnects: ['net-a', 'net-b'],
   } as unknown as NodeConfig;
   const membership = () => ({ configuration: { voters, outgoing: [], learners: [] } });

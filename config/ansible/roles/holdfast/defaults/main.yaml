@@ -1,7 +1,6 @@
 # config/ansible/README.md explains each variable.
 holdfast_hosts: "{{ groups['holdfast'] }}"
 holdfast_node: "{{ inventory_hostname_short }}"
-holdfast_detection: ""
-holdfast_lease: ""
+holdfast_profile: ""
 holdfast_groups_file: ""
 holdfast_interrupt: false
