@@ -9,8 +9,8 @@ import { readFileSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import type { ClusterStatus } from '../src/api/operator.ts';
-import { FEW_GROUPS } from '../src/cluster/group-limit.ts';
-import { DAEMON_PATTERN } from '../test/lab/daemon-command.ts';
+import { DEFAULT_TIMEOUTS } from '../src/cluster/timing.ts';
+import { DAEMON_PATTERN, GUARDIAN_PATTERN } from '../test/lab/daemon-command.ts';
 import { FailoverLab } from '../test/lab/failover-lab.ts';
 import { until } from '../test/lab/kernel/index.ts';
 import type { Machine } from '../test/lab/lab.ts';
@@ -26,6 +26,8 @@ const { values } = parseArgs({
     groups: { type: 'string', default: '1,10,100,1000' },
     seconds: { type: 'string', default: '10' },
     limit: { type: 'string', default: '120' },
+    /** Only the first group has a resource. */
+    empty: { type: 'boolean', default: false },
     json: { type: 'boolean', default: false },
   },
 });
@@ -36,7 +38,6 @@ const numbers = (text: string): number[] => text.split(',').filter(Boolean).map(
 type Cost = { readonly ticks: number; readonly packets: number };
 type Memory = { readonly daemon: MemoryParts; readonly guardian: MemoryParts };
 
-const GUARDIAN_PATTERN = 'guardian[.]js';
 const rounded = (value: number): number => Math.round(value * 10) / 10;
 const rssOf = ({ daemon, guardian }: Memory): number => daemon.rss + guardian.rss;
 /** An estimate: the guardian uses hardly a page of Node or of a library that the daemon does not use. */
@@ -96,16 +97,17 @@ function servedBy(status: ClusterStatus | undefined, not: string | null): number
 }
 
 async function measure(members: number, groups: number): Promise<object> {
-  const profile = groups > FEW_GROUPS ? 'measured' : 'fast';
   const lab = await openLab('native', { nodes: members, luns: 1, say });
   try {
     const all = await FailoverLab.start({
       lab,
       say,
-      profile,
+      timeouts: DEFAULT_TIMEOUTS,
       clients: false,
       bundled: true,
-      groups: addressGroups(groups),
+      groups: addressGroups(groups).map((group, i) =>
+        values.empty && i > 0 ? { ...group, resources: [] } : group,
+      ),
     });
     let served = 0;
     const wait = (not: string | null, what: string): Promise<unknown> =>
@@ -117,7 +119,7 @@ async function measure(members: number, groups: number): Promise<object> {
         {
           what,
           limitMs: Number(values.limit) * 1_000,
-          intervalMs: groups > FEW_GROUPS ? 1_000 : 20,
+          intervalMs: Math.max(20, groups),
         },
         () => `${served} of ${groups}`,
       );
@@ -144,8 +146,7 @@ async function measure(members: number, groups: number): Promise<object> {
     const line = {
       members,
       groups,
-      profile,
-      optimize: process.env['HOLDFAST_OPTIMIZE'] ?? 'speed',
+      ...(values.empty && { empty: true }),
       cpuPercent: most('cpuPercent'),
       memoryMb: rounded(rssOf(memory)),
       occupiedMb: rounded(occupiedBy(memory)),
@@ -177,5 +178,5 @@ async function measured(members: number, groups: number): Promise<object> {
 const table: object[] = [];
 for (const members of numbers(values.members)) table.push(await measured(members, 1));
 for (const groups of numbers(values.groups)) if (groups > 1) table.push(await measured(3, groups));
-keepResults('footprint-native', table, ['members', 'groups']);
+keepResults('footprint-native', table, ['members', 'groups', 'empty']);
 console.log(JSON.stringify({ lab: 'native', footprint: table }));

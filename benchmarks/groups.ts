@@ -1,6 +1,6 @@
 /**
  * `npm run bench -- groups`: whether a cluster of many groups stays as calm as one of few. Three daemons run on
- * loopback with `times: measured`. One group has a disk and an application. The others have no resources, so the
+ * loopback with the default timeouts. One group has a disk and an application. The others have no resources, so the
  * figures show what the cluster itself costs.
  *
  * `cpuPercent` is the share of one processor that the busiest daemon uses, without its guardian.
@@ -15,7 +15,6 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { stringify } from 'yaml';
 import type { ClusterStatus } from '../src/api/operator.ts';
-import type { Basis } from '../src/what-if/what-if.ts';
 import type { EmbeddedCluster } from '../test/demo/embedded-cluster.ts';
 import { NODES } from '../test/demo/embedded-config.ts';
 import { dataFrom, workspace } from '../test/e2e/support/workspace.ts';
@@ -24,17 +23,17 @@ import { ask } from '../test/operator/unix-client.ts';
 import { TICK_MS } from './clock-tick.ts';
 import { quantile } from './quantile.ts';
 import { keepResults } from './results.ts';
+import { timeoutOptions, timeoutsFrom } from './timeouts.ts';
 
 const { values } = parseArgs({
   options: {
     groups: { type: 'string', default: '10,1000' },
-    profile: { type: 'string' },
+    ...timeoutOptions(),
     seconds: { type: 'string', default: '20' },
     limit: { type: 'string', default: '180' },
   },
 });
-const { profile } = values;
-const times = profile === undefined ? { times: 'measured' } : { profile };
+const timeouts = timeoutsFrom(values);
 const phaseMs = Number(values.seconds) * 1_000;
 
 function processorMs(pid: number): number {
@@ -95,17 +94,15 @@ async function measure(cluster: EmbeddedCluster, groups: number): Promise<object
     const mostMs = Math.max(
       ...[...pids.values()].map((pid) => processorMs(pid) - (usedMs.get(pid) ?? 0)),
     );
-    const basis = await ask(cluster.config.socketOf(someNode()), 'GET', '/v1/plan/basis');
     const line = {
       groups,
-      ...times,
       phase: name,
       seconds: Math.round(tookMs / 100) / 10,
       elections: status.term - before.status.term,
       assignments: lastEpoch(status) - lastEpoch(before.status),
       lapsedLeases: lapses() - before.lapses,
       cpuPercent: Math.round((1_000 * mostMs) / tookMs) / 10,
-      detectionMs: (basis.json['data'] as Basis).times.detectionMs,
+      ...timeouts,
       ...(movesMs.length > 0 && { moveMs: Math.round(quantile(movesMs.splice(0), 0.5)) }),
       load: loadavg()[0],
     };
@@ -115,7 +112,7 @@ async function measure(cluster: EmbeddedCluster, groups: number): Promise<object
 
   const file = join(cluster.directory, 'groups.yaml');
   const more = Array.from({ length: groups - 1 }, (_, i) => ({ name: `group${i}`, resources: [] }));
-  writeFileSync(file, stringify({ ...times, groups: more }));
+  writeFileSync(file, stringify({ groups: more }));
   await phase('apply', () => dataFrom(cluster, someNode(), 'apply', '-f', file));
   await phase('idle', () => pause(phaseMs));
   const leader = status.leader ?? '';
@@ -145,10 +142,10 @@ async function measure(cluster: EmbeddedCluster, groups: number): Promise<object
 const table: object[] = [];
 for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(1));
 for (const groups of values.groups.split(',').map(Number)) {
-  const cluster = await workspace({ growing: true });
+  const cluster = await workspace({ growing: true, timeouts });
   process.on('exit', () => cluster.down());
   table.push(...(await measure(cluster, groups)));
   cluster.down();
 }
-keepResults('groups', table, ['groups', 'profile', 'phase']);
+keepResults('groups', table, ['groups', 'detectionMs', 'leaseMs', 'phase']);
 console.log(JSON.stringify({ groups: table }));

@@ -1,7 +1,7 @@
 /**
  * What clients feel of the work on a living cluster. A client connects every 5 ms, and each answer follows a
  * synced write. Meanwhile each node gets another build and a new address, one interconnect replaces another,
- * and the times change twice. The steps are spread evenly over the run.
+ * and the timeouts change twice. The steps are spread evenly over the run.
  */
 import { writeFileSync } from 'node:fs';
 import { loadavg } from 'node:os';
@@ -9,28 +9,28 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { bundle, packageVersion } from '../config/package/bundle.ts';
-import type { Profile } from '../src/config/types.ts';
 import { bundledCommand } from '../test/lab/daemon-command.ts';
 import type { FailoverLab } from '../test/lab/failover-lab.ts';
 import { repositoryRoot, until } from '../test/lab/kernel/index.ts';
 import { guestAddress } from '../test/lab/kernel/network.ts';
-import { isProfile, MESH_PORT } from '../test/lab/lab-config.ts';
+import { MESH_PORT, timeoutKeys } from '../test/lab/lab-config.ts';
 import { openLab } from '../test/lab/open-lab.ts';
 import type { Answer } from './failover/answers.ts';
 import { Campaign } from './failover/campaign.ts';
 import { keepProcessorsAwake, stolenMs, watchMachine } from './steady/pauses.ts';
+import { timeoutOptions, timeoutsFrom } from './timeouts.ts';
 
-type Times = Profile | 'measured';
 type Step = readonly [name: string, run: () => Promise<unknown>];
 
 const { values } = parseArgs({
   options: {
     minutes: { type: 'string', default: '10' },
-    profile: { type: 'string', default: 'measured' },
+    ...timeoutOptions(),
     awake: { type: 'boolean', default: false },
     json: { type: 'boolean', default: false },
   },
 });
+const timeouts = timeoutsFrom(values);
 const NODES = [1, 2, 3];
 const NEXT_VERSION = `${packageVersion()}+next`;
 const NEXT_BUILD = join(repositoryRoot, 'node_modules/.cache/holdfast-next-build');
@@ -40,12 +40,11 @@ const WAIT = { limitMs: 60_000, intervalMs: 100 };
 
 const say = (line: string): void => void process.stderr.write(`${line}\n`);
 
-function stepsOf(all: FailoverLab, profile: Times): readonly Step[] {
-  const longer = { profile: 'safe', times: { lease: '4s' } };
-  const first = profile === 'measured' ? { times: profile } : { profile };
+function stepsOf(all: FailoverLab): readonly Step[] {
+  const longer = { detectionMs: 2 * timeouts.detectionMs, leaseMs: 2 * timeouts.leaseMs };
   return [
-    ['longer times', () => apply(all, longer)],
-    ['the first times again', () => apply(all, first)],
+    ['longer timeouts', () => apply(all, { timeouts: timeoutKeys(longer) })],
+    ['the first timeouts again', () => apply(all, { timeouts: timeoutKeys(timeouts) })],
     ...NODES.map((id): Step => [`upgrade of node${id}`, () => upgrade(all, id)]),
     ...NODES.map((id): Step => [`new address of node${id}`, () => readdress(all, id)]),
     [
@@ -116,12 +115,12 @@ function longest<Gap extends { readonly ms: number }>(gaps: readonly Gap[]): Gap
   return gaps.toSorted((a, b) => b.ms - a.ms).slice(0, GAPS_SHOWN);
 }
 
-async function measure(campaign: Campaign, profile: Times, minutes: number): Promise<object> {
+async function measure(campaign: Campaign, minutes: number): Promise<object> {
   const { all, prober } = campaign;
   const machinePauses = await watchMachine(all.lab);
   await all.cluster.settled();
   const first = await all.served();
-  const steps: readonly Step[] = [['no change', async () => undefined], ...stepsOf(all, profile)];
+  const steps: readonly Step[] = [['no change', async () => undefined], ...stepsOf(all)];
   const gapsMs: Record<string, number> = {};
   const gaps = [];
   let { epoch } = first;
@@ -149,7 +148,7 @@ async function measure(campaign: Campaign, profile: Times, minutes: number): Pro
     failovers: epoch - first.epoch,
     ...{
       minutes,
-      profile,
+      ...timeouts,
       awake: values.awake,
       gapsMs,
       longestGaps: longest(gaps),
@@ -158,11 +157,10 @@ async function measure(campaign: Campaign, profile: Times, minutes: number): Pro
   };
 }
 
-const { profile } = values;
 const minutes = Number(values.minutes);
-if (!(profile === 'measured' || isProfile(profile)) || !(minutes > 0)) {
+if (!(minutes > 0)) {
   say(
-    'usage: npm run bench -- living [--minutes N] [--profile measured|fast|safe] [--awake] [--json]',
+    'usage: npm run bench -- living [--minutes N] [--detection D] [--lease L] [--awake] [--json]',
   );
   process.exit(2);
 }
@@ -171,10 +169,10 @@ await bundle({ version: NEXT_VERSION, outDirectory: NEXT_BUILD });
 const lab = await openLab('native', { nodes: NODES.length, luns: 1, say });
 try {
   const never = new AbortController().signal;
-  const plain = { startMs: 0, prestart: false, overlap: false, slowMs: Infinity };
-  const campaign = await Campaign.start({ lab, profile, say, ...plain, end: never, now: never });
+  const plain = { startMs: 0, prestart: false, slowMs: Infinity };
+  const campaign = await Campaign.start({ lab, timeouts, say, ...plain, end: never, now: never });
   try {
-    console.log(JSON.stringify(await measure(campaign, profile, minutes)));
+    console.log(JSON.stringify(await measure(campaign, minutes)));
   } catch (error) {
     say(campaign.all.cluster.logTails);
     throw error;

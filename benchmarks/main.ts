@@ -11,14 +11,12 @@ const BENCHMARKS: Readonly<Record<string, string>> = {
   raft: 'what a commit costs: core, cluster, floor, etcd: [--json] [--rounds N] [--kills N]',
   demo: 'outage and phases of the demonstration, run by run: [--embedded] [--runs N]',
   failover: 'how long clients wait, fault by fault, in a laboratory: --help',
-  steady:
-    'false alarms of a busy machine: [--minutes N] [--profile fast|safe] [--lab native|kernel]',
+  steady: 'false alarms of a busy machine: [--minutes N] [--detection D] [--lab native|kernel]',
   living:
-    'what clients feel of upgrades, new addresses and new times: [--minutes N] [--profile fast|safe]',
+    'what clients feel of upgrades, new addresses and new timeouts: [--minutes N] [--detection D]',
   footprint:
-    'what an idle node costs: [--members 3,5,9] [--groups 1,10,100,1000] [--seconds N] [--limit S]',
-  groups:
-    'how calm a cluster of many groups is: [--groups 10,1000] [--profile fast|safe] [--seconds N]',
+    'what an idle node costs: [--members 3,5,9] [--groups 1,10,100,1000] [--empty] [--seconds N] [--limit S]',
+  groups: 'how calm a cluster of many groups is: [--groups 10,1000] [--detection D] [--seconds N]',
   volume: 'how long clients wait for a group on its own disk, and on a volume: [--runs N]',
   witness: 'the memory of a network witness: [--clusters N] [--rounds N]',
   peers: 'Pacemaker and keepalived in the same laboratory: [--runs N]',

@@ -4,6 +4,7 @@
  * clusters run in the kernel laboratory, one after the other.
  */
 import { parseArgs } from 'node:util';
+import { VIRTUAL_MACHINE_TIMEOUTS } from '../src/cluster/timing.ts';
 import type { Lab } from '../test/lab/lab.ts';
 import { VOLUME } from '../test/lab/lab-config.ts';
 import { openLab } from '../test/lab/open-lab.ts';
@@ -14,12 +15,14 @@ import { Campaign } from './failover/campaign.ts';
 import { FAULTS, type Fault } from './failover/faults.ts';
 import { medians } from './failover/pieces.ts';
 import { spread } from './quantile.ts';
+import { timeoutOptions, timeoutsFrom } from './timeouts.ts';
 
 const KNOWN = ['move', 'daemon-kill', 'power-loss'];
 const { values } = parseArgs({
   options: {
     fault: { type: 'string', default: KNOWN.join() },
     runs: { type: 'string', default: '7' },
+    ...timeoutOptions(VIRTUAL_MACHINE_TIMEOUTS),
     json: { type: 'boolean', default: false },
   },
 });
@@ -28,10 +31,10 @@ const runs = Number(values.runs);
 
 const say = (line: string): void => void process.stderr.write(`${line}\n`);
 const never = new AbortController().signal;
-const application = { startMs: 20, prestart: false, overlap: false };
+const application = { startMs: 20, prestart: false };
 const usual = {
   ...application,
-  profile: 'safe',
+  timeouts: timeoutsFrom(values),
   slowMs: Infinity,
   end: never,
   now: never,
@@ -83,8 +86,12 @@ async function inFreshLab(run: (lab: Lab) => Promise<object>): Promise<object> {
 }
 
 if (!names.every((name) => KNOWN.includes(name)) || !Number.isSafeInteger(runs) || runs < 1) {
-  say(`usage: npm run bench -- volume [--fault ${KNOWN.join()}] [--runs N] [--json]`);
+  say(
+    `usage: npm run bench -- volume [--fault ${KNOWN.join()}] [--runs N] [--detection D] [--json]`,
+  );
   process.exit(2);
 }
 const ownDisk = await inFreshLab(onOwnDisk);
-console.log(JSON.stringify({ runs, ownDisk, volume: await inFreshLab(onVolume) }));
+console.log(
+  JSON.stringify({ runs, ...usual.timeouts, ownDisk, volume: await inFreshLab(onVolume) }),
+);

@@ -17,31 +17,10 @@ cluster: example
 data-directory: /var/lib/holdfast # The log, vote and private key of this node. Never share or copy it.
 socket: /run/holdfast/holdfast.sock # The command line reaches the daemon here.
 
-# Without `profile` and `times`, or with `times: measured`, the members measure which times they need.
-# The first leader commits times, interconnects and addresses. Change them later with `holdfast apply`.
-# fast: for a LAN and fast machines. A dead owner is detected after 0.14 s.
-# safe: for slow or virtual machines and wide networks. A dead owner is detected after 1 s.
-profile: fast
-
-# You can override each figure of the profile. The figures depend on each other:
-# `holdfast config check` shows each inequality that does not hold.
-# times:
-#   heartbeat: 30ms         # H  time between two heartbeats
-#   detection: 140ms        # D  silence on every interconnect until a node is suspect (>= 3H + lateness)
-#   election-timeout: 140ms #    silence of the leader until an election (>= D)
-#   election-gap: 12ms      # G  keeps two nodes from campaigning together (>= 2(round-trip + sync))
-#   check-quorum: 180ms     #    a leader without a majority steps down (D .. L)
-#   lease: 260ms            # L  how long an owner serves without a renewal by the leader
-#   lease-renew: 30ms       # R  how often the owner asks for a renewal
-#   teardown: 40ms          # W  budget for silencing addresses and application
-#   quorum-loss-grace: 2s   #    from "silent and frozen" to "killed and unmounted"
-#   defend-interval: 500ms  #    how often the owner reads the reservations of its disks
-#   fitness-interval: 1s    #    how often every node checks whether it could take over
-#   clock-drift: 0.001      #    two clocks of the cluster drift apart no faster than this
-#   assume:                 # 99th percentiles that you vouch for
-#     lateness: 50ms
-#     round-trip: 1ms
-#     sync: 5ms
+# The first leader commits timeouts, interconnects and addresses. Change them later with `holdfast apply`.
+timeouts:
+  detection: 100ms # A machine is dead when its kernel answers no ping for so long. Use 1s on virtual machines.
+  lease: 6s # How long an owner serves without a renewal by the leader. At least three times `detection`.
 
 # log:
 #   level: info                          # debug, info, warn, error
@@ -108,6 +87,7 @@ groups:
     # restarts: { count: 2, within: 1min }   # restarts on the same node, before the group fails over
     # failovers: { within: 10min }           # how long a failure counts; `count: 3` limits failovers in that time
     # disk-timeout: 30s                      # how long only the owner may wait for the disk, before a failover
+    # wait-for-lease: true                   # no short wait, for an application that acts elsewhere, such as mail
     # failback: never                        # now, or a window of the day in UTC: 02:00-04:00
     # only: [node1, node2]                   # on no other node
     # never: [node3]                         # on none of these nodes

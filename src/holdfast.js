@@ -23,14 +23,6 @@ if (isDaemon) process.env['UV_THREADPOOL_SIZE'] = '128';
 else process.env['UV_THREADPOOL_SIZE'] ??= '32';
 
 const bundled = typeof HOLDFAST_BUNDLED_VERSION === 'string';
-/** A tight heap and no optimizing compilers: less memory, but slower takeovers and fewer groups. */
-const savesMemory = process.env['HOLDFAST_OPTIMIZE'] === 'memory';
-const SMALL = [
-  '--optimize-for-size',
-  '--max-opt=1',
-  '--no-wasm-tier-up',
-  '--no-wasm-dynamic-tiering',
-];
 /** A node's first takeover must not wait for the compiler. A checkout has too much unused code for this. */
 const EAGER = bundled ? ['--no-lazy', '--no-lazy-feedback-allocation'] : [];
 
@@ -44,8 +36,9 @@ const DAEMON_OPTIONS = [
   // Otherwise a full collection takes two processors from the applications.
   '--v8-pool-size=1',
   '--single-threaded-gc',
-  // Both choices limit the young generation, which keeps the pauses of the garbage collector short.
-  ...(savesMemory ? SMALL : ['--max-semi-space-size=4', ...EAGER]),
+  // A small young generation keeps the pauses of the garbage collector short.
+  '--max-semi-space-size=4',
+  ...EAGER,
 ];
 /** To choose other options, start Node with `--no-flush-bytecode` and those options. */
 const needsOptions =

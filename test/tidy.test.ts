@@ -297,7 +297,7 @@ function wordProblems({ path, text }: Source): string[] {
 /** The code that writes the history, carries it to the operator socket, or shows it to people. */
 const FOR_PEOPLE: readonly string[] = [
   ...['api/', 'cli/ask.ts', 'cli/help.ts', 'dashboard/', 'observability/', 'operator/'],
-  'failover/timeline.ts',
+  ...['cli/doctor/doctor.ts', 'failover/timeline.ts'],
   ...['cluster/history.ts', 'cluster/state.ts', 'node/consensus/replica.ts', 'node/effects.ts'],
   ...['observe', 'operator-view', 'status', 'volume-status'].map(
     (one) => `node/operator/${one}.ts`,

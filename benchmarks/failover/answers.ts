@@ -44,3 +44,13 @@ export function dualAnswersMs(answers: readonly Answer[]): number {
   const late = answers.filter(({ epoch, startedMs }) => epoch < newest && startedMs > first);
   return Math.max(0, ...late.map(({ answeredMs }) => answeredMs - first));
 }
+
+/** Requests without an answer. The last 200 ms do not count, because their answers may still come. */
+export function missingAnswers(answers: readonly Answer[]): number {
+  const fromMs = answers[0]?.answeredMs ?? 0;
+  const toMs = (answers.at(-1)?.answeredMs ?? 0) - 200;
+  const numbers = answers
+    .filter(({ startedMs }) => startedMs > fromMs && startedMs < toMs)
+    .map(({ number }) => number);
+  return Math.max(0, Math.max(...numbers) - Math.min(...numbers) + 1 - numbers.length);
+}

@@ -5,18 +5,13 @@
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Timeline } from '../../src/api/operator.ts';
-import type { Profile } from '../../src/config/types.ts';
-import {
-  FailoverLab,
-  type FailoverLabOptions,
-  type Owner,
-  witnessOn,
-} from '../../test/lab/failover-lab.ts';
+import type { Timeouts } from '../../src/cluster/timing.ts';
+import { FailoverLab, type FailoverLabOptions, type Owner } from '../../test/lab/failover-lab.ts';
 import { run as runProgram } from '../../test/lab/kernel/host.ts';
 import { until } from '../../test/lab/kernel/index.ts';
 import type { Lab } from '../../test/lab/lab.ts';
 import { FLOATING_IP, LEDGER_PORT, MOUNT_POINT } from '../../test/lab/lab-config.ts';
-import { dualAnswersMs, longestSilenceMs } from './answers.ts';
+import { type Answer, dualAnswersMs, longestSilenceMs, missingAnswers } from './answers.ts';
 import { DiskWatch } from './disk-watch.ts';
 import type { Fault } from './faults.ts';
 import { type Floor, floor } from './floor.ts';
@@ -29,7 +24,9 @@ export type Seen = Pick<Piece, 'runs' | 'lost' | 'acknowledged' | 'failed'>;
 
 export type CampaignOptions = {
   readonly lab: Lab;
-  readonly profile: Profile | 'measured';
+  readonly timeouts: Timeouts;
+  /** The address of the witness of two servers. */
+  readonly witness?: string | undefined;
   /** Starts the cluster, and names the application's directory, if the group has no disk of its own. */
   readonly form?: (options: FailoverLabOptions) => Promise<FailoverLab>;
   readonly directory?: string;
@@ -37,8 +34,6 @@ export type CampaignOptions = {
   readonly startMs: number;
   /** It is started early and waits: `prestart` of the application agent. */
   readonly prestart: boolean;
-  /** It may start while its predecessor may still run: `overlap`. */
-  readonly overlap: boolean;
   /** The logs of a run that takes longer are kept. */
   readonly slowMs: number;
   /** No run begins after this. */
@@ -73,7 +68,7 @@ export class Campaign {
   }
 
   static async start(options: CampaignOptions): Promise<Campaign> {
-    const { lab, profile, startMs, prestart, overlap, say } = options;
+    const { lab, timeouts, startMs, prestart, witness, say } = options;
     const { form = FailoverLab.start, directory = MOUNT_POINT } = options;
     const programs = await build(lab);
     const command = [programs.answerer, FLOATING_IP, String(LEDGER_PORT), directory];
@@ -84,15 +79,14 @@ export class Campaign {
       parameters: {
         command: [...command, String(startMs), ...(prestart ? ['prestart'] : [])],
         prestart,
-        overlap,
         readiness: { tcp: `${FLOATING_IP}:${LEDGER_PORT}` },
       },
     };
     const all = await form({
-      ...{ lab, say, profile, application },
+      ...{ lab, say, timeouts, application },
       // What is measured is a restart and not how many of them are allowed.
       policy: { restarts: { count: 1_000, within: '1min' } },
-      witness: lab.nodes.length === 2 ? await witnessOn(lab, 1) : undefined,
+      witness,
       clients: false,
       bundled: true,
     });
@@ -171,6 +165,9 @@ export class Campaign {
     const answers = [...this.prober.answers];
     this.#counted = answers.length;
     const next = fault.moves ? await all.served({ not: owner.id, after: owner.epoch }) : owner;
+    if (fault.keepsEpoch && (await all.served()).epoch !== owner.epoch)
+      throw new Error(`a false failover from epoch ${owner.epoch}`);
+    if (fault.unnoticed) checkAllAnswered(answers);
     const told = fault.moves ? await this.#timeline(next) : undefined;
     await fault.repair(all, owner);
     const { phasesMs = {}, stamps = [], evidence = '' } = told ?? {};
@@ -241,6 +238,13 @@ async function build(lab: Lab): Promise<Programs> {
     await runProgram(['gcc', ...strict, '-static', '-o', answerer, join(here, 'answerer.c')]);
   }
   return { answerer: '/lab/answerer', prober };
+}
+
+function checkAllAnswered(answers: readonly Answer[]): void {
+  const missing = missingAnswers(answers);
+  const silenceMs = Math.round(longestSilenceMs(answers));
+  if (missing > 0 || silenceMs > CALM_MS)
+    throw new Error(`${missing} answers are missing, and the longest silence was ${silenceMs} ms`);
 }
 
 function inWords({ outageMs, phasesMs, dualAnswersMs: dualMs, longestSyncMs }: Run): string {

@@ -1,4 +1,6 @@
 /** What can happen to an owner, and how it is made good. */
+import { setTimeout as pause } from 'node:timers/promises';
+import { DAEMON_PATTERN, GUARDIAN_PATTERN } from '../../test/lab/daemon-command.ts';
 import type { FailoverLab, Owner } from '../../test/lab/failover-lab.ts';
 import type { NetworkNumber } from '../../test/lab/kernel/network.ts';
 import { GROUP } from '../../test/lab/lab-config.ts';
@@ -10,6 +12,10 @@ export type Fault = {
   readonly moves: boolean;
   /** The owner stops what it has before another one begins: that is done by hand as well. */
   readonly orderly?: true;
+  /** A failover fails the run. */
+  readonly keepsEpoch?: true;
+  /** A missing answer fails the run. */
+  readonly unnoticed?: true;
   inject(all: FailoverLab, owner: Owner): Promise<void>;
   /** While the new owner serves: what the old one does now must not be heard. */
   aftermath?(all: FailoverLab, owner: Owner): Promise<void>;
@@ -21,6 +27,10 @@ const interconnects = (guest: number): { guest: number; network: NetworkNumber }
   { guest, network: 2 },
 ];
 const nothing = async (): Promise<void> => {};
+const standbyOf = (owner: number): number => (owner === 1 ? 2 : 1);
+/** A false failover has this long to show. */
+const watch = (): Promise<void> => pause(2_000);
+const DROP_ICMP = 'chain in { type filter hook input priority 0; ip protocol icmp drop; }';
 
 export const FAULTS: readonly Fault[] = [
   {
@@ -79,5 +89,49 @@ export const FAULTS: readonly Fault[] = [
     moves: false,
     inject: (all, { id }) => all.lab.cut({ guest: id, network: 1 }),
     repair: (all) => all.lab.restoreAll(),
+  },
+  {
+    name: 'pause',
+    about: 'daemon and guardian of the owner stand still for 3 s: no answer may be missing',
+    moves: false,
+    keepsEpoch: true,
+    unnoticed: true,
+    inject: async (all, { id }) => {
+      // Each node sees only its own processes.
+      const guest = all.lab.guest(id);
+      const found = await guest.ok(
+        `pgrep -of '${DAEMON_PATTERN}' && pgrep -of '${GUARDIAN_PATTERN}'`,
+      );
+      const pids = found.replaceAll('\n', ' ');
+      await guest.ok(`kill -STOP ${pids} && sleep 3 && kill -CONT ${pids}`);
+    },
+    aftermath: watch,
+    repair: nothing,
+  },
+  {
+    name: 'no-icmp',
+    about: 'a firewall on the owner begins to drop ICMP: the group must stay',
+    moves: false,
+    keepsEpoch: true,
+    inject: async (all, { id }) =>
+      void (await all.lab.guest(id).ok(`nft 'table inet wall { ${DROP_ICMP}; }'`)),
+    aftermath: watch,
+    repair: async (all, { id }) => void (await all.lab.guest(id).ok('nft delete table inet wall')),
+  },
+  {
+    name: 'standby-loss',
+    about: 'a node that owns nothing loses its power: the group must stay',
+    moves: false,
+    keepsEpoch: true,
+    inject: (all, { id }) => all.lab.guest(standbyOf(id)).powerOff(),
+    aftermath: watch,
+    repair: (all, { id }) => all.cluster.bootAgain(standbyOf(id)),
+  },
+  {
+    name: 'hang',
+    about: 'the daemon of the owner stands still beyond its lease, and its kernel answers',
+    moves: true,
+    inject: (all, { id }) => all.cluster.node(id).daemon.signal('STOP'),
+    repair: (all, { id }) => all.cluster.node(id).daemon.signal('CONT'),
   },
 ];

@@ -20,11 +20,12 @@ const COLOURS: Readonly<Record<string, string>> = {
 };
 
 export function html(result: Kept): string {
-  const { fault, lab, profile, outageMs, floorMs, ratio, dualAnswersMs, lost, pieces } = result;
+  const { fault, lab, outageMs, floorMs, ratio, dualAnswersMs, lost, pieces } = result;
   const runs = pieces.flatMap((piece) => piece.runs);
   const loads = pieces.map(({ load }) => `${load.before} → ${load.after}`);
   const facts: readonly (readonly [string, string])[] = [
-    ['laboratory, profile', `${lab}, ${profile}`],
+    ['laboratory', lab],
+    ['detection, lease', `${result.detectionMs} ms, ${result.leaseMs} ms`],
     ['runs', String(runs.length)],
     ['outage p50 / p90 / p99 / max', `${values(outageMs)} ms`],
     [

@@ -6,20 +6,23 @@
 import { readFileSync } from 'node:fs';
 import { cpus } from 'node:os';
 import { parseArgs } from 'node:util';
+import type { Timeouts } from '../../src/cluster/timing.ts';
+import { networkWitness, witnessOn } from '../../test/lab/failover-lab.ts';
 import { LabError } from '../../test/lab/kernel/index.ts';
-import { isProfile } from '../../test/lab/lab-config.ts';
 import { isLabKind, openLab } from '../../test/lab/open-lab.ts';
+import { timeoutOptions, timeoutsFrom } from '../timeouts.ts';
 import { Campaign, type Seen } from './campaign.ts';
 import { FAULTS } from './faults.ts';
 import type { Floor } from './floor.ts';
 import { keep } from './pieces.ts';
 
 const USAGE = `usage: npm run bench -- failover [--fault NAME[,NAME…]] [--lab native|kernel] [--runs N]
-    [--profile fast|safe] [--start-ms N] [--prestart] [--overlap] [--label TEXT] [--json]
-    [--add] [--seconds N] [--slow MS] [--servers 2|3]
+    [--detection 100ms] [--lease 6s] [--start-ms N] [--prestart] [--label TEXT] [--json]
+    [--add] [--seconds N] [--slow MS] [--servers 2…16] [--witness network|disk]
 ${FAULTS.map(({ name, about }) => `  ${name.padEnd(18)} ${about}`).join('\n')}
 
   --servers 2  two servers and a witness; without isolate, which an owner that leads survives
+  --witness    of two servers; a disk needs --lab kernel, whose target has COMPARE AND WRITE
   --add        adds to the runs that results/ has of the same name
   --seconds N  begins no run after this, and takes the floor then
   --slow MS    keeps the logs and traces of runs that take longer
@@ -27,12 +30,12 @@ ${FAULTS.map(({ name, about }) => `  ${name.padEnd(18)} ${about}`).join('\n')}
 
 type Options = {
   readonly lab: string;
-  readonly profile: string;
+  readonly timeouts: Timeouts;
   readonly runs: number;
   readonly servers: number;
   readonly startMs: number;
   readonly prestart: boolean;
-  readonly overlap: boolean;
+  readonly witness: string;
   readonly label: string;
   readonly faults: readonly string[];
   readonly add: boolean;
@@ -47,10 +50,10 @@ function read(): Options {
       lab: { type: 'string', default: 'native' },
       runs: { type: 'string', default: '20' },
       servers: { type: 'string', default: '3' },
-      profile: { type: 'string', default: 'fast' },
+      ...timeoutOptions(),
       'start-ms': { type: 'string', default: '20' },
       prestart: { type: 'boolean', default: false },
-      overlap: { type: 'boolean', default: false },
+      witness: { type: 'string', default: 'network' },
       label: { type: 'string', default: '' },
       json: { type: 'boolean', default: false },
       add: { type: 'boolean', default: false },
@@ -64,14 +67,22 @@ function read(): Options {
   const servers = Number(values.servers);
   const all = FAULTS.map(({ name }) => name).filter((name) => servers > 2 || name !== 'isolate');
   const faults = values.fault === 'all' ? all : values.fault.split(',');
-  const known = [2, 3].includes(servers) && faults.every((name) => all.includes(name));
+  const { lab, witness, prestart, add } = values;
+  const hasWitness = witness === 'network' || (witness === 'disk' && lab === 'kernel');
+  const known =
+    hasWitness &&
+    Number.isInteger(servers) &&
+    servers >= 2 &&
+    servers <= 16 &&
+    faults.every((name) => all.includes(name));
   if (values.help || !known || !Number.isSafeInteger(runs) || runs < 1 || !(startMs >= 0)) {
     throw new LabError('USAGE', USAGE);
   }
-  const label = [servers === 2 ? 'two-servers' : '', values.label].filter(Boolean).join('-');
-  const { lab, profile, prestart, overlap, add } = values;
+  const size = servers === 2 ? `${witness}-witness` : `${servers}-servers`;
+  const label = [servers === 3 ? '' : size, values.label].filter(Boolean).join('-');
+  const timeouts = timeoutsFrom(values);
   const times = { seconds: Number(values.seconds), slowMs: Number(values.slow) };
-  return { lab, profile, runs, servers, startMs, prestart, overlap, label, faults, add, ...times };
+  return { lab, timeouts, runs, servers, startMs, prestart, witness, label, faults, add, ...times };
 }
 
 function machine(): string {
@@ -94,8 +105,8 @@ type Measured = Seen & { readonly fault: string; readonly load: { before: string
 
 async function main(): Promise<void> {
   const options = read();
-  const { lab: kind, profile } = options;
-  if (!isLabKind(kind) || !isProfile(profile)) {
+  const { lab: kind } = options;
+  if (!isLabKind(kind)) {
     throw new LabError('USAGE', USAGE);
   }
   const { time, told } = ending(options.seconds);
@@ -109,7 +120,9 @@ async function main(): Promise<void> {
   const floors = new Map<boolean, Floor>();
   try {
     const end = AbortSignal.any([time, told]);
-    const campaign = await Campaign.start({ ...options, lab, profile, end, now: told, say });
+    const startWitness = options.witness === 'disk' ? witnessOn : networkWitness;
+    const witness = options.servers === 2 ? await startWitness(lab, 1) : undefined;
+    const campaign = await Campaign.start({ ...options, lab, witness, end, now: told, say });
     for (const fault of FAULTS.filter((one) => options.faults.includes(one.name))) {
       if (end.aborted) break;
       const before = loadAverage();
@@ -145,11 +158,11 @@ function conclude(
 ): void {
   for (const { fault, ...seen } of measured) {
     if (seen.runs.length === 0 && seen.failed === null) continue;
-    const { lab, profile, startMs, prestart, overlap } = options;
+    const { lab, timeouts, startMs, prestart } = options;
     const floor = floors.get(false) ?? null;
     const moved = isOrderly(fault) ? { moved: floors.get(true) ?? null } : {};
     const piece = { machine: machine(), floor, ...moved, ...seen };
-    const result = keep({ lab, profile, fault, startMs, prestart, overlap }, piece, options);
+    const result = keep({ lab, ...timeouts, fault, startMs, prestart }, piece, options);
     console.log(JSON.stringify(result));
     if (seen.failed !== null) process.exitCode = 1;
   }

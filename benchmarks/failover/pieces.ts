@@ -6,6 +6,7 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Timeline } from '../../src/api/operator.ts';
+import { DEFAULT_TIMEOUTS, type Timeouts } from '../../src/cluster/timing.ts';
 import { type Spread, spread } from '../quantile.ts';
 import type { Floor } from './floor.ts';
 import { html } from './html.ts';
@@ -38,15 +39,12 @@ export type Piece = {
   readonly runs: readonly Run[];
 };
 
-export type Subject = {
+export type Subject = Timeouts & {
   readonly lab: string;
-  readonly profile: string;
   readonly fault: string;
   /** How long the application needs to start, and whether it is started early and waits. */
   readonly startMs: number;
   readonly prestart: boolean;
-  /** It may start while its predecessor may still run (`overlap` of the application agent). */
-  readonly overlap: boolean;
 };
 
 export type Result = Subject & {
@@ -69,7 +67,7 @@ export type Kept = Result & { readonly pieces: readonly Piece[] };
 
 const results = join(import.meta.dirname, '../results');
 
-export function summary(subject: Subject, pieces: readonly Piece[]): Result {
+export function summary({ detectionMs, ...subject }: Subject, pieces: readonly Piece[]): Result {
   const runs = pieces.flatMap((piece) => piece.runs);
   const outageMs = spread(runs.map((run) => run.outageMs));
   const byHand = pieces.flatMap(({ floor }) => floor?.runs ?? []);
@@ -82,6 +80,7 @@ export function summary(subject: Subject, pieces: readonly Piece[]): Result {
     runs: runs.length,
     outageMs,
     phasesMs: medians(runs),
+    detectionMs,
     floorMs,
     ratio: floorMs === null ? null : Math.round((outageMs.p50 / floorMs) * 100) / 100,
     ...(moved.length === 0 ? {} : { movedByHandMs: spread(moved).p50 }),
@@ -99,9 +98,10 @@ export function keep(
   { add, label }: { readonly add: boolean; readonly label: string },
 ): Result {
   mkdirSync(results, { recursive: true });
-  const { lab, profile, fault, prestart, overlap } = subject;
-  const how = [...(prestart ? ['prestart'] : []), ...(overlap ? ['overlap'] : [])];
-  const parts = ['failover', lab, profile, fault, ...how, label];
+  const { lab, detectionMs, leaseMs, fault, prestart } = subject;
+  const detection = detectionMs === DEFAULT_TIMEOUTS.detectionMs ? '' : `detection-${detectionMs}`;
+  const lease = leaseMs === DEFAULT_TIMEOUTS.leaseMs ? '' : `lease-${leaseMs}`;
+  const parts = ['failover', lab, fault, detection, lease, prestart ? 'prestart' : '', label];
   const path = join(results, parts.filter((part) => part !== '').join('-'));
   const pieces = [...(add ? earlier(`${path}.json`) : []), piece];
   const result = summary(subject, pieces);

@@ -9,11 +9,11 @@ import { execFileSync } from 'node:child_process';
 import { copyFileSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import type { Profile } from '../../src/config/types.ts';
+import { DEFAULT_TIMEOUTS } from '../../src/cluster/timing.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
 import { until } from '../../test/lab/kernel/index.ts';
 import type { Lab } from '../../test/lab/lab.ts';
-import { FLOATING_IP, isProfile, LEDGER_PORT } from '../../test/lab/lab-config.ts';
+import { FLOATING_IP, LEDGER_PORT } from '../../test/lab/lab-config.ts';
 import { isLabKind, openLab } from '../../test/lab/open-lab.ts';
 import { provide } from '../../test/sandbox/packages.ts';
 import { longestSilenceMs } from '../failover/answers.ts';
@@ -29,9 +29,9 @@ const PROGRAMS = {
   crm_mon: 'pacemaker-cli-utils',
   fence_scsi: 'fence-agents sg3-utils',
 };
-/** `fast`, `safe`: profiles. `tuned`: as far as documentation allows (Corosync's times, VRRP's interval). */
+/** `tuned`: as far as documentation allows (Corosync's times, VRRP's interval). */
 const PEERS = {
-  holdfast: ['fast', 'safe'],
+  holdfast: ['default'],
   keepalived: ['default', 'tuned'],
   pacemaker: ['default', 'tuned', 'fenced', 'disk', 'disk-tuned'],
 } as const;
@@ -110,20 +110,20 @@ async function whole(lab: Lab, id: number): Promise<void> {
 }
 
 /** With everything that it does: the disk is fenced and mounted as well. */
-async function holdfast(profile: Profile, runs: number): Promise<object> {
+async function holdfast(runs: number): Promise<object> {
   const never = new AbortController().signal;
   const lab = await openLab(laboratory, { nodes: 3, luns: 1, say });
   try {
     const load = { before: loadAverage(), after: '' };
     const campaign = await Campaign.start({
-      ...{ lab, say, profile, startMs: 20, prestart: false, overlap: true },
+      ...{ lab, say, timeouts: DEFAULT_TIMEOUTS, startMs: 20, prestart: false },
       ...{ slowMs: Infinity, end: never, now: never },
     });
     const fault = assertDefined(FAULTS[0], 'power-loss');
     const seen = await campaign.run(fault, runs).finally(() => campaign.stop());
     const outages = seen.runs.map(({ outageMs }) => outageMs);
     load.after = loadAverage();
-    const what = { peer: 'holdfast', tuning: profile, fault: fault.name, runs: outages.length };
+    const what = { peer: 'holdfast', tuning: 'default', fault: fault.name, runs: outages.length };
     return { ...what, outageMs: spread(outages), outages, load };
   } finally {
     await lab.down();
@@ -133,7 +133,7 @@ async function holdfast(profile: Profile, runs: number): Promise<object> {
 /** Times that are too short for a laboratory form no cluster there: said in the table, and the next one is measured. */
 async function entry(peer: string, tuning: string, runs: number): Promise<object> {
   try {
-    return await (isProfile(tuning) ? holdfast(tuning, runs) : measure(peer, tuning, runs));
+    return await (peer === 'holdfast' ? holdfast(runs) : measure(peer, tuning, runs));
   } catch (error) {
     const [failed = ''] = String(error).split('\n');
     say(`${peer} ${tuning}: ${failed}`);

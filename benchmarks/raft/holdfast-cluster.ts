@@ -1,10 +1,10 @@
-/** Three members of ours on loopback: two interconnects, synced `level`, times of the profile `fast`. */
+/** Three members of ours on loopback: two interconnects, synced `level`, the default timeouts. */
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { defaultTimes } from '../../src/config/times.ts';
+import { DEFAULT_TIMEOUTS } from '../../src/cluster/timing.ts';
 import type { NodeConfig } from '../../src/config/types.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
 import { loadOrCreateIdentity } from '../../src/mesh/identity.ts';
@@ -23,7 +23,7 @@ const PORTS_PER_MEMBER = INTERCONNECTS.length + 1;
 export type LeaderLoad = { readonly measured: Measured; readonly cpuMs: number };
 
 export class HoldfastCluster implements Contender {
-  readonly name = 'holdfast, profile fast';
+  readonly name = 'holdfast';
   readonly #directory: string;
   readonly #execArgv: readonly string[];
   readonly #children = new Map<number, ChildProcess>();
@@ -115,8 +115,7 @@ export class HoldfastCluster implements Contender {
         node,
         dataDirectory: this.#path(i, 'data'),
         socketPath: this.#path(i, 'socket'),
-        profile: 'fast',
-        times: defaultTimes('fast', MEMBERS),
+        timeouts: DEFAULT_TIMEOUTS,
         interconnects: INTERCONNECTS,
         members,
         groups: [],

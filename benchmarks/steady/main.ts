@@ -15,14 +15,14 @@ import { FailoverLab } from '../../test/lab/failover-lab.ts';
 import { run } from '../../test/lab/kernel/host.ts';
 import { guestAddress } from '../../test/lab/kernel/index.ts';
 import type { Lab } from '../../test/lab/lab.ts';
-import { isProfile } from '../../test/lab/lab-config.ts';
 import { isLabKind, openLab } from '../../test/lab/open-lab.ts';
+import { timeoutOptions, timeoutsFrom } from '../timeouts.ts';
 import { watchMachine } from './pauses.ts';
 
 const { values } = parseArgs({
   options: {
     lab: { type: 'string', default: 'native' },
-    profile: { type: 'string', default: 'fast' },
+    ...timeoutOptions(),
     minutes: { type: 'string', default: '10' },
     /** Of `processors`, `bulk`, `log`, `stalls`, `garbage`. */
     without: { type: 'string', default: '' },
@@ -97,14 +97,15 @@ function elections(all: FailoverLab): number {
 }
 
 async function main(): Promise<void> {
-  const { lab: kind, profile } = values;
-  if (!isLabKind(kind) || !isProfile(profile)) {
-    throw new Error('usage: npm run bench -- steady [--lab native|kernel] [--profile fast|safe]');
+  const { lab: kind } = values;
+  const timeouts = timeoutsFrom(values);
+  if (!isLabKind(kind)) {
+    throw new Error('usage: npm run bench -- steady [--lab native|kernel] [--detection D]');
   }
   const lab = await openLab(kind, { nodes: 3, luns: 1, say });
   try {
     const before = await hardships(lab);
-    const all = await FailoverLab.start({ lab, say, profile, before, bundled: true });
+    const all = await FailoverLab.start({ lab, say, timeouts, before, bundled: true });
     await pause(SETTLED_MS);
     const first = await all.served();
     const machinePauses = await watchMachine(lab);
@@ -126,7 +127,7 @@ async function main(): Promise<void> {
     console.log(
       JSON.stringify({
         lab: kind,
-        profile,
+        ...timeouts,
         minutes: Number(values.minutes),
         elections: elections(all) - electionsBefore,
         failovers: last.epoch - first.epoch,

@@ -132,4 +132,4 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "the daemon of {{ $labels.instance }} runs late"
-          action: "holdfast doctor: scheduling; or the profile safe"
+          action: "holdfast doctor: scheduling; or a longer lease"

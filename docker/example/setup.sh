@@ -21,9 +21,8 @@ cat > "$file.new" <<YAML
 cluster: compose
 data-directory: /var/lib/holdfast
 socket: /run/holdfast/holdfast.sock
-# Several nodes on one machine that does other things too: more patience than any profile has.
-profile: safe
-times: { detection: 2s, election-timeout: 2s, check-quorum: 2500ms, lease: 5s }
+# Several nodes on one machine that does other things too need patience.
+timeouts: { detection: 1s }
 interconnects: [lan-a, lan-b]
 members:$members
 groups:

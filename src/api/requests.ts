@@ -8,7 +8,7 @@ import {
   roleSchema,
 } from '../cluster/command.ts';
 import { volumeDefinitionSchema } from '../cluster/definition.ts';
-import { wantedTimesSchema } from '../cluster/timing.ts';
+import { timeoutsSchema } from '../cluster/timing.ts';
 import type { Wanted } from '../cluster/wanted.ts';
 
 const HOUR_MS = 3_600_000;
@@ -102,7 +102,7 @@ export const applyBody = z.strictObject({
   volumes: z.array(volumeDefinitionSchema).max(64).optional(),
   gone: z.array(name).default([]).describe('the groups and volumes to delete'),
   capacities: z.record(name, z.record(name, z.number().min(0))).default({}),
-  times: wantedTimesSchema.optional(),
+  timeouts: timeoutsSchema.optional(),
   interconnects: z.array(name).max(64).optional().describe('the whole list'),
   addresses: z
     .record(name, z.record(name, z.string()))

@@ -14,6 +14,7 @@ import {
 } from '../cluster/command.ts';
 import { groupDefinitionSchema } from '../cluster/definition.ts';
 import * as state from '../cluster/state.ts';
+import { timeoutsSchema } from '../cluster/timing.ts';
 import { PHASES } from '../lib/phases.ts';
 import { counter, epoch, fields, name, table } from '../lib/schema.ts';
 import { LOG_PROBLEMS } from '../raft/log-store.ts';
@@ -188,6 +189,8 @@ const clusterStatus = fields({
   listenProblems: list(fields({ interconnect: text, code: text }))
     .optional()
     .describe('the interconnects on which this node cannot listen'),
+  timeouts: timeoutsSchema.optional(),
+  noPulse: list(name).optional().describe('the living peers for which this node has no pulse'),
   mode: modeSchema,
   members: list(memberStatus),
   witness: witnessStatus.optional(),

@@ -42,14 +42,9 @@ async function read(context: CommandContext, file: string): Promise<WantedGroups
   const text = await readConfigText(file);
   const { data } = await context.client.get<readonly MemberStatus[]>('/v1/members');
   const nodes = data.map(({ node }) => node);
-  const namesTimes = valueAt(new Source(file, text).value, 'times') !== undefined;
-  const basis = namesTimes ? await context.client.get<Basis>('/v1/plan/basis') : null;
-  const { wanted, faults } = checkGroupsFile(
-    file,
-    text,
-    nodes,
-    basis?.data.state.timing?.wanted.times,
-  );
+  const namesTimeouts = valueAt(new Source(file, text).value, 'timeouts') !== undefined;
+  const basis = namesTimeouts ? await context.client.get<Basis>('/v1/plan/basis') : null;
+  const { wanted, faults } = checkGroupsFile(file, text, nodes, basis?.data.state.timing?.wanted);
   if (context.json && wanted === null) context.printJson({ ok: false, faults });
   else if (!context.json) context.print(renderFaults(context.terminal, faults));
   return wanted;

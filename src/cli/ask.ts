@@ -110,7 +110,7 @@ async function explanationOf(
       if (!isProblem(error, unknown)) throw error;
     }
   }
-  if (subject === 'times') return await client.get<Explanation>('/v1/times/why');
+  if (subject === 'timeouts') return await client.get<Explanation>('/v1/timeouts/why');
   throw new HoldfastError('UNKNOWN_SUBJECT', { subject });
 }
 

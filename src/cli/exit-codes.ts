@@ -58,7 +58,7 @@ const CODES: Partial<Readonly<Record<ProblemCode, ExitCode>>> = {
   NO_JOURNAL: EXIT.configuration,
   NODE_NOT_IN_MEMBERS: EXIT.configuration,
   TOO_FEW_INTERCONNECTS: EXIT.configuration,
-  TIMES_INCONSISTENT: EXIT.configuration,
+  TIMEOUTS_INVALID: EXIT.configuration,
   TOO_MANY_GROUPS: EXIT.configuration,
   // systemd starts a daemon again after any other failure, without end.
   DATA_OUTDATED: EXIT.configuration,

@@ -23,14 +23,14 @@ observation of this node. If a group is not served, the remedies follow.
   holdfast why ledger
   holdfast why node2
   holdfast why witness
-  holdfast why times`,
+  holdfast why timeouts`,
   apply: `The file may have any of these keys. Anything that it does not name stays as it is.
 
   groups: […]                      as \`holdfast show\` prints them
   volumes: […]                     see /usr/share/doc/holdfast/docs/volumes.md
   delete: [web]
   capacity: {node1: {memory: 8}}
-  times: measured                  or figures, such as {lease: 3s}; or \`profile: safe\`
+  timeouts: {detection: 1s, lease: 6s}
   interconnects: [lan-a, lan-c]    the whole list; a new one needs an address of each member
   addresses: {node2: {lan-a: "10.1.0.22:7400"}}
 

@@ -6,7 +6,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { InviteAnswer } from '../api/operator.ts';
 import { foundedFileText, writeConfig } from '../config/new-file.ts';
-import { defaultTimes } from '../config/times.ts';
 import { HoldfastError } from '../lib/error.ts';
 import {
   type Addresses,
@@ -20,22 +19,22 @@ import {
 import { type CommandContext, printResult } from './command.ts';
 import type { ExitCode } from './exit-codes.ts';
 import { type PlaceOptions, placeOf, prepare } from './new-node.ts';
-import { chooseProfile, findHypervisor, renderTimes } from './profile.ts';
 import { startService } from './systemd-unit.ts';
 import type { Lines } from './terminal.ts';
+import { chooseTimeouts, findHypervisor, renderTimeouts, type TimeoutOptions } from './timeouts.ts';
 import { admitCluster, testedAddress } from './witness.ts';
 
-export type InitOptions = PlaceOptions & {
-  readonly cluster?: string;
-  readonly node?: string;
-  readonly address?: readonly string[];
-  readonly profile?: string;
-  readonly witness?: string;
-  /** The device of the clients' network. */
-  readonly public?: string;
-  /** The names of the nodes to invite. */
-  readonly invite?: readonly string[];
-};
+export type InitOptions = PlaceOptions &
+  TimeoutOptions & {
+    readonly cluster?: string;
+    readonly node?: string;
+    readonly address?: readonly string[];
+    readonly witness?: string;
+    /** The device of the clients' network. */
+    readonly public?: string;
+    /** The names of the nodes to invite. */
+    readonly invite?: readonly string[];
+  };
 
 type Invited = { readonly node: string; readonly role: string; readonly addresses: Addresses };
 
@@ -53,7 +52,7 @@ export async function init(context: CommandContext, options: InitOptions): Promi
     throw new HoldfastError('USAGE', { detail: '--invite needs a running daemon: add --start' });
   }
   const hypervisor = await findHypervisor();
-  const { profile, why } = chooseProfile(options.profile, hypervisor);
+  const timeouts = chooseTimeouts(options, hypervisor);
   const place = await placeOf(options, context.socket ?? null);
   const { clusterId, node, addresses } = await complete(options);
   const witness =
@@ -68,7 +67,7 @@ export async function init(context: CommandContext, options: InitOptions): Promi
   const text = foundedFileText({
     clusterId,
     node,
-    profile,
+    timeouts,
     interconnects,
     members,
     witness,
@@ -78,14 +77,14 @@ export async function init(context: CommandContext, options: InitOptions): Promi
   const unknown = Object.fromEntries(interconnects.map((over) => [over, 'HOST:PORT']));
   const invited = invite.map((name) => ({ node: name, role: 'voter', addresses: unknown }));
   const joins = start ? await begin(context, invited) : null;
-  const result = { ok: true, clusterId, node, peerId, profile, hypervisor, witness, config: path };
+  const result = { ok: true, clusterId, node, peerId, timeouts, hypervisor, witness, config: path };
   return printResult(context, { ...result, joins: joins ?? [] }, [
     `${node} is the first member of cluster ${clusterId}${start ? ', and it runs' : ''}.`,
     `Its configuration is in ${path}.`,
     ...(witness === undefined
       ? []
       : [`Its witness is ${witness}.`, 'The witness votes when the second server has joined.']),
-    ...renderTimes(profile, defaultTimes(profile === 'measured' ? 'safe' : profile), why),
+    ...renderTimeouts(timeouts, hypervisor),
     ...(options.public === undefined ? [] : await chooseAddresses(options.public)),
     ...nextSteps(path, joins),
   ]);

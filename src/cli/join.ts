@@ -14,9 +14,9 @@ import { addressesOf, askAddresses, askNode, checkName, expectAnswers } from './
 import { type CommandContext, contextOf, printResult } from './command.ts';
 import type { ExitCode } from './exit-codes.ts';
 import { type PlaceOptions, placeOf, prepare } from './new-node.ts';
-import { findHypervisor, renderTimes, warnOfPauses } from './profile.ts';
 import { receiveToken, refuseArgument } from './receive-token.ts';
 import { startService } from './systemd-unit.ts';
+import { findHypervisor, renderTimeouts } from './timeouts.ts';
 
 export type JoinOptions = PlaceOptions & {
   readonly node?: string;
@@ -59,27 +59,22 @@ export async function join(
   const reply = await askToJoin({ ...request, asking });
   if (!reply.ok) throw new HoldfastError(reply.error.code, { detail: reply.error.detail });
   const { value: grant } = reply;
-  const { clusterId, number, members, committed } = grant;
-  const written = committed?.measured ? 'measured' : grant.profile;
+  const { clusterId, number, members, timeouts } = grant;
   if (old !== null) context.progress(`keeps the old data in ${await old.setAside()}`);
-  await writeConfig(
-    place.path,
-    joinedFileText({ ...grant, ...place, profile: written }, old?.configText),
-  ).catch((error) => {
-    throw unfinished(error, node, text);
-  });
+  await writeConfig(place.path, joinedFileText({ ...grant, ...place }, old?.configText)).catch(
+    (error) => {
+      throw unfinished(error, node, text);
+    },
+  );
   const { client } = place.socketPath === null ? context : contextOf({ socket: place.socketPath });
   // A node that knows a leader is connected to the cluster.
   if (start) await startService({ ...context, client }, ({ leader }) => leader !== null);
-  const profile = committed?.measured === null ? 'fixed' : written;
-  const { times } = committed ?? grant;
   const hypervisor = await findHypervisor();
-  const why = ['All members use the times of the cluster.', ...warnOfPauses(profile, hypervisor)];
   const member = { clusterId, node, number, peerId: identity.peerId, role: token.role };
-  return printResult(context, { ok: true, ...member, profile, hypervisor, config: place.path }, [
+  return printResult(context, { ok: true, ...member, timeouts, hypervisor, config: place.path }, [
     `${node} is member ${number} of cluster ${clusterId}, as a ${token.role}${start ? ', and it runs' : ''}.`,
     `Its configuration is in ${place.path}.`,
-    ...renderTimes(profile, times, why),
+    ...renderTimeouts(timeouts, hypervisor),
     '',
     ...(members.length < 3
       ? ['To survive the loss of one, two servers need a witness or a third member.']

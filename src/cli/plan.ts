@@ -54,7 +54,7 @@ const saved = z.looseObject({
     view: z.looseObject({ self: z.string(), nodes: z.record(z.string(), seen) }),
     times: z.looseObject({
       heartbeatMs: z.number(),
-      detectionMs: z.number(),
+      silenceMs: z.number(),
       fitnessIntervalMs: z.number(),
     }),
     wallMs: z.number().nullable(),

@@ -89,7 +89,7 @@ function addQuestions(program: Command, act: Act): void {
   }
   program
     .command('why <subject>')
-    .description('explain the state of a group, a volume or a node, or the `times`')
+    .description('explain the state of a group, a volume or a node, or the `timeouts`')
     .action(act(questions, 'why'));
   program
     .command('timeline [group-or-volume]')
@@ -155,7 +155,7 @@ function addGroups(program: Command, act: Act): void {
     .action(act(() => import('./show.ts'), 'show'));
   program
     .command('apply')
-    .description('change groups, volumes, times, interconnects or addresses from a file')
+    .description('change groups, volumes, timeouts, interconnects or addresses from a file')
     .option('-f, --file <file>', 'a YAML file with the keys below')
     .option(
       '--prune',
@@ -263,7 +263,16 @@ function addMembership(program: Command, act: Act): void {
   withNewNodeOptions(program.command('init'))
     .description('create a cluster with this machine as its first node')
     .option('--cluster <name>', 'the name of the cluster')
-    .option('--profile <profile>', 'fixed times: fast or safe (default: measured times)')
+    .option(
+      '--detection <duration>',
+      'a silent machine is dead after this time (default: 100ms, or 1s on a virtual machine)',
+      duration,
+    )
+    .option(
+      '--lease <duration>',
+      'how long an owner serves without a renewal (default: 6s)',
+      duration,
+    )
     .option('--witness <address>', 'the third voter for two servers: disk:IDENTITY or HOST:PORT')
     .option('--invite <node...>', 'with --start: print a join command and a token for each node')
     .option(...PUBLIC)

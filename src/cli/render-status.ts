@@ -30,7 +30,9 @@ const LEVEL_STYLES = { ok: 'green', warning: 'yellow', critical: 'red' } as cons
 const STATE_STYLES = { alive: 'green', suspect: 'yellow', dead: 'red' } as const;
 
 export function renderStatus(terminal: Terminal, answer: Answer<ClusterStatus>): Lines {
-  const { verdict, logProblem, members, witness, volumes, groups } = answer.data;
+  const { verdict, logProblem, members, witness, volumes, groups, noPulse = [] } = answer.data;
+  const { cause, remedy } = PROBLEMS.NO_PULSE;
+  const note = `note: NO_PULSE for ${noPulse.join(', ')}: ${cause} -> ${remedy}`;
   return [
     ...renderStaleness(bounded(terminal), answer),
     ...prose(terminal, verdict.line, LEVEL_STYLES[verdict.level]),
@@ -46,6 +48,7 @@ export function renderStatus(terminal: Terminal, answer: Answer<ClusterStatus>):
     ...renderCluster(terminal, answer),
     '',
     ...renderMembers(terminal, members),
+    ...(noPulse.length > 0 ? prose(terminal, note) : []),
     ...(witness ? prose(terminal, `witness ${witness.address} ${witnessText(witness)}`) : []),
     ...(volumes ? ['', ...renderVolumes(terminal, volumes)] : []),
     ...(volumes && groups.length === 0 ? [] : ['', ...renderGroups(terminal, groups)]),

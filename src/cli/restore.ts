@@ -56,6 +56,7 @@ export async function restore(context: CommandContext, file: string, options: Re
   const text = restoredFileText(saved.config, {
     ...before,
     ...place,
+    timeouts: state.timing?.wanted ?? before.timeouts,
     node,
     interconnects: Object.keys(old.addresses),
     members: [founder],
@@ -72,7 +73,7 @@ export async function restore(context: CommandContext, file: string, options: Re
   const result = { ok: true, clusterId, node, config: place.path, lastEpoch, unread };
   return printResult(context, { ...result, joins: joins ?? [] }, [
     `Cluster ${clusterId} is restored. Its epochs continue after ${lastEpoch}.`,
-    `${place.path} has the settings of ${saved.node}. \`join\` copies only the times.`,
+    `${place.path} has the settings of ${saved.node}. \`join\` copies only the timeouts.`,
     ...nextSteps(place.path, joins),
     '',
     'Last, check `holdfast status`, and start the groups:',

@@ -34,8 +34,7 @@ export function defineGroup(state: ClusterState, command: CommandOf<'define-grou
     const detail = `group ${name} has revision ${before?.revision ?? 0}, not ${expectedRevision}`;
     return refuse('REVISION_MISMATCH', detail);
   }
-  const excess =
-    before === null ? excessOfGroups(groupCount(state) + 1, state.timing?.wanted) : null;
+  const excess = before === null ? excessOfGroups(groupCount(state) + 1) : null;
   if (excess !== null) return refuse('TOO_MANY_GROUPS', excess);
   const fault =
     faultOf(definition) ??

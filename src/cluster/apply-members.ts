@@ -37,7 +37,7 @@ export function createCluster(state: ClusterState, command: CommandOf<'create-cl
   if (!Number.isInteger(firstEpoch) || firstEpoch < 1 || firstEpoch > MAX_EPOCH) {
     return refuse('INVALID_DEFINITION', `first epoch ${firstEpoch} is not 1 … 2^32-1`);
   }
-  const timing = command.times === undefined ? null : firstTiming(command.times);
+  const timing = command.timeouts === undefined ? null : firstTiming(command.timeouts);
   const created = { ...state, clusterId, timing, firstEpoch, lastEpoch: firstEpoch - 1 };
   return accept(created, { event: 'created', detail: clusterId });
 }

@@ -27,7 +27,7 @@ export function assign(
   group: GroupState,
   command: CommandOf<'assign'>,
 ): Ruling {
-  const { node, reason, evidence, stamps, leaseRemainderMs } = command;
+  const { node, reason, evidence, stamps, leaseRemainderMs, shortWaitMs } = command;
   const isMaintained = inMaintenance(state, group);
   const home = homeOf(state, group);
   const staysHome = isMaintained && node === home;
@@ -45,8 +45,10 @@ export function assign(
   const from = group.owner ?? group.previousOwner;
   // A remainder of 0 says that no earlier lease runs. So the list does not grow with each failed takeover.
   const stillUnfinished = leaseRemainderMs === 0 ? [] : group.unfinished;
+  const { shortWaitMs: _, ...next } = inNextEpoch(group, epoch);
   const assigned: GroupState = {
-    ...inNextEpoch(group, epoch),
+    ...next,
+    ...(shortWaitMs !== undefined && { shortWaitMs }),
     phase: 'taking-over',
     owner: node,
     previousOwner: from,

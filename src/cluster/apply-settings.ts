@@ -1,34 +1,36 @@
-/** Commands that change the settings of a running cluster: its times and its interconnects. */
+/** Commands that change the settings of a running cluster: its timeouts and its interconnects. */
 
 import { durationText } from '../lib/duration.ts';
 import type { CommandOf } from './command.ts';
-import { excessOfGroups } from './group-limit.ts';
 import { isName, NAME_RULE } from './name.ts';
-import { groupCount, lookup, memberOf, membersInOrder } from './queries.ts';
+import { lookup, memberOf, membersInOrder } from './queries.ts';
 import { accept, type Ruling, refuse, withMember, without } from './ruling.ts';
 import type { ClusterState } from './state.ts';
-import { beginChange, MAX_TIME_MS, nextStep } from './timing.ts';
+import { beginChange, nextStep, objectionTo } from './timing.ts';
 import { allVolumes } from './volume-queries.ts';
 
-const CHANGED_MEANWHILE = refuse('REVISION_MISMATCH', 'the times have changed meanwhile');
+const CHANGED_MEANWHILE = refuse('REVISION_MISMATCH', 'the timeouts have changed meanwhile');
 
-export function setTimes(state: ClusterState, command: CommandOf<'set-times'>): Ruling {
+export function setTimeouts(state: ClusterState, command: CommandOf<'set-timeouts'>): Ruling {
   const { timing } = state;
-  const { wanted, expectedRevision, by } = command;
-  if (timing === null) return refuse('NO_CLUSTER', 'the cluster was created without times');
-  if ((expectedRevision ?? timing.revision) !== timing.revision) return CHANGED_MEANWHILE;
-  const { heartbeatMs, detectionMs, leaseMs, leaseRenewMs, teardownMs } = wanted.times;
-  const isBounded = Object.values(wanted.times).every((ms) => ms <= MAX_TIME_MS);
-  if (!isBounded || leaseMs <= leaseRenewMs + teardownMs || detectionMs <= heartbeatMs) {
-    return refuse('TIMES_INCONSISTENT', 'no node could serve with these times');
-  }
-  const excess = excessOfGroups(groupCount(state), wanted);
-  if (excess !== null) return refuse('TOO_MANY_GROUPS', excess);
+  const { wanted, by } = command;
+  if (timing === null) return refuse('NO_CLUSTER', 'the cluster was created without timeouts');
+  const objection = objectionTo(wanted);
+  if (objection !== null) return refuse('TIMEOUTS_INVALID', objection.detail);
+  const { detectionMs, leaseMs } = wanted;
   const detail = `detection ${durationText(detectionMs)}, lease ${durationText(leaseMs)}, by ${by}`;
-  return accept({ ...state, timing: beginChange(timing, wanted) }, { event: 'times', detail });
+  return accept({ ...state, timing: beginChange(timing, wanted) }, { event: 'timeouts', detail });
 }
 
-export function advanceTimes(state: ClusterState, command: CommandOf<'advance-times'>): Ruling {
+export function returned(state: ClusterState, { node, silentMs }: CommandOf<'returned'>): Ruling {
+  if (!memberOf(state, node)) return refuse('UNKNOWN_NODE', node);
+  return accept(state, { event: 'returned', node, silentMs });
+}
+
+export function advanceTimeouts(
+  state: ClusterState,
+  command: CommandOf<'advance-timeouts'>,
+): Ruling {
   if (state.timing?.revision !== command.expectedRevision) return CHANGED_MEANWHILE;
   const timing = nextStep(state.timing);
   return accept(timing === null ? state : { ...state, timing });

@@ -88,10 +88,12 @@ function rule(state: ClusterState, command: Command): Ruling {
       return policy.setLevel(state, command);
     case 'forget-failures':
       return policy.forgetFailures(state, command);
-    case 'set-times':
-      return settings.setTimes(state, command);
-    case 'advance-times':
-      return settings.advanceTimes(state, command);
+    case 'returned':
+      return settings.returned(state, command);
+    case 'set-timeouts':
+      return settings.setTimeouts(state, command);
+    case 'advance-timeouts':
+      return settings.advanceTimeouts(state, command);
     case 'set-initiators':
       return setInitiators(state, command);
     case 'reboot':

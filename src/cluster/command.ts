@@ -13,7 +13,7 @@ import {
   volumeDefinitionSchema,
 } from './definition.ts';
 import { lockRequestSchema } from './file-locks/schema.ts';
-import { wantedTimesSchema } from './timing.ts';
+import { timeoutsSchema } from './timing.ts';
 
 /** In `standby` the subject runs nothing. In `maintenance` the cluster leaves the subject alone. */
 export const modeSchema = z.enum(['online', 'standby', 'maintenance']);
@@ -134,7 +134,7 @@ export const commandSchema = z.discriminatedUnion('kind', [
   kind('create-cluster', {
     clusterId: name,
     firstEpoch: epoch,
-    times: wantedTimesSchema.optional(),
+    timeouts: timeoutsSchema.optional(),
   }),
   // A one-time key may bring in one member, which proves that it holds the private half (P7).
   kind('invite', invitationFields),
@@ -168,6 +168,8 @@ export const commandSchema = z.discriminatedUnion('kind', [
     evidence: evidenceSchema,
     /** The new owner waits so long, counted from receipt. 0: every earlier epoch is proven down. */
     leaseRemainderMs: finite,
+    /** The earlier owners are dark. This wait suffices, unless a machine still answers for an address. */
+    shortWaitMs: finite.optional(),
     /** The phases `detect` and `elect`, on the leader's clock. */
     stamps,
   }),
@@ -237,10 +239,12 @@ export const commandSchema = z.discriminatedUnion('kind', [
     by,
   }),
   kind('clear-location-preference', { group: name, by }),
-  // Begins a change of the times (`timing.ts`). An operator's order expects no revision.
-  kind('set-times', { wanted: wantedTimesSchema, expectedRevision: counter.nullable(), by }),
+  // Begins a change of the timeouts (`timing.ts`).
+  kind('set-timeouts', { wanted: timeoutsSchema, by }),
   // The leader has used this revision for longer than any lease lasts.
-  kind('advance-times', { expectedRevision: counter }),
+  kind('advance-timeouts', { expectedRevision: counter }),
+  // The same daemon is back from a silence of its machine that cost a failover. Only the history changes.
+  kind('returned', { node: name, silentMs: counter }),
   // A member reports the names under which the storage knows it (`initiators.ts`).
   kind('set-initiators', { node: name, initiators: list(text) }),
   // An operator queues a reboot. The node proposes the other steps (`apply-reboot.ts`).

@@ -22,6 +22,8 @@ export const policySchema = fields({
   failovers: fields({ count: count.nullable(), windowMs: finite }),
   /** How long another node must be fit while the owner waits for its storage. Missing: `DEFAULT_DISK_TIMEOUT_MS`. */
   diskTimeoutMs: finite.optional(),
+  /** The next owner waits for the whole lease of a dark owner, although the group is fenced. */
+  waitsForLease: z.boolean().optional(),
   /** When a serving group may go back to a better node. `never` is stickiness. */
   failback: z.union([z.enum(['never', 'now']), dailyWindowSchema], {
     error: 'expected never, now, or a window of the day',

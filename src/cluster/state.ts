@@ -173,6 +173,7 @@ export const groupStateSchema = fields({
   ...dataPastFields,
   reason: reasonSchema,
   leaseRemainderMs: finite,
+  shortWaitMs: finite.optional(),
   releaseTo: name.nullable(),
   releaseReason: reasonSchema,
   unfinished: list(unfinishedEpochSchema),
@@ -292,7 +293,8 @@ export const historyEntrySchema = fields({
     'capacity',
     'initiators',
     'reboot',
-    'times',
+    'timeouts',
+    'returned',
     'interconnect',
     'expired',
     'to-be-defined',
@@ -327,6 +329,8 @@ export const historyEntrySchema = fields({
   defined: revisionSchema.optional(),
   /** Only in `serving`: the epoch runs the group only up to this resource, and answers no client. */
   upTo: name.optional(),
+  /** Only in `returned`: how long the machine was silent. */
+  silentMs: counter.optional(),
   /** Only in `repair`. */
   repair: fields(repairFields).optional(),
   /** Only in `stopped`: every resource was stopped in order, not by force. */
@@ -342,7 +346,7 @@ export const stateSchema = fields({
   /** The newest epoch that was given out; `firstEpoch - 1` before the first one. */
   lastEpoch: epoch,
   mode: modeSchema,
-  /** Null: no times are committed, and each node uses those of its file. */
+  /** Null: no timeouts are committed, and each node uses those of its file. */
   timing: timingSchema.nullable(),
   members: table(memberStateSchema),
   /** The address of the witness. Null: an operator has removed it. Missing: there never was one. */

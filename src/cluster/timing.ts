@@ -1,141 +1,120 @@
 /**
- * The times of the cluster, as the log commits them. A change takes up to three entries, so that nodes
- * which apply them at different moments still fit together:
+ * The two timeouts of the cluster, and the times that follow from them. `detection` is for machines, and `lease` for
+ * all that processes do.
  *
- * 1. `set-times` puts a bridge in force: the longer lease and timeouts, and the shorter intervals.
- * 2. `advance-times` puts the wanted times in force.
- * 3. If the lease got shorter, another `advance-times` says that the last long lease is over.
+ * A change takes up to three entries, so that nodes which apply them at different moments still fit together:
  *
- * `config/times.ts` checks the figures against each other. Reference: src/README.md, "Changing the times".
+ * 1. `set-timeouts` puts the longer timeouts in force, with the shorter heartbeat interval.
+ * 2. `advance-timeouts` puts the wanted timeouts in force.
+ * 3. If the lease got shorter, another `advance-timeouts` says that the last long lease is over.
+ *
+ * Reference: src/README.md, "Failure detection" and "Changing the timeouts".
  */
-import { z } from 'zod';
-import { counter, fields, finite, table } from '../lib/schema.ts';
+import type { z } from 'zod';
+import { writtenDuration } from '../lib/duration.ts';
+import type { Millis } from '../lib/ids.ts';
+import { counter, fields, finite } from '../lib/schema.ts';
 
-export const MAX_CLOCK_DRIFT = 0.05;
-/** A longer time is probably a wrong unit. */
-export const MAX_TIME_MS = 3_600_000;
-const time = z.number().positive();
+const time = finite.positive();
 
-export const timesSchema = fields({
-  heartbeatMs: time,
-  detectionMs: time,
-  electionTimeoutMs: time,
-  electionGapMs: time,
-  checkQuorumMs: time,
-  leaseMs: time,
-  leaseRenewMs: time,
-  /** Budget for bringing addresses and application down. */
-  teardownMs: time,
-  /** From soft to hard expiry. */
-  quorumLossGraceMs: time,
-  /** How often the owner reads the keys of its disks. */
-  defendIntervalMs: time,
-  /** How often a node checks whether it could take a group. */
-  fitnessIntervalMs: time,
-  /** ρ: two clocks of the cluster never drift apart faster than this. */
-  clockDrift: z.number().min(0).max(MAX_CLOCK_DRIFT),
-});
-/** Formulas use these letters: H heartbeatMs, D detectionMs, L leaseMs, R leaseRenewMs, W teardownMs. */
-export type Times = z.infer<typeof timesSchema>;
+export const timeoutsSchema = fields({ detectionMs: time, leaseMs: time });
+export type Timeouts = z.infer<typeof timeoutsSchema>;
 
-/** The key of each figure under `times:`. */
-export const TIMES_KEYS = {
-  heartbeatMs: 'heartbeat',
-  detectionMs: 'detection',
-  electionTimeoutMs: 'election-timeout',
-  electionGapMs: 'election-gap',
-  checkQuorumMs: 'check-quorum',
-  leaseMs: 'lease',
-  leaseRenewMs: 'lease-renew',
-  teardownMs: 'teardown',
-  quorumLossGraceMs: 'quorum-loss-grace',
-  defendIntervalMs: 'defend-interval',
-  fitnessIntervalMs: 'fitness-interval',
-  clockDrift: 'clock-drift',
-} as const satisfies Readonly<Record<keyof Times, string>>;
+export const DEFAULT_TIMEOUTS: Timeouts = { detectionMs: 100, leaseMs: 6_000 };
+/** A host pauses its guests, for example during a snapshot. */
+export const VIRTUAL_MACHINE_TIMEOUTS: Timeouts = { ...DEFAULT_TIMEOUTS, detectionMs: 1_000 };
 
-const delaysSchema = fields({
-  /** How long the scheduler delays the sending or the reading of a heartbeat. */
-  latenessMs: finite,
-  roundTripMs: finite,
-  /** One synced write to the disk of the log. */
-  syncMs: finite,
-});
-export type Delays = z.infer<typeof delaysSchema>;
+const LEAST: Timeouts = { detectionMs: 50, leaseMs: 300 };
+/** A longer lease probably has a wrong unit. */
+const LONGEST_LEASE_MS: Millis = 600_000;
+export const DETECTIONS_IN_A_LEASE = 3;
 
-/** The times tolerate the `assumed` delays. `observed` holds the delays of each member that led to them. */
-const measured = fields({ assumed: delaysSchema, observed: table(delaysSchema) }).nullable();
+/** The detail of TIMEOUTS_INVALID, with the key to change. Null: a cluster can run with these timeouts. */
+export function objectionTo({ detectionMs, leaseMs }: Timeouts) {
+  const must = (key: 'detection' | 'lease', bound: string, ms: Millis) => ({
+    key,
+    detail: `\`${key}\` must be ${bound} ${writtenDuration(ms)}`,
+  });
+  const leastLeaseMs = Math.max(LEAST.leaseMs, DETECTIONS_IN_A_LEASE * detectionMs);
+  if (detectionMs < LEAST.detectionMs) return must('detection', 'at least', LEAST.detectionMs);
+  if (leaseMs < leastLeaseMs) return must('lease', 'at least', leastLeaseMs);
+  return leaseMs > LONGEST_LEASE_MS ? must('lease', 'at most', LONGEST_LEASE_MS) : null;
+}
 
-/** With `measured` null, the times stay until an operator changes them. */
-export const wantedTimesSchema = fields({ times: timesSchema, measured });
-export type WantedTimes = z.infer<typeof wantedTimesSchema>;
+/** Formulas use these letters: D detectionMs, L leaseMs, H heartbeatMs, W teardownMs, ρ clockDrift. */
+export type Times = Readonly<ReturnType<typeof timesOf>>;
+
+/** `shortestLeaseMs`: see `Timing`. */
+export function timesOf({ detectionMs, leaseMs }: Timeouts, shortestLeaseMs = leaseMs) {
+  const sixthMs = Math.round(leaseMs / 6);
+  const heartbeatMs = Math.min(1_000, Math.round(shortestLeaseMs / 6));
+  const teardownMs = Math.min(400, sixthMs);
+  // An owner keeps its lease while the voters replace a leader that hangs. The election gets the second W.
+  const silenceMs = leaseMs - Math.min(1_000, sixthMs) - 2 * teardownMs;
+  return {
+    detectionMs,
+    leaseMs,
+    /** A dark owner falls silent within this time. */
+    shortWaitMs: detectionMs / 2,
+    /** Each heartbeat also renews the lease. */
+    heartbeatMs,
+    /** A daemon that sends no heartbeat for so long is suspect. */
+    silenceMs,
+    electionTimeoutMs: silenceMs,
+    electionGapMs: Math.floor(Math.min(0.3 * detectionMs, teardownMs / 4)),
+    checkQuorumMs: silenceMs + teardownMs,
+    /** Budget for bringing addresses and applications down. */
+    teardownMs,
+    /** From the soft to the hard expiry. */
+    quorumLossGraceMs: Math.max(2_000, 2 * leaseMs),
+    /** How often a node checks whether it could take a group. */
+    fitnessIntervalMs: Math.min(2_000, Math.max(1_000, leaseMs)),
+    /** Two clocks of the cluster never drift apart faster than this. */
+    clockDrift: 0.001,
+  };
+}
+
+/** News and repeated requests wait so long, and not for the next heartbeat. */
+export function soonMs({ heartbeatMs }: Pick<Times, 'heartbeatMs'>): Millis {
+  return Math.min(200, heartbeatMs);
+}
 
 export const timingSchema = fields({
   /** Grows with each step of a change. */
   revision: counter,
-  inForce: timesSchema,
-  wanted: wantedTimesSchema,
+  inForce: timeoutsSchema,
+  wanted: timeoutsSchema,
+  /** A node may expect the heartbeats of this lease. Null: the wanted timeouts are in force. */
+  shortestLeaseMs: time.nullable(),
   /** No running lease was granted for longer. At least `inForce.leaseMs`. */
   longestLeaseMs: time,
 });
 export type Timing = z.infer<typeof timingSchema>;
 
-/** The times of a file. With `measured`, they are only the beginning. */
-export function wantedOf({
-  times,
-  measured,
-}: {
-  readonly times: Times;
-  readonly measured?: Delays | undefined;
-}): WantedTimes {
-  return { times, measured: measured === undefined ? null : { assumed: measured, observed: {} } };
-}
-
-export function firstTiming(wanted: WantedTimes): Timing {
-  return { revision: 1, inForce: wanted.times, wanted, longestLeaseMs: wanted.times.leaseMs };
+export function firstTiming(wanted: Timeouts): Timing {
+  const leases = { shortestLeaseMs: null, longestLeaseMs: wanted.leaseMs };
+  return { revision: 1, inForce: wanted, wanted, ...leases };
 }
 
 /** The first step of a change. It may interrupt another change. */
-export function beginChange(timing: Timing, wanted: WantedTimes): Timing {
-  const inForce = bridge(timing.inForce, wanted.times);
-  const longestLeaseMs = Math.max(timing.longestLeaseMs, inForce.leaseMs);
-  return { revision: timing.revision + 1, inForce, wanted, longestLeaseMs };
+export function beginChange(timing: Timing, wanted: Timeouts): Timing {
+  const { detectionMs, leaseMs } = timing.inForce;
+  return {
+    revision: timing.revision + 1,
+    inForce: {
+      detectionMs: Math.max(detectionMs, wanted.detectionMs),
+      leaseMs: Math.max(leaseMs, wanted.leaseMs),
+    },
+    wanted,
+    shortestLeaseMs: Math.min(timing.shortestLeaseMs ?? leaseMs, wanted.leaseMs),
+    longestLeaseMs: Math.max(timing.longestLeaseMs, wanted.leaseMs),
+  };
 }
 
 /** The next step of a change. Null: no change is under way. */
 export function nextStep(timing: Timing): Timing | null {
-  const { times } = timing.wanted;
-  const revision = timing.revision + 1;
-  if (differingTimes(timing.inForce, times).length > 0)
-    return { ...timing, revision, inForce: times };
-  if (timing.longestLeaseMs === times.leaseMs) return null;
-  return { ...timing, revision, longestLeaseMs: times.leaseMs };
-}
-
-export function differingTimes(one: Times, other: Times): readonly (keyof Times)[] {
-  if (one === other) return [];
-  return (Object.keys(one) as (keyof Times)[]).filter((figure) => one[figure] !== other[figure]);
-}
-
-/** The longer of each two timeouts. No promise about leases or disks depends on these figures. */
-export function longerTimeouts(one: Times, other: Times) {
-  return {
-    detectionMs: Math.max(one.detectionMs, other.detectionMs),
-    electionTimeoutMs: Math.max(one.electionTimeoutMs, other.electionTimeoutMs),
-    electionGapMs: Math.max(one.electionGapMs, other.electionGapMs),
-    checkQuorumMs: Math.max(one.checkQuorumMs, other.checkQuorumMs),
-  };
-}
-
-/** A node with these times suspects no node with the old or the new ones, and neither suspects it. */
-function bridge(from: Times, to: Times): Times {
-  const teardownMs = Math.max(from.teardownMs, to.teardownMs);
-  return {
-    ...to,
-    ...longerTimeouts(from, to),
-    heartbeatMs: Math.min(from.heartbeatMs, to.heartbeatMs),
-    leaseRenewMs: Math.min(from.leaseRenewMs, to.leaseRenewMs),
-    leaseMs: Math.max(from.leaseMs - from.teardownMs, to.leaseMs - to.teardownMs) + teardownMs,
-    teardownMs,
-  };
+  const { wanted, shortestLeaseMs, longestLeaseMs } = timing;
+  const next = { ...firstTiming(wanted), revision: timing.revision + 1 };
+  if (shortestLeaseMs !== null) return { ...next, longestLeaseMs };
+  return longestLeaseMs === wanted.leaseMs ? null : next;
 }

@@ -1,13 +1,15 @@
-/** The part of `holdfast apply` that changes times, interconnects and addresses. */
+/** The part of `holdfast apply` that changes timeouts, interconnects and addresses. */
+
+import { writtenDuration } from '../lib/duration.ts';
 import type { Interconnect, NodeId } from '../lib/ids.ts';
 import { lookup, membersInOrder } from './queries.ts';
 import type { ClusterState } from './state.ts';
-import { differingTimes, TIMES_KEYS, type WantedTimes } from './timing.ts';
+import type { Timeouts } from './timing.ts';
 import type { Change } from './wanted.ts';
 
 /** A missing part stays as it is. */
 export type WantedSettings = {
-  readonly times?: WantedTimes | undefined;
+  readonly timeouts?: Timeouts | undefined;
   /** The whole list. */
   readonly interconnects?: readonly Interconnect[] | undefined;
   readonly addresses?: Readonly<Record<NodeId, Readonly<Record<Interconnect, string>>>> | undefined;
@@ -25,22 +27,21 @@ export function settingChanges(state: ClusterState, wanted: WantedSettings, by: 
   const interconnects = [...names]
     .flatMap((name) => interconnectChange(state, name, { ...wanted, by }))
     .toSorted((a, b) => ORDER.indexOf(a.what) - ORDER.indexOf(b.what));
-  return [...timesChange(state, wanted.times, by), ...interconnects];
+  return [...timeoutsChange(state, wanted.timeouts, by), ...interconnects];
 }
 
-function timesChange(state: ClusterState, wanted: WantedTimes | undefined, by: string): Change[] {
+function timeoutsChange(state: ClusterState, wanted: Timeouts | undefined, by: string): Change[] {
   const before = state.timing?.wanted;
-  if (wanted === undefined || before === undefined || (before.measured && wanted.measured))
-    return [];
-  const [from, to] = [before, wanted].map(({ measured }) => (measured ? 'measured' : 'fixed'));
-  const figures = differingTimes(before.times, wanted.times).map((figure) => {
-    const unit = figure === 'clockDrift' ? '' : 'ms';
-    return `${TIMES_KEYS[figure]}: ${before.times[figure]}${unit} → ${wanted.times[figure]}${unit}`;
+  if (wanted === undefined || before === undefined) return [];
+  const words = (['detection', 'lease'] as const).flatMap((key) => {
+    const [from, to] = [before, wanted].map((one) => writtenDuration(one[`${key}Ms`]));
+    return from === to ? [] : `${key}: ${from} → ${to}`;
   });
-  const words = from === to ? figures : [`${from} → ${to}`, ...figures];
   if (words.length === 0) return [];
-  const command = { kind: 'set-times', wanted, expectedRevision: null, by } as const;
-  return [{ subject: 'cluster', name: 'times', what: 'change', words, interrupts: false, command }];
+  const command = { kind: 'set-timeouts', wanted, by } as const;
+  return [
+    { subject: 'cluster', name: 'timeouts', what: 'change', words, interrupts: false, command },
+  ];
 }
 
 function interconnectChange(

@@ -1,16 +1,16 @@
-/** Reads the file of `holdfast apply -f`: groups, volumes, capacities, times, interconnects and addresses. */
+/** Reads the file of `holdfast apply -f`: groups, volumes, capacities, timeouts, interconnects and addresses. */
 
 import { z } from 'zod';
 import type { GroupDefinition, VolumeDefinition } from '../cluster/definition.ts';
-import { type Times, wantedOf } from '../cluster/timing.ts';
+import type { Timeouts } from '../cluster/timing.ts';
 import type { WantedSettings } from '../cluster/wanted-settings.ts';
 import type { NodeId } from '../lib/ids.ts';
 import { checkGroupCount, readGroups } from './groups.ts';
 import { checkNode, type Nodes } from './members.ts';
-import { readTimes } from './read-times.ts';
 import { fileSchema } from './schema.ts';
 import { readPart, valueAt } from './shape.ts';
 import { checkText, type Source } from './source.ts';
+import { readTimeouts } from './timeouts.ts';
 import { Uses } from './uses.ts';
 import { endpoint, isUnspecific, name, parseEndpoint } from './values.ts';
 import { readVolumes } from './volumes.ts';
@@ -32,19 +32,20 @@ export const groupsFileSchema = z.strictObject({
   volumes: fileSchema.shape.volumes,
   delete: z.array(name).default([]),
   capacity: z.record(name, z.record(name, z.number().min(0))).default({}),
-  profile: fileSchema.shape.profile,
-  times: fileSchema.shape.times,
+  timeouts: fileSchema.shape.timeouts,
   interconnects: fileSchema.shape.interconnects.optional(),
   addresses: z.record(name, z.record(name, memberAddress)).optional(),
 });
 
-/** `nodes` and `times` are the current ones. `wanted` is null if the file has an error. */
-export function checkGroupsFile(file: string, text: string, nodes: Nodes, times?: Times) {
-  const { value: wanted, faults } = checkText(file, text, (source) => read(source, nodes, times));
+/** `nodes` and `timeouts` are the current ones. `wanted` is null if the file has an error. */
+export function checkGroupsFile(file: string, text: string, nodes: Nodes, timeouts?: Timeouts) {
+  const { value: wanted, faults } = checkText(file, text, (source) =>
+    read(source, nodes, timeouts),
+  );
   return { wanted, faults };
 }
 
-function read(source: Source, nodes: Nodes, current?: Times): WantedGroups | null {
+function read(source: Source, nodes: Nodes, current?: Timeouts): WantedGroups | null {
   if (valueAt(source.value, 'members') !== undefined) {
     const remedy = 'copy `groups:` into a file of its own; `holdfast show` prints such a file';
     source.errorAtKey('CONFIG_INVALID', ['members'], 'this is the file of a node', remedy);
@@ -75,13 +76,7 @@ function read(source: Source, nodes: Nodes, current?: Times): WantedGroups | nul
       );
     }
   }
-  const namesTimes = part.profile !== undefined || part.times !== undefined;
-  const times = namesTimes ? readTimes(source, nodes?.length ?? 1, current) : null;
-  const settings = {
-    times: times === null ? undefined : wantedOf(times),
-    interconnects,
-    addresses,
-  };
-  checkGroupCount(source, groups.length, settings.times);
+  const settings = { timeouts: readTimeouts(source, current), interconnects, addresses };
+  checkGroupCount(source, groups.length);
   return { groups, volumes, gone: part.delete, capacities: part.capacity, ...settings };
 }

@@ -4,7 +4,6 @@ import { dependencyOrder } from '../cluster/dependency-order.ts';
 import { excessOfGroups } from '../cluster/group-limit.ts';
 import { allowsNode, DEFAULT_POLICY, leadersOf, policyOf } from '../cluster/policy.ts';
 import { isPowerFence } from '../cluster/power-duty.ts';
-import type { WantedTimes } from '../cluster/timing.ts';
 import { PROBLEMS } from '../lib/problems.ts';
 import type { Path } from './fault.ts';
 import { checkNode, type Nodes } from './members.ts';
@@ -61,13 +60,8 @@ export function readGroups(
   return groups;
 }
 
-/** `times` is undefined if the file does not name them. */
-export function checkGroupCount(
-  source: Source,
-  count: number,
-  times: WantedTimes | undefined,
-): void {
-  const excess = excessOfGroups(count, times);
+export function checkGroupCount(source: Source, count: number): void {
+  const excess = excessOfGroups(count);
   if (excess === null) return;
   source.errorAtKey('TOO_MANY_GROUPS', ['groups'], excess, PROBLEMS.TOO_MANY_GROUPS.remedy);
 }

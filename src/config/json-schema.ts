@@ -1,6 +1,6 @@
 /**
  * The configuration as a JSON Schema (2020-12), for completion in editors. It is generated from the schemas that
- * read the file. Only `holdfast config check` checks how names, times and addresses fit together.
+ * read the file. Only `holdfast config check` checks how names, timeouts and addresses fit together.
  */
 import { z } from 'zod';
 import { DESCRIPTIONS } from './descriptions.ts';
@@ -17,7 +17,7 @@ import {
   notificationSchema,
   operatorsSchema,
   resourceSchema,
-  timesSchema,
+  timeoutsSchema,
   volumeSchema,
   watchdogSchema,
 } from './schema.ts';
@@ -28,7 +28,7 @@ export function configJsonSchema(): Json {
   const file = plain(fileSchema.extend(groupsFileSchema.shape));
   const properties = file['properties'] as Record<string, Json>;
   const parts: Readonly<Record<string, Json>> = {
-    times: { anyOf: [{ const: 'measured' }, plain(timesSchema)] },
+    timeouts: plain(timeoutsSchema),
     log: withPerNode(plain(logSchema), LOG_KEYS_PER_NODE),
     watchdog: plain(watchdogSchema),
     operators: plain(operatorsSchema),

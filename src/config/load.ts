@@ -8,16 +8,16 @@
 
 import type { z } from 'zod';
 import { isName } from '../cluster/name.ts';
-import { wantedOf } from '../cluster/timing.ts';
+import { DEFAULT_TIMEOUTS } from '../cluster/timing.ts';
 import type { NodeId } from '../lib/ids.ts';
 import { type Fault, faultsToError, type Path } from './fault.ts';
 import { checkGroupCount, claimHosts, readGroups } from './groups.ts';
 import { checkNode, readInterconnects, readMembers } from './members.ts';
-import { readTimes } from './read-times.ts';
 import { isMap, isPerNode, PER_NODE } from './resources.ts';
 import * as schemas from './schema.ts';
 import { listAt, readPart, textAt, valueAt } from './shape.ts';
 import { checkText, readConfigText, type Source } from './source.ts';
+import { readTimeouts } from './timeouts.ts';
 import type { LogConfig, NodeConfig } from './types.ts';
 import { Uses } from './uses.ts';
 import { readVolumes } from './volumes.ts';
@@ -94,9 +94,9 @@ function readFile(source: Source, overrides: ConfigOverrides): NodeConfig | null
   }
   const groups = readGroups(source, uses, listAt(raw, 'groups'), nodes);
   const volumes = readVolumes(source, uses, groups, nodes);
-  const times = readTimes(source, Math.max(1, names.length));
-  if (file === null || node === undefined || times === null) return null;
-  checkGroupCount(source, groups.length, wantedOf(times));
+  const timeouts = readTimeouts(source) ?? DEFAULT_TIMEOUTS;
+  if (file === null || node === undefined) return null;
+  checkGroupCount(source, groups.length);
   const socketPath = overrides.socketPath ?? file.socket;
   checkSocketPath(source, socketPath);
   return {
@@ -104,7 +104,7 @@ function readFile(source: Source, overrides: ConfigOverrides): NodeConfig | null
     node,
     dataDirectory: overrides.dataDirectory ?? file['data-directory'],
     socketPath,
-    ...times,
+    timeouts,
     interconnects: file.interconnects,
     members,
     groups,

@@ -7,20 +7,19 @@
 import { writeFile } from 'node:fs/promises';
 import { stringify } from 'yaml';
 import type { Member } from '../cluster/definition.ts';
-import { TIMES_KEYS } from '../cluster/timing.ts';
+import type { Timeouts } from '../cluster/timing.ts';
 import { HoldfastError } from '../lib/error.ts';
 import type { Interconnect, NodeId } from '../lib/ids.ts';
 import { faultsToError } from './fault.ts';
 import { checkConfig } from './load.ts';
 import { Source } from './source.ts';
-import { FIGURES } from './times.ts';
-import type { NodeConfig, Times } from './types.ts';
+import { writtenTimeouts } from './timeouts.ts';
+import type { NodeConfig } from './types.ts';
 
-type NewNode = {
+export type NewNode = {
   readonly clusterId: string;
   readonly node: NodeId;
-  /** A profile, or `measured`. */
-  readonly profile: string;
+  readonly timeouts: Timeouts;
   readonly interconnects: readonly Interconnect[];
   readonly members: readonly Member[];
   readonly witness?: string | undefined;
@@ -28,66 +27,46 @@ type NewNode = {
   /** null: the default path. */
   readonly socketPath: string | null;
 };
-export type Joined = NewNode & { readonly times: Times };
 
 const FOUNDED = `# Written by \`holdfast init\` for the first node of a cluster.
 #
 # Add nodes with \`holdfast invite\` and \`holdfast join\`. The cluster's log keeps members and groups.
-# After the first start, change times, interconnects and addresses with \`holdfast apply\`.
+# After the first start, change timeouts, interconnects and addresses with \`holdfast apply\`.
 # /usr/share/holdfast/three-nodes.yaml explains every key. \`holdfast config check\` checks this file.
 `;
 const JOINED = `# Written by \`holdfast join\` for a node that joined a running cluster.
 #
 # The members below only tell this node where to connect first. \`holdfast members\` and \`holdfast groups\`
-# show the current state. Change times, interconnects and addresses with \`holdfast apply\`.
+# show the current state. Change timeouts, interconnects and addresses with \`holdfast apply\`.
 `;
 
 export const foundedFileText = (founded: NewNode): string => fileText(FOUNDED, founded, {});
 
 /** An invited node forms no cluster, and does not vote until the cluster's log makes it a voter. */
-export function joinedFileText(joined: Joined, old = '{}'): string {
-  return fileText(JOINED, joined, {
-    ...settingsIn(old),
-    invited: true,
-    times: figuresOf(joined.times),
-  });
+export function joinedFileText(joined: NewNode, old = '{}'): string {
+  return fileText(JOINED, joined, { ...settingsIn(old), invited: true });
 }
 
 /** Keeps the settings of the file `old`, such as watchdog and notifications. */
-export function restoredFileText(old: string, restored: Joined): string {
-  const { times: own, ...kept } = settingsIn(old);
-  const times = own === 'measured' ? own : { ...own, ...figuresOf(restored.times) };
-  return fileText('# Written by `holdfast restore`.\n', restored, { ...kept, times });
+export function restoredFileText(old: string, restored: NewNode): string {
+  return fileText('# Written by `holdfast restore`.\n', restored, settingsIn(old));
 }
 
-function settingsIn(text: string): { readonly times?: object | 'measured' } {
+function settingsIn(text: string): object {
   const raw = Object.entries(new Source('the old file', text).value ?? {});
-  const replaced = [
-    'node',
-    'data-directory',
-    'socket',
-    'profile',
-    'members',
-    'groups',
-    'volumes',
-    'invited',
-  ];
+  const replaced = ['node', 'data-directory', 'socket', 'members', 'groups', 'volumes', 'invited'];
   return Object.fromEntries(raw.filter(([key]) => !replaced.includes(key)));
 }
 
-function figuresOf(times: Times): object {
-  return Object.fromEntries(FIGURES.map((one) => [TIMES_KEYS[one], times[one]]));
-}
-
 function fileText(head: string, newNode: NewNode, more: object): string {
-  const { clusterId: cluster, node, profile, interconnects, dataDirectory, socketPath } = newNode;
+  const { clusterId: cluster, node, interconnects, dataDirectory, socketPath } = newNode;
   const paths = { 'data-directory': dataDirectory, socket: socketPath ?? undefined };
-  const times = profile === 'measured' ? { times: profile } : { profile };
+  const timeouts = writtenTimeouts(newNode.timeouts);
   const members = newNode.members.map(({ node: name, number, peerId, addresses }) => {
     return { name, number, 'peer-id': peerId, addresses };
   });
   const { witness } = newNode;
-  return `${head}\n${stringify({ cluster, node, ...paths, ...more, ...times, interconnects, members, witness })}`;
+  return `${head}\n${stringify({ cluster, node, ...paths, ...more, timeouts, interconnects, members, witness })}`;
 }
 
 /** Writes nothing that the daemon would refuse. @throws {HoldfastError} as `loadConfig` and `writeNewFile` */

@@ -25,6 +25,7 @@ export const policyKeys = {
   restarts: z.strictObject({ count, within: duration }).optional(),
   failovers: z.strictObject({ count: count.optional(), within: duration.optional() }).optional(),
   'disk-timeout': duration.optional(),
+  'wait-for-lease': z.boolean().optional(),
   failback: failback.optional(),
   only: names
     .min(1, 'expected at least one node; without `only`, all may run the group')
@@ -57,6 +58,7 @@ export function readPolicy(read: Read): GroupPolicy | null {
     },
     // Older releases refuse the field, so the default leaves it out.
     ...(diskTimeoutMs !== DEFAULT_DISK_TIMEOUT_MS && { diskTimeoutMs }),
+    ...(read['wait-for-lease'] && { waitsForLease: true }),
     failback: read.failback ?? usual.failback,
     only: read.only ?? usual.only,
     never: read.never ?? usual.never,

@@ -5,7 +5,7 @@ import { isWitnessAddress, WITNESS_RULE } from '../cluster/witness-address.ts';
 import { volumeOptions } from './mount-options.ts';
 import { policyKeys } from './policy.ts';
 import { mountPoint } from './stack-types.ts';
-import { LOG_LEVELS, PROFILES, SEVERITIES } from './types.ts';
+import { LOG_LEVELS, SEVERITIES } from './types.ts';
 import { absolutePath, duration, endpoint, listenAddress, name, peerId } from './values.ts';
 
 /** Lists whose items are read one by one, so that one bad item hides no other. */
@@ -16,8 +16,7 @@ export const fileSchema = z.strictObject({
   node: name.optional(),
   'data-directory': absolutePath.default('/var/lib/holdfast'),
   socket: absolutePath.default('/run/holdfast/holdfast.sock'),
-  profile: z.enum(PROFILES).optional(),
-  times: z.unknown().optional(),
+  timeouts: z.unknown().optional(),
   log: z.unknown().optional(),
   watchdog: z.unknown().optional(),
   operators: z.unknown().optional(),
@@ -140,24 +139,4 @@ export const volumeSchema = z.strictObject({
   ...actionTimesSchema.omit({ 'stop-timeout': true }).shape,
 });
 
-const assumptionsSchema = z.strictObject({
-  lateness: duration,
-  'round-trip': duration,
-  sync: duration,
-});
-
-export const timesSchema = z.strictObject({
-  heartbeat: duration.optional(),
-  detection: duration.optional(),
-  'election-timeout': duration.optional(),
-  'election-gap': duration.optional(),
-  'check-quorum': duration.optional(),
-  lease: duration.optional(),
-  'lease-renew': duration.optional(),
-  teardown: duration.optional(),
-  'quorum-loss-grace': duration.optional(),
-  'defend-interval': duration.optional(),
-  'fitness-interval': duration.optional(),
-  'clock-drift': z.number().optional(),
-  assume: assumptionsSchema.partial().optional(),
-});
+export const timeoutsSchema = z.strictObject({ detection: duration, lease: duration }).partial();

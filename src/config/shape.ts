@@ -74,8 +74,9 @@ export function textAt(raw: unknown, key: string): string | null {
   return typeof value === 'string' ? value : null;
 }
 
-/** Finds a known key that differs only by a typo, or by case, dashes or underscores. */
+/** Finds a known key that means the same, or differs only by a typo, case, dashes or underscores. */
 function nearest(key: string, known: readonly string[]): string | null {
+  if (['times', 'profile'].includes(key) && known.includes('timeouts')) return 'timeouts';
   const plain = (text: string): string => text.toLowerCase().replace(/[-_]/g, '');
   const same = known.find((each) => plain(each) === plain(key));
   if (same !== undefined) return same;

@@ -1,17 +1,8 @@
 /** The configuration that a daemon starts with: this node, its cluster, and the timing. */
 
 import type { GroupDefinition, Member, VolumeDefinition } from '../cluster/definition.ts';
-import type { Delays, Times } from '../cluster/timing.ts';
+import type { Timeouts } from '../cluster/timing.ts';
 import type { Interconnect, Millis, NodeId } from '../lib/ids.ts';
-
-export type { Times };
-
-/** `fast`: a LAN and fast machines. `safe`: slow machines, guests, wide networks. */
-export const PROFILES = ['fast', 'safe'] as const;
-export type Profile = (typeof PROFILES)[number];
-
-/** The 99th percentiles that the times rest on. The operator vouches for them. */
-export type Assumptions = Delays;
 
 export const LOG_LEVELS = ['debug', 'info', 'warn', 'error'] as const;
 
@@ -46,11 +37,8 @@ export type NodeConfig = {
   readonly node: NodeId;
   readonly dataDirectory: string;
   readonly socketPath: string;
-  readonly profile: Profile;
-  /** The first leader commits them. From then on, the committed times count. */
-  readonly times: Times;
-  /** Set for `times: measured`: the delays that `times` tolerate. */
-  readonly measured?: Delays | undefined;
+  /** The first leader commits them. From then on, the committed timeouts count. */
+  readonly timeouts: Timeouts;
   readonly interconnects: readonly Interconnect[];
   /** The bootstrap list: counts only until a membership is committed. */
   readonly members: readonly Member[];

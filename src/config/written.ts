@@ -15,6 +15,7 @@ import {
   type GroupPolicy,
   policyOf,
 } from '../cluster/policy.ts';
+import { writtenDuration as duration } from '../lib/duration.ts';
 import { type ActionTimes, asWritten, RESOURCE_TYPES, VOLUME_DISK } from './resource-types.ts';
 import { isMap, isPerNode, PER_NODE } from './resources.ts';
 
@@ -66,11 +67,6 @@ function unusual(all: Written, usual: Written): Written {
   );
 }
 
-function duration(ms: number): string {
-  if (ms % 60_000 === 0) return `${ms / 60_000}min`;
-  return ms % 1_000 === 0 ? `${ms / 1_000}s` : `${ms}ms`;
-}
-
 const writtenTimes = (times: ActionTimes): Written => ({
   'start-timeout': duration(times.startTimeoutMs),
   'stop-timeout': duration(times.stopTimeoutMs),
@@ -82,6 +78,7 @@ function writtenPolicy({
   restarts,
   failovers,
   diskTimeoutMs = DEFAULT_DISK_TIMEOUT_MS,
+  waitsForLease = false,
   failback: back,
   budgetsMs,
   ...plain
@@ -91,6 +88,7 @@ function writtenPolicy({
     restarts: { count: restarts.count, within: duration(restarts.windowMs) },
     failovers: { count: failovers.count ?? undefined, within: duration(failovers.windowMs) },
     'disk-timeout': duration(diskTimeoutMs),
+    'wait-for-lease': waitsForLease,
     failback: typeof back === 'string' ? back : `${clock(back.fromMinute)}-${clock(back.toMinute)}`,
     ...plain,
     budgets: Object.fromEntries(Object.entries(budgetsMs).map(([key, ms]) => [key, duration(ms)])),

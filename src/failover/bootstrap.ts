@@ -1,5 +1,5 @@
 /**
- * The first leader commits what the configuration file says: the cluster, its times, members and groups. Later the
+ * The first leader commits what the configuration file says: the cluster, its timeouts, members and groups. Later the
  * file only adds groups that the cluster has never known. It brings back no removed member or deleted group.
  */
 
@@ -37,14 +37,14 @@ export function bootstrap(input: PlannerInput): readonly Proposal[] {
 function createCluster({
   state,
   clusterId,
-  bootstrapTimes: times,
+  bootstrapTimeouts: timeouts,
 }: PlannerInput): readonly Proposal[] {
   if (state.clusterId !== null) return [];
   const command = {
     kind: 'create-cluster',
     clusterId,
     firstEpoch: FIRST_EPOCH,
-    ...(times && { times }),
+    ...(timeouts && { timeouts }),
   } as const;
   return [{ key: 'create-cluster', command }];
 }

@@ -7,6 +7,7 @@ import type { ProblemCode } from '../lib/problems.ts';
 import type { Proposal } from './bootstrap.ts';
 import { type Candidate, explain } from './placement.ts';
 import { ageOf, type PlannerInput } from './planner-input.ts';
+import { shortWait } from './short-wait.ts';
 
 export type Wait = {
   readonly kind: 'wait';
@@ -61,7 +62,7 @@ export function assign(input: PlannerInput, group: GroupState, assignment: Assig
   const lostMs = ageOf(input, name).lostSinceMs ?? input.now;
   const stamps = silentMs === null ? [] : detection(input, silentMs, lostMs);
   const guard = { group: name, expectedEpoch: group.epoch } as const;
-  const what = { node, reason, evidence, leaseRemainderMs, stamps } as const;
+  const what = { node, reason, evidence, leaseRemainderMs, stamps, ...shortWait(input, group) };
   return { kind: 'propose', key: `assign:${name}`, command: { kind: 'assign', ...guard, ...what } };
 }
 

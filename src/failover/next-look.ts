@@ -1,10 +1,12 @@
 /**
  * Says when the planner runs again if no event comes. Events start a plan at once, and most waits name their end.
  *
- * Some changes bring no event. So the planner runs with every heartbeat while a node is suspect, a group is frozen,
+ * Some changes bring no event. So the planner runs again soon while a node is suspect, a group is frozen,
  * or a wait names no time.
  */
+
 import { groupCount } from '../cluster/queries.ts';
+import { soonMs } from '../cluster/timing.ts';
 import { beatsBetweenLooks } from '../failure-detection/group-status.ts';
 import type { GroupId, Millis } from '../lib/ids.ts';
 import type { PlannerInput, PlannerOutput, Waiting } from './planner.ts';
@@ -28,13 +30,13 @@ export function nextWholePlanMs({ now, state, times, appliedOwnTerm }: PlannerIn
 /** When the groups of this plan need the next one. Infinity: only after an event. */
 export function nextLookMs(input: PlannerInput, output: PlannerOutput): Millis {
   const { now, times } = input;
-  const soonMs = now + times.heartbeatMs;
-  if (!isTold(input, output)) return soonMs;
+  const againMs = now + soonMs(times);
+  if (!isTold(input, output)) return againMs;
   let nextMs = Infinity;
   for (const wait of output.waiting) {
     const { untilMs } = wait;
     if (!waitsForCommand(wait))
-      nextMs = Math.min(nextMs, untilMs !== null && untilMs > now ? untilMs : soonMs);
+      nextMs = Math.min(nextMs, untilMs !== null && untilMs > now ? untilMs : againMs);
   }
   return nextMs;
 }

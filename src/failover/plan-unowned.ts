@@ -15,7 +15,7 @@ import {
   isQuarantined,
   placementOrder,
 } from './placement.ts';
-import { ageOf, BOOT_GRACE_DETECTIONS, type PlannerInput, toAppearMs } from './planner-input.ts';
+import { ageOf, type PlannerInput, toAppearMs, unheardGraceMs } from './planner-input.ts';
 import { nextTry } from './rest.ts';
 import { waitForMount } from './volumes.ts';
 
@@ -59,7 +59,7 @@ function bootGraceMs(
   if (group.releaseReason !== 'boot') return null;
   const { state, view, times, now, leaderSinceMs } = input;
   const name = group.definition.group;
-  const everybodyMs = leaderSinceMs + BOOT_GRACE_DETECTIONS * times.detectionMs;
+  const everybodyMs = leaderSinceMs + unheardGraceMs(times);
   const { changedMs } = ageOf(input, name);
   const isNew = group.epoch === 0 && changedMs >= everybodyMs;
   const untilMs = isNew ? changedMs + toAppearMs(input) : everybodyMs;

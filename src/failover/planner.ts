@@ -8,8 +8,7 @@
  */
 
 import { apply } from '../cluster/apply.ts';
-import { groupsCarriedBy } from '../cluster/group-limit.ts';
-import { groupCount, groupOf, inMaintenance, modeOf } from '../cluster/queries.ts';
+import { groupOf, inMaintenance, modeOf } from '../cluster/queries.ts';
 import type { GroupState } from '../cluster/state.ts';
 import type { GroupId, Millis } from '../lib/ids.ts';
 import { bootstrap, type Proposal } from './bootstrap.ts';
@@ -130,14 +129,6 @@ function planOwnerless(input: PlannerInput, group: GroupState, bootstrapping: bo
   if (modeOf(input.state, group) === 'standby') {
     const why = 'stopped on purpose; no node reported a stop, but the last lease has run out';
     return endOf(input, group, why) ?? waiting('GROUP_STANDBY', 'stopped on purpose');
-  }
-  const { timing } = input.state;
-  if (
-    group.epoch === 0 &&
-    timing !== null &&
-    groupCount(input.state) > groupsCarriedBy(timing.inForce)
-  ) {
-    return waiting('BOOT_GRACE', 'the times are still too short for so many groups');
   }
   return planUnowned(input, group);
 }

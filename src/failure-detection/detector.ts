@@ -2,13 +2,13 @@
  * The failure detector says which nodes are alive, and on which interconnects.
  *
  * - Silence on all interconnects makes a node suspect. One heartbeat interval later it is dead.
- * - A node is dead at once if its connections are closed and its host refuses new ones.
+ * - A node is dead at once if the pulse finds it dark, or if its host has closed and refuses all connections.
  * - Time in which the local event loop did not run is not counted as silence.
  * - If a peer's clock ran ahead, this node was paused and must not trust its leases.
  *
  * A wrong suspicion interrupts service but never costs data. See src/README.md, "Failure detection".
  */
-import type { Evidence } from '../cluster/command.ts';
+import { soonMs } from '../cluster/timing.ts';
 import { assertDefined } from '../lib/assert.ts';
 import type { GroupId, Interconnect, Millis, NodeId } from '../lib/ids.ts';
 import type { Heartbeat, LinkState } from './heartbeat.ts';
@@ -17,12 +17,9 @@ import { PauseWitnesses } from './pause-witnesses.ts';
 import { PeerWatch } from './peer-watch.ts';
 import type { NodeView, View } from './view.ts';
 
-/** `heartbeatMs` is H and `detectionMs` is D in README.md. */
-export type DetectorOptions = {
+export type DetectorOptions = LinkOptions & {
   readonly self: NodeId;
   readonly interconnects: readonly Interconnect[];
-  readonly heartbeatMs: Millis;
-  readonly detectionMs: Millis;
 };
 
 export type DetectorEvent =
@@ -45,6 +42,7 @@ export type DetectorEvent =
       readonly over: Interconnect;
       readonly result: 'connected' | 'refused' | 'silent';
     }
+  | { readonly kind: 'dark'; readonly node: NodeId; readonly silentMs: Millis }
   | { readonly kind: 'times'; readonly times: LinkOptions }
   /** Our own loop did not run for so long. */
   | { readonly kind: 'woke-late'; readonly byMs: Millis }
@@ -63,7 +61,7 @@ export type DetectorEffect =
       readonly node: NodeId;
       readonly state: LinkState;
       readonly proof: boolean;
-      readonly evidence: Evidence;
+      readonly isDark?: true;
     }
   /** The last live peer that still heard this silent node no longer does. */
   | { readonly kind: 'unheard'; readonly node: NodeId }
@@ -74,10 +72,8 @@ export type DetectorEffect =
   | { readonly kind: 'probe'; readonly node: NodeId; readonly over: Interconnect }
   /** We were paused, our clock with us: a peer's ran ahead by `byMs`. Leases are void. */
   | { readonly kind: 'paused'; readonly byMs: Millis }
-  /** The last established connection was lost. Leases are void. */
+  /** The last established connection was lost, or the majority by the pulse. Leases are void. */
   | { readonly kind: 'alone' };
-
-type HeartbeatEvent = Extract<DetectorEvent, { readonly kind: 'heartbeat' }>;
 
 type Reported = {
   state: LinkState;
@@ -87,7 +83,7 @@ type Reported = {
   readonly links: Map<Interconnect, LinkState>;
 };
 
-/** A peer's clock that ran ahead by more heartbeat intervals than this shows a pause. */
+/** A peer's clock that ran ahead by more than so many times `soonMs` shows a pause. */
 const PAUSE_INTERVALS = 3;
 /** After a gap: time for every living peer to be heard once, wherever in its interval it is. */
 const HOLD_INTERVALS = 2;
@@ -119,20 +115,17 @@ export class FailureDetector {
     this.effects = [];
     this.noticeOwnLateness(event, now);
     this.take(event, now);
-    if (event.kind !== 'heartbeat' || !this.changesNothing(event, now)) {
+    if (event.kind !== 'heartbeat' || !this.changesNothing(now)) {
       this.accuse(now);
-      this.tell(now);
+      this.tell();
       this.nextDeadlineMs = this.earliest(now);
     }
     return { effects: this.effects, nextDeadlineMs: this.nextDeadlineMs };
   }
 
-  /** Most heartbeats change no state, and an early deadline is harmless. Only this link's timeout may have shrunk. */
-  private changesNothing({ over, heartbeat }: HeartbeatEvent, now: Millis): boolean {
-    if (!this.allWell || now >= this.nextDeadlineMs || this.effects.length > 0) return false;
-    const changeMs = this.link(heartbeat.from, over)?.nextChangeMs ?? Number.POSITIVE_INFINITY;
-    this.nextDeadlineMs = Math.min(this.nextDeadlineMs, changeMs);
-    return true;
+  /** Most heartbeats change no state, and an early deadline is harmless. */
+  private changesNothing(now: Millis): boolean {
+    return this.allWell && now < this.nextDeadlineMs && this.effects.length === 0;
   }
 
   /** `only`: the reports of the nodes leave the other groups out. */
@@ -143,6 +136,11 @@ export class FailureDetector {
       nodes[node] = peer.view(self, this.heardByOthers(peer), now, only);
     }
     return { self, nodes, hears: this.hears() };
+  }
+
+  /** Of the daemon that was heard last. */
+  incarnationOf(node: NodeId): number | null {
+    return this.peers.get(node)?.incarnation ?? null;
   }
 
   /** The part of the view that a heartbeat carries. */
@@ -170,7 +168,8 @@ export class FailureDetector {
         if (event.state === 'open') link?.opened(now);
         else if (event.state === 'closed') link?.closed(now);
         else link?.refused(now, true);
-        if (isLost) this.lostConnection(link, now);
+        // The pulse has already drawn the conclusion from a dark link.
+        if (isLost && link.darkMs === null) this.lostConnection(link, now);
         break;
       }
       case 'probe': {
@@ -179,6 +178,10 @@ export class FailureDetector {
         if (event.result === 'connected') link?.accepted(now);
         break;
       }
+      case 'dark':
+        for (const link of this.peers.get(event.node)?.links.values() ?? [])
+          link.darken(event.silentMs, now);
+        break;
       case 'times':
         Object.assign(this.options, event.times);
         break;
@@ -219,7 +222,7 @@ export class FailureDetector {
     const wasAlone = !this.allWell && this.hears().length === 0;
     const what = peer.heard(over, heartbeat, now);
     if (what === 'stale') return;
-    if (what === 'new-life') this.nodeChanged(peer, 'the daemon there has restarted', now);
+    if (what === 'new-life') this.nodeChanged(peer);
     else if (what.said.length > 0)
       this.effects.push({ kind: 'said', node: peer.node, groups: what.said });
     this.compareClock(peer, heartbeat, wasAlone, now);
@@ -235,7 +238,7 @@ export class FailureDetector {
       // The false jumps have shifted all minima, which would hide a real pause.
       for (const other of this.peers.values()) other.forgetClock();
     }
-    const limitMs = PAUSE_INTERVALS * this.options.heartbeatMs;
+    const limitMs = PAUSE_INTERVALS * soonMs(this.options);
     const gainMs = peer.clock.gainMs(heartbeat.sentMs, now);
     const aheadMs = peer.clock.observe(heartbeat.sentMs, now);
     if (aheadMs <= limitMs) {
@@ -299,7 +302,7 @@ export class FailureDetector {
   }
 
   /** Emits an effect for each difference from the last report. */
-  private tell(now: Millis): void {
+  private tell(): void {
     this.allWell = true;
     for (const peer of this.peers.values()) {
       const told = assertDefined(this.told.get(peer.node), peer.node);
@@ -318,21 +321,12 @@ export class FailureDetector {
       if (told.state === state && told.proof === proof) continue;
       told.state = state;
       told.proof = proof;
-      this.nodeChanged(peer, '', now);
+      this.nodeChanged(peer);
     }
   }
 
-  private nodeChanged(peer: PeerWatch, detail: string, now: Millis): void {
-    const proof = peer.proofOfDeath;
-    const silences = Array.from(peer.links, ([over, link]) => [over, link.silentMs(now)] as const);
-    const evidence: Evidence = {
-      kind: proof ? 'proof-of-death' : peer.state === 'alive' ? 'reported' : 'silence',
-      observer: this.options.self,
-      perInterconnectMs: Object.fromEntries(silences),
-      detail,
-    };
-    const { node, state } = peer;
-    this.effects.push({ kind: 'node-changed', node, state, proof, evidence });
+  private nodeChanged({ node, state, proofOfDeath: proof, isDark }: PeerWatch): void {
+    this.effects.push({ kind: 'node-changed', node, state, proof, ...(isDark && { isDark }) });
   }
 
   private heardByOthers(peer: PeerWatch): boolean {

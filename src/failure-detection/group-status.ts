@@ -3,7 +3,7 @@
  *
  * - A change of one group travels as *news*, in each of the next ten heartbeats.
  * - The whole report travels in *rounds*, cut into pieces that fit a heartbeat. Two rounds follow a change that is too
- *   large for news, and more come at growing intervals. A lost piece spoils only its round.
+ *   large for news, and more come at intervals. A lost piece spoils only its round.
  */
 import type { GroupId, Millis } from '../lib/ids.ts';
 import { valuesAt } from '../lib/map.ts';
@@ -21,7 +21,7 @@ const MOST_GROUPS = MOST_PIECES * PIECE_LENGTH;
 const MOST_NEWS = 32;
 /** A full connection drops a heartbeat. */
 const ROUNDS_AFTER_CHANGE = 2;
-/** How long news lasts, and the shortest time between the beginnings of two regular rounds. */
+/** How long news lasts, and the longest pause after each piece of a regular round. */
 const REPEAT_BEATS = 10;
 
 export type GroupStatusSource = {
@@ -33,10 +33,10 @@ export type GroupStatusSource = {
 
 type RoundTimes = { readonly heartbeatMs: Millis; readonly fitnessIntervalMs: Millis };
 
-/** Stretches the heartbeats between two regular looks at all groups of a large cluster, up to the fitness interval. */
+/** The heartbeats between two regular looks at all groups: more in a large cluster, and at most a fitness interval. */
 export function beatsBetweenLooks(beats: number, groups: number, times: RoundTimes): number {
   const mostBeats = Math.floor(times.fitnessIntervalMs / times.heartbeatMs);
-  return Math.max(beats, Math.min(beats * piecesFor(groups), mostBeats));
+  return Math.max(1, Math.min(beats * piecesFor(groups), mostBeats));
 }
 
 /** How many heartbeats a report about so many groups takes. */
@@ -52,11 +52,18 @@ export class GroupStatusSender {
   private told: GroupStatus = { fitness: [], groups: [] };
   private toldMs: Millis = 0;
   private roundsDue = ROUNDS_AFTER_CHANGE;
+  private isRoundNews = false;
   private beats = 0;
   private repeatBeats = REPEAT_BEATS;
   private revision: string | null = null;
   /** For how many more heartbeats each group is news. */
   private readonly news = new Map<GroupId, number>();
+
+  /** The peers lack a part of the report, so the next heartbeat should leave soon. */
+  isBehind(revision: string): boolean {
+    const isTelling = this.roundsDue > 0 || (this.isRoundNews && this.at < this.of);
+    return isTelling || revision !== this.revision;
+  }
 
   /** Repeats the report for a peer that may not know it. */
   again(): void {
@@ -118,9 +125,8 @@ export class GroupStatusSender {
   /** A change does not interrupt a round, or frequent changes would let no round finish. */
   private begin(words: GroupStatus, times: RoundTimes, now: Millis): void {
     const length = Math.max(words.fitness.length, words.groups.length);
-    const mostBeats = beatsBetweenLooks(REPEAT_BEATS, length, times);
-    this.repeatBeats =
-      this.roundsDue > 0 ? REPEAT_BEATS : Math.min(2 * this.repeatBeats, mostBeats);
+    this.repeatBeats = beatsBetweenLooks(REPEAT_BEATS, length, times);
+    this.isRoundNews = this.roundsDue > 0;
     this.roundsDue = Math.max(0, this.roundsDue - 1);
     this.told = words;
     this.toldMs = now;

@@ -84,6 +84,8 @@ export const heartbeatSchema = z.object({
   groups: list(localGroup),
   /** The newest mark of each member, as the sender knows it. Most heartbeats have none. */
   marks: logMarksSchema.optional(),
+  /** The sender's promise to the daemons with these incarnations (`node/peers/pulse-watch.ts`). */
+  pulse: z.object({ terms: id, revision: counter, watches: list(counter) }).optional(),
   /** The code of the problem that the sender has with the witness. */
   witnessProblem: id.optional(),
   /** Which part of `fitness` and `groups` this is. Missing: both are complete. */

@@ -1,21 +1,14 @@
 /**
  * Watches one interconnect to one peer. Only its own methods change its fields.
  *
- * A link is alive for `timeoutMs` after its last heartbeat. The timeout follows the arrival jitter as TCP's
- * retransmission timer does (RFC 6298 §2), within [D, 2D]. Delays of the local event loop are not silence.
+ * A link is alive for `silenceMs` after its last heartbeat. Delays of the local event loop are not silence.
  */
 import type { Millis } from '../lib/ids.ts';
 import type { LinkState } from './heartbeat.ts';
 
-export type LinkOptions = { readonly heartbeatMs: Millis; readonly detectionMs: Millis };
+export type LinkOptions = { readonly heartbeatMs: Millis; readonly silenceMs: Millis };
 
-/** RFC 6298 §2.3: weights of a new sample for the mean and for the deviation. */
-const MEAN_WEIGHT = 1 / 8;
-const DEVIATION_WEIGHT = 1 / 4;
-/** Missed heartbeats that jitter is added to. */
-const MISSES = 2;
-/** The part of a heartbeat interval that lies between two probes at least. */
-const SOON = 16;
+const LEAST_PROBE_PAUSE_MS: Millis = 3;
 /** Probes for one silence; an answer that does not come by then says nothing more. */
 const MAX_PROBES = 5;
 
@@ -30,8 +23,8 @@ export class LinkWatch {
   /** Own lateness since `sinceMs`. */
   private creditMs: Millis = 0;
   private sequence = -1;
-  private meanMs: Millis;
-  private deviationMs: Millis = 0;
+  /** When the pulse found the peer dark. Null: it was heard since, or was never dark. */
+  darkMs: Millis | null = null;
   connected = false;
   private openedMs: Millis = Number.NEGATIVE_INFINITY;
   private isRefused = false;
@@ -47,8 +40,7 @@ export class LinkWatch {
     this.options = options;
     this.sinceMs = now;
     this.suspectedMs = now;
-    this.meanMs = options.heartbeatMs;
-    this.probeAtMs = now + options.detectionMs;
+    this.probeAtMs = now + options.silenceMs;
   }
 
   /** No connection, and the host says that no daemon listens. */
@@ -70,17 +62,10 @@ export class LinkWatch {
     return now - this.sinceMs;
   }
 
-  /** How long this link may be silent now. */
-  get timeoutMs(): Millis {
-    const { heartbeatMs, detectionMs } = this.options;
-    const patience = MISSES * heartbeatMs + this.meanMs + 4 * this.deviationMs;
-    return Math.min(Math.max(patience, detectionMs), 2 * detectionMs);
-  }
-
   /** Any state -> alive. False: a copy or a straggler that says nothing new. */
   heard(sequence: number, now: Millis): boolean {
     if (sequence <= this.sequence) return false;
-    if (this.state === 'alive') this.learn(now - this.sinceMs - this.creditMs);
+    this.darkMs = null;
     this.sequence = sequence;
     this.heardMs = now;
     this.sinceMs = now;
@@ -97,8 +82,6 @@ export class LinkWatch {
   /** Another daemon speaks there now: nothing that was learnt about the old one holds. */
   reborn(): void {
     this.sequence = -1;
-    this.meanMs = this.options.heartbeatMs;
-    this.deviationMs = 0;
   }
 
   opened(now: Millis): void {
@@ -129,8 +112,16 @@ export class LinkWatch {
   accepted(now: Millis): void {
     this.isRefused = false;
     if (this.closedMs === null) return;
-    const pauseMs = Math.max(now - this.closedMs, this.options.heartbeatMs / SOON);
+    const pauseMs = Math.max(now - this.closedMs, LEAST_PROBE_PAUSE_MS);
     this.probeAtMs = Math.min(this.probeAtMs, now + pauseMs);
+  }
+
+  /** Any state -> dead. The last sign of life of a living link was an echo. */
+  darken(silentMs: Millis, now: Millis): void {
+    if (this.state === 'alive') this.heardMs = now - silentMs;
+    this.darkMs = now;
+    this.state = 'dead';
+    this.probes = MAX_PROBES;
   }
 
   late(byMs: Millis): void {
@@ -146,7 +137,7 @@ export class LinkWatch {
 
   /** When `tick` would change the state; Infinity when only events can. */
   get nextChangeMs(): Millis {
-    const deadline = this.sinceMs + this.creditMs + this.timeoutMs;
+    const deadline = this.sinceMs + this.creditMs + this.options.silenceMs;
     if (this.state === 'alive') return deadline;
     if (this.state === 'dead') return Number.POSITIVE_INFINITY;
     return Math.max(deadline, this.suspectedMs) + this.options.heartbeatMs;
@@ -161,7 +152,11 @@ export class LinkWatch {
 
   get nextResetMs(): Millis {
     const wanted = this.state !== 'alive' && this.connected && !this.resetAsked;
-    return wanted ? this.openedMs + this.timeoutMs : Number.POSITIVE_INFINITY;
+    if (!wanted) return Number.POSITIVE_INFINITY;
+    // A short cut needs no new handshake, and a takeover needs the processor.
+    if (this.darkMs !== null && this.openedMs <= this.darkMs)
+      return this.darkMs + this.options.heartbeatMs;
+    return this.openedMs + this.options.silenceMs;
   }
 
   /** A few times for each silence, one heartbeat interval apart. */
@@ -181,12 +176,5 @@ export class LinkWatch {
     this.state = 'suspect';
     this.suspectedMs = now;
     this.probeAtMs = now;
-  }
-
-  private learn(gapMs: Millis): void {
-    const gap = Math.min(Math.max(0, gapMs), 2 * this.options.detectionMs);
-    const error = Math.abs(gap - this.meanMs);
-    this.deviationMs += DEVIATION_WEIGHT * (error - this.deviationMs);
-    this.meanMs += MEAN_WEIGHT * (gap - this.meanMs);
   }
 }

@@ -56,6 +56,10 @@ export class PeerWatch {
     return [...this.links.values()].some(({ wasRefused }) => wasRefused);
   }
 
+  get isDark(): boolean {
+    return [...this.links.values()].every(({ darkMs }) => darkMs !== null) && !this.proofOfDeath;
+  }
+
   get proofOfDeath(): boolean {
     for (const { provenDead } of this.links.values()) if (!provenDead) return false;
     return this.links.size > 0;
@@ -107,6 +111,7 @@ export class PeerWatch {
       node: this.node,
       state: this.state,
       proofOfDeath: this.proofOfDeath,
+      ...(this.isDark && { isDark: true }),
       ...(this.isStarting && { isStarting: true }),
       incarnation: this.incarnation,
       links,

@@ -16,6 +16,8 @@ export type NodeView = {
   readonly state: LinkState;
   /** Every connection is closed and the host refuses new ones: no daemon runs there. */
   readonly proofOfDeath: boolean;
+  /** It is dead because its kernel has not answered. Its lease may still last long. */
+  readonly isDark?: true;
   /** Its host has refused connections, but that is no proof now. A new daemon may be about to send heartbeats. */
   readonly isStarting?: true;
   /** Of the daemon that was heard last; a new one proves only the death of the old daemon. */

@@ -75,6 +75,7 @@ const isMessage = oneOf<ToGuardian | ArmedVolume>({
   },
   'tear-down': { group: text, epoch: number },
   renew: { requestId: number, serveUntilMs: number, downByMs: number, subjects: list(subject) },
+  silence: {},
   frozen: { group: text, epoch: number, downByMs: number },
   disarm: { group: text, epoch: number },
 });

@@ -15,7 +15,7 @@
 import type { Epoch, LeaseSubject, Millis } from '../lib/ids.ts';
 import { keepNewest } from '../lib/map.ts';
 
-/** The leader names L and W in each grant, because the owner's replica may lack a change of the times. */
+/** The leader names L and W in each grant, because the owner's replica may lack a change of the timeouts. */
 export type LeaseTerms = { readonly leaseMs: Millis; readonly teardownMs: Millis };
 /** The soft and the hard expiry: silent after `serveUntilMs`, torn down by `downByMs`. */
 export type LeaseEnd = { readonly serveUntilMs: Millis; readonly downByMs: Millis };
@@ -28,10 +28,10 @@ export type LeaseEvent =
   | { readonly kind: 'remove'; readonly epoch: Epoch }
   /** The guardian holds these deadlines for an added epoch, from an earlier daemon. */
   | (LeaseEnd & { readonly kind: 'inherit'; readonly epoch: Epoch; readonly isExtended: boolean })
-  /** Makes a request if one is due. The next one is due after `againInMs`. */
+  /** Makes a request if one is due. While the lease is in trouble, the next one is due after `againInMs`. */
   | { readonly kind: 'ask'; readonly againInMs: Millis }
-  /** This node's heartbeat leaves now, and the next one at most so much later. */
-  | { readonly kind: 'heartbeat'; readonly againInMs: Millis }
+  /** A request is due: this node's heartbeat leaves, or the leader has changed. */
+  | { readonly kind: 'due' }
   | (Answer & { readonly kind: 'granted'; readonly terms: LeaseTerms })
   /** The guardian's answer to `renew`. */
   | (Answer & { readonly kind: 'renewed' })
@@ -56,7 +56,7 @@ export type LeaseEffect =
   | { readonly kind: 'lease-changed'; readonly subjects: readonly LeaseSubject[] };
 
 type Request = { readonly askedMs: Millis; readonly subjects: readonly LeaseSubject[] };
-type Grant = { readonly end: LeaseEnd; readonly epochs: Set<Epoch> };
+type Grant = { readonly askedMs: Millis; readonly end: LeaseEnd; readonly epochs: Set<Epoch> };
 
 /** More requests than this are never under way; the oldest is worth least. */
 const MAX_REQUESTS = 16;
@@ -96,6 +96,12 @@ export class NodeLease {
     return Math.min(this.nextRequestMs, this.held?.end.serveUntilMs ?? Infinity);
   }
 
+  /** When the oldest request was made that counts or may still count. Infinity: there is none. */
+  get askedMs(): Millis {
+    const all = [this.held ?? [], ...this.renewals.values(), ...this.requests.values()].flat();
+    return Math.min(...all.map(({ askedMs }) => askedMs));
+  }
+
   /** An epoch runs on this node. */
   private get isWanted(): boolean {
     return this.names.size > 0;
@@ -133,9 +139,8 @@ export class NodeLease {
       case 'ask':
         if (this.isWanted && now >= this.nextRequestMs) this.ask(now, event.againInMs);
         break;
-      case 'heartbeat':
-        // Ask with the heartbeat. A later request would make a successor wait longer after the last sign of life.
-        if (this.nextRequestMs < now + event.againInMs) this.nextRequestMs = now;
+      case 'due':
+        this.nextRequestMs = now;
         break;
       case 'granted':
         this.granted(event, event.terms, now);
@@ -172,10 +177,11 @@ export class NodeLease {
       const [lastId, last] = [...this.renewals].at(-1) ?? [REPEATED, this.held];
       this.renew(lastId, last);
     }
+    const isWell = this.requests.size === 0 && this.held?.epochs.size === this.names.size;
     const requestId = ++this.lastRequestId;
     const subjects = this.named(this.names.keys());
     keepNewest(this.requests.set(requestId, { askedMs: now, subjects }), MAX_REQUESTS);
-    this.nextRequestMs = now + againInMs;
+    this.nextRequestMs = isWell ? Infinity : now + againInMs;
     this.effects.push({ kind: 'request', requestId, subjects });
   }
 
@@ -191,7 +197,7 @@ export class NodeLease {
     const asked = request.subjects.map(([, epoch]) => epoch);
     const downByMs = Math.max(request.askedMs + terms.leaseMs, this.extendedToMs ?? -Infinity);
     const end = { serveUntilMs: downByMs - terms.teardownMs, downByMs };
-    const grant = { end, epochs: this.without(asked, refused) };
+    const grant = { askedMs: request.askedMs, end, epochs: this.without(asked, refused) };
     if (grant.epochs.size === 0 || end.serveUntilMs <= now) return;
     // Grants count in the order of the requests, because an older one may lack an epoch that this one covers.
     dropThrough(this.requests, requestId);
@@ -211,7 +217,7 @@ export class NodeLease {
     if (!this.isSettled) this.changed(epochs);
     this.isExtended = this.extendedToMs !== null;
     this.isSettled = true;
-    this.hold({ end: grant.end, epochs });
+    this.hold({ ...grant, epochs });
     this.effects.push({ kind: 'lease-renewed', requestId, end: grant.end });
   }
 
@@ -219,7 +225,8 @@ export class NodeLease {
   private inherit(event: Extract<LeaseEvent, { kind: 'inherit' }>): void {
     const { epoch, serveUntilMs, downByMs, isExtended } = event;
     if (this.held === null || serveUntilMs < this.held.end.serveUntilMs) {
-      this.held = { end: { serveUntilMs, downByMs }, epochs: this.held?.epochs ?? new Set() };
+      const epochs = this.held?.epochs ?? new Set();
+      this.held = { askedMs: -Infinity, end: { serveUntilMs, downByMs }, epochs };
       this.extendedToMs = isExtended ? downByMs : null;
       this.isExtended = isExtended;
     }

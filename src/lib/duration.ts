@@ -10,6 +10,12 @@ export function durationText(ms: Millis): string {
   return `${Math.floor(minutes / 60)} h ${minutes % 60} min`;
 }
 
+/** Exact, as in a file: `250ms`, `2s`, `1min`. */
+export function writtenDuration(ms: Millis): string {
+  if (ms % 60_000 === 0) return `${ms / 60_000}min`;
+  return ms % 1_000 === 0 ? `${ms / 1_000}s` : `${ms}ms`;
+}
+
 const UNITS: Readonly<Record<string, number>> = { ms: 1, s: 1_000, min: 60_000, h: 3_600_000 };
 
 /** Reads `200ms`, `1.5s`, `2min` or `1h`. Returns null for any other text. */

@@ -956,12 +956,15 @@ export const PROBLEMS = {
   },
   TOO_MANY_GROUPS: {
     cause: 'the work for so many groups would delay the heartbeats too much',
-    remedy:
-      'delete groups first, or write `times: measured`; above 1000 groups, use a second cluster',
+    remedy: 'delete groups first, or use a second cluster',
   },
-  TIMES_INCONSISTENT: {
-    cause: 'the times contradict each other, so a lease could run out during a failover',
-    remedy: 'change the value that the message names, or use the default of the profile',
+  TIMEOUTS_INVALID: {
+    cause: 'a cluster cannot run with these timeouts',
+    remedy: 'change that value; `lease` must be at least three times `detection`',
+  },
+  NO_PULSE: {
+    cause: 'pings between the nodes get no answer, so a failover takes a whole lease',
+    remedy: 'allow ICMP echo on the interconnects, and give each daemon CAP_NET_RAW',
   },
   // operator
   BAD_REQUEST: {

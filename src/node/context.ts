@@ -3,6 +3,7 @@
  * change it. A part that wants a change returns an effect.
  */
 
+import type { Times } from '../cluster/timing.ts';
 import type { NodeConfig } from '../config/types.ts';
 import type { NodeLease } from '../lease/node-lease.ts';
 import type { Millis } from '../lib/ids.ts';
@@ -14,6 +15,7 @@ import type { Fitness } from './owner/fitness.ts';
 import type { LocalGroups } from './owner/local-groups.ts';
 import type { Detection } from './peers/detection.ts';
 import type { Members } from './peers/members.ts';
+import type { PulseWatch } from './peers/pulse-watch.ts';
 import type { LocalVolumes } from './volumes/local-volumes.ts';
 
 /** The part of the configuration that decisions depend on. No other part reaches a trace. */
@@ -21,15 +23,14 @@ export type DriverConfig = Pick<
   NodeConfig,
   | 'clusterId'
   | 'node'
-  | 'times'
-  | 'measured'
+  | 'timeouts'
   | 'interconnects'
   | 'members'
   | 'invited'
   | 'groups'
   | 'volumes'
   | 'witness'
->;
+> & { readonly times: Times };
 
 type Readable<Part> = Readonly<Omit<Part, 'step' | 'core'>>;
 
@@ -47,6 +48,7 @@ export type NodeContext = {
   readonly witness: Readable<WitnessLink>;
   readonly members: Readable<Members>;
   readonly detection: Readable<Detection>;
+  readonly pulse: Readable<PulseWatch>;
   readonly leader: Readable<Leader>;
   readonly lease: Readable<NodeLease>;
   readonly groups: Readable<LocalGroups>;

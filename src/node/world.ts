@@ -14,6 +14,7 @@ import type { Prerequisites } from '../resources/prerequisites/prerequisites.ts'
 import type { LockPort } from '../volume/lock-port.ts';
 import type { Notify, VolumePort } from '../volume/port.ts';
 import type { Roster, WitnessStore } from '../witness/store.ts';
+import type { PingSocket } from './adapters/pulse-timer.ts';
 import type { RollbackOptions } from './adapters/rollback-guard.ts';
 import type { NodeContext } from './context.ts';
 import type { News, Output } from './effects.ts';
@@ -43,6 +44,8 @@ export type World = {
   readonly wallMs: () => Millis;
   readonly log: LogStore;
   readonly mesh: Mesh;
+  /** Missing: this world has no pulse. */
+  readonly pings?: PingSocket;
   /** The store connects when it is first asked, and again after each failure. */
   readonly openWitness?: (address: string, roster: () => Roster) => Promise<WitnessStore>;
   /** Called when the first volume needs the port. Missing: this world has no volumes. */

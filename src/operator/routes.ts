@@ -11,7 +11,7 @@ import type { GroupDefinition, VolumeDefinition } from '../cluster/definition.ts
 import { HISTORY_LIMIT } from '../cluster/state.ts';
 import { HoldfastError } from '../lib/error.ts';
 import { whyGroup, whyNode } from '../observability/story/why.ts';
-import { whyTimes } from '../observability/story/why-times.ts';
+import { whyTimeouts } from '../observability/story/why-timeouts.ts';
 import { whyVolume } from '../observability/story/why-volume.ts';
 import { refusalOf, refusalOfVolume } from '../resources/refusal.ts';
 import { badRequest, checked } from './http.ts';
@@ -122,14 +122,14 @@ export const ROUTES: readonly Route[] = [
     data: 'Explanation',
     run: (daemon, { name }) => why(daemon, 'node', name),
   }),
-  route('GET', '/v1/times/why', {
-    summary: 'Explains the times of the cluster',
+  route('GET', '/v1/timeouts/why', {
+    summary: 'Explains the timeouts of the cluster',
     data: 'Explanation',
     run: async (daemon) => {
-      const { timing, groups } = (await daemon.basis()).data.state;
+      const { timing } = (await daemon.basis()).data.state;
       if (timing === null) throw new HoldfastError('NO_CLUSTER');
       const history = await daemon.history({ limit: HISTORY_LIMIT });
-      return { ...history, data: whyTimes(timing, history.data, Object.keys(groups).length) };
+      return { ...history, data: whyTimeouts(timing, history.data) };
     },
   }),
   route('GET', '/v1/invitations', {
@@ -173,7 +173,7 @@ export const ROUTES: readonly Route[] = [
   }),
   route('POST', '/v1/apply', {
     summary:
-      'Changes groups, volumes, times, interconnects and addresses. It stops no group without `yes`',
+      'Changes groups, volumes, timeouts, interconnects and addresses. It stops no group without `yes`',
     data: 'ApplyAnswer',
     body: requests.applyBody,
     maxBodyBytes: MAX_APPLY_BYTES,

@@ -124,7 +124,7 @@ function plannedOwners(
     hears: [],
     nodes: Object.fromEntries(nodes.map((node) => [node, seen(node)])),
   };
-  const times = { heartbeatMs: 1, detectionMs: 1, fitnessIntervalMs: 1 };
+  const times = { heartbeatMs: 1, silenceMs: 1, fitnessIntervalMs: 1 };
   const result = whatIf({ state, view, times, wallMs: null }, []);
   if (!result.ok) throw new HoldfastError(result.error.code, { detail: result.error.detail });
   return result.value.owners;

@@ -236,8 +236,13 @@ function take(state: State, event: RaftEvent): Snapshot | null {
       stepDownWithoutQuorum(state);
       beginTransfer(state, event.to, event.timeoutMs);
       return null;
+    case 'hurry':
+      if (state.role.kind === 'leader') state.role.heartbeatDeadlineMs = state.now;
+      else if (state.leader === null) state.electionDeadlineMs = state.now;
+      onDeadline(state);
+      return null;
     case 'forget-leader':
-      onForgetLeader(state);
+      onForgetLeader(state, event.isLast);
       return null;
     default:
       return unreachable(event);

@@ -76,7 +76,7 @@ export function countOwnVote(state: State): void {
 }
 
 /** The leader's process is known to be gone (src/README.md, "Consensus"). */
-export function onForgetLeader(state: State): void {
+export function onForgetLeader(state: State, isLast = false): void {
   const { configurations, leader, now, options, role } = state;
   if (role.kind !== 'follower' || leader === null) return;
   // Everyone learns of the death at the same time; if all campaigned at once they would split.
@@ -84,7 +84,7 @@ export function onForgetLeader(state: State): void {
   const others = servers.filter((voter) => voter !== leader);
   const place = Math.max(0, others.indexOf(options.id));
   becomeFollower(state, state.term, null);
-  if (place === 0) onElectionDeadline(state);
+  if (place === 0 || isLast) onElectionDeadline(state);
   else
     state.electionDeadlineMs = Math.min(
       state.electionDeadlineMs,

@@ -23,8 +23,9 @@ import type { Entry } from './types.ts';
 import { askWitness, signableIndex } from './witness/signing.ts';
 import { isWitness } from './witness/voter.ts';
 
-/** Chunks of snapshots in the time of one heartbeat, to all followers together. */
+/** Chunks of snapshots to all followers together: so many in a heartbeat interval, and more in a long one. */
 const CHUNKS_PER_HEARTBEAT = 4;
+const CHUNK_EVERY_MS = 50;
 /** Unanswered appends to a follower that still needs entries which are committed already. */
 const CATCHING_UP_APPENDS = 2;
 
@@ -136,7 +137,8 @@ function takesChunk({ now, options }: State, { bulk }: Leadership): boolean {
     bulk.sinceMs = now;
     bulk.chunks = 0;
   }
-  if (bulk.chunks >= CHUNKS_PER_HEARTBEAT) return false;
+  const most = Math.max(CHUNKS_PER_HEARTBEAT, options.heartbeatMs / CHUNK_EVERY_MS);
+  if (bulk.chunks >= most) return false;
   bulk.chunks += 1;
   return true;
 }

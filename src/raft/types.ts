@@ -115,8 +115,10 @@ export type RaftEvent =
   | { readonly kind: 'read'; readonly readId: number }
   /** Hand over to `to` within `timeoutMs`. What it came to: `transferEnded`, or another leader. */
   | { readonly kind: 'transfer'; readonly to: NodeId; readonly timeoutMs: Millis }
-  /** The failure detector has proof that the leader's process is gone. */
-  | { readonly kind: 'forget-leader' };
+  /** A leader begins a round now. A node that knows no leader asks for pre-votes now. */
+  | { readonly kind: 'hurry' }
+  /** The failure detector has found the leader's process or machine gone. `isLast`: another voter knew it first. */
+  | { readonly kind: 'forget-leader'; readonly isLast?: boolean };
 
 /** What may be handed in together with others of its kind, when all of it has arrived. */
 export type GatheredEvent = Extract<RaftEvent, { kind: 'message' | 'propose' | 'durable' }>;

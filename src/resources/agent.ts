@@ -93,6 +93,12 @@ export type ResourceAgent = {
   initiators?(definition: ResourceDefinition): readonly string[];
   /** A hint that a takeover is near, so the agent may begin slow checks. It may come often and in vain. */
   expect?(definition: ResourceDefinition): void;
+  /** Addresses only: whether another machine answers for it within the timeout. May reject. */
+  isAnswered?(
+    definition: ResourceDefinition,
+    context: Omit<ActionContext, 'signal'>,
+    timeoutMs: Millis,
+  ): Promise<boolean>;
   /** Does the work that is invisible outside, such as making a device that stays down. Needs no lease. */
   prepare(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
   start(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
@@ -127,30 +133,4 @@ export type ResourceAgent = {
   ): readonly Teardown[];
 };
 
-/** Decides when a resource may start: `address` and `application` wait until the old lease has run out. */
-export type ResourceClass = 'disk' | 'mount' | 'address' | 'application';
-
-export const RESOURCE_CLASSES: Readonly<Record<string, ResourceClass>> = {
-  disk: 'disk',
-  partition: 'mount',
-  'volume-group': 'mount',
-  luks: 'mount',
-  filesystem: 'mount',
-  volume: 'mount',
-  bind: 'mount',
-  // Clients do not see it. The run still lets it wait for the old lease.
-  'power-fence': 'mount',
-  'virtual-mac': 'address',
-  'floating-ip': 'address',
-  'emulated-address': 'address',
-  route: 'address',
-  'routing-rule': 'address',
-  application: 'application',
-  steps: 'application',
-  container: 'application',
-  systemd: 'application',
-  ocf: 'application',
-  'nfs-server': 'application',
-  'nfs-export': 'application',
-  module: 'application',
-};
+export { RESOURCE_CLASSES, type ResourceClass } from '../cluster/resource-class.ts';

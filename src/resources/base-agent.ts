@@ -30,7 +30,7 @@ export abstract class BaseAgent<S extends ParameterSchema> implements ResourceAg
   readonly monitor = this.verb((action) => this.onMonitor(action));
 
   note(definition: ResourceDefinition, context: Omit<ActionContext, 'signal'>): unknown {
-    return this.onNote?.(this.#action(definition, context));
+    return this.onNote?.(this.action(definition, context));
   }
 
   adopt(definition: ResourceDefinition, context: ActionContext, note: unknown): Promise<Outcome> {
@@ -40,7 +40,7 @@ export abstract class BaseAgent<S extends ParameterSchema> implements ResourceAg
   }
 
   watch(definition: ResourceDefinition, context: ActionContext, changed: Changed): void {
-    this.onWatch?.(this.#action(definition, context), changed);
+    this.onWatch?.(this.action(definition, context), changed);
   }
 
   teardown(
@@ -48,7 +48,7 @@ export abstract class BaseAgent<S extends ParameterSchema> implements ResourceAg
     context: Omit<ActionContext, 'signal'>,
   ): readonly Teardown[] {
     if (!this.#canStart(definition)) return [];
-    return this.onTeardown(this.#action(definition, context));
+    return this.onTeardown(this.action(definition, context));
   }
 
   protected abstract onFitness(action: Action<S>): Promise<Outcome>;
@@ -67,7 +67,7 @@ export abstract class BaseAgent<S extends ParameterSchema> implements ResourceAg
   protected onWatch?(action: Action<S>, changed: Changed): void;
 
   protected verb(act: (action: Action<S>) => Promise<Outcome> | undefined): ResourceAgent['start'] {
-    return (definition, context) => outcomeOf(async () => act(this.#action(definition, context)));
+    return (definition, context) => outcomeOf(async () => act(this.action(definition, context)));
   }
 
   #ending(act: (action: Action<S>) => Promise<Outcome>): ResourceAgent['stop'] {
@@ -81,7 +81,7 @@ export abstract class BaseAgent<S extends ParameterSchema> implements ResourceAg
     return checkParameters(definition, this.schema).success;
   }
 
-  #action<Context>(definition: ResourceDefinition, context: Context) {
+  protected action<Context>(definition: ResourceDefinition, context: Context) {
     return { ...context, ...definition, parameters: parametersOf(definition, this.schema) };
   }
 }

@@ -8,11 +8,13 @@
  *
  * An expulsion costs the node its mount for ten minutes. So the leader has more patience than with a group's owner.
  */
+
 import { apply } from '../cluster/apply.ts';
 import { awaitedBeforeStart } from '../cluster/apply-generation.ts';
 import type { Command, CommandOf, Evidence } from '../cluster/command.ts';
 import { groupOf, membersInOrder } from '../cluster/queries.ts';
 import type { VolumeMember, VolumeState } from '../cluster/state.ts';
+import { soonMs } from '../cluster/timing.ts';
 import {
   allVolumes,
   groupsOn,
@@ -23,7 +25,7 @@ import {
 import type { Proposal } from '../failover/bootstrap.ts';
 import { detection } from '../failover/decision.ts';
 import type { Waiting } from '../failover/planner.ts';
-import { BOOT_GRACE_DETECTIONS, type PlannerInput } from '../failover/planner-input.ts';
+import { type PlannerInput, unheardGraceMs } from '../failover/planner-input.ts';
 import { evidenceAbout } from '../failover/recovery.ts';
 import { type NodeView, nodeView } from '../failure-detection/view.ts';
 import type { LeaseLedger } from '../lease/lease-ledger.ts';
@@ -55,7 +57,7 @@ export type VolumePlanInput = Omit<
   PlannerInput,
   'ledger' | 'ages' | 'clusterId' | `bootstrap${string}`
 > & {
-  readonly ledger: Pick<LeaseLedger, 'remainderOfMs' | 'longestLeaseMs'>;
+  readonly ledger: Pick<LeaseLedger, 'shortWaitOfMs' | 'longestLeaseMs'>;
   /** From the plan for the groups. */
   readonly waiting: readonly Waiting[];
   /** From the last plan of this term. */
@@ -171,14 +173,15 @@ function deathOf(
   }
   // Without a leader for so long, every mount is paused already.
   const followsOutage = leaderSinceMs - (now - (seen.silentMs ?? Infinity)) > ledger.longestLeaseMs;
-  const graceMs = Math.max(LEAST_RETURN_GRACE_MS, BOOT_GRACE_DETECTIONS * times.detectionMs);
+  const graceMs = Math.max(LEAST_RETURN_GRACE_MS, unheardGraceMs(times));
   if (followsOutage && !hasCome(planning, leaderSinceMs + graceMs)) return null;
   // An earlier expulsion would only keep all lock managers stopped until the end of this lease.
-  const leaseEndMs = now + ledger.remainderOfMs(definition.volume, [member], now);
+  const leaseEndMs = now + ledger.shortWaitOfMs(definition.volume, [member], now);
   // A group of this member needs a little more: its next owner is assigned after the fence, and must prepare its start.
   const isAwaited = awaitingFenceOf(planning, member.node) !== undefined;
-  const aheadMs = STOP_AND_FENCE_MS + (isAwaited ? times.heartbeatMs : 0);
-  if (!hasCome(planning, leaseEndMs - (seen.heardByOthers ? 0 : aheadMs))) return null;
+  const aheadMs = STOP_AND_FENCE_MS + (isAwaited ? soonMs(times) : 0);
+  if (!hasCome(planning, leaseEndMs - (seen.heardByOthers && !seen.isDark ? 0 : aheadMs)))
+    return null;
   return dead('silence', 'no heartbeat on any network');
 }
 
@@ -237,7 +240,7 @@ function whileStopping(planning: Planning, volume: VolumeState): readonly Comman
   }
   // The fence stops the writes of the dead. Only the end of their leases stops their reads from the cache.
   const readers = gone.filter(({ isPaused }) => !isPaused);
-  if (!hasCome(planning, now + ledger.remainderOfMs(definition.volume, readers, now))) return [];
+  if (!hasCome(planning, now + ledger.shortWaitOfMs(definition.volume, readers, now))) return [];
   return [{ kind: 'start-generation', ...guardOf(volume) }];
 }
 

@@ -18,7 +18,7 @@ export function volumeCommands(
     { ...seen, proofOfDeath: false },
   ]);
   const view = { ...input.view, nodes: Object.fromEntries(nodes) };
-  const ledger = { remainderOfMs: () => 0, longestLeaseMs: 0 };
+  const ledger = { shortWaitOfMs: () => 0, longestLeaseMs: 0 };
   return planVolumes({ ...input, view, ledger, waiting, since: new Map() }).proposals.map(
     ({ command }) => command,
   );

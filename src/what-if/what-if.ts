@@ -159,7 +159,7 @@ function inputOf(
     now,
     view,
     // By then every earlier lease has run out; how long that takes is no part of the answer.
-    ledger: { remainderMs: () => 0 },
+    ledger: { remainderMs: () => 0, shortWaitOfMs: () => 0 },
     leaderSinceMs: BEGAN_MS,
     appliedOwnTerm: true,
     clusterId: state.clusterId ?? '',

@@ -1,4 +1,4 @@
-/** What a new user meets: the questions of `init`, the choice of the times, and a machine without a cluster. */
+/** What a new user meets: the questions of `init`, the choice of the timeouts, and a machine without a cluster. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -7,8 +7,8 @@ import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { addressesOf } from '../../src/cli/answers.ts';
 import { DEFAULT_SOCKET } from '../../src/cli/client.ts';
-import { chooseProfile } from '../../src/cli/profile.ts';
 import { explainMissingDaemon, SERVICE_FILE } from '../../src/cli/systemd-unit.ts';
+import { chooseTimeouts, renderTimeouts } from '../../src/cli/timeouts.ts';
 import { loadConfig } from '../../src/config/load.ts';
 import { HoldfastError } from '../../src/lib/error.ts';
 import { freeEndpoints } from '../demo/loopback.ts';
@@ -35,12 +35,11 @@ it('init in a virtual machine asks again after each wrong answer', async () => {
   expect(status, seen).toBe(0);
   const refusals = ['NAME_INVALID', 'ADDRESS_INVALID', 'ADDRESS_NOT_LOCAL', 'DUPLICATE_ADDRESS'];
   expect(seen.match(/^[A-Z_]+(?=:)/gm)).toEqual(refusals);
-  expect(seen).toContain('Times: measured. A silent node is dead after 1.0 s');
-  expect(seen).toContain('holdfast why times');
+  expect(seen).toContain('A lease lasts 6.0 s');
   expect(seen).toMatch(/holdfast run --config \S+\s*$/);
   expect(await loadConfig(join(directory, 'holdfast.yaml'))).toMatchObject({
     clusterId: 'shop',
-    profile: 'safe',
+    timeouts: { leaseMs: 6_000 },
     members: [{ node: 'n1', addresses: { 'lan-a': one, 'lan-b': other } }],
   });
 });
@@ -53,13 +52,13 @@ it.each([
 });
 
 it.each([
-  [undefined, null, 'measured', /why times/],
-  ['safe', 'kvm', 'safe', /--profile\.$/],
-  ['fast', 'kvm', 'fast', /Warning/],
-])('--profile %s on hypervisor %s gives %s', (wanted, hypervisor, profile, words) => {
-  const choice = chooseProfile(wanted, hypervisor);
-  expect(choice.profile).toBe(profile);
-  expect(choice.why.join(' ')).toMatch(words);
+  [{}, null, 100, /lasts 6.0 s\.$/],
+  [{}, 'kvm', 1_000, /virtual machine.*`detection` is 1s/],
+  [{ detection: 200 }, 'kvm', 200, /Warning/],
+])('%j on hypervisor %s gives a detection of %i ms', (wanted, hypervisor, detectionMs, words) => {
+  const timeouts = chooseTimeouts(wanted, hypervisor);
+  expect(timeouts).toEqual({ detectionMs, leaseMs: 6_000 });
+  expect(renderTimeouts(timeouts, hypervisor).join(' ')).toMatch(words);
 });
 
 it('only a machine without a configuration is told how to begin', () => {

@@ -310,14 +310,14 @@ describe('config check', () => {
   });
 
   it('every fault has place, cause and remedy', async () => {
-    const text = edited('type: ext4', 'type: ext2', edited('profile: fast', 'profil: fast'));
+    const text = edited('type: ext4', 'type: ext2', edited('timeouts: {}', 'timeout: fast'));
     const { code, stdout } = await check(text);
     expect(code).toBe(5);
     expect(stdout.replaceAll(here.directory, '')).toBe(
       [
         '/lab.yaml:5:1: error CONFIG_UNKNOWN_KEY',
-        '  cause: unknown key `profil`',
-        '  remedy: write `profile` if you meant that, or remove it',
+        '  cause: unknown key `timeout`',
+        '  remedy: write `timeouts` if you meant that, or remove it',
         '/lab.yaml:33:17: error NO_JOURNAL',
         '  where: group ledger, resource data',
         '  cause: a failover cannot use "ext2"',

@@ -6,7 +6,6 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { loadConfig } from '../../src/config/load.ts';
-import { defaultTimes } from '../../src/config/times.ts';
 import { HoldfastError, type Problem } from '../../src/lib/error.ts';
 import { success } from '../../src/lib/result.ts';
 import { parseAddress } from '../../src/mesh/address.ts';
@@ -309,8 +308,7 @@ describe('joining', () => {
             clusterId: 'lab',
             node,
             number: 4,
-            profile: 'safe',
-            times: defaultTimes('safe'),
+            timeouts: { detectionMs: 100, leaseMs: 6_000 },
             interconnects: ['lan-a', 'lan-b'],
             members: [...members, { node, number: 4, peerId, addresses }],
           };

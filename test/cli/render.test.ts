@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Answer, ClusterStatus } from '../../src/api/operator.ts';
 import { renderChart, renderTimeline } from '../../src/cli/chart.ts';
+import { checkPulse } from '../../src/cli/doctor/doctor.ts';
 import { eventText, renderHistory } from '../../src/cli/render-history.ts';
 import { renderMembers, renderStatus } from '../../src/cli/render-status.ts';
 import { type Terminal, terminalOf } from '../../src/cli/terminal.ts';
@@ -21,6 +22,14 @@ const answer = (data: ClusterStatus, stale = false): Answer<ClusterStatus> => ({
 });
 
 describe('status', () => {
+  it('without a pulse has a note, and the same verdict', () => {
+    const slow = answer({ ...QUORATE, noPulse: ['node3'] });
+    expect(renderStatus(plain, slow).join(' ')).toMatch(/NO_PULSE for node3.*CAP_NET_RAW/);
+    expect(slow.data.verdict).toEqual(QUORATE.verdict);
+    expect(checkPulse(slow.data, [])).toMatchObject([{ level: 'warning' }]);
+    expect(checkPulse(QUORATE, [])).toEqual([]);
+  });
+
   it('of three nodes, one of them dead', () => {
     expect(`\n${renderStatus(plain, answer(QUORATE)).join('\n')}\n`).toBe(`
 served; redundancy lost: node1 is dead

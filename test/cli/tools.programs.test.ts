@@ -187,10 +187,10 @@ describe('init', async () => {
   });
 
   it('with what the daemon would refuse writes nothing', async () => {
-    const argv = words('--profile', 'reckless', '--json');
+    const argv = words('--detection', '2s', '--lease', '5s', '--json');
     const { code, stdout } = await holdfast(argv);
     expect(code).toBe(EXIT.configuration);
-    expect(stdout).toContain('CONFIG_INVALID');
+    expect(stdout).toContain('TIMEOUTS_INVALID');
     expect(() => statSync(join(directory, 'd', 'holdfast.yaml'))).toThrow('ENOENT');
   });
 });

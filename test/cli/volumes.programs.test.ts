@@ -94,7 +94,7 @@ beforeEach(async () => {
   directory = mkdtempSync(join(tmpdir(), 'holdfast-volumes-'));
   cluster = new VolumeCluster({
     nodes: 3,
-    profile: 'safe',
+    leaseMs: 2_100,
     groups: [{ ...groupNamed('web', []), resources: [usingVolume()] }],
     volumes: [aVolume()],
     definedLater: true,

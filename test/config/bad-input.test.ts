@@ -7,14 +7,14 @@ type Case = readonly [string, string, string, readonly string[]];
 const replaced: readonly Case[] = [
   [
     'a watchdog that resets the machine at every pause',
-    'profile: fast',
-    'profile: fast\nwatchdog: { timeout: 500ms }',
+    'timeouts: {}',
+    'timeouts: {}\nwatchdog: { timeout: 500ms }',
     ['CONFIG_INVALID watchdog.timeout @ 500ms '],
   ],
   [
     'a watchdog that is no path',
-    'profile: fast',
-    'profile: fast\nwatchdog: { device: softdog }',
+    'timeouts: {}',
+    'timeouts: {}\nwatchdog: { device: softdog }',
     ['CONFIG_INVALID watchdog.device @ softdog '],
   ],
   ['a key that nothing reads', 'socket:', 'soket:', ['CONFIG_UNKNOWN_KEY soket @ soket']],
@@ -100,15 +100,15 @@ const replaced: readonly Case[] = [
   ...['9413', 'node1:9413', '10.1.0.1', '10.1.0.1:0', '":9413"'].map(
     (value): readonly [string, string, string, readonly string[]] => [
       `metrics at ${value}`,
-      'profile: fast',
-      `profile: fast\nmetrics: ${value}`,
+      'timeouts: {}',
+      `timeouts: {}\nmetrics: ${value}`,
       [`CONFIG_INVALID metrics @ ${value}`],
     ],
   ),
   [
     'metrics on the port of an interconnect',
-    'profile: fast',
-    'profile: fast\nmetrics: 10.1.0.1:7400',
+    'timeouts: {}',
+    'timeouts: {}\nmetrics: 10.1.0.1:7400',
     ['DUPLICATE_ADDRESS metrics @ 10.1.0.1:7400'],
   ],
   [
@@ -311,22 +311,16 @@ const replaced: readonly Case[] = [
     ['CONFIG_INVALID socket @ /xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx'],
   ],
   [
-    'a detection faster than three heartbeats',
-    'profile: fast',
-    'profile: fast\ntimes: { heartbeat: 100ms }',
-    ['TIMES_INCONSISTENT times.detection @ { heartbeat'],
+    'a lease shorter than three detections',
+    'timeouts: {}',
+    'timeouts: { detection: 3s }',
+    ['TIMEOUTS_INVALID timeouts.lease @ { detection'],
   ],
   [
     'a figure that is no duration',
-    'profile: fast',
-    'profile: fast\ntimes: { heartbeat: soon }',
-    ['CONFIG_INVALID times.heartbeat @ soon '],
-  ],
-  [
-    'a profile that does not exist',
-    'profile: fast',
-    'profile: faster',
-    ['CONFIG_INVALID profile @ faster'],
+    'timeouts: {}',
+    'timeouts: { lease: soon }',
+    ['CONFIG_INVALID timeouts.lease @ soon '],
   ],
 ];
 
@@ -384,13 +378,13 @@ describe('a configuration with one mistake is refused at its place:', () => {
   });
 
   it('mistakes in several places are all reported, in the order of the file', () => {
-    let text = edited('profile: fast', 'profile: fast\ntimes: { detection: 100ms }');
+    let text = edited('timeouts: {}', 'timeouts: { detection: 10ms }');
     text = edited('number: 2', 'number: two', text);
     text = edited('type: ext4', 'type: ext2', text);
     text = edited('needs: [data, address]', 'needs: [ghost]', text);
     text = edited('command: [/usr/bin/ledger]', 'command: /usr/bin/ledger', text);
     expect(faultsOf(text).map((fault) => fault.split(' ')[0])).toEqual([
-      'TIMES_INCONSISTENT',
+      'TIMEOUTS_INVALID',
       'CONFIG_INVALID',
       'NO_JOURNAL',
       'CONFIG_INVALID',

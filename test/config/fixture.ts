@@ -5,7 +5,7 @@ export const VALID = `cluster: lab
 node: node1
 data-directory: /var/lib/holdfast
 socket: /run/holdfast/holdfast.sock
-profile: fast
+timeouts: {}
 interconnects: [lan-a, lan-b]
 members:
   - name: node1

@@ -10,7 +10,6 @@ import { checkConfig } from '../../src/config/load.ts';
 import { joinedFileText } from '../../src/config/new-file.ts';
 import { RESOURCE_TYPES } from '../../src/config/resource-types.ts';
 import { fileSchema } from '../../src/config/schema.ts';
-import { defaultTimes } from '../../src/config/times.ts';
 import { edited, VALID } from './fixture.ts';
 
 const file = (name: string): string =>
@@ -34,9 +33,8 @@ describe('the schema for editors', () => {
     if (config === null) throw new Error('the fixture is valid');
     const joined = joinedFileText({
       ...config,
-      times: defaultTimes('fast'),
+      timeouts: { detectionMs: 100, leaseMs: 6_000 },
       socketPath: null,
-      profile: 'fast',
     });
     for (const text of [VALID, file('three-nodes.yaml'), joined]) {
       expect(complaints(text)).toEqual([]);
@@ -44,8 +42,8 @@ describe('the schema for editors', () => {
   });
 
   it.each([
-    ['a key that is misspelt', edited('profile: fast', 'profil: fast')],
-    ['a profile that is none', edited('profile: fast', 'profile: reckless')],
+    ['a key that is misspelt', edited('timeouts: {}', 'timeout: {}')],
+    ['a timeout that does not exist', edited('timeouts: {}', 'timeouts: { heartbeat: 1s }')],
     ['a number that is a word', edited('number: 1', 'number: one')],
     ['a member without a name', edited('  - name: node1\n    number', '  - number')],
     ['a resource type that is none', edited('type: disk', 'type: tape')],

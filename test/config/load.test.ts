@@ -6,7 +6,6 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { resolveGroup } from '../../src/cluster/parameters.ts';
 import { checkConfig, loadConfig } from '../../src/config/load.ts';
 import { Source } from '../../src/config/source.ts';
-import { defaultTimes } from '../../src/config/times.ts';
 import { edited, faultsOf, VALID } from './fixture.ts';
 
 const EXAMPLE = fileURLToPath(new URL('../../config/three-nodes.yaml', import.meta.url));
@@ -22,7 +21,11 @@ describe('loadConfig', () => {
     for (const node of ['node1', 'node2', 'node3']) {
       const warnings: string[] = [];
       const config = await loadConfig(EXAMPLE, { node }, (fault) => warnings.push(fault.detail));
-      expect(config).toMatchObject({ clusterId: 'example', node, profile: 'fast' });
+      expect(config).toMatchObject({
+        clusterId: 'example',
+        node,
+        timeouts: { detectionMs: 100, leaseMs: 6_000 },
+      });
       expect(warnings).toEqual([]);
     }
   });
@@ -54,28 +57,27 @@ describe('loadConfig', () => {
     ]);
   });
 
-  it('times and timeouts come from profile and type where the file says nothing', () => {
-    const { config } = checkConfig('lab.yaml', edited('profile: fast', 'profile: safe'));
-    expect(config?.times).toEqual(defaultTimes('safe'));
+  it('timeouts have their defaults where the file says nothing', () => {
+    const { config } = checkConfig('lab.yaml', edited('timeouts: {}', ''));
+    expect(config?.timeouts).toEqual({ detectionMs: 100, leaseMs: 6_000 });
     const app = config?.groups[0]?.resources.at(-1);
     expect(app).toMatchObject({ startTimeoutMs: 20_000, stopTimeoutMs: 15_000 });
   });
 
-  it('a figure of its own replaces that of the profile', () => {
-    const text = edited('profile: fast', 'profile: fast\ntimes: { lease: 0.5s, lease-renew: 40 }');
-    expect(checkConfig('lab.yaml', text).config?.times).toEqual({
-      ...defaultTimes('fast'),
+  it('one timeout leaves the other at its default', () => {
+    const text = edited('timeouts: {}', 'timeouts: { lease: 0.5s }');
+    expect(checkConfig('lab.yaml', text).config?.timeouts).toEqual({
+      detectionMs: 100,
       leaseMs: 500,
-      leaseRenewMs: 40,
     });
   });
 
   it('a watchdog is fed only where the file names one', () => {
     expect(checkConfig('lab.yaml', VALID).config?.watchdog).toBeUndefined();
-    const short = edited('profile: fast', 'profile: fast\nwatchdog: {}');
+    const short = edited('timeouts: {}', 'timeouts: {}\nwatchdog: {}');
     const full = edited(
-      'profile: fast',
-      'profile: fast\nwatchdog: { device: /dev/watchdog1, timeout: 1min }',
+      'timeouts: {}',
+      'timeouts: {}\nwatchdog: { device: /dev/watchdog1, timeout: 1min }',
     );
     expect([short, full].map((text) => checkConfig('lab.yaml', text).config?.watchdog)).toEqual([
       { device: '/dev/watchdog', timeoutMs: 10_000 },
@@ -141,17 +143,17 @@ describe('loadConfig', () => {
     const file = join(directory, 'lab.yaml');
     writeFileSync(
       file,
-      edited('    number: 2\n', '    number: 1\n', edited('profile:', 'profil:')),
+      edited('    number: 2\n', '    number: 1\n', edited('timeouts:', 'timeout:')),
     );
     const error = await loadConfig(file).catch((thrown: unknown) => thrown);
     expect(error).toMatchObject({
       code: 'CONFIG_UNKNOWN_KEY',
       context: {
         place: `${file}:5:1`,
-        path: 'profil',
-        detail: 'unknown key `profil`',
+        path: 'timeout',
+        detail: 'unknown key `timeout`',
         faults: [
-          { code: 'CONFIG_UNKNOWN_KEY', remedy: expect.stringContaining('write `profile`') },
+          { code: 'CONFIG_UNKNOWN_KEY', remedy: expect.stringContaining('write `timeouts`') },
           {
             code: 'DUPLICATE_NAME',
             place: `${file}:13:13`,

@@ -80,7 +80,7 @@ const IN_NODE = [
   ['one interconnect', '[lan-a, lan-b]', '[lan-a]'],
   ['a renamed interconnect', '[lan-a, lan-b]', '[lan-a, lan-c]'],
   ['a renamed member', 'name: node1', 'name: one'],
-  ['a slow detection', 'profile: fast', 'times: { detection: 5s }'],
+  ['a slow detection', 'timeouts: {}', 'timeouts: { detection: 5s }'],
   ['groups only, for a daemon', NODE, ''],
 ] as const;
 

@@ -4,8 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { checkConfig } from '../../src/config/load.ts';
-import { type Joined, joinedFileText, writeNewFile } from '../../src/config/new-file.ts';
-import { defaultTimes } from '../../src/config/times.ts';
+import { joinedFileText, type NewNode, writeNewFile } from '../../src/config/new-file.ts';
 
 const PEERS = [
   '12D3KooWKz233y1CGbsaU8Mpjus92eA4kqrCJdRoBZ7xkmD9ZuTn',
@@ -14,12 +13,10 @@ const PEERS = [
   '12D3KooWMG1bNx5ZqNswE5dzb5jzQa2qJ6d4uiWeBjo2dkq3a7wJ',
 ];
 
-const joined: Joined = {
+const joined: NewNode = {
   clusterId: 'lab',
   node: 'node4',
-  profile: 'fast',
-  // Of a cluster that began with three voters: too short a lease for four, were it a new one.
-  times: { ...defaultTimes('fast'), heartbeatMs: 29 },
+  timeouts: { detectionMs: 750, leaseMs: 4_000 },
   interconnects: ['lan-a', 'lan-b'],
   members: PEERS.map((peerId, i) => ({
     node: `node${i + 1}`,
@@ -44,19 +41,11 @@ describe('the file', () => {
     expect(config).toMatchObject({ ...joined, invited: true, groups: [] });
   });
 
-  test('of a cluster that has grown is warned of its times, and not refused', () => {
-    const { config, faults } = checkConfig('joined.yaml', joinedFileText(joined));
-    expect(faults.map(({ code, path }) => `${code} ${path}`)).toContain(
-      'CONFIG_UNWISE times.lease',
-    );
-    expect(config?.times.leaseMs).toBe(joined.times.leaseMs);
-  });
-
-  test('with times that contradict each other in any cluster is refused', () => {
-    const wrong = { ...joined, times: { ...joined.times, leaseMs: 100 } };
+  test('with timeouts that contradict each other is refused', () => {
+    const wrong = { ...joined, timeouts: { ...joined.timeouts, leaseMs: 100 } };
     const { config, faults } = checkConfig('joined.yaml', joinedFileText(wrong));
     expect(config).toBeNull();
-    expect(faults.map(({ code }) => code)).toContain('TIMES_INCONSISTENT');
+    expect(faults.map(({ code }) => code)).toContain('TIMEOUTS_INVALID');
   });
 
   test.each(['1', '"yes"', 'null'])('that says invited: %s is refused', (value) => {

@@ -3,7 +3,9 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { stringify } from 'yaml';
+import type { Timeouts } from '../../src/cluster/timing.ts';
 import { loadOrCreateIdentity } from '../../src/mesh/identity.ts';
+import { timeoutKeys } from '../lab/lab-config.ts';
 import { freeEndpoints } from './loopback.ts';
 
 export const NODES = ['node1', 'node2', 'node3'] as const;
@@ -31,22 +33,19 @@ export type EmbeddedConfig = {
 };
 
 /** For a story in which nothing may move by itself, however busy the machine is. */
-export const PATIENT_TIMES = {
-  detection: '5s',
-  'election-timeout': '5s',
-  'check-quorum': '6s',
-  lease: '11s',
-} as const;
+export const PATIENT_TIMEOUTS: Timeouts = { detectionMs: 1_000, leaseMs: 8_000 };
+/** On loopback the kernel always answers, so the failover of a silent owner waits for the lease. */
+export const BRISK_TIMEOUTS: Timeouts = { detectionMs: 700, leaseMs: 2_400 };
 
 export type EmbeddedOptions = {
-  readonly times?: Readonly<Record<string, string>>;
+  readonly timeouts?: Timeouts;
   /** The group holds only the disk and an idle program. So a node that joins later can take it too. */
   readonly growing?: boolean;
 };
 
 export async function writeConfig(
   directory: string,
-  { times, growing = false }: EmbeddedOptions = {},
+  { timeouts = BRISK_TIMEOUTS, growing = false }: EmbeddedOptions = {},
 ): Promise<EmbeddedConfig> {
   const endpoints = await freeEndpoints(ALL_NODES.length * PORTS_PER_NODE + 1);
   const endpoint = (node: number, which: number): string =>
@@ -105,8 +104,7 @@ export async function writeConfig(
   const file = {
     cluster: clusterId,
     'data-directory': join(directory, 'unused'),
-    profile: 'safe',
-    ...(times === undefined ? {} : { times }),
+    timeouts: timeoutKeys(timeouts),
     interconnects: INTERCONNECTS,
     members,
     groups: [

@@ -1,17 +1,22 @@
 /** The demonstration on real kernels: machines, SCSI target, cables and clients of the laboratory. */
+
+import { DEFAULT_TIMEOUTS } from '../../src/cluster/timing.ts';
 import { FailoverLab } from '../lab/failover-lab.ts';
 import { KernelLab } from '../lab/kernel/index.ts';
 import { observe, violations } from '../lab/observer.ts';
 import { holdsNothing, staleWrite } from '../lab/scenarios/story.ts';
 import type { Finding, Stage } from './stage.ts';
 
-/** @param patient longer timeouts than those with which a new cluster begins */
+/** A guest has no processor of its own, so its kernel answers later than that of a physical machine. */
+const TIMEOUTS = { ...DEFAULT_TIMEOUTS, detectionMs: 400 };
+
+/** @param patient the laboratory's long timeouts, for a busy host */
 export async function kernelStage(say: (line: string) => void, patient: boolean): Promise<Stage> {
   const lab = new KernelLab();
   try {
     say('booting a SCSI target and three nodes, each with its own kernel (user-mode Linux)');
     await lab.up({ nodes: 3, luns: 1, say });
-    const all = await FailoverLab.start({ lab, say, profile: patient ? undefined : 'safe' });
+    const all = await FailoverLab.start({ lab, say, timeouts: patient ? undefined : TIMEOUTS });
     return new KernelStage(lab, all);
   } catch (error) {
     await lab.down();

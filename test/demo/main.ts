@@ -10,7 +10,7 @@ import { terminalOf } from '../../src/cli/terminal.ts';
 import { ensurePackages } from '../lab/kernel/packages.ts';
 import { PackagesMissing } from '../sandbox/packages.ts';
 import { enterSandbox, whyNoSandbox } from '../sandbox/sandbox.ts';
-import { PATIENT_TIMES } from './embedded-config.ts';
+import { PATIENT_TIMEOUTS } from './embedded-config.ts';
 import { embeddedStage } from './embedded-stage.ts';
 import { kernelStage } from './kernel-stage.ts';
 import { play } from './story.ts';
@@ -48,8 +48,10 @@ const why = whyEmbedded();
 try {
   say('Clients write to a cluster of three nodes while two nodes fail, one after the other.');
   if (why !== null) say(`playing the embedded story: ${why}`);
-  const times = values.patient ? { times: PATIENT_TIMES } : {};
-  const stage = await (why === null ? kernelStage(say, values.patient) : embeddedStage(say, times));
+  const timeouts = values.patient ? { timeouts: PATIENT_TIMEOUTS } : {};
+  const stage = await (why === null
+    ? kernelStage(say, values.patient)
+    : embeddedStage(say, timeouts));
   try {
     const whole = terminalOf(stream, process.env);
     const terminal = { ...whole, width: whole.width - CLOCK_WIDTH - 1 };

@@ -52,10 +52,10 @@ const FAULTS: readonly (readonly [string, ProblemCode, string, readonly Change[]
     [[group('resources', 1, 'type'), 'daemon']],
   ],
   [
-    'a lease that is shorter than an election',
-    'TIMES_INCONSISTENT',
+    'a lease that is shorter than three detections',
+    'TIMEOUTS_INVALID',
     'lease',
-    [[['times'], { lease: '1300ms' }]],
+    [[['timeouts'], { detection: '1s', lease: '1300ms' }]],
   ],
   [
     'a single interconnect',

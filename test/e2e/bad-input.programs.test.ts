@@ -7,6 +7,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { EXIT } from '../../src/cli/exit-codes.ts';
+import { VIRTUAL_MACHINE_TIMEOUTS } from '../../src/cluster/timing.ts';
 import { problem } from '../../src/lib/error.ts';
 import { PROBLEMS, type ProblemCode } from '../../src/lib/problems.ts';
 import { parseAddress } from '../../src/mesh/address.ts';
@@ -33,7 +34,7 @@ let owner = '';
 let other = '';
 
 beforeAll(async () => {
-  cluster = await workspace();
+  cluster = await workspace({ timeouts: VIRTUAL_MACHINE_TIMEOUTS });
   await cluster.start();
   load = cluster.load();
   before = await calmOf(cluster);

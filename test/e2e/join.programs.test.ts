@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import type { InvitationStatus, InviteAnswer } from '../../src/api/operator.ts';
 import { EXIT } from '../../src/cli/exit-codes.ts';
+import { VIRTUAL_MACHINE_TIMEOUTS } from '../../src/cluster/timing.ts';
 import { isProblemCode } from '../../src/lib/error.ts';
 import { PROBLEMS } from '../../src/lib/problems.ts';
 import { seededRandom } from '../../src/lib/random.ts';
@@ -38,7 +39,7 @@ let cluster: EmbeddedCluster;
 let used = '';
 
 beforeAll(async () => {
-  cluster = await workspace({ growing: true });
+  cluster = await workspace({ growing: true, timeouts: VIRTUAL_MACHINE_TIMEOUTS });
   await cluster.startSan();
   for (const node of NODES) cluster.startDaemon(node);
   await cluster.whole(...NODES);

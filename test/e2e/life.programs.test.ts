@@ -8,9 +8,8 @@ import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import type { Answer, ClusterStatus, MoveAnswer, Timeline } from '../../src/api/operator.ts';
 import { EXIT } from '../../src/cli/exit-codes.ts';
 import type { HistoryEntry } from '../../src/cluster/state.ts';
-import { defaultTimes } from '../../src/config/times.ts';
 import { type EmbeddedCluster, HOLDFAST, PATIENCE_MS } from '../demo/embedded-cluster.ts';
-import { GROUP, NODES } from '../demo/embedded-config.ts';
+import { BRISK_TIMEOUTS, GROUP, NODES } from '../demo/embedded-config.ts';
 import type { Load } from '../lab/clients.ts';
 import { until } from '../lab/kernel/index.ts';
 import { ask } from '../operator/unix-client.ts';
@@ -27,7 +26,7 @@ import {
 } from './support/workspace.ts';
 
 const ANSWERS = 10;
-const { leaseMs } = defaultTimes('safe');
+const { leaseMs } = BRISK_TIMEOUTS;
 
 vi.setConfig({ testTimeout: LIMIT_MS, hookTimeout: LIMIT_MS });
 
@@ -230,10 +229,10 @@ function lastRemainderMs(): number {
     .filter((line) => line.includes('a new owner is proposed'))
     .map((line) => JSON.parse(line) as Proposed);
   const last = proposals.toSorted((a, b) => a.time.localeCompare(b.time)).at(-1);
-  return last?.facts.leaseRemainderMs ?? Infinity;
+  return last?.facts.waitMs ?? Infinity;
 }
 
-type Proposed = { readonly time: string; readonly facts: { readonly leaseRemainderMs: number } };
+type Proposed = { readonly time: string; readonly facts: { readonly waitMs: number } };
 
 describe('SIGTERM', () => {
   test('the owner stops in order, and another serves without waiting for the lease', async () => {

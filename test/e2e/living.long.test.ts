@@ -1,4 +1,4 @@
-/** Real daemons get new addresses, interconnects and times, and one is replaced. The group never moves. */
+/** Real daemons get new addresses, interconnects and timeouts, and one is replaced. The group never moves. */
 
 import { once } from 'node:events';
 import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -50,19 +50,23 @@ const linked = (node: string) =>
     ),
   );
 
-test('one file changes the times and every address, and swaps an interconnect', async () => {
+test('one file changes the timeouts and every address, and swaps an interconnect', async () => {
   const file = join(cluster.directory, 'change.yaml');
   writeFileSync(
     file,
-    JSON.stringify({ times: { lease: '9s' }, interconnects: ['lan-a', 'lan-c'], addresses }),
+    JSON.stringify({
+      timeouts: { detection: '700ms', lease: '9s' },
+      interconnects: ['lan-a', 'lan-c'],
+      addresses,
+    }),
   );
   const { status, stdout, stderr } = await on(cluster, owner, 'apply', '-f', file);
   expect(status, stderr + cluster.logs()).toBe(0);
   expect(stdout).toMatch(
-    /lease: 2100ms → 9000ms.*\+ interconnect lan-c.*~ interconnect lan-a.*- interconnect lan-b/s,
+    /lease: 2400ms → 9s.*\+ interconnect lan-c.*~ interconnect lan-a.*- interconnect lan-b/s,
   );
   for (const node of NODES) await linked(node);
-  expect((await on(cluster, other, 'why', 'times')).stdout).toMatch(/lasts\s+9.*fixed/s);
+  expect((await on(cluster, other, 'why', 'timeouts')).stdout).toMatch(/lasts\s+9/);
 });
 
 test('a daemon starts with the committed addresses, although its file has the old ones', async () => {

@@ -8,7 +8,7 @@ import type { Answer, ClusterStatus, MemberStatus, RoleAnswer } from '../../src/
 import { EXIT } from '../../src/cli/exit-codes.ts';
 import type { HistoryEntry } from '../../src/cluster/state.ts';
 import { type EmbeddedCluster, PATIENCE_MS } from '../demo/embedded-cluster.ts';
-import { NODES, PATIENT_TIMES } from '../demo/embedded-config.ts';
+import { NODES, PATIENT_TIMEOUTS } from '../demo/embedded-config.ts';
 import type { Load } from '../lab/clients.ts';
 import { until } from '../lab/kernel/index.ts';
 import { calmOf } from './support/calm.ts';
@@ -25,7 +25,7 @@ let firstEpoch = 0;
 let left = '';
 
 beforeAll(async () => {
-  cluster = await workspace({ times: PATIENT_TIMES });
+  cluster = await workspace({ timeouts: PATIENT_TIMEOUTS });
   await cluster.start();
   load = cluster.load();
   ({ epoch: firstEpoch } = await calmOf(cluster));

@@ -402,7 +402,7 @@ describe('a beginning', () => {
       const file = place.fileOf('node4');
       const flags = ['--node', 'node4', '--data-directory', place.config.dataOf('node4')];
       const begun = await holdfast(place, [
-        ...['init', '--cluster', `begun-${process.pid}`, '--profile', 'safe', ...flags],
+        ...['init', '--cluster', `begun-${process.pid}`, ...flags],
         ...[...place.addressWords('node4'), '--config', file],
       ]);
       expect(begun.status, begun.stderr).toBe(EXIT.ok);

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { EXIT } from '../../src/cli/exit-codes.ts';
 import { type EmbeddedCluster, PATIENCE_MS } from '../demo/embedded-cluster.ts';
-import { NODES, PATIENT_TIMES } from '../demo/embedded-config.ts';
+import { NODES, PATIENT_TIMEOUTS } from '../demo/embedded-config.ts';
 import { marked, signalAll } from '../demo/processes.ts';
 import type { Load } from '../lab/clients.ts';
 import { until } from '../lab/kernel/index.ts';
@@ -30,7 +30,7 @@ const isShort = async () => (await cluster.group(owner))?.extension === undefine
 
 beforeAll(async () => {
   // On a busy machine, a new daemon needs a long lease to come in time.
-  cluster = await workspace({ times: { ...PATIENT_TIMES, lease: '30s' } });
+  cluster = await workspace({ timeouts: { ...PATIENT_TIMEOUTS, leaseMs: 30_000 } });
   // The test plays the service manager.
   vi.stubEnv('NOTIFY_SOCKET', join(cluster.directory, 'notify'));
   await cluster.start();

@@ -78,7 +78,7 @@ function on(node: string, line: string, { input = '', file = '' } = {}): Ended {
   return { status, stdout, stderr };
 }
 
-const BEGIN = 'holdfast init --cluster shop --node node1 --profile safe --start';
+const BEGIN = 'holdfast init --cluster shop --node node1 --detection 700ms --start';
 
 test('a service that reads another file is found out before anything is written', () => {
   const ended = on('node1', `${BEGIN} --json --address …`, { file: 'other.yaml' });
@@ -101,7 +101,7 @@ test('three commands, and three vote; no process shows a token', async () => {
     const joined = on(node, command, { input: `${tokens[i]}\n` });
     expect(joined.status, joined.stdout + joined.stderr).toBe(EXIT.ok);
     expect(joined.stdout).toContain('it runs');
-    expect(joined.stdout).toMatch(/Times: profile safe.*\n {2}holdfast status\n$/s);
+    expect(joined.stdout).toMatch(/dead after 700 ms.*\n {2}holdfast status\n$/s);
     const seen = readFileSync(join(directory, node, 'seen'), 'utf8');
     expect(seen).toContain(`join --node ${node} --start`);
     expect(seen).not.toContain(tokens[i]);

@@ -11,7 +11,7 @@ import type { Answer } from '../../src/api/operator.ts';
 import { EXIT } from '../../src/cli/exit-codes.ts';
 import type { HistoryEntry } from '../../src/cluster/state.ts';
 import { type EmbeddedCluster, HOLDFAST, PATIENCE_MS } from '../demo/embedded-cluster.ts';
-import { GROUP, NODES, PATIENT_TIMES } from '../demo/embedded-config.ts';
+import { GROUP, NODES, PATIENT_TIMEOUTS } from '../demo/embedded-config.ts';
 import type { Load } from '../lab/clients.ts';
 import { calmOf } from './support/calm.ts';
 import { printOf } from './support/directory-print.ts';
@@ -34,7 +34,7 @@ let cluster: EmbeddedCluster;
 let load: Load;
 
 beforeAll(async () => {
-  cluster = await workspace({ times: PATIENT_TIMES });
+  cluster = await workspace({ timeouts: PATIENT_TIMEOUTS });
 });
 
 afterAll(() => {

@@ -35,16 +35,7 @@ test('init --witness and one join make a cluster that survives the loss of a ser
 
   const secret = { input: readFileSync(join(cluster.config.dataOf('witness'), 'secret'), 'utf8') };
 
-  const init = [
-    'init',
-    '--cluster',
-    'two',
-    '--profile',
-    'safe',
-    '--witness',
-    address,
-    ...place(first),
-  ];
+  const init = ['init', '--cluster', 'two', '--witness', address, ...place(first)];
   for (const input of ['', `hfw1.${'A'.repeat(43)}\n`])
     expect((await holdfast(cluster, init, { input })).stderr).toContain('WITNESS_NOT_ADMITTED');
   const founded = await holdfast(cluster, init, secret);

@@ -12,7 +12,7 @@ import { LeaseLedger } from '../../src/lease/lease-ledger.ts';
 import type { Millis, NodeId } from '../../src/lib/ids.ts';
 import { member } from '../cluster/a-cluster.ts';
 
-export const TIMES = { heartbeatMs: 50, detectionMs: 200, fitnessIntervalMs: 1_000 };
+export const TIMES = { heartbeatMs: 50, silenceMs: 200, fitnessIntervalMs: 1_000 };
 export const L = 360;
 
 export type Seen = Partial<NodeView> & {

@@ -15,7 +15,7 @@ import { NodeLease } from '../../src/lease/node-lease.ts';
 import { seededRandom } from '../../src/lib/random.ts';
 import { group, serving } from '../cluster/a-cluster.ts';
 
-const LEASE = { leaseMs: 360, leaseRenewMs: 50, teardownMs: 60 };
+const LEASE = { leaseMs: 360, heartbeatMs: 50, teardownMs: 60 };
 const DRIFT = 0.02;
 const STEP = 1;
 
@@ -123,7 +123,8 @@ function overlap(fate: Fate, wrong: Wrong): number {
       mail.splice(mail.indexOf(one), 1);
       one.deliver(real);
     }
-    perform(real, { kind: 'ask', againInMs: LEASE.leaseRenewMs });
+    if (real % LEASE.heartbeatMs === 0) perform(real, { kind: 'due' });
+    perform(real, { kind: 'ask', againInMs: LEASE.heartbeatMs });
   }
   return Math.max(0, seenUntilReal - nextSeenReal);
 }

@@ -33,7 +33,7 @@ export class Bench {
 
   constructor(peers: readonly NodeId[] = ['n2', 'n3'], startMs: Millis = 10_000) {
     this.now = startMs;
-    const options = { self: 'n1', interconnects: BOTH, heartbeatMs: H, detectionMs: D };
+    const options = { self: 'n1', interconnects: BOTH, heartbeatMs: H, silenceMs: D };
     this.detector = new FailureDetector(options, startMs);
     this.step({ kind: 'peers', peers: ['n1', ...peers] });
     for (const node of peers) this.open(node);

@@ -48,9 +48,6 @@ describe('a peer is alive while any interconnect brings its heartbeats', () => {
       { node: 'n2', state: 'suspect', proof: false, at: silentFrom + D },
       { node: 'n2', state: 'dead', proof: false, at: silentFrom + D + H },
     ]);
-    expect(n2[1]).toMatchObject({
-      evidence: { kind: 'silence', observer: 'n1', perInterconnectMs: { 'net-a': D + H } },
-    });
   });
 
   test('a silent connection is reset once and probed a few times, not for ever', () => {
@@ -120,7 +117,6 @@ describe('proof of death', () => {
     expect(bench.effects.at(-1)).toMatchObject({
       kind: 'node-changed',
       proof: true,
-      evidence: { kind: 'proof-of-death', perInterconnectMs: { 'net-a': 10, 'net-b': 10 } },
     });
   });
 
@@ -194,7 +190,6 @@ describe('a new life of a daemon', () => {
     expect(bench.effects.find((effect) => effect.kind === 'node-changed')).toMatchObject({
       node: 'n2',
       state: 'alive',
-      evidence: { detail: 'the daemon there has restarted' },
     });
   });
 
@@ -458,39 +453,11 @@ test('a heartbeat that changes nothing moves no verdict: whoever looks at everyt
   );
 });
 
-describe('jitter', () => {
-  const jittery = (gaps: readonly number[], rounds: number): Bench => {
-    const bench = new Bench(['n2']);
-    bench.beat('n2');
-    for (let i = 0; i < rounds; i += 1) {
-      bench.pass(gaps[i % gaps.length] ?? H);
-      bench.beat('n2');
-    }
-    bench.forget();
-    return bench;
-  };
-  const silentUntilSuspect = (bench: Bench): number => {
-    const from = bench.now;
-    bench.pass(5_000);
-    return (bench.effects.find((it) => it.kind === 'node-changed')?.at ?? Number.NaN) - from;
-  };
-
-  test('a regular peer is suspected after exactly D', () => {
-    expect(silentUntilSuspect(jittery([H], 100))).toBe(D);
-    expect(silentUntilSuspect(jittery([H - 6, H], 100))).toBe(D);
-  });
-
-  test('a noisy one is given more, but never more than twice as much', () => {
-    const noisy = silentUntilSuspect(jittery([10, 130, 20, 60], 100));
-    expect(noisy).toBeGreaterThan(D);
-    expect(noisy).toBeLessThanOrEqual(2 * D);
-    expect(silentUntilSuspect(jittery([1, 195], 100))).toBe(2 * D);
-  });
-
-  test('a link that has calmed down is watched closely again', () => {
-    const bench = jittery([1, 190], 100);
-    bench.run(5_000, { n2: {} });
-    bench.forget();
-    expect(silentUntilSuspect(bench)).toBe(D);
-  });
+test('a dark peer is dead at once, without proof, until its next heartbeat', () => {
+  const bench = settled(['n2']);
+  bench.step({ kind: 'dark', node: 'n2', silentMs: 100 });
+  const dark = { state: 'dead', isDark: true, proofOfDeath: false, silentMs: 100 };
+  expect(bench.node('n2')).toMatchObject(dark);
+  bench.beat('n2');
+  expect([bench.told(), bench.node('n2').isDark]).toEqual([['n2 dead', 'n2 alive'], undefined]);
 });

@@ -54,12 +54,12 @@ describe('what heartbeats say of the groups', () => {
     expect(spoken).toEqual([0, 1, 11, 21]);
   });
 
-  it('is repeated less and less often if it is long, but once in each fitness interval', () => {
+  it('is repeated less often if it is long, but once in each fitness interval', () => {
     const teller = new GroupStatusSender();
     const status = words(1000);
     const said = Array.from({ length: 200 }, (_, i) => next(teller, status, i * BEAT_MS));
     const begun = said.flatMap(({ piece }, i) => (piece.of > 0 && piece.at === 0 ? [i] : []));
-    expect(begun).toEqual([0, 10, 20, 40, 80, 130, 180]);
+    expect(begun).toEqual([0, 10, 60, 110, 160]);
   });
 
   it('is said at once when it changes, or when somebody has come', () => {

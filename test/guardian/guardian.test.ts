@@ -41,6 +41,19 @@ describe('the guardian', () => {
     expect(stage.done).toEqual(['open 192.0.2.9 until 1300', 'renewed']);
   });
 
+  it('blocks the addresses of a void lease, stops nothing, and opens them with the next renewal', async () => {
+    const stage = new Stage();
+    await stage.arm();
+    await stage.guardian.receive({ kind: 'silence' });
+    expect(stage.guardian.groups).toMatchObject([{ serveUntilMs: 0 }]);
+    await stage.guardian.receive(stage.renewal({ requestId: 2 }));
+    expect(stage.done.slice(2)).toEqual([
+      'block 192.0.2.9',
+      'open 192.0.2.9 until 1300',
+      'renewed',
+    ]);
+  });
+
   it('acknowledges nothing when the packet filter fails, yet undoes it when its time comes', async () => {
     const stage = new Stage();
     stage.filterFails = true;

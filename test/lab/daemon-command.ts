@@ -22,6 +22,7 @@ export const bundledCommand = (program: string): string => `node ${program} ${RU
 
 /** Finds the daemon with `pgrep -f`. The brackets keep it from matching the shell that runs it. */
 export const DAEMON_PATTERN = 'holdfast[.]js run';
+export const GUARDIAN_PATTERN = 'guardian[.]js';
 
 export const statusCommand = `node $HOLDFAST_ROOT/src/holdfast.js status --json --socket ${daemonFiles.socket}`;
 

@@ -4,7 +4,7 @@
  */
 
 import type { ClusterStatus, GroupStatus, Timeline } from '../../src/api/operator.ts';
-import type { Profile } from '../../src/config/types.ts';
+import type { Timeouts } from '../../src/cluster/timing.ts';
 import { Background } from './background.ts';
 import { AREA_MB } from './campaign/stamp.ts';
 import { Load, Watch } from './clients.ts';
@@ -15,6 +15,7 @@ import type { Lab } from './lab.ts';
 import {
   FLOATING_IP,
   GROUP,
+  GUEST_TIMEOUTS,
   installLedger,
   LEDGER_PORT,
   labConfig,
@@ -27,7 +28,8 @@ export type FailoverLabOptions = {
   readonly lab: Lab;
   readonly filesystem?: 'ext4' | 'xfs';
   readonly sabotage?: string | undefined;
-  readonly profile?: Profile | 'measured' | undefined;
+  /** Without: GUEST_TIMEOUTS. */
+  readonly timeouts?: Timeouts | undefined;
   readonly application?: object | undefined;
   /** The group has a second disk, and its owner writes stamps to both (`campaign/`). */
   readonly stamps?: boolean;
@@ -85,6 +87,10 @@ const ASK = [
  */
 export async function witnessOn(lab: Lab, lun: number): Promise<string> {
   if (lab.kind === 'kernel') return `disk:${(await lab.diskParameters(lun))['identity']}`;
+  return await networkWitness(lab);
+}
+
+export async function networkWitness(lab: Lab): Promise<string> {
   const witness = new Background(lab.storage, 'witness');
   const options = `--listen ${guestAddress(0, 0)}:7401 --data-directory ${WITNESS_DIRECTORY}`;
   await witness.start(`chrt -r 3 node ${await bundledProgram()} witness ${options}`);
@@ -102,13 +108,21 @@ async function admitAt(lab: Lab, witness: string): Promise<void> {
 export class FailoverLab {
   readonly lab: Lab;
   readonly cluster: LabCluster;
+  /** P4: a thawed machine may answer for so long. */
+  readonly excusedAfterThawMs: number;
   readonly #loadArguments: readonly string[];
   #load: Load | undefined;
   #watch: Watch | undefined;
 
-  private constructor(lab: Lab, cluster: LabCluster, loadArguments: readonly string[]) {
+  private constructor(
+    lab: Lab,
+    cluster: LabCluster,
+    timeouts: Timeouts,
+    loadArguments: readonly string[],
+  ) {
     this.lab = lab;
     this.cluster = cluster;
+    this.excusedAfterThawMs = 1.5 * timeouts.detectionMs;
     this.#loadArguments = loadArguments;
   }
 
@@ -125,7 +139,7 @@ export class FailoverLab {
 
   /** Formats the LUN, starts a daemon on every node, and waits until the group is served. */
   static async start(options: FailoverLabOptions): Promise<FailoverLab> {
-    const { lab, say, sabotage, stamps = false } = options;
+    const { lab, say, sabotage, stamps = false, timeouts = GUEST_TIMEOUTS } = options;
     const filesystem = options.filesystem ?? 'ext4';
     const first = lab.guest(1);
     const luns = stamps ? [0, 1] : [0];
@@ -147,7 +161,7 @@ export class FailoverLab {
     await options.prepare?.();
     say('making a key for every node');
     const [peerIds] = await Promise.all([makeIdentities(lab), installLedger(lab)]);
-    const { profile, application, mount, groups, more, policy, watchdog } = options;
+    const { application, mount, groups, more, policy, watchdog } = options;
     const config = labConfig(
       {
         ...{
@@ -159,7 +173,7 @@ export class FailoverLab {
           witness: options.witness,
           volumes: options.volumes,
         },
-        ...{ profile, application, mount, groups, more, policy, watchdog },
+        ...{ timeouts, application, mount, groups, more, policy, watchdog },
       },
       peerIds,
     );
@@ -167,14 +181,11 @@ export class FailoverLab {
     const mutant = ofDaemon ? `no-${sabotage}` : undefined;
     const isBundled = lab.kind === 'kernel' || ofDaemon || options.bundled === true;
     const run = isBundled ? bundledCommand(await bundledProgram(mutant)) : daemonCommand;
-    const environment = [
-      `HOLDFAST_OPTIMIZE=${process.env['HOLDFAST_OPTIMIZE'] ?? ''}`,
-      // The nodes of the native laboratory share this machine's kernel, and must never reset it.
-      `HOLDFAST_SELF_FENCE=${lab.kind === 'kernel' ? 'reset' : 'exit'}`,
-    ];
-    const command = `${options.before ?? ''} env ${environment.join(' ')} ${run}`.trimStart();
+    // The nodes of the native laboratory share this machine's kernel, and must never reset it.
+    const environment = `HOLDFAST_SELF_FENCE=${lab.kind === 'kernel' ? 'reset' : 'exit'}`;
+    const command = `${options.before ?? ''} env ${environment} ${run}`.trimStart();
     const cluster = new LabCluster(lab, { config, command });
-    const all = new FailoverLab(lab, cluster, [
+    const all = new FailoverLab(lab, cluster, timeouts, [
       '--clients',
       stamps ? '1' : '2',
       ...(options.load ?? []),

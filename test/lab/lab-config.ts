@@ -1,11 +1,9 @@
-/**
- * The configuration of the laboratory's cluster: one group with everything in it, on the times of the
- * `safe` profile, stretched, since a guest is ten times slower than the host at starting processes.
- */
+/** The configuration of the laboratory's cluster: one group with everything in it. */
 import { cpSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { stringify } from 'yaml';
-import { PROFILES, type Profile } from '../../src/config/types.ts';
+import type { Timeouts } from '../../src/cluster/timing.ts';
+import { writtenDuration } from '../../src/lib/duration.ts';
 import { loadOrCreateIdentity } from '../../src/mesh/identity.ts';
 import { buildServer } from '../ledger/build-server.ts';
 import { daemonFiles } from './daemon-command.ts';
@@ -22,8 +20,12 @@ export const LEDGER_PROGRAM = '/lab/ledger/server';
 export const MESH_PORT = 7400;
 export const MOUNT_POINT = '/srv/ledger';
 
-export function isProfile(name: string): name is Profile {
-  return PROFILES.some((profile) => profile === name);
+/** Four guests share two processors. A guest that does not run for a second is not dead. */
+export const GUEST_TIMEOUTS: Timeouts = { detectionMs: 2_000, leaseMs: 6_000 };
+
+/** The value of the key `timeouts` in a file. */
+export function timeoutKeys({ detectionMs, leaseMs }: Timeouts) {
+  return { detection: writtenDuration(detectionMs), lease: writtenDuration(leaseMs) };
 }
 
 export type MountPlace = { readonly directory: string; readonly options?: readonly string[] };
@@ -34,8 +36,7 @@ export type LabConfigOptions = {
   readonly disks: readonly Readonly<Record<string, string | number | boolean>>[];
   readonly filesystem: 'ext4' | 'xfs';
   readonly sabotage: string | undefined;
-  /** The product's own times; without: its safe ones, stretched for guests. */
-  readonly profile?: Profile | 'measured' | undefined;
+  readonly timeouts: Timeouts;
   /** The application's resource; without: the ledger. */
   readonly application?: object | undefined;
   /** Where the file system lies, and options of its mount; without: MOUNT_POINT, none. */
@@ -76,31 +77,12 @@ export async function installLedger(lab: Lab): Promise<void> {
   for (const { share } of lab.nodes) cpSync(program, join(share, 'ledger/server'));
 }
 
-const STRETCHED = {
-  profile: 'safe',
-  times: {
-    heartbeat: '200ms',
-    // Four machines on two cores: one that does not run for a second is not dead.
-    detection: '2s',
-    'election-timeout': '2s',
-    'election-gap': '200ms',
-    'check-quorum': '2500ms',
-    lease: '5s',
-    'lease-renew': '400ms',
-    teardown: '800ms',
-    'quorum-loss-grace': '3s',
-    'defend-interval': '1s',
-    'fitness-interval': '2s',
-    assume: { lateness: '400ms', 'round-trip': '40ms', sync: '40ms' },
-  },
-};
-
 /** The file of one node: the same for all but for `node`. */
 export function labConfig(
   options: LabConfigOptions,
   peerIds: readonly string[],
 ): (node: number) => string {
-  const { lab, profile, watchdog } = options;
+  const { lab, timeouts, watchdog } = options;
   const members = lab.nodes.map((guest, i) => ({
     name: `node${guest.id}`,
     number: guest.id,
@@ -114,9 +96,7 @@ export function labConfig(
     cluster: `lab-${lab.namespace}`,
     'data-directory': daemonFiles.state,
     socket: daemonFiles.socket,
-    ...(profile === undefined
-      ? STRETCHED
-      : { [profile === 'measured' ? 'times' : 'profile']: profile }),
+    timeouts: timeoutKeys(timeouts),
     ...(watchdog === undefined ? {} : { watchdog }),
     // In the share, so that the host can read it.
     log: { trace: '/lab/trace' },

@@ -1,26 +1,32 @@
 /**
- * Each profile gets as many floating addresses as it carries groups. Then all their leases lapse at once. The cluster
+ * A node has many floating addresses. Then its lease lapses, and all fall silent at once. The cluster
  * must recover from the work that follows. The last test changes single groups, which their neighbours must not notice.
  */
 import { expect, it, onTestFinished } from 'vitest';
-import { groupsCarriedBy } from '../../src/cluster/group-limit.ts';
-import { defaultTimes } from '../../src/config/times.ts';
-import type { Profile } from '../../src/config/types.ts';
+import { DEFAULT_TIMEOUTS } from '../../src/cluster/timing.ts';
 import { daemonFiles } from './daemon-command.ts';
 import { FailoverLab } from './failover-lab.ts';
 import { until } from './kernel/index.ts';
 import { addressGroups } from './lab-config.ts';
 import { openLab } from './open-lab.ts';
 
+const GROUPS = 400;
 const CALM_MS = 3_000;
 const WAIT = { limitMs: 60_000, intervalMs: 200 };
 
-async function start(profile: Profile): Promise<FailoverLab> {
+async function start(): Promise<FailoverLab> {
   const say = (): void => undefined;
   const lab = await openLab('native', { nodes: 3, luns: 1, say });
   onTestFinished(() => lab.down());
-  const groups = addressGroups(groupsCarriedBy(defaultTimes(profile)));
-  const all = await FailoverLab.start({ lab, say, profile, groups, clients: false, bundled: true });
+  const groups = addressGroups(GROUPS);
+  const all = await FailoverLab.start({
+    lab,
+    say,
+    timeouts: DEFAULT_TIMEOUTS,
+    groups,
+    clients: false,
+    bundled: true,
+  });
   await all.cluster.settled();
   return all;
 }
@@ -51,17 +57,17 @@ async function loseMajority(all: FailoverLab): Promise<void> {
   for (const node of others) node.thaw();
 }
 
-it('with `fast`, the cluster becomes calm after each loss of the majority', async () => {
-  const all = await start('fast');
+it('the cluster becomes calm after each loss of the majority', async () => {
+  const all = await start();
   await calm(all);
   for (let round = 0; round < 3; round += 1) {
     await loseMajority(all);
-    expect(await calm(all)).toHaveLength(groupsCarriedBy(defaultTimes('fast')));
+    expect(await calm(all)).toHaveLength(GROUPS);
   }
 });
 
-it('with `safe`, all groups resume in their epochs after a short loss of the majority', async () => {
-  const all = await start('safe');
+it('all groups resume in their epochs after a short loss of the majority', async () => {
+  const all = await start();
   const epochs = async () => (await calm(all)).map(({ epoch }) => epoch);
   const before = await epochs();
   await loseMajority(all);
@@ -69,7 +75,7 @@ it('with `safe`, all groups resume in their epochs after a short loss of the maj
 });
 
 it('no address misses a packet while other groups come and go', async () => {
-  const all = await start('safe');
+  const all = await start();
   await calm(all);
   const order = (words: string) =>
     all.lab

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import type { VolumeStatus } from '../../src/api/operator.ts';
 import type { Findings } from '../../src/cli/doctor/finding.ts';
+import { VIRTUAL_MACHINE_TIMEOUTS } from '../../src/cluster/timing.ts';
 import { GFS2 } from '../sandbox/needs.ts';
 import { provide } from '../sandbox/packages.ts';
 import { FailoverLab } from './failover-lab.ts';
@@ -22,7 +23,7 @@ it('an operator sets a volume up, adds a journal and checks it', { timeout: 600_
   const all = await FailoverLab.start({
     lab,
     say,
-    profile: 'safe',
+    timeouts: VIRTUAL_MACHINE_TIMEOUTS,
     groups: [{ name: GROUP, resources: [] }],
     clients: false,
   });

@@ -24,6 +24,7 @@ class Holder {
 
   ask(afterMs: Millis = R) {
     this.now += afterMs;
+    if (afterMs >= R) this.step({ kind: 'due' });
     return this.step({ kind: 'ask', againInMs: R });
   }
 
@@ -71,13 +72,19 @@ describe('a request', () => {
     expect(holder.ask(0)).toEqual([{ kind: 'request', requestId: 2, subjects: [WEB, DB] }]);
   });
 
-  test('goes with the heartbeat if it would be due before the next one', () => {
-    const holder = new Holder();
-    holder.now += R - 7;
-    holder.step({ kind: 'heartbeat', againInMs: 6 });
-    expect(holder.ask(0)).toEqual([]);
-    holder.step({ kind: 'heartbeat', againInMs: R });
-    expect(holder.ask(0)).toHaveLength(1);
+  test('waits for the heartbeat, and is repeated sooner only after one got no answer', () => {
+    const holder = withTwo();
+    expect([holder.ask(R - 1), holder.ask(1)]).toEqual([[], []]);
+    holder.step({ kind: 'due' });
+    expect([0, R - 1, 1].map((afterMs) => holder.ask(afterMs).length)).toEqual([1, 0, 1]);
+  });
+
+  test('dates the lease until a later one has replaced it', () => {
+    const holder = withTwo();
+    holder.grant(3);
+    expect(holder.lease.askedMs).toBe(1_000);
+    holder.acknowledge(3);
+    expect(holder.lease.askedMs).toBe(1_050);
   });
 
   test('is forgotten after sixteen later ones', () => {

@@ -5,7 +5,7 @@
 import * as lengthPrefixed from 'it-length-prefixed';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { Member } from '../../src/cluster/definition.ts';
-import { defaultTimes } from '../../src/config/times.ts';
+import { DEFAULT_TIMEOUTS } from '../../src/cluster/timing.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
 import { encode } from '../../src/lib/codec.ts';
 import { failure, success } from '../../src/lib/result.ts';
@@ -79,8 +79,7 @@ const GRANT: JoinGrant = {
   clusterId: 'cluster',
   node: 'd',
   number: 4,
-  profile: 'safe',
-  times: defaultTimes('safe'),
+  timeouts: DEFAULT_TIMEOUTS,
   interconnects: INTERCONNECTS,
   members: [],
 };

@@ -14,6 +14,9 @@ import { MANY_GROUPS } from './many-groups.ts';
 import { type Mutant, mutated } from './mutant.ts';
 import { NODE_LEASE } from './node-lease.ts';
 import { PATIENCE } from './patience.ts';
+import { COUNTING } from './pulse/counting.ts';
+import { PROMISES } from './pulse/promises.ts';
+import { TAKEOVER } from './pulse/takeover.ts';
 import { RAFT } from './raft/index.ts';
 import { READINESS } from './readiness.ts';
 import { REBOOT } from './reboot.ts';
@@ -53,6 +56,11 @@ export const AREAS: readonly Area[] = [
     wider: ['test/node/operator'],
   },
   { name: 'node-lease', mutants: NODE_LEASE, wider: ['test/lease', 'test/node/owner'] },
+  {
+    name: 'pulse',
+    mutants: [...COUNTING, ...PROMISES, ...TAKEOVER],
+    wider: ['test/failure-detection', 'test/node'],
+  },
   { name: 'extension', mutants: EXTENSION, wider: ['test/lease', 'test/node/owner'] },
   {
     name: 'patience',

@@ -208,6 +208,8 @@ describe('a cluster of three', () => {
 
   it('a move assigns after the stop is committed, and the next owner waits for no lease', async () => {
     await boot();
+    // The other nodes report their fitness.
+    await cluster.clock.advance(200);
     const from = cluster.serving() ?? '';
     const { driver, runtime } = cluster.leader() ?? cluster.machine(from);
     const { epoch = 0 } = driver.replica.state.groups['g'] ?? {};

@@ -85,7 +85,7 @@ describe('a member whose disk is put back to yesterday', () => {
     a.powerOff();
     c.rollBack(yesterday);
     b.powerOn();
-    await pass(2_000);
+    await pass(cluster.times.leaseMs + 2_000);
     // The limit of any protocol: to b and c, this looks like an honest restart of a majority.
     expect([cluster.leader() !== null, hasEntry(b)]).toEqual([true, false]);
     a.powerOn();

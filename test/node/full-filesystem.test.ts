@@ -42,7 +42,7 @@ async function expectWaiting(owner: string, epoch: number): Promise<void> {
 beforeEach(async () => {
   const policy = { ...DEFAULT_POLICY, restarts: { count: 0, windowMs: 60_000 } };
   const groups = [{ ...groupNamed('g', ['node1']), policy }];
-  cluster = new StoryCluster({ nodes: 3, groups, profile: 'safe', trusting: true });
+  cluster = new StoryCluster({ nodes: 3, groups, leaseMs: 6_000, trusting: true });
   cluster.start();
   await expectServed('node1', 1);
 });

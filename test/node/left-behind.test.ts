@@ -8,7 +8,7 @@ import { groupNamed } from './a-group.ts';
 it('a fitness check repeats the kill, so that the node becomes fit again', async () => {
   const cluster = new StoryCluster({
     nodes: 3,
-    profile: 'safe',
+    leaseMs: 6_000,
     groups: [groupNamed('g', ['node1'])],
   });
   onTestFinished(() => cluster.end());

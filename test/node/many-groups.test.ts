@@ -1,7 +1,5 @@
 /** Counts the work of a simulated cluster that gets many groups. `npm run bench -- groups` measures real daemons. */
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { wantedOf } from '../../src/cluster/timing.ts';
-import { ASSUMED, defaultTimes } from '../../src/config/times.ts';
 import { Focus } from '../../src/failover/focus.ts';
 import { GroupStatusSender } from '../../src/failure-detection/group-status.ts';
 import { OperatorView, type OperatorViewOptions } from '../../src/node/operator/operator-view.ts';
@@ -12,7 +10,7 @@ import { MembershipCluster } from './membership-cluster.ts';
 const GROUPS = 210;
 
 test('many groups start once each, and then cost a bounded amount of work', async () => {
-  const cluster = new MembershipCluster({ nodes: 3, groups: [] });
+  const cluster = new MembershipCluster({ nodes: 3, groups: [], leaseMs: 1_200 });
   onTestFinished(() => {
     cluster.end();
     vi.restoreAllMocks();
@@ -21,11 +19,10 @@ test('many groups start once each, and then cost a bounded amount of work', asyn
   await cluster.clock.advance(1_000);
   const term = cluster.leader()?.driver.raft.term;
   const view = new OperatorView(cluster.machine('node1').runtime, {} as OperatorViewOptions);
-  const times = wantedOf({ times: defaultTimes('fast'), measured: ASSUMED.fast });
   const define = async (names: readonly string[]): Promise<void> => {
     const groups = names.map((group) => ({ group, resources: [], preferred: [] }));
     const rest = { gone: [], capacities: {}, prune: false, dryRun: false, yes: false };
-    const applied = view.apply({ groups, times, ...rest }, 'ada');
+    const applied = view.apply({ groups, ...rest }, 'ada');
     const areServed = () => names.every((name) => cluster.state.groups[name]?.phase === 'serving');
     expect(await cluster.clock.until(areServed, 30_000, 100)).toBe(true);
     await applied;

@@ -15,7 +15,7 @@ function onlyAnAddress(name: string) {
 
 test('an owner that learns only from its grants loses one group, and serves the other without a gap', async () => {
   const groups = ['taken', 'kept'].map(onlyAnAddress);
-  const cluster = new MembershipCluster({ nodes: 3, groups, profile: 'safe' });
+  const cluster = new MembershipCluster({ nodes: 3, groups, leaseMs: 6_000 });
   onTestFinished(() => cluster.end());
   const seen = () => groups.map(({ group }) => cluster.showing(group).join('+')).join(' / ');
   cluster.start();

@@ -11,7 +11,7 @@ it.each([
   [{ only: ['node1', 'node2'] }, undefined],
 ])('a healthy group with %j is no danger', async (rule, pinned) => {
   const groups = [{ ...groupNamed('g', ['node1']), policy: { ...DEFAULT_POLICY, ...rule } }];
-  const cluster = new StoryCluster({ nodes: 3, profile: 'safe', groups });
+  const cluster = new StoryCluster({ nodes: 3, leaseMs: 6_000, groups });
   onTestFinished(() => cluster.end());
   cluster.start();
   await cluster.clock.advance(10_000);

@@ -1,12 +1,11 @@
-/** Times and interconnects change while a cluster on a virtual clock serves. */
+/** Timeouts and interconnects change while a cluster on a virtual clock serves. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { nextStep, wantedOf } from '../../src/cluster/timing.ts';
+import { DEFAULT_TIMEOUTS, nextStep, timesOf } from '../../src/cluster/timing.ts';
 import type { WantedSettings } from '../../src/cluster/wanted-settings.ts';
-import { ASSUMED, defaultTimes } from '../../src/config/times.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
 import { OperatorView, type OperatorViewOptions } from '../../src/node/operator/operator-view.ts';
-import { whyTimes } from '../../src/observability/story/why-times.ts';
 import { memberOf } from '../simulation/cluster.ts';
+import { TIMEOUTS } from './a-node.ts';
 import { MembershipCluster } from './membership-cluster.ts';
 
 let cluster: MembershipCluster;
@@ -28,7 +27,6 @@ afterEach(() => {
 });
 
 const timing = () => assertDefined(cluster.state.timing, 'timing');
-const MEASURED = wantedOf({ times: defaultTimes('fast'), measured: ASSUMED.fast });
 
 /** Returns `done`, or the code of the refusal. */
 async function apply(settings: WantedSettings, flags = {}): Promise<string> {
@@ -49,28 +47,22 @@ function expectUndisturbed(): void {
   expect(told.filter(({ node, kind }) => node === 'node1' && kind === 'local')).toEqual([]);
 }
 
-test('longer and shorter times cause no suspicion, even on a node that learns of them late', async () => {
-  for (const times of [defaultTimes('safe'), defaultTimes('fast')]) {
+test('longer and shorter timeouts cause no suspicion, even on a node that learns of them late', async () => {
+  for (const timeouts of [DEFAULT_TIMEOUTS, TIMEOUTS]) {
     cluster.machine('node3').stopDaemon();
     cluster.clock.schedule(60, () => cluster.machine('node3').continueDaemon());
-    expect(await apply({ times: wantedOf({ times }) })).toBe('done');
+    expect(await apply({ timeouts })).toBe('done');
     await cluster.clock.advance(1_000);
-    for (const { driver } of cluster.machines) expect(driver.config.times).toEqual(times);
-    expect(timing().longestLeaseMs).toBe(times.leaseMs);
+    for (const { driver } of cluster.machines)
+      expect(driver.config.times).toEqual(timesOf(timeouts));
+    expect(timing().longestLeaseMs).toBe(timeouts.leaseMs);
   }
   expect(told.filter(({ kind }) => kind === 'link-changed')).toEqual([]);
   expectUndisturbed();
 });
 
-test('measured times shrink on calm machines', async () => {
-  await apply({ times: wantedOf({ times: defaultTimes('safe'), measured: ASSUMED.safe }) });
-  expect(await cluster.clock.until(() => timing().inForce.detectionMs === 140, 240_000)).toBe(true);
-  expectUndisturbed();
-});
-
 async function slowDownOwner(): Promise<void> {
-  await cluster.clock.advance(8_000);
-  for (const pauseMs of [60, 90, 140, 210, 320, 480, 720]) {
+  for (const pauseMs of [90, 720]) {
     cluster.machine('node1').stopDaemon();
     await cluster.clock.advance(pauseMs);
     cluster.machine('node1').continueDaemon();
@@ -78,28 +70,31 @@ async function slowDownOwner(): Promise<void> {
   }
 }
 
-test('an owner that gets slower makes measured times longer, and keeps its group', async () => {
-  await apply({ times: MEASURED });
+test('a slow owner keeps its group under a long lease', async () => {
+  await apply({ timeouts: DEFAULT_TIMEOUTS });
   await slowDownOwner();
   expectUndisturbed();
-  const { sentences } = whyTimes(timing(), cluster.state.history, 1);
-  expect(sentences.map(({ text }) => text).join()).toMatch(
-    /Scheduling delay.*node1 had the longest.*by measurement/,
-  );
 });
 
-test('control: with fixed times, the same owner loses its group', async () => {
+test('control: with a short lease, the same owner loses its group', async () => {
   await slowDownOwner();
   expect(cluster.state.lastEpoch).toBeGreaterThan(1);
 });
 
-test('times that are too short for any leader can still be corrected', async () => {
-  const times = { ...defaultTimes('fast'), checkQuorumMs: 0.5 };
-  const order = { kind: 'set-times', expectedRevision: null, by: 'ada' } as const;
-  await cluster.command({ ...order, wanted: wantedOf({ times }) });
-  expect(await cluster.clock.until(() => cluster.serving() === null, 3_000)).toBe(true);
-  expect(await cluster.clock.until(() => cluster.serving() !== null, 20_000)).toBe(true);
-  expect(await apply({ times: wantedOf({ times: defaultTimes('fast') }) })).toBe('done');
+test('a lease that is too short for any leader can still be corrected', async () => {
+  cluster.end();
+  cluster = new MembershipCluster({ nodes: 3, trusting: true, leaseMs: 6_000 });
+  cluster.start();
+  await cluster.clock.until(() => cluster.serving() !== null, 20_000);
+  expect(await apply({ timeouts: TIMEOUTS })).toBe('done');
+  const slow = { lossPerMille: 0, jitterMs: 0, delayMs: 95 };
+  for (const from of cluster.machines)
+    for (const to of cluster.machines)
+      for (const over of ['ic1', 'ic2']) cluster.network.setWeather(from.name, to.name, over, slow);
+  expect(await cluster.clock.until(() => !cluster.leader(), 3_000)).toBe(true);
+  await cluster.clock.advance(10_000);
+  expect(await apply({ timeouts: DEFAULT_TIMEOUTS })).toBe('done');
+  expect(await cluster.clock.until(() => cluster.serving() !== null, 60_000)).toBe(true);
 });
 
 const RENEWED = {
@@ -140,7 +135,7 @@ test('impossible settings are refused, and change nothing', async () => {
   expect(await apply({ addresses: { node1: { ic1: 'nowhere' } } })).toBe('ADDRESS_INVALID');
   expect(await apply({ addresses: { node1: { ic1: '10.1.0.2:7100' } } })).toBe('DUPLICATE_ADDRESS');
   expect(await apply({ addresses: { node9: { ic1: '10.1.0.9:1' } } })).toBe('UNKNOWN_NODE');
-  const times = { ...defaultTimes('fast'), leaseMs: 50 };
-  expect(await apply({ times: wantedOf({ times }) })).toBe('TIMES_INCONSISTENT');
+  const timeouts = { ...TIMEOUTS, leaseMs: 50 };
+  expect(await apply({ timeouts })).toBe('TIMEOUTS_INVALID');
   expect(cluster.state).toBe(before);
 });

@@ -75,7 +75,7 @@ beforeEach(async () => {
     groupNamed('g', ['node1']),
     { group: 'pool', preferred: ['node1'], resources: [POOL] },
   ];
-  cluster = new StoryCluster({ nodes: 3, profile: 'safe', groups });
+  cluster = new StoryCluster({ nodes: 3, leaseMs: 6_000, groups });
   did = [];
   stopFails = false;
   cluster.start();

@@ -25,7 +25,7 @@ function boot(
     .map((one) => ({ ...one, monitorIntervalMs }));
   cluster = new StoryCluster({
     nodes: 3,
-    profile: 'safe',
+    leaseMs: 6_000,
     trusting: true,
     groups: [{ ...group, resources }],
   });

@@ -29,7 +29,7 @@ async function boot(
   const groups = [{ ...group, resources }, ...others];
   cluster = new VolumeCluster({
     nodes: 3,
-    profile: 'safe',
+    leaseMs: 6_000,
     trusting: true,
     groups,
     ...(volumes && { volumes }),
@@ -122,7 +122,7 @@ describe('storage that does not answer', () => {
     pause(['node1']);
     await cluster.clock.advance(30_000);
     expect([ends, group().owner]).toEqual([[], 'node1']);
-    await until(() => group().owner === 'node2' && group().phase === 'serving', 12_000);
+    await until(() => group().owner === 'node2' && group().phase === 'serving', 16_000);
     expect(why()).toContain('node1 waits for its storage, and node2 has reached it for 30.0 s');
     await cluster.clock.advance(20_000);
     expect(new Set(ends)).toEqual(new Set(['node1 kill']));

@@ -1,7 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import type { Explanation } from '../../src/api/operator.ts';
+import { checkPulse } from '../../src/cli/doctor/doctor.ts';
 import type { HistoryEntry } from '../../src/cluster/state.ts';
+import { firstTiming } from '../../src/cluster/timing.ts';
 import { whyGroup, whyNode } from '../../src/observability/story/why.ts';
+import { whyTimeouts } from '../../src/observability/story/why-timeouts.ts';
 import { INQUORATE, QUORATE } from '../operator/fake-daemon.ts';
 import { HISTORY } from '../operator/fake-history.ts';
 
@@ -24,6 +27,28 @@ const evidence = (change: Partial<NonNullable<HistoryEntry['evidence']>>) =>
 
 const told = (explanation: Explanation | null): readonly string[] =>
   (explanation?.sentences ?? []).map(({ text, index }) => `${index ?? 'now'} ${text}`);
+
+it.each([
+  [420, 100, '{detection: 900ms}'],
+  [2_000, 100, '{detection: 4s, lease: 12s}'],
+  [420, 900, undefined],
+  [3_600_000, 100, undefined],
+])(
+  'after a pause of %i ms with a detection of %i ms, the advice is %s',
+  (silentMs, detectionMs, advice) => {
+    const status = { ...QUORATE, timeouts: { detectionMs, leaseMs: 6_000 } };
+    const history = [
+      ...HISTORY,
+      line(1050, { event: 'returned', group: null, node: 'node1', silentMs }),
+    ];
+    const adviceIn = (answer: unknown) => /`timeouts: (.*?)`/.exec(JSON.stringify(answer))?.[1];
+    expect(adviceIn(whyGroup(status, history, 'ledger'))).toBe(advice);
+    expect(adviceIn(whyNode(status, history, 'node1'))).toBe(advice);
+    expect(adviceIn(whyTimeouts(firstTiming(status.timeouts), history))).toBe(advice);
+    expect(adviceIn(checkPulse(status, history))).toBe(advice);
+    expect(adviceIn(whyNode(status, history, 'node3'))).toBeUndefined();
+  },
+);
 
 describe('why a group', () => {
   it('is where a failover by silence has brought it', () => {

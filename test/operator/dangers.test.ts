@@ -263,7 +263,7 @@ it('a status that throws is logged once, and the notifier goes on', async () => 
 });
 
 it('a cluster tells each trouble once: a dead link, an outage that commits nothing, no majority', async () => {
-  const cluster = new StoryCluster({ nodes: 3, profile: 'safe' });
+  const cluster = new StoryCluster({ nodes: 3, leaseMs: 2_100 });
   onTestFinished(() => cluster.end());
   cluster.start();
   const told: Notification[] = [];

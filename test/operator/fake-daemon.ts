@@ -17,7 +17,6 @@ import type {
 import { verdictOf } from '../../src/api/verdict.ts';
 import { firstTiming } from '../../src/cluster/timing.ts';
 import { changesFor } from '../../src/cluster/wanted.ts';
-import { defaultTimes } from '../../src/config/times.ts';
 import { HoldfastError } from '../../src/lib/error.ts';
 import type { Basis } from '../../src/what-if/what-if.ts';
 import { serving } from '../cluster/a-cluster.ts';
@@ -152,7 +151,7 @@ function servedBasis(): Basis {
   const fit = alive({ fit: ['web'] });
   const seen = { n1: alive(runs(1)), n2: fit, n3: fit };
   const { view } = new Leader(serving, seen).input();
-  const timing = firstTiming({ times: defaultTimes('fast'), measured: null });
+  const timing = firstTiming({ detectionMs: 100, leaseMs: 6_000 });
   return { state: { ...serving, timing }, view, times: TIMES, wallMs: null };
 }
 

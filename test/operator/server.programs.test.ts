@@ -185,7 +185,7 @@ describe('answers', () => {
       'GET /v1/groups/{group}/why',
       'GET /v1/volumes/{volume}/why',
       'GET /v1/members/{node}/why',
-      'GET /v1/times/why',
+      'GET /v1/timeouts/why',
       'GET /v1/invitations',
       'POST /v1/invitations',
       'POST /v1/invitations/{peer}/revoke',

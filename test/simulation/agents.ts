@@ -43,6 +43,8 @@ export type Illness = {
   board: 'works' | 'fails' | 'lies' | 'silent';
   /** No client reaches the machine, and its addresses have no link. */
   cardDead: boolean;
+  /** What befalls the ICMP packets that come to the machine. */
+  pings: 'pass' | 'dropped' | 'requests-dropped' | 'echoes-dropped' | 'forged' | 'replayed';
   /** Of volumes. */
   mountFails: boolean;
   locksCut: boolean;
@@ -68,6 +70,7 @@ export function healthy(): Illness {
     isFull: false,
     board: 'works',
     cardDead: false,
+    pings: 'pass',
     mountFails: false,
     locksCut: false,
     hangingRecoveries: 0,
@@ -92,6 +95,8 @@ export type AgentOptions = {
   readonly acts: (act: Act) => void;
   /** Something of the group can be seen here that could not. */
   readonly shown: (group: string) => void;
+  /** Asks the clients' network for the address of the group. */
+  readonly isAnswered: (group: string) => boolean;
   /** A start that has ignored its signal is about to end. */
   readonly comesUpLate: (isAddress: boolean) => void;
   readonly sabotage: ReadonlySet<string>;
@@ -285,6 +290,12 @@ export class AddressAgent extends SimulatedAgent {
   teardown({ name }: ResourceDefinition, { group }: ActionContext): readonly Teardown[] {
     if (this.options.sabotage.has('forget-address')) return [];
     return [{ kind: 'block-address', group, address: `${group}/${name}` }];
+  }
+
+  async isAnswered(_: ResourceDefinition, { group }: { group: string }, timeoutMs: number) {
+    const isAnswered = this.options.isAnswered(group);
+    await this.options.clock.after(isAnswered ? 1 : timeoutMs);
+    return isAnswered;
   }
 
   /** On a volume, a fit node reports `stopped`. That relies on this check of the real agent. */

@@ -2,8 +2,7 @@
 
 import { describe, expect, it } from 'vitest';
 import { emptyState, type HistoryEntry } from '../../src/cluster/state.ts';
-import { firstTiming, wantedOf } from '../../src/cluster/timing.ts';
-import { defaultTimes } from '../../src/config/times.ts';
+import { firstTiming } from '../../src/cluster/timing.ts';
 import { packKey } from '../../src/fencing/protocol/key.ts';
 import { whyUnsettled } from './checkers/configuration.ts';
 import { checkHolders } from './checkers/holders.ts';
@@ -206,10 +205,10 @@ describe('what clients see', () => {
 
   it('a longest lease that falls while a longer one may run', () => {
     const { told, checkers } = bench();
-    checkers.times.applied(firstTiming(wantedOf({ times: defaultTimes('safe') })), 0);
+    checkers.times.applied(firstTiming({ detectionMs: 100, leaseMs: 2_100 }), 0);
     expect(told).toEqual([]);
     checkers.times.applied(
-      { ...firstTiming(wantedOf({ times: defaultTimes('fast') })), revision: 2 },
+      { ...firstTiming({ detectionMs: 100, leaseMs: 300 }), revision: 2 },
       9_000,
     );
     expect(told.join()).toMatch('one of 2100 ms may run');
@@ -376,9 +375,9 @@ describe('volumes', () => {
     const { told, report } = bench();
     const lines = new LineChecker(report);
     lines.acknowledged('node1', 'f', second);
-    lines.read({ name: 'node1', isExcused: false }, 'f', second);
-    lines.read({ name: 'node2', isExcused: true }, 'f', first);
-    lines.read({ name: 'node3', isExcused: false }, 'f', first);
+    lines.read({ name: 'node1', mayRead: false }, 'f', second);
+    lines.read({ name: 'node2', mayRead: true }, 'f', first);
+    lines.read({ name: 'node3', mayRead: false }, 'f', first);
     expect(told).toEqual(['no stale read: node3: f lacks line 2']);
   });
 

@@ -56,7 +56,7 @@ export class Client {
     const answering = this.#cluster.answering(this.group);
     this.#cluster.checkers.visible.address(
       `${this.group}/ip`,
-      answering.map(({ name, isUnaware }) => ({ host: name, isExcused: isUnaware })),
+      answering.map((one) => ({ host: one.name, isExcused: one.mayAnswer(this.group) })),
     );
     for (const machine of answering.filter(({ illness }) => !illness.cardDead)) {
       const { kernel } = machine;

@@ -6,7 +6,7 @@
 
 import type { Member } from '../../src/cluster/definition.ts';
 import type { HistoryEntry } from '../../src/cluster/state.ts';
-import { defaultTimes } from '../../src/config/times.ts';
+import { DEFAULT_TIMEOUTS, type Times, timesOf } from '../../src/cluster/timing.ts';
 import type { NodeConfig } from '../../src/config/types.ts';
 import type { GuardianEvidence } from '../../src/guardian/messages.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
@@ -45,12 +45,16 @@ export type Violation = {
 };
 
 const CLUSTER_ID = 'simulated';
+const SHORT_LEASE_MS: Millis = 300;
 const MOST_VIOLATIONS = 10;
 
 export class Cluster {
   readonly clock = new VirtualClock({ together: true });
   readonly effects = new Effects();
   readonly options: Setting;
+  /** Of the nodes' files. */
+  readonly times: Times;
+  longestDetectionMs = DEFAULT_TIMEOUTS.detectionMs;
   readonly random: Random;
   readonly sabotage: ReadonlySet<Sabotage>;
   readonly network: SimulatedNetwork;
@@ -82,6 +86,7 @@ export class Cluster {
 
   constructor(options: Setting, sabotage: readonly Sabotage[] = []) {
     this.options = options;
+    this.times = timesOf({ ...DEFAULT_TIMEOUTS, leaseMs: options.leaseMs ?? SHORT_LEASE_MS });
     this.sabotage = new Set(sabotage);
     this.random = seededRandom(options.seed);
     const fork = (): Random => seededRandom(this.random.below(2 ** 31));
@@ -90,7 +95,7 @@ export class Cluster {
     this.network = new SimulatedNetwork({ clock, random: fork(), gatherMs, effects });
     this.san = new San(clock, fork(), effects);
     this.witness = new SimulatedWitness(this.san);
-    this.checkers = new Checkers((...what) => this.report(...what), this.#times);
+    this.checkers = new Checkers((...what) => this.report(...what), this.times);
     const withDisks = options.groups.filter(({ volume }) => volume === undefined);
     const luns = withDisks.map(({ name, paths, target, queues = true }) => {
       const ignoreExisting = this.sabotage.has('register-and-ignore');
@@ -191,7 +196,7 @@ export class Cluster {
     const founders = this.founders.map(({ number }) => memberOf(number));
     const joined = isFounder ? {} : { invited: true };
     const members = isFounder ? founders : [...founders, memberOf(this.machine(node).number)];
-    const times = this.#times;
+    const { detectionMs, leaseMs } = this.times;
     const nodes = this.machines.map(({ name }) => name);
     const { defaults = false } = options;
     const groups = options.groups.map((one, i) =>
@@ -203,8 +208,7 @@ export class Cluster {
       node,
       dataDirectory: '/nowhere',
       socketPath: '/nowhere/holdfast.sock',
-      profile: options.profile ?? 'fast',
-      times,
+      timeouts: { detectionMs, leaseMs },
       interconnects: INTERCONNECTS,
       members,
       ...joined,
@@ -288,6 +292,8 @@ export class Cluster {
     if (event.kind === 'lease-round' && event.from === name) {
       this.checkers.lease.asked(name, event, machine.hostNow);
     }
+    if (event.kind === 'dark-poll-reply' && event.from === name)
+      this.machine(event.node).darkExcuse.reportedBy(machine);
   }
 
   heard(machine: Machine, news: News): void {
@@ -300,6 +306,7 @@ export class Cluster {
       const { timing } = news.after;
       if (timing !== null) {
         this.checkers.times.applied(timing, this.clock.now());
+        this.longestDetectionMs = Math.max(this.longestDetectionMs, timing.inForce.detectionMs);
         this.checkers.lease.allow(timing.inForce.leaseMs);
       }
       const before = this.checkers.ownership.assignments;
@@ -382,7 +389,7 @@ export class Cluster {
 
   /** An awake machine that can tell gets through to it, so it can find out that its clock stood still. */
   hearsInformant(machine: Machine): boolean {
-    const { heartbeatMs } = machine.daemon?.driver.config.times ?? this.#times;
+    const { heartbeatMs } = machine.daemon?.driver.config.times ?? this.times;
     return this.machines.some(
       (other) =>
         other !== machine &&
@@ -415,12 +422,6 @@ export class Cluster {
     });
   }
 
-  get #times() {
-    const { clockRates, leaseMs, profile = 'fast' } = this.options;
-    const times = defaultTimes(profile, clockRates.length);
-    return leaseMs === undefined ? times : { ...times, leaseMs };
-  }
-
   #committed({ index, history, after }: Extract<News, { kind: 'applied' }>): void {
     this.#committedIndex = index;
     this.checkers.lease.committed(after, (node) => this.machine(node).hostNow);
@@ -451,11 +452,14 @@ export class Cluster {
     const { visible } = this.checkers;
     visible.address(
       `${group}/ip`,
-      this.answering(group).map(({ name, isUnaware }) => ({ host: name, isExcused: isUnaware })),
+      this.answering(group).map((one) => ({ host: one.name, isExcused: one.mayAnswer(group) })),
     );
     visible.application(
       `${group}/app`,
-      this.running(group).map(({ name, isExcused }) => ({ host: name, isExcused })),
+      this.running(group).map(({ name, isExcused, darkExcuse }) => ({
+        host: name,
+        isExcused: isExcused || darkExcuse.coversApplication(group),
+      })),
     );
   }
 }

@@ -236,7 +236,7 @@ export const deadCards = (seed: number): readonly Strike[] => {
   const [owner, standby] = seed % 2 === 0 ? [0, 1] : [1, 0];
   const diesMs = 2_500 + ((37 * seed) % 1_000);
   const standbyLeads = [
-    strike(1_500, 'log-stalls', 900, { host: owner, amount: 20 }),
+    strike(1_500, 'log-stalls', 900, { host: owner, amount: 30 }),
     strike(1_500, 'leadership-transfer', 1, { host: owner }),
   ];
   return [
@@ -303,4 +303,55 @@ export const hungApplications = (seed: number): readonly Strike[] => [
 export const silentHeirs = (): readonly Strike[] => [
   strike(FIRST_MS, 'storage-paused', FOR_GOOD_MS, { host: 1 }),
   strike(FIRST_MS, 'power-loss', FOR_GOOD_MS, { aim: 'owner' }),
+];
+
+/** The owner meets one fault for good. In odd seeds, another node leads. */
+export const ownerMeets =
+  (fault: FaultName, atMs = 1_000) =>
+  (seed: number): readonly Strike[] => [
+    ...(seed % 2 === 1 ? [strike(FIRST_MS, 'leadership-transfer', 1, {})] : []),
+    strike(atMs + ((7 * seed) % 40), fault, FOR_GOOD_MS, { aim: 'owner', amount: 3 }),
+  ];
+
+/** Owners are dark for a second. Their disk is out of reach too, and cannot tell them of their successor. */
+export const darkOwners =
+  (...faults: readonly FaultName[]) =>
+  (seed: number): readonly Strike[] =>
+    rounds(3, (atMs, number) => [
+      strike(atMs + 700, 'storage-paused', 1_500, { aim: 'owner' }),
+      strike(atMs + 701, faults[seed % faults.length] ?? '', 1_000, {
+        aim: 'owner',
+        amount: 2 + (number % 2),
+      }),
+    ]);
+
+/** An owner is cut off, and gets forged or old echoes. Nor does it hear the question for its address. */
+export const deceivedOwners = (seed: number): readonly Strike[] => [
+  ...rounds(3, (atMs) => [
+    strike(atMs + 600, seed % 2 === 0 ? 'pings-forged' : 'pings-replayed', 1_500, { aim: 'owner' }),
+  ]),
+  ...darkOwners('card-dead')(seed),
+];
+
+/** Daemons stand still for 3 s, a standby loses its power, and a firewall begins to drop ICMP. */
+export const slowButAlive = (seed: number): readonly Strike[] => [
+  strike(1_000 + ((130 * seed) % 1_000), 'daemon-stopped', 3_000, { aim: 'owner' }),
+  ...[0, 1, 2].map((host) => strike(6_000, 'daemon-stopped', 3_000, { host })),
+  strike(10_000, 'power-loss', 1_000, { host: 1 + (seed % 2) }),
+  strike(13_000, 'interconnect-down', 1_000, { amount: seed }),
+  strike(15_000, 'pings-dropped', 3_000, { aim: 'owner', amount: seed }),
+];
+
+/** Only the leader, node2, finds the owner dark. */
+export const cutFromLeader = (): readonly Strike[] => [
+  strike(FIRST_MS, 'leadership-transfer', 1, {}),
+  strike(1_000, 'storage-paused', 2_000, {}),
+  strike(1_001, 'cut-pair', 2_000, { amount: 1 }),
+];
+
+/** The owner thaws soon after its successor serves. Its connections are in order, and their news comes late. */
+export const shortFreeze = (seed: number): readonly Strike[] => [
+  strike(1_000, 'storage-paused', 2_000, {}),
+  strike(1_001, 'machine-frozen', 250 + 10 * seed, {}),
+  strike(1_002, 'streams-stalled', 900, {}),
 ];

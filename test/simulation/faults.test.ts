@@ -32,6 +32,7 @@ function portrait(cluster: Cluster): string {
     daemon: daemon === null ? 'none' : daemon.clock.stands,
     guardian: daemon?.guardian.isRunning,
     frozen: isFrozen,
+    hears: daemon?.driver.detection.signOfLife(0).hears,
     disk: [slowMs, log.syncMs, log.nextFails, log.full, log.isCondemned],
     illness,
     guarded: [...(kernel?.addresses.keys() ?? [])].map((address) => kernel?.isGuarded(address)),

@@ -12,6 +12,7 @@ import { livingFaults } from './faults/living.ts';
 import { networkFaults } from './faults/networks.ts';
 import { hastyFaults, operatorFaults } from './faults/operators.ts';
 import { powerFaults } from './faults/power.ts';
+import { pulseFaults, stalledStreams } from './faults/pulse.ts';
 import { resourceFaults, stubbornStart } from './faults/resources.ts';
 import { quirkFaults, storageFaults } from './faults/storage.ts';
 import { volumeFaults } from './faults/volumes.ts';
@@ -49,7 +50,12 @@ export const MIXED_FAULTS: readonly Fault[] = [
 ];
 
 /** Only scenarios have these. Together with other faults, most can break a promise in a documented way. */
-export const DIRECTED_FAULTS: readonly Fault[] = [...quirkFaults, stubbornStart, ...hastyFaults];
+export const DIRECTED_FAULTS: readonly Fault[] = [
+  ...quirkFaults,
+  stubbornStart,
+  stalledStreams,
+  ...hastyFaults,
+];
 
 export const FAULTS: readonly Fault[] = [
   ...MIXED_FAULTS,
@@ -57,6 +63,7 @@ export const FAULTS: readonly Fault[] = [
   ...witnessFaults,
   ...volumeFaults,
   ...powerFaults,
+  ...pulseFaults,
   ...hiccupFaults,
   ...lastingFaults,
   ...DIRECTED_FAULTS,

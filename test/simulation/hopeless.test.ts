@@ -57,7 +57,7 @@ describe('a group that fails everywhere for a reason that may pass', () => {
   };
 
   async function rest(): Promise<void> {
-    cluster = new StoryCluster({ nodes: NODES, profile: 'safe', trusting: true });
+    cluster = new StoryCluster({ nodes: NODES, leaseMs: 6_000, trusting: true });
     for (const machine of cluster.machines) machine.illness.failStart = 'app';
     cluster.start();
     await cluster.clock.advance(20_000);

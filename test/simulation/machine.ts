@@ -17,6 +17,7 @@ import type { Restored } from '../../src/raft/types.ts';
 import { healthy, type Illness } from './agents.ts';
 import { AFTER_THAW_MS } from './checkers/visible.ts';
 import type { Cluster } from './cluster.ts';
+import { DarkExcuse } from './dark-excuse.ts';
 import { Excuse } from './excuse.ts';
 import { FreezableClock } from './freezable-clock.ts';
 import { GuardianProcess } from './guardian-process.ts';
@@ -24,6 +25,7 @@ import { HostClock, SlowClock } from './host-clock.ts';
 import { Kernel } from './kernel.ts';
 import { DISK_ERROR, LogDisk } from './log-disk.ts';
 import { ObservedMesh } from './observed-mesh.ts';
+import { SimulatedPings } from './pings.ts';
 import { lengthenGrants } from './sabotage.ts';
 import { Standstills } from './standstills.ts';
 import { worldOf } from './world.ts';
@@ -33,6 +35,7 @@ export type Daemon = {
   readonly driver: Driver;
   readonly runtime: Runtime;
   readonly mesh: ObservedMesh;
+  readonly pings: SimulatedPings;
   readonly guardian: GuardianProcess;
 };
 
@@ -53,6 +56,7 @@ export class Machine {
   readonly cluster: Cluster;
   readonly standstills: Standstills;
   readonly excuse: Excuse;
+  readonly darkExcuse = new DarkExcuse(this);
   illness: Illness = healthy();
   /** How late the daemon is served, at most. */
   slowMs: Millis = 0;
@@ -153,6 +157,16 @@ export class Machine {
     return this.excuse.coversAddresses;
   }
 
+  /** P4 excuses its answers for the address of the group. */
+  mayAnswer(group: string): boolean {
+    return this.isUnaware || this.darkExcuse.coversAddress(group);
+  }
+
+  /** It may still read a volume from its cache. */
+  get mayRead(): boolean {
+    return this.isExcused || this.darkExcuse.holds;
+  }
+
   get hostNow(): Millis {
     return this.#clock.now();
   }
@@ -178,6 +192,7 @@ export class Machine {
     if (kernel === null) return;
     this.#kernel = null;
     this.excuse.end();
+    this.darkExcuse.end();
     this.cluster.network.powerOff(this.name);
     this.#end(kept);
     kernel.clock.end();
@@ -193,6 +208,7 @@ export class Machine {
     }
     const { cluster } = this;
     this.#lives += 1;
+    this.darkExcuse.daemonStarts();
     this.standstills.daemonStarted();
     const incarnation = this.#lives * 1_000 + this.number;
     const slow = new SlowClock(kernel.clock, this.#random, cluster.effects);
@@ -219,7 +235,9 @@ export class Machine {
     };
     const driver = new Driver({ ...start, ...host, seed: random.below(2 ** 31) }, clock.now());
     const recorder = cluster.score.recorderOf(driver);
+    const pings = new SimulatedPings(this);
     const runtime = new Runtime(driver, {
+      ...(cluster.options.pulse && { pings }),
       ...worldOf({ machine: this, kernel, clock, mesh, guardian, random }),
       record: (step) => {
         recorder?.record(step);
@@ -229,7 +247,7 @@ export class Machine {
     });
     if (cluster.sabotage.has('long-lease')) lengthenGrants(runtime);
     cluster.checkers.raft.attach(this.name, driver.raft.core);
-    this.#daemon = { clock, driver, runtime, mesh, guardian };
+    this.#daemon = { clock, driver, runtime, mesh, pings, guardian };
     guardian.start((message) => runtime.guardian.receive(message));
     runtime.start();
     mesh.start();
@@ -320,6 +338,7 @@ export class Machine {
   continueDaemon(): void {
     if (this.#daemon?.clock.frozen !== true) return;
     if (!this.isFrozen) this.excuse.thawed(AFTER_THAW_MS);
+    this.darkExcuse.runsAgain();
     this.#daemon.clock.thaw();
   }
 
@@ -356,6 +375,7 @@ export class Machine {
     }
     this.excuse.thawed(AFTER_THAW_MS);
     this.#daemon?.guardian.stoodStill();
+    this.darkExcuse.runsAgain();
     kernel.clock.thaw();
     this.cluster.thawed(excusedMs);
   }
@@ -390,6 +410,7 @@ export class Machine {
   /** Not while its guardian is away: see `killGuardian`. */
   setSlow(slowMs: Millis): void {
     if (slowMs > 0 && this.#daemon !== null && !this.#isGuarded) return;
+    this.darkExcuse.runsAgain();
     this.slowMs = slowMs;
     if (this.#slow !== null) this.#slow.slowMs = slowMs;
   }

@@ -124,6 +124,12 @@ export class SimulatedNetwork extends FreezableNetwork {
     }
   }
 
+  /** In fair weather it arrives at once, which saves two timers for each ping. */
+  ping(from: NodeId, to: NodeId, over: Interconnect, arrive: () => void): void {
+    if ((this.#fair && this.#cuts.size === 0) || this.isFair(from, to, over)) arrive();
+    else this.datagram(from, to, over, arrive);
+  }
+
   protected override latencyMs(path: string): Millis {
     const travelMs = this.#travelMs(path);
     if (this.#gatherMs === 0) return travelMs;

@@ -59,6 +59,8 @@ export class ObservedMesh extends MemoryMesh {
   override sendControl(message: ControlMessage): void {
     const { name, hostNow } = this.#machine;
     this.#cluster.checkers.lease.asked(name, message, hostNow);
+    if (message.kind === 'dark-poll-reply')
+      this.#cluster.machine(message.node).darkExcuse.reportedBy(this.#machine);
     super.sendControl(message);
   }
 }

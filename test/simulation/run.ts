@@ -60,6 +60,7 @@ class History {
   readonly #faults: Record<string, number> = {};
   /** Ends of faults that are still on: in the second phase they never come. */
   #healed = false;
+  #darkExcusedMs: Millis = 0;
 
   constructor(script: Script, trace: ((line: string) => void) | null) {
     this.#script = script;
@@ -101,7 +102,7 @@ class History {
         (sum, one) => sum + one.acknowledgements,
         checkers.records.acknowledgements,
       ),
-      excusedMs: machines.reduce((sum, { excuse }) => sum + excuse.totalMs, 0),
+      excusedMs: machines.reduce((sum, { excuse }) => sum + excuse.totalMs, this.#darkExcusedMs),
       score: (last) =>
         score.draw(
           machines.map(({ name }) => name),
@@ -168,7 +169,7 @@ class History {
     cluster.score.note('calm', 'everything is well from here on');
     this.#heal(names);
     const groups = cluster.options.groups.map(({ name }) => name);
-    await this.#pass(() => false, SETTLE_MS);
+    await this.#pass(() => false, SETTLE_MS + cluster.times.leaseMs);
     await this.#volumesWork();
     await this.#membersSettle();
     if (!(await this.#served(groups, LIVE_LIMIT_MS))) this.#broken('is not served in the end');
@@ -318,6 +319,10 @@ class History {
     while (clock.now() < endMs && !this.#isBroken) {
       if (holds()) return true;
       await clock.advance(Math.min(STEP_MS, endMs - clock.now()));
+      for (const { kernel, isFrozen, darkExcuse } of this.#cluster.machines) {
+        const shows = kernel !== null && kernel.addresses.size + kernel.volumes.size > 0;
+        if (shows && !isFrozen && darkExcuse.holds) this.#darkExcusedMs += STEP_MS;
+      }
     }
     return holds();
   }

@@ -1,7 +1,10 @@
 /** Scripts drawn from few faults, or directed at one rule, so that what is rare among all comes often. */
 
 import {
+  cutFromLeader,
+  darkOwners,
   deadCards,
+  deceivedOwners,
   equalPauses,
   failedFences,
   flushedOwners,
@@ -13,13 +16,16 @@ import {
   interruptedFences,
   lateLinks,
   lonePauses,
+  ownerMeets,
   pausedExtensions,
   pausedMinority,
   relayedRestart,
+  shortFreeze,
   silencedExtensions,
   silencedOwners,
   silentHeirs,
   silentStorage,
+  slowButAlive,
   slowRestarts,
   slowStops,
   stoppedRestarts,
@@ -42,6 +48,7 @@ const small = { nodes: 3, groups: 2, safetyMs: 15_000 } as const;
 const patient = { ...small, leaseMs: 1_200 } as const;
 const directed = { nodes: 3, groups: 1, safetyMs: 13_000, thinkMs: 15, powerFence: false } as const;
 
+const pulsed = { ...directed, pulse: true, leaseMs: 6_000 } as const;
 const slow = { family: 'hiccups', groups: 1 } as const;
 
 const SCENARIOS = {
@@ -60,6 +67,34 @@ const SCENARIOS = {
   'silent storage': { ...slow, safetyMs: 75_000, moves: true, strikes: silentStorage },
   'hung applications': { ...slow, safetyMs: 110_000, moves: true, strikes: hungApplications },
   'silent heirs': { ...directed, safetyMs: 10_000, moves: true, strikes: silentHeirs },
+  /** The four states of a dark owner. The first two must cost far less than a lease. */
+  'dark and off': { ...pulsed, safetyMs: 1_600, moves: true, strikes: ownerMeets('power-loss') },
+  'dark and cut': { ...pulsed, safetyMs: 1_600, moves: true, strikes: ownerMeets('isolated') },
+  'dark and frozen': { ...pulsed, strikes: darkOwners('machine-frozen', 'machine-paused') },
+  'dark and stopped': { ...pulsed, strikes: darkOwners('stopped-and-cut') },
+  'dark and deceived': { ...pulsed, strikes: deceivedOwners },
+  'dark of two': {
+    ...pulsed,
+    family: 'witness',
+    safetyMs: 4_600,
+    moves: true,
+    strikes: ownerMeets('power-loss', 4_000),
+  },
+  'slow is not dark': { ...pulsed, unnoticed: true, safetyMs: 20_000, strikes: slowButAlive },
+  'cut from the leader': { ...pulsed, safetyMs: 4_000, strikes: cutFromLeader },
+  'short freezes': { ...pulsed, safetyMs: 4_000, strikes: shortFreeze },
+  'flapping cuts': {
+    ...pulsed,
+    nodes: 5,
+    faults: [
+      'isolated',
+      'cut-pair',
+      'two-leaves',
+      'bad-weather',
+      'pings-dropped',
+      'machine-hiccup',
+    ],
+  },
   /** The owner's side fails, or is not heard. */
   owners: {
     ...patient,
@@ -240,7 +275,7 @@ const isOfVolumes = (name: string): name is keyof typeof VOLUME_STRIKES => name 
 
 export function scenarioScript(name: ScenarioName, seed: number): Script {
   if (isOfVolumes(name)) {
-    const script = scriptOf({ ...directed, seed, family: 'volume', safetyMs: 8_000 });
+    const script = scriptOf({ ...directed, pulse: false, seed, family: 'volume', safetyMs: 8_000 });
     return { ...script, strikes: VOLUME_STRIKES[name](), quorum: ['node1', 'node2'] };
   }
   const {
@@ -250,7 +285,7 @@ export function scenarioScript(name: ScenarioName, seed: number): Script {
     moves,
     ...drawn
   }: Scenario = SCENARIOS[name];
-  const whole = scriptOf({ ...drawn, seed });
+  const whole = scriptOf({ ...(strikes && { pulse: false }), ...drawn, seed });
   const script = {
     ...whole,
     quorum: drawn.quorum ?? whole.quorum,

@@ -5,12 +5,13 @@
  */
 
 import type { GroupPolicy } from '../../src/cluster/policy.ts';
-import type { NodeConfig } from '../../src/config/types.ts';
+import { DEFAULT_TIMEOUTS } from '../../src/cluster/timing.ts';
 import type { Millis } from '../../src/lib/ids.ts';
 import { type Random, seededRandom } from '../../src/lib/random.ts';
 import type { TargetOptions } from '../fencing/emulated/commands.ts';
 import { AIMS, strikeOf, weighed } from './drawing.ts';
 import { powerFaults } from './faults/power.ts';
+import { pulseFaults } from './faults/pulse.ts';
 import { FAULTS, type FaultName, MIXED_FAULTS } from './faults.ts';
 import { hiccupStrikes, withHiccups } from './hiccups.ts';
 import type { Sabotage } from './sabotage.ts';
@@ -53,8 +54,8 @@ export type Setting = {
   readonly together?: boolean;
   /** Heartbeats carry marks against rollbacks, as in production; missing: they do not. */
   readonly marks?: boolean;
-  /** Missing: `fast`. */
-  readonly profile?: NodeConfig['profile'];
+  /** The daemons can ping each other's kernels; missing: they cannot. */
+  readonly pulse?: boolean;
   /** Resources have the timeouts of production; missing: far shorter ones (`definitions.ts`). */
   readonly defaults?: boolean;
   /** The nodes keep as much history as in production; missing: only a few lines. */
@@ -65,7 +66,7 @@ export type Setting = {
   readonly gatherMs?: Millis;
   /** Members do not unpack and judge each other's frames; missing: they do, as in production. */
   readonly trusting?: boolean;
-  /** Of owners; missing: the profile's. */
+  /** Missing: 300 ms, so that a lease often ends within a fault. */
   readonly leaseMs?: Millis;
   /** See `NodeContext`; missing: no guardian waits for a daemon after a crash. */
   readonly comebackMs?: Millis;
@@ -116,11 +117,13 @@ export type ScriptOptions = {
   readonly comebackMs?: Millis;
   readonly leaseMs?: Millis;
   readonly thinkMs?: Millis;
+  /** Default: in two of three seeds, unless `faults` are chosen. */
+  readonly pulse?: boolean;
   /** `mixed` only: the first group has a power fence. Default: in each third seed, unless `faults` are chosen. */
   readonly powerFence?: boolean;
 };
 
-/** ρ of the fast profile is the difference of any two clocks; each may have half of it. */
+/** ρ is the difference of any two clocks; each may have half of it. */
 const RATES = [1, 1.00049, 0.99951, 1.0002, 0.9998] as const;
 const LONG_LEASE_MS: Millis = 1_200;
 /** One seed in so many has it; where failover follows failover it makes most of them wait. */
@@ -140,7 +143,23 @@ export type Family = (typeof FAMILIES)[number];
 export function scriptOf(options: ScriptOptions): Script {
   if (options.family === 'hiccups') return hiccupsOf(options);
   const script = realFaultsOf(options);
-  return options.faults === undefined ? withHiccups(script) : script;
+  const { faults, seed, pulse = faults === undefined && Math.floor(seed / 2) % 3 > 0 } = options;
+  const whole = pulse ? withPulse(script, options) : script;
+  return faults === undefined ? withHiccups(whole) : whole;
+}
+
+/** The lease is long beside the detection. In every other seed it is the default one. */
+function withPulse(script: Script, options: ScriptOptions): Script {
+  const { setting, safetyMs } = script;
+  const random = seededRandom(setting.seed + 2 ** 28);
+  const { leaseMs = random.below(2) === 0 ? DEFAULT_TIMEOUTS.leaseMs : LONG_LEASE_MS } = options;
+  const length = options.faults === undefined ? Math.ceil(safetyMs / BOARD_GAP_MS) : 0;
+  const more = Array.from({ length }, (): Strike => {
+    const { name: fault, longestMs } = weighed(random, pulseFaults);
+    return strikeOf(random, { fault, longestMs, blow: false }, random.below(safetyMs));
+  });
+  const strikes = [...script.strikes, ...more].toSorted((a, b) => a.atMs - b.atMs);
+  return { ...script, setting: { ...setting, leaseMs, pulse: true }, strikes };
 }
 
 /** The seeds take turns: two with plain disks, one with two servers and a witness, and one with volumes. */
@@ -148,11 +167,10 @@ function hiccupsOf(options: ScriptOptions): Script {
   const { seed, safetyMs = 120_000, groups = 2 } = options;
   const family = (['mixed', 'mixed', 'witness', 'volume'] as const)[seed % 4] ?? 'mixed';
   const { setting } = realFaultsOf({ ...options, family, groups, spares: 0, faults: [] });
-  const { leaseMs: _, comebackMs: __, ...plain } = setting;
-  // The fast profile costs six times the processor time.
-  const profile = seed % 9 === 0 ? 'fast' : 'safe';
+  const { comebackMs: _, ...plain } = setting;
+  const { leaseMs } = DEFAULT_TIMEOUTS;
   return {
-    setting: { ...plain, profile, defaults: true, thinkMs: 300 },
+    setting: { ...plain, leaseMs, pulse: true, defaults: true, thinkMs: 300 },
     strikes: hiccupStrikes(seededRandom(seed + 2 ** 29), safetyMs, options.faults),
     safetyMs,
     quorum: setting.clockRates.map((_, i) => `node${i + 1}`),

@@ -12,7 +12,7 @@ const lastIndex = (machine: Machine): number => daemonOf(machine).driver.raft.st
 async function standbyLeads() {
   const servers = await twoServers();
   const { cluster, second, pass, strike } = servers;
-  const end = strike('log-stalls', second, 20);
+  const end = strike('log-stalls', second, 30);
   strike('move');
   expect(await pass()).toEqual(['node1', '', 'node2']);
   end?.();

@@ -22,8 +22,9 @@ export type StoryOptions = {
   readonly volumes?: readonly VolumeDefinition[];
   /** The disks of these groups and volumes are there, but no node's file defines them. */
   readonly definedLater?: boolean;
-  /** Default: `fast`. With `safe`, a virtual minute costs far less processor time. */
-  readonly profile?: NodeConfig['profile'];
+  /** Default: 300. With a long lease, a virtual minute costs far less processor time. */
+  readonly leaseMs?: number;
+  readonly pulse?: boolean;
   /** Entries between two snapshots. */
   readonly compactEvery?: number;
   /** Frames travel without the codec, which is cheaper (`trusting-codec.ts`). */
@@ -99,14 +100,15 @@ export class StoryCluster extends Cluster {
 }
 
 function settingOf(options: StoryOptions): Setting {
-  const { nodes, spares = 0, groups = [], volumes = [], profile = 'fast' } = options;
+  const { nodes, spares = 0, groups = [], volumes = [], leaseMs = 300, pulse = false } = options;
   const names = Array.from({ length: nodes + spares }, (_, i) => `node${i + 1}`);
   const paths = ['a'];
   return {
     seed: 1,
     clockRates: names.map(() => 1),
     spares,
-    profile,
+    leaseMs,
+    pulse,
     groups: groups.map((one) => {
       const [volume] = volumesUsedBy(one);
       return { name: one.group, paths, target: {}, ...(volume && { volume }) };
@@ -123,6 +125,6 @@ function settingOf(options: StoryOptions): Setting {
     trusting: options.trusting ?? false,
     keepsHistory: true,
     gatherMs: 1,
-    thinkMs: profile === 'fast' ? 200 : 2_000,
+    thinkMs: leaseMs === 300 ? 200 : 2_000,
   };
 }

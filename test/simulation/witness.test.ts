@@ -23,7 +23,7 @@ describe('two servers and a witness', () => {
   it('fail over without waiting longer than the old lease', async () => {
     const { cluster, first, second, pass } = await twoServers();
     first.powerOff();
-    expect(await pass(cluster.configOf('node1').times.leaseMs + 50)).toEqual(['', 'node2']);
+    expect(await pass(cluster.times.leaseMs + 50)).toEqual(['', 'node2']);
     expect(statusOf(second)).toMatchObject({ quorate: true, witness: { countedBy: 'node2' } });
   });
 
@@ -183,14 +183,14 @@ describe('two servers and a witness', () => {
     expect(statusOf(second).witness).toMatchObject({ votes: true, problem: null });
   });
 
-  it('lengthen measured times for a slow witness that does not vote yet', async () => {
+  it('let a slow witness vote once the lease is long enough', async () => {
     const { first, pass, strike } = await twoServers();
     strike('witness-swaps-late', first, 300);
     ask(first, { kind: 'set-witness', address: 'disk:naa.6002', by: 'test' });
     await pass(100);
     expect(statusOf(first).witness?.votes).toBe(false);
-    const measured = 2;
-    strike('times-changed', first, measured);
+    const longerLease = 0;
+    strike('times-changed', first, longerLease);
     await pass(5_000);
     expect(statusOf(first).witness).toMatchObject({ votes: true, problem: null });
   });

@@ -95,6 +95,13 @@ function agentsOf({ machine, kernel, clock, random }: Parts): ReadonlyMap<string
     read: (group, mount, records) => cluster.wasRead(group, mount, records),
     acts: (act) => cluster.acted(machine, act),
     shown: (group) => cluster.shown(group),
+    isAnswered: (group) => {
+      const isLinked = ({ illness }: Machine) => !illness.cardDead && !illness.linkDown;
+      const others = cluster.answering(group).filter((one) => one !== machine);
+      if (isLinked(machine) && others.some(isLinked)) return true;
+      for (const { darkExcuse } of cluster.machines) darkExcuse.unanswered(group);
+      return false;
+    },
     comesUpLate: (isAddress) => {
       // The packet filter has forgotten the address by now: an exception to P4 in docs/limits.md.
       if (isAddress && !machine.isUnaware) machine.excuse.unaware(UNDO_MS);

@@ -43,11 +43,11 @@ class VolumeLeader extends Leader {
   }
 
   override plan(): readonly string[] {
-    const remainderOfMs = (_name: string, members: readonly unknown[], now: Millis) =>
+    const shortWaitOfMs = (_name: string, members: readonly unknown[], now: Millis) =>
       members.length === 0 ? 0 : Math.max(0, this.#firstMs + this.leaseMs - now);
     const { proposals, since, nextLookMs } = planVolumes({
       ...this.input(),
-      ledger: { longestLeaseMs: L, remainderOfMs },
+      ledger: { longestLeaseMs: L, shortWaitOfMs },
       waiting: this.waiting,
       since: this.#since,
     });

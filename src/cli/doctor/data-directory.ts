@@ -11,13 +11,14 @@ export type DataFacts = Awaited<ReturnType<typeof dataFacts>>;
 /** TMPFS_MAGIC and RAMFS_MAGIC of statfs(2). */
 const VOLATILE: readonly number[] = [0x01021994, 0x858458f6];
 const SYNCED_WRITES = 10;
+const SLOW_SYNC_MS = 40;
 const WRITE_BYTES = 4_096;
 const LEAST_FREE_BYTES = 1 << 30;
 /** Snapshots keep the log small. A larger log shows that compaction does not work. */
 const LARGE_LOG_BYTES = 1 << 30;
 
 /** Writes and removes one small file to measure a synced write. */
-export async function dataFacts(directory: string, assumedSyncMs: number) {
+export async function dataFacts(directory: string) {
   try {
     const system = await statfs(directory);
     return {
@@ -28,11 +29,10 @@ export async function dataFacts(directory: string, assumedSyncMs: number) {
       logBytes: await bytesBelow(join(directory, 'log')),
       mode: (await stat(directory)).mode & 0o777,
       syncMs: await slowestSyncMs(join(directory, `doctor-${process.pid}`)),
-      assumedSyncMs,
     };
   } catch (error) {
     const nothing = { volatile: false, freeBytes: 0, logBytes: 0, mode: 0, syncMs: 0 };
-    return { ...nothing, directory, error: String(error), assumedSyncMs };
+    return { ...nothing, directory, error: String(error) };
   }
 }
 
@@ -64,12 +64,11 @@ async function slowestSyncMs(path: string): Promise<number> {
 
 export function checkData(facts: DataFacts): Findings {
   const { good, unknown, warning, failure } = findingsOf('data');
-  const { directory, error, volatile, freeBytes, logBytes, mode, syncMs, assumedSyncMs } = facts;
+  const { directory, error, volatile, freeBytes, logBytes, mode, syncMs } = facts;
   if (error !== null) return [unknown(`cannot examine ${directory}: ${error}`, 'run this as root')];
   const speed = `a synced write to ${directory} takes ${syncMs.toFixed(1)} ms`;
-  const slow = `${speed}, but the profile assumes ${assumedSyncMs} ms at most`;
-  const faster = 'use a faster disk, or apply longer times (`holdfast apply --help`)';
-  const found = [syncMs > assumedSyncMs ? warning(slow, faster) : good(speed)];
+  const slow = `${speed}, and each failover waits for several`;
+  const found = [syncMs > SLOW_SYNC_MS ? warning(slow, 'use a faster disk') : good(speed)];
   if (volatile) {
     const text = `${directory} is in memory: a power loss erases the log and the vote`;
     found.push(failure(text, 'put it on a disk of its own'));

@@ -9,13 +9,15 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import type { ClusterStatus } from '../../api/operator.ts';
 import { allowsNode, policyOf } from '../../cluster/policy.ts';
+import { HISTORY_LIMIT, type HistoryEntry } from '../../cluster/state.ts';
 import { allVolumes } from '../../cluster/volume-queries.ts';
 import { isUnfenced } from '../../config/groups.ts';
 import { loadConfig } from '../../config/load.ts';
-import { ASSUMED } from '../../config/times.ts';
 import type { NodeConfig } from '../../config/types.ts';
 import { HoldfastError } from '../../lib/error.ts';
+import { PROBLEMS } from '../../lib/problems.ts';
 import { witnessText } from '../../observability/story/entry.ts';
+import { pauseAdvice } from '../../observability/story/why-timeouts.ts';
 import { peerCredentials } from '../../system/host/peer-credentials.ts';
 import { releaseVersion } from '../../system/host/release.ts';
 import type { Basis } from '../../what-if/what-if.ts';
@@ -59,6 +61,10 @@ export async function doctor(context: CommandContext, options: DoctorOptions): P
   const pid = status === null ? null : await daemonPid(context.client.socketPath);
   const macs = await examineVirtualMacs(defined, (status ?? config)?.members ?? [], options.public);
   const findings = [...found, ...(await examine(status, config, defined, pid)), ...macs];
+  if (status !== null) {
+    const history = await context.client.get<HistoryEntry[]>(`/v1/history?limit=${HISTORY_LIMIT}`);
+    findings.push(...checkPulse(status, history.data));
+  }
   const failures = findings.filter(({ level }) => level === 'failure').length;
   if (context.json) context.printJson({ ok: failures === 0, findings });
   else context.print(renderFindings(context.terminal, findings));
@@ -112,7 +118,7 @@ async function examine(
     ...checkWitness(status?.witness),
     ...checkVersions(await versionFacts(version, status?.version ?? null, types)),
     ...checkClocks(await clockFacts()),
-    ...checkScheduling(await schedulingFacts(pid, config?.profile ?? null, hasVolume)),
+    ...checkScheduling(await schedulingFacts(pid, hasVolume)),
     ...checkWatchdog(await watchdogFacts(pid, unguarded)),
     ...(await examineNetwork(members, self)),
     ...checkAddresses({ floating, arpIgnore: arpIgnore === null ? null : Number(arpIgnore) }),
@@ -125,7 +131,7 @@ async function examine(
   return [
     ...general,
     ...(metrics === undefined ? [] : checkMetrics(await metricsFacts(metrics, node))),
-    ...checkData(await dataFacts(config.dataDirectory, ASSUMED[config.profile].syncMs)),
+    ...checkData(await dataFacts(config.dataDirectory)),
   ];
 }
 
@@ -209,6 +215,21 @@ export function checkQuorum({ cluster }: ReturnType<typeof quorumFacts>): Findin
   return voters % 2 === 0
     ? [warning(`${text}; an even number of voters adds no safety`, 'add a voter')]
     : [good(text)];
+}
+
+export function checkPulse(
+  { noPulse = [], timeouts }: ClusterStatus,
+  history: readonly HistoryEntry[],
+): Findings {
+  const { warning } = findingsOf('pulse');
+  const { cause, remedy } = PROBLEMS.NO_PULSE;
+  const patience = 'if such pauses are normal here, set that with `holdfast apply`';
+  return [
+    ...(noPulse.length > 0
+      ? [warning(`NO_PULSE for ${noPulse.join(', ')}: ${cause}`, remedy)]
+      : []),
+    ...pauseAdvice(history, timeouts).map(({ text }) => warning(text, patience)),
+  ];
 }
 
 function checkWitness(witness: ClusterStatus['witness']): Findings {

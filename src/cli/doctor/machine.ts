@@ -2,7 +2,6 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { release } from 'node:os';
 import { join } from 'node:path';
-import type { Profile } from '../../config/types.ts';
 import { DAEMON_NICE } from '../../system/host/scheduling.ts';
 import { wallClock } from '../../system/host/wall-clock.ts';
 import { nftablesLibrary } from '../../system/network/nftables.ts';
@@ -44,7 +43,7 @@ function checkMonotonicClock({ source }: ClockFacts): Finding {
   if (source === null) return unknown('the source of the monotonic clock is unknown', 'see dmesg');
   const text = `the monotonic clock comes from ${source}`;
   if (!SLOW_SOURCES.includes(source)) return good(text);
-  const advice = 'see `dmesg | grep -i tsc`; boot with a stable TSC, or use the profile `safe`';
+  const advice = 'see `dmesg | grep -i tsc`; boot with a stable TSC, or apply a longer `detection`';
   return warning(`${text}, which is slow to read and often a sign of an unstable TSC`, advice);
 }
 
@@ -60,15 +59,11 @@ function checkWallClock({ synchronized, maxErrorMs }: ClockFacts): Finding {
 }
 
 /** `pid` is that of the daemon, or null if no daemon answers. */
-export async function schedulingFacts(
-  pid: number | null,
-  profile: Profile | null,
-  hasVolume: boolean,
-) {
+export async function schedulingFacts(pid: number | null, hasVolume: boolean) {
   const text = pid === null ? null : await kernelText(`/proc/${pid}/stat`);
   const runtime = await kernelText('/proc/sys/kernel/sched_rt_runtime_us');
   const runtimeUs = runtime === null ? null : Number(runtime);
-  return { daemon: text === null ? null : classOf(text), runtimeUs, profile, hasVolume };
+  return { daemon: text === null ? null : classOf(text), runtimeUs, hasVolume };
 }
 
 /** Fields 19 and 41 of proc_pid_stat(5). The second field may hold blanks and parentheses. */
@@ -88,7 +83,7 @@ export function checkScheduling(facts: SchedulingFacts): Findings {
   return [failure(text, 'sysctl kernel.sched_rt_runtime_us=950000'), checkClass(facts)];
 }
 
-function checkClass({ daemon, profile, hasVolume }: SchedulingFacts): Finding {
+function checkClass({ daemon, hasVolume }: SchedulingFacts): Finding {
   const { good, unknown, warning, failure } = findingsOf('scheduling');
   if (daemon === null) return unknown('no daemon answers', 'start the daemon');
   const { policy, nice } = daemon;
@@ -108,9 +103,9 @@ function checkClass({ daemon, profile, hasVolume }: SchedulingFacts): Finding {
     return failure(text, advice);
   }
   if (nice <= DAEMON_NICE) return good(`the daemon runs at nice ${nice}`);
-  const text = `the daemon runs at nice ${nice}, so load can delay its heartbeats`;
-  const advice = 'give the service CAP_SYS_NICE or LimitNICE=-20, or use the profile `safe`';
-  return profile === 'safe' ? warning(text, advice) : failure(text, advice);
+  const text = `the daemon runs at nice ${nice}, so load can delay a failover`;
+  const advice = 'give the service CAP_SYS_NICE or LimitNICE=-20';
+  return warning(text, advice);
 }
 
 /** `unguarded` names the groups without a disk or a power-fence. */

@@ -4,6 +4,7 @@ import { firstStart, ownedBy, type Recipe, script } from './recipe.ts';
 export const opensmtpd: Recipe = {
   about: 'A mail server that delivers into maildirs',
   directory: '/var/spool/smtpd',
+  waitsForLease: true,
   write({ directory, run, ip, host }) {
     const create = `rules=$new/rules.conf
 echo 'table domains { localhost }' >> $rules

@@ -34,6 +34,8 @@ export type Recipe = {
   readonly about: string;
   /** A mount point that the service dictates. */
   readonly directory?: string;
+  /** The service acts on other machines, where no disk can fence it. */
+  readonly waitsForLease?: boolean;
   write(site: Site): {
     /** The command that prepares a node with Debian. */
     readonly install: string;
@@ -114,10 +116,11 @@ export function groupsFile(recipe: Recipe, site: Site): string {
   parameters:
     address: ${site.address}${ports === undefined ? '' : `\n    ${portsLine(ports)}`}
     ${site.virtualMac ? 'on: mac' : `device: "${site.device}"`}`;
+  const wait = '\n    wait-for-lease: true # The disk cannot stop an old owner from sending.';
   const all = [storage, ...(site.virtualMac ? [mac] : []), address, resources];
   return `${header.map((line) => `# ${line}`.trim()).join('\n')}
 groups:
-  - name: "${site.group}"
+  - name: "${site.group}"${recipe.waitsForLease ? wait : ''}
     resources:
 ${indented(6, all.join('\n\n'))}
 `;

@@ -2,8 +2,8 @@
  * Runs one group on its owner for one epoch: from the assignment to `serving`, and then until all is down.
  *
  * Resources start in parallel, as their dependencies allow. Disks and mounts need no lease, because the reservation
- * guards them. Addresses and applications wait for a valid lease and for the end of the predecessor's lease. An
- * application that may overlap skips the second wait (src/README.md, "Ownership and lease").
+ * guards them. Addresses and applications wait for a valid lease and for the end of the predecessor's lease
+ * (src/README.md, "Ownership and lease").
  *
  * A run stops its resources in one of three ways:
  * - Stop: dependents first, each with its own timeout. A resource is killed only if its stop fails (`kills.ts`).
@@ -58,7 +58,7 @@ export class GroupRun {
   private isSuspended = false;
   private visibleFromMs: Millis;
   /** The rest of the predecessor's lease is over, or what it allowed is known to be down. */
-  private mayBeSeen = false;
+  mayBeSeen = false;
   /** Why the run ends; decides what is proposed when all is down. */
   private ending: { readonly code: string; readonly detail: string } | null = null;
   /** By resource: what is started anew is stamped anew, the rest stays as it was. */
@@ -357,7 +357,7 @@ export class GroupRun {
       const idle = slot.prepared && (slot.state === 'prepared' || slot.state === 'stopped');
       if (!idle || !this.slots.mayLeanOn(slot)) continue;
       if (slot.proof === 'due') continue;
-      if (isVisible(slot) && !this.mayShow(slot.overlaps)) continue;
+      if (isVisible(slot) && !this.mayShow()) continue;
       // Until the old lease is over, the target may still prove its stop.
       if (isPowerFence(slot.definition) && !this.mayShow()) continue;
       const usesDisks = slot.class === 'mount' || slot.class === 'application';
@@ -375,8 +375,8 @@ export class GroupRun {
     this.report({ kind: 'serving', stamps: [...this.stamps.values()].flat() });
   }
 
-  private mayShow(overlaps = false): boolean {
-    return this.leaseValid && !this.isSuspended && (this.mayBeSeen || overlaps);
+  private mayShow(): boolean {
+    return this.leaseValid && !this.isSuspended && this.mayBeSeen;
   }
 
   private stopWhatMay(slots: readonly Slot[]): void {

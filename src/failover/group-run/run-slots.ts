@@ -8,8 +8,6 @@ import type { ActionEnd, ActionVerb, RunClass, RunOptions, RunResourceState } fr
 export type Slot = {
   readonly definition: ResourceDefinition;
   readonly class: RunClass;
-  /** Its predecessor elsewhere may still run while it starts, and its addresses need not be up. */
-  readonly overlaps: boolean;
   state: RunResourceState;
   /** Already prepared, or in need of no preparation. */
   prepared: boolean;
@@ -72,7 +70,7 @@ const LOSS_RANK: Readonly<Record<RunClass, number>> = {
 /** Addresses and applications go at the same moment: neither helps the other to come down. */
 const LAST_VISIBLE_RANK = LOSS_RANK.application;
 
-type SlotsOptions = Pick<RunOptions, 'group' | 'resources' | 'classOf' | 'overlaps'>;
+type SlotsOptions = Pick<RunOptions, 'group' | 'resources' | 'classOf'>;
 
 export class Slots {
   readonly all: readonly Slot[];
@@ -80,7 +78,7 @@ export class Slots {
   awaitsPowerFenced: boolean;
   private readonly group: string;
 
-  constructor({ group, resources, classOf, overlaps = () => false }: SlotsOptions) {
+  constructor({ group, resources, classOf }: SlotsOptions) {
     this.group = group;
     this.awaitsPowerFenced = resources.some(isPowerFence);
     this.all = resources.map((definition) => {
@@ -88,7 +86,6 @@ export class Slots {
       return {
         definition,
         class: kind,
-        overlaps: kind === 'application' && overlaps(definition),
         state: 'stopped',
         prepared: !needsPreparation(kind),
         touched: false,
@@ -133,13 +130,10 @@ export class Slots {
     return slot.definition.needs.every((name) => holds(this.named(name)));
   }
 
-  /** An address that is prepared can be bound to, although no client can reach it yet. */
   mayLeanOn(slot: Slot): boolean {
     return this.needsAre(slot, (need) => {
       if (this.awaitsPowerFenced && isPowerFence(need.definition)) return false;
-      return (
-        need.state === 'started' || (slot.overlaps && need.class === 'address' && need.prepared)
-      );
+      return need.state === 'started';
     });
   }
 

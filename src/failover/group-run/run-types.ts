@@ -97,8 +97,6 @@ export type RunOptions = {
   readonly bootId?: string;
   readonly resources: readonly ResourceDefinition[];
   readonly classOf: (resource: ResourceDefinition) => RunClass;
-  /** Whether an application may start before `visibleFromMs`: its disks are fenced, and no client can reach it. */
-  readonly overlaps?: (resource: ResourceDefinition) => boolean;
   /** Nothing visible outside before this time on the local clock, or an earlier one that is told later. */
   readonly visibleFromMs: Millis;
   /** How often a broken resource is repaired here before the group is given away. */

@@ -7,8 +7,7 @@
 
 import { z } from 'zod';
 import { memberSchema } from '../../cluster/definition.ts';
-import { timesSchema, wantedTimesSchema } from '../../cluster/timing.ts';
-import { PROFILES } from '../../config/types.ts';
+import { timeoutsSchema } from '../../cluster/timing.ts';
 import { encode } from '../../lib/codec.ts';
 import { isProblemCode } from '../../lib/error.ts';
 import type { Result } from '../../lib/result.ts';
@@ -35,10 +34,7 @@ const grantSchema = z.object({
   clusterId: id,
   node: id,
   number: counter,
-  /** From the answering member's file. `committed` is set if the cluster has other times by now. */
-  profile: z.enum(PROFILES),
-  times: timesSchema,
-  committed: wantedTimesSchema.optional(),
+  timeouts: timeoutsSchema,
   interconnects: list(id, 64),
   /** Includes the new member. */
   members: list(memberSchema, 65_535),

@@ -1,4 +1,5 @@
 /** Performs the commands to the witness. Each command gets exactly one answer, at its deadline at the latest. */
+import { soonMs } from '../../cluster/timing.ts';
 import { parseWitnessAddress } from '../../cluster/witness-address.ts';
 import { HoldfastError, messageOf } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
@@ -59,7 +60,7 @@ export class WitnessCaller {
     return await other.#answer({ kind: 'read' }, TRIAL_LIMIT_MS).finally(() => other.use(null));
   }
 
-  /** After `timeoutMs`, it asks `mayWait` once in each heartbeat interval. */
+  /** After `timeoutMs`, it asks `mayWait` again and again. */
   async #answer(
     command: WitnessCommand,
     timeoutMs: Millis,
@@ -69,7 +70,7 @@ export class WitnessCaller {
     const askedMs = clock.now();
     const over = new AbortController();
     const work = this.#perform(command, over.signal).catch(failed);
-    for (let waitMs = timeoutMs; ; waitMs = node.config.times.heartbeatMs) {
+    for (let waitMs = timeoutMs; ; waitMs = soonMs(node.config.times)) {
       const limit = { clock, timeoutMs: waitMs, work: () => work, late: () => null };
       const answer = await withDeadline<WitnessAnswer | null>(limit);
       if (answer !== null) return answer;

@@ -10,7 +10,6 @@
 
 import type { Millis, NodeId } from '../../lib/ids.ts';
 import type { Random } from '../../lib/random.ts';
-import { withSample } from '../../lib/samples.ts';
 import { RaftCore } from '../../raft/core.ts';
 import type { LogProblem } from '../../raft/log-store.ts';
 import type {
@@ -33,7 +32,7 @@ import type { NodeEvent, OfKind } from '../events.ts';
 export type RaftLoopEvent =
   | RaftEvent
   | OfKind<NodeEvent, 'log-problem' | 'turn-ended'>
-  | OfKind<Effect, 'node-changed' | 'times'>
+  | OfKind<Effect, 'times'>
   /** This node's place among the voters, which spaces the election timeouts. */
   | { readonly kind: 'rank'; readonly rank: number; readonly abstains: boolean };
 
@@ -58,8 +57,6 @@ export class RaftLoop {
   term = 0;
   commitIndex = 0;
   logProblem: LogProblem | null = null;
-  /** How long the newest writes took. */
-  syncsMs: readonly Millis[] = [];
   /** The core reads this same object, and so sees a new rank and new times. */
   private readonly options: { -readonly [Key in keyof RaftOptions]: RaftOptions[Key] };
   private readonly random: Random;
@@ -89,7 +86,6 @@ export class RaftLoop {
         this.stepGathered(now);
         break;
       case 'durable':
-        this.syncsMs = withSample(this.syncsMs, now - (this.writes[0]?.sinceMs ?? now));
         this.releaseMessages(event.mark);
         this.gathered.push(event);
         this.stepGathered(now);
@@ -100,11 +96,6 @@ export class RaftLoop {
         break;
       case 'beat':
         if (this.role === 'leader') this.stepCore(event, now);
-        break;
-      case 'node-changed':
-        // The leader is proven dead, so the election need not wait for its timeout.
-        if (event.proof && event.node === this.leader)
-          this.stepCore({ kind: 'forget-leader' }, now);
         break;
       case 'times':
         Object.assign(this.options, event.times);
@@ -144,6 +135,10 @@ export class RaftLoop {
   snapshotCompletedBy(last: OfKind<RaftMessage, 'snapshot'>): Uint8Array | 'unknown' | null {
     const waits = this.gathered.some((one) => 'message' in one && one.message.kind === 'snapshot');
     return waits ? 'unknown' : this.core.snapshotCompletedBy(last);
+  }
+
+  get isWriting(): boolean {
+    return this.writes.length > 0;
   }
 
   get nextDeadlineMs(): Millis {

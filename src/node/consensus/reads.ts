@@ -4,6 +4,7 @@
  *
  * Each attempt has its own id, because a late answer to a reused id gives a stale read (etcd#20418).
  */
+import { soonMs } from '../../cluster/timing.ts';
 import type { Millis } from '../../lib/ids.ts';
 import type { NodeContext } from '../context.ts';
 import type { Asker, Effect } from '../effects.ts';
@@ -94,7 +95,7 @@ export class Reads {
       return [{ kind: 'settled', asker: read.asker, outcome }];
     }
     if (read.index !== Infinity || now < read.nextTryMs) return [];
-    read.nextTryMs = now + config.times.heartbeatMs * 2;
+    read.nextTryMs = now + 2 * soonMs(config.times);
     if (raft.leader === null) return [];
     const requestId = ++this.lastId;
     read.attempts = [...read.attempts, requestId].slice(-MAX_ATTEMPTS);

@@ -1,11 +1,13 @@
 /**
- * The configuration in force: the node's file, with the committed times and interconnects in place of the file's.
+ * The configuration in force: the node's file, with the committed timeouts and interconnects in place of the file's.
  *
- * Times that are too short for an election could never be corrected, because a correction needs a leader.
- * So a node that finds no lasting leader uses the timeouts of its file for a while, where those are longer.
+ * A lease that is too short for an election could never be corrected, because a correction needs a leader.
+ * So a node that finds no lasting leader elects with the times of its file for a while, if those are longer.
  */
 import { interconnectsOf } from '../../cluster/definition.ts';
-import { differingTimes, longerTimeouts, type Times, type Timing } from '../../cluster/timing.ts';
+import { groupCount } from '../../cluster/queries.ts';
+import { timesOf } from '../../cluster/timing.ts';
+import { piecesFor } from '../../failure-detection/group-status.ts';
 import type { Millis } from '../../lib/ids.ts';
 import type { DriverConfig, NodeContext } from '../context.ts';
 import type { Effect } from '../effects.ts';
@@ -18,24 +20,21 @@ type SettingsEvent =
 /** A leader that lasts less long may not get a correction committed. */
 const LASTING_MS = 1_000;
 const LEADERLESS_MS = 5_000;
-/** Long enough for the new leader, or for an operator, to commit longer times. */
+/** Long enough for an operator to commit a longer lease. */
 const PATIENT_MS = 60_000;
 
 export class Settings {
   config: DriverConfig;
   private readonly node: NodeContext;
-  private readonly fileTimes: Times;
   private led = { term: 0, sinceMs: 0 };
   private leaderKnownMs: Millis;
   private patientUntilMs: Millis = -Infinity;
   /** The inputs from which `config.times` was computed. */
-  private timing: Timing | null = null;
-  private isPatient = false;
+  private inputs = '';
 
-  constructor(node: NodeContext, file: DriverConfig, now: Millis) {
+  constructor(node: NodeContext, file: Omit<DriverConfig, 'times'>, now: Millis) {
     this.node = node;
-    this.config = file;
-    this.fileTimes = file.times;
+    this.config = { ...file, times: timesOf(file.timeouts) };
     this.leaderKnownMs = now;
   }
 
@@ -52,20 +51,26 @@ export class Settings {
   }
 
   private followTimes(now: Millis): readonly Effect[] {
-    const { timing } = this.node.replica.state;
+    const { state } = this.node.replica;
     const { leader, term } = this.node.raft;
     if (leader === null || term !== this.led.term) this.led = { term, sinceMs: now };
     if (now - this.led.sinceMs > LASTING_MS) this.leaderKnownMs = now;
     if (now - this.leaderKnownMs > LEADERLESS_MS) this.patientUntilMs = now + PATIENT_MS;
-    const isPatient = now < this.patientUntilMs;
-    if (timing === null || (timing === this.timing && isPatient === this.isPatient)) return [];
-    const isSameLimit =
-      timing.longestLeaseMs === (this.timing?.longestLeaseMs ?? this.fileTimes.leaseMs);
-    this.timing = timing;
-    this.isPatient = isPatient;
-    const { inForce } = timing;
-    const times = isPatient ? { ...inForce, ...longerTimeouts(inForce, this.fileTimes) } : inForce;
-    if (isSameLimit && differingTimes(times, this.config.times).length === 0) return [];
+    if (state.timing === null) return [];
+    const { revision, inForce, shortestLeaseMs } = state.timing;
+    const isPatient = now < this.patientUntilMs && this.config.timeouts.leaseMs > inForce.leaseMs;
+    const hundreds = piecesFor(groupCount(state));
+    const inputs = `${revision} ${isPatient} ${hundreds}`;
+    if (inputs === this.inputs) return [];
+    this.inputs = inputs;
+    const committed = timesOf(inForce, shortestLeaseMs ?? undefined);
+    const { silenceMs, electionTimeoutMs, checkQuorumMs } = timesOf(this.config.timeouts);
+    const times = {
+      ...committed,
+      ...(isPatient && { silenceMs, electionTimeoutMs, checkQuorumMs }),
+      // An idle node does the same work with 1000 groups as with 100.
+      fitnessIntervalMs: hundreds * committed.fitnessIntervalMs,
+    };
     this.config = { ...this.config, times };
     return [{ kind: 'times', times }];
   }

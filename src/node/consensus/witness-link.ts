@@ -26,7 +26,7 @@ import { Deference } from './deference.ts';
 
 type WitnessLinkEvent =
   | OfKind<NodeEvent, 'turn-ended' | 'witness-answer'>
-  | OfKind<Effect, 'send-raft' | 'leadership' | 'admit' | 'alone'>;
+  | OfKind<Effect, 'send-raft' | 'leadership' | 'admit' | 'alone' | 'pulse-late'>;
 
 /** A single lost command is not worth an alarm. */
 const FAILURES_TO_TELL = 3;
@@ -73,6 +73,10 @@ export class WitnessLink {
       case 'admit':
         // A network witness learns the new members from the next command.
         this.nextLookMs = 0;
+        return [];
+      case 'pulse-late':
+        // The leader must reach the witness before the other server finds it dark.
+        if (this.node.pulse.servers.includes(event.node)) this.engagement?.alone(now);
         return [];
       case 'alone':
         this.engagement?.alone(now);

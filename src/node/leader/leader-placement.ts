@@ -5,8 +5,10 @@
  * A transfer makes the leases wait for a few writes on both servers. So it begins only at the moment when both have
  * written the newest entry quickly. After a slow write, the leadership stays until the next write.
  */
+
 import { extensionOf, memberOf } from '../../cluster/queries.ts';
 import type { ClusterState } from '../../cluster/state.ts';
+import { soonMs } from '../../cluster/timing.ts';
 import type { Millis, NodeId } from '../../lib/ids.ts';
 import { sharedPlace } from '../../raft/witness/engagement.ts';
 import { serversAmong } from '../../raft/witness/voter.ts';
@@ -38,7 +40,7 @@ export class LeaderPlacement {
     if (this.newest?.index !== status.lastIndex)
       this.newest = { index: status.lastIndex, sinceMs: now };
     if (this.newest.sinceMs === null || sharedPlace(status) === null) return [];
-    const wasQuick = now - this.newest.sinceMs <= config.times.heartbeatMs;
+    const wasQuick = now - this.newest.sinceMs <= soonMs(config.times);
     this.newest.sinceMs = null;
     if (!wasQuick || status.transferringTo !== null || this.attempts >= MAX_ATTEMPTS) return [];
     const to = serversAmong(status.configuration.voters).find((server) =>

@@ -9,7 +9,7 @@
 import type { Applied } from '../../cluster/apply.ts';
 import { type Command, groupNamedBy } from '../../cluster/command.ts';
 import { groupCount } from '../../cluster/queries.ts';
-import { wantedOf } from '../../cluster/timing.ts';
+import { soonMs } from '../../cluster/timing.ts';
 import type { Proposal } from '../../failover/bootstrap.ts';
 import { endsLeases } from '../../failover/decision.ts';
 import { Focus, groupsChanged } from '../../failover/focus.ts';
@@ -221,10 +221,10 @@ export class Leader {
       const restMs = groups * REST_PER_GROUP_MS;
       term.restsUntilMs = Math.max(term.restsUntilMs, now - SAVED_RESTS * restMs) + restMs;
     }
-    const soonMs = now + this.node.config.times.heartbeatMs;
+    const againMs = now + soonMs(this.node.config.times);
     term.nextLookMs = Math.min(
-      term.membership.isSettled ? nextLookMs(input, output) : soonMs,
-      Math.max(term.focus.wholeAtMs, soonMs),
+      term.membership.isSettled ? nextLookMs(input, output) : againMs,
+      Math.max(term.focus.wholeAtMs, againMs),
       volumes?.nextLookMs ?? Infinity,
     );
     term.refused = output.refused;
@@ -256,7 +256,7 @@ export class Leader {
       // The list of an invited node only says where the cluster is.
       bootstrapMembers: config.invited === true ? [] : config.members,
       bootstrapWitness: config.witness,
-      bootstrapTimes: wantedOf(config),
+      bootstrapTimeouts: config.timeouts,
       bootstrapVolumes: config.volumes,
       bootstrapGroups: config.groups,
       inFlight: new Set([...term.inFlight.keys(), ...failing]),
@@ -273,8 +273,8 @@ export class Leader {
     const submit = this.submit(term, { key, command }, now);
     if (command.kind !== 'assign') return [submit];
     const { group, node, evidence } = command;
-    const leaseRemainderMs = Math.round(command.leaseRemainderMs);
-    const facts = { group, node, evidence: evidence.kind, leaseRemainderMs };
+    const waitMs = Math.round(command.shortWaitMs ?? command.leaseRemainderMs);
+    const facts = { group, node, evidence: evidence.kind, waitMs };
     return [log('info', 'a new owner is proposed', facts), submit];
   }
 

@@ -5,6 +5,7 @@
  * A reconciler lasts for one term. It remembers how well the learners follow, and how many transfers of
  * leadership failed. If Raft refuses a change, the next plan asks for it again.
  */
+import { soonMs } from '../../cluster/timing.ts';
 import type { Proposal } from '../../failover/bootstrap.ts';
 import { CatchUp, type CatchUpTimes } from '../../failover/electorate/catch-up.ts';
 import { type MemberWaiting, planMembership } from '../../failover/electorate/plan-membership.ts';
@@ -95,7 +96,7 @@ export class MembershipReconciler {
 
 function catchUpTimes({ config: { times } }: NodeContext): CatchUpTimes {
   return {
-    shortestRoundMs: times.heartbeatMs,
+    shortestRoundMs: soonMs(times),
     longestRoundMs: times.electionTimeoutMs,
     freshMs: times.checkQuorumMs,
   };

@@ -31,7 +31,8 @@ const NEVER_FORWARDED: readonly Command['kind'][] = [
   'assign',
   'expired',
   'start-generation',
-  'advance-times',
+  'advance-timeouts',
+  'returned',
   'recover',
 ];
 

@@ -16,7 +16,6 @@ import {
   membersInOrder,
 } from '../../cluster/queries.ts';
 import type { ClusterState, Invitation, Tombstone } from '../../cluster/state.ts';
-import { differingTimes } from '../../cluster/timing.ts';
 import type { NodeConfig } from '../../config/types.ts';
 import { canSetRole } from '../../failover/electorate/change-role.ts';
 import { HoldfastError } from '../../lib/error.ts';
@@ -147,22 +146,11 @@ export class AdmissionServer {
   }
 
   #grant(state: ClusterState, { node, number }: Member): JoinReply {
-    const { clusterId, profile, times } = this.#config;
+    const { clusterId } = this.#config;
     const { interconnects } = this.#runtime.driver.config;
-    const wanted = state.timing?.wanted;
-    const differs =
-      wanted && (wanted.measured !== null || differingTimes(wanted.times, times).length > 0);
+    const timeouts = state.timing?.wanted ?? this.#config.timeouts;
     const members = membersInOrder(state).map(({ member }) => member);
-    return success({
-      clusterId,
-      node,
-      number,
-      profile,
-      times,
-      interconnects,
-      members,
-      ...(differs && { committed: wanted }),
-    });
+    return success({ clusterId, node, number, timeouts, interconnects, members });
   }
 }
 

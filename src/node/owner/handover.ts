@@ -42,5 +42,5 @@ export function handoverState({
 
 /** Whether a new daemon could come within an ordinary lease after a crash. The times may change within an epoch. */
 export function comesBackInTime({ comebackMs, config: { times } }: NodeContext): boolean {
-  return comebackMs < times.leaseMs - times.teardownMs - times.leaseRenewMs;
+  return comebackMs < times.leaseMs - times.teardownMs - times.heartbeatMs;
 }

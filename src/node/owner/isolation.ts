@@ -1,6 +1,5 @@
 /**
- * Decides whether the loss of the last connection voids this node's leases. It usually does, because the machine may
- * have been paused while the others took its groups.
+ * Decides whether a node that is alone voids its lease. It usually does, because the others may take its groups.
  *
  * With two servers, each stop of the other one ends the last connection. So a leader first asks the witness. If a new
  * quorum round succeeds at once, no other leader has given a group away, and clients notice nothing.
@@ -10,8 +9,6 @@ import type { NodeContext } from '../context.ts';
 import type { Effect } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
 
-/** Well within the 50 ms in which a thawed machine may still be visible (P4). */
-const ROUND_LIMIT_MS: Millis = 20;
 /** `Reads` counts up from 1, and `LeaseGranter` counts down from -1. */
 const READ_ID = 0;
 
@@ -31,9 +28,9 @@ export class Isolation {
   ): readonly Effect[] {
     switch (event.kind) {
       case 'alone':
-        if (this.isAsking || !this.node.witness.isVoter) return this.isolated();
+        if (this.isAsking || !this.needsNoPeer) return this.isolated();
         this.isAsking = true;
-        this.nextDeadlineMs = now + ROUND_LIMIT_MS;
+        this.nextDeadlineMs = now + this.node.config.times.shortWaitMs / 2;
         return [{ kind: 'raft', event: { kind: 'read', readId: READ_ID } }];
       case 'read-index':
         if (event.readId !== READ_ID) return [];
@@ -46,8 +43,12 @@ export class Isolation {
     }
   }
 
+  private get needsNoPeer(): boolean {
+    return this.node.witness.isVoter || this.node.pulse.servers.length === 1;
+  }
+
   private isolated(): readonly Effect[] {
     this.nextDeadlineMs = Infinity;
-    return [{ kind: 'isolated', why: 'the connections to all peers were lost' }];
+    return [{ kind: 'isolated', why: 'this node has lost contact with the majority' }];
   }
 }

@@ -6,7 +6,9 @@
  *
  * Reference: src/README.md, "Ownership and lease" and "Restart and disarm".
  */
+
 import { extensionOfNode, holderOf } from '../../cluster/queries.ts';
+import { soonMs } from '../../cluster/timing.ts';
 import { allVolumes, membershipOf } from '../../cluster/volume-queries.ts';
 import { type LeaseEvent, NodeLease } from '../../lease/node-lease.ts';
 import { type ExtensionEffect, OwnerExtension, wishFor } from '../../lease/owner-extension.ts';
@@ -19,7 +21,7 @@ import { report } from './owned-group.ts';
 export type LeaseHolderEvent =
   | OfKind<NodeEvent, 'deadline' | 'woke-late' | 'turn-ended' | 'restart'>
   | OfKind<NodeEvent, 'lease-round-reply' | 'renewed'>
-  | OfKind<Effect, 'lease' | 'frozen' | 'paused' | 'isolated'>
+  | OfKind<Effect, 'lease' | 'frozen' | 'paused' | 'isolated' | 'leadership'>
   | { readonly kind: 'heartbeat-due' };
 
 export class LeaseHolder {
@@ -34,16 +36,17 @@ export class LeaseHolder {
   }
 
   step(event: LeaseHolderEvent, now: Millis): readonly Effect[] {
-    const { heartbeatMs, leaseRenewMs, detectionMs } = this.node.config.times;
+    const { times } = this.node.config;
     switch (event.kind) {
       case 'lease':
         return this.stepLease(event.event, now);
+      case 'leadership':
       case 'heartbeat-due':
-        return this.stepLease({ kind: 'heartbeat', againInMs: heartbeatMs }, now);
+        return this.stepLease({ kind: 'due' }, now);
       case 'turn-ended':
         return [
           ...this.stepExtension(event.wallMs, now),
-          ...this.stepLease({ kind: 'ask', againInMs: leaseRenewMs }, now),
+          ...this.stepLease({ kind: 'ask', againInMs: soonMs(times) }, now),
         ];
       case 'lease-round-reply':
         // An earlier run of the daemon used the same request ids for other epochs.
@@ -53,7 +56,7 @@ export class LeaseHolder {
         return [];
       case 'woke-late':
         // After a shorter delay, the peers cannot have declared this node dead.
-        return event.byMs < detectionMs
+        return event.byMs < times.silenceMs
           ? this.stepLease({ kind: 'deadline' }, now)
           : this.doubt(now);
       case 'isolated':
@@ -62,7 +65,7 @@ export class LeaseHolder {
         // The clock has lost time, so an extension may be over.
         return [
           ...this.follow(this.extension.giveUp(), now),
-          ...this.stepLease({ kind: 'void' }, now),
+          ...this.void(now),
           { kind: 'pause-inherited-volumes' },
           log('warn', 'this machine was paused', { byMs: Math.round(event.byMs) }),
         ];
@@ -73,7 +76,12 @@ export class LeaseHolder {
 
   /** An extension exists to outlast silence. Only a clock that is known to be wrong ends it. */
   private doubt(now: Millis): readonly Effect[] {
-    return this.stepLease({ kind: this.lease.isExtended ? 'deadline' : 'void' }, now);
+    return this.lease.isExtended ? this.stepLease({ kind: 'deadline' }, now) : this.void(now);
+  }
+
+  /** The guardian blocks all addresses in one step, also one whose start is under way. */
+  private void(now: Millis): readonly Effect[] {
+    return [{ kind: 'silence' }, ...this.stepLease({ kind: 'void' }, now)];
   }
 
   private answered(reply: OfKind<NodeEvent, 'lease-round-reply'>, now: Millis): readonly Effect[] {
@@ -94,10 +102,10 @@ export class LeaseHolder {
   }
 
   private stepLease(event: LeaseEvent, now: Millis): readonly Effect[] {
-    const { config, incarnation, raft } = this.node;
+    const { config, incarnation, raft, pulse } = this.node;
     return this.lease.step(event, now).flatMap((effect): Effect[] => {
       if (effect.kind !== 'request') return [effect];
-      if (raft.leader === null) return [];
+      if (raft.leader === null || pulse.isCutOff) return [];
       const head = { from: config.node, to: raft.leader, incarnation };
       return [{ kind: 'send', message: { ...effect, ...head, kind: 'lease-round' } }];
     });

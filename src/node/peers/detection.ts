@@ -7,9 +7,10 @@ import { type DetectorEvent, FailureDetector } from '../../failure-detection/det
 import type { GroupStatus, GroupStatusSource } from '../../failure-detection/group-status.ts';
 import type { Heartbeat } from '../../failure-detection/heartbeat.ts';
 import { isHeardBy, type View, withSelf } from '../../failure-detection/view.ts';
-import type { GroupId, Millis } from '../../lib/ids.ts';
+import type { GroupId, Millis, NodeId } from '../../lib/ids.ts';
 import type { NodeContext } from '../context.ts';
-import type { Effect } from '../effects.ts';
+import { type Effect, log } from '../effects.ts';
+import type { OfKind } from '../events.ts';
 
 /** A peer that has not heard a daemon by this age is probably down. */
 const NEW_FOR_MS: Millis = 5_000;
@@ -19,7 +20,7 @@ export class Detection {
   private readonly node: NodeContext;
   private readonly detector: FailureDetector;
   private readonly startedMs: Millis;
-  /** The last delay of the event loop. Heartbeats report it for one detection time. */
+  /** The last delay of the event loop. Heartbeats report it for two intervals. */
   private late = { byMs: 0, untilMs: 0 };
 
   constructor(node: NodeContext, now: Millis) {
@@ -32,17 +33,21 @@ export class Detection {
   step(event: DetectorEvent, now: Millis): readonly Effect[] {
     if (event.kind === 'deadline' && now < this.nextDeadlineMs) return [];
     if (event.kind === 'woke-late') {
-      this.late = { byMs: event.byMs, untilMs: now + this.node.config.times.detectionMs };
+      this.late = { byMs: event.byMs, untilMs: now + 2 * this.node.config.times.heartbeatMs };
     }
     const { effects, nextDeadlineMs } = this.detector.step(event, now);
     this.nextDeadlineMs = nextDeadlineMs;
-    return effects;
+    return effects.flatMap((one) => (one.kind === 'node-changed' ? [lineAbout(one), one] : one));
   }
 
   /** All nodes, this one included. `only`: their reports leave the other groups out. */
   view(now: Millis, only?: readonly GroupId[]): View {
     const ownReport = { ...this.signOfLife(now), ...this.groupStatus(now).read(only) };
     return withSelf(this.detector.view(now, only), ownReport);
+  }
+
+  incarnationOf(node: NodeId): number | null {
+    return this.detector.incarnationOf(node);
   }
 
   /** This daemon is new, and a peer has not reported yet that it hears it. */
@@ -83,4 +88,11 @@ export class Detection {
     });
     return { revision: `${isOffering} ${hindrance}`, read };
   }
+}
+
+function lineAbout({ node, state, proof, isDark }: OfKind<Effect, 'node-changed'>): Effect {
+  return log(state === 'dead' ? 'warn' : 'info', `node ${node} is ${state}`, {
+    ...(proof && { proof: 'its host refuses connections' }),
+    ...(isDark && { detail: 'its kernel does not answer' }),
+  });
 }

@@ -3,8 +3,9 @@
  * sending at the same moment.
  *
  * A new connection gets a heartbeat at once. A paused machine compares the clock in it with its own, and
- * so notices the pause (P4).
+ * so notices the pause (P4). News leaves soon, but after the takeover that may have caused it.
  */
+import { soonMs } from '../../cluster/timing.ts';
 import { GroupStatusSender } from '../../failure-detection/group-status.ts';
 import type { Millis } from '../../lib/ids.ts';
 import type { Random } from '../../lib/random.ts';
@@ -13,8 +14,8 @@ import type { Effect } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
 
 type SenderEvent =
-  | OfKind<NodeEvent, 'deadline' | 'beat' | 'link'>
-  | OfKind<Effect, 'report-changed'>;
+  | OfKind<NodeEvent, 'deadline' | 'beat' | 'link' | 'durable' | 'marked' | 'turn-ended'>
+  | OfKind<Effect, 'report-changed' | 'link-changed' | 'peer-reached' | 'times'>;
 
 /** Jitter shortens the interval by up to an eighth. BFD allows a quarter (RFC 5880 §6.8.7). */
 const JITTER_DIVISOR = 8;
@@ -32,13 +33,34 @@ export class HeartbeatSender {
   }
 
   step(event: SenderEvent, now: Millis): readonly Effect[] {
-    const { config, detection, members } = this.node;
-    if (event.kind === 'report-changed') {
-      this.groupStatus.changed(event.group);
-      return [];
+    switch (event.kind) {
+      case 'deadline':
+      case 'beat':
+        return this.isDue(now) ? this.send(event, now) : [];
+      case 'link':
+        return event.state === 'open' ? this.send(event, now) : [];
+      case 'marked':
+        return this.sendBy(now);
+      case 'peer-reached':
+        if (event.wasLost) return this.sendBy(now);
+        break;
+      case 'turn-ended':
+        if (!this.groupStatus.isBehind(this.node.detection.groupStatus(now).revision)) return [];
+        break;
+      case 'report-changed':
+        this.groupStatus.changed(event.group);
     }
-    if (event.kind === 'link' ? event.state !== 'open' : !this.isDue(now)) return [];
-    const report = { ...detection.signOfLife(now), sequence: ++this.sequence };
+    return this.sendBy(now + soonMs(this.node.config.times));
+  }
+
+  private sendBy(atMs: Millis): readonly Effect[] {
+    this.nextDeadlineMs = Math.min(this.nextDeadlineMs, atMs);
+    return [];
+  }
+
+  private send(event: SenderEvent, now: Millis): readonly Effect[] {
+    const { config, detection, members, pulse } = this.node;
+    const report = { ...detection.signOfLife(now), ...pulse.promise, sequence: ++this.sequence };
     if (event.kind === 'link') {
       this.groupStatus.again();
       const heartbeat = { ...report, ...this.groupStatus.nothing() };

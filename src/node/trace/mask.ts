@@ -14,8 +14,6 @@ import { encode, tryDecode } from '../../lib/codec.ts';
 const FREE_TEXT: ReadonlySet<string> = new Set(['detail', 'why', 'cause']);
 /** One character for each length in UTF-8. */
 const STARS = ['*', '·', '…', '🞶'];
-/** The driver reads the family of an address (`resources/overlap.ts`). */
-const ADDRESS = /^address(@[^=]*)?=[\da-f]*[.:][\da-f.:]+(\/\d+)?$/i;
 
 /** Old definitions, and their passwords, must not pile up in memory. */
 const MOST_ALIASED_BYTES = 1024 * 1024;
@@ -46,9 +44,7 @@ export class Mask {
     if (key !== 'parameters' || !isTable(value)) return value;
     // A group or a node may be named "parameters" too. Each of those has a nested object.
     if (Object.values(value).some(isTable)) return value;
-    return mapFields(value, (name, one) =>
-      name === 'volume' || ADDRESS.test(`${name}=${one}`) ? one : this.#alias(one),
-    );
+    return mapFields(value, (name, one) => (name === 'volume' ? one : this.#alias(one)));
   }
 
   /** A log entry or a snapshot, masked, in base64. Other bytes become zeros. */

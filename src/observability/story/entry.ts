@@ -72,8 +72,10 @@ export function entryText(entry: HistoryEntry): string {
       return `earlier failures of ${node ?? 'the group'} no longer count${more}`;
     case 'location-preference':
       return `${node === null ? 'the preference for a node was removed' : `the group prefers ${node}`}${more}`;
-    case 'times':
-      return `the cluster got new times${more}`;
+    case 'returned':
+      return `${who} came back from a silence of ${durationText(entry.silentMs ?? 0)}, which cost a failover`;
+    case 'timeouts':
+      return `the cluster got new timeouts${more}`;
     case 'initiators':
       return `the storage knows ${who} as ${detail}`;
     case 'reboot':

@@ -29,6 +29,7 @@ import {
   waitText,
   witnessText,
 } from './entry.ts';
+import { pauseAdvice } from './why-timeouts.ts';
 
 type History = readonly HistoryEntry[];
 
@@ -60,6 +61,7 @@ export function whyGroup(
       ...ofEpoch('fenced').map(fenced),
     );
     sentences.push(...ofEpoch('serving').map((entry) => served(group, assigned, entry)));
+    sentences.push(...pauseAdvice(returnAfter(history, assigned), status.timeouts));
   }
   const unwell = group.resources.filter(({ code, detail }) => group.served && (code ?? detail));
   const volumes = (status.volumes ?? []).filter(({ volume }) => group.volumes?.includes(volume));
@@ -109,6 +111,7 @@ export function whyNode(status: ClusterStatus, history: History, name: string): 
     ...owned.map(({ group, epoch, phase }) => now(`It owns ${group} in epoch ${epoch}: ${phase}.`)),
     ...mounts.map((one) => now(`${mountText(one.volume, one)}.`)),
     ...lostGroups(history, name),
+    ...pauseAdvice(own, status.timeouts),
     ...failures.map((entry) => failure(history, entry, 1)),
     ...fitness.flatMap((one) => objection(one.group, one)),
   ];
@@ -173,6 +176,13 @@ function handover(history: History, assigned: HistoryEntry): readonly Sentence[]
   const own = history.filter(({ group }) => group === assigned.group);
   const decided = proven(assigned, decision(assigned));
   return [...release(own, assigned), decided, ...previousOwner(own, assigned)];
+}
+
+/** The return of the owner whose silence caused this assignment. */
+function returnAfter(history: History, { from, index, evidence }: HistoryEntry): History {
+  if (evidence?.kind !== 'silence') return [];
+  const later = history.filter((entry) => entry.index > index && entry.node === from);
+  return later.filter(({ event }) => event === 'returned').slice(0, 1);
 }
 
 function release(own: History, { index, from }: HistoryEntry): readonly Sentence[] {

@@ -6,8 +6,8 @@
  * announce. `stop` and `suspend` block the address and also remove it, because a firewall reload can flush the
  * filter. Sockets outlive the removal, but the kernel drops the routes that depend on the address.
  *
- * The agent reports a duplicate, but does not fail for it. Before a start, the duplicate is the old owner, whose lease
- * is running out. Later the agent defends the address with a new announcement (RFC 5227 §2.4).
+ * The agent reports a duplicate, but does not fail for it. It defends the address with a new announcement
+ * (RFC 5227 §2.4).
  *
  * Reference: RFC 5227, RFC 4861 §7.2.6; VRRP, RFC 9568.
  */
@@ -28,7 +28,7 @@ import {
 } from '../../system/network/network.ts';
 import type { PacketFilter } from '../../system/network/packet-filter.ts';
 import type { Teardown } from '../../system/teardown.ts';
-import { OK, type Outcome } from '../agent.ts';
+import { OK, type Outcome, type ResourceAgent } from '../agent.ts';
 import { type Action, BaseAgent, type Changed, keyOf } from '../base-agent.ts';
 import { failed, notRunning, outcomeOf } from '../outcome.ts';
 import type { Prerequisites } from '../prerequisites/prerequisites.ts';
@@ -48,8 +48,6 @@ export type FloatingIpOptions = {
 
 type Running = {
   announcer: Announcer | null;
-  duplicate: string | null;
-  probing: AbortController;
   /** The MAC address of another host that claims the address while this node serves it. */
   intruder: string | null;
   /** `prepare` or `suspend` has installed the rules. That saves `start` 20 ms on a slow machine. */
@@ -63,8 +61,6 @@ const PROBE_TIMEOUT_MS: Millis = 500;
 const LOOK_AFTER_MS: Millis = 2;
 const LOOK_EVERY_MS: Millis = 50;
 const ALONE_EVERY_MS: Millis = 10_000;
-/** Each probe reads all ARP frames of its device. So a node with more addresses does not probe before a start. */
-const MANY_ADDRESSES = 50;
 
 type AddressAction = Action<typeof floatingIpSchema>;
 
@@ -104,10 +100,16 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
     return heard === null ? failed('GATEWAY_SILENT', `${gateway} through ${through}`) : OK;
   }
 
-  /**
-   * Guards the address and begins the duplicate probe. On a virtual MAC that is still down it also adds the address:
-   * no frame passes, but an application can bind to it.
-   */
+  readonly isAnswered: NonNullable<ResourceAgent['isAnswered']> = async (
+    definition,
+    context,
+    timeoutMs,
+  ) => {
+    const { address, through } = placeOf(this.action(definition, context));
+    return (await probeDuplicate(through, address, { ...this.#options, timeoutMs })) !== null;
+  };
+
+  /** On a virtual MAC that is still down it also adds the address: no frame passes, but a program can bind to it. */
   protected override async onPrepare(action: AddressAction): Promise<Outcome> {
     const { address, device, through } = placeOf(action);
     await this.#options.filter.guard([address]);
@@ -116,7 +118,6 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
     if (silent && parseAddress(address).family === 4) {
       await addAddress(device, address, LIFETIME_S);
     }
-    if (this.#running.size <= MANY_ADDRESSES) void this.#probe(action);
     return OK;
   }
 
@@ -124,7 +125,6 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
     const { filter } = this.#options;
     const { address, device } = placeOf(action);
     const running = this.#stateOf(action);
-    running.probing.abort();
     await running.leaving;
     if (!running.guarded) await filter.guard([address]);
     const through = await addAddress(device, address, LIFETIME_S);
@@ -134,8 +134,7 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
       running.announcer.start();
     }
     running.announcer.announce(through, untilMs);
-    const { duplicate } = running;
-    return duplicate === null ? OK : { ...OK, detail: `${duplicate} answered for ${address}` };
+    return OK;
   }
 
   protected async onStop(action: AddressAction): Promise<Outcome> {
@@ -266,28 +265,11 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
     }
   }
 
-  async #probe(action: AddressAction): Promise<void> {
-    const { clock, log } = this.#options;
-    const running = this.#stateOf(action);
-    try {
-      const { address, through } = placeOf(action);
-      const signal = running.probing.signal;
-      const options = { clock, timeoutMs: PROBE_TIMEOUT_MS, signal };
-      running.duplicate = await probeDuplicate(through, address, options);
-      if (running.duplicate !== null) log(`${running.duplicate} answers for ${address}`);
-    } catch (error) {
-      // This probe only informs. `start` checks the device again.
-      if (!running.probing.signal.aborted) log(`duplicate probe: ${String(error)}`);
-    }
-  }
-
   #stateOf(action: AddressAction): Running {
     const key = keyOf(action);
     const state = this.#running.get(key);
     if (state !== undefined) return state;
-    const probing = new AbortController();
-    const nothing = { announcer: null, duplicate: null, intruder: null, leaving: null };
-    const fresh = { ...nothing, probing, guarded: false };
+    const fresh = { announcer: null, intruder: null, leaving: null, guarded: false };
     this.#running.set(key, fresh);
     return fresh;
   }
@@ -295,7 +277,6 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
   async #forget(action: AddressAction): Promise<void> {
     const key = keyOf(action);
     const state = this.#running.get(key);
-    state?.probing.abort();
     this.#running.delete(key);
     await Promise.all([state?.announcer?.stop(), state?.leaving]);
   }
@@ -313,6 +294,6 @@ async function look(action: AddressAction): Promise<Outcome> {
   return found?.up === true && found.carrier ? OK : failed('LINK_DOWN', device);
 }
 
-function placeOf(action: AddressAction) {
+function placeOf(action: Omit<AddressAction, 'signal'>) {
   return { address: action.parameters.address, ...devicesOf(action) };
 }

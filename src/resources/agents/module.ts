@@ -32,6 +32,7 @@ export type ModuleOptions = ModuleTools & { readonly agentsDirectory: string };
 type Verb = Exclude<
   keyof ResourceAgent,
   | 'watch'
+  | 'isAnswered'
   | 'teardown'
   | 'expect'
   | 'initiators'

@@ -48,7 +48,9 @@ export function virtualMacDevice(resource: string, place: Place): string {
  * The device of an address or a route: the one that it names, or that of its virtual MAC. `through` is up even
  * while the virtual MAC is down, so probes can use it.
  */
-export function devicesOf(action: Action<typeof floatingIpSchema | typeof routeSchema>) {
+export function devicesOf(
+  action: Omit<Action<typeof floatingIpSchema | typeof routeSchema>, 'signal'>,
+) {
   const { device, on } = action.parameters;
   if (device !== undefined) return { device, through: device };
   const below = action.resources.find(({ name, type }) => name === on && type === 'virtual-mac');

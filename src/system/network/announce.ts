@@ -97,9 +97,9 @@ async function askWire(
 ): Promise<string | null> {
   const mac = macBytes(through.mac);
   const fd = open(through, wanted.family === 4 ? ETHERTYPE_ARP : ETHERTYPE_IPV6);
-  const untilMs = options.clock.now() + options.timeoutMs;
   try {
     transmit(fd, question, through);
+    const untilMs = options.clock.now() + options.timeoutMs;
     while (options.clock.now() < untilMs) {
       await options.clock.after(LOOK_EVERY_MS, options.signal);
       for (const frame of received(fd)) {

@@ -163,7 +163,7 @@ function ipv6(source: Uint8Array, destination: Uint8Array, message: Buffer): Buf
 }
 
 /** RFC 1071, over an even number of bytes. */
-function checksum(bytes: Buffer): number {
+export function checksum(bytes: Buffer): number {
   let sum = 0;
   for (let at = 0; at < bytes.length; at += 2) sum += bytes.readUInt16BE(at);
   while (sum > 0xffff) sum = (sum & 0xffff) + (sum >>> 16);

@@ -16,9 +16,9 @@ const ARGV = ['setpriv', '--pdeathsig', 'KILL', 'ip', '-o', 'monitor', 'link', '
 const AGAIN_AFTER_MS: Millis = 5_000;
 const REST_MS: Millis = 10;
 const POLL_MS: Millis = 200;
+const POLL_BESIDE_EVENTS_MS: Millis = 2_000;
 /** A look costs work for each listener. So many listeners look less often. */
 const REST_PER_LISTENER_MS: Millis = 0.5;
-const POLL_PER_LISTENER_MS: Millis = 2;
 
 const listeners = new Set<() => Promise<void>>();
 let listens = false;
@@ -50,7 +50,7 @@ async function lookAgainAndAgain(): Promise<void> {
     news = new AbortController();
     await Promise.allSettled(Array.from(listeners, (look) => look()));
     await monotonicClock.after(Math.max(REST_MS, listeners.size * REST_PER_LISTENER_MS));
-    const pollMs = Math.max(POLL_MS, listens ? listeners.size * POLL_PER_LISTENER_MS : 0);
+    const pollMs = listens ? POLL_BESIDE_EVENTS_MS : POLL_MS;
     await monotonicClock.after(pollMs, news.signal).catch(() => {});
   }
   news = null;

@@ -112,7 +112,6 @@ describe('scheduling', () => {
   const sound = {
     daemon: { policy: 0, nice: -10 },
     runtimeUs: 950_000,
-    profile: 'fast',
     hasVolume: false,
   } as const;
   const member = { hasVolume: true, daemon: { policy: 2, nice: 0 } };
@@ -122,8 +121,7 @@ describe('scheduling', () => {
   });
 
   it.each([
-    [{ daemon: { policy: 0, nice: 0 } }, /^failure: the daemon runs at nice 0/],
-    [{ daemon: { policy: 0, nice: 0 }, profile: 'safe' as const }, /^warning: the daemon/],
+    [{ daemon: { policy: 0, nice: 0 } }, /^warning: the daemon runs at nice 0/],
     [{ hasVolume: true }, /^failure: the daemon has no real-time priority/],
     [{ daemon: { policy: 1, nice: 0 } }, /^failure: the daemon runs in SCHED_FIFO/],
     [{ daemon: null }, /^unknown: no daemon/],
@@ -277,7 +275,6 @@ describe('the data directory', () => {
     logBytes: 1 << 20,
     mode: 0o700,
     syncMs: 2,
-    assumedSyncMs: 5,
   };
 
   it('control: on a quick disk, closed to others, is good', () => {
@@ -285,7 +282,7 @@ describe('the data directory', () => {
   });
 
   it.each([
-    [{ syncMs: 60 }, /^warning: a synced write .* 60.0 ms, .* assumes 5 ms/],
+    [{ syncMs: 60 }, /^warning: a synced write .* 60.0 ms, and each failover waits/],
     [{ volatile: true }, /^failure: .* is in memory/],
     [{ freeBytes: 9 << 20 }, /^warning: .* 9 MiB left/],
     [{ logBytes: 2 ** 31 }, /^warning: the log has 2048 MiB/],

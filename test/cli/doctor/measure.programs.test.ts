@@ -23,7 +23,7 @@ it('the class of a process whose name has blanks and parentheses', () => {
 });
 
 it('the class of this process is the ordinary one', async () => {
-  const { daemon } = await schedulingFacts(process.pid, null, false);
+  const { daemon } = await schedulingFacts(process.pid, false);
   expect(daemon).toEqual({ nice: getPriority(), policy: 0 });
 });
 
@@ -62,10 +62,10 @@ it.each([
 it('a synced write is measured, and nothing is left of it', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'holdfast-doctor-'));
   onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
-  const facts = await dataFacts(directory, 5);
+  const facts = await dataFacts(directory);
   expect(facts).toMatchObject({ error: null, mode: 0o700, logBytes: 0 });
   expect(facts.syncMs).toBeGreaterThan(0);
-  expect((await dataFacts(join(directory, 'missing'), 5)).error).toContain('ENOENT');
+  expect((await dataFacts(join(directory, 'missing'))).error).toContain('ENOENT');
 });
 
 it('a port that listens accepts, and one that does not refuses', async () => {

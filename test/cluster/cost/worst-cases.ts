@@ -13,7 +13,6 @@ import {
   type VolumeState,
 } from '../../../src/cluster/state.ts';
 import { firstTiming } from '../../../src/cluster/timing.ts';
-import { defaultTimes } from '../../../src/config/times.ts';
 import { aVolume } from '../../volume/a-volume.ts';
 import { aRequest } from '../../volume/lock-kernel.ts';
 import {
@@ -33,10 +32,7 @@ const by = 'op';
 const numbers = (length: number) => Array.from({ length }, (_, at) => at + 1);
 const names = numbers(MOST_GROUPS - 1).map((at) => `g${at}`);
 const nodes = numbers(MEMBERS).map((at) => `n${at}`);
-const wanted = {
-  times: { ...defaultTimes('safe'), heartbeatMs: 500, leaseRenewMs: 500 },
-  measured: null,
-};
+const wanted = { detectionMs: 100, leaseMs: 6_000 };
 const terms = { id: 'x', purpose: 'disarm', forMs: 9 } as const;
 const guard = { group: 'g1', expectedEpoch: 1 };
 const owner = { ...guard, node: 'n1' };
@@ -174,8 +170,9 @@ export const WORST_CASES: Cases = {
   'set-level': [[busy, { level: 1 }]],
   'forget-failures': [[busy, { subject: { kind: 'node', node: 'n1' }, throughEpoch: 1, by }]],
   'clear-location-preference': [[busy, { group: 'g1', by }]],
-  'set-times': [[busy, { wanted, expectedRevision: null, by }]],
-  'advance-times': [[busy, { expectedRevision: firstTiming(wanted).revision }]],
+  returned: [[busy, { node: 'n1', silentMs: 400 }]],
+  'set-timeouts': [[busy, { wanted, by }]],
+  'advance-timeouts': [[busy, { expectedRevision: firstTiming(wanted).revision }]],
   'set-initiators': [[busy, { node: 'n1', initiators: ['a', 'b', 'c'] }]],
   reboot: [
     [

@@ -97,7 +97,7 @@ test('installed, it is enabled, and waits for its configuration', () => {
 test('begun with the first command of the manual, it starts, says what it does, and is watched', async () => {
   // The machine has never seen Holdfast, and has no directory for its configuration.
   const addresses = '--address lan-a=127.0.0.1:7400 --address lan-b=127.0.0.2:7400';
-  inside(`holdfast init --cluster alone --node node1 --start --profile safe ${addresses}`);
+  inside(`holdfast init --cluster alone --node node1 --start ${addresses}`);
   const groups = `
 groups:
   - name: web

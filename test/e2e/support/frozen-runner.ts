@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { parse, stringify } from 'yaml';
 import { reporting } from '../../contract/report-line.ts';
 import { EmbeddedCluster, HOLDFAST, PATIENCE_MS } from '../../demo/embedded-cluster.ts';
-import { GROUP, NODES, PATIENT_TIMES } from '../../demo/embedded-config.ts';
+import { GROUP, NODES, PATIENT_TIMEOUTS } from '../../demo/embedded-config.ts';
 import { removeControlGroups } from '../../demo/processes.ts';
 import { until } from '../../lab/kernel/index.ts';
 import { must, works } from '../../resources/support/shell.ts';
@@ -48,7 +48,7 @@ const questions: string[] = [];
 const nameServer = createSocket('udp4', (question) => questions.push(String(question)));
 nameServer.bind(53, '127.0.0.1').unref();
 
-const cluster = await EmbeddedCluster.lay(join(place, 'cluster'), { times: PATIENT_TIMES });
+const cluster = await EmbeddedCluster.lay(join(place, 'cluster'), { timeouts: PATIENT_TIMEOUTS });
 const file = parse(readFileSync(cluster.config.path, 'utf8'));
 const parameters = {
   command: [process.execPath, '-e', APPLICATION],

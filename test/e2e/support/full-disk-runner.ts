@@ -7,7 +7,7 @@ import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { reporting } from '../../contract/report-line.ts';
 import { EmbeddedCluster, PATIENCE_MS } from '../../demo/embedded-cluster.ts';
-import { PATIENT_TIMES } from '../../demo/embedded-config.ts';
+import { PATIENT_TIMEOUTS } from '../../demo/embedded-config.ts';
 import { ask } from '../../operator/unix-client.ts';
 import { must } from '../../resources/support/shell.ts';
 import { SmallDisk } from '../../storage/full-disk.ts';
@@ -24,7 +24,7 @@ const [place] = process.argv.slice(2);
 if (place === undefined) throw new Error('usage: full-disk-runner.ts DIRECTORY');
 const report = reporting();
 must('ip', 'link', 'set', 'lo', 'up');
-const cluster = await EmbeddedCluster.lay(join(place, 'cluster'), { times: PATIENT_TIMES });
+const cluster = await EmbeddedCluster.lay(join(place, 'cluster'), { timeouts: PATIENT_TIMEOUTS });
 
 const data = cluster.config.dataOf(OWNER);
 const files = readdirSync(data).map((name) => [name, readFileSync(join(data, name))] as const);

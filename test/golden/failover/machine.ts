@@ -59,7 +59,7 @@ export class Machine {
         self: this.node,
         interconnects: INTERCONNECTS,
         heartbeatMs: TIMES.heartbeatMs,
-        detectionMs: TIMES.detectionMs,
+        silenceMs: TIMES.silenceMs,
       },
       now,
     );

@@ -16,7 +16,7 @@ export function sabotaged(how: Sabotage, input: PlannerInput): PlannerInput {
     case 'none':
       return input;
     case 'leases-ignored':
-      return { ...input, ledger: { remainderMs: () => 0 } };
+      return { ...input, ledger: { remainderMs: () => 0, shortWaitOfMs: () => 0 } };
     case 'everyone-is-fit':
       return withNodes(input, (node) => ({
         ...node,

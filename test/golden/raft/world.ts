@@ -2,7 +2,7 @@
  * The world of one story: machines, their network and clock, everything that watches them, and the
  * questions that a script may ask about them. It changes only through what `stage.ts` calls.
  *
- * Times are the stories' own (`../times.ts`), of the order of the product's `fast` profile.
+ * Times are the stories' own (`../times.ts`).
  */
 import type { Millis, NodeId } from '../../../src/lib/ids.ts';
 import { seededRandom } from '../../../src/lib/random.ts';

@@ -1,6 +1,6 @@
 /**
  * The cluster on which the hiccups are played. node1 runs the PostgreSQL recipe, and a second group with an OCF agent
- * that needs 8 s to stop. All settings are the defaults. The times are `safe`, with which a new cluster begins.
+ * that needs 8 s to stop. All settings are the defaults, except the laboratory's `detection`.
  *
  * Kills and resets are counted from the words of the programs and the kernels, and not from those of the daemon.
  */
@@ -66,7 +66,7 @@ export class Site {
 
   static async open(lab: Lab, report: Report): Promise<Site> {
     const all = await FailoverLab.start({
-      ...{ lab, profile: 'safe', clients: false },
+      ...{ lab, clients: false },
       groups: [{ name: GROUP, preferred: ['node1'], resources: [POOL] }],
       prepare: async () =>
         void (await Promise.all(lab.nodes.map((node) => node.ok(ON_EACH_NODE, PATIENCE_MS)))),

@@ -77,11 +77,8 @@ async function deploy({ lab, report }: ScenarioContext, installer: Installer) {
       before = await Promise.all(lab.nodes.slice(0, 2).map(inventory));
     await installer.type(command);
     if (!command.text.startsWith('holdfast init')) continue;
-    // The guests share their processors with the host's other work, which no measurement foresees.
-    const said = await lab
-      .guest(1)
-      .ok("echo 'profile: safe' > /lab/times.yaml && holdfast apply -f /lab/times.yaml", LIMIT_MS);
-    report.check('a new cluster measures its times', said.includes('measured → fixed'), said);
+    const file = await lab.guest(1).ok('cat /etc/holdfast/holdfast.yaml');
+    report.check('`init` is patient with a virtual machine', file.includes('detection: 1s'));
   }
   const seconds = Math.round((performance.now() - beganMs) / 1000);
   const typed = installer.typed.slice(earlier);

@@ -4,6 +4,7 @@
  */
 import { existsSync } from 'node:fs';
 import { basename, join } from 'node:path';
+import { VIRTUAL_MACHINE_TIMEOUTS } from '../../../src/cluster/timing.ts';
 import { DAEMON_PATTERN } from '../daemon-command.ts';
 import type { FailoverLab } from '../failover-lab.ts';
 import { until } from '../kernel/index.ts';
@@ -17,8 +18,6 @@ import { type Act, failoverScenario, holdsNothing, noteOutage, staleWrite } from
 const WHAT_IT_DOES =
   'ps -eLo pid,tid,cls,stat,time,wchan:24,args | grep -E "node|PID" | cut -c1-150; dmesg | tail -8; cat /proc/uptime';
 const HOUR_MS = 3_600_000;
-/** P4: a frozen machine that runs again may be heard for so long; a guest's clock ticks at 100 Hz. */
-const SPOKEN_AFTER_THAW_MS = 50;
 
 /**
  * A real-time process that runs when the clock jumps is charged the jump, and the kernel then lets none of
@@ -78,8 +77,8 @@ async function frozen(all: FailoverLab, report: Report, hours: number): Promise<
   const spoke = stillHeardMs(all.watch.heard, owner.id, thawedAt);
   report.measure('spokenAfterThawMs', spoke);
   report.check(
-    `the thawed machine spoke for the address no longer than ${SPOKEN_AFTER_THAW_MS} ms`,
-    spoke <= SPOKEN_AFTER_THAW_MS,
+    `the thawed machine spoke for the address no longer than ${all.excusedAfterThawMs} ms`,
+    spoke <= all.excusedAfterThawMs,
     `${spoke} ms`,
   );
   await all.whole();
@@ -98,13 +97,16 @@ async function computing(guest: Machine): Promise<void> {
   });
 }
 
-export const freeze = failoverScenario({
-  name: 'freeze',
-  about:
-    'the owner freezes, is replaced, and thaws: its writes are refused and its address is gone',
-  sabotages: ['fence', 'epoch', 'lease', 'guardian'],
-  act,
-});
+export const freeze = failoverScenario(
+  {
+    name: 'freeze',
+    about:
+      'the owner freezes, is replaced, and thaws: its writes are refused and its address is gone',
+    sabotages: ['fence', 'epoch', 'lease', 'guardian'],
+    act,
+  },
+  { timeouts: VIRTUAL_MACHINE_TIMEOUTS },
+);
 
 export const freezeForAnHour = failoverScenario({
   name: 'freeze-for-an-hour',

@@ -65,9 +65,13 @@ export const act: Act = async (all, report) => {
   report.check('the group stays where it is', still.id === next.id, still.node);
 };
 
-export const isolate = failoverScenario({
-  name: 'isolate',
-  about: 'all interconnects of the owner are cut; its disk and its clients still reach it',
-  sabotages: ['lease', 'fence', 'guardian'],
-  act,
-});
+export const isolate = failoverScenario(
+  {
+    name: 'isolate',
+    about: 'all interconnects of the owner are cut; its disk and its clients still reach it',
+    sabotages: ['lease', 'fence', 'guardian', 'self-silencing'],
+    act,
+  },
+  // The lease outlasts the takeover, so only the pulse can silence the owner in time.
+  { timeouts: { detectionMs: 1_000, leaseMs: 20_000 } },
+);

@@ -32,7 +32,6 @@ async function story(context: ScenarioContext, installer: Installer): Promise<vo
   const all = lab.nodes.map(({ name }) => name);
   const variables = {
     holdfast_package: await installer.prepare(),
-    holdfast_profile: 'safe',
     ansible_ssh_common_args: `-F ${installer.sshConfig}`,
   };
   await secondPortal(lab);

@@ -16,7 +16,7 @@ export type Act = (all: FailoverLab, report: Report) => Promise<void>;
 /** A cluster of its own, one act, and the verdict of its clients. */
 export function failoverScenario(
   facts: Pick<Scenario, 'name' | 'about' | 'sabotages' | 'lab'> & { readonly act: Act },
-  more: Pick<FailoverLabOptions, 'load'> = {},
+  more: Pick<FailoverLabOptions, 'load' | 'timeouts'> = {},
 ): Scenario {
   const { act, ...rest } = facts;
   return {
@@ -33,7 +33,7 @@ type Beginning = Pick<ScenarioContext, 'lab' | 'report' | 'sabotage'>;
 
 export async function startOrReport(
   { lab, report, sabotage }: Beginning,
-  more: Pick<FailoverLabOptions, 'stamps' | 'load'> = {},
+  more: Pick<FailoverLabOptions, 'stamps' | 'load' | 'timeouts'> = {},
 ): Promise<FailoverLab> {
   const say = (line: string): void => report.say(line);
   return await report.time('form', () => FailoverLab.start({ lab, sabotage, say, ...more }));

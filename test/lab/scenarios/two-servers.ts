@@ -18,8 +18,6 @@ const ROUNDS = 30;
 const WITNESS_LUN = 1;
 const LIMIT_MS = 180_000;
 const SWAPS = 1_000;
-/** P4: a thawed machine may be heard for so long. */
-const EXCUSED_MS = 50;
 const TARGET = '/sys/kernel/config/target/iscsi/iqn.2026-01.lab:san/tpgt_1';
 
 const other = (id: number): number => 3 - id;
@@ -80,7 +78,7 @@ const freeze: Fault = async ({ all, report, owner }) => {
   await all.served({ not: owner.id, after: owner.epoch });
   await all.answered();
   all.lab.guest(owner.id).thaw();
-  const excusedUntil = Date.now() + EXCUSED_MS;
+  const excusedUntil = Date.now() + all.excusedAfterThawMs;
   await shutOut(all, report, owner.id);
   const { heard } = all.watch;
   const counted = heard

@@ -3,6 +3,7 @@
  * after the other, with the same machines, times and load.
  */
 import { spread } from '../../../benchmarks/quantile.ts';
+import { VIRTUAL_MACHINE_TIMEOUTS } from '../../../src/cluster/timing.ts';
 import { LogTail } from '../campaign/log-tail.ts';
 import { daemonFiles } from '../daemon-command.ts';
 import { FailoverLab } from '../failover-lab.ts';
@@ -97,7 +98,7 @@ export const volumeFailover: Scenario = {
     const { lab, report } = context;
     const own = await FailoverLab.start({
       lab,
-      profile: 'safe',
+      timeouts: VIRTUAL_MACHINE_TIMEOUTS,
       clients: false,
       say: (line) => report.say(line),
     });

@@ -1,9 +1,6 @@
 /** The judges of the volume scenarios. They read only the notes of programs, and are pure. */
 import type { Note, User } from './user.ts';
 
-/** P4 allows a thawed machine to answer for so long. */
-export const THAW_ALLOWANCE_MS = 50;
-
 export function lostLines(
   writers: readonly Pick<User, 'name' | 'notes'>[],
   text: string,

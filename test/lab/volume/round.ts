@@ -10,7 +10,7 @@ import { LogTail } from '../campaign/log-tail.ts';
 import type { Lab, Machine } from '../lab.ts';
 import { VOLUME } from '../lab-config.ts';
 import { powerCycled } from '../scenarios/story.ts';
-import { longestStillMs, staleReads, THAW_ALLOWANCE_MS } from './judges.ts';
+import { longestStillMs, staleReads } from './judges.ts';
 import { User, type Way } from './user.ts';
 import { holdfast, isolation, LIMIT_MS, type VolumeLab } from './volume-lab.ts';
 
@@ -160,7 +160,8 @@ async function letVictimReturn(
   const reads = probes.flatMap(({ way, notes }) => (READERS.includes(way) ? notes : []));
   const staleSince = (sinceAt: number) => staleReads(reads, { value: 2, sinceAt });
   return {
-    staleReads: staleSince(fault === 'freeze' ? returnAt + THAW_ALLOWANCE_MS : changedAt).length,
+    staleReads: staleSince(fault === 'freeze' ? returnAt + room.all.excusedAfterThawMs : changedAt)
+      .length,
     lateWrites: stampOnDisk(room.lab) - stampAtStart,
     staleAfterThawMs: Math.max(0, ...staleSince(returnAt).map(({ beganAt }) => beganAt - returnAt)),
   };

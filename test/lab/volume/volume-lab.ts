@@ -1,5 +1,6 @@
 /** A cluster with volumes in the kernel laboratory, and the writers on them. Volume n lies on LUN n. */
 import type { VolumeStatus } from '../../../src/api/operator.ts';
+import { VIRTUAL_MACHINE_TIMEOUTS } from '../../../src/cluster/timing.ts';
 import { DAEMON_PATTERN, daemonFiles } from '../daemon-command.ts';
 import { FailoverLab, type FailoverLabOptions } from '../failover-lab.ts';
 import { LabError, until } from '../kernel/index.ts';
@@ -59,7 +60,7 @@ export class VolumeLab {
         };
       }),
     );
-    const usual = { profile: 'safe', groups: [], clients: false } as const;
+    const usual = { timeouts: VIRTUAL_MACHINE_TIMEOUTS, groups: [], clients: false } as const;
     const all = await FailoverLab.start({
       lab,
       say,

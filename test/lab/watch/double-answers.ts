@@ -3,7 +3,7 @@
  * must be silent from the moment that the next one speaks. Pure.
  *
  * A guest that speaks for an address *after* another one did, and that did not take it over anew,
- * is an overlap; its length is what promise P4 bounds (50 ms after a frozen machine runs again).
+ * is an overlap; its length is what promise P4 bounds (1.5 × `detection` after a frozen machine runs again).
  * Since the watch does not know who owns what by right, it reports each change of speaker as it
  * was, and how long the two were mixed.
  */
@@ -58,7 +58,7 @@ export function relapses(turns: readonly Turn[], owners: readonly number[]): rea
 }
 
 /**
- * How long after a moment a guest was still heard: P4 allows 50 ms after a frozen machine runs
+ * How long after a moment a guest was still heard: P4 allows 1.5 × `detection` after a frozen machine runs
  * again. 0: never again.
  */
 export function stillHeardMs(heard: Iterable<Heard>, guest: number, since: number): number {

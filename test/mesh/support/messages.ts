@@ -1,7 +1,7 @@
 /** One lawful example of everything that the mesh carries. */
 
 import type { Command } from '../../../src/cluster/command.ts';
-import { defaultTimes } from '../../../src/config/times.ts';
+import { DEFAULT_TIMEOUTS } from '../../../src/cluster/timing.ts';
 import type { Heartbeat } from '../../../src/failure-detection/heartbeat.ts';
 import type { NodeId } from '../../../src/lib/ids.ts';
 import type { ControlMessage } from '../../../src/mesh/control.ts';
@@ -167,13 +167,9 @@ export function everyCommand(): readonly Command[] {
     { kind: 'disarm', forMs: 9, expiresAtMs: 10, by: 'operator' },
     { kind: 'arm', by: 'operator' },
     { kind: 'clear-location-preference', group: 'db', by: 'operator' },
-    {
-      kind: 'set-times',
-      wanted: { times: defaultTimes('safe'), measured: null },
-      expectedRevision: null,
-      by: 'operator',
-    },
-    { kind: 'advance-times', expectedRevision: 2 },
+    { kind: 'set-timeouts', wanted: DEFAULT_TIMEOUTS, by: 'operator' },
+    { kind: 'advance-timeouts', expectedRevision: 2 },
+    { kind: 'returned', node: 'b', silentMs: 420 },
     { kind: 'set-witness', address: 'disk:naa.6001', by: 'operator' },
     { kind: 'set-initiators', node: 'b', initiators: ['iqn.2026-01.example:b'] },
     { kind: 'reboot', node: 'b', step: 'draining', bootId: 'first', detail: '' },
@@ -235,8 +231,10 @@ export function everyControlMessage(pair: Pair): readonly ControlMessage[] {
     ...everyCommand().map((command) => ({ ...asked, kind: 'propose' as const, command })),
     { ...asked, kind: 'propose-refused', code: 'NOT_LEADER', detail: 'node1 does not lead' },
     { ...asked, kind: 'read' },
-    { ...asked, kind: 'measure' },
-    { ...asked, kind: 'measure-reply', latenessMs: 3.5, syncMs: 1 },
+    { ...asked, kind: 'unwatch-pulse' },
+    { ...asked, kind: 'pulse-unwatched', wasReported: true },
+    { ...asked, kind: 'dark-poll', node: 'c', terms: '100/3' },
+    { ...asked, kind: 'dark-poll-reply', node: 'c', terms: '100/3' },
     { ...asked, kind: 'read-reply', index: null },
     { ...asked, kind: 'read-reply', index: 17 },
   ];

@@ -9,7 +9,7 @@ export const CATCHING_UP: readonly Mutant[] = [
   {
     name: 'chunks-without-pace',
     file: sending,
-    find: '  if (bulk.chunks >= CHUNKS_PER_HEARTBEAT) return false;\n',
+    find: '  if (bulk.chunks >= most) return false;\n',
     replace: '',
     breaks: 'Consensus: bulk does not delay heartbeats',
     caughtBy: { file: tests, test: 'sends four chunks in the time of a heartbeat' },

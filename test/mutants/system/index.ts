@@ -6,6 +6,7 @@ import { MECHANISMS } from './mechanisms.ts';
 import { MEMBERS } from './members.ts';
 import { OWNERSHIP } from './ownership.ts';
 import { POWER } from './power.ts';
+import { PULSE } from './pulse.ts';
 import { SETTINGS } from './settings.ts';
 import type { SystemMutant } from './system-mutant.ts';
 import { VOLUMES } from './volumes.ts';
@@ -14,6 +15,7 @@ import { WITNESS } from './witness.ts';
 export const SYSTEM: readonly SystemMutant[] = [
   ...OWNERSHIP,
   ...LEASES,
+  ...PULSE,
   ...MEMBERS,
   ...EXTENSIONS,
   ...SETTINGS,

@@ -20,6 +20,16 @@ const NEVER_SUSPENDED: Edit = {
   find: "if (before === 'over' ||",
   replace: "if (before === 'over' || this.cover.kind === 'covered' ||",
 };
+const NEVER_SILENCED: Edit = {
+  file: 'src/node/owner/lease-holder.ts',
+  find: "{ kind: 'silence' }, ",
+  replace: '',
+};
+const NEVER_PROBED: Edit = {
+  file: 'src/node/adapters/address-probe.ts',
+  find: '.includes(true)',
+  replace: '.length < 0',
+};
 const NEVER_LOST: Edit = {
   file: 'src/node/owner/lease-holder.ts',
   find: 'refusal.newestEpoch > epoch',
@@ -50,10 +60,20 @@ export const MECHANISMS: readonly SystemMutant[] = [
   {
     name: 'no-lease',
     ...NEVER_SUSPENDED,
-    also: [NEVER_LOST, ARMED_FOR_AN_HOUR],
+    also: [NEVER_LOST, NEVER_SILENCED, NEVER_PROBED, ARMED_FOR_AN_HOUR],
     breaks: 'Ownership and lease: an owner falls silent when its lease ends',
     scenario: 'silenced owners',
     within: 12,
+  },
+  {
+    name: 'no-self-silencing',
+    file: 'src/node/peers/pulse-watch.ts',
+    find: "[{ kind: 'alone' }]",
+    replace: '[]',
+    also: [NEVER_PROBED],
+    breaks: 'The short wait: an owner that has lost its majority falls silent at once',
+    scenario: 'dark and deceived',
+    within: 2,
   },
   {
     name: 'no-epoch',
@@ -70,6 +90,8 @@ export const MECHANISMS: readonly SystemMutant[] = [
       // The end of the lease would hide that the owner ignores epochs.
       NEVER_SUSPENDED,
       NEVER_LOST,
+      NEVER_SILENCED,
+      NEVER_PROBED,
       ARMED_FOR_AN_HOUR,
     ],
     breaks: 'Ownership and lease: an owner stops when the log or the disk shows a newer epoch',

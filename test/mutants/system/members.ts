@@ -46,8 +46,8 @@ export const MEMBERS: readonly SystemMutant[] = [
   {
     name: 'unreadable-data-is-logged',
     file: 'src/node/driver.ts',
-    find: 'this.tell(this.entryCheck, event);',
-    replace: 'this.tell(this.raft, event);',
+    find: 'this.tell(event, this.entryCheck,',
+    replace: 'this.tell(event, this.raft,',
     breaks: 'Faulty members: a node accepts only entries and snapshots that it can read',
     scenario: 'faulty members',
     within: 4,

@@ -17,9 +17,8 @@ export const POWER: readonly SystemMutant[] = [
   {
     name: 'power-duty-not-inherited',
     file: ownership,
-    find: '...inNextEpoch(group, epoch),',
-    replace:
-      '...inNextEpoch(group, epoch),\n    powerDuties: group.owner === null ? [] : group.powerDuties,',
+    find: '...next,',
+    replace: '...next,\n    powerDuties: group.owner === null ? [] : group.powerDuties,',
     breaks: 'Fencing: the next owner inherits the duty of a failed power fence',
     scenario: 'failed fences',
     within: 4,

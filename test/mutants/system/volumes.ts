@@ -61,7 +61,7 @@ export const VOLUMES: readonly SystemMutant[] = [
     file: 'src/volume/plan.ts',
     find: '...input, next:',
     replace:
-      '...input, ledger: { longestLeaseMs: input.ledger.longestLeaseMs, remainderOfMs: () => 0 }, next:',
+      '...input, ledger: { longestLeaseMs: input.ledger.longestLeaseMs, shortWaitOfMs: () => 0 }, next:',
     breaks: 'Volumes: the survivors start only after the lease of the dead',
     scenario: 'members with a stopped daemon',
     within: 6,

@@ -3,10 +3,10 @@
 import { expect, it } from 'vitest';
 import { encodeEnvelope } from '../../../src/cluster/codec.ts';
 import { emptyState, firstState } from '../../../src/cluster/state.ts';
-import { firstTiming, wantedOf } from '../../../src/cluster/timing.ts';
+import { beginChange, firstTiming } from '../../../src/cluster/timing.ts';
 import { LeaseGranter, ledgerFor } from '../../../src/node/leader/lease-granter.ts';
 import { groupNamed } from '../a-group.ts';
-import { aNode, elect, messages, TIMES } from '../a-node.ts';
+import { aNode, elect, messages, TIMEOUTS, TIMES } from '../a-node.ts';
 
 const HEAD = { requestId: 1, incarnation: 9 };
 const ROUND = {
@@ -75,7 +75,7 @@ it('a round gets one reply, which judges each group by itself', () => {
   expect(messages(granter.step(CONFIRMED, 110))).toEqual([
     {
       kind: 'lease-round-reply',
-      terms: { leaseMs: 260, teardownMs: 40 },
+      terms: { leaseMs: 300, teardownMs: 50 },
       from: 'node1',
       to: 'node2',
       ...HEAD,
@@ -95,13 +95,13 @@ it('a group that is being taken over is told for how long an earlier owner may s
 });
 
 it('a new leader counts a longer lease that it has in its log, but has not applied', () => {
-  const wanted = wantedOf({ times: { ...TIMES, leaseMs: 9_000 } });
-  const command = { kind: 'set-times', wanted, expectedRevision: null, by: 'ada' } as const;
+  const wanted = { ...TIMEOUTS, leaseMs: 9_000 };
+  const command = { kind: 'set-timeouts', wanted, by: 'ada' } as const;
   const data = encodeEnvelope({ origin: 'node2', ...HEAD, command });
   const state = {
     ...emptyState,
     clusterId: 'lab',
-    timing: firstTiming(wantedOf({ times: TIMES })),
+    timing: firstTiming(TIMEOUTS),
   };
   const node = aNode({
     replica: { state },
@@ -110,4 +110,17 @@ it('a new leader counts a longer lease that it has in its log, but has not appli
   const ledger = ledgerFor(TIMES);
   new LeaseGranter(node, ledger).step(elect(node, 'node1'), 0);
   expect(ledger.longestLeaseMs).toBeGreaterThan(9_000);
+});
+
+it('the short wait holds only while the timeouts do not change', () => {
+  const { node, ledger, granter } = aGranter();
+  Object.assign(node.raft, { role: 'leader' });
+  const steady = firstTiming(TIMEOUTS);
+  const waits = [steady, beginChange(steady, { ...TIMEOUTS, detectionMs: 50 })].map((timing) => {
+    node.replica.state = { ...node.replica.state, timing };
+    granter.step({ kind: 'times', times: TIMES }, 0);
+    ledger.voided('node2', 0, 0);
+    return ledger.shortWaitOfMs('g', [{ epoch: 5, node: 'node2' }], 0);
+  });
+  expect(waits).toEqual([TIMES.shortWaitMs, ledger.longestLeaseMs]);
 });

@@ -55,8 +55,7 @@ type Changes = { readonly wallMs?: () => number; readonly voters?: readonly stri
 function aServer({ wallMs = () => NOW, voters = [] }: Changes = {}): AdmissionServer {
   const config = {
     clusterId: 'lab',
-    profile: 'safe',
-    times: {},
+    timeouts: {},
     interconnects: ['net-a', 'net-b'],
   } as unknown as NodeConfig;
   const membership = () => ({ configuration: { voters, outgoing: [], learners: [] } });

@@ -106,7 +106,7 @@ async function bootWithVolume(nodes: readonly string[], hasGroup = false): Promi
   const groups = hasGroup ? [{ ...group, resources }] : [];
   const volumes = [{ ...volumeNamed('shared'), nodes }];
   cluster.end();
-  cluster = new VolumeCluster({ nodes: 3, profile: 'safe', groups, volumes });
+  cluster = new VolumeCluster({ nodes: 3, leaseMs: 6_000, groups, volumes });
   cluster.start();
   await reach(() => cluster.users() === nodes.join());
   NODES.forEach(attend);

@@ -94,7 +94,7 @@ describe('a new daemon without a log and without a majority', () => {
     owner.commit({ kind: 'create-cluster', clusterId: 'lab', firstEpoch: 1 });
     expect(owner.phase).toBe('serving');
     owner.node.replica.state = serving;
-    owner.wait(TIMES.leaseRenewMs);
+    owner.wait(TIMES.heartbeatMs);
     expect(owner.acknowledge()).toBe(ends.downByMs);
   });
 });
@@ -208,7 +208,7 @@ describe('a new daemon that has caught up with the log', () => {
     catchUp();
     owner.wait(ends.serveUntilMs - TIMES.leaseMs - 1 - owner.now);
     expect(owner.acknowledge()).toBe(ends.downByMs);
-    owner.wait(TIMES.leaseRenewMs);
+    owner.wait(TIMES.heartbeatMs);
     owner.acknowledge();
     expect(submitted(owner, 'end-extension')).toHaveLength(1);
   });

@@ -93,6 +93,8 @@ export class Owner {
   /** Lets the time pass in one leap. */
   wait(ms: number): readonly Effect[] {
     this.now += ms;
+    if (ms >= TIMES.heartbeatMs)
+      this.#route(this.#holder.step({ kind: 'heartbeat-due' }, this.now));
     return this.step({ kind: 'deadline' });
   }
 

@@ -32,7 +32,7 @@ describe('a disarm', () => {
     const owner = servingOwner();
     const askedMs = owner.now;
     owner.commit(DISARM);
-    owner.wait(TIMES.leaseRenewMs);
+    owner.wait(TIMES.heartbeatMs);
     expect(owner.acknowledge()).toBe(owner.now + TIMES.leaseMs);
     owner.now += 1;
     expect(extend(owner)).toBe(askedMs + HOUR_MS);
@@ -83,7 +83,7 @@ describe('a disarm', () => {
 
   it('does not end with a late acknowledgement of the long deadline', () => {
     const owner = disarmedOwner();
-    owner.wait(TIMES.leaseRenewMs);
+    owner.wait(TIMES.heartbeatMs);
     const long = owner.grant();
     owner.commit(ARM);
     owner.acknowledge(long);
@@ -182,7 +182,7 @@ it('the guardian loses the handover before an agent changes a resource', () => {
 });
 
 it('an ordinary lease leaves a handover only if a new daemon can come within it', () => {
-  const spareMs = TIMES.leaseMs - TIMES.teardownMs - TIMES.leaseRenewMs;
+  const spareMs = TIMES.leaseMs - TIMES.teardownMs - TIMES.heartbeatMs;
   expect(servingOwner(spareMs - 1).handover).toMatchObject({ isExtended: false });
   expect(servingOwner(spareMs).handover).toBeUndefined();
 });

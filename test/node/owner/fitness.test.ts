@@ -72,7 +72,7 @@ it('a newer key on the disk is checked again when its assignment arrives', () =>
 it('a newer key whose assignment never arrives makes the node unfit', () => {
   const { fitness, codes } = aStandby();
   fitness.step(checked('STATE_ROLLED_BACK'), 1);
-  expect([codes(), fitness.nextDeadlineMs]).toEqual([[], 1 + TIMES.detectionMs]);
+  expect([codes(), fitness.nextDeadlineMs]).toEqual([[], 1 + TIMES.silenceMs]);
   fitness.step({ kind: 'deadline' }, fitness.nextDeadlineMs);
   expect(codes()).toEqual(['STATE_ROLLED_BACK']);
 });

@@ -17,7 +17,7 @@ function ownerOfTwo(): Owner {
   owner.acknowledge();
   owner.finish();
   owner.commit();
-  owner.forget().wait(TIMES.leaseRenewMs);
+  owner.forget().wait(TIMES.heartbeatMs);
   return owner;
 }
 
@@ -31,7 +31,7 @@ it('a group that the leader may give away freezes alone, and goes on if it stays
   owner.acknowledge(owner.grant(PENDING));
   owner.finish();
   expect(states(owner)).toEqual(['web frozen', 'mail serving']);
-  owner.wait(TIMES.leaseRenewMs);
+  owner.wait(TIMES.heartbeatMs);
   owner.acknowledge();
   expect(states(owner)).toEqual(['web serving', 'mail serving']);
 });
@@ -51,6 +51,19 @@ it('a group that is being taken over hears for how long its predecessor may stil
   expect(owner.answer({ waits: [['web', 40]] })).toContainEqual(news);
 });
 
+it('isolation silences and freezes all groups', () => {
+  const owner = ownerOfTwo();
+  expect(owner.step({ kind: 'isolated', why: '' })[0]).toEqual({ kind: 'silence' });
+  owner.finish();
+  expect(states(owner)).toEqual(['web frozen', 'mail frozen']);
+});
+
+it('a node that is cut off by the pulse asks for no lease', () => {
+  const owner = servingOwner();
+  Object.assign(owner.node.pulse, { isCutOff: true });
+  expect(messages(owner.wait(TIMES.heartbeatMs))).toEqual([]);
+});
+
 it('an answer to an earlier run of the daemon grants nothing', () => {
   const owner = newOwner();
   expect(owner.answer({ incarnation: 6 })).toEqual([]);
@@ -60,7 +73,7 @@ it('an answer to an earlier run of the daemon grants nothing', () => {
 it('without a leader nothing is sent', () => {
   const owner = servingOwner();
   owner.node.raft.leader = null;
-  expect(owner.wait(TIMES.leaseRenewMs)).toEqual([]);
+  expect(owner.wait(TIMES.heartbeatMs)).toEqual([]);
 });
 
 it('a restart asks for one extension for all groups', () => {
@@ -98,7 +111,7 @@ describe('an extension stands while a group may still have the long deadline, be
     owner.acknowledge(owner.grant(PENDING));
     expect(ends(owner)).toEqual([]);
     owner.finish();
-    owner.wait(TIMES.leaseRenewMs);
+    owner.wait(TIMES.heartbeatMs);
     owner.acknowledge();
     expect(ends(owner)).toHaveLength(1);
   });

@@ -1,8 +1,9 @@
 /** One ownership between run, lease and guardian: what the guardian is told, and when. */
 import { expect, it } from 'vitest';
 import { FEATURE_LEVEL } from '../../../src/cluster/level.ts';
+import { assign, founded } from '../../cluster/a-cluster.ts';
 import { ofKind, TIMES } from '../a-node.ts';
-import { newOwner, servingOwner, WEB } from './an-owner.ts';
+import { newOwner, Owner, servingOwner, WEB } from './an-owner.ts';
 
 const { teardownMs: W, quorumLossGraceMs: GRACE } = TIMES;
 const SOFT_MS = TIMES.leaseMs - W;
@@ -94,3 +95,23 @@ it('a quick restart is reported after its end, and a slow one while it runs', ()
   expect(quick.submitted).toMatchObject([{ kind: 'repair' }, { kind: 'serving' }]);
   expect(slow.submitted).toMatchObject([{ kind: 'repair' }]);
 });
+
+it.each([[[false]], [[true, false, false, false]]])(
+  'the short wait needs one silent probe, and three after an answer: %j',
+  (answers) => {
+    const owner = new Owner(founded);
+    owner.step({ kind: 'caught-up' });
+    owner.commit(assign('web', 0, 'n3'));
+    owner.commit(assign('web', 1, 'n1', { leaseRemainderMs: 5_000, shortWaitMs: 50 }));
+    owner.acknowledge();
+    owner.wait(50);
+    for (const isAnswered of answers) {
+      owner.finish();
+      expect(owner.phase).not.toBe('serving');
+      owner.step({ kind: 'addresses-probed', ...WEB, epoch: 2, isAnswered });
+    }
+    owner.finish();
+    expect(owner.phase).toBe('serving');
+    expect(ofKind(owner.effects, 'probe-addresses')).toHaveLength(answers.length);
+  },
+);

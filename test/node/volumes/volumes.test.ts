@@ -46,7 +46,7 @@ function runsOn(nodes: string, limitMs?: number): Promise<void> {
 async function boot(options: Partial<StoryOptions> = {}): Promise<void> {
   cluster = new VolumeCluster({
     nodes: 3,
-    profile: 'safe',
+    leaseMs: 6_000,
     groups: [],
     volumes: [SHARED],
     ...options,
@@ -158,7 +158,7 @@ describe('a member of a volume', () => {
   it('goes on in the same generation after a crash of its daemon, unless no daemon comes', async () => {
     await boot();
     node3().killDaemon();
-    await cluster.clock.advance(5_000);
+    await cluster.clock.advance(9_000);
     expect(cluster.users()).toBe(WITHOUT_3);
     node3().start();
     await runsOn(ALL);

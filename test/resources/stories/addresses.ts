@@ -1,5 +1,5 @@
 /** What is seen of a floating address from the outside, at each step of its life. */
-import { deepEqual, equal, match, notEqual, ok, rejects } from 'node:assert/strict';
+import { deepEqual, equal, match, ok, rejects } from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { FloatingIpAgent } from '../../../src/resources/agents/floating-ip.ts';
 import { derivedMac, virtualMacDevice } from '../../../src/resources/agents/virtual-mac.ts';
@@ -117,10 +117,9 @@ function lifeOf(stage: NetworkStage, address: string): readonly Story[] {
       name: `${address} on another machine is found by the duplicate probe`,
       run: async () => {
         await floatingIp.kill(definition, context);
-        const options = { clock, timeoutMs: 1_000, signal: calm };
-        equal(await probeDuplicate(PUBLIC, address, options), null, 'nobody has it');
-        const other = address.includes(':') ? '2001:db8::1' : '192.0.2.1';
-        notEqual(await probeDuplicate(PUBLIC, other, options), null, 'the neighbour has it');
+        equal(await floatingIp.isAnswered(definition, context, 1_000), false, 'nobody has it');
+        const other = addressOn(PUBLIC, address.includes(':') ? '2001:db8::1/64' : '192.0.2.1/24');
+        equal(await floatingIp.isAnswered(other, context, 1_000), true, 'the neighbour has it');
       },
     },
   ];

@@ -30,8 +30,8 @@ export class LineChecker {
     this.#judge('no acknowledged line is lost', host, file, line);
   }
 
-  read(by: { readonly name: string; readonly isExcused: boolean }, file: string, line: Line): void {
-    if (!by.isExcused) this.#judge('no stale read', by.name, file, line);
+  read(by: { readonly name: string; readonly mayRead: boolean }, file: string, line: Line): void {
+    if (!by.mayRead) this.#judge('no stale read', by.name, file, line);
   }
 
   #judge(rule: string, host: string, file: string, line: Line): void {

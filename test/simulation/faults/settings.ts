@@ -1,6 +1,5 @@
 /** Operators change the times and the addresses, and replace machines. */
-import { type WantedTimes, wantedOf } from '../../../src/cluster/timing.ts';
-import { ASSUMED, timesFor } from '../../../src/config/times.ts';
+import type { Timeouts } from '../../../src/cluster/timing.ts';
 import { AdmissionServer } from '../../../src/node/operator/admission-server.ts';
 import { type Cluster, INTERCONNECTS, memberOf } from '../cluster.ts';
 import type { Fault, Target } from '../faults.ts';
@@ -12,9 +11,9 @@ const RETRY_MS = 300;
 const CUT_MS = 600;
 const VOUCH_MS = 3_000;
 
-function setTimes(cluster: Cluster, wanted: WantedTimes): void {
+function setTimeouts(cluster: Cluster, wanted: Timeouts): void {
   const via = cluster.leader() ?? cluster.machines.find(({ isAwake }) => isAwake);
-  if (via !== undefined) ask(via, { kind: 'set-times', wanted, expectedRevision: null, by });
+  if (via !== undefined) ask(via, { kind: 'set-timeouts', wanted, by });
 }
 
 /** The operator repeats `invite --replace` and `join --replace` at the leader until they succeed. */
@@ -81,14 +80,14 @@ export const settingFaults: readonly Fault[] = [
     rate: 8,
     longestMs: 2_500,
     begin: ({ cluster, machine, amount }) => {
-      const { times } = cluster.configOf(machine.name);
+      const { timeouts } = cluster.configOf(machine.name);
       const choices = [
-        { times: { ...times, leaseMs: times.leaseMs + 900 } },
-        { times: timesFor({ ...ASSUMED.fast, latenessMs: 150 }, cluster.machines.length) },
-        { times, measured: ASSUMED.fast },
+        { ...timeouts, leaseMs: timeouts.leaseMs + 900 },
+        { detectionMs: 300, leaseMs: 900 },
+        { ...timeouts, detectionMs: 50 },
       ] as const;
-      setTimes(cluster, wantedOf(choices[amount % choices.length] ?? choices[0]));
-      return () => setTimes(cluster, wantedOf({ times }));
+      setTimeouts(cluster, choices[amount % choices.length] ?? choices[0]);
+      return () => setTimeouts(cluster, timeouts);
     },
   },
   {

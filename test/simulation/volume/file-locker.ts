@@ -70,7 +70,7 @@ export class FileLocker {
   #check(): void {
     const { mounts, report } = this.#mount.volume;
     const holders = mounts.flatMap(({ locker, machine, disk }) => {
-      const counts = (locker.#runs && !machine.isExcused) || (disk.canWrite && !locker.#isKilled);
+      const counts = (locker.#runs && !machine.mayRead) || (disk.canWrite && !locker.#isKilled);
       return counts && locker.held !== null ? { host: machine.name, mode: locker.held } : [];
     });
     checkHolders(report, 'no fcntl lock is granted twice', 'the lock', holders);

@@ -1,8 +1,8 @@
 /** All that can happen next in a world. The real state machine, plan and run decide. */
 import type { Command } from '../../../src/cluster/command.ts';
 import type { ClusterState } from '../../../src/cluster/state.ts';
+import { timesOf } from '../../../src/cluster/timing.ts';
 import { membershipOf } from '../../../src/cluster/volume-queries.ts';
-import { defaultTimes } from '../../../src/config/times.ts';
 import type { NodeView } from '../../../src/failure-detection/view.ts';
 import { assertDefined } from '../../../src/lib/assert.ts';
 import { getOrInsert } from '../../../src/lib/map.ts';
@@ -27,7 +27,7 @@ const LEADER = {
   leaderSinceMs: 0,
   appliedOwnTerm: true,
   electionMs: null,
-  times: defaultTimes('fast'),
+  times: timesOf({ detectionMs: 100, leaseMs: 300 }),
   inFlight: new Set<string>(),
   waiting: [],
 };
@@ -252,9 +252,9 @@ export class Steps {
           { ...HEARD, node, state: node === trouble ? 'dead' : 'alive' },
         ]);
         const view = { self: LEADER.self, nodes: Object.fromEntries(nodes), hears: [] };
-        const remainderOfMs = (_: string, all: readonly { epoch: number }[]) =>
+        const shortWaitOfMs = (_: string, all: readonly { epoch: number }[]) =>
           Number(all.some(({ epoch }) => leased.includes(epoch)));
-        const input = { ...LEADER, state, view, ledger: { remainderOfMs, longestLeaseMs: 1 } };
+        const input = { ...LEADER, state, view, ledger: { shortWaitOfMs, longestLeaseMs: 1 } };
         const { proposals, since } = this.#protocol.planVolumes({
           ...input,
           now: 0,

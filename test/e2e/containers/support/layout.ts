@@ -54,14 +54,8 @@ export function configuration(peers: Readonly<Record<string, string>>): string {
     cluster: 'containers',
     'data-directory': '/var/lib/holdfast',
     socket: '/run/holdfast/holdfast.sock',
-    profile: 'safe',
     // Six containers and their engine on few cores, which others use too.
-    times: {
-      detection: '2s',
-      'election-timeout': '2s',
-      'check-quorum': '2500ms',
-      lease: '5s',
-    },
+    timeouts: { detection: '1500ms', lease: '5s' },
     interconnects: [...INTERCONNECTS],
     members: FOUNDERS.map((name, i) => ({
       name,

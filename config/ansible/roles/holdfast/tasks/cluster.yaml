@@ -27,7 +27,8 @@
 - name: Begin the cluster on the first machine
   ansible.builtin.command: >-
     holdfast init --cluster {{ holdfast_cluster | quote }} {{ holdfast_options }}
-    {{ '--profile ' ~ holdfast_profile | quote if holdfast_profile else '' }}
+    {{ '--detection ' ~ holdfast_detection | quote if holdfast_detection else '' }}
+    {{ '--lease ' ~ holdfast_lease | quote if holdfast_lease else '' }}
   changed_when: true
   when: holdfast_members | length == 0 and inventory_hostname == holdfast_hosts[0]
 

@@ -1,0 +1,29 @@
+/**
+ * Decides whether the next owner of a group may rely on a dark owner's own silence. That owner's daemon may stand
+ * still, so a fence must make each application harmless. Reference: src/README.md, "The short wait".
+ */
+import { policyOf } from '../cluster/policy.ts';
+import { isPowerFence } from '../cluster/power-duty.ts';
+import { RESOURCE_CLASSES } from '../cluster/resource-class.ts';
+import type { GroupState } from '../cluster/state.ts';
+import { withNeeds } from '../cluster/up-to.ts';
+import type { Millis } from '../lib/ids.ts';
+import { needsFencedStorage } from './group-run/run-slots.ts';
+import type { PlannerInput } from './planner-input.ts';
+
+/** The field of an `assign`. Null: the next owner waits for the rest of the leases. */
+export function shortWait(
+  { ledger, now }: PlannerInput,
+  group: GroupState,
+): { readonly shortWaitMs: Millis } | null {
+  const { group: name, resources } = group.definition;
+  const shortWaitMs = ledger.shortWaitOfMs(name, group.unfinished, now);
+  if (shortWaitMs >= ledger.remainderMs(group, now)) return null;
+  const isFenced = resources.every(
+    (one) =>
+      (RESOURCE_CLASSES[one.type] ?? 'application') !== 'application' ||
+      needsFencedStorage(one, resources) ||
+      withNeeds(resources, one.needs).some(isPowerFence),
+  );
+  return isFenced && !policyOf(group.definition).waitsForLease ? { shortWaitMs } : null;
+}
