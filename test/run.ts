@@ -38,6 +38,7 @@ const CHECKS: Readonly<Record<string, readonly string[]>> = {
   types: [bin('tsc'), '--noEmit'],
   "the dashboard's types": [bin('tsc'), '--noEmit', '-p', 'src/dashboard/page'],
   lint: [bin('biome'), 'check', '--error-on-warnings', '.'],
+  'unused code': [bin('knip'), '--production'],
 };
 
 const interruption = new AbortController();

@@ -16,6 +16,7 @@ import { continueUsers, forgetUsers, isPaused, pauseMount } from '../system/disk
 import { deviceNumber } from '../system/disk/superblock.ts';
 import { mkdir } from '../system/files.ts';
 import { trustedPath } from '../system/host/trusted-path.ts';
+import { KernelEvents } from '../system/kernel-events.ts';
 import { mountAt, mounts } from '../system/mounts.ts';
 import { run } from '../system/process/run.ts';
 import type { Generation, Mount, Notice, Peer } from '../volume/port.ts';
@@ -23,7 +24,6 @@ import { attempt, detach, killUsers, leaveByForce } from './abandon.ts';
 import type { Dlm } from './dlm.ts';
 import { lockCluster, lockTable } from './fitness.ts';
 import { hostOn } from './lock-network.ts';
-import { openUevents } from './uevents.ts';
 
 export type Gfs2MountOptions = {
   readonly mount: Mount;
@@ -34,6 +34,7 @@ export type Gfs2MountOptions = {
 
 /** The cluster ends a mount or a recovery long before. */
 const KERNEL_LIMIT_MS: Millis = 900_000;
+const WITHDRAWAL_LOOK_MS: Millis = 250;
 /** Users get SIGKILL after half of it. */
 const UNMOUNT_LIMIT_MS: Millis = 20_000;
 /**
@@ -181,7 +182,7 @@ export class Gfs2Mount {
     const { directory } =
       mounts().find(({ device }) => device === number) ?? this.mount.definition.filesystem;
     this.#state = 'leaving';
-    using events = openUevents();
+    using events = new KernelEvents('uevents');
     const left = new AbortController();
     const bound = { clock, signal: AbortSignal.any([signal, left.signal]) };
     const stop = new FilesystemStop({
@@ -196,15 +197,23 @@ export class Gfs2Mount {
     this.#outlastLease(endGuard, bound.signal).catch(
       (error: unknown) => bound.signal.aborted || this.fail(error),
     );
-    const isOver = () => events.has(`offline@/kernel/dlm/${this.#name}`) || this.gfs2.isWithdrawn;
-    const hasEnded = await pollUntil({ ...bound, timeoutMs: KERNEL_LIMIT_MS }, isOver).finally(() =>
-      left.abort(),
-    );
+    const hasEnded = await this.#leaves(events, bound.signal).finally(() => left.abort());
     if (!hasEnded || this.gfs2.isWithdrawn) throw broken('the unmount has not closed the journal');
     this.#state = 'left';
     this.#recovery = null;
     await locks.stop(this.#name);
     await locks.answer(this.#name, true);
+  }
+
+  /** A withdrawal announces itself only after it has waited for the other members, so this also looks for one. */
+  async #leaves(events: KernelEvents, signal: AbortSignal): Promise<boolean> {
+    const { clock } = this.#options;
+    const untilMs = clock.now() + KERNEL_LIMIT_MS;
+    while (!events.take(`offline@/kernel/dlm/${this.#name}`)) {
+      if (this.gfs2.isWithdrawn || clock.now() >= untilMs) return false;
+      await events.wait({ clock, signal, timeoutMs: WITHDRAWAL_LOOK_MS });
+    }
+    return true;
   }
 
   /** any state -> ended. Afterwards no process can use the mount. */
@@ -307,7 +316,7 @@ export class Gfs2Mount {
     const { locks, clock, notify } = this.#options;
     const recovery = { generation, isReplayed: false };
     this.#recovery = recovery;
-    using events = openUevents();
+    using events = new KernelEvents('uevents');
     const isOver = () =>
       this.#recovery !== recovery ||
       (this.#state !== 'mounting' &&
@@ -320,7 +329,7 @@ export class Gfs2Mount {
     else this.gfs2.setBlocked(false);
     rmSync(this.#recoveryMark, { force: true });
     // A replay leaves the statistics in the cache without a lock. An update drops them, and no peer may come first.
-    const hasReplayed = events.has(`change@/fs/gfs2/${this.gfs2.table}`, 'RECOVERY=Done');
+    const hasReplayed = events.take(`change@/fs/gfs2/${this.gfs2.table}`, 'RECOVERY=Done');
     this.#statisticsMs = clock.now() + (hasReplayed ? PROGRAMS_FIRST_MS : STATISTICS_EVERY_MS);
     notify({ kind: 'recovered', generation });
   }

@@ -115,7 +115,6 @@ export type TakeoverFailure = z.infer<typeof takeoverFailureSchema>;
 
 /** An operator has moved the group to this node. The node ranks first until this expires or is cleared. */
 export const locationPreferenceSchema = fields({ ...locationPreferenceFields, by: text });
-export type LocationPreference = z.infer<typeof locationPreferenceSchema>;
 
 /** An epoch that may have started what needs the group's power fence (`power-duty.ts`). `bootId`: empty if unknown. */
 const powerDutySchema = fields({ epoch, node: text, bootId: text });

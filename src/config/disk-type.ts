@@ -42,7 +42,7 @@ export const diskSchema = z
   .strictObject({
     identity: identity.optional(),
     device: devices.optional(),
-    adapter: z.enum(['scsi', 'sg-persist', 'multipath', 'nvme', 'emulated']).optional(),
+    adapter: z.enum(['scsi', 'multipath', 'nvme', 'emulated']).optional(),
     'reservation-type': reservationType.optional(),
     'volatile-reservations': z.boolean().optional(),
     'accept-late-writes': z.boolean().optional(),
@@ -51,10 +51,6 @@ export const diskSchema = z
     const refuse = (key: string, message: string): void =>
       context.addIssue({ code: 'custom', path: [key], message });
     const type = given['reservation-type'];
-    // With types 5 and 6, a REGISTER that arrives late gives a fenced node the right to write.
-    if (adapter === 'sg-persist' && (type === 5 || type === 6)) {
-      refuse('adapter', 'sg-persist is safe with types 1 and 3 only; use another adapter');
-    }
     if (adapter === 'multipath' && type !== 5 && type !== 6) {
       refuse('adapter', 'a multipath map needs type 5 or 6; set `reservation-type: 5`');
     }

@@ -226,8 +226,6 @@ export class SharedDisk {
   async #examine(parameters: DiskParameters, signal: AbortSignal): Promise<Opened> {
     const { adapter, identity: wanted } = parameters;
     const unfit = (detail: string) => new HoldfastError('VOLUME_DISK_UNFIT', { detail });
-    if (adapter === 'sg-persist')
-      throw unfit('the adapter sg-persist cannot keep commands in order');
     // The file system uses one device: the multipath map, or else the first path.
     const [first] = await whereabouts({ ...parameters, type: SHARED_TYPE });
     const name = assertDefined(first, 'a device');

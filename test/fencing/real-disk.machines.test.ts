@@ -50,10 +50,10 @@ afterAll(async () => {
 beforeEach(clear);
 
 describe('a disk of LIO through two sessions of one machine', () => {
-  it.each(['scsi', 'sg-persist'])('keeps the contract through the adapter %s', async (adapter) => {
+  it('keeps the contract', async () => {
     const other = await secondSession(first);
     const device = (await first.ok(`readlink -f ${DISK}`)).trim();
-    const run = [runnerCommand('fence-device-runner'), adapter, device, other].join(' ');
+    const run = [runnerCommand('fence-device-runner'), 'scsi', device, other].join(' ');
     const output = await first.ok(run, 2 * PATIENCE_MS);
     const { reports } = JSON.parse(output) as { readonly reports: readonly ClauseReport[] };
     expect(reports.filter((report) => report.error !== null)).toEqual([]);
@@ -70,15 +70,15 @@ describe('two disks of one iSCSI session', () => {
 });
 
 describe('a path that is lost', () => {
-  const ask = async (adapter: string): Promise<unknown> =>
-    JSON.parse(await first.ok(`${runnerCommand('ask-runner')} ${adapter} ${DISK}`, PATIENCE_MS));
+  const ask = async (): Promise<unknown> =>
+    JSON.parse(await first.ok(`${runnerCommand('ask-runner')} scsi ${DISK}`, PATIENCE_MS));
 
-  it.each(['scsi', 'sg-persist'])('is no empty disk to the adapter %s', async (adapter) => {
-    expect(await ask(adapter)).toMatchObject({ 'read-keys': 'keys', identity: 'known' });
+  it('is no empty disk', async () => {
+    expect(await ask()).toMatchObject({ 'read-keys': 'keys', identity: 'known' });
     await lab.cut({ guest: first.id, network: 0 });
     try {
       // The first question may be on its way when the session begins its recovery. The others wait for its end.
-      expect(await ask(adapter)).toEqual({
+      expect(await ask()).toEqual({
         'test-unit-ready': 'path-lost',
         'read-keys': expect.stringMatching(/^(timeout|path-lost)$/),
         'read-reservation': 'path-lost',

@@ -25,9 +25,8 @@ import { type PathCommands, RealDisk } from './real-disk.ts';
 import { afterPredecessor } from './scsi/after-predecessor.ts';
 import { RESERVE_OUT } from './scsi/commands.ts';
 import { ScsiPath } from './scsi/scsi-path.ts';
-import { SgPersistPath } from './sg-persist/sg-persist-path.ts';
 
-export const ADAPTERS = ['scsi', 'sg-persist', 'multipath', 'nvme', 'emulated'] as const;
+export const ADAPTERS = ['scsi', 'multipath', 'nvme', 'emulated'] as const;
 export type Adapter = (typeof ADAPTERS)[number];
 
 export type DeviceChoice = {
@@ -79,14 +78,8 @@ async function adapterFor(disks: readonly BlockDevice[]): Promise<Adapter> {
 
 async function openPath(disk: BlockDevice, adapter: Adapter): Promise<PathCommands> {
   const { path } = disk;
-  switch (adapter) {
-    case 'sg-persist':
-      return new SgPersistPath({ path });
-    case 'nvme':
-      return new NvmePath({ path, port: new NvmeDevice(path) });
-    default:
-      return await scsiPath(disk);
-  }
+  if (adapter !== 'nvme') return await scsiPath(disk);
+  return new NvmePath({ path, port: new NvmeDevice(path) });
 }
 
 /** Prefers the sg node. Only there can a command outlive its process, so only there must a path wait for one. */

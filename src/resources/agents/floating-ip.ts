@@ -18,7 +18,7 @@ import type { Millis } from '../../lib/ids.ts';
 import { KeyedMutex } from '../../system/keyed-mutex.ts';
 import { parseAddress } from '../../system/network/address.ts';
 import { probeDuplicate, probeNeighbour } from '../../system/network/announce.ts';
-import { listenForLinks, watchLinks } from '../../system/network/link-events.ts';
+import { watchLinks } from '../../system/network/link-events.ts';
 import {
   addAddress,
   addressState,
@@ -83,7 +83,6 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
 
   protected async onFitness(action: AddressAction): Promise<Outcome> {
     const { address, device, through } = placeOf(action);
-    listenForLinks();
     const found = await link(through);
     if (!found.up || !found.carrier) return failed('LINK_DOWN', through);
     if ((await this.#options.filter.layout()) === 'bridge' && found.kind !== 'bridge') {

@@ -8,15 +8,9 @@ import {
   toBytes,
   withoutQuirk,
 } from '../../../src/fencing/devices/scsi/commands.ts';
-import {
-  outcomeOfCompletion,
-  outcomeOfStatus,
-  toArguments,
-} from '../../../src/fencing/devices/sg-persist/sg-persist-path.ts';
 import { hasPathFailed, parseSense } from '../../../src/system/disk/sg-io.ts';
 
 const hex = (text: string) => Buffer.from(text.replaceAll(' ', ''), 'hex');
-const path = '/dev/sda';
 const key = 0xfff1_0002_0000_0003n;
 
 describe('PERSISTENT RESERVE OUT', () => {
@@ -111,53 +105,5 @@ describe('status and sense', () => {
   it("LIO's NOT READY to a RESERVE means: read again", () => {
     expect(withoutQuirk('reserve', true, 'path-lost')).toBe('reservation-conflict');
     expect(withoutQuirk('read-keys', true, 'path-lost')).toBe('path-lost');
-  });
-});
-
-describe('sg3_utils', () => {
-  it('is called read-only for what only reads', () => {
-    for (const kind of ['read-keys', 'read-reservation'] as const) {
-      expect(toArguments({ kind, path })).toContain('--readonly');
-    }
-    expect(toArguments({ kind: 'logical-unit-reset', path })).toContain('--no-escalate');
-  });
-
-  it('names own key and victim', () => {
-    const argv = toArguments({ kind: 'preempt-and-abort', path, key, victim: 1n, type: 1 });
-    expect(argv).toEqual([
-      'sg_persist',
-      '--out',
-      '--no-inquiry',
-      '--preempt-abort',
-      '--param-rk=0xfff1000200000003',
-      '--param-sark=0x0000000000000001',
-      '--prout-type=1',
-    ]);
-  });
-
-  it('exit statuses mean what the manual says', () => {
-    const words = [0, 5, 6, 9, 24, 26, 33, 15].map(outcomeOfStatus);
-    expect(words).toEqual([
-      'good',
-      'not-supported',
-      'unit-attention',
-      'not-supported',
-      'reservation-conflict',
-      'busy',
-      'timeout',
-      'path-lost',
-    ]);
-  });
-
-  it('a dead path is not an empty disk, although the status is 0', () => {
-    const stderr =
-      'Persistent reservation in: transport: Host_status=0x01 [DID_NO_CONNECT]\n' +
-      'Driver_status=0x00 [DRIVER_OK]\n';
-    const stdout = '  PR generation=0x0, there are NO registered reservation keys\n';
-    expect(outcomeOfCompletion({ status: 0, stdout, stderr })).toBe('path-lost');
-    const late = stderr.replace('0x01', '0x03');
-    expect(outcomeOfCompletion({ status: 0, stdout, stderr: late })).toBe('timeout');
-    expect(outcomeOfCompletion({ status: 0, stdout, stderr: '' })).toBe('good');
-    expect(outcomeOfCompletion(null)).toBe('timeout');
   });
 });

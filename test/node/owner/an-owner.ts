@@ -2,7 +2,6 @@
 import type { Command } from '../../../src/cluster/command.ts';
 import type { ClusterState } from '../../../src/cluster/state.ts';
 import { assertDefined } from '../../../src/lib/assert.ts';
-import type { LeaseRefusal } from '../../../src/mesh/control.ts';
 import type { Effect } from '../../../src/node/effects.ts';
 import { LeaseHolder, type LeaseHolderEvent } from '../../../src/node/owner/lease-holder.ts';
 import { LocalGroups } from '../../../src/node/owner/local-groups.ts';
@@ -117,7 +116,7 @@ export class Owner {
   }
 
   /** The leader grants the newest request. Returns what the guardian is told. */
-  grant(...refused: LeaseRefusal[]) {
+  grant(...refused: { group: string; code: string; newestEpoch: number }[]) {
     return assertDefined(ofKind(this.answer({ refused }), 'renew')[0], 'the deadlines of a grant');
   }
 
