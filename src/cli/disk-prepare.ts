@@ -7,10 +7,10 @@ import type { GroupDefinition, ResourceDefinition } from '../cluster/definition.
 import { resolveGroup } from '../cluster/parameters.ts';
 import { checkGroupsFile } from '../config/groups-file.ts';
 import { readConfigText } from '../config/source.ts';
-import { namesBelow } from '../config/stack.ts';
 import { openSubject, type Subject } from '../fencing/verify/subject.ts';
 import { assertDefined } from '../lib/assert.ts';
 import { HoldfastError } from '../lib/error.ts';
+import { namesBelow } from '../resources/agents/stack/below.ts';
 import { planStack, StackMaker } from '../resources/agents/stack/prepare.ts';
 import { monotonicClock as clock } from '../system/clock.ts';
 import { type CommandContext, interruptible, printResult } from './command.ts';

@@ -40,3 +40,11 @@ export function withNeeds(
   }
   return resources.filter(({ name }) => found.has(name));
 }
+
+/** Whether fencing makes an application harmless: it needs a disk or a volume, which this node then loses. */
+export function needsFencedStorage(
+  { needs }: ResourceDefinition,
+  all: readonly ResourceDefinition[],
+): boolean {
+  return withNeeds(all, needs).some(({ type }) => type === 'disk' || type === 'volume');
+}

@@ -1,27 +1,10 @@
-/** Checks how the storage resources of one group lie on each other, and orders nested mounts. */
-import { resolve } from 'node:path';
 import type { ResourceDefinition } from '../cluster/definition.ts';
+import { mountPointOf, namesBelow } from '../resources/agents/stack/below.ts';
 import { MAX_MAP_NAME, ownMapName } from '../system/disk/map-names.ts';
 import { isWithin } from '../system/mounts.ts';
 import type { PlacedResource } from './resources.ts';
 import type { Source } from './source.ts';
 import { Uses } from './uses.ts';
-
-/** The types that make a device out of other devices. */
-const LAYERS: readonly string[] = ['partition', 'volume-group', 'luks'];
-
-type Stacked = Pick<ResourceDefinition, 'type' | 'parameters'>;
-
-/** The names of the resources whose devices this resource uses. */
-export function namesBelow({ type, parameters }: Stacked): readonly string[] {
-  if (type !== 'filesystem' && !LAYERS.includes(type)) return [];
-  return [parameters['disks'] ?? parameters['disk'] ?? []].flat().map(String);
-}
-
-/** Null for a resource that mounts nothing. */
-export function mountPointOf({ type, parameters }: Stacked): string | null {
-  return type === 'filesystem' || type === 'bind' ? resolve(String(parameters['directory'])) : null;
-}
 
 /** Makes each mount need the mounts around it. Otherwise the outer one could come second and hide it. */
 export function withOuterMounts(resources: readonly PlacedResource[]): readonly PlacedResource[] {

@@ -6,9 +6,8 @@ import { policyOf } from '../cluster/policy.ts';
 import { isPowerFence } from '../cluster/power-duty.ts';
 import { RESOURCE_CLASSES } from '../cluster/resource-class.ts';
 import type { GroupState } from '../cluster/state.ts';
-import { withNeeds } from '../cluster/up-to.ts';
+import { needsFencedStorage, withNeeds } from '../cluster/up-to.ts';
 import type { Millis } from '../lib/ids.ts';
-import { needsFencedStorage } from './group-run/run-slots.ts';
 import type { PlannerInput } from './planner-input.ts';
 
 /** The field of an `assign`. Null: the next owner waits for the rest of the leases. */

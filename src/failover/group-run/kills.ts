@@ -12,7 +12,8 @@
  * Compare Pacemaker's `on-fail=block` and `on-fail=fence`.
  */
 import type { Millis } from '../../lib/ids.ts';
-import { isGivenUp, MAX_KILLS, type Slot, type Slots } from './run-slots.ts';
+import { isGivenUp, type Slot, type Slots } from './run-slots.ts';
+import { MAX_KILLS } from './stop-budget.ts';
 
 /** The pause between two kills of an application that blocks its group. */
 export const BLOCKED_RETRY_MS: Millis = 10_000;

@@ -1,9 +1,10 @@
 /** The resources of one run: their states, their dependencies, and the order in which they end. */
 import type { ResourceDefinition } from '../../cluster/definition.ts';
 import { isPowerFence } from '../../cluster/power-duty.ts';
-import { withNeeds } from '../../cluster/up-to.ts';
+import { needsFencedStorage } from '../../cluster/up-to.ts';
 import { assert } from '../../lib/assert.ts';
 import type { ActionEnd, ActionVerb, RunClass, RunOptions, RunResourceState } from './run-types.ts';
+import { MAX_KILLS } from './stop-budget.ts';
 
 export type Slot = {
   readonly definition: ResourceDefinition;
@@ -56,9 +57,6 @@ const REACHED_BY: Readonly<Record<ActionVerb, RunResourceState>> = {
   resume: 'started',
   repair: 'started',
 };
-
-/** A kill is repeated this often before the thing counts as beyond our reach. */
-export const MAX_KILLS = 3;
 
 /** On loss of the lease: what clients see first, then what works for them, then the mounts. */
 const LOSS_RANK: Readonly<Record<RunClass, number>> = {
@@ -262,14 +260,6 @@ export function succeed(slot: Slot, verb: ActionVerb, { byForce = false }: Actio
 
 export function isVisible(slot: Slot): boolean {
   return slot.class === 'address' || slot.class === 'application';
-}
-
-/** Whether fencing makes an application harmless: it needs a disk or a volume, which this node then loses. */
-export function needsFencedStorage(
-  { needs }: ResourceDefinition,
-  all: readonly ResourceDefinition[],
-): boolean {
-  return withNeeds(all, needs).some(({ type }) => type === 'disk' || type === 'volume');
 }
 
 /** The application has failed while its file system was full. Every node would find that disk as full. */

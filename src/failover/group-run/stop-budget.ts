@@ -5,7 +5,9 @@
  */
 import type { GroupDefinition } from '../../cluster/definition.ts';
 import type { Millis } from '../../lib/ids.ts';
-import { MAX_KILLS } from './run-slots.ts';
+
+/** A kill is repeated this often before the thing counts as beyond our reach. */
+export const MAX_KILLS = 3;
 
 const SHORTEST_KILL_MS = 2_000;
 

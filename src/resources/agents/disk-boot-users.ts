@@ -8,7 +8,6 @@
 
 import { basename } from 'node:path';
 import type { ResourceDefinition } from '../../cluster/definition.ts';
-import { mountPointOf } from '../../config/stack.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { abortable } from '../../system/deadline.ts';
 import { findByIdentity, multipathAbove, partitions } from '../../system/disk/block-device.ts';
@@ -19,6 +18,7 @@ import type { BootEntry } from '../../system/host/boot-entries.ts';
 import { isWithin } from '../../system/mounts.ts';
 import { run } from '../../system/process/run.ts';
 import { SingleFlight } from '../../system/single-flight.ts';
+import { mountPointOf } from './stack/below.ts';
 
 export type BootUser = { readonly text: string; readonly remedy: string };
 

@@ -1,12 +1,12 @@
 /** Follows a resource down its stack: to the device directly below it, and to the shared disks at the bottom. */
 import type { ResourceDefinition } from '../../../cluster/definition.ts';
-import { namesBelow } from '../../../config/stack.ts';
 import type { Clock } from '../../../lib/clock.ts';
 import { HoldfastError } from '../../../lib/error.ts';
 import { mapName, ownMapName } from '../../../system/disk/map-names.ts';
 import { mapsOf } from '../../../system/disk/maps.ts';
 import type { ActionContext } from '../../agent.ts';
 import { misconfigured } from '../../parameters.ts';
+import { namesBelow } from './below.ts';
 import { LINUX, type StackHost } from './host.ts';
 
 export type StackOptions = {

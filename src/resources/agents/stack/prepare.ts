@@ -4,7 +4,6 @@
  */
 import type { ResourceDefinition } from '../../../cluster/definition.ts';
 import { dependencyOrder } from '../../../cluster/dependency-order.ts';
-import { namesBelow } from '../../../config/stack.ts';
 import { filesystemSchema, luksSchema, partitionSchema } from '../../../config/stack-types.ts';
 import { assert } from '../../../lib/assert.ts';
 import { HoldfastError, isProblemCode } from '../../../lib/error.ts';
@@ -14,6 +13,7 @@ import { readSuperblock, withDashes } from '../../../system/disk/superblock.ts';
 import type { ActionContext, ResourceAgent } from '../../agent.ts';
 import { misconfigured, parametersOf } from '../../parameters.ts';
 import { layerAgents } from './agents.ts';
+import { namesBelow } from './below.ts';
 import { deviceAt, type Place, type StackOptions } from './devices.ts';
 import { LINUX, type StackHost } from './host.ts';
 import { type Limit, mustHave, mustRun } from './layer.ts';
