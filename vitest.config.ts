@@ -1,10 +1,10 @@
 import { defineConfig } from 'vitest/config';
-import { mutantPlugins } from './test/mutants/plugin.ts';
-import { filesOf, type TierName } from './test/tiers.ts';
+import { mutantPlugins } from './test/tools/mutants/plugin.ts';
+import { filesOf, type TierName } from './test/tools/tiers.ts';
 
 const MINUTE_MS = 60_000;
 
-/** Each tier is a project. `test/run.ts` runs one at a time. */
+/** Each tier is a project. `test/tools/run.ts` runs one at a time. */
 const tier = (name: TierName, groupOrder: number, settings: object) => ({
   extends: true as const,
   test: { name, include: [...filesOf(name)], sequence: { groupOrder }, ...settings },
@@ -18,7 +18,7 @@ export default defineConfig({
   test: {
     // The tests start hundreds of commands, which would each compile the sources again.
     env: { NODE_COMPILE_CACHE: `${import.meta.dirname}/node_modules/.cache/holdfast-tests` },
-    setupFiles: ['test/one-seed.ts'],
+    setupFiles: ['test/tools/one-seed.ts'],
     pool: 'forks',
     slowTestThreshold: 10_000,
     projects: [

@@ -6,7 +6,7 @@
 import { execFileSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
-import type { DemoReport, Failover } from '../test/demo/story.ts';
+import type { DemoReport, Failover } from '../test/tools/demo/story.ts';
 import { quantile } from './quantile.ts';
 
 const { values } = parseArgs({
@@ -15,7 +15,7 @@ const { values } = parseArgs({
     runs: { type: 'string', default: '3' },
   },
 });
-const demo = fileURLToPath(new URL('../test/demo/main.ts', import.meta.url));
+const demo = fileURLToPath(new URL('../test/tools/demo/main.ts', import.meta.url));
 
 function play(): DemoReport {
   const args = [demo, '--json', ...(values.embedded ? ['--embedded'] : [])];

@@ -4,7 +4,7 @@
  * here.
  */
 import { fileURLToPath } from 'node:url';
-import { enterSandbox } from '../test/sandbox/sandbox.ts';
+import { enterSandbox } from '../test/tools/sandbox/sandbox.ts';
 
 const BENCHMARKS: Readonly<Record<string, string>> = {
   mesh: 'what a heartbeat, a frame and a reset cost between two processes',

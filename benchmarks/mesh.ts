@@ -17,12 +17,12 @@ import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import type { Member } from '../src/cluster/definition.ts';
-import type { Heartbeat } from '../src/failure-detection/heartbeat.ts';
+import type { Heartbeat } from '../src/detector/heartbeat.ts';
 import { assertDefined } from '../src/lib/assert.ts';
+import { monotonicClock } from '../src/linux/clock.ts';
 import { loadOrCreateIdentity } from '../src/mesh/identity.ts';
 import { Libp2pMesh } from '../src/mesh/libp2p/libp2p-mesh.ts';
 import type { MeshEvent } from '../src/mesh/mesh.ts';
-import { monotonicClock } from '../src/system/clock.ts';
 
 const INTERCONNECTS = ['red', 'blue'] as const;
 const INTERVAL_MS = 10;

@@ -1,8 +1,8 @@
 /** The options `--detection` and `--lease`. Without them, a benchmark has the timeouts of a physical machine. */
 import { DEFAULT_TIMEOUTS, objectionTo, type Timeouts } from '../src/cluster/timing.ts';
 import { readDuration } from '../src/lib/duration.ts';
-import { LabError } from '../test/lab/kernel/index.ts';
-import { timeoutKeys } from '../test/lab/lab-config.ts';
+import { LabError } from '../test/tools/lab/kernel/index.ts';
+import { timeoutKeys } from '../test/tools/lab/lab-config.ts';
 
 export function timeoutOptions(defaults: Timeouts = DEFAULT_TIMEOUTS) {
   const { detection, lease } = timeoutKeys(defaults);

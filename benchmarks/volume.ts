@@ -5,12 +5,12 @@
  */
 import { parseArgs } from 'node:util';
 import { VIRTUAL_MACHINE_TIMEOUTS } from '../src/cluster/timing.ts';
-import type { Lab } from '../test/lab/lab.ts';
-import { VOLUME } from '../test/lab/lab-config.ts';
-import { openLab } from '../test/lab/open-lab.ts';
-import { Report } from '../test/lab/scenario.ts';
-import { powerCycled } from '../test/lab/scenarios/story.ts';
-import { VolumeLab } from '../test/lab/volume/volume-lab.ts';
+import type { Lab } from '../test/tools/lab/lab.ts';
+import { VOLUME } from '../test/tools/lab/lab-config.ts';
+import { openLab } from '../test/tools/lab/open-lab.ts';
+import { Report } from '../test/tools/lab/scenario.ts';
+import { powerCycled } from '../test/tools/lab/scenarios/story.ts';
+import { VolumeLab } from '../test/tools/lab/volume/volume-lab.ts';
 import { Campaign } from './failover/campaign.ts';
 import { FAULTS, type Fault } from './failover/faults.ts';
 import { medians } from './failover/pieces.ts';

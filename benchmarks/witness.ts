@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { layOutWitness } from '../config/package/layout.ts';
-import { witnessFootprint } from '../test/witness/footprint.ts';
+import { witnessFootprint } from '../test/daemon/witness/footprint.ts';
 
 const { values } = parseArgs({
   options: {

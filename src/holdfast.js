@@ -18,7 +18,7 @@ const LEAST_NODE = 24;
 const UNAVAILABLE = 69;
 
 const isDaemon = process.argv[2] === 'run';
-/** The daemon divides a pool of this size into shares: see `system/thread-pool.ts`. */
+/** The daemon divides a pool of this size into shares: see `linux/thread-pool.ts`. */
 if (isDaemon) process.env['UV_THREADPOOL_SIZE'] = '128';
 else process.env['UV_THREADPOOL_SIZE'] ??= '32';
 
@@ -57,7 +57,7 @@ if (!bundled && /[\\/]node_modules[\\/]/.test(here)) {
 } else if (major >= LEAST_NODE && needsOptions) {
   restartWith(process.execPath, ...process.execArgv, ...DAEMON_OPTIONS);
 } else if (major >= LEAST_NODE) {
-  const { runCommandLine } = await import('./cli/main.ts');
+  const { runCommandLine } = await import('./operator/cli/main.ts');
   await runCommandLine(process.argv.slice(2), () => import('./main.ts'));
 } else {
   const node = fileURLToPath(new URL('../node_modules/node/bin/node', import.meta.url));

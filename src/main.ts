@@ -8,24 +8,24 @@ import { flushCompileCache } from 'node:module';
 import { type ConfigOverrides, loadConfig } from './config/load.ts';
 import type { NodeConfig } from './config/types.ts';
 import { HoldfastError } from './lib/error.ts';
-import type { RunningDaemon } from './node/daemon.ts';
-import type { OperatorView } from './node/operator/operator-view.ts';
-import { createLogger, type Logger } from './observability/logger.ts';
-import type { AccessRules } from './operator/access.ts';
+import { monotonicClock } from './linux/clock.ts';
+import { groupId } from './linux/host/accounts.ts';
+import { exitAtOnce } from './linux/host/exit.ts';
+import { lockFileMaps } from './linux/host/locked-maps.ts';
+import { shareMallocArenas, trimMalloc } from './linux/host/malloc.ts';
+import { avoidOutOfMemoryKill, DAEMON_OOM_SCORE } from './linux/host/out-of-memory.ts';
+import { releaseVersion } from './linux/host/release.ts';
+import { comeFirst, DAEMON_NICE, enterRealTime, isRealTime } from './linux/host/scheduling.ts';
+import { Supervisor } from './linux/host/sd-notify.ts';
+import { onLogRotation } from './linux/host/signals.ts';
+import { createLogger, type Logger } from './linux/logger/logger.ts';
+import { shareNameLookups } from './linux/network/name-lookup.ts';
 import { Notifier } from './operator/notify/notifier.ts';
 import type { Receiver } from './operator/notify/outbox.ts';
 import { receiverOf } from './operator/notify/receivers.ts';
-import { monotonicClock } from './system/clock.ts';
-import { groupId } from './system/host/accounts.ts';
-import { exitAtOnce } from './system/host/exit.ts';
-import { lockFileMaps } from './system/host/locked-maps.ts';
-import { shareMallocArenas, trimMalloc } from './system/host/malloc.ts';
-import { avoidOutOfMemoryKill, DAEMON_OOM_SCORE } from './system/host/out-of-memory.ts';
-import { releaseVersion } from './system/host/release.ts';
-import { comeFirst, DAEMON_NICE, enterRealTime, isRealTime } from './system/host/scheduling.ts';
-import { Supervisor } from './system/host/sd-notify.ts';
-import { onLogRotation } from './system/host/signals.ts';
-import { shareNameLookups } from './system/network/name-lookup.ts';
+import type { AccessRules } from './operator/server/access.ts';
+import type { OperatorView } from './operator/view/operator-view.ts';
+import type { RunningDaemon } from './start-daemon.ts';
 
 /**
  * A new daemon is busy with handshakes, the log and V8's compilers. At a high priority it would take two
@@ -81,9 +81,9 @@ export async function main(options: MainOptions): Promise<void> {
   };
   process.on('uncaughtException', crash);
   process.on('unhandledRejection', crash);
-  const { startDaemon } = await import('./node/daemon.ts');
-  const { createOperatorServer } = await import('./operator/server.ts');
-  const { MetricsServer } = await import('./observability/metrics-server.ts');
+  const { startDaemon } = await import('./start-daemon.ts');
+  const { createOperatorServer } = await import('./operator/server/server.ts');
+  const { MetricsServer } = await import('./operator/metrics/metrics-server.ts');
   // With NODE_COMPILE_CACHE the next start is quicker. The call writes files, so it comes before the node serves.
   flushCompileCache();
   const version = releaseVersion();

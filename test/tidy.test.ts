@@ -7,62 +7,34 @@ import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join, normalize, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
-import { blockingProblems, EXCEPTIONS } from './blocking-calls.ts';
+import { blockingProblems, EXCEPTIONS } from './tools/blocking-calls.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 
-/** Layer of each module; a module imports only from lower layers, or as ALLOWED says. */
-const LAYERS: Readonly<Record<string, number>> = {
-  lib: 0,
-  raft: 1,
-  cluster: 1,
-  'failure-detection': 1,
-  lease: 1.5,
-  failover: 2,
-  volume: 2.2,
-  'what-if': 2.3,
-  api: 2.5,
-  system: 3,
-  mesh: 3.5,
-  storage: 3.5,
-  // Below the resources, which read their parameters with its schemas.
-  config: 3.2,
-  observability: 3.5,
-  fencing: 3.5,
-  resources: 3.5,
-  witness: 3.7,
-  'cluster-filesystem': 3.7,
-  node: 4,
-  // Below the node, which speaks its language; it imports lib and system only.
-  guardian: 3.8,
-  operator: 5,
-  pacemaker: 5,
-  dashboard: 5.5,
-  cli: 6,
-  'main.ts': 7,
-  'holdfast.js': 8,
-};
-
-/** Imports within a layer, or against it for types only, that the design names. */
-const ALLOWED: ReadonlySet<string> = new Set([
-  'failure-detection→cluster',
-  'resources→fencing',
-  'resources→config',
-  'mesh→config',
-]);
+/** A folder imports only from the folders before it. The files at the top of `src` come last. */
+const LAYERS: readonly string[] = [
+  ...['lib', 'linux', 'raft', 'cluster'],
+  ...['detector', 'lease', 'planner', 'fencing', 'resources'],
+  ...['volume', 'config', 'mesh', 'daemon', 'operator'],
+  ...['start-daemon.ts', 'main.ts', 'holdfast.js'],
+];
+const GUARDIAN = 'src/lease/guardian/';
+/** Adapters inside a pure folder. */
+const IMPURE: readonly string[] = [GUARDIAN, 'src/volume/gfs2/'];
 
 const PURE: readonly string[] = [
   'src/lib/',
   'src/raft/',
   'src/cluster/',
-  'src/failure-detection/',
+  'src/detector/',
   'src/lease/',
-  'src/failover/',
+  'src/planner/',
   'src/volume/',
-  'src/what-if/',
+  'src/operator/what-if/',
   'src/fencing/protocol/',
+  'src/resources/run/',
   ...['driver.ts', 'consensus/', 'peers/', 'leader/', 'owner/', 'volumes/'].map(
-    (part) => `src/node/${part}`,
+    (part) => `src/daemon/${part}`,
   ),
 ];
 
@@ -103,16 +75,21 @@ function importsOf(source: Source): string[] {
   );
 }
 
+const isIn = (folders: readonly string[], path: string) =>
+  folders.some((one) => path.startsWith(one));
+const isPure = (path: string) => isIn(PURE, path) && !isIn(IMPURE, path);
+
 function directionProblems(source: Source): string[] {
   const from = moduleOf(source.path);
   return importsOf(source).flatMap((target) => {
     const to = moduleOf(target);
-    if (from === to || ALLOWED.has(`${from}→${to}`)) return [];
-    const [low, high] = [LAYERS[to], LAYERS[from]];
-    if (low === undefined || high === undefined) return [`${source.path}: unknown module ${to}`];
-    if (from === 'guardian' && to !== 'lib' && to !== 'system')
-      return [`${source.path}: the guardian imports lib and system only, not ${to}`];
-    return low < high ? [] : [`${source.path}: ${from} must not import ${to} (layers go down)`];
+    const [low, high] = [LAYERS.indexOf(to), LAYERS.indexOf(from)];
+    if (low < 0 || high < 0) return [`${source.path}: unknown module ${low < 0 ? to : from}`];
+    if (source.path.startsWith(GUARDIAN) && !target.startsWith(GUARDIAN) && low > 1)
+      return [`${source.path}: the guardian imports lib and linux only, not ${to}`];
+    if (isPure(source.path) && (to === 'linux' || isIn(IMPURE, target)) && from !== 'daemon')
+      return [`${source.path}: is pure, yet imports ${target}`];
+    return low <= high ? [] : [`${source.path}: ${from} must not import ${to} (layers go down)`];
   });
 }
 
@@ -121,7 +98,7 @@ function withoutComments(text: string): string {
 }
 
 function purityProblems(source: Source): string[] {
-  if (!PURE.some((prefix) => source.path.startsWith(prefix))) return [];
+  if (!isPure(source.path)) return [];
   if (PORTS.has(source.path) || !source.path.endsWith('.ts')) return [];
   const text = withoutComments(source.text);
   return IMPURITIES.filter(([pattern]) => pattern.test(text)).map(
@@ -130,20 +107,20 @@ function purityProblems(source: Source): string[] {
 }
 
 function nativeProblems(source: Source): string[] {
-  if (!source.path.startsWith('src/') || source.path.startsWith('src/system/')) return [];
+  if (!source.path.startsWith('src/') || source.path.startsWith('src/linux/')) return [];
   if (source.path === 'src/holdfast.js') return [];
   const native = /from '(node:child_process|koffi)'|import\('(node:child_process|koffi)'\)/;
   return native.test(source.text)
-    ? [`${source.path}: child processes and native calls belong to src/system`]
+    ? [`${source.path}: child processes and native calls belong to src/linux`]
     : [];
 }
 
 /** What takes seconds with many groups is computed by the process that asks; a daemon has heartbeats to send. */
 const FOR_ASKERS = /(^|\/)what-if\/what-if\.ts$/;
-const ASKERS: readonly string[] = ['cli', 'dashboard', 'pacemaker'];
+const ASKERS = ['cli', 'dashboard', 'pacemaker'].map((one) => `src/operator/${one}/`);
 
 function loopProblems(source: Source): string[] {
-  if (!source.path.startsWith('src/') || ASKERS.includes(moduleOf(source.path))) return [];
+  if (!source.path.startsWith('src/') || isIn(ASKERS, source.path)) return [];
   const values = /import (?!type )[^;]*?from '([^']+)'|import\('([^']+)'\)/g;
   const used = [...source.text.matchAll(values)].some(([, from = '', late = '']) =>
     FOR_ASKERS.test(from || late),
@@ -296,11 +273,14 @@ function wordProblems({ path, text }: Source): string[] {
 
 /** The code that writes the history, carries it to the operator socket, or shows it to people. */
 const FOR_PEOPLE: readonly string[] = [
-  ...['api/', 'cli/ask.ts', 'cli/help.ts', 'dashboard/', 'observability/', 'operator/'],
-  ...['cli/doctor/doctor.ts', 'failover/timeline.ts'],
-  ...['cluster/history.ts', 'cluster/state.ts', 'node/consensus/replica.ts', 'node/effects.ts'],
+  ...['api', 'dashboard', 'explain', 'metrics', 'notify', 'server'].map(
+    (one) => `operator/${one}/`,
+  ),
+  ...['operator/cli/ask.ts', 'operator/cli/help.ts'],
+  ...['operator/cli/doctor/doctor.ts', 'planner/timeline.ts'],
+  ...['cluster/history.ts', 'cluster/state.ts', 'daemon/consensus/replica.ts', 'daemon/effects.ts'],
   ...['observe', 'operator-view', 'status', 'volume-status'].map(
-    (one) => `node/operator/${one}.ts`,
+    (one) => `operator/view/${one}.ts`,
   ),
 ];
 
@@ -367,8 +347,11 @@ describe('each rule reports a file that breaks it', () => {
     ],
     [
       'a guardian that knows too much',
-      { path: 'src/guardian/x.ts', text: "/** x */\nimport { a } from '../raft/types.ts';" },
-      /lib and system only/,
+      {
+        path: 'src/lease/guardian/x.ts',
+        text: "/** x */\nimport { a } from '../../raft/types.ts';",
+      },
+      /lib and linux only/,
     ],
     [
       'a clock in pure code',
@@ -376,14 +359,14 @@ describe('each rule reports a file that breaks it', () => {
       /is pure/,
     ],
     [
-      'a process started outside src/system',
-      { path: 'src/node/x.ts', text: "/** x */\nimport { spawn } from 'node:child_process';" },
-      /belong to src\/system/,
+      'a process started outside src/linux',
+      { path: 'src/daemon/x.ts', text: "/** x */\nimport { spawn } from 'node:child_process';" },
+      /belong to src\/linux/,
     ],
     [
       'a daemon that answers what would happen',
       {
-        path: 'src/node/x.ts',
+        path: 'src/daemon/x.ts',
         text: "/** x */\nimport { type Basis, whatIf } from '../what-if/what-if.ts';",
       },
       /holds up the daemon's loop/,
@@ -395,12 +378,12 @@ describe('each rule reports a file that breaks it', () => {
     ],
     [
       'a swallowed error',
-      { path: 'src/node/x.ts', text: '/** x */\ntry { a(); } catch {}' },
+      { path: 'src/daemon/x.ts', text: '/** x */\ntry { a(); } catch {}' },
       /empty catch/,
     ],
     [
       'a path of one machine',
-      { path: 'src/node/x.ts', text: `/** x */\nconst p = '${WORKPLACE[0]}x';` },
+      { path: 'src/daemon/x.ts', text: `/** x */\nconst p = '${WORKPLACE[0]}x';` },
       /one machine/,
     ],
     [
@@ -432,7 +415,7 @@ describe('each rule reports a file that breaks it', () => {
     ],
     [
       'a sentence without an actor',
-      { path: 'src/cli/x.ts', text: "/** x */\nsay('see http://x: nobody leads');" },
+      { path: 'src/operator/cli/x.ts', text: "/** x */\nsay('see http://x: nobody leads');" },
       /name the actor/,
     ],
     [
@@ -450,8 +433,12 @@ describe('each rule reports a file that breaks it', () => {
         ['a C call that waits', 'cLibrary().syncfs(fd);', /use callInThreadPool/],
         ['a call outside the shares', "import { stat } from 'node:fs/promises';", /all threads/],
       ] as const
-    ).map(([name, text, expected]) => [name, { path: 'src/node/x.ts', text }, expected] as const),
-    ['a long file', { path: 'src/node/x.ts', text: `/** x */${'\n'.repeat(500)}` }, /split before/],
+    ).map(([name, text, expected]) => [name, { path: 'src/daemon/x.ts', text }, expected] as const),
+    [
+      'a long file',
+      { path: 'src/daemon/x.ts', text: `/** x */${'\n'.repeat(500)}` },
+      /split before/,
+    ],
   ];
   it.each(cases)('%s', (_name, source, expected) => {
     expect(CHECKS.flatMap((check) => check(source)).join('\n')).toMatch(expected);

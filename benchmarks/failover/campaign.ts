@@ -4,13 +4,17 @@
  */
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import type { Timeline } from '../../src/api/operator.ts';
 import type { Timeouts } from '../../src/cluster/timing.ts';
-import { FailoverLab, type FailoverLabOptions, type Owner } from '../../test/lab/failover-lab.ts';
-import { run as runProgram } from '../../test/lab/kernel/host.ts';
-import { until } from '../../test/lab/kernel/index.ts';
-import type { Lab } from '../../test/lab/lab.ts';
-import { FLOATING_IP, LEDGER_PORT, MOUNT_POINT } from '../../test/lab/lab-config.ts';
+import type { Timeline } from '../../src/operator/api/operator.ts';
+import {
+  FailoverLab,
+  type FailoverLabOptions,
+  type Owner,
+} from '../../test/tools/lab/failover-lab.ts';
+import { run as runProgram } from '../../test/tools/lab/kernel/host.ts';
+import { until } from '../../test/tools/lab/kernel/index.ts';
+import type { Lab } from '../../test/tools/lab/lab.ts';
+import { FLOATING_IP, LEDGER_PORT, MOUNT_POINT } from '../../test/tools/lab/lab-config.ts';
 import { type Answer, dualAnswersMs, longestSilenceMs, missingAnswers } from './answers.ts';
 import { DiskWatch } from './disk-watch.ts';
 import type { Fault } from './faults.ts';

@@ -1,9 +1,9 @@
 /** What can happen to an owner, and how it is made good. */
 import { setTimeout as pause } from 'node:timers/promises';
-import { DAEMON_PATTERN, GUARDIAN_PATTERN } from '../../test/lab/daemon-command.ts';
-import type { FailoverLab, Owner } from '../../test/lab/failover-lab.ts';
-import type { NetworkNumber } from '../../test/lab/kernel/network.ts';
-import { GROUP } from '../../test/lab/lab-config.ts';
+import { DAEMON_PATTERN, GUARDIAN_PATTERN } from '../../test/tools/lab/daemon-command.ts';
+import type { FailoverLab, Owner } from '../../test/tools/lab/failover-lab.ts';
+import type { NetworkNumber } from '../../test/tools/lab/kernel/network.ts';
+import { GROUP } from '../../test/tools/lab/lab-config.ts';
 
 export type Fault = {
   readonly name: string;

@@ -10,9 +10,14 @@
  */
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { until } from '../../test/lab/kernel/index.ts';
-import type { Lab, Machine } from '../../test/lab/lab.ts';
-import { FLOATING_IP, FLOATING_MAC, LEDGER_PORT, MOUNT_POINT } from '../../test/lab/lab-config.ts';
+import { until } from '../../test/tools/lab/kernel/index.ts';
+import type { Lab, Machine } from '../../test/tools/lab/lab.ts';
+import {
+  FLOATING_IP,
+  FLOATING_MAC,
+  LEDGER_PORT,
+  MOUNT_POINT,
+} from '../../test/tools/lab/lab-config.ts';
 import { spread } from '../quantile.ts';
 import { longestSilenceMs } from './answers.ts';
 import type { HandWork } from './hand.ts';

@@ -7,16 +7,16 @@
 import { existsSync, mkdirSync, openSync, renameSync, writeFileSync } from 'node:fs';
 import { createConnection } from 'node:net';
 import { setTimeout as pause } from 'node:timers/promises';
-import { monotonicClock } from '../../src/system/clock.ts';
-import { findBlockDevice } from '../../src/system/disk/block-device.ts';
-import { mountDirectly, unmountDirectly } from '../../src/system/disk/mount-call.ts';
-import { withJournalInMemory } from '../../src/system/disk/read-ahead.ts';
-import { ioctl, type ScsiResult, SgDevice } from '../../src/system/disk/sg-io.ts';
-import { readSuperblock } from '../../src/system/disk/superblock.ts';
-import { enterRealTime } from '../../src/system/host/scheduling.ts';
-import { announce } from '../../src/system/network/announce.ts';
-import { addAddress, addMacvlan, link, setLinkUp } from '../../src/system/network/network.ts';
-import { type LongLived, startLongLived } from '../../src/system/process/long-lived.ts';
+import { monotonicClock } from '../../src/linux/clock.ts';
+import { findBlockDevice } from '../../src/linux/disk/block-device.ts';
+import { mountDirectly, unmountDirectly } from '../../src/linux/disk/mount-call.ts';
+import { withJournalInMemory } from '../../src/linux/disk/read-ahead.ts';
+import { ioctl, type ScsiResult, SgDevice } from '../../src/linux/disk/sg-io.ts';
+import { readSuperblock } from '../../src/linux/disk/superblock.ts';
+import { enterRealTime } from '../../src/linux/host/scheduling.ts';
+import { announce } from '../../src/linux/network/announce.ts';
+import { addAddress, addMacvlan, link, setLinkUp } from '../../src/linux/network/network.ts';
+import { type LongLived, startLongLived } from '../../src/linux/process/long-lived.ts';
 
 export type HandWork = {
   readonly key: number;

@@ -5,8 +5,8 @@
  */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Timeline } from '../../src/api/operator.ts';
 import { DEFAULT_TIMEOUTS, type Timeouts } from '../../src/cluster/timing.ts';
+import type { Timeline } from '../../src/operator/api/operator.ts';
 import { type Spread, spread } from '../quantile.ts';
 import type { Floor } from './floor.ts';
 import { html } from './html.ts';

@@ -1,7 +1,7 @@
 /** The client of the benchmark: `prober.c` in the client's place, and what it was answered. */
 import { createInterface } from 'node:readline';
-import { type ClientProcess, until } from '../../test/lab/kernel/index.ts';
-import type { Lab } from '../../test/lab/lab.ts';
+import { type ClientProcess, until } from '../../test/tools/lab/kernel/index.ts';
+import type { Lab } from '../../test/tools/lab/lab.ts';
 import { type Answer, parseAnswer } from './answers.ts';
 
 const INTERVAL_US = 5_000;

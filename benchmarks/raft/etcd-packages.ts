@@ -1,6 +1,6 @@
 /** etcd from Debian's packages. */
 import { spawnSync } from 'node:child_process';
-import { PackagesMissing, provide } from '../../test/sandbox/packages.ts';
+import { PackagesMissing, provide } from '../../test/tools/sandbox/packages.ts';
 import type { Say } from './contender.ts';
 
 export type Etcd = { readonly program: string; readonly version: string };

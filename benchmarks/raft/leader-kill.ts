@@ -7,8 +7,8 @@
 
 import { setTimeout as pause } from 'node:timers/promises';
 import { assertDefined } from '../../src/lib/assert.ts';
-import { monotonicClock } from '../../src/system/clock.ts';
-import { until } from '../../test/until.ts';
+import { monotonicClock } from '../../src/linux/clock.ts';
+import { until } from '../../test/tools/until.ts';
 import { type Contender, PATIENCE_MS, type Say } from './contender.ts';
 import { type Latency, latency } from './figures.ts';
 import { payload } from './load.ts';

@@ -2,7 +2,7 @@
  * A closed loop: so many writers, each of which writes again when its write was acknowledged. The same
  * code drives every contender, from inside a member and from another process.
  */
-import { monotonicClock } from '../../src/system/clock.ts';
+import { monotonicClock } from '../../src/linux/clock.ts';
 import type { Measured } from './figures.ts';
 
 export type Load = {

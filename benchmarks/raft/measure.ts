@@ -5,7 +5,7 @@
 import { loadavg } from 'node:os';
 import { join } from 'node:path';
 import { assertDefined } from '../../src/lib/assert.ts';
-import { until } from '../../test/until.ts';
+import { until } from '../../test/tools/until.ts';
 import { type Contender, PATIENCE_MS, type Say } from './contender.ts';
 import { DEFAULT_TIMES, EtcdCluster, SHORT_TIMES } from './etcd-cluster.ts';
 import type { Etcd } from './etcd-packages.ts';

@@ -7,9 +7,9 @@
  */
 import { readFileSync } from 'node:fs';
 import type { NodeConfig } from '../../src/config/types.ts';
-import { startDaemon } from '../../src/node/daemon.ts';
-import type { OperatorView } from '../../src/node/operator/operator-view.ts';
-import { createLogger } from '../../src/observability/logger.ts';
+import { createLogger } from '../../src/linux/logger/logger.ts';
+import type { OperatorView } from '../../src/operator/view/operator-view.ts';
+import { startDaemon } from '../../src/start-daemon.ts';
 import type { Measured } from './figures.ts';
 import { closedLoop, type Load } from './load.ts';
 import { PutDoor } from './put-door.ts';

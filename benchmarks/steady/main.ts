@@ -11,11 +11,11 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { FailoverLab } from '../../test/lab/failover-lab.ts';
-import { run } from '../../test/lab/kernel/host.ts';
-import { guestAddress } from '../../test/lab/kernel/index.ts';
-import type { Lab } from '../../test/lab/lab.ts';
-import { isLabKind, openLab } from '../../test/lab/open-lab.ts';
+import { FailoverLab } from '../../test/tools/lab/failover-lab.ts';
+import { run } from '../../test/tools/lab/kernel/host.ts';
+import { guestAddress } from '../../test/tools/lab/kernel/index.ts';
+import type { Lab } from '../../test/tools/lab/lab.ts';
+import { isLabKind, openLab } from '../../test/tools/lab/open-lab.ts';
 import { timeoutOptions, timeoutsFrom } from '../timeouts.ts';
 import { watchMachine } from './pauses.ts';
 

@@ -2,8 +2,8 @@
 import { openSync, readFileSync, writeSync } from 'node:fs';
 import { cpus } from 'node:os';
 import { join } from 'node:path';
-import { run } from '../../test/lab/kernel/host.ts';
-import type { Lab } from '../../test/lab/lab.ts';
+import { run } from '../../test/tools/lab/kernel/host.ts';
+import type { Lab } from '../../test/tools/lab/lab.ts';
 import { TICK_MS } from '../clock-tick.ts';
 
 /** Runs `pauses.c` on each processor. The returned function lists their pauses so far, in milliseconds. */

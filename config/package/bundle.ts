@@ -24,8 +24,8 @@ const require = createRequire(join(root, 'package.json'));
 
 const ENTRIES = {
   holdfast: 'src/holdfast.js',
-  guardian: 'src/guardian/main.ts',
-  witness: join(root, 'src/witness/network/main.ts'),
+  guardian: 'src/lease/guardian/main.ts',
+  witness: join(root, 'src/daemon/witness/network/main.ts'),
   // A test double that the demonstration needs. The daemon does not contain it.
   'emulated-storage': join(root, 'test/fencing/emulated/main.ts'),
 } as const;
@@ -143,8 +143,8 @@ export async function bundle({
   copyPage(outDirectory);
 }
 
-/** What `src/dashboard/assets.ts` gives out to browsers; it takes the types out itself. */
-const PAGE = ['dashboard/page', 'observability/chart', 'observability/story', 'lib'] as const;
+/** What `src/operator/dashboard/assets.ts` gives out to browsers; it takes the types out itself. */
+const PAGE = ['operator/dashboard/page', 'operator/explain', 'lib'] as const;
 
 function copyPage(outDirectory: string): void {
   for (const folder of PAGE) {

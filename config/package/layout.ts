@@ -16,10 +16,10 @@ import {
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { completionScript } from '../../src/cli/completion.ts';
-import { createProgram } from '../../src/cli/program.ts';
-import { NO_DEBUGGER } from '../../src/system/host/signals.ts';
-import { SMALL_NODE } from '../../src/witness/network/argv.ts';
+import { SMALL_NODE } from '../../src/daemon/witness/network/argv.ts';
+import { NO_DEBUGGER } from '../../src/linux/host/signals.ts';
+import { completionScript } from '../../src/operator/cli/completion.ts';
+import { createProgram } from '../../src/operator/cli/program.ts';
 import { bundle, root } from './bundle.ts';
 import { manualPages } from './manual.ts';
 import { checkNode } from './pinned-node.ts';

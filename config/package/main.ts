@@ -13,9 +13,9 @@ const outDirectory = resolve(directory);
 if (what === 'package') {
   mkdirSync(outDirectory, { recursive: true });
   // Loaded late: the image's build context has no `test` folder.
-  const { enterSandbox, isInSandbox } = await import('../../test/sandbox/sandbox.ts');
+  const { enterSandbox, isInSandbox } = await import('../../test/tools/sandbox/sandbox.ts');
   enterSandbox([outDirectory]);
-  const { provide } = await import('../../test/sandbox/packages.ts');
+  const { provide } = await import('../../test/tools/sandbox/packages.ts');
   const { buildDeb, buildWitnessDeb } = await import('./deb.ts');
   const { buildRpm, buildWitnessRpm } = await import('./rpm.ts');
   const formats = [

@@ -1,4 +1,4 @@
-/** The policy of a group: how often it is tried, where it may run, and how long it may take. `failover/` acts on it. */
+/** The policy of a group: how often it is tried, where it may run, and how long it may take. `planner/` acts on it. */
 import { z } from 'zod';
 import type { GroupId, NodeId } from '../lib/ids.ts';
 import { PHASES } from '../lib/phases.ts';
@@ -17,7 +17,7 @@ export const policySchema = fields({
   restarts: fields({ count, windowMs: finite }),
   /**
    * A failure is forgotten after `windowMs`. A group with `count` failures stays stopped until one is
-   * forgotten or an operator sets it online. With null, only `failover/rest.ts` limits the tries.
+   * forgotten or an operator sets it online. With null, only `planner/rest.ts` limits the tries.
    */
   failovers: fields({ count: count.nullable(), windowMs: finite }),
   /** How long another node must be fit while the owner waits for its storage. Missing: `DEFAULT_DISK_TIMEOUT_MS`. */

@@ -1,9 +1,9 @@
 /** The environment variables that override the file. A flag overrides both. Invalid values are refused. */
 import { z } from 'zod';
 import { HoldfastError } from '../lib/error.ts';
+import { absolutePath, name } from '../resources/values.ts';
 import type { ConfigOverrides } from './load.ts';
 import { LOG_LEVELS } from './types.ts';
-import { absolutePath, name } from './values.ts';
 
 type Environment = Readonly<Record<string, string | undefined>>;
 

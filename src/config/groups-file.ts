@@ -5,6 +5,7 @@ import type { GroupDefinition, VolumeDefinition } from '../cluster/definition.ts
 import type { Timeouts } from '../cluster/timing.ts';
 import type { WantedSettings } from '../cluster/wanted-settings.ts';
 import type { NodeId } from '../lib/ids.ts';
+import { endpoint, isUnspecific, name, parseEndpoint } from '../resources/values.ts';
 import { checkGroupCount, readGroups } from './groups.ts';
 import { checkNode, type Nodes } from './members.ts';
 import { fileSchema } from './schema.ts';
@@ -12,7 +13,6 @@ import { readPart, valueAt } from './shape.ts';
 import { checkText, type Source } from './source.ts';
 import { readTimeouts } from './timeouts.ts';
 import { Uses } from './uses.ts';
-import { endpoint, isUnspecific, name, parseEndpoint } from './values.ts';
 import { readVolumes } from './volumes.ts';
 
 export type WantedGroups = WantedSettings & {

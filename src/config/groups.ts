@@ -5,11 +5,12 @@ import { excessOfGroups } from '../cluster/group-limit.ts';
 import { allowsNode, DEFAULT_POLICY, leadersOf, policyOf } from '../cluster/policy.ts';
 import { isPowerFence } from '../cluster/power-duty.ts';
 import { PROBLEMS } from '../lib/problems.ts';
+import { nodesWithoutDevice } from '../resources/types/power-fence/manifest.ts';
+import { parseCidr, parseEndpoint } from '../resources/values.ts';
 import type { Path } from './fault.ts';
 import { checkNode, type Nodes } from './members.ts';
 import { checkNfs } from './nfs.ts';
 import { readPolicy } from './policy.ts';
-import { nodesWithoutDevice } from './power-devices.ts';
 import {
   checkDependencies,
   glance,
@@ -22,7 +23,6 @@ import { listAt, readPart } from './shape.ts';
 import type { Source } from './source.ts';
 import { checkStack, mountPointOf, withOuterMounts } from './stack.ts';
 import { Uses } from './uses.ts';
-import { parseCidr, parseEndpoint } from './values.ts';
 
 /** Returns the groups that could be read, and reports the others to `source`. */
 export function readGroups(

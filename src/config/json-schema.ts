@@ -3,9 +3,9 @@
  * read the file. Only `holdfast config check` checks how names, timeouts and addresses fit together.
  */
 import { z } from 'zod';
+import { RESOURCE_TYPES, type ResourceType, VOLUME_DISK } from '../resources/types/index.ts';
 import { DESCRIPTIONS } from './descriptions.ts';
 import { groupsFileSchema } from './groups-file.ts';
-import { RESOURCE_TYPES, type ResourceType, VOLUME_DISK } from './resource-types.ts';
 import { PER_NODE } from './resources.ts';
 import {
   FILE_KEYS_PER_NODE,

@@ -3,12 +3,12 @@
 import { isIP } from 'node:net';
 import type { Member } from '../cluster/definition.ts';
 import type { Interconnect, NodeId } from '../lib/ids.ts';
+import { isLoopback, isUnspecific, parseEndpoint } from '../resources/values.ts';
 import type { Path } from './fault.ts';
 import { fileSchema, memberSchema } from './schema.ts';
 import { choice, listAt, readPart, valueAt } from './shape.ts';
 import type { Source } from './source.ts';
 import type { Uses } from './uses.ts';
-import { isLoopback, isUnspecific, parseEndpoint } from './values.ts';
 
 /** The names of all members. Null if they are not known: then every name of a node is accepted. */
 export type Nodes = readonly NodeId[] | null;

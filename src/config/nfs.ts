@@ -1,9 +1,9 @@
 /** Checks the order of a group with an `nfs-server`. In any other order, clients get errors or lose their locks. */
 import type { ResourceDefinition } from '../cluster/definition.ts';
-import { isWithin } from '../system/mounts.ts';
+import { isWithin } from '../linux/mounts.ts';
+import { parseCidr } from '../resources/values.ts';
 import type { PlacedResource } from './resources.ts';
 import type { Source } from './source.ts';
-import { parseCidr } from './values.ts';
 
 export function checkNfs(source: Source, resources: readonly PlacedResource[]): void {
   const ofType = (type: string) => resources.filter(({ definition }) => definition.type === type);

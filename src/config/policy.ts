@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { DEFAULT_DISK_TIMEOUT_MS, DEFAULT_POLICY, type GroupPolicy } from '../cluster/policy.ts';
 import { PHASES } from '../lib/phases.ts';
-import { duration, name, parsed } from './values.ts';
+import { duration, name, parsed } from '../resources/values.ts';
 
 const CLOCK = '([01]\\d|2[0-3]):([0-5]\\d)';
 const WINDOW = new RegExp(`^${CLOCK}-${CLOCK}$`);

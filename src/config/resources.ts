@@ -12,9 +12,9 @@ import {
 import { dependencyOrder } from '../cluster/dependency-order.ts';
 import { isName } from '../cluster/name.ts';
 import { parameterOnNode } from '../cluster/parameters.ts';
+import { type ActionTimes, RESOURCE_TYPES, type ResourceType } from '../resources/types/index.ts';
 import type { Path } from './fault.ts';
 import { checkNode, type Nodes } from './members.ts';
-import { type ActionTimes, RESOURCE_TYPES, type ResourceType } from './resource-types.ts';
 import { resourceSchema, type WrittenTimes } from './schema.ts';
 import { choice, knownKeys, readPart, textAt, valueAt } from './shape.ts';
 import type { Source } from './source.ts';

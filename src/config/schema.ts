@@ -1,12 +1,19 @@
-/** The keys of a configuration file. Unknown keys are refused. `resource-types.ts` has the parameters of resources. */
+/** The keys of a configuration file. Unknown keys are refused. `types/index.ts` has the parameters of resources. */
 
 import { z } from 'zod';
 import { isWitnessAddress, WITNESS_RULE } from '../cluster/witness-address.ts';
-import { volumeOptions } from './mount-options.ts';
+import { volumeOptions } from '../resources/stack/mount-options.ts';
+import { mountPoint } from '../resources/stack/values.ts';
+import {
+  absolutePath,
+  duration,
+  endpoint,
+  listenAddress,
+  name,
+  peerId,
+} from '../resources/values.ts';
 import { policyKeys } from './policy.ts';
-import { mountPoint } from './stack-types.ts';
 import { LOG_LEVELS, SEVERITIES } from './types.ts';
-import { absolutePath, duration, endpoint, listenAddress, name, peerId } from './values.ts';
 
 /** Lists whose items are read one by one, so that one bad item hides no other. */
 const items = z.array(z.unknown(), 'expected a list in which each item begins with "- "');

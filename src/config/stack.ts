@@ -1,7 +1,7 @@
 import type { ResourceDefinition } from '../cluster/definition.ts';
-import { mountPointOf, namesBelow } from '../resources/agents/stack/below.ts';
-import { MAX_MAP_NAME, ownMapName } from '../system/disk/map-names.ts';
-import { isWithin } from '../system/mounts.ts';
+import { MAX_MAP_NAME, ownMapName } from '../linux/disk/map-names.ts';
+import { isWithin } from '../linux/mounts.ts';
+import { LAYERS, mountPointOf, namesBelow } from '../resources/stack/below.ts';
 import type { PlacedResource } from './resources.ts';
 import type { Source } from './source.ts';
 import { Uses } from './uses.ts';

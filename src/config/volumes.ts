@@ -2,10 +2,10 @@
 import { resolve } from 'node:path';
 import type { GroupDefinition, VolumeDefinition } from '../cluster/definition.ts';
 import { conflictOf, lockNameFault } from '../cluster/volume-conflicts.ts';
+import { VOLUME_DISK } from '../resources/types/index.ts';
 import type { Path } from './fault.ts';
 import { warnOfWeakFence } from './groups.ts';
 import { checkNode, type Nodes } from './members.ts';
-import { VOLUME_DISK } from './resource-types.ts';
 import { actionTimes, glance, readParameters } from './resources.ts';
 import { volumeSchema } from './schema.ts';
 import { choice, listAt, readPart, textAt, valueAt } from './shape.ts';

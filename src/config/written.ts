@@ -16,7 +16,12 @@ import {
   policyOf,
 } from '../cluster/policy.ts';
 import { writtenDuration as duration } from '../lib/duration.ts';
-import { type ActionTimes, asWritten, RESOURCE_TYPES, VOLUME_DISK } from './resource-types.ts';
+import {
+  type ActionTimes,
+  asWritten,
+  RESOURCE_TYPES,
+  VOLUME_DISK,
+} from '../resources/types/index.ts';
 import { isMap, isPerNode, PER_NODE } from './resources.ts';
 
 type Written = Record<string, unknown>;

@@ -13,7 +13,7 @@ import { HoldfastError } from '../lib/error.ts';
 import type { Epoch, Millis } from '../lib/ids.ts';
 import type { ProblemCode } from '../lib/problems.ts';
 import { failure, type Result, success } from '../lib/result.ts';
-import { KeyedMutex } from '../system/keyed-mutex.ts';
+import { KeyedMutex } from '../linux/keyed-mutex.ts';
 import { Conversation } from './conversation.ts';
 import {
   changesDisk,

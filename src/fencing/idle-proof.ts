@@ -19,9 +19,9 @@ import {
   holdersOf,
   mountsEverywhere,
   multipathMembers,
-} from '../system/disk/block-device.ts';
-import { describeHolders } from '../system/disk/device-users.ts';
-import { rawWriters } from '../system/disk/raw-writers.ts';
+} from '../linux/disk/block-device.ts';
+import { describeHolders } from '../linux/disk/device-users.ts';
+import { rawWriters } from '../linux/disk/raw-writers.ts';
 
 export type NotIdle = {
   readonly code: 'DISK_MOUNTED' | 'DISK_HAS_HOLDERS' | 'DISK_IN_USE';

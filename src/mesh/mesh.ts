@@ -3,7 +3,7 @@
  * and sequence.
  */
 import type { Member } from '../cluster/definition.ts';
-import type { Heartbeat } from '../failure-detection/heartbeat.ts';
+import type { Heartbeat } from '../detector/heartbeat.ts';
 import type { Interconnect, Millis, NodeId } from '../lib/ids.ts';
 import type { RaftMessage } from '../raft/types.ts';
 import type { ControlMessage } from './control.ts';

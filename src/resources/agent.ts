@@ -7,7 +7,7 @@ import type { ResourceDefinition } from '../cluster/definition.ts';
 import type { DiskPast } from '../cluster/disk-past.ts';
 import type { Clock } from '../lib/clock.ts';
 import type { Epoch, GroupId, Millis, NodeId } from '../lib/ids.ts';
-import type { Teardown } from '../system/teardown.ts';
+import type { Teardown } from '../linux/teardown.ts';
 
 export type ActionContext = {
   readonly group: GroupId;

@@ -3,7 +3,7 @@
  * It turns a HoldfastError into an outcome. An agent writes only the actions in which it has something to do.
  */
 import type { ResourceDefinition } from '../cluster/definition.ts';
-import type { Teardown } from '../system/teardown.ts';
+import type { Teardown } from '../linux/teardown.ts';
 import { monitorAndStart } from './adopt.ts';
 import { type ActionContext, OK, type Outcome, type ResourceAgent } from './agent.ts';
 import { outcomeOf } from './outcome.ts';

@@ -1,11 +1,11 @@
 /**
- * Reads the parameters of a resource with the schema that checked its file (`config/resource-types.ts`).
+ * Reads the parameters of a resource with the schema that checked its file (`resources/types/index.ts`).
  * Agents check again, because another release may have committed the definition.
  */
 import type { z } from 'zod';
 import type { ResourceDefinition } from '../cluster/definition.ts';
-import { asWritten } from '../config/resource-types.ts';
 import { HoldfastError, isProblemCode } from '../lib/error.ts';
+import { asWritten } from './types/index.ts';
 
 export type ParameterSchema = z.ZodObject;
 

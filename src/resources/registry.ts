@@ -1,28 +1,28 @@
 /** All agents of this node, by resource type. The caller makes the disk agent, because it needs fencing. */
 import type { ResourceDefinition } from '../cluster/definition.ts';
 import type { Clock } from '../lib/clock.ts';
-import type { PacketFilter } from '../system/network/packet-filter.ts';
+import type { PacketFilter } from '../linux/network/packet-filter.ts';
 import type { ActionContext, ResourceAgent } from './agent.ts';
-import { ApplicationAgent } from './agents/application.ts';
-import { ContainerAgent } from './agents/container.ts';
-import { withBootFitness } from './agents/disk-boot-fitness.ts';
-import { EmulatedAddressAgent } from './agents/emulated-address.ts';
-import { FilesystemAgent } from './agents/filesystem.ts';
-import { FloatingIpAgent } from './agents/floating-ip.ts';
-import { ModuleAgent } from './agents/module.ts';
-import { NfsExportAgent } from './agents/nfs-export.ts';
-import { NfsServerAgent } from './agents/nfs-server.ts';
-import { OCF_PLACES } from './agents/ocf/program.ts';
-import { OcfAgent } from './agents/ocf.ts';
-import { PowerFenceAgent } from './agents/power-fence.ts';
-import { RouteAgent } from './agents/route.ts';
-import { RoutingRuleAgent } from './agents/routing-rule.ts';
-import { layerAgents } from './agents/stack/agents.ts';
-import { BindAgent } from './agents/stack/bind.ts';
-import { StepsAgent } from './agents/steps.ts';
-import { SystemdAgent } from './agents/systemd.ts';
-import { VirtualMacAgent } from './agents/virtual-mac.ts';
 import type { Prerequisites } from './prerequisites/prerequisites.ts';
+import { layerAgents } from './stack/agents.ts';
+import { ApplicationAgent } from './types/application/agent.ts';
+import { BindAgent } from './types/bind/agent.ts';
+import { ContainerAgent } from './types/container/agent.ts';
+import { withBootFitness } from './types/disk/boot-fitness.ts';
+import { EmulatedAddressAgent } from './types/emulated-address/agent.ts';
+import { FilesystemAgent } from './types/filesystem/agent.ts';
+import { FloatingIpAgent } from './types/floating-ip/agent.ts';
+import { ModuleAgent } from './types/module/agent.ts';
+import { NfsExportAgent } from './types/nfs-export/agent.ts';
+import { NfsServerAgent } from './types/nfs-server/agent.ts';
+import { OcfAgent } from './types/ocf/agent.ts';
+import { OCF_PLACES } from './types/ocf/program.ts';
+import { PowerFenceAgent } from './types/power-fence/agent.ts';
+import { RouteAgent } from './types/route/agent.ts';
+import { RoutingRuleAgent } from './types/routing-rule/agent.ts';
+import { StepsAgent } from './types/steps/agent.ts';
+import { SystemdAgent } from './types/systemd/agent.ts';
+import { VirtualMacAgent } from './types/virtual-mac/agent.ts';
 
 export type RegistryOptions = {
   readonly clock: Clock;

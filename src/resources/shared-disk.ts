@@ -19,10 +19,10 @@ import { assertDefined } from '../lib/assert.ts';
 import type { Clock } from '../lib/clock.ts';
 import { HoldfastError } from '../lib/error.ts';
 import { type Epoch, MAX_EPOCH } from '../lib/ids.ts';
-import { monotonicClock } from '../system/clock.ts';
-import { KeyedMutex } from '../system/keyed-mutex.ts';
+import { monotonicClock } from '../linux/clock.ts';
+import { KeyedMutex } from '../linux/keyed-mutex.ts';
 import { OK, type Outcome } from './agent.ts';
-import type { DiskAgentOptions } from './agents/disk.ts';
+import type { DiskAgentOptions } from './types/disk/agent.ts';
 import {
   checked,
   checkKeys,
@@ -32,9 +32,9 @@ import {
   notIdle,
   pastPause,
   verdictOutcome,
-} from './agents/disk-outcomes.ts';
-import { type DiskParameters, diskParameters } from './agents/disk-parameters.ts';
-import { whereabouts } from './agents/disk-whereabouts.ts';
+} from './types/disk/outcomes.ts';
+import { type DiskParameters, diskParameters } from './types/disk/parameters.ts';
+import { whereabouts } from './types/disk/whereabouts.ts';
 
 type Member = { readonly node: number; readonly epoch: Epoch };
 

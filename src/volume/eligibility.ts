@@ -3,9 +3,9 @@ import { clashOf } from '../cluster/initiators.ts';
 import { lookup, memberOf } from '../cluster/queries.ts';
 import type { VolumeState } from '../cluster/state.ts';
 import { allVolumes, membershipOf, unwantedOn } from '../cluster/volume-queries.ts';
-import type { PlannerInput } from '../failover/planner-input.ts';
-import { isHeardBy, nodeView } from '../failure-detection/view.ts';
+import { isHeardBy, nodeView } from '../detector/view.ts';
 import type { NodeId } from '../lib/ids.ts';
+import type { PlannerInput } from '../planner/planner-input.ts';
 
 type Question = Pick<PlannerInput, 'state' | 'view'>;
 type Reason = { readonly code: string; readonly why: string };

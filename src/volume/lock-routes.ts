@@ -1,6 +1,6 @@
 /** The lock manager needs a direct link between each two members. The daemons do not, because a third node relays. */
 import type { VolumeMember } from '../cluster/state.ts';
-import { isHeardBy, nodeView, type View } from '../failure-detection/view.ts';
+import { isHeardBy, nodeView, type View } from '../detector/view.ts';
 import type { Failure } from './member-run.ts';
 
 /** Names a member that lives, but has no link to this node in both directions. The leader deals with a dead one. */

@@ -22,16 +22,16 @@ import {
   unfencedOwners,
   unwantedOn,
 } from '../cluster/volume-queries.ts';
-import type { Proposal } from '../failover/bootstrap.ts';
-import { detection } from '../failover/decision.ts';
-import type { Waiting } from '../failover/planner.ts';
-import { type PlannerInput, unheardGraceMs } from '../failover/planner-input.ts';
-import { evidenceAbout } from '../failover/recovery.ts';
-import { type NodeView, nodeView } from '../failure-detection/view.ts';
+import { type NodeView, nodeView } from '../detector/view.ts';
 import type { LeaseLedger } from '../lease/lease-ledger.ts';
 import { durationText } from '../lib/duration.ts';
 import type { Millis, NodeId } from '../lib/ids.ts';
 import { STORAGE_PAUSE_MS } from '../lib/storage-pause.ts';
+import type { Proposal } from '../planner/bootstrap.ts';
+import { detection } from '../planner/decision.ts';
+import type { Waiting } from '../planner/planner.ts';
+import { type PlannerInput, unheardGraceMs } from '../planner/planner-input.ts';
+import { evidenceAbout } from '../planner/recovery.ts';
 import { objectionToJoin } from './eligibility.ts';
 import { unreadyJoiner } from './member-run.ts';
 

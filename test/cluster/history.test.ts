@@ -5,7 +5,7 @@ import type { Command } from '../../src/cluster/command.ts';
 import { leftBehind } from '../../src/cluster/predecessor.ts';
 import { revisionsOf } from '../../src/cluster/queries.ts';
 import { type ClusterState, REVISION_LIMIT } from '../../src/cluster/state.ts';
-import { withTimeToStart } from '../../src/failover/group-run/start-time.ts';
+import { withTimeToStart } from '../../src/resources/run/start-time.ts';
 import { applyAll, assign, definition, founded, group, serving } from './a-cluster.ts';
 
 const by = 'ada';

@@ -8,8 +8,8 @@ import { checkGroupsFile } from '../../src/config/groups-file.ts';
 import { configJsonSchema } from '../../src/config/json-schema.ts';
 import { checkConfig } from '../../src/config/load.ts';
 import { joinedFileText } from '../../src/config/new-file.ts';
-import { RESOURCE_TYPES } from '../../src/config/resource-types.ts';
 import { fileSchema } from '../../src/config/schema.ts';
+import { RESOURCE_TYPES } from '../../src/resources/types/index.ts';
 import { edited, VALID } from './fixture.ts';
 
 const file = (name: string): string =>

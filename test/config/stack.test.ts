@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { checkGroupsFile } from '../../src/config/groups-file.ts';
-import { planStack } from '../../src/resources/agents/stack/prepare.ts';
-import { hasStem, mapName } from '../../src/system/disk/map-names.ts';
+import { hasStem, mapName } from '../../src/linux/disk/map-names.ts';
+import { planStack } from '../../src/resources/stack/prepare.ts';
 
 const one = (name: string, type: string, parameters: object) => ({ name, type, parameters });
 const disk = (device: string) => one('b', 'disk', { identity: 'naa.2', device });

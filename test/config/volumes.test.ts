@@ -4,8 +4,8 @@ import { describe, expect, it } from 'vitest';
 import { stringify } from 'yaml';
 import { checkGroupsFile } from '../../src/config/groups-file.ts';
 import { checkConfig } from '../../src/config/load.ts';
+import { refusalOfVolume } from '../../src/config/refusal.ts';
 import { writtenVolume } from '../../src/config/written.ts';
-import { refusalOfVolume } from '../../src/resources/refusal.ts';
 import { aVolume } from '../volume/a-volume.ts';
 import { VALID } from './fixture.ts';
 

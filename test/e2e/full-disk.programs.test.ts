@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, test } from 'vitest';
+import { requireKernel } from '../linux/support/kernel.ts';
 import { reportsOf } from '../resources/support/namespaced.ts';
-import { requireKernel } from '../system/support/kernel.ts';
 
 const RUNNER = fileURLToPath(new URL('./support/full-disk-runner.ts', import.meta.url));
 const LIMIT_MS = 400_000;

@@ -7,8 +7,6 @@
 import { rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
-import type { InvitationStatus, InviteAnswer } from '../../src/api/operator.ts';
-import { EXIT } from '../../src/cli/exit-codes.ts';
 import { VIRTUAL_MACHINE_TIMEOUTS } from '../../src/cluster/timing.ts';
 import { isProblemCode } from '../../src/lib/error.ts';
 import { PROBLEMS } from '../../src/lib/problems.ts';
@@ -20,8 +18,10 @@ import { askToJoin } from '../../src/mesh/libp2p/join-client.ts';
 import type { StreamKind } from '../../src/mesh/libp2p/link.ts';
 import { encodeHello } from '../../src/mesh/wire/hello.ts';
 import { bearerOf, readToken } from '../../src/mesh/wire/join-token.ts';
-import type { EmbeddedCluster } from '../demo/embedded-cluster.ts';
-import { GROUP, INTERCONNECTS, NODES } from '../demo/embedded-config.ts';
+import type { InvitationStatus, InviteAnswer } from '../../src/operator/api/operator.ts';
+import { EXIT } from '../../src/operator/cli/exit-codes.ts';
+import type { EmbeddedCluster } from '../tools/demo/embedded-cluster.ts';
+import { GROUP, INTERCONNECTS, NODES } from '../tools/demo/embedded-config.ts';
 import {
   dataFrom,
   type Ended,

@@ -5,14 +5,19 @@
  */
 import { spawn } from 'node:child_process';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
-import type { Answer, ClusterStatus, MoveAnswer, Timeline } from '../../src/api/operator.ts';
-import { EXIT } from '../../src/cli/exit-codes.ts';
 import type { HistoryEntry } from '../../src/cluster/state.ts';
-import { type EmbeddedCluster, HOLDFAST, PATIENCE_MS } from '../demo/embedded-cluster.ts';
-import { BRISK_TIMEOUTS, GROUP, NODES } from '../demo/embedded-config.ts';
-import type { Load } from '../lab/clients.ts';
-import { until } from '../lab/kernel/index.ts';
-import { ask } from '../operator/unix-client.ts';
+import type {
+  Answer,
+  ClusterStatus,
+  MoveAnswer,
+  Timeline,
+} from '../../src/operator/api/operator.ts';
+import { EXIT } from '../../src/operator/cli/exit-codes.ts';
+import { ask } from '../operator/server/unix-client.ts';
+import { type EmbeddedCluster, HOLDFAST, PATIENCE_MS } from '../tools/demo/embedded-cluster.ts';
+import { BRISK_TIMEOUTS, GROUP, NODES } from '../tools/demo/embedded-config.ts';
+import type { Load } from '../tools/lab/clients.ts';
+import { until } from '../tools/lab/kernel/index.ts';
 import { calmOf } from './support/calm.ts';
 import { extendedUnguarded, type Sample, sample } from './support/guarded.ts';
 import { another, applicationOf, guardianOf, isAlive } from './support/parts.ts';

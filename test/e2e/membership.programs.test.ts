@@ -4,13 +4,18 @@
  * chapter leaves its cluster to the next.
  */
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import type { Answer, ClusterStatus, MemberStatus, RoleAnswer } from '../../src/api/operator.ts';
-import { EXIT } from '../../src/cli/exit-codes.ts';
 import type { HistoryEntry } from '../../src/cluster/state.ts';
-import { type EmbeddedCluster, PATIENCE_MS } from '../demo/embedded-cluster.ts';
-import { NODES, PATIENT_TIMEOUTS } from '../demo/embedded-config.ts';
-import type { Load } from '../lab/clients.ts';
-import { until } from '../lab/kernel/index.ts';
+import type {
+  Answer,
+  ClusterStatus,
+  MemberStatus,
+  RoleAnswer,
+} from '../../src/operator/api/operator.ts';
+import { EXIT } from '../../src/operator/cli/exit-codes.ts';
+import { type EmbeddedCluster, PATIENCE_MS } from '../tools/demo/embedded-cluster.ts';
+import { NODES, PATIENT_TIMEOUTS } from '../tools/demo/embedded-config.ts';
+import type { Load } from '../tools/lab/clients.ts';
+import { until } from '../tools/lab/kernel/index.ts';
 import { calmOf } from './support/calm.ts';
 import { type Ended, holdfast, LIMIT_MS, problemIn, workspace } from './support/workspace.ts';
 

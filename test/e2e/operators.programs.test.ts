@@ -11,17 +11,17 @@ import { createServer, get } from 'node:http';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { parse, stringify } from 'yaml';
-import type { GroupStatus } from '../../src/api/operator.ts';
-import { SCHEMAS } from '../../src/api/schemas.ts';
-import { EXIT } from '../../src/cli/exit-codes.ts';
 import type { GroupDefinition } from '../../src/cluster/definition.ts';
 import type { HistoryEntry } from '../../src/cluster/state.ts';
-import { ROUTES } from '../../src/operator/routes.ts';
-import { type EmbeddedCluster, PATIENCE_MS } from '../demo/embedded-cluster.ts';
-import { GROUP, NODES } from '../demo/embedded-config.ts';
-import { until } from '../lab/kernel/index.ts';
-import { dataSchema } from '../operator/data-schema.ts';
-import { ask } from '../operator/unix-client.ts';
+import type { GroupStatus } from '../../src/operator/api/operator.ts';
+import { SCHEMAS } from '../../src/operator/api/schemas.ts';
+import { EXIT } from '../../src/operator/cli/exit-codes.ts';
+import { ROUTES } from '../../src/operator/server/routes.ts';
+import { dataSchema } from '../operator/server/data-schema.ts';
+import { ask } from '../operator/server/unix-client.ts';
+import { type EmbeddedCluster, PATIENCE_MS } from '../tools/demo/embedded-cluster.ts';
+import { GROUP, NODES } from '../tools/demo/embedded-config.ts';
+import { until } from '../tools/lab/kernel/index.ts';
 import { calmOf } from './support/calm.ts';
 import {
   dataFrom,

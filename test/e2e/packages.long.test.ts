@@ -10,8 +10,8 @@ import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { packageVersion } from '../../config/package/bundle.ts';
 import { buildDeb, buildWitnessDeb } from '../../config/package/deb.ts';
 import { buildRpm, buildWitnessRpm } from '../../config/package/rpm.ts';
-import { provide } from '../sandbox/packages.ts';
-import { requireKernel } from '../system/support/kernel.ts';
+import { requireKernel } from '../linux/support/kernel.ts';
+import { provide } from '../tools/sandbox/packages.ts';
 import { PackageMachine } from './support/package-machine.ts';
 
 vi.setConfig({ testTimeout: 600_000, hookTimeout: 900_000 });

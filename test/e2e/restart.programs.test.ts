@@ -1,12 +1,12 @@
 /** Real daemons end, crash and come back while clients write. The application stays the same process. */
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { EXIT } from '../../src/cli/exit-codes.ts';
-import { type EmbeddedCluster, PATIENCE_MS } from '../demo/embedded-cluster.ts';
-import { NODES, PATIENT_TIMEOUTS } from '../demo/embedded-config.ts';
-import { marked, signalAll } from '../demo/processes.ts';
-import type { Load } from '../lab/clients.ts';
-import { until } from '../lab/kernel/index.ts';
+import { EXIT } from '../../src/operator/cli/exit-codes.ts';
+import { type EmbeddedCluster, PATIENCE_MS } from '../tools/demo/embedded-cluster.ts';
+import { NODES, PATIENT_TIMEOUTS } from '../tools/demo/embedded-config.ts';
+import { marked, signalAll } from '../tools/demo/processes.ts';
+import type { Load } from '../tools/lab/clients.ts';
+import { until } from '../tools/lab/kernel/index.ts';
 import { calmOf } from './support/calm.ts';
 import { endOf, holdfast, LIMIT_MS, workspace } from './support/workspace.ts';
 

@@ -4,9 +4,9 @@ import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { MarkFile } from '../../src/storage/mark-file.ts';
-import { EmbeddedCluster, PATIENCE_MS } from '../demo/embedded-cluster.ts';
-import { until } from '../lab/kernel/index.ts';
+import { MarkFile } from '../../src/daemon/log/mark-file.ts';
+import { EmbeddedCluster, PATIENCE_MS } from '../tools/demo/embedded-cluster.ts';
+import { until } from '../tools/lab/kernel/index.ts';
 
 test('a member that was put back ends, stays down, and is told the way back', async () => {
   const cluster = await EmbeddedCluster.lay(mkdtempSync(join(tmpdir(), 'holdfast-rollback-')));

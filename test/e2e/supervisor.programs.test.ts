@@ -1,15 +1,15 @@
 /**
  * A daemon under a service manager: it says when it is ready, that it lives, what it does, and that it
- * is stopping. (That it falls silent when its loop stands still: test/node/systemd-watchdog.test.ts.)
+ * is stopping. (That it falls silent when its loop stands still: test/daemon/systemd-watchdog.test.ts.)
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { existsSync, readFileSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { type EmbeddedCluster, HOLDFAST, PATIENCE_MS } from '../demo/embedded-cluster.ts';
-import { marked } from '../demo/processes.ts';
-import { until } from '../lab/kernel/index.ts';
-import { NotifySocket } from '../system/support/notify-socket.ts';
+import { NotifySocket } from '../linux/support/notify-socket.ts';
+import { type EmbeddedCluster, HOLDFAST, PATIENCE_MS } from '../tools/demo/embedded-cluster.ts';
+import { marked } from '../tools/demo/processes.ts';
+import { until } from '../tools/lab/kernel/index.ts';
 import { endOf, LIMIT_MS, workspace } from './support/workspace.ts';
 
 const WATCHDOG_USEC = '600000';

@@ -9,13 +9,13 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import type { ClusterStatus } from '../../src/api/operator.ts';
-import { EXIT } from '../../src/cli/exit-codes.ts';
-import { HOLDFAST, PATIENCE_MS } from '../demo/embedded-cluster.ts';
-import { freeEndpoints } from '../demo/loopback.ts';
-import { MARK, marked, signalAll } from '../demo/processes.ts';
-import { until } from '../lab/kernel/index.ts';
-import { ask } from '../operator/unix-client.ts';
+import type { ClusterStatus } from '../../src/operator/api/operator.ts';
+import { EXIT } from '../../src/operator/cli/exit-codes.ts';
+import { ask } from '../operator/server/unix-client.ts';
+import { HOLDFAST, PATIENCE_MS } from '../tools/demo/embedded-cluster.ts';
+import { freeEndpoints } from '../tools/demo/loopback.ts';
+import { MARK, marked, signalAll } from '../tools/demo/processes.ts';
+import { until } from '../tools/lab/kernel/index.ts';
 import { type Ended, LIMIT_MS, problemIn } from './support/workspace.ts';
 
 vi.setConfig({ testTimeout: LIMIT_MS * 2, hookTimeout: LIMIT_MS });

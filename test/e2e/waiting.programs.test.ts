@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, test } from 'vitest';
+import { requireKernel } from '../linux/support/kernel.ts';
 import { detachLoops, reportsOf } from '../resources/support/namespaced.ts';
-import { requireKernel } from '../system/support/kernel.ts';
 
 const LIMIT_MS = 400_000;
 

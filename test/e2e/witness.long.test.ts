@@ -6,8 +6,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { buildWitnessDeb } from '../../config/package/deb.ts';
-import { HOLDFAST } from '../demo/embedded-cluster.ts';
-import { witnessFootprint } from '../witness/footprint.ts';
+import { witnessFootprint } from '../daemon/witness/footprint.ts';
+import { HOLDFAST } from '../tools/demo/embedded-cluster.ts';
 import { dataFrom, holdfast, joinWith, on, workspace } from './support/workspace.ts';
 
 vi.setConfig({ testTimeout: 600_000 });

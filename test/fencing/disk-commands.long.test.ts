@@ -3,7 +3,7 @@
  * through two machines, what it refuses, and that the disk is as it was before.
  */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { type Guest, KernelLab, repositoryRoot } from '../lab/kernel/index.ts';
+import { type Guest, KernelLab, repositoryRoot } from '../tools/lab/kernel/index.ts';
 import { secondSession } from './second-session.ts';
 
 const DISK = '/dev/lab/lun0';

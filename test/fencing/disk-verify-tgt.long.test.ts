@@ -4,8 +4,8 @@
  * machine that is not registered still writes.
  */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { repositoryRoot } from '../lab/kernel/index.ts';
-import { NativeLab } from '../lab/native/native-lab.ts';
+import { repositoryRoot } from '../tools/lab/kernel/index.ts';
+import { NativeLab } from '../tools/lab/native/native-lab.ts';
 
 const DISK = '/dev/lab/lun0';
 const NODE = `${repositoryRoot}/node_modules/.bin/node`;

@@ -3,8 +3,8 @@
  * both, the file system lies on the map, and after another machine's takeover neither path writes.
  */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { type Guest, KernelLab } from '../lab/kernel/index.ts';
-import { runnerCommand } from '../lab/program.ts';
+import { type Guest, KernelLab } from '../tools/lab/kernel/index.ts';
+import { runnerCommand } from '../tools/lab/program.ts';
 import { secondSession } from './second-session.ts';
 
 const DISK = '/dev/lab/lun0';

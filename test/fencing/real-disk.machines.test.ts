@@ -4,11 +4,11 @@
  * writes.
  */
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { parseUnderWay } from '../../src/system/disk/left-commands.ts';
-import { FENCE_DEVICE_CONTRACT } from '../contract/fence-device.ts';
-import type { ClauseReport } from '../contract/fence-device-runner.ts';
-import { type Guest, KernelLab, until } from '../lab/kernel/index.ts';
-import { runnerCommand } from '../lab/program.ts';
+import { parseUnderWay } from '../../src/linux/disk/left-commands.ts';
+import { FENCE_DEVICE_CONTRACT } from '../tools/contract/fence-device.ts';
+import type { ClauseReport } from '../tools/contract/fence-device-runner.ts';
+import { type Guest, KernelLab, until } from '../tools/lab/kernel/index.ts';
+import { runnerCommand } from '../tools/lab/program.ts';
 import { secondSession } from './second-session.ts';
 
 const DISK = '/dev/lab/lun0';

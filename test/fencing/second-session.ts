@@ -1,6 +1,6 @@
 /** A second nexus of LUN 0 on one machine of the laboratory, logged in once. */
-import { extraSession } from '../lab/extra-session.ts';
-import type { Guest } from '../lab/kernel/index.ts';
+import { extraSession } from '../tools/lab/extra-session.ts';
+import type { Guest } from '../tools/lab/kernel/index.ts';
 
 const OTHER = '/dev/lab/other';
 

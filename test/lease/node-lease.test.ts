@@ -1,4 +1,4 @@
-/** The node's lease alone. `test/node/owner/` has it together with the groups. */
+/** The node's lease alone. `test/daemon/owner/` has it together with the groups. */
 import { describe, expect, test } from 'vitest';
 import { type LeaseEvent, NodeLease } from '../../src/lease/node-lease.ts';
 import type { Millis } from '../../src/lib/ids.ts';

@@ -1,6 +1,6 @@
 /** The agents in a guest: the stories of many disks and addresses, and what the actions cost there. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { type Guest, KernelLab } from '../lab/kernel/index.ts';
+import { type Guest, KernelLab } from '../tools/lab/kernel/index.ts';
 import { bootGuest, CONTRACT, PATIENCE_MS, storiesIn } from './support/agents-guest.ts';
 
 const LIMIT = { timeout: PATIENCE_MS };

@@ -8,8 +8,8 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { monotonicClock as clock } from '../../src/system/clock.ts';
-import { type Guest, guestMac, KernelLab, until } from '../lab/kernel/index.ts';
+import { monotonicClock as clock } from '../../src/linux/clock.ts';
+import { type Guest, guestMac, KernelLab, until } from '../tools/lab/kernel/index.ts';
 import { bootGuest, CONTRACT, PATIENCE_MS, storiesIn } from './support/agents-guest.ts';
 
 const KNOCK = fileURLToPath(new URL('support/knock.ts', import.meta.url));

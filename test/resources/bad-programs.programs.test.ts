@@ -8,17 +8,17 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, afterEach, describe, expect, it } from 'vitest';
 import type { Parameter } from '../../src/cluster/definition.ts';
-import { ApplicationAgent } from '../../src/resources/agents/application.ts';
-import { monotonicClock as clock } from '../../src/system/clock.ts';
-import { boundLog } from '../../src/system/process/program-log.ts';
-import { isAlive } from '../system/support/alive.ts';
-import { requireKernel } from '../system/support/kernel.ts';
-import { until } from '../until.ts';
+import { monotonicClock as clock } from '../../src/linux/clock.ts';
+import { boundLog } from '../../src/linux/process/program-log.ts';
+import { ApplicationAgent } from '../../src/resources/types/application/agent.ts';
+import { isAlive } from '../linux/support/alive.ts';
+import { requireKernel } from '../linux/support/kernel.ts';
+import { until } from '../tools/until.ts';
 import { contextOf, resource } from './support/definitions.ts';
 import { reportsOf } from './support/namespaced.ts';
 
-const HUNG = fileURLToPath(new URL('../contract/hung-place-runner.ts', import.meta.url));
-const FULL = fileURLToPath(new URL('../contract/full-log-runner.ts', import.meta.url));
+const HUNG = fileURLToPath(new URL('../tools/contract/hung-place-runner.ts', import.meta.url));
+const FULL = fileURLToPath(new URL('../tools/contract/full-log-runner.ts', import.meta.url));
 const TIMEOUT_MS = 60_000;
 const TOO_LONG_BYTES = 65 * 1024 * 1024;
 

@@ -3,10 +3,10 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { requireKernel } from '../system/support/kernel.ts';
+import { requireKernel } from '../linux/support/kernel.ts';
 import { detachLoops, reportsOf } from './support/namespaced.ts';
 
-const RUNNER = join(import.meta.dirname, '../contract/blink-runner.ts');
+const RUNNER = join(import.meta.dirname, '../tools/contract/blink-runner.ts');
 const timeout = 200_000;
 
 it('what has vanished is put back', { timeout }, async () => {

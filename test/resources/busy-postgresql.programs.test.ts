@@ -1,10 +1,10 @@
 /** The monitor of the PostgreSQL recipe tells a busy database from a broken one. */
 import { appendFileSync, readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { postgresql } from '../../src/cli/recipes/postgresql.ts';
-import { POSTGRESQL } from '../sandbox/needs.ts';
-import { provide } from '../sandbox/packages.ts';
-import { until } from '../until.ts';
+import { postgresql } from '../../src/operator/cli/recipes/postgresql.ts';
+import { POSTGRESQL } from '../tools/sandbox/needs.ts';
+import { provide } from '../tools/sandbox/packages.ts';
+import { until } from '../tools/until.ts';
 import { AS_POSTGRES } from './support/database.ts';
 import { runRecipe } from './support/recipe-run.ts';
 import { must, works } from './support/shell.ts';

@@ -1,9 +1,9 @@
 /** The monitors of the recipes for MariaDB and Redis tell a busy server from a broken one. */
 import { appendFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { mariadb } from '../../src/cli/recipes/mariadb.ts';
-import { redis } from '../../src/cli/recipes/redis.ts';
-import { provide } from '../sandbox/packages.ts';
+import { mariadb } from '../../src/operator/cli/recipes/mariadb.ts';
+import { redis } from '../../src/operator/cli/recipes/redis.ts';
+import { provide } from '../tools/sandbox/packages.ts';
 import { runRecipe } from './support/recipe-run.ts';
 
 provide({ mariadbd: 'mariadb-server', 'redis-server': 'redis-server' });

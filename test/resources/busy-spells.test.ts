@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { OK, type Outcome } from '../../src/resources/agent.ts';
-import { BusySpells } from '../../src/resources/agents/busy-spells.ts';
-import { LONGEST_START_MS } from '../../src/resources/agents/start-progress.ts';
 import { failed, notRunning } from '../../src/resources/outcome.ts';
+import { BusySpells } from '../../src/resources/programs/busy-spells.ts';
+import { LONGEST_START_MS } from '../../src/resources/programs/start-progress.ts';
 
 const DB = { group: 'db', name: 'db', startTimeoutMs: 100 };
 const says = (line: string) => failed('APPLICATION_STARTING', line);

@@ -7,12 +7,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
-import { POSTGRESQL } from '../sandbox/needs.ts';
-import { provide } from '../sandbox/packages.ts';
-import { requireKernel } from '../system/support/kernel.ts';
+import { requireKernel } from '../linux/support/kernel.ts';
+import { POSTGRESQL } from '../tools/sandbox/needs.ts';
+import { provide } from '../tools/sandbox/packages.ts';
 import { detachLoops, reportsOf } from './support/namespaced.ts';
 
-const RUNNER = fileURLToPath(new URL('../contract/crash-runner.ts', import.meta.url));
+const RUNNER = fileURLToPath(new URL('../tools/contract/crash-runner.ts', import.meta.url));
 const TIMEOUT_MS = 300_000;
 
 provide(POSTGRESQL);

@@ -3,10 +3,10 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
+import { monotonicClock } from '../../src/linux/clock.ts';
 import { OK } from '../../src/resources/agent.ts';
-import { createDiskAgent } from '../../src/resources/agents/disk.ts';
-import { withBootFitness } from '../../src/resources/agents/disk-boot-fitness.ts';
-import { monotonicClock } from '../../src/system/clock.ts';
+import { createDiskAgent } from '../../src/resources/types/disk/agent.ts';
+import { withBootFitness } from '../../src/resources/types/disk/boot-fitness.ts';
 import { contextOf, resource } from './support/definitions.ts';
 
 const SERIAL = '600140500000000000000000000000a1';

@@ -1,7 +1,7 @@
 /** The part of a control in `disk.programs.test.ts` that runs in a process with a mutant. */
 import type { ResourceDefinition } from '../../src/cluster/definition.ts';
 import type { ActionContext, Outcome } from '../../src/resources/agent.ts';
-import { createDiskAgent } from '../../src/resources/agents/disk.ts';
+import { createDiskAgent } from '../../src/resources/types/disk/agent.ts';
 
 export async function startAndMonitor(
   disk: ResourceDefinition,

@@ -11,15 +11,15 @@ import { clusterTag, formatKey, packKey } from '../../src/fencing/protocol/key.t
 import { assertDefined } from '../../src/lib/assert.ts';
 import { HoldfastError } from '../../src/lib/error.ts';
 import { failure, type Result, success } from '../../src/lib/result.ts';
+import { monotonicClock } from '../../src/linux/clock.ts';
 import { adopt } from '../../src/resources/adopt.ts';
 import type { ActionContext, Outcome, ResourceAgent } from '../../src/resources/agent.ts';
-import { createDiskAgent } from '../../src/resources/agents/disk.ts';
-import { monotonicClock } from '../../src/system/clock.ts';
+import { createDiskAgent } from '../../src/resources/types/disk/agent.ts';
 import { DEFAULT_TARGET } from '../fencing/emulated/commands.ts';
 import { EmulatedDisk } from '../fencing/emulated/disk.ts';
 import { DiskServer } from '../fencing/emulated/server.ts';
 import { execute } from '../fencing/emulated/verbs.ts';
-import { callWithMutant } from '../mutants/call.ts';
+import { callWithMutant } from '../tools/mutants/call.ts';
 import { startAndMonitor } from './disk-control.ts';
 
 const CLUSTER = 'cluster-of-the-test';

@@ -3,10 +3,10 @@ import { describe, expect, it } from 'vitest';
 import type { Command } from '../../src/cluster/command.ts';
 import { leftBehind } from '../../src/cluster/predecessor.ts';
 import type { ClusterState } from '../../src/cluster/state.ts';
-import { GroupRun } from '../../src/failover/group-run/group-run.ts';
-import type { RunEffect } from '../../src/failover/group-run/run-types.ts';
 import { RESOURCE_CLASSES } from '../../src/resources/agent.ts';
-import { failoverEnvironment } from '../../src/resources/agents/failover-environment.ts';
+import { failoverEnvironment } from '../../src/resources/programs/failover-environment.ts';
+import { GroupRun } from '../../src/resources/run/group-run.ts';
+import type { RunEffect } from '../../src/resources/run/run-types.ts';
 import { applyAll, assign, definition, founded, group } from '../cluster/a-cluster.ts';
 import { contextOf, resource } from './support/definitions.ts';
 

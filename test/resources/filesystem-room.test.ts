@@ -1,6 +1,6 @@
 /** When a file system warns, when it is full, and that its words change seldom. */
 import { expect, it } from 'vitest';
-import { FilesystemRoom } from '../../src/resources/agents/filesystem-room.ts';
+import { FilesystemRoom } from '../../src/resources/types/filesystem/room.ts';
 
 const MIB = 2 ** 20;
 const GIB = 1_024;

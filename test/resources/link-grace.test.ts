@@ -1,10 +1,10 @@
 /** How long a repair waits for its link. */
 import { expect, it } from 'vitest';
+import type { Link } from '../../src/linux/network/network.ts';
 import { OK, type Outcome } from '../../src/resources/agent.ts';
-import { whenLinkIsBack } from '../../src/resources/agents/link-grace.ts';
+import { whenLinkIsBack } from '../../src/resources/link-grace.ts';
 import { failed } from '../../src/resources/outcome.ts';
-import type { Link } from '../../src/system/network/network.ts';
-import { VirtualClock } from '../simulation/virtual-clock.ts';
+import { VirtualClock } from '../tools/simulation/virtual-clock.ts';
 import { contextOf } from './support/definitions.ts';
 
 function aRepair(isCutOff: boolean) {

@@ -4,12 +4,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
-import { MAIL_SERVER } from '../sandbox/needs.ts';
-import { provide } from '../sandbox/packages.ts';
-import { requireKernel } from '../system/support/kernel.ts';
+import { requireKernel } from '../linux/support/kernel.ts';
+import { MAIL_SERVER } from '../tools/sandbox/needs.ts';
+import { provide } from '../tools/sandbox/packages.ts';
 import { detachLoops, reportsOf } from './support/namespaced.ts';
 
-const RUNNER = fileURLToPath(new URL('../contract/mail-runner.ts', import.meta.url));
+const RUNNER = fileURLToPath(new URL('../tools/contract/mail-runner.ts', import.meta.url));
 const TIMEOUT_MS = 120_000;
 
 provide(MAIL_SERVER);

@@ -3,9 +3,9 @@ import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { ModuleAgent } from '../../src/resources/agents/module.ts';
-import { monotonicClock as clock } from '../../src/system/clock.ts';
-import { RESOURCE_AGENT_CONTRACT, reset } from '../contract/resource-agent.ts';
+import { monotonicClock as clock } from '../../src/linux/clock.ts';
+import { ModuleAgent } from '../../src/resources/types/module/agent.ts';
+import { RESOURCE_AGENT_CONTRACT, reset } from '../tools/contract/resource-agent.ts';
 import { contextOf, resource } from './support/definitions.ts';
 
 const agentsDirectory = mkdtempSync(join(tmpdir(), 'holdfast-modules-'));

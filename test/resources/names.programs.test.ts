@@ -8,12 +8,12 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, describe, expect, it } from 'vitest';
 import { isName } from '../../src/cluster/name.ts';
-import { ApplicationAgent } from '../../src/resources/agents/application.ts';
-import { instanceOf } from '../../src/resources/agents/ocf.ts';
-import { homeOf } from '../../src/resources/agents/process-home.ts';
-import { derivedMac, virtualMacDevice } from '../../src/resources/agents/virtual-mac.ts';
+import { monotonicClock as clock } from '../../src/linux/clock.ts';
 import { keyOf } from '../../src/resources/base-agent.ts';
-import { monotonicClock as clock } from '../../src/system/clock.ts';
+import { homeOf } from '../../src/resources/programs/process-home.ts';
+import { ApplicationAgent } from '../../src/resources/types/application/agent.ts';
+import { instanceOf } from '../../src/resources/types/ocf/agent.ts';
+import { derivedMac, virtualMacDevice } from '../../src/resources/types/virtual-mac/agent.ts';
 import { contextOf, resource } from './support/definitions.ts';
 
 type Name = (group: string, resource: string, cluster: string, node: string) => string;

@@ -6,12 +6,12 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeEach, describe, expect, it } from 'vitest';
+import { monotonicClock as clock } from '../../src/linux/clock.ts';
+import { PacketFilter } from '../../src/linux/network/packet-filter.ts';
+import { undo } from '../../src/linux/undo.ts';
 import { OK } from '../../src/resources/agent.ts';
-import { NfsExportAgent } from '../../src/resources/agents/nfs-export.ts';
-import { monotonicClock as clock } from '../../src/system/clock.ts';
-import { PacketFilter } from '../../src/system/network/packet-filter.ts';
-import { undo } from '../../src/system/undo.ts';
-import { RESOURCE_AGENT_CONTRACT, reset } from '../contract/resource-agent.ts';
+import { NfsExportAgent } from '../../src/resources/types/nfs-export/agent.ts';
+import { RESOURCE_AGENT_CONTRACT, reset } from '../tools/contract/resource-agent.ts';
 import { contextOf, resource } from './support/definitions.ts';
 import { must } from './support/shell.ts';
 

@@ -1,10 +1,10 @@
 /** An NFS export in a machine whose kernel is the server: `nfs-runner.ts` in a guest of the laboratory. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { ClauseReport } from '../contract/report-line.ts';
-import { type Guest, KernelLab, repositoryRoot } from '../lab/kernel/index.ts';
-import { provide } from '../sandbox/packages.ts';
+import type { ClauseReport } from '../tools/contract/report-line.ts';
+import { type Guest, KernelLab, repositoryRoot } from '../tools/lab/kernel/index.ts';
+import { provide } from '../tools/sandbox/packages.ts';
 
-const RUNNER = `${repositoryRoot}/test/contract/nfs-runner.ts`;
+const RUNNER = `${repositoryRoot}/test/tools/contract/nfs-runner.ts`;
 const PATIENCE_MS = 300_000;
 
 provide({ 'rpc.nfsd': 'nfs-kernel-server' });

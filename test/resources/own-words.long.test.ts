@@ -1,8 +1,8 @@
 /** Debian's PostgreSQL and MariaDB are killed after many writes. Their next start reports its recovery. */
 import { dirname } from 'node:path';
 import { expect, it } from 'vitest';
-import { POSTGRESQL } from '../sandbox/needs.ts';
-import { provide } from '../sandbox/packages.ts';
+import { POSTGRESQL } from '../tools/sandbox/needs.ts';
+import { provide } from '../tools/sandbox/packages.ts';
 import { POSTGRES } from './support/database.ts';
 import { must } from './support/shell.ts';
 import { slowProgram } from './support/slow-program.ts';

@@ -1,12 +1,12 @@
 import { tmpdir } from 'node:os';
 import { expect, it } from 'vitest';
 import type { Parameter } from '../../src/cluster/definition.ts';
-import { applicationSchema, floatingIpSchema, ocfSchema } from '../../src/config/resource-types.ts';
-import { filesystemSchema } from '../../src/config/stack-types.ts';
+import { monotonicClock as clock } from '../../src/linux/clock.ts';
 import { OK } from '../../src/resources/agent.ts';
-import { ApplicationAgent } from '../../src/resources/agents/application.ts';
 import { parametersOf } from '../../src/resources/parameters.ts';
-import { monotonicClock as clock } from '../../src/system/clock.ts';
+import { filesystemSchema } from '../../src/resources/stack/values.ts';
+import { ApplicationAgent } from '../../src/resources/types/application/agent.ts';
+import { applicationSchema, floatingIpSchema, ocfSchema } from '../../src/resources/types/index.ts';
 import { contextOf, resource } from './support/definitions.ts';
 
 const mount = { disk: 'disk', directory: '/srv', type: 'xfs' };

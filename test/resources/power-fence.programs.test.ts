@@ -1,11 +1,11 @@
 /** When the machine of a previous owner has to be off before a group starts, and when not. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { ResourceDefinition } from '../../src/cluster/definition.ts';
+import { monotonicClock } from '../../src/linux/clock.ts';
 import type { ActionContext } from '../../src/resources/agent.ts';
-import { PowerFenceAgent } from '../../src/resources/agents/power-fence.ts';
-import { monotonicClock } from '../../src/system/clock.ts';
-import { type AgentLab, RESOURCE_AGENT_CONTRACT, reset } from '../contract/resource-agent.ts';
+import { PowerFenceAgent } from '../../src/resources/types/power-fence/agent.ts';
 import { FakeAgent } from '../fencing/power/fake-agent.ts';
+import { type AgentLab, RESOURCE_AGENT_CONTRACT, reset } from '../tools/contract/resource-agent.ts';
 
 let fake: FakeAgent;
 let agent: PowerFenceAgent;

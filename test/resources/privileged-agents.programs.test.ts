@@ -7,10 +7,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
-import { requireKernel } from '../system/support/kernel.ts';
+import { requireKernel } from '../linux/support/kernel.ts';
 import { detachLoops, reportsOf } from './support/namespaced.ts';
 
-const RUNNER = fileURLToPath(new URL('../contract/resource-agent-runner.ts', import.meta.url));
+const RUNNER = fileURLToPath(
+  new URL('../tools/contract/resource-agent-runner.ts', import.meta.url),
+);
 const TIMEOUT_MS = 300_000;
 
 await requireKernel('namespaces', 'nf_tables', 'XFS', 'Btrfs');

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { pauseBeforeAskingMs } from '../../src/resources/agents/readiness.ts';
+import { pauseBeforeAskingMs } from '../../src/resources/programs/readiness.ts';
 
 const LEAST_MS = 10;
 

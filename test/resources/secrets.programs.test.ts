@@ -8,12 +8,12 @@ import { join } from 'node:path';
 import { afterAll, afterEach, describe, expect, it } from 'vitest';
 import type { Parameter } from '../../src/cluster/definition.ts';
 import { askAgent } from '../../src/fencing/power/fence-agent.ts';
-import { ApplicationAgent } from '../../src/resources/agents/application.ts';
-import { readEnvironmentFile } from '../../src/resources/agents/environment-file.ts';
-import { faultsOf } from '../../src/resources/agents/ocf/meta-data.ts';
-import { OcfProgram } from '../../src/resources/agents/ocf/program.ts';
-import { ask } from '../../src/resources/agents/readiness.ts';
-import { monotonicClock as clock } from '../../src/system/clock.ts';
+import { monotonicClock as clock } from '../../src/linux/clock.ts';
+import { readEnvironmentFile } from '../../src/resources/programs/environment-file.ts';
+import { ask } from '../../src/resources/programs/readiness.ts';
+import { ApplicationAgent } from '../../src/resources/types/application/agent.ts';
+import { faultsOf } from '../../src/resources/types/ocf/meta-data.ts';
+import { OcfProgram } from '../../src/resources/types/ocf/program.ts';
 import { contextOf, resource } from './support/definitions.ts';
 
 const SECRET = 'hunter2';

@@ -1,9 +1,9 @@
 /** Runs `contract/stack-runner.ts` in a guest, because it needs a kernel with the device mapper and a SCSI target. */
 import { afterAll, expect, it } from 'vitest';
-import type { ClauseReport } from '../contract/report-line.ts';
-import { KernelLab, repositoryRoot } from '../lab/kernel/index.ts';
-import { bundledProgram } from '../lab/program.ts';
-import { provide } from '../sandbox/packages.ts';
+import type { ClauseReport } from '../tools/contract/report-line.ts';
+import { KernelLab, repositoryRoot } from '../tools/lab/kernel/index.ts';
+import { bundledProgram } from '../tools/lab/program.ts';
+import { provide } from '../tools/sandbox/packages.ts';
 
 const LIMIT_MS = 1_800_000;
 const PACKAGES = {
@@ -30,7 +30,7 @@ it('right stacks work, and wrong ones tell their remedy', { timeout: LIMIT_MS },
     mount -t configfs none /sys/kernel/config
     echo 'devices { global_filter = ["r|loop|"] }' > /etc/lvm/lvmlocal.conf
     /lib/systemd/systemd-udevd --daemon >/dev/null 2>&1`);
-  const runner = `${repositoryRoot}/test/contract/stack-runner.ts ${await bundledProgram()}`;
+  const runner = `${repositoryRoot}/test/tools/contract/stack-runner.ts ${await bundledProgram()}`;
   // A private session keyring, as systemd gives one to each service.
   const command = `SYSTEMD_IGNORE_CHROOT=1 keyctl session - node ${runner} '${ONLY}'`;
   const lines = (await guest.ok(command, LIMIT_MS))

@@ -1,8 +1,8 @@
-/** Where a real program's progress comes from. `test/node/slow-application.test.ts` tests the times. */
+/** Where a real program's progress comes from. `test/daemon/slow-application.test.ts` tests the times. */
 import { writeFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { ownWords } from '../../src/resources/agents/own-words.ts';
-import { until } from '../until.ts';
+import { ownWords } from '../../src/resources/programs/own-words.ts';
+import { until } from '../tools/until.ts';
 import { slowProgram } from './support/slow-program.ts';
 
 const READY = ['command', 'test', '-e', 'ready'];

@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { Parameter } from '../../src/cluster/definition.ts';
-import { StepsAgent } from '../../src/resources/agents/steps.ts';
-import { monotonicClock as clock } from '../../src/system/clock.ts';
-import { RESOURCE_AGENT_CONTRACT } from '../contract/resource-agent.ts';
+import { monotonicClock as clock } from '../../src/linux/clock.ts';
+import { StepsAgent } from '../../src/resources/types/steps/agent.ts';
+import { RESOURCE_AGENT_CONTRACT } from '../tools/contract/resource-agent.ts';
 import { contextOf, resource } from './support/definitions.ts';
 import { processLab } from './support/process-lab.ts';
 

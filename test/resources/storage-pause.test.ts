@@ -1,16 +1,16 @@
 /** The disk agent and a volume's disk on a virtual clock, while paths pause, are busy, or fail. */
 import { describe, expect, it } from 'vitest';
+import { callAgent } from '../../src/daemon/adapters/call-agent.ts';
 import { MultipathDisk } from '../../src/fencing/devices/multipath/multipath-disk.ts';
 import type { PathCommands } from '../../src/fencing/devices/real-disk.ts';
 import { isAnswered, type PrStatus } from '../../src/fencing/fence-device.ts';
-import { callAgent } from '../../src/node/adapters/call-agent.ts';
 import type { Outcome } from '../../src/resources/agent.ts';
-import { createDiskAgent, type DiskAgentOptions } from '../../src/resources/agents/disk.ts';
 import { SharedDisk } from '../../src/resources/shared-disk.ts';
+import { createDiskAgent, type DiskAgentOptions } from '../../src/resources/types/disk/agent.ts';
 import { DEFAULT_TARGET } from '../fencing/emulated/commands.ts';
 import { EmulatedTarget } from '../fencing/emulated/target.ts';
 import { execute } from '../fencing/emulated/verbs.ts';
-import { VirtualClock } from '../simulation/virtual-clock.ts';
+import { VirtualClock } from '../tools/simulation/virtual-clock.ts';
 import { contextOf, resource } from './support/definitions.ts';
 
 const DISK = resource(

@@ -3,12 +3,12 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { monotonicClock as clock } from '../../src/linux/clock.ts';
+import { textOf } from '../../src/linux/disk/kernel-files.ts';
 import { OK } from '../../src/resources/agent.ts';
-import { ApplicationAgent } from '../../src/resources/agents/application.ts';
-import { monotonicClock as clock } from '../../src/system/clock.ts';
-import { textOf } from '../../src/system/disk/kernel-files.ts';
-import { requireKernel } from '../system/support/kernel.ts';
-import { until } from '../until.ts';
+import { ApplicationAgent } from '../../src/resources/types/application/agent.ts';
+import { requireKernel } from '../linux/support/kernel.ts';
+import { until } from '../tools/until.ts';
 import { contextOf, resource } from './support/definitions.ts';
 
 await requireKernel('control groups v2');

@@ -3,12 +3,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
-import { SYSTEMD } from '../sandbox/needs.ts';
-import { provide } from '../sandbox/packages.ts';
-import { requireKernel } from '../system/support/kernel.ts';
+import { requireKernel } from '../linux/support/kernel.ts';
+import { SYSTEMD } from '../tools/sandbox/needs.ts';
+import { provide } from '../tools/sandbox/packages.ts';
 import { reportsOf } from './support/namespaced.ts';
 
-const RUNNER = fileURLToPath(new URL('../contract/systemd-runner.ts', import.meta.url));
+const RUNNER = fileURLToPath(new URL('../tools/contract/systemd-runner.ts', import.meta.url));
 const PRIVATE_PROCESSES = ['--pid', '--fork', '--kill-child', '--mount-proc'];
 
 provide(SYSTEMD);

@@ -6,14 +6,14 @@ import { chmodSync, existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { monotonicClock as clock } from '../../src/linux/clock.ts';
+import { objectPathOf, watchUnit } from '../../src/linux/host/unit-events.ts';
+import { type LongLived, startLongLived } from '../../src/linux/process/long-lived.ts';
 import type { Outcome } from '../../src/resources/agent.ts';
-import { SystemdAgent } from '../../src/resources/agents/systemd.ts';
-import { monotonicClock as clock } from '../../src/system/clock.ts';
-import { objectPathOf, watchUnit } from '../../src/system/host/unit-events.ts';
-import { type LongLived, startLongLived } from '../../src/system/process/long-lived.ts';
-import { SYSTEMD } from '../sandbox/needs.ts';
-import { provide } from '../sandbox/packages.ts';
-import { until } from '../until.ts';
+import { SystemdAgent } from '../../src/resources/types/systemd/agent.ts';
+import { SYSTEMD } from '../tools/sandbox/needs.ts';
+import { provide } from '../tools/sandbox/packages.ts';
+import { until } from '../tools/until.ts';
 import { contextOf, resource } from './support/definitions.ts';
 import { must, works } from './support/shell.ts';
 

@@ -1,7 +1,7 @@
 /** What a unit's state proves, and what its drop-in checks. `systemd.programs.test.ts` shows both with systemd. */
 import { expect, it } from 'vitest';
-import { dropInText } from '../../src/resources/agents/systemd/drop-in.ts';
-import { hasEnded, parseState } from '../../src/resources/agents/systemd/unit-state.ts';
+import { dropInText } from '../../src/resources/types/systemd/drop-in.ts';
+import { hasEnded, parseState } from '../../src/resources/types/systemd/unit-state.ts';
 import { contextOf, resource } from './support/definitions.ts';
 
 it.each([

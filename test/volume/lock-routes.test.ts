@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { missingRoute } from '../../src/volume/lock-routes.ts';
 import { founded } from '../cluster/a-cluster.ts';
-import { alive, dead, Leader } from '../failover/a-plan.ts';
+import { alive, dead, Leader } from '../planner/a-plan.ts';
 import { member } from './a-volume-state.ts';
 
 const oneWay = alive({ links: { 'net-a': { state: 'alive', silentMs: 0, hearsUs: false } } });

@@ -6,7 +6,7 @@ import type { Millis } from '../../src/lib/ids.ts';
 import { whyNotMember } from '../../src/volume/eligibility.ts';
 import { planVolumes, type VolumePlanInput } from '../../src/volume/plan.ts';
 import { founded, group } from '../cluster/a-cluster.ts';
-import { alive, dead, L, Leader, type Seen, TIMES } from '../failover/a-plan.ts';
+import { alive, dead, L, Leader, type Seen, TIMES } from '../planner/a-plan.ts';
 import { aVolume, usingVolume } from './a-volume.ts';
 import { former, member, volume } from './a-volume-state.ts';
 

@@ -5,16 +5,16 @@
 
 import { assertDefined } from '../../lib/assert.ts';
 import { HoldfastError } from '../../lib/error.ts';
-import { monotonicClock } from '../../system/clock.ts';
+import { monotonicClock } from '../../linux/clock.ts';
 import {
   type BlockDevice,
   findBlockDevice,
   multipathMembers,
   scsiGeneric,
-} from '../../system/disk/block-device.ts';
-import { DMSETUP_TIMEOUT_MS, isQueueing } from '../../system/disk/device-mapper.ts';
-import { commandsUnderWay } from '../../system/disk/left-commands.ts';
-import { NvmeDevice } from '../../system/disk/nvme.ts';
+} from '../../linux/disk/block-device.ts';
+import { DMSETUP_TIMEOUT_MS, isQueueing } from '../../linux/disk/device-mapper.ts';
+import { commandsUnderWay } from '../../linux/disk/left-commands.ts';
+import { NvmeDevice } from '../../linux/disk/nvme.ts';
 import type { FenceDevice } from '../fence-device.ts';
 import { isEmulated, parseEmulated } from './emulated/address.ts';
 import { MultipathDisk } from './multipath/multipath-disk.ts';

@@ -9,9 +9,9 @@
  */
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
-import { monotonicClock } from '../../system/clock.ts';
-import { abortable } from '../../system/deadline.ts';
-import { readDirect } from '../../system/disk/block-device.ts';
+import { monotonicClock } from '../../linux/clock.ts';
+import { abortable } from '../../linux/deadline.ts';
+import { readDirect } from '../../linux/disk/block-device.ts';
 import { askPaths, hasCode } from '../ask-paths.ts';
 import {
   changesDisk,

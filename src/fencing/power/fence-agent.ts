@@ -7,8 +7,8 @@ import { join } from 'node:path';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { hideValues } from '../../lib/secrets.ts';
-import { access, constants } from '../../system/files.ts';
-import { commandEnvironment, run } from '../../system/process/run.ts';
+import { access, constants } from '../../linux/files.ts';
+import { commandEnvironment, run } from '../../linux/process/run.ts';
 
 export type PowerDevice = {
   /** `fence_ipmilan`, or an absolute path. */

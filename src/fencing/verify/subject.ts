@@ -9,8 +9,8 @@ import {
   knownDisks,
   multipathMembers,
   scsiGeneric,
-} from '../../system/disk/block-device.ts';
-import { NvmeDevice } from '../../system/disk/nvme.ts';
+} from '../../linux/disk/block-device.ts';
+import { NvmeDevice } from '../../linux/disk/nvme.ts';
 import { isEmulated, parseEmulated } from '../devices/emulated/address.ts';
 import { type IdleProof, proveIdle } from '../idle-proof.ts';
 import { EmulatedInitiator } from './initiators/emulated.ts';

@@ -13,7 +13,7 @@ import type { MultiaddrConnection } from '@libp2p/interface';
 import { assert } from '../../lib/assert.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { keepNewest } from '../../lib/map.ts';
-import { Turns } from '../../system/turns.ts';
+import { Turns } from '../../linux/turns.ts';
 
 const MOST = { strangers: 40, ofOneStranger: 20, openOfOneHost: 32, provenHosts: 256 };
 /** An honest peer needs three: two for multistream-select, and one for Noise. */

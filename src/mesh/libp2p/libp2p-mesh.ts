@@ -5,7 +5,7 @@
 
 import type { Connection, Stream } from '@libp2p/interface';
 import type { Member } from '../../cluster/definition.ts';
-import type { Heartbeat } from '../../failure-detection/heartbeat.ts';
+import type { Heartbeat } from '../../detector/heartbeat.ts';
 import { assert, assertDefined } from '../../lib/assert.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { HoldfastError } from '../../lib/error.ts';

@@ -7,7 +7,7 @@
  * A heartbeat's frame is the heartbeat alone.
  */
 import { z } from 'zod';
-import { type Heartbeat, heartbeatSchema } from '../../failure-detection/heartbeat.ts';
+import { type Heartbeat, heartbeatSchema } from '../../detector/heartbeat.ts';
 import { encode, tryDecode } from '../../lib/codec.ts';
 import type { NodeId } from '../../lib/ids.ts';
 import type { ProblemCode } from '../../lib/problems.ts';

@@ -1,15 +1,16 @@
 /**
  * Decides when a danger of `holdfast status` is told, and when its end is told. It knows no single danger, so each
- * new danger of `api/verdict.ts` notifies by itself.
+ * new danger of `operator/api/verdict.ts` notifies by itself.
  *
  * - A danger must last before it is told. The time adds up across short gaps, so a flapping danger is told too.
  * - Every node watches, but only one tells: the leader, or the first of the nodes without a majority.
  * - A node tells a danger once, and later tells its end. A new leader cannot know what was told, so it tells again.
  * - Dangers that are due together go into one report.
  */
-import type { ClusterStatus, Danger } from '../../api/operator.ts';
+
 import type { Millis } from '../../lib/ids.ts';
 import { getOrInsert } from '../../lib/map.ts';
+import type { ClusterStatus, Danger } from '../api/operator.ts';
 
 /** Dangers of one level that have begun, or that have ended. `dangers` is never empty. */
 export type DangerReport = {

@@ -2,11 +2,12 @@
  * Makes notifications from history entries and from the dangers of a status. The id of a history entry's notification
  * is the same on every node, so a receiver can drop duplicates.
  */
-import type { ClusterStatus, Danger } from '../../api/operator.ts';
+
 import type { HistoryEntry } from '../../cluster/state.ts';
 import { SEVERITIES } from '../../config/types.ts';
 import type { Millis, NodeId } from '../../lib/ids.ts';
-import { entryText, subjectText } from '../../observability/story/entry.ts';
+import type { ClusterStatus, Danger } from '../api/operator.ts';
+import { entryText, subjectText } from '../explain/entry.ts';
 import type { DangerReport } from './danger-watch.ts';
 
 export type Severity = (typeof SEVERITIES)[number];

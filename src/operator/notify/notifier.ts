@@ -5,9 +5,10 @@
  * A follower ignores the entries of its first seconds, because it reads those back from its log. After those seconds,
  * each node also looks at its status regularly, and `danger-watch.ts` decides which dangers it tells.
  */
-import type { ClusterEvent, ClusterStatus } from '../../api/operator.ts';
+
 import type { AlarmClock } from '../../lib/clock.ts';
 import type { Millis, NodeId } from '../../lib/ids.ts';
+import type { ClusterEvent, ClusterStatus } from '../api/operator.ts';
 import { DangerWatch, LOOK_EVERY_MS } from './danger-watch.ts';
 import { type Notification, notificationOf, notificationOfDangers } from './notification.ts';
 import { Outbox, type Receiver } from './outbox.ts';

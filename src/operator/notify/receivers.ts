@@ -2,9 +2,9 @@
 import http from 'node:http';
 import type { NotificationConfig } from '../../config/types.ts';
 import { HoldfastError } from '../../lib/error.ts';
-import { readSecretFile } from '../../system/host/secret-file.ts';
-import { run } from '../../system/process/run.ts';
-import { withoutRights } from '../../system/process/user.ts';
+import { readSecretFile } from '../../linux/host/secret-file.ts';
+import { run } from '../../linux/process/run.ts';
+import { withoutRights } from '../../linux/process/user.ts';
 import type { Notification, Severity } from './notification.ts';
 import type { Receiver } from './outbox.ts';
 

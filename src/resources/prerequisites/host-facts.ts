@@ -1,14 +1,14 @@
 /** What one round of checks knows about this machine. Each fact is read once, however many groups ask for it. */
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
-import { readFile } from '../../system/files.ts';
-import { trustedPath } from '../../system/host/trusted-path.ts';
-import { readFirewall } from '../../system/network/firewall.ts';
-import type { FirewallRules } from '../../system/network/firewall-rules.ts';
-import { portsOnAllAddresses } from '../../system/network/listening.ts';
-import { requireProgram } from '../../system/process/launch.ts';
-import { commandEnvironment } from '../../system/process/run.ts';
-import { idsOf } from '../../system/process/user.ts';
+import { readFile } from '../../linux/files.ts';
+import { trustedPath } from '../../linux/host/trusted-path.ts';
+import { readFirewall } from '../../linux/network/firewall.ts';
+import type { FirewallRules } from '../../linux/network/firewall-rules.ts';
+import { portsOnAllAddresses } from '../../linux/network/listening.ts';
+import { requireProgram } from '../../linux/process/launch.ts';
+import { commandEnvironment } from '../../linux/process/run.ts';
+import { idsOf } from '../../linux/process/user.ts';
 
 /** Null always means that the machine cannot tell. */
 export type HostFacts = {

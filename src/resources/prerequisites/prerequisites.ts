@@ -7,7 +7,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Clock } from '../../lib/clock.ts';
 import type { GroupId, Millis } from '../../lib/ids.ts';
-import { withDeadline } from '../../system/deadline.ts';
+import { withDeadline } from '../../linux/deadline.ts';
 import { type HostFacts, hostFacts } from './host-facts.ts';
 import { type Needs, type Survey, survey } from './survey.ts';
 

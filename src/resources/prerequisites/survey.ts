@@ -9,12 +9,12 @@ import { isIP } from 'node:net';
 import type { GroupDefinition, ResourceDefinition } from '../../cluster/definition.ts';
 import { resolveGroup } from '../../cluster/parameters.ts';
 import { groupsBeside } from '../../cluster/policy.ts';
-import { floatingIpSchema } from '../../config/resource-types.ts';
-import { canonicalAddress, parseEndpoint } from '../../config/values.ts';
 import type { GroupId, NodeId } from '../../lib/ids.ts';
 import type { ProblemCode } from '../../lib/problems.ts';
 import type { ActionContext } from '../agent.ts';
-import { virtualMacDevice } from '../agents/virtual-mac.ts';
+import { floatingIpSchema } from '../types/index.ts';
+import { virtualMacDevice } from '../types/virtual-mac/agent.ts';
+import { canonicalAddress, parseEndpoint } from '../values.ts';
 import type { HostFacts } from './host-facts.ts';
 
 /** A group with the parameters of this node. */

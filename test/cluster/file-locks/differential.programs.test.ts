@@ -3,7 +3,7 @@ import { closeSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os';
 import { expect, it, onTestFinished } from 'vitest';
 import { seededRandom } from '../../../src/lib/random.ts';
-import { cLibrary, lastError } from '../../../src/system/native.ts';
+import { cLibrary, lastError } from '../../../src/linux/native.ts';
 import type { Call } from '../../volume/lock-kernel.ts';
 import { ATable } from './a-table.ts';
 

@@ -4,9 +4,13 @@
  * another release node by node. Each chapter leaves a whole cluster to the next; the last one counts.
  */
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import type { ClusterStatus, GroupStatus, InviteAnswer } from '../../../src/api/operator.ts';
-import { EXIT } from '../../../src/cli/exit-codes.ts';
-import type { Load } from '../../lab/clients.ts';
+import type {
+  ClusterStatus,
+  GroupStatus,
+  InviteAnswer,
+} from '../../../src/operator/api/operator.ts';
+import { EXIT } from '../../../src/operator/cli/exit-codes.ts';
+import type { Load } from '../../tools/lab/clients.ts';
 import { ContainerCluster, PATIENCE_MS } from './support/container-cluster.ts';
 import { FOUNDERS, GROUP, INTERCONNECTS } from './support/layout.ts';
 

@@ -5,7 +5,7 @@
  */
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
-import { enterSandbox, whyNoSandbox } from '../../sandbox/sandbox.ts';
+import { enterSandbox, whyNoSandbox } from '../../tools/sandbox/sandbox.ts';
 import { Engine } from './engine/engine.ts';
 import {
   buildImage,

@@ -9,9 +9,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { buildDeb, buildWitnessDeb } from '../../../config/package/deb.ts';
-import type { LeftOver } from '../../../src/guardian/left-over.ts';
-import { until } from '../../lab/kernel/index.ts';
+import type { LeftOver } from '../../../src/lease/guardian/left-over.ts';
 import { KNOCK } from '../../resources/support/network-stage.ts';
+import { until } from '../../tools/lab/kernel/index.ts';
 
 const BASE = 'node:24-bookworm-slim';
 const NAME = `holdfast-systemd-${process.pid}`;

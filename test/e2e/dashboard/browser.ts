@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { type Browser, chromium, type Page } from 'playwright-core';
-import { BROWSER } from '../../sandbox/needs.ts';
-import { provide } from '../../sandbox/packages.ts';
+import { BROWSER } from '../../tools/sandbox/needs.ts';
+import { provide } from '../../tools/sandbox/packages.ts';
 
 export async function launch(): Promise<Browser> {
   provide(BROWSER);

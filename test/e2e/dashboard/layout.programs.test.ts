@@ -1,9 +1,9 @@
 /** The page on a bad day, at three widths. A fake daemon provides more faults than one real story has time for. */
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
-import type { GroupStatus, MemberStatus } from '../../../src/api/operator.ts';
-import { aDashboard, PASSWORD } from '../../dashboard/a-dashboard.ts';
-import { INQUORATE, QUORATE, SHARED } from '../../operator/fake-daemon.ts';
+import type { GroupStatus, MemberStatus } from '../../../src/operator/api/operator.ts';
+import { aDashboard, PASSWORD } from '../../operator/dashboard/a-dashboard.ts';
+import { INQUORATE, QUORATE, SHARED } from '../../operator/server/fake-daemon.ts';
 import { LIMIT_MS } from '../support/workspace.ts';
 import { launch, misfitsOf, picture, signIn, violationsOf, WIDTHS } from './browser.ts';
 

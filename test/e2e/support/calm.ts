@@ -3,11 +3,11 @@
  * same epoch and the same term, every daemon is the process that it was, and clients get answers.
  */
 import { expect } from 'vitest';
-import type { ClusterStatus } from '../../../src/api/operator.ts';
-import { type EmbeddedCluster, PATIENCE_MS } from '../../demo/embedded-cluster.ts';
-import { GROUP, NODES } from '../../demo/embedded-config.ts';
-import type { Load } from '../../lab/clients.ts';
-import { until } from '../../lab/kernel/index.ts';
+import type { ClusterStatus } from '../../../src/operator/api/operator.ts';
+import { type EmbeddedCluster, PATIENCE_MS } from '../../tools/demo/embedded-cluster.ts';
+import { GROUP, NODES } from '../../tools/demo/embedded-config.ts';
+import type { Load } from '../../tools/lab/clients.ts';
+import { until } from '../../tools/lab/kernel/index.ts';
 
 /** Answers that clients must still get afterwards. */
 const ANSWERS = 10;

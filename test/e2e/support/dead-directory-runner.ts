@@ -5,17 +5,17 @@
 import { deepEqual, equal, rejects } from 'node:assert/strict';
 import { mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { LevelLogStore } from '../../../src/storage/level-log-store.ts';
-import { monotonicClock as clock } from '../../../src/system/clock.ts';
-import { withDeadline } from '../../../src/system/deadline.ts';
-import { linkOf } from '../../../src/system/disk/kernel-files.ts';
-import { stat } from '../../../src/system/files.ts';
-import { findLink } from '../../../src/system/network/network.ts';
-import { run } from '../../../src/system/process/run.ts';
-import { reporting } from '../../contract/report-line.ts';
-import { treeOf } from '../../demo/processes.ts';
+import { LevelLogStore } from '../../../src/daemon/log/level-log-store.ts';
+import { monotonicClock as clock } from '../../../src/linux/clock.ts';
+import { withDeadline } from '../../../src/linux/deadline.ts';
+import { linkOf } from '../../../src/linux/disk/kernel-files.ts';
+import { stat } from '../../../src/linux/files.ts';
+import { findLink } from '../../../src/linux/network/network.ts';
+import { run } from '../../../src/linux/process/run.ts';
 import { hungPlace } from '../../resources/support/hung-place.ts';
-import { until } from '../../until.ts';
+import { reporting } from '../../tools/contract/report-line.ts';
+import { treeOf } from '../../tools/demo/processes.ts';
+import { until } from '../../tools/until.ts';
 
 /** More than the pool has threads. */
 const MANY = 200;

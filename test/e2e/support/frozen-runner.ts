@@ -8,12 +8,12 @@ import { createSocket } from 'node:dgram';
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse, stringify } from 'yaml';
-import { reporting } from '../../contract/report-line.ts';
-import { EmbeddedCluster, HOLDFAST, PATIENCE_MS } from '../../demo/embedded-cluster.ts';
-import { GROUP, NODES, PATIENT_TIMEOUTS } from '../../demo/embedded-config.ts';
-import { removeControlGroups } from '../../demo/processes.ts';
-import { until } from '../../lab/kernel/index.ts';
 import { must, works } from '../../resources/support/shell.ts';
+import { reporting } from '../../tools/contract/report-line.ts';
+import { EmbeddedCluster, HOLDFAST, PATIENCE_MS } from '../../tools/demo/embedded-cluster.ts';
+import { GROUP, NODES, PATIENT_TIMEOUTS } from '../../tools/demo/embedded-config.ts';
+import { removeControlGroups } from '../../tools/demo/processes.ts';
+import { until } from '../../tools/lab/kernel/index.ts';
 
 const [OWNER] = NODES;
 const PROBES = 5;

@@ -5,12 +5,12 @@
 import { deepEqual, equal, ok } from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { reporting } from '../../contract/report-line.ts';
-import { EmbeddedCluster, PATIENCE_MS } from '../../demo/embedded-cluster.ts';
-import { PATIENT_TIMEOUTS } from '../../demo/embedded-config.ts';
-import { ask } from '../../operator/unix-client.ts';
+import { SmallDisk } from '../../daemon/log/full-disk.ts';
+import { ask } from '../../operator/server/unix-client.ts';
 import { must } from '../../resources/support/shell.ts';
-import { SmallDisk } from '../../storage/full-disk.ts';
+import { reporting } from '../../tools/contract/report-line.ts';
+import { EmbeddedCluster, PATIENCE_MS } from '../../tools/demo/embedded-cluster.ts';
+import { PATIENT_TIMEOUTS } from '../../tools/demo/embedded-config.ts';
 
 const OWNER = 'node1';
 const DISK_MEGABYTES = 96;

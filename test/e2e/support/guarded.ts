@@ -3,7 +3,7 @@
  * which it serves must stand still. Seen from outside: what `status` says of the lease, and whether a
  * guardian process was there before and after it was asked.
  */
-import type { EmbeddedCluster } from '../../demo/embedded-cluster.ts';
+import type { EmbeddedCluster } from '../../tools/demo/embedded-cluster.ts';
 import { guardianOf } from './parts.ts';
 
 export type Sample = {

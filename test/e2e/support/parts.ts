@@ -1,8 +1,8 @@
 /** The processes of a node by what they are, so that a test can strike exactly one of them. */
 import { readFileSync } from 'node:fs';
-import { type EmbeddedCluster, PATIENCE_MS } from '../../demo/embedded-cluster.ts';
-import { marked } from '../../demo/processes.ts';
-import { until } from '../../lab/kernel/index.ts';
+import { type EmbeddedCluster, PATIENCE_MS } from '../../tools/demo/embedded-cluster.ts';
+import { marked } from '../../tools/demo/processes.ts';
+import { until } from '../../tools/lab/kernel/index.ts';
 
 /** The guardian that the running daemon of this node has now; null: none. */
 export function guardianOf(cluster: EmbeddedCluster, node: string): number | null {

@@ -2,8 +2,8 @@
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseDocument } from 'yaml';
-import { LevelLogStore } from '../../../src/storage/level-log-store.ts';
-import type { EmbeddedCluster } from '../../demo/embedded-cluster.ts';
+import { LevelLogStore } from '../../../src/daemon/log/level-log-store.ts';
+import type { EmbeddedCluster } from '../../tools/demo/embedded-cluster.ts';
 
 const TERM = 3;
 const LIVES = 2;

@@ -7,10 +7,10 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { Answer } from '../../../src/api/operator.ts';
 import type { Problem } from '../../../src/lib/error.ts';
-import { EmbeddedCluster, HOLDFAST } from '../../demo/embedded-cluster.ts';
-import type { EmbeddedOptions } from '../../demo/embedded-config.ts';
+import type { Answer } from '../../../src/operator/api/operator.ts';
+import { EmbeddedCluster, HOLDFAST } from '../../tools/demo/embedded-cluster.ts';
+import type { EmbeddedOptions } from '../../tools/demo/embedded-config.ts';
 
 /** For one test, or for the start of a cluster; there only to end a failure. */
 export const LIMIT_MS = 120_000;

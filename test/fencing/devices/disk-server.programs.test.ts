@@ -12,7 +12,7 @@ import { parseEmulated } from '../../../src/fencing/devices/emulated/address.ts'
 import { EmulatedDevice } from '../../../src/fencing/devices/emulated/client.ts';
 import { MAX_LINE_BYTES } from '../../../src/fencing/devices/emulated/wire.ts';
 import type { Clock } from '../../../src/lib/clock.ts';
-import { ask } from '../../contract/fence-device.ts';
+import { ask } from '../../tools/contract/fence-device.ts';
 import { DEFAULT_TARGET } from '../emulated/commands.ts';
 import { EmulatedDisk } from '../emulated/disk.ts';
 import { DiskServer } from '../emulated/server.ts';

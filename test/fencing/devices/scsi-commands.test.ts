@@ -8,7 +8,7 @@ import {
   toBytes,
   withoutQuirk,
 } from '../../../src/fencing/devices/scsi/commands.ts';
-import { hasPathFailed, parseSense } from '../../../src/system/disk/sg-io.ts';
+import { hasPathFailed, parseSense } from '../../../src/linux/disk/sg-io.ts';
 
 const hex = (text: string) => Buffer.from(text.replaceAll(' ', ''), 'hex');
 const key = 0xfff1_0002_0000_0003n;

@@ -2,7 +2,7 @@
  * What `iscsi-test-cu` (libiscsi) says of a real target: its suites about persistent reservations, each
  * test by name. Its two initiators use names that the target lets in.
  */
-import type { KernelLab } from '../../lab/kernel/index.ts';
+import type { KernelLab } from '../../tools/lab/kernel/index.ts';
 
 export type Verdict = { readonly test: string; readonly passed: boolean };
 

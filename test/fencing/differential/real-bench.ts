@@ -8,7 +8,7 @@ import {
   toBytes,
 } from '../../../src/fencing/devices/scsi/commands.ts';
 import type { Millis } from '../../../src/lib/ids.ts';
-import { type ScsiCommand, type ScsiResult, SgDevice } from '../../../src/system/disk/sg-io.ts';
+import { type ScsiCommand, type ScsiResult, SgDevice } from '../../../src/linux/disk/sg-io.ts';
 import type { ReserveOut } from '../emulated/commands.ts';
 import { type Answer, type Bench, drain, type State, sorted } from './bench.ts';
 

@@ -4,10 +4,10 @@
  */
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { extraSession } from '../../lab/extra-session.ts';
-import { KernelLab, repositoryRoot } from '../../lab/kernel/index.ts';
-import { startTgt, TGT_LUN, TGT_NAME, TGT_PORTAL } from '../../lab/userland-target.ts';
-import { provide } from '../../sandbox/packages.ts';
+import { extraSession } from '../../tools/lab/extra-session.ts';
+import { KernelLab, repositoryRoot } from '../../tools/lab/kernel/index.ts';
+import { startTgt, TGT_LUN, TGT_NAME, TGT_PORTAL } from '../../tools/lab/userland-target.ts';
+import { provide } from '../../tools/sandbox/packages.ts';
 import { conformance } from './conformance.ts';
 
 const SEQUENCES = 60;

@@ -4,7 +4,7 @@
  * only.
  */
 import { parseArgs } from 'node:util';
-import { monotonicClock } from '../../../src/system/clock.ts';
+import { monotonicClock } from '../../../src/linux/clock.ts';
 import { DEFAULT_TARGET, type TargetOptions } from './commands.ts';
 import { DiskServer } from './server.ts';
 

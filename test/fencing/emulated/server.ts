@@ -14,7 +14,7 @@ import { decodeLine, encodeLine } from '../../../src/fencing/json-lines.ts';
 import type { Clock } from '../../../src/lib/clock.ts';
 import { HoldfastError } from '../../../src/lib/error.ts';
 import type { Millis } from '../../../src/lib/ids.ts';
-import { lines } from '../../../src/system/lines.ts';
+import { lines } from '../../../src/linux/lines.ts';
 import type { Status, TargetImage, TargetOptions } from './commands.ts';
 import { type Request, requestSchema } from './request.ts';
 import { EmulatedTarget } from './target.ts';

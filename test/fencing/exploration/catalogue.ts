@@ -7,7 +7,7 @@
 import type { PrCommand, PrReply } from '../../../src/fencing/fence-device.ts';
 import type { DefenceGoal, DefenceState } from '../../../src/fencing/protocol/defence.ts';
 import type { TakeoverGoal, TakeoverState } from '../../../src/fencing/protocol/takeover-state.ts';
-import { Interned, PairMap } from '../../exploration/tables.ts';
+import { Interned, PairMap } from '../../tools/exploration/tables.ts';
 import { DEFAULT_TARGET, type TargetOptions } from '../emulated/commands.ts';
 import { EmulatedTarget } from '../emulated/target.ts';
 import { execute } from '../emulated/verbs.ts';

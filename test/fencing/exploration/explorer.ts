@@ -3,7 +3,7 @@
  * each world 64 bits and the step that led to it; whole worlds are kept for two depths only.
  */
 
-import { FingerprintSet, Rows } from '../../exploration/tables.ts';
+import { FingerprintSet, Rows } from '../../tools/exploration/tables.ts';
 import { FLAGS, type Harm, WIDTH } from './layout.ts';
 import type { Protocol } from './protocol.ts';
 import type { Rule } from './rules.ts';

@@ -3,7 +3,7 @@
  * it is given, in place; the ones that can do harm answer with it.
  */
 import type { PathId } from '../../../src/fencing/fence-device.ts';
-import { PairMap } from '../../exploration/tables.ts';
+import { PairMap } from '../../tools/exploration/tables.ts';
 import { Catalogue, HELD, NONE, type Operation, RUNNING, type Sight } from './catalogue.ts';
 import {
   ABORTING,

@@ -9,9 +9,9 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { PowerDevice } from '../../../src/fencing/power/fence-agent.ts';
 import { powerFence } from '../../../src/fencing/power/power-fence.ts';
-import { monotonicClock as clock } from '../../../src/system/clock.ts';
-import { run } from '../../../src/system/process/run.ts';
-import { refreshLists } from '../../sandbox/packages.ts';
+import { monotonicClock as clock } from '../../../src/linux/clock.ts';
+import { run } from '../../../src/linux/process/run.ts';
+import { refreshLists } from '../../tools/sandbox/packages.ts';
 
 const PACKAGES = ['fence-agents', 'python3-pexpect', 'python3-ptyprocess', 'python3-pycurl'];
 const bound = { timeoutMs: 120_000, signal: new AbortController().signal };

@@ -5,13 +5,13 @@ import { afterEach, beforeEach, describe, expect, onTestFinished, test } from 'v
 import type { Member } from '../../../src/cluster/definition.ts';
 import { assertDefined } from '../../../src/lib/assert.ts';
 import { encode } from '../../../src/lib/codec.ts';
+import { monotonicClock } from '../../../src/linux/clock.ts';
 import { parseAddress } from '../../../src/mesh/address.ts';
 import { Endpoint } from '../../../src/mesh/libp2p/endpoint.ts';
 import { Libp2pMesh, type Libp2pMeshOptions } from '../../../src/mesh/libp2p/libp2p-mesh.ts';
 import type { StreamKind } from '../../../src/mesh/libp2p/link.ts';
 import { encodeFrame } from '../../../src/mesh/wire/codec.ts';
 import { encodeHello } from '../../../src/mesh/wire/hello.ts';
-import { monotonicClock } from '../../../src/system/clock.ts';
 import {
   INTERCONNECTS,
   linkState,

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { HoldfastError } from '../../../src/lib/error.ts';
 import { Listeners } from '../../../src/mesh/libp2p/listeners.ts';
-import { VirtualClock } from '../../simulation/virtual-clock.ts';
+import { VirtualClock } from '../../tools/simulation/virtual-clock.ts';
 
 const addresses = (table: Record<string, string>) => new Map(Object.entries(table));
 

@@ -1,6 +1,6 @@
 import { expect, test, vi } from 'vitest';
 import { PeerLink, type PeerLinkOptions } from '../../../src/mesh/libp2p/peer-link.ts';
-import { VirtualClock } from '../../simulation/virtual-clock.ts';
+import { VirtualClock } from '../../tools/simulation/virtual-clock.ts';
 
 test('a new link waits for its turn, and a stop ends that wait', async () => {
   const clock = new VirtualClock();

@@ -4,7 +4,7 @@
  * taken at its word, which is what Noise proves elsewhere.
  */
 import type { Member } from '../../../src/cluster/definition.ts';
-import type { Heartbeat } from '../../../src/failure-detection/heartbeat.ts';
+import type { Heartbeat } from '../../../src/detector/heartbeat.ts';
 import type { Interconnect, Millis, NodeId } from '../../../src/lib/ids.ts';
 import type { ControlMessage } from '../../../src/mesh/control.ts';
 import type { Mesh, MeshEvent } from '../../../src/mesh/mesh.ts';

@@ -4,9 +4,9 @@
  */
 import type { Member } from '../../../src/cluster/definition.ts';
 import { assertDefined } from '../../../src/lib/assert.ts';
+import { monotonicClock } from '../../../src/linux/clock.ts';
 import { loadOrCreateIdentity } from '../../../src/mesh/identity.ts';
 import { Libp2pMesh } from '../../../src/mesh/libp2p/libp2p-mesh.ts';
-import { monotonicClock } from '../../../src/system/clock.ts';
 
 export type ChildOptions = {
   readonly name: string;

@@ -9,10 +9,10 @@ import { join } from 'node:path';
 import type { Member } from '../../../src/cluster/definition.ts';
 import { assertDefined } from '../../../src/lib/assert.ts';
 import type { Interconnect, NodeId } from '../../../src/lib/ids.ts';
+import { monotonicClock } from '../../../src/linux/clock.ts';
 import { type Identity, loadOrCreateIdentity } from '../../../src/mesh/identity.ts';
 import { Libp2pMesh, type Libp2pMeshOptions } from '../../../src/mesh/libp2p/libp2p-mesh.ts';
-import { monotonicClock } from '../../../src/system/clock.ts';
-import { until } from '../../until.ts';
+import { until } from '../../tools/until.ts';
 import {
   type Adapter,
   INTERCONNECTS,

@@ -2,7 +2,7 @@
 
 import type { Command } from '../../../src/cluster/command.ts';
 import { DEFAULT_TIMEOUTS } from '../../../src/cluster/timing.ts';
-import type { Heartbeat } from '../../../src/failure-detection/heartbeat.ts';
+import type { Heartbeat } from '../../../src/detector/heartbeat.ts';
 import type { NodeId } from '../../../src/lib/ids.ts';
 import type { ControlMessage } from '../../../src/mesh/control.ts';
 import type { RaftMessage } from '../../../src/raft/types.ts';

@@ -9,7 +9,7 @@
  */
 import type { NodeId } from '../../../src/lib/ids.ts';
 import type { RaftMessage } from '../../../src/raft/types.ts';
-import { PairMap } from '../../exploration/tables.ts';
+import { PairMap } from '../../tools/exploration/tables.ts';
 import { fingerprint } from './fingerprint.ts';
 import { imageOf } from './fork.ts';
 import {

@@ -5,7 +5,7 @@
  * and which step from which world led to it. Whole worlds are kept for two depths only.
  */
 
-import { FingerprintSet, Rows } from '../../exploration/tables.ts';
+import { FingerprintSet, Rows } from '../../tools/exploration/tables.ts';
 import type { Scope } from './bounds.ts';
 import { Catalogue } from './catalogue.ts';
 import { Chains } from './chain.ts';

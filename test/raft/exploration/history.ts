@@ -12,7 +12,7 @@
  */
 import type { NodeId } from '../../../src/lib/ids.ts';
 import { tally } from '../../../src/raft/quorum.ts';
-import { PairMap } from '../../exploration/tables.ts';
+import { PairMap } from '../../tools/exploration/tables.ts';
 import type { Chains } from './chain.ts';
 import type { Note, Violation } from './node.ts';
 

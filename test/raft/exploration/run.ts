@@ -1,6 +1,6 @@
 /**
  * Takes a fork of a node through one action, and keeps what leaves it meanwhile. The driver's part is
- * done as src/node does it: what may leave now, then the write, and what waits for it.
+ * done as src/daemon does it: what may leave now, then the write, and what waits for it.
  */
 import type { Millis, NodeId } from '../../../src/lib/ids.ts';
 import type { Random } from '../../../src/lib/random.ts';
@@ -15,7 +15,7 @@ import type {
   Ready,
   Restored,
 } from '../../../src/raft/types.ts';
-import { appended, compacted } from '../../storage/memory-log-store.ts';
+import { appended, compacted } from '../../daemon/log/memory-log-store.ts';
 import { checkStep } from '../invariants.ts';
 import { EMPTY } from './chain.ts';
 import { forkOf, imageOf } from './fork.ts';

@@ -17,7 +17,7 @@ import type {
   Restored,
   SnapshotMeta,
 } from '../../../src/raft/types.ts';
-import { appended, compacted } from '../../storage/memory-log-store.ts';
+import { appended, compacted } from '../../daemon/log/memory-log-store.ts';
 import type { Timeline } from './timeline.ts';
 
 /** Mechanisms that a negative control switches off. */

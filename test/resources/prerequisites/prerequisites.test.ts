@@ -1,10 +1,10 @@
 /** When a survey runs, and what the fitness of a node makes of it. */
 import { expect, it } from 'vitest';
 import { emptyState, firstState } from '../../../src/cluster/state.ts';
-import type { Executor } from '../../../src/node/adapters/executor.ts';
-import { FitnessProbe } from '../../../src/node/adapters/fitness-probe.ts';
-import type { NodeEvent } from '../../../src/node/events.ts';
-import type { Ports } from '../../../src/node/world.ts';
+import type { Executor } from '../../../src/daemon/adapters/executor.ts';
+import { FitnessProbe } from '../../../src/daemon/adapters/fitness-probe.ts';
+import type { NodeEvent } from '../../../src/daemon/events.ts';
+import type { Ports } from '../../../src/daemon/world.ts';
 import { OK } from '../../../src/resources/agent.ts';
 import type { HostFacts } from '../../../src/resources/prerequisites/host-facts.ts';
 import {
@@ -13,8 +13,8 @@ import {
   SURVEY_AGAIN_MS,
   SURVEY_EVERY_MS,
 } from '../../../src/resources/prerequisites/prerequisites.ts';
-import { aNode } from '../../node/a-node.ts';
-import { VirtualClock } from '../../simulation/virtual-clock.ts';
+import { aNode } from '../../daemon/a-node.ts';
+import { VirtualClock } from '../../tools/simulation/virtual-clock.ts';
 import { contextOf, resource } from '../support/definitions.ts';
 import { aHost } from './a-host.ts';
 

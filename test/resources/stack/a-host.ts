@@ -2,12 +2,12 @@
 import { basename } from 'node:path';
 import type { Parameter, ResourceDefinition } from '../../../src/cluster/definition.ts';
 import { assertDefined } from '../../../src/lib/assert.ts';
+import type { Completion } from '../../../src/linux/process/run.ts';
 import { adopt } from '../../../src/resources/adopt.ts';
 import type { Outcome } from '../../../src/resources/agent.ts';
-import { layerAgents } from '../../../src/resources/agents/stack/agents.ts';
-import type { StackOptions } from '../../../src/resources/agents/stack/devices.ts';
-import type { StackHost } from '../../../src/resources/agents/stack/host.ts';
-import type { Completion } from '../../../src/system/process/run.ts';
+import { layerAgents } from '../../../src/resources/stack/agents.ts';
+import type { StackOptions } from '../../../src/resources/stack/devices.ts';
+import type { StackHost } from '../../../src/resources/stack/host.ts';
 import { contextOf, deviceOf, resource } from '../support/definitions.ts';
 
 export const named = (name: string, type: string, parameters: Record<string, Parameter>) =>

@@ -1,6 +1,6 @@
 /** What `disk prepare` runs. `test/config/stack.test.ts` has its plan. */
 import { expect, it } from 'vitest';
-import { planStack, StackMaker } from '../../../src/resources/agents/stack/prepare.ts';
+import { planStack, StackMaker } from '../../../src/resources/stack/prepare.ts';
 import { DISK_A, DISK_B, Host, named } from './a-host.ts';
 
 const KEY = { 'key-command': ['fetch-key'] };

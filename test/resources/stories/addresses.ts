@@ -1,14 +1,14 @@
 /** What is seen of a floating address from the outside, at each step of its life. */
 import { deepEqual, equal, match, ok, rejects } from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { FloatingIpAgent } from '../../../src/resources/agents/floating-ip.ts';
-import { derivedMac, virtualMacDevice } from '../../../src/resources/agents/virtual-mac.ts';
-import { monotonicClock as clock } from '../../../src/system/clock.ts';
-import { probeDuplicate } from '../../../src/system/network/announce.ts';
-import { addAddress, addressState, deleteLink, link } from '../../../src/system/network/network.ts';
-import { nftablesCommand, nftablesLibrary } from '../../../src/system/network/nftables.ts';
-import { PacketFilter } from '../../../src/system/network/packet-filter.ts';
-import { until } from '../../until.ts';
+import { monotonicClock as clock } from '../../../src/linux/clock.ts';
+import { probeDuplicate } from '../../../src/linux/network/announce.ts';
+import { addAddress, addressState, deleteLink, link } from '../../../src/linux/network/network.ts';
+import { nftablesCommand, nftablesLibrary } from '../../../src/linux/network/nftables.ts';
+import { PacketFilter } from '../../../src/linux/network/packet-filter.ts';
+import { FloatingIpAgent } from '../../../src/resources/types/floating-ip/agent.ts';
+import { derivedMac, virtualMacDevice } from '../../../src/resources/types/virtual-mac/agent.ts';
+import { until } from '../../tools/until.ts';
 import { contextOf, resource } from '../support/definitions.ts';
 import { type NetworkStage, PUBLIC } from '../support/network-stage.ts';
 import { must } from '../support/shell.ts';

@@ -7,8 +7,8 @@
 import { equal, match, notEqual, ok, throws } from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { mountAt } from '../../../src/system/mounts.ts';
-import { until } from '../../until.ts';
+import { mountAt } from '../../../src/linux/mounts.ts';
+import { until } from '../../tools/until.ts';
 import { contextOf, filesystemOn } from '../support/definitions.ts';
 import type { DiskStage } from '../support/disk-stage.ts';
 import { must, works } from '../support/shell.ts';

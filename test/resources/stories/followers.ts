@@ -1,6 +1,6 @@
 /** Addresses for every kind of client: who follows a group to its next owner, and by what. */
 import { equal, notEqual } from 'node:assert/strict';
-import { until } from '../../until.ts';
+import { until } from '../../tools/until.ts';
 import { must } from '../support/shell.ts';
 import { SwitchStage } from '../support/switch-stage.ts';
 import type { Story } from './addresses.ts';

@@ -8,10 +8,10 @@ import { closeSync, existsSync, mkdirSync, openSync, readFileSync, writeFileSync
 import { join } from 'node:path';
 import type { ResourceDefinition } from '../../../src/cluster/definition.ts';
 import { whoHoldsStill } from '../../../src/fencing/idle-proof.ts';
-import { findBlockDevice, isFree } from '../../../src/system/disk/block-device.ts';
-import { mountAt, mounts } from '../../../src/system/mounts.ts';
-import { isAlive } from '../../system/support/alive.ts';
-import { until } from '../../until.ts';
+import { findBlockDevice, isFree } from '../../../src/linux/disk/block-device.ts';
+import { mountAt, mounts } from '../../../src/linux/mounts.ts';
+import { isAlive } from '../../linux/support/alive.ts';
+import { until } from '../../tools/until.ts';
 import { contextOf, filesystemOn } from '../support/definitions.ts';
 import type { DiskStage } from '../support/disk-stage.ts';
 import { must, works } from '../support/shell.ts';

@@ -1,16 +1,16 @@
 /** A node with hundreds of floating addresses. */
 import { deepEqual, equal } from 'node:assert/strict';
-import { monotonicClock as clock } from '../../../src/system/clock.ts';
-import { guardedAddressesIn } from '../../../src/system/network/filter-listing.ts';
+import { monotonicClock as clock } from '../../../src/linux/clock.ts';
+import { guardedAddressesIn } from '../../../src/linux/network/filter-listing.ts';
 import {
   addAddress,
   addressState,
   deleteAddress,
   deleteLink,
-} from '../../../src/system/network/network.ts';
-import { nftablesLibrary } from '../../../src/system/network/nftables.ts';
-import { PacketFilter } from '../../../src/system/network/packet-filter.ts';
-import { until } from '../../until.ts';
+} from '../../../src/linux/network/network.ts';
+import { nftablesLibrary } from '../../../src/linux/network/nftables.ts';
+import { PacketFilter } from '../../../src/linux/network/packet-filter.ts';
+import { until } from '../../tools/until.ts';
 import { must } from '../support/shell.ts';
 import type { Story } from './addresses.ts';
 

@@ -2,11 +2,11 @@
 import { equal, match } from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import type { ResourceDefinition } from '../../../src/cluster/definition.ts';
-import { RouteAgent } from '../../../src/resources/agents/route.ts';
-import { monotonicClock as clock } from '../../../src/system/clock.ts';
-import { addAddress } from '../../../src/system/network/network.ts';
-import { undo } from '../../../src/system/undo.ts';
-import { until } from '../../until.ts';
+import { monotonicClock as clock } from '../../../src/linux/clock.ts';
+import { addAddress } from '../../../src/linux/network/network.ts';
+import { undo } from '../../../src/linux/undo.ts';
+import { RouteAgent } from '../../../src/resources/types/route/agent.ts';
+import { until } from '../../tools/until.ts';
 import { contextOf, resource } from '../support/definitions.ts';
 import { type NetworkStage, PUBLIC } from '../support/network-stage.ts';
 import { must } from '../support/shell.ts';

@@ -11,9 +11,9 @@ import {
 import { rename, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Parameter } from '../../../src/cluster/definition.ts';
-import { monotonicClock as clock } from '../../../src/system/clock.ts';
-import { mountAt } from '../../../src/system/mounts.ts';
-import { undo } from '../../../src/system/undo.ts';
+import { monotonicClock as clock } from '../../../src/linux/clock.ts';
+import { mountAt } from '../../../src/linux/mounts.ts';
+import { undo } from '../../../src/linux/undo.ts';
 import { contextOf, filesystemOn } from '../support/definitions.ts';
 import type { DiskStage } from '../support/disk-stage.ts';
 import type { Story } from './addresses.ts';

@@ -2,9 +2,9 @@
 import { equal } from 'node:assert/strict';
 import { closeSync, existsSync, mkdirSync, openSync } from 'node:fs';
 import { join } from 'node:path';
-import { BindAgent } from '../../../src/resources/agents/stack/bind.ts';
-import { monotonicClock as clock } from '../../../src/system/clock.ts';
-import { mountAt } from '../../../src/system/mounts.ts';
+import { monotonicClock as clock } from '../../../src/linux/clock.ts';
+import { mountAt } from '../../../src/linux/mounts.ts';
+import { BindAgent } from '../../../src/resources/types/bind/agent.ts';
 import { usingVolume } from '../../volume/a-volume.ts';
 import { contextOf, resource } from '../support/definitions.ts';
 import { must } from '../support/shell.ts';

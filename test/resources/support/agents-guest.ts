@@ -1,8 +1,8 @@
 /** One guest of the kernel laboratory, in which the agents play their contract and their stories. */
-import type { ClauseReport } from '../../contract/report-line.ts';
-import { type Guest, type KernelLab, repositoryRoot } from '../../lab/kernel/index.ts';
+import type { ClauseReport } from '../../tools/contract/report-line.ts';
+import { type Guest, type KernelLab, repositoryRoot } from '../../tools/lab/kernel/index.ts';
 
-export const CONTRACT = `${repositoryRoot}/test/contract`;
+export const CONTRACT = `${repositoryRoot}/test/tools/contract`;
 export const PATIENCE_MS = 600_000;
 const NAMESPACES = 'unshare --net --mount --propagation private';
 

@@ -1,6 +1,6 @@
 /** Status 0 when somebody answers a frame that is not IP: `node ask-frame.ts DEVICE MAC`. */
-import { monotonicClock as clock } from '../../../src/system/clock.ts';
-import { link } from '../../../src/system/network/network.ts';
+import { monotonicClock as clock } from '../../../src/linux/clock.ts';
+import { link } from '../../../src/linux/network/network.ts';
 import { asksFrame } from './ether.ts';
 
 const [device = '', mac = ''] = process.argv.slice(2);

@@ -10,9 +10,9 @@ import { equal } from 'node:assert/strict';
 import { mkdirSync, truncateSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import type { Parameter, ResourceDefinition } from '../../../src/cluster/definition.ts';
-import { ApplicationAgent } from '../../../src/resources/agents/application.ts';
-import { FilesystemAgent } from '../../../src/resources/agents/filesystem.ts';
-import { monotonicClock as clock } from '../../../src/system/clock.ts';
+import { monotonicClock as clock } from '../../../src/linux/clock.ts';
+import { ApplicationAgent } from '../../../src/resources/types/application/agent.ts';
+import { FilesystemAgent } from '../../../src/resources/types/filesystem/agent.ts';
 import { contextOf, deviceOf, filesystemOn, resource } from './definitions.ts';
 import { must, works } from './shell.ts';
 

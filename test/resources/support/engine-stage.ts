@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';
 import { join } from 'node:path';
-import { until } from '../../until.ts';
+import { until } from '../../tools/until.ts';
 
 export type EngineName = 'podman' | 'docker' | 'containerd';
 

@@ -1,7 +1,7 @@
 /** A protocol that is not IP: one frame asks, one frame answers. Ethertype 0x88b5 is for experiments (IEEE 802). */
 import type { Clock } from '../../../src/lib/clock.ts';
-import { cLibrary } from '../../../src/system/native.ts';
-import { type Link, macBytes } from '../../../src/system/network/network.ts';
+import { cLibrary } from '../../../src/linux/native.ts';
+import { type Link, macBytes } from '../../../src/linux/network/network.ts';
 
 const AF_PACKET = 17;
 const SOCK_RAW_NONBLOCK = 3 | 0o4000;

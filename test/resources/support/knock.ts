@@ -3,7 +3,7 @@
  * monotonic time (ms, of this host) of each answer: `node knock.ts ADDRESS`.
  */
 import { createConnection } from 'node:net';
-import { monotonicClock } from '../../../src/system/clock.ts';
+import { monotonicClock } from '../../../src/linux/clock.ts';
 
 const [host = ''] = process.argv.slice(2);
 setInterval(() => {

@@ -1,7 +1,7 @@
 /** Runs a runner of clauses in network and mount namespaces of its own (and `more`), and reads its report. */
 import { basename } from 'node:path';
-import { run } from '../../../src/system/process/run.ts';
-import type { ClauseReport } from '../../contract/report-line.ts';
+import { run } from '../../../src/linux/process/run.ts';
+import type { ClauseReport } from '../../tools/contract/report-line.ts';
 import { must, works } from './shell.ts';
 
 const NAMESPACES = ['unshare', '--net', '--mount', '--propagation', 'private'];

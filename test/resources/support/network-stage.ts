@@ -7,9 +7,9 @@ import { once } from 'node:events';
 import { readlinkSync } from 'node:fs';
 import { createConnection } from 'node:net';
 import { text } from 'node:stream/consumers';
-import { type LongLived, startLongLived } from '../../../src/system/process/long-lived.ts';
-import { destroy } from '../../guardian/support/guardian-process.ts';
-import { until } from '../../until.ts';
+import { type LongLived, startLongLived } from '../../../src/linux/process/long-lived.ts';
+import { destroy } from '../../lease/guardian/support/guardian-process.ts';
+import { until } from '../../tools/until.ts';
 import { must, works } from './shell.ts';
 
 export const PUBLIC = 'public0';

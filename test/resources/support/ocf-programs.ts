@@ -3,12 +3,12 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { NGINX, OCF_AGENTS, POSTGRESQL } from '../../sandbox/needs.ts';
-import { provide } from '../../sandbox/packages.ts';
-import { requireKernel } from '../../system/support/kernel.ts';
+import { requireKernel } from '../../linux/support/kernel.ts';
+import { NGINX, OCF_AGENTS, POSTGRESQL } from '../../tools/sandbox/needs.ts';
+import { provide } from '../../tools/sandbox/packages.ts';
 import { detachLoops, reportsOf } from './namespaced.ts';
 
-const RUNNER = join(import.meta.dirname, '../../contract/ocf-runner.ts');
+const RUNNER = join(import.meta.dirname, '../../tools/contract/ocf-runner.ts');
 const TIMEOUT_MS = 400_000;
 
 export async function describeOcfPrograms(form: 'short' | 'rest'): Promise<void> {

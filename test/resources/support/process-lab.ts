@@ -1,8 +1,8 @@
 import type { ResourceDefinition } from '../../../src/cluster/definition.ts';
+import { monotonicClock as clock } from '../../../src/linux/clock.ts';
+import { type UndoOptions, undo } from '../../../src/linux/undo.ts';
 import type { ResourceAgent } from '../../../src/resources/agent.ts';
-import { monotonicClock as clock } from '../../../src/system/clock.ts';
-import { type UndoOptions, undo } from '../../../src/system/undo.ts';
-import type { AgentLab } from '../../contract/resource-agent.ts';
+import type { AgentLab } from '../../tools/contract/resource-agent.ts';
 import { contextOf } from './definitions.ts';
 
 /** The contract's laboratory for an agent that only runs programs, and so needs no packet filter. */

@@ -4,14 +4,14 @@ import { chmodSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
-import { groupsFile, type Recipe } from '../../../src/cli/recipes/recipe.ts';
 import type { ResourceDefinition } from '../../../src/cluster/definition.ts';
 import { checkGroupsFile } from '../../../src/config/groups-file.ts';
 import { assertDefined } from '../../../src/lib/assert.ts';
+import { monotonicClock as clock } from '../../../src/linux/clock.ts';
+import { groupsFile, type Recipe } from '../../../src/operator/cli/recipes/recipe.ts';
 import type { Outcome } from '../../../src/resources/agent.ts';
-import { ApplicationAgent } from '../../../src/resources/agents/application.ts';
-import { monotonicClock as clock } from '../../../src/system/clock.ts';
-import { until } from '../../until.ts';
+import { ApplicationAgent } from '../../../src/resources/types/application/agent.ts';
+import { until } from '../../tools/until.ts';
 import { contextOf } from './definitions.ts';
 import { must } from './shell.ts';
 

@@ -3,8 +3,8 @@
  * DIRECTORY [USER]`. Each of its programs writes there who it is and what it may do, in a file of its own.
  */
 import { join } from 'node:path';
-import { ApplicationAgent } from '../../../src/resources/agents/application.ts';
-import { monotonicClock as clock } from '../../../src/system/clock.ts';
+import { monotonicClock as clock } from '../../../src/linux/clock.ts';
+import { ApplicationAgent } from '../../../src/resources/types/application/agent.ts';
 import { contextOf, resource } from './definitions.ts';
 
 const [directory = '', user] = process.argv.slice(2);

@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import type { ResourceDefinition } from '../../../src/cluster/definition.ts';
-import { ApplicationAgent } from '../../../src/resources/agents/application.ts';
-import { monotonicClock as clock } from '../../../src/system/clock.ts';
+import { monotonicClock as clock } from '../../../src/linux/clock.ts';
+import { ApplicationAgent } from '../../../src/resources/types/application/agent.ts';
 import { contextOf, resource } from './definitions.ts';
 
 export function slowProgram(

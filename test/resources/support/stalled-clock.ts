@@ -1,5 +1,5 @@
 import type { Clock } from '../../../src/lib/clock.ts';
-import { monotonicClock as clock } from '../../../src/system/clock.ts';
+import { monotonicClock as clock } from '../../../src/linux/clock.ts';
 
 /** A timeout that never ends on `stalledClock`. */
 export const BRIEF_MS = 100;

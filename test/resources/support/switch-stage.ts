@@ -4,14 +4,14 @@
  */
 import { readlinkSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { lines } from '../../../src/system/lines.ts';
-import { type LongLived, startLongLived } from '../../../src/system/process/long-lived.ts';
-import { destroy } from '../../guardian/support/guardian-process.ts';
-import { until } from '../../until.ts';
+import { lines } from '../../../src/linux/lines.ts';
+import { type LongLived, startLongLived } from '../../../src/linux/process/long-lived.ts';
+import { destroy } from '../../lease/guardian/support/guardian-process.ts';
+import { until } from '../../tools/until.ts';
 import { KNOCK } from './network-stage.ts';
 import { must, works } from './shell.ts';
 
-const SERVE = fileURLToPath(new URL('../../contract/serve-mac.ts', import.meta.url));
+const SERVE = fileURLToPath(new URL('../../tools/contract/serve-mac.ts', import.meta.url));
 const ASK = fileURLToPath(new URL('ask-frame.ts', import.meta.url));
 const SWITCH = 'switch0';
 

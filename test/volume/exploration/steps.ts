@@ -3,7 +3,7 @@ import type { Command } from '../../../src/cluster/command.ts';
 import type { ClusterState } from '../../../src/cluster/state.ts';
 import { timesOf } from '../../../src/cluster/timing.ts';
 import { membershipOf } from '../../../src/cluster/volume-queries.ts';
-import type { NodeView } from '../../../src/failure-detection/view.ts';
+import type { NodeView } from '../../../src/detector/view.ts';
 import { assertDefined } from '../../../src/lib/assert.ts';
 import { getOrInsert } from '../../../src/lib/map.ts';
 import type { MemberEvent, MemberRun } from '../../../src/volume/member-run.ts';

@@ -7,7 +7,7 @@
 import { connect, type Socket } from 'node:net';
 import { HoldfastError } from '../../../lib/error.ts';
 import type { Millis } from '../../../lib/ids.ts';
-import { lines } from '../../../system/lines.ts';
+import { lines } from '../../../linux/lines.ts';
 import type { FenceCapabilities, FenceDevice, PrCommand, PrReply } from '../../fence-device.ts';
 import { decodeLine, type NoAnswer, PendingRequests } from '../../json-lines.ts';
 import { type EmulatedAddress, toSocket } from './address.ts';

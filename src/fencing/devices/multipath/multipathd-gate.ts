@@ -13,9 +13,9 @@ import { appendFileSync, existsSync, mkdirSync, rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { HoldfastError } from '../../../lib/error.ts';
 import type { Millis } from '../../../lib/ids.ts';
-import { isManaged } from '../../../system/disk/device-mapper.ts';
-import { namesIn, textOf } from '../../../system/disk/kernel-files.ts';
-import { run } from '../../../system/process/run.ts';
+import { isManaged } from '../../../linux/disk/device-mapper.ts';
+import { namesIn, textOf } from '../../../linux/disk/kernel-files.ts';
+import { run } from '../../../linux/process/run.ts';
 import type { PathGate, PathId } from '../../fence-device.ts';
 
 /** Not in the unit's runtime directory: a ticket must outlive a daemon that is killed. */

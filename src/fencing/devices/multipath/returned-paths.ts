@@ -10,10 +10,10 @@ import {
   findBlockDevice,
   findByIdentity,
   multipathMembers,
-} from '../../../system/disk/block-device.ts';
-import { addToMap, DMSETUP_TIMEOUT_MS, isManaged } from '../../../system/disk/device-mapper.ts';
-import { textOf } from '../../../system/disk/kernel-files.ts';
-import { deviceNumber } from '../../../system/disk/superblock.ts';
+} from '../../../linux/disk/block-device.ts';
+import { addToMap, DMSETUP_TIMEOUT_MS, isManaged } from '../../../linux/disk/device-mapper.ts';
+import { textOf } from '../../../linux/disk/kernel-files.ts';
+import { deviceNumber } from '../../../linux/disk/superblock.ts';
 import type { ReturnedPath } from '../../fence-device.ts';
 import { type IdleProof, proveIdle } from '../../idle-proof.ts';
 import { MultipathdGate } from './multipathd-gate.ts';

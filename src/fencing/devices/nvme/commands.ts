@@ -6,7 +6,7 @@
  *
  * Reference: NVM Express Base Specification 2.0, §7.2–7.5, §8.19, §5.17.2; NVM Command Set 1.0 §4.1.5.1.
  */
-import type { NvmeCommand, NvmeResult } from '../../../system/disk/nvme.ts';
+import type { NvmeCommand, NvmeResult } from '../../../linux/disk/nvme.ts';
 import {
   type FenceCapabilities,
   type PrCommand,

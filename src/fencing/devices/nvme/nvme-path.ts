@@ -5,7 +5,7 @@
  * rules late writes out (`pastRulesOut`) or the operator accepts them.
  */
 import type { Millis } from '../../../lib/ids.ts';
-import type { NvmePort, NvmeResult } from '../../../system/disk/nvme.ts';
+import type { NvmePort, NvmeResult } from '../../../linux/disk/nvme.ts';
 import {
   type FenceCapabilities,
   isAnswered,

@@ -2,7 +2,7 @@
  * Encodes SCSI reservation commands and decodes the answers. It does no IO.
  * Reference: SPC-4 §6.15, §6.16 (PERSISTENT RESERVE IN, OUT), §6.6, §4.5; SAM-5 §5.3; SBC-3 §5.26.
  */
-import type { ScsiRequest, ScsiResult, Sense } from '../../../system/disk/sg-io.ts';
+import type { ScsiRequest, ScsiResult, Sense } from '../../../linux/disk/sg-io.ts';
 import {
   type FenceCapabilities,
   type PrAnswer,

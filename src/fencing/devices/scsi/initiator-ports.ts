@@ -4,7 +4,7 @@
  *
  * Reference: SPC-4 §6.15.5 (READ FULL STATUS), §6.16.3 (SPEC_I_PT), §7.6.4.6; RFC 7143 §11.12.5 (ISID).
  */
-import type { ScsiRequest } from '../../../system/disk/sg-io.ts';
+import type { ScsiRequest } from '../../../linux/disk/sg-io.ts';
 import type { ReservationKey } from '../../fence-device.ts';
 import { APTPL, persistentReserveIn, RESERVE_OUT } from './commands.ts';
 

@@ -4,7 +4,7 @@
  * UNMAP has no descriptor, so it unmaps nothing. A reservation still refuses it, because the target checks
  * reservations before parameters. Reference: SBC-3 §5; SPC-4 §5.13.1.
  */
-import type { ScsiRequest } from '../../../system/disk/sg-io.ts';
+import type { ScsiRequest } from '../../../linux/disk/sg-io.ts';
 
 /** Every command of SBC-3 that changes the medium and can be sent without changing what is there. */
 export const WRITE_OPCODES = [

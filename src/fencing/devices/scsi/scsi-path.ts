@@ -1,6 +1,6 @@
 /** Sends commands to one path of a real disk by SG_IO. It never repeats a command that changes the disk. */
-import { identityOf } from '../../../system/disk/block-device.ts';
-import { type ScsiRequest, SgDevice } from '../../../system/disk/sg-io.ts';
+import { identityOf } from '../../../linux/disk/block-device.ts';
+import { type ScsiRequest, SgDevice } from '../../../linux/disk/sg-io.ts';
 import type {
   FenceCapabilities,
   PathId,

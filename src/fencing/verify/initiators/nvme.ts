@@ -4,7 +4,7 @@
  */
 import { HoldfastError } from '../../../lib/error.ts';
 import type { Millis } from '../../../lib/ids.ts';
-import type { NvmePort } from '../../../system/disk/nvme.ts';
+import type { NvmePort } from '../../../linux/disk/nvme.ts';
 import { hasCode } from '../../ask-paths.ts';
 import { IDENTIFY_NAMESPACE, type NvmeRequest, outcomeOf } from '../../devices/nvme/commands.ts';
 import {

@@ -7,8 +7,8 @@
 import { writeFile } from 'node:fs/promises';
 import { HoldfastError } from '../../../lib/error.ts';
 import type { Millis } from '../../../lib/ids.ts';
-import { type BlockDevice, identityOf } from '../../../system/disk/block-device.ts';
-import { type ScsiRequest, type ScsiResult, SgDevice } from '../../../system/disk/sg-io.ts';
+import { type BlockDevice, identityOf } from '../../../linux/disk/block-device.ts';
+import { type ScsiRequest, type ScsiResult, SgDevice } from '../../../linux/disk/sg-io.ts';
 import {
   dataOf,
   INQUIRY_IDENTITY,

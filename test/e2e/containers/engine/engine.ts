@@ -7,7 +7,7 @@ import { mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
-import { provide } from '../../../sandbox/packages.ts';
+import { provide } from '../../../tools/sandbox/packages.ts';
 
 const SCRIPT = fileURLToPath(new URL('engine.sh', import.meta.url));
 /** Images need a place that is on a disk and takes overlays; a temporary file system may be neither. */

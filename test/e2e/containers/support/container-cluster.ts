@@ -11,10 +11,10 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 import { getContainerRuntimeClient, type StartedTestContainer } from 'testcontainers';
-import type { Answer, ClusterStatus, GroupStatus } from '../../../../src/api/operator.ts';
 import { IDENTITY_FILE, loadOrCreateIdentity } from '../../../../src/mesh/identity.ts';
-import { Load } from '../../../lab/clients.ts';
-import { until } from '../../../lab/kernel/index.ts';
+import type { Answer, ClusterStatus, GroupStatus } from '../../../../src/operator/api/operator.ts';
+import { Load } from '../../../tools/lab/clients.ts';
+import { until } from '../../../tools/lab/kernel/index.ts';
 import * as layout from './layout.ts';
 import { CLUSTER_LABEL, NodeContainer } from './node-container.ts';
 
@@ -23,7 +23,9 @@ export const PATIENCE_MS = 150_000;
 const ASK_EVERY_MS = 1_000;
 const RUNNING = / info +running \(/;
 const TOKEN_PATH = '/run/holdfast/token';
-const LEDGER_SOURCE = fileURLToPath(new URL('../../../demo/embedded-ledger.ts', import.meta.url));
+const LEDGER_SOURCE = fileURLToPath(
+  new URL('../../../tools/demo/embedded-ledger.ts', import.meta.url),
+);
 
 type Ended = { readonly status: number; readonly output: string };
 

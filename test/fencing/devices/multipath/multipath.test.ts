@@ -15,16 +15,16 @@ import {
   type ReturnedPath,
 } from '../../../../src/fencing/fence-device.ts';
 import { packKey } from '../../../../src/fencing/protocol/key.ts';
-import { checkKeys } from '../../../../src/resources/agents/disk-outcomes.ts';
-import { monotonicClock } from '../../../../src/system/clock.ts';
-import { multipathAbove, multipathMembers } from '../../../../src/system/disk/block-device.ts';
+import { monotonicClock } from '../../../../src/linux/clock.ts';
+import { multipathAbove, multipathMembers } from '../../../../src/linux/disk/block-device.ts';
+import { checkKeys } from '../../../../src/resources/types/disk/outcomes.ts';
+import { contextOf } from '../../../resources/support/definitions.ts';
 import {
   ask,
   blank,
   FENCE_DEVICE_CONTRACT,
   type FenceLab,
-} from '../../../contract/fence-device.ts';
-import { contextOf } from '../../../resources/support/definitions.ts';
+} from '../../../tools/contract/fence-device.ts';
 import { DEFAULT_TARGET } from '../../emulated/commands.ts';
 import { EmulatedTarget } from '../../emulated/target.ts';
 import { execute, word } from '../../emulated/verbs.ts';

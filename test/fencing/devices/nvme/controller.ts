@@ -5,7 +5,7 @@
  *
  * Reference: NVM Express Base Specification 2.0, §7.2–§7.5, §8.19; NVM Command Set 1.0 §4.1.5.1.
  */
-import type { NvmeCommand, NvmePort, NvmeResult } from '../../../../src/system/disk/nvme.ts';
+import type { NvmeCommand, NvmePort, NvmeResult } from '../../../../src/linux/disk/nvme.ts';
 
 type Host = { key: bigint };
 /** NVMe's numbers: 1 WE, 2 EA, 3 WE-RO, 4 EA-RO, 5 WE-AR, 6 EA-AR. */

@@ -12,9 +12,13 @@ import type { FenceDevice } from '../../../../src/fencing/fence-device.ts';
 import { packKey } from '../../../../src/fencing/protocol/key.ts';
 import { NvmeInitiator } from '../../../../src/fencing/verify/initiators/nvme.ts';
 import { verify } from '../../../../src/fencing/verify/verification.ts';
-import { monotonicClock } from '../../../../src/system/clock.ts';
-import { layOut } from '../../../../src/system/disk/nvme.ts';
-import { blank, FENCE_DEVICE_CONTRACT, type FenceLab } from '../../../contract/fence-device.ts';
+import { monotonicClock } from '../../../../src/linux/clock.ts';
+import { layOut } from '../../../../src/linux/disk/nvme.ts';
+import {
+  blank,
+  FENCE_DEVICE_CONTRACT,
+  type FenceLab,
+} from '../../../tools/contract/fence-device.ts';
 import { Pausable } from '../../pausable.ts';
 import { EmulatedNamespace, type NamespaceOptions } from './controller.ts';
 

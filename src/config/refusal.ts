@@ -1,0 +1,55 @@
+/** Checks a definition that comes from no file, as its agents will. It asks nothing of this machine. */
+
+import type {
+  GroupDefinition,
+  ResourceDefinition,
+  VolumeDefinition,
+} from '../cluster/definition.ts';
+import { resolveParameters } from '../cluster/parameters.ts';
+import { clusterFilesystemSchema } from '../config/schema.ts';
+import { asWritten, RESOURCE_TYPES, VOLUME_DISK } from '../resources/types/index.ts';
+import { committedPowerSchema } from '../resources/types/power-fence/agent.ts';
+
+/** Names the first resource that its agent would refuse, and why. Null if there is none. */
+export function refusalOf({ group, resources }: GroupDefinition): string | null {
+  for (const resource of resources) {
+    const why = whyRefused(resource, resources);
+    if (why !== null) return `group ${group}, resource ${resource.name}: ${why}`;
+  }
+  return null;
+}
+
+export function refusalOfVolume({ volume, disk, filesystem }: VolumeDefinition): string | null {
+  const why =
+    disk.type === 'disk'
+      ? (clusterFilesystemSchema.safeParse(filesystem).error?.issues[0]?.message ??
+        whyRefused(disk, [], VOLUME_DISK))
+      : 'its disk must have the type disk';
+  return why && `volume ${volume}: ${why}`;
+}
+
+function whyRefused(
+  resource: ResourceDefinition,
+  all: readonly ResourceDefinition[],
+  type = Object.hasOwn(RESOURCE_TYPES, resource.type) ? RESOURCE_TYPES[resource.type] : undefined,
+): string | null {
+  if (type === undefined) return `there is no resource type ${resource.type}`;
+  const schema = resource.type === 'power-fence' ? committedPowerSchema : type.schema;
+  const nodes = Object.keys(resource.parameters).flatMap((key) => key.split('@')[1] ?? []);
+  for (const node of new Set(nodes.length > 0 ? nodes : [''])) {
+    const own = Object.entries(resolveParameters(resource, node).parameters);
+    const written = Object.fromEntries(own.map(([key, value]) => [key, asWritten(key, value)]));
+    const [issue] = schema.safeParse(written).error?.issues ?? [];
+    if (issue !== undefined) return [...issue.path, issue.message].join(': ');
+  }
+  for (const [key, wanted] of Object.entries(type.refersTo)) {
+    const types = [wanted].flat();
+    const isNeeded = (name: unknown) =>
+      all.some(
+        (one) => one.name === name && types.includes(one.type) && resource.needs.includes(one.name),
+      );
+    if ([resource.parameters[key] ?? []].flat().every(isNeeded)) continue;
+    return `${key}: expected a resource of type ${types.join(' or ')} that is also in \`needs\``;
+  }
+  return null;
+}

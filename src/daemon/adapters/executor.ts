@@ -1,0 +1,268 @@
+/**
+ * Runs the actions of resources, one at a time for each resource, and reports each end as `action-done`.
+ * It starts nothing for an outdated epoch. It never refuses a stop.
+ *
+ * A `kill` interrupts any action, and `INTERRUPTS` lists the other cases. The new one waits, for a bounded time,
+ * until the interrupted action has ended. An agent may ignore the interruption. Its resource then cannot
+ * start here until the action ends, and the executor kills the resource once more.
+ */
+import { isDeepStrictEqual } from 'node:util';
+import { powerTargets } from '../../cluster/power-duty.ts';
+import { groupOf, memberOf } from '../../cluster/queries.ts';
+import { isHeardBy } from '../../detector/view.ts';
+import { HoldfastError } from '../../lib/error.ts';
+import type { GroupId, Millis, NodeId } from '../../lib/ids.ts';
+import { withDeadline } from '../../linux/deadline.ts';
+import { adoptPatiently } from '../../resources/adopt.ts';
+import type { ActionContext, Outcome, Progress, ResourceAgent } from '../../resources/agent.ts';
+import { isStorage } from '../../resources/patience.ts';
+import type { ActionEnd, ActionVerb } from '../../resources/run/run-types.ts';
+import type { GroupContext, Output } from '../effects.ts';
+import type { OfKind } from '../events.ts';
+import { LONGEST_DETAIL } from '../owner/resource-report.ts';
+import type { Ports } from '../world.ts';
+import { callAgent, failed } from './call-agent.ts';
+import { blamedOn, waitForRoom, whatIsFull } from './room.ts';
+import type { Watcher } from './watcher.ts';
+
+/** With `inherited`, a `start` adopts the resource. */
+export type Action = OfKind<Output, 'act'> & { readonly inherited?: { readonly note: unknown } };
+
+type ExecutorPorts = Pick<Ports, 'clock' | 'agents' | 'node' | 'post'>;
+
+type Attempt = Action & {
+  /** `group/resource` */
+  readonly key: string;
+  readonly abort: AbortController;
+  readonly ended: PromiseWithResolvers<void>;
+  /** The executor has stopped waiting for the agent. */
+  isAbandoned: boolean;
+};
+
+const INTERRUPTS: Partial<Record<ActionVerb, readonly ActionVerb[]>> = {
+  suspend: ['resume', 'repair'],
+  stop: ['prepare', 'start', 'repair'],
+};
+
+/** A kill may have a long timeout, but it begins soon even if the interrupted action goes on. */
+const KILL_WAITS_MS: Millis = 1_000;
+
+export class Executor {
+  readonly #ports: ExecutorPorts;
+  readonly #watcher: Pick<Watcher, 'storageClock'>;
+  /** The newest attempt of each resource. */
+  readonly #attempts = new Map<string, Attempt>();
+  /** Resources whose agent is still making something, abandoned or not, or repeats a kill. */
+  readonly #making = new Set<string>();
+  /** Resources whose newest action is a kill that failed. */
+  readonly #leftBehind = new Map<string, Attempt>();
+
+  constructor(ports: ExecutorPorts, watcher: Pick<Watcher, 'storageClock'>) {
+    this.#ports = ports;
+    this.#watcher = watcher;
+  }
+
+  perform(action: Action): void {
+    const { verb, definition } = action;
+    const { group, epoch } = action.context;
+    const key = `${group}/${definition.name}`;
+    const before = this.#attempts.get(key);
+    const interrupts = verb === 'kill' || INTERRUPTS[verb]?.some((one) => one === before?.verb);
+    if (interrupts) before?.abort.abort(new HoldfastError('ACTION_INTERRUPTED'));
+    const ended = Promise.withResolvers<void>();
+    const attempt = { ...action, key, abort: new AbortController(), ended, isAbandoned: false };
+    this.#attempts.set(key, attempt);
+    this.#leftBehind.delete(key);
+    void this.#run(attempt, before).then((end) => {
+      if (this.#attempts.get(key) === attempt) {
+        this.#attempts.delete(key);
+        if (verb === 'kill' && !end.ok) this.#leftBehind.set(key, attempt);
+      }
+      this.#ports.post({ kind: 'action-done', group, epoch, resource: definition.name, verb, end });
+      ended.resolve();
+    });
+  }
+
+  /** An action of this group is still making or ending something, so a new start would fail. */
+  busy(group: GroupId): boolean {
+    return [...this.#making, ...this.#attempts.keys()].some((key) => key.startsWith(`${group}/`));
+  }
+
+  /** Repeats the failed kills of a group that does not run here. Each one gets its resource's whole stop timeout. */
+  killLeftovers({ group, resources }: GroupContext): void {
+    for (const { name, type, parameters } of resources) {
+      const key = `${group}/${name}`;
+      const attempt = this.#leftBehind.get(key);
+      const agent = this.#ports.agents.get(type);
+      if (attempt?.definition.type !== type || !agent || this.#making.has(key)) continue;
+      // What an older definition names may belong to another group by now.
+      if (!isDeepStrictEqual(attempt.definition.parameters, parameters)) continue;
+      this.#making.add(key);
+      void this.#killAgain(agent, attempt).then((isDown) => {
+        if (isDown && this.#leftBehind.get(key) === attempt) this.#leftBehind.delete(key);
+        this.#making.delete(key);
+      });
+    }
+  }
+
+  async #run(attempt: Attempt, before: Attempt | undefined): Promise<ActionEnd> {
+    const { clock } = this.#ports;
+    const askedMs = clock.now();
+    if (before !== undefined) {
+      await withDeadline<void>({
+        clock,
+        timeoutMs: Math.min(
+          attempt.timeoutMs / 2,
+          attempt.verb === 'kill' ? KILL_WAITS_MS : Infinity,
+        ),
+        work: () => before.ended.promise,
+        late: () => {
+          before.isAbandoned = true;
+        },
+      });
+    }
+    const startedMs = clock.now();
+    const leftMs = attempt.timeoutMs - (startedMs - askedMs);
+    let outcome = this.#refusal(attempt) ?? (await this.#call(attempt, leftMs));
+    attempt.isAbandoned = true;
+    if (attempt.verb === 'start' && outcome.status !== 0 && !attempt.inherited) {
+      const context = { ...attempt.context, signal: attempt.abort.signal };
+      outcome = blamedOn(await whatIsFull(this.#ports, attempt.definition, context), outcome);
+    }
+    const { status, code, detail, spawnedMs = null, byForce = false, quietMs } = outcome;
+    const ok = status === 0 || (isStop(attempt.verb) && status === 7);
+    return {
+      ok,
+      code,
+      detail,
+      startedMs,
+      endedMs: clock.now(),
+      spawnedMs,
+      byForce,
+      ...(quietMs !== undefined && { quietMs }),
+    };
+  }
+
+  #refusal({ verb, key, abort, definition, context: { group, epoch } }: Attempt): Outcome | null {
+    const newest = this.#ports.node.replica.state.groups[group]?.epoch ?? 0;
+    if (makes(verb) && epoch < newest) {
+      return failed('STALE_EPOCH', `${verb} for epoch ${epoch}, but ${newest} is committed`);
+    }
+    if (!isStop(verb) && abort.signal.aborted) {
+      return failed('ACTION_INTERRUPTED', `${verb} had not begun`);
+    }
+    if (makes(verb) && this.#making.has(key)) {
+      return failed('RESOURCE_HELD', `an earlier action on ${definition.name} has not ended`);
+    }
+    return null;
+  }
+
+  #call(attempt: Attempt, timeoutMs: Millis): Promise<Outcome> {
+    const { definition, abort, verb } = attempt;
+    // The start of storage has its own time for a pause (`pause-allowance.ts`). An adoption is bound by the lease.
+    const mayWait =
+      verb === 'stop' || (verb === 'start' && !isStorage(definition) && !attempt.inherited);
+    const storageClock = mayWait ? this.#watcher.storageClock(attempt.context) : undefined;
+    const ports = { agents: this.#ports.agents, clock: storageClock ?? this.#ports.clock };
+    return callAgent(ports, {
+      type: definition.type,
+      timeoutMs,
+      outer: abort.signal,
+      work: (agent, signal, renew) =>
+        this.#work(agent, attempt, {
+          ...attempt.context,
+          signal,
+          storageClock,
+          progress: this.#progress(attempt, renew),
+          powerTargets: () => this.#powerTargets(attempt.context),
+          isCutOff: () => this.#isCutOff(),
+          isMember: (node) => memberOf(this.#ports.node.replica.state, node) !== null,
+        }),
+      late: failed('ACTION_TIMED_OUT', `${verb} took longer than ${Math.round(timeoutMs)} ms`),
+    });
+  }
+
+  #powerTargets({ group, epoch, node }: GroupContext): readonly NodeId[] | null {
+    const { replica, groups } = this.#ports.node;
+    const known = groupOf(replica.state, group);
+    const owned = groups.owned(group);
+    if (known?.epoch !== epoch || owned?.run.epoch !== epoch) return null;
+    const targets = powerTargets(known, node);
+    const isLeased = this.#ports.node.lease.covers(owned.run.epoch, this.#ports.clock.now());
+    return isLeased || targets.length === 0 ? targets : null;
+  }
+
+  #isCutOff(): boolean {
+    const view = this.#ports.node.detection.view(this.#ports.clock.now(), []);
+    const others = Object.values(view.nodes).filter(
+      (one) => one.node !== view.self && !one.proofOfDeath,
+    );
+    return others.length > 0 && !others.some((other) => isHeardBy(view, other));
+  }
+
+  #progress(attempt: Attempt, renew: (timeoutMs: Millis) => void): (progress: Progress) => void {
+    const { group, epoch } = attempt.context;
+    let told = '';
+    return ({ withinMs, detail: words = '' }) => {
+      if (isUrgent(attempt.verb) || attempt.isAbandoned || attempt.abort.signal.aborted) return;
+      renew(withinMs);
+      if (words === told) return;
+      told = words;
+      // A program's words reach terminals and heartbeats.
+      const detail = words.replace(/[^!-~]+/g, ' ').slice(0, LONGEST_DETAIL);
+      this.#ports.post({
+        kind: 'progress',
+        group,
+        epoch,
+        resource: attempt.definition.name,
+        detail,
+      });
+    };
+  }
+
+  /** Lasts until the agent really ends, also after a timeout. */
+  async #work(agent: ResourceAgent, attempt: Attempt, context: ActionContext): Promise<Outcome> {
+    const { definition, verb, key } = attempt;
+    if (!makes(verb)) return await agent[verb](definition, context);
+    if (attempt.awaitsRoom) await waitForRoom(this.#ports, definition, context);
+    this.#making.add(key);
+    try {
+      const { inherited } = attempt;
+      const { clock } = this.#ports;
+      if (inherited)
+        return await adoptPatiently(agent, definition, context, { ...inherited, clock });
+      return await (agent[verb] ?? agent.start).call(agent, definition, context);
+    } finally {
+      if (attempt.isAbandoned) await this.#killAgain(agent, attempt);
+      this.#making.delete(key);
+    }
+  }
+
+  /** If this kill fails, the next fitness check reports what is left. */
+  async #killAgain(agent: ResourceAgent, { definition, context }: Attempt): Promise<boolean> {
+    const limit = new AbortController();
+    const cancel = this.#ports.clock.alarm(definition.stopTimeoutMs, () => limit.abort());
+    try {
+      const { status } = await agent.kill(definition, { ...context, signal: limit.signal });
+      return status === 0 || status === 7;
+    } catch {
+      return false;
+    } finally {
+      cancel();
+    }
+  }
+}
+
+/** After these verbs, something exists that did not exist before. */
+function makes(verb: ActionVerb): verb is 'start' | 'prepare' | 'resume' | 'repair' {
+  return verb === 'start' || verb === 'prepare' || verb === 'resume' || verb === 'repair';
+}
+
+/** The lease sets the deadline of these verbs, so an agent cannot move it. */
+function isUrgent(verb: ActionVerb): boolean {
+  return verb === 'kill' || verb === 'suspend';
+}
+
+function isStop(verb: ActionVerb): boolean {
+  return verb === 'stop' || verb === 'kill';
+}

@@ -1,0 +1,179 @@
+/**
+ * Starts the guardian process, and exchanges lines of JSON with it over its pipes. If the process dies, the
+ * client starts another one. No lease is renewed until the new guardian acknowledges it.
+ */
+
+import { createInterface } from 'node:readline';
+import type { NodeConfig } from '../../config/types.ts';
+import { guardianArgv } from '../../lease/guardian/argv.ts';
+import type {
+  ArmedVolume,
+  FromGuardian,
+  ToGuardian,
+  VolumeArmed,
+} from '../../lease/guardian/messages.ts';
+import type { AlarmClock } from '../../lib/clock.ts';
+import { HoldfastError } from '../../lib/error.ts';
+import type { Millis } from '../../lib/ids.ts';
+import { withDeadline } from '../../linux/deadline.ts';
+import { Gfs2 } from '../../linux/disk/gfs2.ts';
+import { pauseMount } from '../../linux/disk/gfs2-pause.ts';
+import type { Logger } from '../../linux/logger/logger.ts';
+import { type LongLived, startLongLived } from '../../linux/process/long-lived.ts';
+import type { Guardian } from '../world.ts';
+import { VolumeDeadlines } from './volume-deadlines.ts';
+
+export type GuardianClientOptions = {
+  readonly clock: AlarmClock;
+  readonly logger: Logger;
+  readonly clusterId: string;
+  readonly watchdog?: NodeConfig['watchdog'];
+  /** Where a guardian without a daemon waits for the next guardian. */
+  readonly socketPath?: string;
+  /** For tests: another program in the guardian's place. */
+  readonly argv?: readonly string[];
+};
+
+type Answer = FromGuardian | VolumeArmed;
+
+const WORDS: readonly Answer['kind'][] = [
+  'volume-armed',
+  'ready',
+  'staying',
+  'renewed',
+  'torn-down',
+];
+/** The guardian tears many groups down at once. It has no log to protect, so it needs fewer threads than the daemon. */
+const THREADS = { UV_THREADPOOL_SIZE: '32' };
+const READY_LIMIT_MS: Millis = 30_000;
+const RESTART_DELAY_MS: Millis = 200;
+/** The guardian goes on alone after this time, as with a slow stop command (`undo-steps.ts`). */
+const END_LIMIT_MS: Millis = 15_000;
+
+export class GuardianClient implements Guardian {
+  readonly volumes: VolumeDeadlines;
+  readonly #options: GuardianClientOptions;
+  readonly #stopping = new AbortController();
+  readonly #staying = Promise.withResolvers<void>();
+  #process: LongLived | null = null;
+  #handler: (message: FromGuardian) => void = () => undefined;
+  #exit: () => void = () => undefined;
+
+  constructor(options: GuardianClientOptions) {
+    this.#options = options;
+    this.volumes = new VolumeDeadlines({
+      clock: options.clock,
+      send: (message) => this.send(message),
+      pause: (table) => pauseMount(new Gfs2(table)),
+      log: (detail) => options.logger.error('a volume was not paused', { detail }),
+    });
+  }
+
+  onExit(handler: () => void): void {
+    this.#exit = handler;
+  }
+
+  /** @throws HoldfastError GUARDIAN_NOT_STARTED */
+  async start(handler: (message: FromGuardian) => void): Promise<void> {
+    this.#handler = handler;
+    await this.#launch();
+  }
+
+  /** A lost message gets no acknowledgement, so it does not count. */
+  send(message: ToGuardian | ArmedVolume): void {
+    const input = this.#process?.pipes?.input;
+    if (input?.writable === true) input.write(`${JSON.stringify(message)}\n`);
+  }
+
+  /**
+   * Closes the pipe. The guardian tears down all that the next daemon may not adopt. A hanging guardian
+   * is not killed, because it may still have something to tear down.
+   */
+  async stop(): Promise<void> {
+    this.volumes.stop();
+    this.#stopping.abort();
+    const running = this.#process;
+    if (running === null) return;
+    running.pipes?.input.end();
+    const { clock, logger } = this.#options;
+    await withDeadline<unknown>({
+      clock,
+      timeoutMs: END_LIMIT_MS,
+      work: () => Promise.race([running.ended, this.#staying.promise]),
+      late: () => logger.error('the guardian does not end', { pid: running.mark.pid }),
+    });
+  }
+
+  async #launch(): Promise<void> {
+    const { clusterId, watchdog, socketPath, clock, logger } = this.#options;
+    const argv = this.#options.argv ?? guardianArgv({ clusterId, watchdog, socketPath });
+    const started = await startLongLived({ argv, environment: THREADS, output: { kind: 'pipes' } });
+    this.#process = started;
+    const pipes = started.pipes;
+    if (pipes === null) throw new HoldfastError('GUARDIAN_NOT_STARTED', { reason: 'no pipes' });
+    pipes.input.on('error', () => undefined); // its end is told by `ended`
+    createInterface({ input: pipes.errors }).on('line', (line) =>
+      logger.warn('guardian', { line, sentence: line }),
+    );
+    const ready = new Promise<void>((resolve) => {
+      createInterface({ input: pipes.output }).on('line', (line) => {
+        const message = parse(line);
+        if (message === null) logger.warn('the guardian sent an unknown message', { line });
+        else if (message.kind === 'staying') this.#staying.resolve();
+        else if (message.kind === 'volume-armed') this.volumes.acknowledged(message.requestId);
+        else this.#handler(message);
+        if (message?.kind !== 'ready') return;
+        this.volumes.guardianReady(message.volumes ?? []);
+        resolve();
+      });
+    });
+    const reason = await withDeadline({
+      clock,
+      timeoutMs: READY_LIMIT_MS,
+      work: () => Promise.race([ready.then(() => null), started.ended.then(() => 'gone')]),
+      late: () => 'late',
+    });
+    if (reason !== null) {
+      pipes.input.end();
+      throw new HoldfastError('GUARDIAN_NOT_STARTED', { reason });
+    }
+    // Only now, because the caller repeats a failed launch itself.
+    started.ended.then((ending) => this.#ended(started, ending));
+  }
+
+  #ended(process: LongLived, ending: { readonly status: number | null }): void {
+    if (this.#stopping.signal.aborted || this.#process !== process) return;
+    const { logger } = this.#options;
+    logger.error('the guardian ended; this node renews no lease until a new one runs', ending);
+    this.#relaunch().catch(() => undefined); // stopped while it waited
+  }
+
+  async #relaunch(): Promise<void> {
+    const { clock, logger } = this.#options;
+    while (!this.#stopping.signal.aborted) {
+      await clock.after(RESTART_DELAY_MS, this.#stopping.signal);
+      try {
+        await this.#launch();
+        this.#exit();
+        return;
+      } catch (error) {
+        logger.error('the guardian does not start', { error: String(error) });
+      }
+    }
+  }
+}
+
+function parse(line: string): Answer | null {
+  try {
+    const value: unknown = JSON.parse(line);
+    return isFromGuardian(value) ? value : null;
+  } catch {
+    return null; // not JSON: told by the caller
+  }
+}
+
+function isFromGuardian(value: unknown): value is Answer {
+  if (typeof value !== 'object' || value === null) return false;
+  const { kind } = value as { readonly kind?: unknown };
+  return WORDS.some((word) => word === kind);
+}

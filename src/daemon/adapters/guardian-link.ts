@@ -1,0 +1,226 @@
+/**
+ * Translates between the driver and the guardian. It adds two things that the driver must not hold: the
+ * secret of each epoch, and the teardown list, which comes from the agents.
+ *
+ * The guardian gets the list of a group (`arm`) only when the list has changed.
+ *
+ * An inherited group keeps its secret. It also keeps its list until every agent has adopted its resource.
+ */
+import { z } from 'zod';
+import type { ResourceDefinition } from '../../cluster/definition.ts';
+import { hashOfSecret } from '../../cluster/pledge.ts';
+import { needsFencedStorage } from '../../cluster/up-to.ts';
+import type { ArmedGroup, FromGuardian } from '../../lease/guardian/messages.ts';
+import type { LeaseEnd } from '../../lease/node-lease.ts';
+import type { GroupId, NodeId } from '../../lib/ids.ts';
+import { valuesAt } from '../../lib/map.ts';
+import type { Teardown } from '../../linux/teardown.ts';
+import { RESOURCE_CLASSES, type ResourceClass } from '../../resources/agent.ts';
+import type { GroupContext, GuardianOutput } from '../effects.ts';
+import type { OfKind, Ownership } from '../events.ts';
+import { type Handover, handoverSchema } from '../owner/handover.ts';
+import type { Ports } from '../world.ts';
+
+type LinkPorts = Pick<Ports, 'agents' | 'secret' | 'post'> & {
+  readonly guardian: Pick<Ports['guardian'], 'send'>;
+};
+
+type Guarded = OfKind<GuardianOutput, 'guard'> & {
+  readonly secret: string;
+  /** The last deadlines that were sent, for a new guardian. */
+  end: LeaseEnd;
+  /** The list that the guardian has, as JSON. Null: it has none. */
+  sentTeardown: string | null;
+  /** `writtenSchema` as JSON. */
+  handover: string | null;
+};
+
+/** `notes`: from the agent of each resource. */
+const writtenSchema = z.object({
+  handover: handoverSchema,
+  notes: z.record(z.string(), z.unknown()),
+});
+type Inherited = ArmedGroup & { readonly written: z.infer<typeof writtenSchema> | undefined };
+
+/** What clients can see goes first. */
+const TEARDOWN_ORDER: readonly ResourceClass[] = ['address', 'application', 'mount', 'disk'];
+/** Before the first grant nothing is visible. Only the death of this process calls for a teardown. */
+const UNLEASED: LeaseEnd = { serveUntilMs: 0, downByMs: Number.MAX_SAFE_INTEGER };
+
+export class GuardianLink {
+  readonly #ports: LinkPorts;
+  readonly #guarded = new Map<GroupId, Guarded>();
+  /** From the earlier guardian, until the group is adopted or down. */
+  readonly #inherited = new Map<GroupId, Inherited>();
+
+  constructor(ports: LinkPorts) {
+    this.#ports = ports;
+  }
+
+  perform(output: GuardianOutput): void {
+    if (output.kind === 'guard') this.#guard(output);
+    else if (output.kind === 'renew') this.#renew(output);
+    else if (output.kind === 'silence') this.#ports.guardian.send(output);
+    else this.#change(output);
+  }
+
+  receive(message: FromGuardian): void {
+    const { post } = this.#ports;
+    switch (message.kind) {
+      case 'ready':
+        for (const armed of message.inherited ?? [])
+          this.#inherited.set(armed.group, { ...armed, written: read(armed) });
+        break;
+      case 'torn-down':
+        post({ kind: 'torn-down', group: message.group, epoch: message.epoch });
+        break;
+      case 'renewed':
+        // The guardian takes no list while it tears an older epoch down.
+        for (const guarded of valuesAt(this.#guarded, message.refused)) this.#sendList(guarded);
+        post(message);
+        break;
+      case 'staying':
+        break;
+    }
+  }
+
+  /** Tells the driver of each group that it can adopt. The guardian tears the other ones down. */
+  announceInherited(node: NodeId): void {
+    for (const { group, epoch, serveUntilMs, downByMs, written } of [...this.#inherited.values()]) {
+      const handover = written?.handover;
+      if (handover?.node === node)
+        this.#ports.post({ kind: 'inherited', handover, serveUntilMs, downByMs });
+      else this.#ports.guardian.send({ kind: 'tear-down', group, epoch });
+    }
+  }
+
+  /** What the agent of the earlier daemon has noted. */
+  noteOf(group: GroupId, resource: string): unknown {
+    return this.#inherited.get(group)?.written?.notes[resource];
+  }
+
+  /** The members' addresses have changed. */
+  publishTo(publishTo: readonly string[]): void {
+    for (const [group, guarded] of this.#guarded) {
+      if (guarded.publishTo.join() === publishTo.join()) continue;
+      const changed = { ...guarded, publishTo };
+      this.#guarded.set(group, changed);
+      this.#sendList(changed);
+    }
+  }
+
+  /** A new guardian knows nothing, so it gets every list. */
+  restarted(): void {
+    for (const guarded of this.#guarded.values()) this.#sendList(guarded);
+  }
+
+  #guard(output: OfKind<GuardianOutput, 'guard'>): void {
+    const { group, epoch } = output.context;
+    if (this.#inherited.get(group)?.epoch !== epoch) this.#inherited.delete(group);
+    const inherited = this.#inherited.get(group);
+    const { secret = this.#ports.secret(), handover = null } = inherited ?? {};
+    const { publishTo } = inherited ?? output;
+    const { serveUntilMs, downByMs } = inherited ?? UNLEASED;
+    const end = { serveUntilMs, downByMs };
+    const guarded = { ...output, publishTo, secret, handover, end, sentTeardown: null };
+    this.#guarded.set(group, guarded);
+    this.#sendList(guarded);
+    this.#ports.post({ kind: 'guarded', group, epoch, secretHash: hashOfSecret(secret) });
+  }
+
+  /** Volumes are left out, because their port passes the deadline on (`volume-deadlines.ts`). */
+  #renew(output: OfKind<GuardianOutput, 'renew'>): void {
+    const end = { serveUntilMs: output.serveUntilMs, downByMs: output.downByMs };
+    const subjects = output.subjects.filter(([group, epoch]) => this.#find({ group, epoch }));
+    const groups = subjects.map(([group]) => group);
+    for (const guarded of valuesAt(this.#guarded, groups)) guarded.end = end;
+    this.#ports.guardian.send({ ...output, subjects });
+  }
+
+  #change(output: Extract<GuardianOutput, Ownership>): void {
+    const guarded = this.#find(output);
+    if (guarded === undefined) return;
+    switch (output.kind) {
+      case 'update-teardown':
+        this.#sendChangedList(guarded);
+        return;
+      case 'handover':
+        this.#inherited.delete(output.group);
+        guarded.handover = output.handover && this.#write(output.handover, guarded.context);
+        this.#sendList(guarded);
+        return;
+      case 'frozen':
+        guarded.end = { serveUntilMs: 0, downByMs: output.downByMs };
+        break;
+      case 'tear-down':
+        guarded.handover = null;
+        break;
+      case 'disarm':
+        this.#guarded.delete(output.group);
+        break;
+    }
+    this.#ports.guardian.send(output);
+  }
+
+  #sendList(guarded: Guarded): void {
+    guarded.sentTeardown = null;
+    this.#sendChangedList(guarded);
+  }
+
+  #sendChangedList(guarded: Guarded): void {
+    const { end, secret, publishTo, handover, context } = guarded;
+    const { group, epoch } = context;
+    const teardown = this.#inherited.get(group)?.teardown ?? this.#teardown(context);
+    const text = JSON.stringify(teardown);
+    if (text === guarded.sentTeardown) return;
+    guarded.sentTeardown = text;
+    const addresses = teardown.flatMap((one) => (one.kind === 'block-address' ? one.address : []));
+    const list = { addresses, teardown, secret, publishTo, ...(handover !== null && { handover }) };
+    this.#ports.guardian.send({ kind: 'arm', group, epoch, ...end, ...list });
+  }
+
+  #teardown(context: GroupContext): readonly Teardown[] {
+    return TEARDOWN_ORDER.flatMap((wanted) =>
+      context.resources
+        .filter(({ type }) => (RESOURCE_CLASSES[type] ?? 'application') === wanted)
+        .flatMap((one) => this.#stepsOf(one, context, wanted)),
+    );
+  }
+
+  /** Tells the guardian how long a step may take, and whether its failure calls for a reset. */
+  #stepsOf(
+    one: ResourceDefinition,
+    context: GroupContext,
+    kind: ResourceClass,
+  ): readonly Teardown[] {
+    const steps = this.#ports.agents.get(one.type)?.teardown(one, context) ?? [];
+    const isFenced = kind === 'application' && needsFencedStorage(one, context.resources);
+    return steps.map((step) => ({
+      ...(step.kind === 'run-command' && { timeoutMs: one.stopTimeoutMs }),
+      ...step,
+      ...(isFenced && { isFenced }),
+    }));
+  }
+
+  #write(handover: Handover, context: GroupContext): string {
+    const notes = context.resources.map((one) => [
+      one.name,
+      this.#ports.agents.get(one.type)?.note?.(one, context),
+    ]);
+    return JSON.stringify({ handover, notes: Object.fromEntries(notes) });
+  }
+
+  #find({ group, epoch }: Ownership): Guarded | undefined {
+    const guarded = this.#guarded.get(group);
+    return guarded?.context.epoch === epoch ? guarded : undefined;
+  }
+}
+
+/** Undefined: another release has written a format that this one cannot read. */
+function read({ handover = '' }: ArmedGroup): Inherited['written'] {
+  try {
+    return writtenSchema.parse(JSON.parse(handover));
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,37 @@
+/** The resource agents of production, with what each of them needs of this node. */
+import { mkdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { NodeConfig } from '../../config/types.ts';
+import { HoldfastError } from '../../lib/error.ts';
+import { monotonicClock } from '../../linux/clock.ts';
+import type { Logger } from '../../linux/logger/logger.ts';
+import { PacketFilter } from '../../linux/network/packet-filter.ts';
+import { Prerequisites } from '../../resources/prerequisites/prerequisites.ts';
+import { createAgents } from '../../resources/registry.ts';
+import { createDiskAgent } from '../../resources/types/disk/agent.ts';
+import { deviceOfDisk } from '../../resources/types/disk/whereabouts.ts';
+import type { World } from '../world.ts';
+
+export async function productionAgents(
+  config: NodeConfig,
+  logger: Logger,
+): Promise<Pick<World, 'agents' | 'prerequisites'>> {
+  const clock = monotonicClock;
+  const logDirectory = join(config.dataDirectory, 'output');
+  await mkdir(logDirectory, { recursive: true, mode: 0o750 }).catch((cause: unknown) => {
+    const context = { directory: logDirectory, detail: String(cause) };
+    throw new HoldfastError('DATA_DIRECTORY_UNUSABLE', context, { cause });
+  });
+  const log = (line: string) => logger.info('resource', { line, sentence: line });
+  const prerequisites = new Prerequisites({ clock, log });
+  const agents = createAgents({
+    clock,
+    prerequisites,
+    filter: new PacketFilter({ clusterId: config.clusterId, clock }),
+    logDirectory,
+    log,
+    disk: createDiskAgent({ initiator: config.node, clock, log }),
+    deviceOf: (disk) => deviceOfDisk(disk),
+  });
+  return { agents, prerequisites };
+}

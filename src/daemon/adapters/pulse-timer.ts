@@ -1,0 +1,70 @@
+/**
+ * Runs the pulse (`detector/pulse.ts`) beside the driver, so that only its changes cost a turn and a trace.
+ * Packets wait in the socket until the next tick, and wake no thread.
+ */
+import {
+  type Ping,
+  Pulse,
+  type PulseEvent,
+  type PulsePacket,
+  type PulsePeer,
+  TICKS_IN_A_DETECTION,
+} from '../../detector/pulse.ts';
+import type { Ports } from '../world.ts';
+
+/** Port: ICMP echo. Packets may be lost, late, repeated or forged. No call throws or waits. */
+export type PingSocket = {
+  /** `address`: of a member, `host:port`. */
+  send(address: string, ping: Ping): void;
+  /** The echoes that have arrived, and the pings that this machine's kernel has answered. */
+  receive(): readonly PulsePacket[];
+  close(): void;
+};
+
+type TimerPorts = Pick<Ports, 'clock' | 'node' | 'post'>;
+
+export class PulseTimer {
+  readonly #ports: TimerPorts;
+  readonly #socket: PingSocket;
+  readonly #pulse: Pulse;
+  #peers: readonly PulsePeer[] = [];
+  #cancel = (): void => {};
+
+  constructor(ports: TimerPorts, socket: PingSocket) {
+    this.#ports = ports;
+    this.#socket = socket;
+    this.#pulse = new Pulse(ports.node.incarnation);
+  }
+
+  start(): void {
+    const { clock, node } = this.#ports;
+    const { detectionMs } = node.config.times;
+    const lateMs = clock.now() + detectionMs;
+    const delayMs = (this.#pulse.ticksAhead * detectionMs) / TICKS_IN_A_DETECTION;
+    this.#cancel = clock.alarm(delayMs, () => {
+      this.read();
+      this.#step({ kind: 'tick', isLate: clock.now() > lateMs });
+      this.start();
+    });
+  }
+
+  stop(): void {
+    this.#cancel();
+    this.#socket.close();
+  }
+
+  /** Reports each dark peer of which a packet has come. */
+  read(): void {
+    const { asked: peers } = this.#ports.node.pulse;
+    if (peers !== this.#peers) this.#step({ kind: 'peers', peers });
+    this.#peers = peers;
+    for (const packet of this.#socket.receive()) this.#step({ kind: 'packet', packet });
+  }
+
+  #step(event: PulseEvent): void {
+    for (const effect of this.#pulse.step(event)) {
+      if (effect.kind === 'ping') this.#socket.send(effect.address, effect.ping);
+      else this.#ports.post(effect);
+    }
+  }
+}

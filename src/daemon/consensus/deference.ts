@@ -1,0 +1,115 @@
+/**
+ * Decides whether this server leaves the witness to the other one. The first server that has a new entry signed bars
+ * the other from leading. So a server that is cut off and cannot serve must not be the first.
+ *
+ * It waits only for a while. If the other server has not taken the witness by then, this one goes on, and takes the
+ * operators' commands. This serves availability, never safety: the witness only gets fewer requests.
+ */
+import { isPowerTarget } from '../../cluster/power-duty.ts';
+import { groupCount, memberOf } from '../../cluster/queries.ts';
+import { isHeardBy, type NodeView, type View } from '../../detector/view.ts';
+import type { Millis } from '../../lib/ids.ts';
+import type { RaftStatus } from '../../raft/types.ts';
+import { serversAmong } from '../../raft/witness/voter.ts';
+import type { NodeContext } from '../context.ts';
+
+/**
+ * - `ask`: the witness gets Raft's message.
+ * - `keep-leases`: it acknowledges the leader's rounds, and signs nothing. The groups here still need their leases.
+ * - `defer`: it gets no message.
+ */
+export type Stance = 'ask' | 'keep-leases' | 'defer';
+
+/** The other server needs up to three: it must see that the record stands still, and then win an election. */
+const PATIENCE_ELECTION_TIMEOUTS = 6;
+
+type Separation = {
+  /** Only later checks of fitness count. A leader comes first at the witness, before an older check could expire. */
+  readonly checkedFromMs: Millis;
+  /** Each other server's host refuses connections, so no daemon there could take the witness. */
+  isOtherDown: boolean;
+  defersSinceMs: Millis | null;
+};
+
+export class Deference {
+  private readonly node: NodeContext;
+  /** Null while this node and another server hear each other. */
+  private separation: Separation | null = null;
+
+  constructor(node: NodeContext) {
+    this.node = node;
+  }
+
+  /** Call this in each turn. */
+  observe(status: RaftStatus, now: Millis): void {
+    if (this.hearsOtherServer(status, now)) {
+      this.separation = null;
+      return;
+    }
+    const { role } = status;
+    const others = this.otherServers(status, this.node.detection.view(now, []));
+    const checkedFromMs = role === 'leader' ? now : -Infinity;
+    this.separation ??= { checkedFromMs, isOtherDown: false, defersSinceMs: null };
+    this.separation.isOtherDown = others.every(({ proofOfDeath }) => proofOfDeath);
+  }
+
+  hearsOtherServer(status: RaftStatus, now: Millis): boolean {
+    const view = this.node.detection.view(now, []);
+    const nearMs = this.node.config.times.electionTimeoutMs / 2;
+    return this.otherServers(status, view).some(
+      (other) => (other.silentMs ?? Infinity) < nearMs && isHeardBy(view, other),
+    );
+  }
+
+  /** The other server may not have reached the witness either. So the wait begins again. */
+  witnessFailed(now: Millis): void {
+    if (this.separation !== null && this.defers(now)) this.separation.defersSinceMs = now;
+  }
+
+  /** Call this only when Raft needs the witness. */
+  stance(status: RaftStatus, now: Millis): Stance {
+    const { separation } = this;
+    if (separation === null) return 'ask';
+    const goesOn = this.hasBarredOthers(status) || this.mayGoOn(separation);
+    if (goesOn || (status.role === 'leader' && !this.node.groups.idle)) {
+      separation.defersSinceMs = null;
+      return goesOn ? 'ask' : 'keep-leases';
+    }
+    separation.defersSinceMs ??= now;
+    return this.defers(now) ? 'defer' : 'ask';
+  }
+
+  defers(now: Millis): boolean {
+    const patienceMs = PATIENCE_ELECTION_TIMEOUTS * this.node.config.times.electionTimeoutMs;
+    return now < (this.separation?.defersSinceMs ?? -Infinity) + patienceMs;
+  }
+
+  private otherServers({ configuration }: RaftStatus, view: View): readonly NodeView[] {
+    return serversAmong(configuration.voters).flatMap((server) =>
+      server === this.node.config.node ? [] : (view.nodes[server] ?? []),
+    );
+  }
+
+  /** The witness has signed an entry of this leader that no other server has. So none of them could go on. */
+  private hasBarredOthers({ role, term, followers, configuration }: RaftStatus): boolean {
+    const signed = this.node.witness.record?.signed;
+    if (role !== 'leader' || signed?.term !== term) return false;
+    const servers = serversAmong(configuration.voters);
+    return followers.every((one) => !servers.includes(one.node) || one.matchIndex < signed.index);
+  }
+
+  private mayGoOn({ checkedFromMs, isOtherDown }: Separation): boolean {
+    const { config, fitness, groups, raft, replica, volumes } = this.node;
+    if (groups.hasAny('starting', 'serving') || groupCount(replica.state) === 0) return true;
+    // An orderly stop ends in a kill without leases. A leader grants them only after a commit in its term.
+    const grantsLeases = raft.role === 'leader' && replica.appliedTerm === raft.term;
+    if (groups.hasAny('stopping') && !grantsLeases) return true;
+    // The other server may be the first to start again. But an unmount in order needs commits, and only a committed
+    // stop spares this machine the power fence.
+    if (groups.isLeaving) return !volumes.idle || isPowerTarget(replica.state, config.node);
+    if (isOtherDown) return true;
+    const member = memberOf(replica.state, config.node);
+    if (member?.mode === 'standby' || member?.role === 'leaving') return false;
+    return fitness.verdicts().some(({ fit, atMs }) => fit && atMs >= checkedFromMs);
+  }
+}

@@ -1,0 +1,202 @@
+/**
+ * Everything that a part can ask for. Effects are plain data, and there are two sorts:
+ *
+ * - An inner effect is for another part. `Driver.route` delivers it within the same step.
+ * - An output leaves the driver. `Runtime` performs it, and replay compares it.
+ */
+
+import type { Applied } from '../cluster/apply.ts';
+import type { Command, CommandEnvelope } from '../cluster/command.ts';
+import type { Member, ResourceDefinition } from '../cluster/definition.ts';
+import type { ClusterState, HistoryEntry } from '../cluster/state.ts';
+import type { Times } from '../cluster/timing.ts';
+import type { DetectorEffect, DetectorEvent } from '../detector/detector.ts';
+import type { Heartbeat } from '../detector/heartbeat.ts';
+import type { LeaseEffect, LeaseEnd, LeaseEvent } from '../lease/node-lease.ts';
+import type { GroupId, Interconnect, Millis, NodeId } from '../lib/ids.ts';
+import type { ControlMessage } from '../mesh/control.ts';
+import type { Guests } from '../mesh/mesh.ts';
+import type {
+  Configuration,
+  Entry,
+  Persist,
+  RaftEvent,
+  RaftMessage,
+  Role,
+  SnapshotMeta,
+} from '../raft/types.ts';
+import type { WitnessCommand } from '../raft/witness/proxy.ts';
+import type { ActionContext } from '../resources/agent.ts';
+import type { ActionVerb, RunEvent } from '../resources/run/run-types.ts';
+import type { KernelAnswer } from '../volume/lock-port.ts';
+import type { RunCall } from '../volume/member-run.ts';
+import type { Mount } from '../volume/port.ts';
+import type { NodeEvent, OfKind, Ownership } from './events.ts';
+import type { Handover } from './owner/handover.ts';
+import type { WitnessProblem } from './witness/store.ts';
+
+/** The sender of a command or a read. The driver delivers the result there. */
+export type Asker =
+  | { readonly kind: 'operator'; readonly requestId: number }
+  /** A command of the planner is valid in its own term only. */
+  | { readonly kind: 'planner'; readonly key: string; readonly term: number }
+  | { readonly kind: 'evidence'; readonly key: string }
+  /** The first read of a daemon. */
+  | { readonly kind: 'start' }
+  /** An owner's report. The owner follows the committed state, and needs no result. */
+  | { readonly kind: 'owner' };
+
+/** What a resource agent is told, without the signal of one action. */
+export type GroupContext = Omit<ActionContext, 'signal' | 'progress' | 'powerTargets' | 'isMember'>;
+
+type InnerEffect =
+  | { readonly kind: 'raft'; readonly event: RaftEvent }
+  | { readonly kind: 'committed'; readonly entry: Entry }
+  /** The leader's snapshot replaces the state. */
+  | { readonly kind: 'restore'; readonly meta: SnapshotMeta; readonly state: Uint8Array }
+  /** `index` null: Raft could not confirm that this node leads. */
+  | { readonly kind: 'read-index'; readonly readId: number; readonly index: number | null }
+  | { readonly kind: 'proposal-rejected'; readonly proposalId: number; readonly code: string }
+  | {
+      readonly kind: 'submit';
+      readonly asker: Asker;
+      readonly command: Command;
+      /** Infinity: the command is repeated until it is applied. */
+      readonly deadlineMs: Millis;
+    }
+  /** `outcome` null: no majority answered in time. A command may still be committed. */
+  | { readonly kind: 'settled'; readonly asker: Asker; readonly outcome: Applied | null }
+  | { readonly kind: 'lease'; readonly event: OfKind<LeaseEvent, 'add' | 'remove' | 'inherit'> }
+  | OfKind<LeaseEffect, 'lease-renewed' | 'lease-changed'>
+  /** What the leader has said about one epoch, beside its grant. */
+  | (Ownership & OfKind<RunEvent, 'predecessors' | 'superseded'>)
+  /** The times in force have changed, or the longest lease has. */
+  | { readonly kind: 'times'; readonly times: Times }
+  /** The other nodes may have gone on without this one, so its lease is void. `why` is for the log. */
+  | { readonly kind: 'isolated'; readonly why: string }
+  /** A ping got no answer. A takeover may follow. */
+  | { readonly kind: 'pulse-late'; readonly node: NodeId }
+  | OfKind<DetectorEvent, 'dark'>
+  /** A peer answers again. It needs a heartbeat, and this node may need a lease. */
+  | { readonly kind: 'peer-reached'; readonly wasLost: boolean }
+  /** The ledger knows of a dark node that it has voided its lease. */
+  | { readonly kind: 'lease-voided' }
+  /** The witness has a new record, and could become a voter. */
+  | { readonly kind: 'witness-ready' }
+  /** This node's heartbeats must say something else about the group. */
+  | { readonly kind: 'report-changed'; readonly group: GroupId }
+  /** Nothing of the group's last epoch runs here any more. */
+  | { readonly kind: 'group-ended'; readonly group: GroupId }
+  | OfKind<DetectorEffect, 'node-changed' | 'unheard' | 'said' | 'paused' | 'alone'>;
+
+/** Outputs for observers: the log, the metrics, `holdfast watch`. */
+export type News =
+  | {
+      readonly kind: 'applied';
+      readonly index: number;
+      readonly envelope: CommandEnvelope;
+      readonly outcome: Applied;
+      /** The lines that this entry added. */
+      readonly history: readonly HistoryEntry[];
+      readonly before: ClusterState;
+      readonly after: ClusterState;
+    }
+  | {
+      readonly kind: 'leadership';
+      readonly role: Role;
+      readonly leader: NodeId | null;
+      readonly term: number;
+      /** Set when this node has just become leader: no earlier leader heard a quorum after this time. */
+      readonly horizonMs: Millis | null;
+    }
+  /** Raft uses this configuration now, committed or not. */
+  | { readonly kind: 'configuration'; readonly configuration: Configuration }
+  | (Ownership & { readonly kind: 'local'; readonly state: string; readonly detail: string })
+  /** `problem` null: the witness is well again. */
+  | { readonly kind: 'witness'; readonly problem: WitnessProblem | null }
+  | OfKind<DetectorEffect, 'link-changed'>
+  | OfKind<NodeEvent, 'log-problem' | 'woke-late'>;
+
+/** Outputs for `adapters/guardian-link.ts`. */
+export type GuardianOutput =
+  /** An epoch begins here. `publishTo`: the addresses that get the proof of a teardown. */
+  | {
+      readonly kind: 'guard';
+      readonly context: GroupContext;
+      readonly publishTo: readonly string[];
+    }
+  | OfKind<LeaseEffect, 'renew'>
+  | { readonly kind: 'silence' }
+  /** The group is silent and frozen. So it may stay until `downByMs`, unless a later `renew` covers it. */
+  | (Ownership & { readonly kind: 'frozen'; readonly downByMs: Millis })
+  /** An action may have made something new that the guardian must undo. */
+  | (Ownership & { readonly kind: 'update-teardown' })
+  /** Whether the next daemon may adopt the group. Null: the death of this daemon ends the group. */
+  | (Ownership & { readonly kind: 'handover'; readonly handover: Handover | null })
+  /** An adoption has failed. Only the guardian knows all that must be undone. */
+  | (Ownership & { readonly kind: 'tear-down' })
+  | (Ownership & { readonly kind: 'disarm' });
+
+export type VolumeCall =
+  | RunCall
+  | { readonly verb: 'check' }
+  | { readonly verb: 'arm'; readonly requestId: number; readonly end: LeaseEnd };
+
+type OnResource = { readonly definition: ResourceDefinition; readonly context: GroupContext };
+
+export type Output =
+  | News
+  | GuardianOutput
+  | { readonly kind: 'send-raft'; readonly message: RaftMessage }
+  | { readonly kind: 'send'; readonly message: ControlMessage }
+  | {
+      readonly kind: 'send-heartbeat';
+      readonly to: readonly NodeId[];
+      readonly over: readonly Interconnect[];
+      readonly heartbeat: Heartbeat;
+    }
+  | { readonly kind: 'admit'; readonly members: readonly Member[]; readonly guests: Guests }
+  | OfKind<DetectorEffect, 'reset-link' | 'probe'>
+  | { readonly kind: 'use-witness'; readonly address: string | null }
+  | { readonly kind: 'ask-witness'; readonly command: WitnessCommand }
+  /** `takesNext`: the last `lock-request` is decided, and the port may give the next one. */
+  | {
+      readonly kind: 'answer-locks';
+      readonly answers: readonly KernelAnswer[];
+      readonly takesNext: boolean;
+    }
+  | { readonly kind: 'persist'; readonly batch: Persist }
+  | { readonly kind: 'compact'; readonly meta: SnapshotMeta; readonly state: Uint8Array }
+  | (OnResource & {
+      readonly kind: 'act';
+      readonly verb: ActionVerb;
+      readonly timeoutMs: Millis;
+      readonly awaitsRoom?: true;
+    })
+  /** In place of a `start`, and answered like one. */
+  | (OnResource & { readonly kind: 'adopt'; readonly timeoutMs: Millis })
+  | (OnResource & { readonly kind: 'watch' })
+  | { readonly kind: 'unwatch'; readonly group: GroupId; readonly resource: string }
+  | { readonly kind: 'probe-addresses'; readonly context: GroupContext; readonly timeoutMs: Millis }
+  | { readonly kind: 'check-fitness'; readonly group: GroupId }
+  /** The group may have to start here soon. Its agents may look ahead. */
+  | { readonly kind: 'expect-start'; readonly group: GroupId }
+  | { readonly kind: 'volume-call'; readonly mount: Mount; readonly call: VolumeCall }
+  /** Pauses the mounts that still rely on the lease of an earlier daemon. */
+  | { readonly kind: 'pause-inherited-volumes' }
+  | { readonly kind: 'self-fence'; readonly cause: string }
+  | { readonly kind: 'answer'; readonly requestId: number; readonly outcome: Applied | null }
+  | {
+      readonly kind: 'log';
+      readonly level: 'info' | 'warn';
+      readonly text: string;
+      readonly facts: object;
+    }
+  /** The last output of each turn: the earliest deadline of all parts. */
+  | { readonly kind: 'wake-at'; readonly atMs: Millis };
+
+export type Effect = InnerEffect | Output;
+
+export function log(level: 'info' | 'warn', text: string, facts: object = {}): Output {
+  return { kind: 'log', level, text, facts };
+}

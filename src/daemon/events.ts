@@ -1,0 +1,126 @@
+/**
+ * Everything that can happen to a node. Events are plain data: the trace records them, and replay feeds
+ * them back. `Driver.step` says which part gets each one.
+ */
+
+import type { Command } from '../cluster/command.ts';
+import type { DetectorEvent } from '../detector/detector.ts';
+import type { PulseEffect } from '../detector/pulse.ts';
+import type { GuardianEvidence } from '../lease/guardian/messages.ts';
+import type { LeaseEnd, LeaseEvent } from '../lease/node-lease.ts';
+import type { Epoch, GroupId, Millis } from '../lib/ids.ts';
+import type { ControlMessage } from '../mesh/control.ts';
+import type { MeshEvent } from '../mesh/mesh.ts';
+import type { LogProblem } from '../raft/log-store.ts';
+import type { RaftEvent } from '../raft/types.ts';
+import type { RunEvent } from '../resources/run/run-types.ts';
+import type { KernelRequest } from '../volume/lock-port.ts';
+import type { Failure, RunCall } from '../volume/member-run.ts';
+import type { Notice } from '../volume/port.ts';
+import type { Handover } from './owner/handover.ts';
+import type { WitnessAnswer } from './witness/store.ts';
+
+/** The members of a union that have one of these kinds. */
+export type OfKind<Union extends { readonly kind: string }, Kind extends Union['kind']> = Extract<
+  Union,
+  { readonly kind: Kind }
+>;
+
+/** One group in one epoch. */
+export type Ownership = { readonly group: GroupId; readonly epoch: Epoch };
+
+/** From the event loop (`reactor.ts`). */
+type LoopEvent =
+  | { readonly kind: 'start' }
+  /** The time of the last `wake-at` effect has come. */
+  | { readonly kind: 'deadline' }
+  /** The process was paused or starved. */
+  | { readonly kind: 'woke-late'; readonly byMs: Millis }
+  /** A late loop still reads its sockets. The node sends signs of life and decides nothing. */
+  | { readonly kind: 'beat' }
+  /** The queue is empty. `wallMs`: milliseconds since 1970. */
+  | { readonly kind: 'turn-ended'; readonly wallMs: Millis };
+
+/** From an operator. An `answer` effect repeats the `requestId`. */
+type RequestEvent =
+  | {
+      readonly kind: 'command';
+      readonly requestId: number;
+      readonly command: Command;
+      readonly deadlineMs: Millis;
+    }
+  /** Asks a majority whether the replica is current. */
+  | { readonly kind: 'confirm-read'; readonly requestId: number; readonly deadlineMs: Millis }
+  /** A new daemon follows within this time. The node gets a lease that lasts so long. */
+  | { readonly kind: 'restart'; readonly withinMs: Millis }
+  /** The daemon is about to end. Its groups stop in order, unless they are ready for a restart. */
+  | { readonly kind: 'leave' };
+
+/** From the resource agents and the guardian, about a group that runs here. */
+export type OwnershipEvent = Ownership &
+  (
+    | OfKind<RunEvent, 'action-done' | 'broken' | 'progress'>
+    /** `code` says why a running resource is degraded. Null: it is well again. */
+    | {
+        readonly kind: 'health';
+        readonly resource: string;
+        readonly code: string | null;
+        readonly detail: string;
+        /** It waits for something that all nodes share (`resources/patience.ts`). */
+        readonly isStalled?: true;
+      }
+    /** The guardian holds a secret with this hash. The secret itself never reaches the driver. */
+    | { readonly kind: 'guarded'; readonly secretHash: string }
+    | { readonly kind: 'addresses-probed'; readonly isAnswered: boolean }
+    | { readonly kind: 'torn-down' }
+  );
+
+type CallEnd = { readonly failure: Failure | null };
+
+/** From the volume port: the end of a `volume-call`, or a notice. */
+export type VolumeEvent = { readonly volume: string; readonly epoch: Epoch } & (
+  | (CallEnd & { readonly kind: 'volume-checked'; readonly initiators?: readonly string[] })
+  | (CallEnd & {
+      readonly kind: 'volume-armed';
+      readonly requestId: number;
+      readonly end: LeaseEnd;
+    })
+  | (CallEnd & {
+      readonly kind: 'volume-done';
+      readonly verb: RunCall['verb'];
+      readonly warning?: Failure;
+      readonly isStopped?: boolean;
+    })
+  | { readonly kind: 'volume-notice'; readonly notice: Notice }
+);
+
+export type NodeEvent =
+  | VolumeEvent
+  | LoopEvent
+  | RequestEvent
+  | (KernelRequest & { readonly kind: 'lock-request' })
+  | OwnershipEvent
+  | ControlMessage
+  | OfKind<MeshEvent, 'heartbeat' | 'link' | 'refusal'>
+  | OfKind<DetectorEvent, 'probe'>
+  | OfKind<PulseEffect, 'pulse' | 'marked'>
+  | OfKind<RaftEvent, 'message' | 'durable' | 'compacted' | 'transfer'>
+  | { readonly kind: 'witness-answer'; readonly answer: WitnessAnswer }
+  | { readonly kind: 'log-problem'; readonly problem: LogProblem | null }
+  /** `code` says why this node cannot take the group; null: it can. */
+  | {
+      readonly kind: 'fitness-checked';
+      readonly group: GroupId;
+      readonly code: string | null;
+      /** What will probably keep the service from working here. The node stays fit. */
+      readonly warning?: string;
+      /** A digest of the uids and gids of the group's users here. */
+      readonly accounts?: number;
+      /** The names of this node at the group's storage, read after the check. */
+      readonly initiators?: readonly string[];
+    }
+  /** The guardian has taken a running group over from the guardian of an earlier daemon. */
+  | ({ readonly kind: 'inherited'; readonly handover: Handover } & LeaseEnd)
+  | OfKind<LeaseEvent, 'renewed'>
+  /** A guardian has published the secret of an epoch that it tore down. */
+  | { readonly kind: 'evidence'; readonly evidence: GuardianEvidence };

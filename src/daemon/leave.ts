@@ -1,0 +1,67 @@
+/**
+ * The steps of a daemon that ends: it stops its groups, unmounts its volumes, and hands its leadership over. Each
+ * resource gets the time of its definition.
+ */
+
+import type { Millis } from '../lib/ids.ts';
+import type { Supervisor } from '../linux/host/sd-notify.ts';
+import { stopBudgetMs } from '../planner/stop-budget.ts';
+import { UNMOUNT_LIMIT_MS } from '../volume/plan.ts';
+import type { Runtime } from './runtime.ts';
+
+/** For the other components of the daemon, which stop after the groups. */
+const REST_MS: Millis = 60_000;
+
+/** All waits are bounded, because a majority may be missing. */
+export async function leave(
+  runtime: Runtime,
+  supervisor: Pick<Supervisor, 'tell'> | null,
+): Promise<void> {
+  const { groups, proposals, config } = runtime.driver;
+  const limitMs = leaveLimitMs(runtime);
+  supervisor?.tell({ EXTEND_TIMEOUT_USEC: Math.ceil(limitMs + REST_MS) * 1_000 });
+  runtime.post({ kind: 'leave' });
+  if (!(await runtime.until(() => groups.idle, limitMs))) {
+    runtime.world.logger.error('groups did not stop in time; the guardian ends them');
+  }
+  if (!runtime.driver.volumes.idle) {
+    supervisor?.tell({ EXTEND_TIMEOUT_USEC: (UNMOUNT_LIMIT_MS + REST_MS) * 1_000 });
+    await leaveVolumes(runtime);
+  }
+  await runtime.until(() => proposals.idle, config.times.leaseMs);
+}
+
+/** Spares the other owners an election. It tries the voters that it hears, one after another. */
+export async function handLeadershipOver(runtime: Runtime): Promise<void> {
+  const { raft, detection, config } = runtime.driver;
+  const timeoutMs = config.times.electionTimeoutMs;
+  for (const to of raft.status().configuration.voters) {
+    const isAlive = detection.view(runtime.world.clock.now(), []).nodes[to]?.state === 'alive';
+    if (raft.role !== 'leader' || to === config.node || !isAlive) continue;
+    runtime.post({ kind: 'transfer', to, timeoutMs });
+    await runtime.until(() => raft.leader !== null && raft.leader !== config.node, timeoutMs);
+  }
+}
+
+/** Without a leader, only an unmount that has begun can end. Any other mount stays paused for the next daemon. */
+async function leaveVolumes(runtime: Runtime): Promise<void> {
+  const { volumes, raft, config } = runtime.driver;
+  const { clock, logger } = runtime.world;
+  let hopefulMs = clock.now();
+  await runtime.until(() => {
+    if (raft.leader !== null || volumes.isUnmounting) hopefulMs = clock.now();
+    return volumes.idle || clock.now() > hopefulMs + config.times.quorumLossGraceMs;
+  }, UNMOUNT_LIMIT_MS);
+  if (!volumes.idle)
+    logger.warn('the cluster has not confirmed that this node has left its volumes');
+}
+
+/** The groups stop side by side. A stop may have to wait for a start that is under way. */
+function leaveLimitMs({ driver: { groups, replica, config } }: Runtime): Millis {
+  const limits = Object.values(replica.state.groups).map(({ definition }) => {
+    if (groups.owned(definition.group) === undefined) return 0;
+    const startMs = Math.max(0, ...definition.resources.map((one) => one.startTimeoutMs));
+    return startMs + stopBudgetMs(definition, config.times.teardownMs);
+  });
+  return Math.max(REST_MS, ...limits);
+}

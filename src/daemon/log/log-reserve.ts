@@ -1,0 +1,191 @@
+/**
+ * The reserve: a file that keeps room on the disk for the log. The store deletes it when the disk is full.
+ *
+ * If another program fills the disk, the node goes on writing for a while and warns its operator. When the
+ * reserve is used up too, the log waits for room.
+ *
+ * Only writing the reserve proves that there is room, because `statfs` ignores quotas. The file holds
+ * random bytes, because some file systems compress.
+ */
+import { randomBytes } from 'node:crypto';
+import { open, rm, stat, statfs } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { Millis } from '../../lib/ids.ts';
+import { monotonicClock } from '../../linux/clock.ts';
+import { KeyedMutex } from '../../linux/keyed-mutex.ts';
+import type { LogProblem } from '../../raft/log-store.ts';
+import { syncPath } from './open-database.ts';
+
+export type LogReserveOptions = {
+  readonly directory: string;
+  /** Default: `RESERVE_BYTES`. */
+  readonly bytes?: number | undefined;
+  /** Called on each change. null, the initial state: the reserve exists, and the disk has room. */
+  readonly changed: (problem: LogProblem | null) => void;
+  /** Deletes what matters less than the log. Called while the disk is almost full. Never rejects. */
+  readonly makeRoom?: (freeBytes: number) => Promise<void>;
+};
+
+/**
+ * LevelDB keeps up to twice 4 MiB in memory, and writes that into tables when it opens a log anew. As much again
+ * is some ten thousand entries: hours of a quiet cluster, and minutes of a busy one.
+ */
+export const RESERVE_BYTES = 16 * 1024 * 1024;
+/** Used shares of the disk. A warning ends only a little below its limit. */
+const USED = { filling: 0.8, low: 0.95, hysteresis: 0.02 };
+const NAME = 'RESERVE';
+/** Synced one by one, so that a batch of the log never waits for more. */
+const PIECE_BYTES = 1024 * 1024;
+const LOOK_EVERY_MS: Millis = 1_000;
+/** An attempt writes as much as the reserve has: with a quota in the way, or no inodes, that must not go on and on. */
+const LONGEST_REST_MS: Millis = 3_600_000;
+/** While the log waits for room, its node takes no part in the cluster: there the wear of the disk counts less. */
+const LONGEST_REST_WHILE_FULL_MS: Millis = 60_000;
+
+export class LogReserve {
+  readonly #options: LogReserveOptions;
+  readonly #bytes: number;
+  readonly #path: string;
+  readonly #stop = new AbortController();
+  #isLaid = false;
+  #reported: LogProblem | null = null;
+  /** Doubles with each attempt that came to nothing. */
+  #restMs: Millis = LOOK_EVERY_MS;
+  #restsUntilMs: Millis = 0;
+  readonly #mutex = new KeyedMutex();
+
+  constructor(options: LogReserveOptions) {
+    this.#options = options;
+    this.#bytes = options.bytes ?? RESERVE_BYTES;
+    this.#path = join(options.directory, NAME);
+  }
+
+  /** Lays the reserve, now and whenever it is missing and there is room for it, until `close`. */
+  async tend(): Promise<void> {
+    while (!this.#stop.signal.aborted) {
+      await this.#mutex.run(NAME, () => this.#look());
+      await this.#pause().catch(() => undefined); // closed: the loop ends
+    }
+  }
+
+  /**
+   * After a write that found the disk full: does `work` in the room of the reserve, or waits until there is
+   * room. Repeats this while `work` finds the disk full.
+   * @throws any other error of `work`; the reason of the abort when the reserve is closed meanwhile
+   */
+  async lend(work: () => Promise<void>): Promise<void> {
+    await this.#mutex.run(NAME, async () => {
+      for (;;) {
+        try {
+          await this.#makeRoom();
+          await this.#release();
+          await work();
+          this.#restMs = LOOK_EVERY_MS;
+          this.#report('DATA_DISK_LOW');
+          return;
+        } catch (error) {
+          if (!isDiskFull(error)) throw error;
+        }
+        this.#report('DATA_DISK_FULL');
+        this.#rest();
+        while (!this.#isLaid) {
+          await this.#pause();
+          await this.#makeRoom();
+          await this.#lay();
+        }
+      }
+    });
+  }
+
+  /** The file stays: the next start finds it. */
+  close(): void {
+    this.#stop.abort();
+  }
+
+  async #look(): Promise<void> {
+    if (this.#reported === 'DATA_DISK_LOW') await this.#makeRoom();
+    if (!this.#isLaid) await this.#lay();
+    if (this.#isLaid) this.#restMs = LOOK_EVERY_MS;
+    // Hysteresis: free room that varies around the limit causes only one warning.
+    const wasLow = this.#reported === 'DATA_DISK_LOW';
+    const { freeBytes, used } = await this.#space();
+    const hasRoom = this.#isLaid && freeBytes >= (wasLow ? 2 : 1) * this.#bytes;
+    const isLow = !hasRoom || used >= USED.low - (wasLow ? USED.hysteresis : 0);
+    const isFilling = used >= USED.filling - (this.#reported === null ? 0 : USED.hysteresis);
+    if (isLow) this.#report('DATA_DISK_LOW');
+    else this.#report(isFilling ? 'DATA_DISK_FILLING' : null);
+  }
+
+  async #makeRoom(): Promise<void> {
+    await this.#options.makeRoom?.((await this.#space()).freeBytes);
+  }
+
+  /** Writes the reserve, if as much room remains for other programs. */
+  async #lay(): Promise<void> {
+    const found = await stat(this.#path).catch(() => null);
+    this.#isLaid = found?.size === this.#bytes;
+    if (this.#isLaid || monotonicClock.now() < this.#restsUntilMs) return;
+    if ((await this.#space()).freeBytes < 2 * this.#bytes) return;
+    try {
+      const file = await open(this.#path, 'w', 0o600);
+      try {
+        for (let at = 0; at < this.#bytes; at += PIECE_BYTES) {
+          await file.writeFile(randomBytes(Math.min(PIECE_BYTES, this.#bytes - at)));
+          await file.datasync();
+        }
+      } finally {
+        await file.close();
+      }
+      this.#isLaid = true;
+    } catch {
+      // Another program took the room, or there is a quota.
+      await this.#release().catch(() => undefined);
+      this.#rest();
+    }
+  }
+
+  #rest(): void {
+    const isFull = this.#reported === 'DATA_DISK_FULL';
+    const restMs = Math.min(this.#restMs, isFull ? LONGEST_REST_WHILE_FULL_MS : LONGEST_REST_MS);
+    this.#restsUntilMs = monotonicClock.now() + restMs;
+    this.#restMs = 2 * restMs;
+  }
+
+  async #release(): Promise<void> {
+    this.#isLaid = false;
+    await releaseReserve(this.#options.directory);
+  }
+
+  /** `used` is the share that df(1) shows. A disk that gives no answer has no room. */
+  async #space(): Promise<{ readonly freeBytes: number; readonly used: number }> {
+    const found = await statfs(this.#options.directory).catch(() => null);
+    if (found === null) return { freeBytes: 0, used: 1 };
+    const { blocks, bfree, bavail, bsize } = found;
+    return { freeBytes: bavail * bsize, used: (blocks - bfree) / (blocks - bfree + bavail) };
+  }
+
+  #report(problem: LogProblem | null): void {
+    if (problem === this.#reported) return;
+    this.#reported = problem;
+    this.#options.changed(problem);
+  }
+
+  #pause(): Promise<void> {
+    return monotonicClock.after(LOOK_EVERY_MS, this.#stop.signal);
+  }
+}
+
+/** Synced, since some file systems give the room away only then. No reserve: nothing happens. */
+export async function releaseReserve(directory: string): Promise<void> {
+  await rm(join(directory, NAME), { force: true });
+  await syncPath(directory);
+}
+
+/** LevelDB says it in words only. */
+export function isDiskFull(error: unknown): boolean {
+  if (!(error instanceof Error)) return false;
+  const code = 'code' in error ? error.code : null;
+  if (code === 'ENOSPC' || code === 'EDQUOT') return true;
+  if (/No space left on device|Disk quota exceeded/.test(error.message)) return true;
+  return isDiskFull(error.cause);
+}

@@ -1,0 +1,458 @@
+/**
+ * One group that this node owns, in one epoch. It joins three things:
+ *
+ * - The run says which resource starts or stops next (`resources/run/group-run.ts`).
+ * - The node's lease says whether clients may see the group (`lease/node-lease.ts`).
+ * - The guardian tears the group down if this process cannot.
+ *
+ * The guardian learns what to undo before the first action begins.
+ *
+ * A group that the lease no longer covers expires in two steps:
+ * - Soft: it falls silent. A later grant for the same epoch undoes that.
+ * - Hard, W later: its resources go down. A group that is silent by then gets the grace time too.
+ *
+ * For a restart, the group leaves a `handover.ts`. The next daemon follows `adoption.ts`.
+ *
+ * Reference: src/README.md, "Ownership and lease" and "Restart and disarm".
+ */
+
+import { OWNER_RESTARTED } from '../../cluster/apply-ownership.ts';
+import type { Command } from '../../cluster/command.ts';
+import { isTooNew } from '../../cluster/level.ts';
+import { resolveGroup } from '../../cluster/parameters.ts';
+import { policyOf } from '../../cluster/policy.ts';
+import { leftBehind } from '../../cluster/predecessor.ts';
+import type { GroupState } from '../../cluster/state.ts';
+import { volumeDirectoriesOf } from '../../cluster/volume-queries.ts';
+import { assert, assertDefined } from '../../lib/assert.ts';
+import type { Millis } from '../../lib/ids.ts';
+import { killTimeoutMs } from '../../planner/stop-budget.ts';
+import { RESOURCE_CLASSES } from '../../resources/agent.ts';
+import { GroupRun } from '../../resources/run/group-run.ts';
+import type { ActionEnd, RunEffect, RunEvent } from '../../resources/run/run-types.ts';
+import { timeThatSuffices, withTimeToStart } from '../../resources/run/start-time.ts';
+import type { NodeContext } from '../context.ts';
+import { type Effect, type GroupContext, log } from '../effects.ts';
+import type { NodeEvent, OfKind, Ownership, OwnershipEvent } from '../events.ts';
+import { judgeAdoption } from './adoption.ts';
+import { comesBackInTime, type Handover, handoverState } from './handover.ts';
+import { type Health, type ResourceReport, reportOn } from './resource-report.ts';
+
+export type OwnedGroupEvent =
+  | OwnershipEvent
+  | OfKind<Effect, 'lease-changed' | 'times'>
+  | OfKind<RunEvent, 'begin' | 'stop' | 'superseded' | 'paused' | 'predecessors' | 'deadline'>
+  | OfKind<RunEvent, 'power-fenced'>
+  | OfKind<NodeEvent, 'inherited' | 'restart' | 'leave'>;
+
+/** `waiting`: no grant has covered the group yet. `hasGrace`: the guardian knows that the group is frozen. */
+type Cover =
+  | { readonly kind: 'waiting' | 'covered' | 'over' }
+  | { readonly kind: 'lapsed'; readonly hardMs: Millis; readonly hasGrace: boolean };
+
+const NEXT_STATE = { waiting: 'serve', covered: 'suspend', lapsed: 'resume' } as const;
+/** The commit of a restart's report would slow the restart down. So it waits for the next report, or for so long. */
+const QUICK_RESTART_MS: Millis = 200;
+/** One lost frame must not end the wait for an owner that has just answered. */
+const PROBES_AFTER_AN_ANSWER = 3;
+
+export class OwnedGroup {
+  readonly run: GroupRun;
+  /** What heartbeats say about the resources. */
+  resourceReport: ResourceReport = {};
+  /** The last answer of each resource's monitor. */
+  private readonly health = new Map<string, Health>();
+  /** The configured start timeouts that this epoch has raised, by resource. */
+  private readonly raised = new Map<string, Millis>();
+  /** How long a start needed that would have failed with its configured timeout. */
+  private readonly neededMs = new Map<string, Millis>();
+  private readonly node: NodeContext;
+  private readonly ownership: Ownership;
+  private readonly context: GroupContext;
+  private readonly effects: Effect[] = [];
+  /** The end of the short wait. Null: this epoch waits for the earlier leases. */
+  private readonly shortWaitEndMs: Millis | null;
+  private probesLeft = 0;
+  private cover: Cover = { kind: 'waiting' };
+  private heldReport: { readonly command: Command; readonly untilMs: Millis } | null = null;
+  private readonly state: Handover['state'];
+  private awaitsDaemon: boolean;
+  /** What the guardian was told last. */
+  private handover: Handover | null = null;
+  /** `stopping`: an orderly stop waits for the end of the adoption. Null: none, or it has succeeded. */
+  private adoption: 'running' | 'stopping' | 'failed' | null = null;
+  private restartWithinMs: Millis | null = null;
+  /** The daemon may end now: the guardian keeps the group long enough for the next one. */
+  isReadyForRestart = false;
+
+  /** `inherited` says what the replica of a new daemon does not know yet. */
+  constructor(node: NodeContext, group: GroupState, now: Millis, inherited?: Handover) {
+    const { config, incarnation, bootId } = node;
+    this.node = node;
+    this.ownership = { group: group.definition.group, epoch: group.epoch };
+    const configured = contextOf(node, group);
+    const resources = withTimeToStart(configured.resources, group);
+    for (const [at, { name, startTimeoutMs }] of configured.resources.entries()) {
+      if (resources[at]?.startTimeoutMs !== startTimeoutMs) this.raised.set(name, startTimeoutMs);
+    }
+    const { nodeNumber, volumeDirectories } = inherited ?? configured;
+    this.context = {
+      ...configured,
+      nodeNumber,
+      ...(volumeDirectories && { volumeDirectories }),
+      resources,
+      ...(inherited ? { clean: group.foundClean } : leftBehind(group)),
+    };
+    this.shortWaitEndMs = group.shortWaitMs === undefined ? null : now + group.shortWaitMs;
+    this.state = handoverState(group);
+    this.awaitsDaemon = comesBackInTime(node);
+    assert(nodeNumber > 0, 'an owner is a member');
+    this.run = new GroupRun({
+      ...this.ownership,
+      node: config.node,
+      incarnation,
+      bootId,
+      resources,
+      classOf: ({ type }) => RESOURCE_CLASSES[type] ?? 'application',
+      visibleFromMs: now + group.leaseRemainderMs,
+      restarts: policyOf(group.definition).restarts,
+      killTimeoutMs: killTimeoutMs(config.times.teardownMs),
+    });
+  }
+
+  step(event: OwnedGroupEvent, now: Millis): readonly Effect[] {
+    const { config } = this.node;
+    switch (event.kind) {
+      case 'deadline':
+        if (now >= this.hardMs) this.lose(now);
+        if (now >= (this.heldReport?.untilMs ?? Infinity)) this.sendHeldReport();
+        if (now >= this.run.nextDeadlineMs) this.stepRun(event, now);
+        break;
+      case 'lease-changed':
+        if (now >= this.hardMs) this.lose(now);
+        else this.followLease(now);
+        break;
+      case 'times':
+        break;
+      case 'begin':
+        this.stepRun(event, now);
+        this.probeAddresses();
+        break;
+      case 'addresses-probed':
+        if (event.isAnswered) this.probesLeft = PROBES_AFTER_AN_ANSWER;
+        if (this.probesLeft-- > 0) this.probeAddresses();
+        else this.stepRun({ kind: 'predecessors', untilMs: this.shortWaitEndMs ?? Infinity }, now);
+        break;
+      case 'inherited':
+        this.inherit(event, now);
+        break;
+      case 'restart':
+        this.restartWithinMs = event.withinMs;
+        break;
+      case 'leave':
+        if (!this.isReadyForRestart) this.stepRun({ kind: 'stop' }, now);
+        break;
+      case 'torn-down':
+        this.lose(now);
+        break;
+      case 'superseded':
+        this.leaveLease();
+        this.stepRun(event, now);
+        break;
+      case 'guarded': {
+        const { group, epoch: expectedEpoch, secretHash } = event;
+        const awaits = this.awaitsDaemon && ({ awaitsDaemon: true } as const);
+        return [
+          report({
+            kind: 'pledge',
+            group,
+            expectedEpoch,
+            node: config.node,
+            secretHash,
+            ...awaits,
+          }),
+        ];
+      }
+      case 'health': {
+        const { resource, code, detail } = event;
+        this.health.set(resource, event);
+        this.updateReport();
+        return [
+          { kind: 'local', ...this.ownership, state: code === null ? 'well' : 'degraded', detail },
+        ];
+      }
+      case 'action-done':
+        if (event.verb === 'start' && event.end.ok) this.measureStart(event.resource, event.end);
+        this.effects.push({ kind: 'update-teardown', ...this.ownership });
+        this.stepRun(event, now);
+        break;
+      case 'paused': {
+        if (this.paused.sort().join() !== event.resources.toSorted().join())
+          this.stepRun(event, now);
+        break;
+      }
+      default:
+        this.stepRun(event, now);
+    }
+    if (this.adoption === null && this.run.phase !== 'down') this.updateHandover(now);
+    return this.effects.splice(0);
+  }
+
+  get nextDeadlineMs(): Millis {
+    return Math.min(this.run.nextDeadlineMs, this.hardMs, this.heldReport?.untilMs ?? Infinity);
+  }
+
+  /** Whether a `deadline` can change anything. A restart names no deadline of its own. */
+  isDue(now: Millis): boolean {
+    return now >= this.nextDeadlineMs || this.restartWithinMs !== null;
+  }
+
+  /** The group serves, and only an event can change that. */
+  get isCalm(): boolean {
+    return this.restartWithinMs === null && this.nextDeadlineMs === Infinity && this.isCompletelyUp;
+  }
+
+  get isAdopting(): boolean {
+    return this.adoption === 'running' || this.adoption === 'stopping';
+  }
+
+  private get hardMs(): Millis {
+    return this.cover.kind === 'lapsed' ? this.cover.hardMs : Infinity;
+  }
+
+  private get isCompletelyUp(): boolean {
+    const { run } = this;
+    return run.phase === 'serving' && run.resources().every(({ state }) => state === 'started');
+  }
+
+  private get paused(): string[] {
+    return this.run.resources().flatMap(({ name, paused }) => (paused ? [name] : []));
+  }
+
+  /** A dark owner whose daemon stands still does not fall silent. Its kernel then answers for the address. */
+  private probeAddresses(): void {
+    if (this.shortWaitEndMs === null || this.run.mayBeSeen || !this.run.runs) return;
+    const timeoutMs = this.node.config.times.shortWaitMs / 2;
+    this.effects.push({ kind: 'probe-addresses', context: this.context, timeoutMs });
+  }
+
+  private inherit(event: OfKind<NodeEvent, 'inherited'>, now: Millis): void {
+    const { serveUntilMs, downByMs } = event;
+    const { state, awaitsDaemon, isExtended } = event.handover;
+    this.adoption = 'running';
+    this.awaitsDaemon = awaitsDaemon;
+    this.stepRun({ kind: 'begin', adopts: true }, now);
+    this.stepRun({ kind: 'paused', resources: state.paused }, now);
+    const inherited = { epoch: state.epoch, serveUntilMs, downByMs, isExtended };
+    if (now >= serveUntilMs) this.lose(now);
+    else this.effects.push({ kind: 'lease', event: { kind: 'inherit', ...inherited } });
+  }
+
+  /** Returns the event that the run gets in place of this one. */
+  private duringAdoption(event: RunEvent): RunEvent {
+    if (event.kind === 'stop') this.adoption = 'stopping';
+    const judged = judgeAdoption(event, this.run.resources());
+    return judged.kind === 'failed' ? this.failAdoption(judged.why) : judged;
+  }
+
+  private failAdoption(why: string): RunEvent {
+    const { group, epoch: expectedEpoch } = this.ownership;
+    const failure = { code: OWNER_RESTARTED, detail: `the new daemon could not adopt it: ${why}` };
+    this.adoption = 'failed';
+    this.effects.push(
+      { kind: 'tear-down', ...this.ownership },
+      log('warn', 'the group needs a new start', { group, ...failure }),
+      report({
+        kind: 'takeover-failed',
+        group,
+        expectedEpoch,
+        node: this.context.node,
+        ...failure,
+      }),
+    );
+    return { kind: 'lease', state: 'lost' };
+  }
+
+  private endAdoption(now: Millis): void {
+    const mustStop = this.adoption === 'stopping';
+    this.adoption = null;
+    this.effects.push(
+      { kind: 'handover', ...this.ownership, handover: null },
+      log('info', 'the group was adopted from the earlier daemon', this.ownership),
+    );
+    if (mustStop) this.stepRun({ kind: 'stop' }, now);
+  }
+
+  /** The next daemon may adopt a group that is completely up, if the lease leaves it time to come. */
+  private updateHandover(now: Millis): void {
+    const { awaitsDaemon, handover: before, restartWithinMs } = this;
+    const { lease } = this.node;
+    const isExtended = lease.isExtended && this.cover.kind === 'covered';
+    const isAdoptable =
+      (isExtended || (awaitsDaemon && comesBackInTime(this.node))) && this.isCompletelyUp;
+    const hasTime = restartWithinMs !== null && lease.remainingMs(now) > restartWithinMs / 2;
+    this.isReadyForRestart = isAdoptable && isExtended && lease.isSettled && hasTime;
+    if (!isAdoptable) {
+      this.handover = null;
+      // The guardian must know this before an action changes a resource.
+      if (before !== null)
+        this.effects.unshift({ kind: 'handover', ...this.ownership, handover: null });
+      return;
+    }
+    const { paused } = this;
+    if (before?.isExtended === isExtended && before.state.paused.join() === paused.join()) return;
+    const { node, nodeNumber, volumeDirectories } = this.context;
+    this.handover = {
+      node,
+      nodeNumber,
+      ...(volumeDirectories && { volumeDirectories }),
+      state: { ...this.state, paused },
+      awaitsDaemon,
+      isExtended,
+    };
+    this.effects.push({ kind: 'handover', ...this.ownership, handover: this.handover });
+  }
+
+  /** waiting | lapsed -> covered, or covered -> lapsed. If a pause delays the soft step, the hard one waits too. */
+  private followLease(now: Millis): void {
+    const { lease, config } = this.node;
+    const { group, epoch } = this.ownership;
+    const before = this.cover.kind;
+    if (before === 'over' || lease.covers(epoch, now) === (before === 'covered')) return;
+    const hardMs = now + config.times.teardownMs;
+    const state = NEXT_STATE[before];
+    this.cover =
+      state === 'suspend' ? { kind: 'lapsed', hardMs, hasGrace: false } : { kind: 'covered' };
+    const change = state === 'suspend' ? 'has lapsed' : 'is valid again';
+    if (state !== 'serve') this.effects.push(log('warn', `the lease of ${group} ${change}`));
+    this.stepRun({ kind: 'lease', state }, now);
+  }
+
+  private lose(now: Millis): void {
+    this.leaveLease();
+    this.stepRun({ kind: 'lease', state: 'lost' }, now);
+  }
+
+  private stepRun(event: RunEvent, now: Millis): void {
+    const { isAdopting } = this;
+    const told = isAdopting ? this.duringAdoption(event) : event;
+    for (const effect of this.run.step(told, now)) this.followRun(effect, now);
+    if (isAdopting && this.run.phase === 'serving') this.endAdoption(now);
+    if (this.run.suspended && this.run.silent) this.beginGrace();
+    this.updateReport();
+  }
+
+  private measureStart(resource: string, { startedMs, endedMs, quietMs }: ActionEnd): void {
+    const neededMs = quietMs ?? endedMs - startedMs;
+    if (neededMs <= (this.raised.get(resource) ?? Infinity)) return;
+    this.neededMs.set(resource, neededMs);
+    const detail = `${resource}: START_TIMEOUT_SHORT ${timeThatSuffices(neededMs)}`;
+    this.effects.push({ kind: 'local', ...this.ownership, state: 'degraded', detail });
+  }
+
+  private updateReport(): void {
+    const byName = new Map(this.run.resources().map((one) => [one.name, one]));
+    const resources = this.context.resources.map(({ name }) =>
+      assertDefined(byName.get(name), name),
+    );
+    this.resourceReport = reportOn(resources, this.health, this.neededMs);
+  }
+
+  private followRun(effect: RunEffect, now: Millis): void {
+    const { effects, context, ownership } = this;
+    switch (effect.kind) {
+      case 'act':
+      case 'watch': {
+        // A new watch begins without a complaint.
+        if (effect.kind === 'watch') this.health.delete(effect.resource);
+        const definition = context.resources.find(({ name }) => name === effect.resource);
+        const subject = { definition: assertDefined(definition, 'resource'), context };
+        if (this.adoption !== null && effect.kind === 'act' && effect.verb === 'start') {
+          effects.push({ kind: 'adopt', timeoutMs: effect.timeoutMs, ...subject });
+        } else effects.push({ ...effect, ...subject });
+        break;
+      }
+      case 'unwatch':
+        this.health.delete(effect.resource);
+        effects.push({ ...effect, group: ownership.group });
+        break;
+      case 'propose':
+        // An agent may not find a resource that it has not adopted. Then only the guardian can prove the stop.
+        if (this.adoption === 'failed' || isTooNew(this.node.replica.state, effect.command)) break;
+        this.propose(effect.command, now);
+        break;
+      case 'state':
+        effects.push({ kind: 'local', ...ownership, state: effect.phase, detail: effect.detail });
+        break;
+      case 'self-fence':
+        effects.push(effect);
+        break;
+      case 'lease':
+        if (effect.verb === 'begin') this.beginLease();
+        else this.endLease();
+    }
+  }
+
+  private propose(command: Command, now: Millis): void {
+    this.sendHeldReport();
+    if (command.kind === 'repair' && command.action === 'restart')
+      this.heldReport = { command, untilMs: now + QUICK_RESTART_MS };
+    else this.effects.push(report(command));
+  }
+
+  private sendHeldReport(): void {
+    if (this.heldReport !== null) this.effects.push(report(this.heldReport.command));
+    this.heldReport = null;
+  }
+
+  /** Mounts need no lease, but the guardian must undo them if this process dies before the first grant. */
+  private beginLease(): void {
+    const members = Object.values(this.node.replica.state.members);
+    const publishTo = members.flatMap(({ member }) => Object.values(member.addresses));
+    this.effects.push({ kind: 'guard', context: this.context, publishTo });
+    const { group, epoch } = this.ownership;
+    this.effects.push({ kind: 'lease', event: { kind: 'add', subject: [group, epoch] } });
+  }
+
+  private endLease(): void {
+    this.sendHeldReport();
+    this.leaveLease();
+    this.effects.push({ kind: 'disarm', ...this.ownership });
+  }
+
+  private leaveLease(): void {
+    this.cover = { kind: 'over' };
+    this.effects.push({ kind: 'lease', event: { kind: 'remove', epoch: this.ownership.epoch } });
+  }
+
+  /** The suspended group is silent and frozen. So daemon and guardian may wait for a renewal. */
+  private beginGrace(): void {
+    if (this.cover.kind !== 'lapsed' || this.cover.hasGrace) return;
+    const { teardownMs, quorumLossGraceMs } = this.node.config.times;
+    const hardMs = this.cover.hardMs + quorumLossGraceMs;
+    this.cover = { kind: 'lapsed', hardMs, hasGrace: true };
+    this.effects.push({ kind: 'frozen', ...this.ownership, downByMs: hardMs + teardownMs });
+  }
+}
+
+/** An owner repeats its report until the report is applied. */
+export function report(command: Command): Effect {
+  return { kind: 'submit', asker: { kind: 'owner' }, command, deadlineMs: Infinity };
+}
+
+/** What the agents on this node are told about a group. It assumes nothing about earlier owners. */
+export function contextOf({ config, replica }: NodeContext, group: GroupState): GroupContext {
+  return {
+    group: group.definition.group,
+    node: config.node,
+    nodeNumber: replica.state.members[config.node]?.member.number ?? 0,
+    clusterId: config.clusterId,
+    epoch: group.epoch,
+    reason: group.reason,
+    previousOwner: group.previousOwner,
+    resources: resolveGroup(group.definition, config.node).resources,
+    ...volumeDirectoriesOf(replica.state, group.definition),
+    predecessorFenced: false,
+    lastEpoch: replica.state.lastEpoch,
+  };
+}

@@ -1,0 +1,100 @@
+/**
+ * Packs the states of a group's resources for the owner's heartbeat, so that every node can show them. A healthy
+ * group adds no byte. The leader's planner reads only `stalled`. Other changes wait for the next round of
+ * `group-status.ts`.
+ */
+
+import type { LocalGroup } from '../../detector/heartbeat.ts';
+import type { Millis } from '../../lib/ids.ts';
+import { isStorage } from '../../resources/patience.ts';
+import type { RunResource } from '../../resources/run/run-types.ts';
+import { timeThatSuffices } from '../../resources/run/start-time.ts';
+
+/** A heartbeat carries positions in this list. So add new states at the end. */
+const STATES = [
+  ...['started', 'degraded', 'stopped', 'preparing', 'prepared', 'starting'],
+  ...['suspending', 'suspended', 'resuming', 'stopping', 'killing', 'failed', 'repairing'],
+];
+/** With these limits, the reports of a hundred groups fit into one heartbeat. */
+const MAX = { states: 128, codes: 2, codeLength: 40 };
+export const LONGEST_DETAIL = 80;
+
+type Condition = { readonly state: string; readonly code: string | null; readonly detail?: string };
+/** `figures` say how full a file system is. */
+type Reported = Condition & { readonly figures?: string | undefined };
+
+export type ResourceReport = Pick<LocalGroup, 'resources' | 'stalled'>;
+
+/** The last answer of a monitor. `code` is null if the resource is well. */
+export type Health = {
+  readonly code: string | null;
+  readonly detail?: string;
+  readonly isStalled?: true;
+};
+
+/**
+ * `resources` are in the order of the group's definition. Both maps go by their names. `neededMs` has the starts that
+ * would have failed with their configured timeout.
+ */
+export function reportOn(
+  resources: readonly RunResource[],
+  health: ReadonlyMap<string, Health>,
+  neededMs: ReadonlyMap<string, Millis>,
+): ResourceReport {
+  const conditions = resources.map((one) => {
+    const { code = null, detail = '' } = health.get(one.name) ?? {};
+    const figures = /^\S+: FILESYSTEM_(?:FILLING|FULL) (.*)/.exec(detail)?.[1];
+    if (code !== null) return { state: 'degraded', code, figures };
+    const tookMs = neededMs.get(one.name);
+    if (tookMs === undefined || one.state !== 'started') return one;
+    return { state: 'degraded', code: 'START_TIMEOUT_SHORT', detail: timeThatSuffices(tookMs) };
+  });
+  const stalled = resources.filter(
+    (one) => !one.paused && (health.get(one.name)?.isStalled || isSlowTakeover(one)),
+  );
+  const lacksLink = resources.some(({ state }) => state === 'repairing');
+  const cause = stalled.some(isStorage) ? 'storage' : lacksLink ? 'link' : 'gateway';
+  const waits = lacksLink || stalled.length > 0;
+  return { ...packResources(conditions), ...(waits && { stalled: cause }) };
+}
+
+/** No monitor watches a disk yet while it starts. Its agent has words for the operator only while it waits. */
+function isSlowTakeover({ type, state, detail }: RunResource): boolean {
+  return type === 'disk' && (state === 'preparing' || state === 'starting') && detail !== undefined;
+}
+
+/** `resources` are in the order of the group's definition. */
+export function packResources(resources: readonly Reported[]): Pick<LocalGroup, 'resources'> {
+  if (resources.every(({ state }) => state === 'started')) return {};
+  const states = resources.slice(0, MAX.states).map(({ state }) => STATES.indexOf(state));
+  const codes = resources.flatMap(({ state, code }, at) =>
+    code === null || state === 'started' ? [] : [{ at, code: code.slice(0, MAX.codeLength) }],
+  );
+  // A file system may warn for months, so its figures must not hide the news of another resource.
+  const isAlone = codes.length === 1 && resources.every((one) => one.detail === undefined);
+  const [note] = resources.flatMap(({ detail, figures }, at) => {
+    const words = detail ?? (isAlone ? figures : undefined);
+    return words === undefined ? [] : { at, detail: words.slice(0, LONGEST_DETAIL) };
+  });
+  if (note === undefined) return { resources: { states, codes: codes.slice(0, MAX.codes) } };
+  // The note takes its room from the other fields.
+  return { resources: { states: states.slice(0, MAX.states / 2), codes: codes.slice(0, 1), note } };
+}
+
+export function isAnyStopping(resources: LocalGroup['resources']): boolean {
+  return resources?.states.includes(STATES.indexOf('stopping')) === true;
+}
+
+/** `report` is null if the owner is not heard. */
+export function unpackResource(report: LocalGroup | null, at: number): Condition {
+  if (report?.resources === undefined) {
+    return { state: report?.state === 'serving' ? 'started' : 'unknown', code: null };
+  }
+  const { states, codes, note } = report.resources;
+  const code = codes.find((one) => one.at === at)?.code ?? null;
+  return {
+    state: STATES[states[at] ?? -1] ?? 'unknown',
+    code,
+    ...(note?.at === at && { detail: note.detail }),
+  };
+}

@@ -1,0 +1,98 @@
+/**
+ * This node's view of all nodes. The failure detector judges the peers, and this node's own heartbeat describes it
+ * in the same form.
+ */
+import { FEATURE_LEVEL } from '../../cluster/level.ts';
+import { type DetectorEvent, FailureDetector } from '../../detector/detector.ts';
+import type { GroupStatus, GroupStatusSource } from '../../detector/group-status.ts';
+import type { Heartbeat } from '../../detector/heartbeat.ts';
+import { isHeardBy, type View, withSelf } from '../../detector/view.ts';
+import type { GroupId, Millis, NodeId } from '../../lib/ids.ts';
+import type { NodeContext } from '../context.ts';
+import { type Effect, log } from '../effects.ts';
+import type { OfKind } from '../events.ts';
+
+/** A peer that has not heard a daemon by this age is probably down. */
+const NEW_FOR_MS: Millis = 5_000;
+
+export class Detection {
+  nextDeadlineMs: Millis = 0;
+  private readonly node: NodeContext;
+  private readonly detector: FailureDetector;
+  private readonly startedMs: Millis;
+  /** The last delay of the event loop. Heartbeats report it for two intervals. */
+  private late = { byMs: 0, untilMs: 0 };
+
+  constructor(node: NodeContext, now: Millis) {
+    const { node: self, interconnects, times } = node.config;
+    this.node = node;
+    this.startedMs = now;
+    this.detector = new FailureDetector({ ...times, self, interconnects }, now);
+  }
+
+  step(event: DetectorEvent, now: Millis): readonly Effect[] {
+    if (event.kind === 'deadline' && now < this.nextDeadlineMs) return [];
+    if (event.kind === 'woke-late') {
+      this.late = { byMs: event.byMs, untilMs: now + 2 * this.node.config.times.heartbeatMs };
+    }
+    const { effects, nextDeadlineMs } = this.detector.step(event, now);
+    this.nextDeadlineMs = nextDeadlineMs;
+    return effects.flatMap((one) => (one.kind === 'node-changed' ? [lineAbout(one), one] : one));
+  }
+
+  /** All nodes, this one included. `only`: their reports leave the other groups out. */
+  view(now: Millis, only?: readonly GroupId[]): View {
+    const ownReport = { ...this.signOfLife(now), ...this.groupStatus(now).read(only) };
+    return withSelf(this.detector.view(now, only), ownReport);
+  }
+
+  incarnationOf(node: NodeId): number | null {
+    return this.detector.incarnationOf(node);
+  }
+
+  /** This daemon is new, and a peer has not reported yet that it hears it. */
+  isNewToPeers(now: Millis): boolean {
+    if (now >= this.startedMs + NEW_FOR_MS) return false;
+    const view = this.detector.view(now, []);
+    return !Object.values(view.nodes).every((peer) => isHeardBy(view, peer));
+  }
+
+  /** The part of a heartbeat that is not about groups. */
+  signOfLife(now: Millis): Omit<Heartbeat, keyof GroupStatus> {
+    const { config, incarnation, witness } = this.node;
+    return {
+      from: config.node,
+      incarnation,
+      sequence: 0,
+      sentMs: now,
+      hears: this.detector.hears(),
+      lateMs: now < this.late.untilMs ? this.late.byMs : 0,
+      ...(witness.problem && { witnessProblem: witness.problem.code }),
+      level: FEATURE_LEVEL,
+    };
+  }
+
+  groupStatus(now: Millis): GroupStatusSource {
+    const { groups, members, raft, fitness } = this.node;
+    const isOffering = groups.acceptsGroups && !members.isRemoved;
+    const hindrance = raft.logProblem === 'DATA_DISK_FULL' ? raft.logProblem : null;
+    const read = (only?: readonly GroupId[]): GroupStatus => ({
+      fitness: (isOffering ? fitness.verdicts(only) : []).map(({ group, fit, code, atMs }) => ({
+        group,
+        fit: fit && hindrance === null,
+        code: fit ? (hindrance ?? code) : code,
+        ageMs: now - atMs,
+        ...fitness.accountsOf(group),
+      })),
+      groups: groups.states(only).map((one) => ({ ...one, ...fitness.accountsOf(one.group) })),
+    });
+    return { revision: `${isOffering} ${hindrance}`, read };
+  }
+}
+
+function lineAbout({ node, state, proof, isDark }: OfKind<Effect, 'node-changed'>): Effect {
+  return log(state === 'dead' ? 'warn' : 'info', `node ${node} is ${state}`, {
+    ...(proof && { proof: 'its host refuses connections' }),
+    ...(isDark && { detail: 'its kernel does not answer' }),
+  });
+}

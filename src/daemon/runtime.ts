@@ -1,0 +1,287 @@
+/**
+ * The runtime connects the pure driver to a world. It turns what the ports report into events, and it
+ * performs the driver's outputs. Slow work is only begun here, and its result comes back as an event.
+ *
+ * The daemon and the simulation use the same runtime with different worlds. Replay needs none.
+ */
+
+import type { Applied } from '../cluster/apply.ts';
+import type { Command } from '../cluster/command.ts';
+import { soonMs } from '../cluster/timing.ts';
+import type { Millis } from '../lib/ids.ts';
+import { withDeadline } from '../linux/deadline.ts';
+import type { MeshEvent } from '../mesh/mesh.ts';
+import { volumeAgent } from '../resources/types/volume/agent.ts';
+import { probeAddresses } from './adapters/address-probe.ts';
+import { Executor } from './adapters/executor.ts';
+import { FitnessProbe } from './adapters/fitness-probe.ts';
+import { GuardianLink } from './adapters/guardian-link.ts';
+import { LockCaller } from './adapters/lock-caller.ts';
+import { PulseTimer } from './adapters/pulse-timer.ts';
+import { RollbackGuard } from './adapters/rollback-guard.ts';
+import { VolumeCaller } from './adapters/volume-caller.ts';
+import { Watcher } from './adapters/watcher.ts';
+import { WitnessCaller } from './adapters/witness-caller.ts';
+import type { Driver } from './driver.ts';
+import type { Output } from './effects.ts';
+import type { NodeEvent, OfKind } from './events.ts';
+import { Reactor } from './reactor.ts';
+import type { World } from './world.ts';
+
+const POLL_MS: Millis = 20;
+
+export class Runtime {
+  /** Steps are synchronous, so other code can read the driver at any time and see one state. */
+  readonly driver: Driver;
+  readonly world: World;
+  readonly guardian: GuardianLink;
+  readonly watcher: Watcher;
+  readonly witness: WitnessCaller;
+  readonly rollbackGuard: RollbackGuard | undefined;
+  readonly #pulse: PulseTimer | undefined;
+  readonly #locks: LockCaller;
+  readonly #executor: Executor;
+  readonly #fitness: FitnessProbe;
+  readonly #volumes: VolumeCaller;
+  readonly #reactor: Reactor;
+  /** Requests of operators that wait for their `answer`. */
+  readonly #requests = new Map<number, (outcome: Applied | null) => void>();
+  #lastRequestId = 0;
+
+  constructor(driver: Driver, world: World) {
+    this.driver = driver;
+    this.world = world;
+    const volume = volumeAgent(driver.volumes);
+    const agents = new Map([['volume', volume], ...world.agents]);
+    const ports = { ...world, agents, node: driver, post: (event: NodeEvent) => this.post(event) };
+    this.guardian = new GuardianLink(ports);
+    this.watcher = new Watcher(ports);
+    const crash = (error: unknown) => this.#reactor.fail(error);
+    this.rollbackGuard = world.rollback && new RollbackGuard({ ...ports, crash }, world.rollback);
+    this.#pulse = world.pings && new PulseTimer(ports, world.pings);
+    this.#locks = new LockCaller({ ...ports, crash });
+    this.#executor = new Executor(ports, this.watcher);
+    this.#fitness = new FitnessProbe(ports, this.#executor);
+    this.witness = new WitnessCaller(ports);
+    this.#volumes = new VolumeCaller(ports);
+    this.#reactor = new Reactor({
+      ...world,
+      step: (event) => this.#step(event),
+      get lateMs() {
+        return Math.max(20, soonMs(driver.config.times) / 2);
+      },
+    });
+  }
+
+  /** False before the start, after the stop and after a crash. */
+  get isRunning(): boolean {
+    return this.#reactor.isRunning;
+  }
+
+  start(): void {
+    this.world.mesh.events((event) => {
+      if (this.rollbackGuard?.admits(event) ?? true) this.post(fromMesh(event));
+    });
+    this.world.guardian.onExit(() => this.guardian.restarted());
+    this.#reactor.start();
+    this.#pulse?.start();
+    this.guardian.announceInherited(this.driver.config.node);
+  }
+
+  stop(): void {
+    this.#reactor.stop();
+    this.#pulse?.stop();
+    this.#locks.stop();
+    this.#fitness.stop();
+    this.watcher.stop();
+    this.#volumes.stop();
+    this.witness.use(null);
+  }
+
+  post(event: NodeEvent): void {
+    // The answer must hold for a moment after the question, also if this process has stood still.
+    if (event.kind === 'dark-poll') this.#pulse?.read();
+    this.#reactor.post(event);
+  }
+
+  /** Resolves with the state machine's answer. Null: no majority answered, and the result is unknown. */
+  submit(command: Command, timeoutMs: Millis): Promise<Applied | null> {
+    const { answer, ...request } = this.#request(timeoutMs);
+    this.post({ kind: 'command', command, ...request });
+    return answer;
+  }
+
+  /** True: the replica now holds every entry that was committed before the call. */
+  async confirmRead(timeoutMs: Millis): Promise<boolean> {
+    const { answer, ...request } = this.#request(timeoutMs);
+    this.post({ kind: 'confirm-read', ...request });
+    return (await answer) !== null;
+  }
+
+  /** Waits until a condition on the driver holds. False: the time ran out first. */
+  async until(holds: () => boolean, timeoutMs: Millis): Promise<boolean> {
+    const { clock } = this.world;
+    const endMs = clock.now() + timeoutMs;
+    while (!holds() && clock.now() < endMs) await clock.after(POLL_MS);
+    return holds();
+  }
+
+  #request(timeoutMs: Millis) {
+    const { promise: answer, resolve } = Promise.withResolvers<Applied | null>();
+    const requestId = ++this.#lastRequestId;
+    this.#requests.set(requestId, resolve);
+    return { answer, requestId, deadlineMs: this.world.clock.now() + timeoutMs };
+  }
+
+  #step(event: NodeEvent): void {
+    const atMs = this.world.clock.now();
+    let outputs: readonly Output[] | null = null;
+    try {
+      outputs = this.driver.step(event, atMs);
+    } finally {
+      this.world.record({ atMs, event, outputs });
+    }
+    for (const output of outputs) if (this.isRunning) this.#perform(output);
+  }
+
+  #perform(output: Output): void {
+    const { mesh, log, logger } = this.world;
+    if (this.rollbackGuard?.permits(output) === false) return;
+    switch (output.kind) {
+      case 'send-raft':
+        mesh.sendRaft(output.message);
+        break;
+      case 'send':
+        if (output.message.to === this.driver.config.node) this.post(output.message);
+        else mesh.sendControl(output.message);
+        break;
+      case 'send-heartbeat':
+        this.#sendHeartbeat(output);
+        break;
+      case 'admit':
+        this.#admit(output);
+        break;
+      case 'reset-link':
+        mesh.reset(output.node, output.over);
+        break;
+      case 'probe':
+        void this.#probe(output);
+        break;
+      case 'use-witness':
+        this.witness.use(output.address);
+        break;
+      case 'ask-witness':
+        void this.witness.ask(output.command);
+        break;
+      case 'answer-locks':
+        this.#locks.perform(output);
+        break;
+      case 'persist':
+        this.#afterWrite(log.append(output.batch), () => {
+          this.rollbackGuard?.wrote(output.batch);
+          this.post({ kind: 'durable', mark: output.batch.mark });
+        });
+        break;
+      case 'compact':
+        this.#afterWrite(log.compact(output.meta, output.state), () =>
+          this.post({ ...output, kind: 'compacted' }),
+        );
+        break;
+      case 'guard':
+      case 'renew':
+      case 'silence':
+      case 'frozen':
+      case 'update-teardown':
+      case 'handover':
+      case 'tear-down':
+      case 'disarm':
+        this.guardian.perform(output);
+        break;
+      case 'act':
+        this.#executor.perform(output);
+        break;
+      case 'adopt': {
+        const note = this.guardian.noteOf(output.context.group, output.definition.name);
+        this.#executor.perform({ ...output, kind: 'act', verb: 'start', inherited: { note } });
+        break;
+      }
+      case 'watch':
+        this.watcher.watch(output);
+        break;
+      case 'unwatch':
+        this.watcher.unwatch(output.group, output.resource);
+        break;
+      case 'probe-addresses':
+        void probeAddresses({ ...this.world, post: (event) => this.post(event) }, output);
+        break;
+      case 'check-fitness':
+        void this.#fitness.check(output.group);
+        break;
+      case 'expect-start':
+        this.#fitness.expect(output.group);
+        break;
+      case 'volume-call':
+        void this.#volumes.perform(output);
+        break;
+      case 'pause-inherited-volumes':
+        this.world.guardian.volumes?.endInherited();
+        break;
+      case 'self-fence':
+        // The log takes a moment to flush, and the node must do nothing more.
+        this.stop();
+        this.world.selfFence(output.cause);
+        break;
+      case 'answer':
+        this.#requests.get(output.requestId)?.(output.outcome);
+        this.#requests.delete(output.requestId);
+        break;
+      case 'log':
+        logger[output.level](output.text, output.facts);
+        break;
+      case 'wake-at':
+        this.#reactor.wakeAt(output.atMs);
+        break;
+      default:
+        this.world.observe(output);
+    }
+  }
+
+  #sendHeartbeat(output: OfKind<Output, 'send-heartbeat'>): void {
+    const heartbeat = this.rollbackGuard?.stamp(output.heartbeat) ?? output.heartbeat;
+    for (const to of output.to) {
+      for (const over of output.over) this.world.mesh.sendHeartbeat(to, over, heartbeat);
+    }
+  }
+
+  #admit({ members, guests }: OfKind<Output, 'admit'>): void {
+    const { node, interconnects } = this.driver.config;
+    const self = members.find((one) => one.node === node);
+    if (self !== undefined) this.world.mesh.listenOn?.(self, interconnects);
+    this.world.mesh.admit(members, guests);
+    this.guardian.publishTo(members.flatMap(({ addresses }) => Object.values(addresses)));
+  }
+
+  /** A failed write ends the daemon, because the content of the log is unknown afterwards. */
+  #afterWrite(write: Promise<void>, done: () => void): void {
+    write.then(done, (error: unknown) => {
+      this.world.logger.error('the log cannot be written', { detail: String(error) });
+      this.#reactor.fail(error);
+    });
+  }
+
+  async #probe({ node, over }: OfKind<Output, 'probe'>): Promise<void> {
+    const silent = () => 'silent' as const;
+    const result = await withDeadline({
+      clock: this.world.clock,
+      timeoutMs: this.driver.config.times.silenceMs,
+      work: (signal) => this.world.mesh.probe(node, over, signal).catch(silent),
+      late: silent,
+    });
+    this.post({ kind: 'probe', node, over, result });
+  }
+}
+
+function fromMesh(event: MeshEvent): NodeEvent {
+  if (event.kind === 'raft') return { kind: 'message', message: event.message };
+  return event.kind === 'control' ? event.message : event;
+}

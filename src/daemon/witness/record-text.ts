@@ -1,0 +1,32 @@
+/** A witness's record as text. Equal records give equal texts, because a store compares the texts. */
+import { HoldfastError } from '../../lib/error.ts';
+import { conform } from '../../lib/schema.ts';
+import { recordSchema, type WitnessRecord } from '../../raft/witness/record.ts';
+
+const KEYS = [
+  'sequence',
+  'generation',
+  'creator',
+  'peerId',
+  'index',
+  'term',
+  'votedFor',
+  'signed',
+  'countedBy',
+];
+
+export function recordText(record: WitnessRecord | null): string {
+  return record === null ? '' : JSON.stringify(record, KEYS);
+}
+
+/** @throws HoldfastError WITNESS_FOREIGN */
+export function parseRecord(text: string): WitnessRecord | null {
+  if (text === '') return null;
+  try {
+    const read = conform(recordSchema, JSON.parse(text), 'record');
+    if (read.ok && recordText(read.value) === text) return read.value;
+  } catch {
+    // A text that is no JSON is no record either.
+  }
+  throw new HoldfastError('WITNESS_FOREIGN', { detail: 'it holds a text that is no record' });
+}

@@ -1,0 +1,77 @@
+/**
+ * The ports of a node. The daemon builds a world from real parts, and the simulation builds another.
+ * Only the runtime and its adapters use them. The driver never does.
+ */
+
+import type { FromGuardian, ToGuardian } from '../lease/guardian/messages.ts';
+import type { AlarmClock } from '../lib/clock.ts';
+import type { Millis } from '../lib/ids.ts';
+import type { Logger } from '../linux/logger/logger.ts';
+import type { Mesh } from '../mesh/mesh.ts';
+import type { LogStore } from '../raft/log-store.ts';
+import type { ResourceAgent } from '../resources/agent.ts';
+import type { Prerequisites } from '../resources/prerequisites/prerequisites.ts';
+import type { LockPort } from '../volume/lock-port.ts';
+import type { Notify, VolumePort } from '../volume/port.ts';
+import type { PingSocket } from './adapters/pulse-timer.ts';
+import type { RollbackOptions } from './adapters/rollback-guard.ts';
+import type { NodeContext } from './context.ts';
+import type { News, Output } from './effects.ts';
+import type { NodeEvent } from './events.ts';
+import type { Roster, WitnessStore } from './witness/store.ts';
+
+/** Port: the guardian process. If the process dies, the port starts a new one. */
+export type Guardian = {
+  readonly volumes?: { endInherited(): void };
+  start(handler: (message: FromGuardian) => void): Promise<void>;
+  /** A message may be lost. It counts only when the guardian has acknowledged it. */
+  send(message: ToGuardian): void;
+  /** The handler runs when a new process has replaced a dead one. */
+  onExit(handler: () => void): void;
+  stop(): Promise<void>;
+};
+
+/** One step of the driver. `outputs` is null if the step threw. */
+export type Step = {
+  readonly atMs: Millis;
+  readonly event: NodeEvent;
+  readonly outputs: readonly Output[] | null;
+};
+
+export type World = {
+  readonly clock: AlarmClock;
+  /** Milliseconds since 1970. Dates and expiry of invitations use it; leases never do. */
+  readonly wallMs: () => Millis;
+  readonly log: LogStore;
+  readonly mesh: Mesh;
+  /** Missing: this world has no pulse. */
+  readonly pings?: PingSocket;
+  /** The store connects when it is first asked, and again after each failure. */
+  readonly openWitness?: (address: string, roster: () => Roster) => Promise<WitnessStore>;
+  /** Called when the first volume needs the port. Missing: this world has no volumes. */
+  readonly openVolumes?: (notify: Notify) => Promise<VolumePort>;
+  /** Called once the cluster has a volume. Missing: this world has no fcntl locks. */
+  readonly openLocks?: () => Promise<LockPort>;
+  /** Missing: no disk of this world is ever put back. */
+  readonly rollback?: RollbackOptions;
+  readonly agents: ReadonlyMap<string, ResourceAgent>;
+  /** Missing: the machines of this world do not differ. */
+  readonly prerequisites?: Pick<Prerequisites, 'ofStandby'>;
+  readonly guardian: Guardian;
+  readonly logger: Logger;
+  /** Returns the secret of a new epoch: 32 random bytes in hex. */
+  readonly secret: () => string;
+  /** Gets each step before its outputs are performed. Never throws. */
+  readonly record: (step: Step) => void;
+  readonly observe: (news: News) => void;
+  /** Resets the machine. */
+  readonly selfFence: (cause: string) => void;
+  /** The node cannot go on, and its process must end. */
+  readonly crash: (error: unknown) => void;
+};
+
+/** What an adapter gets: the ports, the node to read, and the queue for its results. */
+export type Ports = World & {
+  readonly node: NodeContext;
+  readonly post: (event: NodeEvent) => void;
+};

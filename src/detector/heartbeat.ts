@@ -1,0 +1,103 @@
+/** A heartbeat says that its sender is alive, which peers it hears, and which groups it could take. */
+import { z } from 'zod';
+import { bytes, counter, epoch, id, list, millis, name } from '../lib/schema.ts';
+
+export type LinkState = 'alive' | 'suspect' | 'dead';
+
+/** A digest of the uids and gids of the users that write to a group's file systems. */
+const accounts = counter.optional();
+
+const fitness = z.object({
+  group: id,
+  fit: z.boolean(),
+  /** Why not. With `fit`, it is a warning: the service will probably not work there. */
+  code: id.nullable(),
+  /** How long ago the sender verified this. */
+  ageMs: millis,
+  accounts,
+});
+/** Whether a node could take a group now: it has verified the disks and holds none of the resources. */
+export type Fitness = Readonly<z.infer<typeof fitness>>;
+
+const stallCauseSchema = z.enum(['storage', 'gateway', 'link']);
+export type StallCause = z.infer<typeof stallCauseSchema>;
+
+const localGroup = z.object({
+  group: id,
+  epoch,
+  state: z.enum(['stopped', 'starting', 'serving', 'frozen', 'stopping', 'failed']),
+  /** What the group waits for (`planner/stall.ts`). Missing: nothing. */
+  stalled: stallCauseSchema.optional(),
+  accounts,
+  /** This application cannot be brought down. The owner keeps its lease, or it must reset its machine. */
+  blockedBy: name.optional(),
+  /** Only for `status`. Missing: all resources are started (`daemon/owner/resource-report.ts`). */
+  resources: z
+    .object({
+      states: list(z.int()),
+      codes: list(z.object({ at: counter, code: name })),
+      note: z.object({ at: counter, detail: name }).optional(),
+    })
+    .optional(),
+});
+/** What a node really does for a group. The committed state may differ. */
+export type LocalGroup = Readonly<z.infer<typeof localGroup>>;
+
+const groupNews = z.object({
+  group: id,
+  fitness: fitness.optional(),
+  local: localGroup.optional(),
+});
+/** All that a node has to say about one group now. A missing part is gone from its report. */
+export type GroupNews = Readonly<z.infer<typeof groupNews>>;
+
+// The receiver collects all pieces of a round, so their number needs a bound.
+const piece = z.object({ round: counter, at: counter, of: counter.max(4_096) });
+/** One part of a node's report about its groups. `of` is 0 when there is no news. */
+export type Piece = Readonly<z.infer<typeof piece>>;
+
+const place = { term: counter, index: counter };
+export const logMarksSchema = list(
+  z.object({
+    peerId: name,
+    incarnation: counter,
+    ...place,
+    /** The place at which this incarnation found its log. */
+    began: z.object(place),
+    signature: bytes,
+  }),
+);
+/** A member's signed word on how far its log was durable (`daemon/adapters/rollback-guard.ts`). */
+export type LogMark = Readonly<z.infer<typeof logMarksSchema>[number]>;
+
+export const heartbeatSchema = z.object({
+  from: id,
+  /** Random at every start of a daemon. */
+  incarnation: counter,
+  sequence: counter,
+  /** The sender's monotonic clock. If it jumps ahead, the receiver's machine was paused. */
+  sentMs: millis,
+  hears: list(z.object({ node: id, interconnect: id })),
+  /** How late the sender's event loop ran lately. A late node accuses no peer. */
+  lateMs: millis,
+  fitness: list(fitness),
+  groups: list(localGroup),
+  /** The newest mark of each member, as the sender knows it. Most heartbeats have none. */
+  marks: logMarksSchema.optional(),
+  /** The sender's promise to the daemons with these incarnations (`daemon/peers/pulse-watch.ts`). */
+  pulse: z.object({ terms: id, revision: counter, watches: list(counter) }).optional(),
+  /** The code of the problem that the sender has with the witness. */
+  witnessProblem: id.optional(),
+  /** Which part of `fitness` and `groups` this is. Missing: both are complete. */
+  piece: piece.optional(),
+  /** The groups that have changed lately. This is newer than any piece. */
+  news: list(groupNews).optional(),
+  /** The highest feature level that the sender knows (`cluster/level.ts`). */
+  level: counter,
+});
+export type Heartbeat = Readonly<z.infer<typeof heartbeatSchema>>;
+
+/** The groups that this heartbeat reports as running on its sender. It need not name them all. */
+export function runsIn({ groups, news = [] }: Heartbeat): readonly LocalGroup[] {
+  return [...groups, ...news.flatMap(({ local }) => local ?? [])];
+}

@@ -1,0 +1,355 @@
+/**
+ * Stops a group at the end of its lease, even if the daemon is dead or hangs. Before the daemon starts a resource, it
+ * tells the guardian how to undo it, and by when. When that deadline passes, the guardian undoes everything and
+ * publishes the group's secret. The secret proves to the cluster that the group is down.
+ *
+ * Four rules keep acknowledgements and proofs true:
+ * - The guardian renews the packet filter before it acknowledges.
+ * - A renewal moves only the deadline of the epochs that it names.
+ * - It never arms an epoch that has ended.
+ * - It publishes the secret only when every address and every process is down.
+ *
+ * Reference: src/README.md, "Ownership and lease".
+ */
+import { isDeepStrictEqual } from 'node:util';
+import { type Clock, WITHDRAWN } from '../../lib/clock.ts';
+import type { Epoch, GroupId, LeaseSubject, Millis } from '../../lib/ids.ts';
+import type { PacketFilter } from '../../linux/network/packet-filter.ts';
+import type { Teardown } from '../../linux/teardown.ts';
+import type { LeftOverGroup } from './left-over.ts';
+import {
+  type ArmedGroup as Arm,
+  type FromGuardian,
+  type GuardianEvidence,
+  LONGEST_STAY_MS,
+  type ToGuardian,
+} from './messages.ts';
+import { isVital, timeOf, undoEssential, undoRest } from './undo-steps.ts';
+
+type Renew = Extract<ToGuardian, { kind: 'renew' }>;
+type Frozen = Extract<ToGuardian, { kind: 'frozen' }>;
+type Disarm = Extract<ToGuardian, { kind: 'disarm' }>;
+/** Why the guardian refuses, by group. */
+type Reasons = Map<GroupId, string>;
+/** `left`: the vital steps that have not succeeded, each with the time that it may still take. */
+type Overdue = Pick<Arm, 'group' | 'epoch' | 'downByMs'> & { readonly left: Map<Teardown, Millis> };
+
+export type GuardianOptions = {
+  readonly clusterId: string;
+  readonly clock: Clock;
+  readonly filter: Pick<PacketFilter, 'open' | 'block' | 'forget'>;
+  /** Whether this machine has the address, on any device. */
+  readonly hasAddress: (address: string) => Promise<boolean>;
+  /** Rejects when the step failed; bounded by the implementation. */
+  readonly undo: (item: Teardown) => Promise<void>;
+  readonly publish: (evidence: GuardianEvidence, to: readonly string[]) => Promise<void>;
+  readonly tell: (message: FromGuardian) => void;
+  readonly log: (line: string) => void;
+  /** Resolves when the pipe has been read. */
+  readonly caughtUp?: () => Promise<void>;
+  /** Stores the teardown lists before they are acknowledged, in case this process dies (`left-over.ts`). */
+  readonly remember?: (groups: readonly LeftOverGroup[]) => void;
+};
+
+export class Guardian {
+  readonly #options: GuardianOptions;
+  /** Each has the deadlines of the newest renewal that covered it, or those of its grace. */
+  readonly #armed = new Map<GroupId, Arm>();
+  /** The newest deadline of each group that has arrived and is not handled yet. */
+  readonly #heard = new Map<GroupId, { epoch: Epoch; message: Renew | Frozen }>();
+  /** The newest epoch of each group that was torn down or disarmed, and its addresses that are still blocked. */
+  readonly #ended = new Map<GroupId, Pick<Arm, 'epoch' | 'addresses'>>();
+  readonly #tearing = new Map<GroupId, Promise<void>>();
+  /** Work that no group waits for, but that must finish before this process ends. */
+  readonly #background = new Set<Promise<void>>();
+  /** By group and epoch: teardowns that have begun and have not succeeded. */
+  readonly #overdue = new Map<string, Overdue>();
+  /** Armed, or not yet undone. */
+  readonly #remembered = new Map<GroupId, LeftOverGroup>();
+  /** Why the last renewal was refused. Each reason is logged once. */
+  #refused: Reasons = new Map();
+  #abort = new AbortController();
+  /** When `watch` checks the deadlines next. */
+  #wakesAtMs: Millis = 0;
+
+  constructor(options: GuardianOptions) {
+    this.#options = options;
+  }
+
+  /** Watches the deadlines until `signal` aborts. */
+  async watch(signal: AbortSignal): Promise<void> {
+    const end = (): void => this.#abort.abort(WITHDRAWN);
+    signal.addEventListener('abort', end, { once: true });
+    while (!signal.aborted) {
+      if (this.#nextDueMs() <= this.#options.clock.now()) await this.#options.caughtUp?.();
+      this.#tearDownOverdue();
+      const delayMs = Math.max(0, Math.min(this.#nextDueMs() - this.#options.clock.now(), 60_000));
+      this.#abort = new AbortController();
+      this.#wakesAtMs = this.#options.clock.now() + delayMs;
+      // An earlier deadline or the end of the watch ends the wait early; that is no failure.
+      await this.#options.clock.after(delayMs, this.#abort.signal).catch(() => {});
+    }
+  }
+
+  /**
+   * Notes the deadlines of messages that `receive` gets next. A guardian that was delayed finds an expired deadline and
+   * its renewals at the same time. The group stays up if the newest deadline is still in the future.
+   */
+  hear(messages: readonly ToGuardian[]): void {
+    for (const message of messages) {
+      if (message.kind !== 'renew' && message.kind !== 'frozen') continue;
+      for (const [group, epoch] of subjectsOf(message)) {
+        this.#heard.set(group, { epoch, message });
+      }
+    }
+  }
+
+  /** unarmed | armed -> armed | ended. The caller awaits each call before it makes the next. */
+  async receive(...messages: readonly ToGuardian[]): Promise<void> {
+    for (const message of messages) {
+      // A late renewal must not save a group that is overdue.
+      this.#tearDownOverdue();
+      if (message.kind === 'arm') this.#arm(message);
+      else if (message.kind === 'tear-down') this.tearDown(message);
+      else if (message.kind === 'disarm') this.#disarm(message);
+      else if (message.kind === 'silence') await this.#silence();
+      else {
+        if (message.kind === 'renew') await this.#renew(message);
+        else this.#beginGrace(message);
+        for (const [group] of subjectsOf(message))
+          if (this.#heard.get(group)?.message === message) this.#heard.delete(group);
+        this.#wakeWatchBy(this.#nextDueMs());
+      }
+    }
+  }
+
+  /** A list that is not taken shows in the answer to the next renewal. */
+  #arm(message: Arm): void {
+    const { group, epoch } = message;
+    if (this.#objection(group, epoch) !== null) return;
+    const { serveUntilMs, downByMs } = this.#held(group, epoch) ?? message;
+    this.#armed.set(group, { ...message, serveUntilMs, downByMs });
+    this.#remember(message);
+    this.#wakeWatchBy(downByMs);
+  }
+
+  /** Wakes `watch` only if it would sleep past this deadline. */
+  #wakeWatchBy(dueMs: Millis): void {
+    if (dueMs < this.#wakesAtMs) this.#abort.abort(WITHDRAWN);
+  }
+
+  async #renew({ requestId, subjects, serveUntilMs, downByMs }: Renew): Promise<void> {
+    const { clock, filter, log, tell } = this.#options;
+    // A new guardian may read a renewal before the lists. It must not close the addresses of those groups.
+    const isKnown = ([group]: LeaseSubject) => this.#armed.has(group) || this.#ended.has(group);
+    if (downByMs <= clock.now() || !subjects.every(isKnown)) return;
+    const addresses = subjects.flatMap((subject) => this.#held(...subject)?.addresses ?? []);
+    const failure = await filter.open(addresses, serveUntilMs).then(
+      () => null,
+      (error: unknown) => `packet filter: ${String(error)}`,
+    );
+    const reasons: Reasons = new Map();
+    for (const [group, epoch] of subjects) {
+      const arm = this.#held(group, epoch);
+      if (arm === undefined) reasons.set(group, this.#objection(group, epoch) ?? 'it is not armed');
+      else if (failure !== null && arm.addresses.length > 0) reasons.set(group, failure);
+      else this.#armed.set(group, { ...arm, serveUntilMs, downByMs });
+    }
+    for (const [group, reason] of reasons)
+      if (this.#refused.get(group) !== reason) log(`renewal of ${group} refused: ${reason}`);
+    this.#refused = reasons;
+    tell({ kind: 'renewed', requestId, refused: [...reasons.keys()] });
+  }
+
+  async #silence(): Promise<void> {
+    const { filter, log } = this.#options;
+    for (const arm of this.groups) this.#armed.set(arm.group, { ...arm, serveUntilMs: 0 });
+    const addresses = this.groups.flatMap((arm) => arm.addresses);
+    await filter.block(addresses).catch((error: unknown) => log(`silence: ${String(error)}`));
+  }
+
+  #beginGrace({ group, epoch, downByMs }: Frozen): void {
+    const arm = this.#held(group, epoch);
+    if (arm === undefined) return;
+    this.#armed.set(group, { ...arm, serveUntilMs: 0, downByMs });
+    // A renewal that was in the pipe may have opened the addresses after the daemon had blocked them.
+    this.#inBackground(`silence of ${group}`, () => this.#options.filter.block(arm.addresses));
+  }
+
+  #held(group: GroupId, epoch: Epoch): Arm | undefined {
+    const armed = this.#armed.get(group);
+    return armed?.epoch === epoch ? armed : undefined;
+  }
+
+  /** Why this epoch cannot be armed, or null. */
+  #objection(group: GroupId, epoch: Epoch): string | null {
+    const armed = this.#armed.get(group);
+    if (epoch <= (this.#ended.get(group)?.epoch ?? 0)) return 'this epoch has ended here';
+    if (armed && epoch < armed.epoch) return `armed for epoch ${armed.epoch}`;
+    return this.#tearing.has(group) ? 'an older epoch is still being torn down' : null;
+  }
+
+  /** The armed groups. */
+  get groups(): readonly Arm[] {
+    return [...this.#armed.values()];
+  }
+
+  tearDown({ group, epoch }: Pick<Arm, 'group' | 'epoch'>): void {
+    const armed = this.#held(group, epoch);
+    if (armed !== undefined) this.#tearDown(armed);
+  }
+
+  /**
+   * After the end of the daemon. A group with a handover stays while it may serve, and the others are torn down.
+   * False: no group has a handover, and nothing was done.
+   */
+  keepForNextDaemon(): boolean {
+    if (this.groups.every(({ handover }) => handover === undefined)) return false;
+    const latestMs = this.#options.clock.now() + LONGEST_STAY_MS;
+    for (const arm of this.groups) {
+      if (arm.handover === undefined) this.#tearDown(arm);
+      else this.inherit({ staysUntilMs: Math.min(arm.serveUntilMs, latestMs), ...arm });
+    }
+    return true;
+  }
+
+  /** Guards a group with the deadlines that it has. The packet filter already knows them. */
+  inherit(arm: Arm): void {
+    this.#armed.set(arm.group, arm);
+    this.#remember(arm);
+    this.#abort.abort(WITHDRAWN);
+  }
+
+  /** The next guardian guards the groups now. Returns those that this one has not begun to tear down. */
+  release(): readonly GroupId[] {
+    const groups = [...this.#armed.keys()];
+    this.#armed.clear();
+    return groups;
+  }
+
+  /** Tears all groups down in parallel, after the death of the daemon. */
+  async tearDownAll(): Promise<void> {
+    for (const arm of [...this.#armed.values()]) this.#tearDown(arm);
+    await Promise.all(this.#tearing.values());
+    this.#endSilence([...this.#ended.values()].flatMap(({ addresses }) => addresses));
+    await Promise.all(this.#background);
+  }
+
+  /** Describes a group that still does harm `graceMs` after its deadline and its time to stop. Null: none. */
+  trouble(graceMs: Millis): string | null {
+    const now = this.#options.clock.now();
+    const isLate = ({ downByMs }: Pick<Arm, 'downByMs'>) => downByMs + graceMs < now;
+    const words = ({ group, epoch }: Arm | Overdue, what: string) =>
+      `group ${group} epoch ${epoch} had to be down: ${what}`;
+    for (const one of this.#overdue.values()) {
+      const late = [...one.left].filter(([, ms]) => isLate({ downByMs: one.downByMs + ms }));
+      if (late.length > 0) return words(one, late.map(([{ kind }]) => kind).join(', '));
+    }
+    const late = this.groups.find(isLate);
+    return late === undefined ? null : words(late, 'it is not down yet');
+  }
+
+  #disarm({ group, epoch }: Disarm): void {
+    const armed = this.#held(group, epoch);
+    if (armed !== undefined) {
+      this.#end(armed);
+      this.#forget(group);
+    }
+    const ended = this.#ended.get(group);
+    if (ended?.epoch === epoch) {
+      this.#ended.set(group, { epoch, addresses: [] });
+      this.#endSilence(ended.addresses);
+    }
+  }
+
+  #tearDownOverdue(): void {
+    const now = this.#options.clock.now();
+    for (const arm of [...this.#armed.values()]) if (this.#dueMs(arm) <= now) this.#tearDown(arm);
+  }
+
+  #nextDueMs(): Millis {
+    return Math.min(...this.groups.map((arm) => this.#dueMs(arm)));
+  }
+
+  #dueMs({ group, epoch, downByMs, staysUntilMs }: Arm): Millis {
+    if (staysUntilMs !== undefined) return Math.min(staysUntilMs, downByMs);
+    const next = this.#heard.get(group);
+    return next?.epoch === epoch ? Math.max(downByMs, next.message.downByMs) : downByMs;
+  }
+
+  #tearDown(arm: Arm): void {
+    this.#end(arm);
+    const { group, epoch, downByMs } = arm;
+    const left = new Map(arm.teardown.filter(isVital).map((item) => [item, timeOf(item)]));
+    this.#overdue.set(`${group}/${epoch}`, { group, epoch, downByMs, left });
+    const done = this.#undoAll(arm, left)
+      .catch((error: unknown) => this.#options.log(`tear-down of ${arm.group}: ${String(error)}`))
+      .finally(() => this.#tearing.delete(arm.group));
+    this.#tearing.set(arm.group, done);
+  }
+
+  #end({ group, epoch, addresses }: Arm): void {
+    this.#armed.delete(group);
+    this.#ended.set(group, { epoch, addresses });
+  }
+
+  /** Writes only changes, so a renewal costs no write. */
+  #remember({ group, epoch, teardown }: Arm): void {
+    const next = { group, epoch, teardown };
+    if (isDeepStrictEqual(this.#remembered.get(group), next)) return;
+    this.#remembered.set(group, next);
+    this.#options.remember?.([...this.#remembered.values()]);
+  }
+
+  #forget(group: GroupId): void {
+    this.#remembered.delete(group);
+    this.#options.remember?.([...this.#remembered.values()]);
+  }
+
+  async #undoAll(arm: Arm, left: Overdue['left']): Promise<void> {
+    const { group, epoch } = arm;
+    this.#options.log(`tearing down ${group} epoch ${epoch}`);
+    const undo = (item: Teardown) => this.#options.undo(item).then(() => void left.delete(item));
+    const failures = await undoEssential(arm.teardown, { clock: this.#options.clock, undo });
+    for (const item of left.keys()) left.set(item, 0);
+    if (left.size === 0) this.#overdue.delete(`${group}/${epoch}`);
+    if (failures.length === 0) this.#publish(arm);
+    const rest = await undoRest(arm.teardown, this.#options);
+    const all = [...failures, ...rest].map(({ item, reason }) => `${item.kind}: ${reason}`);
+    for (const failure of all) this.#options.log(`${group}: ${failure}`);
+    if (all.length === 0) this.#forget(group);
+    this.#options.tell({ kind: 'torn-down', group, epoch, failures: all });
+  }
+
+  /**
+   * Unblocks addresses that have left this machine, so that other programs can use them. Call it only after `disarm` or
+   * the death of the daemon: a daemon that was frozen during a start may add the address again.
+   */
+  #endSilence(addresses: readonly string[]): void {
+    const { filter, hasAddress } = this.#options;
+    this.#inBackground('end of a silence', async () => {
+      const areThere = await Promise.all(addresses.map((address) => hasAddress(address)));
+      const gone = addresses.filter((_, at) => !areThere[at]);
+      // No `await` before the transaction: a group that is armed meanwhile would lose its guard.
+      const guarded = new Set(this.groups.flatMap((arm) => arm.addresses));
+      await filter.forget(gone.filter((address) => !guarded.has(address)));
+    });
+  }
+
+  #inBackground(what: string, work: () => Promise<void>): void {
+    const done = work()
+      .catch((error: unknown) => this.#options.log(`${what}: ${String(error)}`))
+      .finally(() => this.#background.delete(done));
+    this.#background.add(done);
+  }
+
+  #publish({ group, epoch, secret, publishTo }: Arm): void {
+    const { clusterId, publish } = this.#options;
+    const proof = { kind: 'torn-down', clusterId, group, epoch, secret } as const;
+    this.#inBackground(`proof of ${group}`, () => publish(proof, publishTo));
+  }
+}
+
+function subjectsOf(message: Renew | Frozen): readonly LeaseSubject[] {
+  return message.kind === 'renew' ? message.subjects : [[message.group, message.epoch]];
+}

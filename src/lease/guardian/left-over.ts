@@ -1,0 +1,143 @@
+/**
+ * Covers the case that daemon and guardian both die. The guardian keeps its teardown lists in a file of the service's
+ * runtime directory, which a reboot empties. After the service has ended, systemd runs `main.ts --undo FILE`.
+ * That publishes no proof, so the next owner waits for the lease.
+ */
+import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { assertDefined } from '../../lib/assert.ts';
+import type { Clock } from '../../lib/clock.ts';
+import type { Epoch, GroupId, Millis } from '../../lib/ids.ts';
+import { type ProcessMark, processStat } from '../../linux/process/process.ts';
+import type { Teardown } from '../../linux/teardown.ts';
+import { undoEssential, undoRest } from './undo-steps.ts';
+
+export type LeftOverGroup = {
+  readonly group: GroupId;
+  readonly epoch: Epoch;
+  readonly teardown: readonly Teardown[];
+};
+
+export type LeftOver = {
+  readonly clusterId: string;
+  /** The guardian that keeps the file; as long as it lives it undoes everything itself. */
+  readonly guardian: ProcessMark;
+  readonly groups: readonly LeftOverGroup[];
+  /** The lock tables of the guarded volumes. */
+  readonly volumes?: readonly string[];
+  /** The guardian keeps the groups for the next daemon. */
+  readonly isStaying?: boolean;
+};
+
+/** Returns null if the service has no runtime directory. */
+export function leftOverPath(environment: Record<string, string | undefined>): string | null {
+  const [directory = ''] = (environment['RUNTIME_DIRECTORY'] ?? '').split(':');
+  return directory.startsWith('/') ? join(directory, 'left-over.json') : null;
+}
+
+/** Replaces the file atomically. @throws an error of the file system */
+export function writeLeftOver(path: string, leftOver: LeftOver): void {
+  writeFileSync(`${path}.new`, JSON.stringify(leftOver), { mode: 0o600 });
+  renameSync(`${path}.new`, path);
+}
+
+/** The file of this process. A failed write is only logged: the guardian itself does not need the file. */
+export class LeftOverFile {
+  #path: string | null;
+  #content: LeftOver;
+  readonly #log: (line: string) => void;
+
+  constructor(path: string | null, clusterId: string, log: (line: string) => void) {
+    const guardian = { pid: process.pid, startTicks: processStat(process.pid)?.startTicks ?? 0 };
+    this.#path = path;
+    this.#content = { clusterId, guardian, groups: [] };
+    this.#log = log;
+  }
+
+  update(change: Partial<LeftOver>): void {
+    this.#content = { ...this.#content, ...change };
+    try {
+      if (this.#path !== null) writeLeftOver(this.#path, this.#content);
+    } catch (error) {
+      this.#log(`${this.#path}: ${String(error)}`);
+    }
+  }
+
+  /** The next guardian writes the file from now on. */
+  leave(): void {
+    this.#path = null;
+  }
+}
+
+export type UndoLeftOverOptions = {
+  readonly path: string;
+  readonly clock: Clock;
+  readonly undo: (clusterId: string, item: Teardown) => Promise<void>;
+  readonly log: (line: string) => void;
+};
+
+const GUARDIAN_LIMIT_MS: Millis = 20_000;
+const LOOK_EVERY_MS: Millis = 50;
+
+/**
+ * Waits for the guardian to end, and undoes the rest. If all steps succeed, removes the file and returns true.
+ * It leaves a guardian alone that stays for the next daemon.
+ */
+export async function undoLeftOver(options: UndoLeftOverOptions): Promise<boolean> {
+  const { path, clock, log, undo } = options;
+  const first = read(path);
+  if (first === null) return true;
+  const fate = await waitForEnd(first.guardian, options);
+  if (fate === 'stays') return true;
+  if (fate === 'hangs') log('the guardian does not end, so its groups are torn down');
+  const { clusterId, groups, volumes = [] } = read(path) ?? first;
+  let whole = true;
+  const attempt = (name: string, item: Teardown) =>
+    undo(clusterId, item).catch((error: unknown) => {
+      whole = false;
+      log(`${name}: ${item.kind}: ${String(error)}`);
+    });
+  for (const table of volumes) await attempt(table, { kind: 'pause-volume', table });
+  // All groups share one order, so that no address and no process waits for the stop command of another group.
+  const owners = new Map(groups.flatMap((one) => one.teardown.map((item) => [item, one] as const)));
+  const once = (item: Teardown): Promise<void> => {
+    const { group, epoch } = assertDefined(owners.get(item), 'the group of a step');
+    log(`left over of ${group} epoch ${epoch}: ${item.kind}`);
+    return attempt(group, item);
+  };
+  await undoEssential([...owners.keys()], { clock, undo: once });
+  await undoRest([...owners.keys()], { clock, undo: once });
+  if (whole) rmSync(path, { force: true });
+  return whole;
+}
+
+/** A guardian was killed while it waited for the next daemon. `ExecStopPost` had already left its groups alone. */
+export function isAbandoned(path: string): boolean {
+  const found = read(path);
+  return found?.isStaying === true && !isAlive(found.guardian);
+}
+
+/** null where there is no such file: no guardian was ever armed. */
+function read(path: string): LeftOver | null {
+  try {
+    return JSON.parse(readFileSync(path, 'utf8')) as LeftOver;
+  } catch (error) {
+    if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return null;
+    throw error;
+  }
+}
+
+async function waitForEnd(mark: ProcessMark, { clock, path }: UndoLeftOverOptions) {
+  const untilMs = clock.now() + GUARDIAN_LIMIT_MS;
+  while (isAlive(mark)) {
+    if (read(path)?.isStaying === true) return 'stays';
+    if (clock.now() >= untilMs) return 'hangs';
+    await clock.after(LOOK_EVERY_MS);
+  }
+  return 'ended';
+}
+
+function isAlive({ pid, startTicks }: ProcessMark): boolean {
+  const stat = processStat(pid);
+  return stat !== null && stat.state !== 'Z' && stat.startTicks === startTicks;
+}

@@ -1,0 +1,98 @@
+/**
+ * The messages between the daemon and its guardian: one line of JSON each, over a pipe. Times are CLOCK_MONOTONIC,
+ * which both processes share.
+ */
+import type { Epoch, GroupId, LeaseSubject, Millis } from '../../lib/ids.ts';
+import type { Teardown } from '../../linux/teardown.ts';
+
+export type ToGuardian =
+  /**
+   * Sets the teardown list of a group. The guardian runs it when `downByMs` passes or the pipe closes.
+   * The deadlines count only for a guardian that does not hold this epoch yet. They open no address.
+   */
+  | {
+      readonly kind: 'arm';
+      readonly group: GroupId;
+      readonly epoch: Epoch;
+      readonly serveUntilMs: Millis;
+      readonly downByMs: Millis;
+      readonly addresses: readonly string[];
+      readonly teardown: readonly Teardown[];
+      /** Published after the teardown as proof for the leader. */
+      readonly secret: string;
+      /** `host:port` (UDP) of the other members, on every interconnect. */
+      readonly publishTo: readonly string[];
+      /** Set: after the end of the daemon, the group waits for the next one, which gets this text. */
+      readonly handover?: string;
+      /** When that wait ends. Only a guardian sets it, and the next daemon's `arm` clears it. */
+      readonly staysUntilMs?: Millis;
+    }
+  /** Runs the teardown now. */
+  | { readonly kind: 'tear-down'; readonly group: GroupId; readonly epoch: Epoch }
+  /**
+   * A grant of the node's lease. The packet filter lets the addresses of `subjects` pass until `serveUntilMs`.
+   * Any other group keeps the deadlines that it has.
+   */
+  | {
+      readonly kind: 'renew';
+      readonly requestId: number;
+      readonly serveUntilMs: Millis;
+      readonly downByMs: Millis;
+      readonly subjects: readonly LeaseSubject[];
+    }
+  /** The node's lease is void. No address passes until the next `renew`, and no group waits for another daemon. */
+  | { readonly kind: 'silence' }
+  /** The group is silent and frozen. So it may stay until `downByMs`, unless a later `renew` covers it. */
+  | {
+      readonly kind: 'frozen';
+      readonly group: GroupId;
+      readonly epoch: Epoch;
+      readonly downByMs: Millis;
+    }
+  | { readonly kind: 'disarm'; readonly group: GroupId; readonly epoch: Epoch };
+
+export type ArmedGroup = Extract<ToGuardian, { kind: 'arm' }>;
+
+/** The guardian pauses the mount with this lock table at `serveUntilMs`. Null ends the guard. */
+export type ArmedVolume = {
+  readonly kind: 'arm-volume';
+  readonly requestId: number;
+  readonly table: string;
+  readonly serveUntilMs: Millis | null;
+};
+export type VolumeArmed = { readonly kind: 'volume-armed'; readonly requestId: number };
+
+/** No group waits longer for a daemon: the kernel may drop a floating address after 40 s without one. */
+export const LONGEST_STAY_MS: Millis = 35_000;
+
+export type FromGuardian =
+  /** `inherited`, `volumes`: the running groups and the volumes that it has taken over from an earlier guardian. */
+  | {
+      readonly kind: 'ready';
+      readonly pid: number;
+      readonly inherited?: readonly ArmedGroup[];
+      readonly volumes?: readonly ArmedVolume[];
+    }
+  /** The pipe has closed, and the guardian keeps groups for the next daemon. */
+  | { readonly kind: 'staying' }
+  /** The daemon counts a grant only after this, and not for the groups in `refused`. */
+  | {
+      readonly kind: 'renewed';
+      readonly requestId: number;
+      readonly refused: readonly GroupId[];
+    }
+  | {
+      readonly kind: 'torn-down';
+      readonly group: GroupId;
+      readonly epoch: Epoch;
+      readonly failures: readonly string[];
+    };
+
+/** The datagram (JSON) that a guardian sends to the members after a teardown. */
+export type GuardianEvidence = {
+  readonly kind: 'torn-down';
+  readonly clusterId: string;
+  readonly group: GroupId;
+  readonly epoch: Epoch;
+  readonly secret: string;
+};

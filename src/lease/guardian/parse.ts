@@ -1,0 +1,91 @@
+/**
+ * Checks the lines that the daemon sends. Both processes are of one version, so a line that does not fit means a broken
+ * daemon. The checks use no schema library: the guardian has to stay small.
+ */
+import type { Teardown } from '../../linux/teardown.ts';
+import type { ArmedVolume, ToGuardian } from './messages.ts';
+
+type Check = (value: unknown) => boolean;
+/** A check for each field of each kind. The compiler finds a missing one. */
+type Kinds<T extends { kind: string }> = {
+  [One in T as One['kind']]: Record<Exclude<keyof One, 'kind' | 'isFenced'>, Check>;
+};
+
+const text: Check = (value) => typeof value === 'string';
+const number: Check = Number.isFinite;
+const orNull = (check: Check) => (value: unknown) => value === null || check(value);
+const optional = (check: Check) => (value: unknown) => value === undefined || check(value);
+const list = (check: Check) => (value: unknown) => Array.isArray(value) && value.every(check);
+const command: Check = (value) => Array.isArray(value) && value.length > 0 && value.every(text);
+/** A signal to the process group 0 would kill the guardian; one to the group 1 would kill every process. */
+const pid: Check = (value) => Number.isInteger(value) && Number(value) > 1;
+const subject: Check = (value) =>
+  Array.isArray(value) && value.length === 2 && text(value[0]) && Number.isInteger(value[1]);
+
+function fields(checks: Record<string, Check>): Check {
+  const all = Object.entries(checks);
+  return (value) => all.every(([name, check]) => check(Object(value)[name]));
+}
+
+function oneOf<T extends { kind: string }>(kinds: Kinds<T>): Check {
+  const all = Object.entries<Record<string, Check>>(kinds);
+  const byKind = new Map(all.map(([kind, checks]) => [kind, fields(checks)]));
+  return (value) => byKind.get(Object(value).kind)?.(value) ?? false;
+}
+
+const route = fields({
+  destination: text,
+  device: text,
+  metric: number,
+  gateway: orNull(text),
+  source: orNull(text),
+  table: orNull(number),
+});
+
+const teardown = oneOf<Teardown>({
+  'block-address': { group: text, address: text },
+  'delete-address': { device: text, address: text },
+  'delete-link': { device: text },
+  'delete-route': { route },
+  'delete-rule': { from: text, to: text, mark: number, table: number, priority: number },
+  'kill-cgroup': { path: text },
+  'seal-cgroup': { path: text },
+  'kill-process-group': { pid, startTicks: number },
+  'unmount-lazily': { path: text },
+  'pause-volume': { table: text },
+  'remove-maps': { stem: text, disks: list(text) },
+  'run-command': { argv: command, environment: list(text), timeoutMs: optional(number) },
+  'remove-drop-in': { path: text, reload: command },
+  'withdraw-port': { segment: text, address: text, node: text },
+});
+
+const isMessage = oneOf<ToGuardian | ArmedVolume>({
+  'arm-volume': { requestId: number, table: text, serveUntilMs: orNull(number) },
+  arm: {
+    group: text,
+    epoch: number,
+    serveUntilMs: number,
+    downByMs: number,
+    addresses: list(text),
+    teardown: list(teardown),
+    secret: text,
+    publishTo: list(text),
+    handover: optional(text),
+    staysUntilMs: optional(number),
+  },
+  'tear-down': { group: text, epoch: number },
+  renew: { requestId: number, serveUntilMs: number, downByMs: number, subjects: list(subject) },
+  silence: {},
+  frozen: { group: text, epoch: number, downByMs: number },
+  disarm: { group: text, epoch: number },
+});
+
+/** Returns null if the line is not a message. */
+export function parseMessage(line: string): ToGuardian | ArmedVolume | null {
+  try {
+    const value: unknown = JSON.parse(line);
+    return isMessage(value) ? (value as ToGuardian | ArmedVolume) : null;
+  } catch {
+    return null;
+  }
+}

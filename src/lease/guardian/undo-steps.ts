@@ -1,0 +1,90 @@
+/** Runs the steps of a teardown: first those that the proof waits for, and then the rest. */
+import { type Clock, WITHDRAWN } from '../../lib/clock.ts';
+import type { Millis } from '../../lib/ids.ts';
+import type { Teardown } from '../../linux/teardown.ts';
+
+type UndoFailure = { readonly item: Teardown; readonly reason: string };
+type Ports = { readonly clock: Clock; readonly undo: (item: Teardown) => Promise<void> };
+
+/** A step that fails may succeed later: a process that waits in the kernel dies late. */
+const ATTEMPTS = 50;
+const RETRY_AFTER_MS: Millis = 200;
+/** No attempt begins later. Each attempt of a command may take minutes. */
+const RETRY_FOR_MS: Millis = 120_000;
+/** A slow command goes on beside the next step after this time. */
+const NEXT_STEP_AFTER_MS: Millis = 2_000;
+
+/**
+ * The steps that the proof waits for. The others can be slow, and what they remove is harmless: a mount or map of a
+ * fenced disk, a device without an address, a drop-in of a stopped unit.
+ */
+const isEssential = ({ kind }: Teardown) =>
+  kind !== 'unmount-lazily' &&
+  kind !== 'remove-maps' &&
+  kind !== 'delete-link' &&
+  kind !== 'remove-drop-in';
+/**
+ * Addresses go first, because clients can see them. A block is the slower step if the packet filter was flushed.
+ * Commands go last, so that no process waits for them.
+ */
+const rankOf = ({ kind }: Teardown) =>
+  kind === 'delete-address' ? 0 : kind === 'block-address' ? 1 : kind === 'run-command' ? 3 : 2;
+
+/** The steps whose failure calls for a reset. */
+export const isVital = (item: Teardown) => isEssential(item) && item.isFenced !== true;
+
+/** How long a step may take by its own right. */
+export const timeOf = (item: Teardown): Millis =>
+  item.kind === 'run-command' ? (item.timeoutMs ?? 0) : 0;
+
+/** Repeats the essential steps that fail. Returns those that have failed in their last attempt. */
+export function undoEssential(
+  items: readonly Teardown[],
+  ports: Ports,
+): Promise<readonly UndoFailure[]> {
+  const essential = items.filter(isEssential).toSorted((a, b) => rankOf(a) - rankOf(b));
+  return undoInOrder(essential, ATTEMPTS, ports);
+}
+
+/** Tries each of the other steps once. */
+export function undoRest(
+  items: readonly Teardown[],
+  ports: Ports,
+): Promise<readonly UndoFailure[]> {
+  const rest = items.filter((item) => !isEssential(item));
+  return undoInOrder(rest, 1, ports);
+}
+
+/** Begins every step in order, even after a failure. The repetitions of a step wait for no other step. */
+async function undoInOrder(
+  items: readonly Teardown[],
+  attempts: number,
+  { clock, undo }: Ports,
+): Promise<readonly UndoFailure[]> {
+  const untilMs = clock.now() + RETRY_FOR_MS;
+  const repeat = async (item: Teardown, first: Promise<void>): Promise<readonly UndoFailure[]> => {
+    for (let attempt = 1; ; attempt += 1) {
+      try {
+        await (attempt === 1 ? first : undo(item));
+        return [];
+      } catch (error) {
+        if (attempt >= attempts || clock.now() > untilMs) return [{ item, reason: String(error) }];
+      }
+      await clock.after(RETRY_AFTER_MS);
+    }
+  };
+  const ends: Promise<readonly UndoFailure[]>[] = [];
+  for (const item of items) {
+    const first = undo(item);
+    ends.push(repeat(item, first));
+    const tried = first.catch(() => {}); // `repeat` sees the failure.
+    await (timeOf(item) > NEXT_STEP_AFTER_MS ? briefly(tried, clock) : tried);
+  }
+  return (await Promise.all(ends)).flat();
+}
+
+async function briefly(step: Promise<void>, clock: Clock): Promise<void> {
+  const wait = new AbortController();
+  void step.then(() => wait.abort(WITHDRAWN));
+  await clock.after(NEXT_STEP_AFTER_MS, wait.signal).catch(() => {}); // The step has ended.
+}

@@ -1,0 +1,227 @@
+/**
+ * Pauses all reading and writing on a GFS2 mount, so that its caches mislead no program after the end of a lease.
+ * Programs get no error. They wait, and go on after the resume.
+ *
+ * 1. GFS2 holds newly granted locks back.
+ * 2. It gives up the lock of each directory at which a path can begin: mount points and working directories. So each
+ *    access by name needs a new lock, and waits.
+ * 3. Processes with an open or mapped file get SIGSTOP, because a read of a cached page takes no lock.
+ *
+ * A scan of all processes takes long on a large machine. So the guardian notes the users of the mount in advance, and a
+ * pause visits them first. That note changes only the order: a pause still visits each process.
+ *
+ * Daemon and guardian may both pause. A file in /run lists the stopped processes, so any daemon can continue them.
+ * The scan asks only /proc, because stat(2) would wait for a lock.
+ *
+ * Reference: Linux Documentation/filesystems/gfs2-glocks.rst; `volume/gfs2/README.md`, "The pause".
+ */
+import {
+  closeSync,
+  existsSync,
+  fstatSync,
+  openSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+  writeSync,
+} from 'node:fs';
+import { dirname } from 'node:path';
+import { isWithin, type Mount, mountOver, parseMountInfo } from '../mounts.ts';
+import {
+  isKernelThread,
+  isRunning,
+  newestProcessesFirst,
+  processStat,
+  sendSignal,
+} from '../process/process.ts';
+import { Slices } from '../process/slices.ts';
+import { inHexadecimal, memoryText } from './filesystem-holders.ts';
+import type { Gfs2 } from './gfs2.ts';
+import { linkOf, namesIn, textOf } from './kernel-files.ts';
+
+const COMPLETE = 'complete';
+/** The scan loses the processor each time it waits for a list of mappings. So many processes share one wait. */
+const AT_ONCE = 16;
+const O_PATH = 0o10_000_000;
+
+const listOf = ({ table }: Gfs2) => `/run/holdfast-paused-${table}`;
+const noteOf = ({ table }: Gfs2) => `/run/holdfast-users-${table}`;
+
+/** Idempotent, and cheap if the pause still stands. The end of a recovery or of a mount needs another call. */
+export async function pauseMount(gfs2: Gfs2): Promise<void> {
+  const stands =
+    isPaused(gfs2) &&
+    (gfs2.isBlocked || gfs2.isWithdrawn) &&
+    textOf(listOf(gfs2)).endsWith(COMPLETE);
+  if (stands || !gfs2.isInService) return;
+  using list = opened(listOf(gfs2), 'a');
+  gfs2.setBlocked(true);
+  const actions: Actions = {
+    stop: (pid) => stop(pid, list.fd),
+    close: (_pid, inodeOf) => {
+      const inode = inodeOf();
+      if (inode !== null) gfs2.giveUpLock(inode);
+    },
+  };
+  const noted = (textOf(noteOf(gfs2)).match(/\d+/g) ?? []).map(Number);
+  await new Scan(gfs2, actions).run(noted);
+  // A process may fork, or finish an open(2), during the first pass.
+  await new Scan(gfs2, actions).run();
+  writeSync(list.fd, `${COMPLETE}\n`);
+}
+
+/** Notes the processes that a pause would act on now. It touches neither them nor the mount. */
+export async function noteUsers(gfs2: Gfs2): Promise<void> {
+  if (!gfs2.isInService) return;
+  const users = new Set<number>();
+  const note = (pid: number) => void users.add(pid);
+  await new Scan(gfs2, { stop: note, close: note }).run();
+  if (gfs2.isInService) writeFileSync(noteOf(gfs2), [...users].join('\n'), { mode: 0o600 });
+}
+
+export function forgetUsers(gfs2: Gfs2): void {
+  rmSync(noteOf(gfs2), { force: true });
+}
+
+export function isPaused(gfs2: Gfs2): boolean {
+  return existsSync(listOf(gfs2));
+}
+
+/** Undoes step 3. Only the daemon knows whether a recovery still needs step 1. */
+export function continueUsers(gfs2: Gfs2): void {
+  if (!isPaused(gfs2)) return;
+  using list = opened(listOf(gfs2), 'r');
+  // First, so that a pause that is still under way stops no further process.
+  rmSync(listOf(gfs2));
+  for (const [, pid, startTicks] of readFileSync(list.fd, 'utf8').matchAll(/^(\d+) (\d+)$/gm)) {
+    const mark = { pid: Number(pid), startTicks: Number(startTicks) };
+    if (isRunning(mark)) sendSignal(mark.pid, 'SIGCONT');
+  }
+}
+
+type Actions = {
+  /** The process has an open or mapped file on the volume. */
+  readonly stop: (pid: number) => void;
+  /** A path of the process may begin at a directory. `inodeOf` gives null if that is not on the volume. */
+  readonly close: (pid: number, inodeOf: () => string | null) => void;
+};
+
+class Scan {
+  readonly #device: string;
+  readonly #actions: Actions;
+  readonly #slices = new Slices();
+  /** By mount namespace and root directory. */
+  readonly #tables = new Map<string, readonly Mount[]>();
+  readonly #mountIds = new Set<string>();
+
+  constructor(gfs2: Gfs2, actions: Actions) {
+    this.#device = gfs2.device;
+    this.#actions = actions;
+  }
+
+  /** Visits these processes, and then all others. The newest come first, because no note knows them. */
+  async run(first: readonly number[] = []): Promise<void> {
+    this.#tableOf(process.pid);
+    await this.#visitAll(first);
+    const visited = new Set(first);
+    await this.#visitAll(newestProcessesFirst().filter((pid) => !visited.has(pid)));
+  }
+
+  async #visitAll(pids: readonly number[]): Promise<void> {
+    for (let at = 0; at < pids.length; at += AT_ONCE) {
+      await this.#slices.next();
+      await Promise.all(pids.slice(at, at + AT_ONCE).map((pid) => this.#visit(pid)));
+    }
+  }
+
+  async #visit(pid: number): Promise<void> {
+    // In the guardian, the parent is the daemon.
+    if ([1, process.pid, process.ppid].includes(pid) || isKernelThread(pid)) return;
+    const table = this.#tableOf(pid);
+    const isUser = (await this.#hasOpenFile(pid)) || (await this.#hasMappedFile(pid));
+    if (isUser) this.#actions.stop(pid);
+    else this.#closeWorkingDirectory(pid, table);
+  }
+
+  /** Closes the mount points of a table when it first meets that table. */
+  #tableOf(pid: number): readonly Mount[] {
+    const name = linkOf(`/proc/${pid}/ns/mnt`) + linkOf(`/proc/${pid}/root`);
+    const known = this.#tables.get(name);
+    if (known !== undefined) return known;
+    const table = parseMountInfo(textOf(`/proc/${pid}/mountinfo`));
+    this.#tables.set(name, table);
+    for (const { id, device, directory } of table) {
+      if (device !== this.#device) continue;
+      this.#mountIds.add(String(id));
+      // The way through a paused volume would block this process.
+      const isBehindVolume = table.some(
+        (one) => one.type === 'gfs2' && isWithin(dirname(directory), one.directory),
+      );
+      const isRootOnVolume =
+        mountOver(linkOf(`/proc/${pid}/root`), this.#tableOf(process.pid))?.type === 'gfs2';
+      if (!isBehindVolume && !isRootOnVolume)
+        this.#close(pid, () => factsOf(`/proc/${pid}/root${directory}`));
+    }
+    return table;
+  }
+
+  /** A process whose root lies on the volume runs a program from there, and is stopped. */
+  #closeWorkingDirectory(pid: number, table: readonly Mount[]): void {
+    const link = `/proc/${pid}/cwd`;
+    if (mountOver(linkOf(link), table)?.device === this.#device)
+      this.#close(pid, () => factsOf(link));
+  }
+
+  #close(pid: number, read: () => string): void {
+    this.#actions.close(pid, () => {
+      const facts = read();
+      return this.#isOurs(facts) ? (/^ino:\s*(\d+)/m.exec(facts)?.[1] ?? '') : null;
+    });
+  }
+
+  #isOurs(fdinfo: string): boolean {
+    return this.#mountIds.has(/^mnt_id:\s*(\d+)/m.exec(fdinfo)?.[1] ?? '');
+  }
+
+  async #hasOpenFile(pid: number): Promise<boolean> {
+    for (const fd of namesIn(`/proc/${pid}/fdinfo`).toReversed()) {
+      const facts = textOf(`/proc/${pid}/fdinfo/${fd}`);
+      // Such a descriptor cannot read. It may belong to the guardian's scan, which must never be stopped.
+      const isOnlyPath = Number.parseInt(/^flags:\s*(\d+)/m.exec(facts)?.[1] ?? '', 8) & O_PATH;
+      if (this.#isOurs(facts)) {
+        if (!isOnlyPath) return true;
+        this.#close(pid, () => facts);
+      }
+      await this.#slices.next();
+    }
+    return false;
+  }
+
+  async #hasMappedFile(pid: number): Promise<boolean> {
+    return (await memoryText(pid, 'maps')).includes(` ${inHexadecimal(this.#device)} `);
+  }
+}
+
+function stop(pid: number, list: number): void {
+  const stat = processStat(pid);
+  const isResumed = () => fstatSync(list).nlink === 0;
+  if (stat === null || stat.state === 'T' || isResumed()) return;
+  writeSync(list, `${pid} ${stat.startTicks}\n`);
+  sendSignal(pid, 'SIGSTOP');
+  if (isResumed()) sendSignal(pid, 'SIGCONT');
+}
+
+/** Mount and inode, without a lock. Empty if the directory or its process is gone. */
+function factsOf(directory: string): string {
+  try {
+    using handle = opened(directory, O_PATH);
+    return textOf(`/proc/self/fdinfo/${handle.fd}`);
+  } catch {
+    return '';
+  }
+}
+
+function opened(path: string, flags: string | number) {
+  const fd = openSync(path, flags, 0o600);
+  return { fd, [Symbol.dispose]: () => closeSync(fd) };
+}

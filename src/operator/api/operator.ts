@@ -1,0 +1,43 @@
+/** The port `Daemon`, and all types of the operator interface. Importing this file loads no code. */
+import type { Mode } from '../../cluster/command.ts';
+import type { HistoryEntry } from '../../cluster/state.ts';
+import type { GroupId } from '../../lib/ids.ts';
+import type { Basis } from '../what-if/what-if.ts';
+import type * as requests from './requests.ts';
+import type * as answers from './schemas.ts';
+
+export type * from './requests.ts';
+export type * from './schemas.ts';
+
+type Answered<T> = Promise<answers.Answer<T>>;
+
+/**
+ * What the operator server needs from the node. `by` names the operator, for the history. A method refuses by
+ * rejecting with a `HoldfastError`.
+ */
+export type Daemon = {
+  /** `current` waits for a ReadIndex round. The answer is `stale` if that round does not finish in time. */
+  status(options: { readonly current: boolean }): Answered<answers.ClusterStatus>;
+  timelines(options: { readonly group: GroupId | null }): Answered<readonly answers.Timeline[]>;
+  history(options: { readonly limit: number }): Answered<readonly HistoryEntry[]>;
+  move(request: requests.MoveRequest, by: string): Answered<answers.MoveAnswer>;
+  unmove(group: GroupId, by: string): Answered<null>;
+  setMode(subject: requests.ModeSubject, mode: Mode, by: string): Answered<null>;
+  /** Both resolve when every owner has confirmed the change. */
+  disarm(request: requests.DisarmRequest, by: string): Answered<null>;
+  arm(request: requests.ArmRequest, by: string): Answered<null>;
+  reboot(node: string, by: string): Answered<null>;
+  setRole(request: requests.RoleRequest, by: string): Answered<answers.RoleAnswer>;
+  setWitness(address: string | null, by: string): Answered<null>;
+  invite(request: requests.InviteRequest, by: string): Answered<answers.InviteAnswer>;
+  invitations(): Answered<readonly answers.InvitationStatus[]>;
+  revokeInvitation(peerId: string, by: string): Answered<null>;
+  /** The input of `holdfast plan`. The client computes the plan, which would block the daemon's loop. */
+  basis(): Answered<Basis>;
+  apply(request: requests.ApplyRequest, by: string): Answered<answers.ApplyAnswer>;
+  rollback(request: requests.RollbackRequest, by: string): Answered<answers.ApplyAnswer>;
+  /** In the text format of Prometheus. */
+  metrics(): Promise<string>;
+  /** Returns the function that ends the subscription. */
+  subscribe(listener: (event: answers.ClusterEvent) => void): () => void;
+};

@@ -1,0 +1,54 @@
+/** Says what the reboot of a node waits for. The node acts on the answer, and `holdfast reboot` prints it. */
+
+import { groupsToMove, rebootingNode } from '../../cluster/apply-reboot.ts';
+import { memberOf, modeOf } from '../../cluster/queries.ts';
+import type { ClusterState } from '../../cluster/state.ts';
+import { allVolumes, groupsOn, membershipOf, unwantedOn } from '../../cluster/volume-queries.ts';
+import type { NodeId } from '../../lib/ids.ts';
+import type { ClusterStatus } from './operator.ts';
+
+/** Null: the node may take its next step. */
+export function rebootWaitsFor(
+  state: ClusterState,
+  status: ClusterStatus,
+  node: NodeId,
+): string | null {
+  if (memberOf(state, node)?.mode === 'maintenance') return 'the end of its maintenance';
+  const turn = rebootingNode(state);
+  if (turn !== null && turn !== node) return `the reboot of ${turn}`;
+  const voters = status.members.filter(({ raft }) => raft !== 'learner' && raft !== 'none');
+  const staying = voters.filter((one) => one.node !== node && one.state === 'alive');
+  const { witness } = status;
+  const witnesses = witness?.votes ? 1 : 0;
+  // While this node relies on the witness, the other server may lack entries and could not lead.
+  const helping = witness?.problem || witness?.countedBy === node ? 0 : witnesses;
+  if (!status.quorate || (staying.length + helping) * 2 <= voters.length + witnesses)
+    return 'a majority of the voters without this node';
+  if (turn === null) return awaitedMount(state, node);
+  const owned = groupsToMove(state, node);
+  if (owned.length > 0) return `${owned.join(', ')} to move away`;
+  const mounted = allVolumes(state).find(
+    (volume) =>
+      membershipOf(volume, node) !== null &&
+      groupsOn(state, volume.definition.volume).every(({ owner }) => owner !== node),
+  );
+  if (mounted !== undefined) return `volume ${mounted.definition.volume} to be unmounted`;
+  const starting = Object.values(state.groups).find(
+    (group) =>
+      group.previousOwner === node &&
+      group.owner !== node &&
+      group.phase !== 'serving' &&
+      modeOf(state, group) === 'online',
+  );
+  return starting === undefined ? null : `${starting.definition.group} to be served again`;
+}
+
+/** The node that rebooted before this one may not have mounted again yet, or its new kernel cannot. */
+function awaitedMount(state: ClusterState, node: NodeId): string | null {
+  const needed = allVolumes(state).find((volume) => {
+    const wanted = Object.keys(state.members).filter((one) => !unwantedOn(state, volume, one));
+    const mounted = wanted.filter((one) => membershipOf(volume, one)?.status === 'mounted');
+    return wanted.length > 1 && mounted.length === 1 && mounted[0] === node;
+  });
+  return needed === undefined ? null : `another node to mount volume ${needed.definition.volume}`;
+}

@@ -1,0 +1,121 @@
+/** The queries and bodies that the operator interface accepts. The server checks each request with them. */
+
+import { z } from 'zod';
+import {
+  invitationFields,
+  LONGEST_EXTENSION_MS,
+  modeSchema,
+  roleSchema,
+} from '../../cluster/command.ts';
+import { volumeDefinitionSchema } from '../../cluster/definition.ts';
+import { timeoutsSchema } from '../../cluster/timing.ts';
+import type { Wanted } from '../../cluster/wanted.ts';
+
+const HOUR_MS = 3_600_000;
+/** An invitation or a location preference that lasts longer than a week would be forgotten. */
+const lifetime = z.int().max(7 * 24 * HOUR_MS);
+const flag = (meaning: string) => z.boolean().default(false).describe(meaning);
+
+export const name = z.string().min(1).max(64);
+
+export const statusQuery = z.strictObject({
+  current: z.enum(['true', 'false']).default('false').describe('true: ask a majority first'),
+});
+export const timelineQuery = z.strictObject({ group: name.optional() });
+
+const count = z.string().regex(/^[1-9][0-9]{0,3}$/, 'expected a number from 1 to 9999');
+export const historyQuery = z.strictObject({
+  limit: count.default('50').describe('the number of entries, counted from the newest'),
+  group: name.optional().describe('only entries about this group'),
+  volume: name.optional().describe('only entries about this volume'),
+  node: name.optional().describe('only entries about this node'),
+});
+
+export const moveBody = z.strictObject({
+  to: name.nullable().default(null).describe('null: the cluster chooses the node'),
+  locationPreferenceMs: lifetime
+    .min(0)
+    .default(8 * HOUR_MS)
+    .describe('how long the group prefers that node; 0: no preference'),
+});
+export type MoveRequest = z.infer<typeof moveBody> & { readonly group: string };
+
+export const roleBody = z.strictObject({
+  role: roleSchema,
+  force: flag('accept it even if no majority of the remaining voters is reachable'),
+});
+export type RoleRequest = z.infer<typeof roleBody> & { readonly node: string };
+
+export const witnessBody = z.strictObject({
+  address: z
+    .string()
+    .max(255)
+    .nullable()
+    .describe('disk:IDENTITY or HOST:PORT/KEY; null: no witness'),
+});
+
+const modeSubject = z.discriminatedUnion('kind', [
+  z.strictObject({ kind: z.literal('node'), node: name }),
+  z.strictObject({
+    kind: z.literal('group'),
+    group: name,
+    upTo: name.optional().describe('with `maintenance`: run only this resource and what it needs'),
+  }),
+  z.strictObject({ kind: z.literal('volume'), volume: name }),
+  z.strictObject({ kind: z.literal('cluster') }),
+  z.strictObject({ kind: z.literal('resource'), group: name, resource: name }),
+]);
+export const modeBody = z.strictObject({ subject: modeSubject, mode: modeSchema });
+export type ModeSubject = z.infer<typeof modeSubject>;
+
+export const disarmBody = z.strictObject({
+  forMs: z.int().min(10_000).max(LONGEST_EXTENSION_MS).describe('from ten seconds to twelve hours'),
+});
+export type DisarmRequest = z.infer<typeof disarmBody>;
+
+export const armBody = z.strictObject({
+  group: name
+    .nullable()
+    .default(null)
+    .describe('with `force`: vouches only for the owner of this group, and ends no disarm'),
+  force: flag('do not wait for the owners; you vouch that a silent one is off'),
+});
+export type ArmRequest = z.infer<typeof armBody>;
+
+export const inviteBody = z.strictObject({
+  node: name.nullable().default(null).describe('the name that the new node must have; null: any'),
+  replace: z.boolean().optional().describe('the new machine takes the place of the member `node`'),
+  role: invitationFields.role.default('voter'),
+  lifetimeMs: lifetime.min(1_000).default(HOUR_MS),
+});
+export type InviteRequest = z.infer<typeof inviteBody>;
+
+const safety = {
+  dryRun: flag('only list the changes'),
+  yes: flag('allow changes that stop a running group'),
+};
+/** The route checks the rest of each definition, after its size. */
+const definition = z.looseObject({ group: name }).describe('a GroupDefinition');
+
+export const applyBody = z.strictObject({
+  groups: z.array(definition).max(1_024).default([]),
+  volumes: z.array(volumeDefinitionSchema).max(64).optional(),
+  gone: z.array(name).default([]).describe('the groups and volumes to delete'),
+  capacities: z.record(name, z.record(name, z.number().min(0))).default({}),
+  timeouts: timeoutsSchema.optional(),
+  interconnects: z.array(name).max(64).optional().describe('the whole list'),
+  addresses: z
+    .record(name, z.record(name, z.string()))
+    .optional()
+    .describe('`host:port` by node and interconnect'),
+  prune: flag('delete all groups that are not named; also volumes, if `volumes` is there'),
+  cutOff: z.boolean().optional().describe("allow a change of a member's last working interconnect"),
+  ...safety,
+});
+export type ApplyRequest = Wanted & Omit<z.infer<typeof applyBody>, keyof Wanted>;
+
+export const rollbackBody = z.strictObject({
+  revision: z.int().min(1).nullable().default(null).describe('null: the previous revision'),
+  ...safety,
+});
+export type RollbackRequest = z.infer<typeof rollbackBody> & { readonly group: string };

@@ -1,0 +1,315 @@
+/**
+ * The answers of the operator interface. The types and the OpenAPI document both come from these schemas.
+ *
+ * The server does not check its answers at run time; tests do. A daemon loads this file only for `/v1/openapi.json`.
+ */
+import { z } from 'zod';
+import {
+  invitationFields,
+  modeSchema,
+  reasonSchema,
+  rebootStepSchema,
+  roleSchema,
+  stampSchema,
+} from '../../cluster/command.ts';
+import { groupDefinitionSchema } from '../../cluster/definition.ts';
+import * as state from '../../cluster/state.ts';
+import { timeoutsSchema } from '../../cluster/timing.ts';
+import { PHASES } from '../../lib/phases.ts';
+import { counter, epoch, fields, name, table } from '../../lib/schema.ts';
+import { LOG_PROBLEMS } from '../../raft/log-store.ts';
+
+const text = z.string();
+const list = <T>(element: z.ZodType<T>): z.ZodType<readonly T[]> => z.array(element);
+const millis = z.number().describe('milliseconds');
+const linkState = z.enum(['alive', 'suspect', 'dead']);
+const logProblem = z.enum(LOG_PROBLEMS).nullable().describe("a problem of this node's log disk");
+
+const envelope = fields({
+  clusterId: name,
+  answeredBy: name,
+  stale: z.boolean().describe('true: no majority answered in time, so the data may be out of date'),
+  appliedIndex: counter,
+  data: z.unknown(),
+});
+export type Answer<T> = Omit<z.infer<typeof envelope>, 'data'> & { readonly data: T };
+
+const refused = text.nullable().describe('the code with which this node refuses to connect');
+
+const linkStatus = fields({
+  interconnect: name,
+  state: linkState,
+  silentMs: millis.nullable().describe('since the last heartbeat; null: never heard'),
+  refused,
+  unheard: list(name).optional().describe('other living peers that the member does not hear here'),
+});
+export type LinkStatus = z.infer<typeof linkStatus>;
+
+const memberStatus = fields({
+  node: name,
+  number: counter,
+  peerId: text,
+  addresses: table(text),
+  mode: modeSchema,
+  reboot: rebootStepSchema.optional().describe('how far a `holdfast reboot` has come'),
+  role: roleSchema.describe('the role that operators requested'),
+  raft: z
+    .enum(['voter', 'joining', 'outgoing', 'learner', 'none'])
+    .describe(
+      'the actual role; `joining` votes only among the new voters, `outgoing` among the old',
+    ),
+  lag: counter.nullable().describe('log entries that it lacks; null unless the leader answers'),
+  clash: text.optional().describe('which other member has its name at the storage'),
+  waits: text.describe('on the leader: why it does not have its requested role yet, or empty'),
+  self: z.boolean(),
+  leader: z.boolean(),
+  state: linkState,
+  refused,
+  version: text.nullable().describe('at its last connection; null: it has not connected'),
+  links: list(linkStatus),
+});
+export type MemberStatus = z.infer<typeof memberStatus>;
+
+const resources = list(
+  fields({
+    resource: name,
+    type: name,
+    unit: text.optional().describe('of the type `systemd`'),
+    state: text,
+    code: text.nullable(),
+    detail: text.optional().describe('the progress of a start, or advice'),
+  }),
+);
+
+const hadServed = z.boolean().optional().describe('missing: the history no longer shows it');
+
+const groupStatus = fields({
+  group: name,
+  mode: modeSchema,
+  phase: state.groupPhaseSchema,
+  owner: name.nullable(),
+  epoch,
+  previousOwner: name.nullable(),
+  reason: reasonSchema,
+  served: z.boolean().describe('the owner is alive, and reports that it answers clients'),
+  why: text.describe('why it is not served, or why it cannot move; or empty'),
+  resources: resources.describe('as the owner reports them; `unknown` while it is not heard'),
+  local: fields({
+    state: text,
+    epoch,
+    leaseRemainingMs: millis.nullable(),
+    resources,
+  }).describe('what this node does for the group'),
+  failures: list(fields({ epoch, node: name, code: name, detail: text, hadServed })),
+  fitness: list(fields({ node: name, fit: z.boolean(), code: text.nullable() })),
+  locationPreference: state.locationPreferenceSchema.nullish().describe('set by a move'),
+  disarmed: state.disarmedSchema.optional().describe('set by `holdfast disarm`'),
+  extension: state.extensionSchema.optional().describe('a long lease, which rules out a failover'),
+  stalled: z.enum(['storage', 'gateway', 'link']).optional().describe('what its owner waits for'),
+  pinned: z.boolean().optional().describe('`only` or `never` allows no node but the owner'),
+  volumes: list(name).optional().describe('the volumes that it uses'),
+  upTo: fields({ resource: name, isUp: z.boolean() })
+    .optional()
+    .describe('in maintenance, only this resource and what it needs shall run'),
+  paused: list(name).optional().describe('the resources in maintenance'),
+});
+export type GroupStatus = z.infer<typeof groupStatus>;
+
+const mountStatus = fields({
+  node: name,
+  state: z
+    .enum(['unmounted', 'joining', 'mounted', 'leaving', 'expelled'])
+    .describe('`expelled`: the node lives, and cannot mount again before its old mount is gone'),
+  epoch: epoch.nullable().describe('of its membership'),
+  wanted: z.boolean().describe('false: an operator keeps the volume off this node'),
+  code: text.nullable().describe('what keeps it out, or why its mount is degraded'),
+  why: text,
+});
+export type MountStatus = z.infer<typeof mountStatus>;
+
+const volumeStatus = fields({
+  volume: name,
+  directory: text,
+  interconnect: name.describe('carries the locks'),
+  onExpulsion: z.enum(['wait', 'reset']),
+  mode: modeSchema,
+  phase: z.enum(['unmounted', 'stopping', 'recovering', 'running']),
+  generation: counter,
+  retries: counter.describe('how often the current recovery was begun again'),
+  served: z.boolean().describe('it is mounted, and no writer waits for a lost member'),
+  why: text.describe('why it is not served, or what its generation waits for; or empty'),
+  nodes: list(mountStatus),
+});
+export type VolumeStatus = z.infer<typeof volumeStatus>;
+
+const danger = fields({
+  level: z.enum(['warning', 'critical']),
+  kind: z.enum(['cluster', 'node', 'link', 'group', 'volume']),
+  name: name.describe(
+    'of the node, the interconnect, the group or the volume; empty for the cluster',
+  ),
+  text,
+  command: text.describe('what to type next'),
+  isPlanned: z.boolean().optional().describe('the group moves or starts as planned'),
+  isLocal: z.boolean().optional().describe('the other nodes do not see this danger'),
+});
+export type Danger = z.infer<typeof danger>;
+
+const verdict = fields({
+  level: z.enum(['ok', 'warning', 'critical']),
+  served: text.describe('whether all groups and volumes are served'),
+  line: text.describe('`served` and the first warning'),
+  dangers: list(danger).describe('the critical ones come first'),
+});
+export type Verdict = z.infer<typeof verdict>;
+
+const witnessProblem = fields({ code: text, detail: text }).nullable();
+
+const witnessStatus = fields({
+  address: text,
+  votes: z.boolean().describe('it votes while exactly two servers vote'),
+  problem: witnessProblem.describe('of this node, or else of the other server'),
+  countedBy: name.nullable().describe('the leader that relies on it, in place of the other server'),
+});
+export type WitnessStatus = z.infer<typeof witnessStatus>;
+
+const clusterStatus = fields({
+  verdict,
+  node: name,
+  version: text,
+  incarnation: counter,
+  quorate: z.boolean(),
+  why: text.describe('why nothing is served, or empty'),
+  leader: name.nullable(),
+  role: text,
+  term: counter,
+  commitIndex: counter,
+  logStalled: z.boolean().describe('a write to the log hangs, so this node cannot lead'),
+  logProblem: logProblem.optional(),
+  listenProblems: list(fields({ interconnect: text, code: text }))
+    .optional()
+    .describe('the interconnects on which this node cannot listen'),
+  timeouts: timeoutsSchema.optional(),
+  noPulse: list(name).optional().describe('the living peers for which this node has no pulse'),
+  mode: modeSchema,
+  members: list(memberStatus),
+  witness: witnessStatus.optional(),
+  groups: list(groupStatus),
+  volumes: list(volumeStatus).optional().describe('missing: the cluster has none'),
+  refused: list(fields({ key: text, code: text, detail: text }))
+    .optional()
+    .describe('on the leader: parts of the configuration file that the cluster refused'),
+});
+export type ClusterStatus = z.infer<typeof clusterStatus>;
+
+const overrun = fields({ phase: z.enum([...PHASES, 'total']), tookMs: millis, budgetMs: millis });
+const timeline = fields({
+  group: name.describe('or the volume'),
+  generation: counter
+    .optional()
+    .describe(
+      'only for the recovery of a volume: `from` was expelled, `to` decided it, and `epoch` is 0',
+    ),
+  epoch,
+  from: name.nullable(),
+  to: name,
+  reason: reasonSchema,
+  evidence: text,
+  stamps: list(stampSchema).describe('each on the monotonic clock of its own node'),
+  totalMs: millis,
+  phasesMs: z.partialRecord(z.enum(PHASES), millis),
+  overruns: list(overrun).optional().describe("phases that exceeded the group's current budgets"),
+});
+export type Timeline = z.infer<typeof timeline>;
+
+const latencyStatus = fields({
+  node: name,
+  interconnect: name,
+  roundTripMs: millis.nullable().describe('of a TCP connect; null: no answer within a second'),
+});
+export type LatencyStatus = z.infer<typeof latencyStatus>;
+
+const sentence = fields({
+  text,
+  index: counter.nullable().describe('the log entry that proves it; null: a current observation'),
+  atMs: millis.optional().describe('when that entry was committed, in milliseconds since 1970'),
+});
+export type Sentence = z.infer<typeof sentence>;
+
+const explanation = fields({
+  kind: z.enum(['group', 'volume', 'node', 'cluster']),
+  name,
+  sentences: list(sentence),
+  remedies: list(text).describe('what to do about each current problem'),
+});
+export type Explanation = z.infer<typeof explanation>;
+
+const moveAnswer = fields({ group: name, from: name.nullable(), to: name.nullable() });
+export type MoveAnswer = z.infer<typeof moveAnswer>;
+
+const roleAnswer = fields({ node: name, from: roleSchema, to: roleSchema });
+export type RoleAnswer = z.infer<typeof roleAnswer>;
+
+const token = text.describe('a secret that lets one node join; the cluster does not store it');
+const inviteAnswer = fields({ ...invitationFields, usedBy: name.nullable(), token });
+export type InviteAnswer = z.infer<typeof inviteAnswer>;
+export type InvitationStatus = state.Invitation;
+
+const change = fields({
+  subject: z.enum(['group', 'volume', 'node', 'interconnect', 'cluster']),
+  name,
+  what: z.enum(['create', 'change', 'delete']),
+  words: list(text),
+  definitions: fields({ before: groupDefinitionSchema, after: groupDefinitionSchema }).optional(),
+  interrupts: z.boolean().describe('the cluster must stop the group for this change'),
+});
+const applyAnswer = fields({ changes: list(change), done: z.boolean() });
+export type ApplyAnswer = z.infer<typeof applyAnswer>;
+
+const nodes = list(name);
+const atMs = millis.optional().describe('when it happened, in milliseconds since 1970');
+const clusterEvent = z.union([
+  fields({ kind: z.literal('log-problem'), atMs, problem: logProblem }),
+  fields({ kind: z.literal('witness'), atMs, problem: witnessProblem }),
+  fields({ kind: z.literal('history'), entry: state.historyEntrySchema }),
+  fields({ kind: z.literal('leader'), atMs, leader: name.nullable(), term: counter }),
+  // `outgoing` is empty unless the voters are changing.
+  fields({
+    kind: z.literal('configuration'),
+    atMs,
+    voters: nodes,
+    outgoing: nodes,
+    learners: nodes,
+  }),
+  fields({ kind: z.literal('link'), atMs, node: name, interconnect: name, state: linkState }),
+  fields({ kind: z.literal('local'), atMs, group: name, epoch, state: text, detail: text }),
+]);
+export type ClusterEvent = z.infer<typeof clusterEvent>;
+/** `lost` counts the events that a client missed. It is null if the history no longer has them. */
+export type WatchedEvent = ClusterEvent | { readonly kind: 'lost'; readonly lost: number | null };
+
+const rfc9457 = { type: text, title: text, status: counter, detail: text };
+const problem = { code: text, cause: text, remedy: text, context: table(z.unknown()) };
+
+/** The keys are the names in the OpenAPI document. */
+export const SCHEMAS = {
+  Answer: envelope,
+  Problem: z.object(rfc9457).partial().extend(problem),
+  ClusterStatus: clusterStatus,
+  MemberStatus: memberStatus,
+  GroupStatus: groupStatus,
+  VolumeStatus: volumeStatus,
+  Timeline: timeline,
+  HistoryEntry: state.historyEntrySchema,
+  LatencyStatus: latencyStatus,
+  Explanation: explanation,
+  MoveAnswer: moveAnswer,
+  RoleAnswer: roleAnswer,
+  InvitationStatus: state.invitationSchema,
+  InviteAnswer: inviteAnswer,
+  ApplyAnswer: applyAnswer,
+  Basis: z.looseObject({}).describe("the committed state and this node's view; not a stable form"),
+  Nothing: z.null(),
+  ClusterEvent: clusterEvent,
+};
+export type SchemaName = keyof typeof SCHEMAS;

@@ -1,0 +1,93 @@
+/**
+ * `holdfast backup` writes the replicated state and this node's configuration to one JSON file, for `restore.ts`.
+ *
+ * The file holds the parameters of all resources, so it may hold passwords. It holds no node's key and no vote: a
+ * copy of those could vote twice in one term (Raft §5.1).
+ */
+import { createHash, randomUUID } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import { z } from 'zod';
+import { FEATURE_LEVEL } from '../../cluster/level.ts';
+import { stateSchema } from '../../cluster/state.ts';
+import { loadConfig } from '../../config/load.ts';
+import { readConfigText } from '../../config/source.ts';
+import { syncPath } from '../../daemon/log/open-database.ts';
+import { HoldfastError, messageOf } from '../../lib/error.ts';
+import type { Basis } from '../what-if/what-if.ts';
+import { type CommandContext, printResult } from './command.ts';
+
+const FORMAT = 'holdfast backup 1';
+
+const backupSchema = z.object({
+  takenAt: z.string(),
+  node: z.string(),
+  /** The text of that node's configuration file. */
+  config: z.string(),
+  state: stateSchema,
+});
+export type Backup = z.infer<typeof backupSchema>;
+
+/** @throws {HoldfastError} NOT_PERMITTED, NO_QUORUM, CONFIG_*, BACKUP_UNWRITABLE */
+export async function backup(context: CommandContext, file: string, options: { config: string }) {
+  const { client } = context;
+  // The daemon refuses this empty order to a read-only user, whose backup would lack all parameters.
+  await client.post('/v1/apply', { dryRun: true });
+  const { stale } = await client.get('/v1/members?current=true');
+  if (stale) throw new HoldfastError('NO_QUORUM', { command: 'backup' });
+  const { clusterId, answeredBy: node, data } = await client.get<Basis>('/v1/plan/basis');
+  if (data.state.clusterId === null) throw new HoldfastError('NO_CLUSTER');
+  if ((await loadConfig(options.config, { node })).clusterId !== clusterId) {
+    const detail = `--config must name the file of cluster ${clusterId}`;
+    throw new HoldfastError('CONFIG_INVALID', { place: options.config, detail });
+  }
+  const config = await readConfigText(options.config);
+  await writeBackup(file, { takenAt: new Date().toISOString(), node, config, state: data.state });
+  const groups = Object.keys(data.state.groups);
+  const volumes = Object.keys(data.state.volumes ?? {});
+  return printResult(context, { ok: true, file, clusterId, groups, volumes }, [
+    `Saved cluster ${clusterId} in ${file}. Groups: ${groups.join(', ') || 'none'}.`,
+    ...(volumes.length > 0 ? [`Volumes: ${volumes.join(', ')}.`] : []),
+    'The file may hold passwords. Keep it in a safe place outside the cluster.',
+    'It holds no data of the shared disks. Back those up separately.',
+    `If all nodes are lost, run on a new machine: holdfast restore ${file}`,
+  ]);
+}
+
+/** Replaces an older backup in one step, and never another file. */
+async function writeBackup(file: string, content: Backup): Promise<void> {
+  const text = JSON.stringify({ format: FORMAT, sha256: checksum(content), content }, null, 2);
+  const partial = `${file}.${randomUUID()}`;
+  try {
+    if (existsSync(file)) await readBackup(file);
+    await writeFile(partial, `${text}\n`, { flag: 'wx', mode: 0o600, flush: true });
+    await rename(partial, file);
+    await syncPath(dirname(file));
+  } catch (cause) {
+    if (existsSync(partial)) await rm(partial);
+    const isOther = cause instanceof HoldfastError;
+    const detail = isOther ? 'the file exists, and is not a backup' : messageOf(cause);
+    throw new HoldfastError('BACKUP_UNWRITABLE', { file, detail }, { cause });
+  }
+}
+
+/** @throws {HoldfastError} BACKUP_UNREADABLE */
+export async function readBackup(file: string): Promise<Backup> {
+  try {
+    if (!(await stat(file)).isFile()) throw new Error('it is not a regular file');
+    const { format, sha256, content } = JSON.parse(await readFile(file, 'utf8')) ?? {};
+    if (format !== FORMAT) throw new Error(`its format is not "${FORMAT}"`);
+    if (sha256 !== checksum(content ?? null)) throw new Error('its checksum is wrong');
+    if (content.state.level > FEATURE_LEVEL) throw new Error('a newer release wrote it');
+    return backupSchema.parse(content);
+  } catch (cause) {
+    // The parser's message would quote the file.
+    const detail = cause instanceof SyntaxError ? 'it is not complete JSON' : messageOf(cause);
+    throw new HoldfastError('BACKUP_UNREADABLE', { file, detail }, { cause });
+  }
+}
+
+function checksum(content: unknown): string {
+  return createHash('sha256').update(JSON.stringify(content)).digest('hex');
+}

@@ -1,0 +1,241 @@
+/**
+ * `holdfast doctor` checks everything that a failover will need on this machine, and says what to fix.
+ *
+ * Each topic has a function `…Facts` that measures, and a pure function `check…` that judges. The command also
+ * works without a daemon or a configuration: it then reports more findings as unknown.
+ */
+
+import { once } from 'node:events';
+import { connect } from 'node:net';
+import { allowsNode, policyOf } from '../../../cluster/policy.ts';
+import { HISTORY_LIMIT, type HistoryEntry } from '../../../cluster/state.ts';
+import { allVolumes } from '../../../cluster/volume-queries.ts';
+import { isUnfenced } from '../../../config/groups.ts';
+import { loadConfig } from '../../../config/load.ts';
+import type { NodeConfig } from '../../../config/types.ts';
+import { HoldfastError } from '../../../lib/error.ts';
+import { PROBLEMS } from '../../../lib/problems.ts';
+import { peerCredentials } from '../../../linux/host/peer-credentials.ts';
+import { releaseVersion } from '../../../linux/host/release.ts';
+import type { ClusterStatus } from '../../api/operator.ts';
+import { witnessText } from '../../explain/entry.ts';
+import { pauseAdvice } from '../../explain/why-timeouts.ts';
+import type { Basis } from '../../what-if/what-if.ts';
+import type { CommandContext } from '../command.ts';
+import { EXIT, type ExitCode } from '../exit-codes.ts';
+import { counted } from '../render-faults.ts';
+import { SERVICE_FILE } from '../systemd-unit.ts';
+import { paint, type Style, type Terminal, wrapped } from '../terminal.ts';
+import { checkData, dataFacts } from './data-directory.ts';
+import { type Defined, examineDisks } from './disks.ts';
+import type { Level } from './finding.ts';
+import { type Findings, findingsOf } from './finding.ts';
+import {
+  checkClocks,
+  checkScheduling,
+  checkVersions,
+  checkWatchdog,
+  clockFacts,
+  kernelText,
+  schedulingFacts,
+  versionFacts,
+  watchdogFacts,
+} from './machine.ts';
+import { checkAddresses, checkMetrics, examineNetwork, metricsFacts } from './network.ts';
+import { examinePrerequisites } from './prerequisites.ts';
+import { examineVirtualMacs } from './virtual-mac.ts';
+import { examineVolumes } from './volumes.ts';
+
+export type DoctorOptions = {
+  readonly config?: string;
+  readonly node?: string | undefined;
+  readonly public?: string;
+};
+
+export async function doctor(context: CommandContext, options: DoctorOptions): Promise<ExitCode> {
+  // A daemon that does not answer is a finding, not an error.
+  const answer = await context.client.get<ClusterStatus>('/v1/status').catch(() => null);
+  const status = answer?.data ?? null;
+  const { config, found } = await nodeFile({ node: status?.node, ...options }, answer?.clusterId);
+  const defined = status === null ? config : await askForGroups(context);
+  const pid = status === null ? null : await daemonPid(context.client.socketPath);
+  const macs = await examineVirtualMacs(defined, (status ?? config)?.members ?? [], options.public);
+  const findings = [...found, ...(await examine(status, config, defined, pid)), ...macs];
+  if (status !== null) {
+    const history = await context.client.get<HistoryEntry[]>(`/v1/history?limit=${HISTORY_LIMIT}`);
+    findings.push(...checkPulse(status, history.data));
+  }
+  const failures = findings.filter(({ level }) => level === 'failure').length;
+  if (context.json) context.printJson({ ok: failures === 0, findings });
+  else context.print(renderFindings(context.terminal, findings));
+  return failures === 0 ? EXIT.ok : EXIT.refused;
+}
+
+/** Reads the named file, or else the file of the service. `running` is the cluster of the daemon that answers. */
+export async function nodeFile(options: DoctorOptions, running?: string, usual = SERVICE_FILE) {
+  const { unknown, failure } = findingsOf('configuration');
+  const load = (file: string) => loadConfig(file, { node: options.node, anyNode: true });
+  if (options.config !== undefined) return { config: await load(options.config), found: [] };
+  try {
+    const config = await load(usual);
+    if ((running ?? config.clusterId) === config.clusterId) return { config, found: [] };
+  } catch (error) {
+    if (!(error instanceof HoldfastError)) throw error;
+    const broken = failure(`${usual} has an error`, `run \`holdfast config check ${usual}\``);
+    if (error.code !== 'CONFIG_NOT_FOUND') return { config: null, found: [broken] };
+  }
+  const text = "cannot read this node's file, so the data directory is not checked";
+  return { config: null, found: [unknown(text, 'run this as root, or use --config FILE')] };
+}
+
+/** The file of a node does not have the groups that `holdfast apply` has defined. */
+async function askForGroups({ client }: CommandContext): Promise<Defined> {
+  const { clusterId, answeredBy: node, data } = await client.get<Basis>('/v1/plan/basis');
+  const all = Object.values(data.state.groups).map((one) => one.definition);
+  const volumes = allVolumes(data.state).map((one) => one.definition);
+  return { clusterId, node, volumes, groups: all.filter((one) => allowsNode(policyOf(one), node)) };
+}
+
+async function examine(
+  status: ClusterStatus | null,
+  config: NodeConfig | null,
+  defined: Defined | null,
+  pid: number | null,
+): Promise<Findings> {
+  const members = status?.members ?? config?.members ?? [];
+  const self = status?.node ?? config?.node;
+  const groups = defined?.groups ?? [];
+  const types = groups.flatMap(({ resources }) => resources.map(({ type }) => type));
+  const unguarded = groups.filter(isUnfenced).map(({ group }) => group);
+  const version = releaseVersion();
+  const arpIgnore = await kernelText('/proc/sys/net/ipv4/conf/all/arp_ignore');
+  const floating = types.includes('floating-ip') && types.includes('virtual-mac');
+  const hasVolume = (status?.volumes ?? []).some(({ nodes }) =>
+    nodes.some(({ node, epoch }) => node === self && epoch !== null),
+  );
+  const general = [
+    ...checkQuorum(quorumFacts(status)),
+    ...checkWitness(status?.witness),
+    ...checkVersions(await versionFacts(version, status?.version ?? null, types)),
+    ...checkClocks(await clockFacts()),
+    ...checkScheduling(await schedulingFacts(pid, hasVolume)),
+    ...checkWatchdog(await watchdogFacts(pid, unguarded)),
+    ...(await examineNetwork(members, self)),
+    ...checkAddresses({ floating, arpIgnore: arpIgnore === null ? null : Number(arpIgnore) }),
+    ...(await examinePrerequisites(defined, status)),
+    ...(await examineDisks(defined, status)),
+    ...(defined === null ? [] : await examineVolumes(defined, members, status)),
+  ];
+  if (config === null) return general;
+  const { metrics, node } = config;
+  return [
+    ...general,
+    ...(metrics === undefined ? [] : checkMetrics(await metricsFacts(metrics, node))),
+    ...checkData(await dataFacts(config.dataDirectory)),
+  ];
+}
+
+function quorumFacts(status: ClusterStatus | null) {
+  if (status === null) return { cluster: null };
+  const voters = status.members.filter(({ raft }) => raft !== 'learner' && raft !== 'none');
+  const heard = voters.filter(({ state, self }) => self || state === 'alive').length;
+  const { witness, quorate, why } = status;
+  const votes = witness?.votes ? 1 : 0;
+  return {
+    cluster: {
+      voters: voters.length + votes,
+      heard: heard + (witness?.problem ? 0 : votes),
+      quorate,
+      why,
+    },
+  };
+}
+
+/** The process that listens on the socket, as the kernel knows it. */
+async function daemonPid(socketPath: string): Promise<number | null> {
+  const socket = connect(socketPath);
+  try {
+    await once(socket, 'connect');
+    return peerCredentials(socket).pid;
+  } catch {
+    // The daemon is gone, or native calls do not work here.
+    return null;
+  } finally {
+    socket.destroy();
+  }
+}
+
+const STYLES: Readonly<Record<Level, Style>> = {
+  good: 'green',
+  unknown: 'dim',
+  warning: 'yellow',
+  failure: 'red',
+};
+
+const MARGIN = 2 + 'failure'.length + 2 + 'interconnects'.length + 2;
+
+/** Prints the worst findings last, next to the prompt. */
+function renderFindings(terminal: Terminal, findings: Findings): readonly string[] {
+  const levels: readonly Level[] = ['good', 'unknown', 'warning', 'failure'];
+  const lines = levels.flatMap((level) =>
+    findings
+      .filter((one) => one.level === level)
+      .flatMap(({ check, text, advice }) => {
+        // The lines after the first are a list of disks. Wrapping would change the spaces in an identity.
+        const [first = '', ...list] = text.split('\n');
+        const wrap = (words: string) => wrapped(words, terminal.width - MARGIN);
+        const rows = [...wrap(first), ...list, ...(advice === '' ? [] : wrap(`→ ${advice}`))];
+        return rows.map((row, at) => {
+          const mark = at === 0 ? level : '';
+          const name = at === 0 ? check : '';
+          const head = paint(terminal, STYLES[level], mark.padEnd(9));
+          return `  ${head}${name.padEnd(15)}${row}`;
+        });
+      }),
+  );
+  const count = (level: Level): number => findings.filter((one) => one.level === level).length;
+  const bad = (['failure', 'warning'] as const).map((level) => counted(count(level), level));
+  return [...lines, '', `${bad.join(', ')}, ${count('unknown')} unknown`];
+}
+
+export function checkQuorum({ cluster }: ReturnType<typeof quorumFacts>): Findings {
+  const { good, unknown, warning, failure } = findingsOf('quorum');
+  if (cluster === null) return [unknown('no daemon answers', 'run `systemctl status holdfast`')];
+  const { voters, heard, quorate, why } = cluster;
+  if (!quorate) return [failure(`nothing is served: ${why}`, 'start or reconnect members')];
+  const spare = heard - (Math.floor(voters / 2) + 1);
+  const text = `${heard} of ${voters} voters are alive; ${spare} more may fail`;
+  if (spare === 0)
+    return [
+      warning(
+        text,
+        'start the missing voters, or add more: use at least three, or two and a witness',
+      ),
+    ];
+  return voters % 2 === 0
+    ? [warning(`${text}; an even number of voters adds no safety`, 'add a voter')]
+    : [good(text)];
+}
+
+export function checkPulse(
+  { noPulse = [], timeouts }: ClusterStatus,
+  history: readonly HistoryEntry[],
+): Findings {
+  const { warning } = findingsOf('pulse');
+  const { cause, remedy } = PROBLEMS.NO_PULSE;
+  const patience = 'if such pauses are normal here, set that with `holdfast apply`';
+  return [
+    ...(noPulse.length > 0
+      ? [warning(`NO_PULSE for ${noPulse.join(', ')}: ${cause}`, remedy)]
+      : []),
+    ...pauseAdvice(history, timeouts).map(({ text }) => warning(text, patience)),
+  ];
+}
+
+function checkWitness(witness: ClusterStatus['witness']): Findings {
+  if (witness === undefined) return [];
+  const { good, warning, failure } = findingsOf('witness');
+  const text = `${witness.address} ${witnessText(witness)}`;
+  if (witness.problem === null) return [good(text)];
+  return [(witness.votes ? failure : warning)(text, 'run `holdfast why witness`')];
+}

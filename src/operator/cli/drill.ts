@@ -1,0 +1,79 @@
+/** `holdfast drill` moves a group, waits until it is served again, and checks each phase against its budget. */
+
+import type { GroupPolicy } from '../../cluster/policy.ts';
+import { HoldfastError } from '../../lib/error.ts';
+import { overruns } from '../../planner/budget.ts';
+import type { GroupStatus, MoveAnswer, Timeline } from '../api/operator.ts';
+import type { Basis } from '../what-if/what-if.ts';
+import { renderTimeline } from './chart.ts';
+import { type CommandContext, printResult } from './command.ts';
+import { EXIT, type ExitCode } from './exit-codes.ts';
+import { waitFor } from './wait-for.ts';
+
+type DrillOptions = { readonly within?: number; readonly back?: boolean; readonly timeout: number };
+
+/** @throws HoldfastError BUDGET_EXCEEDED, or REQUEST_TIMED_OUT when it is not served in time. */
+export async function drill(
+  context: CommandContext,
+  group: string,
+  node: string | undefined,
+  { within, back = false, timeout: limitMs }: DrillOptions,
+): Promise<ExitCode> {
+  const { owner } = await groupOf(context, group);
+  const { data: basis } = await context.client.get<Basis>('/v1/plan/basis');
+  const budgets = { ...basis.state.groups[group]?.definition.policy?.budgetsMs };
+  if (within !== undefined) budgets.total = within;
+  const { to } = await failOver(context, { group, to: node ?? null, budgets, limitMs });
+  if (back && owner !== null && owner !== to) {
+    await failOver(context, { group, to: owner, budgets, limitMs });
+  }
+  return EXIT.ok;
+}
+
+type Failover = {
+  readonly group: string;
+  readonly to: string | null;
+  readonly budgets: GroupPolicy['budgetsMs'];
+  readonly limitMs: number;
+};
+
+async function failOver(
+  context: CommandContext,
+  { group, to, budgets, limitMs }: Failover,
+): Promise<Timeline> {
+  const { epoch } = await groupOf(context, group);
+  const path = `/v1/groups/${encodeURIComponent(group)}`;
+  // A drill leaves no location preference behind.
+  await context.client.post<MoveAnswer>(`${path}/move`, { to, locationPreferenceMs: 0 });
+  await waitFor(
+    context,
+    async () => {
+      const now = await groupOf(context, group);
+      if (now.phase === 'serving' && now.epoch > epoch) return now;
+      context.progress(
+        `${group}: ${now.phase}${now.owner ? ` on ${now.owner}` : ''}, epoch ${now.epoch}`,
+      );
+      return null;
+    },
+    limitMs,
+  );
+  const query = `group=${encodeURIComponent(group)}`;
+  const answer = await context.client.get<readonly Timeline[]>(`/v1/timeline?${query}`);
+  const timeline = answer.data.at(-1);
+  if (timeline === undefined) throw new HoldfastError('BAD_ANSWER', { path: '/v1/timeline' });
+  const over = overruns(timeline, budgets);
+  const held = Object.keys(budgets).length === 0 ? 'no budget is set' : 'within its budgets';
+  printResult(context, { ...answer, data: { timeline, budgets, overruns: over } }, [
+    ...renderTimeline(context.terminal, { ...timeline, overruns: over }),
+    ...(over.length === 0 ? [held] : []),
+  ]);
+  if (over.length === 0) return timeline;
+  throw new HoldfastError('BUDGET_EXCEEDED', { group: timeline.group, overruns: over });
+}
+
+async function groupOf(context: CommandContext, group: string): Promise<GroupStatus> {
+  const { data } = await context.client.get<readonly GroupStatus[]>('/v1/groups');
+  const found = data.find((one) => one.group === group);
+  if (found === undefined) throw new HoldfastError('UNKNOWN_GROUP', { group });
+  return found;
+}

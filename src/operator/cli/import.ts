@@ -1,0 +1,140 @@
+/** `holdfast import` translates a Pacemaker cluster. It needs no daemon, and changes neither cluster. */
+import { createReadStream } from 'node:fs';
+import { writeFile } from 'node:fs/promises';
+import { HoldfastError, messageOf } from '../../lib/error.ts';
+import { type Comparison, compare } from '../pacemaker/compare.ts';
+import type { Note } from '../pacemaker/no-equal.ts';
+import { type Imported, translate } from '../pacemaker/translate.ts';
+import { type CommandContext, printResult } from './command.ts';
+import { EXIT, type ExitCode } from './exit-codes.ts';
+import { counted } from './render-faults.ts';
+import { renderTable } from './table.ts';
+import { type Lines, type Terminal, wrapped } from './terminal.ts';
+
+type ImportOptions = {
+  readonly output: string;
+  readonly device?: string;
+  readonly compare?: string;
+  readonly count?: boolean;
+};
+
+const MAX_CHARACTERS = 64 << 20;
+
+/** @throws {HoldfastError} IMPORT_UNREADABLE, IMPORT_NOT_WRITTEN, USAGE */
+export async function importCluster(
+  context: CommandContext,
+  files: readonly string[],
+  options: ImportOptions,
+): Promise<ExitCode> {
+  if (options.count) return await count(context, files);
+  const [file = '', another] = files;
+  if (another !== undefined)
+    throw new HoldfastError('USAGE', { detail: 'name one file, or add --count' });
+  const imported = translate(await read(file), options.device);
+  if (options.compare !== undefined) {
+    const comparison = compare(imported, await read(options.compare));
+    return printResult(
+      context,
+      { ok: true, comparison },
+      renderComparison(context.terminal, comparison),
+    );
+  }
+  const { text, wanted: _, ...list } = imported;
+  // The parameters of agents may hold passwords.
+  await writeFile(options.output, text, { flag: 'wx', mode: 0o600 }).catch((cause: unknown) => {
+    throw new HoldfastError('IMPORT_NOT_WRITTEN', { detail: messageOf(cause) }, { cause });
+  });
+  const lines = renderList(context.terminal, imported, options.output);
+  return printResult(context, { ok: true, file: options.output, ...list }, lines);
+}
+
+async function read(file: string): Promise<string> {
+  let text = '';
+  try {
+    for await (const chunk of (file === '-' ? process.stdin : createReadStream(file)).setEncoding(
+      'utf8',
+    )) {
+      text += chunk;
+      if (text.length > MAX_CHARACTERS) throw new Error('it is larger than 64 MiB');
+    }
+  } catch (cause) {
+    throw new HoldfastError(
+      'IMPORT_UNREADABLE',
+      { place: file, detail: messageOf(cause) },
+      { cause },
+    );
+  }
+  return text;
+}
+
+/** A file counts as crashed after any error, also after a clear refusal. */
+async function count(context: CommandContext, files: readonly string[]): Promise<ExitCode> {
+  const total = { files: files.length, crashed: 0, resources: 0, translated: 0, listed: 0 };
+  for (const file of files) {
+    try {
+      const { translated, listed } = translate(await read(file));
+      total.resources += translated.length + listed.length;
+      total.translated += translated.length;
+      total.listed += listed.length;
+    } catch (error) {
+      total.crashed += 1;
+      context.progress(`${file}: ${messageOf(error)}`);
+    }
+  }
+  context.printJson(total);
+  return total.crashed === 0 ? EXIT.ok : EXIT.refused;
+}
+
+function renderList(
+  terminal: Terminal,
+  { translated, listed, notes, blanks, wanted }: Imported,
+  file: string,
+): Lines {
+  const rows = translated.map(({ id, agent, type, groups }) => [
+    id,
+    agent,
+    type,
+    groups.join(', '),
+  ]);
+  const resources = counted(translated.length + listed.length, 'resource');
+  return [
+    ...renderTable(terminal, ['TRANSLATED', 'AGENT', 'TYPE', 'GROUP'], rows),
+    ...renderNotes(
+      terminal,
+      'Resources without an equal:',
+      listed.map((one) => ({ ...one, id: `${one.id} (${one.agent})` })),
+    ),
+    ...renderNotes(terminal, 'Constraints and settings that are not in the file:', notes),
+    '',
+    `${file} has ${translated.length} of ${resources} in ${counted(wanted.groups.length, 'group')}. Next:`,
+    ...(blanks === 0 ? [] : [`  complete ${counted(blanks, 'line')} marked "fill in"`]),
+    `  holdfast config check ${file}`,
+    '  stop and disable Pacemaker on every node',
+    `  holdfast apply -f ${file}`,
+  ];
+}
+
+/** Notes with the same advice share one paragraph. */
+function renderNotes({ width }: Terminal, title: string, notes: readonly Note[]): Lines {
+  const indented = (indent: string, text: string) =>
+    wrapped(text, width - indent.length).map((line) => indent + line);
+  const paragraphs = [...Map.groupBy(notes, ({ advice }) => advice)].flatMap(([advice, all]) => [
+    ...indented('  ', all.map(({ id }) => id).join(', ')),
+    ...indented('    ', advice),
+  ]);
+  return notes.length === 0 ? [] : ['', title, ...paragraphs];
+}
+
+function renderComparison(terminal: Terminal, comparison: readonly Comparison[]): Lines {
+  const rows = comparison.map(({ resource, pacemaker, holdfast, same }) => [
+    resource,
+    ...[pacemaker, holdfast].map((nodes) => nodes.join(', ') || 'stopped'),
+    same ? '' : 'differs',
+  ]);
+  const alike = comparison.filter(({ same }) => same).length;
+  return [
+    ...renderTable(terminal, ['RESOURCE', 'PACEMAKER', 'HOLDFAST', ''], rows),
+    '',
+    `The placement is the same for ${alike} of ${counted(rows.length, 'resource')}. No file was written.`,
+  ];
+}

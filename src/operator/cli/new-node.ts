@@ -1,0 +1,122 @@
+/**
+ * Prepares this machine for `init`, `join` and `restore`. It tries everything that the daemon will need, before any
+ * step that cannot be undone: an invitation works once.
+ */
+import { randomUUID } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { lstat, mkdir, open, rm } from 'node:fs/promises';
+import { createServer } from 'node:net';
+import { dirname, join, resolve } from 'node:path';
+import { HoldfastError } from '../../lib/error.ts';
+import type { ProblemCode } from '../../lib/problems.ts';
+import type { Identity } from '../../mesh/identity.ts';
+import { expectService, SERVICE_FILE } from './systemd-unit.ts';
+
+export type PlaceOptions = {
+  readonly dataDirectory: string;
+  readonly config?: string | undefined;
+  /** The machine may hold the data of this member, which `old-node.ts` sets aside. */
+  readonly replace?: string | undefined;
+  readonly start?: boolean | undefined;
+};
+
+export type Place = {
+  readonly dataDirectory: string;
+  /** The path of the configuration file, which does not exist yet. */
+  readonly path: string;
+  /** null: the usual place. */
+  readonly socketPath: string | null;
+};
+
+/** As systemd makes the directory of a service's configuration. */
+const DIRECTORY_MODE = 0o755;
+/** More than the configuration of a node in a cluster of a thousand. */
+const TRIAL_BYTES = 262_144;
+const UNUSED_LIMIT_MS = 1_000;
+
+/**
+ * Where the new node will have its files. Changes nothing.
+ * @throws {HoldfastError} CONFIG_EXISTS, DATA_DIRECTORY_USED, and what `expectService` throws
+ */
+export async function placeOf(options: PlaceOptions, socketPath: string | null): Promise<Place> {
+  const { start = false, config } = options;
+  const dataDirectory = resolve(options.dataDirectory);
+  const path = resolve(config ?? (start ? SERVICE_FILE : join(dataDirectory, 'holdfast.yaml')));
+  // lstat also finds a dangling link. `prepare` reports a path that cannot be reached.
+  const found = await lstat(path).catch(() => null);
+  const mustBeEmpty = options.replace === undefined;
+  if (mustBeEmpty && found !== null) throw new HoldfastError('CONFIG_EXISTS', { path });
+  if (mustBeEmpty && existsSync(join(dataDirectory, 'log', 'CURRENT'))) {
+    throw new HoldfastError('DATA_DIRECTORY_USED', { directory: dataDirectory });
+  }
+  if (start) await expectService(path);
+  return { dataDirectory, path, socketPath };
+}
+
+/**
+ * Makes the directories and the key, and tries whether the daemon can write and listen.
+ * @throws {HoldfastError} IDENTITY_*, DATA_DIRECTORY_UNUSABLE, CONFIG_UNWRITABLE, SOCKET_*, PORT_IN_USE,
+ *   ADDRESS_NOT_LOCAL, LISTEN_FAILED
+ */
+export async function prepare(
+  { dataDirectory, path, socketPath }: Place,
+  addresses: Readonly<Record<string, string>>,
+): Promise<Identity> {
+  const { loadOrCreateIdentity } = await import('../../mesh/identity.ts');
+  const identity = await loadOrCreateIdentity(dataDirectory);
+  await tryWriting(dataDirectory, 'DATA_DIRECTORY_UNUSABLE');
+  await tryWriting(dirname(path), 'CONFIG_UNWRITABLE');
+  if (socketPath !== null) await trySocket(socketPath);
+  await tryAddresses(identity, addresses);
+  return identity;
+}
+
+async function tryWriting(directory: string, code: ProblemCode): Promise<void> {
+  const trial = join(directory, `trial-${randomUUID()}`);
+  try {
+    await mkdir(directory, { recursive: true, mode: DIRECTORY_MODE });
+    const file = await open(trial, 'wx', 0o600);
+    try {
+      await file.writeFile(Buffer.alloc(TRIAL_BYTES));
+      await file.sync();
+    } finally {
+      await file.close();
+      await rm(trial);
+    }
+  } catch (error) {
+    throw new HoldfastError(code, { directory, detail: String(error) }, { cause: error });
+  }
+}
+
+async function trySocket(path: string): Promise<void> {
+  const { listenOn } = await import('../server/socket.ts');
+  const server = createServer();
+  await listenOn(server, path, { group: null, mode: 0o600 });
+  await new Promise((closed) => server.close(closed));
+}
+
+/** TCP for the members, UDP for their guardians. */
+async function tryAddresses(
+  identity: Identity,
+  addresses: Readonly<Record<string, string>>,
+): Promise<void> {
+  const { Endpoint } = await import('../../mesh/libp2p/endpoint.ts');
+  const { parseAddress } = await import('../../mesh/address.ts');
+  const { UdpEvidenceListener } = await import('../../daemon/adapters/evidence-listener.ts');
+  const guardians = new UdpEvidenceListener(Object.values(addresses));
+  await guardians.start(() => undefined);
+  await guardians.stop();
+  for (const [over, text] of Object.entries(addresses)) {
+    const endpoint = new Endpoint({
+      identity,
+      over,
+      address: parseAddress(text),
+      connectTimeoutMs: UNUSED_LIMIT_MS,
+      admits: () => false,
+      onInbound: () => undefined,
+      onStream: () => undefined,
+    });
+    await endpoint.start();
+    await endpoint.stop();
+  }
+}

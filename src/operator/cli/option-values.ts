@@ -1,0 +1,24 @@
+/** Parsers for the values of options. */
+import { InvalidArgumentError, Option } from 'commander';
+import { readDuration } from '../../lib/duration.ts';
+
+export const collect = (one: string, before: readonly string[] = []) => [...before, one];
+export const count = integer(1, 9_999_999);
+
+export function integer(least: number, most: number): (text: string) => number {
+  return (text) => {
+    if (/^\d+$/.test(text) && Number(text) >= least && Number(text) <= most) return Number(text);
+    throw new InvalidArgumentError(`expected a number from ${least} to ${most}`);
+  };
+}
+
+export function durationOption(flag: string, meaning: string, usual: string): Option {
+  const option = new Option(`${flag} <duration>`, meaning).argParser(duration);
+  return option.default(duration(usual), usual);
+}
+
+export function duration(text: string): number {
+  const ms = readDuration(text);
+  if (ms !== null) return ms;
+  throw new InvalidArgumentError('expected a duration such as 200ms, 2s, 1min or 8h');
+}

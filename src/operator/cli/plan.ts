@@ -1,0 +1,107 @@
+/** `holdfast plan` shows what the cluster would do after some events, and why. It changes nothing. */
+import { readFile, writeFile } from 'node:fs/promises';
+import { z } from 'zod';
+import { decodeState, encodeState } from '../../cluster/codec.ts';
+import { HoldfastError, messageOf } from '../../lib/error.ts';
+import type { Answer } from '../api/operator.ts';
+import { type Basis, type WhatIf, whatIf } from '../what-if/what-if.ts';
+import { type CommandContext, printAnswer } from './command.ts';
+import { EXIT, type ExitCode } from './exit-codes.ts';
+import { paint, type Terminal } from './terminal.ts';
+
+export type PlanOptions = {
+  readonly if?: readonly string[];
+  readonly from?: string;
+  readonly save?: string;
+};
+
+/**
+ * This process computes the plan, because that can take seconds and would delay the daemon's heartbeats.
+ * @throws {HoldfastError} BAD_SUPPOSITION, UNKNOWN_NODE, UNKNOWN_GROUP
+ */
+export async function plan(context: CommandContext, options: PlanOptions): Promise<ExitCode> {
+  const { if: texts = [], from, save } = options;
+  const basis =
+    from === undefined ? await context.client.get<Basis>('/v1/plan/basis') : await readBasis(from);
+  if (save !== undefined) return await keep(context, basis, save);
+  const result = whatIf(basis.data, texts);
+  if (!result.ok) throw new HoldfastError(result.error.code, { detail: result.error.detail });
+  return printAnswer(context, { ...basis, data: result.value }, renderPlan);
+}
+
+async function keep(
+  context: CommandContext,
+  basis: Answer<Basis>,
+  file: string,
+): Promise<ExitCode> {
+  // It holds the definitions of the groups, which other users of this machine may not read.
+  await writeFile(file, `${JSON.stringify(basis)}\n`, { mode: 0o600 });
+  if (context.json) context.printJson({ ok: true, file });
+  else context.print([`saved; use it with \`holdfast plan --from ${file} --if "NODE dies"\``]);
+  return EXIT.ok;
+}
+
+const seen = z.looseObject({
+  node: z.string(),
+  state: z.enum(['alive', 'suspect', 'dead']),
+  links: z.record(z.string(), z.looseObject({ state: z.string() })),
+  fitness: z.array(z.looseObject({ group: z.string(), fit: z.boolean() })),
+  groups: z.array(z.looseObject({ group: z.string(), epoch: z.number(), state: z.string() })),
+});
+const saved = z.looseObject({
+  data: z.looseObject({
+    state: z.unknown(),
+    view: z.looseObject({ self: z.string(), nodes: z.record(z.string(), seen) }),
+    times: z.looseObject({
+      heartbeatMs: z.number(),
+      silenceMs: z.number(),
+      fitnessIntervalMs: z.number(),
+    }),
+    wallMs: z.number().nullable(),
+  }),
+});
+
+/** @throws HoldfastError CONFIG_NOT_FOUND, CONFIG_INVALID: the file is not what `--save` wrote. */
+async function readBasis(file: string): Promise<Answer<Basis>> {
+  try {
+    const answer = saved.parse(JSON.parse(await readFile(file, 'utf8'))) as unknown;
+    const kept = answer as Answer<Basis>;
+    const checked = decodeState(encodeState(kept.data.state));
+    if (!checked.ok) throw new Error(checked.error.detail);
+    return { ...kept, data: { ...kept.data, state: checked.value } };
+  } catch (error) {
+    const detail = messageOf(error);
+    const missing = error instanceof Error && 'code' in error && error.code === 'ENOENT';
+    const code = missing ? 'CONFIG_NOT_FOUND' : 'CONFIG_INVALID';
+    throw new HoldfastError(code, { place: file, detail }, { cause: error });
+  }
+}
+
+function renderPlan(
+  terminal: Terminal,
+  { steps, waiting, owners, mounts = {}, noQuorum }: WhatIf,
+): readonly string[] {
+  if (noQuorum !== '') return [paint(terminal, 'red', noQuorum)];
+  const lines = steps.flatMap(({ what, why, nodes }, at) => [
+    `${at + 1}. ${what}`,
+    ...(why === '' ? [] : [`   because: ${why}`]),
+    ...nodes.map(({ node, why: said }) => paint(terminal, 'dim', `   ${node}: ${said}`)),
+  ]);
+  const waits = waiting.map(({ group, code, why }) =>
+    paint(terminal, 'yellow', `${group} would wait, ${code}: ${why}`),
+  );
+  const nowhere = paint(terminal, 'red', 'nowhere');
+  const ends = [
+    ...Object.entries(mounts).map(
+      ([volume, nodes]) => `volume ${volume}: ${nodes.join(', ') || nowhere}`,
+    ),
+    ...Object.entries(owners).map(([group, owner]) => `${group}: ${owner ?? nowhere}`),
+  ];
+  return [
+    ...(lines.length === 0 ? ['nothing would happen'] : lines),
+    ...waits,
+    '',
+    'in the end:',
+    ...ends.map((line) => `  ${line}`),
+  ];
+}

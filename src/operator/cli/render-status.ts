@@ -1,0 +1,210 @@
+/**
+ * Renders the status. The most urgent facts come first: a stale answer, the verdict, the dangers, then the tables.
+ * No line is wider than the terminal, or than 80 columns in a pipe.
+ */
+
+import { durationText } from '../../lib/duration.ts';
+import { PROBLEMS } from '../../lib/problems.ts';
+import type {
+  Answer,
+  ClusterStatus,
+  GroupStatus,
+  MemberStatus,
+  VolumeStatus,
+} from '../api/operator.ts';
+import { conditionText } from '../api/verdict.ts';
+import {
+  failureText,
+  linkTroubles,
+  mountedOn,
+  mountText,
+  waitText,
+  witnessText,
+} from '../explain/entry.ts';
+import { renderStaleness } from './command.ts';
+import { type Cell, renderTable } from './table.ts';
+import { type Lines, paint, type Style, type Terminal, wrapped } from './terminal.ts';
+
+const PIPE_WIDTH = 80;
+const LEVEL_STYLES = { ok: 'green', warning: 'yellow', critical: 'red' } as const;
+const STATE_STYLES = { alive: 'green', suspect: 'yellow', dead: 'red' } as const;
+
+export function renderStatus(terminal: Terminal, answer: Answer<ClusterStatus>): Lines {
+  const { verdict, logProblem, members, witness, volumes, groups, noPulse = [] } = answer.data;
+  const { cause, remedy } = PROBLEMS.NO_PULSE;
+  const note = `note: NO_PULSE for ${noPulse.join(', ')}: ${cause} -> ${remedy}`;
+  return [
+    ...renderStaleness(bounded(terminal), answer),
+    ...prose(terminal, verdict.line, LEVEL_STYLES[verdict.level]),
+    ...verdict.dangers.flatMap(({ level, text, command }) => {
+      const [danger, next] = [`  ${level}: ${text}`, `-> ${command}`];
+      const both = prose(terminal, `${danger} ${next}`);
+      return both.length === 1
+        ? both
+        : [danger, `    ${next}`].flatMap((one) => prose(terminal, one));
+    }),
+    ...(logProblem ? prose(terminal, `  to do: ${PROBLEMS[logProblem].remedy}`) : []),
+    '',
+    ...renderCluster(terminal, answer),
+    '',
+    ...renderMembers(terminal, members),
+    ...(noPulse.length > 0 ? prose(terminal, note) : []),
+    ...(witness ? prose(terminal, `witness ${witness.address} ${witnessText(witness)}`) : []),
+    ...(volumes ? ['', ...renderVolumes(terminal, volumes)] : []),
+    ...(volumes && groups.length === 0 ? [] : ['', ...renderGroups(terminal, groups)]),
+  ];
+}
+
+function bounded(terminal: Terminal): Terminal {
+  return terminal.wraps ? terminal : { ...terminal, wraps: true, width: PIPE_WIDTH };
+}
+
+/** Wraps a text. Further lines are indented more than the first. */
+function prose(terminal: Terminal, text: string, style: Style | null = null): Lines {
+  const { width } = bounded(terminal);
+  const indent = ' '.repeat(text.length - text.trimStart().length);
+  if (text.length <= width) return [paint(terminal, style, text)];
+  return wrapped(text.trimStart(), width - indent.length - 2).map((line, at) =>
+    paint(terminal, style, `${indent}${at === 0 ? '' : '  '}${line}`),
+  );
+}
+
+function renderCluster(terminal: Terminal, { clusterId, data }: Answer<ClusterStatus>): Lines {
+  const quorum = data.quorate ? 'quorate' : 'NOT QUORATE';
+  const led = data.leader === null ? 'no leader' : `leader ${data.leader}`;
+  return prose(
+    terminal,
+    `cluster ${clusterId}  ${quorum}  ${led}  term ${data.term}  commit ${data.commitIndex}`,
+  );
+}
+
+export function renderMembers(terminal: Terminal, members: readonly MemberStatus[]): Lines {
+  const led = members.some(({ lag }) => lag !== null);
+  const head = ['MEMBER', 'STATE', 'MODE', 'ROLE', ...(led ? ['LAG'] : []), 'VERSION', 'LINKS'];
+  const rows = members.map((member): readonly Cell[] => {
+    const { node, self, state, refused, mode, lag, version, links } = member;
+    const up = links.filter((link) => link.state === 'alive').length;
+    return [
+      self ? `${node} (here)` : node,
+      { text: refused === null ? state : 'refused', style: STATE_STYLES[state] },
+      { text: mode, style: mode === 'online' ? null : 'yellow' },
+      roleCell(member),
+      ...(led ? [String(lag ?? '')] : []),
+      version ?? '-',
+      self ? '-' : { text: `${up}/${links.length} up`, style: up < links.length ? 'red' : null },
+    ];
+  });
+  const notes = members.flatMap((member) => [
+    ...linkTroubles(member).map((text) => `  ${member.node}: ${text}`),
+    ...(member.waits === '' ? [] : [`  ${waitText(member)}`]),
+  ]);
+  return [
+    ...renderTable(bounded(terminal), head, rows),
+    ...notes.flatMap((one) => prose(terminal, one)),
+  ];
+}
+
+/** The actual role, with an arrow to the requested role if they differ. */
+function roleCell({ leader, role, raft }: MemberStatus): Cell {
+  const is = leader ? 'leader' : raft;
+  if (role === raft) return is;
+  return { text: `${is} -> ${role === 'leaving' ? 'out' : role}`, style: 'yellow' };
+}
+
+export function renderVolumes(terminal: Terminal, volumes: readonly VolumeStatus[]): Lines {
+  if (volumes.length === 0)
+    return ['no volumes are defined; `holdfast apply -f FILE` defines them'];
+  const head = ['VOLUME', 'PHASE', 'GENERATION', 'MODE', 'DIRECTORY', 'MOUNTED ON'];
+  const rows = volumes.map((status): readonly Cell[] => {
+    const { volume, phase, served, generation, mode, directory } = status;
+    // The members only stop their locks, but "stopping" reads as if the volume went down.
+    const words = {
+      unmounted: phase,
+      stopping: 'changing',
+      recovering: phase,
+      running: served ? phase : 'unconfirmed',
+    };
+    return [
+      volume,
+      { text: words[phase], style: served ? 'green' : 'yellow' },
+      String(generation),
+      { text: mode, style: mode === 'online' ? null : 'yellow' },
+      directory,
+      mountedOn(status) || '-',
+    ];
+  });
+  const notes = volumes.flatMap(({ volume, served, why, nodes }) => [
+    ...(why === '' ? [] : [`${volume} is ${served ? '' : 'not served: '}${why}`]),
+    ...nodes
+      .filter(({ state, wanted, code }) =>
+        state === 'unmounted' ? wanted : state !== 'mounted' || code !== null,
+      )
+      .map((one) => mountText(volume, one)),
+  ]);
+  return [
+    ...renderTable(bounded(terminal), head, rows),
+    ...notes.flatMap((one) => prose(terminal, `  ${one}`)),
+  ];
+}
+
+export function renderGroups(terminal: Terminal, groups: readonly GroupStatus[]): Lines {
+  if (groups.length === 0) return ['no groups are defined; `holdfast apply -f FILE` defines them'];
+  const head = ['GROUP', 'PHASE', 'OWNER', 'EPOCH', 'MODE', 'REASON'];
+  const rows = groups.map(
+    ({ group, phase, served, owner, epoch, mode, reason, upTo }): readonly Cell[] => [
+      group,
+      {
+        text: phase === 'serving' && !served ? (upTo?.isUp ? 'partly up' : 'unconfirmed') : phase,
+        style: served ? 'green' : 'yellow',
+      },
+      owner ?? '-',
+      String(epoch),
+      { text: mode, style: mode === 'online' ? null : 'yellow' },
+      reason,
+    ],
+  );
+  return [
+    ...renderTable(bounded(terminal), head, rows),
+    ...groups.flatMap((group) => detail(terminal, group)),
+  ];
+}
+
+/** The details below the table: why the group is not served, its failures, and its resources. */
+function detail(terminal: Terminal, status: GroupStatus): Lines {
+  const { group, owner, epoch, served, why, local, fitness, resources } = status;
+  const rows = resources.map(({ resource, type, state, code, detail }): readonly Cell[] => [
+    resource,
+    type,
+    { text: conditionText({ state, code, detail }), style: code === null ? null : 'red' },
+  ]);
+  const lease =
+    local.leaseRemainingMs === null || local.epoch !== epoch
+      ? ''
+      : ` (lease ${durationText(local.leaseRemainingMs)})`;
+  const isBehind = local.state !== 'stopped' && local.epoch !== epoch;
+  const notes = [
+    ...(why === '' ? [] : [`${served ? 'waits' : 'not served'}: ${why}`]),
+    ...(isBehind ? [`epoch ${local.epoch} is still ${local.state} on this node`] : []),
+    ...fitness.flatMap(({ node, fit, code }) =>
+      fit && code === null
+        ? []
+        : `${node} ${fit ? 'may fail with' : 'cannot take'} it: ${code ?? 'unknown'}`,
+    ),
+    ...failureLines(status),
+  ];
+  const indented = { ...bounded(terminal), width: bounded(terminal).width - 2 };
+  return [
+    '',
+    ...prose(terminal, `${group}${owner === null ? '' : ` on ${owner}`}${lease}:`),
+    ...notes.flatMap((one) => prose(terminal, `  ${one}`)),
+    ...renderTable(indented, ['RESOURCE', 'TYPE', 'STATE'], rows).map((line) => `  ${line}`),
+  ];
+}
+
+/** A line for each reason on each node, however often it was tried. */
+function failureLines({ group, failures }: GroupStatus): Lines {
+  const alike = Map.groupBy(failures, ({ node, code }) => `${node} ${code}`);
+  return [...alike.values()].flatMap((all) =>
+    all.slice(-1).map((last) => failureText({ ...last, group, times: all.length })),
+  );
+}

@@ -1,0 +1,45 @@
+/** Finds what `holdfast disk format --type gfs2` writes into the superblock. The daemon supplies the defaults. */
+import { isName } from '../../cluster/name.ts';
+import { diskNames, lockNameFault } from '../../cluster/volume-conflicts.ts';
+import { allVolumes } from '../../cluster/volume-queries.ts';
+import { HoldfastError } from '../../lib/error.ts';
+import type { Basis } from '../what-if/what-if.ts';
+import type { CommandContext } from './command.ts';
+
+export type VolumeFormat = { cluster?: string; volume?: string; journals?: number };
+
+/** `names` are the identity and the path of the disk. @throws {HoldfastError} USAGE */
+export async function volumeFormat(
+  context: CommandContext,
+  names: readonly (string | null)[],
+  given: VolumeFormat,
+): Promise<Required<VolumeFormat>> {
+  const state = given.cluster && given.volume && given.journals ? null : await stateOf(context);
+  const defined = (state ? allVolumes(state) : []).find(({ definition }) =>
+    diskNames(definition.disk).some((one) => names.includes(one)),
+  )?.definition;
+  const {
+    cluster = state?.clusterId ?? '',
+    volume = defined?.volume,
+    journals = defined?.nodes.length || Object.keys(state?.members ?? {}).length,
+  } = given;
+  if (!isName(cluster) || journals === 0)
+    throw usage('no cluster is known, so add --cluster NAME and --journals');
+  if (volume === undefined) throw usage('no volume names this disk yet, so add --volume NAME');
+  if (defined && defined.volume !== volume)
+    throw usage(`this is the disk of volume ${defined.volume}`);
+  const fault = lockNameFault(volume);
+  if (fault !== null) throw usage(fault);
+  return { cluster, volume, journals };
+}
+
+async function stateOf({ client }: CommandContext) {
+  try {
+    return (await client.get<Basis>('/v1/plan/basis')).data.state;
+  } catch (error) {
+    if (!(error instanceof HoldfastError) || error.code !== 'DAEMON_UNREACHABLE') throw error;
+    throw usage('no daemon runs here, so gfs2 needs --cluster, --volume and --journals');
+  }
+}
+
+const usage = (detail: string) => new HoldfastError('USAGE', { detail });

@@ -1,0 +1,157 @@
+/**
+ * The picture of the wiring. Each node is a column. Each interconnect and each group's disks are a line across the
+ * columns, and a mark shows whether the node reaches that line. It is a table, so a screen reader can read it too.
+ */
+
+import type {
+  GroupStatus,
+  LatencyStatus,
+  MemberStatus,
+  VolumeStatus,
+  WitnessStatus,
+} from '../../api/operator.ts';
+import { witnessText } from '../../explain/entry.ts';
+import { buttonsFor, type Child, h, mark, quiet, type Tone } from './dom.ts';
+import type { Facts } from './facts.ts';
+import { ALL, may } from './roles.ts';
+import { toneOf } from './view-volumes.ts';
+
+type Joint = readonly [Tone | 'holds', string];
+type Line = Readonly<{ kind: string; name: string; joint(member: MemberStatus): Joint }>;
+
+const TONES = { alive: 'good', suspect: 'warn', dead: 'bad' } as const;
+const MOST_DISKS = 6;
+const COLUMN_PX = 130;
+const DISK_PROBLEM = /^(DISK|DEVICE)_|RESERVATION/;
+
+/** If the nodes do not fit into `widthPx`, the picture continues below. */
+export function nodesView(
+  { status, user }: Facts,
+  latencies: readonly LatencyStatus[],
+  widthPx: number,
+): Child[] {
+  const { members, groups, volumes = [], node, witness } = status.data;
+  const interconnects = new Set(members.flatMap(({ addresses }) => Object.keys(addresses)));
+  const isCut = ({ joint }: Line) => Number(members.some((one) => joint(one)[0] === 'bad'));
+  const disks = groups.flatMap(diskLine).sort((a, b) => isCut(b) - isCut(a));
+  const lines = [
+    ...[...interconnects].map((name) => networkLine(name, members, latencies)),
+    ...volumes.map(volumeLine),
+    ...disks.slice(0, MOST_DISKS),
+  ];
+  const columns = Math.max(3, Math.floor(widthPx / COLUMN_PX) - 1);
+  const parts = Map.groupBy(members, (_, at) => Math.floor(at / columns));
+  const tables = [...parts.values()].map((part) => {
+    const cards = part.map((member) => card(member, may(user, 'move', ALL)));
+    const rows = lines.map(({ kind, name, joint }) => {
+      const cells = part
+        .map(joint)
+        .map(([tone, words]) => h('td', { class: tone }, h('span', {}, words)));
+      return h(
+        'tr',
+        { 'data-line': name },
+        h('th', { scope: 'row' }, quiet(kind), ' ', name),
+        ...cells,
+      );
+    });
+    return h(
+      'table',
+      { class: 'wiring' },
+      h('thead', {}, h('tr', {}, h('td', {}), ...cards)),
+      h('tbody', {}, ...rows),
+    );
+  });
+  const more =
+    disks.length > MOST_DISKS
+      ? ` It shows the disks of ${MOST_DISKS} of ${disks.length} groups, cut ones first.`
+      : '';
+  return [
+    ...tables,
+    witness ? witnessCard(witness) : '',
+    quiet(`This is the view from ${node}.${more}`),
+  ];
+}
+
+function witnessCard(witness: WitnessStatus): HTMLElement {
+  const tone = witness.problem === null ? 'good' : 'bad';
+  const why = h('div', { class: 'buttons' }, buttonsFor('node', 'witness')('why', 'Why'));
+  return h(
+    'div',
+    { class: `node witness ${tone}` },
+    h('b', {}, 'witness'),
+    mark(tone, witnessText(witness)),
+    quiet(witness.address),
+    why,
+  );
+}
+
+function card(member: MemberStatus, mayOrder: boolean): HTMLElement {
+  const { node, state, mode, refused, leader, raft, role, version } = member;
+  const button = buttonsFor('node', node);
+  const toggle = mode === 'online' ? button('standby', 'Standby') : button('online', 'Online');
+  const isOut = state === 'alive' && mode !== 'online';
+  const tone = isOut ? 'warn' : TONES[state];
+  const about = [leader ? 'leader' : raft, role === 'leaving' && role, version].filter(Boolean);
+  const content = [
+    h('b', {}, node),
+    mark(tone, isOut ? mode : refused === null ? state : `refused: ${refused}`),
+    quiet(about.join(', ')),
+    h('div', { class: 'buttons' }, button('why', 'Why'), mayOrder ? toggle : ''),
+  ];
+  return h(
+    'th',
+    { scope: 'col', 'data-node': node },
+    h('div', { class: `node ${tone}` }, ...content),
+  );
+}
+
+function networkLine(
+  name: string,
+  members: readonly MemberStatus[],
+  latencies: readonly LatencyStatus[],
+): Line {
+  const linkOf = ({ links }: MemberStatus) => links.find((one) => one.interconnect === name);
+  const isAlone =
+    members.length > 1 && members.every((one) => one.self || linkOf(one)?.state === 'dead');
+  const joint = (member: MemberStatus): Joint => {
+    if (member.self) return isAlone ? ['bad', 'alone'] : ['good', 'here'];
+    const link = linkOf(member);
+    if (link === undefined) return ['unknown', 'unknown'];
+    if (link.state === 'suspect') return ['warn', 'suspect'];
+    if (link.state === 'dead')
+      return ['bad', link.refused ? 'refused' : member.state === 'alive' ? 'cut' : 'silent'];
+    const ms = latencies.find(
+      (one) => one.node === member.node && one.interconnect === name,
+    )?.roundTripMs;
+    return ['good', ms == null ? 'alive' : `${ms.toFixed(1)} ms`];
+  };
+  return { kind: 'network', name, joint };
+}
+
+function volumeLine({ volume, nodes }: VolumeStatus): Line {
+  const joint = (member: MemberStatus): Joint => {
+    const mount = nodes.find(({ node }) => node === member.node);
+    if (mount === undefined) return ['unknown', 'unknown'];
+    return [mount.state === 'mounted' ? 'holds' : toneOf(mount), mount.state];
+  };
+  return { kind: 'volume', name: volume, joint };
+}
+
+/** A node reports only the first obstacle for a whole group. If that is no disk, the disks are unknown. */
+function diskLine({ group, owner, resources, fitness }: GroupStatus): Line[] {
+  const disks = resources.filter(({ type }) => type === 'disk');
+  const joint = ({ node }: MemberStatus): Joint => {
+    if (node === owner) {
+      const { state } = disks.find((one) => one.state !== 'started') ?? {};
+      if (state === undefined) return ['holds', 'holds it'];
+      return [state === 'unknown' ? state : state === 'failed' ? 'bad' : 'warn', state];
+    }
+    const { fit, code } = fitness.find((one) => one.node === node) ?? {};
+    if (fit) return ['good', 'ready'];
+    if (!DISK_PROBLEM.test(code ?? '')) return ['unknown', 'unknown'];
+    return ['bad', /NOT_FOUND|PATHS_LOST/.test(code ?? '') ? 'cut' : 'unusable'];
+  };
+  return disks.length === 0
+    ? []
+    : [{ kind: disks.length === 1 ? 'disk of' : 'disks of', name: group, joint }];
+}

@@ -1,0 +1,91 @@
+/** The first three answers: is everything served, is anything in danger, and what happened last. */
+import type { HistoryEntry } from '../../../cluster/state.ts';
+import { durationText } from '../../../lib/duration.ts';
+import { entryText, localTime } from '../../explain/entry.ts';
+import { buttonsFor, type Child, h, mark, quiet, type Tone } from './dom.ts';
+import type { Facts } from './facts.ts';
+import { may } from './roles.ts';
+
+type Headline = Readonly<{ tone: Tone; title: string; text: string }>;
+
+const TONES = { ok: 'good', warning: 'warn', critical: 'bad' } as const;
+const MOST_DANGERS = 8;
+
+export function headline(facts: Facts | null, trouble: Error | null): Headline {
+  if (facts === null || trouble !== null) {
+    return { tone: 'unknown', title: 'The state is unknown', text: trouble?.message ?? '' };
+  }
+  const { verdict, groups, volumes = [], members, node, quorate } = facts.status.data;
+  const all = may(facts.user, 'look', '*') ? 'Everything is served' : 'Your groups are served';
+  const alive = members.filter(({ state }) => state === 'alive').length;
+  const { length } = verdict.dangers;
+  const parts = [
+    ...(length === 0 ? [] : [length === 1 ? '1 danger' : `${length} dangers`]),
+    `${groups.filter(({ served }) => served).length} of ${groups.length} groups served`,
+    ...(volumes.length === 0
+      ? []
+      : [`${volumes.filter(({ served }) => served).length} of ${volumes.length} volumes served`]),
+    `${alive} of ${members.length} nodes alive`,
+  ];
+  const stale = `${node} cannot reach a majority. This page may be out of date, and other nodes may still serve.`;
+  return {
+    tone: TONES[verdict.level],
+    title:
+      verdict.served === 'served'
+        ? all
+        : verdict.served.replace(/^./, (first) => first.toUpperCase()),
+    text:
+      facts.status.stale || !quorate
+        ? stale
+        : parts.map((part) => part.replaceAll(' ', '\u00a0')).join(' · '),
+  };
+}
+
+export function dangersView({ status }: Facts): Child {
+  const { dangers } = status.data.verdict;
+  if (dangers.length === 0) return h('p', {}, mark('good', 'Nothing is in danger.'));
+  const items = dangers.slice(0, MOST_DANGERS).map(({ level, kind, name, text, command }) => {
+    const why = kind === 'cluster' || kind === 'link' ? '' : buttonsFor(kind, name)('why', 'Why');
+    return h('li', {}, h('div', {}, mark(TONES[level], text), h('code', {}, command)), why);
+  });
+  const more = dangers.length - items.length;
+  return h(
+    'ul',
+    {},
+    ...items,
+    more > 0 ? h('li', {}, `and ${more} more: see holdfast status`) : '',
+  );
+}
+
+/** The cluster writes these by itself, after the event that an operator wants to see. */
+const MINOR: readonly HistoryEntry['event'][] = [
+  'fenced',
+  'power-fenced',
+  'stopped',
+  'expired',
+  'level',
+  'forgotten',
+  'location-preference',
+  'extended',
+  'extension-ended',
+  'volume-fenced',
+  'volume-started',
+];
+
+export function lastView({ history, timelines }: Facts): readonly Child[] {
+  const entry = history.data.findLast(({ event }) => !MINOR.includes(event));
+  if (entry === undefined) return [h('p', {}, 'Nothing has happened yet.')];
+  const { event, atMs } = entry;
+  const group = entry.volume ?? entry.group;
+  const when = atMs === undefined ? `#${entry.index}` : localTime(atMs);
+  const timeline = timelines.data.find(({ epoch }) => epoch === entry.epoch);
+  if (timeline === undefined || (event !== 'serving' && event !== 'assigned')) {
+    return [h('p', {}, `${group === null ? '' : `${group}: `}${entryText(entry)}`), quiet(when)];
+  }
+  const { from, to, reason, totalMs } = timeline;
+  if (event === 'assigned') return [h('p', {}, `${to} began to take ${group} over.`), quiet(when)];
+  const moved = `${reason === 'failover' ? 'failed over' : 'moved'} from ${from} to ${to}`;
+  const started = `${reason === 'restart' ? 'restarted' : 'started'} on ${to}`;
+  const sentence = `${group} ${from === null || from === to ? started : moved}.`;
+  return [h('p', {}, sentence), quiet(`${when} · the takeover took ${durationText(totalMs)}`)];
+}

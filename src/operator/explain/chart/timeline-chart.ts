@@ -1,0 +1,94 @@
+/**
+ * The layout of a failover's chart: one bar for each measured phase, on one axis. The terminal, the SVG file and
+ * the dashboard all draw this layout.
+ *
+ * The clocks of two nodes are never subtracted. Phases of one node and incarnation keep their distances, so
+ * parallel phases overlap. The first phase on another node begins where the previous phases ended, because they
+ * caused it.
+ */
+
+import { durationText } from '../../../lib/duration.ts';
+import { PHASES, type PhaseStamp } from '../../../lib/phases.ts';
+import type { Timeline } from '../../api/operator.ts';
+
+export type Bar = {
+  readonly phase: PhaseStamp['phase'];
+  readonly node: string;
+  readonly offsetMs: number;
+  readonly durationMs: number;
+};
+
+/** In the order in which they began, the earliest at 0. A phase that was measured twice counts once. */
+export function layoutPhases(stamps: readonly PhaseStamp[]): readonly Bar[] {
+  const ordered = PHASES.flatMap((phase) => stamps.findLast((one) => one.phase === phase) ?? []);
+  const bars: Bar[] = [];
+  let endMs = 0;
+  for (const run of runsOfOneClock(ordered)) {
+    const firstMs = Math.min(...run.map((stamp) => stamp.startedMs));
+    const beginMs = endMs;
+    for (const { phase, node, startedMs, durationMs } of run) {
+      const offsetMs = beginMs + (startedMs - firstMs);
+      bars.push({ phase, node, offsetMs, durationMs });
+      endMs = Math.max(endMs, offsetMs + durationMs);
+    }
+  }
+  return bars.toSorted((one, other) => one.offsetMs - other.offsetMs);
+}
+
+/** Splits the stamps into runs that come from one node and one incarnation. */
+function runsOfOneClock(stamps: readonly PhaseStamp[]): readonly (readonly PhaseStamp[])[] {
+  const runs: PhaseStamp[][] = [];
+  for (const stamp of stamps) {
+    const run = runs.at(-1);
+    const last = run?.at(-1);
+    if (run !== undefined && last?.node === stamp.node && last.incarnation === stamp.incarnation) {
+      run.push(stamp);
+    } else {
+      runs.push([stamp]);
+    }
+  }
+  return runs;
+}
+
+export type Tick = { readonly atMs: number; readonly label: string };
+
+export type TimelineChart = {
+  readonly title: string;
+  /** The chart as a sentence, for screen readers. */
+  readonly description: string;
+  readonly bars: readonly Bar[];
+  /** Where the axis ends; above 0. */
+  readonly endMs: number;
+  readonly ticks: readonly Tick[];
+};
+
+export function timelineChart(timeline: Timeline): TimelineChart {
+  const bars = layoutPhases(timeline.stamps);
+  const endMs = Math.max(1, ...bars.map((bar) => bar.offsetMs + bar.durationMs));
+  const told = bars.map(({ phase, node, durationMs }) => {
+    return `${phase} on ${node} ${durationText(durationMs)}`;
+  });
+  const phases = told.length === 0 ? 'no phase was measured' : told.join(', ');
+  const description = `${durationText(timeline.totalMs)} in all: ${phases}.`;
+  return { title: titleOf(timeline), description, bars, endMs, ticks: ticksUntil(endMs) };
+}
+
+export function titleOf({ group, generation, epoch, from, to, reason }: Timeline): string {
+  if (generation !== undefined)
+    return `volume ${group}  generation ${generation}  recovery without ${from}`;
+  const source = from === null ? '' : ` from ${from}`;
+  return `${group}  epoch ${epoch}  ${reason}${source} to ${to}`;
+}
+
+const MOST_TICKS = 6;
+
+/** Round steps of 1, 2 or 5 times a power of ten, at most six of them after 0. */
+function ticksUntil(endMs: number): readonly Tick[] {
+  const least = endMs / MOST_TICKS;
+  const power = 10 ** Math.floor(Math.log10(least));
+  const stepMs = [1, 2, 5, 10].map((times) => times * power).find((step) => step >= least) ?? endMs;
+  const count = Math.floor(endMs / stepMs);
+  return Array.from({ length: count + 1 }, (_, at) => {
+    return { atMs: at * stepMs, label: durationText(at * stepMs) };
+  });
+}

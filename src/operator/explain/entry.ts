@@ -1,0 +1,236 @@
+/** History entries and other facts as text, for the command line, the log, the notifications and the dashboard. */
+
+import type { HistoryEntry } from '../../cluster/state.ts';
+import { durationText } from '../../lib/duration.ts';
+import type { Epoch, Millis } from '../../lib/ids.ts';
+import type {
+  GroupStatus,
+  MemberStatus,
+  MountStatus,
+  VolumeStatus,
+  WitnessStatus,
+} from '../api/operator.ts';
+
+const REPAIR_WORDS = {
+  restart: 'began to restart',
+  remount: 'began to remount',
+  'put-back': 'put back',
+} as const;
+
+export function entryText(entry: HistoryEntry): string {
+  const { event, node, from, reason, detail } = entry;
+  const who = node ?? 'no node';
+  const aim = node === null ? '' : ` to ${node}`;
+  const more = inParentheses(detail);
+  switch (event) {
+    case 'created':
+      return `the cluster was created${more}`;
+    case 'member-admitted':
+      return `${who} was admitted${more}`;
+    case 'member-removed':
+      return `${who} was removed${more}`;
+    case 'invited':
+      return `${node ?? 'a new member'} was invited${more}`;
+    case 'invitation-revoked':
+      return `an invitation${node === null ? '' : ` of ${node}`} was revoked${more}`;
+    case 'role':
+      return `${who} got a new role${more}`;
+    case 'witness':
+      return `the witness was set to ${detail}`;
+    case 'recovered':
+      return `an operator recovered the cluster after it lost its majority${more}`;
+    case 'defined':
+      return `the group was defined${more}`;
+    case 'deleted':
+      return `the group was deleted${more}`;
+    case 'assigned':
+      return `${reason ?? 'assigned'}: ${from ?? 'no owner'} -> ${who}${evidenceText(entry)}${more}`;
+    case 'released':
+      return `${reason ?? 'release'}: ${from ?? 'the owner'} was told to hand it over${aim}${more}`;
+    case 'stopped':
+      if (detail.endsWith('guardian'))
+        return `${who}'s guardian reported that it killed the group's processes`;
+      return `${who} reported that it stopped the group ${entry.clean ? 'cleanly' : 'after a failure or by force'}`;
+    case 'fenced':
+      return `${who} reserved ${detail || 'the disk'}`;
+    case 'power-fenced':
+      return detail === ''
+        ? `${who} had no machine to switch off`
+        : `${who} ran the power fence against ${detail}`;
+    case 'serving':
+      if (entry.upTo !== undefined) return `${who} brought it up to ${entry.upTo}, for maintenance`;
+      return `served by ${who}${entry.stamps.length === 0 ? '' : ', '}${phasesText(entry.stamps)}${more}`;
+    case 'repair':
+      return `${who} ${REPAIR_WORDS[entry.repair?.action ?? 'restart']} ${entry.repair?.resource}${more}`;
+    case 'takeover-failed':
+      return `the group failed on ${who}${more}`;
+    case 'mode':
+      return `${node ?? entry.group ?? 'the cluster'} was set to ${detail}`;
+    case 'level':
+      return `the feature level rose to ${detail}`;
+    case 'forgotten':
+      return `earlier failures of ${node ?? 'the group'} no longer count${more}`;
+    case 'location-preference':
+      return `${node === null ? 'the preference for a node was removed' : `the group prefers ${node}`}${more}`;
+    case 'returned':
+      return `${who} came back from a silence of ${durationText(entry.silentMs ?? 0)}, which cost a failover`;
+    case 'timeouts':
+      return `the cluster got new timeouts${more}`;
+    case 'initiators':
+      return `the storage knows ${who} as ${detail}`;
+    case 'reboot':
+      return `reboot of ${who}: ${detail}`;
+    case 'interconnect':
+      return `an interconnect was changed${more}`;
+    case 'capacity':
+      return `${who} got a new capacity${more}`;
+    case 'expired':
+      return `the last lease of ${who} has run out${more}`;
+    case 'extended':
+      return `${who} has a long lease${more}`;
+    case 'extension-ended':
+      return `the long lease of ${who} has ended${more}`;
+    case 'owner-silent':
+      return `${who} is silent, but it was disarmed, so no other node takes its groups`;
+    case 'disarmed':
+    case 'armed':
+      return `${entry.group ?? 'the cluster'} was ${entry.event}${more}`;
+    case 'to-be-defined':
+      return `the group will get a new definition${more}`;
+    case 'volume-defined':
+      return `the volume was defined${more}`;
+    case 'volume-deleted':
+      return `the volume was deleted${more}`;
+    case 'volume-mode':
+      return `${entry.volume} was set to ${detail}`;
+    case 'volume-joined':
+      return `generation ${entry.generation}: ${who} joins`;
+    case 'volume-left':
+      return `generation ${entry.generation}: ${who} has unmounted`;
+    case 'volume-expelled': {
+      const cause = entry.evidence?.kind === 'silence' ? evidenceText(entry) : `: ${detail}`;
+      return `generation ${entry.generation}: ${who} was expelled${cause}`;
+    }
+    case 'volume-retried':
+      return `generation ${entry.generation}: the recovery begins again${more}`;
+    case 'volume-degraded':
+      return `the mount on ${who} is degraded${more}`;
+    case 'volume-well':
+      return `the mount on ${who} is well again`;
+    case 'volume-fenced':
+      return `${who} locked ${detail} out of the disk`;
+    case 'volume-started':
+      return 'the members rebuild the locks';
+    case 'volume-running':
+      return `mounted on ${detail}`;
+  }
+}
+
+/** What stands before the text of an entry: `web (epoch 3): `, `volume shared: `, or nothing. */
+export function subjectText({ group, epoch, volume }: HistoryEntry): string {
+  if (volume !== undefined) return `volume ${volume}: `;
+  return group === null ? '' : `${group} (epoch ${epoch}): `;
+}
+
+export function mountedOn({ nodes }: VolumeStatus): string {
+  return nodes.flatMap(({ node, state }) => (state === 'mounted' ? node : [])).join(', ');
+}
+
+const MOUNT_WORDS: Readonly<Record<MountStatus['state'], string>> = {
+  unmounted: 'has not mounted',
+  joining: 'is mounting',
+  mounted: 'has mounted',
+  leaving: 'is unmounting',
+  expelled: 'was expelled from',
+};
+
+export function mountText(volume: string, { node, state, code, why }: MountStatus): string {
+  const cause = why && `: ${why.replace(`${code}: `, '')}`;
+  return `${node} ${MOUNT_WORDS[state]} ${volume}${cause}${inParentheses(code ?? '')}`;
+}
+
+/** Whether each epoch has answered clients. An epoch is missing if the history no longer shows that. */
+export function servedEpochs(history: readonly HistoryEntry[]): ReadonlyMap<Epoch, boolean> {
+  const steps = history.filter(({ event }) => event === 'assigned' || event === 'serving');
+  return new Map(steps.map(({ epoch, event, upTo }) => [epoch, event === 'serving' && !upTo]));
+}
+
+type Failure = GroupStatus['failures'][number] & { readonly group: string; readonly times: number };
+
+export function failureText({
+  node,
+  group,
+  epoch,
+  code,
+  detail,
+  hadServed,
+  times,
+}: Failure): string {
+  const known = hadServed ? 'stopped serving' : 'could not start';
+  const what = `${node} ${hadServed === undefined ? 'gave up' : known} ${group}`;
+  const often = times === 1 ? '' : `, ${times} times`;
+  return `${what}${detail === '' ? '' : `: ${detail}`} (${code}, epoch ${epoch}${often}).`;
+}
+
+/** One text for each kind of trouble on a member's interconnects: "silent for 4.2 s on lan-a, lan-b". */
+export function linkTroubles({ links }: MemberStatus): readonly string[] {
+  const down = links.filter(({ state }) => state !== 'alive');
+  const alike = Map.groupBy(down, ({ refused, silentMs }) => {
+    if (refused !== null) return `refused: ${refused}`;
+    return silentMs === null ? 'no heartbeat yet' : 'silent';
+  });
+  const own = [...alike].map(([what, all]) => {
+    const leastMs = Math.min(...all.map(({ silentMs }) => silentMs ?? 0));
+    const since = what === 'silent' ? ` for ${durationText(leastMs)}` : '';
+    return `${what}${since} on ${all.map(({ interconnect }) => interconnect).join(', ')}`;
+  });
+  const far = links.flatMap(({ interconnect, state, unheard }) =>
+    unheard && state === 'alive' ? `does not hear ${unheard.join(', ')} on ${interconnect}` : [],
+  );
+  return [...own, ...far];
+}
+
+/** What the witness does, after its name: "votes". */
+export function witnessText({ votes, problem, countedBy }: WitnessStatus): string {
+  if (problem !== null) return `fails: ${problem.code}${inParentheses(problem.detail)}`;
+  if (!votes) return 'stands by until exactly two servers vote';
+  return countedBy === null ? 'votes' : `votes, and gives ${countedBy} its majority`;
+}
+
+/** Why a member does not have its requested role yet. */
+export function waitText({ node, waits, state, links }: MemberStatus): string {
+  const isNew = state === 'dead' && links.every(({ silentMs }) => silentMs === null);
+  if (isNew && waits.startsWith('CATCHING_UP'))
+    return `${node} was admitted and has not connected yet.`;
+  return `${node} waits for its new role: ${waits.replace(/^(\w+): (.*)/s, '$2 ($1)')}.`;
+}
+
+function evidenceText({ evidence }: HistoryEntry): string {
+  if (evidence === null) return '';
+  const silence = Object.entries(evidence.perInterconnectMs).map(
+    ([interconnect, ms]) => `${interconnect} ${durationText(ms)}`,
+  );
+  const silent = silence.length === 0 ? '' : ` (silent: ${silence.join(', ')})`;
+  const detail = evidence.detail === '' ? '' : `: ${evidence.detail}`;
+  if (evidence.kind === 'boot' || evidence.kind === 'operator')
+    return inParentheses(evidence.detail);
+  return `; ${evidence.kind}, seen by ${evidence.observer}${silent}${detail}`;
+}
+
+export function phasesText(stamps: HistoryEntry['stamps']): string {
+  return stamps.map(({ phase, durationMs }) => `${phase} ${durationText(durationMs)}`).join(', ');
+}
+
+export const inParentheses = (text: string): string => (text === '' ? '' : ` (${text})`);
+
+/** `Dec 18 17:05:09`, in the reader's time zone, as syslog writes it. */
+export function localTime(atMs: Millis): string {
+  // ECMA-262 fixes the form: `Fri Dec 08 2026 17:05:09 GMT…`.
+  const [, month, day = '', , clock] = new Date(atMs).toString().split(' ');
+  return `${month} ${day.replace(/^0/, ' ')} ${clock}`;
+}
+
+/** `#1036 Dec 18 17:05:09`: an index that `holdfast history` shows as well, and when it was committed. */
+export function placeInLog(index: number, atMs: Millis | undefined): string {
+  return atMs === undefined ? `#${index}` : `#${index} ${localTime(atMs)}`;
+}

@@ -1,0 +1,55 @@
+/** The sentences of `holdfast why timeouts`, and the advice after a pause that cost a failover. */
+
+import type { HistoryEntry } from '../../cluster/state.ts';
+import {
+  DETECTIONS_IN_A_LEASE,
+  nextStep,
+  objectionTo,
+  type Timeouts,
+  type Timing,
+} from '../../cluster/timing.ts';
+import { durationText, writtenDuration } from '../../lib/duration.ts';
+import type { Explanation, Sentence } from '../api/operator.ts';
+import { entryText } from './entry.ts';
+
+type History = readonly HistoryEntry[];
+
+export function whyTimeouts(timing: Timing, history: History): Explanation {
+  const now = [
+    timeoutsText(timing.inForce),
+    nextStep(timing) === null
+      ? "`holdfast apply` changes the timeouts. A node's own file does not."
+      : 'A change is under way. It ends when the earlier leases are over.',
+  ];
+  const changes = history.filter(({ event }) => event === 'timeouts').slice(-3);
+  const sentences = [
+    ...now.map((text) => ({ text, index: null })),
+    ...changes.map(({ index, atMs, detail }) => ({
+      text: `The timeouts were changed (${detail}).`,
+      index,
+      atMs,
+    })),
+    ...pauseAdvice(history, timing.wanted),
+  ];
+  return { kind: 'cluster', name: 'timeouts', sentences, remedies: [] };
+}
+
+export function timeoutsText({ detectionMs, leaseMs }: Timeouts): string {
+  return `A silent machine is dead after ${durationText(detectionMs)}. A lease lasts ${durationText(leaseMs)}.`;
+}
+
+/** Names the timeouts that would have outlasted the newest silence for which `committed` is still too short. */
+export function pauseAdvice(history: History, committed: Timeouts | undefined): Sentence[] {
+  if (committed === undefined) return [];
+  const advice = history.flatMap((entry) => {
+    // Twice the silence, because the next pause may be longer.
+    const detectionMs = Math.ceil((2 * (entry.silentMs ?? 0)) / 100) * 100;
+    const leaseMs = Math.max(committed.leaseMs, DETECTIONS_IN_A_LEASE * detectionMs);
+    if (detectionMs <= committed.detectionMs || objectionTo({ detectionMs, leaseMs })) return [];
+    const lease = leaseMs > committed.leaseMs ? `, lease: ${writtenDuration(leaseMs)}` : '';
+    const keys = `timeouts: {detection: ${writtenDuration(detectionMs)}${lease}}`;
+    const text = `${entryText(entry)}. \`${keys}\` would have sufficed.`;
+    return { text, index: entry.index, atMs: entry.atMs };
+  });
+  return advice.slice(-1);
+}

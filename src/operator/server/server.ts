@@ -1,0 +1,241 @@
+/**
+ * The operator server: HTTP and JSON on a Unix socket. For each request it checks the user's rights, finds the
+ * route, and asks the daemon with a deadline. A refusal becomes a problem document.
+ *
+ * It runs in the loop that renews the leases. So clients take turns, and a user without rights is never parsed.
+ *
+ * It uses `node:http` directly, because a web framework costs every daemon more than 10 MB.
+ */
+import { createServer, type IncomingMessage, type ServerResponse, STATUS_CODES } from 'node:http';
+import type { Socket } from 'node:net';
+import querystring from 'node:querystring';
+import type { Duplex } from 'node:stream';
+import { HISTORY_LIMIT } from '../../cluster/state.ts';
+import { assertDefined } from '../../lib/assert.ts';
+import { HoldfastError, messageOf } from '../../lib/error.ts';
+import { monotonicClock as clock } from '../../linux/clock.ts';
+import { withDeadline } from '../../linux/deadline.ts';
+import { type PeerCredentials, peerCredentials } from '../../linux/host/peer-credentials.ts';
+import { Turns } from '../../linux/turns.ts';
+import type { Daemon } from '../api/operator.ts';
+import { name as nameSchema } from '../api/requests.ts';
+import { EXPOSITION_TYPE } from '../metrics/metrics.ts';
+import { type Access, type AccessRules, accessOf, OPEN, socketRights } from './access.ts';
+import { authorOf } from './author.ts';
+import { writerFor } from './disclosure.ts';
+import { EventStream } from './event-stream.ts';
+import { badRequest, readBody, send, sendProblem } from './http.ts';
+import { pace, socketOf } from './paced-connection.ts';
+import { ROUTES } from './routes.ts';
+import { listenOn } from './socket.ts';
+
+export type OperatorServerOptions = {
+  readonly daemon: Daemon;
+  readonly socketPath: string;
+  readonly version?: string;
+  /** Default: every user who can connect may do everything. */
+  readonly access?: AccessRules;
+  /** Called for a bug in the daemon, never for a client's mistake. */
+  readonly failed?: (error: unknown) => void;
+  readonly requestLimitMs?: number;
+  readonly maxWatchers?: number;
+  readonly maxWaitingEvents?: number;
+};
+
+/** Longer than the daemon's own deadlines, so that its more precise refusal comes first. */
+const REQUEST_LIMIT_MS = 15_000;
+const MAX_WATCHERS = 32;
+const MAX_WAITING_EVENTS = 256;
+/** Each kind of user has its own places, so no user can lock out one with more rights. */
+export const MAX_CONNECTIONS: Readonly<Record<Access, number>> = {
+  admin: 128,
+  'read-only': 64,
+  none: 8,
+};
+/** A client has five seconds to send its request. */
+const LIMITS = { requestTimeout: 5_000, headersTimeout: 5_000, connectionsCheckingInterval: 1_000 };
+const JSON_TYPE = 'application/json; charset=utf-8';
+
+/** The server answers these itself, because their answers have no envelope. */
+const OWN_PATHS = ['/v1/events', '/metrics', '/v1/openapi.json'];
+const PATTERNS = ROUTES.map((route) => {
+  return { route, pattern: new RegExp(`^${route.path.replace(/\{\w+\}/, '([^/]+)')}$`) };
+});
+
+/** The credentials of a connection cannot change, so the kernel is asked once. */
+type Client = {
+  readonly peer: PeerCredentials;
+  readonly access: Access;
+  /** Resolves when the daemon has done the work of the last request. */
+  work: Promise<void>;
+};
+
+export const createOperatorServer = (options: OperatorServerOptions) => new OperatorServer(options);
+
+export class OperatorServer {
+  readonly #options: OperatorServerOptions;
+  readonly #streams = new Map<EventStream, Access>();
+  /** A client that hangs up keeps its place until its work is done. It could otherwise queue work without a bound. */
+  readonly #clients = new Map<Socket, Client>();
+  readonly #server = createServer(LIMITS, (request, response) => {
+    const client = assertDefined(this.#clients.get(socketOf(request)), 'an admitted connection');
+    client.work = this.#answer(client, request, response).catch((error) =>
+      this.#refuse(error, response),
+    );
+  });
+  /** Readers wait for each other, but an admin does not wait for them. */
+  readonly #turns = { admin: new Turns(), 'read-only': new Turns() };
+  #document: string | undefined;
+  #unsubscribe: () => void = () => undefined;
+
+  constructor(options: OperatorServerOptions) {
+    this.#options = options;
+    pace(this.#server, (socket) => this.#admit(socket));
+    this.#server.on('clientError', (_error, socket) =>
+      refuseUnparsed(socket, 400, new HoldfastError('BAD_REQUEST')),
+    );
+  }
+
+  /** @throws {HoldfastError} SOCKET_IN_USE, NOT_A_SOCKET, SOCKET_UNUSABLE */
+  async start(): Promise<void> {
+    const { daemon, socketPath, access = OPEN } = this.#options;
+    await listenOn(this.#server, socketPath, socketRights(access));
+    this.#unsubscribe = daemon.subscribe((event) => {
+      for (const stream of this.#streams.keys()) stream.send(event);
+    });
+  }
+
+  /** Ends every connection and removes the socket. */
+  async stop(): Promise<void> {
+    this.#unsubscribe();
+    for (const stream of this.#streams.keys()) stream.stop();
+    const closed = new Promise((resolve) => this.#server.close(resolve));
+    for (const socket of this.#clients.keys()) socket.destroy();
+    await closed;
+  }
+
+  #admit(socket: Socket): Turns | null {
+    try {
+      const peer = peerCredentials(socket);
+      const access = accessOf(peer, this.#options.access ?? OPEN, process.getuid?.() ?? 0);
+      const equals = [...this.#clients.values()].filter((one) => one.access === access);
+      if (equals.length < MAX_CONNECTIONS[access]) {
+        const client = { peer, access, work: Promise.resolve() };
+        this.#clients.set(socket, client);
+        socket.once('close', () => void client.work.then(() => this.#clients.delete(socket)));
+        if (access !== 'none') return this.#turns[access];
+        turnAway(socket, new HoldfastError('NOT_PERMITTED', { uid: peer.uid, access }));
+        return null;
+      }
+    } catch (error) {
+      this.#options.failed?.(error);
+    }
+    socket.destroy();
+    return null;
+  }
+
+  async #answer(
+    { peer, access }: Client,
+    request: IncomingMessage,
+    response: ServerResponse,
+  ): Promise<void> {
+    const { daemon, version = '0' } = this.#options;
+    const { method = '', url = '', headers } = request;
+    const permitted = access === 'admin' || (access === 'read-only' && method === 'GET');
+    if (!permitted) throw new HoldfastError('NOT_PERMITTED', { uid: peer.uid, access, method });
+    const write = writerFor(access);
+    const [path = '', search = ''] = url.split(/\?(.*)/s);
+    switch (`${method} ${path}`) {
+      case 'GET /v1/events':
+        return this.#watch(response, access, headers['last-event-id']?.toString());
+      case 'GET /metrics':
+        return send(response, EXPOSITION_TYPE, await this.#limited(daemon.metrics()));
+      case 'GET /v1/openapi.json': {
+        // Most daemons are never asked for it, and save the memory of its schemas.
+        const { openApiDocument } = await import('./openapi.ts');
+        this.#document ??= JSON.stringify(openApiDocument(version));
+        return send(response, JSON_TYPE, this.#document);
+      }
+    }
+    const { route, name } = findRoute(method, path, response);
+    const body = method === 'POST' ? await readBody(request, route.maxBodyBytes) : undefined;
+    const asked = { name, query: querystring.parse(search), body, by: authorOf(headers, peer.uid) };
+    send(response, JSON_TYPE, write(await this.#limited(route.run(daemon, asked))));
+  }
+
+  #watch(response: ServerResponse, access: Access, lastEventId: string | undefined): void {
+    const { daemon, maxWatchers = MAX_WATCHERS, maxWaitingEvents } = this.#options;
+    if (lastEventId !== undefined && !/^\d{1,15}$/.test(lastEventId)) {
+      throw badRequest('header.last-event-id', 'the index of an entry of the history');
+    }
+    const watchers = [...this.#streams.values()].filter((one) => one === access).length;
+    if (watchers >= maxWatchers) throw new HoldfastError('TOO_MANY_WATCHERS', { watchers });
+    const stream = new EventStream(
+      response,
+      writerFor(access),
+      maxWaitingEvents ?? MAX_WAITING_EVENTS,
+    );
+    this.#streams.set(stream, access);
+    stream.start(() => this.#streams.delete(stream));
+    if (lastEventId === undefined) return;
+    stream.hold();
+    this.#limited(daemon.history({ limit: HISTORY_LIMIT })).then(
+      ({ data }) => stream.resume(Number(lastEventId), data),
+      // A client of server-sent events reconnects by itself.
+      () => stream.stop(),
+    );
+  }
+
+  #limited<T>(work: Promise<T>): Promise<T> {
+    const limitMs = this.#options.requestLimitMs ?? REQUEST_LIMIT_MS;
+    const late = (): never => {
+      throw new HoldfastError('REQUEST_TIMED_OUT', { limitMs });
+    };
+    return withDeadline({ clock, timeoutMs: limitMs, work: () => work, late });
+  }
+
+  #refuse(error: unknown, response: ServerResponse): void {
+    const known = error instanceof HoldfastError;
+    if (!known) this.#options.failed?.(error);
+    const problem = known ? error : new HoldfastError('INTERNAL', { detail: messageOf(error) });
+    if (response.headersSent) response.destroy();
+    else sendProblem(response, problem);
+  }
+}
+
+/** @throws {HoldfastError} UNKNOWN_ROUTE, BAD_REQUEST, or METHOD_NOT_ALLOWED after setting `Allow` */
+function findRoute(method: string, path: string, response: ServerResponse) {
+  const matches = PATTERNS.filter(({ pattern }) => pattern.test(path));
+  const found = matches.find(({ route }) => route.method === method);
+  if (found !== undefined)
+    return { route: found.route, name: nameOf(found.pattern.exec(path)?.[1]) };
+  const allowed = OWN_PATHS.includes(path) ? ['GET'] : matches.map(({ route }) => route.method);
+  if (allowed.length === 0) throw new HoldfastError('UNKNOWN_ROUTE', { method, path });
+  response.setHeader('allow', allowed.join(', '));
+  throw new HoldfastError('METHOD_NOT_ALLOWED', { method, path });
+}
+
+function nameOf(segment: string | undefined): string {
+  try {
+    return segment === undefined ? '' : nameSchema.parse(decodeURIComponent(segment));
+  } catch {
+    throw badRequest('path', 'a percent-encoded name of at most 64 characters');
+  }
+}
+
+/** Answers after the first bytes. A client that writes to a closed socket would not read the refusal. */
+function turnAway(socket: Socket, error: HoldfastError): void {
+  socket.on('error', () => socket.destroy());
+  socket.setTimeout(LIMITS.headersTimeout, () => socket.destroy());
+  socket.once('readable', () => refuseUnparsed(socket, 403, error));
+}
+
+/** Answers bytes for which Node provides no response object, and ends the connection. */
+function refuseUnparsed(socket: Duplex, status: number, error: HoldfastError): void {
+  const problem = JSON.stringify(error.toProblem());
+  const head = `HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\nconnection: close\r\n`;
+  const type = 'content-type: application/problem+json\r\n';
+  const length = `content-length: ${Buffer.byteLength(problem)}\r\n\r\n`;
+  if (socket.writable) socket.end(head + type + length + problem, () => socket.destroy());
+  else socket.destroy();
+}

@@ -1,0 +1,137 @@
+/** Turns the driver's news into log lines, metrics, and events for `holdfast watch`. */
+
+import type { HistoryEntry } from '../../cluster/state.ts';
+import type { News } from '../../daemon/effects.ts';
+import { problem } from '../../lib/error.ts';
+import type { Logger, LogLevel } from '../../linux/logger/logger.ts';
+import type { ClusterEvent, ClusterStatus } from '../api/operator.ts';
+import { entryText, inParentheses, subjectText } from '../explain/entry.ts';
+import { type Metrics, ROLES } from '../metrics/metrics.ts';
+
+export function observe(news: News, metrics: Metrics, logger: Logger): void {
+  switch (news.kind) {
+    case 'log-problem':
+      if (news.problem === null) logger.info('the disk of the log has room again');
+      else if (news.problem === 'DATA_DISK_FILLING')
+        logger.warn('the disk of the log fills up', problem(news.problem));
+      else logger.error('the disk of the log is short of space', problem(news.problem));
+      break;
+    case 'leadership': {
+      const { leader, term } = news;
+      const sentence = `${leader ?? 'no node'} leads the cluster in term ${term}`;
+      logger[leader === null ? 'warn' : 'info']('leader', { leader, term, sentence });
+      break;
+    }
+    case 'configuration':
+      logger.info('members of Raft', news.configuration);
+      break;
+    case 'woke-late':
+      metrics.observeLateness(news.byMs);
+      break;
+    case 'link-changed': {
+      const { node, over, state } = news;
+      logger[state === 'dead' ? 'warn' : 'info'](`interconnect ${over} to ${node} is ${state}`);
+      metrics.observeLink(node, over, state);
+      metrics.countLinkChange(node, over, state);
+      break;
+    }
+    case 'local': {
+      const { group, epoch, state, detail } = news;
+      const isTrouble =
+        state === 'killing' ||
+        state === 'degraded' ||
+        (['starting', 'serving', 'stopping'].includes(state) && detail !== '');
+      const is = state === 'killing' ? 'being killed' : state;
+      const sentence = `${group} (epoch ${epoch}) is ${is} on this node${inParentheses(detail)}`;
+      logger[isTrouble ? 'warn' : 'info'](`group ${group} is ${state} here`, {
+        epoch,
+        detail,
+        sentence,
+      });
+      break;
+    }
+    case 'applied': {
+      for (const entry of news.history) {
+        const { event, group, node, epoch, detail } = entry;
+        const subject = subjectText(entry);
+        const sentence = `#${entry.index} ${subject}${entryText(entry)}`;
+        // A daemon that starts applies old entries again. They must not look like new trouble.
+        const isOld = entry.atMs !== undefined && entry.atMs < performance.timeOrigin;
+        const facts = {
+          group,
+          volume: entry.volume,
+          node,
+          epoch,
+          detail,
+          sentence: isOld ? `earlier: ${sentence}` : sentence,
+        };
+        logger[isOld ? 'info' : levelOf(entry)](`history: ${event}`, facts);
+        if (entry.repair && group !== null && !isOld)
+          metrics.countRepair(group, entry.repair.action);
+        // The histogram describes takeovers, and a mount of a volume would distort it.
+        if (entry.volume !== undefined) continue;
+        for (const stamp of entry.stamps) metrics.observePhase(stamp);
+      }
+      for (const { event, group } of news.history) {
+        if (event !== 'deleted' || group === null) continue;
+        metrics.forgetGroup(group);
+        metrics.observeLease(group, null);
+      }
+      break;
+    }
+  }
+}
+
+function levelOf({ event, reason }: HistoryEntry): LogLevel {
+  if (['repair', 'volume-expelled', 'volume-retried', 'volume-degraded'].includes(event))
+    return 'warn';
+  if (event === 'takeover-failed') return 'error';
+  return event === 'recovered' || (event === 'assigned' && reason === 'failover') ? 'warn' : 'info';
+}
+
+/** Sets the gauges that change all the time. It runs when Prometheus asks. */
+export function observeStatus(metrics: Metrics, status: ClusterStatus, appliedIndex: number): void {
+  const {
+    leader,
+    term,
+    commitIndex,
+    logStalled,
+    logProblem = null,
+    quorate,
+    members,
+    groups,
+  } = status;
+  const role = ROLES.find((one) => one === status.role) ?? 'follower';
+  metrics.observeRaft({ role, leader, term, commitIndex, appliedIndex, logStalled, logProblem });
+  metrics.observeDangers(status.verdict.dangers);
+  metrics.observeRoom(groups);
+  metrics.observeVolumes(status.volumes ?? []);
+  metrics.observeQuorate(quorate);
+  metrics.observeWitness(status.witness?.problem != null);
+  for (const { node, links } of members) {
+    for (const { interconnect, state } of links) metrics.observeLink(node, interconnect, state);
+  }
+  for (const { group, phase, owner, epoch, local } of groups) {
+    metrics.observeGroup({ group, phase, owner, epoch });
+    metrics.observeLease(group, local.leaseRemainingMs);
+  }
+}
+
+export function eventsOf(news: News): readonly ClusterEvent[] {
+  switch (news.kind) {
+    case 'applied':
+      return news.history.map((entry) => ({ kind: 'history', entry }));
+    case 'leadership':
+      return [{ kind: 'leader', leader: news.leader, term: news.term }];
+    case 'configuration':
+      return [{ kind: 'configuration', ...news.configuration }];
+    case 'link-changed':
+      return [{ kind: 'link', node: news.node, interconnect: news.over, state: news.state }];
+    case 'local':
+    case 'witness':
+    case 'log-problem':
+      return [news];
+    case 'woke-late':
+      return [];
+  }
+}

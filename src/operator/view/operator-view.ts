@@ -1,0 +1,407 @@
+/**
+ * The daemon as an operator sees it: the port `Daemon` of `operator/api/operator.ts`.
+ *
+ * A question reads the driver directly, and its answer says whether it may be stale (P8). An order
+ * becomes a `command` event, and waits until the command is applied.
+ */
+
+import { checkCommand } from '../../cluster/codec.ts';
+import type { Command } from '../../cluster/command.ts';
+import { isTooNew } from '../../cluster/level.ts';
+import { policyOf } from '../../cluster/policy.ts';
+import {
+  extensionOf,
+  groupOf,
+  lastHolderOf,
+  memberOf,
+  membersInOrder,
+  revisionsOf,
+} from '../../cluster/queries.ts';
+import type { ClusterState, GroupState } from '../../cluster/state.ts';
+import { volumeOf } from '../../cluster/volume-queries.ts';
+import { type Change, changesFor, tryChanges } from '../../cluster/wanted.ts';
+import { isWitnessAddress } from '../../cluster/witness-address.ts';
+import type { News } from '../../daemon/effects.ts';
+import { aliveIn } from '../../daemon/leader/membership-reconciler.ts';
+import type { Runtime } from '../../daemon/runtime.ts';
+import type { View } from '../../detector/view.ts';
+import { HoldfastError, isProblemCode } from '../../lib/error.ts';
+import type { GroupId } from '../../lib/ids.ts';
+import type { ProblemCode } from '../../lib/problems.ts';
+import { Turns } from '../../linux/turns.ts';
+import { parseAddress } from '../../mesh/address.ts';
+import { type JoinToken, oneTimeKey } from '../../mesh/wire/join-token.ts';
+import { overruns } from '../../planner/budget.ts';
+import { vouchedFor } from '../../planner/extension.ts';
+import { withTiedGroups } from '../../planner/neighbours.ts';
+import { canMove } from '../../planner/planner.ts';
+import { maxFitnessAgeMs } from '../../planner/planner-input.ts';
+import { timelines } from '../../planner/timeline.ts';
+import { canSetRole } from '../../planner/voters/change-role.ts';
+import type {
+  Answer,
+  ClusterEvent,
+  ClusterStatus,
+  Daemon,
+  InviteRequest,
+} from '../api/operator.ts';
+import type { Metrics } from '../metrics/metrics.ts';
+import { changeInterconnect } from './interconnect-change.ts';
+import { eventsOf, observeStatus } from './observe.ts';
+import { clusterStatus } from './status.ts';
+import { witnessStatus } from './witness-status.ts';
+
+export type OperatorViewOptions = {
+  readonly metrics: Metrics;
+  readonly version: string;
+  /** Signs a token with the key of this node. */
+  readonly issueToken: (token: JoinToken) => Promise<string>;
+};
+
+const READ_LIMIT_MS = 2_000;
+const CONFIRM_LIMIT_MS = 5_000;
+const COMMAND_LIMIT_MS = 10_000;
+/** A group must stop before it is deleted. If it takes longer, the operator repeats the command. */
+const STOP_LIMIT_MS = 12_000;
+/** Each change is checked against all groups. Heartbeats get their turn after this many. */
+export const TRIED_AT_ONCE = 32;
+
+export class OperatorView implements Daemon {
+  readonly #runtime: Runtime;
+  readonly #options: OperatorViewOptions;
+  readonly #confirmedReads = new Turns();
+  readonly #listeners = new Set<(event: ClusterEvent) => void>();
+
+  constructor(runtime: Runtime, options: OperatorViewOptions) {
+    this.#runtime = runtime;
+    this.#options = options;
+  }
+
+  /** The status as this node sees it now. It asks no majority. */
+  ownStatus(): ClusterStatus {
+    return clusterStatus(this.#runtime, this.#options.version);
+  }
+
+  readonly status: Daemon['status'] = async ({ current }) => {
+    const isConfirmed = current && (await this.#runtime.confirmRead(READ_LIMIT_MS));
+    // One round of the majority confirms all waiting reads at once.
+    if (current) await this.#confirmedReads.take();
+    const data = this.ownStatus();
+    return { ...this.#answer(data), stale: current ? !isConfirmed : !data.quorate };
+  };
+
+  readonly timelines: Daemon['timelines'] = async ({ group }) => {
+    const all = timelines(this.#state.history, { volumes: true }).map((one) => {
+      const definition = groupOf(this.#state, one.group)?.definition;
+      const budgets = definition === undefined ? {} : policyOf(definition).budgetsMs;
+      return { ...one, overruns: overruns(one, budgets) };
+    });
+    return this.#answer(group === null ? all : all.filter((one) => one.group === group));
+  };
+
+  readonly history: Daemon['history'] = async ({ limit }) =>
+    this.#answer(this.#state.history.slice(-Math.max(0, limit)));
+
+  readonly invitations: Daemon['invitations'] = async () => this.#answer(this.#state.invitations);
+
+  readonly basis: Daemon['basis'] = async () =>
+    this.#answer({
+      state: { ...this.#state, history: [] },
+      isWitnessWell: !witnessStatus(this.#runtime.driver, this.#view())?.problem,
+      view: this.#view(),
+      times: this.#runtime.driver.config.times,
+      wallMs: this.#runtime.world.wallMs(),
+    });
+
+  readonly metrics: Daemon['metrics'] = async () => {
+    const { data, appliedIndex } = await this.status({ current: false });
+    observeStatus(this.#options.metrics, data, appliedIndex);
+    return await this.#options.metrics.text();
+  };
+
+  readonly move: Daemon['move'] = async ({ group, to, locationPreferenceMs }, by) => {
+    const { driver, world } = this.#runtime;
+    const state = this.#state;
+    const about = { group, to: to ?? 'any' };
+    const view = driver.detection.view(world.clock.now(), withTiedGroups(state, group));
+    const question = { state, view, maxFitnessAgeMs: maxFitnessAgeMs(driver.config) };
+    const may = canMove(question, group, to);
+    // A follower leaves fitness to the leader, which may hear more nodes.
+    if (!may.ok && (may.error.code !== 'NODE_NOT_ELIGIBLE' || driver.raft.role === 'leader')) {
+      throw refusal(may.error, about);
+    }
+    const node = may.ok ? may.value : to;
+    const { owner: from = null, epoch: expectedEpoch = 0 } = groupOf(state, group) ?? {};
+    const release = { kind: 'release', group, expectedEpoch, reason: 'move', by } as const;
+    const expiresAtMs = world.wallMs() + locationPreferenceMs;
+    const stays = node !== null && locationPreferenceMs > 0;
+    const preference = stays ? { locationPreference: { node, expiresAtMs } } : {};
+    try {
+      // A named node gets ready while the owner stops.
+      await this.#order({ ...release, ...preference, to: node }, about);
+    } catch (error) {
+      const isUnfit = error instanceof HoldfastError && error.code === 'NODE_NOT_ELIGIBLE';
+      if (node === to || !isUnfit) throw error;
+      // The operator named no node, and the leader rejects this node's choice. The leader chooses.
+      await this.#order({ ...release, to }, about);
+    }
+    return this.#answer({ group, from, to });
+  };
+
+  readonly unmove: Daemon['unmove'] = (group, by) =>
+    this.#order({ kind: 'clear-location-preference', group, by });
+
+  readonly setMode: Daemon['setMode'] = async (subject, mode, by) => {
+    if (subject.kind === 'group' && subject.upTo !== undefined) {
+      const { group, upTo: resource } = subject;
+      if (mode === 'maintenance')
+        return await this.#order({ kind: 'set-up-to', group, resource, by });
+      throw new HoldfastError('BAD_REQUEST', { detail: '`upTo` needs the mode `maintenance`' });
+    }
+    if (subject.kind !== 'volume')
+      return await this.#order({ kind: 'set-mode', subject, mode, by });
+    if (mode === 'maintenance') {
+      throw new HoldfastError('BAD_REQUEST', { detail: 'a volume is online or in standby' });
+    }
+    return await this.#order({ kind: 'set-volume-mode', volume: subject.volume, mode, by });
+  };
+
+  readonly disarm: Daemon['disarm'] = async ({ forMs }, by) => {
+    const groups = this.#oneOrAll(null);
+    const expiresAtMs = this.#runtime.world.wallMs() + forMs;
+    await this.#order({ kind: 'disarm', forMs, expiresAtMs, by });
+    return await this.#confirmed(groups, 'DISARM_UNCONFIRMED', (one) => {
+      const extension = extensionOf(this.#state, one);
+      return one.owner === null || (extension?.purpose === 'disarm' && extension.isHeld);
+    });
+  };
+
+  readonly arm: Daemon['arm'] = async ({ group, force }, by) => {
+    if (group !== null && !force) {
+      const detail = 'a disarm covers all groups; name a group only together with force';
+      throw new HoldfastError('BAD_REQUEST', { detail });
+    }
+    const groups = this.#oneOrAll(group);
+    // With a group, the disarm stays. The operator may still need it for the other nodes.
+    if (group === null) await this.#order({ kind: 'arm', by });
+    const nodes = vouchedFor(this.#state, this.#view(), group);
+    if (force) await this.#order({ kind: 'vouch', nodes, groups, by });
+    return await this.#confirmed(
+      groups,
+      'LEASE_EXTENDED',
+      (one) => extensionOf(this.#state, one) === null || (group !== null && one.owner !== null),
+    );
+  };
+
+  readonly reboot: Daemon['reboot'] = (node, by) =>
+    this.#order({ kind: 'reboot', node, step: 'queued', bootId: '', detail: `by ${by}` });
+
+  readonly setRole: Daemon['setRole'] = async ({ node, role, force }, by) => {
+    const isCurrent = await this.#runtime.confirmRead(READ_LIMIT_MS);
+    if (!isCurrent) throw new HoldfastError('NO_QUORUM', { command: 'set-role' });
+    const may = canSetRole(this.#state, aliveIn(this.#view()), node, role);
+    if (!may.ok && !(force && may.error.code === 'WOULD_LOSE_QUORUM'))
+      throw refusal(may.error, { node });
+    const from = this.#state.members[node]?.role ?? role;
+    await this.#order({ kind: 'set-role', node, role, by });
+    return this.#answer({ node, from, to: role });
+  };
+
+  readonly setWitness: Daemon['setWitness'] = async (address, by) => {
+    const { driver, witness } = this.#runtime;
+    // The old witness stops voting before the new one begins. So a useless one would cost the redundancy.
+    if (address !== null && isWitnessAddress(address)) {
+      const problem = driver.witness.problemOfNew(await witness.tryOut(address));
+      if (problem !== null) throw new HoldfastError(problem.code, { detail: problem.detail });
+    }
+    return await this.#order({ kind: 'set-witness', address, by });
+  };
+
+  readonly invite: Daemon['invite'] = async ({ node, replace, lifetimeMs, ...asked }, by) => {
+    const { role, ...replaced } = replace ? this.#placeOf(node ?? '', asked.role) : asked;
+    const { seed, peerId } = await oneTimeKey();
+    const madeAtMs = this.#runtime.world.wallMs();
+    const terms = { node, role, expiresAtMs: madeAtMs + lifetimeMs };
+    const { clusterId } = await this.#order({
+      kind: 'invite',
+      peerId,
+      madeAtMs,
+      ...terms,
+      ...replaced,
+      by,
+    });
+    const peers = membersInOrder(this.#state)
+      .filter((one) => one.role !== 'leaving' && one.member.node !== node)
+      .map(({ member: { number: _number, ...peer } }) => peer);
+    const token = await this.#options.issueToken({ clusterId, seed, ...terms, peers });
+    return this.#answer({ peerId, ...terms, ...replaced, by, usedBy: null, token });
+  };
+
+  readonly revokeInvitation: Daemon['revokeInvitation'] = (peerId, by) =>
+    this.#order({ kind: 'revoke-invitation', peerId, by });
+
+  readonly apply: Daemon['apply'] = async (request, by) => {
+    for (const own of Object.values(request.addresses ?? {}))
+      Object.values(own).forEach(parseAddress);
+    const planned = changesFor(this.#state, request, by);
+    await this.#refuseImpossible(planned);
+    const changes = planned.map(({ command: _command, ...change }) => change);
+    if (request.dryRun) return this.#answer({ changes, done: false });
+    const groups = changes.filter(({ interrupts }) => interrupts).map(({ name }) => name);
+    if (groups.length > 0 && !request.yes) throw new HoldfastError('WOULD_INTERRUPT', { groups });
+    const isForced = request.cutOff === true;
+    const make = async ({ name, interrupts, command }: Change): Promise<void> => {
+      if (command.kind === 'delete-group' && interrupts) await this.#stop(name, by);
+      if (command.kind === 'delete-volume' && interrupts) await this.#unmount(name, by);
+      const commit = () => this.#order(command);
+      if (command.kind !== 'set-interconnect') await commit();
+      else await changeInterconnect(this.#runtime, { command, isForced, commit });
+    };
+    for (const batch of batchesOf(planned)) await Promise.all(batch.map(make));
+    return this.#answer({ changes, done: true });
+  };
+
+  /** Without a revision, it takes the one before the current one, or the last one of a deleted group. */
+  readonly rollback: Daemon['rollback'] = async ({ group, revision, dryRun, yes }, by) => {
+    const known = revisionsOf(this.#state, group);
+    const current = groupOf(this.#state, group);
+    if (known.length === 0) throw new HoldfastError('UNKNOWN_GROUP', { group });
+    const found = known.findLast((one) =>
+      revision === null
+        ? one.revision < (current?.revision ?? Infinity)
+        : one.revision === revision,
+    );
+    if (found === undefined) {
+      throw new HoldfastError('REVISION_UNKNOWN', {
+        group,
+        revision: revision ?? 'an earlier one',
+      });
+    }
+    const wanted = { groups: [found.definition], gone: [], capacities: {}, prune: false };
+    return await this.apply({ ...wanted, dryRun, yes }, by);
+  };
+
+  readonly subscribe: Daemon['subscribe'] = (listener) => {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  };
+
+  /** Passes news of the driver on to the subscribers. */
+  publish(news: News): void {
+    for (const event of eventsOf(news)) {
+      const dated =
+        event.kind === 'history' ? event : { ...event, atMs: this.#runtime.world.wallMs() };
+      for (const listener of this.#listeners) listener(dated);
+    }
+  }
+
+  get #state(): ClusterState {
+    return this.#runtime.driver.replica.state;
+  }
+
+  /** What a replacement of this member inherits. */
+  #placeOf(node: string, asked: InviteRequest['role']) {
+    const former = lastHolderOf(this.#state, node);
+    if (former === null) throw new HoldfastError('UNKNOWN_NODE', { node });
+    if (node === this.#runtime.driver.config.node) {
+      throw new HoldfastError('BAD_REQUEST', { detail: `ask another member to replace ${node}` });
+    }
+    const role = memberOf(this.#state, node)?.role === 'learner' ? 'learner' : asked;
+    return { role, replaces: former.peerId };
+  }
+
+  #view(): View {
+    return this.#runtime.driver.detection.view(this.#runtime.world.clock.now());
+  }
+
+  #answer<T>(data: T): Answer<T> {
+    const { config, raft, replica } = this.#runtime.driver;
+    const { clusterId, node: answeredBy } = config;
+    const { appliedIndex } = replica;
+    return { clusterId, answeredBy, stale: raft.leader === null, appliedIndex, data };
+  }
+
+  /** `about` goes into the context of a refusal. */
+  async #order(command: Command, about: object = {}): Promise<Answer<null>> {
+    const checked = checkCommand(command);
+    if (!checked.ok) throw refusal({ ...checked.error, code: 'BAD_REQUEST' }, about);
+    // An older leader would drop the fields that it does not know, and commit the rest.
+    if (isTooNew(this.#state, command)) throw new HoldfastError('FEATURE_LEVEL_LOW');
+    const outcome = await this.#runtime.submit(command, COMMAND_LIMIT_MS);
+    if (outcome === null) throw new HoldfastError('NO_QUORUM', { command: command.kind });
+    if (!outcome.ok) throw refusal(outcome, about);
+    return this.#answer(null);
+  }
+
+  #oneOrAll(group: GroupId | null): readonly GroupId[] {
+    return group === null ? Object.keys(this.#state.groups) : [group];
+  }
+
+  /** Waits for the owners. The error names the groups that are missing. */
+  async #confirmed(
+    names: readonly GroupId[],
+    code: ProblemCode,
+    holds: (group: GroupState) => boolean,
+  ): Promise<Answer<null>> {
+    const missing = () =>
+      names.filter((name) => {
+        const group = groupOf(this.#state, name);
+        return group !== null && !holds(group);
+      });
+    if (await this.#runtime.until(() => missing().length === 0, CONFIRM_LIMIT_MS))
+      return this.#answer(null);
+    throw new HoldfastError(code, { groups: missing() });
+  }
+
+  /** Tries all changes on a copy of the state, so that a bad one stops the whole request. */
+  async #refuseImpossible(changes: readonly Change[]): Promise<void> {
+    let state = this.#state;
+    for (let at = 0; at < changes.length; at += TRIED_AT_ONCE) {
+      if (at > 0) await this.#runtime.world.clock.after(0);
+      const tried = tryChanges(state, changes.slice(at, at + TRIED_AT_ONCE));
+      if (tried.refused !== null) throw refusal(tried.refused, { name: tried.refused.name });
+      state = tried.state;
+    }
+  }
+
+  async #unmount(volume: string, by: string): Promise<void> {
+    await this.setMode({ kind: 'volume', volume }, 'standby', by);
+    if (
+      await this.#runtime.until(() => !volumeOf(this.#state, volume)?.members.length, STOP_LIMIT_MS)
+    )
+      return;
+    const detail = `${volume} is in standby, but not yet unmounted everywhere; repeat the command`;
+    throw new HoldfastError('VOLUME_IN_USE', { volume, detail });
+  }
+
+  async #stop(group: GroupId, by: string): Promise<void> {
+    await this.setMode({ kind: 'group', group }, 'standby', by);
+    const isDown = (): boolean => {
+      const known = groupOf(this.#state, group);
+      return known === null || (known.owner === null && known.unfinished.length === 0);
+    };
+    if (await this.#runtime.until(isDown, STOP_LIMIT_MS)) return;
+    const detail = `${group} is in standby, but its stop is not confirmed yet; repeat the command`;
+    throw new HoldfastError('GROUP_OWNED', { group, detail });
+  }
+}
+
+/** New groups may be committed in any order, so they share writes. Each other change is a batch of its own. */
+function batchesOf(changes: readonly Change[]): readonly (readonly Change[])[] {
+  const isNewGroup = ({ subject, what }: Change) => subject === 'group' && what === 'create';
+  const batches: Change[][] = [];
+  for (const change of changes) {
+    const last = batches.at(-1);
+    if (last && last.length < TRIED_AT_ONCE && [...last, change].every(isNewGroup))
+      last.push(change);
+    else batches.push([change]);
+  }
+  return batches;
+}
+
+function refusal(
+  { code, detail }: { readonly code: string; readonly detail: string },
+  about: object,
+) {
+  return new HoldfastError(isProblemCode(code) ? code : 'INTERNAL', { ...about, detail, code });
+}

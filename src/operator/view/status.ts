@@ -1,0 +1,298 @@
+/**
+ * Builds the answer to `holdfast status` from the committed state, the view of the peers, and the local groups.
+ *
+ * The event loop waits meanwhile. So each list is indexed once (`GroupFacts`), and never searched for each group.
+ */
+
+import { clashFor, clashOf } from '../../cluster/initiators.ts';
+import { allowsNode, policyOf } from '../../cluster/policy.ts';
+import { extensionOf } from '../../cluster/queries.ts';
+import type { GroupState } from '../../cluster/state.ts';
+import { runDefinition, runsUpTo } from '../../cluster/up-to.ts';
+import { missingVolume, volumesUsedBy } from '../../cluster/volume-queries.ts';
+import type { NodeContext } from '../../daemon/context.ts';
+import { unpackResource } from '../../daemon/owner/resource-report.ts';
+import type { Runtime } from '../../daemon/runtime.ts';
+import type { Fitness, LocalGroup } from '../../detector/heartbeat.ts';
+import { fitnessFor, nodeView, type View } from '../../detector/view.ts';
+import type { Epoch, GroupId, Interconnect, Millis, NodeId } from '../../lib/ids.ts';
+import { PROBLEMS } from '../../lib/problems.ts';
+import { lastingFailure, warningAbout } from '../../planner/placement.ts';
+import { votersOf } from '../../raft/configuration.ts';
+import { tally } from '../../raft/quorum.ts';
+import type { Configuration, RaftStatus } from '../../raft/types.ts';
+import { votersText } from '../../raft/witness/voter.ts';
+import type { ClusterStatus, GroupStatus, LinkStatus, MemberStatus } from '../api/operator.ts';
+import { verdictOf } from '../api/verdict.ts';
+import { servedEpochs } from '../explain/entry.ts';
+import { volumeStatuses } from './volume-status.ts';
+import { isServed, isUpTo, ownersReport, type SeenGroups, whyNotServed } from './why-not-served.ts';
+import { whyNoVote, witnessStatus } from './witness-status.ts';
+
+export function clusterStatus(runtime: Runtime, version: string): ClusterStatus {
+  const { driver, watcher } = runtime;
+  const now = runtime.world.clock.now();
+  const view = driver.detection.view(now);
+  const { state } = driver.replica;
+  const raft = driver.raft.status();
+  const noQuorum = whyNoQuorum(driver, view, now);
+  const local = byGroup(nodeView(view, driver.config.node)?.groups ?? []);
+  const fitness = byGroup(driver.fitness.verdicts());
+  const waiting = byGroup(driver.leader.waiting);
+  const facts = {
+    driver,
+    watcher,
+    view,
+    now,
+    noQuorum,
+    local,
+    fitness,
+    waiting,
+    epochs: servedEpochs(state.history),
+  };
+  const status = {
+    node: driver.config.node,
+    version,
+    incarnation: driver.incarnation,
+    quorate: noQuorum === '',
+    why: noQuorum,
+    leader: driver.raft.leader,
+    role: driver.raft.role,
+    term: driver.raft.term,
+    commitIndex: driver.raft.commitIndex,
+    logStalled: raft.diskStalled,
+    logProblem: driver.raft.logProblem,
+    listenProblems: [...(runtime.world.mesh.listenProblems?.() ?? [])],
+    timeouts: state.timing?.wanted,
+    noPulse: driver.pulse.missing(now),
+    mode: state.mode,
+    members: driver.members.all.map((member) =>
+      memberStatus(runtime, { view, raft, version }, member.node),
+    ),
+    witness: witnessStatus(driver, view),
+    refused: driver.leader.refused,
+    groups: Object.values(state.groups).map((group) => groupStatus(facts, group)),
+    volumes: volumeStatuses({ state, view, noQuorum }),
+  };
+  return { verdict: verdictOf(status), ...status };
+}
+
+/** One line for the service manager: "follower, leader node2; serves ledger". */
+export function serviceSummary(driver: NodeContext): string {
+  const { raft, replica, config, groups } = driver;
+  const leader = raft.leader === null ? 'no leader' : `leader ${raft.leader}`;
+  const served = Object.entries(replica.state.groups).flatMap(([group, known]) => {
+    const serves = known.phase === 'serving' && runsUpTo(known) === undefined;
+    return known.owner === config.node && serves && groups.owned(group) ? [group] : [];
+  });
+  return `${raft.role}, ${leader}; serves ${served.length === 0 ? 'nothing' : served.join(', ')}`;
+}
+
+/** Empty if this node is quorate. */
+function whyNoQuorum(driver: NodeContext, view: View, now: Millis): string {
+  const { configuration } = driver.raft.membership();
+  const { cause, remedy } = PROBLEMS.REMOVED;
+  if (driver.members.isRemoved) return `REMOVED: ${cause}; ${remedy}`;
+  const alive = (node: NodeId): boolean =>
+    node === driver.witness.healthyVoter ||
+    node === driver.config.node ||
+    view.nodes[node]?.state === 'alive';
+  if (votersOf(configuration).length === 0) {
+    return 'this node has joined and waits for the log of the cluster';
+  }
+  if (tally(configuration, alive) !== 'won') return noMajority(configuration, alive);
+  if (driver.raft.leader === null)
+    return whyNoVote(driver, now) ?? 'no leader yet: an election is under way';
+  return '';
+}
+
+/** While voters change, both halves need a majority; the one that lacks it is named. */
+function noMajority(configuration: Configuration, alive: (node: NodeId) => boolean): string {
+  const halves = [configuration.voters, configuration.outgoing];
+  const lacking = halves.find(
+    (half) => half.filter(alive).length * 2 <= half.length && half.length > 0,
+  );
+  const voters = lacking ?? votersOf(configuration);
+  const reached = voters.filter(alive);
+  const lost = votersText(voters.filter((node) => !reached.includes(node)));
+  const needed = Math.floor(voters.length / 2) + 1;
+  return (
+    `no majority: ${reached.length} of ${voters.length} voters reached, ` +
+    `${needed} needed; not reached: ${lost}`
+  );
+}
+
+function memberStatus(
+  { driver, world, rollbackGuard }: Runtime,
+  { view, raft, version }: { readonly view: View; readonly raft: RaftStatus; version: string },
+  node: NodeId,
+): MemberStatus {
+  const member = driver.members.all.find((candidate) => candidate.node === node);
+  const self = node === driver.config.node;
+  const seen = view.nodes[node];
+  const waits = driver.leader.waitingMembers.find((one) => one.node === node);
+  const state = self ? 'alive' : (seen?.state ?? 'dead');
+  const links = (self ? [] : driver.config.interconnects).map((interconnect) => ({
+    interconnect,
+    state: seen?.links[interconnect]?.state ?? 'dead',
+    silentMs: seen?.links[interconnect]?.silentMs ?? null,
+    refused: rollbackGuard?.isOutdated(node)
+      ? 'DATA_OUTDATED'
+      : (world.mesh.greeting?.(node, interconnect)?.refused ?? null),
+    ...unheardBy(view, node, interconnect),
+  }));
+  // A link that was cut before an upgrade still knows the old version.
+  const [release = null] = links
+    .toSorted((a, b) => (a.silentMs ?? Infinity) - (b.silentMs ?? Infinity))
+    .flatMap(({ interconnect }) => world.mesh.greeting?.(node, interconnect)?.release ?? []);
+  return {
+    node,
+    reboot: driver.replica.state.members[node]?.reboot?.step,
+    number: member?.number ?? 0,
+    peerId: member?.peerId ?? '',
+    addresses: member?.addresses ?? {},
+    mode: driver.replica.state.members[node]?.mode ?? 'online',
+    role: driver.replica.state.members[node]?.role ?? 'voter',
+    raft: standing(raft.configuration, node),
+    lag: lagOf(raft, node, self),
+    waits: waits === undefined ? '' : `${waits.code}: ${waits.why}`,
+    self,
+    leader: driver.raft.leader === node,
+    state,
+    refused: state === 'alive' ? null : (links.find((link) => link.refused)?.refused ?? null),
+    clash: clashOf(driver.replica.state, node) ?? undefined,
+    version: self ? version : release,
+    links,
+  };
+}
+
+/** This node has no other way to see a dead link between two of its peers. */
+function unheardBy(view: View, node: NodeId, over: Interconnect): Pick<LinkStatus, 'unheard'> {
+  const { state, hears = [] } = nodeView(view, node) ?? {};
+  if (state !== 'alive') return {};
+  const unheard = Object.values(view.nodes)
+    .filter((peer) => peer.node !== node && peer.state === 'alive')
+    .filter((peer) => !hears.some((one) => one.node === peer.node && one.interconnect === over))
+    .map((peer) => peer.node);
+  return unheard.length === 0 ? {} : { unheard };
+}
+
+function standing(
+  { voters, outgoing, learners }: Configuration,
+  node: NodeId,
+): MemberStatus['raft'] {
+  if (outgoing.length > 0) {
+    if (!voters.includes(node) && outgoing.includes(node)) return 'outgoing';
+    if (voters.includes(node) && !outgoing.includes(node)) return 'joining';
+  }
+  if (voters.includes(node)) return 'voter';
+  return learners.includes(node) ? 'learner' : 'none';
+}
+
+function lagOf(
+  { role, followers, lastIndex }: RaftStatus,
+  node: NodeId,
+  self: boolean,
+): number | null {
+  if (role !== 'leader') return null;
+  const follower = followers.find((one) => one.node === node);
+  if (self) return 0;
+  return follower === undefined ? null : lastIndex - follower.matchIndex;
+}
+
+/** What this node knows of each group, by name. */
+type GroupFacts = SeenGroups & {
+  readonly now: Millis;
+  readonly watcher: Runtime['watcher'];
+  readonly noQuorum: string;
+  readonly epochs: ReadonlyMap<Epoch, boolean>;
+  readonly local: ReadonlyMap<GroupId, LocalGroup>;
+  readonly fitness: ReadonlyMap<GroupId, Pick<Fitness, 'fit' | 'code'>>;
+};
+
+function byGroup<T extends { readonly group: GroupId }>(list: readonly T[]): Map<GroupId, T> {
+  return new Map(list.map((one) => [one.group, one]));
+}
+
+/** A group that has lost its other nodes is not pinned, because its operator wants a spare. */
+function isPinned({ members }: NodeContext, { definition, owner }: GroupState): boolean {
+  const policy = policyOf(definition);
+  if (owner === null || members.all.length < 2 || policy.only.length > 1) return false;
+  return members.all.every(({ node }) => allowsNode(policy, node) === (node === owner));
+}
+
+function groupStatus(facts: GroupFacts, group: GroupState): GroupStatus {
+  const { driver, view, now } = facts;
+  const name = group.definition.group;
+  const owned = driver.groups.owned(name);
+  const mine = facts.fitness.get(name);
+  const fitness = driver.members.peers.flatMap((node) => {
+    const seen = nodeView(view, node);
+    // The last report of a dead node does not count.
+    const told = seen?.state === 'dead' ? null : fitnessFor(seen, name);
+    return told === null ? [] : [{ node, fit: told.fit, code: told.code }];
+  });
+  const verified = [
+    ...(mine === undefined ? [] : [{ node: driver.config.node, fit: mine.fit, code: mine.code }]),
+    ...fitness,
+  ];
+  const volumes = volumesUsedBy(group.definition);
+  const report = ownersReport(view, group);
+  const { disarmed } = driver.replica.state;
+  const extension = extensionOf(driver.replica.state, group);
+  const isCovered = owned !== undefined && driver.lease.covers(owned.run.epoch, now);
+  const { upTo } = group;
+  const running = group.owner === null ? [] : runDefinition(group).resources.map((one) => one.name);
+  // An owner with a long lease needs no majority to know that it serves.
+  const noQuorum = isCovered && driver.lease.isExtended ? '' : facts.noQuorum;
+  return {
+    group: name,
+    mode: upTo !== undefined && group.mode === 'online' ? 'maintenance' : group.mode,
+    ...(upTo !== undefined && { upTo: { resource: upTo, isUp: isUpTo(facts, group) } }),
+    phase: group.phase,
+    owner: group.owner,
+    epoch: group.epoch,
+    previousOwner: group.previousOwner,
+    reason: group.reason,
+    why: noQuorum === '' ? whyNotServed(facts, group) : noQuorum,
+    served: noQuorum === '' && isServed(facts, group),
+    resources: group.definition.resources.map(({ name: resource, type, parameters }) => ({
+      resource,
+      type,
+      ...(type === 'systemd' && { unit: String(parameters['unit']) }),
+      ...(running.includes(resource)
+        ? unpackResource(report, running.indexOf(resource))
+        : { state: 'stopped', code: null }),
+    })),
+    local: {
+      state: facts.local.get(name)?.state ?? 'stopped',
+      epoch: owned?.run.epoch ?? 0,
+      leaseRemainingMs: isCovered ? driver.lease.remainingMs(now) : null,
+      resources: (owned?.run.resources() ?? []).map((resource) => ({
+        resource: resource.name,
+        type: resource.type,
+        state: resource.state,
+        code: resource.code ?? facts.watcher.degraded(name, resource.name)?.code ?? null,
+      })),
+    },
+    failures: group.failures.map((one) => ({ ...one, hadServed: facts.epochs.get(one.epoch) })),
+    locationPreference: group.locationPreference,
+    ...(disarmed && { disarmed }),
+    ...(extension && { extension }),
+    ...(report?.stalled && { stalled: report.stalled }),
+    ...(isPinned(driver, group) && { pinned: true }),
+    ...(volumes.length > 0 && { volumes }),
+    paused: group.paused ?? [],
+    fitness: verified.map((one) => {
+      if (clashFor(driver.replica.state, group, one.node) !== null) {
+        return { ...one, fit: false, code: 'INITIATOR_CLASH' };
+      }
+      if (missingVolume(driver.replica.state, group, one.node) !== null) {
+        return { ...one, fit: false, code: 'VOLUME_NOT_MOUNTED' };
+      }
+      const isGivenUp = one.fit && lastingFailure(group, one.node) !== null;
+      if (isGivenUp) return { ...one, fit: false, code: 'GIVEN_UP' };
+      return { ...one, code: one.code ?? warningAbout(view, group, one.node) };
+    }),
+  };
+}

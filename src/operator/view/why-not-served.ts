@@ -1,0 +1,118 @@
+/**
+ * Says why a group is not served; empty if it is served. The leader takes the reason from its last plan.
+ * A follower applies the planner's rules to its own view.
+ */
+import { extensionOf, inMaintenance } from '../../cluster/queries.ts';
+import type { GroupState } from '../../cluster/state.ts';
+import { runDefinition, runsUpTo } from '../../cluster/up-to.ts';
+import type { NodeContext } from '../../daemon/context.ts';
+import { isAnyStopping } from '../../daemon/owner/resource-report.ts';
+import { localGroup, nodeView, type View } from '../../detector/view.ts';
+import type { GroupId } from '../../lib/ids.ts';
+import { noNode } from '../../planner/decision.ts';
+import { waitForExtension } from '../../planner/extension.ts';
+import { maintained } from '../../planner/maintenance.ts';
+import { type Candidate, ranking } from '../../planner/placement.ts';
+import type { Waiting } from '../../planner/planner.ts';
+import { maxFitnessAgeMs } from '../../planner/planner-input.ts';
+import { waitForBlock } from '../../planner/recovery.ts';
+import { restOf } from '../../planner/rest.ts';
+import { waitForStall } from '../../planner/stall.ts';
+
+export type SeenGroups = {
+  readonly driver: NodeContext;
+  /** With this node in it (`withSelf`). */
+  readonly view: View;
+  /** Of the leader; empty on any other node. */
+  readonly waiting: ReadonlyMap<GroupId, Waiting>;
+};
+
+export function whyNotServed(seen: SeenGroups, group: GroupState): string {
+  const isMaintained = inMaintenance(seen.driver.replica.state, group);
+  if (isUpTo(seen, group)) return `it is in maintenance, and runs only up to ${group.upTo}`;
+  if (
+    isMaintained &&
+    runsUpTo(group) === undefined &&
+    ownersReport(seen.view, group)?.state === 'serving'
+  )
+    return '';
+  const extended = isServed(seen, group)
+    ? null
+    : waitForExtension(seen.driver.replica.state, group);
+  const { phase, owner } = group;
+  const said = ownersReport(seen.view, group);
+  const blocked = owner !== null && said !== null ? waitForBlock(owner, said) : null;
+  const waits = blocked ?? extended ?? seen.waiting.get(group.definition.group);
+  if (waits !== undefined) return `${waits.code}: ${waits.why}`;
+  if (said?.stalled !== undefined && phase !== 'releasing') {
+    const { code, why } = waitForStall(group, said.stalled, candidatesOf(seen, group));
+    return `${code}: ${why}`;
+  }
+  if (phase === 'serving' && !isMaintained) {
+    if (isServed(seen, group)) return '';
+    return `its owner, ${owner}, does not report that it serves${progressOf(seen.view, group)}`;
+  }
+  const failure = group.failures.at(-1);
+  const last = failure === undefined ? '' : `; last failure on ${failure.node}: ${failure.code}`;
+  if (phase === 'taking-over')
+    return `${owner} is taking the group over${progressOf(seen.view, group)}${last}`;
+  if (phase === 'releasing') return `${owner} is handing the group over`;
+  return whyUnowned(seen, group) ?? `${owner ?? 'no node'} owns the group${last}`;
+}
+
+function progressOf(view: View, group: GroupState): string {
+  const note = ownersReport(view, group)?.resources?.note;
+  return note === undefined
+    ? ''
+    : ` (${runDefinition(group).resources[note.at]?.name}: ${note.detail})`;
+}
+
+function candidatesOf({ driver, view }: SeenGroups, group: GroupState): readonly Candidate[] {
+  const { config, replica } = driver;
+  const question = { state: replica.state, group, view, maxFitnessAgeMs: maxFitnessAgeMs(config) };
+  return ranking({ ...question, first: null, last: null });
+}
+
+/** Null: a node is about to get it. */
+function whyUnowned(seen: SeenGroups, group: GroupState): string | null {
+  const { state } = seen.driver.replica;
+  const candidates = candidatesOf(seen, group);
+  const decision = candidates[0]?.eligible ? restOf(group, candidates) : noNode(group, candidates);
+  if (decision === null) return null;
+  const told = inMaintenance(state, group) ? maintained(state, group, decision) : decision;
+  return told.kind === 'wait' ? `${told.code}: ${told.why}` : null;
+}
+
+/** What the owner's heartbeat says about the current epoch. Null: nothing, or the owner is not alive. */
+export function ownersReport(view: View, { definition, owner, epoch }: GroupState) {
+  const seen = owner === null ? null : nodeView(view, owner);
+  const said = seen?.state === 'alive' ? localGroup(seen, definition.group) : null;
+  return said?.epoch === epoch ? said : null;
+}
+
+export function isServed(seen: SeenGroups, group: GroupState): boolean {
+  return runsUpTo(group) === undefined && isUp(seen, group);
+}
+
+/** The owner runs the part of the group that an operator has asked for. */
+export function isUpTo(seen: SeenGroups, group: GroupState): boolean {
+  const { upTo, phase } = group;
+  return upTo !== undefined && upTo === runsUpTo(group) && phase === 'serving' && isUp(seen, group);
+}
+
+function isUp({ view, driver }: SeenGroups, group: GroupState): boolean {
+  const { phase, owner } = group;
+  const { state, resources } = ownersReport(view, group) ?? {};
+  if (state === 'serving') return true;
+  // A restart in place keeps the committed phase, but its stop may take minutes, and its recovery hours.
+  if (state === 'starting' && (resources?.note !== undefined || isAnyStopping(resources)))
+    return false;
+  // The commit of `serving` may arrive before the heartbeat. And only this node may be cut off from the owner.
+  const seen = owner === null ? null : nodeView(view, owner);
+  const isHeardElsewhere = seen?.state !== 'alive' && seen?.heardByOthers === true;
+  const isEarly = seen?.state === 'alive' && (state === undefined || state === 'starting');
+  // A host that refuses connections is running, and so is the guardian that keeps the group.
+  const isHostUp = seen?.proofOfDeath === true || seen?.isStarting === true;
+  const isRestarting = isHostUp && extensionOf(driver.replica.state, group) !== null;
+  return phase === 'serving' && (isEarly || isHeardElsewhere || isRestarting);
+}

@@ -1,0 +1,96 @@
+/**
+ * The first leader commits what the configuration file says: the cluster, its timeouts, members and groups. Later the
+ * file only adds groups that the cluster has never known. It brings back no removed member or deleted group.
+ */
+
+import type { Command } from '../cluster/command.ts';
+import { FEATURE_LEVEL, isTooNew } from '../cluster/level.ts';
+import { groupOf } from '../cluster/queries.ts';
+import { volumeOf } from '../cluster/volume-queries.ts';
+import { nodeView } from '../detector/view.ts';
+import type { PlannerInput } from './planner-input.ts';
+
+export type Proposal = { readonly key: string; readonly command: Command };
+
+const BY = 'bootstrap';
+const FIRST_EPOCH = 1;
+/** Each plan tries its definitions on a copy of the state. A thousand would outlast the election timeout. */
+const DEFINED_AT_ONCE = 50;
+
+/** In the order in which they must be applied; those that are in flight are among them. */
+export function bootstrap(input: PlannerInput): readonly Proposal[] {
+  if (!input.appliedOwnTerm) return [];
+  const level = foundLevel(input);
+  const groups = defineGroups(input);
+  // The leader appends no command that the committed level forbids.
+  const areEarly = level.length > 0 && groups.some(({ command }) => isTooNew(input.state, command));
+  return [
+    ...createCluster(input),
+    ...admitMembers(input),
+    ...level,
+    ...setWitness(input),
+    ...defineVolumes(input),
+    ...(areEarly ? [] : groups),
+  ];
+}
+
+function createCluster({
+  state,
+  clusterId,
+  bootstrapTimeouts: timeouts,
+}: PlannerInput): readonly Proposal[] {
+  if (state.clusterId !== null) return [];
+  const command = {
+    kind: 'create-cluster',
+    clusterId,
+    firstEpoch: FIRST_EPOCH,
+    ...(timeouts && { timeouts }),
+  } as const;
+  return [{ key: 'create-cluster', command }];
+}
+
+/** Only until the first group is owned: later, membership is changed by operators. */
+function admitMembers({ state, bootstrapMembers }: PlannerInput): readonly Proposal[] {
+  if (state.lastEpoch >= state.firstEpoch) return [];
+  return bootstrapMembers
+    .filter(({ node, number }) => {
+      return !state.usedNames.includes(node) && !state.usedNumbers.includes(number);
+    })
+    .map((member) => ({
+      key: `admit:${member.node}`,
+      command: { kind: 'admit-member', member, invitation: null },
+    }));
+}
+
+/** A new cluster starts at this release's level, unless a live member announces a lower one. */
+function foundLevel({ state, view, bootstrapMembers }: PlannerInput): readonly Proposal[] {
+  if (state.lastEpoch >= state.firstEpoch || state.level >= FEATURE_LEVEL) return [];
+  const known = bootstrapMembers.map(({ node }) => nodeView(view, node));
+  const heard = known.filter((seen) => seen?.state === 'alive');
+  const ready = heard.length > 0 && heard.every((seen) => (seen?.level ?? 0) >= FEATURE_LEVEL);
+  return ready ? [{ key: 'set-level', command: { kind: 'set-level', level: FEATURE_LEVEL } }] : [];
+}
+
+function setWitness({ state, bootstrapWitness: address }: PlannerInput): readonly Proposal[] {
+  if (address === undefined || state.witness !== undefined) return [];
+  return [{ key: 'set-witness', command: { kind: 'set-witness', address, by: BY } }];
+}
+
+function defineVolumes({ state, bootstrapVolumes = [] }: PlannerInput): readonly Proposal[] {
+  return bootstrapVolumes
+    .filter(({ volume }) => volumeOf(state, volume) === null && !state.deleted.includes(volume))
+    .map((definition) => ({
+      key: `define:${definition.volume}`,
+      command: { kind: 'define-volume', definition, expectedRevision: 0, by: BY },
+    }));
+}
+
+function defineGroups({ state, bootstrapGroups }: PlannerInput): readonly Proposal[] {
+  return bootstrapGroups
+    .filter(({ group }) => groupOf(state, group) === null && !state.deleted.includes(group))
+    .slice(0, DEFINED_AT_ONCE)
+    .map((definition) => ({
+      key: `define:${definition.group}`,
+      command: { kind: 'define-group', definition, expectedRevision: 0, by: BY },
+    }));
+}

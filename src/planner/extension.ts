@@ -1,0 +1,55 @@
+/** The leader's rules for a group with an extended lease. It gets no new owner, which `cluster/apply.ts` enforces. */
+
+import { extensionOf, groupOf, holderOf } from '../cluster/queries.ts';
+import type { ClusterState, GroupState } from '../cluster/state.ts';
+import { nodeView, type View } from '../detector/view.ts';
+import type { GroupId, NodeId } from '../lib/ids.ts';
+import type { Proposal } from './bootstrap.ts';
+import { type Wait, waiting } from './decision.ts';
+import type { PlannerInput } from './planner-input.ts';
+
+/** Null: the lease is not extended. */
+export function waitForExtension(state: ClusterState, group: GroupState): Wait | null {
+  const extension = extensionOf(state, group);
+  if (extension === null) return null;
+  const holder = group.owner ?? group.previousOwner;
+  if (extension.purpose === 'restart') {
+    return waiting(
+      'LEASE_EXTENDED',
+      `the daemon on ${holder} restarts, and its guardian keeps the group running`,
+    );
+  }
+  const remedy = `if that machine is off, run \`holdfast arm --force --group ${group.definition.group}\``;
+  return waiting('LEASE_EXTENDED', `${holder} was disarmed and may still serve; ${remedy}`);
+}
+
+/**
+ * The nodes whose extension `arm --force` ends. `group`: only the node that holds it. A node that is heard is not off.
+ * It may be the group's next owner, and serve other groups under its long lease.
+ */
+export function vouchedFor(
+  state: ClusterState,
+  view: View,
+  group: GroupId | null,
+): readonly NodeId[] {
+  const named = group === null ? null : groupOf(state, group);
+  return Object.keys(state.extensions ?? {}).filter((node) => {
+    const seen = nodeView(view, node);
+    const isHeard = seen?.state === 'alive' || seen?.heardByOthers === true;
+    return !isHeard && (group === null || (named !== null && holderOf(named) === node));
+  });
+}
+
+/** Ends a disarm that has expired, and reports each disarmed owner that is silent. */
+export function tendDisarmed({ state, view, wallMs }: PlannerInput): readonly Proposal[] {
+  if (state.disarmed === undefined) return [];
+  const reports = Object.entries(state.extensions ?? {}).flatMap(([node, known]): Proposal[] => {
+    const isOwner = () => Object.values(state.groups).some(({ owner }) => owner === node);
+    const isSilent = nodeView(view, node)?.state === 'dead' && isOwner();
+    if (isSilent === known.isSilent) return [];
+    return [{ key: `silent:${node}`, command: { kind: 'owner-silent', node, isSilent } }];
+  });
+  const expiredByMs = wallMs ?? -Infinity;
+  if (state.disarmed.expiresAtMs > expiredByMs) return reports;
+  return [...reports, { key: 'arm', command: { kind: 'arm', expiredByMs, by: 'expiry' } }];
+}

@@ -1,0 +1,147 @@
+/** The leader remembers here since when each group has been in its state. The planner only reads the result. */
+import { groupOf, lookup, membersInOrder, modeOf } from '../cluster/queries.ts';
+import type { ClusterState, GroupState } from '../cluster/state.ts';
+import type { StallCause } from '../detector/heartbeat.ts';
+import { fitnessFor, localGroup, nodeView, type View } from '../detector/view.ts';
+import type { Epoch, GroupId, Millis, NodeId } from '../lib/ids.ts';
+import { groupsInFocus } from './planner-input.ts';
+
+/** One stall of an owner, without a break. All times are on this node's clock. */
+export type Stall = {
+  readonly cause: StallCause;
+  readonly sinceMs: Millis;
+  /** The nodes that are fit: since when without a break, and when their newest check began. */
+  readonly fit: ReadonlyMap<NodeId, { readonly sinceMs: Millis; readonly checkedMs: Millis }>;
+};
+
+export type GroupAge = {
+  /** When the group's committed state was first seen as it is now, on this node's clock. */
+  readonly changedMs: Millis;
+  /** Since when the living owner does not report the current epoch; null: it does, or is silent. */
+  readonly idleSinceMs: Millis | null;
+  /** Since when the owner has been known to be gone; null: it is not. */
+  readonly lostSinceMs: Millis | null;
+  /** When each failure that is committed was first seen, on this node's clock; in their order. */
+  readonly failuresSinceMs: readonly Millis[];
+  /** The newest epoch that has served for `WELL_MS` and has ended; 0: none was seen. */
+  readonly wellEpoch: Epoch;
+  /** By node: the newest failed epoch after which the node was dead, unfit or in standby. */
+  readonly awayIn: Readonly<Record<NodeId, Epoch>>;
+  /** Missing: the owner reports no stall in the current epoch. */
+  readonly stall?: Stall | undefined;
+};
+
+export type GroupAgesAt = ReadonlyMap<GroupId, GroupAge>;
+
+type Known = GroupAge & {
+  readonly state: GroupState;
+  readonly failedMs: ReadonlyMap<Epoch, Millis>;
+  /** Since when the current epoch serves; null: it does not. */
+  readonly servingSinceMs: Millis | null;
+};
+
+const WELL_MS: Millis = 60_000;
+/** For so long after a failure, the remains of the group may make a node unfit. That is no news. */
+const REMAINS_MS: Millis = 5_000;
+
+export class GroupAges {
+  private readonly known = new Map<GroupId, Known>();
+
+  /** Call before every plan, with its `focus`. The result changes with the next call. */
+  observe(state: ClusterState, view: View, now: Millis, focus?: readonly GroupId[]): GroupAgesAt {
+    for (const name of focus ?? this.known.keys())
+      if (groupOf(state, name) === null) this.known.delete(name);
+    for (const group of groupsInFocus({ state, focus })) {
+      const name = group.definition.group;
+      const before = this.known.get(name);
+      const idleSinceMs = runsSomewhere(group, view) ? null : (before?.idleSinceMs ?? now);
+      const stall = stallAfter(before, group, view, now);
+      // `apply` makes a new group state exactly when something changed.
+      const isSame =
+        before?.state === group && before.idleSinceMs === idleSinceMs && before.stall === stall;
+      const age = isSame ? before : { ...ageAfter(before, group, now), idleSinceMs, stall };
+      this.known.set(name, withAbsences(age, state, view, now));
+    }
+    return this.known;
+  }
+
+  /** Call after every plan, with the groups whose owner it takes for gone. */
+  lost(groups: readonly GroupId[], now: Millis, focus?: readonly GroupId[]): void {
+    const lost = new Set(groups);
+    for (const name of focus ?? this.known.keys()) {
+      const age = this.known.get(name);
+      if (age === undefined) continue;
+      const lostSinceMs = lost.has(name) ? (age.lostSinceMs ?? now) : null;
+      if (lostSinceMs !== age.lostSinceMs) this.known.set(name, { ...age, lostSinceMs });
+    }
+  }
+}
+
+function ageAfter(before: Known | undefined, state: GroupState, now: Millis) {
+  const failedMs = new Map(
+    state.failures.map(({ epoch }) => [epoch, before?.failedMs.get(epoch) ?? now]),
+  );
+  const servedMs = now - (before?.servingSinceMs ?? now);
+  const sinceMs = before?.state.epoch === state.epoch ? before.servingSinceMs : null;
+  const servingSinceMs = state.phase === 'serving' ? (sinceMs ?? now) : null;
+  const hasEnded = servingSinceMs !== before?.servingSinceMs;
+  return {
+    state,
+    failedMs,
+    servingSinceMs,
+    wellEpoch: (hasEnded && servedMs >= WELL_MS ? before?.state.epoch : before?.wellEpoch) ?? 0,
+    awayIn: before?.awayIn ?? {},
+    failuresSinceMs: [...failedMs.values()],
+    changedMs: before?.state === state ? before.changedMs : now,
+    lostSinceMs: before?.state.epoch === state.epoch ? before.lostSinceMs : null,
+  };
+}
+
+/** Notes the nodes that cannot take a group whose last epoch has failed (`rest.ts`). */
+function withAbsences(age: Known, state: ClusterState, view: View, now: Millis): Known {
+  const { state: group, failedMs, awayIn } = age;
+  const { definition, epoch } = group;
+  if (now - (failedMs.get(epoch) ?? now) < REMAINS_MS) return age;
+  const away = membersInOrder(state).flatMap(({ member: { node }, mode }) => {
+    const seen = nodeView(view, node);
+    const isFit = seen?.state !== 'dead' && fitnessFor(seen, definition.group)?.fit === true;
+    const isThere = isFit && mode !== 'standby' && modeOf(state, group) !== 'standby';
+    return isThere || lookup(awayIn, node) === epoch ? [] : [[node, epoch] as const];
+  });
+  return away.length === 0 ? age : { ...age, awayIn: { ...awayIn, ...Object.fromEntries(away) } };
+}
+
+function stallAfter(
+  before: Known | undefined,
+  group: GroupState,
+  view: View,
+  now: Millis,
+): Stall | undefined {
+  const { group: name } = group.definition;
+  const local = group.owner === null ? null : localGroup(nodeView(view, group.owner), name);
+  const cause = local?.epoch === group.epoch ? local.stalled : undefined;
+  if (cause === undefined) return undefined;
+  const goesOn = before?.state.epoch === group.epoch && before.stall?.cause === cause;
+  const earlier = goesOn ? before.stall : undefined;
+  const sinceMs = earlier?.sinceMs ?? now;
+  const fit = Object.values(view.nodes).flatMap((seen) => {
+    const told = seen.state === 'dead' ? null : fitnessFor(seen, name);
+    // A check from before the stall says nothing about it.
+    if (told?.fit !== true || now - told.ageMs < sinceMs) return [];
+    // A check may have waited for the end of a pause, so the node is fit only since its answer.
+    const span = {
+      sinceMs: earlier?.fit.get(seen.node)?.sinceMs ?? now,
+      checkedMs: now - told.ageMs,
+    };
+    return [[seen.node, span] as const];
+  });
+  return { cause, sinceMs, fit: new Map(fit) };
+}
+
+/** Whether the owner reports the current epoch, or cannot be heard to deny it. */
+function runsSomewhere(group: GroupState, view: View): boolean {
+  const seen = group.owner === null ? null : nodeView(view, group.owner);
+  if (seen === null || seen.state !== 'alive') return true;
+  const local = localGroup(seen, group.definition.group);
+  return local?.epoch === group.epoch && local.state !== 'stopped';
+}

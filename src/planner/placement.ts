@@ -1,0 +1,217 @@
+/**
+ * Ranks the members for a group, best first, each with its reason. `judge` decides whether a node is eligible, and
+ * `rankOf` orders the nodes. There is no score: each rule decides before the next, so `why` can name it.
+ *
+ * An eligible node must hear the leader, or the assignment would not arrive. It must also have verified recently
+ * that it reaches the group's disks and holds none of its resources (src/README.md, "Fencing").
+ */
+
+import { OWNER_RESTARTED } from '../cluster/apply-ownership.ts';
+import { clashFor } from '../cluster/initiators.ts';
+import { allowsNode, policyOf } from '../cluster/policy.ts';
+import { homeOf, inMaintenance, memberOf, membersInOrder } from '../cluster/queries.ts';
+import type { ClusterState, GroupState, MemberState, TakeoverFailure } from '../cluster/state.ts';
+import { missingVolume } from '../cluster/volume-queries.ts';
+import {
+  fitnessFor,
+  isHeardBy,
+  localGroup,
+  type NodeView,
+  nodeView,
+  type View,
+} from '../detector/view.ts';
+import type { Millis, NodeId } from '../lib/ids.ts';
+import { lasts } from '../lib/problems.ts';
+import { followersOf, loadOf, objection } from './neighbours.ts';
+import { maxFitnessAgeMs, type PlannerInput } from './planner-input.ts';
+
+export type Candidate = {
+  readonly node: NodeId;
+  readonly eligible: boolean;
+  /** Why not: a code of this program or of the resource that objects; null when eligible. */
+  readonly code: string | null;
+  /** In words, for `why GROUP`. */
+  readonly why: string;
+  /** Failures of this group here that are not forgotten. */
+  readonly failures: number;
+  readonly quarantined: boolean;
+};
+
+export type PlacementQuestion = {
+  readonly state: ClusterState;
+  readonly view: View;
+  readonly group: GroupState;
+  /** A verification that is older counts for nothing. */
+  readonly maxFitnessAgeMs: Millis;
+  /** Taken before all others when eligible: asked for by an operator, or sticky. */
+  readonly first: NodeId | null;
+  /** Comes after all others that have not failed more often. */
+  readonly last: NodeId | null;
+};
+
+export const QUARANTINE = { losses: 3, windowMs: 600_000 } as const;
+
+/** A node that died often as an owner ranks last. It stays eligible, since a doubtful node is better than none. */
+export function isQuarantined(state: ClusterState, node: NodeId): boolean {
+  return (memberOf(state, node)?.losses.length ?? 0) >= QUARANTINE.losses;
+}
+
+/** The ranking as the planner sees it. */
+export function candidatesFor(
+  input: PlannerInput,
+  group: GroupState,
+  { first = null, last = null }: Partial<Pick<PlacementQuestion, 'first' | 'last'>> = {},
+): readonly Candidate[] {
+  const { state, view } = input;
+  return ranking({ state, view, group, maxFitnessAgeMs: maxFitnessAgeMs(input), first, last });
+}
+
+/** All members, eligible ones first. None for a group that maintenance keeps down (`homeOf`). */
+export function ranking(question: PlacementQuestion): readonly Candidate[] {
+  const { state, group } = question;
+  if (inMaintenance(state, group) && homeOf(state, group) === null) return [];
+  return placementOrder(state, group)
+    .map((member) => judge(question, member))
+    .map((candidate, place) => ({ candidate, rank: rankOf(question, candidate, place) }))
+    .sort((a, b) => compare(a.rank, b.rank))
+    .map(({ candidate }) => candidate);
+}
+
+/** Orders the members by the `preferred` list, then by fewest groups, then by number. */
+export function placementOrder(state: ClusterState, group: GroupState): readonly MemberState[] {
+  const { group: name } = group.definition;
+  const rank = ({ member: { node } }: MemberState): readonly number[] => [
+    preference(group, node),
+    loadOf(state, node, name),
+  ];
+  return membersInOrder(state).toSorted((a, b) => compare(rank(a), rank(b)));
+}
+
+/** 0 is best. Nodes that are not listed are equal. */
+export function preference({ definition: { preferred } }: GroupState, node: NodeId): number {
+  const index = preferred.indexOf(node);
+  return index < 0 ? preferred.length : index;
+}
+
+/** One line for all nodes, for `status`. */
+export function explain(candidates: readonly Candidate[]): string {
+  return candidates.map(({ node, why }) => `${node}: ${why}`).join('; ');
+}
+
+function judge(question: PlacementQuestion, { member, mode, role }: MemberState): Candidate {
+  const { node } = member;
+  const faults = question.group.failures.filter(
+    (one) => one.node === node && one.code !== OWNER_RESTARTED,
+  );
+  const failures = faults.length;
+  const quarantined = isQuarantined(question.state, node);
+  const known = { node, failures, quarantined };
+  const no = (code: string, why: string): Candidate => ({ ...known, eligible: false, code, why });
+  if (!allowsNode(policyOf(question.group.definition), node)) {
+    return no('NODE_NOT_ALLOWED', 'excluded by `only` or `never`');
+  }
+  if (role === 'leaving') return no('NODE_LEAVING', 'leaving the cluster');
+  if (mode === 'standby') return no('NODE_STANDBY', 'in standby');
+  const { state, group } = question;
+  if (mode === 'maintenance' && !(inMaintenance(state, group) && node === homeOf(state, group))) {
+    return no('IN_MAINTENANCE', 'in maintenance');
+  }
+  const seen = nodeView(question.view, node);
+  if (seen?.state !== 'alive') return no('NODE_DEAD', seen === null ? 'never seen' : 'not heard');
+  if (!isHeardBy(question.view, seen)) {
+    return no('DOES_NOT_HEAR_LEADER', `gets no heartbeat from ${question.view.self}`);
+  }
+  const clash = clashFor(question.state, question.group, node);
+  if (clash !== null) return no('INITIATOR_CLASH', clash);
+  const missing = missingVolume(state, group, node);
+  if (missing !== null) return no('VOLUME_NOT_MOUNTED', `has not mounted volume ${missing}`);
+  const unfit = unfitness(question, seen);
+  if (unfit !== null) return no(unfit.code, unfit.why);
+  const against = objection(question.state, question.group, node);
+  if (against !== null) return no(against.code, against.why);
+  const lasting = lastingFailure(question.group, node);
+  if (lasting !== null) return no('GIVEN_UP', `failed with ${lasting.code}`);
+  const last = faults.at(-1);
+  const warning = warningAbout(question.view, group, node);
+  const buts = [
+    ...(warning === null ? [] : [`warns of ${warning}`]),
+    ...(last === undefined ? [] : [`failed ${times(failures)} with ${last.code}`]),
+    ...(quarantined ? ['is in quarantine: it died several times lately'] : []),
+  ];
+  const why = buts.length === 0 ? 'fit' : `fit, but ${buts.join(', and ')}`;
+  return { ...known, eligible: true, code: null, why };
+}
+
+/**
+ * A failure that only an operator can repair. It excludes the node until the group is served elsewhere, redefined
+ * or set online.
+ */
+export function lastingFailure(
+  { failures, servedEpoch }: GroupState,
+  node: NodeId,
+): TakeoverFailure | null {
+  const lasting = failures.find((one) => {
+    return one.node === node && one.epoch > servedEpoch && lasts(one.code);
+  });
+  return lasting ?? null;
+}
+
+/**
+ * Why the service will probably not work on a fit node; null: no reason is known. A warning may be wrong, and all
+ * nodes may have it. So it only ranks the node behind its equals.
+ */
+export function warningAbout(view: View, group: GroupState, node: NodeId): string | null {
+  const name = group.definition.group;
+  const told = fitnessFor(nodeView(view, node), name);
+  if (told?.fit !== true) return null;
+  const owners = group.owner === null ? null : localGroup(nodeView(view, group.owner), name);
+  const areKnown = told.accounts !== undefined && owners?.accounts !== undefined;
+  return told.code ?? (areKnown && told.accounts !== owners.accounts ? 'USER_DIFFERS' : null);
+}
+
+function times(failures: number): string {
+  return failures === 1 ? 'once,' : `${failures} times, last`;
+}
+
+function unfitness(
+  { group, maxFitnessAgeMs }: PlacementQuestion,
+  seen: NodeView,
+): { readonly code: string; readonly why: string } | null {
+  const told = fitnessFor(seen, group.definition.group);
+  if (told === null) return { code: 'FITNESS_UNKNOWN', why: 'has not reported whether it is fit' };
+  if (!told.fit) return { code: told.code ?? 'NODE_NOT_ELIGIBLE', why: told.code ?? 'not fit' };
+  return told.ageMs <= maxFitnessAgeMs
+    ? null
+    : { code: 'FITNESS_STALE', why: `last verified ${Math.round(told.ageMs)} ms ago` };
+}
+
+/** Smaller is better, compared from left to right. */
+function rankOf(
+  question: PlacementQuestion,
+  candidate: Candidate,
+  place: number,
+): readonly number[] {
+  return [
+    candidate.eligible ? 0 : 1,
+    candidate.node === question.first ? 0 : 1,
+    candidate.quarantined ? 1 : 0,
+    candidate.failures,
+    followersLeftBehind(question, candidate.node),
+    candidate.node === question.last ? 1 : 0,
+    warningAbout(question.view, question.group, candidate.node) === null ? 0 : 1,
+    place,
+  ];
+}
+
+/** Groups that must be beside this one, and could not be there. */
+function followersLeftBehind({ state, view, group }: PlacementQuestion, node: NodeId): number {
+  const seen = nodeView(view, node);
+  return followersOf(state, group.definition.group).filter(({ definition, owner }) => {
+    return owner !== node && fitnessFor(seen, definition.group)?.fit !== true;
+  }).length;
+}
+
+function compare(a: readonly number[], b: readonly number[]): number {
+  const at = a.findIndex((value, i) => value !== b[i]);
+  return at < 0 ? 0 : (a[at] ?? 0) - (b[at] ?? 0);
+}

@@ -1,0 +1,153 @@
+/** Rules for a group that has an owner: keep it, take it away, or move it off a node that must not have it. */
+
+import type { Reason } from '../cluster/command.ts';
+import { inMaintenance, memberOf, modeOf } from '../cluster/queries.ts';
+import type { GroupState } from '../cluster/state.ts';
+import { localGroup, nodeView } from '../detector/view.ts';
+import type { NodeId } from '../lib/ids.ts';
+import { endOf, preferredLocation, waitForLeaders } from './constraints.ts';
+import { assign, type Decision, noNode, nothing, release, waiting } from './decision.ts';
+import { goElsewhere } from './failback.ts';
+import { dependentsOf } from './neighbours.ts';
+import { candidatesFor, isQuarantined } from './placement.ts';
+import { ageOf, type PlannerInput } from './planner-input.ts';
+import { judgeOwner, type OwnerVerdict } from './recovery.ts';
+import { planStalled } from './stall.ts';
+import { stopBudgetMs } from './stop-budget.ts';
+import { barringVolume } from './volumes.ts';
+
+type Gone = Extract<OwnerVerdict, { readonly kind: 'gone' }>;
+
+/** `taking-over | serving`: the owner keeps the group, unless it is gone or the group must move. */
+export function planOwned(input: PlannerInput, group: GroupState, owner: NodeId): Decision {
+  const verdict = judgeOwner(input, group, owner);
+  if (verdict.kind === 'wait') return verdict;
+  if (verdict.kind === 'gone') return failOver(input, group, owner, verdict);
+  if (stateAt(input, group, owner) === 'stopping') {
+    const why = `${owner} is stopping the group, because its daemon ends or a resource has failed`;
+    return endStalledStop(input, group, owner) ?? waiting('OWNER_STOPPING', why);
+  }
+  const mayMove = input.appliedOwnTerm && !inMaintenance(input.state, group);
+  if (!mayMove) return nothing;
+  const decision = moveOff(input, group, owner);
+  const { stall } = ageOf(input, group.definition.group);
+  return stall === undefined || decision.kind === 'propose'
+    ? decision
+    : planStalled(input, group, stall);
+}
+
+/**
+ * `releasing`: the group waits until the owner has stopped or is gone. An owner that exceeds its stop budget counts
+ * as gone: the leader stops renewing its lease, and the next owner fences its disks. A blocked group stays.
+ */
+export function planReleasing(input: PlannerInput, group: GroupState, owner: NodeId): Decision {
+  const verdict = judgeOwner(input, group, owner);
+  if (verdict.kind === 'gone') return failOver(input, group, owner, verdict);
+  if (verdict.kind === 'wait' && verdict.code === 'STOP_BLOCKED') return verdict;
+  const why = `${owner} has not stopped the group yet`;
+  if (verdict.kind === 'wait') return waiting('OWNER_STOPPING', why, verdict.untilMs);
+  const { now, self: observer, leaderSinceMs, times } = input;
+  const askedMs = Math.max(ageOf(input, group.definition.group).changedMs, leaderSinceMs);
+  const dueMs = askedMs + stopBudgetMs(group.definition, times.teardownMs ?? 0);
+  if (now < dueMs)
+    return endStalledStop(input, group, owner) ?? waiting('OWNER_STOPPING', why, dueMs);
+  const late = `${owner} should have stopped the group ${Math.round(now - dueMs)} ms ago, by force`;
+  const detail = `${late}; its lease is not renewed, its disks are fenced`;
+  const evidence = { kind: 'reported', observer, perInterconnectMs: {}, detail } as const;
+  const decision = failOver(input, group, owner, { kind: 'gone', evidence, silentMs: null });
+  return decision.kind === 'propose' ? decision : waiting('OWNER_STOP_OVERDUE', late);
+}
+
+/** No stop can end without its storage. So a stall moves a stopping group as soon as it would move a serving one. */
+function endStalledStop(input: PlannerInput, group: GroupState, owner: NodeId): Decision | null {
+  const { stall } = ageOf(input, group.definition.group);
+  const decision = stall && planStalled(input, group, stall);
+  if (decision?.kind !== 'propose' || decision.command.kind !== 'assign') return null;
+  const { evidence } = decision.command;
+  return failOver(input, group, owner, { kind: 'gone', evidence, silentMs: null });
+}
+
+function stateAt({ view }: PlannerInput, group: GroupState, owner: NodeId): string | null {
+  const local = localGroup(nodeView(view, owner), group.definition.group);
+  return local?.epoch === group.epoch ? local.state : null;
+}
+
+/**
+ * The target of a release ranks first, then the location preference, then a restarted owner that had served. Any
+ * other owner ranks last.
+ */
+function failOver(input: PlannerInput, group: GroupState, owner: NodeId, verdict: Gone): Decision {
+  if (modeOf(input.state, group) === 'standby') {
+    const why = `stopped on purpose; ${owner} did not report a stop`;
+    return endOf(input, group, why) ?? waiting('GROUP_STANDBY', why);
+  }
+  if (group.pending !== null) {
+    const why = `the definition changes; ${owner} did not report a stop`;
+    const untilMs = input.now + input.ledger.remainderMs(group, input.now);
+    return endOf(input, group, why) ?? waiting('OWNER_STOPPING', why, untilMs);
+  }
+  const held = waitForLeaders(input.state, group);
+  if (held !== null) return held;
+  const failed = verdict.evidence.kind === 'reported' && stateAt(input, group, owner) === 'failed';
+  const sticky = group.phase === 'serving' && !failed && !isQuarantined(input.state, owner);
+  const candidates = candidatesFor(input, group, {
+    first: group.releaseTo ?? preferredLocation(group) ?? (sticky ? owner : null),
+    last: sticky ? null : owner,
+  });
+  const best = candidates[0];
+  if (best === undefined || !best.eligible) return noNode(group, candidates);
+  const { node } = best;
+  const { evidence, silentMs } = verdict;
+  const reason = node === owner ? 'restart' : reasonFor(group, verdict);
+  return assign(input, group, { node, reason, evidence, silentMs });
+}
+
+/** A living owner that was asked to go, and does not run the group, has in effect been moved. */
+function reasonFor(group: GroupState, { evidence }: Gone): Reason {
+  return group.phase === 'releasing' && evidence.kind === 'reported'
+    ? group.releaseReason
+    : 'failover';
+}
+
+/** Releases a group that must stop or move. Groups that start after it go first, if they must go too. */
+function moveOff(input: PlannerInput, group: GroupState, owner: NodeId): Decision {
+  const decision = wantedOff(input, group, owner);
+  if (decision.kind !== 'propose' || decision.command.kind !== 'release') return decision;
+  const { group: name } = group.definition;
+  const first = dependentsOf(input.state, name).find((one) => {
+    if (one.owner !== owner) return false;
+    if (one.phase === 'releasing') return true;
+    return wantedOff(input, one, one.owner).kind === 'propose';
+  });
+  if (first === undefined) return decision;
+  const why = `${first.definition.group} depends on it and must stop first`;
+  return waiting('WAITS_FOR_GROUP', why);
+}
+
+function wantedOff(input: PlannerInput, group: GroupState, owner: NodeId): Decision {
+  if (modeOf(input.state, group) === 'standby') {
+    // When the group is set online again, its next assignment is a fresh start.
+    const own = group.mode === 'standby' ? 'the group' : 'its volume';
+    const whose = input.state.mode === 'standby' ? 'the cluster' : own;
+    return release(group, null, 'boot', `standby of ${whose}`);
+  }
+  if (group.pending !== null) {
+    return release(group, null, 'restart', `${group.pending.by}, for a new definition`);
+  }
+  if (group.upTo !== group.epochUpTo) {
+    const by =
+      group.upTo === undefined ? 'the end of maintenance' : `maintenance up to ${group.upTo}`;
+    return release(group, null, 'restart', by);
+  }
+  const member = memberOf(input.state, owner);
+  const leaves = member?.role === 'leaving';
+  const barring = barringVolume(input.state, group, owner);
+  if (member?.mode !== 'standby' && !leaves && barring === undefined)
+    return goElsewhere(input, group, owner);
+  const candidates = candidatesFor(input, group, { last: owner });
+  const best = candidates[0];
+  if (best === undefined || !best.eligible) return noNode(group, candidates);
+  if (barring !== undefined)
+    return release(group, best.node, 'move', `the \`nodes\` of volume ${barring}`);
+  return release(group, best.node, 'move', `${leaves ? 'leave' : 'standby'} of ${owner}`);
+}

@@ -1,0 +1,90 @@
+/**
+ * Stops the travels of a group that fails everywhere. Each eligible node has one try, and then the group rests.
+ *
+ * A rest ends in these ways, so that the group comes back when the cause has passed (P6):
+ * - A node that was dead, unfit or in standby during the rest has a new try. So has a node that joins.
+ * - An operator's order or a new definition clears the failures.
+ * - The leader cannot see every cause. So it makes one more try after a time, which grows while the group fails.
+ *
+ * An epoch that has served for a minute was no failed try, and the count begins anew after it.
+ */
+import { OWNER_RESTARTED } from '../cluster/apply-ownership.ts';
+import { lookup } from '../cluster/queries.ts';
+import type { GroupState } from '../cluster/state.ts';
+import type { Millis } from '../lib/ids.ts';
+import { type Wait, waiting } from './decision.ts';
+import type { Candidate } from './placement.ts';
+import { ageOf, type PlannerInput } from './planner-input.ts';
+
+/** A rest lasts `factor` times as long as the group has been failing. */
+const REST = { shortestMs: 30_000, factor: 3, longestMs: 600_000 } as const;
+
+/** The storage or the network has failed, or the next start gets more time (`run/start-time.ts`). */
+const EXCUSED: ReadonlySet<string> = new Set([
+  'DISK_FENCED',
+  'DISK_NOT_FOUND',
+  'DISK_PATHS_LOST',
+  'DISK_REGISTRATION_LOST',
+  'DISK_SLOW',
+  'FILESYSTEM_HUNG',
+  'GATEWAY_SILENT',
+  'LINK_DOWN',
+  'START_TIMED_OUT',
+  'TAKEOVER_TIMED_OUT',
+  'WRITES_LOST',
+]);
+/** So many excused failures count as one try. Otherwise a node that calls itself fit could fail without end. */
+const EXCUSES = 3;
+const LONGEST_DETAIL = 200;
+
+/** The node that gets the group next, or the rest. `best` is the first of `candidates`, and is eligible. */
+export function nextTry(
+  input: PlannerInput,
+  group: GroupState,
+  best: Candidate,
+  candidates: readonly Candidate[],
+): Candidate | Wait {
+  const rest = restOf(group, candidates);
+  if (rest === null) return best;
+  const { failuresSinceMs, wellEpoch, awayIn } = ageOf(input, group.definition.group);
+  const eligible = candidates.filter((one) => one.eligible);
+  const recent = group.failures
+    .map((failure, at) => ({ ...failure, sinceMs: failuresSinceMs[at] ?? input.now }))
+    .filter(({ epoch, code }) => epoch > wellEpoch && code !== OWNER_RESTARTED);
+  const untried = eligible.find(({ node }) => {
+    const own = recent.filter(
+      (one) => one.node === node && one.epoch > (lookup(awayIn, node) ?? 0),
+    );
+    return own.length < EXCUSES && own.every(({ code }) => EXCUSED.has(code));
+  });
+  if (untried !== undefined) return untried;
+  const first = recent.find((one) => eligible.some(({ node }) => node === one.node));
+  const lastMs = recent.at(-1)?.sinceMs ?? input.now;
+  const untilMs = lastMs + restMs(lastMs - (first?.sinceMs ?? lastMs));
+  return input.now < untilMs ? { ...rest, untilMs } : best;
+}
+
+/**
+ * The rest in words, if the group's last epoch has failed and so has each eligible node. Any node can tell that.
+ * Only the leader knows whether a node has another try.
+ */
+export function restOf(group: GroupState, candidates: readonly Candidate[]): Wait | null {
+  const { definition, failures, epoch, releaseReason } = group;
+  const last = failures.at(-1);
+  if (last?.epoch !== epoch || last.code === OWNER_RESTARTED) return null;
+  // The group was told to go, so its failed stop says nothing about the next start.
+  if (releaseReason === 'move' || releaseReason === 'restart') return null;
+  if (candidates.some((one) => one.eligible && one.failures === 0)) return null;
+  const detail = last.detail === '' ? '' : ` (${last.detail.slice(0, LONGEST_DETAIL)})`;
+  const mount = definition.resources.findLast(({ type }) => type === 'filesystem');
+  const parts = [
+    `it has failed on every fit node, last on ${last.node} with ${last.code}${detail}`,
+    `to repair it: \`holdfast maintenance --group ${definition.group} --up-to ${mount?.name ?? 'RESOURCE'}\``,
+    `to try again: \`holdfast online --group ${definition.group}\``,
+  ];
+  return waiting('GROUP_RESTS', parts.join('; '));
+}
+
+function restMs(failingMs: Millis): Millis {
+  return Math.min(Math.max(REST.shortestMs, REST.factor * failingMs), REST.longestMs);
+}

@@ -1,0 +1,22 @@
+/**
+ * The longest time that an owner needs to bring a group down: for each resource a stop, then its kills (`kills.ts`).
+ * By then a working owner has stopped each resource, left it to fencing, reported a block, or reset its machine.
+ * A pause of the storage does not lengthen this time. A stop that waits for its disk uses up the time of the kills.
+ */
+import type { GroupDefinition } from '../cluster/definition.ts';
+import type { Millis } from '../lib/ids.ts';
+
+/** A kill is repeated this often before the thing counts as beyond our reach. */
+export const MAX_KILLS = 3;
+
+const SHORTEST_KILL_MS = 2_000;
+
+export function killTimeoutMs(teardownMs: Millis): Millis {
+  return Math.max(teardownMs, SHORTEST_KILL_MS);
+}
+
+export function stopBudgetMs({ resources }: GroupDefinition, teardownMs: Millis): Millis {
+  const killsMs = MAX_KILLS * killTimeoutMs(teardownMs);
+  // The time of one more round of kills covers the wind-up of a stop, and the way of the report.
+  return resources.reduce((sum, { stopTimeoutMs }) => sum + 2 * stopTimeoutMs + killsMs, killsMs);
+}

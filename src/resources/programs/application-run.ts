@@ -1,0 +1,324 @@
+/**
+ * One run of an application on this node: its processes, its control group and its log file. It starts commands so
+ * that no child can escape, and it can end them all. `application/agent.ts` decides when.
+ *
+ * A prestarted program waits for the line `start` on its standard input. Until then it may only load itself.
+ */
+import type { Clock } from '../../lib/clock.ts';
+import type { Millis } from '../../lib/ids.ts';
+import { hideValues } from '../../lib/secrets.ts';
+import { abortable, withDeadline } from '../../linux/deadline.ts';
+import {
+  freezeCgroup,
+  isMember,
+  isPopulated,
+  killCgroup,
+  signalCgroup,
+  thawCgroup,
+} from '../../linux/process/cgroup.ts';
+import { type Ending, requireProgram } from '../../linux/process/launch.ts';
+import { adoptLongLived, type LongLived, startLongLived } from '../../linux/process/long-lived.ts';
+import {
+  isRunning,
+  killGroup,
+  type ProcessMark,
+  sendSignal,
+  signalGroup,
+} from '../../linux/process/process.ts';
+import { prepareLog, tailOf } from '../../linux/process/program-log.ts';
+import { commandEnvironment } from '../../linux/process/run.ts';
+import type { ActionContext } from '../agent.ts';
+
+type Command = readonly string[];
+type Caller = Pick<ActionContext, 'signal' | 'storageClock'>;
+
+export type Surroundings = {
+  readonly clock: Clock;
+  readonly cgroup: string | null;
+  readonly logPath: string;
+  readonly directory: string | null;
+  readonly environment: Readonly<Record<string, string>>;
+  /** Words before each command. They set its user and capabilities. */
+  readonly prefix: readonly string[];
+};
+
+/** `status` is null if a signal ended the command, or if it was too slow. */
+export type CommandEnd = { readonly status: number | null; readonly how: string };
+
+const BEGIN = 'start\n';
+/** An entry of the history has room for so much. */
+const LAST_LINE_BYTES = 300;
+/** So much more output is read, because a secret that is cut in two would not be found. */
+const LONGEST_SECRET_BYTES = 4_096;
+const NOWHERE = '/dev/null';
+const LOOK_EVERY_MS: Millis = 5;
+const KILL_TIMEOUT_MS: Millis = 4_000;
+const FREEZE_TIMEOUT_MS: Millis = 500;
+
+export class ApplicationRun {
+  readonly surroundings: Surroundings;
+  /** A stop or kill has begun, so an exit is no failure. */
+  stopping = false;
+  suspended = false;
+  /** A program that ends with status 0 before this time, and leaves processes, has gone into the background. */
+  forksUntilMs: Millis = -Infinity;
+  spawnedMs: Millis | null = null;
+  /** Why the output is discarded; null if it goes to the log. */
+  logProblem: string | null = null;
+  /** Where the output of the newest program begins in the log. */
+  #logOffset = 0;
+  #main: LongLived | null = null;
+  #ending: Ending | null = null;
+  #background = false;
+  #waits = false;
+  /** The start, stop or recover command that runs now. */
+  #command: LongLived | null = null;
+
+  constructor(surroundings: Surroundings) {
+    this.surroundings = surroundings;
+  }
+
+  /** The process groups that the guardian must kill, in addition to the control group. */
+  get marks(): readonly ProcessMark[] {
+    return [this.#main, this.#command].flatMap((one) => (one === null ? [] : [one.mark]));
+  }
+
+  get mainMark(): ProcessMark | null {
+    return this.#main?.mark ?? null;
+  }
+
+  /** How the supervised program ended; null when there was none. */
+  get ended(): Promise<Ending | null> {
+    return this.#main?.ended ?? Promise.resolve(null);
+  }
+
+  get isBackground(): boolean {
+    return this.#background;
+  }
+
+  /** The program was prestarted and waits for `begin`. */
+  get waits(): boolean {
+    return this.#waits && this.isAlive();
+  }
+
+  /** The application has run, and runs no more. Some of its children may. */
+  get hasEnded(): boolean {
+    return (this.#main !== null || this.#background) && !this.isAlive();
+  }
+
+  /** A process may be left, also after the end of the main one. */
+  get hasProcesses(): boolean {
+    const { cgroup } = this.surroundings;
+    return cgroup === null ? this.marks.length > 0 : isPopulated(cgroup) === true;
+  }
+
+  isAlive(): boolean {
+    const { cgroup } = this.surroundings;
+    if (this.#background) return cgroup !== null && isPopulated(cgroup) === true;
+    return this.#main !== null && this.#ending === null && isRunning(this.#main.mark);
+  }
+
+  /** Like `isAlive`, but waits for the status of a program that has just ended: it may have forked. */
+  async lives(): Promise<boolean> {
+    if (this.isAlive()) return true;
+    await this.ended;
+    return this.isAlive();
+  }
+
+  /** Starts a foreground program. Returns when it is inside its control group. */
+  async supervise(argv: Command, signal: AbortSignal): Promise<void> {
+    await this.#supervise(await this.#launch(argv, signal), signal);
+  }
+
+  /** Follows a main process that is no child of this daemon. Null: follows the whole control group. */
+  adopt(mark: ProcessMark | null): void {
+    this.#background = mark === null;
+    this.#main = mark === null ? null : adoptLongLived(mark);
+  }
+
+  /** Like `supervise`, but the program waits for `begin`. */
+  async prestart(argv: Command, signal: AbortSignal): Promise<void> {
+    await this.#supervise(await this.#launch(argv, signal, 'pipe'), signal);
+    this.#waits = true;
+  }
+
+  begin(): void {
+    this.#waits = false;
+    // A broken pipe means an exit, which `isAlive` shows.
+    this.#main?.input?.on('error', () => {});
+    this.#main?.input?.end(BEGIN);
+    this.spawnedMs = this.surroundings.clock.now();
+  }
+
+  async #supervise(process: LongLived, signal: AbortSignal): Promise<void> {
+    this.#main = process;
+    this.spawnedMs = this.surroundings.clock.now();
+    void process.ended.then((ending) => {
+      if (this.#main !== process) return;
+      const { cgroup, clock } = this.surroundings;
+      const mayFork = ending.status === 0 && !this.stopping && clock.now() < this.forksUntilMs;
+      if (mayFork && cgroup !== null && isPopulated(cgroup) === true) this.adopt(null);
+      else this.#ending = ending;
+    });
+    await this.#untilInside(process, signal);
+  }
+
+  /** Runs a command that leaves the application in the background. */
+  async launchBackground(
+    argv: Command,
+    timeoutMs: Millis,
+    signal: AbortSignal,
+  ): Promise<string | null> {
+    const refusal = await this.command(argv, timeoutMs, { signal });
+    this.#background = refusal === null;
+    this.spawnedMs = this.surroundings.clock.now();
+    return refusal;
+  }
+
+  /** Runs a command to its end, or to its deadline. Null when its status was 0, else why not. */
+  async command(argv: Command, timeoutMs: Millis, caller: Caller): Promise<string | null> {
+    const { status, how } = await this.perform(argv, timeoutMs, caller);
+    return status === 0 ? null : `${argv[0]} ${how}${await this.lastLine()}`;
+  }
+
+  /** The end of what the newest program printed, without the values of its environment. */
+  async output(mostBytes: number): Promise<string> {
+    const tail = await this.secretOutput(mostBytes + LONGEST_SECRET_BYTES);
+    return hideValues(tail, this.surroundings.environment).slice(-mostBytes);
+  }
+
+  /** The same with those values, for a search. Hide them in what you quote. */
+  async secretOutput(mostBytes: number): Promise<string> {
+    if (this.logProblem !== null) return '';
+    return await tailOf(this.surroundings.logPath, this.#logOffset, mostBytes);
+  }
+
+  /** The last line of the newest program, worded to follow how it ended. Empty if it printed nothing. */
+  async lastLine(): Promise<string> {
+    const line = (await this.output(LAST_LINE_BYTES)).trim().split('\n').at(-1)?.trim();
+    return line ? `, its last output: ${line} (${this.surroundings.logPath})` : '';
+  }
+
+  /** Runs a command and returns its status. Kills it at the deadline. */
+  async perform(argv: Command, timeoutMs: Millis, caller: Caller): Promise<CommandEnd> {
+    const { signal, storageClock: clock = this.surroundings.clock } = caller;
+    // The launch itself may hang on a dead disk, so the deadline covers it too.
+    const launching = this.#launch(argv, signal);
+    const done = launching.then(async (process) => {
+      this.#command = process;
+      const { status, signal: by } = await process.ended;
+      return { status, how: `ended with ${by ?? `status ${status}`}` };
+    });
+    try {
+      const end = await withDeadline<CommandEnd>({
+        clock,
+        timeoutMs,
+        work: () => abortable(done, signal),
+        late: () => ({ status: null, how: `took longer than ${Math.round(timeoutMs)} ms` }),
+      }).catch((error: unknown) => {
+        if (!signal.aborted) throw error;
+        return { status: null, how: 'was interrupted' };
+      });
+      if (end.status === null) await this.#giveUp(launching, Math.min(timeoutMs, KILL_TIMEOUT_MS));
+      signal.throwIfAborted();
+      return end;
+    } finally {
+      this.#command = null;
+    }
+  }
+
+  /** Kills the command, or kills it later if its launch still hangs. */
+  async #giveUp(launching: Promise<LongLived>, timeoutMs: Millis): Promise<void> {
+    const { clock } = this.surroundings;
+    const killed = launching.then(({ mark }) => killGroup(mark, { clock, timeoutMs }));
+    if (this.#command !== null) await killed;
+    else killed.catch(() => undefined); // it never began, or waits for its disk in the kernel
+  }
+
+  /** Signals each process once. The process group finds a child that left the control group, as `su` may. */
+  signal(name: NodeJS.Signals): void {
+    const { cgroup } = this.surroundings;
+    const told = cgroup === null ? [] : signalCgroup(cgroup, name);
+    for (const mark of this.marks) signalGroup(mark, name, told);
+  }
+
+  /** Signals only the main process, which then ends its children in its own order. */
+  signalMain(name: NodeJS.Signals): void {
+    const mark = this.mainMark;
+    if (mark !== null && isRunning(mark)) sendSignal(mark.pid, name);
+    else this.signal(name);
+  }
+
+  async freeze(signal: AbortSignal): Promise<void> {
+    const { cgroup, clock } = this.surroundings;
+    if (cgroup === null) this.signal('SIGSTOP');
+    else await freezeCgroup(cgroup, { clock, timeoutMs: FREEZE_TIMEOUT_MS, signal });
+    this.suspended = true;
+  }
+
+  async thaw(signal: AbortSignal): Promise<void> {
+    const { cgroup, clock } = this.surroundings;
+    if (cgroup === null) this.signal('SIGCONT');
+    else await thawCgroup(cgroup, { clock, timeoutMs: FREEZE_TIMEOUT_MS, signal });
+    this.suspended = false;
+  }
+
+  /** Bounded wait for it to end by itself. `untilMs` is on the caller's `storageClock`, if it has one. */
+  async untilGone(untilMs: Millis, caller: Caller): Promise<boolean> {
+    const { signal, storageClock: clock = this.surroundings.clock } = caller;
+    while (this.isAlive()) {
+      if (clock.now() >= untilMs) return false;
+      const again = clock.after(LOOK_EVERY_MS, signal);
+      // A supervised program reports its exit. A background program must be polled.
+      await (this.#main === null ? again : Promise.race([this.#main.ended, again]));
+    }
+    return true;
+  }
+
+  /** Kills all its processes. Children may have outlived the program. */
+  async end(timeoutMs: Millis, signal: AbortSignal): Promise<void> {
+    const { cgroup, clock } = this.surroundings;
+    const bound = { clock, timeoutMs, signal };
+    if (cgroup !== null) await killCgroup(cgroup, bound);
+    for (const mark of this.marks) await killGroup(mark, bound);
+  }
+
+  async #launch(
+    argv: Command,
+    signal: AbortSignal,
+    input: 'pipe' | 'nothing' = 'nothing',
+  ): Promise<LongLived> {
+    const { directory, environment, prefix, cgroup } = this.surroundings;
+    const [path] = await Promise.all([this.#openLog(), this.#require(argv)]);
+    return await startLongLived({
+      argv: [...prefix, ...argv],
+      environment,
+      directory,
+      cgroup,
+      signal,
+      output: { kind: 'file', path, input },
+    });
+  }
+
+  /** Checks that the program exists. Behind a prefix, a missing one would only show as status 127. */
+  async #require(argv: Command): Promise<void> {
+    const { directory, environment: own, prefix } = this.surroundings;
+    const environment = { ...commandEnvironment(), ...own };
+    if (prefix.length > 0) await requireProgram({ argv, environment, directory }, true);
+  }
+
+  /** Returns the file for the output of the next program. */
+  async #openLog(): Promise<string> {
+    const { logPath, clock } = this.surroundings;
+    ({ problem: this.logProblem, bytes: this.#logOffset } = await prepareLog(logPath, clock));
+    return this.logProblem === null ? logPath : NOWHERE;
+  }
+
+  /** Bounded by the start's own deadline: the process enters within a millisecond, or ends. */
+  async #untilInside(process: LongLived, signal: AbortSignal): Promise<void> {
+    const { cgroup, clock } = this.surroundings;
+    if (cgroup === null) return;
+    while (isRunning(process.mark) && !isMember(cgroup, process.mark.pid))
+      await clock.after(1, signal);
+  }
+}

@@ -1,0 +1,91 @@
+/**
+ * The control group and the log file of each resource. Their names survive a restart of the daemon, so a new daemon
+ * finds what the old one left.
+ *
+ * Two resources must never share a control group: starting one would kill the other. So the parts of a path are joined
+ * by characters that no name contains (`cluster/name.ts`).
+ */
+import { join } from 'node:path';
+import type { Clock } from '../../lib/clock.ts';
+import { cgroupBase, createCgroup, isPopulated, killCgroup } from '../../linux/process/cgroup.ts';
+import { boundLog } from '../../linux/process/program-log.ts';
+import { type Action, keyOf } from '../base-agent.ts';
+
+export type ProcessHomeOptions = {
+  readonly clock: Clock;
+  readonly logDirectory: string;
+  /** False: process groups even where control groups could be used. */
+  readonly cgroups?: boolean;
+};
+
+export class ProcessHomes {
+  readonly #options: ProcessHomeOptions;
+  #base: Promise<string | null> | null = null;
+  /** By resource, once made: the guardian is told of them before anything starts. */
+  readonly #made = new Map<string, string>();
+
+  constructor(options: ProcessHomeOptions) {
+    this.#options = options;
+  }
+
+  /** Makes the control group if it is missing; null where there are none. */
+  async make(action: Action): Promise<string | null> {
+    const path = await this.#path(action);
+    if (path === null) return null;
+    createCgroup(path);
+    this.#made.set(keyOf(action), path);
+    return path;
+  }
+
+  /** The control group, if this daemon has made it. */
+  made(action: Action): string | null {
+    return this.#made.get(keyOf(action)) ?? null;
+  }
+
+  /** The control group if a process still runs in it, else null. */
+  async inhabited(action: Action): Promise<string | null> {
+    const path = await this.#path(action);
+    return path !== null && isPopulated(path) === true ? path : null;
+  }
+
+  /** Kills all processes in the control group, also those of an earlier daemon. */
+  async clear(action: Action): Promise<void> {
+    const path = await this.#path(action);
+    const { clock } = this.#options;
+    if (path !== null)
+      await killCgroup(path, { clock, timeoutMs: action.stopTimeoutMs, signal: action.signal });
+  }
+
+  logPath(action: Action): string {
+    return join(this.#options.logDirectory, homeOf(action).log);
+  }
+
+  /** Shortens the log in the background if it is too long. */
+  boundLog(action: Action): void {
+    void boundLog(this.logPath(action));
+  }
+
+  async #path(action: Action): Promise<string | null> {
+    if (this.#options.cgroups === false) return null;
+    this.#base ??= cgroupBase();
+    const base = await this.#base;
+    return base === null ? null : join(base, 'holdfast', homeOf(action).cgroup);
+  }
+}
+
+/**
+ * Paths below the base of control groups and below the directory of logs. `@` also keeps a name apart from the
+ * kernel's own files in a control group (`cgroup.procs`).
+ */
+export function homeOf({
+  name,
+  clusterId,
+  node,
+  group,
+}: Pick<Action, 'name' | 'clusterId' | 'node' | 'group'>): {
+  readonly cgroup: string;
+  readonly log: string;
+} {
+  // Several nodes of a demonstration share one host; each has a directory of logs.
+  return { cgroup: `${node}@${clusterId}/${name}@${group}`, log: `${group}/${name}.log` };
+}

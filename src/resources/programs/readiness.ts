@@ -1,0 +1,157 @@
+/**
+ * Asks whether an application answers. A probe is one of:
+ * - `['tcp', 'host:port']`: the connection succeeds;
+ * - `['http', URL]`: the status is 2xx or 3xx, or 429 for "degraded";
+ * - `['command', …words]`: the exit status is 0, or 190 for "degraded" as in OCF 1.1. Status 75 means "starting
+ *   or busy", and the last line of the output says how far the application has come.
+ *
+ * No answer of a probe is proof, so none has status 7. A failure carries the probe's last words.
+ */
+import { createConnection } from 'node:net';
+import { assertDefined } from '../../lib/assert.ts';
+import type { Clock } from '../../lib/clock.ts';
+import { HoldfastError } from '../../lib/error.ts';
+import type { Millis } from '../../lib/ids.ts';
+import { PROBLEMS } from '../../lib/problems.ts';
+import { hideValues } from '../../lib/secrets.ts';
+import { run } from '../../linux/process/run.ts';
+import { withoutRights } from '../../linux/process/user.ts';
+import type { Variables } from '../../linux/process/variables.ts';
+import { OK, type Outcome } from '../agent.ts';
+import { failed } from '../outcome.ts';
+import { DEGRADED } from '../patience.ts';
+import { parseEndpoint } from '../values.ts';
+
+export type Probe = readonly string[] | undefined;
+
+type ProbeOptions = {
+  readonly timeoutMs: Millis;
+  readonly signal: AbortSignal;
+  /** These three apply to a command. Without them it runs as the daemon's user, without its capabilities. */
+  readonly environment?: Variables;
+  readonly directory?: string | null;
+  readonly prefix?: readonly string[];
+};
+
+type StartOptions = Omit<ProbeOptions, 'timeoutMs'> & {
+  readonly clock: Clock;
+  readonly untilMs: Millis;
+  readonly leastPauseMs: Millis;
+  /** Gets each answer that is not "ready". */
+  readonly heard?: (answer: Outcome) => void;
+  /** How the application ended; null while it runs. */
+  readonly ended: () => Promise<Outcome | null>;
+};
+
+const FIRST_TIMEOUT_MS: Millis = 2_000;
+/** A longer pause could miss the progress of a start. */
+const LONGEST_PAUSE_MS: Millis = 1_000;
+/** sysexits(3) */
+const EX_TEMPFAIL = 75;
+/** RFC 6585 §4: the server works, and limits its clients. */
+const TOO_MANY_REQUESTS = 429;
+
+const degraded = (detail: string): Outcome => ({
+  status: 190,
+  code: 'APPLICATION_DEGRADED',
+  detail,
+});
+const refuses = (reason: string): Outcome => failed('APPLICATION_NOT_ANSWERING', reason);
+const silent = (reason: string): Outcome => failed('MONITOR_TIMED_OUT', reason);
+
+/** Runs the probe once. */
+export async function ask(probe: Probe, options: ProbeOptions): Promise<Outcome> {
+  if (probe === undefined) return OK;
+  const [kind, target = ''] = probe;
+  if (kind === 'tcp') return await askTcp(target, options);
+  if (kind === 'http') return await askHttp(target, options);
+  return await askCommand(probe.slice(1), options);
+}
+
+/** Repeats the probe until the application answers. Returns null then, or else why the start has failed. */
+export async function untilReady(probe: Probe, options: StartOptions): Promise<Outcome | null> {
+  const { clock, untilMs, leastPauseMs, signal } = options;
+  const sinceMs = clock.now();
+  let timeoutMs = FIRST_TIMEOUT_MS;
+  for (;;) {
+    const ended = await options.ended();
+    if (ended !== null) return ended;
+    const { status, code, detail } = await ask(probe, { ...options, timeoutMs });
+    if (status === 0 || DEGRADED.has(status)) return null;
+    signal.throwIfAborted();
+    options.heard?.({ status, code, detail });
+    const leftMs = untilMs - clock.now();
+    if (leftMs < 0) return refuses(detail);
+    // A slow probe would never succeed with the same timeout.
+    if (code === 'MONITOR_TIMED_OUT') {
+      timeoutMs = Math.max(timeoutMs, Math.min(2 * timeoutMs, leftMs));
+    }
+    const pauseMs = pauseBeforeAskingMs(leastPauseMs, clock.now() - sinceMs);
+    await clock.after(Math.min(pauseMs, LONGEST_PAUSE_MS), signal);
+  }
+}
+
+/** A pause may be this share of the time that the start has taken so far. */
+const SHARE_OF_PAUSE = 1 / 20;
+
+/** The pause grows, because each probe takes processor time from the program that is starting. */
+export function pauseBeforeAskingMs(leastMs: Millis, startingForMs: Millis): Millis {
+  return Math.max(leastMs, startingForMs * SHARE_OF_PAUSE);
+}
+
+function askTcp(target: string, { timeoutMs, signal }: ProbeOptions): Promise<Outcome> {
+  const { host, port } = assertDefined(parseEndpoint(target), 'a checked endpoint');
+  return new Promise((resolve) => {
+    const socket = createConnection({ host, port, signal });
+    const conclude = (answer: Outcome) => {
+      socket.destroy();
+      resolve(answer);
+    };
+    socket.setTimeout(timeoutMs, () => conclude(silent(`${target} is silent`)));
+    socket.once('connect', () => conclude(OK));
+    socket.once('error', ({ message }) => conclude(refuses(message)));
+  });
+}
+
+async function askHttp(url: string, { timeoutMs, signal }: ProbeOptions): Promise<Outcome> {
+  const late = AbortSignal.timeout(timeoutMs);
+  // The reason reaches the history, and a query may hold a token.
+  const { origin, pathname } = new URL(url);
+  const place = `${origin}${pathname}`;
+  try {
+    const bounded = AbortSignal.any([signal, late]);
+    const answer = await fetch(url, { signal: bounded, redirect: 'manual' });
+    await answer.body?.cancel();
+    if (answer.status < 400) return OK;
+    const detail = `${place} answered ${answer.status}`;
+    return answer.status === TOO_MANY_REQUESTS ? degraded(detail) : refuses(detail);
+  } catch (error) {
+    const cause = error instanceof Error && error.cause instanceof Error ? error.cause : error;
+    const reason = `${place}: ${cause instanceof Error ? cause.message : String(cause)}`;
+    return late.aborted ? silent(reason) : refuses(reason);
+  }
+}
+
+async function askCommand(argv: readonly string[], bound: ProbeOptions): Promise<Outcome> {
+  const { prefix = withoutRights(), environment = {} } = bound;
+  try {
+    const asked = { ...bound, keep: 'end', alone: true } as const;
+    const { status, ...printed } = await run([...prefix, ...argv], asked);
+    if (status === 0) return OK;
+    const stdout = hideValues(printed.stdout, environment);
+    const stderr = hideValues(printed.stderr, environment);
+    if (status === EX_TEMPFAIL) {
+      const line = (stdout.trim() || stderr.trim()).split('\n').at(-1) ?? '';
+      return failed('APPLICATION_STARTING', line.slice(0, 200));
+    }
+    const said = (stderr.trim() || stdout.trim()).slice(-200);
+    const detail = `status ${status}: ${said}`;
+    return DEGRADED.has(status) ? degraded(detail) : refuses(detail);
+  } catch (error) {
+    bound.signal.throwIfAborted();
+    if (!(error instanceof HoldfastError)) return refuses(String(error));
+    const reason = `${argv[0]}: ${PROBLEMS[error.code].cause}`;
+    // A probe that did not run says nothing about the application, so it keeps its own code.
+    return error.code === 'COMMAND_TIMED_OUT' ? silent(reason) : failed(error.code, reason);
+  }
+}

@@ -1,0 +1,285 @@
+/** The resources of one run: their states, their dependencies, and the order in which they end. */
+import type { ResourceDefinition } from '../../cluster/definition.ts';
+import { isPowerFence } from '../../cluster/power-duty.ts';
+import { needsFencedStorage } from '../../cluster/up-to.ts';
+import { assert } from '../../lib/assert.ts';
+import { MAX_KILLS } from '../../planner/stop-budget.ts';
+import type { ActionEnd, ActionVerb, RunClass, RunOptions, RunResourceState } from './run-types.ts';
+
+export type Slot = {
+  readonly definition: ResourceDefinition;
+  readonly class: RunClass;
+  state: RunResourceState;
+  /** Already prepared, or in need of no preparation. */
+  prepared: boolean;
+  /** Something was done to it once: even when it counts as stopped, something half-made may be left. */
+  touched: boolean;
+  /** It has failed or was killed, and was not started since. So its data may be half-written. */
+  unclean: boolean;
+  /** Its stop has failed, or a kill has begun. Until it is made anew, only a kill ends it. */
+  forced: boolean;
+  /** Kills in a row that failed. */
+  failures: number;
+  /** How the last action on it failed; null: it did not. */
+  code: string | null;
+  /** The last progress of the running action; null: it has reported none. */
+  detail: string | null;
+  paused: boolean;
+  /** It has failed on a full file system, so its next `prepare` waits for room. */
+  awaitsRoom: boolean;
+  /** The action that a repair in place still owes this resource. */
+  owed: 'repair' | 'stop' | null;
+  /**
+   * Disks and mounts only: before an application starts anew they are asked whether what it would
+   * read is on a disk that is ours. `due` until everything that is being ended has ended, then `asked`
+   * until the answer is there.
+   */
+  proof: 'given' | 'due' | 'asked';
+};
+
+/** What a slot is while it waits for the answer to a verb. */
+export const WAITING_FOR: Readonly<Record<ActionVerb, RunResourceState>> = {
+  prepare: 'preparing',
+  start: 'starting',
+  stop: 'stopping',
+  kill: 'killing',
+  suspend: 'suspending',
+  resume: 'resuming',
+  repair: 'repairing',
+};
+
+const REACHED_BY: Readonly<Record<ActionVerb, RunResourceState>> = {
+  prepare: 'prepared',
+  start: 'started',
+  stop: 'stopped',
+  kill: 'stopped',
+  suspend: 'suspended',
+  resume: 'started',
+  repair: 'started',
+};
+
+/** On loss of the lease: what clients see first, then what works for them, then the mounts. */
+const LOSS_RANK: Readonly<Record<RunClass, number>> = {
+  address: 0,
+  application: 1,
+  mount: 2,
+  disk: 3,
+};
+/** Addresses and applications go at the same moment: neither helps the other to come down. */
+const LAST_VISIBLE_RANK = LOSS_RANK.application;
+
+type SlotsOptions = Pick<RunOptions, 'group' | 'resources' | 'classOf'>;
+
+export class Slots {
+  readonly all: readonly Slot[];
+  /** The log does not name this epoch as a target of the power fence yet. So nothing may rely on the fence. */
+  awaitsPowerFenced: boolean;
+  private readonly group: string;
+
+  constructor({ group, resources, classOf }: SlotsOptions) {
+    this.group = group;
+    this.awaitsPowerFenced = resources.some(isPowerFence);
+    this.all = resources.map((definition) => {
+      const kind = classOf(definition);
+      return {
+        definition,
+        class: kind,
+        state: 'stopped',
+        prepared: !needsPreparation(kind),
+        touched: false,
+        unclean: false,
+        forced: false,
+        failures: 0,
+        code: null,
+        detail: null,
+        paused: false,
+        awaitsRoom: false,
+        owed: null,
+        proof: 'given',
+      };
+    });
+  }
+
+  adopt(): void {
+    this.awaitsPowerFenced = false;
+    for (const slot of this.all) {
+      slot.prepared = true;
+      slot.touched = true;
+    }
+  }
+
+  /** `stopped` may hide something half-made. So a kill covers everything that was ever touched. */
+  doubtStops(): void {
+    for (const slot of this.all)
+      if (slot.state === 'stopped' && slot.touched) slot.state = 'failed';
+  }
+
+  named(name: string): Slot {
+    const slot = this.all.find((candidate) => candidate.definition.name === name);
+    assert(slot !== undefined, `group ${this.group} has no resource ${name}`);
+    return slot;
+  }
+
+  every(state: RunResourceState): boolean {
+    return this.all.every((slot) => slot.state === state);
+  }
+
+  needsAre(slot: Slot, holds: (need: Slot) => boolean): boolean {
+    return slot.definition.needs.every((name) => holds(this.named(name)));
+  }
+
+  mayLeanOn(slot: Slot): boolean {
+    return this.needsAre(slot, (need) => {
+      if (this.awaitsPowerFenced && isPowerFence(need.definition)) return false;
+      return need.state === 'started';
+    });
+  }
+
+  /** After a suspension: a route needs its own address back, and an application may use each address of the group. */
+  hasItsAddresses(slot: Slot): boolean {
+    const away: readonly RunResourceState[] = ['suspending', 'suspended', 'resuming'];
+    const isThere = (one: Slot) => one.class !== 'address' || !away.includes(one.state);
+    return slot.class === 'address' ? this.needsAre(slot, isThere) : this.all.every(isThere);
+  }
+
+  /**
+   * Every disk of the group is ours, so that what is on one cannot get ahead of the others: a takeover that got
+   * some disks of a group mounts none. A disk that needs this slot, such as an image on its mount, is not waited
+   * for.
+   */
+  disksAreOurs(slot: Slot): boolean {
+    const missing = this.all.filter((one) => one.class === 'disk' && one.state !== 'started');
+    if (missing.length === 0) return true;
+    const above = this.withDependents(slot);
+    return missing.every((disk) => above.includes(disk));
+  }
+
+  get storage(): readonly Slot[] {
+    return this.all.filter(({ class: kind }) => kind === 'disk' || kind === 'mount');
+  }
+
+  /** The slot and everything that cannot work without it, directly or through others. */
+  withDependents(slot: Slot): readonly Slot[] {
+    const found = new Set([slot]);
+    for (const one of found) {
+      for (const other of this.all) {
+        if (other.definition.needs.includes(one.definition.name)) found.add(other);
+      }
+    }
+    return [...found];
+  }
+
+  /** Whether the slot can end and start again in this epoch, with all that needs it. */
+  mayRestart(slot: Slot): boolean {
+    const affected = this.withDependents(slot);
+    // Mounts come back before addresses and applications, so none may need one that ends.
+    const isInOrder = affected
+      .filter(isVisible)
+      .every((one) => this.withDependents(one).every(isVisible));
+    if (slot.class === 'application') return isInOrder;
+    return isInOrder && affected.every((one) => one.class !== 'disk' && !one.paused);
+  }
+
+  isFenced(slot: Slot): boolean {
+    const resources = this.all.map(({ definition }) => definition);
+    return slot.class !== 'address' && needsFencedStorage(slot.definition, resources);
+  }
+
+  /** `stopped` spares this node a volume's fence or a power fence. */
+  get sparesAFence(): boolean {
+    return this.all.some((one) => one.definition.type === 'volume' || isPowerFence(one.definition));
+  }
+
+  /** `stopped` may be reported. If that spares this node a fence, no process may be left. */
+  get areHarmless(): boolean {
+    const isSpared = this.sparesAFence;
+    const harmful = this.all.filter((one) => isVisible(one) && (isSpared || !this.isFenced(one)));
+    return harmful.every(({ state }) => state === 'stopped');
+  }
+
+  /**
+   * The next action of an orderly stop; null: none now. `afterFailure`: the start of an application may wait in vain
+   * for what has failed.
+   */
+  nextEnding(slot: Slot, afterFailure: boolean): 'stop' | 'kill' | null {
+    const { state, definition } = slot;
+    if (isOver(slot) || ['stopping', 'killing'].includes(state)) return null;
+    if (state === 'preparing' && !slot.awaitsRoom) return null;
+    // A start that makes progress may take hours, so the stop interrupts it.
+    const interrupts = slot.detail !== null || (afterFailure && slot.class === 'application');
+    if (state === 'starting' && !interrupts) return null;
+    if (slot.forced) return 'kill';
+    // A stop would thaw the application. Only a renewal may do that (P5).
+    if (slot.class === 'application' && ['suspending', 'suspended'].includes(state)) return null;
+    const users = this.all.filter((other) => other.definition.needs.includes(definition.name));
+    if (!users.every(isOver)) return null;
+    // Storage cannot stop in order below a process that is left, or below a mount that was only detached.
+    const holds = (one: Slot) => (isVisible(one) ? isGivenUp(one) : one.forced);
+    return !isVisible(slot) && this.withDependents(slot).some(holds) ? 'kill' : 'stop';
+  }
+
+  lossOrder(): Slot[] {
+    return [...this.all].sort((a, b) => LOSS_RANK[a.class] - LOSS_RANK[b.class]);
+  }
+
+  /** In a kill: a later rank waits until the earlier ones are down, or beyond our reach. */
+  mayBeKilled(slot: Slot): boolean {
+    const rank = LOSS_RANK[slot.class];
+    if (rank <= LAST_VISIBLE_RANK) return true;
+    return this.all.every((other) => LOSS_RANK[other.class] >= rank || isOver(other));
+  }
+
+  /** Nothing that clients can see is up, coming up, or not yet silent. */
+  get silent(): boolean {
+    const silent: readonly RunResourceState[] = ['stopped', 'preparing', 'prepared', 'suspended'];
+    return this.all.every((slot) => !isVisible(slot) || silent.includes(slot.state));
+  }
+}
+
+/** any state -> `WAITING_FOR[verb]` */
+export function begin(slot: Slot, verb: ActionVerb): void {
+  slot.state = WAITING_FOR[verb];
+  slot.detail = null;
+  slot.touched = true;
+  slot.forced = verb === 'kill';
+  slot.unclean ||= slot.forced;
+}
+
+/** `WAITING_FOR[verb]` -> `REACHED_BY[verb]` */
+export function succeed(slot: Slot, verb: ActionVerb, { byForce = false }: ActionEnd): void {
+  slot.state = REACHED_BY[verb];
+  slot.code = null;
+  if (verb === 'prepare') Object.assign(slot, { prepared: true, awaitsRoom: false });
+  if (verb === 'start') slot.unclean = false;
+  if (slot.state !== 'stopped') return;
+  slot.prepared = !needsPreparation(slot.class);
+  slot.owed = null;
+  slot.failures = 0;
+  slot.unclean ||= byForce;
+}
+
+export function isVisible(slot: Slot): boolean {
+  return slot.class === 'address' || slot.class === 'application';
+}
+
+/** The application has failed while its file system was full. Every node would find that disk as full. */
+export function lacksRoom(slot: Slot, code: string): boolean {
+  return slot.class === 'application' && code === 'FILESYSTEM_FULL';
+}
+
+function needsPreparation(kind: RunClass): boolean {
+  return kind === 'address' || kind === 'application';
+}
+
+/** Storage only: it is started, even if a proof is under way. */
+export function isInUse({ state, proof }: Slot): boolean {
+  return state === 'started' || proof === 'asked';
+}
+
+export function isGivenUp(slot: Slot): boolean {
+  return slot.failures >= MAX_KILLS;
+}
+
+export function isOver(slot: Slot): boolean {
+  return slot.state === 'stopped' || isGivenUp(slot);
+}

@@ -1,0 +1,62 @@
+/** Follows a resource down its stack: to the device directly below it, and to the shared disks at the bottom. */
+import type { ResourceDefinition } from '../../cluster/definition.ts';
+import type { Clock } from '../../lib/clock.ts';
+import { HoldfastError } from '../../lib/error.ts';
+import { mapName, ownMapName } from '../../linux/disk/map-names.ts';
+import { mapsOf } from '../../linux/disk/maps.ts';
+import type { ActionContext } from '../agent.ts';
+import { misconfigured } from '../parameters.ts';
+import { namesBelow } from './below.ts';
+import { LINUX, type StackHost } from './host.ts';
+
+export type StackOptions = {
+  readonly clock: Clock;
+  /** The device under which this node may write to the disk now: a path, or the map above its paths. */
+  readonly deviceOf: (disk: ResourceDefinition, context: ActionContext) => Promise<string>;
+  /** Default: this machine. */
+  readonly host?: StackHost;
+};
+
+export type Place = { readonly disk: string; readonly volume?: string | undefined };
+type Asker = ActionContext & Pick<ResourceDefinition, 'name' | 'type'>;
+
+/** @throws HoldfastError RESOURCE_MISCONFIGURED */
+export function resourceNamed(name: string, asker: Asker, key = 'disk'): ResourceDefinition {
+  const found = asker.resources.find((one) => one.name === name);
+  if (found === undefined) throw misconfigured(asker, key, `no resource ${name}`);
+  return found;
+}
+
+/** @throws HoldfastError VOLUME_MISSING, RESOURCE_MISCONFIGURED, DISK_NOT_FOUND */
+export async function deviceAt(
+  { disk, volume = '' }: Place,
+  asker: Asker,
+  { deviceOf, host = LINUX }: StackOptions,
+): Promise<string> {
+  const below = resourceNamed(disk, asker);
+  if (below.type === 'disk') return await deviceOf(below, asker);
+  const wanted =
+    below.type === 'volume-group'
+      ? mapName(String(below.parameters['name']), volume)
+      : ownMapName(asker.group, below.name);
+  const map = mapsOf(wanted, host).find(({ name }) => name === wanted);
+  if (map === undefined) throw new HoldfastError('VOLUME_MISSING', { device: wanted });
+  return host.pathOfMap(map);
+}
+
+/** The identities and device paths of the `disk` resources at or below these resources. */
+export function sharedDisks(
+  names: readonly string[],
+  resources: readonly ResourceDefinition[],
+): readonly string[] {
+  const reached = new Set(names);
+  const disks: string[] = [];
+  for (const name of reached) {
+    const resource = resources.find((one) => one.name === name);
+    if (resource === undefined) continue;
+    for (const lower of namesBelow(resource)) reached.add(lower);
+    const { identity = [], device = [] } = resource.parameters;
+    if (resource.type === 'disk') disks.push(...[identity, device].flat().map(String));
+  }
+  return disks;
+}

@@ -1,0 +1,363 @@
+/**
+ * Runs a supervised program, or an application with its own start and stop commands.
+ *
+ * Each command gets its own session, and runs in the resource's control group if the machine has cgroup v2. So the
+ * agent can freeze and kill all that the application started. The output goes to LOG-DIRECTORY/GROUP/RESOURCE.log.
+ *
+ * A start succeeds when the readiness probe does. The agent reports an exit at once, but does not restart.
+ *
+ * Reference: setsid(2), cgroup-v2.rst.
+ */
+import { z } from 'zod';
+import { HoldfastError } from '../../../lib/error.ts';
+import type { Epoch, Millis } from '../../../lib/ids.ts';
+import { hideValues } from '../../../lib/secrets.ts';
+import { watchUntilEmpty } from '../../../linux/process/cgroup.ts';
+import { asUser, withoutRights } from '../../../linux/process/user.ts';
+import { type Variables, variablesIn } from '../../../linux/process/variables.ts';
+import type { Teardown } from '../../../linux/teardown.ts';
+import { OK, type Outcome } from '../../agent.ts';
+import { type Action, BaseAgent, type Changed, keyOf } from '../../base-agent.ts';
+import { FROZEN, failed, notRunning } from '../../outcome.ts';
+import { ApplicationRun } from '../../programs/application-run.ts';
+import { BusySpells, isTrouble } from '../../programs/busy-spells.ts';
+import { readEnvironmentFile } from '../../programs/environment-file.ts';
+import { failoverEnvironment } from '../../programs/failover-environment.ts';
+import { OUTPUT_BYTES, ownWords, tellsOfRecovery } from '../../programs/own-words.ts';
+import { type ProcessHomeOptions, ProcessHomes } from '../../programs/process-home.ts';
+import { ask, untilReady } from '../../programs/readiness.ts';
+import {
+  LONGEST_START_MS,
+  type Start,
+  WIND_UP_MS,
+  whileProgressing,
+} from '../../programs/start-progress.ts';
+import { stragglersEnd } from '../../programs/stragglers.ts';
+import { applicationSchema } from '../index.ts';
+import { followPidFile, openPidFile } from './pid-file.ts';
+
+/** The last run of a resource under this daemon. */
+type Past = { readonly epoch: Epoch; readonly orderly: boolean };
+
+const ASK_EVERY_MS: Millis = 10;
+/** If the stop command has used up the timeout, the stop signal still gets this share of the wind-up. */
+const LAST_CHANCE = 0.4;
+const NO_PROCESS = '`start` has left no process; if that is intended, use the type `steps`';
+/** The share of a timeout that the agent uses. The rest leaves time to report why it failed. */
+const PART = 0.9;
+
+/** The supervised program; null if the application runs in the background. */
+const noteSchema = z.object({ pid: z.int().min(2), startTicks: z.number() }).nullable();
+
+type ApplicationAction = Action<typeof applicationSchema>;
+
+export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
+  protected readonly schema = applicationSchema;
+  readonly #options: ProcessHomeOptions;
+  readonly #homes: ProcessHomes;
+  readonly #running = new Map<string, ApplicationRun>();
+  readonly #past = new Map<string, Past>();
+  readonly #spells = new BusySpells();
+
+  constructor(options: ProcessHomeOptions) {
+    super();
+    this.#options = options;
+    this.#homes = new ProcessHomes(options);
+  }
+
+  /** Whether the application runs under this daemon. Asks no probe. */
+  runs(action: Action): boolean {
+    return this.#running.get(keyOf(action))?.isAlive() === true;
+  }
+
+  /** The HOLDFAST_ variables of the next start. */
+  variables(action: Action): Variables {
+    return failoverEnvironment(this.#withRestart(action));
+  }
+
+  protected override async onValidateAll(action: ApplicationAction): Promise<Outcome> {
+    const { user } = action.parameters;
+    const timeoutMs = action.startTimeoutMs;
+    if (user !== undefined) await asUser(user, { signal: action.signal, timeoutMs });
+    await readEnvironmentFile(action);
+    return OK;
+  }
+
+  protected async onFitness(action: ApplicationAction): Promise<Outcome> {
+    const key = keyOf(action);
+    const running = this.#running.get(key);
+    if (running?.isAlive() === true) return failed('RESOURCE_HELD', 'it still runs here');
+    const path = await this.#homes.inhabited(action);
+    if (path !== null) return failed('RESOURCE_HELD', `processes still run in ${path}`);
+    await readEnvironmentFile(action);
+    return OK;
+  }
+
+  /** Makes the control group, so that the guardian knows its path before a process runs in it. */
+  protected override async onPrepare(action: ApplicationAction): Promise<Outcome> {
+    await this.#homes.make(action);
+    const { command, prestart } = action.parameters;
+    const before = this.#running.get(keyOf(action));
+    if (!prestart || command === undefined || before?.isAlive() === true) return OK;
+    await (await this.#open(action)).prestart(command, action.signal);
+    return OK;
+  }
+
+  protected async onStart(action: ApplicationAction): Promise<Outcome> {
+    this.#spells.forget(action);
+    return await whileProgressing({
+      clock: this.#options.clock,
+      action,
+      work: ({ signal, heard }) => this.#start({ ...action, signal }, heard),
+      look: async ({ report }) => {
+        const run = this.#running.get(keyOf(action));
+        if (run !== undefined) report('words', await wordsOf(run, action));
+      },
+    });
+  }
+
+  async #start(action: ApplicationAction, heard: Start['heard']): Promise<Outcome> {
+    const untilMs = this.#options.clock.now() + LONGEST_START_MS;
+    const before = this.#running.get(keyOf(action));
+    if (before?.waits === false && before.isAlive())
+      return await started(before, action, untilMs, heard);
+    const run = before?.waits === true ? before : await this.#open(action);
+    const path = action.parameters['pid-file'];
+    const pidFile = path === undefined ? null : await openPidFile(path);
+    const outcome =
+      (await this.#begin(run, action, untilMs)) ?? (await started(run, action, untilMs, heard));
+    if (outcome.status !== 0 || pidFile === null) return outcome;
+    if (await followPidFile(pidFile, run, action.startTimeoutMs / 2, action.signal)) return outcome;
+    return run.isAlive() ? failed('PID_FILE_INVALID', pidFile.path) : await ended(run);
+  }
+
+  protected override onNote(action: ApplicationAction): unknown {
+    return this.#running.get(keyOf(action))?.mainMark;
+  }
+
+  /** The process proves that it is the same application. The monitor judges later how well it answers. */
+  protected override async onAdopt(action: ApplicationAction, note: unknown): Promise<Outcome> {
+    const mark = noteSchema.safeParse(note).data;
+    if (mark === undefined) return notRunning('the earlier daemon has not started it');
+    const run = await this.#register(action);
+    run.adopt(mark);
+    if (!run.isAlive()) return notRunning('it ended while the daemon restarted');
+    // A daemon in another control group could not freeze it.
+    const { cgroup } = run.surroundings;
+    return (await this.#homes.inhabited(action)) === cgroup
+      ? OK
+      : notRunning(`it runs outside ${cgroup}`);
+  }
+
+  protected async onStop(action: ApplicationAction): Promise<Outcome> {
+    const key = keyOf(action);
+    const run = this.#running.get(key);
+    if (run === undefined) return await this.#clear(action);
+    // What a crash has left cannot end in order, and must not delay the restart.
+    if (run.hasEnded) return { ...(await this.onKill(action)), byForce: true };
+    const clock = action.storageClock ?? this.#options.clock;
+    const { stop = null, 'stop-signal': stopSignal = 'SIGTERM' } = action.parameters;
+    const { stopTimeoutMs, signal } = action;
+    const untilMs = clock.now() + stopTimeoutMs;
+    action.progress?.({ withinMs: stopTimeoutMs + WIND_UP_MS });
+    run.stopping = true;
+    // A program cannot obey while it is frozen, or stopped by a signal.
+    if (run.suspended) await run.thaw(signal);
+    run.signal('SIGCONT');
+    const refusal =
+      stop === null || !run.isAlive() ? null : await run.command(stop, stopTimeoutMs, action);
+    const send = action.parameters['pid-file'] === undefined ? 'signal' : 'signalMain';
+    if (stop === null || refusal !== null) run[send](stopSignal as NodeJS.Signals);
+    const leastMs = refusal === null ? 0 : WIND_UP_MS * LAST_CHANCE;
+    const lastMs = Math.max(untilMs, clock.now() + leastMs);
+    const areTold =
+      (stop === null || refusal !== null) && send === 'signal' && stopSignal === 'SIGTERM';
+    const obeyed =
+      (await run.untilGone(lastMs, action)) &&
+      (await stragglersEnd(run.surroundings.cgroup, {
+        clock,
+        timeoutMs: lastMs - clock.now(),
+        signal,
+        areTold,
+      }));
+    await run.end(WIND_UP_MS * (1 - LAST_CHANCE), signal);
+    this.#running.delete(key);
+    this.#past.set(key, { epoch: action.epoch, orderly: obeyed });
+    const killed = obeyed ? [] : [`did not obey ${stopSignal} and was killed`];
+    return {
+      ...OK,
+      detail: [refusal ?? [], ...killed].flat().join('; '),
+      ...(obeyed ? {} : { byForce: true }),
+    };
+  }
+
+  protected override async onKill(action: ApplicationAction): Promise<Outcome> {
+    const key = keyOf(action);
+    const run = this.#running.get(key);
+    if (run === undefined) return await this.#clear(action);
+    run.stopping = true;
+    await run.end(action.stopTimeoutMs, action.signal);
+    this.#running.delete(key);
+    return OK;
+  }
+
+  protected override async onSuspend(action: ApplicationAction): Promise<Outcome> {
+    const run = this.#running.get(keyOf(action));
+    if (run?.hasProcesses === true) await run.freeze(action.signal);
+    return OK;
+  }
+
+  protected override async onResume(action: ApplicationAction): Promise<Outcome> {
+    const run = this.#running.get(keyOf(action));
+    if (run?.hasProcesses === true) await run.thaw(action.signal);
+    return OK;
+  }
+
+  protected async onMonitor(action: ApplicationAction): Promise<Outcome> {
+    const key = keyOf(action);
+    const run = this.#running.get(key);
+    if (run === undefined) return notRunning('not started by this daemon');
+    this.#homes.boundLog(action);
+    if (!(await run.lives())) return await ended(run);
+    if (run.suspended) return FROZEN;
+    const { monitor, readiness } = action.parameters;
+    const timeoutMs = action.monitorTimeoutMs * PART;
+    const bound = { timeoutMs, signal: action.signal };
+    const answer = await ask(monitor ?? readiness, { ...run.surroundings, ...bound });
+    const mayRecover = isTrouble(answer) && tellsOfRecovery(action.parameters.progress);
+    const words = mayRecover ? await wordsOf(run, action) : '';
+    return this.#spells.judge(action, answer, { now: this.#options.clock.now(), words });
+  }
+
+  protected override onWatch(action: ApplicationAction, changed: Changed): void {
+    const run = this.#running.get(keyOf(action));
+    if (run === undefined) return;
+    const tell = async () => {
+      if (!run.stopping && !action.signal.aborted) changed(await ended(run));
+    };
+    const { cgroup } = run.surroundings;
+    void run.ended.then(async () => {
+      const isWatched =
+        run.isBackground && cgroup !== null && watchUntilEmpty(cgroup, action.signal, tell);
+      if (!isWatched) await tell();
+    });
+  }
+
+  protected onTeardown(action: ApplicationAction): readonly Teardown[] {
+    const path = this.#homes.made(action);
+    const marks = this.#running.get(keyOf(action))?.marks ?? [];
+    return [
+      ...(path === null ? [] : [{ kind: 'kill-cgroup', path } as const]),
+      ...marks.map((mark) => ({ kind: 'kill-process-group', ...mark }) as const),
+    ];
+  }
+
+  /** Replaces the last run by an empty one. It is registered at once, so a kill finds all that it starts. */
+  async #open(action: ApplicationAction): Promise<ApplicationRun> {
+    await this.#running.get(keyOf(action))?.end(action.stopTimeoutMs, action.signal); // its children may live on
+    await this.#clear(action);
+    return await this.#register(action);
+  }
+
+  async #register(action: ApplicationAction): Promise<ApplicationRun> {
+    const { start, user, directory = null, environment } = action.parameters;
+    const key = keyOf(action);
+    const { clock } = this.#options;
+    const cgroup = await this.#homes.make(action);
+    if (cgroup === null && (start ?? action.parameters['pid-file']) !== undefined) {
+      const what = 'Holdfast could not track a program in the background';
+      throw new HoldfastError('CGROUP_FAILED', { what });
+    }
+    const bound = { signal: action.signal, timeoutMs: action.startTimeoutMs * PART };
+    const run = new ApplicationRun({
+      clock,
+      cgroup,
+      logPath: this.#homes.logPath(action),
+      directory,
+      environment: {
+        ...variablesIn(environment),
+        ...(await readEnvironmentFile(action)),
+        ...this.variables(action),
+      },
+      prefix: user === undefined ? withoutRights() : await asUser(user, bound),
+    });
+    this.#running.set(key, run);
+    this.#past.set(key, { epoch: action.epoch, orderly: false });
+    return run;
+  }
+
+  /** Null when it was started, else why not. */
+  async #begin(
+    run: ApplicationRun,
+    { parameters, signal, startTimeoutMs }: ApplicationAction,
+    untilMs: Millis,
+  ): Promise<Outcome | null> {
+    const { recover, command, prestart, start = [] } = parameters;
+    const leftMs = () => Math.max(1, untilMs - this.#options.clock.now());
+    if (recover !== undefined) {
+      const refusal = await run.command(recover, leftMs(), { signal });
+      if (refusal !== null) return failed('RECOVERY_FAILED', refusal);
+    }
+    if (command === undefined) {
+      const refusal = await run.launchBackground(start, leftMs(), signal);
+      if (refusal === null && run.isAlive()) return null;
+      return { ...notRunning(refusal ?? NO_PROCESS), code: 'APPLICATION_EXITED' };
+    }
+    run.forksUntilMs = this.#options.clock.now() + startTimeoutMs;
+    if (prestart) {
+      if (!run.waits) await run.prestart(command, signal);
+      run.begin();
+    } else await run.supervise(command, signal);
+    return null;
+  }
+
+  /** A second start in one epoch is a restart. */
+  #withRestart(action: Action): Action {
+    const past = this.#past.get(keyOf(action));
+    return past?.epoch === action.epoch
+      ? { ...action, reason: 'restart', clean: past.orderly }
+      : action;
+  }
+
+  async #clear(action: ApplicationAction): Promise<Outcome> {
+    await this.#homes.clear(action);
+    return OK;
+  }
+}
+
+async function started(
+  run: ApplicationRun,
+  { parameters, signal }: ApplicationAction,
+  untilMs: Millis,
+  heard: Start['heard'],
+): Promise<Outcome> {
+  const { surroundings, logProblem, spawnedMs } = run;
+  const ifEnded = async () => ((await run.lives()) ? null : await ended(run));
+  const options = {
+    ...surroundings,
+    untilMs,
+    leastPauseMs: ASK_EVERY_MS,
+    signal,
+    heard,
+    ended: ifEnded,
+  };
+  const failure = (await untilReady(parameters.readiness, options)) ?? (await ifEnded());
+  const detail = logProblem === null ? '' : `its output is lost: ${logProblem}`;
+  return failure ?? { ...OK, detail, ...(spawnedMs === null ? {} : { spawnedMs }) };
+}
+
+async function wordsOf(run: ApplicationRun, { parameters }: ApplicationAction): Promise<string> {
+  if (parameters.progress === undefined) return '';
+  const { cgroup, environment } = run.surroundings;
+  const output = await run.secretOutput(OUTPUT_BYTES);
+  return hideValues(await ownWords(parameters.progress, { cgroup, output }), environment);
+}
+
+/** Describes an exit. The status may arrive a moment after the process is gone. */
+async function ended(run: ApplicationRun): Promise<Outcome> {
+  const code = 'APPLICATION_EXITED';
+  const ending = run.isBackground ? null : await run.ended;
+  if (ending === null) return { ...notRunning('none of its processes runs'), code };
+  const how = ending.signal ?? `status ${ending.status ?? 'unknown'}`;
+  return { ...notRunning(`the process ended with ${how}${await run.lastLine()}`), code };
+}

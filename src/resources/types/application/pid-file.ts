@@ -1,0 +1,58 @@
+/**
+ * Finds the main process of a program that has gone into the background.
+ *
+ * A file that a dead node has left may name any process of this node. So the file counts only if it has changed since
+ * the start, and if it names a member of the application's control group.
+ */
+
+import type { Millis } from '../../../lib/ids.ts';
+import { readFile, stat } from '../../../linux/files.ts';
+import { isMember } from '../../../linux/process/cgroup.ts';
+import { markOf, type ProcessMark } from '../../../linux/process/process.ts';
+import type { ApplicationRun } from '../../programs/application-run.ts';
+
+const LOOK_EVERY_MS: Millis = 10;
+const MOST_BYTES = 4096;
+
+export type PidFile = { readonly path: string; readonly changedBefore: number | null };
+
+/** Call it before the program starts. */
+export async function openPidFile(path: string): Promise<PidFile> {
+  return { path, changedBefore: await changeOf(path) };
+}
+
+/** Makes the named process the main one of the run. False if the run or the time ends first. */
+export async function followPidFile(
+  file: PidFile,
+  run: ApplicationRun,
+  timeoutMs: Millis,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const { clock, cgroup } = run.surroundings;
+  const untilMs = clock.now() + timeoutMs;
+  while (cgroup !== null && clock.now() < untilMs && (await run.lives())) {
+    const mark = await namedProcess(file, cgroup);
+    if (mark !== null) {
+      if (mark.pid !== run.mainMark?.pid) run.adopt(mark);
+      return true;
+    }
+    await clock.after(LOOK_EVERY_MS, signal);
+  }
+  return false;
+}
+
+async function namedProcess(
+  { path, changedBefore }: PidFile,
+  cgroup: string,
+): Promise<ProcessMark | null> {
+  const changed = await changeOf(path);
+  if (changed === null || changed === changedBefore) return null;
+  const pid = Number.parseInt(await readFile(path, 'utf8').catch(() => ''), 10);
+  return isMember(cgroup, pid) ? markOf(pid) : null;
+}
+
+/** The time of the last change; null if there is no small regular file. */
+async function changeOf(path: string): Promise<number | null> {
+  const found = await stat(path).catch(() => null);
+  return found?.isFile() === true && found.size <= MOST_BYTES ? found.ctimeMs : null;
+}

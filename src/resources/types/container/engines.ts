@@ -1,0 +1,114 @@
+/**
+ * The command lines of the three container engines. Pure.
+ *
+ * Reference: podman-run(1), docker-run(1), ctr(8).
+ */
+import type { z } from 'zod';
+import type { containerSchema } from '../index.ts';
+
+type Command = readonly string[];
+export type ContainerParameters = z.output<typeof containerSchema>;
+
+export type Container = ContainerParameters & {
+  readonly name: string;
+  /** The control group of the resource, directly below the root of the hierarchy. */
+  readonly slice: string;
+  /** What `Engine.info` has printed. */
+  readonly info: string;
+  readonly variablesFile: string;
+};
+
+export type Engine = {
+  /** Succeeds if the engine answers. */
+  readonly info: Command;
+  /** Succeeds with some output if the node has the image. */
+  find(image: string): Command;
+  pull(image: string): Command;
+  /** Stays in the foreground, prints the container's output, and ends with the container's status. */
+  run(container: Container): Command;
+  /** Succeeds once the container has a process. */
+  exists(name: string): Command;
+  /** Sends the stop signal. Holdfast decides itself when to kill. */
+  stop(container: Container): Command;
+  /** These commands free the name. Each may fail if there is nothing to remove. */
+  remove(name: string): readonly Command[];
+};
+
+const NO_KILL_SECONDS = '1000000';
+
+/** Podman and Docker share these words. */
+function runWords(container: Container): Command {
+  const { name, image, command = [], volumes = [], options = [] } = container;
+  const signal = container['stop-signal'];
+  return [
+    ...['--rm', '--pull=never', `--name=${name}`, `--env-file=${container.variablesFile}`],
+    ...(options.some((word) => /^--net(work)?(=|$)/.test(word)) ? [] : ['--network=host']),
+    ...(signal === undefined ? [] : [`--stop-signal=${signal}`]),
+    ...volumes.map((volume) => `--volume=${volume}`),
+    ...[...options, image, ...command],
+  ];
+}
+
+const podman: Engine = {
+  info: ['podman', 'version'],
+  find: (image) => ['podman', 'image', 'inspect', '--format={{.Id}}', image],
+  pull: (image) => ['podman', 'pull', '--quiet', image],
+  run: (container) => [
+    ...['podman', '--cgroup-manager=cgroupfs', 'run', '--sdnotify=ignore'],
+    // If its monitor process was killed, a container needs this second attempt to remove it.
+    '--replace',
+    ...[
+      '--cgroups=no-conmon',
+      `--cgroup-parent=/${container.slice}/podman`,
+      ...runWords(container),
+    ],
+  ],
+  exists: (name) => ['podman', 'wait', '--condition=running', '--interval=20ms', name],
+  stop: ({ name }) => ['podman', 'stop', '-t', NO_KILL_SECONDS, name],
+  remove: (name) => [['podman', 'rm', '--force', '--volumes', '--time=0', name]],
+};
+
+const docker: Engine = {
+  info: ['docker', 'info', '--format={{.CgroupDriver}}'],
+  find: (image) => ['docker', 'image', 'inspect', '--format={{.Id}}', image],
+  pull: (image) => ['docker', 'pull', '--quiet', image],
+  run: (container) => [
+    ...['docker', 'run'],
+    // Docker's driver `systemd` takes the name of a unit, and `cgroupfs` takes a path.
+    `--cgroup-parent=${container.info === 'systemd' ? '' : '/'}${container.slice}`,
+    ...runWords(container),
+  ],
+  exists: (name) => ['docker', 'top', name],
+  stop: ({ name }) => ['docker', 'stop', '-t', NO_KILL_SECONDS, name],
+  remove: (name) => [['docker', 'rm', '--force', '--volumes', name]],
+};
+
+const containerd: Engine = {
+  info: ['ctr', 'version'],
+  find: (image) => ['ctr', 'images', 'list', '--quiet', `name=="${image}"`],
+  pull: (image) => ['ctr', 'images', 'pull', image],
+  run: ({ name, slice, image, variablesFile, command = [], volumes = [], options = [] }) => [
+    ...['ctr', 'run', '--rm', `--cgroup=/${slice}/container`, `--env-file=${variablesFile}`],
+    ...(options.includes('--cni') ? [] : ['--net-host']),
+    ...volumes.map((volume) => {
+      const [source, target, modes = 'rw'] = volume.split(':');
+      return `--mount=type=bind,src=${source},dst=${target},options=rbind:${modes.replaceAll(',', ':')}`;
+    }),
+    ...[...options, image, name, ...command],
+  ],
+  exists: (name) => ['ctr', 'tasks', 'ps', name],
+  stop: ({ name, 'stop-signal': signal }) => [
+    ...['ctr', 'tasks', 'kill'],
+    ...(signal === undefined ? [] : [`--signal=${signal}`]),
+    name,
+  ],
+  remove: (name) => [
+    ['ctr', 'tasks', 'delete', '--force', name],
+    ['ctr', 'containers', 'delete', name],
+    ['ctr', 'snapshots', 'delete', name],
+  ],
+};
+
+export function engineOf({ engine = 'podman' }: ContainerParameters): Engine {
+  return { podman, docker, containerd }[engine];
+}

@@ -1,0 +1,85 @@
+/** The parameters of a `disk`. `docs/resources.md` explains them. */
+import { z } from 'zod';
+import { whyNoWholeDisk } from '../../stack/values.ts';
+import { parsed, words } from '../../values.ts';
+
+const IDENTITY = 'the identity (naa.6001405…) that `cat /sys/block/sdX/device/wwid` prints';
+
+/** VPD page 83h as text; `t10.…` has spaces. A device name is refused, because it can change at each boot. */
+const identity = parsed((value) => {
+  const found = typeof value === 'string' ? value.trim() : '';
+  return /^[\x20-\x7e]{1,255}$/.test(found) && !found.startsWith('/') ? found : null;
+}, `${IDENTITY}, never a device name`);
+
+/** SPC-4 numbers. Types 7 and 8 are left out: they make every registrant a holder. */
+const RESERVATION_TYPES: Readonly<Record<string, 1 | 3 | 5 | 6>> = {
+  '1': 1,
+  'write-exclusive': 1,
+  '3': 3,
+  'exclusive-access': 3,
+  '5': 5,
+  'write-exclusive-registrants-only': 5,
+  '6': 6,
+  'exclusive-access-registrants-only': 6,
+};
+
+const reservationType = parsed(
+  (value) => RESERVATION_TYPES[String(value)] ?? null,
+  'write-exclusive (1) or exclusive-access (3) for one path, ' +
+    'write-exclusive-registrants-only (5) or exclusive-access-registrants-only (6) for several',
+  { type: ['string', 'number'] },
+);
+
+const EMULATED = /^emulated:[^#\s]+#[A-Za-z0-9._-]{1,64}$/;
+
+/** One path or several to the same disk; an emulated disk is one device `emulated:SOCKET#LUN`. */
+const devices = z.union(
+  [z.string().transform((one) => [one]), words],
+  'expected a path, or a list of paths',
+);
+
+export const diskSchema = z
+  .strictObject({
+    identity: identity.optional(),
+    device: devices.optional(),
+    adapter: z.enum(['scsi', 'multipath', 'nvme', 'emulated']).optional(),
+    'reservation-type': reservationType.optional(),
+    'volatile-reservations': z.boolean().optional(),
+    'accept-late-writes': z.boolean().optional(),
+  })
+  .superRefine(({ identity: found, adapter, device = [], ...given }, context) => {
+    const refuse = (key: string, message: string): void =>
+      context.addIssue({ code: 'custom', path: [key], message });
+    const type = given['reservation-type'];
+    if (adapter === 'multipath' && type !== 5 && type !== 6) {
+      refuse('adapter', 'a multipath map needs type 5 or 6; set `reservation-type: 5`');
+    }
+    const emulated = adapter === 'emulated' || device.some((path) => path.startsWith('emulated:'));
+    if (emulated) {
+      const [only = ''] = device;
+      if (adapter !== undefined && adapter !== 'emulated') {
+        refuse('adapter', 'expected `emulated`, since the device is an emulated one');
+      }
+      if (device.length !== 1 || !EMULATED.test(only)) {
+        refuse('device', 'expected one device emulated:SOCKET#LUN, or emulated:HOST:PORT#LUN');
+      }
+      return;
+    }
+    if (found === undefined) refuse('identity', `missing: ${IDENTITY}`);
+    if (!device.every((path) => path.startsWith('/dev/'))) {
+      refuse('device', 'expected a path below /dev, or several');
+    }
+    for (const why of device.flatMap((path) => whyNoWholeDisk(path) ?? [])) refuse('device', why);
+  });
+
+/** All members of a volume register, so the type of its reservation is fixed. */
+export const volumeDiskSchema = z
+  .strictObject(diskSchema.shape)
+  .omit({ 'reservation-type': true, 'accept-late-writes': true })
+  .extend({ adapter: z.enum(['scsi', 'multipath']).optional() })
+  .superRefine((given, context) => {
+    // Several paths need type 5 in a group. The other rules are the same.
+    const { error } = diskSchema.safeParse({ ...given, 'reservation-type': 5 });
+    for (const { path, message } of error?.issues ?? [])
+      context.addIssue({ code: 'custom', path, message });
+  });

@@ -1,0 +1,45 @@
+/** The parameters of a `disk` resource, with their defaults. `docs/resources.md` explains them. */
+import type { ResourceDefinition } from '../../../cluster/definition.ts';
+import type { Adapter } from '../../../fencing/devices/choose.ts';
+import { isEmulated } from '../../../fencing/devices/emulated/address.ts';
+import type { ReservationType } from '../../../fencing/fence-device.ts';
+import { failure, type Result, success } from '../../../lib/result.ts';
+import { diskSchema } from './manifest.ts';
+
+export type DiskParameters = {
+  /** VPD page 83h, such as `naa.6001405…`; null only for emulated disks. */
+  readonly identity: string | null;
+  /** Empty if the disk is to be found by its identity. */
+  readonly devices: readonly string[];
+  /** Null if the kind of disk decides. */
+  readonly adapter: Adapter | null;
+  readonly type: ReservationType;
+  readonly volatileReservations: boolean;
+  readonly acceptLateWrites: boolean;
+};
+
+export type ParameterProblem = { readonly code: 'DISK_PARAMETER_INVALID'; readonly detail: string };
+
+export function diskParameters(
+  definition: ResourceDefinition,
+): Result<DiskParameters, ParameterProblem> {
+  const { data: given, error } = diskSchema.safeParse(definition.parameters);
+  if (error !== undefined) {
+    const problems = error.issues.map(({ path, message }) => [...path, message].join(': '));
+    return failure({ code: 'DISK_PARAMETER_INVALID', detail: problems.join('; ') });
+  }
+  const devices = given.device ?? [];
+  return success({
+    identity: given.identity ?? null,
+    devices,
+    adapter: given.adapter ?? (devices.some(isEmulated) ? 'emulated' : null),
+    type: given['reservation-type'] ?? 1,
+    volatileReservations: given['volatile-reservations'] ?? false,
+    acceptLateWrites: given['accept-late-writes'] ?? false,
+  });
+}
+
+export function isRealDisk(definition: ResourceDefinition): boolean {
+  const parameters = diskParameters(definition);
+  return parameters.ok && parameters.value.adapter !== 'emulated';
+}

@@ -1,0 +1,204 @@
+/**
+ * The orderly stop of a file system. It ends when the device is free, not when umount(2) returns.
+ *
+ * A bind mount, a container or another mount namespace keeps an unmounted file system alive, with dirty pages in
+ * memory. These pages are lost when the next owner fences this node.
+ *
+ * So the stop syncs, unmounts, and asks the kernel whether the device is free. If not, it unmounts the copies and
+ * signals their users: SIGTERM first, then SIGKILL. It fails if the device is still held at the deadline.
+ *
+ * A dead disk never answers, so each call that touches the disk has a deadline.
+ */
+import type { Clock } from '../../../lib/clock.ts';
+import { HoldfastError } from '../../../lib/error.ts';
+import type { Millis } from '../../../lib/ids.ts';
+import { abortable, withDeadline } from '../../../linux/deadline.ts';
+import { isFree } from '../../../linux/disk/block-device.ts';
+import {
+  FilesystemHolders,
+  type FilesystemUser,
+  type Holders,
+  type MountCopies,
+  type MountedFilesystem,
+} from '../../../linux/disk/filesystem-holders.ts';
+import { unmountDirectly } from '../../../linux/disk/mount-call.ts';
+import type { MountWrites } from '../../../linux/disk/mount-writes.ts';
+import { isRunning } from '../../../linux/process/process.ts';
+import { run } from '../../../linux/process/run.ts';
+import { unmountLazily } from '../../../linux/undo.ts';
+import { OK, type Outcome } from '../../agent.ts';
+import { failed } from '../../outcome.ts';
+import { mountOn } from './checks.ts';
+
+export type StopOptions = {
+  readonly subject: MountedFilesystem;
+  /** Closed by the stop; null when nothing was opened at the start. */
+  readonly writes: MountWrites | null;
+  /**
+   * The unmount of a volume needs an answer of the daemon, so only a child process may call it. Its users get SIGTERM
+   * at once, because no group has asked them to exit.
+   */
+  readonly isVolume?: boolean;
+  readonly clock: Clock;
+  readonly timeoutMs: Millis;
+  readonly signal: AbortSignal;
+};
+
+const AGAIN_MS: Millis = 25;
+/** Shares of the timeout. Processes may exit by themselves until the first one. */
+const SIGTERM_FROM = 0.25;
+const SIGKILL_FROM = 0.5;
+/** Then the mount is taken off by force, and the stop has failed. */
+const LAST_RESORT = 0.8;
+/** The kernel detaches a mount first and finishes writing afterwards. It has until this share. */
+const ALL = 0.95;
+
+export class FilesystemStop {
+  readonly #options: StopOptions;
+  readonly #beganMs: Millis;
+  readonly #holders: FilesystemHolders;
+  readonly #killed = new Set<string>();
+  readonly #signalled = new Set<number>();
+  #byForce = false;
+
+  constructor(options: StopOptions) {
+    this.#options = options;
+    this.#beganMs = options.clock.now();
+    this.#holders = new FilesystemHolders(options.subject);
+  }
+
+  async run(): Promise<Outcome> {
+    const { subject, clock, signal } = this.#options;
+    const { directory, source: device } = subject;
+    const arrived = await this.#writeBack();
+    if (arrived !== null && !this.#options.isVolume && mountOn(directory, subject) !== null) {
+      await this.#within(SIGKILL_FROM, unmountDirectly(directory));
+    }
+    let found: Holders | null = null;
+    let refusals: readonly string[] =
+      arrived === null ? [`${device} did not take all writes in time`] : [];
+    for (;;) {
+      const isMounted = mountOn(directory, subject) !== null;
+      if (!isMounted && (await this.#within(ALL, isFree(device))) === true) break;
+      if (this.#isOver(isMounted ? LAST_RESORT : ALL)) {
+        return await this.#failed(refusals, found, isMounted);
+      }
+      // From then on the stop only waits for the kernel, which may still write.
+      const isLate = this.#isOver(LAST_RESORT);
+      const now = isLate ? null : await this.#within(LAST_RESORT, this.#holders.look());
+      if (now !== null) {
+        found = now;
+        refusals = await this.#end(now);
+      }
+      await clock.after(AGAIN_MS, signal);
+    }
+    const story = [...this.#killed].join('; ');
+    if (arrived !== false) {
+      return { ...OK, detail: story, ...(this.#byForce ? { byForce: true } : {}) };
+    }
+    return failed('WRITES_LOST', [`${device} lacks writes of ${directory}`, story].join('; '));
+  }
+
+  /** Whether all writes since the start have arrived; null: there was no answer in time. */
+  async #writeBack(): Promise<boolean | null> {
+    const { writes } = this.#options;
+    if (writes === null) return true;
+    try {
+      return await this.#within(LAST_RESORT, writes.allArrived());
+    } finally {
+      await writes.close(); // what is open holds the mount
+    }
+  }
+
+  /** Ends the holders, and returns the errors. */
+  async #end({ copies, loops, users }: Holders): Promise<readonly string[]> {
+    const refusals: string[] = [];
+    if (this.#options.isVolume || this.#isOver(SIGTERM_FROM))
+      for (const user of users) this.#signal(user);
+    for (const copy of copies) refusals.push(...(await this.#unmount(copy)));
+    for (const loop of loops) refusals.push(...(await this.#command('losetup', '--detach', loop)));
+    return refusals;
+  }
+
+  #signal(user: FilesystemUser): void {
+    const { pid, command } = user;
+    const signal = this.#isOver(SIGKILL_FROM) ? 'SIGKILL' : 'SIGTERM';
+    if (!isRunning(user) || (signal === 'SIGTERM' && this.#signalled.has(pid))) return;
+    this.#signalled.add(pid);
+    try {
+      process.kill(pid, signal);
+      this.#byForce ||= signal === 'SIGKILL';
+      this.#killed.add(`killed ${pid} (${command}) with ${signal}`);
+    } catch {
+      // It has just left by itself.
+    }
+  }
+
+  /** `umount` enters a namespace only for the system call: no program and no library of a container is run. */
+  async #unmount({ namespace, directories }: MountCopies): Promise<readonly string[]> {
+    const where = namespace === null ? [] : ['--namespace', namespace];
+    if (directories !== null) {
+      return await this.#command('umount', ...where, '--no-canonicalize', ...directories);
+    }
+    // Most namespaces without a process do not have this mount, so an error means nothing.
+    await this.#command('umount', ...where, '--all-targets', this.#options.subject.source);
+    return [];
+  }
+
+  async #command(...argv: readonly string[]): Promise<readonly string[]> {
+    const { signal } = this.#options;
+    const part = this.#isOver(SIGKILL_FROM) ? LAST_RESORT : SIGKILL_FROM;
+    const timeoutMs = Math.max(1, this.#leftMs(part));
+    try {
+      const { status, stderr } = await run(argv, { signal, timeoutMs });
+      return status === 0 ? [] : [stderr.trim() || `${argv[0]}: status ${status}`];
+    } catch (error) {
+      signal.throwIfAborted();
+      if (!(error instanceof HoldfastError)) throw error;
+      return [String(error)];
+    }
+  }
+
+  async #failed(
+    refusals: readonly string[],
+    found: Holders | null,
+    isMounted: boolean,
+  ): Promise<Outcome> {
+    const { subject, clock, timeoutMs, signal } = this.#options;
+    const { directory, source: device } = subject;
+    const story = [...refusals, ...this.#killed];
+    if (found !== null) story.push(`${device} is held by ${inWords(found)}`);
+    if (isMounted) {
+      await unmountLazily(directory, { clock, signal, timeoutMs });
+      story.push('unmounted by force');
+    }
+    return failed('UNMOUNT_FAILED', story.join('; '));
+  }
+
+  #leftMs(part: number): Millis {
+    const { clock, timeoutMs } = this.#options;
+    return this.#beganMs + timeoutMs * part - clock.now();
+  }
+
+  #isOver(part: number): boolean {
+    return this.#leftMs(part) <= 0;
+  }
+
+  /** Null if that share of the timeout passes first. The call goes on in its thread. */
+  async #within<T>(part: number, answer: Promise<T>): Promise<T | null> {
+    const { clock, signal } = this.#options;
+    const work = () => abortable(answer, signal);
+    return await withDeadline({ clock, timeoutMs: this.#leftMs(part), work, late: () => null });
+  }
+}
+
+function inWords({ copies, loops, users, others }: Holders): string {
+  const mounts = copies.flatMap(({ namespace, directories }) => {
+    const where = namespace === null ? '' : ` in ${namespace}`;
+    return directories?.map((directory) => `the mount ${directory}${where}`) ?? [];
+  });
+  const processes = users.map(({ pid, command }) => `${pid} (${command})`);
+  return (
+    [...mounts, ...processes, ...loops, ...others].join(', ') || 'a holder that /proc does not show'
+  );
+}

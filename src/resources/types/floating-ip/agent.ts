@@ -1,0 +1,299 @@
+/**
+ * An IP address that moves with its group.
+ *
+ * The order matters. The agent guards the address in the packet filter before it adds it, so the address begins
+ * silent. The guardian opens the filter when it acknowledges a lease. `start` and `resume` wait for that, and then
+ * announce. `stop` and `suspend` block the address and also remove it, because a firewall reload can flush the
+ * filter. Sockets outlive the removal, but the kernel drops the routes that depend on the address.
+ *
+ * The agent reports a duplicate, but does not fail for it. It defends the address with a new announcement
+ * (RFC 5227 §2.4).
+ *
+ * Reference: RFC 5227, RFC 4861 §7.2.6; VRRP, RFC 9568.
+ */
+
+import type { Clock } from '../../../lib/clock.ts';
+import { HoldfastError } from '../../../lib/error.ts';
+import type { Millis } from '../../../lib/ids.ts';
+import { KeyedMutex } from '../../../linux/keyed-mutex.ts';
+import { parseAddress } from '../../../linux/network/address.ts';
+import { probeDuplicate, probeNeighbour } from '../../../linux/network/announce.ts';
+import { watchLinks } from '../../../linux/network/link-events.ts';
+import {
+  addAddress,
+  addressState,
+  deleteAddress,
+  findLink,
+  link,
+} from '../../../linux/network/network.ts';
+import type { PacketFilter } from '../../../linux/network/packet-filter.ts';
+import type { Teardown } from '../../../linux/teardown.ts';
+import { OK, type Outcome, type ResourceAgent } from '../../agent.ts';
+import { type Action, BaseAgent, type Changed, keyOf } from '../../base-agent.ts';
+import { whenLinkIsBack } from '../../link-grace.ts';
+import { failed, notRunning, outcomeOf } from '../../outcome.ts';
+import type { Prerequisites } from '../../prerequisites/prerequisites.ts';
+import { floatingIpSchema } from '../index.ts';
+import { devicesOf } from '../virtual-mac/agent.ts';
+import { Announcer, LIFETIME_S } from './announcer.ts';
+
+export type FloatingIpOptions = {
+  readonly clock: Clock;
+  readonly filter: PacketFilter;
+  readonly log: (line: string) => void;
+  /** Missing: the monitor does not look at the firewall. */
+  readonly prerequisites?: Pick<Prerequisites, 'ofOwner'>;
+  /** The interval of the duplicate probe while the address is served. */
+  readonly aloneEveryMs?: Millis;
+};
+
+type Running = {
+  announcer: Announcer | null;
+  /** The MAC address of another host that claims the address while this node serves it. */
+  intruder: string | null;
+  /** `prepare` or `suspend` has installed the rules. That saves `start` 20 ms on a slow machine. */
+  guarded: boolean;
+  /** The removal that `suspend` has begun. It never rejects. */
+  leaving: Promise<void> | null;
+};
+
+const PROBE_TIMEOUT_MS: Millis = 500;
+/** The first and the longest pause in the wait for the guardian to open the filter. */
+const LOOK_AFTER_MS: Millis = 2;
+const LOOK_EVERY_MS: Millis = 50;
+const ALONE_EVERY_MS: Millis = 10_000;
+
+type AddressAction = Action<typeof floatingIpSchema>;
+
+export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
+  protected readonly schema = floatingIpSchema;
+  readonly #options: FloatingIpOptions;
+  readonly #running = new Map<string, Running>();
+  /** Each probe reads all ARP frames of its device. So the served addresses of a device take turns. */
+  readonly #probes = new KeyedMutex();
+
+  constructor(options: FloatingIpOptions) {
+    super();
+    this.#options = options;
+  }
+
+  protected override async onValidateAll(action: AddressAction): Promise<Outcome> {
+    devicesOf(action);
+    return OK;
+  }
+
+  protected async onFitness(action: AddressAction): Promise<Outcome> {
+    const { address, device, through } = placeOf(action);
+    const found = await link(through);
+    if (!found.up || !found.carrier) return failed('LINK_DOWN', through);
+    if ((await this.#options.filter.layout()) === 'bridge' && found.kind !== 'bridge') {
+      return failed('ADDRESS_UNGUARDED', `${through} is not a bridge`);
+    }
+    if ((await addressState(device, address)) !== 'absent') {
+      return failed('ADDRESS_DUPLICATE', `${address} is still on ${device} of this node`);
+    }
+    const { gateway } = action.parameters;
+    if (gateway === undefined) return OK;
+    const { clock } = this.#options;
+    const asking = { clock, timeoutMs: PROBE_TIMEOUT_MS, signal: action.signal };
+    const heard = await probeDuplicate(through, gateway, asking);
+    return heard === null ? failed('GATEWAY_SILENT', `${gateway} through ${through}`) : OK;
+  }
+
+  readonly isAnswered: NonNullable<ResourceAgent['isAnswered']> = async (
+    definition,
+    context,
+    timeoutMs,
+  ) => {
+    const { address, through } = placeOf(this.action(definition, context));
+    return (await probeDuplicate(through, address, { ...this.#options, timeoutMs })) !== null;
+  };
+
+  /** On a virtual MAC that is still down it also adds the address: no frame passes, but a program can bind to it. */
+  protected override async onPrepare(action: AddressAction): Promise<Outcome> {
+    const { address, device, through } = placeOf(action);
+    await this.#options.filter.guard([address]);
+    this.#stateOf(action).guarded = true;
+    const silent = device !== through && (await findLink(device))?.up === false;
+    if (silent && parseAddress(address).family === 4) {
+      await addAddress(device, address, LIFETIME_S);
+    }
+    return OK;
+  }
+
+  protected async onStart(action: AddressAction): Promise<Outcome> {
+    const { filter } = this.#options;
+    const { address, device } = placeOf(action);
+    const running = this.#stateOf(action);
+    await running.leaving;
+    if (!running.guarded) await filter.guard([address]);
+    const through = await addAddress(device, address, LIFETIME_S);
+    const untilMs = await this.#waitUntilLive(action);
+    if (running.announcer === null) {
+      running.announcer = new Announcer({ ...this.#options, device, address });
+      running.announcer.start();
+    }
+    running.announcer.announce(through, untilMs);
+    return OK;
+  }
+
+  protected async onStop(action: AddressAction): Promise<Outcome> {
+    const { filter } = this.#options;
+    const { address, device } = placeOf(action);
+    const silenced = this.#forget(action);
+    await filter.block([address]);
+    await silenced;
+    await deleteAddress(device, address);
+    return OK;
+  }
+
+  /** It does not wait for the removal. The kernel's network lock can be busy, and a late answer costs the grace. */
+  protected override async onSuspend(action: AddressAction): Promise<Outcome> {
+    const { filter, log } = this.#options;
+    const { address, device } = placeOf(action);
+    const running = this.#stateOf(action);
+    running.leaving = Promise.all([running.leaving, running.announcer?.stop()])
+      .then(() => deleteAddress(device, address))
+      .catch((error: unknown) => log(`${address} stays on ${device}: ${String(error)}`));
+    running.announcer = null;
+    await filter.block([address]);
+    running.guarded = true;
+    return OK;
+  }
+
+  protected override onResume(action: AddressAction): Promise<Outcome> {
+    return this.onStart(action);
+  }
+
+  protected override async onRepair(action: AddressAction): Promise<Outcome> {
+    const { address, device } = placeOf(action);
+    return await whenLinkIsBack(action, { clock: this.#options.clock, device }, async () => {
+      if ((await addressState(device, address)) === 'ahead') await deleteAddress(device, address);
+      return await this.onStart(action);
+    });
+  }
+
+  protected async onMonitor(action: AddressAction): Promise<Outcome> {
+    const outcome = await look(action);
+    if (outcome.status !== 0) return outcome;
+    const intruder = this.#running.get(keyOf(action))?.intruder ?? null;
+    if (intruder !== null) {
+      const detail = `${intruder} has ${action.parameters.address} too`;
+      return { status: 190, code: 'ADDRESS_DUPLICATE', detail };
+    }
+    const gateway = await this.#askGateway(action);
+    const { lacks = [] } = this.#options.prerequisites?.ofOwner(action) ?? {};
+    const lack = lacks.find(({ resource }) => resource === action.name);
+    if (gateway.status !== 0 || lack === undefined) return gateway;
+    return { status: 190, code: lack.code, detail: lack.detail };
+  }
+
+  protected override onWatch(action: AddressAction, changed: Changed): void {
+    const { clock, aloneEveryMs = ALONE_EVERY_MS } = this.#options;
+    let last: number = OK.status;
+    let askedMs = clock.now();
+    watchLinks(action.signal, async () => {
+      const outcome = await outcomeOf(() => look(action));
+      if (action.signal.aborted) return;
+      if (outcome.status !== last) changed(outcome);
+      last = outcome.status;
+      if (outcome.status !== 0 || clock.now() - askedMs <= aloneEveryMs) return;
+      askedMs = Infinity;
+      void this.#probes.run(placeOf(action).through, async () => {
+        askedMs = clock.now();
+        if (!action.signal.aborted) await this.#defend(action);
+      });
+    });
+  }
+
+  protected onTeardown(action: AddressAction): readonly Teardown[] {
+    const { address, device } = placeOf(action);
+    return [
+      { kind: 'block-address', group: action.group, address },
+      { kind: 'delete-address', device, address },
+    ];
+  }
+
+  /** The probe names the floating address as its sender, so it runs only while the address is live. */
+  async #askGateway(action: AddressAction): Promise<Outcome> {
+    const { gateway } = action.parameters;
+    const { address, device } = placeOf(action);
+    const { clock, filter } = this.#options;
+    if (gateway === undefined || !(await filter.isLive(address))) return OK;
+    const timeoutMs = Math.min(PROBE_TIMEOUT_MS, action.monitorTimeoutMs / 2);
+    const names = { own: address, neighbour: gateway };
+    const asking = { clock, timeoutMs, signal: action.signal };
+    if ((await probeNeighbour(device, names, asking)) !== null) return OK;
+    const outcome = failed('GATEWAY_SILENT', `${gateway} through ${device}`);
+    const moves = action.parameters['gateway-loss'] === 'move';
+    return moves ? outcome : { ...outcome, status: 190 };
+  }
+
+  /** Probes for a duplicate, and announces the address again if there is one. */
+  async #defend(action: AddressAction): Promise<void> {
+    const { clock, filter, log } = this.#options;
+    const { signal } = action;
+    try {
+      const { address, device } = placeOf(action);
+      const running = this.#stateOf(action);
+      if (!(await filter.isLive(address))) return;
+      const asking = { clock, timeoutMs: PROBE_TIMEOUT_MS, signal };
+      const intruder = await probeDuplicate(device, address, asking);
+      if (intruder !== null) {
+        if (running.intruder === null) log(`${intruder} has ${address} too`);
+        const through = await link(device);
+        const untilMs = await filter.liveUntilMs(address);
+        running.announcer?.announce(through, untilMs);
+      }
+      running.intruder = intruder;
+    } catch (error) {
+      // `onWatch` reports a missing device.
+      if (!signal.aborted) log(`duplicate probe: ${String(error)}`);
+    }
+  }
+
+  /** Returns until when the address is live. */
+  async #waitUntilLive(action: AddressAction): Promise<Millis> {
+    const { clock, filter } = this.#options;
+    const { address } = action.parameters;
+    const untilMs = clock.now() + action.startTimeoutMs * 0.8;
+    for (let pauseMs = LOOK_AFTER_MS; ; pauseMs = Math.min(2 * pauseMs, LOOK_EVERY_MS)) {
+      const liveUntilMs = await filter.liveUntilMs(address);
+      if (clock.now() < liveUntilMs) return liveUntilMs;
+      if (clock.now() > untilMs) throw new HoldfastError('ADDRESS_NOT_LIVE', { address });
+      await clock.after(pauseMs, action.signal);
+    }
+  }
+
+  #stateOf(action: AddressAction): Running {
+    const key = keyOf(action);
+    const state = this.#running.get(key);
+    if (state !== undefined) return state;
+    const fresh = { announcer: null, intruder: null, leaving: null, guarded: false };
+    this.#running.set(key, fresh);
+    return fresh;
+  }
+
+  async #forget(action: AddressAction): Promise<void> {
+    const key = keyOf(action);
+    const state = this.#running.get(key);
+    this.#running.delete(key);
+    await Promise.all([state?.announcer?.stop(), state?.leaving]);
+  }
+}
+
+async function look(action: AddressAction): Promise<Outcome> {
+  const { address, device, through } = placeOf(action);
+  const state = await addressState(device, address);
+  if (state === 'absent') return notRunning(`${address} is not on ${device}`);
+  if (state === 'ahead') return notRunning(`${address} stands before the node's own address`);
+  if (state === 'duplicate') return failed('ADDRESS_DUPLICATE', `${address} on ${device}`);
+  const found = await findLink(device);
+  // The address is prepared, but not reachable yet.
+  if (device !== through && found?.up !== true) return notRunning(`${device} is down`);
+  return found?.up === true && found.carrier ? OK : failed('LINK_DOWN', device);
+}
+
+function placeOf(action: Omit<AddressAction, 'signal'>) {
+  return { address: action.parameters.address, ...devicesOf(action) };
+}

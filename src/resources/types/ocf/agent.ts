@@ -1,0 +1,272 @@
+/**
+ * Runs an OCF agent: one from the package `resource-agents`, or an operator's own program.
+ *
+ * `start` runs in the resource's control group. So a soft expiry freezes its processes, and a hard expiry kills them.
+ * The packet filter does not guard an address that an OCF agent adds. `promote`, `demote` and `notify` are never
+ * called.
+ *
+ * Reference: OCF Resource Agent API 1.1.
+ */
+
+import { HoldfastError } from '../../../lib/error.ts';
+import type { Millis } from '../../../lib/ids.ts';
+import { isPopulated } from '../../../linux/process/cgroup.ts';
+import { assignments, type Variables, variablesIn } from '../../../linux/process/variables.ts';
+import type { Teardown } from '../../../linux/teardown.ts';
+import { OK, type Outcome } from '../../agent.ts';
+import { type Action, BaseAgent, keyOf } from '../../base-agent.ts';
+import { FROZEN, failed, notRunning, stillRuns } from '../../outcome.ts';
+import { misconfigured } from '../../parameters.ts';
+import { ApplicationRun } from '../../programs/application-run.ts';
+import { failoverEnvironment } from '../../programs/failover-environment.ts';
+import { type ProcessHomeOptions, ProcessHomes } from '../../programs/process-home.ts';
+import { WIND_UP_MS } from '../../programs/start-progress.ts';
+import { STRAGGLERS_KILLED, stragglersEnd } from '../../programs/stragglers.ts';
+import { ocfSchema } from '../index.ts';
+import { type OcfVerb, reasonIn } from './environment.ts';
+import { faultsOf } from './meta-data.ts';
+import { OCF_PLACES, type OcfPlaces, OcfProgram } from './program.ts';
+import { outcomeOfStatus } from './status.ts';
+
+export type OcfOptions = ProcessHomeOptions & { readonly places?: OcfPlaces };
+
+/** The share of a timeout that the agent gets. The rest leaves time to kill it. */
+const PART = 0.9;
+const LOG_TAIL_BYTES = 4_096;
+/** The result of a probe is reused for so long, because a shell agent costs tens of milliseconds. */
+const PROBE_LASTS_MS: Millis = 5_000;
+
+type Probed = { readonly atMs: Millis; readonly outcome: Outcome };
+
+type OcfAction = Action<typeof ocfSchema>;
+
+export class OcfAgent extends BaseAgent<typeof ocfSchema> {
+  protected readonly schema = ocfSchema;
+  readonly #options: OcfOptions;
+  readonly #homes: ProcessHomes;
+  readonly #programs = new Map<string, OcfProgram>();
+  readonly #suspended = new Set<string>();
+  /** The resources that still ran after their last stop. */
+  readonly #doubted = new Set<string>();
+  readonly #probed = new Map<string, Probed>();
+
+  constructor(options: OcfOptions) {
+    super();
+    this.#options = options;
+    this.#homes = new ProcessHomes(options);
+  }
+
+  /** Also calls the agent's own `validate-all`, where it has one. */
+  protected override async onValidateAll(action: OcfAction): Promise<Outcome> {
+    const { actions } = await this.#metaData(action);
+    if (!actions.includes('validate-all')) return OK;
+    return await this.#call(action, 'validate-all', action.startTimeoutMs);
+  }
+
+  /** A resource that runs on a node that does not own it makes the node unfit. */
+  protected async onFitness(action: OcfAction): Promise<Outcome> {
+    const key = keyOf(action);
+    const left = await this.#homes.inhabited(action);
+    if (left !== null) return failed('RESOURCE_HELD', `processes still run in ${left}`);
+    const before = this.#probed.get(key);
+    const { clock } = this.#options;
+    if (before !== undefined && clock.now() - before.atMs < PROBE_LASTS_MS) return before.outcome;
+    const atMs = clock.now();
+    await this.#metaData(action);
+    const probe = await this.#call(action, 'monitor', action.monitorTimeoutMs);
+    const outcome = fitnessOf(probe);
+    this.#probed.set(key, { atMs, outcome });
+    return outcome;
+  }
+
+  /** Makes the control group, so that the guardian knows it before anything runs in it. */
+  protected override async onPrepare(action: OcfAction): Promise<Outcome> {
+    await this.#metaData(action);
+    await this.#homes.make(action);
+    return OK;
+  }
+
+  protected async onStart(action: OcfAction): Promise<Outcome> {
+    await this.#metaData(action);
+    this.#probed.delete(keyOf(action));
+    return await this.#inside(action, 'start', action.startTimeoutMs);
+  }
+
+  protected override onNote(action: OcfAction): unknown {
+    return this.#homes.made(action);
+  }
+
+  /** Without `start`: not every agent leaves a running resource alone. */
+  protected override async onAdopt(action: OcfAction, cgroup: unknown): Promise<Outcome> {
+    await this.onPrepare(action);
+    if (cgroup !== this.#homes.made(action)) return notRunning('it has another control group');
+    return await this.onMonitor(action);
+  }
+
+  protected async onStop(action: OcfAction): Promise<Outcome> {
+    const { stopTimeoutMs } = action;
+    this.#probed.delete(keyOf(action));
+    await this.onResume(action);
+    const clock = action.storageClock ?? this.#options.clock;
+    const untilMs = clock.now() + stopTimeoutMs;
+    const outcome = await this.#inside(action, 'stop', stopTimeoutMs);
+    if (outcome.status !== 0) return outcome;
+    const bound = { clock, timeoutMs: untilMs - clock.now(), signal: action.signal };
+    const haveEnded = await stragglersEnd(this.#homes.made(action), bound);
+    await this.#homes.clear(action);
+    return (await this.#stillRuns(action)) ?? (haveEnded ? outcome : STRAGGLERS_KILLED);
+  }
+
+  /** Kills the processes first, then lets the agent's `stop` clean up. */
+  protected override async onKill(action: OcfAction): Promise<Outcome> {
+    const { stopTimeoutMs } = action;
+    this.#probed.delete(keyOf(action));
+    this.#suspended.delete(keyOf(action));
+    await this.#homes.clear(action);
+    const outcome = await this.#inside(action, 'stop', stopTimeoutMs);
+    await this.#homes.clear(action);
+    // A kill has little time, so it asks the monitor only if that has contradicted a stop.
+    const isDoubted = outcome.status === 0 && this.#doubted.has(keyOf(action));
+    return isDoubted ? ((await this.#stillRuns(action)) ?? outcome) : outcome;
+  }
+
+  /** The resource may live outside the control group: in the kernel, or in another daemon. */
+  async #stillRuns(action: OcfAction): Promise<Outcome | null> {
+    const failure = stillRuns(await this.#call(action, 'monitor', action.monitorTimeoutMs));
+    if (failure === null) this.#doubted.delete(keyOf(action));
+    else this.#doubted.add(keyOf(action));
+    return failure;
+  }
+
+  protected override async onSuspend(action: OcfAction): Promise<Outcome> {
+    const cgroup = this.#homes.made(action);
+    if (cgroup === null || isPopulated(cgroup) !== true) return OK;
+    this.#suspended.add(keyOf(action));
+    await this.#run(action, {}).freeze(action.signal);
+    return OK;
+  }
+
+  protected override async onResume(action: OcfAction): Promise<Outcome> {
+    if (this.#suspended.delete(keyOf(action))) await this.#run(action, {}).thaw(action.signal);
+    return OK;
+  }
+
+  protected async onMonitor(action: OcfAction): Promise<Outcome> {
+    if (this.#suspended.has(keyOf(action))) {
+      return FROZEN;
+    }
+    this.#homes.boundLog(action);
+    const { monitorTimeoutMs } = action;
+    const outcome = await this.#call(action, 'monitor', monitorTimeoutMs, true);
+    return outcome.status === 8 ? { ...OK, detail: outcome.detail } : outcome;
+  }
+
+  protected onTeardown(action: OcfAction): readonly Teardown[] {
+    const path = this.#homes.made(action);
+    const program = this.#program(action);
+    const environment = this.#environment(action, 'stop', action.stopTimeoutMs);
+    return [
+      ...(path === null ? [] : [{ kind: 'kill-cgroup', path } as const]),
+      { kind: 'run-command', argv: [program.path, 'stop'], environment: assignments(environment) },
+    ];
+  }
+
+  /** Runs the agent in the resource's control group, with its output in the resource's log. */
+  async #inside(action: OcfAction, verb: 'start' | 'stop', timeoutMs: Millis): Promise<Outcome> {
+    const program = this.#program(action);
+    await this.#homes.make(action);
+    const environment = this.#environment(action, verb, timeoutMs * PART);
+    const run = this.#run(action, environment);
+    action.progress?.({ withinMs: timeoutMs + WIND_UP_MS });
+    const end = await run.perform([program.path, verb], timeoutMs, action);
+    const said = run.logProblem ?? reasonIn(await run.output(LOG_TAIL_BYTES));
+    if (end.status !== null) return outcomeOfStatus(end.status, program.type, said);
+    const code = verb === 'start' ? 'START_TIMED_OUT' : 'ACTION_TIMED_OUT';
+    throw new HoldfastError(code, { agent: program.type, verb, how: end.how, said });
+  }
+
+  /** Runs the agent outside the control group, for verbs that leave no process behind. */
+  async #call(
+    action: OcfAction,
+    verb: 'monitor' | 'validate-all',
+    timeoutMs: Millis,
+    recurring = false,
+  ): Promise<Outcome> {
+    const program = this.#program(action);
+    const call = {
+      ...this.#callOf(action, verb, timeoutMs * PART),
+      intervalMs: recurring ? action.monitorIntervalMs : 0,
+      checkLevel: recurring ? (action.parameters['check-level'] ?? 0) : 0,
+    };
+    try {
+      const { status, stderr } = await program.call(call, action.signal);
+      return outcomeOfStatus(status, program.type, reasonIn(stderr));
+    } catch (error) {
+      const late = error instanceof HoldfastError && error.code === 'COMMAND_TIMED_OUT';
+      if (late && verb === 'monitor') return failed('MONITOR_TIMED_OUT', error.message);
+      throw error;
+    }
+  }
+
+  #run(action: OcfAction, environment: Variables): ApplicationRun {
+    return new ApplicationRun({
+      clock: this.#options.clock,
+      cgroup: this.#homes.made(action),
+      logPath: this.#homes.logPath(action),
+      directory: null,
+      environment,
+      prefix: [],
+    });
+  }
+
+  #environment(action: OcfAction, verb: OcfVerb, timeoutMs: Millis): Variables {
+    const program = this.#program(action);
+    const call = this.#callOf(action, verb, timeoutMs);
+    return {
+      ...program.environment(call),
+      ...failoverEnvironment(action),
+    };
+  }
+
+  #callOf(action: OcfAction, verb: OcfVerb, timeoutMs: Millis) {
+    const parameters = variablesIn(action.parameters.parameters);
+    const { name, group, node } = action;
+    const instance = instanceOf(name, group);
+    return { instance, node, action: verb, parameters, timeoutMs, intervalMs: 0, checkLevel: 0 };
+  }
+
+  /** Checks the parameters against the agent's meta-data. */
+  async #metaData(action: OcfAction) {
+    const program = this.#program(action);
+    const metaData = await program.metaData(action.signal);
+    const [fault] = faultsOf(metaData, variablesIn(action.parameters.parameters));
+    if (fault !== undefined) throw misconfigured(action, 'parameters', fault);
+    return metaData;
+  }
+
+  #program(action: OcfAction): OcfProgram {
+    const name = action.parameters.agent;
+    const known = this.#programs.get(name);
+    if (known !== undefined) return known;
+    const program = new OcfProgram(name, this.#options.places ?? OCF_PLACES);
+    this.#programs.set(name, program);
+    return program;
+  }
+}
+
+/**
+ * OCF_RESOURCE_INSTANCE. Agents name pid files and containers after it, so it has no special characters. The length of
+ * the group's name makes it unique.
+ */
+export function instanceOf(resource: string, group: string): string {
+  return `${group}-${resource}-${group.length}`;
+}
+
+/** A node that does not own the resource is fit only if the resource is not running there. */
+function fitnessOf(probe: Outcome): Outcome {
+  if (probe.status === 7) return OK;
+  if (probe.status === 0 || probe.status === 8 || probe.status >= 190) {
+    return failed('RESOURCE_HELD', `it runs here, although this node does not own it`);
+  }
+  return probe;
+}

@@ -1,0 +1,491 @@
+/**
+ * Starts and stops a systemd unit. An enabled unit makes the node unfit, because it would start at boot.
+ *
+ * While this node owns the unit, it has a drop-in below /run (`systemd/drop-in.ts`). Other programs may stop, restart
+ * and reload the unit and systemd. The unit is busy then, for as long as such a job may take.
+ *
+ * A unit that runs without the drop-in is *stray*: it has started without the group's disks and addresses.
+ *
+ * The agent learns of an exit at once, from the unit's control group and from D-Bus.
+ *
+ * Reference: systemctl(1), systemd.unit(5), systemd.service(5), systemd.kill(5).
+ */
+import { dirname, join } from 'node:path';
+import type { Clock } from '../../../lib/clock.ts';
+import { HoldfastError } from '../../../lib/error.ts';
+import type { Millis } from '../../../lib/ids.ts';
+import { abortable, pollUntil } from '../../../linux/deadline.ts';
+import { watchUnit } from '../../../linux/host/unit-events.ts';
+import { mounts } from '../../../linux/mounts.ts';
+import {
+  freezeCgroup,
+  isPopulated,
+  signalCgroup,
+  thawCgroup,
+  watchUntilEmpty,
+} from '../../../linux/process/cgroup.ts';
+import { run } from '../../../linux/process/run.ts';
+import type { Teardown } from '../../../linux/teardown.ts';
+import { OK, type Outcome } from '../../agent.ts';
+import { BaseAgent, type Changed } from '../../base-agent.ts';
+import { FROZEN, failed } from '../../outcome.ts';
+import { BusySpells, isTrouble } from '../../programs/busy-spells.ts';
+import { ownWords, tellsOfRecovery } from '../../programs/own-words.ts';
+import { ask, pauseBeforeAskingMs, untilReady } from '../../programs/readiness.ts';
+import {
+  LONGEST_START_MS,
+  type Start,
+  WIND_UP_MS,
+  whileProgressing,
+} from '../../programs/start-progress.ts';
+import { STRAGGLERS_KILLED, stragglersEnd } from '../../programs/stragglers.ts';
+import { systemdSchema } from '../index.ts';
+import { DAEMON_UNIT, DropIns, mayAskForTime } from './drop-in.ts';
+import { Systemctl, type UnitAction, unitOf } from './systemctl.ts';
+import { describe, ended, hasEnded, hasJob, isDown, isUp, type UnitState } from './unit-state.ts';
+
+export type SystemdOptions = {
+  readonly clock: Clock;
+  /** The command, with options that always go with it. */
+  readonly systemctl?: readonly string[];
+  readonly busctl?: readonly string[];
+  /** Where drop-ins live until the next boot. */
+  readonly runtimeDirectory?: string;
+  /** A process that waits for a disk freezes only after that wait. */
+  readonly freezeTimeoutMs?: Millis;
+};
+
+/** While the daemon stops, an ordinary stop of the unit waits for the daemon's end. */
+const OUT_OF_TURN = '--job-mode=ignore-dependencies';
+const ASK_EVERY_MS: Millis = 50;
+const FREEZE_TIMEOUT_MS: Millis = 500;
+/** The shares of the monitor's timeout for the question to systemd, and for that question and the probe together. */
+const STATE_PART = 0.4;
+const PART = 0.9;
+/** Cancels a restart that is under way, and kills what it has started. Arguments: the unit, then systemctl. */
+const CANCEL_AND_KILL = '"$@" stop --no-block "$0" && { "$@" kill --signal=SIGKILL "$0"; true; }';
+
+export class SystemdAgent extends BaseAgent<typeof systemdSchema> {
+  protected readonly schema = systemdSchema;
+  readonly #clock: Clock;
+  readonly #systemctl: Systemctl;
+  readonly #dropIns: DropIns;
+  readonly #busctl: readonly string[];
+  readonly #runtime: string;
+  readonly #freezeTimeoutMs: Millis;
+  /** The control group of each unit that this daemon started. Each invocation of a unit has the same path. */
+  readonly #cgroups = new Map<string, string>();
+  /** For each unit, the last invocation that has answered its probe. */
+  readonly #answered = new Map<string, string>();
+  readonly #strayStops = new Map<string, Promise<Outcome>>();
+  readonly #spells = new BusySpells();
+
+  constructor({ clock, systemctl, busctl, runtimeDirectory, freezeTimeoutMs }: SystemdOptions) {
+    super();
+    this.#clock = clock;
+    this.#systemctl = new Systemctl(systemctl ?? ['systemctl'], clock);
+    this.#busctl = busctl ?? ['busctl'];
+    this.#runtime = runtimeDirectory ?? '/run/systemd/system';
+    this.#dropIns = new DropIns(this.#runtime);
+    this.#freezeTimeoutMs = freezeTimeoutMs ?? FREEZE_TIMEOUT_MS;
+  }
+
+  readonly stopStray = this.verb((action) => this.#stopStray(action));
+
+  protected override async onValidateAll(action: UnitAction): Promise<Outcome> {
+    return usable(await this.#systemctl.state(action));
+  }
+
+  protected async onFitness(action: UnitAction): Promise<Outcome> {
+    const state = await this.#systemctl.state(action);
+    const refusal = usable(state);
+    if (refusal.status !== 0) return refusal;
+    if (isDown(state)) return OK;
+    const code = (await this.#isStray(action, state)) ? 'UNIT_STRAY' : 'RESOURCE_HELD';
+    return failed(code, `${unitOf(action)} is ${state.active} here`);
+  }
+
+  protected async onStart(action: UnitAction): Promise<Outcome> {
+    const state = await this.#systemctl.state(action, action.startTimeoutMs);
+    const refusal = usable(state);
+    if (refusal.status !== 0) return refusal;
+    // The unit may have started after the last check of this node's fitness.
+    if (this.#strayStops.has(unitOf(action)) || (await this.#isStray(action, state))) {
+      action.progress?.({ withinMs: action.stopTimeoutMs + WIND_UP_MS });
+      const stopped = await this.#stopStray(action);
+      if (stopped.status !== 0) return stopped;
+      action.progress?.({ withinMs: action.startTimeoutMs });
+    } else if (state.sub === 'auto-restart') await this.#halt(action);
+    this.#spells.forget(action);
+    if (await this.#dropIns.write(action, state))
+      await this.#systemctl.ask(['daemon-reload'], action, action.startTimeoutMs);
+    return await whileProgressing({
+      clock: this.#clock,
+      action,
+      work: ({ signal, heard }) => this.#start({ ...action, signal }, heard),
+      look: (start) => this.#lookForProgress(action, start),
+    });
+  }
+
+  /** Only the start's own timeout ends a wait for systemd, which answers nothing during a reload. */
+  async #start(action: UnitAction, heard: Start['heard']): Promise<Outcome> {
+    const untilMs = this.#clock.now() + LONGEST_START_MS;
+    const unit = unitOf(action);
+    await this.#systemctl.ask(['reset-failed', unit], action, action.startTimeoutMs);
+    const { status, stderr } = await this.#systemctl.ask(['start', unit], action, LONGEST_START_MS);
+    const begun = await this.#systemctl.state(action, LONGEST_START_MS);
+    if (status !== 0)
+      return failed(begun.result === 'timeout' ? 'START_TIMED_OUT' : 'UNIT_FAILED', stderr.trim());
+    this.#remember(unit, cgroupOf(begun));
+    this.#answered.set(unit, begun.invocation);
+    const spawnedMs = this.#clock.now();
+    const failure = await untilReady(action.parameters.readiness, {
+      clock: this.#clock,
+      untilMs,
+      heard,
+      leastPauseMs: ASK_EVERY_MS,
+      signal: action.signal,
+      ended: async () => {
+        const state = await this.#systemctl.state(action, LONGEST_START_MS);
+        return isDown(state) || hasEnded(state) ? ended(state) : null;
+      },
+    });
+    return failure ?? { ...OK, spawnedMs };
+  }
+
+  async #lookForProgress(action: UnitAction, { report, wait }: Start): Promise<void> {
+    const state = await this.#systemctl.state(action);
+    const isTimedBySystemd = mayAskForTime(action, state) && state.active === 'activating';
+    if (isTimedBySystemd) wait('systemd waits for the unit');
+    const news = [
+      report('words', await this.#ownWords(action, state)),
+      report('status', state.status),
+    ];
+    if (!isTimedBySystemd || !news.includes(true) || state.pid === '0') return;
+    // systemd does not count these words as progress. So the agent asks for more time in the name of the unit.
+    const more = `EXTEND_TIMEOUT_USEC=${Math.ceil(action.startTimeoutMs * 1_000)}`;
+    await run(['systemd-notify', `--pid=${state.pid}`, more], {
+      signal: action.signal,
+      timeoutMs: action.monitorTimeoutMs,
+      environment: { NOTIFY_SOCKET: join(dirname(this.#runtime), 'notify') },
+    });
+  }
+
+  async #ownWords(action: UnitAction, state: UnitState): Promise<string> {
+    const { progress } = action.parameters;
+    if (progress === undefined) return '';
+    const journal = [
+      'journalctl',
+      '--quiet',
+      '--output=cat',
+      '--lines=100',
+      `_SYSTEMD_INVOCATION_ID=${state.invocation}`,
+    ];
+    const { stdout } = await run(journal, {
+      signal: action.signal,
+      timeoutMs: action.monitorTimeoutMs,
+      keep: 'end',
+    });
+    return await ownWords(progress, { cgroup: cgroupOf(state), output: stdout });
+  }
+
+  protected override onNote(action: UnitAction): unknown {
+    return this.#cgroups.get(unitOf(action));
+  }
+
+  /** Learns the control group first: a unit in maintenance stays up even if its probe fails. */
+  protected override async onAdopt(action: UnitAction, note: unknown): Promise<Outcome> {
+    const state = await this.#systemctl.state(action);
+    // A unit between two invocations has no control group. Without its path, the next one could not be frozen.
+    const cgroup = cgroupOf(state) ?? (typeof note === 'string' ? note : null);
+    if (cgroup === null && !isUp(state)) return ended(state);
+    this.#remember(unitOf(action), cgroup);
+    if (isUp(state)) this.#answered.set(unitOf(action), state.invocation);
+    return await this.onMonitor(action);
+  }
+
+  protected async onStop(action: UnitAction): Promise<Outcome> {
+    await this.onResume(action);
+    const daemonEnds = await this.#daemonEnds(action);
+    const outcome = await this.#halt(action, daemonEnds);
+    await this.#dropIns.remove(unitOf(action));
+    // At a reload, systemd forgets that the daemon has asked for more time.
+    if (!daemonEnds) await this.#systemctl.ask(['daemon-reload'], action, action.stopTimeoutMs);
+    return outcome;
+  }
+
+  async #daemonEnds(action: UnitAction): Promise<boolean> {
+    const words = ['show', '--value', '--property=Job', DAEMON_UNIT];
+    return (
+      Number.parseInt((await this.#systemctl.ask(words, action, action.stopTimeoutMs)).stdout, 10) >
+      0
+    );
+  }
+
+  /** Stops the unit, and kills it after the stop timeout. */
+  async #halt(action: UnitAction, daemonEnds = false): Promise<Outcome> {
+    const unit = unitOf(action);
+    const { stopTimeoutMs } = action;
+    const mode = daemonEnds ? [OUT_OF_TURN] : [];
+    // Only an ordinary stop reaches the units that are part of this one.
+    if (daemonEnds) await this.#systemctl.ask(['stop', '--no-block', unit], action, stopTimeoutMs);
+    action.progress?.({ withinMs: stopTimeoutMs + WIND_UP_MS });
+    const clock = action.storageClock ?? this.#clock;
+    const untilMs = clock.now() + stopTimeoutMs;
+    const late = await this.#systemctl.ask(['stop', ...mode, unit], action, stopTimeoutMs).then(
+      ({ status, stderr }) => (status === 0 ? null : stderr.trim()),
+      (error: unknown) => {
+        action.signal.throwIfAborted();
+        return String(error);
+      },
+    );
+    const outcome =
+      late === null
+        ? await this.#proveStopped(action, clock, untilMs)
+        : { ...OK, detail: `${late}; killed`, byForce: true };
+    if (outcome.byForce) await this.#endByForce(action);
+    return outcome;
+  }
+
+  /** Calls that overlap share one stop. */
+  #stopStray(action: UnitAction): Promise<Outcome> {
+    const unit = unitOf(action);
+    const stop =
+      this.#strayStops.get(unit) ??
+      this.#stopIfStray(action).finally(() => this.#strayStops.delete(unit));
+    this.#strayStops.set(unit, stop);
+    return abortable(stop, action.signal);
+  }
+
+  async #stopIfStray(action: UnitAction): Promise<Outcome> {
+    const state = await this.#systemctl.state(action);
+    if (!(await this.#isStray(action, state))) return OK;
+    this.#remember(unitOf(action), cgroupOf(state));
+    return await this.#halt(action);
+  }
+
+  /** A unit that a group runs here is not stray, and neither is a unit that such a unit pulls in. */
+  async #isStray(action: UnitAction, state: UnitState): Promise<boolean> {
+    if (isDown(state)) return false;
+    const isOwned = async (units: readonly string[]) =>
+      (await Promise.all(units.map((unit) => this.#dropIns.exists(unit)))).includes(true);
+    if (await isOwned([unitOf(action), state.id])) return false;
+    return !(await isOwned(await this.#systemctl.usersOf(action, state)));
+  }
+
+  /** `systemctl stop` also succeeds if the unit crashed meanwhile, or left processes (KillMode=process). */
+  async #proveStopped(action: UnitAction, clock: Clock, untilMs: Millis): Promise<Outcome> {
+    const state = await this.#systemctl.state(action);
+    if (!isDown(state) || ['timeout', 'signal', 'core-dump', 'oom-kill'].includes(state.result)) {
+      return {
+        ...OK,
+        detail: `it is ${state.active} after its stop (${state.result})`,
+        byForce: true,
+      };
+    }
+    const bound = { clock, timeoutMs: untilMs - clock.now(), signal: action.signal };
+    return (await stragglersEnd(this.#cgroups.get(unitOf(action)) ?? null, bound))
+      ? OK
+      : STRAGGLERS_KILLED;
+  }
+
+  protected override async onKill(action: UnitAction): Promise<Outcome> {
+    await this.#endByForce(action);
+    await this.#dropIns.remove(unitOf(action));
+    await this.#systemctl.ask(['daemon-reload'], action, action.stopTimeoutMs);
+    return OK;
+  }
+
+  /** Freezes the control group directly, because asking systemd could take too long. */
+  protected override async onSuspend(action: UnitAction): Promise<Outcome> {
+    const cgroup = this.#cgroups.get(unitOf(action));
+    await this.#changeCgroup(action, freezeCgroup);
+    // A restart makes a new control group, which is not frozen. So no start may follow.
+    await this.#dropIns.barStarts(unitOf(action));
+    // A oneshot unit has no control group after its start.
+    if (cgroup === undefined) return OK;
+    // systemd may have begun a start a moment ago. When it answers, it has made that control group.
+    if (isPopulated(cgroup) !== true) await this.#systemctl.state(action);
+    return await this.#changeCgroup(action, freezeCgroup);
+  }
+
+  protected override async onResume(action: UnitAction): Promise<Outcome> {
+    await this.#changeCgroup(action, thawCgroup);
+    await this.#dropIns.allowStarts(unitOf(action));
+    return OK;
+  }
+
+  protected async onMonitor(action: UnitAction): Promise<Outcome> {
+    const untilMs = this.#clock.now() + action.monitorTimeoutMs * PART;
+    const { monitor, readiness } = action.parameters;
+    const probe = () =>
+      ask(monitor ?? readiness, { timeoutMs: untilMs - this.#clock.now(), signal: action.signal });
+    let state: UnitState;
+    try {
+      state = await this.#systemctl.state(action, action.monitorTimeoutMs * STATE_PART);
+    } catch (error) {
+      if (!(error instanceof HoldfastError)) throw error;
+      return await this.#withoutSystemd(action, error, probe);
+    }
+    if (hasEnded(state)) return ended(state);
+    if (state.sub === 'frozen') return FROZEN;
+    if (!isUp(state)) return await this.#between(action, state);
+    const answer = await probe();
+    if (!isTrouble(answer)) this.#answered.set(unitOf(action), state.invocation);
+    const isSettled =
+      state.active === 'active' && this.#answered.get(unitOf(action)) === state.invocation;
+    if (isSettled || answer.code === 'APPLICATION_STARTING' || !isTrouble(answer))
+      return await this.#judge(action, state, answer);
+    const judged = await this.#judge(action, state, starting(`${describe(state)}, but not ready`));
+    return isTrouble(judged) ? answer : judged;
+  }
+
+  /** A restart needs systemd, so it cannot help a unit that works. */
+  async #withoutSystemd(
+    action: UnitAction,
+    error: HoldfastError,
+    probe: () => Promise<Outcome>,
+  ): Promise<Outcome> {
+    const silence = failed('SYSTEMD_SILENT', error.message);
+    const cgroup = this.#cgroups.get(unitOf(action));
+    if (cgroup === undefined || isPopulated(cgroup) !== true) return silence;
+    const answer = this.#spells.judge(action, await probe(), { now: this.#clock.now() });
+    return answer.status === 0 ? { ...silence, status: 190 } : answer;
+  }
+
+  /** Another program stops or starts the unit. A stopped unit gets the start timeout to come back. */
+  async #between(action: UnitAction, state: UnitState): Promise<Outcome> {
+    if (!(await this.#dropIns.exists(unitOf(action)))) return ended(state);
+    const patienceMs =
+      state.active === 'deactivating'
+        ? action.stopTimeoutMs + WIND_UP_MS
+        : state.active === 'activating' && mayAskForTime(action, state)
+          ? LONGEST_START_MS
+          : action.startTimeoutMs;
+    const words = [describe(state), state.status].filter(Boolean).join(': ');
+    const judged = await this.#judge(action, state, starting(words), patienceMs);
+    return isTrouble(judged) && isDown(state) ? ended(state) : judged;
+  }
+
+  async #judge(
+    action: UnitAction,
+    state: UnitState,
+    answer: Outcome,
+    patienceMs = action.startTimeoutMs,
+  ): Promise<Outcome> {
+    const mayRecover = isTrouble(answer) && tellsOfRecovery(action.parameters.progress);
+    // Without the journal, the probe's answer still stands.
+    const words = mayRecover ? await this.#ownWords(action, state).catch(() => '') : '';
+    return this.#spells.judge(action, answer, { now: this.#clock.now(), words, patienceMs });
+  }
+
+  protected override onWatch(action: UnitAction, changed: Changed): void {
+    const unit = unitOf(action);
+    const look = (): void => {
+      this.#systemctl.state(action).then(
+        (state) => hasEnded(state) && changed(ended(state)),
+        () => undefined, // the watch has ended, or the monitor will report the error
+      );
+    };
+    void watchUnit({ busctl: this.#busctl, unit, signal: action.signal, changed: look });
+    const cgroup = this.#cgroups.get(unit);
+    if (cgroup === undefined) return;
+    this.#untilEnded(action, cgroup).then(changed, () => undefined); // the watch has ended
+  }
+
+  /** Follows the control group through all invocations. The kernel knows of an end a moment before systemd does. */
+  async #untilEnded(action: UnitAction, cgroup: string): Promise<Outcome> {
+    const { signal } = action;
+    // A unit that was stopped before the watch, as in maintenance, has nothing to wait for.
+    let mayReturn = false;
+    for (let emptiedMs = this.#clock.now(); ; ) {
+      const emptied = Promise.withResolvers<void>();
+      if (watchUntilEmpty(cgroup, signal, emptied.resolve)) {
+        await abortable(emptied.promise, signal);
+        emptiedMs = this.#clock.now();
+        mayReturn = true;
+      }
+      const state = await this.#systemctl.state(action).catch(() => null); // The monitor reports it.
+      if (state !== null && isPopulated(cgroup) !== true) {
+        const isLeft = !mayReturn && isDown(state) && !hasJob(state);
+        if (hasEnded(state) || isLeft || state.sub === 'exited') return ended(state);
+        mayReturn = true;
+      }
+      const pauseMs = pauseBeforeAskingMs(ASK_EVERY_MS, this.#clock.now() - emptiedMs);
+      await this.#clock.after(pauseMs, signal);
+    }
+  }
+
+  protected onTeardown(action: UnitAction): readonly Teardown[] {
+    const unit = unitOf(action);
+    const path = this.#cgroups.get(unit);
+    const cancel = ['sh', '-c', CANCEL_AND_KILL, unit, ...this.#systemctl.command];
+    const stop = [...this.#systemctl.command, 'stop', unit, OUT_OF_TURN];
+    const reload = [...this.#systemctl.command, 'daemon-reload'];
+    return [
+      ...(path === undefined ? [] : [{ kind: 'kill-cgroup', path } as const]),
+      { kind: 'run-command', argv: cancel, environment: [] },
+      { kind: 'run-command', argv: stop, environment: [] },
+      { kind: 'remove-drop-in', path: this.#dropIns.pathOf(unit), reload },
+    ];
+  }
+
+  /** Kills first, because systemd may be silent. The stop then keeps systemd from starting the unit again. */
+  async #endByForce(action: UnitAction): Promise<void> {
+    const unit = unitOf(action);
+    const timeoutMs = action.stopTimeoutMs;
+    const untilMs = this.#clock.now() + timeoutMs;
+    const cgroup = this.#cgroups.get(unit);
+    if (cgroup !== undefined) signalCgroup(cgroup, 'SIGKILL');
+    await this.#systemctl.ask(['stop', '--no-block', unit], action, timeoutMs);
+    for (;;) {
+      await this.#systemctl.ask(['kill', '--signal=SIGKILL', unit], action, timeoutMs);
+      if (isDown(await this.#systemctl.state(action))) break;
+      await this.#systemctl.ask(['stop', '--no-block', OUT_OF_TURN, unit], action, timeoutMs);
+      if (this.#clock.now() > untilMs) throw new HoldfastError('PROCESS_NOT_KILLED', { unit });
+      await this.#clock.after(ASK_EVERY_MS, action.signal);
+    }
+    const bound = { clock: this.#clock, timeoutMs, signal: action.signal };
+    if (
+      cgroup !== undefined &&
+      !(await pollUntil(bound, () => signalCgroup(cgroup, 'SIGKILL').length === 0))
+    ) {
+      throw new HoldfastError('PROCESS_NOT_KILLED', { unit });
+    }
+    await this.#systemctl.ask(['reset-failed', unit], action, timeoutMs);
+  }
+
+  async #changeCgroup(action: UnitAction, change: typeof freezeCgroup): Promise<Outcome> {
+    const cgroup = this.#cgroups.get(unitOf(action));
+    const bound = { clock: this.#clock, timeoutMs: this.#freezeTimeoutMs, signal: action.signal };
+    if (cgroup === undefined || isPopulated(cgroup) === null) return OK;
+    await change(cgroup, bound).catch((error: unknown) => {
+      // systemd removes the control group at the end of a stop.
+      if (isPopulated(cgroup) !== null) throw error;
+    });
+    return OK;
+  }
+
+  #remember(unit: string, cgroup: string | null): void {
+    if (cgroup === null) this.#cgroups.delete(unit);
+    else this.#cgroups.set(unit, cgroup);
+  }
+}
+
+function cgroupOf({ cgroup }: UnitState): string | null {
+  // A hierarchy may be mounted twice, and one of its mounts may be hidden by another mount.
+  const places = mounts().flatMap(({ type, directory }) =>
+    type === 'cgroup2' && cgroup !== '' ? [join(directory, cgroup)] : [],
+  );
+  return places.find((place) => isPopulated(place) !== null) ?? null;
+}
+
+function usable({ load, file }: UnitState): Outcome {
+  if (load !== 'loaded') return failed('UNIT_NOT_FOUND', `LoadState=${load}`);
+  if (file === 'enabled' || file === 'enabled-runtime') return failed('UNIT_ENABLED', file);
+  return OK;
+}
+
+function starting(words: string): Outcome {
+  return failed('APPLICATION_STARTING', words);
+}

@@ -1,0 +1,313 @@
+/**
+ * Builds a daemon from real components, and starts them in order: data before network, the guardian before
+ * any group, then the operator's socket. They stop in reverse. The groups stop while the mesh still runs,
+ * so another node takes them over at once.
+ */
+
+import { randomBytes, randomInt } from 'node:crypto';
+import { hostname } from 'node:os';
+import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import type { Member } from './cluster/definition.ts';
+import { soonMs } from './cluster/timing.ts';
+import { volumeOf } from './cluster/volume-queries.ts';
+import type { NodeConfig } from './config/types.ts';
+import { UdpEvidenceListener } from './daemon/adapters/evidence-listener.ts';
+import { GuardianClient } from './daemon/adapters/guardian-client.ts';
+import { IcmpPings } from './daemon/adapters/icmp-pings.ts';
+import { productionAgents } from './daemon/adapters/production-agents.ts';
+import { placeAfter } from './daemon/adapters/rollback-guard.ts';
+import { selfFence } from './daemon/adapters/self-fence.ts';
+import { checkFormats, commandsIn } from './daemon/consensus/replica.ts';
+import { Driver } from './daemon/driver.ts';
+import { handLeadershipOver, leave } from './daemon/leave.ts';
+import { Lifecycle } from './daemon/lifecycle.ts';
+import { noteFirstStart, refuseForgottenLog } from './daemon/log/first-start.ts';
+import { LevelLogStore } from './daemon/log/level-log-store.ts';
+import { MarkFile } from './daemon/log/mark-file.ts';
+import { provenOwner } from './daemon/peers/teardown-evidence.ts';
+import { extendLeases, rejoined, restartWindowMs } from './daemon/restart.ts';
+import { Runtime } from './daemon/runtime.ts';
+import { SystemdWatchdog } from './daemon/systemd-watchdog.ts';
+import { Recorder } from './daemon/trace/recorder.ts';
+import { TraceRing } from './daemon/trace/trace-file.ts';
+import type { World } from './daemon/world.ts';
+import { HoldfastError } from './lib/error.ts';
+import type { Millis } from './lib/ids.ts';
+import { monotonicClock as clock, wallMs } from './linux/clock.ts';
+import { withDeadline } from './linux/deadline.ts';
+import { type Machine, thisMachine } from './linux/host/machine.ts';
+import type { Supervisor } from './linux/host/sd-notify.ts';
+import type { Logger } from './linux/logger/logger.ts';
+import { refuseLoopbackNames } from './linux/network/own-name.ts';
+import { cutLogs, sweepLogs } from './linux/process/program-log.ts';
+import { loadIdentity } from './mesh/identity.ts';
+import { Libp2pMesh } from './mesh/libp2p/libp2p-mesh.ts';
+import { signerOf } from './mesh/signer.ts';
+import { encodeToken, type JoinToken } from './mesh/wire/join-token.ts';
+import { createMetrics } from './operator/metrics/metrics.ts';
+import { AdmissionServer } from './operator/view/admission-server.ts';
+import { observe } from './operator/view/observe.ts';
+import { OperatorView } from './operator/view/operator-view.ts';
+import { OwnReboot } from './operator/view/own-reboot.ts';
+import { serviceSummary } from './operator/view/status.ts';
+import type { Notify, VolumePort } from './volume/port.ts';
+
+export type DaemonOptions = {
+  readonly config: NodeConfig;
+  readonly logger: Logger;
+  readonly version: string;
+  /** The directory of the trace, or `off`. Null: `trace` in the data directory. */
+  readonly tracePath: string | null;
+  /** Builds the operator's socket, which belongs to the layer above. */
+  readonly serve: (view: OperatorView) => {
+    readonly start: () => Promise<void>;
+    readonly stop: () => Promise<void>;
+  };
+  /** Null: systemd did not start this daemon. */
+  readonly supervisor: Supervisor | null;
+  /** The daemon cannot go on. */
+  readonly crash: (error: unknown) => void;
+};
+
+export type RunningDaemon = {
+  /** Stops the daemon, and leaves its groups running for the next one. */
+  readonly restart: () => Promise<void>;
+  readonly stop: () => Promise<void>;
+};
+
+/** Largest incarnation + 1: fits exactly into a double. */
+const INCARNATIONS = 2 ** 47;
+/** `ExecStopPost` and `RestartSec` of the unit, the start of the guardian, and the handshakes. */
+const RESTART_OVERHEAD_MS: Millis = 500;
+/** A daemon that ends waits this long for its last steps to reach the trace. */
+const TRACE_END_LIMIT_MS: Millis = 200;
+
+export async function startDaemon(options: DaemonOptions): Promise<RunningDaemon> {
+  const { config, logger, version } = options;
+  const incarnation = randomInt(1, INCARNATIONS);
+  const self = config.members.find((member) => member.node === config.node);
+  if (self === undefined) throw new HoldfastError('NODE_NOT_IN_MEMBERS', { node: config.node });
+  const identity = await loadIdentity(config.dataDirectory);
+  if (identity.peerId !== self.peerId) {
+    throw new HoldfastError('IDENTITY_MISMATCH', {
+      node: self.node,
+      configured: self.peerId,
+      found: identity.peerId,
+    });
+  }
+  const peers = config.members.filter((member) => member !== self);
+  const directory = join(config.dataDirectory, 'log');
+  const { clusterId, interconnects, node } = config;
+  await refuseForgottenLog(config.dataDirectory, directory);
+  const marks = await MarkFile.open(directory);
+  const log = await LevelLogStore.open({ directory, clusterId, node });
+  const lifecycle = new Lifecycle(logger);
+  await lifecycle.start([{ name: 'log', stop: () => marks.flush().then(() => log.close()) }]);
+  await noteFirstStart(config.dataDirectory);
+  const restored = await log.load();
+  checkFormats(restored);
+  const driver = new Driver(
+    {
+      config,
+      incarnation,
+      restored,
+      seed: randomInt(2 ** 31),
+      comebackMs: comebackMs(options),
+      bootId: machineOf(options).bootId,
+    },
+    clock.now(),
+  );
+  const tracePath = options.tracePath ?? join(config.dataDirectory, 'trace');
+  const trace = tracePath === 'off' ? null : new TraceRing({ directory: tracePath, clock, logger });
+  const mesh = new Libp2pMesh({
+    clusterId,
+    self,
+    incarnation,
+    identity,
+    interconnects,
+    release: version,
+    get redialMs() {
+      return 2 * soonMs(driver.config.times);
+    },
+    get connectTimeoutMs() {
+      const { heartbeatMs, detectionMs } = driver.config.times;
+      return Math.max(1_000, 2 * heartbeatMs, 4 * detectionMs);
+    },
+    clock,
+    // A member with a wrong committed address must start, or it could not learn the correction.
+    get toleratesUsedPort() {
+      return hasNewAddresses(driver, self);
+    },
+    checkAddress: (over, address) => refuseLoopbackNames({ [over]: address }, peers),
+    alsoListen: (address) => listenForEvidence(runtime, address),
+    onJoin: (request) => new AdmissionServer(runtime, config).answer(request),
+  });
+  const guardian = new GuardianClient({
+    clock,
+    logger,
+    clusterId,
+    watchdog: config.watchdog,
+    socketPath: `${config.socketPath}.next`,
+  });
+  const metrics = createMetrics({ build: { version, node, cluster: clusterId } });
+  const runtime: Runtime = new Runtime(driver, {
+    clock,
+    wallMs,
+    log,
+    mesh,
+    pings: new IcmpPings(),
+    rollback: {
+      peerId: identity.peerId,
+      signer: signerOf(identity, `mark of ${clusterId}`),
+      store: marks,
+      began: placeAfter(restored),
+    },
+    openWitness: async (address, roster) =>
+      (await import('./daemon/witness/open.ts')).openWitness(address, {
+        clusterId,
+        identity,
+        roster,
+      }),
+    openVolumes: (notify) => openVolumes(driver, guardian, { logger, notify }),
+    openLocks: async () => (await import('./volume/gfs2/plock-device.ts')).openPlockDevice(),
+    ...(await productionAgents(config, logger)),
+    guardian,
+    logger,
+    secret: () => randomBytes(32).toString('hex'),
+    record: trace === null ? () => undefined : recording(driver, trace, version),
+    observe: (news) => {
+      observe(news, metrics, logger);
+      view.publish(news);
+    },
+    selfFence: (cause) => void selfFence(cause, logger),
+    crash: (error) => void endTrace(trace).then(() => options.crash(error)),
+  });
+  const issueToken = (token: JoinToken) => encodeToken(token, identity);
+  const view = new OperatorView(runtime, { metrics, version, issueToken });
+  const operator = options.serve(view);
+  const reboot = new OwnReboot(runtime, machineOf(options));
+  const summary = () => serviceSummary(driver);
+  const systemd = new SystemdWatchdog({ supervisor: options.supervisor, clock, runtime, summary });
+  const output = join(config.dataDirectory, 'output');
+  // A replica without a majority may lack a group, so only a committed deletion counts.
+  const stopSweeping = sweepLogs(output, (group) => !driver.replica.state.deleted.includes(group));
+  logger.info('starting', { node, clusterId, host: hostname(), incarnation, version });
+  await lifecycle.start([
+    {
+      name: 'trace',
+      start: () =>
+        trace?.start().catch((error: unknown) => {
+          // A configured path may be a mistake. The default one must not keep a node down.
+          if (options.tracePath !== null) throw error;
+          trace.pause(error);
+        }),
+      stop: () => endTrace(trace),
+    },
+    {
+      name: 'guardian',
+      start: () => guardian.start((message) => runtime.guardian.receive(message)),
+      stop: () => guardian.stop(),
+    },
+    // The runtime starts before the mesh, so that it misses no message.
+    { name: 'runtime', start: () => runtime.start(), stop: () => runtime.stop() },
+    // The first deadline applies the log, so the mesh starts with the committed addresses.
+    { name: 'replica', start: () => runtime.post({ kind: 'deadline' }) },
+    {
+      name: 'room for the log',
+      start: () =>
+        log.keepReserve({
+          changed: (problem) => runtime.post({ kind: 'log-problem', problem }),
+          makeRoom: (freeBytes) => cutLogs(output, freeBytes),
+        }),
+    },
+    { name: 'logs of deleted groups', stop: stopSweeping },
+    { name: 'signs of life', start: () => systemd.start(), stop: () => systemd.stop() },
+    { name: 'mesh', start: () => mesh.start(), stop: () => mesh.stop() },
+    { name: 'leadership', stop: () => handLeadershipOver(runtime) },
+    { name: 'reboot', start: () => reboot.start(), stop: () => reboot.stop() },
+    { name: 'operator', start: () => operator.start(), stop: () => operator.stop() },
+    // `status` still answers during a long stop.
+    { name: 'groups', stop: () => leave(runtime, options.supervisor) },
+    {
+      name: 'service manager',
+      start: () => void rejoined(runtime).then(() => systemd.ready()),
+      stop: () => systemd.stopping(),
+    },
+  ]);
+  logger.info('running', { node });
+  const withinMs = restartWindowMs(process.uptime() * 1_000);
+  const stop = () => lifecycle.stop().then(() => logger.flush());
+  const restart = () => extendLeases(runtime, withinMs).then(stop);
+  return { stop, restart };
+}
+
+async function openVolumes(
+  driver: Driver,
+  guardian: GuardianClient,
+  options: { readonly logger: Logger; readonly notify: Notify },
+): Promise<VolumePort> {
+  const { KernelVolumes } = await import('./volume/gfs2/kernel-volumes.ts');
+  return new KernelVolumes({
+    ...options,
+    clock,
+    guard: (table, serveUntilMs) => guardian.volumes.set(table, serveUntilMs),
+    addresses: () =>
+      driver.members.all.find(({ node }) => node === driver.config.node)?.addresses ?? {},
+    membersOf: (volume) => volumeOf(driver.replica.state, volume)?.members ?? [],
+    reaches: (node, interconnect) => {
+      const link = driver.detection.view(clock.now(), []).nodes[node]?.links[interconnect];
+      return link?.state === 'alive' && link.hearsUs;
+    },
+  });
+}
+
+/** A start at boot mostly waits for the disk. So the processor time of this start predicts the next one better. */
+function comebackMs({ supervisor }: DaemonOptions): Millis {
+  if (supervisor === null) return Infinity;
+  const { user, system } = process.cpuUsage();
+  return RESTART_OVERHEAD_MS + Math.min(process.uptime() * 1_000, (user + system) / 1_000);
+}
+
+/** Whether the log gives this node other addresses than its file, or is about to. */
+function hasNewAddresses({ members, raft, replica }: Driver, inFile: Member): boolean {
+  const { addresses } = members.all.find(({ node }) => node === inFile.node) ?? inFile;
+  const unapplied = commandsIn(raft.entriesAfter(replica.appliedIndex));
+  return (
+    !isDeepStrictEqual(addresses, inFile.addresses) ||
+    unapplied.some(({ kind }) => kind === 'set-interconnect')
+  );
+}
+
+async function listenForEvidence(runtime: Runtime, address: string): Promise<UdpEvidenceListener> {
+  const listener = new UdpEvidenceListener([address]);
+  await listener.start((evidence) => {
+    // A stranger's datagrams must not reach the trace.
+    if (provenOwner(runtime.driver, evidence) !== null)
+      runtime.post({ kind: 'evidence', evidence });
+  });
+  return listener;
+}
+
+/** The trace leaves the last free space to Raft's log, and a fault in the trace never ends the daemon. */
+function recording(driver: Driver, trace: TraceRing, version: string): World['record'] {
+  const recorder = new Recorder(driver, trace, version);
+  return (step) => {
+    try {
+      const { logProblem } = driver.raft;
+      if (logProblem === null || logProblem === 'DATA_DISK_FILLING') recorder.record(step);
+      else trace.pause();
+    } catch (error) {
+      trace.pause(error);
+    }
+  };
+}
+
+function endTrace(trace: TraceRing | null): Promise<void> {
+  const work = async () => await trace?.stop();
+  return withDeadline({ clock, timeoutMs: TRACE_END_LIMIT_MS, work, late: () => undefined });
+}
+
+function machineOf({ supervisor }: DaemonOptions): Machine {
+  return thisMachine({ isService: supervisor !== null });
+}

@@ -1,0 +1,86 @@
+/**
+ * Removes a mount whose membership has ended without an orderly unmount.
+ *
+ * The kernel waits for peers that no longer answer, so the lock manager must go on alone. A lone GFS2 would
+ * replay the journals of the living and grant itself every lock. So it is withdrawn first, which forbids both. It may
+ * still write pages under locks that it holds. That is safe, because no peer gets these locks before the fence.
+ *
+ * A mount or unmount that is under way cannot be withdrawn. It is left alone only when the disk refuses this node.
+ */
+import type { Clock } from '../../lib/clock.ts';
+import { HoldfastError } from '../../lib/error.ts';
+import type { Millis } from '../../lib/ids.ts';
+import { FilesystemHolders } from '../../linux/disk/filesystem-holders.ts';
+import type { Gfs2 } from '../../linux/disk/gfs2.ts';
+import { isRunning, sendSignal } from '../../linux/process/process.ts';
+import { run } from '../../linux/process/run.ts';
+import type { Mount } from '../port.ts';
+import type { Dlm } from './dlm.ts';
+
+export type Abandoned = {
+  readonly mount: Mount;
+  readonly gfs2: Gfs2;
+  readonly locks: Dlm;
+  readonly clock: Clock;
+  readonly signal: AbortSignal;
+};
+
+const AGAIN_MS: Millis = 100;
+const UNFENCED_LIMIT_MS: Millis = 5_000;
+const COMMAND_LIMIT_MS: Millis = 5_000;
+
+/** Resolves when the kernel has left the lockspace. @throws HoldfastError VOLUME_NOT_FENCED */
+export async function leaveByForce(abandoned: Abandoned, isFenced: boolean): Promise<void> {
+  const { mount, gfs2, locks, clock, signal } = abandoned;
+  const { volume } = mount.definition;
+  const peers = locks.membersOf(volume).filter((number) => number !== mount.nodeNumber);
+  // First, because a withdrawal asks the peers to replay this node's journal, fenced or not.
+  await locks.prepare(volume, [], peers);
+  const untilMs = clock.now() + UNFENCED_LIMIT_MS;
+  let isAlone = locks.membersOf(volume).length === 0;
+  let isAsked = false;
+  while (locks.lockspaces.includes(volume)) {
+    const isInService = gfs2.isInService;
+    // After a failed write, GFS2 may only have noted that it must withdraw.
+    if (isInService && !isAsked) {
+      isAsked = true;
+      void attempt('sh', '-c', 'echo 1 > "$0"', gfs2.pathOf('withdraw'));
+    }
+    if (!isAlone && (gfs2.isWithdrawn || (isFenced && !isInService))) {
+      await locks.start(volume, [mount.nodeNumber]);
+      isAlone = true;
+    }
+    if (!isAlone && clock.now() > untilMs) throw new HoldfastError('VOLUME_NOT_FENCED', { volume });
+    // Programs that wait for a lock get their error now.
+    if (gfs2.isWithdrawn) gfs2.setBlocked(false);
+    gfs2.acceptWithdrawal();
+    await locks.answer(volume, false);
+    await locks.disconnectUnused();
+    await clock.after(AGAIN_MS, signal);
+  }
+}
+
+export async function killUsers(abandoned: Abandoned) {
+  const { directory } = abandoned.mount.definition.filesystem;
+  const number = abandoned.gfs2.device;
+  if (number === '') return null;
+  const holders = await new FilesystemHolders({ source: '', number, directory }).look();
+  for (const user of holders.users) if (isRunning(user)) sendSignal(user.pid, 'SIGKILL');
+  return holders;
+}
+
+/** Takes the mount out of every namespace. The last `umount` may stay in the kernel for ten minutes. */
+export async function detach(abandoned: Abandoned): Promise<void> {
+  const { copies = [], loops = [] } = (await killUsers(abandoned)) ?? {};
+  for (const loop of loops) await attempt('losetup', '--detach', loop);
+  for (const { namespace, directories } of copies) {
+    const where = namespace === null ? [] : ['--namespace', namespace];
+    if (directories !== null)
+      await attempt('umount', ...where, '--no-canonicalize', '--lazy', ...directories);
+  }
+}
+
+/** In a process of its own, because it may never return. The caller reads the result from the kernel. */
+export async function attempt(...argv: readonly string[]): Promise<void> {
+  await run(argv, { timeoutMs: COMMAND_LIMIT_MS }).catch(() => {});
+}

@@ -1,0 +1,294 @@
+/**
+ * The port of `volume/port.ts` on Linux. It joins the disk, the mount, the guardian and the
+ * lock network of each volume. It decides nothing about membership.
+ */
+import { isIP } from 'node:net';
+import { isDeepStrictEqual } from 'node:util';
+import type { LeaseEnd } from '../../lease/node-lease.ts';
+import type { AlarmClock } from '../../lib/clock.ts';
+import { HoldfastError } from '../../lib/error.ts';
+import type { Millis } from '../../lib/ids.ts';
+import type { ProblemCode } from '../../lib/problems.ts';
+import { abortable } from '../../linux/deadline.ts';
+import { pauseMount } from '../../linux/disk/gfs2-pause.ts';
+import { initiatorNames } from '../../linux/disk/initiator-names.ts';
+import { enterRealTime } from '../../linux/host/scheduling.ts';
+import type { Logger } from '../../linux/logger/logger.ts';
+import { hasAddress } from '../../linux/network/network.ts';
+import { SingleFlight } from '../../linux/single-flight.ts';
+import type { Outcome } from '../../resources/agent.ts';
+import { SharedDisk, type SharedView } from '../../resources/shared-disk.ts';
+import { deviceOfDisk } from '../../resources/types/disk/whereabouts.ts';
+import type { Generation, Mount, Notice, Notify, Peer, VolumePort, Warning } from '../port.ts';
+import { Dlm, socketAddress } from './dlm.ts';
+import { checkFormat, prepareKernel } from './fitness.ts';
+import { Gfs2Mount } from './gfs2-mount.ts';
+import {
+  type Detours,
+  detoursTo,
+  hostOn,
+  type Reaches,
+  setDetours,
+  stalledHosts,
+} from './lock-network.ts';
+
+export type KernelVolumesOptions = {
+  readonly clock: AlarmClock;
+  readonly logger: Pick<Logger, 'warn' | 'info'>;
+  readonly notify: Notify;
+  /** Resolves when the guardian has the deadline of this lock table. Null ends the guard. */
+  readonly guard: (table: string, serveUntilMs: Millis | null) => Promise<void>;
+  /** This node's committed addresses. */
+  readonly addresses: () => Peer['addresses'];
+  /** The committed members. */
+  readonly membersOf: (volume: string) => readonly Peer[];
+  readonly reaches: Reaches;
+};
+
+type Membership = {
+  readonly filesystem: Gfs2Mount;
+  /** Of the latest `arm`. Until the first one, the guardian keeps the deadline of the earlier daemon. */
+  serveUntilMs: Millis;
+  /** No program can reach the mount any more, so it needs no lease. */
+  isDetached?: true;
+};
+
+const WATCH_EVERY_MS: Millis = 100;
+const SOCKETS_EVERY_MS: Millis = 10_000;
+const DEGRADED = 190;
+
+export class KernelVolumes implements VolumePort {
+  readonly #options: KernelVolumesOptions;
+  readonly #locks = new Dlm();
+  readonly #disks = new Map<string, { readonly definition: object; readonly disk: SharedDisk }>();
+  readonly #memberships = new Map<string, Membership>();
+  readonly #flights = new SingleFlight<void>();
+  /** Null: an earlier daemon may have left some. */
+  #detours: Detours | null = null;
+  #family = 0;
+  #stalled: readonly Buffer[] = [];
+  #nextSocketsMs: Millis = 0;
+
+  constructor(options: KernelVolumesOptions) {
+    this.#options = options;
+  }
+
+  async check(mount: Mount, signal: AbortSignal) {
+    const { volume, disk, interconnect } = mount.definition;
+    await this.#flights.ask('modules', prepareKernel);
+    const { isThere, gfs2 } = this.#filesystemOf(mount);
+    if (isThere) throw new HoldfastError('VOLUME_LEFT_OVER', { volume });
+    // The lock manager binds to this address. A join without it would stall the locks of all members.
+    const address = hostOn({ addresses: this.#options.addresses() }, interconnect);
+    if (isIP(address) !== 0 && !(await hasAddress(address)))
+      throw new HoldfastError('ADDRESS_NOT_LOCAL', { interconnect, address });
+    demand(await this.#disk(mount).fitness(mount.clusterId, signal));
+    const wanted = { table: gfs2.table, journals: this.#options.membersOf(volume).length + 1 };
+    const read = async () => await checkFormat(await deviceOfDisk(disk), wanted);
+    await abortable(this.#flights.ask(gfs2.table, read), signal);
+    return { initiators: initiatorNames() };
+  }
+
+  async join(mount: Mount, generation: Generation, signal: AbortSignal): Promise<void> {
+    const disk = this.#disk(mount);
+    const { filesystem } = this.#membership(mount);
+    this.#outrankReaders();
+    demand(await disk.join(viewOf(mount, generation), signal));
+    // Again, because a GFS2 that was changed to `lock_nolock` would mount at once.
+    await abortable(
+      checkFormat(disk.device, { table: filesystem.gfs2.table, journals: 1 }),
+      signal,
+    );
+    await filesystem.begin(disk.device, generation, signal);
+  }
+
+  async adopt(mount: Mount, signal: AbortSignal) {
+    const disk = this.#disk(mount);
+    const { filesystem } = this.#membership(mount);
+    if (!filesystem.isThere)
+      throw new HoldfastError('VOLUME_MOUNT_BROKEN', {
+        detail: 'the mount is gone, as after a reboot',
+      });
+    this.#outrankReaders();
+    const members = this.#options.membersOf(mount.definition.volume);
+    // With epoch 0 as the newest, the check preempts no key.
+    demand(await disk.adopt(viewOf(mount, { members, newestEpoch: 0 }), signal));
+    return filesystem.adopt(disk.device);
+  }
+
+  stop(mount: Mount, generation: Generation, signal: AbortSignal): Promise<void> {
+    return abortable(this.#membership(mount).filesystem.stop(generation), signal);
+  }
+
+  async fence(mount: Mount, generation: Generation, signal: AbortSignal): Promise<void> {
+    demand(await this.#disk(mount).fence(viewOf(mount, generation), signal));
+  }
+
+  start(mount: Mount, generation: Generation, signal: AbortSignal): Promise<void> {
+    return abortable(this.#membership(mount).filesystem.start(generation), signal);
+  }
+
+  async unblock(mount: Mount, generation: Generation): Promise<void> {
+    this.#membership(mount).filesystem.unblock(generation);
+  }
+
+  async defend(mount: Mount, generation: Generation, signal: AbortSignal): Promise<Warning | null> {
+    const outcome = await this.#disk(mount).defend(viewOf(mount, generation), signal);
+    demand(outcome);
+    const { code, detail, status } = outcome;
+    const degraded = status === DEGRADED && code ? { code, detail } : null;
+    if (code === 'FENCED_NODE_CAN_WRITE' || code === 'DISK_SLOW') return degraded;
+    return this.#blockedLocks(mount, generation) ?? degraded;
+  }
+
+  async arm(mount: Mount, { serveUntilMs }: LeaseEnd): Promise<void> {
+    const { clock, guard } = this.#options;
+    const membership = this.#membership(mount);
+    const { filesystem } = membership;
+    if (membership.isDetached) return;
+    membership.serveUntilMs = serveUntilMs;
+    const guarded = guard(filesystem.gfs2.table, Math.max(0, serveUntilMs));
+    await Promise.all([guarded, serveUntilMs <= clock.now() && pauseMount(filesystem.gfs2)]);
+    if (clock.now() < Math.min(serveUntilMs, membership.serveUntilMs)) filesystem.resume();
+  }
+
+  unmount(mount: Mount, signal: AbortSignal): Promise<void> {
+    const membership = this.#membership(mount);
+    const { filesystem } = membership;
+    const endGuard = () => {
+      membership.isDetached = true;
+      return this.#options.guard(filesystem.gfs2.table, null);
+    };
+    return filesystem.unmount(this.#disk(mount).device, endGuard, signal);
+  }
+
+  async clear(
+    mount: Mount,
+    known: { readonly isFenced: boolean },
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { filesystem } = this.#membership(mount);
+    await filesystem.end(known.isFenced, signal);
+    await this.#options.guard(filesystem.gfs2.table, null);
+    await filesystem.vanish(signal);
+    await this.#disk(mount).leave();
+    this.#memberships.delete(mount.definition.volume);
+    await this.#route();
+  }
+
+  close(): void {
+    for (const { filesystem } of this.#memberships.values()) filesystem.close();
+    this.#memberships.clear();
+    for (const { disk } of this.#disks.values()) disk.close();
+  }
+
+  #membership(mount: Mount): Membership {
+    const { volume } = mount.definition;
+    const known = this.#memberships.get(volume);
+    if (known?.filesystem.mount.epoch === mount.epoch) return known;
+    const membership = { filesystem: this.#filesystemOf(mount), serveUntilMs: Infinity };
+    this.#memberships.set(volume, membership);
+    this.#watch(membership).catch((error: unknown) => membership.filesystem.fail(error));
+    return membership;
+  }
+
+  #filesystemOf(mount: Mount): Gfs2Mount {
+    const notify = (notice: Notice) =>
+      this.#options.notify(mount.definition.volume, mount.epoch, notice);
+    return new Gfs2Mount({ mount, locks: this.#locks, clock: this.#options.clock, notify });
+  }
+
+  #disk({ definition: { volume, disk: definition }, node }: Mount): SharedDisk {
+    const known = this.#disks.get(volume);
+    if (known !== undefined && isDeepStrictEqual(known.definition, definition)) return known.disk;
+    known?.disk.close();
+    const { clock, logger } = this.#options;
+    const log = (line: string) => logger.info(line, { volume });
+    const disk = new SharedDisk(definition, { initiator: node, clock, log });
+    this.#disks.set(volume, { definition, disk });
+    return disk;
+  }
+
+  async #watch(membership: Membership): Promise<void> {
+    const { clock } = this.#options;
+    const { filesystem } = membership;
+    while (this.#memberships.get(filesystem.mount.definition.volume) === membership) {
+      filesystem.inspect();
+      void this.#route();
+      await clock.after(WATCH_EVERY_MS);
+    }
+  }
+
+  /** As of the last look at the sockets, because a late defence would end the membership. */
+  #blockedLocks({ definition }: Mount, { members }: Generation): Warning | null {
+    const { clock, reaches } = this.#options;
+    if (members.length > 1 && clock.now() >= this.#nextSocketsMs) void this.#lookAtSockets();
+    const blocked = members.find(
+      (peer) =>
+        this.#stalled.some((host) =>
+          host.equals(socketAddress(hostOn(peer, definition.interconnect))),
+        ) && Object.keys(peer.addresses).some((name) => reaches(peer.node, name)),
+    );
+    if (blocked === undefined) return null;
+    return { code: 'VOLUME_LOCKS_BLOCKED', detail: `its locks do not reach ${blocked.node}` };
+  }
+
+  /** After a thaw, the pause must run before the programs that read from the cache. */
+  #outrankReaders(): void {
+    const { allowed, reason } = enterRealTime();
+    if (!allowed)
+      this.#options.logger.warn('a pause may be late without real-time priority', {
+        detail: reason,
+      });
+  }
+
+  async #lookAtSockets(): Promise<void> {
+    const { clock, logger } = this.#options;
+    const isFirst = this.#nextSocketsMs === 0;
+    this.#nextSocketsMs = clock.now() + SOCKETS_EVERY_MS;
+    try {
+      this.#stalled = (await stalledHosts()).map(socketAddress);
+    } catch (error) {
+      this.#stalled = [];
+      if (isFirst) logger.warn('the lock traffic cannot be watched', { detail: String(error) });
+    }
+  }
+
+  /** Never rejects. Without a detour the locks wait for their interconnect. */
+  #route(): Promise<void> {
+    const { membersOf, reaches, logger } = this.#options;
+    return this.#flights.ask('routes', async () => {
+      const detours = {};
+      for (const [volume, { filesystem }] of this.#memberships) {
+        const { interconnect } = filesystem.mount.definition;
+        const peers = membersOf(volume).filter(({ node }) => node !== filesystem.mount.node);
+        for (const peer of peers) this.#family = isIP(hostOn(peer, interconnect));
+        Object.assign(detours, detoursTo(peers, interconnect, reaches));
+      }
+      if (this.#family === 0 || isDeepStrictEqual(detours, this.#detours)) return;
+      if (Object.keys(detours).length > 0)
+        logger.warn('the locks take another interconnect', detours);
+      else if (this.#detours !== null) logger.info('the locks need no detour any more', {});
+      this.#detours = detours;
+      await setDetours(this.#family, detours).catch((error: unknown) =>
+        logger.warn('the locks cannot take another interconnect', { detail: String(error) }),
+      );
+    });
+  }
+}
+
+export function viewOf(
+  { clusterId, nodeNumber, epoch }: Mount,
+  { members, newestEpoch }: Pick<Generation, 'members' | 'newestEpoch'>,
+): SharedView {
+  return {
+    clusterId,
+    self: { node: nodeNumber, epoch },
+    members: members.map((member) => ({ node: member.number, epoch: member.epoch })),
+    lastEpoch: newestEpoch,
+  };
+}
+
+export function demand({ status, code, detail }: Outcome): void {
+  if (status !== 0 && status !== DEGRADED) throw new HoldfastError(code as ProblemCode, { detail });
+}

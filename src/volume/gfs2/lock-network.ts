@@ -1,0 +1,99 @@
+/**
+ * Routes the locks around a dead interconnect. The lock manager knows one address for each node. If that address does
+ * not answer, its packets take the node's address on another interconnect as their gateway. The connection survives.
+ *
+ * The detour applies only to the lock manager's port. So the heartbeats still show when the interconnect returns.
+ *
+ * Reference: ip-rule(8); RFC 1122 §3.3.4.2 (a host accepts each of its addresses on each interface).
+ */
+import { connect, isIP } from 'node:net';
+import { HoldfastError } from '../../lib/error.ts';
+import type { Millis, NodeId } from '../../lib/ids.ts';
+import { run } from '../../linux/process/run.ts';
+import { parseEndpoint } from '../../resources/values.ts';
+import type { Peer } from '../port.ts';
+
+export const DLM_PORT = 21_064;
+/** Also the priority of its two rules, which puts them before the main table. */
+const TABLE = DLM_PORT;
+const PROBE_LIMIT_MS: Millis = 2_000;
+const COMMAND_LIMIT_MS: Millis = 10_000;
+/** TCP doubles its wait from 200 ms, so these take three seconds. */
+const STALLED_RETRIES = 4;
+
+/** The gateway for each address that needs one. */
+export type Detours = Readonly<Record<string, string>>;
+export type Reaches = (node: NodeId, interconnect: string) => boolean;
+
+/** Empty if the node has no address there. */
+export function hostOn({ addresses }: Pick<Peer, 'addresses'>, interconnect: string): string {
+  return parseEndpoint(addresses[interconnect])?.host ?? '';
+}
+
+export function detoursTo(peers: readonly Peer[], interconnect: string, reaches: Reaches): Detours {
+  const pairs = peers.flatMap((peer) => {
+    if (reaches(peer.node, interconnect)) return [];
+    const host = hostOn(peer, interconnect);
+    const other = Object.keys(peer.addresses).find(
+      (name) => reaches(peer.node, name) && isIP(hostOn(peer, name)) === isIP(host),
+    );
+    return other === undefined ? [] : [[host, hostOn(peer, other)] as const];
+  });
+  return Object.fromEntries(pairs);
+}
+
+/** Replaces all detours, also those of an earlier daemon. @throws HoldfastError NETWORK_CHANGE_REFUSED */
+export async function setDetours(family: number, detours: Detours): Promise<void> {
+  const ip = (lines: readonly string[]) =>
+    run(['ip', `-${family}`, '-force', '-batch', '-'], {
+      input: `${lines.join('\n')}\n`,
+      timeoutMs: COMMAND_LIMIT_MS,
+    });
+  const rules = (verb: string) =>
+    ['sport', 'dport'].map(
+      (side) => `rule ${verb} priority ${TABLE} ipproto 6 ${side} ${DLM_PORT} table ${TABLE}`,
+    );
+  // It fails if there is nothing to remove.
+  await ip([...rules('delete'), `route flush table ${TABLE}`]);
+  const routes = Object.entries(detours).map(
+    ([host, gateway]) => `route add ${host} via ${gateway} table ${TABLE}`,
+  );
+  if (routes.length === 0) return;
+  const { status, stderr } = await ip([...routes, ...rules('add')]);
+  if (status !== 0) throw new HoldfastError('NETWORK_CHANGE_REFUSED', { reason: stderr.trim() });
+}
+
+/** The hosts that acknowledge none of the lock manager's packets. An idle connection looks well. */
+export async function stalledHosts(): Promise<readonly string[]> {
+  const filter = `( sport = :${DLM_PORT} or dport = :${DLM_PORT} )`;
+  const { stdout } = await run(['ss', '-Htno', filter], { timeoutMs: COMMAND_LIMIT_MS });
+  return stalledIn(stdout);
+}
+
+/** Reads the output of ss(8). The lock manager gives a new connection up early, so one retry counts there. */
+export function stalledIn(sockets: string): readonly string[] {
+  const waiting = /^(ESTAB|SYN-SENT) .* (\S+) +timer:\((?:on|persist),[^,]*,(\d+)\)/gm;
+  return [...sockets.matchAll(waiting)]
+    .filter(([, state, , retries]) => Number(retries) >= (state === 'ESTAB' ? STALLED_RETRIES : 1))
+    .flatMap(([, , peer]) => parseEndpoint(peer)?.host ?? []);
+}
+
+/**
+ * Whether packets reach the lock manager's port on a peer. A refusal proves that, unless a firewall imitates it.
+ * The peer must have no volume mounted: its lock manager could take this connection for that of a member.
+ */
+export function canCarryLocks(hosts: {
+  readonly from: string;
+  readonly to: string;
+}): Promise<boolean> {
+  const socket = connect({
+    localAddress: hosts.from,
+    host: hosts.to,
+    port: DLM_PORT,
+    timeout: PROBE_LIMIT_MS,
+  });
+  return new Promise<boolean>((resolve) => {
+    socket.on('connect', () => resolve(true)).on('timeout', () => resolve(false));
+    socket.on('error', ({ code }: NodeJS.ErrnoException) => resolve(code === 'ECONNREFUSED'));
+  }).finally(() => socket.destroy());
+}

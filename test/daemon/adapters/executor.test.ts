@@ -1,0 +1,222 @@
+/** One action of a resource at a time, each with an end, and nothing old begins. */
+import { describe, expect, it } from 'vitest';
+import { emptyState, type GroupState } from '../../../src/cluster/state.ts';
+import { type Action, Executor } from '../../../src/daemon/adapters/executor.ts';
+import { OK, type ResourceAgent } from '../../../src/resources/agent.ts';
+import type { ActionEnd, ActionVerb } from '../../../src/resources/run/run-types.ts';
+import { VirtualClock } from '../../tools/simulation/virtual-clock.ts';
+import { aNode } from '../a-node.ts';
+
+const never = new AbortController().signal;
+
+function anExecutor(change: (clock: VirtualClock, done: string[]) => Partial<ResourceAgent>) {
+  const clock = new VirtualClock();
+  const did: string[] = [];
+  const ends: (readonly [ActionVerb, ActionEnd])[] = [];
+  const say = (verb: ActionVerb) => async () => {
+    did.push(verb);
+    return OK;
+  };
+  const agent: ResourceAgent = {
+    validateAll: async () => OK,
+    fitness: async () => OK,
+    prepare: say('prepare'),
+    start: say('start'),
+    stop: say('stop'),
+    kill: say('kill'),
+    suspend: say('suspend'),
+    resume: say('resume'),
+    monitor: async () => OK,
+    watch: () => undefined,
+    teardown: () => [],
+    ...change(clock, did),
+  };
+  const executor = new Executor(
+    {
+      clock,
+      agents: new Map([['thing', agent]]),
+      node: aNode({
+        replica: { state: { ...emptyState, groups: { g: { epoch: 5 } as GroupState } } },
+      }),
+      post: (event) => event.kind === 'action-done' && ends.push([event.verb, event.end]),
+    },
+    { storageClock: () => undefined },
+  );
+  const perform = (verb: ActionVerb, epoch = 5): void => executor.perform(action(verb, epoch));
+  return { clock, did, ends, executor, perform };
+}
+
+function action(verb: ActionVerb, epoch: number): Action {
+  const definition = {
+    name: 'it',
+    type: 'thing',
+    needs: [],
+    parameters: {},
+    startTimeoutMs: 1_000,
+    stopTimeoutMs: 1_000,
+    monitorIntervalMs: 1_000,
+    monitorTimeoutMs: 1_000,
+  };
+  const context = {
+    group: 'g',
+    node: 'node1',
+    nodeNumber: 1,
+    clusterId: 'c',
+    epoch,
+    reason: 'boot',
+    previousOwner: null,
+    resources: [definition],
+    predecessorFenced: true,
+    lastEpoch: 5,
+  } as const;
+  return { kind: 'act', definition, verb, timeoutMs: 1_000, context };
+}
+
+describe('an old epoch', () => {
+  it('starts nothing any more, but stops what it must', async () => {
+    const { clock, did, ends, perform } = anExecutor(() => ({}));
+    perform('start', 4);
+    perform('kill', 4);
+    await clock.advance(1);
+    expect(did).toEqual(['kill']);
+    expect(ends.map(([, { ok, code }]) => [ok, code])).toEqual([
+      [false, 'STALE_EPOCH'],
+      [true, null],
+    ]);
+  });
+});
+
+describe('an action that does not return', () => {
+  it('ends with its deadline', async () => {
+    const { clock, ends, perform } = anExecutor((time) => ({
+      start: async (_definition, { signal }) => time.after(1e9, signal).then(() => OK),
+    }));
+    perform('start');
+    await clock.advance(1_001);
+    expect(ends[0]?.[1]).toMatchObject({ ok: false });
+  });
+
+  it('is interrupted by a kill, which begins when it has ended', async () => {
+    const { clock, did, perform } = anExecutor((time, done) => ({
+      start: async (_definition, { signal }) => {
+        await time.after(1e9, signal).catch(() => time.after(10, never));
+        done.push('start ended');
+        return OK;
+      },
+    }));
+    perform('start');
+    await clock.advance(5);
+    perform('kill');
+    await clock.advance(20);
+    expect(did).toEqual(['start ended', 'kill']);
+  });
+
+  it('is undone once more when it ends after its own undoing, and nothing starts before', async () => {
+    const { clock, did, ends, executor, perform } = anExecutor((time, done) => ({
+      start: async () => {
+        await time.after(9_000, never);
+        done.push('start');
+        return OK;
+      },
+    }));
+    perform('start');
+    await clock.advance(5);
+    perform('kill');
+    await clock.advance(2_000);
+    expect(did).toEqual(['kill']);
+    expect(executor.busy('g')).toBe(true);
+    perform('start');
+    await clock.advance(1);
+    expect(ends.at(-1)?.[1]).toMatchObject({ ok: false, code: 'RESOURCE_HELD' });
+    await clock.advance(8_000);
+    expect(did).toEqual(['kill', 'start', 'kill']);
+    expect(executor.busy('g')).toBe(false);
+  });
+
+  it('is interrupted by a suspension when it makes something heard again', async () => {
+    const { clock, did, perform } = anExecutor((time, done) => ({
+      resume: async (_definition, { signal }) => {
+        await time.after(500, signal).finally(() => done.push('resume ends'));
+        return OK;
+      },
+    }));
+    perform('resume');
+    await clock.advance(1);
+    perform('suspend');
+    await clock.advance(1);
+    expect(did).toEqual(['resume ends', 'suspend']);
+  });
+
+  it('that would make something heard for a moment only is left out', async () => {
+    const { clock, did, ends, perform } = anExecutor((time, done) => ({
+      suspend: async () => {
+        await time.after(10, never);
+        done.push('suspend');
+        return OK;
+      },
+    }));
+    perform('suspend');
+    perform('resume');
+    perform('suspend');
+    await clock.advance(30);
+    expect(did).toEqual(['suspend', 'suspend']);
+    expect(ends.map(([verb, { code }]) => `${verb} ${code}`)).toContain(
+      'resume ACTION_INTERRUPTED',
+    );
+  });
+
+  it('that throws is a failure with a code, not an end of the daemon', async () => {
+    const { clock, ends, perform } = anExecutor(() => ({
+      start: async () => {
+        throw new TypeError('surprise');
+      },
+    }));
+    perform('start');
+    await clock.advance(1);
+    expect(ends[0]?.[1]).toMatchObject({ ok: false, code: 'INTERNAL' });
+  });
+});
+
+describe('a kill that has failed', () => {
+  const { context, definition } = action('kill', 5);
+
+  async function leftBehind() {
+    const made = anExecutor((time, done) => ({
+      kill: async (_definition, { signal }) => {
+        await time.after(done.push('kill') < 3 ? 1e9 : 10, signal);
+        return OK;
+      },
+    }));
+    made.perform('kill');
+    await made.clock.advance(1_001);
+    return made;
+  }
+
+  it('is repeated until it succeeds, one at a time', async () => {
+    const { clock, did, executor } = await leftBehind();
+    for (const kills of [2, 3, 3]) {
+      executor.killLeftovers(context);
+      executor.killLeftovers(context);
+      await clock.advance(1_001);
+      expect(did).toHaveLength(kills);
+    }
+    expect(executor.busy('g')).toBe(false);
+  });
+
+  it('keeps a start away while it is repeated', async () => {
+    const { clock, ends, executor, perform } = await leftBehind();
+    executor.killLeftovers(context);
+    perform('start');
+    await clock.advance(1);
+    expect(ends.at(-1)).toMatchObject(['start', { code: 'RESOURCE_HELD' }]);
+  });
+
+  it('is not repeated for other parameters, or after a new start', async () => {
+    const { clock, did, executor, perform } = await leftBehind();
+    executor.killLeftovers({ ...context, resources: [{ ...definition, parameters: { a: 1 } }] });
+    perform('start');
+    await clock.advance(1);
+    executor.killLeftovers(context);
+    expect(did).toEqual(['kill', 'start']);
+  });
+});

@@ -1,0 +1,109 @@
+/** The guardian gets each teardown list once, and a new guardian gets the right deadlines. */
+import { expect, it } from 'vitest';
+import { hashOfSecret } from '../../../src/cluster/pledge.ts';
+import { firstState } from '../../../src/cluster/state.ts';
+import { GuardianLink } from '../../../src/daemon/adapters/guardian-link.ts';
+import type { NodeEvent } from '../../../src/daemon/events.ts';
+import { contextOf } from '../../../src/daemon/owner/owned-group.ts';
+import type { ToGuardian } from '../../../src/lease/guardian/messages.ts';
+import type { ResourceAgent } from '../../../src/resources/agent.ts';
+import { groupNamed } from '../a-group.ts';
+import { aNode } from '../a-node.ts';
+
+/** Each group is armed in epoch 5. */
+function aLink(...groups: string[]) {
+  const devices: string[] = [];
+  const sent: ToGuardian[] = [];
+  const events: NodeEvent[] = [];
+  const teardown = () => devices.map((device) => ({ kind: 'delete-link', device }));
+  const link = new GuardianLink({
+    agents: new Map([['floating-ip', { teardown } as unknown as ResourceAgent]]),
+    guardian: { send: (message) => sent.push(message) },
+    secret: () => 'the secret',
+    post: (event) => events.push(event),
+  });
+  const renew = (downByMs: number, ...names: string[]) => {
+    const subjects = names.map((name) => [name, 5] as const);
+    link.perform({ kind: 'renew', requestId: 1, serveUntilMs: downByMs - 60, downByMs, subjects });
+  };
+  for (const group of groups) {
+    const context = contextOf(aNode(), { ...firstState(groupNamed(group, [])), epoch: 5 });
+    link.perform({ kind: 'guard', context, publishTo: [] });
+  }
+  return {
+    link,
+    renew,
+    devices,
+    sent,
+    events,
+    first: { sent: sent.splice(0), events: events.splice(0) },
+  };
+}
+
+it('the guardian gets the secret, and the driver only its hash', () => {
+  const { sent, events } = aLink('db').first;
+  expect(sent).toMatchObject([{ kind: 'arm', secret: 'the secret' }]);
+  expect(events).toEqual([
+    { kind: 'guarded', group: 'db', epoch: 5, secretHash: hashOfSecret('the secret') },
+  ]);
+});
+
+it('a renewal names the groups to the guardian, and no volume', () => {
+  const { renew, sent } = aLink('db', 'web');
+  renew(360, 'db', 'a-volume', 'web');
+  expect(sent).toMatchObject([{ kind: 'renew', subjects: Object.entries({ db: 5, web: 5 }) }]);
+});
+
+it('the driver hears of a refused group, and the guardian gets its list again', () => {
+  const { link, sent, events } = aLink('db', 'web');
+  const answer = { kind: 'renewed', requestId: 2, refused: ['db'] } as const;
+  link.receive(answer);
+  expect(events).toEqual([answer]);
+  expect(sent).toMatchObject([{ kind: 'arm', group: 'db' }]);
+});
+
+it('the list is sent again only when it has changed, or when the guardian is new', () => {
+  const { link, devices, sent } = aLink('db');
+  const update = () => link.perform({ kind: 'update-teardown', group: 'db', epoch: 5 });
+  update();
+  expect(sent).toEqual([]);
+  devices.push('d0');
+  update();
+  update();
+  expect(sent).toMatchObject([{ kind: 'arm', teardown: [{ device: 'd0' }] }]);
+  link.restarted();
+  link.perform({ kind: 'disarm', group: 'db', epoch: 5 });
+  link.restarted();
+  expect(sent.map(({ kind }) => kind)).toEqual(['arm', 'arm', 'disarm']);
+});
+
+it('a new guardian gets for each group its last grant, or its grace', () => {
+  const { link, renew, sent } = aLink('covered', 'left-out', 'frozen');
+  renew(460, 'covered', 'left-out', 'frozen');
+  renew(560, 'covered');
+  link.perform({ kind: 'frozen', group: 'frozen', epoch: 5, downByMs: 3_000 });
+  link.restarted();
+  expect(sent.slice(-3)).toMatchObject([
+    { kind: 'arm', serveUntilMs: 500, downByMs: 560 },
+    { kind: 'arm', serveUntilMs: 400, downByMs: 460 },
+    { kind: 'arm', serveUntilMs: 0, downByMs: 3_000 },
+  ]);
+});
+
+it('the guardian learns the stop timeout of a command, and whether a fence makes its resource harmless', () => {
+  const step = { kind: 'run-command', argv: ['stop'], environment: [] };
+  const agent = { teardown: () => [step] } as unknown as ResourceAgent;
+  const sent: ToGuardian[] = [];
+  const link = new GuardianLink({
+    agents: new Map(['floating-ip', 'application'].map((type) => [type, agent])),
+    guardian: { send: (message) => sent.push(message) },
+    secret: () => 'the secret',
+    post: () => {},
+  });
+  const context = contextOf(aNode(), { ...firstState(groupNamed('db', [])), epoch: 5 });
+  link.perform({ kind: 'guard', context, publishTo: [] });
+  expect(sent.flatMap((one) => (one.kind === 'arm' ? one.teardown : []))).toEqual([
+    { ...step, timeoutMs: 2_000 },
+    { ...step, timeoutMs: 2_000, isFenced: true },
+  ]);
+});

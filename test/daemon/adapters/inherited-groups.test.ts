@@ -1,0 +1,96 @@
+/** What the link to the guardian carries from one daemon to the next. */
+import { expect, it } from 'vitest';
+import { GuardianLink } from '../../../src/daemon/adapters/guardian-link.ts';
+import type { NodeEvent } from '../../../src/daemon/events.ts';
+import { handoverState } from '../../../src/daemon/owner/handover.ts';
+import { contextOf } from '../../../src/daemon/owner/owned-group.ts';
+import type { ArmedGroup, ToGuardian } from '../../../src/lease/guardian/messages.ts';
+import type { ResourceAgent } from '../../../src/resources/agent.ts';
+import { group, serving } from '../../cluster/a-cluster.ts';
+import { aNode } from '../a-node.ts';
+
+const WEB = { group: 'web', epoch: 1 } as const;
+const ENDS = { serveUntilMs: 11_000, downByMs: 11_040 };
+const HANDOVER = {
+  node: 'n1',
+  nodeNumber: 1,
+  state: handoverState(group(serving)),
+  awaitsDaemon: false,
+  isExtended: true,
+};
+
+/** Its agent knows the process `pid`, and its secret is `secret`. */
+function aDaemon(pid: number, secret: string, inherited: readonly ArmedGroup[] = []) {
+  const sent: ToGuardian[] = [];
+  const events: NodeEvent[] = [];
+  const agent: Partial<ResourceAgent> = {
+    teardown: () => [{ kind: 'kill-process-group', pid, startTicks: 1 }],
+    note: () => ({ pid }),
+  };
+  const link = new GuardianLink({
+    agents: new Map([['application', agent as ResourceAgent]]),
+    guardian: { send: (message) => sent.push(message) },
+    secret: () => secret,
+    post: (event) => events.push(event),
+  });
+  link.receive({ kind: 'ready', pid: 1, inherited });
+  const guard = (epoch: number) => {
+    const context = contextOf(aNode(), { ...group(serving), epoch });
+    link.perform({ kind: 'guard', context, publishTo: [`told to ${secret}`] });
+    link.perform({ kind: 'renew', requestId: 1, ...ENDS, subjects: [['web', epoch]] });
+  };
+  const lastArm = () => sent.findLast((one) => one.kind === 'arm') ?? expect.fail('no arm');
+  return { link, sent, events, guard, lastArm };
+}
+
+function leftWithTheGuardian(): ArmedGroup {
+  const { link, guard, lastArm } = aDaemon(4711, 'old');
+  guard(1);
+  link.perform({ kind: 'handover', ...WEB, handover: HANDOVER });
+  return lastArm();
+}
+
+const aNewDaemon = (changes: Partial<ArmedGroup> = {}) =>
+  aDaemon(99, 'new', [{ ...leftWithTheGuardian(), ...changes }]);
+
+it('the new daemon gets the handover, the notes of the agents, and unchanged deadlines', () => {
+  const { link, events, sent } = aNewDaemon();
+  link.announceInherited('n1');
+  expect(events).toEqual([{ kind: 'inherited', handover: HANDOVER, ...ENDS }]);
+  expect([link.noteOf('web', 'app'), sent]).toEqual([{ pid: 4711 }, []]);
+});
+
+it.each([
+  ['belongs to a node with another name', 'n2', {}],
+  ['is of an unknown format', 'n1', { handover: '{"handover":{"node":"n1"},"notes":{}}' }],
+  ['is no JSON', 'n1', { handover: 'text' }],
+])('the guardian tears a group down whose handover %s', (_, node, changes) => {
+  const { link, events, sent } = aNewDaemon(changes);
+  link.announceInherited(node);
+  expect([events, sent]).toEqual([[], [{ kind: 'tear-down', ...WEB }]]);
+});
+
+it('an inherited group keeps its secret for good, and its teardown list until it is adopted', () => {
+  const { link, guard, lastArm } = aNewDaemon();
+  guard(1);
+  link.perform({ kind: 'update-teardown', ...WEB });
+  expect(lastArm()).toEqual(leftWithTheGuardian());
+  link.perform({ kind: 'handover', ...WEB, handover: null });
+  expect(lastArm()).toMatchObject({ secret: 'old', teardown: [{ pid: 99 }] });
+  expect(lastArm().handover).toBeUndefined();
+});
+
+it('the next epoch gets nothing of an inherited one, whose secret may be public', () => {
+  const { guard, lastArm } = aNewDaemon();
+  guard(2);
+  expect(lastArm()).toMatchObject({ epoch: 2, secret: 'new', teardown: [{ pid: 99 }] });
+  expect(lastArm().handover).toBeUndefined();
+});
+
+it('a restarted guardian gets no handover for a group whose adoption has failed', () => {
+  const { link, guard, lastArm } = aNewDaemon();
+  guard(1);
+  link.perform({ kind: 'tear-down', ...WEB });
+  link.restarted();
+  expect(lastArm().handover).toBeUndefined();
+});

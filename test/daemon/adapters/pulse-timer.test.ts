@@ -1,0 +1,59 @@
+/** The timer of the pulse on a virtual clock, with a peer that answers until the test ends that. */
+import { expect, it, vi } from 'vitest';
+import { PulseTimer } from '../../../src/daemon/adapters/pulse-timer.ts';
+import type { Ping, PulsePacket } from '../../../src/detector/pulse.ts';
+import { FreezableClock } from '../../tools/simulation/freezable-clock.ts';
+import { VirtualClock } from '../../tools/simulation/virtual-clock.ts';
+import { aNode } from '../a-node.ts';
+
+const PING = { isEcho: false, from: 2, to: 7, tick: 1, link: 0, mark: 0 };
+
+async function aTimer() {
+  const world = new VirtualClock();
+  const clock = new FreezableClock(world);
+  const inbox: PulsePacket[] = [PING];
+  const send = vi.fn((_: string, ping: Ping) => void inbox.push({ ...ping, isEcho: true }));
+  const socket = { send, receive: () => inbox.splice(0), close: vi.fn() };
+  const node = aNode({ pulse: { asked: [{ node: 'node2', incarnation: 2, addresses: ['a'] }] } });
+  const told: string[] = [];
+  const timer = new PulseTimer(
+    {
+      clock,
+      node,
+      post: (one) => told.push(`${one.kind === 'pulse' ? one.level : one.kind} ${world.now()}`),
+    },
+    socket,
+  );
+  timer.start();
+  await world.advance(205);
+  expect(told.splice(0)).toEqual(['answers 1040']);
+  return { world, clock, inbox, socket, told, timer };
+}
+
+it('a peer is lost one detection after its last answered ping', async () => {
+  const { world, inbox, socket, told, timer } = await aTimer();
+  socket.send.mockImplementation(() => undefined);
+  await world.advance(200);
+  inbox.push(PING);
+  timer.read();
+  expect(told).toEqual(['late 1280', 'lost 1300', 'dark 1340', 'lost 1405']);
+});
+
+it('a thawed process accuses no peer, and finds a mark within one tick', async () => {
+  const { world, clock, inbox, told } = await aTimer();
+  clock.freeze();
+  await world.advance(795);
+  clock.thaw();
+  await world.advance(1);
+  inbox.push({ ...PING, mark: 20 });
+  await world.advance(200);
+  expect(told).toEqual(['marked 2010']);
+});
+
+it('a stopped timer closes its socket, and sends no more', async () => {
+  const { world, socket, timer } = await aTimer();
+  timer.stop();
+  socket.send.mockClear();
+  await world.advance(200);
+  expect([socket.send.mock.calls, socket.close.mock.calls]).toEqual([[], [[]]]);
+});

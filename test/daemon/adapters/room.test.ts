@@ -1,0 +1,25 @@
+/** The wait for room on a full file system. `../full-filesystem.test.ts` has the stories. */
+import { expect, it } from 'vitest';
+import { waitForRoom } from '../../../src/daemon/adapters/room.ts';
+import type { ActionContext, ResourceAgent } from '../../../src/resources/agent.ts';
+import { resource } from '../../resources/run/a-run.ts';
+import { VirtualClock } from '../../tools/simulation/virtual-clock.ts';
+
+it('a wait that is interrupted while the file system hangs does not end as if there were room', async () => {
+  const clock = new VirtualClock();
+  const hanging: Partial<ResourceAgent> = { room: () => new Promise(() => {}) };
+  const agents = new Map([['filesystem', hanging as ResourceAgent]]);
+  const application = resource('app', 'application', ['data']);
+  const stop = new AbortController();
+  const context: Partial<ActionContext> = {
+    resources: [resource('data', 'filesystem', []), application],
+    signal: stop.signal,
+  };
+  const end = waitForRoom({ clock, agents }, application, context as ActionContext).then(
+    () => 'room',
+    (reason: unknown) => reason,
+  );
+  stop.abort('interrupted');
+  await clock.advance(10_000);
+  expect(await end).toBe('interrupted');
+});

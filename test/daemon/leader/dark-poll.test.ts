@@ -1,0 +1,83 @@
+/** node1 leads three servers, and finds node3 dark at 100 ms. */
+import { expect, it, vi } from 'vitest';
+import { DarkPoll } from '../../../src/daemon/leader/dark-poll.ts';
+import { ledgerFor } from '../../../src/daemon/leader/lease-granter.ts';
+import { heartbeat as heartbeatFrom } from '../../mesh/support/messages.ts';
+import { aNode, elect, messages, TIMES } from '../a-node.ts';
+
+const QUESTION = { incarnation: 7, requestId: 1, node: 'node3', terms: '100/3' };
+const DARK = { kind: 'dark', node: 'node3', silentMs: 100 } as const;
+
+function aPoll({ isVoter = false, horizonMs = 0 } = {}) {
+  const dark = { sinceMs: 100, untilMs: Infinity };
+  const servers = ['node1', 'node2', 'node3'];
+  const darknessOf = (name: string) => (name === 'node3' ? dark : null);
+  const node = aNode({
+    raft: { role: 'leader' },
+    witness: { isVoter },
+    members: { peers: servers.slice(1) },
+    pulse: { servers, tooMany: 2, terms: QUESTION.terms, darknessOf },
+  });
+  const ledger = ledgerFor(TIMES);
+  const voided = vi.spyOn(ledger, 'voided').mock.calls;
+  const poll = new DarkPoll(node, ledger);
+  const asked = messages(poll.step({ ...elect(node, 'node1'), horizonMs }, 100));
+  const agree = (from: string, changes = {}) =>
+    poll.step({ kind: 'dark-poll-reply', from, to: 'node1', ...QUESTION, ...changes }, 110);
+  const commit = (changes: object) => {
+    node.replica.state = { ...node.replica.state, ...changes };
+  };
+  return { node, dark, poll, asked, voided, agree, commit };
+}
+
+it('two different voters prove that the grants before the question are void', () => {
+  const { asked, agree, voided } = aPoll();
+  expect(asked).toMatchObject(['node1', 'node2'].map((to) => ({ ...QUESTION, to })));
+  expect([agree('node1'), agree('node1')]).toEqual([[], []]);
+  expect(agree('node2')).toEqual([{ kind: 'lease-voided' }]);
+  expect(voided).toEqual([['node3', 100, 110]]);
+});
+
+it.each([{ requestId: 0 }, { incarnation: 6 }, { terms: '100/5' }])(
+  'an answer to another question does not count: %j',
+  (changes) => {
+    const { agree } = aPoll();
+    expect([agree('node1'), agree('node2', changes)]).toEqual([[], []]);
+  },
+);
+
+it('a node with an extension keeps its lease', () => {
+  const { agree, commit } = aPoll();
+  commit({ extensions: { node3: {} } });
+  expect([agree('node1'), agree('node2')]).toEqual([[], []]);
+});
+
+it('a poll ends with its term', () => {
+  const { node, dark, poll, agree } = aPoll();
+  dark.untilMs = 105;
+  expect(poll.step(elect(node, 'node1'), 105)).toEqual([]);
+  expect([agree('node1'), agree('node2')]).toEqual([[], []]);
+});
+
+it('only a leader asks', () => {
+  const { node, poll } = aPoll();
+  expect(poll.step(DARK, 100)).toHaveLength(2);
+  Object.assign(node.raft, { role: 'follower' });
+  expect(poll.step(DARK, 100)).toEqual([]);
+});
+
+it('a server that may have led with the witness in the dark gets no poll', () => {
+  expect(aPoll({ isVoter: true, horizonMs: 100 }).asked).toEqual([]);
+  expect(aPoll({ isVoter: true, horizonMs: 99 }).asked).not.toEqual([]);
+});
+
+it.each([true, false])('a return is reported once, if the silence cost a group: %s', (hasCost) => {
+  const { dark, poll, commit } = aPoll();
+  const heartbeat = heartbeatFrom('node3', 1);
+  const hear = (now: number) => poll.step({ kind: 'heartbeat', over: 'ic1', heartbeat }, now);
+  if (hasCost) commit({ members: { node3: { losses: [4] } } });
+  expect(hear(200)).toEqual([]);
+  dark.untilMs = 400;
+  const command = { kind: 'returned', node: 'node3', silentMs: 400 };
+  expect([...hear(450), ...hear(500)]).toMatchObject(hasCost ? [{ command }] : []);
+});

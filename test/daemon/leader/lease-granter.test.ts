@@ -1,0 +1,126 @@
+/** The leader grants a lease to the owner after a quorum round, and checks again before it replies. */
+
+import { expect, it } from 'vitest';
+import { encodeEnvelope } from '../../../src/cluster/codec.ts';
+import { emptyState, firstState } from '../../../src/cluster/state.ts';
+import { beginChange, firstTiming } from '../../../src/cluster/timing.ts';
+import { LeaseGranter, ledgerFor } from '../../../src/daemon/leader/lease-granter.ts';
+import { groupNamed } from '../a-group.ts';
+import { aNode, elect, messages, TIMEOUTS, TIMES } from '../a-node.ts';
+
+const HEAD = { requestId: 1, incarnation: 9 };
+const ROUND = {
+  kind: 'lease-round',
+  from: 'node2',
+  to: 'node1',
+  ...HEAD,
+  subjects: [['g', 5]],
+} as const;
+const CONFIRMED = { kind: 'read-index', readId: -1, index: 3 } as const;
+
+function aGranter(phase: 'serving' | 'taking-over' = 'serving') {
+  const unfinished = [4, 5].map((epoch) => ({ epoch, node: 'node3', secretHash: null }));
+  const g = { ...firstState(groupNamed('g', [])), phase, owner: 'node2', epoch: 5, unfinished };
+  const node = aNode({ replica: { state: { ...emptyState, groups: { g } } } });
+  const ledger = ledgerFor(TIMES);
+  const granter = new LeaseGranter(node, ledger);
+  granter.step(elect(node, 'node1'), 0);
+  return { node, ledger, granter };
+}
+
+const refusedWith = (code: string) => [{ kind: 'send', message: { refused: [{ code }] } }];
+
+it('a grant is noted from when the request came, and sent only after the round', () => {
+  const { ledger, granter } = aGranter();
+  expect(granter.step(ROUND, 100)).toEqual([{ kind: 'raft', event: { kind: 'read', readId: -1 } }]);
+  expect(messages(granter.step(CONFIRMED, 110))).toMatchObject([{ to: 'node2', refused: [] }]);
+  expect(ledger.lastGrantMs('g', 5)).toBe(100);
+});
+
+it('a group that was given away while the round was under way gets no lease', () => {
+  const { ledger, granter } = aGranter();
+  granter.step(ROUND, 100);
+  ledger.close('g');
+  expect(granter.step(CONFIRMED, 110)).toMatchObject(refusedWith('ASSIGN_PENDING'));
+  expect(ledger.lastGrantMs('g', 5)).toBe(null);
+});
+
+it('an old epoch, a stranger, and a request to a follower are refused at once', () => {
+  const { node, granter } = aGranter();
+  expect(granter.step({ ...ROUND, subjects: [['g', 4]] }, 100)).toMatchObject(
+    refusedWith('STALE_EPOCH'),
+  );
+  expect(granter.step({ ...ROUND, from: 'node3' }, 100)).toMatchObject(refusedWith('NOT_OWNER'));
+  granter.step(elect(node, 'node3'), 100);
+  expect(granter.step(ROUND, 100)).toMatchObject(refusedWith('NOT_LEADER'));
+});
+
+it('a round that Raft rejects grants nothing', () => {
+  const { granter } = aGranter();
+  granter.step(ROUND, 100);
+  expect(granter.step({ ...CONFIRMED, index: null }, 110)).toMatchObject(refusedWith('NOT_LEADER'));
+});
+
+it('a round that ends after leadership was lost grants nothing', () => {
+  const { node, granter } = aGranter();
+  granter.step(ROUND, 100);
+  granter.step(elect(node, 'node3'), 105);
+  expect(granter.step(CONFIRMED, 110)).toEqual([]);
+});
+
+it('a round gets one reply, which judges each group by itself', () => {
+  const { ledger, granter } = aGranter();
+  granter.step({ ...ROUND, subjects: [...ROUND.subjects, ['gone', 3]] }, 100);
+  const refused = [{ group: 'gone', code: 'UNKNOWN_GROUP', newestEpoch: 0 }];
+  expect(messages(granter.step(CONFIRMED, 110))).toEqual([
+    {
+      kind: 'lease-round-reply',
+      terms: { leaseMs: 300, teardownMs: 50 },
+      from: 'node1',
+      to: 'node2',
+      ...HEAD,
+      refused,
+      waits: [],
+    },
+  ]);
+  expect([ledger.lastGrantMs('g', 5), ledger.lastGrantMs('gone', 3)]).toEqual([100, null]);
+});
+
+it('a group that is being taken over is told for how long an earlier owner may still be seen', () => {
+  const { ledger, granter } = aGranter('taking-over');
+  ledger.granted('g', 4, 50);
+  granter.step(ROUND, 100);
+  const waits = [['g', 50 + ledger.longestLeaseMs - 110]];
+  expect(messages(granter.step(CONFIRMED, 110))).toMatchObject([{ waits }]);
+});
+
+it('a new leader counts a longer lease that it has in its log, but has not applied', () => {
+  const wanted = { ...TIMEOUTS, leaseMs: 9_000 };
+  const command = { kind: 'set-timeouts', wanted, by: 'ada' } as const;
+  const data = encodeEnvelope({ origin: 'node2', ...HEAD, command });
+  const state = {
+    ...emptyState,
+    clusterId: 'lab',
+    timing: firstTiming(TIMEOUTS),
+  };
+  const node = aNode({
+    replica: { state },
+    raft: { entriesAfter: () => [{ kind: 'command', index: 1, term: 1, data }] },
+  });
+  const ledger = ledgerFor(TIMES);
+  new LeaseGranter(node, ledger).step(elect(node, 'node1'), 0);
+  expect(ledger.longestLeaseMs).toBeGreaterThan(9_000);
+});
+
+it('the short wait holds only while the timeouts do not change', () => {
+  const { node, ledger, granter } = aGranter();
+  Object.assign(node.raft, { role: 'leader' });
+  const steady = firstTiming(TIMEOUTS);
+  const waits = [steady, beginChange(steady, { ...TIMEOUTS, detectionMs: 50 })].map((timing) => {
+    node.replica.state = { ...node.replica.state, timing };
+    granter.step({ kind: 'times', times: TIMES }, 0);
+    ledger.voided('node2', 0, 0);
+    return ledger.shortWaitOfMs('g', [{ epoch: 5, node: 'node2' }], 0);
+  });
+  expect(waits).toEqual([TIMES.shortWaitMs, ledger.longestLeaseMs]);
+});

@@ -1,0 +1,31 @@
+/** The stories of `full-disk-runner.ts`, each on a small file system that only it sees. */
+import { mkdtempSync, realpathSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { afterAll, describe, expect, test } from 'vitest';
+import { requireKernel } from '../../linux/support/kernel.ts';
+import { reportsOf } from '../../resources/support/namespaced.ts';
+import { STRACE } from '../../tools/sandbox/needs.ts';
+import { provide } from '../../tools/sandbox/packages.ts';
+
+const RUNNER = fileURLToPath(new URL('./full-disk-runner.ts', import.meta.url));
+const LIMIT_MS = 300_000;
+const STORIES = 9;
+
+provide(STRACE);
+await requireKernel('namespaces');
+
+const place = realpathSync(mkdtempSync(join(tmpdir(), 'holdfast-full-disk-')));
+afterAll(() => rmSync(place, { recursive: true, force: true }));
+const reports = await reportsOf(RUNNER, [place], LIMIT_MS);
+
+describe('a log on a disk that something else fills', () => {
+  test('was tried in all stories', () => {
+    expect(reports).toHaveLength(STORIES);
+  });
+
+  test.each(reports)('$name', ({ error }) => {
+    expect(error).toBeNull();
+  });
+});

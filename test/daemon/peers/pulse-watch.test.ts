@@ -1,0 +1,223 @@
+/** What node1 concludes from the pulse. The daemon of each other node N has the incarnation N. */
+import { describe, expect, it } from 'vitest';
+import type { NodeContext } from '../../../src/daemon/context.ts';
+import { PulseWatch } from '../../../src/daemon/peers/pulse-watch.ts';
+import type { Heartbeat } from '../../../src/detector/heartbeat.ts';
+import type { PulseLevel } from '../../../src/detector/pulse.ts';
+import { member } from '../../cluster/a-cluster.ts';
+import { aNode } from '../a-node.ts';
+
+const PROMISE = { terms: '100/3', revision: 0, watches: [7] };
+const FROM_2 = { from: 'node2', to: 'node1', requestId: 1 };
+const YES = ['dark-poll-reply'];
+
+/** One of six nodes. Each peer answers, and has given its promise. */
+class Watcher {
+  readonly lease = { askedMs: 900, isExtended: false };
+  readonly groups = { isCaughtUp: true };
+  readonly incarnations: Record<string, number> = {};
+  readonly node: NodeContext;
+  readonly watch: PulseWatch;
+  now = 1_000;
+  #sequence = 0;
+
+  constructor(voters = ['node1', 'node2', 'node3']) {
+    const numbers = [2, 3, 4, 5, 6];
+    const all = numbers.map((n) => ({ ...member(n), node: `node${n}` }));
+    const configuration = { voters, outgoing: [], learners: [] };
+    this.node = aNode({
+      lease: this.lease,
+      groups: this.groups,
+      witness: { isVoter: voters.includes('witness:1:a') },
+      members: { all, peers: all.map(({ node }) => node) },
+      detection: { incarnationOf: (node) => this.incarnations[node] ?? Number(node.at(-1)) },
+    });
+    Object.assign(this.node.raft, { membership: () => ({ configuration }) });
+    this.watch = new PulseWatch(this.node);
+    for (const n of numbers) this.hear(n);
+    for (const n of numbers) this.finds(n, 'answers');
+  }
+
+  /** Returns the kinds of the effects and of the messages. */
+  step(event: Parameters<PulseWatch['step']>[0]): readonly string[] {
+    const effects = this.watch.step(event, this.now);
+    return effects.map((one) => (one.kind === 'send' ? one.message : one).kind);
+  }
+
+  hear(n: number, changes: Partial<Heartbeat> = {}) {
+    const head = { from: `node${n}`, incarnation: n, sequence: ++this.#sequence };
+    const heartbeat = { ...head, pulse: PROMISE, ...changes } as Heartbeat;
+    return this.step({ kind: 'heartbeat', over: 'ic1', heartbeat });
+  }
+
+  finds(n: number, level: PulseLevel, incarnation = n) {
+    return this.step({ kind: 'pulse', node: `node${n}`, incarnation, level });
+  }
+
+  released(changes = {}) {
+    const reply = { ...FROM_2, incarnation: 7, wasReported: false, ...changes };
+    return this.step({ kind: 'pulse-unwatched', ...reply });
+  }
+
+  poll(terms = PROMISE.terms) {
+    const head = { ...FROM_2, from: 'node3', incarnation: 3 };
+    return this.step({ kind: 'dark-poll', ...head, node: 'node2', terms });
+  }
+
+  beat(afterMs: number) {
+    this.now += afterMs;
+    return this.step({ kind: 'heartbeat-due' });
+  }
+
+  daemonEnds(proof: boolean) {
+    return this.step({ kind: 'node-changed', node: 'node2', state: 'dead', proof });
+  }
+}
+
+type Case = [string, (one: Watcher) => unknown];
+
+it('the pulse costs voters x nodes: a voter asks all peers, and another node asks the voters', () => {
+  const asked = (one: Watcher) => one.watch.asked.map(({ incarnation }) => incarnation);
+  expect(asked(new Watcher())).toEqual([2, 3, 4, 5, 6]);
+  expect(asked(new Watcher(['node2', 'node3', 'node4']))).toEqual([2, 3, 4]);
+});
+
+describe('an owner', () => {
+  it.each([
+    [2, 1],
+    [3, 2],
+    [4, 2],
+    [5, 3],
+  ])('among %i servers is alone when it has lost %i', (length, lost) => {
+    const one = new Watcher(Array.from({ length }, (_, i) => `node${i + 1}`));
+    expect([6, 2, 3, 4].findIndex((n) => one.finds(n, 'lost').includes('alone'))).toBe(lost);
+    expect(one.watch.isCutOff).toBe(true);
+    expect([one.finds(2, 'answers'), one.watch.isCutOff]).toEqual([['peer-reached'], false]);
+  });
+
+  it.each([900, 1_001])('counts each loss since it asked for its lease at %i', (askedMs) => {
+    const one = new Watcher();
+    one.finds(2, 'lost');
+    one.finds(2, 'answers');
+    one.lease.askedMs = askedMs;
+    expect(one.finds(3, 'lost').includes('alone')).toBe(askedMs < one.now);
+  });
+
+  it.each(['leader', 'follower'])('beside a witness is cut off unless it leads: %s', (role) => {
+    const one = new Watcher(['node1', 'node2', 'witness:1:a']);
+    Object.assign(one.node.raft, { role });
+    expect(one.finds(2, 'lost')).toContain('alone');
+    expect(one.watch.isCutOff).toBe(role !== 'leader');
+  });
+
+  it('withdraws its promise from a late server, and asks until it is released', () => {
+    const one = new Watcher();
+    expect(one.finds(2, 'late')).toEqual(['unwatch-pulse', 'pulse-late']);
+    expect(one.watch.promise).toEqual({ pulse: { ...PROMISE, revision: 1, watches: [3] } });
+    expect(one.beat(0)).toEqual(['unwatch-pulse']);
+    one.released();
+    expect([one.beat(0), one.finds(2, 'dark')]).toEqual([[], []]);
+    one.now += 1_000;
+    expect(one.watch.missing(one.now)).toEqual([]);
+    one.hear(2);
+    expect(one.watch.missing(one.now)).toEqual(['node2']);
+  });
+
+  it.each<Case>([
+    ['a release for an earlier request', (one) => one.released({ requestId: 0 })],
+    ['a release for an earlier daemon', (one) => one.released({ incarnation: 6 })],
+    ['a release that an echo has overtaken', (one) => [one.finds(2, 'answers'), one.released()]],
+    [
+      'mere silence of the daemon',
+      (one) => [one.finds(2, 'answers'), one.daemonEnds(false), one.beat(100)],
+    ],
+    ['a refusal that no echo follows', (one) => [one.daemonEnds(true), one.beat(100)]],
+    ['a heartbeat of an earlier daemon', (one) => one.hear(2, { incarnation: 1 })],
+  ])('stays bound after %s', (_, happen) => {
+    const one = new Watcher(['node1', 'node2']);
+    one.finds(2, 'late');
+    happen(one);
+    expect(one.finds(2, 'lost')).toContain('alone');
+  });
+
+  it('counts a server as lost that has reported it before the release', () => {
+    const one = new Watcher(['node1', 'node2']);
+    one.finds(2, 'late');
+    expect(one.released({ wasReported: true })).toEqual(['alone', 'peer-reached']);
+  });
+
+  it('owes nothing to a daemon that has ended or was replaced', () => {
+    const one = new Watcher();
+    one.daemonEnds(true);
+    one.beat(100);
+    one.incarnations['node3'] = 33;
+    one.hear(3, { incarnation: 33 });
+    expect([...one.finds(2, 'dark'), ...one.finds(3, 'answers')]).toEqual([]);
+  });
+
+  it('counts a mark as a loss that is over', () => {
+    const one = new Watcher();
+    const told = ['node6', 'node2', 'node3'].map((node) => one.step({ kind: 'marked', node }));
+    expect([told, one.watch.isCutOff]).toEqual([[[], [], ['alone']], false]);
+  });
+
+  it('trusts a pulse that has failed only after it has answered for a heartbeat', () => {
+    const one = new Watcher();
+    one.finds(2, 'late');
+    one.released();
+    one.finds(2, 'lost');
+    expect([one.finds(2, 'answers'), one.beat(49), one.beat(1)]).toEqual([
+      [],
+      [],
+      ['peer-reached'],
+    ]);
+  });
+
+  it('is exempt as the third node beside two servers and a witness', () => {
+    const one = new Watcher(['node2', 'node3', 'witness:1:a']);
+    expect(one.watch.promise).toEqual({});
+    expect(one.finds(2, 'lost')).not.toContain('alone');
+  });
+
+  it('promises nothing under an extension, or before it has caught up', () => {
+    const [extended, young] = [new Watcher(), new Watcher()];
+    extended.lease.isExtended = true;
+    young.groups.isCaughtUp = false;
+    expect([extended.watch.promise, young.watch.promise]).toEqual([{}, {}]);
+  });
+});
+
+describe('a voter', () => {
+  const UNWATCH = { kind: 'unwatch-pulse', ...FROM_2, incarnation: 2 } as const;
+
+  it('agrees as soon as the owner is dark, and only while it is', () => {
+    const one = new Watcher();
+    one.finds(2, 'lost');
+    expect([one.poll(), one.finds(2, 'dark'), one.poll()]).toEqual([[], ['dark', ...YES], YES]);
+    expect(one.poll('200/3')).toEqual([]);
+    expect([one.finds(2, 'lost'), one.poll()]).toEqual([[], []]);
+  });
+
+  it.each<Case>([
+    ['is for another daemon', (one) => one.hear(2, { pulse: { ...PROMISE, watches: [6] } })],
+    ['has other terms', (one) => one.hear(2, { pulse: { ...PROMISE, terms: '100/5' } })],
+    ['was released', (one) => [one.step(UNWATCH), one.hear(2)]],
+    ['was withdrawn', (one) => [one.hear(2, { pulse: undefined }), one.hear(2, { sequence: 1 })]],
+    ['is old', (one) => Object.assign(one, { now: 1_301 })],
+    ['is of a daemon that hangs', (one) => one.daemonEnds(false)],
+  ])('does not agree if the promise %s', (_, happen) => {
+    const one = new Watcher();
+    happen(one);
+    expect(one.finds(2, 'dark')).toContain('dark');
+    expect(one.poll()).toEqual([]);
+  });
+
+  it('says in a release whether it has agreed since the last echo', () => {
+    const one = new Watcher();
+    one.finds(2, 'dark');
+    one.poll();
+    expect(one.watch.step(UNWATCH, one.now)).toMatchObject([{ message: { wasReported: true } }]);
+    one.finds(2, 'answers');
+    expect(one.watch.step(UNWATCH, one.now)).toMatchObject([{ message: { wasReported: false } }]);
+  });
+});

@@ -1,0 +1,364 @@
+/** Volumes in a whole cluster, on the virtual clock. */
+import { afterEach, describe, expect, it } from 'vitest';
+import type { Command } from '../../../src/cluster/command.ts';
+import { leave } from '../../../src/daemon/leave.ts';
+import { extendLeases } from '../../../src/daemon/restart.ts';
+import { Recorder } from '../../../src/daemon/trace/recorder.ts';
+import { Replay } from '../../../src/daemon/trace/replay.ts';
+import { clusterStatus } from '../../../src/operator/view/status.ts';
+import { volumeStatuses } from '../../../src/operator/view/volume-status.ts';
+import { INTERCONNECTS } from '../../tools/simulation/cluster.ts';
+import type { StoryOptions } from '../../tools/simulation/story-cluster.ts';
+import { usingVolume } from '../../volume/a-volume.ts';
+import { groupNamed, volumeNamed } from '../a-group.ts';
+import { LineSink } from '../trace/line-sink.ts';
+import { VolumeCluster } from './volume-cluster.ts';
+
+const ALL = 'node1,node2,node3';
+const WITHOUT_3 = 'node1,node2';
+const SHARED = volumeNamed('shared');
+const OTHER = volumeNamed('other');
+let cluster: VolumeCluster;
+
+const state = () => cluster.machine('node1').driver.replica.state;
+const volume = () => state().volumes?.['shared'];
+const lines = (event: string) => state().history.filter((line) => line.event === event);
+const node3 = () => cluster.machine('node3');
+const submit = (command: Command) => void cluster.machine('node1').runtime.submit(command, 5_000);
+
+async function until(holds: () => boolean, limitMs = 20_000): Promise<void> {
+  const came = await cluster.clock.until(holds, limitMs);
+  expect(came, cluster.story()).toBe(true);
+}
+
+function runsOn(nodes: string, limitMs?: number): Promise<void> {
+  const members = () =>
+    volume()
+      ?.members.map(({ node }) => node)
+      .sort()
+      .join();
+  return until(
+    () => volume()?.phase === 'running' && members() === nodes && cluster.users() === nodes,
+    limitMs,
+  );
+}
+
+async function boot(options: Partial<StoryOptions> = {}): Promise<void> {
+  cluster = new VolumeCluster({
+    nodes: 3,
+    leaseMs: 6_000,
+    groups: [],
+    volumes: [SHARED],
+    ...options,
+  });
+  cluster.start();
+  await runsOn(ALL);
+}
+
+function cut(nodes: string, isCut = true): void {
+  for (const node of nodes.split(','))
+    for (const over of INTERCONNECTS) cluster.cut(node, over, isCut);
+}
+
+async function finish(work: Promise<unknown>): Promise<void> {
+  let isDone = false;
+  void work.then(() => {
+    isDone = true;
+  });
+  await until(() => isDone);
+}
+
+afterEach(() => {
+  expect(cluster.violations).toEqual([]);
+  cluster.end();
+});
+
+describe('a member of a volume', () => {
+  it('that is cut off is fenced and paused before the others go on, and joins again later', async () => {
+    await boot();
+    cut('node3');
+    await runsOn(WITHOUT_3);
+    expect(lines('volume-expelled')).toMatchObject([
+      { node: 'node3', evidence: { kind: 'silence' } },
+    ]);
+    expect(lines('volume-fenced')).toMatchObject([
+      { detail: 'node3', stamps: [{ phase: 'fence' }] },
+    ]);
+    cut('node3', false);
+    await runsOn(ALL);
+  });
+
+  it('that is degraded stays, and tells the operator on each node', async () => {
+    await boot();
+    const status = () => {
+      const view = cluster.machine('node1').driver.detection.view(cluster.machine('node1').hostNow);
+      return volumeStatuses({ state: state(), view, noQuorum: '' })?.[0]?.nodes[2];
+    };
+    cluster.warnings.set('node3', { code: 'DISK_PATH_LOST', detail: 'sdb' });
+    await until(() => lines('volume-degraded').length > 0);
+    expect(status()).toMatchObject({ state: 'mounted', code: 'DISK_PATH_LOST', why: 'sdb' });
+    // Notifications follow the dangers of the status.
+    const { runtime } = cluster.machine('node1');
+    expect(clusterStatus(runtime, '').verdict.dangers).toContainEqual(
+      expect.objectContaining({
+        level: 'warning',
+        text: expect.stringContaining('DISK_PATH_LOST'),
+      }),
+    );
+    cluster.warnings.clear();
+    await until(() => lines('volume-well').length > 0, 40_000);
+    expect(status()).toMatchObject({ state: 'mounted', code: null });
+    expect(lines('volume-expelled')).toEqual([]);
+  });
+
+  it('whose disk is slow stays during a pause of the array, and goes if it alone stays slow', async () => {
+    await boot();
+    const slow = { code: 'DISK_SLOW', detail: '' };
+    cluster.warnings.set('node1', { code: 'DISK_PATH_LOST', detail: 'sdb' });
+    await until(() => lines('volume-degraded').length > 0);
+    for (const node of ['node1', 'node2', 'node3']) cluster.warnings.set(node, slow);
+    await until(() => lines('volume-degraded').length === 4, 2_000);
+    await cluster.clock.advance(35_000);
+    expect([cluster.users('shared'), lines('volume-expelled')]).toEqual([ALL, []]);
+    for (const node of ['node1', 'node2']) cluster.warnings.delete(node);
+    await until(() => lines('volume-expelled').length > 0, 32_000);
+    expect(lines('volume-expelled')).toMatchObject([{ node: 'node3' }]);
+  });
+
+  it('that loses its key is expelled from all its volumes, without a wait for its lease', async () => {
+    await boot({ volumes: [SHARED, OTHER] });
+    await until(() => cluster.users('other') === ALL);
+    cluster.hanging.add('node3 clear');
+    cluster.removeKey('other', 'node3');
+    await runsOn(WITHOUT_3, 1_000);
+    expect(state().volumes?.['other']?.offers['node3']?.code).toBe('DISK_FENCED');
+    expect(volume()?.offers['node3']?.code).toBe('VOLUME_EXPELLED');
+  });
+
+  it('whose disk hangs resets its machine if that is configured', async () => {
+    await boot({ volumes: [{ ...SHARED, onExpulsion: 'reset' }] });
+    cluster.hanging.add('node3 defend').add('node3 clear');
+    await until(() => node3().kernel === null);
+    await runsOn(WITHOUT_3);
+  });
+
+  it('pauses without a majority, and keeps its mount even if it returns last', async () => {
+    await boot();
+    cut(ALL);
+    await cluster.clock.advance(12_000);
+    expect(cluster.users()).toBe('');
+    cluster.healAll();
+    cut('node3');
+    await until(() => cluster.users() === WITHOUT_3);
+    cluster.healAll();
+    await runsOn(ALL);
+    expect(volume()?.generation).toBe(3);
+  });
+
+  it('goes on in the same generation after a crash of its daemon, unless no daemon comes', async () => {
+    await boot();
+    node3().killDaemon();
+    await cluster.clock.advance(9_000);
+    expect(cluster.users()).toBe(WITHOUT_3);
+    node3().start();
+    await runsOn(ALL);
+    expect(volume()?.generation).toBe(3);
+    node3().killDaemon();
+    await runsOn(WITHOUT_3, 40_000);
+    node3().start();
+    await runsOn(ALL);
+  });
+
+  it('keeps its fcntl lock through a crash of all daemons, and loses it only after fence and lease', async () => {
+    await boot();
+    const usersAtGrant: string[] = [];
+    const lock = (node: string) =>
+      cluster
+        .machine(node)
+        .kernel?.fileLocks.call(1, { verb: 'wait' }, ({ result }) =>
+          usersAtGrant.push(`${result} ${cluster.users()}`),
+        );
+    lock('node3');
+    await until(() => usersAtGrant.length === 1);
+    lock('node2');
+    for (const machine of cluster.machines) machine.killDaemon();
+    for (const machine of cluster.machines) machine.start();
+    await until(() => volume()?.locks?.files[0]?.waiting.length === 1);
+    await runsOn(ALL);
+    cut('node3');
+    await until(() => usersAtGrant.length === 2);
+    expect(usersAtGrant).toEqual([`ok ${ALL}`, `ok ${WITHOUT_3}`]);
+    expect(lines('volume-fenced')).toHaveLength(1);
+  });
+
+  it('stays usable through a restart, and is expelled only after its long lease', async () => {
+    await boot();
+    await finish(extendLeases(node3().runtime, 10_000));
+    node3().killDaemon();
+    const isInterrupted = () => cluster.users() !== ALL;
+    expect(await cluster.clock.until(isInterrupted, 5_000)).toBe(false);
+    node3().start();
+    expect(await cluster.clock.until(isInterrupted, 5_000)).toBe(false);
+    expect(state().extensions).toBeUndefined();
+    await finish(extendLeases(node3().runtime, 10_000));
+    cut('node3');
+    await runsOn(WITHOUT_3);
+  });
+
+  it('unmounts in order before it leaves the cluster; a stuck recovery begins again', async () => {
+    await boot();
+    cluster.machine('node1').illness.hangingRecoveries = 1;
+    submit({ kind: 'set-role', node: 'node3', role: 'leaving', by: 'test' });
+    await runsOn(WITHOUT_3);
+    await until(() => state().members['node3'] === undefined);
+    expect(
+      ['volume-left', 'volume-retried', 'volume-expelled'].map((event) => lines(event).length),
+    ).toEqual([1, 1, 0]);
+  });
+
+  it('whose log has no room still takes part in a generation', async () => {
+    await boot();
+    node3().log.syncMs = 600_000;
+    node3().runtime.post({ kind: 'log-problem', problem: 'DATA_DISK_FULL' });
+    const subject = { kind: 'node', node: 'node2' } as const;
+    submit({ kind: 'set-mode', subject, mode: 'standby', by: 'test' });
+    await runsOn('node1,node3');
+    expect(lines('volume-expelled')).toEqual([]);
+  });
+
+  it('unmounts when all daemons stop at once', async () => {
+    await boot();
+    await finish(
+      Promise.all(
+        cluster.machines.map((machine) =>
+          leave(machine.runtime, null).then(() => machine.killDaemon()),
+        ),
+      ),
+    );
+    expect(cluster.mounts).toBe(0);
+    for (const machine of cluster.machines) machine.start();
+    await runsOn(ALL);
+  });
+
+  it('mounts again after all nodes have lost their power', async () => {
+    await boot();
+    for (const machine of cluster.machines) machine.powerOff();
+    for (const machine of cluster.machines.slice(0, 2)) machine.powerOn();
+    await runsOn(WITHOUT_3);
+  });
+});
+
+describe('a group on a volume', () => {
+  async function bootWithGroup(volumes = [SHARED]): Promise<void> {
+    const group = groupNamed('g', ['node3', 'node2']);
+    await boot({
+      volumes,
+      groups: [{ ...group, resources: [usingVolume(), ...group.resources.slice(2)] }],
+    });
+    await until(() => state().groups['g']?.phase === 'serving');
+    expect(cluster.serving()).toBe('node3');
+  }
+  const hasMoved = () => until(() => cluster.serving() === 'node2');
+
+  it('gets its next owner only after the fence, and the trace replays', async () => {
+    await bootWithGroup();
+    const trace: string[] = [];
+    const machine = cluster.machine('node2');
+    const recorder = new Recorder(
+      machine.driver,
+      new LineSink((line) => trace.push(line)),
+      '0.0.1',
+    );
+    cluster.traced = (one, step) => void (one === machine && recorder.record(step));
+    node3().freeze();
+    await hasMoved();
+    expect(lines('assigned')[1]?.index).toBeGreaterThan(
+      lines('volume-fenced')[0]?.index ?? Infinity,
+    );
+    const replay = new Replay();
+    expect(trace.flatMap((line) => replay.feed(JSON.parse(line)) ?? [])).toEqual([]);
+    expect(replay.steps).toBeGreaterThan(100);
+  });
+
+  it('gets its next owner while the volume still waits for the lease of the dead', async () => {
+    await bootWithGroup();
+    node3().freeze();
+    await until(() => state().groups['g']?.owner === 'node2');
+    expect(await cluster.clock.until(() => volume()?.phase !== 'stopping', 100)).toBe(false);
+    await hasMoved();
+  });
+
+  it('moves before its node unmounts for standby', async () => {
+    await bootWithGroup();
+    submit({
+      kind: 'set-mode',
+      subject: { kind: 'node', node: 'node3' },
+      mode: 'standby',
+      by: 'test',
+    });
+    await hasMoved();
+    await runsOn(WITHOUT_3);
+    expect(lines('volume-left')[0]?.index).toBeGreaterThan(lines('stopped')[0]?.index ?? Infinity);
+  });
+
+  it('lets its dead owner leave the cluster when no member is left to fence it', async () => {
+    await bootWithGroup();
+    const definition = { ...SHARED, nodes: ['node3'] };
+    submit({ kind: 'define-volume', definition, expectedRevision: 1, by: 'test' });
+    await runsOn('node3');
+    node3().powerOff();
+    submit({ kind: 'set-volume-mode', volume: 'shared', mode: 'standby', by: 'test' });
+    submit({ kind: 'set-role', node: 'node3', role: 'leaving', by: 'test' });
+    await until(() => state().members['node3'] === undefined);
+  });
+
+  it('follows the loss of the disk', async () => {
+    await bootWithGroup();
+    cluster.hanging.add('node3 defend');
+    await hasMoved();
+  });
+
+  it.each([
+    ['the guardian proves the stop', true, false, 0],
+    ['the next daemon proves the stop', false, true, 0],
+    ['the stop is not proven', false, false, 1],
+  ])(
+    'costs a crashed owner its mount only without a proof: %s',
+    async (_, isHeard, comesBack, expulsions) => {
+      await bootWithGroup();
+      if (!isHeard) cluster.publish = () => undefined;
+      node3().killDaemon();
+      await until(() => cluster.serving() === null);
+      if (comesBack) node3().start();
+      await until(() => cluster.serving() !== null);
+      expect(lines('volume-expelled')).toHaveLength(expulsions);
+    },
+  );
+
+  it('does not wait long for the locks of a crashed owner that gets no next daemon', async () => {
+    await bootWithGroup();
+    node3().killDaemon();
+    await hasMoved();
+    expect(lines('volume-expelled')).toEqual([]);
+    await runsOn(WITHOUT_3, 7_000);
+  });
+
+  it('keeps all mounts of its node while it is disarmed', async () => {
+    await bootWithGroup([SHARED, OTHER]);
+    await until(() => cluster.users('other') === ALL);
+    submit({
+      kind: 'disarm',
+      forMs: 600_000,
+      expiresAtMs: node3().runtime.world.wallMs() + 600_000,
+      by: 'test',
+    });
+    await until(() => state().extensions?.['node3']?.isHeld === true);
+    cut('node3');
+    await cluster.clock.advance(8_000);
+    expect([cluster.serving(), cluster.users()]).toEqual(['node3', ALL]);
+    expect(lines('volume-expelled')).toEqual([]);
+    node3().powerOff();
+    submit({ kind: 'vouch', nodes: ['node3'], groups: ['g'], by: 'test' });
+    await hasMoved();
+  });
+});

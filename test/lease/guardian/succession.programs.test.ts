@@ -1,0 +1,108 @@
+/** Two guardians and a real socket. Whatever breaks, a group is guarded or torn down. */
+import { once } from 'node:events';
+import { mkdtempSync, rmSync, statSync } from 'node:fs';
+import { createServer } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, expect, onTestFinished, test } from 'vitest';
+import { Guardian } from '../../../src/lease/guardian/guardian.ts';
+import type { ArmedGroup } from '../../../src/lease/guardian/messages.ts';
+import { inheritGroups, offerGroups } from '../../../src/lease/guardian/succession.ts';
+import { monotonicClock as clock } from '../../../src/linux/clock.ts';
+import { until } from '../../tools/until.ts';
+import { GuardianProcess } from './support/guardian-process.ts';
+
+const directory = mkdtempSync(join(tmpdir(), 'holdfast-succession-'));
+const path = join(directory, 'next');
+const nothing = async () => {};
+afterAll(() => rmSync(directory, { recursive: true }));
+
+function aGuardian() {
+  const proven: string[] = [];
+  const guardian = new Guardian({
+    ...{ clusterId: 'c', clock, undo: nothing, tell: nothing, log: nothing },
+    filter: {
+      open: async () => true,
+      block: nothing,
+      forget: nothing,
+    },
+    hasAddress: async () => false,
+    publish: async ({ group }) => void proven.push(group),
+  });
+  return { guardian, proven };
+}
+
+function armed(group: string): ArmedGroup {
+  const ends = { serveUntilMs: clock.now() + 600_000, downByMs: clock.now() + 601_000 };
+  const lists = { addresses: [], teardown: [], publishTo: [] };
+  return { kind: 'arm', group, epoch: 1, secret: 's', ...ends, ...lists };
+}
+
+test('the next guardian gets the groups with a handover, and the old one tears the others down', async () => {
+  const [old, next] = [aGuardian(), aGuardian()];
+  const kept = { ...armed('kept'), handover: 'text' };
+  await old.guardian.receive(kept, armed('other'));
+  expect(old.guardian.keepForNextDaemon()).toBe(true);
+  const { promise, resolve: listening } = Promise.withResolvers<void>();
+  const offer = { path, clock, listening, found: nothing, isOvertaken: () => false };
+  const offered = offerGroups(old.guardian, offer);
+  await promise;
+  expect(statSync(path).mode & 0o777).toBe(0o600);
+  await inheritGroups(next.guardian, path, nothing);
+  await offered;
+  await old.guardian.tearDownAll();
+  expect(next.guardian.groups).toMatchObject([kept]);
+  expect(next.guardian.groups[0]?.staysUntilMs).toBeLessThan(clock.now() + 40_000);
+  expect([old.proven, next.proven]).toEqual([['other'], []]);
+});
+
+test.each([
+  ['is not confirmed is torn down', '', ['g']],
+  ['comes with an unknown message is left to the old guardian', '{"kind":"later"}\n', []],
+])('a group that %s', async (_, more, tornDown) => {
+  const server = createServer((socket) =>
+    socket.resume().end(`${JSON.stringify(armed('g'))}\n${more}\n`),
+  );
+  await once(server.listen(path), 'listening');
+  const { guardian, proven } = aGuardian();
+  await inheritGroups(guardian, path, nothing);
+  await once(server.close(), 'close');
+  expect(guardian.groups).toEqual([]);
+  await guardian.tearDownAll();
+  expect(proven).toEqual(tornDown);
+});
+
+async function aProcess(): Promise<GuardianProcess> {
+  const started = await GuardianProcess.start({ socketPath: path });
+  onTestFinished(() => started.destroy());
+  return started;
+}
+
+async function aProcessWithAHandover(): Promise<GuardianProcess> {
+  const old = await aProcess();
+  old.grant({ handover: 'text' });
+  await old.armed(1);
+  return old;
+}
+
+test('a guardian that offers its group in time keeps it for the next one', async () => {
+  const old = await aProcessWithAHandover();
+  old.closePipe();
+  await until(() => old.has({ kind: 'staying' }), { what: 'the old guardian stays' });
+  const next = await aProcess();
+  await old.ended;
+  expect(next.heard).toMatchObject([{ kind: 'ready', inherited: [{ group: 'db' }] }]);
+  expect(old.errors).not.toContain('tearing down');
+});
+
+test('a guardian that the next one has overtaken tears its group down', async () => {
+  const old = await aProcessWithAHandover();
+  process.kill(old.pid, 'SIGSTOP');
+  old.closePipe();
+  const next = await aProcess();
+  expect(next.heard).toMatchObject([{ kind: 'ready', inherited: [] }]);
+  process.kill(old.pid, 'SIGCONT');
+  // The wait is shorter than the 35 s after which any guardian gives up.
+  await until(() => old.has({ kind: 'torn-down' }), { what: 'the teardown' });
+  expect(old.heard).toContainEqual({ kind: 'torn-down', group: 'db', epoch: 7, failures: [] });
+});

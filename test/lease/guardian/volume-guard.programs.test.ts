@@ -1,0 +1,50 @@
+/** The deadlines of volumes on their way to the next guardian, over a real socket. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import type { Guardian } from '../../../src/lease/guardian/guardian.ts';
+import { inheritGroups, offerGroups } from '../../../src/lease/guardian/succession.ts';
+import { monotonicClock } from '../../../src/linux/clock.ts';
+import { aGuard } from './support/a-volume-guard.ts';
+
+it('the next guardian gets the deadline and holds the monitor', async () => {
+  const directory = mkdtempSync(join(tmpdir(), 'holdfast-next-'));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const path = join(directory, 'socket');
+  const noGroups = { groups: [], release: () => [] } as unknown as Guardian;
+  const [old, next] = [aGuard(), aGuard()];
+  old.arm(Date.now() + 600_000);
+  const { armed } = old.guard;
+  const { promise, resolve: listening } = Promise.withResolvers<void>();
+  await Promise.all([
+    offerGroups(noGroups, {
+      path,
+      clock: monotonicClock,
+      volumes: old.guard,
+      listening,
+      found: () => {},
+      isOvertaken: () => false,
+    }),
+    promise.then(() => inheritGroups(noGroups, path, next.log, next.guard)),
+  ]);
+  expect([old.guard.armed, next.guard.armed]).toEqual([[], armed]);
+  expect(next.holdMonitor).toHaveBeenCalled();
+});
+
+it('waits for no successor after systemd has removed the socket', async () => {
+  const directory = mkdtempSync(join(tmpdir(), 'holdfast-next-'));
+  const { guard, arm } = aGuard();
+  arm(0);
+  const after = vi.fn(async () => rmSync(directory, { recursive: true }));
+  await offerGroups({ groups: [] } as unknown as Guardian, {
+    path: join(directory, 'socket'),
+    clock: { ...monotonicClock, after },
+    volumes: guard,
+    listening: () => {},
+    found: () => {},
+    isOvertaken: () => false,
+  });
+  expect(after).toHaveBeenCalledOnce();
+  expect(guard.armed).toHaveLength(1);
+});

@@ -1,0 +1,38 @@
+/** NVMe and iSCSI as sysfs shows them. */
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { knownDisks } from '../../../src/linux/disk/block-device.ts';
+import { initiatorNames } from '../../../src/linux/disk/initiator-names.ts';
+
+function sysfs(files: Readonly<Record<string, string>>): string {
+  const root = mkdtempSync(join(tmpdir(), 'holdfast-sysfs-'));
+  onTestFinished(() => rmSync(root, { recursive: true }));
+  for (const [file, text] of Object.entries(files)) {
+    mkdirSync(dirname(join(root, file)), { recursive: true });
+    writeFileSync(join(root, file), `${text}\n`);
+  }
+  return root;
+}
+
+it('each name of a session counts once, and a local NVMe disk has none', () => {
+  const root = sysfs({
+    'iscsi_session/session1/initiatorname': 'iqn.A',
+    'iscsi_session/session2/initiatorname': 'iqn.a',
+    'iscsi_session/session3/initiatorname': '(null)',
+    'nvme/nvme0/transport': 'pcie',
+    'nvme/nvme1/hostnqn': 'nqn.b',
+    'nvme/nvme1/hostid': '0a34',
+  });
+  expect(initiatorNames(root)).toEqual(['0a34', 'iqn.a', 'nqn.b']);
+});
+
+it('a hidden path of a namespace is no disk', async () => {
+  const root = sysfs({
+    'nvme1c1n1/wwid': 'eui.1',
+    'nvme1c1n1/hidden': '1',
+    'nvme1n1/wwid': 'eui.1',
+  });
+  expect([...(await knownDisks(root))]).toEqual([['eui.1', ['nvme1n1']]]);
+});

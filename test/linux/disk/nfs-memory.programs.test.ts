@@ -1,0 +1,41 @@
+/** What an NFS server inherits. The scenario `nfs-locks` has the real server and clients. */
+import { existsSync, lchownSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir, userInfo } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import {
+  forgetFormerClients,
+  formerClients,
+  inheritNfsMemory,
+} from '../../../src/linux/disk/nfs-memory.ts';
+
+it('NFSv3 clients are remembered over two quick failovers, also from a half-renamed record', async () => {
+  const directory = mkdtempSync(join(tmpdir(), 'holdfast-nfs-'));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const start = () => inheritNfsMemory(directory, userInfo());
+  const lock = (file: string, client: string) =>
+    writeFileSync(
+      join(directory, 'statd/sm', file),
+      `0100007f 000186b5 00000003 00000010 00 ${client} node1\n`,
+    );
+  await start();
+  lock('ada.example.net', '192.0.2.7');
+  lock('192.0.2.8.new', '192.0.2.8');
+  await start();
+  await start();
+  expect((await formerClients(directory)).toSorted()).toEqual(['192.0.2.7', '192.0.2.8']);
+  lock('ada.example.net', '192.0.2.7');
+  await forgetFormerClients(directory);
+  await start();
+  expect(await formerClients(directory)).toEqual(['192.0.2.7']);
+});
+
+it("forgetting does not follow another user's link", async () => {
+  const directory = mkdtempSync(join(tmpdir(), 'holdfast-nfs-'));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  writeFileSync(join(directory, 'dear'), '');
+  symlinkSync(directory, join(directory, 'former'));
+  lchownSync(join(directory, 'former'), 65_534, 65_534);
+  await expect(forgetFormerClients(directory)).rejects.toMatchObject({ code: 'PATH_NOT_TRUSTED' });
+  expect(existsSync(join(directory, 'dear'))).toBe(true);
+});

@@ -1,7 +1,0 @@
-/** Whether a process runs. A zombie does not. */
-import { processStat } from '../../../src/system/process/process.ts';
-
-export function isAlive(pid: number): boolean {
-  const stat = processStat(pid);
-  return stat !== null && stat.state !== 'Z';
-}

@@ -1,0 +1,93 @@
+/** `volume-port-runner.ts IDENTITY`: the contract on a real GFS2, in guest 1. Prints each step that has held. */
+import assert from 'node:assert/strict';
+import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { monotonicClock as clock } from '../../../src/linux/clock.ts';
+import { Gfs2 } from '../../../src/linux/disk/gfs2.ts';
+import { continueUsers, noteUsers, pauseMount } from '../../../src/linux/disk/gfs2-pause.ts';
+import { processStat } from '../../../src/linux/process/process.ts';
+import { KernelVolumes } from '../../../src/volume/gfs2/kernel-volumes.ts';
+import { aVolume } from '../../volume/a-volume.ts';
+import { checkRealLocks } from '../../volume/gfs2/real-locks.ts';
+import { until } from '../until.ts';
+import { volumePortContract } from './volume-port.ts';
+
+const FILE = '/srv/data/file';
+const gfs2 = new Gfs2('lab:data');
+const wait = (holds: () => boolean) => until(holds, { what: String(holds), limitMs: 60_000 });
+let readers: { readonly child: ChildProcess; lines: number }[] = [];
+
+function reader(way: string) {
+  const one = { child: spawn('/lab/user', [way, FILE, way]), lines: 0 };
+  one.child.stdout.on('data', () => one.lines++);
+  return one;
+}
+
+/** True when each reader has read again. False when each is stopped, dead, or waits for a lock that is held back. */
+async function isReadable(): Promise<boolean> {
+  const stateOf = ({ child }: (typeof readers)[number]) =>
+    processStat(child.pid ?? 0)?.state ?? 'Z';
+  if (readers.every((one) => stateOf(one) === 'Z')) {
+    writeFileSync(FILE, '1');
+    readers = ['read', 'map', 'path'].map(reader);
+  }
+  for (const one of readers) one.lines = 0;
+  const anyReads = () => readers.some(({ lines }) => lines > 50);
+  const allRead = () => readers.every(({ lines }) => lines > 5);
+  const noneRuns = () => gfs2.isBlocked && readers.every((one) => 'TDZ'.includes(stateOf(one)));
+  await wait(() => noneRuns() || (gfs2.isBlocked ? anyReads() : allRead()));
+  return !noneRuns();
+}
+
+/** A pause stops a noted user first, although other users are newer. It still finds those. */
+async function checkPauseOrder(): Promise<void> {
+  const begin = async () => {
+    const { child } = reader('read');
+    await once(child.stdout, 'data');
+    return child;
+  };
+  const noted = await begin();
+  await noteUsers(gfs2);
+  const users = [noted, await begin()];
+  await pauseMount(gfs2);
+  const list = readFileSync(`/run/holdfast-paused-${gfs2.table}`, 'utf8');
+  const pids = users.map(({ pid }) => String(pid));
+  const stopped = [...new Set(list.match(/^\d+/gm))].filter((pid) => pids.includes(pid));
+  assert.deepEqual(stopped, pids);
+  for (const user of users) user.kill('SIGKILL');
+  gfs2.setBlocked(false);
+  continueUsers(gfs2);
+}
+
+const usual = aVolume({ volume: 'data' });
+const definition = {
+  ...usual,
+  disk: { ...usual.disk, parameters: { identity: process.argv[2] ?? '' } },
+  filesystem: { ...usual.filesystem, directory: '/srv/data' },
+};
+const addresses = { [definition.interconnect]: '10.99.1.11:7400' };
+const alone = {
+  guard: async () => {},
+  membersOf: () => [],
+  reaches: () => true,
+  addresses: () => addresses,
+};
+const steps = volumePortContract({
+  mount: { clusterId: 'lab', definition, lockspaceId: 1, node: 'node1', nodeNumber: 1 },
+  addresses,
+  open: (notify) => new KernelVolumes({ ...alone, clock, logger: console, notify }),
+  now: () => clock.now(),
+  until: wait,
+  isReadable,
+});
+for await (const step of steps) {
+  if (step.includes('expelled')) await wait(() => !gfs2.isMounted);
+  if (step.includes('first member')) {
+    assert.match(readFileSync('/proc/mounts', 'utf8'), / gfs2 .*\bcommit=2000000\b/);
+    await checkRealLocks('/srv/data/locked', wait);
+    await checkPauseOrder();
+  }
+  console.log(`ok ${step}`);
+}
+process.exit(0);

@@ -1,0 +1,300 @@
+/**
+ * A whole cluster in the laboratory, with its clients: what every scenario and the demonstration
+ * need. It knows how to ask and how to wait; what must hold is said by whoever uses it.
+ */
+
+import type { Timeouts } from '../../../src/cluster/timing.ts';
+import type { ClusterStatus, GroupStatus, Timeline } from '../../../src/operator/api/operator.ts';
+import { Background } from './background.ts';
+import { AREA_MB } from './campaign/stamp.ts';
+import { Load, Watch } from './clients.ts';
+import { LabCluster } from './cluster.ts';
+import { bundledCommand, daemonCommand, daemonFiles } from './daemon-command.ts';
+import { guestAddress, until } from './kernel/index.ts';
+import type { Lab } from './lab.ts';
+import {
+  FLOATING_IP,
+  GROUP,
+  GUEST_TIMEOUTS,
+  installLedger,
+  LEDGER_PORT,
+  labConfig,
+  type MountPlace,
+  makeIdentities,
+} from './lab-config.ts';
+import { bundledProgram } from './program.ts';
+
+export type FailoverLabOptions = {
+  readonly lab: Lab;
+  readonly filesystem?: 'ext4' | 'xfs';
+  readonly sabotage?: string | undefined;
+  /** Without: GUEST_TIMEOUTS. */
+  readonly timeouts?: Timeouts | undefined;
+  readonly application?: object | undefined;
+  /** The group has a second disk, and its owner writes stamps to both (`campaign/`). */
+  readonly stamps?: boolean;
+  /** From `witnessOn`. */
+  readonly witness?: string | undefined;
+  readonly groups?: readonly object[] | undefined;
+  /** Their LUNs are formatted already. */
+  readonly volumes?: readonly object[] | undefined;
+  readonly mount?: MountPlace | undefined;
+  /** Further resources of the group. */
+  readonly more?: readonly object[] | undefined;
+  /** Further keys of the group, such as `restarts`. */
+  readonly policy?: object | undefined;
+  /** The device has to be there already. */
+  readonly watchdog?: { readonly device: string; readonly timeout: string } | undefined;
+  /** Further parameters of each disk. */
+  readonly disk?: Readonly<Record<string, string | number>> | undefined;
+  /** Called when the LUN is formatted and no daemon runs yet. */
+  readonly prepare?: () => Promise<void>;
+  /** Runs the bundle, as users do, and not the sources. The kernel laboratory always does. */
+  readonly bundled?: boolean;
+  /** Shell words before the command of each daemon, such as `env NAME=value`. */
+  readonly before?: string;
+  /** False: whoever asks brings clients of their own. */
+  readonly clients?: boolean;
+  /** Further arguments of `ledger/client.ts`. */
+  readonly load?: readonly string[];
+  /** Until the group is served for the first time. */
+  readonly formLimitMs?: number;
+  readonly say: (line: string) => void;
+};
+
+export type Owner = { readonly id: number; readonly node: string; readonly epoch: number };
+
+/** The laboratory breaks these itself. Any other sabotage X runs the daemons with the mutant `no-X`. */
+const NOT_OF_THE_DAEMON = ['fsync', 'watchdog'];
+const WITNESS_DIRECTORY = '/run/witness';
+const FORM_LIMIT_MS = 240_000;
+export const FAILOVER_LIMIT_MS = 120_000;
+
+/**
+ * Whoever asks a guest all the time takes the time of the guests away: `curl` loads thirty libraries, which
+ * takes a guest 0.3 s and a busy one more than a second. Arguments: the socket, the path.
+ */
+const ASK = [
+  'alarm 5',
+  'socket(S, 1, 1, 0) && connect(S, pack("Sa108", 1, $ARGV[0])) or exit 7',
+  'syswrite S, "GET $ARGV[1] HTTP/1.0\\r\\nHost: localhost\\r\\n\\r\\n"',
+  'local $/; $_ = <S>; s/^.*?\\r\\n\\r\\n//s; print',
+].join('; ');
+
+/**
+ * The address of a witness on this LUN. The native laboratory's target has no COMPARE AND WRITE. There, the storage
+ * host runs a network witness, with the target's priority and with its records in memory like the LUNs.
+ */
+export async function witnessOn(lab: Lab, lun: number): Promise<string> {
+  if (lab.kind === 'kernel') return `disk:${(await lab.diskParameters(lun))['identity']}`;
+  return await networkWitness(lab);
+}
+
+export async function networkWitness(lab: Lab): Promise<string> {
+  const witness = new Background(lab.storage, 'witness');
+  const options = `--listen ${guestAddress(0, 0)}:7401 --data-directory ${WITNESS_DIRECTORY}`;
+  await witness.start(`chrt -r 3 node ${await bundledProgram()} witness ${options}`);
+  const address = () => /address is (\S+)\n/.exec(witness.log)?.[1];
+  return await until(address, { what: 'the witness listens', limitMs: 60_000 }, () => witness.log);
+}
+
+/** A network witness takes a new cluster only with its secret. */
+async function admitAt(lab: Lab, witness: string): Promise<void> {
+  const secret = (await lab.storage.ok(`cat ${WITNESS_DIRECTORY}/secret`)).trim();
+  const holdfast = `node ${await bundledProgram()} --socket ${daemonFiles.socket}`;
+  await lab.guest(1).ok(`echo ${secret} | ${holdfast} witness use ${witness}`, FORM_LIMIT_MS);
+}
+
+export class FailoverLab {
+  readonly lab: Lab;
+  readonly cluster: LabCluster;
+  /** P4: a thawed machine may answer for so long. */
+  readonly excusedAfterThawMs: number;
+  readonly #loadArguments: readonly string[];
+  #load: Load | undefined;
+  #watch: Watch | undefined;
+
+  private constructor(
+    lab: Lab,
+    cluster: LabCluster,
+    timeouts: Timeouts,
+    loadArguments: readonly string[],
+  ) {
+    this.lab = lab;
+    this.cluster = cluster;
+    this.excusedAfterThawMs = 1.5 * timeouts.detectionMs;
+    this.#loadArguments = loadArguments;
+  }
+
+  get load(): Load {
+    const spawn = (argv: readonly string[]) => this.lab.client.spawn(argv);
+    this.#load ??= new Load(spawn, `${FLOATING_IP}:${LEDGER_PORT}`, this.#loadArguments);
+    return this.#load;
+  }
+
+  get watch(): Watch {
+    this.#watch ??= new Watch(this.lab, FLOATING_IP);
+    return this.#watch;
+  }
+
+  /** Formats the LUN, starts a daemon on every node, and waits until the group is served. */
+  static async start(options: FailoverLabOptions): Promise<FailoverLab> {
+    const { lab, say, sabotage, stamps = false, timeouts = GUEST_TIMEOUTS } = options;
+    const filesystem = options.filesystem ?? 'ext4';
+    const first = lab.guest(1);
+    const luns = stamps ? [0, 1] : [0];
+    const disks = await Promise.all(
+      luns.map(async (lun) => ({ ...(await lab.diskParameters(lun)), ...options.disk })),
+    );
+    if (options.volumes === undefined) {
+      say(`formatting the shared disk with ${filesystem}`);
+      // Otherwise ext4 would write its inode tables a few seconds after the mount, and delay the clients.
+      await first.ok(
+        filesystem === 'ext4'
+          ? `mkfs.ext4 -q -F -J size=4 -E lazy_itable_init=0 /dev/lab/lun0 ${stamps ? `${AREA_MB}M` : ''}`
+          : `mkfs.xfs -q -f ${stamps ? `-d size=${AREA_MB}m` : ''} /dev/lab/lun0`,
+      );
+    }
+    // What mkfs left in its own page cache must not be read by a later mount on that node.
+    await first.ok('blockdev --flushbufs /dev/lab/lun0');
+    if (lab.kind === 'kernel') await first.ok('echo 3 > /proc/sys/vm/drop_caches');
+    await options.prepare?.();
+    say('making a key for every node');
+    const [peerIds] = await Promise.all([makeIdentities(lab), installLedger(lab)]);
+    const { application, mount, groups, more, policy, watchdog } = options;
+    const config = labConfig(
+      {
+        ...{
+          lab,
+          disks,
+          filesystem,
+          sabotage,
+          stamps,
+          witness: options.witness,
+          volumes: options.volumes,
+        },
+        ...{ timeouts, application, mount, groups, more, policy, watchdog },
+      },
+      peerIds,
+    );
+    const ofDaemon = sabotage !== undefined && !NOT_OF_THE_DAEMON.includes(sabotage);
+    const mutant = ofDaemon ? `no-${sabotage}` : undefined;
+    const isBundled = lab.kind === 'kernel' || ofDaemon || options.bundled === true;
+    const run = isBundled ? bundledCommand(await bundledProgram(mutant)) : daemonCommand;
+    // The nodes of the native laboratory share this machine's kernel, and must never reset it.
+    const environment = `HOLDFAST_SELF_FENCE=${lab.kind === 'kernel' ? 'reset' : 'exit'}`;
+    const command = `${options.before ?? ''} env ${environment} ${run}`.trimStart();
+    const cluster = new LabCluster(lab, { config, command });
+    const all = new FailoverLab(lab, cluster, timeouts, [
+      '--clients',
+      stamps ? '1' : '2',
+      ...(options.load ?? []),
+    ]);
+    try {
+      say('starting a daemon on every node');
+      await cluster.startAll();
+      say('waiting until the daemons have formed a cluster');
+      if (options.clients !== false) await Promise.all([all.load.status(), all.watch.ready]);
+      if (groups?.length !== 0) await all.served({ limitMs: options.formLimitMs ?? FORM_LIMIT_MS });
+      if (options.witness?.startsWith('disk:') === false) await admitAt(lab, options.witness);
+      return all;
+    } catch (error) {
+      throw new Error(`the cluster did not form: ${String(error)}\n${cluster.logTails}`);
+    }
+  }
+
+  /** The status as one node tells it; undefined while it cannot be asked. */
+  async status(id: number): Promise<ClusterStatus | undefined> {
+    const answer = await this.ask<ClusterStatus>(id, '/v1/status');
+    return answer;
+  }
+
+  async group(id: number): Promise<GroupStatus | undefined> {
+    return (await this.status(id))?.groups.find(({ group }) => group === GROUP);
+  }
+
+  async timelines(id: number): Promise<readonly Timeline[]> {
+    return (await this.ask<readonly Timeline[]>(id, '/v1/timeline')) ?? [];
+  }
+
+  /** One request over the operator's socket, as `curl --unix-socket` makes it, at a fraction of its work. */
+  async ask<T>(id: number, path: string): Promise<T | undefined> {
+    const guest = this.lab.guest(id);
+    if (!guest.isOn) return undefined;
+    const { socket } = daemonFiles;
+    const command = `perl -e '${ASK}' ${socket} ${path}`;
+    const { status, output } = await guest.exec(command, 8_000);
+    if (status !== 0) return undefined;
+    try {
+      return (JSON.parse(output) as { readonly data: T }).data;
+    } catch {
+      return undefined; // cut off in the middle of an answer
+    }
+  }
+
+  /** Who serves, as a node other than `not` has it committed, and newer than `after`. */
+  async served(
+    options: {
+      readonly not?: number;
+      readonly after?: number;
+      readonly limitMs?: number;
+      readonly asking?: readonly number[];
+    } = {},
+  ): Promise<Owner> {
+    const { not, after = 0, limitMs = FAILOVER_LIMIT_MS } = options;
+    const ids = options.asking ?? this.lab.nodes.map(({ id }) => id);
+    let last: unknown;
+    return await until(
+      async () => {
+        for (const id of ids) {
+          if (id === not) continue;
+          const group = await this.group(id);
+          last = group ?? last;
+          if (group?.phase !== 'serving' || group.owner === null) continue;
+          if (group.epoch <= after || group.owner === `node${not}`) continue;
+          const owner = Number(group.owner.replace('node', ''));
+          return { id: owner, node: group.owner, epoch: group.epoch };
+        }
+        return undefined;
+      },
+      { what: 'the group is served', limitMs, intervalMs: 100 },
+      () => `last: ${JSON.stringify(last)}\n${this.cluster.logTails}`,
+    );
+  }
+
+  /** The clients outside have got answers again. */
+  async answered(limitMs: number = FAILOVER_LIMIT_MS): Promise<void> {
+    await this.load.waitForAcknowledged(20, limitMs);
+  }
+
+  async waitForStatus(
+    id: number,
+    holds: (status: ClusterStatus) => boolean,
+    what: string,
+    limitMs: number = FAILOVER_LIMIT_MS,
+  ): Promise<ClusterStatus> {
+    let last: ClusterStatus | undefined;
+    return await until(
+      async () => {
+        last = (await this.status(id)) ?? last;
+        return last !== undefined && holds(last) ? last : undefined;
+      },
+      { what: `node${id}: ${what}`, limitMs, intervalMs: 100 },
+      () => `last: ${JSON.stringify(last)}\n${this.cluster.logTail(id)}`,
+    );
+  }
+
+  /** All nodes of `ids` are heard by a node: the cluster is whole again. */
+  async whole(ids: readonly number[] = this.lab.nodes.map(({ id }) => id)): Promise<void> {
+    for (const id of ids) {
+      await this.waitForStatus(
+        id,
+        ({ members, leader, witness }) =>
+          leader !== null &&
+          (witness === undefined || (witness.votes && !witness.problem && !witness.countedBy)) &&
+          ids.every((other) => members.find((m) => m.node === `node${other}`)?.state === 'alive'),
+        'hears every node',
+      );
+    }
+  }
+}

@@ -1,0 +1,35 @@
+/** Reads the commands that the manual tells an installer to type. */
+import { readdirSync, readFileSync } from 'node:fs';
+import { LabError } from '../kernel/lab-error.ts';
+
+export type Command = {
+  /** A node's name, or `owner`. */
+  readonly on: string;
+  readonly text: string;
+  /** Lines that its output must contain. */
+  readonly shows: readonly string[];
+};
+
+/** For two servers and a database. A command that is typed on both machines counts twice. */
+export const MOST_COMMANDS = 10;
+export const TWO_NODES: readonly string[] = ['node1', 'node2'];
+export const THREE_NODES: readonly string[] = ['node1', 'node2', 'node3'];
+
+const MANUAL = new URL('../../../../docs/', import.meta.url);
+const BLOCK = /(?<=^```console\n).*?(?=^```$)/gms;
+const COMMAND = /^(\w+)# ((?:.*\\\n)*.*)\n((?:(?!\w+# ).*\n)*)/gm;
+
+/** The commands between this heading, on any page, and the next. The prompt `each#` gives one for each of `nodes`. */
+export function commandsUnder(heading: string, nodes = THREE_NODES): readonly Command[] {
+  const sections = readdirSync(MANUAL)
+    .flatMap((page) => readFileSync(new URL(page, MANUAL), 'utf8').split(/^#{2,} /m))
+    .filter((text) => text.startsWith(`${heading}\n`));
+  const blocks = sections.length === 1 ? sections[0]?.match(BLOCK) : null;
+  if (!blocks) throw new LabError('USAGE', `the manual needs one "${heading}" with commands`);
+  return [...blocks.join('').matchAll(COMMAND)].flatMap(
+    ([, prompt = '', text = '', output = '']) => {
+      const shows = output.split('\n').filter((line) => line !== '');
+      return (prompt === 'each' ? nodes : [prompt]).map((on) => ({ on, text, shows }));
+    },
+  );
+}

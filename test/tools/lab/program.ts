@@ -1,0 +1,92 @@
+/**
+ * The daemon's program as a guest gets it: the bundle that a package has, one file. A guest opens a file in
+ * the time in which its host opens fifty, and the sources with their packages are some two thousand: it
+ * needs 8 s to load those, and 2 s for this.
+ */
+import { createHash } from 'node:crypto';
+import {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
+import { join } from 'node:path';
+import { buildSync, type Plugin } from 'esbuild';
+import { bundle, packageVersion } from '../../../config/package/bundle.ts';
+import { mutatedFiles } from '../mutants/catalogue.ts';
+import { repositoryRoot } from './kernel/index.ts';
+
+/** Named after their contents, so that a laboratory that runs keeps its own. */
+const programs = join(repositoryRoot, 'node_modules/.cache/holdfast-lab-programs');
+const KEPT_MS = 24 * 3_600_000;
+
+const built = new Map<string | undefined, Promise<string>>();
+
+/** The path of its `holdfast.js`, built on first use. A mutant goes into daemon and guardian alike. */
+export function bundledProgram(mutant?: string): Promise<string> {
+  const program = built.get(mutant) ?? build(mutant === undefined ? [] : [mutantPlugin(mutant)]);
+  built.set(mutant, program);
+  return program;
+}
+
+/**
+ * The shell command that runs `test/tools/contract/NAME.ts` in a guest. It is one file too, and starts seconds earlier.
+ * Such a runner cannot find files beside its sources.
+ */
+export function runnerCommand(name: string): string {
+  const { outputFiles } = buildSync({
+    entryPoints: [join(repositoryRoot, 'test/tools/contract', `${name}.ts`)],
+    ...{ bundle: true, platform: 'node', format: 'esm', write: false },
+    banner: {
+      js: "const require = process.getBuiltinModule('module').createRequire(import.meta.url);",
+    },
+  });
+  const text = outputFiles?.[0]?.text ?? '';
+  const path = join(
+    programs,
+    `${createHash('sha256').update(text).digest('hex').slice(0, 16)}.mjs`,
+  );
+  mkdirSync(programs, { recursive: true });
+  writeFileSync(`${path}.${process.pid}`, text);
+  renameSync(`${path}.${process.pid}`, path);
+  return `node ${path}`;
+}
+
+function mutantPlugin(name: string): Plugin {
+  const files = mutatedFiles(name);
+  return {
+    name: 'mutant',
+    setup({ onLoad }) {
+      onLoad({ filter: /[.]ts$/ }, ({ path }) => {
+        const contents = files.get(path);
+        return contents === undefined ? undefined : { contents, loader: 'ts' };
+      });
+    },
+  };
+}
+
+async function build(plugins: readonly Plugin[]): Promise<string> {
+  const building = join(programs, `building-${process.pid}`);
+  mkdirSync(programs, { recursive: true });
+  await bundle({ version: packageVersion(), outDirectory: building, plugins });
+  const hash = createHash('sha256');
+  for (const file of ['holdfast.js', 'guardian.js'])
+    hash.update(readFileSync(join(building, file)));
+  const directory = join(programs, hash.digest('hex').slice(0, 16));
+  if (existsSync(directory)) rmSync(building, { recursive: true });
+  else renameSync(building, directory);
+  forgetOld(directory);
+  return join(directory, 'holdfast.js');
+}
+
+function forgetOld(except: string): void {
+  for (const name of readdirSync(programs)) {
+    const path = join(programs, name);
+    if (path === except || Date.now() - statSync(path).mtimeMs < KEPT_MS) continue;
+    rmSync(path, { recursive: true, force: true });
+  }
+}

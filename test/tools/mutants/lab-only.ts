@@ -1,0 +1,23 @@
+/** Edits of code that only a real kernel runs. `npm run lab -- volume --sabotage fence` uses `no-volume-fence`. */
+import type { Mutant } from './mutant.ts';
+
+const file = 'test/tools/lab/volume.long.test.ts';
+
+export const LAB_ONLY: readonly Mutant[] = [
+  ...['fence', 'defend'].map((call) => ({
+    name: 'no-volume-fence',
+    file: 'src/volume/gfs2/kernel-volumes.ts',
+    find: `await this.#disk(mount).${call}(viewOf(mount, generation), signal)`,
+    replace: '({ status: 0 } as Outcome)',
+    breaks: 'the disk refuses a member before its locks go to others',
+    caughtBy: { file, test: 'without the fence, an isolated member destroys acknowledged lines' },
+  })),
+  {
+    name: 'no-volume-pause',
+    file: 'src/linux/disk/gfs2-pause.ts',
+    find: 'if (stands || !gfs2.isInService) return;',
+    replace: 'if (gfs2) return;',
+    breaks: 'a member without a lease reads nothing',
+    caughtBy: { file, test: 'without the pause, an isolated member reads stale data' },
+  },
+];

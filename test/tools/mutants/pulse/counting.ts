@@ -1,0 +1,176 @@
+/** The rules by which the pulse counts, sends and reads. */
+import type { Mutant } from '../mutant.ts';
+import { mutantsOf } from './mutants-of.ts';
+
+export const COUNTING: readonly Mutant[] = [
+  ...mutantsOf('src/detector/pulse.ts', 'test/detector/pulse.test.ts', [
+    {
+      name: 'packet-for-another-daemon',
+      find: ' || (isEcho ? from : to) !== this.#incarnation',
+      replace: '',
+      breaks: 'A packet counts only with both incarnations.',
+      test: 'wrong incarnation',
+    },
+    {
+      name: 'packet-dated-too-early',
+      find: 'this.#tick + this.ticksAhead;',
+      replace: 'this.#tick - BEAT_TICKS;',
+      breaks: 'A node has lost its peer before that peer finds it dark.',
+      test: 'any loss and delay',
+    },
+    {
+      name: 'darkness-outlasts-a-packet',
+      find: "if (watch.level === 'dark') this.#enter(watch, 'lost');",
+      replace: '',
+      breaks: 'A packet ends the darkness at once.',
+      test: 'ends the darkness',
+    },
+    {
+      name: 'any-echo-ends-the-mark',
+      find: 'if (mark === watch.mark) ',
+      replace: '',
+      breaks: 'A mark is repeated until it has arrived.',
+      test: 'carry its newest tick',
+    },
+    {
+      name: 'replayed-echo-counts',
+      find: 'tick > watch.answered && ',
+      replace: '',
+      breaks: 'Only a newer echo counts.',
+      test: 'a replayed echo',
+    },
+    {
+      name: 'future-echo-counts',
+      find: ' && tick <= this.#tick',
+      replace: '',
+      breaks: 'An echo needs a ping.',
+      test: 'an echo of a future',
+    },
+    {
+      name: 'echo-dated-by-arrival',
+      find: 'answered: tick,',
+      replace: 'answered: this.#tick,',
+      breaks: 'An echo counts from when its ping left.',
+      test: 'a late echo',
+    },
+    {
+      name: 'pings-stay-on-a-cut-link',
+      find: 'answered: tick, link }',
+      replace: 'answered: tick }',
+      breaks: 'The pings follow the link that answers.',
+      test: 'a cut link',
+    },
+    {
+      name: 'replayed-ping-lowers-the-mark',
+      find: 'Math.max(watch.peersTick, tick)',
+      replace: 'tick',
+      breaks: 'A mark names the newest ping.',
+      test: 'carry its newest tick',
+    },
+    {
+      name: 'mark-reported-twice',
+      find: 'watch.lost = mark;',
+      replace: '',
+      breaks: 'A mark voids the lease once.',
+      test: 'reported once',
+    },
+    {
+      name: 'known-silence-is-marked',
+      find: 'Math.max(watch.lost, this.#tick - 1)',
+      replace: '0',
+      breaks: 'A node ignores the mark of a silence that it has counted.',
+      test: 'reported once',
+    },
+    {
+      name: 'future-mark-counts',
+      find: ' || mark > this.#tick',
+      replace: '',
+      breaks: 'A mark needs a ping.',
+      test: 'a mark of a future',
+    },
+    {
+      name: 'dark-peer-gets-no-mark',
+      find: 'if (isDark) watch.mark = watch.peersTick;',
+      replace: '',
+      breaks: 'P4: a paused machine learns that it was dark.',
+      test: 'carry its newest tick',
+    },
+    {
+      name: 'dark-without-a-ping',
+      find: 'watch.peersTick > 0 && ',
+      replace: '',
+      breaks: 'Only a peer that can get a mark is dark.',
+      test: 'never sent a ping',
+    },
+    {
+      name: 'peer-lost-too-late',
+      find: 'silence < TICKS_IN_A_DETECTION',
+      replace: 'silence <= TICKS_IN_A_DETECTION',
+      breaks: 'P4: a peer is lost after one detection.',
+      test: 'a silent peer',
+    },
+    {
+      name: 'hurry-without-end',
+      find: ' && silence < HURRIED_TICKS',
+      replace: '',
+      breaks: 'A long silence costs little.',
+      test: 'a silent peer',
+    },
+    {
+      name: 'pings-on-all-links',
+      find: "if (level === 'answers' && link !== best) continue;",
+      replace: '',
+      breaks: 'A peer that answers is asked on one link.',
+      test: 'costs one ping',
+    },
+    {
+      name: 'new-peers-reset-the-count',
+      find: '...this.#watches.get(peer.incarnation), ',
+      replace: '',
+      breaks: 'A change of the members hides no silence.',
+      test: 'a new list',
+    },
+  ]),
+  ...mutantsOf('src/daemon/adapters/pulse-timer.ts', 'test/daemon/adapters/pulse-timer.test.ts', [
+    {
+      name: 'thaw-without-hurry',
+      find: 'clock.now() > lateMs',
+      replace: 'false',
+      breaks: 'P4: a thawed machine looks for a mark at each tick.',
+      test: 'a thawed process',
+    },
+    {
+      name: 'pulse-outlives-its-stop',
+      find: 'this.#cancel();',
+      replace: '',
+      breaks: 'A stop ends the timer.',
+      test: 'a stopped timer',
+    },
+  ]),
+  ...mutantsOf(
+    'src/daemon/adapters/icmp-pings.ts',
+    'test/daemon/adapters/icmp-pings.programs.test.ts',
+    [
+      {
+        name: 'short-ping-is-read',
+        find: 'if (data.length !== this.#data.length) return;',
+        replace: '',
+        breaks: 'A stranger cannot crash the daemon.',
+        test: 'a short packet',
+      },
+    ],
+  ),
+  ...mutantsOf(
+    'src/linux/network/echo-socket.ts',
+    'test/daemon/adapters/icmp-pings.programs.test.ts',
+    [
+      {
+        name: 'request-taken-for-an-echo',
+        find: 'length), type === reply)',
+        replace: 'length), true)',
+        breaks: 'A request is no answer.',
+        test: 'with all fields',
+      },
+    ],
+  ),
+];

@@ -1,0 +1,196 @@
+/** Until when an owner may be seen: src/membership, src/lease/lease-ledger.ts, src/daemon, src/lease/guardian. */
+import type { SystemMutant } from './system-mutant.ts';
+
+const ledger = 'src/lease/lease-ledger.ts';
+const granter = 'src/daemon/leader/lease-granter.ts';
+const guardian = 'src/lease/guardian/guardian.ts';
+const owned = 'src/daemon/owner/owned-group.ts';
+
+export const LEASES: readonly SystemMutant[] = [
+  {
+    name: 'lease-longer-than-patience',
+    file: ledger,
+    find: 'return leaseMs * (1 + 2 * clockDrift) + epsilonMs;',
+    replace: 'return (leaseMs * (1 + 2 * clockDrift) + epsilonMs) / 2;',
+    breaks: 'Ownership and lease: the next owner waits as long as a lease can run',
+    scenario: 'leases',
+    within: 12,
+  },
+  {
+    name: 'horizon-ignored',
+    file: ledger,
+    find: 'const latest = Math.max(this.horizonMs ?? now, ...grants);',
+    replace: 'const latest = Math.max(now - 60_000, ...grants);',
+    breaks: 'Ownership and lease: a new leader reckons with what earlier leaders granted',
+    scenario: 'leases',
+    within: 12,
+  },
+  {
+    name: 'grant-without-a-quorum',
+    file: granter,
+    find: "return [{ kind: 'raft', event: { kind: 'read', readId } }];",
+    replace: "return this.step({ kind: 'read-index', readId, index: 0 }, now);",
+    breaks:
+      'Ownership and lease: a lease is granted after a quorum round that began later than the request',
+    scenario: 'epochs',
+    within: 12,
+  },
+  {
+    name: 'stale-visible-from',
+    file: owned,
+    find: 'visibleFromMs: now + group.leaseRemainderMs,',
+    replace: 'visibleFromMs: now + 0 * group.leaseRemainderMs,',
+    breaks:
+      'Ownership and lease: the new owner waits for the rest of the old lease before it is seen',
+    scenario: 'leases',
+    within: 12,
+  },
+  {
+    name: 'predecessors-forgotten-in-an-answer',
+    file: ledger,
+    find: 'group.unfinished.filter(({ epoch }) => epoch < group.epoch)',
+    replace: 'group.unfinished.filter(({ epoch }) => epoch < group.epoch - 2 ** 32)',
+    breaks:
+      'Ownership and lease: what a new owner is told later is no shorter than what the old lease can last',
+    scenario: 'leases',
+    within: 12,
+  },
+  {
+    name: 'lease-survives-a-pause',
+    file: 'src/detector/detector.ts',
+    find: "this.effects.push({ kind: 'paused', byMs: aheadMs });",
+    replace: '',
+    breaks: 'Ownership and lease: a machine whose clock stood still gives up its leases',
+    scenario: 'a-pause-whose-heartbeats-come-in-a-burst.json',
+    within: 1,
+  },
+  {
+    name: 'a-burst-hides-a-pause',
+    file: 'src/detector/peer-clock.ts',
+    find: 'const BURST_MS = 100;',
+    replace: 'const BURST_MS = 0;',
+    breaks:
+      'Ownership and lease: heartbeats that waited outside during a pause are measured against what was before it',
+    scenario: 'paused minority',
+    within: 10,
+  },
+  {
+    name: 'closed-connections-say-nothing',
+    file: 'src/detector/detector.ts',
+    find: "this.effects.push({ kind: 'alone' });",
+    replace: '',
+    also: [
+      {
+        file: 'src/detector/detector.ts',
+        find: 'wasAlone && gainMs > limitMs',
+        replace: 'wasAlone && gainMs > Infinity',
+      },
+    ],
+    breaks: 'Ownership and lease: with the last connection the leases go, whatever the clock says',
+    scenario: 'pauses',
+    within: 40,
+  },
+  {
+    name: 'deposed-by-the-witness-and-serving',
+    file: 'src/daemon/consensus/witness-link.ts',
+    find: 'reply.term > this.node.raft.term;',
+    replace: 'reply.term > Infinity;',
+    breaks: 'P4: a leader gives up its leases when the witness shows a newer term',
+    scenario: 'lone pauses',
+    within: 4,
+  },
+  {
+    name: 'a-pause-hides-the-next',
+    file: 'src/detector/detector.ts',
+    find: 'wasAlone && gainMs > limitMs',
+    replace: 'wasAlone && gainMs > Infinity',
+    breaks: 'P4: a lone server finds a pause that is as long as the last one of its peer',
+    scenario: 'equal pauses',
+    within: 12,
+  },
+  {
+    name: 'grant-counted-for-one-epoch',
+    file: granter,
+    find: 'this.ledger.granted(group, epoch, receivedMs);',
+    replace:
+      'this.ledger.granted(group, epoch, group === round.subjects[0]?.[0] ? receivedMs : 0);',
+    breaks: 'Ownership and lease: the leader records a grant for each epoch that it covers',
+    scenario: 'many epochs',
+    within: 40,
+  },
+  {
+    name: 'grace-for-what-is-not-silent',
+    file: owned,
+    find: 'now + config.times.teardownMs;',
+    replace: 'now + config.times.teardownMs + config.times.quorumLossGraceMs;',
+    breaks: 'Ownership and lease: what is not silent when its lease ends is brought down',
+    scenario: 'a-start-that-outlives-its-lease-without-a-guardian.json',
+    within: 1,
+  },
+  {
+    name: 'renewal-without-the-guardian',
+    file: 'src/lease/node-lease.ts',
+    find: 'this.renew(requestId, grant);',
+    replace: 'this.renew(requestId, grant);\nthis.renewed({ requestId, refused }, now);',
+    breaks: 'Ownership and lease: no acknowledgement of the guardian, no renewal',
+    scenario: 'guardians',
+    within: 40,
+  },
+  {
+    name: 'guardian-told-a-later-deadline',
+    file: 'src/lease/node-lease.ts',
+    find: 'requestId, ...end, subjects',
+    replace: 'requestId, ...end, downByMs: end.downByMs + 2_000, subjects',
+    breaks: 'Ownership and lease: everything is down by t + L, also when the daemon stands still',
+    scenario: 'stopped restarts',
+    within: 12,
+  },
+  {
+    name: 'guardian-missing',
+    file: guardian,
+    find: '    for (const arm of [...this.#armed.values()]) this.#tearDown(arm);\n    await',
+    replace: '    await',
+    breaks: 'Ownership and lease: the guardian tears down when its daemon is gone',
+    scenario: 'guardians',
+    within: 12,
+  },
+  {
+    name: 'teardown-forgets-the-address',
+    file: guardian,
+    find: 'undoEssential(arm.teardown,',
+    replace: "undoEssential(arm.teardown.filter(({ kind }) => kind === 'kill-cgroup'),",
+    breaks: 'Ownership and lease: the proof goes out when every address is down',
+    scenario: 'guardians',
+    within: 12,
+  },
+  {
+    name: 'teardown-forgets-the-application',
+    file: guardian,
+    find: 'undoEssential(arm.teardown,',
+    replace: "undoEssential(arm.teardown.filter(({ kind }) => kind === 'block-address'),",
+    breaks: 'Ownership and lease: the proof goes out when every process is down',
+    scenario: 'guardians',
+    within: 12,
+  },
+  {
+    name: 'suspended-address-not-removed',
+    file: 'src/daemon/adapters/executor.ts',
+    find: '    if (!makes(verb)) return await agent[verb](',
+    replace: `    const stays = verb === 'suspend' && definition.type === 'floating-ip';
+    if (!makes(verb)) return await agent[stays ? 'monitor' : verb](`,
+    breaks:
+      'P4: at the soft expiry the address leaves its device, because a flush removes the filter',
+    scenario: 'flushed owners',
+    within: 4,
+  },
+  {
+    name: 'suspended-application-not-frozen',
+    file: 'src/daemon/adapters/executor.ts',
+    find: '    if (!makes(verb)) return await agent[verb](',
+    replace: `    const frozen = verb === 'suspend' && definition.type === 'application';
+    if (!makes(verb)) return await agent[frozen ? 'monitor' : verb](`,
+    breaks: 'Ownership and lease: at the soft expiry the application is frozen',
+    scenario: 'leases',
+    within: 12,
+  },
+];

@@ -1,0 +1,55 @@
+/** The defences against members that are faulty or have lost writes. */
+import type { SystemMutant } from './system-mutant.ts';
+
+const PERMITS_ALL = {
+  file: 'src/daemon/runtime.ts',
+  find: 'if (this.rollbackGuard?.permits(output) === false) return;',
+  replace: '',
+};
+
+export const MEMBERS: readonly SystemMutant[] = [
+  {
+    name: 'lost-writes-go-unnoticed',
+    file: 'src/daemon/adapters/rollback-guard.ts',
+    find: 'own !== undefined && this.#provesLoss(own)',
+    replace: 'own !== undefined && this.#provesLoss(own) && own.term < 0',
+    breaks: 'Faulty members: a daemon that is shown a mark beyond its log ends',
+    scenario: 'rollbacks',
+    within: 4,
+  },
+  {
+    name: 'raft-before-the-first-marks',
+    file: 'src/daemon/adapters/rollback-guard.ts',
+    find: "return this.#state === 'checked' &&",
+    replace: "return this.#state !== 'condemned' &&",
+    also: [PERMITS_ALL],
+    breaks: 'Faulty members: a daemon takes no part in Raft before a peer has shown its marks',
+    scenario: 'rollbacks',
+    within: 4,
+  },
+  {
+    name: 'an-outdated-node-elects-itself',
+    ...PERMITS_ALL,
+    breaks: 'Faulty members: an outdated daemon writes and sends no entry',
+    scenario: 'an-outdated-node-that-was-the-only-voter.json',
+    within: 1,
+  },
+  {
+    name: 'any-term-is-believed',
+    file: 'src/raft/receiving.ts',
+    find: 'if (!isWithinReach(state, message.term)) return null;',
+    replace: 'isWithinReach(state, message.term);',
+    breaks: 'Faulty members: one message cannot use up all terms',
+    scenario: 'faulty members',
+    within: 4,
+  },
+  {
+    name: 'unreadable-data-is-logged',
+    file: 'src/daemon/driver.ts',
+    find: 'this.tell(event, this.entryCheck,',
+    replace: 'this.tell(event, this.raft,',
+    breaks: 'Faulty members: a node accepts only entries and snapshots that it can read',
+    scenario: 'faulty members',
+    within: 4,
+  },
+];

@@ -1,0 +1,87 @@
+/** The pulse and the short wait. The rules that only a rare race needs have direct tests (`../pulse.ts`). */
+import type { SystemMutant } from './system-mutant.ts';
+
+const pulse = 'src/detector/pulse.ts';
+const watch = 'src/daemon/peers/pulse-watch.ts';
+
+export const PULSE: readonly SystemMutant[] = [
+  {
+    name: 'dark-owner-costs-a-lease',
+    file: 'src/daemon/leader/dark-poll.ts',
+    find: 'this.ledger.voided(reply.node, poll.askedMs, now);',
+    replace: '',
+    breaks: 'The short wait: a dark owner is replaced long before its lease ends',
+    scenario: 'dark and off',
+    within: 2,
+  },
+  {
+    name: 'dark-leader-is-awaited',
+    file: 'src/daemon/consensus/early-election.ts',
+    find: 'event.proof || event.isDark',
+    replace: 'event.proof',
+    breaks: 'Consensus: the voters forget a dark leader',
+    scenario: 'dark and off',
+    within: 4,
+  },
+  {
+    name: 'thawed-owner-ignores-the-mark',
+    file: pulse,
+    find: "this.#effects.push({ kind: 'marked', node: watch.peer.node });",
+    replace: '',
+    breaks: 'The short wait: a marked ping counts as the loss of its sender',
+    scenario: 'short freezes',
+    within: 4,
+  },
+  {
+    name: 'answer-for-the-address-ignored',
+    file: 'src/daemon/owner/owned-group.ts',
+    find: 'if (event.isAnswered)',
+    replace: 'if (event.isAnswered && now < 0)',
+    breaks: 'The short wait: the new owner waits while another machine answers for the address',
+    scenario: 'dark and stopped',
+    within: 2,
+  },
+  {
+    name: 'owner-believes-a-forged-echo',
+    file: pulse,
+    find: ' || (isEcho ? from : to) !== this.#incarnation',
+    replace: ' || (!isEcho && to !== this.#incarnation)',
+    breaks: 'Failure detection: an echo counts only with both incarnations',
+    scenario: 'dark and deceived',
+    within: 4,
+  },
+  {
+    name: 'owner-believes-an-old-echo',
+    file: pulse,
+    find: 'if (isEcho) {',
+    replace: 'if (isEcho) { tick = this.#tick;',
+    breaks: 'Failure detection: an echo counts from the moment at which its ping left',
+    scenario: 'dark and deceived',
+    within: 4,
+  },
+  {
+    name: 'firewall-looks-like-a-death',
+    file: watch,
+    find: "if (!isWatched || level === 'answers') return [];",
+    replace: 'if (to !== level || isWatched) return [];',
+    breaks: 'Failure detection: daemons that reach each other go on without a pulse',
+    scenario: 'slow is not dark',
+    within: 3,
+  },
+  {
+    name: 'leader-alone-finds-an-owner-dark',
+    file: 'src/daemon/leader/dark-poll.ts',
+    find: '.size !== pulse.tooMany',
+    replace: '.size !== 1',
+    also: [
+      {
+        file: 'src/daemon/adapters/address-probe.ts',
+        find: '.includes(true)',
+        replace: '.length < 0',
+      },
+    ],
+    breaks: 'The short wait: half of the servers must find the owner dark',
+    scenario: 'cut from the leader',
+    within: 2,
+  },
+];

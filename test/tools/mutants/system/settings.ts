@@ -1,0 +1,41 @@
+/** Changes to a running cluster: new times, and a new machine in a member's place. */
+import type { SystemMutant } from './system-mutant.ts';
+
+export const SETTINGS: readonly SystemMutant[] = [
+  {
+    name: 'ledger-keeps-the-first-lease',
+    file: 'src/lease/lease-ledger.ts',
+    find: '{ ...this.options, ...longest }',
+    replace: '{ ...longest, ...this.options }',
+    breaks: 'Changing the timeouts: a new owner waits for the longest lease',
+    scenario: 'times',
+    within: 24,
+  },
+  {
+    name: 'longest-lease-falls-at-once',
+    file: 'src/daemon/leader/timeouts-changer.ts',
+    find: 'now - this.used.sinceMs < longestLeaseMs',
+    replace: 'now < 0',
+    breaks: 'Changing the timeouts: the longest lease falls only when the long leases are over',
+    scenario: 'times',
+    within: 24,
+  },
+  {
+    name: 'ledger-counts-the-lease-in-force',
+    file: 'src/daemon/leader/lease-granter.ts',
+    find: 'this.ledger.limit({ leaseMs,',
+    replace: 'this.ledger.limit({ leaseMs: Math.min(leaseMs, config.times.leaseMs),',
+    breaks: 'Changing the timeouts: a long lease counts after the lease got shorter',
+    scenario: 'times',
+    within: 24,
+  },
+  {
+    name: 'replacement-votes-at-once',
+    file: 'src/daemon/driver.ts',
+    find: 'abstains: this.members.isNewcomer',
+    replace: 'abstains: false',
+    breaks: 'Replacing a member: the new machine does not campaign before its admission',
+    scenario: 'replacements',
+    within: 24,
+  },
+];

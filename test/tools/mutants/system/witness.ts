@@ -1,0 +1,32 @@
+/** Which of two servers goes on with the witness: src/daemon/consensus/deference.ts. */
+import type { SystemMutant } from './system-mutant.ts';
+
+const deference = 'src/daemon/consensus/deference.ts';
+const hunted = { scenario: 'dead cards', within: 24 } as const;
+
+export const WITNESS: readonly SystemMutant[] = [
+  {
+    name: 'a-deaf-server-takes-the-witness',
+    file: deference,
+    find: "this.defers(now) ? 'defer' : 'ask'",
+    replace: "'ask'",
+    breaks: 'P6: a server that is cut off and cannot serve leaves the witness to the other one',
+    ...hunted,
+  },
+  {
+    name: 'a-deaf-leader-trusts-an-old-check',
+    file: deference,
+    find: 'fit && atMs >= checkedFromMs',
+    replace: 'fit && atMs >= Math.min(0, checkedFromMs)',
+    breaks: 'P6: a leader that serves nothing needs a check of its fitness from after the cut',
+    ...hunted,
+  },
+  {
+    name: 'a-deaf-owner-has-its-failure-signed',
+    file: deference,
+    find: "goesOn ? 'ask' : 'keep-leases'",
+    replace: "'ask'",
+    breaks: 'P6: an owner that is cut off and cannot serve has nothing signed',
+    ...hunted,
+  },
+];

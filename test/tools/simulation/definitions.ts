@@ -1,0 +1,86 @@
+/** The volumes and groups of a simulated cluster. A group has a disk or a volume, an address and a ledger. */
+import type {
+  GroupDefinition,
+  Parameter,
+  ResourceDefinition,
+  VolumeDefinition,
+} from '../../../src/cluster/definition.ts';
+import { DEFAULT_POLICY } from '../../../src/cluster/policy.ts';
+import { RESOURCE_TYPES, VOLUME_DISK } from '../../../src/resources/types/index.ts';
+import type { DiskSetting, GroupSetting, VolumeSetting } from './script.ts';
+
+type Parameters = Readonly<Record<string, Parameter>>;
+
+/** So short that stalled owners lose their groups in the midst of other faults. */
+const DISK_TIMEOUT_MS = 1_000;
+
+function resource(
+  name: string,
+  type: string,
+  needs: readonly string[],
+  parameters: Parameters = {},
+): ResourceDefinition {
+  return {
+    name,
+    type,
+    needs,
+    parameters,
+    startTimeoutMs: 3_000,
+    stopTimeoutMs: 2_000,
+    monitorIntervalMs: 500,
+    monitorTimeoutMs: 1_000,
+  };
+}
+
+function diskOf({ name, paths, target }: DiskSetting): ResourceDefinition {
+  return resource('lun', 'disk', [], {
+    device: `emulated:/san#${name}`,
+    identity: `naa.${name}`,
+    'reservation-type': paths.length > 1 ? 5 : 1,
+    'volatile-reservations': target.aptpl === false,
+  });
+}
+
+export function volumeOf(setting: VolumeSetting, defaults = false): VolumeDefinition {
+  const { name: volume, nodes, onExpulsion } = setting;
+  const filesystem = { type: 'gfs2', directory: `/srv/${volume}`, options: [] } as const;
+  const disk = { ...diskOf(setting), ...(defaults && VOLUME_DISK.times) };
+  return { volume, disk, filesystem, nodes, interconnect: 'ic1', onExpulsion };
+}
+
+function powerFenceOf(group: string, nodes: readonly string[]): ResourceDefinition {
+  const times = { delayMs: 100, retries: 1, retryDelayMs: 100, timeoutMs: 200 };
+  const device = { program: 'fence_simulated', level: 1, verify: true, ...times };
+  const devices = nodes.map((node) =>
+    JSON.stringify({ node, options: { group, plug: node }, ...device }),
+  );
+  return resource('power', 'power-fence', [], { devices });
+}
+
+type Surroundings = Record<'preferred' | 'nodes', readonly string[]> & {
+  /** See `Setting`. */
+  readonly defaults?: boolean;
+};
+
+export function groupOf(
+  setting: GroupSetting,
+  { preferred, nodes, defaults }: Surroundings,
+): GroupDefinition {
+  const { name, volume, policy = DEFAULT_POLICY } = setting;
+  const power = setting.powerFence ? [powerFenceOf(name, nodes)] : [];
+  const storage =
+    volume === undefined
+      ? [diskOf(setting), resource('data', 'filesystem', ['lun'])]
+      : [resource('data', 'volume', [], { volume })];
+  return {
+    group: name,
+    preferred,
+    policy: { ...policy, ...(!defaults && { diskTimeoutMs: DISK_TIMEOUT_MS }) },
+    resources: [
+      ...storage,
+      resource('ip', 'floating-ip', []),
+      resource('app', 'application', ['data', 'ip', ...power.map((one) => one.name)]),
+      ...power,
+    ].map((one) => ({ ...one, ...(defaults && RESOURCE_TYPES[one.type]?.times) })),
+  };
+}

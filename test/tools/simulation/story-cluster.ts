@@ -1,0 +1,130 @@
+/**
+ * The simulated cluster for a test that tells one story by hand. The test gives the definitions, strikes when it likes
+ * and watches the drivers. Clocks do not drift, disks have no quirks, and all checkers watch as ever.
+ */
+import type { GroupDefinition, VolumeDefinition } from '../../../src/cluster/definition.ts';
+import { volumesUsedBy } from '../../../src/cluster/volume-queries.ts';
+import type { NodeConfig } from '../../../src/config/types.ts';
+import type { News } from '../../../src/daemon/effects.ts';
+import type { Step } from '../../../src/daemon/world.ts';
+import { groupNamed } from '../../daemon/a-group.ts';
+import { Cluster, INTERCONNECTS } from './cluster.ts';
+import type { Machine } from './machine.ts';
+import type { Setting } from './script.ts';
+
+export type StoryOptions = {
+  /** The founders: `node1` and so on. */
+  readonly nodes: number;
+  /** Machines that run only after `admit`. */
+  readonly spares?: number;
+  /** Default: `g`, which prefers node1. */
+  readonly groups?: readonly GroupDefinition[];
+  readonly volumes?: readonly VolumeDefinition[];
+  /** The disks of these groups and volumes are there, but no node's file defines them. */
+  readonly definedLater?: boolean;
+  /** Default: 300. With a long lease, a virtual minute costs far less processor time. */
+  readonly leaseMs?: number;
+  readonly pulse?: boolean;
+  /** Entries between two snapshots. */
+  readonly compactEvery?: number;
+  /** Frames travel without the codec, which is cheaper (`trusting-codec.ts`). */
+  readonly trusting?: boolean;
+};
+
+export class StoryCluster extends Cluster {
+  /** It sees each step of each driver. */
+  traced: ((machine: Machine, step: Step) => void) | null = null;
+  /** It sees all news of each node. */
+  watched: ((node: string, news: News) => void) | null = null;
+  readonly #defined: Pick<NodeConfig, 'groups' | 'volumes'>;
+
+  constructor(options: StoryOptions) {
+    const { groups = [groupNamed('g', ['node1'])], volumes } = options;
+    super(settingOf({ ...options, groups }));
+    this.#defined = options.definedLater ? { groups: [], volumes: undefined } : { groups, volumes };
+  }
+
+  override configOf(node: string): NodeConfig {
+    const config = super.configOf(node);
+    return config.invited ? config : { ...config, ...this.#defined };
+  }
+
+  override recorded(machine: Machine, step: Step): void {
+    super.recorded(machine, step);
+    this.traced?.(machine, step);
+  }
+
+  override heard(machine: Machine, news: News): void {
+    super.heard(machine, news);
+    this.watched?.(machine.name, news);
+  }
+
+  /** The machines on which a client can see the group's address or its application. */
+  showing(group = 'g'): readonly string[] {
+    return [...new Set([...this.answering(group), ...this.running(group)])].map(({ name }) => name);
+  }
+
+  /** The one machine that runs the group's application, if it answers for the address too. */
+  serving(group = 'g'): string | null {
+    const [machine, ...others] = this.running(group);
+    if (machine === undefined || others.length > 0) return null;
+    return this.answering(group).includes(machine) ? machine.name : null;
+  }
+
+  cutPath(from: string, to: string, over: string, isCut: boolean): void {
+    if (isCut) this.network.addCut(from, to, over, 1);
+    else this.network.healPath(from, to, over);
+  }
+
+  /** Cuts one node off on one interconnect, both ways, or heals it. */
+  cut(name: string, over: string, isCut: boolean): void {
+    for (const { name: other } of this.machines) {
+      if (other === name) continue;
+      this.cutPath(name, other, over, isCut);
+      this.cutPath(other, name, over, isCut);
+    }
+  }
+
+  healAll(): void {
+    for (const { name } of this.machines)
+      for (const over of INTERCONNECTS) this.cut(name, over, false);
+  }
+
+  /** The end of the score, for the message of a failed assertion. */
+  story(): string {
+    return this.score.draw(
+      this.machines.map(({ name }) => name),
+      60,
+    );
+  }
+}
+
+function settingOf(options: StoryOptions): Setting {
+  const { nodes, spares = 0, groups = [], volumes = [], leaseMs = 300, pulse = false } = options;
+  const names = Array.from({ length: nodes + spares }, (_, i) => `node${i + 1}`);
+  const paths = ['a'];
+  return {
+    seed: 1,
+    clockRates: names.map(() => 1),
+    spares,
+    leaseMs,
+    pulse,
+    groups: groups.map((one) => {
+      const [volume] = volumesUsedBy(one);
+      return { name: one.group, paths, target: {}, ...(volume && { volume }) };
+    }),
+    volumes: volumes.map(({ volume: name, disk, nodes: allowed, onExpulsion }) => ({
+      name,
+      paths,
+      target: { identity: String(disk.parameters['identity']) },
+      nodes: allowed.length > 0 ? allowed : names,
+      onExpulsion,
+      isIdle: true,
+    })),
+    compactEvery: options.compactEvery ?? 2_000,
+    trusting: options.trusting ?? false,
+    keepsHistory: true,
+    gatherMs: 1,
+    thinkMs: leaseMs === 300 ? 200 : 2_000,
+  };
+}
