@@ -24,6 +24,9 @@ export const resourceDefinitionSchema = fields({
 });
 export type ResourceDefinition = z.infer<typeof resourceDefinitionSchema>;
 
+/** Decides when a resource may start: `address` and `application` wait until the old lease has run out. */
+export type ResourceClass = 'disk' | 'mount' | 'address' | 'application';
+
 export const DEFAULT_FAILURE_THRESHOLD = 3;
 
 export const groupDefinitionSchema = fields({

@@ -21,7 +21,8 @@ import {
 import { groupSchema } from './schema.ts';
 import { listAt, readPart } from './shape.ts';
 import type { Source } from './source.ts';
-import { checkStack, mountPointOf, withOuterMounts } from './stack.ts';
+import { checkStack, withOuterMounts } from './stack.ts';
+import { mountPointOf } from '../resources/stack/below.ts';
 import { Uses } from './uses.ts';
 
 /** Returns the groups that could be read, and reports the others to `source`. */

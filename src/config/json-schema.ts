@@ -3,7 +3,9 @@
  * read the file. Only `holdfast config check` checks how names, timeouts and addresses fit together.
  */
 import { z } from 'zod';
-import { RESOURCE_TYPES, type ResourceType, VOLUME_DISK } from '../resources/types/index.ts';
+import { COMMON_DESCRIPTIONS, type Form } from '../resources/manifest.ts';
+import { MANIFESTS } from '../resources/manifests.ts';
+import { VOLUME_DISK } from '../resources/types/disk/manifest.ts';
 import { DESCRIPTIONS } from './descriptions.ts';
 import { groupsFileSchema } from './groups-file.ts';
 import { PER_NODE } from './resources.ts';
@@ -51,23 +53,25 @@ export function configJsonSchema(): Json {
 }
 
 /** Gives each key its meaning, followed by the form of its value. A key without a meaning gets no description. */
-function describe(schema: unknown, parent: string): void {
+function describe(schema: unknown, parent: string, meanings = DESCRIPTIONS): void {
   if (typeof schema !== 'object' || schema === null) return;
   const { properties = {}, ...rest } = schema as { properties?: Record<string, Json> };
-  for (const inner of Object.values(rest)) describe(inner, parent);
+  for (const inner of Object.values(rest)) describe(inner, parent, meanings);
   for (const [key, value] of Object.entries(properties)) {
-    const meaning = DESCRIPTIONS[`${parent}.${key}`] ?? DESCRIPTIONS[key];
+    const meaning = meanings[`${parent}.${key}`] ?? meanings[key];
     const form = value['description'] === undefined ? '' : ` Write ${value['description']}.`;
     const described = { ...structuredClone(value), description: meaning && meaning + form };
     properties[key] = described;
-    describe(described, String(properties['type']?.['const'] ?? key));
+    const type = parent === 'volumes' ? key : String(properties['type']?.['const']);
+    const own = MANIFESTS.get(type)?.descriptions;
+    describe(described, key, own ? { ...meanings, ...COMMON_DESCRIPTIONS, ...own } : meanings);
   }
 }
 
 function groupJson(): Json {
   const group = requiring(plain(groupSchema), 'name', 'resources');
   const properties = group['properties'] as Record<string, Json>;
-  const kinds = Object.entries(RESOURCE_TYPES).map(([type, kind]) => resourceJson(type, kind));
+  const kinds = [...MANIFESTS].map(([type, kind]) => resourceJson(type, kind));
   properties['resources'] = list({ oneOf: kinds });
   return group;
 }
@@ -79,7 +83,7 @@ function volumeJson(): Json {
   return volume;
 }
 
-function resourceJson(type: string, { schema, perNode }: ResourceType): Json {
+function resourceJson(type: string, { schema, perNode }: Form): Json {
   const resource = requiring(plain(resourceSchema), 'name', 'type');
   const properties = resource['properties'] as Record<string, Json>;
   properties['type'] = { const: type };
@@ -88,7 +92,7 @@ function resourceJson(type: string, { schema, perNode }: ResourceType): Json {
 }
 
 /** Each of these keys may also be written `{per-node: {node1: …}}`. */
-function withPerNode(schema: Json, keys: readonly string[]): Json {
+function withPerNode(schema: Json, keys: readonly string[] = []): Json {
   const properties = schema['properties'] as Record<string, Json> | undefined;
   for (const key of keys) {
     const value = properties?.[key];

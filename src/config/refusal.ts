@@ -7,7 +7,10 @@ import type {
 } from '../cluster/definition.ts';
 import { resolveParameters } from '../cluster/parameters.ts';
 import { clusterFilesystemSchema } from '../config/schema.ts';
-import { asWritten, RESOURCE_TYPES, VOLUME_DISK } from '../resources/types/index.ts';
+import type { Form } from '../resources/manifest.ts';
+import { MANIFESTS } from '../resources/manifests.ts';
+import { asWritten } from '../resources/programs/values.ts';
+import { VOLUME_DISK } from '../resources/types/disk/manifest.ts';
 import { committedPowerSchema } from '../resources/types/power-fence/agent.ts';
 
 /** Names the first resource that its agent would refuse, and why. Null if there is none. */
@@ -31,7 +34,7 @@ export function refusalOfVolume({ volume, disk, filesystem }: VolumeDefinition):
 function whyRefused(
   resource: ResourceDefinition,
   all: readonly ResourceDefinition[],
-  type = Object.hasOwn(RESOURCE_TYPES, resource.type) ? RESOURCE_TYPES[resource.type] : undefined,
+  type: Form | undefined = MANIFESTS.get(resource.type),
 ): string | null {
   if (type === undefined) return `there is no resource type ${resource.type}`;
   const schema = resource.type === 'power-fence' ? committedPowerSchema : type.schema;
@@ -42,7 +45,7 @@ function whyRefused(
     const [issue] = schema.safeParse(written).error?.issues ?? [];
     if (issue !== undefined) return [...issue.path, issue.message].join(': ');
   }
-  for (const [key, wanted] of Object.entries(type.refersTo)) {
+  for (const [key, wanted] of Object.entries(type.refersTo ?? {})) {
     const types = [wanted].flat();
     const isNeeded = (name: unknown) =>
       all.some(

@@ -12,10 +12,11 @@ import {
 import { dependencyOrder } from '../cluster/dependency-order.ts';
 import { isName } from '../cluster/name.ts';
 import { parameterOnNode } from '../cluster/parameters.ts';
-import { type ActionTimes, RESOURCE_TYPES, type ResourceType } from '../resources/types/index.ts';
+import type { ActionTimeouts, Form } from '../resources/manifest.ts';
+import { MANIFESTS } from '../resources/manifests.ts';
 import type { Path } from './fault.ts';
 import { checkNode, type Nodes } from './members.ts';
-import { resourceSchema, type WrittenTimes } from './schema.ts';
+import { resourceSchema, type WrittenTimeouts } from './schema.ts';
 import { choice, knownKeys, readPart, textAt, valueAt } from './shape.ts';
 import type { Source } from './source.ts';
 
@@ -53,7 +54,7 @@ export function readResource(
   hosts: Hosts,
 ): PlacedResource | null {
   const typeName = glance(raw).type ?? '';
-  const type = Object.hasOwn(RESOURCE_TYPES, typeName) ? RESOURCE_TYPES[typeName] : undefined;
+  const type = MANIFESTS.get(typeName);
   const isStray = (key: string) =>
     !(key in resourceSchema.shape) && valueAt(raw, key) !== undefined;
   const stray = knownKeys(type?.schema).filter(isStray);
@@ -67,7 +68,7 @@ export function readResource(
   if (glance(raw).type === null) return null;
   if (type === undefined) {
     const meant = OTHER_NAMES.find(([pattern]) => pattern.test(typeName))?.[1] ?? typeName;
-    const remedy = choice(meant, Object.keys(RESOURCE_TYPES), 'use `ocf` for an OCF agent');
+    const remedy = choice(meant, [...MANIFESTS.keys()], 'use `ocf` for an OCF agent');
     const detail = `Holdfast has no resource type \`${typeName}\``;
     source.error('UNKNOWN_RESOURCE_TYPE', [...path, 'type'], detail, remedy);
     return null;
@@ -76,7 +77,7 @@ export function readResource(
   if (!isMap(given)) return null;
   const parameters = readParameters(source, [...path, 'parameters'], given, type, hosts);
   if (read === null || parameters === null) return null;
-  const references = Object.keys(type.refersTo).flatMap((key) => parameters[key] ?? []);
+  const references = Object.keys(type.refersTo ?? {}).flatMap((key) => parameters[key] ?? []);
   const needs = [...new Set([...read.needs, ...references.map(String)])];
   const failureThreshold = read['failure-threshold'] ?? DEFAULT_FAILURE_THRESHOLD;
   return {
@@ -86,19 +87,19 @@ export function readResource(
       type: typeName,
       needs,
       parameters,
-      ...actionTimes(read, type),
+      ...actionTimeouts(read, type),
       // Older releases refuse the field, so the default leaves it out.
       ...(failureThreshold !== DEFAULT_FAILURE_THRESHOLD && { failureThreshold }),
     },
   };
 }
 
-export function actionTimes(read: WrittenTimes, type: ResourceType): ActionTimes {
+export function actionTimeouts(read: WrittenTimeouts, type: Form): ActionTimeouts {
   return {
-    startTimeoutMs: read['start-timeout'] ?? type.times.startTimeoutMs,
-    stopTimeoutMs: read['stop-timeout'] ?? type.times.stopTimeoutMs,
-    monitorIntervalMs: read['monitor-interval'] ?? type.times.monitorIntervalMs,
-    monitorTimeoutMs: read['monitor-timeout'] ?? type.times.monitorTimeoutMs,
+    startTimeoutMs: read['start-timeout'] ?? type.timeouts.startTimeoutMs,
+    stopTimeoutMs: read['stop-timeout'] ?? type.timeouts.stopTimeoutMs,
+    monitorIntervalMs: read['monitor-interval'] ?? type.timeouts.monitorIntervalMs,
+    monitorTimeoutMs: read['monitor-timeout'] ?? type.timeouts.monitorTimeoutMs,
   };
 }
 
@@ -109,7 +110,7 @@ export function readParameters(
   source: Source,
   path: Path,
   raw: Raw,
-  type: ResourceType,
+  type: Form,
   { nodes, owners }: Hosts,
 ): Parameters | null {
   const differing = Object.keys(raw).filter((key) => isPerNode(raw[key]));
@@ -140,7 +141,7 @@ export function readParameters(
   return common;
 }
 
-function readOnce(source: Source, path: Path, raw: Raw, type: ResourceType): Parameters | null {
+function readOnce(source: Source, path: Path, raw: Raw, type: Form): Parameters | null {
   const read = readPart(source, path, raw, type.schema);
   if (read === null) return null;
   return Object.fromEntries(
@@ -148,19 +149,13 @@ function readOnce(source: Source, path: Path, raw: Raw, type: ResourceType): Par
   );
 }
 
-function mayDiffer(
-  source: Source,
-  path: Path,
-  raw: Raw,
-  type: ResourceType,
-  nodes: Nodes,
-): boolean {
+function mayDiffer(source: Source, path: Path, raw: Raw, type: Form, nodes: Nodes): boolean {
   return Object.entries(raw).every(([key, value]) => {
     // The schema reports an unknown key.
     if (!isPerNode(value) || !knownKeys(type.schema).includes(key)) return true;
     const isMember = (node: string) =>
       checkNode(source, [...path, key, PER_NODE, node], node, nodes);
-    if (type.perNode.includes(key)) return Object.keys(value[PER_NODE]).every(isMember);
+    if (type.perNode?.includes(key)) return Object.keys(value[PER_NODE]).every(isMember);
     const detail = `\`${key}\` must be the same on every node`;
     source.error('CONFIG_INVALID', [...path, key], detail, 'write one value, without `per-node`');
     return false;
@@ -191,14 +186,14 @@ export function checkDependencies(
   if (names.length < all.length) return;
   const unknown = new Set<string>();
   for (const { path, definition } of resources) {
-    const refersTo = RESOURCE_TYPES[definition.type]?.refersTo ?? {};
+    const refersTo = MANIFESTS.get(definition.type)?.refersTo ?? {};
     const targetsOf = (key: string) => [definition.parameters[key] ?? []].flat().map(String);
     const allowedAt = (key = '') => [refersTo[key] ?? []].flat();
     for (const key of Object.keys(refersTo)) {
       for (const target of targetsOf(key)) {
         const found = types.get(target) ?? '';
         // A resource whose own type is unknown is a fault already.
-        if (allowedAt(key).includes(found) || !Object.hasOwn(RESOURCE_TYPES, found)) continue;
+        if (allowedAt(key).includes(found) || !MANIFESTS.has(found)) continue;
         const allowed = allowedAt(key).join(' or ');
         const detail = `${target} is of type ${found}, not ${allowed}`;
         const remedy = `name a resource of type ${allowed}`;

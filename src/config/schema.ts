@@ -116,7 +116,7 @@ const actionTimesSchema = z.object({
   'monitor-interval': duration.optional(),
   'monitor-timeout': duration.optional(),
 });
-export type WrittenTimes = z.infer<typeof actionTimesSchema>;
+export type WrittenTimeouts = z.infer<typeof actionTimesSchema>;
 
 export const resourceSchema = z.strictObject({
   name,

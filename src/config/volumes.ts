@@ -2,11 +2,11 @@
 import { resolve } from 'node:path';
 import type { GroupDefinition, VolumeDefinition } from '../cluster/definition.ts';
 import { conflictOf, lockNameFault } from '../cluster/volume-conflicts.ts';
-import { VOLUME_DISK } from '../resources/types/index.ts';
+import { VOLUME_DISK } from '../resources/types/disk/manifest.ts';
 import type { Path } from './fault.ts';
 import { warnOfWeakFence } from './groups.ts';
 import { checkNode, type Nodes } from './members.ts';
-import { actionTimes, glance, readParameters } from './resources.ts';
+import { actionTimeouts, glance, readParameters } from './resources.ts';
 import { volumeSchema } from './schema.ts';
 import { choice, listAt, readPart, textAt, valueAt } from './shape.ts';
 import type { Source } from './source.ts';
@@ -68,7 +68,13 @@ function readVolume(
   const { type, directory, options = [] } = read['cluster-filesystem'];
   return {
     volume: read.name,
-    disk: { name: 'disk', type: 'disk', needs: [], parameters, ...actionTimes(read, VOLUME_DISK) },
+    disk: {
+      name: 'disk',
+      type: 'disk',
+      needs: [],
+      parameters,
+      ...actionTimeouts(read, VOLUME_DISK),
+    },
     filesystem: { type, directory: resolve(directory), options },
     nodes: [...new Set(nodes)],
     interconnect,

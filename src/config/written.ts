@@ -16,12 +16,10 @@ import {
   policyOf,
 } from '../cluster/policy.ts';
 import { writtenDuration as duration } from '../lib/duration.ts';
-import {
-  type ActionTimes,
-  asWritten,
-  RESOURCE_TYPES,
-  VOLUME_DISK,
-} from '../resources/types/index.ts';
+import type { ActionTimeouts } from '../resources/manifest.ts';
+import { MANIFESTS } from '../resources/manifests.ts';
+import { asWritten } from '../resources/programs/values.ts';
+import { VOLUME_DISK } from '../resources/types/disk/manifest.ts';
 import { isMap, isPerNode, PER_NODE } from './resources.ts';
 
 type Written = Record<string, unknown>;
@@ -31,7 +29,7 @@ export function writtenGroup(definition: GroupDefinition, { defaults = false } =
   const own = (all: Written, usual: Written): Written => (defaults ? all : unusual(all, usual));
   const resources = definition.resources.map((resource) => {
     const { name, type, needs, failureThreshold = DEFAULT_FAILURE_THRESHOLD } = resource;
-    const usual = RESOURCE_TYPES[type]?.times;
+    const usual = MANIFESTS.get(type)?.timeouts;
     const times = own(writtenTimes(resource), usual === undefined ? {} : writtenTimes(usual));
     const parameters = writtenParameters(resource);
     const threshold = own(
@@ -61,7 +59,7 @@ export function writtenVolume({
     ...unusual({ nodes, 'on-expulsion': onExpulsion }, { nodes: [], 'on-expulsion': 'wait' }),
     ...unusual(
       writtenTimes(disk),
-      writtenTimes({ ...VOLUME_DISK.times, stopTimeoutMs: disk.stopTimeoutMs }),
+      writtenTimes({ ...VOLUME_DISK.timeouts, stopTimeoutMs: disk.stopTimeoutMs }),
     ),
   };
 }
@@ -72,7 +70,7 @@ function unusual(all: Written, usual: Written): Written {
   );
 }
 
-const writtenTimes = (times: ActionTimes): Written => ({
+const writtenTimes = (times: ActionTimeouts): Written => ({
   'start-timeout': duration(times.startTimeoutMs),
   'stop-timeout': duration(times.stopTimeoutMs),
   'monitor-interval': duration(times.monitorIntervalMs),

@@ -1,6 +1,12 @@
 /** All that one plan depends on: the committed state, the leader's view, its grants, and the configured times. */
 
-import type { GroupDefinition, Member, VolumeDefinition } from '../cluster/definition.ts';
+import type {
+  GroupDefinition,
+  Member,
+  ResourceClass,
+  ResourceDefinition,
+  VolumeDefinition,
+} from '../cluster/definition.ts';
 import { groupCount, groupOf } from '../cluster/queries.ts';
 import type { ClusterState, GroupState } from '../cluster/state.ts';
 import type { Timeouts, Times } from '../cluster/timing.ts';
@@ -27,6 +33,7 @@ export type PlannerInput = {
   /** With this node in it (`withSelf`): a leader must not forget itself when it places a group. */
   readonly view: View;
   readonly ledger: Pick<LeaseLedger, 'remainderMs' | 'shortWaitOfMs'>;
+  readonly classOf: (resource: ResourceDefinition) => ResourceClass;
   readonly leaderSinceMs: Millis;
   /** Until an entry of this term is applied, the state may lack what earlier leaders committed. */
   readonly appliedOwnTerm: boolean;

@@ -4,7 +4,6 @@
  */
 import { policyOf } from '../cluster/policy.ts';
 import { isPowerFence } from '../cluster/power-duty.ts';
-import { RESOURCE_CLASSES } from '../cluster/resource-class.ts';
 import type { GroupState } from '../cluster/state.ts';
 import { needsFencedStorage, withNeeds } from '../cluster/up-to.ts';
 import type { Millis } from '../lib/ids.ts';
@@ -12,7 +11,7 @@ import type { PlannerInput } from './planner-input.ts';
 
 /** The field of an `assign`. Null: the next owner waits for the rest of the leases. */
 export function shortWait(
-  { ledger, now }: PlannerInput,
+  { ledger, now, classOf }: PlannerInput,
   group: GroupState,
 ): { readonly shortWaitMs: Millis } | null {
   const { group: name, resources } = group.definition;
@@ -20,7 +19,7 @@ export function shortWait(
   if (shortWaitMs >= ledger.remainderMs(group, now)) return null;
   const isFenced = resources.every(
     (one) =>
-      (RESOURCE_CLASSES[one.type] ?? 'application') !== 'application' ||
+      classOf(one) !== 'application' ||
       needsFencedStorage(one, resources) ||
       withNeeds(resources, one.needs).some(isPowerFence),
   );

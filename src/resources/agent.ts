@@ -132,5 +132,3 @@ export type ResourceAgent = {
     context: Omit<ActionContext, 'signal'>,
   ): readonly Teardown[];
 };
-
-export { RESOURCE_CLASSES, type ResourceClass } from '../cluster/resource-class.ts';

@@ -1,11 +1,11 @@
 /**
- * Reads the parameters of a resource with the schema that checked its file (`resources/types/index.ts`).
+ * Reads the parameters of a resource with the schema that checked its file (`manifest.ts`).
  * Agents check again, because another release may have committed the definition.
  */
 import type { z } from 'zod';
 import type { ResourceDefinition } from '../cluster/definition.ts';
 import { HoldfastError, isProblemCode } from '../lib/error.ts';
-import { asWritten } from './types/index.ts';
+import { asWritten } from './programs/values.ts';
 
 export type ParameterSchema = z.ZodObject;
 

@@ -14,7 +14,8 @@
 import { DEFAULT_FAILURE_THRESHOLD, type ResourceDefinition } from '../cluster/definition.ts';
 import type { Millis } from '../lib/ids.ts';
 import type { ProblemCode } from '../lib/problems.ts';
-import { type Outcome, RESOURCE_CLASSES } from './agent.ts';
+import type { Outcome } from './agent.ts';
+import { classOf } from './manifests.ts';
 
 export type Verdict = 'well' | 'degraded' | 'suspect' | 'stalled' | 'broken';
 
@@ -74,6 +75,6 @@ export function isProof({ status, code }: Outcome): boolean {
 
 /** A disk, a layer on it, a mount or a volume. */
 export function isStorage({ type }: Pick<ResourceDefinition, 'type'>): boolean {
-  const kind = RESOURCE_CLASSES[type];
+  const kind = classOf({ type });
   return kind === 'disk' || (kind === 'mount' && type !== 'power-fence');
 }

@@ -192,3 +192,16 @@ export const peerId = parsed((value) => {
   const id = text(value);
   return id !== null && /^12D3KooW[1-9A-HJ-NP-Za-km-z]{44}$/.test(id) ? id : null;
 }, 'an Ed25519 peer id as `holdfast identity` prints it (12D3KooW…)');
+
+/** Either a network device of the node or a virtual-mac resource of the group, not both. */
+export function oneOfDevices(
+  { device, on }: { device?: string | undefined; on?: string | undefined },
+  context: z.RefinementCtx,
+): void {
+  if ((device === undefined) !== (on === undefined)) return;
+  const message =
+    on === undefined
+      ? 'no network device is named; add `device: eth0`, or `on:` with the name of a virtual-mac'
+      : 'both `device` and `on` are set; remove one of them';
+  context.addIssue({ code: 'custom', message });
+}

@@ -9,7 +9,9 @@ import { configJsonSchema } from '../../src/config/json-schema.ts';
 import { checkConfig } from '../../src/config/load.ts';
 import { joinedFileText } from '../../src/config/new-file.ts';
 import { fileSchema } from '../../src/config/schema.ts';
-import { RESOURCE_TYPES } from '../../src/resources/types/index.ts';
+import { COMMON_DESCRIPTIONS } from '../../src/resources/manifest.ts';
+import { MANIFESTS } from '../../src/resources/manifests.ts';
+import { referencePage } from '../tools/generate.ts';
 import { edited, VALID } from './fixture.ts';
 
 const file = (name: string): string =>
@@ -24,8 +26,9 @@ const complaints = (text: string): readonly string[] => {
 };
 
 describe('the schema for editors', () => {
-  it('is current (else: node src/holdfast.js config schema > config/holdfast.schema.json)', () => {
+  it('is current, and so is the reference page (else: npm run generate)', () => {
     expect(JSON.parse(file('holdfast.schema.json'))).toEqual(schema);
+    expect(file('../docs/resource-types.md')).toBe(referencePage());
   });
 
   it('takes what the parser takes', () => {
@@ -62,12 +65,14 @@ describe('the schema for editors', () => {
     });
     expect(keys.length).toBeGreaterThan(200);
     expect(keys.filter(([, { description }]) => !description).map(([key]) => key)).toEqual([]);
-    expect(Object.values(DESCRIPTIONS).filter((words) => !text.includes(words))).toEqual([]);
+    const ofTypes = [...MANIFESTS.values()].map(({ descriptions }) => descriptions);
+    const all = [DESCRIPTIONS, COMMON_DESCRIPTIONS, ...ofTypes].flatMap(Object.values);
+    expect(all.filter((words) => !text.includes(words))).toEqual([]);
   });
 });
 
 describe('config/examples', () => {
-  it.each(Object.keys(RESOURCE_TYPES))('shows the type %s', (type) => {
+  it.each([...MANIFESTS.keys()])('shows the type %s', (type) => {
     expect(file(`examples/${type}.yaml`)).toContain(` type: ${type}\n`);
   });
 

@@ -10,6 +10,7 @@ import { LeaseLedger } from '../../src/lease/lease-ledger.ts';
 import type { Millis, NodeId } from '../../src/lib/ids.ts';
 import { GroupAges } from '../../src/planner/group-ages.ts';
 import { type PlannerInput, type PlannerOutput, plan } from '../../src/planner/planner.ts';
+import { classOf } from '../../src/resources/manifests.ts';
 import { member } from '../cluster/a-cluster.ts';
 
 export const TIMES = { heartbeatMs: 50, silenceMs: 200, fitnessIntervalMs: 1_000 };
@@ -93,6 +94,7 @@ export class Leader {
       clusterId: 'lab',
       bootstrapMembers: this.bootstrapMembers,
       bootstrapGroups: this.bootstrapGroups,
+      classOf,
       inFlight: this.inFlight,
       times: TIMES,
       electionMs: this.electionMs,

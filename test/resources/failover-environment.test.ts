@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import type { Command } from '../../src/cluster/command.ts';
 import { leftBehind } from '../../src/cluster/predecessor.ts';
 import type { ClusterState } from '../../src/cluster/state.ts';
-import { RESOURCE_CLASSES } from '../../src/resources/agent.ts';
+import { classOf } from '../../src/resources/manifests.ts';
 import { failoverEnvironment } from '../../src/resources/programs/failover-environment.ts';
 import { GroupRun } from '../../src/resources/run/group-run.ts';
 import type { RunEffect } from '../../src/resources/run/run-types.ts';
@@ -30,7 +30,7 @@ class Ownership {
       node: owner ?? '',
       incarnation: 1,
       resources: definition(WEB).resources,
-      classOf: ({ type }) => RESOURCE_CLASSES[type] ?? 'application',
+      classOf,
       visibleFromMs: 0,
       restarts: { count: 3, windowMs: 60_000 },
       killTimeoutMs: 1_000,

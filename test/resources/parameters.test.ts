@@ -4,9 +4,11 @@ import type { Parameter } from '../../src/cluster/definition.ts';
 import { monotonicClock as clock } from '../../src/linux/clock.ts';
 import { OK } from '../../src/resources/agent.ts';
 import { parametersOf } from '../../src/resources/parameters.ts';
-import { filesystemSchema } from '../../src/resources/stack/values.ts';
 import { ApplicationAgent } from '../../src/resources/types/application/agent.ts';
-import { applicationSchema, floatingIpSchema, ocfSchema } from '../../src/resources/types/index.ts';
+import { applicationSchema } from '../../src/resources/types/application/manifest.ts';
+import { filesystemSchema } from '../../src/resources/types/filesystem/manifest.ts';
+import { floatingIpSchema } from '../../src/resources/types/floating-ip/manifest.ts';
+import { ocfSchema } from '../../src/resources/types/ocf/manifest.ts';
 import { contextOf, resource } from './support/definitions.ts';
 
 const mount = { disk: 'disk', directory: '/srv', type: 'xfs' };

@@ -128,7 +128,7 @@ export function blockingProblems(source: Source): string[] {
   ].flatMap((problem) => (problem === false ? [] : [`${path}: ${problem}`]));
 }
 
-function unprovenCalls({ text }: Source): string[] {
+function unprovenCalls({ path: file, text }: Source): string[] {
   const constant = (name: string): string =>
     new RegExp(`const ${name} = (?:\\(.*\\) => )?['\`]([^'\`]*)`).exec(text)?.[1] ?? '';
   const expand = (start: string): string =>
@@ -136,6 +136,8 @@ function unprovenCalls({ text }: Source): string[] {
   return [...text.matchAll(SYNCHRONOUS)].flatMap(([call, literal, name = '']) => {
     if (/^(textOf|namesIn|linkOf)/.test(call) && !text.includes('kernel-files.ts')) return [];
     if (call.startsWith('import') && /^(node:|koffi)/.test(literal ?? '')) return [];
+    // A daemon makes its agents before it serves.
+    if (call.startsWith('import') && file.endsWith('/manifest.ts')) return [];
     const path = expand(literal ?? constant(name));
     // An open of a device calls its driver.
     const opensDevice = /^(open|readFile|writeFile)Sync/.test(call) && path.startsWith('/dev/');

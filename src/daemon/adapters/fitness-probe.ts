@@ -7,7 +7,8 @@ import { groupOf, inMaintenance, memberOf, modeOf } from '../../cluster/queries.
 import { volumeDirectoriesOf } from '../../cluster/volume-queries.ts';
 import { WITHDRAWN } from '../../lib/clock.ts';
 import type { GroupId } from '../../lib/ids.ts';
-import { OK, type Progress, RESOURCE_CLASSES } from '../../resources/agent.ts';
+import { OK, type Progress } from '../../resources/agent.ts';
+import { classOf } from '../../resources/manifests.ts';
 import { resourcesBeside, type Survey } from '../../resources/prerequisites/survey.ts';
 import type { GroupContext } from '../effects.ts';
 import { contextOf } from '../owner/owned-group.ts';
@@ -69,7 +70,7 @@ export class FitnessProbe {
         timeoutMs: this.#ports.node.config.times.fitnessIntervalMs * PATIENCE,
         outer: this.#stop.signal,
         work: (agent, signal) => agent.fitness(resource, { ...context, signal }),
-        ...(RESOURCE_CLASSES[resource.type] === 'disk' && { late: SLOW_DISK }),
+        ...(classOf(resource) === 'disk' && { late: SLOW_DISK }),
       }),
     );
     const outcomes = await Promise.all(calls);
@@ -138,7 +139,7 @@ export class FitnessProbe {
     if (this.#ports.node.groups.owned(group) !== undefined) return;
     // Other kills may run an operator's command, which could undo the work of the new owner.
     const resources = context.resources.filter(
-      ({ type }) => RESOURCE_CLASSES[type] === 'mount' || type === 'nfs-server',
+      ({ type }) => classOf({ type }) === 'mount' || type === 'nfs-server',
     );
     this.#executor.killLeftovers({ ...context, resources });
   }

@@ -7,7 +7,7 @@
  * An inherited group keeps its secret. It also keeps its list until every agent has adopted its resource.
  */
 import { z } from 'zod';
-import type { ResourceDefinition } from '../../cluster/definition.ts';
+import type { ResourceClass, ResourceDefinition } from '../../cluster/definition.ts';
 import { hashOfSecret } from '../../cluster/pledge.ts';
 import { needsFencedStorage } from '../../cluster/up-to.ts';
 import type { ArmedGroup, FromGuardian } from '../../lease/guardian/messages.ts';
@@ -15,7 +15,7 @@ import type { LeaseEnd } from '../../lease/node-lease.ts';
 import type { GroupId, NodeId } from '../../lib/ids.ts';
 import { valuesAt } from '../../lib/map.ts';
 import type { Teardown } from '../../linux/teardown.ts';
-import { RESOURCE_CLASSES, type ResourceClass } from '../../resources/agent.ts';
+import { classOf } from '../../resources/manifests.ts';
 import type { GroupContext, GuardianOutput } from '../effects.ts';
 import type { OfKind, Ownership } from '../events.ts';
 import { type Handover, handoverSchema } from '../owner/handover.ts';
@@ -182,7 +182,7 @@ export class GuardianLink {
   #teardown(context: GroupContext): readonly Teardown[] {
     return TEARDOWN_ORDER.flatMap((wanted) =>
       context.resources
-        .filter(({ type }) => (RESOURCE_CLASSES[type] ?? 'application') === wanted)
+        .filter(({ type }) => classOf({ type }) === wanted)
         .flatMap((one) => this.#stepsOf(one, context, wanted)),
     );
   }

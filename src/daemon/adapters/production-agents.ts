@@ -6,9 +6,10 @@ import { HoldfastError } from '../../lib/error.ts';
 import { monotonicClock } from '../../linux/clock.ts';
 import type { Logger } from '../../linux/logger/logger.ts';
 import { PacketFilter } from '../../linux/network/packet-filter.ts';
+import type { ResourceAgent } from '../../resources/agent.ts';
+import type { AgentTools } from '../../resources/manifest.ts';
+import { MANIFESTS } from '../../resources/manifests.ts';
 import { Prerequisites } from '../../resources/prerequisites/prerequisites.ts';
-import { createAgents } from '../../resources/registry.ts';
-import { createDiskAgent } from '../../resources/types/disk/agent.ts';
 import { deviceOfDisk } from '../../resources/types/disk/whereabouts.ts';
 import type { World } from '../world.ts';
 
@@ -24,14 +25,17 @@ export async function productionAgents(
   });
   const log = (line: string) => logger.info('resource', { line, sentence: line });
   const prerequisites = new Prerequisites({ clock, log });
-  const agents = createAgents({
+  const tools: AgentTools = {
     clock,
     prerequisites,
     filter: new PacketFilter({ clusterId: config.clusterId, clock }),
     logDirectory,
     log,
-    disk: createDiskAgent({ initiator: config.node, clock, log }),
+    initiator: config.node,
     deviceOf: (disk) => deviceOfDisk(disk),
-  });
+  };
+  const agents = new Map<string, ResourceAgent>();
+  for (const [type, { createAgent }] of MANIFESTS)
+    if (createAgent !== null) agents.set(type, await createAgent(tools));
   return { agents, prerequisites };
 }

@@ -9,7 +9,8 @@
 import type { ResourceDefinition } from '../../cluster/definition.ts';
 import { withNeeds } from '../../cluster/up-to.ts';
 import type { Millis } from '../../lib/ids.ts';
-import { type ActionContext, OK, type Outcome, RESOURCE_CLASSES } from '../../resources/agent.ts';
+import { type ActionContext, OK, type Outcome } from '../../resources/agent.ts';
+import { classOf } from '../../resources/manifests.ts';
 import type { Ports } from '../world.ts';
 import { callAgent } from './call-agent.ts';
 
@@ -27,7 +28,7 @@ export function filesystemsBelow(
   { name, type }: ResourceDefinition,
   resources: readonly ResourceDefinition[],
 ): readonly ResourceDefinition[] {
-  if (RESOURCE_CLASSES[type] !== 'application') return [];
+  if (classOf({ type }) !== 'application') return [];
   return withNeeds(resources, [name]).filter((one) => agents.get(one.type)?.room !== undefined);
 }
 

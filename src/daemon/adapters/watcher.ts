@@ -13,7 +13,8 @@ import { groupOf } from '../../cluster/queries.ts';
 import { type Clock, WITHDRAWN } from '../../lib/clock.ts';
 import type { GroupId, Millis } from '../../lib/ids.ts';
 import { seededRandom } from '../../lib/random.ts';
-import { type Outcome, RESOURCE_CLASSES } from '../../resources/agent.ts';
+import type { Outcome } from '../../resources/agent.ts';
+import { classOf } from '../../resources/manifests.ts';
 import {
   BETWEEN_TRIES_MS,
   isProof,
@@ -162,7 +163,7 @@ export class Watcher {
 
   /** Whether the storage can explain the failure of an application's probe that began at `askedMs`. */
   async #waitsForStorage({ definition, context }: Watch, askedMs: Millis): Promise<boolean> {
-    if (RESOURCE_CLASSES[definition.type] !== 'application') return false;
+    if (classOf(definition) !== 'application') return false;
     const storage = this.#storageUsedBy(context);
     const hasStalled = () => storage.some((one) => askedMs < one.stalledUntilMs + CATCH_UP_MS);
     if (!hasStalled()) await Promise.all(storage.map(askSoon));

@@ -19,6 +19,7 @@ import { GroupAges } from '../../planner/group-ages.ts';
 import { nextLookMs } from '../../planner/next-look.ts';
 import { NodeAges } from '../../planner/node-ages.ts';
 import { type PlannerInput, type PlannerOutput, plan } from '../../planner/planner.ts';
+import { classOf } from '../../resources/manifests.ts';
 import { planVolumes, type VolumePlan } from '../../volume/plan.ts';
 import type { NodeContext } from '../context.ts';
 import { type Effect, log } from '../effects.ts';
@@ -259,6 +260,7 @@ export class Leader {
       bootstrapTimeouts: config.timeouts,
       bootstrapVolumes: config.volumes,
       bootstrapGroups: config.groups,
+      classOf,
       inFlight: new Set([...term.inFlight.keys(), ...failing]),
       times: config.times,
       electionMs: term.electionMs,

@@ -4,7 +4,7 @@
  * tears the group down. An orderly stop waits.
  */
 
-import { RESOURCE_CLASSES } from '../../resources/agent.ts';
+import { classOf } from '../../resources/manifests.ts';
 import type { RunEvent, RunResource } from '../../resources/run/run-types.ts';
 
 /** Returns the event that the run may get, or why the adoption has failed. */
@@ -34,5 +34,5 @@ export function judgeAdoption(
 
 /** An operator may have stopped an application that is in maintenance. */
 function mayBeDown({ paused, type }: RunResource): boolean {
-  return paused && RESOURCE_CLASSES[type] === 'application';
+  return paused && classOf({ type }) === 'application';
 }

@@ -11,13 +11,10 @@ import { groupOf } from '../../cluster/queries.ts';
 import type { GroupState } from '../../cluster/state.ts';
 import { volumesUsedBy } from '../../cluster/volume-queries.ts';
 import type { Epoch, GroupId, Millis } from '../../lib/ids.ts';
-import { RESOURCE_CLASSES } from '../../resources/agent.ts';
+import { classOf, MANIFESTS } from '../../resources/manifests.ts';
 import type { NodeContext } from '../context.ts';
 import type { Effect } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
-
-/** The applications whose fitness asks the machine, and not the memory of this daemon, whether they still run. */
-const PROVING: readonly string[] = ['application', 'systemd', 'ocf'];
 
 type LateStopsEvent =
   | OfKind<NodeEvent, 'fitness-checked'>
@@ -92,10 +89,8 @@ export class LateStops {
     if (!verdict?.fit || verdict.revision !== revision) return false;
     if (verdict.atMs <= (this.endedMs.get(group) ?? -Infinity)) return false;
     // `stopped` also ends the wait for the lease. The fitness of a real address proves that it is gone.
-    return resources.every(({ type }) =>
-      RESOURCE_CLASSES[type] === 'application'
-        ? PROVING.includes(type)
-        : type !== 'emulated-address',
+    return resources.every(
+      (one) => MANIFESTS.get(one.type)?.provesStop ?? classOf(one) !== 'application',
     );
   }
 }

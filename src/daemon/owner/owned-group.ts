@@ -27,7 +27,7 @@ import { volumeDirectoriesOf } from '../../cluster/volume-queries.ts';
 import { assert, assertDefined } from '../../lib/assert.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { killTimeoutMs } from '../../planner/stop-budget.ts';
-import { RESOURCE_CLASSES } from '../../resources/agent.ts';
+import { classOf } from '../../resources/manifests.ts';
 import { GroupRun } from '../../resources/run/group-run.ts';
 import type { ActionEnd, RunEffect, RunEvent } from '../../resources/run/run-types.ts';
 import { timeThatSuffices, withTimeToStart } from '../../resources/run/start-time.ts';
@@ -113,7 +113,7 @@ export class OwnedGroup {
       incarnation,
       bootId,
       resources,
-      classOf: ({ type }) => RESOURCE_CLASSES[type] ?? 'application',
+      classOf,
       visibleFromMs: now + group.leaseRemainderMs,
       restarts: policyOf(group.definition).restarts,
       killTimeoutMs: killTimeoutMs(config.times.teardownMs),

@@ -17,6 +17,7 @@ import { candidatesFor } from '../../planner/placement.ts';
 import { type PlannerOutput, plan, type Waiting } from '../../planner/planner.ts';
 import type { PlannerInput, PlannerTimes } from '../../planner/planner-input.ts';
 import { SERVERS_WITH_WITNESS } from '../../planner/voters/plan-witness.ts';
+import { classOf } from '../../resources/manifests.ts';
 import { type BadSupposition, parseSupposition, type Supposed, suppose } from './suppositions.ts';
 import { volumeCommands, volumeStep, withMembersObeying } from './volumes.ts';
 
@@ -165,6 +166,7 @@ function inputOf(
     clusterId: state.clusterId ?? '',
     bootstrapMembers: [],
     bootstrapGroups: [],
+    classOf,
     inFlight: new Set(),
     times,
     electionMs: null,

@@ -12,7 +12,7 @@ import { groupsBeside } from '../../cluster/policy.ts';
 import type { GroupId, NodeId } from '../../lib/ids.ts';
 import type { ProblemCode } from '../../lib/problems.ts';
 import type { ActionContext } from '../agent.ts';
-import { floatingIpSchema } from '../types/index.ts';
+import { floatingIpSchema } from '../types/floating-ip/manifest.ts';
 import { virtualMacDevice } from '../types/virtual-mac/agent.ts';
 import { canonicalAddress, parseEndpoint } from '../values.ts';
 import type { HostFacts } from './host-facts.ts';

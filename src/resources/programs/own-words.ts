@@ -7,7 +7,7 @@
 
 import { readFile } from '../../linux/files.ts';
 import { processesBelow } from '../../linux/process/cgroup.ts';
-import type { ProgressSource } from '../types/index.ts';
+import type { ProgressSource } from './values.ts';
 
 /** So much of the end of a program's output is searched. */
 export const OUTPUT_BYTES = 16_384;

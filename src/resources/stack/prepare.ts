@@ -11,14 +11,16 @@ import { format, sizeOf } from '../../linux/disk/format.ts';
 import { readSuperblock, withDashes } from '../../linux/disk/superblock.ts';
 import type { ActionContext, ResourceAgent } from '../agent.ts';
 import { misconfigured, parametersOf } from '../parameters.ts';
+import { filesystemSchema } from '../types/filesystem/manifest.ts';
 import { cryptsetup } from '../types/luks/agent.ts';
+import { luksSchema } from '../types/luks/manifest.ts';
 import { readPartitions } from '../types/partition/agent.ts';
+import { partitionSchema } from '../types/partition/manifest.ts';
 import { layerAgents } from './agents.ts';
 import { namesBelow } from './below.ts';
 import { deviceAt, type Place, type StackOptions } from './devices.ts';
 import { LINUX, type StackHost } from './host.ts';
 import { type Limit, mustHave, mustRun } from './layer.ts';
-import { filesystemSchema, luksSchema, partitionSchema } from './values.ts';
 
 export type Step = {
   readonly resource: ResourceDefinition;

@@ -1,6 +1,6 @@
 /** When a run starts its power fence, and what waits for it. */
 import { expect, it } from 'vitest';
-import { RESOURCE_CLASSES } from '../../../src/resources/agent.ts';
+import { classOf } from '../../../src/resources/manifests.ts';
 import { GroupRun } from '../../../src/resources/run/group-run.ts';
 import type { RunEvent } from '../../../src/resources/run/run-types.ts';
 import { resource } from '../../cluster/a-cluster.ts';
@@ -16,7 +16,7 @@ function aRun(fails = '') {
       resource('disk', 'disk'),
       resource('app', 'application', ['power', 'disk']),
     ],
-    classOf: ({ type }) => RESOURCE_CLASSES[type] ?? 'application',
+    classOf,
     visibleFromMs: OLD_LEASE_MS,
     restarts: { count: 0, windowMs: 1 },
   });

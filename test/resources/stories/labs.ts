@@ -7,7 +7,7 @@ import type { Action } from '../../../src/resources/base-agent.ts';
 import { ApplicationAgent } from '../../../src/resources/types/application/agent.ts';
 import { FilesystemAgent } from '../../../src/resources/types/filesystem/agent.ts';
 import { FloatingIpAgent } from '../../../src/resources/types/floating-ip/agent.ts';
-import type { floatingIpSchema } from '../../../src/resources/types/index.ts';
+import type { floatingIpSchema } from '../../../src/resources/types/floating-ip/manifest.ts';
 import { RouteAgent } from '../../../src/resources/types/route/agent.ts';
 import { RoutingRuleAgent } from '../../../src/resources/types/routing-rule/agent.ts';
 import { VirtualMacAgent } from '../../../src/resources/types/virtual-mac/agent.ts';

@@ -13,7 +13,8 @@ import { assertDefined } from '../../../src/lib/assert.ts';
 import { monotonicClock as clock } from '../../../src/linux/clock.ts';
 import { deleteAddress } from '../../../src/linux/network/network.ts';
 import { addRule, deleteRule, hasRule } from '../../../src/linux/network/rules.ts';
-import { RESOURCE_CLASSES, type ResourceAgent } from '../../../src/resources/agent.ts';
+import type { ResourceAgent } from '../../../src/resources/agent.ts';
+import { classOf } from '../../../src/resources/manifests.ts';
 import { GroupRun } from '../../../src/resources/run/group-run.ts';
 import type { RunEvent } from '../../../src/resources/run/run-types.ts';
 import { ApplicationAgent } from '../../../src/resources/types/application/agent.ts';
@@ -61,7 +62,7 @@ function begin(below: readonly ResourceDefinition[], isCutOff: boolean) {
   const context = contextOf({ resources: [...resources, ...contextOf().resources] });
   const run = new GroupRun({
     ...{ ...context, resources, incarnation: 1, visibleFromMs: 0, killTimeoutMs: 20_000 },
-    classOf: ({ type }) => RESOURCE_CLASSES[type] ?? 'application',
+    classOf,
     restarts: { count: 1, windowMs: 60_000 },
   });
   const done: { readonly act: string; readonly atMs: number }[] = [];

@@ -40,7 +40,7 @@ export const ADOPTION: readonly Mutant[] = [
   {
     name: 'maintenance-excuses-a-lost-mount',
     file: 'src/daemon/owner/adoption.ts',
-    find: "paused && RESOURCE_CLASSES[type] === 'application'",
+    find: "paused && classOf({ type }) === 'application'",
     replace: 'paused',
     breaks: 'P2: maintenance excuses only an application that is down.',
     caughtBy: { file: daemon, test: 'a mount is gone, even in maintenance' },

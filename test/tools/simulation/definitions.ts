@@ -6,7 +6,8 @@ import type {
   VolumeDefinition,
 } from '../../../src/cluster/definition.ts';
 import { DEFAULT_POLICY } from '../../../src/cluster/policy.ts';
-import { RESOURCE_TYPES, VOLUME_DISK } from '../../../src/resources/types/index.ts';
+import { MANIFESTS } from '../../../src/resources/manifests.ts';
+import { VOLUME_DISK } from '../../../src/resources/types/disk/manifest.ts';
 import type { DiskSetting, GroupSetting, VolumeSetting } from './script.ts';
 
 type Parameters = Readonly<Record<string, Parameter>>;
@@ -44,7 +45,7 @@ function diskOf({ name, paths, target }: DiskSetting): ResourceDefinition {
 export function volumeOf(setting: VolumeSetting, defaults = false): VolumeDefinition {
   const { name: volume, nodes, onExpulsion } = setting;
   const filesystem = { type: 'gfs2', directory: `/srv/${volume}`, options: [] } as const;
-  const disk = { ...diskOf(setting), ...(defaults && VOLUME_DISK.times) };
+  const disk = { ...diskOf(setting), ...(defaults && VOLUME_DISK.timeouts) };
   return { volume, disk, filesystem, nodes, interconnect: 'ic1', onExpulsion };
 }
 
@@ -81,6 +82,6 @@ export function groupOf(
       resource('ip', 'floating-ip', []),
       resource('app', 'application', ['data', 'ip', ...power.map((one) => one.name)]),
       ...power,
-    ].map((one) => ({ ...one, ...(defaults && RESOURCE_TYPES[one.type]?.times) })),
+    ].map((one) => ({ ...one, ...(defaults && MANIFESTS.get(one.type)?.timeouts) })),
   };
 }

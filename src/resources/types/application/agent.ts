@@ -33,7 +33,7 @@ import {
   whileProgressing,
 } from '../../programs/start-progress.ts';
 import { stragglersEnd } from '../../programs/stragglers.ts';
-import { applicationSchema } from '../index.ts';
+import { applicationSchema } from './manifest.ts';
 import { followPidFile, openPidFile } from './pid-file.ts';
 
 /** The last run of a resource under this daemon. */

@@ -20,8 +20,8 @@ import { misconfigured } from '../../parameters.ts';
 import { resourceNamed } from '../../stack/devices.ts';
 import { LINUX } from '../../stack/host.ts';
 import { mustRun } from '../../stack/layer.ts';
-import { bindSchema } from '../../stack/values.ts';
 import { checkVacant } from '../filesystem/checks.ts';
+import { bindSchema } from './manifest.ts';
 
 type BindAction = Action<typeof bindSchema>;
 

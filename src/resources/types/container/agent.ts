@@ -36,9 +36,9 @@ import { readEnvironmentFile } from '../../programs/environment-file.ts';
 import type { ProcessHomeOptions } from '../../programs/process-home.ts';
 import { WIND_UP_MS } from '../../programs/start-progress.ts';
 import { ApplicationAgent } from '../application/agent.ts';
-import { containerSchema } from '../index.ts';
 import { type Container, engineOf } from './engines.ts';
 import { ImageSupply } from './image-supply.ts';
+import { containerSchema } from './manifest.ts';
 import { placeOf, writeFiles } from './place.ts';
 
 type ContainerAction = Action<typeof containerSchema>;

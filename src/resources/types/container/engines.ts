@@ -4,7 +4,7 @@
  * Reference: podman-run(1), docker-run(1), ctr(8).
  */
 import type { z } from 'zod';
-import type { containerSchema } from '../index.ts';
+import type { containerSchema } from './manifest.ts';
 
 type Command = readonly string[];
 export type ContainerParameters = z.output<typeof containerSchema>;

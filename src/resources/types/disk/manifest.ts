@@ -1,6 +1,6 @@
 /** The parameters of a `disk`. `docs/resources.md` explains them. */
 import { z } from 'zod';
-import { whyNoWholeDisk } from '../../stack/values.ts';
+import type { Form, Manifest } from '../../manifest.ts';
 import { parsed, words } from '../../values.ts';
 
 const IDENTITY = 'the identity (naa.6001405…) that `cat /sys/block/sdX/device/wwid` prints';
@@ -83,3 +83,59 @@ export const volumeDiskSchema = z
     for (const { path, message } of error?.issues ?? [])
       context.addIssue({ code: 'custom', path, message });
   });
+
+const PARTITION =
+  /^\/dev\/((s|v|xv)d[a-z]+\d+|nvme\d+n\d+p\d+|disk\/by-part.+|mapper\/mpath[a-z]+\d+|.+-part\d+)$/;
+
+const LOGICAL_VOLUME = /^\/dev\/((?!mapper\/|block\/|mpath\/)[^/]+\/[^/]+|.+\/dm-uuid-LVM-.+)$/;
+
+const ENCRYPTED = /^\/dev\/(mapper\/luks-|.+\/dm-uuid-CRYPT-)/;
+
+/** Why the path cannot be the `device` of a disk. Null if its name does not tell. */
+export function whyNoWholeDisk(path: string): string | null {
+  const refusal = (what: string, type: string) =>
+    `${path} names ${what}, and only a whole disk can be fenced; ` +
+    `remove \`device\`, and add a resource of type ${type}`;
+  if (PARTITION.test(path)) return refusal('a partition', 'partition');
+  if (LOGICAL_VOLUME.test(path)) return refusal('a logical volume', 'volume-group');
+  return ENCRYPTED.test(path) ? refusal('an encrypted device', 'luks') : null;
+}
+
+/** The other members may wait for a member that has lost this disk, so its check runs often. */
+export const VOLUME_DISK: Form = {
+  schema: volumeDiskSchema,
+  perNode: ['device'],
+  timeouts: {
+    startTimeoutMs: 30_000,
+    stopTimeoutMs: 60_000,
+    monitorIntervalMs: 500,
+    monitorTimeoutMs: 4_000,
+  },
+};
+
+export const manifest: Manifest = {
+  summary: 'A shared disk, fenced by a persistent reservation.',
+  class: 'disk',
+  schema: diskSchema,
+  perNode: ['device'],
+  timeouts: {
+    startTimeoutMs: 15_000,
+    stopTimeoutMs: 5_000,
+    monitorIntervalMs: 2_000,
+    monitorTimeoutMs: 4_000,
+  },
+  descriptions: {
+    identity: 'Identifies the shared disk on every node (VPD page 83h).',
+    device: '`/dev/…`, a list of paths, or `emulated:SOCKET#LUN`. Default: found by `identity`.',
+    adapter: 'How Holdfast sends reservation commands. Default: by the kind of disk.',
+    'reservation-type':
+      '1 (default) uses the first path, 5 all paths. 3 and 6 also keep other nodes from reading.',
+    'volatile-reservations': 'Accepts storage that forgets reservations when it loses power.',
+    'accept-late-writes': 'Accepts storage that cannot abort the writes of the old owner.',
+  },
+  createAgent: async (tools) => {
+    const { createDiskAgent } = await import('./agent.ts');
+    const { withBootFitness } = await import('./boot-fitness.ts');
+    return withBootFitness(createDiskAgent(tools), tools);
+  },
+};

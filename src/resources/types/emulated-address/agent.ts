@@ -12,7 +12,7 @@ import type { Teardown } from '../../../linux/teardown.ts';
 import { OK, type Outcome } from '../../agent.ts';
 import { type Action, BaseAgent } from '../../base-agent.ts';
 import { notRunning } from '../../outcome.ts';
-import { emulatedAddressSchema } from '../index.ts';
+import { emulatedAddressSchema } from './manifest.ts';
 
 type AddressAction = Action<typeof emulatedAddressSchema>;
 

@@ -36,7 +36,6 @@ import { allowPause } from '../../pause-allowance.ts';
 import { deviceAt, resourceNamed, type StackOptions } from '../../stack/devices.ts';
 import type { Limit } from '../../stack/layer.ts';
 import { GIVES_UP_BARRIERS } from '../../stack/mount-options.ts';
-import { filesystemSchema } from '../../stack/values.ts';
 import {
   checkSuperblock,
   checkVacant,
@@ -46,6 +45,7 @@ import {
   numberOf,
 } from './checks.ts';
 import { FilesystemCopies, rivalsOf } from './copies.ts';
+import { filesystemSchema } from './manifest.ts';
 import { FilesystemRoom } from './room.ts';
 import { FilesystemStop } from './stop.ts';
 

@@ -33,9 +33,9 @@ import { type Action, BaseAgent, type Changed, keyOf } from '../../base-agent.ts
 import { whenLinkIsBack } from '../../link-grace.ts';
 import { failed, notRunning, outcomeOf } from '../../outcome.ts';
 import type { Prerequisites } from '../../prerequisites/prerequisites.ts';
-import { floatingIpSchema } from '../index.ts';
 import { devicesOf } from '../virtual-mac/agent.ts';
 import { Announcer, LIFETIME_S } from './announcer.ts';
+import { floatingIpSchema } from './manifest.ts';
 
 export type FloatingIpOptions = {
   readonly clock: Clock;

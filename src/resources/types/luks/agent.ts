@@ -14,7 +14,7 @@ import type { Outcome } from '../../agent.ts';
 import type { Action } from '../../base-agent.ts';
 import type { StackHost } from '../../stack/host.ts';
 import { LayerAgent, type Limit, mustHave, mustRun, oneLine } from '../../stack/layer.ts';
-import { luksSchema } from '../../stack/values.ts';
+import { luksSchema } from './manifest.ts';
 
 type LuksAction = Action<typeof luksSchema>;
 type KeySource = LuksAction['parameters'];

@@ -18,8 +18,8 @@ import { type ActionContext, OK, type Outcome, type ResourceAgent } from '../../
 import type { Changed } from '../../base-agent.ts';
 import { outcomeOf, stillRuns } from '../../outcome.ts';
 import { checkParameters, parametersOf } from '../../parameters.ts';
-import { moduleSchema } from '../index.ts';
 import { refuseStrangers } from '../ocf/program.ts';
+import { moduleSchema } from './manifest.ts';
 
 /** What a module is given. */
 export type ModuleTools = {

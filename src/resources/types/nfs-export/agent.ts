@@ -22,8 +22,8 @@ import { run } from '../../../linux/process/run.ts';
 import type { Teardown } from '../../../linux/teardown.ts';
 import { OK, type Outcome } from '../../agent.ts';
 import { type Action, BaseAgent } from '../../base-agent.ts';
-import { nfsExportSchema } from '../../nfs-types.ts';
 import { failed, notRunning } from '../../outcome.ts';
+import { nfsExportSchema } from './manifest.ts';
 
 export type NfsExportOptions = {
   readonly clock: Clock;

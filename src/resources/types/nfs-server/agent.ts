@@ -33,8 +33,8 @@ import type { Teardown } from '../../../linux/teardown.ts';
 import { adopt } from '../../adopt.ts';
 import { OK, type Outcome, type ResourceAgent } from '../../agent.ts';
 import { type Action, BaseAgent, type Changed, keyOf } from '../../base-agent.ts';
-import { nfsServerSchema } from '../../nfs-types.ts';
 import { failed, notRunning } from '../../outcome.ts';
+import { nfsServerSchema } from './manifest.ts';
 
 export type NfsServerOptions = {
   readonly clock: Clock;

@@ -9,7 +9,7 @@ import { HoldfastError } from '../../../lib/error.ts';
 import type { Action } from '../../base-agent.ts';
 import type { StackHost } from '../../stack/host.ts';
 import { LayerAgent, type Limit, mustRun } from '../../stack/layer.ts';
-import { partitionSchema } from '../../stack/values.ts';
+import { partitionSchema } from './manifest.ts';
 
 type PartitionAction = Action<typeof partitionSchema>;
 /** `start` and `sectors` count 512 bytes, on every disk. */

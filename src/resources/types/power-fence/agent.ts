@@ -24,7 +24,7 @@ const deviceSchema = z.object({
   verify: z.boolean(),
 });
 
-/** A definition holds only scalars and lists of strings. So `resources/types/power-fence/manifest.ts` commits each device as JSON. */
+/** A definition holds only scalars and lists of strings. So `manifest.ts` commits each device as JSON. */
 export const committedPowerSchema = z.object({
   action: z.enum(['off', 'reboot']).default('off'),
   policy: z.enum(['required', 'best-effort']).default('required'),

@@ -4,6 +4,7 @@
  */
 import { z } from 'zod';
 import type { ResourceDefinition } from '../../../cluster/definition.ts';
+import type { Manifest } from '../../manifest.ts';
 import { duration, name } from '../../values.ts';
 
 export const PASSWORDS = ['passwd', 'password', 'snmp_priv_passwd'];
@@ -55,3 +56,31 @@ export function nodesWithoutDevice(
   const named = [parameters['devices']].flat().map((one) => JSON.parse(String(one)).node);
   return nodes.filter((node) => !named.includes(node));
 }
+
+export const manifest: Manifest = {
+  summary: 'Switches off a former owner that has not proven its stop.',
+  // Clients do not see it. The run still lets it wait for the old lease.
+  class: 'mount',
+  schema: powerFence,
+  timeouts: {
+    startTimeoutMs: 120_000,
+    stopTimeoutMs: 5_000,
+    monitorIntervalMs: 60_000,
+    monitorTimeoutMs: 5_000,
+  },
+  descriptions: {
+    action: 'Whether the machine stays off, or is switched on again.',
+    policy: 'With best-effort, the group starts even if all devices fail.',
+    devices: 'The power switches of all members.',
+    'devices.node': 'The node that this device switches off.',
+    program: 'A program of fence-agents, such as fence_ipmilan.',
+    'devices.options': 'The options of the program. Use passwd_script for a password.',
+    'devices.level': 'Lower levels are tried first. All devices of a level must succeed.',
+    delay: 'The pause before the first attempt.',
+    retries: 'The number of further attempts.',
+    'retry-delay': 'The pause before each further attempt.',
+    'devices.timeout': 'The limit for one run of the program.',
+    verify: 'Reads the power state back, instead of trusting the exit status.',
+  },
+  createAgent: async (tools) => new (await import('./agent.ts')).PowerFenceAgent(tools),
+};

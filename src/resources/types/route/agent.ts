@@ -10,12 +10,13 @@ import { link } from '../../../linux/network/network.ts';
 import type { Route } from '../../../linux/network/route-message.ts';
 import { addRoute, deleteRoute, hasRoute } from '../../../linux/network/routes.ts';
 import type { Teardown } from '../../../linux/teardown.ts';
-import { OK, type Outcome, RESOURCE_CLASSES } from '../../agent.ts';
+import { OK, type Outcome } from '../../agent.ts';
 import { type Action, BaseAgent } from '../../base-agent.ts';
 import { whenLinkIsBack } from '../../link-grace.ts';
+import { classOf } from '../../manifests.ts';
 import { failed, notRunning, outcomeOf } from '../../outcome.ts';
-import { routeSchema } from '../index.ts';
 import { devicesOf } from '../virtual-mac/agent.ts';
+import { routeSchema } from './manifest.ts';
 
 type RouteAction = Action<typeof routeSchema>;
 
@@ -33,7 +34,7 @@ export class RouteAgent extends BaseAgent<typeof routeSchema> {
     const isDown = action.parameters.on === undefined && !(await link(route.device)).up;
     // A script that the route needs may set the device up.
     const isScripted = action.resources.some(
-      ({ name, type }) => action.needs.includes(name) && RESOURCE_CLASSES[type] === 'application',
+      ({ name, type }) => action.needs.includes(name) && classOf({ type }) === 'application',
     );
     if (isDown && !isScripted) return failed('LINK_DOWN', route.device);
     return (await hasRoute(route))

@@ -10,7 +10,7 @@ import type { Teardown } from '../../../linux/teardown.ts';
 import { OK, type Outcome } from '../../agent.ts';
 import { type Action, BaseAgent } from '../../base-agent.ts';
 import { failed, notRunning } from '../../outcome.ts';
-import { routingRuleSchema } from '../index.ts';
+import { routingRuleSchema } from './manifest.ts';
 
 type RuleAction = Action<typeof routingRuleSchema>;
 

@@ -22,7 +22,7 @@ import { readEnvironmentFile } from '../../programs/environment-file.ts';
 import { failoverEnvironment } from '../../programs/failover-environment.ts';
 import { type ProcessHomeOptions, ProcessHomes } from '../../programs/process-home.ts';
 import { ask } from '../../programs/readiness.ts';
-import { stepsSchema } from '../index.ts';
+import { stepsSchema } from './manifest.ts';
 
 type StepsAction = Action<typeof stepsSchema>;
 

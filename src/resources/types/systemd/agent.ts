@@ -39,8 +39,8 @@ import {
   whileProgressing,
 } from '../../programs/start-progress.ts';
 import { STRAGGLERS_KILLED, stragglersEnd } from '../../programs/stragglers.ts';
-import { systemdSchema } from '../index.ts';
 import { DAEMON_UNIT, DropIns, mayAskForTime } from './drop-in.ts';
+import { systemdSchema } from './manifest.ts';
 import { Systemctl, type UnitAction, unitOf } from './systemctl.ts';
 import { describe, ended, hasEnded, hasJob, isDown, isUp, type UnitState } from './unit-state.ts';
 

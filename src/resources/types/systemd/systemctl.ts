@@ -10,7 +10,7 @@ import { HoldfastError } from '../../../lib/error.ts';
 import type { Millis } from '../../../lib/ids.ts';
 import { type Completion, run } from '../../../linux/process/run.ts';
 import type { Action } from '../../base-agent.ts';
-import type { systemdSchema } from '../index.ts';
+import type { systemdSchema } from './manifest.ts';
 import { ALL_PROPERTIES, parseState, type UnitState, usersOf } from './unit-state.ts';
 
 export type UnitAction = Action<typeof systemdSchema>;

@@ -31,7 +31,9 @@ import { type Action, BaseAgent } from '../../base-agent.ts';
 import { whenLinkIsBack } from '../../link-grace.ts';
 import { failed, notRunning, outcomeOf } from '../../outcome.ts';
 import { misconfigured } from '../../parameters.ts';
-import { type floatingIpSchema, type routeSchema, virtualMacSchema } from '../index.ts';
+import type { floatingIpSchema } from '../floating-ip/manifest.ts';
+import type { routeSchema } from '../route/manifest.ts';
+import { virtualMacSchema } from './manifest.ts';
 
 type Place = Pick<ActionContext, 'clusterId' | 'group'>;
 

@@ -15,7 +15,7 @@ import { SingleFlight } from '../../../linux/single-flight.ts';
 import type { Action } from '../../base-agent.ts';
 import type { StackHost } from '../../stack/host.ts';
 import { LayerAgent, type Limit, mustRun } from '../../stack/layer.ts';
-import { volumeGroupSchema } from '../../stack/values.ts';
+import { volumeGroupSchema } from './manifest.ts';
 
 type GroupAction = Action<typeof volumeGroupSchema>;
 

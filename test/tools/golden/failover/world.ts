@@ -20,6 +20,7 @@ import type { MoveQuestion } from '../../../../src/planner/move.ts';
 import { NodeAges } from '../../../../src/planner/node-ages.ts';
 import { type PlannerInput, type PlannerOutput, plan } from '../../../../src/planner/planner.ts';
 import { maxFitnessAgeMs } from '../../../../src/planner/planner-input.ts';
+import { classOf } from '../../../../src/resources/manifests.ts';
 import { StoryFailure } from '../story.ts';
 import { Electing } from './electing.ts';
 import { TIMES } from './machine.ts';
@@ -125,6 +126,7 @@ export class World {
       clusterId: CLUSTER_ID,
       bootstrapMembers: this.bootstrapMembers,
       bootstrapGroups: this.bootstrapGroups,
+      classOf,
       inFlight: new Set(this.inFlight.keys()),
       times: TIMES,
       electionMs: this.electionMs,

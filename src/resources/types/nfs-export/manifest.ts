@@ -1,14 +1,7 @@
-/** The parameters of `nfs-server` and `nfs-export`. `nfs.ts` checks their order. Reference: exports(5). */
+/** The type `nfs-export`. */
 import { z } from 'zod';
-import { absolutePath, ipAddress, words } from './values.ts';
-
-export const nfsServerSchema = z.strictObject({
-  directory: absolutePath,
-  address: ipAddress,
-  threads: z.int().min(1).max(1_024).optional(),
-  // The limits of the kernel's NFS server and of its lock manager.
-  'grace-seconds': z.int().min(10).max(240).optional(),
-});
+import type { Manifest } from '../../manifest.ts';
+import { absolutePath, words } from '../../values.ts';
 
 const OPTIONS = [
   /^(r[ow]|a?sync|(in)?secure(_locks)?|(no)?(hide|crossmnt)|nordirplus|security_label|sign_fh)$/,
@@ -33,3 +26,21 @@ export const nfsExportSchema = z.strictObject({
     }
   }),
 });
+
+export const manifest: Manifest = {
+  summary: 'A directory that NFS clients may mount.',
+  class: 'application',
+  schema: nfsExportSchema,
+  timeouts: {
+    startTimeoutMs: 20_000,
+    stopTimeoutMs: 20_000,
+    monitorIntervalMs: 5_000,
+    monitorTimeoutMs: 10_000,
+  },
+  descriptions: {
+    directory: 'The directory to export.',
+    clients: 'The hosts or networks that may mount the export.',
+    options: 'Options as in exports(5). They must include fsid=.',
+  },
+  createAgent: async (tools) => new (await import('./agent.ts')).NfsExportAgent(tools),
+};

@@ -1,0 +1,76 @@
+/** All that the rest of Holdfast knows about a type of resource. `docs/contributing.md` shows how to add one. */
+import type { z } from 'zod';
+import type { Parameter, ResourceClass, ResourceDefinition } from '../cluster/definition.ts';
+import type { Clock } from '../lib/clock.ts';
+import type { PacketFilter } from '../linux/network/packet-filter.ts';
+import type { ActionContext, ResourceAgent } from './agent.ts';
+import type { Prerequisites } from './prerequisites/prerequisites.ts';
+
+export type ActionTimeouts = Pick<
+  ResourceDefinition,
+  'startTimeoutMs' | 'stopTimeoutMs' | 'monitorIntervalMs' | 'monitorTimeoutMs'
+>;
+
+/** How a file defines such a resource. */
+export type Form = {
+  /**
+   * Its output is committed, and the agent reads that with the same schema. So the output holds only scalars and lists
+   * of words. The schema asks nothing of the machine, so a file can be checked anywhere.
+   */
+  readonly schema: z.ZodType<Readonly<Record<string, Parameter | undefined>>>;
+  /** Parameters that may be written as `{per-node: {…}}`. What they name is local to a machine. */
+  readonly perNode?: readonly string[];
+  /** Parameter → the types of resource that it may name in its group. Each name becomes a `needs`. */
+  readonly refersTo?: Readonly<Record<string, string | readonly string[]>>;
+  readonly timeouts: ActionTimeouts;
+};
+
+export type Manifest = Form & {
+  readonly summary: string;
+  readonly class: ResourceClass;
+  /** The meaning of each parameter, unless `COMMON_DESCRIPTIONS` has it. `parent.key` wins over `key`. */
+  readonly descriptions: Readonly<Record<string, string>>;
+  /**
+   * The fitness check asks the machine, and not the daemon's memory, whether the resource still runs.
+   * Default: true, except for the class `application`.
+   */
+  readonly provesStop?: boolean;
+  /** Loads the agent's code, which only a daemon needs. Null: the runtime makes this agent. */
+  readonly createAgent: ((tools: AgentTools) => Promise<ResourceAgent>) | null;
+};
+
+export type AgentTools = {
+  readonly clock: Clock;
+  readonly log: (line: string) => void;
+  /** Where the output of applications goes. */
+  readonly logDirectory: string;
+  /** This node's name on emulated disks. */
+  readonly initiator: string;
+  readonly filter: PacketFilter;
+  readonly prerequisites: Prerequisites;
+  /** The device under which this node may write to a disk that it has taken. */
+  readonly deviceOf: (disk: ResourceDefinition, context: ActionContext) => Promise<string>;
+};
+
+/** The parameters that several types have. */
+export const COMMON_DESCRIPTIONS: Manifest['descriptions'] = {
+  disk: 'The resource that this one lies on.',
+  volume: 'The logical volume, if `disk` names a volume group.',
+  size: 'For `holdfast disk prepare`: the size of the partition or volume. Default: the rest.',
+  uuid: 'A start refuses a partition or file system with another UUID.',
+  address: 'The address that clients use. It moves with the group.',
+  device: 'The network device. Set either this or `on`.',
+  on: 'The virtual-mac resource to use instead of `device`.',
+  recover: 'A command that runs before each start, and must succeed.',
+  user: 'All commands of the application run as this user.',
+  environment: 'Environment variables. Put passwords into `environment-file`.',
+  'environment-file': 'A file with NAME=VALUE lines on each node, owned by root, mode 0600.',
+  progress: 'Whose words show that a start advances. With output, each new line counts.',
+  readiness: 'The start is complete when this probe succeeds.',
+  monitor: 'The health check after the start. Default: the same as `readiness`.',
+  tcp: 'The probe connects to this port.',
+  http: 'The probe requests this URL.',
+  command: 'The probe runs this program, and expects exit status 0.',
+  table: 'The number of the routing table.',
+  'link-grace': 'How long another node must have a link while the owner has none. Default: 5s.',
+};

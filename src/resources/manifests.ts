@@ -1,0 +1,13 @@
+/** Looks up the types of `types/index.ts`. */
+import type { ResourceClass, ResourceDefinition } from '../cluster/definition.ts';
+import type { Manifest } from './manifest.ts';
+import * as types from './types/index.ts';
+
+export const MANIFESTS: ReadonlyMap<string, Manifest> = new Map(
+  Object.entries(types).sort(([one], [other]) => (one < other ? -1 : 1)),
+);
+
+/** A type of another release counts as an application. */
+export function classOf({ type }: Pick<ResourceDefinition, 'type'>): ResourceClass {
+  return MANIFESTS.get(type)?.class ?? 'application';
+}

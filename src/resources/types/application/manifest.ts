@@ -1,0 +1,80 @@
+/** The type `application`. */
+import { z } from 'zod';
+import type { Manifest } from '../../manifest.ts';
+import { environment, probe, progressSource, signalName } from '../../programs/values.ts';
+import { absolutePath, userName, words } from '../../values.ts';
+
+export const applicationSchema = z
+  .strictObject({
+    command: words.optional(),
+    prestart: z.boolean().optional(),
+    start: words.optional(),
+    'pid-file': absolutePath.optional(),
+    stop: words.optional(),
+    'stop-signal': signalName.optional(),
+    recover: words.optional(),
+    user: userName.optional(),
+    directory: absolutePath.optional(),
+    environment: environment.optional(),
+    'environment-file': absolutePath.optional(),
+    readiness: probe.optional(),
+    progress: progressSource.optional(),
+    monitor: probe.optional(),
+  })
+  .superRefine(({ command, prestart, start }, context) => {
+    const refuse = (key: string, message: string): void =>
+      context.addIssue({ code: 'custom', path: [key], message });
+    if ((command === undefined) === (start === undefined)) {
+      refuse(
+        'command',
+        'it needs either `command` or `start`; use only `command` if the program stays in the foreground',
+      );
+    }
+    if (prestart === true && command === undefined && start !== undefined) {
+      refuse('prestart', '`prestart` needs `command`; remove `prestart`, or use `command`');
+    }
+  });
+
+const STARTS_CONTAINER = /^(\S*\/)?(docker|podman|nerdctl|ctr) (container )?(run|start) /;
+
+/** Only the container agent may run an engine as an application. */
+const applicationInFile = applicationSchema.refine(
+  ({ command, start = [] }) => !STARTS_CONTAINER.test((command ?? start).join(' ')),
+  'this container would outlive the lease; use a resource of type `container`',
+);
+
+export const manifest: Manifest = {
+  summary: 'A program that Holdfast starts and watches.',
+  class: 'application',
+  schema: applicationInFile,
+  perNode: [
+    'command',
+    'start',
+    'pid-file',
+    'stop',
+    'recover',
+    'user',
+    'directory',
+    'environment',
+    'environment-file',
+    'readiness',
+    'monitor',
+  ],
+  timeouts: {
+    startTimeoutMs: 30_000,
+    stopTimeoutMs: 15_000,
+    monitorIntervalMs: 1_000,
+    monitorTimeoutMs: 5_000,
+  },
+  descriptions: {
+    command: 'The program and its arguments. It may go into the background.',
+    prestart: 'Runs `command` early. It must wait for the line `start` on standard input.',
+    start: 'Instead of `command`: a script that leaves a program in the background.',
+    'pid-file': 'Names the main process of a program that goes into the background.',
+    stop: 'A command that ends the application. It gets the whole stop timeout.',
+    'stop-signal': 'Ends the application if `stop` is missing or fails. Default: SIGTERM.',
+    directory: 'The working directory.',
+  },
+  provesStop: true,
+  createAgent: async (tools) => new (await import('./agent.ts')).ApplicationAgent(tools),
+};

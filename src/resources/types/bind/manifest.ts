@@ -1,0 +1,33 @@
+/** The type `bind`. */
+import { z } from 'zod';
+import type { Manifest } from '../../manifest.ts';
+import { matching, mountPoint } from '../../stack/values.ts';
+import { name } from '../../values.ts';
+
+export const bindSchema = z.strictObject({
+  filesystem: name,
+  subdirectory: matching(
+    /^(?!\/)(?!(.*\/)?\.\.(\/|$)).+$/,
+    'a path inside the file system, such as www/uploads',
+  ).optional(),
+  directory: mountPoint,
+});
+
+export const manifest: Manifest = {
+  summary: 'A directory of a shared file system that also appears in another place.',
+  class: 'mount',
+  schema: bindSchema,
+  refersTo: { filesystem: ['filesystem', 'volume'] },
+  timeouts: {
+    startTimeoutMs: 15_000,
+    stopTimeoutMs: 15_000,
+    monitorIntervalMs: 2_000,
+    monitorTimeoutMs: 5_000,
+  },
+  descriptions: {
+    filesystem: 'The filesystem or volume resource that holds the directory.',
+    subdirectory: 'The directory inside the file system. Default: its top.',
+    directory: 'Where the directory also appears.',
+  },
+  createAgent: async (tools) => new (await import('./agent.ts')).BindAgent(tools),
+};

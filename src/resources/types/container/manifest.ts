@@ -1,0 +1,60 @@
+/** The type `container`. */
+import { z } from 'zod';
+import type { Manifest } from '../../manifest.ts';
+import { environment, probe, progressSource, signalName } from '../../programs/values.ts';
+import { absolutePath, words } from '../../values.ts';
+
+/** With one of these, a container would leave its control group, lose its name, or start without a lease. */
+const RESERVED_OPTION = /^(-[it]*d[it]*|--(detach|restart|name|pod|cgroups?|cgroup-parent))(=|$)/;
+
+const engineOption = z
+  .string()
+  .refine(
+    (word) => !RESERVED_OPTION.test(word),
+    'Holdfast names, places and restarts the container itself; remove this option',
+  );
+
+const volume = z
+  .string()
+  .regex(/^\/[^:,]*:\/[^:,]*(:[\w,]+)?$/, 'expected /ON/THE/NODE:/INSIDE, optionally with :ro');
+
+export const containerSchema = z.strictObject({
+  image: z.string().regex(/^\w[\w.:/@-]*$/, 'expected the name of an image'),
+  engine: z.enum(['podman', 'docker', 'containerd']).optional(),
+  command: words.optional(),
+  volumes: z.array(volume).optional(),
+  options: z.array(engineOption).optional(),
+  environment: environment
+    .refine((all) => !all.join('').includes('\n'), 'expected values of one line')
+    .optional(),
+  'environment-file': absolutePath.optional(),
+  'stop-signal': signalName.optional(),
+  recover: words.optional(),
+  readiness: probe.optional(),
+  progress: progressSource.optional(),
+  monitor: probe.optional(),
+});
+
+export const manifest: Manifest = {
+  summary: 'A container of Podman, Docker or containerd.',
+  class: 'application',
+  schema: containerSchema,
+  perNode: ['engine', 'options', 'environment', 'environment-file', 'readiness', 'monitor'],
+  timeouts: {
+    startTimeoutMs: 60_000,
+    stopTimeoutMs: 30_000,
+    monitorIntervalMs: 2_000,
+    monitorTimeoutMs: 10_000,
+  },
+  descriptions: {
+    image:
+      'The image, with a fixed tag or a digest. containerd needs the full name, with its registry.',
+    engine:
+      'The program that runs the container. It and Holdfast must run as root. Default: podman.',
+    command: 'The words after the image. With containerd they also replace the entry point.',
+    volumes: 'Directories of the node that the container sees, such as /srv/web:/data.',
+    options: 'More options for the `run` command of the engine.',
+    'stop-signal': 'Ends the container. Default: the signal that the image names.',
+  },
+  createAgent: async (tools) => new (await import('./agent.ts')).ContainerAgent(tools),
+};

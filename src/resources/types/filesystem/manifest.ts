@@ -1,0 +1,39 @@
+/** The type `filesystem`. */
+import { z } from 'zod';
+import type { Manifest } from '../../manifest.ts';
+import { filesystemType, mountOptions } from '../../stack/mount-options.ts';
+import { matching, mountPoint, place } from '../../stack/values.ts';
+
+const uuid = matching(
+  /^[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}$/,
+  'the UUID that `blkid` prints',
+);
+
+export const filesystemSchema = z.strictObject({
+  ...place,
+  directory: mountPoint,
+  type: filesystemType,
+  uuid: uuid.optional(),
+  options: mountOptions.optional(),
+  'write-probe': z.boolean().optional(),
+});
+
+export const manifest: Manifest = {
+  summary: 'A journaled file system that only the owner mounts.',
+  class: 'mount',
+  schema: filesystemSchema,
+  refersTo: { disk: ['disk', 'partition', 'volume-group', 'luks'] },
+  timeouts: {
+    startTimeoutMs: 60_000,
+    stopTimeoutMs: 15_000,
+    monitorIntervalMs: 2_000,
+    monitorTimeoutMs: 5_000,
+  },
+  descriptions: {
+    directory: 'The mount point. A symbolic link on the way must belong to root.',
+    type: 'The file system: ext4, xfs, ext3, or btrfs on one device.',
+    options: 'Mount options. They must keep the journal and write barriers on.',
+    'write-probe': 'The health check also writes and syncs a file.',
+  },
+  createAgent: async (tools) => new (await import('./agent.ts')).FilesystemAgent(tools),
+};

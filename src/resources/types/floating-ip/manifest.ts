@@ -1,0 +1,57 @@
+/** The type `floating-ip`. */
+import { z } from 'zod';
+import type { Manifest } from '../../manifest.ts';
+import {
+  cidr,
+  deviceName,
+  duration,
+  ipAddress,
+  name,
+  oneFamily,
+  oneOfDevices,
+  parsed,
+  parseEndpoint,
+} from '../../values.ts';
+
+/** A definition holds lists of words, so a port becomes a word. */
+const port = parsed(
+  (value) =>
+    typeof value === 'object' ? null : (parseEndpoint(`h:${value}`)?.port.toString() ?? null),
+  'a port from 1 to 65535',
+  { type: 'integer' },
+);
+
+export const floatingIpSchema = z
+  .strictObject({
+    address: cidr,
+    device: deviceName.optional(),
+    on: name.optional(),
+    gateway: ipAddress.optional(),
+    'gateway-loss': z.enum(['report', 'move']).optional(),
+    'link-grace': duration.optional(),
+    ports: z.array(port).optional(),
+  })
+  .superRefine(oneOfDevices)
+  .superRefine(oneFamily);
+
+export const manifest: Manifest = {
+  summary: 'An IP address that moves with the group.',
+  class: 'address',
+  schema: floatingIpSchema,
+  perNode: ['device', 'gateway'],
+  refersTo: { on: 'virtual-mac' },
+  timeouts: {
+    startTimeoutMs: 5_000,
+    stopTimeoutMs: 5_000,
+    monitorIntervalMs: 1_000,
+    monitorTimeoutMs: 3_000,
+  },
+  descriptions: {
+    gateway: 'A node takes the group only if this neighbour answers.',
+    ports:
+      'The TCP ports of the service. Each node checks that they are free and open. Default: those of a probe.',
+    'gateway-loss':
+      'With move, the group goes to a node that has reached the gateway for 10 s. Default: report.',
+  },
+  createAgent: async (tools) => new (await import('./agent.ts')).FloatingIpAgent(tools),
+};

@@ -1,0 +1,39 @@
+/** The type `luks`. */
+import { z } from 'zod';
+import type { Manifest } from '../../manifest.ts';
+import { matching, place } from '../../stack/values.ts';
+import { absolutePath } from '../../values.ts';
+
+const KEY_SOURCES = ['key-file', 'key-command', 'key-keyring'] as const;
+
+export const luksSchema = z
+  .strictObject({
+    ...place,
+    'key-file': absolutePath.optional(),
+    'key-command': z.array(z.string(), 'expected a list of words').min(1).optional(),
+    'key-keyring': matching(/^\w[\w:.@/-]{0,127}$/, 'the description of a key').optional(),
+  })
+  .refine(
+    (given) => KEY_SOURCES.filter((key) => given[key] !== undefined).length === 1,
+    'the key needs exactly one source; set one of `key-file`, `key-command` and `key-keyring`',
+  );
+
+export const manifest: Manifest = {
+  summary: 'An encrypted device on a shared disk.',
+  class: 'mount',
+  schema: luksSchema,
+  perNode: ['key-file', 'key-command', 'key-keyring'],
+  refersTo: { disk: ['disk', 'partition', 'volume-group'] },
+  timeouts: {
+    startTimeoutMs: 60_000,
+    stopTimeoutMs: 15_000,
+    monitorIntervalMs: 5_000,
+    monitorTimeoutMs: 5_000,
+  },
+  descriptions: {
+    'key-file': 'A file with the key on each node, owned by root, mode 0600.',
+    'key-command': 'A command that prints the key. A line end counts as part of the key.',
+    'key-keyring': 'The description of a key of type user in the user keyring of root.',
+  },
+  createAgent: async (tools) => new (await import('./agent.ts')).LuksAgent(tools),
+};

@@ -1,0 +1,29 @@
+/** The type `module`. */
+import { z } from 'zod';
+import type { Manifest } from '../../manifest.ts';
+import { agentParameters } from '../../programs/values.ts';
+
+export const moduleSchema = z.strictObject({
+  module: z.string().regex(/^[\w-][\w.-]*$/, 'expected the name of a module, without its ending'),
+  parameters: agentParameters.optional(),
+});
+
+export const manifest: Manifest = {
+  summary: 'A resource of your own JavaScript agent.',
+  class: 'application',
+  schema: moduleSchema,
+  perNode: ['parameters'],
+  timeouts: {
+    startTimeoutMs: 30_000,
+    stopTimeoutMs: 15_000,
+    monitorIntervalMs: 2_000,
+    monitorTimeoutMs: 5_000,
+  },
+  descriptions: {
+    module: 'The name of a module in /etc/holdfast/agents, without .js.',
+  },
+  createAgent: async (tools) => {
+    const { OCF_PLACES } = await import('../ocf/program.ts');
+    return new (await import('./agent.ts')).ModuleAgent({ ...tools, ...OCF_PLACES });
+  },
+};

@@ -1,0 +1,37 @@
+/** The type `ocf`. */
+import { z } from 'zod';
+import type { Manifest } from '../../manifest.ts';
+import { agentParameters } from '../../programs/values.ts';
+
+export const ocfSchema = z.strictObject({
+  agent: z
+    .string()
+    .regex(
+      /^([\w-][\w.-]*:)?[\w-][\w.-]*$/,
+      'expected PROVIDER:TYPE such as heartbeat:pgsql, or the name of an agent of your own',
+    ),
+  parameters: agentParameters.optional(),
+  'check-level': z.int().min(0).max(100).optional(),
+});
+
+export const manifest: Manifest = {
+  summary: 'A resource of an OCF agent.',
+  class: 'application',
+  schema: ocfSchema,
+  perNode: ['parameters'],
+  timeouts: {
+    startTimeoutMs: 60_000,
+    stopTimeoutMs: 60_000,
+    monitorIntervalMs: 10_000,
+    monitorTimeoutMs: 20_000,
+  },
+  descriptions: {
+    agent: 'An OCF agent such as heartbeat:pgsql, or a program in /etc/holdfast/agents.',
+    'check-level': 'The depth of the health check (OCF_CHECK_LEVEL).',
+  },
+  provesStop: true,
+  createAgent: async (tools) => {
+    const { OCF_PLACES } = await import('./program.ts');
+    return new (await import('./agent.ts')).OcfAgent({ ...tools, places: OCF_PLACES });
+  },
+};

@@ -1,0 +1,32 @@
+/** The type `partition`. */
+import { z } from 'zod';
+import type { Manifest } from '../../manifest.ts';
+import { matching, size } from '../../stack/values.ts';
+import { name } from '../../values.ts';
+
+export const partitionSchema = z.strictObject({
+  disk: name,
+  number: z.int().min(1).max(128),
+  uuid: matching(
+    /^[0-9a-fA-F]{8}-[0-9a-fA-F-]{2,27}$/,
+    'the PARTUUID that `blkid` prints',
+  ).optional(),
+  size: size.optional(),
+});
+
+export const manifest: Manifest = {
+  summary: 'A partition of a shared disk.',
+  class: 'mount',
+  schema: partitionSchema,
+  refersTo: { disk: 'disk' },
+  timeouts: {
+    startTimeoutMs: 30_000,
+    stopTimeoutMs: 15_000,
+    monitorIntervalMs: 30_000,
+    monitorTimeoutMs: 20_000,
+  },
+  descriptions: {
+    number: 'The number in the partition table.',
+  },
+  createAgent: async (tools) => new (await import('./agent.ts')).PartitionAgent(tools),
+};

@@ -1,0 +1,35 @@
+/** The type `steps`. */
+import { z } from 'zod';
+import type { Manifest } from '../../manifest.ts';
+import { environment, probe } from '../../programs/values.ts';
+import { absolutePath, userName, words } from '../../values.ts';
+
+export const stepsSchema = z.strictObject({
+  start: words,
+  stop: words.optional(),
+  user: userName.optional(),
+  directory: absolutePath.optional(),
+  environment: environment.optional(),
+  'environment-file': absolutePath.optional(),
+  monitor: probe.optional(),
+});
+
+export const manifest: Manifest = {
+  summary: 'Commands that leave no process.',
+  class: 'application',
+  schema: stepsSchema,
+  perNode: ['start', 'stop', 'user', 'directory', 'environment', 'environment-file', 'monitor'],
+  timeouts: {
+    startTimeoutMs: 30_000,
+    stopTimeoutMs: 15_000,
+    monitorIntervalMs: 5_000,
+    monitorTimeoutMs: 5_000,
+  },
+  descriptions: {
+    start: 'Runs once when the group starts. Exit status 0 means started.',
+    stop: 'Undoes `start`. Runs once when the group stops.',
+    directory: 'The working directory.',
+    monitor: 'Checks that the effect of `start` is still there.',
+  },
+  createAgent: async (tools) => new (await import('./agent.ts')).StepsAgent(tools),
+};

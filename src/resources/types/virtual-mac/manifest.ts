@@ -1,0 +1,28 @@
+/** The type `virtual-mac`. */
+import { z } from 'zod';
+import type { Manifest } from '../../manifest.ts';
+import { deviceName, duration, macAddress } from '../../values.ts';
+
+export const virtualMacSchema = z.strictObject({
+  parent: deviceName,
+  mac: macAddress.optional(),
+  'link-grace': duration.optional(),
+});
+
+export const manifest: Manifest = {
+  summary: 'A MAC address that moves with the group.',
+  class: 'address',
+  schema: virtualMacSchema,
+  perNode: ['parent'],
+  timeouts: {
+    startTimeoutMs: 5_000,
+    stopTimeoutMs: 5_000,
+    monitorIntervalMs: 1_000,
+    monitorTimeoutMs: 3_000,
+  },
+  descriptions: {
+    parent: 'The network device that carries the virtual MAC.',
+    mac: 'The MAC address. Default: derived from cluster, group and name.',
+  },
+  createAgent: async (tools) => new (await import('./agent.ts')).VirtualMacAgent(tools),
+};

@@ -1,0 +1,28 @@
+/** The type `volume-group`. */
+import { z } from 'zod';
+import type { Manifest } from '../../manifest.ts';
+import { lvmName } from '../../stack/values.ts';
+import { name } from '../../values.ts';
+
+export const volumeGroupSchema = z.strictObject({
+  name: lvmName,
+  disks: z.array(name, 'expected a list of resources, such as [disk-a, disk-b]').min(1),
+});
+
+export const manifest: Manifest = {
+  summary: 'A volume group of LVM on shared disks.',
+  class: 'mount',
+  schema: volumeGroupSchema,
+  refersTo: { disks: ['disk', 'partition', 'luks'] },
+  timeouts: {
+    startTimeoutMs: 60_000,
+    stopTimeoutMs: 30_000,
+    monitorIntervalMs: 30_000,
+    monitorTimeoutMs: 20_000,
+  },
+  descriptions: {
+    name: 'The name of the volume group in LVM.',
+    disks: 'The resources that hold all its physical volumes.',
+  },
+  createAgent: async (tools) => new (await import('./agent.ts')).VolumeGroupAgent(tools),
+};

@@ -1,0 +1,52 @@
+/** `npm run generate`: writes the schema for editors and the reference page from the list of resource types. */
+import { writeFileSync } from 'node:fs';
+import { configJsonSchema } from '../../src/config/json-schema.ts';
+import { assertDefined } from '../../src/lib/assert.ts';
+import { writtenDuration } from '../../src/lib/duration.ts';
+import { MANIFESTS } from '../../src/resources/manifests.ts';
+import { ROOT } from './tiers.ts';
+
+type Schema = {
+  readonly properties?: Readonly<Record<string, Schema>>;
+  readonly items?: Schema;
+  readonly oneOf?: readonly Schema[];
+  readonly anyOf?: readonly Schema[];
+  readonly required?: readonly string[];
+  readonly enum?: readonly string[];
+  readonly const?: string;
+  readonly description?: string;
+};
+
+const HEAD = `# Resource types
+
+Required parameters are **bold**. Those marked † may differ between nodes: \`{per-node: {node1: …, node2: …}}\`.
+[Resources](resources.md) explains how the types behave. \`npm run generate\` writes this page.
+`;
+
+export function referencePage(): string {
+  const whole: Schema = configJsonSchema();
+  const types = whole.properties?.['groups']?.items?.properties?.['resources']?.items?.oneOf;
+  return [HEAD, ...assertDefined(types, 'the types').map(section)].join('\n');
+}
+
+function section(resource: Schema): string {
+  const type = String(resource.properties?.['type']?.const);
+  const { properties = {}, required } = resource.properties?.['parameters'] ?? {};
+  const { summary, perNode, timeouts } = assertDefined(MANIFESTS.get(type), type);
+  const rows = Object.entries(properties).map(([key, one]) => {
+    const name = required?.includes(key) ? `**\`${key}\`**` : `\`${key}\``;
+    const values = (one.anyOf?.[0] ?? one).enum?.join(', ');
+    const meaning = `${one.description}${values ? ` Values: ${values}.` : ''}`;
+    return `| ${name}${perNode?.includes(key) ? '†' : ''} | ${meaning} |`;
+  });
+  const defaults = Object.entries(timeouts).map(([key, ms]) => {
+    return `\`${key.slice(0, -2).replace(/[A-Z]/, '-$&').toLowerCase()}: ${writtenDuration(ms)}\``;
+  });
+  const table = ['| Parameter | Meaning |', '|---|---|', ...rows].join('\n');
+  return `## ${type}\n\n${summary}\n\n${table}\n\nDefaults: ${defaults.join(', ')}.\n`;
+}
+
+if (import.meta.main) {
+  writeFileSync(`${ROOT}/config/holdfast.schema.json`, JSON.stringify(configJsonSchema(), null, 2));
+  writeFileSync(`${ROOT}/docs/resource-types.md`, referencePage());
+}
