@@ -16,7 +16,6 @@ import { UdpEvidenceListener } from './daemon/adapters/evidence-listener.ts';
 import { GuardianClient } from './daemon/adapters/guardian-client.ts';
 import { IcmpPings } from './daemon/adapters/icmp-pings.ts';
 import { productionAgents } from './daemon/adapters/production-agents.ts';
-import { placeAfter } from './daemon/adapters/rollback-guard.ts';
 import { selfFence } from './daemon/adapters/self-fence.ts';
 import { checkFormats, commandsIn } from './daemon/consensus/replica.ts';
 import { Driver } from './daemon/driver.ts';
@@ -25,8 +24,8 @@ import { Lifecycle } from './daemon/lifecycle.ts';
 import { noteFirstStart, refuseForgottenLog } from './daemon/log/first-start.ts';
 import { LevelLogStore } from './daemon/log/level-log-store.ts';
 import { MarkFile } from './daemon/log/mark-file.ts';
+import { restartWindowMs } from './daemon/owner/restart.ts';
 import { provenOwner } from './daemon/peers/teardown-evidence.ts';
-import { extendLeases, rejoined, restartWindowMs } from './daemon/restart.ts';
 import { Runtime } from './daemon/runtime.ts';
 import { SystemdWatchdog } from './daemon/systemd-watchdog.ts';
 import { Recorder } from './daemon/trace/recorder.ts';
@@ -80,6 +79,7 @@ export type RunningDaemon = {
 const INCARNATIONS = 2 ** 47;
 /** `ExecStopPost` and `RestartSec` of the unit, the start of the guardian, and the handshakes. */
 const RESTART_OVERHEAD_MS: Millis = 500;
+const REJOIN_LIMIT_MS: Millis = 3_000;
 /** A daemon that ends waits this long for its last steps to reach the trace. */
 const TRACE_END_LIMIT_MS: Millis = 200;
 
@@ -112,6 +112,7 @@ export async function startDaemon(options: DaemonOptions): Promise<RunningDaemon
       config,
       incarnation,
       restored,
+      marks: { peerId: identity.peerId, found: marks.found },
       seed: randomInt(2 ** 31),
       comebackMs: comebackMs(options),
       bootId: machineOf(options).bootId,
@@ -161,7 +162,6 @@ export async function startDaemon(options: DaemonOptions): Promise<RunningDaemon
       peerId: identity.peerId,
       signer: signerOf(identity, `mark of ${clusterId}`),
       store: marks,
-      began: placeAfter(restored),
     },
     openWitness: async (address, roster) =>
       (await import('./daemon/witness/open.ts')).openWitness(address, {
@@ -231,14 +231,18 @@ export async function startDaemon(options: DaemonOptions): Promise<RunningDaemon
     { name: 'groups', stop: () => leave(runtime, options.supervisor) },
     {
       name: 'service manager',
-      start: () => void rejoined(runtime).then(() => systemd.ready()),
+      // `systemctl restart` returns only then. So a loop over all nodes never has two of them away at once.
+      start: () =>
+        void runtime
+          .until(() => driver.groups.isCaughtUp, REJOIN_LIMIT_MS)
+          .then(() => systemd.ready()),
       stop: () => systemd.stopping(),
     },
   ]);
   logger.info('running', { node });
   const withinMs = restartWindowMs(process.uptime() * 1_000);
   const stop = () => lifecycle.stop().then(() => logger.flush());
-  const restart = () => extendLeases(runtime, withinMs).then(stop);
+  const restart = () => runtime.prepareRestart(withinMs).then(stop);
   return { stop, restart };
 }
 

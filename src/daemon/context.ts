@@ -1,22 +1,32 @@
 /**
- * What a part may read of the node. The driver itself is the context, and this type hides every way to
- * change it. A part that wants a change returns an effect.
+ * What the parts may read of each other. Each part picks its share with `Context`, and the driver provides all of it.
+ * A part that wants a change returns an effect. This file imports no part, so the parts form no circle.
  */
 
+import type { Member } from '../cluster/definition.ts';
+import type { ClusterState } from '../cluster/state.ts';
 import type { Times } from '../cluster/timing.ts';
 import type { NodeConfig } from '../config/types.ts';
+import type { GroupStatus, GroupStatusSource } from '../detector/group-status.ts';
+import type { Heartbeat, LocalGroup } from '../detector/heartbeat.ts';
+import type { PulsePeer } from '../detector/pulse.ts';
+import type { View } from '../detector/view.ts';
+import type { LeaseLedger } from '../lease/lease-ledger.ts';
 import type { NodeLease } from '../lease/node-lease.ts';
-import type { Millis } from '../lib/ids.ts';
-import type { RaftLoop } from './consensus/raft-loop.ts';
-import type { Replica } from './consensus/replica.ts';
-import type { WitnessLink } from './consensus/witness-link.ts';
-import type { Leader } from './leader/leader.ts';
-import type { Fitness } from './owner/fitness.ts';
-import type { LocalGroups } from './owner/local-groups.ts';
-import type { Detection } from './peers/detection.ts';
-import type { Members } from './peers/members.ts';
-import type { PulseWatch } from './peers/pulse-watch.ts';
-import type { LocalVolumes } from './volumes/local-volumes.ts';
+import type { Epoch, GroupId, Millis, NodeId } from '../lib/ids.ts';
+import type { LogProblem } from '../raft/log-store.ts';
+import type {
+  Entry,
+  Membership,
+  RaftMessage,
+  RaftStatus,
+  Role,
+  SnapshotMeta,
+} from '../raft/types.ts';
+import type { WitnessRecord } from '../raft/witness/record.ts';
+import type { GroupRun } from '../resources/run/group-run.ts';
+import type { RunPhase } from '../resources/run/run-types.ts';
+import type { WitnessProblem } from './witness/store.ts';
 
 /** The part of the configuration that decisions depend on. No other part reaches a trace. */
 export type DriverConfig = Pick<
@@ -32,8 +42,19 @@ export type DriverConfig = Pick<
   | 'witness'
 > & { readonly times: Times };
 
-type Readable<Part> = Readonly<Omit<Part, 'step' | 'core'>>;
+/** The time and the state in which a check began. */
+export type Check = { readonly atMs: Millis; readonly revision: number; readonly lastEpoch: Epoch };
 
+export type Verdict = Check & {
+  readonly group: GroupId;
+  readonly fit: boolean;
+  /** Why not. With `fit`, it is a warning. */
+  readonly code: string | null;
+};
+
+export type Context<Name extends keyof NodeContext> = Pick<NodeContext, Name>;
+
+/** The class of each part explains its fields. */
 export type NodeContext = {
   /** Times and interconnects follow the committed state, so a part reads them again in each step. */
   readonly config: DriverConfig;
@@ -43,15 +64,78 @@ export type NodeContext = {
   readonly comebackMs: Millis;
   /** Differs after each boot of this machine. Empty: unknown. */
   readonly bootId: string;
-  readonly replica: Readable<Replica>;
-  readonly raft: Readable<RaftLoop>;
-  readonly witness: Readable<WitnessLink>;
-  readonly members: Readable<Members>;
-  readonly detection: Readable<Detection>;
-  readonly pulse: Readable<PulseWatch>;
-  readonly leader: Readable<Leader>;
-  readonly lease: Readable<NodeLease>;
-  readonly groups: Readable<LocalGroups>;
-  readonly volumes: Readable<LocalVolumes>;
-  readonly fitness: Readable<Fitness>;
+  readonly replica: Readonly<{ state: ClusterState; appliedIndex: number; appliedTerm: number }>;
+  readonly raft: Readonly<{
+    role: Role;
+    leader: NodeId | null;
+    term: number;
+    commitIndex: number;
+    isWriting: boolean;
+    logProblem: LogProblem | null;
+    status(): RaftStatus;
+    membership(): Membership;
+    entriesAfter(index: number): readonly Entry[];
+    snapshotMeta(index: number): SnapshotMeta;
+    snapshotCompletedBy(last: RaftMessage & { kind: 'snapshot' }): Uint8Array | 'unknown' | null;
+  }>;
+  readonly witness: Readonly<{
+    address: string | null;
+    problem: WitnessProblem | null;
+    record: WitnessRecord | null;
+    isVoter: boolean;
+    isLost: boolean;
+    isAhead: boolean;
+    healthyVoter: NodeId | null;
+    activeLeader: NodeId | null;
+    defers(now: Millis): boolean;
+    mayBeSlow(now: Millis): boolean;
+  }>;
+  readonly members: Readonly<{
+    all: readonly Member[];
+    peers: readonly NodeId[];
+    isRemoved: boolean;
+    rank(): number;
+  }>;
+  readonly detection: {
+    view(now: Millis, only?: readonly GroupId[]): View;
+    incarnationOf(node: NodeId): number | null;
+    isNewToPeers(now: Millis): boolean;
+    signOfLife(now: Millis): Omit<Heartbeat, keyof GroupStatus>;
+    groupStatus(now: Millis): GroupStatusSource;
+  };
+  readonly pulse: Readonly<{
+    asked: readonly PulsePeer[];
+    servers: readonly NodeId[];
+    tooMany: number;
+    terms: string;
+    promise: Pick<Heartbeat, 'pulse'>;
+    isCutOff: boolean;
+    darknessOf(node: NodeId): Readonly<{ sinceMs: Millis; untilMs: Millis }> | null;
+  }>;
+  readonly ledger: Pick<
+    LeaseLedger,
+    'longestLeaseMs' | 'remainderMs' | 'remainderOfMs' | 'shortWaitOfMs'
+  >;
+  readonly lease: Readonly<Omit<NodeLease, 'step'>>;
+  readonly groups: Readonly<{
+    isCaughtUp: boolean;
+    acceptsGroups: boolean;
+    runsAny: boolean;
+    isAdopting: boolean;
+    isLeaving: boolean;
+    idle: boolean;
+    hasAny(...phases: readonly RunPhase[]): boolean;
+    owned(group: GroupId): { readonly run: Readonly<Omit<GroupRun, 'step'>> } | undefined;
+    states(only?: readonly GroupId[]): readonly LocalGroup[];
+  }>;
+  readonly volumes: Readonly<{
+    mountsAny: boolean;
+    idle: boolean;
+    isReadyForRestart(now: Millis): boolean;
+    membership(volume: string): { readonly isSettled: boolean } | undefined;
+  }>;
+  readonly fitness: {
+    verdicts(only?: readonly GroupId[]): readonly Verdict[];
+    accountsOf(group: GroupId): { readonly accounts?: number };
+  };
 };

@@ -28,19 +28,21 @@ import type { NodeEvent, OfKind } from './events.ts';
 import { DarkPoll } from './leader/dark-poll.ts';
 import { Leader } from './leader/leader.ts';
 import { LeaderPlacement } from './leader/leader-placement.ts';
-import { LeaseGranter, ledgerFor } from './leader/lease-granter.ts';
+import { LeaseGranter } from './leader/lease-granter.ts';
 import { TimeoutsChanger } from './leader/timeouts-changer.ts';
 import { Fitness } from './owner/fitness.ts';
 import { Isolation } from './owner/isolation.ts';
 import { LateStops } from './owner/late-stops.ts';
 import { LeaseHolder } from './owner/lease-holder.ts';
 import { LocalGroups } from './owner/local-groups.ts';
+import { Restart } from './owner/restart.ts';
 import { admissionsIn } from './peers/admission.ts';
 import { Detection } from './peers/detection.ts';
 import { ExtensionExpiry } from './peers/extension-expiry.ts';
 import { HeartbeatSender } from './peers/heartbeat-sender.ts';
 import { Members, rankOf } from './peers/members.ts';
 import { PulseWatch } from './peers/pulse-watch.ts';
+import { placeAfter, RollbackGuard, type StoredMarks } from './peers/rollback-guard.ts';
 import { TeardownEvidence } from './peers/teardown-evidence.ts';
 import { LocalVolumes } from './volumes/local-volumes.ts';
 import { LockRelay } from './volumes/lock-relay.ts';
@@ -50,6 +52,8 @@ export type DriverOptions = {
   readonly incarnation: number;
   /** What the log store found on the disk. */
   readonly restored: Restored;
+  /** Missing: no disk is ever put back. */
+  readonly marks?: StoredMarks;
   /** Seeds the jitter of elections and heartbeats. */
   readonly seed: number;
   /** See `NodeContext`. */
@@ -62,7 +66,30 @@ export type DriverOptions = {
   readonly compactEvery?: number | undefined;
 };
 
-type Part<Event> = { readonly step: (event: Event, now: Millis) => readonly Effect[] };
+type Part<Event> = {
+  readonly nextDeadlineMs?: Millis;
+  readonly step: (event: Event, now: Millis) => readonly Effect[];
+};
+
+/**
+ * The parts that a turn steps, in their order. Each one may give work to those after it. The node sleeps until the
+ * earliest `nextDeadlineMs` among them.
+ */
+const TURN = {
+  // The lease comes first, so that a heartbeat never reports an expired group as serving.
+  deadline: [
+    ...(['isolation', 'leaseHolder', 'groups', 'heartbeats', 'detection', 'raft'] as const),
+    ...(['election', 'extensions', 'fitness', 'leader', 'timeoutsChanger'] as const),
+  ],
+  'heartbeat-due': ['leaseHolder', 'pulse', 'groups', 'volumes', 'heartbeats', 'settings'],
+  // Raft comes twice, so that all proposals of the turn share one write.
+  'turn-ended': [
+    ...(['raft', 'replica', 'members', 'groups', 'volumes', 'leaseHolder', 'leader'] as const),
+    ...(['reads', 'locks', 'proposals', 'raft', 'leaderPlacement', 'witness'] as const),
+    ...(['heartbeats', 'restart'] as const),
+  ],
+} as const;
+const TIMED = [...new Set(Object.values(TURN).flat())];
 
 export class Driver implements NodeContext {
   readonly settings: Settings;
@@ -78,15 +105,15 @@ export class Driver implements NodeContext {
   readonly members: Members;
   readonly detection: Detection;
   readonly pulse = new PulseWatch(this);
-  readonly darkPoll: DarkPoll;
+  readonly darkPoll = new DarkPoll(this);
   readonly election = new EarlyElection(this);
   readonly heartbeats: HeartbeatSender;
   readonly evidence = new TeardownEvidence(this);
   readonly extensions = new ExtensionExpiry(this);
-  readonly leader: Leader;
+  readonly leader = new Leader(this);
   readonly leaderPlacement = new LeaderPlacement(this);
   readonly leaseGranter: LeaseGranter;
-  readonly timeoutsChanger: TimeoutsChanger;
+  readonly timeoutsChanger = new TimeoutsChanger(this);
   readonly groups = new LocalGroups(this);
   readonly volumes = new LocalVolumes(this);
   readonly lateStops = new LateStops(this);
@@ -94,6 +121,8 @@ export class Driver implements NodeContext {
   readonly locks = new LockRelay(this);
   readonly isolation = new Isolation(this);
   readonly fitness = new Fitness(this);
+  readonly restart = new Restart(this);
+  readonly rollbackGuard: RollbackGuard | undefined;
   /** The time and the outputs of the current step. */
   private now: Millis = 0;
   private readonly outputs: Output[] = [];
@@ -118,16 +147,17 @@ export class Driver implements NodeContext {
     this.members = new Members(this, admissionsIn(restored.entries));
     this.detection = new Detection(this, now);
     this.heartbeats = new HeartbeatSender(this, random);
-    const ledger = ledgerFor(config.times);
-    this.darkPoll = new DarkPoll(this, ledger);
-    this.leader = new Leader(this, ledger);
-    this.timeoutsChanger = new TimeoutsChanger(this, ledger);
-    this.leaseGranter = new LeaseGranter(this, ledger);
+    this.leaseGranter = new LeaseGranter(this);
+    this.rollbackGuard = start.marks && new RollbackGuard(this, start.marks, placeAfter(restored));
     this.leaseHolder = new LeaseHolder(this);
   }
 
   get lease(): NodeContext['lease'] {
     return this.leaseHolder.lease;
+  }
+
+  get ledger(): NodeContext['ledger'] {
+    return this.leaseGranter.ledger;
   }
 
   get config(): DriverConfig {
@@ -140,8 +170,10 @@ export class Driver implements NodeContext {
    */
   step(event: NodeEvent, now: Millis): readonly Output[] {
     this.now = now;
-    this.deliver(event);
-    return this.outputs.splice(0);
+    const guard = this.rollbackGuard;
+    if (guard) this.tell(event, guard);
+    if (guard?.admits(event, now) ?? true) this.deliver(event);
+    return this.outputs.splice(0).filter((output) => guard?.permits(output) ?? true);
   }
 
   private deliver(event: NodeEvent): void {
@@ -152,15 +184,7 @@ export class Driver implements NodeContext {
         this.tell({ kind: 'begin', asker: event, deadlineMs: Infinity }, this.reads);
         break;
       case 'deadline':
-        // The lease comes first, so that a heartbeat never reports an expired group as serving.
-        this.tell(event, this.isolation, this.leaseHolder, this.groups);
-        if (this.heartbeats.isDue(this.now)) {
-          this.tell({ kind: 'heartbeat-due' }, this.leaseHolder, this.pulse, this.groups);
-          this.tell({ kind: 'heartbeat-due' }, this.volumes);
-        }
-        this.tell(event, this.heartbeats, this.detection, this.raft, this.election);
-        this.tell(event, this.extensions, this.fitness, this.leader, this.settings);
-        this.tell(event, this.timeoutsChanger);
+        for (const name of TURN.deadline) this.tell(event, this[name]);
         break;
       case 'beat':
         if (this.heartbeats.isDue(this.now)) this.tell({ kind: 'heartbeat-due' }, this.leaseHolder);
@@ -173,7 +197,8 @@ export class Driver implements NodeContext {
         this.outputs.push(event);
         break;
       case 'turn-ended':
-        this.endTurn(event);
+        for (const name of TURN['turn-ended']) this.tell(event, this[name]);
+        this.outputs.push({ kind: 'wake-at', atMs: this.nextDeadlineMs });
         break;
 
       // Peers.
@@ -272,7 +297,7 @@ export class Driver implements NodeContext {
       }
       case 'restart':
       case 'leave':
-        if (event.kind === 'restart') this.tell(event, this.leaseHolder);
+        if (event.kind === 'restart') this.tell(event, this.restart, this.leaseHolder);
         this.tell(event, this.groups, this.volumes);
         break;
       default:
@@ -288,6 +313,13 @@ export class Driver implements NodeContext {
         break;
       case 'raft':
         this.tell(effect.event, this.raft);
+        break;
+      case 'quorum-round':
+        this.tell(effect, this.raft);
+        break;
+      case 'persist':
+        if (this.rollbackGuard) this.tell(effect, this.rollbackGuard);
+        this.outputs.push(effect);
         break;
       case 'send-raft':
         if (isWitness(effect.message.to)) this.tell(effect, this.witness);
@@ -321,7 +353,7 @@ export class Driver implements NodeContext {
         this.tell(effect, this.groups);
         break;
       case 'read-index':
-        this.tell(effect, this.isolation, this.reads, this.leaseGranter);
+        this.tell(effect, this[effect.asker]);
         break;
       case 'settled':
         this.answer(effect);
@@ -363,7 +395,12 @@ export class Driver implements NodeContext {
       case 'peer-reached':
         this.tell(effect, this.heartbeats);
         break;
-      case 'lease-voided':
+      case 'heartbeat-due':
+        for (const name of TURN['heartbeat-due']) this.tell(effect, this[name]);
+        break;
+      case 'send-heartbeat':
+        this.outputs.push(this.rollbackGuard?.withMarks(effect) ?? effect);
+        break;
       case 'witness-ready':
       case 'unheard':
         this.tell({ kind: 'wake' }, this.leader);
@@ -377,6 +414,14 @@ export class Driver implements NodeContext {
         break;
 
       // Leases, and the groups that run here.
+      case 'close-leases':
+      case 'reopen-leases':
+        this.tell(effect, this.leaseGranter);
+        break;
+      case 'lease-voided':
+        this.tell(effect, this.leaseGranter);
+        this.tell({ kind: 'wake' }, this.leader);
+        break;
       case 'lease':
       case 'paused':
       case 'isolated':
@@ -425,21 +470,8 @@ export class Driver implements NodeContext {
     }
   }
 
-  /** The parts send what they collected in this turn. Each part may give work to the parts after it. */
-  private endTurn(event: OfKind<NodeEvent, 'turn-ended'>): void {
-    this.tell(event, this.raft, this.replica, this.members, this.groups, this.volumes);
-    this.tell(event, this.leaseHolder, this.leader, this.reads, this.locks, this.proposals);
-    // Once more, so that all proposals of the turn share one write.
-    this.tell(event, this.raft, this.leaderPlacement, this.witness, this.heartbeats);
-    const { raft, proposals, reads, detection, heartbeats, leader, groups, fitness } = this;
-    const parts = [raft, proposals, reads, detection, heartbeats, leader, groups, fitness];
-    const atMs = Math.min(
-      this.isolation.nextDeadlineMs,
-      this.election.nextDeadlineMs,
-      this.extensions.nextDeadlineMs,
-      this.lease.nextDeadlineMs,
-      ...parts.map((part) => part.nextDeadlineMs),
-    );
-    this.outputs.push({ kind: 'wake-at', atMs });
+  private get nextDeadlineMs(): Millis {
+    const deadlineOf = (part: Part<never>) => part.nextDeadlineMs ?? Infinity;
+    return Math.min(...TIMED.map((name) => deadlineOf(this[name])));
   }
 }

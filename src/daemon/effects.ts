@@ -11,7 +11,7 @@ import type { Member, ResourceDefinition } from '../cluster/definition.ts';
 import type { ClusterState, HistoryEntry } from '../cluster/state.ts';
 import type { Times } from '../cluster/timing.ts';
 import type { DetectorEffect, DetectorEvent } from '../detector/detector.ts';
-import type { Heartbeat } from '../detector/heartbeat.ts';
+import type { Heartbeat, LogMark } from '../detector/heartbeat.ts';
 import type { LeaseEffect, LeaseEnd, LeaseEvent } from '../lease/node-lease.ts';
 import type { GroupId, Interconnect, Millis, NodeId } from '../lib/ids.ts';
 import type { ControlMessage } from '../mesh/control.ts';
@@ -31,7 +31,7 @@ import type { ActionVerb, RunEvent } from '../resources/run/run-types.ts';
 import type { KernelAnswer } from '../volume/lock-port.ts';
 import type { RunCall } from '../volume/member-run.ts';
 import type { Mount } from '../volume/port.ts';
-import type { NodeEvent, OfKind, Ownership } from './events.ts';
+import type { DeadlineSource, NodeEvent, OfKind, Ownership } from './events.ts';
 import type { Handover } from './owner/handover.ts';
 import type { WitnessProblem } from './witness/store.ts';
 
@@ -46,16 +46,24 @@ export type Asker =
   /** An owner's report. The owner follows the committed state, and needs no result. */
   | { readonly kind: 'owner' };
 
+/** The part that waits for a quorum round, and its own number for that round. */
+export type RoundId = {
+  readonly asker: 'reads' | 'leaseGranter' | 'isolation';
+  readonly readId: number;
+};
+
 /** What a resource agent is told, without the signal of one action. */
 export type GroupContext = Omit<ActionContext, 'signal' | 'progress' | 'powerTargets' | 'isMember'>;
 
 type InnerEffect =
-  | { readonly kind: 'raft'; readonly event: RaftEvent }
+  | { readonly kind: 'raft'; readonly event: Exclude<RaftEvent, { kind: 'read' }> }
+  /** Asks Raft whether this node still leads. */
+  | (RoundId & { readonly kind: 'quorum-round' })
   | { readonly kind: 'committed'; readonly entry: Entry }
   /** The leader's snapshot replaces the state. */
   | { readonly kind: 'restore'; readonly meta: SnapshotMeta; readonly state: Uint8Array }
   /** `index` null: Raft could not confirm that this node leads. */
-  | { readonly kind: 'read-index'; readonly readId: number; readonly index: number | null }
+  | (RoundId & { readonly kind: 'read-index'; readonly index: number | null })
   | { readonly kind: 'proposal-rejected'; readonly proposalId: number; readonly code: string }
   | {
       readonly kind: 'submit';
@@ -79,8 +87,13 @@ type InnerEffect =
   | OfKind<DetectorEvent, 'dark'>
   /** A peer answers again. It needs a heartbeat, and this node may need a lease. */
   | { readonly kind: 'peer-reached'; readonly wasLost: boolean }
-  /** The ledger knows of a dark node that it has voided its lease. */
-  | { readonly kind: 'lease-voided' }
+  /** A dark node has voided each lease that it requested up to this time. */
+  | { readonly kind: 'lease-voided'; readonly node: NodeId; readonly grantsUpToMs: Millis }
+  /** The leader grants nothing for a group while its next `assign` is under way. */
+  | { readonly kind: 'close-leases'; readonly group: GroupId }
+  | { readonly kind: 'reopen-leases'; readonly group: GroupId }
+  /** A heartbeat is about to leave. The parts with regular work share this turn, so an idle node wakes rarely. */
+  | { readonly kind: 'heartbeat-due' }
   /** The witness has a new record, and could become a voter. */
   | { readonly kind: 'witness-ready' }
   /** This node's heartbeats must say something else about the group. */
@@ -140,7 +153,7 @@ export type GuardianOutput =
 export type VolumeCall =
   | RunCall
   | { readonly verb: 'check' }
-  | { readonly verb: 'arm'; readonly requestId: number; readonly end: LeaseEnd };
+  | { readonly verb: 'arm'; readonly source: DeadlineSource; readonly end: LeaseEnd };
 
 type OnResource = { readonly definition: ResourceDefinition; readonly context: GroupContext };
 
@@ -154,7 +167,14 @@ export type Output =
       readonly to: readonly NodeId[];
       readonly over: readonly Interconnect[];
       readonly heartbeat: Heartbeat;
+      /** The runtime signs it, and adds it to the heartbeat. */
+      readonly ownMark?: Omit<LogMark, 'signature'>;
     }
+  | { readonly kind: 'save-marks'; readonly marks: readonly LogMark[] }
+  /** This node has lost writes. Its daemon must end, and must not start again. */
+  | { readonly kind: 'outdated'; readonly detail: string }
+  /** The answer to `restart`: the daemon may end now. */
+  | { readonly kind: 'restart-ready' }
   | { readonly kind: 'admit'; readonly members: readonly Member[]; readonly guests: Guests }
   | OfKind<DetectorEffect, 'reset-link' | 'probe'>
   | { readonly kind: 'use-witness'; readonly address: string | null }
@@ -188,7 +208,7 @@ export type Output =
   | { readonly kind: 'answer'; readonly requestId: number; readonly outcome: Applied | null }
   | {
       readonly kind: 'log';
-      readonly level: 'info' | 'warn';
+      readonly level: 'info' | 'warn' | 'error';
       readonly text: string;
       readonly facts: object;
     }
@@ -197,6 +217,11 @@ export type Output =
 
 export type Effect = InnerEffect | Output;
 
-export function log(level: 'info' | 'warn', text: string, facts: object = {}): Output {
+export function log(level: 'info' | 'warn' | 'error', text: string, facts: object = {}): Output {
   return { kind: 'log', level, text, facts };
+}
+
+/** An owner repeats its report until the report is applied. */
+export function report(command: Command): Effect {
+  return { kind: 'submit', asker: { kind: 'owner' }, command, deadlineMs: Infinity };
 }

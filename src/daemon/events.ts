@@ -75,6 +75,11 @@ export type OwnershipEvent = Ownership &
     | { readonly kind: 'torn-down' }
   );
 
+/** Why a mount gets a deadline. After a `lapse`, a grant may resume it; after the `last-pause`, nothing does. */
+export type DeadlineSource =
+  | { readonly kind: 'grant'; readonly requestId: number }
+  | { readonly kind: 'lapse' | 'last-pause' };
+
 type CallEnd = { readonly failure: Failure | null };
 
 /** From the volume port: the end of a `volume-call`, or a notice. */
@@ -82,7 +87,7 @@ export type VolumeEvent = { readonly volume: string; readonly epoch: Epoch } & (
   | (CallEnd & { readonly kind: 'volume-checked'; readonly initiators?: readonly string[] })
   | (CallEnd & {
       readonly kind: 'volume-armed';
-      readonly requestId: number;
+      readonly source: DeadlineSource;
       readonly end: LeaseEnd;
     })
   | (CallEnd & {

@@ -17,8 +17,8 @@ import { Executor } from './adapters/executor.ts';
 import { FitnessProbe } from './adapters/fitness-probe.ts';
 import { GuardianLink } from './adapters/guardian-link.ts';
 import { LockCaller } from './adapters/lock-caller.ts';
+import { MarkSigner } from './adapters/mark-signer.ts';
 import { PulseTimer } from './adapters/pulse-timer.ts';
-import { RollbackGuard } from './adapters/rollback-guard.ts';
 import { VolumeCaller } from './adapters/volume-caller.ts';
 import { Watcher } from './adapters/watcher.ts';
 import { WitnessCaller } from './adapters/witness-caller.ts';
@@ -37,7 +37,7 @@ export class Runtime {
   readonly guardian: GuardianLink;
   readonly watcher: Watcher;
   readonly witness: WitnessCaller;
-  readonly rollbackGuard: RollbackGuard | undefined;
+  readonly #signer: MarkSigner | undefined;
   readonly #pulse: PulseTimer | undefined;
   readonly #locks: LockCaller;
   readonly #executor: Executor;
@@ -46,6 +46,7 @@ export class Runtime {
   readonly #reactor: Reactor;
   /** Requests of operators that wait for their `answer`. */
   readonly #requests = new Map<number, (outcome: Applied | null) => void>();
+  readonly #restartReady = Promise.withResolvers<void>();
   #lastRequestId = 0;
 
   constructor(driver: Driver, world: World) {
@@ -57,7 +58,7 @@ export class Runtime {
     this.guardian = new GuardianLink(ports);
     this.watcher = new Watcher(ports);
     const crash = (error: unknown) => this.#reactor.fail(error);
-    this.rollbackGuard = world.rollback && new RollbackGuard({ ...ports, crash }, world.rollback);
+    this.#signer = world.rollback && new MarkSigner({ ...ports, crash, ...world.rollback });
     this.#pulse = world.pings && new PulseTimer(ports, world.pings);
     this.#locks = new LockCaller({ ...ports, crash });
     this.#executor = new Executor(ports, this.watcher);
@@ -79,9 +80,7 @@ export class Runtime {
   }
 
   start(): void {
-    this.world.mesh.events((event) => {
-      if (this.rollbackGuard?.admits(event) ?? true) this.post(fromMesh(event));
-    });
+    this.world.mesh.events((event) => this.post(this.#fromMesh(event)));
     this.world.guardian.onExit(() => this.guardian.restarted());
     this.#reactor.start();
     this.#pulse?.start();
@@ -118,6 +117,12 @@ export class Runtime {
     return (await answer) !== null;
   }
 
+  /** Resolves when the daemon may end, and leave its groups to a daemon that follows within this time. */
+  prepareRestart(withinMs: Millis): Promise<void> {
+    this.post({ kind: 'restart', withinMs });
+    return this.#restartReady.promise;
+  }
+
   /** Waits until a condition on the driver holds. False: the time ran out first. */
   async until(holds: () => boolean, timeoutMs: Millis): Promise<boolean> {
     const { clock } = this.world;
@@ -146,7 +151,6 @@ export class Runtime {
 
   #perform(output: Output): void {
     const { mesh, log, logger } = this.world;
-    if (this.rollbackGuard?.permits(output) === false) return;
     switch (output.kind) {
       case 'send-raft':
         mesh.sendRaft(output.message);
@@ -157,6 +161,15 @@ export class Runtime {
         break;
       case 'send-heartbeat':
         this.#sendHeartbeat(output);
+        break;
+      case 'save-marks':
+        this.world.rollback?.store.save(output.marks);
+        break;
+      case 'outdated':
+        void this.#signer?.condemn(output.detail);
+        break;
+      case 'restart-ready':
+        this.#restartReady.resolve();
         break;
       case 'admit':
         this.#admit(output);
@@ -178,7 +191,6 @@ export class Runtime {
         break;
       case 'persist':
         this.#afterWrite(log.append(output.batch), () => {
-          this.rollbackGuard?.wrote(output.batch);
           this.post({ kind: 'durable', mark: output.batch.mark });
         });
         break;
@@ -247,7 +259,7 @@ export class Runtime {
   }
 
   #sendHeartbeat(output: OfKind<Output, 'send-heartbeat'>): void {
-    const heartbeat = this.rollbackGuard?.stamp(output.heartbeat) ?? output.heartbeat;
+    const heartbeat = this.#signer?.signed(output) ?? output.heartbeat;
     for (const to of output.to) {
       for (const over of output.over) this.world.mesh.sendHeartbeat(to, over, heartbeat);
     }
@@ -279,9 +291,11 @@ export class Runtime {
     });
     this.post({ kind: 'probe', node, over, result });
   }
-}
 
-function fromMesh(event: MeshEvent): NodeEvent {
-  if (event.kind === 'raft') return { kind: 'message', message: event.message };
-  return event.kind === 'control' ? event.message : event;
+  #fromMesh(event: MeshEvent): NodeEvent {
+    if (event.kind === 'heartbeat' && this.#signer)
+      return { ...event, heartbeat: this.#signer.verified(event.heartbeat) };
+    if (event.kind === 'raft') return { kind: 'message', message: event.message };
+    return event.kind === 'control' ? event.message : event;
+  }
 }

@@ -3,18 +3,18 @@
  * Only the runtime and its adapters use them. The driver never does.
  */
 
+import type { LogMark } from '../detector/heartbeat.ts';
+import type { Ping, PulsePacket } from '../detector/pulse.ts';
 import type { FromGuardian, ToGuardian } from '../lease/guardian/messages.ts';
 import type { AlarmClock } from '../lib/clock.ts';
 import type { Millis } from '../lib/ids.ts';
 import type { Logger } from '../linux/logger/logger.ts';
-import type { Mesh } from '../mesh/mesh.ts';
+import type { Mesh, Signer } from '../mesh/mesh.ts';
 import type { LogStore } from '../raft/log-store.ts';
 import type { ResourceAgent } from '../resources/agent.ts';
 import type { Prerequisites } from '../resources/prerequisites/prerequisites.ts';
 import type { LockPort } from '../volume/lock-port.ts';
 import type { Notify, VolumePort } from '../volume/port.ts';
-import type { PingSocket } from './adapters/pulse-timer.ts';
-import type { RollbackOptions } from './adapters/rollback-guard.ts';
 import type { NodeContext } from './context.ts';
 import type { News, Output } from './effects.ts';
 import type { NodeEvent } from './events.ts';
@@ -29,6 +29,29 @@ export type Guardian = {
   /** The handler runs when a new process has replaced a dead one. */
   onExit(handler: () => void): void;
   stop(): Promise<void>;
+};
+
+/** Port: ICMP echo. Packets may be lost, late, repeated or forged. No call throws or waits. */
+export type PingSocket = {
+  /** `address`: of a member, `host:port`. */
+  send(address: string, ping: Ping): void;
+  /** The echoes that have arrived, and the pings that this machine's kernel has answered. */
+  receive(): readonly PulsePacket[];
+  close(): void;
+};
+
+/** Port: keeps the marks of the peers through a restart. */
+export type MarkStore = {
+  /** May write later, or fail without a word: the peers repeat their marks. */
+  save(marks: readonly LogMark[]): void;
+  /** Makes every later start fail. Never rejects. */
+  condemn(): Promise<void>;
+};
+
+export type RollbackPorts = {
+  readonly peerId: string;
+  readonly signer: Signer;
+  readonly store: MarkStore;
 };
 
 /** One step of the driver. `outputs` is null if the step threw. */
@@ -53,7 +76,7 @@ export type World = {
   /** Called once the cluster has a volume. Missing: this world has no fcntl locks. */
   readonly openLocks?: () => Promise<LockPort>;
   /** Missing: no disk of this world is ever put back. */
-  readonly rollback?: RollbackOptions;
+  readonly rollback?: RollbackPorts;
   readonly agents: ReadonlyMap<string, ResourceAgent>;
   /** Missing: the machines of this world do not differ. */
   readonly prerequisites?: Pick<Prerequisites, 'ofStandby'>;

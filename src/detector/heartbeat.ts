@@ -67,7 +67,7 @@ export const logMarksSchema = list(
     signature: bytes,
   }),
 );
-/** A member's signed word on how far its log was durable (`daemon/adapters/rollback-guard.ts`). */
+/** A member's signed word on how far its log was durable (`daemon/peers/rollback-guard.ts`). */
 export type LogMark = Readonly<z.infer<typeof logMarksSchema>[number]>;
 
 export const heartbeatSchema = z.object({

@@ -6,7 +6,7 @@ import { type Address, parseAddress } from '../../linux/network/address.ts';
 import { EchoSocket } from '../../linux/network/echo-socket.ts';
 import { resolveHost } from '../../linux/network/name-lookup.ts';
 import { parseAddress as parseEndpoint } from '../../mesh/address.ts';
-import type { PingSocket } from './pulse-timer.ts';
+import type { PingSocket } from '../world.ts';
 
 const FIELD_BYTES = 6;
 const FIELDS = ['from', 'to', 'tick', 'link', 'mark'] as const;

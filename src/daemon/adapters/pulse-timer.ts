@@ -3,23 +3,12 @@
  * Packets wait in the socket until the next tick, and wake no thread.
  */
 import {
-  type Ping,
   Pulse,
   type PulseEvent,
-  type PulsePacket,
   type PulsePeer,
   TICKS_IN_A_DETECTION,
 } from '../../detector/pulse.ts';
-import type { Ports } from '../world.ts';
-
-/** Port: ICMP echo. Packets may be lost, late, repeated or forged. No call throws or waits. */
-export type PingSocket = {
-  /** `address`: of a member, `host:port`. */
-  send(address: string, ping: Ping): void;
-  /** The echoes that have arrived, and the pings that this machine's kernel has answered. */
-  receive(): readonly PulsePacket[];
-  close(): void;
-};
+import type { PingSocket, Ports } from '../world.ts';
 
 type TimerPorts = Pick<Ports, 'clock' | 'node' | 'post'>;
 

@@ -52,7 +52,7 @@ export class VolumeCaller {
     const { post } = this.#ports;
     const result = { volume: mount.definition.volume, epoch: mount.epoch, failure, ...answer };
     if (call.verb === 'arm')
-      post({ kind: 'volume-armed', requestId: call.requestId, end: call.end, ...result });
+      post({ kind: 'volume-armed', source: call.source, end: call.end, ...result });
     else if (call.verb === 'check') post({ kind: 'volume-checked', ...result });
     else post({ kind: 'volume-done', verb: call.verb, ...result });
   }

@@ -11,7 +11,11 @@ import { isHeardBy, type NodeView, type View } from '../../detector/view.ts';
 import type { Millis } from '../../lib/ids.ts';
 import type { RaftStatus } from '../../raft/types.ts';
 import { serversAmong } from '../../raft/witness/voter.ts';
-import type { NodeContext } from '../context.ts';
+import type { Context } from '../context.ts';
+
+type Node = Context<
+  'config' | 'replica' | 'raft' | 'witness' | 'detection' | 'groups' | 'volumes' | 'fitness'
+>;
 
 /**
  * - `ask`: the witness gets Raft's message.
@@ -32,11 +36,11 @@ type Separation = {
 };
 
 export class Deference {
-  private readonly node: NodeContext;
+  private readonly node: Node;
   /** Null while this node and another server hear each other. */
   private separation: Separation | null = null;
 
-  constructor(node: NodeContext) {
+  constructor(node: Node) {
     this.node = node;
   }
 

@@ -8,9 +8,11 @@
  * Pre-votes change no term, so none of this can depose a leader.
  */
 import type { Millis } from '../../lib/ids.ts';
-import type { NodeContext } from '../context.ts';
+import type { Context } from '../context.ts';
 import type { Effect } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
+
+type Node = Context<'config' | 'raft' | 'members'>;
 
 type ElectionEvent =
   | OfKind<Effect, 'node-changed' | 'leadership'>
@@ -21,14 +23,14 @@ const FIRST_PAUSE_GAPS = 4;
 
 export class EarlyElection {
   nextDeadlineMs: Millis = Infinity;
-  private readonly node: NodeContext;
+  private readonly node: Node;
   private pauseMs: Millis = 0;
   /** The term in which the pauses began. */
   private term = 0;
   /** A pre-vote has come since the leader's last message. */
   private wasAsked = false;
 
-  constructor(node: NodeContext) {
+  constructor(node: Node) {
     this.node = node;
   }
 

@@ -6,17 +6,19 @@
  */
 import { type Corrupt, decodeEnvelope, decodeState } from '../../cluster/codec.ts';
 import type { Millis } from '../../lib/ids.ts';
-import type { NodeContext } from '../context.ts';
+import type { Context } from '../context.ts';
 import { type Effect, log } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
+
+type Node = Context<'raft'>;
 
 const WARN_EVERY_MS: Millis = 10_000;
 
 export class EntryCheck {
-  private readonly node: NodeContext;
+  private readonly node: Node;
   private warnedMs: Millis = -Infinity;
 
-  constructor(node: NodeContext) {
+  constructor(node: Node) {
     this.node = node;
   }
 

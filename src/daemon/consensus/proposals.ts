@@ -21,10 +21,12 @@ import type { Command, CommandEnvelope } from '../../cluster/command.ts';
 import { assert } from '../../lib/assert.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { keepNewest } from '../../lib/map.ts';
-import type { NodeContext } from '../context.ts';
+import type { Context } from '../context.ts';
 import { type Asker, type Effect, log } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
 import { FINAL_OBJECTIONS, type Objection, objectionTo } from '../leader/objections.ts';
+
+type Node = Context<'config' | 'incarnation' | 'replica' | 'raft' | 'detection'>;
 
 export type ProposalsEvent =
   | OfKind<NodeEvent, 'propose' | 'propose-refused' | 'turn-ended'>
@@ -52,7 +54,7 @@ const MAX_DETAIL = 1_000;
 const TOO_MANY: Objection = { code: 'TOO_MANY_UNCOMMITTED', detail: 'too many commands wait' };
 
 export class Proposals {
-  private readonly node: NodeContext;
+  private readonly node: Node;
   /** This node's commands, by `keyOf` their request. */
   private readonly pending = new Map<string, Pending>();
   /** Reports of owners that found no room in `pending`. Oldest first. */
@@ -68,7 +70,7 @@ export class Proposals {
   private lastRequestId = 0;
   private lastProposalId = 0;
 
-  constructor(node: NodeContext) {
+  constructor(node: Node) {
     this.node = node;
   }
 

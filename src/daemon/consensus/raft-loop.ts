@@ -8,6 +8,7 @@
  * Reference: src/README.md, "Consensus".
  */
 
+import { assertDefined } from '../../lib/assert.ts';
 import type { Millis, NodeId } from '../../lib/ids.ts';
 import type { Random } from '../../lib/random.ts';
 import { RaftCore } from '../../raft/core.ts';
@@ -26,13 +27,13 @@ import type {
   Role,
   SnapshotMeta,
 } from '../../raft/types.ts';
-import type { Effect } from '../effects.ts';
+import type { Effect, RoundId } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
 
 export type RaftLoopEvent =
-  | RaftEvent
+  | OfKind<Effect, 'raft'>['event']
   | OfKind<NodeEvent, 'log-problem' | 'turn-ended'>
-  | OfKind<Effect, 'times'>
+  | OfKind<Effect, 'times' | 'quorum-round'>
   /** This node's place among the voters, which spaces the election timeouts. */
   | { readonly kind: 'rank'; readonly rank: number; readonly abstains: boolean };
 
@@ -64,6 +65,9 @@ export class RaftLoop {
   private readonly writes: Write[] = [];
   private readonly gathered: GatheredEvent[] = [];
   private readonly effects: Effect[] = [];
+  /** By the core's id. The core confirms or rejects each one. */
+  private readonly rounds = new Map<number, RoundId>();
+  private lastRound = 0;
   private isStallReported = false;
   private coreDeadlineMs: Millis;
 
@@ -93,6 +97,10 @@ export class RaftLoop {
       case 'deadline':
         if (now >= this.stallDeadlineMs) this.reportStall(now);
         if (now >= this.coreDeadlineMs) this.stepCore(event, now);
+        break;
+      case 'quorum-round':
+        this.rounds.set(++this.lastRound, event);
+        this.stepCore({ kind: 'read', readId: this.lastRound }, now);
         break;
       case 'beat':
         if (this.role === 'leader') this.stepCore(event, now);
@@ -186,13 +194,17 @@ export class RaftLoop {
     if (ready.restore !== null) effects.push({ kind: 'restore', ...ready.restore });
     for (const entry of ready.committed) effects.push({ kind: 'committed', entry });
     for (const rejected of ready.rejected) effects.push({ kind: 'proposal-rejected', ...rejected });
-    for (const { readId, index } of ready.reads)
-      effects.push({ kind: 'read-index', readId, index });
-    for (const { readId } of ready.readsRejected)
-      effects.push({ kind: 'read-index', readId, index: null });
+    for (const { readId, index } of ready.reads) this.endRound(readId, index);
+    for (const { readId } of ready.readsRejected) this.endRound(readId, null);
     // The driver routes effects in order, so the replica applies these entries before any later effect.
     const index = ready.committed.at(-1)?.index ?? ready.restore?.meta.index;
     if (index !== undefined) this.stepCore({ kind: 'applied', index }, now);
+  }
+
+  private endRound(round: number, index: number | null): void {
+    const { asker, readId } = assertDefined(this.rounds.get(round), 'a round that was asked for');
+    this.rounds.delete(round);
+    this.effects.push({ kind: 'read-index', asker, readId, index });
   }
 
   private send(messages: readonly RaftMessage[]): void {

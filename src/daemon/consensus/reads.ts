@@ -6,9 +6,11 @@
  */
 import { soonMs } from '../../cluster/timing.ts';
 import type { Millis } from '../../lib/ids.ts';
-import type { NodeContext } from '../context.ts';
+import type { Context } from '../context.ts';
 import type { Asker, Effect } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
+
+type Node = Context<'config' | 'incarnation' | 'replica' | 'raft'>;
 
 export type ReadsEvent =
   | { readonly kind: 'begin'; readonly asker: Asker; readonly deadlineMs: Millis }
@@ -29,14 +31,13 @@ const MAX_READS = 1_024;
 const MAX_ATTEMPTS = 16;
 
 export class Reads {
-  private readonly node: NodeContext;
+  private readonly node: Node;
   private readonly own = new Set<Read>();
   /** On the leader: the questions that wait for their quorum round, by read id. */
   private readonly questions = new Map<number, OfKind<NodeEvent, 'read'>>();
-  /** Counts up. `LeaseGranter` counts down, so their read ids never meet. */
   private lastId = 0;
 
-  constructor(node: NodeContext) {
+  constructor(node: Node) {
     this.node = node;
   }
 
@@ -55,7 +56,7 @@ export class Reads {
         if (!leads || this.questions.size >= MAX_READS) return [reply(event, null)];
         const readId = ++this.lastId;
         this.questions.set(readId, event);
-        return [{ kind: 'raft', event: { kind: 'read', readId } }];
+        return [{ kind: 'quorum-round', asker: 'reads', readId }];
       }
       case 'read-index': {
         const question = this.questions.get(event.readId);

@@ -18,9 +18,11 @@ import { linesOf } from '../../cluster/history.ts';
 import { type ClusterState, emptyState, HISTORY_LIMIT } from '../../cluster/state.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Entry, Restored } from '../../raft/types.ts';
-import type { NodeContext } from '../context.ts';
+import type { Context } from '../context.ts';
 import type { Effect } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
+
+type Node = Context<'raft'>;
 
 type ReplicaEvent = OfKind<Effect, 'committed' | 'restore'> | OfKind<NodeEvent, 'turn-ended'>;
 
@@ -31,12 +33,12 @@ export class Replica {
   state: ClusterState = emptyState;
   appliedIndex = 0;
   appliedTerm = 0;
-  private readonly node: NodeContext;
+  private readonly node: Node;
   private readonly compactEvery: number;
   private readonly historyLimit: number;
   private snapshotIndex = 0;
 
-  constructor(node: NodeContext, compactEvery = COMPACT_EVERY, historyLimit = HISTORY_LIMIT) {
+  constructor(node: Node, compactEvery = COMPACT_EVERY, historyLimit = HISTORY_LIMIT) {
     this.node = node;
     this.compactEvery = compactEvery;
     this.historyLimit = historyLimit;

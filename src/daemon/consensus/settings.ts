@@ -9,13 +9,15 @@ import { groupCount } from '../../cluster/queries.ts';
 import { timesOf } from '../../cluster/timing.ts';
 import { piecesFor } from '../../detector/group-status.ts';
 import type { Millis } from '../../lib/ids.ts';
-import type { DriverConfig, NodeContext } from '../context.ts';
+import type { Context, DriverConfig } from '../context.ts';
 import type { Effect } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
 
+type Node = Context<'replica' | 'raft'>;
+
 type SettingsEvent =
-  | OfKind<NodeEvent, 'start' | 'deadline'>
-  | OfKind<Effect, 'applied' | 'restore' | 'admit'>;
+  | OfKind<NodeEvent, 'start'>
+  | OfKind<Effect, 'applied' | 'restore' | 'admit' | 'heartbeat-due'>;
 
 /** A leader that lasts less long may not get a correction committed. */
 const LASTING_MS = 1_000;
@@ -25,14 +27,14 @@ const PATIENT_MS = 60_000;
 
 export class Settings {
   config: DriverConfig;
-  private readonly node: NodeContext;
+  private readonly node: Node;
   private led = { term: 0, sinceMs: 0 };
   private leaderKnownMs: Millis;
   private patientUntilMs: Millis = -Infinity;
   /** The inputs from which `config.times` was computed. */
   private inputs = '';
 
-  constructor(node: NodeContext, file: Omit<DriverConfig, 'times'>, now: Millis) {
+  constructor(node: Node, file: Omit<DriverConfig, 'times'>, now: Millis) {
     this.node = node;
     this.config = { ...file, times: timesOf(file.timeouts) };
     this.leaderKnownMs = now;

@@ -18,11 +18,25 @@ import {
 } from '../../raft/witness/record.ts';
 import { withoutPlace } from '../../raft/witness/signing.ts';
 import { parseWitnessName, witnessIn, witnessName } from '../../raft/witness/voter.ts';
-import type { NodeContext } from '../context.ts';
+import type { Context } from '../context.ts';
 import { type Effect, log } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
 import type { WitnessAnswer, WitnessProblem } from '../witness/store.ts';
 import { Deference } from './deference.ts';
+
+type Node = Context<
+  | 'config'
+  | 'incarnation'
+  | 'replica'
+  | 'raft'
+  | 'witness'
+  | 'members'
+  | 'detection'
+  | 'pulse'
+  | 'groups'
+  | 'volumes'
+  | 'fitness'
+>;
 
 type WitnessLinkEvent =
   | OfKind<NodeEvent, 'turn-ended' | 'witness-answer'>
@@ -36,7 +50,7 @@ export class WitnessLink {
   /** Null: the cluster has no witness. */
   address: string | null = null;
   problem: WitnessProblem | null = null;
-  private readonly node: NodeContext;
+  private readonly node: Node;
   private readonly deference: Deference;
   /** Null while the witness is no voter. */
   private voter: { readonly name: NodeId; readonly proxy: WitnessProxy } | null = null;
@@ -53,7 +67,7 @@ export class WitnessLink {
   private failures = 0;
   private nextLookMs: Millis = 0;
 
-  constructor(node: NodeContext) {
+  constructor(node: Node) {
     this.node = node;
     this.deference = new Deference(node);
   }

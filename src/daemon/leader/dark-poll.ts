@@ -5,11 +5,14 @@
  * A lost answer is not repeated: the leader then waits for the lease. Reference: src/README.md, "The short wait".
  */
 import { extensionOfNode, memberOf } from '../../cluster/queries.ts';
-import type { LeaseLedger } from '../../lease/lease-ledger.ts';
 import type { Epoch, Millis, NodeId } from '../../lib/ids.ts';
-import type { NodeContext } from '../context.ts';
+import type { Context } from '../context.ts';
 import type { Effect } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
+
+type Node = Context<
+  'config' | 'incarnation' | 'replica' | 'raft' | 'witness' | 'members' | 'pulse'
+>;
 
 type PollEvent =
   | OfKind<Effect, 'dark' | 'leadership'>
@@ -23,15 +26,13 @@ type Poll = {
 };
 
 export class DarkPoll {
-  private readonly node: NodeContext;
-  private readonly ledger: LeaseLedger;
+  private readonly node: Node;
   private readonly polls = new Map<NodeId, Poll>();
   private horizonMs: Millis = Infinity;
   private lastRequestId = 0;
 
-  constructor(node: NodeContext, ledger: LeaseLedger) {
+  constructor(node: Node) {
     this.node = node;
-    this.ledger = ledger;
   }
 
   step(event: PollEvent, now: Millis): readonly Effect[] {
@@ -44,7 +45,7 @@ export class DarkPoll {
       case 'dark':
         return this.ask(event.node, now);
       case 'dark-poll-reply':
-        return this.count(event, now);
+        return this.count(event);
       case 'heartbeat':
         return this.reportReturn(event.heartbeat.from, now);
     }
@@ -65,15 +66,14 @@ export class DarkPoll {
       .map((to) => ({ kind: 'send', message: { kind: 'dark-poll', ...question, to } }));
   }
 
-  private count(reply: OfKind<NodeEvent, 'dark-poll-reply'>, now: Millis): readonly Effect[] {
+  private count(reply: OfKind<NodeEvent, 'dark-poll-reply'>): readonly Effect[] {
     const { incarnation, pulse, replica } = this.node;
     const poll = this.polls.get(reply.node);
     if (poll?.requestId !== reply.requestId || reply.incarnation !== incarnation) return [];
     if (poll.agreed.add(reply.from).size !== pulse.tooMany || reply.terms !== pulse.terms)
       return [];
     if (extensionOfNode(replica.state, reply.node) !== null) return [];
-    this.ledger.voided(reply.node, poll.askedMs, now);
-    return [{ kind: 'lease-voided' }];
+    return [{ kind: 'lease-voided', node: reply.node, grantsUpToMs: poll.askedMs }];
   }
 
   /** The same daemon is back, so its machine was only paused or cut off. The operator may want more patience. */

@@ -10,7 +10,6 @@ import type { Applied } from '../../cluster/apply.ts';
 import { type Command, groupNamedBy } from '../../cluster/command.ts';
 import { groupCount } from '../../cluster/queries.ts';
 import { soonMs } from '../../cluster/timing.ts';
-import type { LeaseLedger } from '../../lease/lease-ledger.ts';
 import type { Epoch, GroupId, Millis } from '../../lib/ids.ts';
 import type { Proposal } from '../../planner/bootstrap.ts';
 import { endsLeases } from '../../planner/decision.ts';
@@ -21,11 +20,15 @@ import { NodeAges } from '../../planner/node-ages.ts';
 import { type PlannerInput, type PlannerOutput, plan } from '../../planner/planner.ts';
 import { classOf } from '../../resources/manifests.ts';
 import { planVolumes, type VolumePlan } from '../../volume/plan.ts';
-import type { NodeContext } from '../context.ts';
+import type { Context } from '../context.ts';
 import { type Effect, log } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
 import { expiredInvitations } from './invitations.ts';
 import { MembershipReconciler } from './membership-reconciler.ts';
+
+type Node = Context<
+  'config' | 'incarnation' | 'replica' | 'raft' | 'witness' | 'detection' | 'ledger'
+>;
 
 type Settled = {
   readonly kind: 'settled';
@@ -70,15 +73,13 @@ const REST_PER_GROUP_MS = 0.2;
 const SAVED_RESTS = 4;
 
 export class Leader {
-  private readonly node: NodeContext;
-  private readonly ledger: LeaseLedger;
+  private readonly node: Node;
   /** Null while this node does not lead. */
   private term: Term | null = null;
   private electionBeganMs: Millis | null = null;
 
-  constructor(node: NodeContext, ledger: LeaseLedger) {
+  constructor(node: Node) {
     this.node = node;
-    this.ledger = ledger;
   }
 
   step(event: LeaderEvent, now: Millis): readonly Effect[] {
@@ -102,11 +103,9 @@ export class Leader {
         if (event.command.kind === 'takeover-failed') term.failing.set(event.command.group, now);
         return event.command.kind === 'pledge' ? this.report(term, event.command.group, now) : [];
       case 'applied':
-        this.applied(term, event, now);
-        return [];
+        return this.applied(term, event, now);
       case 'settled':
-        if (event.term === term.number) this.settled(term, event);
-        return [];
+        return event.term === term.number ? this.settled(term, event) : [];
       case 'turn-ended':
         return term.isAwake && now >= term.restsUntilMs ? this.plan(term, now, event.wallMs) : [];
     }
@@ -158,29 +157,31 @@ export class Leader {
     this.electionBeganMs = campaigns ? (this.electionBeganMs ?? now) : null;
   }
 
-  private applied(term: Term, event: OfKind<Effect, 'applied'>, now: Millis): void {
+  private applied(term: Term, event: OfKind<Effect, 'applied'>, now: Millis): Effect[] {
     const { before, after } = event;
     const { command } = event.envelope;
     wake(term, groupsChanged(before, after, groupNamedBy(command)));
     if (command.kind === 'takeover-failed' && term.failing.delete(command.group))
       wake(term, [command.group]);
-    if (!endsLeases(command)) return;
+    if (!endsLeases(command)) return [];
     const group = after.groups[command.group];
-    if (group === undefined || group === before.groups[command.group]) return;
-    // The new epoch may have leases. The ledger refuses older epochs by their number.
-    this.ledger.reopen(command.group);
+    if (group === undefined || group === before.groups[command.group]) return [];
     if (command.kind === 'assign') this.noteDecision(term, command.group, group.epoch, now);
+    // The new epoch may have leases. The ledger refuses older epochs by their number.
+    return [{ kind: 'reopen-leases', group: command.group }];
   }
 
-  private settled(term: Term, { key, outcome }: Settled): void {
+  private settled(term: Term, { key, outcome }: Settled): Effect[] {
     const command = term.inFlight.get(key)?.command;
-    if (command === undefined) return;
+    if (command === undefined) return [];
     term.inFlight.delete(key);
     const isRefused = outcome?.ok === false;
     const named = groupNamedBy(command);
     term.focus.touch(named === null ? undefined : [named]);
     term.isAwake ||= !isRefused || outcome.code !== 'TOO_MANY_UNCOMMITTED';
-    if (isRefused && endsLeases(command)) this.ledger.reopen(command.group);
+    return isRefused && endsLeases(command)
+      ? [{ kind: 'reopen-leases', group: command.group }]
+      : [];
   }
 
   private plan(term: Term, now: Millis, wallMs: Millis): readonly Effect[] {
@@ -203,7 +204,7 @@ export class Leader {
       input.state.volumes &&
       planVolumes({
         ...input,
-        ledger: this.ledger,
+        ledger: this.node.ledger,
         waiting: output.waiting,
         since: term.volumesSince,
       });
@@ -250,7 +251,7 @@ export class Leader {
       now,
       wallMs,
       view,
-      ledger: this.ledger,
+      ledger: this.node.ledger,
       leaderSinceMs: term.sinceMs,
       appliedOwnTerm: replica.appliedTerm === term.number,
       clusterId: config.clusterId,
@@ -271,13 +272,13 @@ export class Leader {
 
   private propose(term: Term, { key, command }: Proposal, now: Millis): Effect[] {
     term.inFlight.set(key, { command, plannedMs: now });
-    if (endsLeases(command)) this.ledger.close(command.group);
-    const submit = this.submit(term, { key, command }, now);
-    if (command.kind !== 'assign') return [submit];
+    const effects = [this.submit(term, { key, command }, now)];
+    if (endsLeases(command)) effects.unshift({ kind: 'close-leases', group: command.group });
+    if (command.kind !== 'assign') return effects;
     const { group, node, evidence } = command;
     const waitMs = Math.round(command.shortWaitMs ?? command.leaseRemainderMs);
     const facts = { group, node, evidence: evidence.kind, waitMs };
-    return [log('info', 'a new owner is proposed', facts), submit];
+    return [log('info', 'a new owner is proposed', facts), ...effects];
   }
 
   /** Measures the phase `decide` for the history: the time from the plan to its commit. */

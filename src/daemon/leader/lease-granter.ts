@@ -10,19 +10,24 @@
 import { apply } from '../../cluster/apply.ts';
 import type { Command } from '../../cluster/command.ts';
 import { groupOf } from '../../cluster/queries.ts';
-import { nextStep, type Times } from '../../cluster/timing.ts';
+import { nextStep } from '../../cluster/timing.ts';
 import { LeaseLedger } from '../../lease/lease-ledger.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { commandsIn } from '../consensus/replica.ts';
-import type { NodeContext } from '../context.ts';
+import type { Context } from '../context.ts';
 import type { Effect } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
+
+type Node = Context<'config' | 'replica' | 'raft'>;
 
 type Round = OfKind<NodeEvent, 'lease-round'>;
 type Reply = OfKind<NodeEvent, 'lease-round-reply'>;
 type Waiting = { readonly round: Round; readonly receivedMs: Millis };
 
-export type LeaseGranterEvent = Round | OfKind<Effect, 'read-index' | 'leadership' | 'times'>;
+export type LeaseGranterEvent =
+  | Round
+  | OfKind<Effect, 'read-index' | 'leadership' | 'times'>
+  | OfKind<Effect, 'close-leases' | 'reopen-leases' | 'lease-voided'>;
 
 const CHANGES_TIMES: readonly Command['kind'][] = [
   'create-cluster',
@@ -33,22 +38,17 @@ const MAX_WAITING = 4_096;
 /** Slack for the resolution of clocks and timers, on top of their drift. */
 export const EPSILON_MS = 5;
 
-export function ledgerFor({ leaseMs, clockDrift }: Times): LeaseLedger {
-  return new LeaseLedger({ leaseMs, clockDrift, epsilonMs: EPSILON_MS });
-}
-
 export class LeaseGranter {
-  private readonly node: NodeContext;
-  /** Shared with `Leader`, which closes the leases of a group before it proposes the next owner. */
-  private readonly ledger: LeaseLedger;
+  readonly ledger: LeaseLedger;
+  private readonly node: Node;
   /** By read id. */
   private readonly waiting = new Map<number, Waiting>();
-  /** Counts down. `Reads` counts up, so their read ids never meet. */
   private lastReadId = 0;
 
-  constructor(node: NodeContext, ledger: LeaseLedger) {
+  constructor(node: Node) {
     this.node = node;
-    this.ledger = ledger;
+    const { leaseMs, clockDrift } = node.config.times;
+    this.ledger = new LeaseLedger({ leaseMs, clockDrift, epsilonMs: EPSILON_MS });
   }
 
   step(event: LeaseGranterEvent, now: Millis): readonly Effect[] {
@@ -57,9 +57,9 @@ export class LeaseGranter {
         if (this.waiting.size >= MAX_WAITING) return [this.refuseAll(event)];
         const refused = this.refusals(event);
         if (refused.length === event.subjects.length) return [this.reply(event, refused, [])];
-        const readId = --this.lastReadId;
+        const readId = ++this.lastReadId;
         this.waiting.set(readId, { round: event, receivedMs: now });
-        return [{ kind: 'raft', event: { kind: 'read', readId } }];
+        return [{ kind: 'quorum-round', asker: 'leaseGranter', readId }];
       }
       case 'read-index': {
         const waiting = this.waiting.get(event.readId);
@@ -72,6 +72,15 @@ export class LeaseGranter {
         if (event.role !== 'leader') this.ledger.lostLeadership();
         else if (event.horizonMs !== null) this.ledger.becameLeader(event.horizonMs);
         if (event.role === 'leader') this.limitLeases();
+        return [];
+      case 'close-leases':
+        this.ledger.close(event.group);
+        return [];
+      case 'reopen-leases':
+        this.ledger.reopen(event.group);
+        return [];
+      case 'lease-voided':
+        this.ledger.voided(event.node, event.grantsUpToMs, now);
         return [];
       case 'times':
         if (this.node.raft.role === 'leader') this.limitLeases();

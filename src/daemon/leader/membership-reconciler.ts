@@ -12,8 +12,10 @@ import type { Proposal } from '../../planner/bootstrap.ts';
 import { CatchUp, type CatchUpTimes } from '../../planner/voters/catch-up.ts';
 import { type MemberWaiting, planMembership } from '../../planner/voters/plan-membership.ts';
 import type { RaftStatus } from '../../raft/types.ts';
-import type { NodeContext } from '../context.ts';
+import type { Context } from '../context.ts';
 import { type Effect, log } from '../effects.ts';
+
+type Node = Context<'config' | 'replica' | 'raft' | 'witness'>;
 
 /** `Proposals` numbers its commands from 1, so it ignores Raft's answer to a change. */
 const CHANGE_ID = 0;
@@ -22,14 +24,14 @@ const CLOSE_ENTRIES = 64;
 
 export class MembershipReconciler {
   waiting: readonly MemberWaiting[] = [];
-  private readonly node: NodeContext;
+  private readonly node: Node;
   private readonly catchUp: CatchUp;
   private failedTransfers = 0;
   private isTransferring = false;
   /** The end of a change wakes no planner, and the witness may be the next to change. */
   private witnessMayFollow = false;
 
-  constructor(node: NodeContext) {
+  constructor(node: Node) {
     this.node = node;
     this.catchUp = new CatchUp(catchUpTimes(node));
   }
@@ -94,7 +96,7 @@ export class MembershipReconciler {
   }
 }
 
-function catchUpTimes({ config: { times } }: NodeContext): CatchUpTimes {
+function catchUpTimes({ config: { times } }: Node): CatchUpTimes {
   return {
     shortestRoundMs: soonMs(times),
     longestRoundMs: times.electionTimeoutMs,

@@ -9,7 +9,7 @@ import type { ProblemCode } from '../../lib/problems.ts';
 import { withTiedGroups } from '../../planner/neighbours.ts';
 import { canMove } from '../../planner/planner.ts';
 import { maxFitnessAgeMs } from '../../planner/planner-input.ts';
-import type { NodeContext } from '../context.ts';
+import type { Context } from '../context.ts';
 import { lateAdmission } from './invitations.ts';
 
 export type Objection = { readonly code: ProblemCode; readonly detail: string };
@@ -39,7 +39,12 @@ const NEVER_FORWARDED: readonly Command['kind'][] = [
 /** Null: this node may append the command. */
 export function objectionTo(
   { origin, command }: CommandEnvelope,
-  { config, raft, replica: { state }, detection }: NodeContext,
+  {
+    config,
+    raft,
+    replica: { state },
+    detection,
+  }: Context<'config' | 'replica' | 'raft' | 'detection'>,
   { now, wallMs }: { readonly now: Millis; readonly wallMs: Millis },
 ): Objection | null {
   const isForwarded = origin !== config.node;

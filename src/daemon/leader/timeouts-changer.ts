@@ -5,36 +5,44 @@
  * nodes have applied that revision, and every lease of an earlier revision is over.
  */
 import { nextStep } from '../../cluster/timing.ts';
-import type { LeaseLedger } from '../../lease/lease-ledger.ts';
 import type { Millis } from '../../lib/ids.ts';
-import type { NodeContext } from '../context.ts';
+import type { Context } from '../context.ts';
 import type { Effect } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
 
+type Node = Context<'replica' | 'raft' | 'ledger'>;
+
 export class TimeoutsChanger {
-  private readonly node: NodeContext;
-  private readonly ledger: LeaseLedger;
+  private readonly node: Node;
   /** Since when this node has led with this revision, or has last asked for the next one. */
   private used = { term: 0, revision: 0, sinceMs: 0 };
 
-  constructor(node: NodeContext, ledger: LeaseLedger) {
+  constructor(node: Node) {
     this.node = node;
-    this.ledger = ledger;
   }
 
-  /** The changer needs no deadline of its own, because each heartbeat brings one. */
+  get nextDeadlineMs(): Millis {
+    const { raft, replica, ledger } = this.node;
+    const { timing } = replica.state;
+    if (raft.role !== 'leader' || replica.appliedTerm !== raft.term) return Infinity;
+    if (timing === null || nextStep(timing) === null) return Infinity;
+    return this.isUsed ? this.used.sinceMs + ledger.longestLeaseMs : 0;
+  }
+
+  private get isUsed(): boolean {
+    const { raft, replica } = this.node;
+    return this.used.term === raft.term && this.used.revision === replica.state.timing?.revision;
+  }
+
   step(_: OfKind<NodeEvent, 'deadline'>, now: Millis): readonly Effect[] {
-    const { role, term } = this.node.raft;
-    const { state, appliedTerm } = this.node.replica;
-    if (role !== 'leader' || appliedTerm !== term || state.timing === null) return [];
-    const { revision } = state.timing;
-    if (this.used.term !== term || this.used.revision !== revision)
-      this.used = { term, revision, sinceMs: now };
-    const { longestLeaseMs } = this.ledger;
-    if (now - this.used.sinceMs < longestLeaseMs || nextStep(state.timing) === null) return [];
-    this.used.sinceMs = now;
-    const command = { kind: 'advance-timeouts', expectedRevision: revision } as const;
+    const { timing } = this.node.replica.state;
+    if (timing === null || now < this.nextDeadlineMs) return [];
+    const { isUsed } = this;
+    const { term } = this.node.raft;
+    this.used = { term, revision: timing.revision, sinceMs: now };
+    if (!isUsed) return [];
+    const command = { kind: 'advance-timeouts', expectedRevision: timing.revision } as const;
     const asker = { kind: 'planner', key: command.kind, term } as const;
-    return [{ kind: 'submit', asker, command, deadlineMs: now + longestLeaseMs }];
+    return [{ kind: 'submit', asker, command, deadlineMs: now + this.node.ledger.longestLeaseMs }];
   }
 }

@@ -1,5 +1,5 @@
 /**
- * Two files beside the database, for `daemon/adapters/rollback-guard.ts`:
+ * Two files beside the database, for `daemon/peers/rollback-guard.ts`:
  *
  * - `MARKS` says how far the logs of the peers have come. A missing or damaged file counts as empty.
  * - `OUTDATED` says that this log has lost writes. No daemon starts on it.

@@ -9,32 +9,24 @@
 import { groupNamedBy } from '../../cluster/command.ts';
 import { allowsNode, policyOf } from '../../cluster/policy.ts';
 import { groupOf, memberOf } from '../../cluster/queries.ts';
-import type { Epoch, GroupId, Millis } from '../../lib/ids.ts';
+import type { GroupId, Millis } from '../../lib/ids.ts';
 import { valuesAt } from '../../lib/map.ts';
-import type { NodeContext } from '../context.ts';
+import type { Check, Context, Verdict } from '../context.ts';
 import type { Effect } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
 import { isNewcomer } from '../peers/admission.ts';
+
+type Node = Context<'config' | 'replica' | 'raft' | 'witness' | 'groups'>;
 
 export type FitnessEvent =
   | OfKind<NodeEvent, 'deadline' | 'fitness-checked'>
   | OfKind<Effect, 'applied' | 'node-changed' | 'pulse-late' | 'group-ended' | 'dark'>;
 
-/** The time and the state in which a check began. */
-type Check = { readonly atMs: Millis; readonly revision: number; readonly lastEpoch: Epoch };
-
-export type Verdict = Check & {
-  readonly group: GroupId;
-  readonly fit: boolean;
-  /** Why not. With `fit`, it is a warning. */
-  readonly code: string | null;
-};
-
 /** A round with more groups is spread over the interval. */
 export const CHECKED_AT_ONCE = 50;
 
 export class Fitness {
-  private readonly node: NodeContext;
+  private readonly node: Node;
   private readonly known = new Map<GroupId, Verdict>();
   private readonly checking = new Map<GroupId, Check>();
   /**
@@ -51,7 +43,7 @@ export class Fitness {
   /** A report of this node's initiator names is under way until then. */
   private reportsUntilMs: Millis = 0;
 
-  constructor(node: NodeContext) {
+  constructor(node: Node) {
     this.node = node;
   }
 

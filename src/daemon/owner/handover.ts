@@ -7,7 +7,7 @@ import { reasonSchema } from '../../cluster/command.ts';
 import { groupDefinitionSchema } from '../../cluster/definition.ts';
 import type { GroupState } from '../../cluster/state.ts';
 import { counter, epoch, list, name, table, text } from '../../lib/schema.ts';
-import type { NodeContext } from '../context.ts';
+import type { Context } from '../context.ts';
 
 export const handoverSchema = z.object({
   node: name,
@@ -41,6 +41,9 @@ export function handoverState({
 }
 
 /** Whether a new daemon could come within an ordinary lease after a crash. The times may change within an epoch. */
-export function comesBackInTime({ comebackMs, config: { times } }: NodeContext): boolean {
+export function comesBackInTime({
+  comebackMs,
+  config: { times },
+}: Context<'config' | 'comebackMs'>): boolean {
   return comebackMs < times.leaseMs - times.teardownMs - times.heartbeatMs;
 }

@@ -5,20 +5,19 @@
  * quorum round succeeds at once, no other leader has given a group away, and clients notice nothing.
  */
 import type { Millis } from '../../lib/ids.ts';
-import type { NodeContext } from '../context.ts';
+import type { Context } from '../context.ts';
 import type { Effect } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
 
-/** `Reads` counts up from 1, and `LeaseGranter` counts down from -1. */
-const READ_ID = 0;
+type Node = Context<'config' | 'witness' | 'pulse'>;
 
 export class Isolation {
   nextDeadlineMs: Millis = Infinity;
-  private readonly node: NodeContext;
+  private readonly node: Node;
   /** Raft has not answered the last read yet. That read proves nothing about a later loss. */
   private isAsking = false;
 
-  constructor(node: NodeContext) {
+  constructor(node: Node) {
     this.node = node;
   }
 
@@ -31,9 +30,8 @@ export class Isolation {
         if (this.isAsking || !this.needsNoPeer) return this.isolated();
         this.isAsking = true;
         this.nextDeadlineMs = now + this.node.config.times.shortWaitMs / 2;
-        return [{ kind: 'raft', event: { kind: 'read', readId: READ_ID } }];
+        return [{ kind: 'quorum-round', asker: 'isolation', readId: 1 }];
       case 'read-index':
-        if (event.readId !== READ_ID) return [];
         this.isAsking = false;
         if (event.index === null) return this.isolated();
         this.nextDeadlineMs = Infinity;

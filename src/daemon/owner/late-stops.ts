@@ -12,9 +12,11 @@ import type { GroupState } from '../../cluster/state.ts';
 import { volumesUsedBy } from '../../cluster/volume-queries.ts';
 import type { Epoch, GroupId, Millis } from '../../lib/ids.ts';
 import { classOf, MANIFESTS } from '../../resources/manifests.ts';
-import type { NodeContext } from '../context.ts';
+import type { Context } from '../context.ts';
 import type { Effect } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
+
+type Node = Context<'config' | 'bootId' | 'replica' | 'groups' | 'fitness'>;
 
 type LateStopsEvent =
   | OfKind<NodeEvent, 'fitness-checked'>
@@ -22,11 +24,11 @@ type LateStopsEvent =
   | { readonly kind: 'caught-up' };
 
 export class LateStops {
-  private readonly node: NodeContext;
+  private readonly node: Node;
   /** Only a check that began later counts. So the run's own report, which knows more, comes first. */
   private readonly endedMs = new Map<GroupId, Millis>();
 
-  constructor(node: NodeContext) {
+  constructor(node: Node) {
     this.node = node;
   }
 

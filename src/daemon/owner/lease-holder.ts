@@ -13,24 +13,35 @@ import { allVolumes, membershipOf } from '../../cluster/volume-queries.ts';
 import { type LeaseEvent, NodeLease } from '../../lease/node-lease.ts';
 import { type ExtensionEffect, OwnerExtension, wishFor } from '../../lease/owner-extension.ts';
 import type { Millis } from '../../lib/ids.ts';
-import type { NodeContext } from '../context.ts';
-import { type Effect, log } from '../effects.ts';
+import type { Context } from '../context.ts';
+import { type Effect, log, report } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
-import { report } from './owned-group.ts';
+
+type Node = Context<
+  | 'config'
+  | 'incarnation'
+  | 'bootId'
+  | 'replica'
+  | 'raft'
+  | 'detection'
+  | 'pulse'
+  | 'groups'
+  | 'volumes'
+>;
 
 export type LeaseHolderEvent =
   | OfKind<NodeEvent, 'deadline' | 'woke-late' | 'turn-ended' | 'restart'>
   | OfKind<NodeEvent, 'lease-round-reply' | 'renewed'>
   | OfKind<Effect, 'lease' | 'frozen' | 'paused' | 'isolated' | 'leadership'>
-  | { readonly kind: 'heartbeat-due' };
+  | OfKind<Effect, 'heartbeat-due'>;
 
 export class LeaseHolder {
   readonly lease = new NodeLease();
-  private readonly node: NodeContext;
+  private readonly node: Node;
   private readonly extension: OwnerExtension;
   private restartWithinMs: Millis | null = null;
 
-  constructor(node: NodeContext) {
+  constructor(node: Node) {
     this.node = node;
     this.extension = new OwnerExtension(node.incarnation);
   }
@@ -72,6 +83,10 @@ export class LeaseHolder {
       default:
         return this.stepLease(event, now);
     }
+  }
+
+  get nextDeadlineMs(): Millis {
+    return this.lease.nextDeadlineMs;
   }
 
   /** An extension exists to outlast silence. Only a clock that is known to be wrong ends it. */

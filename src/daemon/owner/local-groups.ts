@@ -16,22 +16,27 @@ import type { Epoch, GroupId, Millis } from '../../lib/ids.ts';
 import { valuesAt } from '../../lib/map.ts';
 import type { GroupRun } from '../../resources/run/group-run.ts';
 import type { RunPhase } from '../../resources/run/run-types.ts';
-import type { NodeContext } from '../context.ts';
+import type { Context } from '../context.ts';
 import type { Effect } from '../effects.ts';
+import { report } from '../effects.ts';
 import type { NodeEvent, OfKind, OwnershipEvent } from '../events.ts';
-import { OwnedGroup, type OwnedGroupEvent, report } from './owned-group.ts';
+import { OwnedGroup, type OwnedGroupEvent } from './owned-group.ts';
+
+type Node = Context<
+  'config' | 'incarnation' | 'comebackMs' | 'bootId' | 'replica' | 'members' | 'lease'
+>;
 
 type LocalGroupsEvent =
   | OwnershipEvent
   | OfKind<Effect, 'lease-changed' | 'predecessors' | 'superseded' | 'times'>
   | OfKind<NodeEvent, 'deadline' | 'turn-ended' | 'heartbeat' | 'leave' | 'restart' | 'inherited'>
   | OfKind<Effect, 'applied' | 'restore' | 'group-ended'>
-  | { readonly kind: 'heartbeat-due' }
+  | OfKind<Effect, 'heartbeat-due'>
   /** The replica holds every entry that was committed before this daemon started. */
   | { readonly kind: 'caught-up' };
 
 export class LocalGroups {
-  private readonly node: NodeContext;
+  private readonly node: Node;
   private readonly running = new Map<GroupId, OwnedGroup>();
   /** The running groups that are not calm. Only they cost work in each turn. */
   private readonly busy = new Map<GroupId, OwnedGroup>();
@@ -42,7 +47,7 @@ export class LocalGroups {
   /** The daemon is about to end. */
   isLeaving = false;
 
-  constructor(node: NodeContext) {
+  constructor(node: Node) {
     this.node = node;
   }
 

@@ -31,12 +31,14 @@ import { classOf } from '../../resources/manifests.ts';
 import { GroupRun } from '../../resources/run/group-run.ts';
 import type { ActionEnd, RunEffect, RunEvent } from '../../resources/run/run-types.ts';
 import { timeThatSuffices, withTimeToStart } from '../../resources/run/start-time.ts';
-import type { NodeContext } from '../context.ts';
-import { type Effect, type GroupContext, log } from '../effects.ts';
+import type { Context } from '../context.ts';
+import { type Effect, type GroupContext, log, report } from '../effects.ts';
 import type { NodeEvent, OfKind, Ownership, OwnershipEvent } from '../events.ts';
 import { judgeAdoption } from './adoption.ts';
 import { comesBackInTime, type Handover, handoverState } from './handover.ts';
 import { type Health, type ResourceReport, reportOn } from './resource-report.ts';
+
+type Node = Context<'config' | 'incarnation' | 'comebackMs' | 'bootId' | 'replica' | 'lease'>;
 
 export type OwnedGroupEvent =
   | OwnershipEvent
@@ -66,7 +68,7 @@ export class OwnedGroup {
   private readonly raised = new Map<string, Millis>();
   /** How long a start needed that would have failed with its configured timeout. */
   private readonly neededMs = new Map<string, Millis>();
-  private readonly node: NodeContext;
+  private readonly node: Node;
   private readonly ownership: Ownership;
   private readonly context: GroupContext;
   private readonly effects: Effect[] = [];
@@ -86,7 +88,7 @@ export class OwnedGroup {
   isReadyForRestart = false;
 
   /** `inherited` says what the replica of a new daemon does not know yet. */
-  constructor(node: NodeContext, group: GroupState, now: Millis, inherited?: Handover) {
+  constructor(node: Node, group: GroupState, now: Millis, inherited?: Handover) {
     const { config, incarnation, bootId } = node;
     this.node = node;
     this.ownership = { group: group.definition.group, epoch: group.epoch };
@@ -435,13 +437,11 @@ export class OwnedGroup {
   }
 }
 
-/** An owner repeats its report until the report is applied. */
-export function report(command: Command): Effect {
-  return { kind: 'submit', asker: { kind: 'owner' }, command, deadlineMs: Infinity };
-}
-
 /** What the agents on this node are told about a group. It assumes nothing about earlier owners. */
-export function contextOf({ config, replica }: NodeContext, group: GroupState): GroupContext {
+export function contextOf(
+  { config, replica }: Context<'config' | 'replica'>,
+  group: GroupState,
+): GroupContext {
   return {
     group: group.definition.group,
     node: config.node,

@@ -8,22 +8,26 @@ import type { GroupStatus, GroupStatusSource } from '../../detector/group-status
 import type { Heartbeat } from '../../detector/heartbeat.ts';
 import { isHeardBy, type View, withSelf } from '../../detector/view.ts';
 import type { GroupId, Millis, NodeId } from '../../lib/ids.ts';
-import type { NodeContext } from '../context.ts';
+import type { Context } from '../context.ts';
 import { type Effect, log } from '../effects.ts';
 import type { OfKind } from '../events.ts';
+
+type Node = Context<
+  'config' | 'incarnation' | 'raft' | 'witness' | 'members' | 'groups' | 'fitness'
+>;
 
 /** A peer that has not heard a daemon by this age is probably down. */
 const NEW_FOR_MS: Millis = 5_000;
 
 export class Detection {
   nextDeadlineMs: Millis = 0;
-  private readonly node: NodeContext;
+  private readonly node: Node;
   private readonly detector: FailureDetector;
   private readonly startedMs: Millis;
   /** The last delay of the event loop. Heartbeats report it for two intervals. */
   private late = { byMs: 0, untilMs: 0 };
 
-  constructor(node: NodeContext, now: Millis) {
+  constructor(node: Node, now: Millis) {
     const { node: self, interconnects, times } = node.config;
     this.node = node;
     this.startedMs = now;

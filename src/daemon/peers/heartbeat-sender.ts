@@ -9,25 +9,27 @@ import { soonMs } from '../../cluster/timing.ts';
 import { GroupStatusSender } from '../../detector/group-status.ts';
 import type { Millis } from '../../lib/ids.ts';
 import type { Random } from '../../lib/random.ts';
-import type { NodeContext } from '../context.ts';
+import type { Context } from '../context.ts';
 import type { Effect } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
 
+type Node = Context<'config' | 'members' | 'detection' | 'pulse'>;
+
 type SenderEvent =
   | OfKind<NodeEvent, 'deadline' | 'beat' | 'link' | 'durable' | 'marked' | 'turn-ended'>
-  | OfKind<Effect, 'report-changed' | 'link-changed' | 'peer-reached' | 'times'>;
+  | OfKind<Effect, 'report-changed' | 'link-changed' | 'peer-reached' | 'times' | 'heartbeat-due'>;
 
 /** Jitter shortens the interval by up to an eighth. BFD allows a quarter (RFC 5880 §6.8.7). */
 const JITTER_DIVISOR = 8;
 
 export class HeartbeatSender {
   nextDeadlineMs: Millis = 0;
-  private readonly node: NodeContext;
+  private readonly node: Node;
   private readonly random: Random;
   private readonly groupStatus = new GroupStatusSender();
   private sequence = 0;
 
-  constructor(node: NodeContext, random: Random) {
+  constructor(node: Node, random: Random) {
     this.node = node;
     this.random = random;
   }
@@ -35,6 +37,8 @@ export class HeartbeatSender {
   step(event: SenderEvent, now: Millis): readonly Effect[] {
     switch (event.kind) {
       case 'deadline':
+        return this.isDue(now) ? [{ kind: 'heartbeat-due' }] : [];
+      case 'heartbeat-due':
       case 'beat':
         return this.isDue(now) ? this.send(event, now) : [];
       case 'link':

@@ -9,10 +9,12 @@ import type { NodeId } from '../../lib/ids.ts';
 import type { Guests } from '../../mesh/mesh.ts';
 import { isMember, membersOf, votersOf } from '../../raft/configuration.ts';
 import type { Configuration } from '../../raft/types.ts';
-import type { NodeContext } from '../context.ts';
+import type { Context } from '../context.ts';
 import { type Effect, log } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
 import { admitted, isNewcomer } from './admission.ts';
+
+type Node = Context<'config' | 'replica' | 'raft'>;
 
 const OWN_FAULTS = ['PORT_IN_USE', 'ADDRESS_NOT_LOCAL', 'LISTEN_FAILED'];
 
@@ -21,7 +23,7 @@ export class Members {
   peers: readonly NodeId[] = [];
   /** What the replica says about this node's name is about an earlier machine, if about any. */
   isNewcomer = false;
-  private readonly node: NodeContext;
+  private readonly node: Node;
   /** The members that the log on the disk admits, committed or not. */
   private readonly logged: readonly Member[];
   /** The inputs from which `all` was computed. */
@@ -30,7 +32,7 @@ export class Members {
   /** A peer has refused this node as removed, and no leader has contacted it since. */
   private isRefused = false;
 
-  constructor(node: NodeContext, logged: readonly Member[]) {
+  constructor(node: Node, logged: readonly Member[]) {
     this.node = node;
     this.logged = logged;
   }

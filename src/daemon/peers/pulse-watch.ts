@@ -14,15 +14,19 @@ import type { PulseLevel, PulsePeer } from '../../detector/pulse.ts';
 import type { Millis, NodeId } from '../../lib/ids.ts';
 import { votersOf } from '../../raft/configuration.ts';
 import { serversAmong } from '../../raft/witness/voter.ts';
-import type { NodeContext } from '../context.ts';
+import type { Context } from '../context.ts';
 import type { Effect } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
+
+type Node = Context<
+  'config' | 'incarnation' | 'raft' | 'witness' | 'members' | 'detection' | 'lease' | 'groups'
+>;
 
 type WatchEvent =
   | OfKind<NodeEvent, 'pulse' | 'heartbeat' | 'unwatch-pulse' | 'pulse-unwatched' | 'dark-poll'>
   | OfKind<NodeEvent, 'marked'>
   | OfKind<Effect, 'admit' | 'node-changed'>
-  | { readonly kind: 'heartbeat-due' };
+  | OfKind<Effect, 'heartbeat-due'>;
 
 /** One daemon of a peer. */
 type Peer = {
@@ -57,11 +61,11 @@ export class PulseWatch {
   asked: readonly PulsePeer[] = [];
   /** The voters without the witness. */
   servers: readonly NodeId[] = [];
-  private readonly node: NodeContext;
+  private readonly node: Node;
   private readonly peers = new Map<NodeId, Peer>();
   private revision = 0;
 
-  constructor(node: NodeContext) {
+  constructor(node: Node) {
     this.node = node;
   }
 

@@ -9,20 +9,22 @@ import { hashOfSecret } from '../../cluster/pledge.ts';
 import { unfinishedOf } from '../../cluster/queries.ts';
 import type { GuardianEvidence } from '../../lease/guardian/messages.ts';
 import type { Millis, NodeId } from '../../lib/ids.ts';
-import type { NodeContext } from '../context.ts';
+import type { Context } from '../context.ts';
 import type { Effect } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
+
+type Node = Context<'config' | 'replica'>;
 
 type EvidenceEvent =
   | OfKind<NodeEvent, 'evidence'>
   | { readonly kind: 'settled'; readonly key: string };
 
 export class TeardownEvidence {
-  private readonly node: NodeContext;
+  private readonly node: Node;
   /** At most one key for each unfinished epoch. */
   private readonly submitted = new Set<string>();
 
-  constructor(node: NodeContext) {
+  constructor(node: Node) {
     this.node = node;
   }
 
@@ -45,7 +47,7 @@ export class TeardownEvidence {
 
 /** The owner of the unfinished epoch that this evidence ends. Null: it proves nothing new. */
 export function provenOwner(
-  { config, replica }: NodeContext,
+  { config, replica }: Node,
   { clusterId, group, epoch, secret }: GuardianEvidence,
 ): NodeId | null {
   const unfinished = unfinishedOf(replica.state, group).find((one) => one.epoch === epoch);

@@ -55,11 +55,13 @@ import { LateStops } from '../owner/late-stops.ts';
 import { LeaseHolder } from '../owner/lease-holder.ts';
 import { LocalGroups } from '../owner/local-groups.ts';
 import { OwnedGroup } from '../owner/owned-group.ts';
+import { Restart } from '../owner/restart.ts';
 import { Detection } from '../peers/detection.ts';
 import { ExtensionExpiry } from '../peers/extension-expiry.ts';
 import { HeartbeatSender } from '../peers/heartbeat-sender.ts';
 import { Members } from '../peers/members.ts';
 import { PulseWatch } from '../peers/pulse-watch.ts';
+import { RollbackGuard } from '../peers/rollback-guard.ts';
 import { TeardownEvidence } from '../peers/teardown-evidence.ts';
 import { LocalVolumes } from '../volumes/local-volumes.ts';
 import { LockRelay } from '../volumes/lock-relay.ts';
@@ -74,7 +76,7 @@ const CLASSES: Readonly<Record<string, { readonly prototype: object }>> = {
   ...{ Detection, FailureDetector, PeerWatch, LinkWatch, PeerClock, PauseWitnesses },
   ...{ Leader, LeaseGranter, LeaseLedger, MembershipReconciler, CatchUp, GroupAges, NodeAges },
   ...{ LocalGroups, OwnedGroup, GroupRun, Slots, NodeLease, LeaseHolder, Fitness },
-  ...{ Kills, RepairBudget },
+  ...{ Kills, RepairBudget, Restart, RollbackGuard },
   ...{ WitnessLink, WitnessProxy, Engagement, Isolation, Deference, LeaderPlacement },
   ...{ LocalVolumes, Membership, MemberRun, LateStops },
   ...{ OwnerExtension, ExtensionExpiry, Focus },

@@ -22,10 +22,14 @@ import { getOrInsert } from '../../lib/map.ts';
 import { missingRoute } from '../../volume/lock-routes.ts';
 import type { Failure } from '../../volume/member-run.ts';
 import type { Mount } from '../../volume/port.ts';
-import type { NodeContext } from '../context.ts';
+import type { Context } from '../context.ts';
 import type { Effect } from '../effects.ts';
 import type { NodeEvent, OfKind, VolumeEvent } from '../events.ts';
 import { Membership, type MembershipEvent } from './membership.ts';
+
+type Node = Context<
+  'config' | 'incarnation' | 'replica' | 'members' | 'detection' | 'lease' | 'groups' | 'fitness'
+>;
 
 type LocalVolumesEvent =
   | VolumeEvent
@@ -48,7 +52,7 @@ const FIRST_BACK_OFF_MS: Millis = 500;
 const LONGEST_BACK_OFF_MS: Millis = 60_000;
 
 export class LocalVolumes {
-  private readonly node: NodeContext;
+  private readonly node: Node;
   private readonly memberships = new Map<string, Membership>();
   private readonly candidacies = new Map<string, Candidacy>();
   /** Epochs up to this one belong to earlier daemons. Null until `caught-up`. */
@@ -57,7 +61,7 @@ export class LocalVolumes {
   private restartWithinMs: Millis | null = null;
   private hasNews = false;
 
-  constructor(node: NodeContext) {
+  constructor(node: Node) {
     this.node = node;
   }
 

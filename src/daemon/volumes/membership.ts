@@ -14,21 +14,19 @@ import type { Millis } from '../../lib/ids.ts';
 import { missingRoute } from '../../volume/lock-routes.ts';
 import { type MemberEffect, type MemberEvent, MemberRun } from '../../volume/member-run.ts';
 import type { Mount, Warning } from '../../volume/port.ts';
-import type { NodeContext } from '../context.ts';
-import { type Effect, log, type VolumeCall } from '../effects.ts';
-import type { NodeEvent, OfKind } from '../events.ts';
-import { report } from '../owner/owned-group.ts';
+import type { Context } from '../context.ts';
+import { type Effect, log, report, type VolumeCall } from '../effects.ts';
+import type { DeadlineSource, NodeEvent, OfKind } from '../events.ts';
+
+type Node = Context<'config' | 'incarnation' | 'replica' | 'members' | 'detection' | 'lease'>;
 
 export type MembershipEvent =
   | OfKind<NodeEvent, 'volume-done' | 'volume-armed' | 'volume-notice'>
   | OfKind<Effect, 'lease-renewed' | 'lease-changed'>
-  | { readonly kind: 'heartbeat-due' }
+  | OfKind<Effect, 'heartbeat-due'>
   /** The committed state or `mustLeave` has changed. */
   | { readonly kind: 'follow'; readonly mustLeave: boolean };
 
-/** Request ids of the two sorts of pause. Those of a lease begin at 1. */
-const PAUSE = 0;
-const LAST_PAUSE = -1;
 /** With `on-expulsion: reset`, a clearing may take so long. A node that holds no mount needs far less. */
 const RESET_AFTER_MS: Millis = 3_000;
 /** The locks may wait so long for a link between two members. */
@@ -40,14 +38,17 @@ export class Membership {
   readonly run: MemberRun;
   /** The last defence got no answer in time. */
   isSlow = false;
-  private readonly node: NodeContext;
+  private readonly node: Node;
   private readonly mount: Mount;
   private mustLeave = false;
   /** The requests for the node's lease name this epoch. */
   private isNamed = false;
   private hasLapsed = false;
-  /** The last deadline that the port has acknowledged, and the id of its request. */
-  private armed = { requestId: PAUSE, serveUntilMs: 0 };
+  /** The last deadline that the port has acknowledged. */
+  private armed: { source: DeadlineSource; serveUntilMs: Millis } = {
+    source: { kind: 'lapse' },
+    serveUntilMs: 0,
+  };
   private nextIntervalMs: Millis = 0;
   private nextWarningMs: Millis = 0;
   private unroutedSinceMs: Millis = Infinity;
@@ -58,7 +59,7 @@ export class Membership {
   private lastCode: string | null = null;
   private readonly effects: Effect[] = [];
 
-  constructor(node: NodeContext, mount: Mount, phase: 'joining' | 'adopting' | 'expelled') {
+  constructor(node: Node, mount: Mount, phase: 'joining' | 'adopting' | 'expelled') {
     this.node = node;
     this.mount = mount;
     this.run = new MemberRun(mount.epoch, phase);
@@ -83,14 +84,14 @@ export class Membership {
         break;
       case 'volume-armed':
         if (event.failure !== null) break;
-        this.armed = { requestId: event.requestId, serveUntilMs: event.end.serveUntilMs };
-        this.stepRun({ kind: event.requestId === LAST_PAUSE ? 'paused' : 'look' }, now);
+        this.armed = { source: event.source, serveUntilMs: event.end.serveUntilMs };
+        this.stepRun({ kind: event.source.kind === 'last-pause' ? 'paused' : 'look' }, now);
         break;
       case 'heartbeat-due':
         this.checkIntervals(now);
         break;
       case 'lease-renewed':
-        if (this.isCovered(now)) this.arm(event.end, event.requestId);
+        if (this.isCovered(now)) this.arm(event.end, { kind: 'grant', requestId: event.requestId });
         break;
       case 'lease-changed':
         this.followLease(now);
@@ -106,7 +107,8 @@ export class Membership {
 
   /** The mount has a deadline from after the last change of the node's extension. */
   get isSettled(): boolean {
-    return this.armed.requestId >= this.node.lease.settlingId;
+    const { source } = this.armed;
+    return source.kind === 'grant' && source.requestId >= this.node.lease.settlingId;
   }
 
   /** The mount stays usable until the next daemon has come. */
@@ -184,7 +186,7 @@ export class Membership {
   private followRun(effect: MemberEffect, now: Millis): void {
     switch (effect.kind) {
       case 'pause':
-        this.arm({ serveUntilMs: now, downByMs: now }, LAST_PAUSE);
+        this.arm({ serveUntilMs: now, downByMs: now }, { kind: 'last-pause' });
         break;
       case 'report':
         this.report(this.stamped(effect.report, now));
@@ -216,15 +218,15 @@ export class Membership {
     if (this.hasLapsed !== this.isCovered(now)) return;
     this.hasLapsed = !this.hasLapsed;
     // A void lease ends before the deadline that the guardian has.
-    if (this.hasLapsed) this.arm({ serveUntilMs: now, downByMs: now }, PAUSE);
+    if (this.hasLapsed) this.arm({ serveUntilMs: now, downByMs: now }, { kind: 'lapse' });
     const text = this.hasLapsed
       ? `the lease of volume ${volume} has lapsed, so it is paused`
       : `volume ${volume} is usable again`;
     this.effects.push(log('warn', text));
   }
 
-  private arm({ serveUntilMs, downByMs }: LeaseEnd, requestId: number): void {
-    this.call({ verb: 'arm', requestId, end: { serveUntilMs, downByMs } });
+  private arm({ serveUntilMs, downByMs }: LeaseEnd, source: DeadlineSource): void {
+    this.call({ verb: 'arm', source, end: { serveUntilMs, downByMs } });
   }
 
   private call(call: VolumeCall): void {

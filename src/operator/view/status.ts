@@ -123,7 +123,7 @@ function noMajority(configuration: Configuration, alive: (node: NodeId) => boole
 }
 
 function memberStatus(
-  { driver, world, rollbackGuard }: Runtime,
+  { driver, world }: Runtime,
   { view, raft, version }: { readonly view: View; readonly raft: RaftStatus; version: string },
   node: NodeId,
 ): MemberStatus {
@@ -136,7 +136,7 @@ function memberStatus(
     interconnect,
     state: seen?.links[interconnect]?.state ?? 'dead',
     silentMs: seen?.links[interconnect]?.silentMs ?? null,
-    refused: rollbackGuard?.isOutdated(node)
+    refused: driver.rollbackGuard?.isOutdated(node)
       ? 'DATA_OUTDATED'
       : (world.mesh.greeting?.(node, interconnect)?.refused ?? null),
     ...unheardBy(view, node, interconnect),

@@ -19,7 +19,9 @@ it('a read is confirmed after the entries that it waited for', () => {
   one.now += 500;
   one.step({ kind: 'deadline' });
   if (one.loop.role !== 'leader') one.sync();
-  expect(ofKind(one.step({ kind: 'read', readId: 1 }), 'read-index')).toEqual([]);
+  expect(
+    ofKind(one.step({ kind: 'quorum-round', asker: 'reads', readId: 1 }), 'read-index'),
+  ).toEqual([]);
   const effects = one.step({ kind: 'durable', mark: one.writes.at(-1) ?? 0 });
   expect(effects.map(({ kind }) => kind)).toEqual(['committed', 'read-index']);
 });

@@ -53,8 +53,8 @@ it('a read is not current when its time is over, and not begun when too many wai
 it('a leader answers after its quorum round, and a follower refuses', () => {
   const { node, reads } = aReader('node1');
   const asked = { kind: 'read', from: 'node3', to: 'node1', requestId: 9, incarnation: 2 } as const;
-  expect(reads.step(asked, 0)).toEqual([{ kind: 'raft', event: { kind: 'read', readId: 1 } }]);
-  const confirmed = reads.step({ kind: 'read-index', readId: 1, index: 12 }, 0);
+  expect(reads.step(asked, 0)).toEqual([{ kind: 'quorum-round', asker: 'reads', readId: 1 }]);
+  const confirmed = reads.step({ kind: 'read-index', asker: 'reads', readId: 1, index: 12 }, 0);
   expect(messages(confirmed)).toMatchObject([{ to: 'node3', requestId: 9, index: 12 }]);
   node.raft.leader = 'node2';
   expect(messages(reads.step(asked, 0))).toMatchObject([{ requestId: 9, index: null }]);

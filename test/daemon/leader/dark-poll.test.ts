@@ -1,9 +1,8 @@
 /** node1 leads three servers, and finds node3 dark at 100 ms. */
-import { expect, it, vi } from 'vitest';
+import { expect, it } from 'vitest';
 import { DarkPoll } from '../../../src/daemon/leader/dark-poll.ts';
-import { ledgerFor } from '../../../src/daemon/leader/lease-granter.ts';
 import { heartbeat as heartbeatFrom } from '../../mesh/support/messages.ts';
-import { aNode, elect, messages, TIMES } from '../a-node.ts';
+import { aNode, elect, messages } from '../a-node.ts';
 
 const QUESTION = { incarnation: 7, requestId: 1, node: 'node3', terms: '100/3' };
 const DARK = { kind: 'dark', node: 'node3', silentMs: 100 } as const;
@@ -18,24 +17,21 @@ function aPoll({ isVoter = false, horizonMs = 0 } = {}) {
     members: { peers: servers.slice(1) },
     pulse: { servers, tooMany: 2, terms: QUESTION.terms, darknessOf },
   });
-  const ledger = ledgerFor(TIMES);
-  const voided = vi.spyOn(ledger, 'voided').mock.calls;
-  const poll = new DarkPoll(node, ledger);
+  const poll = new DarkPoll(node);
   const asked = messages(poll.step({ ...elect(node, 'node1'), horizonMs }, 100));
   const agree = (from: string, changes = {}) =>
     poll.step({ kind: 'dark-poll-reply', from, to: 'node1', ...QUESTION, ...changes }, 110);
   const commit = (changes: object) => {
     node.replica.state = { ...node.replica.state, ...changes };
   };
-  return { node, dark, poll, asked, voided, agree, commit };
+  return { node, dark, poll, asked, agree, commit };
 }
 
 it('two different voters prove that the grants before the question are void', () => {
-  const { asked, agree, voided } = aPoll();
+  const { asked, agree } = aPoll();
   expect(asked).toMatchObject(['node1', 'node2'].map((to) => ({ ...QUESTION, to })));
   expect([agree('node1'), agree('node1')]).toEqual([[], []]);
-  expect(agree('node2')).toEqual([{ kind: 'lease-voided' }]);
-  expect(voided).toEqual([['node3', 100, 110]]);
+  expect(agree('node2')).toEqual([{ kind: 'lease-voided', node: 'node3', grantsUpToMs: 100 }]);
 });
 
 it.each([{ requestId: 0 }, { incarnation: 6 }, { terms: '100/5' }])(

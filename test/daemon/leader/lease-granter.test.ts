@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { encodeEnvelope } from '../../../src/cluster/codec.ts';
 import { emptyState, firstState } from '../../../src/cluster/state.ts';
 import { beginChange, firstTiming } from '../../../src/cluster/timing.ts';
-import { LeaseGranter, ledgerFor } from '../../../src/daemon/leader/lease-granter.ts';
+import { LeaseGranter } from '../../../src/daemon/leader/lease-granter.ts';
 import { groupNamed } from '../a-group.ts';
 import { aNode, elect, messages, TIMEOUTS, TIMES } from '../a-node.ts';
 
@@ -16,14 +16,14 @@ const ROUND = {
   ...HEAD,
   subjects: [['g', 5]],
 } as const;
-const CONFIRMED = { kind: 'read-index', readId: -1, index: 3 } as const;
+const CONFIRMED = { kind: 'read-index', asker: 'leaseGranter', readId: 1, index: 3 } as const;
 
 function aGranter(phase: 'serving' | 'taking-over' = 'serving') {
   const unfinished = [4, 5].map((epoch) => ({ epoch, node: 'node3', secretHash: null }));
   const g = { ...firstState(groupNamed('g', [])), phase, owner: 'node2', epoch: 5, unfinished };
   const node = aNode({ replica: { state: { ...emptyState, groups: { g } } } });
-  const ledger = ledgerFor(TIMES);
-  const granter = new LeaseGranter(node, ledger);
+  const granter = new LeaseGranter(node);
+  const { ledger } = granter;
   granter.step(elect(node, 'node1'), 0);
   return { node, ledger, granter };
 }
@@ -32,7 +32,9 @@ const refusedWith = (code: string) => [{ kind: 'send', message: { refused: [{ co
 
 it('a grant is noted from when the request came, and sent only after the round', () => {
   const { ledger, granter } = aGranter();
-  expect(granter.step(ROUND, 100)).toEqual([{ kind: 'raft', event: { kind: 'read', readId: -1 } }]);
+  expect(granter.step(ROUND, 100)).toEqual([
+    { kind: 'quorum-round', asker: 'leaseGranter', readId: 1 },
+  ]);
   expect(messages(granter.step(CONFIRMED, 110))).toMatchObject([{ to: 'node2', refused: [] }]);
   expect(ledger.lastGrantMs('g', 5)).toBe(100);
 });
@@ -107,8 +109,9 @@ it('a new leader counts a longer lease that it has in its log, but has not appli
     replica: { state },
     raft: { entriesAfter: () => [{ kind: 'command', index: 1, term: 1, data }] },
   });
-  const ledger = ledgerFor(TIMES);
-  new LeaseGranter(node, ledger).step(elect(node, 'node1'), 0);
+  const granter = new LeaseGranter(node);
+  const { ledger } = granter;
+  granter.step(elect(node, 'node1'), 0);
   expect(ledger.longestLeaseMs).toBeGreaterThan(9_000);
 });
 

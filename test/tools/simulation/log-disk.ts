@@ -7,7 +7,7 @@
  * It stands for `daemon/log/`; whether that keeps this contract is tested there, on real files.
  */
 
-import { placeAfter, type RollbackOptions } from '../../../src/daemon/adapters/rollback-guard.ts';
+import type { RollbackPorts } from '../../../src/daemon/world.ts';
 import type { LogMark } from '../../../src/detector/heartbeat.ts';
 import type { Clock } from '../../../src/lib/clock.ts';
 import type { Millis } from '../../../src/lib/ids.ts';
@@ -78,16 +78,14 @@ export class LogDisk {
   }
 
   /** Without keys, a signature is its author's name. */
-  rollbackOptions(peerId: string): RollbackOptions {
+  rollbackOptions(peerId: string): RollbackPorts {
     return {
       peerId,
-      began: placeAfter(this.#content),
       signer: {
         sign: () => Buffer.from(peerId),
         verify: (author, { signature }) => Buffer.from(author).equals(signature),
       },
       store: {
-        found: this.marks,
         save: (marks) => {
           this.marks = marks;
         },

@@ -6,7 +6,6 @@
 
 import { Driver } from '../../../src/daemon/driver.ts';
 import { handLeadershipOver, leave } from '../../../src/daemon/leave.ts';
-import { extendLeases } from '../../../src/daemon/restart.ts';
 import { Runtime } from '../../../src/daemon/runtime.ts';
 import type { Heartbeat } from '../../../src/detector/heartbeat.ts';
 import type { GuardianEvidence } from '../../../src/lease/guardian/messages.ts';
@@ -230,6 +229,7 @@ export class Machine {
     const start = { config, incarnation, compactEvery, restored: this.log.restored() };
     const host = {
       comebackMs,
+      ...(cluster.options.marks && { marks: { peerId: this.peerId, found: this.log.marks } }),
       bootId: `boot ${this.#boots}`,
       ...(!keepsHistory && { historyLimit: HISTORY_LINES }),
     };
@@ -266,7 +266,7 @@ export class Machine {
     const daemon = this.#daemon;
     if (daemon === null || !this.isAwake) return;
     const { runtime, driver } = daemon;
-    await extendLeases(runtime, RESTART_WINDOW_MS);
+    await runtime.prepareRestart(RESTART_WINDOW_MS);
     runtime.post({ kind: 'leave' });
     await runtime.until(() => driver.groups.idle, RESTART_WINDOW_MS);
     await this.#endInOrder(daemon, startMs);

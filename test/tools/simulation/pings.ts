@@ -3,7 +3,7 @@
  * its daemon does. Pings and echoes meet the cuts and the weather of the interconnects.
  */
 
-import type { PingSocket } from '../../../src/daemon/adapters/pulse-timer.ts';
+import type { PingSocket } from '../../../src/daemon/world.ts';
 import type { Ping, PulsePacket } from '../../../src/detector/pulse.ts';
 import { INTERCONNECTS } from './cluster.ts';
 import type { Machine } from './machine.ts';
@@ -22,7 +22,8 @@ export class SimulatedPings implements PingSocket {
 
   send(_address: string, ping: Ping): void {
     const from = this.#machine;
-    const to = from.cluster.machine(`node${ping.to % 1_000}`);
+    // The incarnation of a copy is 500 above that of its original.
+    const to = from.cluster.machine(`node${ping.to % 500}`);
     const echo = { ...ping, isEcho: true };
     if (from.illness.pings === 'forged') {
       // A stranger knows all but the incarnations.

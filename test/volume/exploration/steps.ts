@@ -6,6 +6,7 @@ import { membershipOf } from '../../../src/cluster/volume-queries.ts';
 import type { NodeView } from '../../../src/detector/view.ts';
 import { assertDefined } from '../../../src/lib/assert.ts';
 import { getOrInsert } from '../../../src/lib/map.ts';
+import { classOf } from '../../../src/resources/manifests.ts';
 import type { MemberEvent, MemberRun } from '../../../src/volume/member-run.ts';
 import { assign, group } from '../../cluster/a-cluster.ts';
 import { FAILURE, perform } from './port.ts';
@@ -27,6 +28,7 @@ const LEADER = {
   leaderSinceMs: 0,
   appliedOwnTerm: true,
   electionMs: null,
+  classOf,
   times: timesOf({ detectionMs: 100, leaseMs: 300 }),
   inFlight: new Set<string>(),
   waiting: [],

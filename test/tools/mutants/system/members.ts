@@ -10,7 +10,7 @@ const PERMITS_ALL = {
 export const MEMBERS: readonly SystemMutant[] = [
   {
     name: 'lost-writes-go-unnoticed',
-    file: 'src/daemon/adapters/rollback-guard.ts',
+    file: 'src/daemon/peers/rollback-guard.ts',
     find: 'own !== undefined && this.#provesLoss(own)',
     replace: 'own !== undefined && this.#provesLoss(own) && own.term < 0',
     breaks: 'Faulty members: a daemon that is shown a mark beyond its log ends',
@@ -19,7 +19,7 @@ export const MEMBERS: readonly SystemMutant[] = [
   },
   {
     name: 'raft-before-the-first-marks',
-    file: 'src/daemon/adapters/rollback-guard.ts',
+    file: 'src/daemon/peers/rollback-guard.ts',
     find: "return this.#state === 'checked' &&",
     replace: "return this.#state !== 'condemned' &&",
     also: [PERMITS_ALL],

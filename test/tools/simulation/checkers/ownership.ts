@@ -41,7 +41,10 @@ export class OwnershipChecker {
   #printOf(part: object): string {
     const known = this.#prints.get(part);
     if (known !== undefined) return known;
-    const print = hash('md5', JSON.stringify(part), 'base64');
+    // A group's definition is large, and rarely changes.
+    const brief =
+      'definition' in part ? { ...part, definition: this.#printOf(Object(part.definition)) } : part;
+    const print = hash('md5', JSON.stringify(brief), 'base64');
     this.#prints.set(part, print);
     return print;
   }

@@ -1,6 +1,7 @@
 /** Members that have lost writes, and members that send what no correct node sends. */
-import { isBeyond, placeAfter } from '../../../../src/daemon/adapters/rollback-guard.ts';
+
 import { Driver } from '../../../../src/daemon/driver.ts';
+import { isBeyond, placeAfter } from '../../../../src/daemon/peers/rollback-guard.ts';
 import { Runtime } from '../../../../src/daemon/runtime.ts';
 import type { RaftMessage, RaftStatus } from '../../../../src/raft/types.ts';
 import { checkOutdated } from '../checkers/outdated.ts';
@@ -27,8 +28,10 @@ function startTwin(machine: Machine, { clock, driver, runtime, mesh }: Daemon): 
   const idle = { start: async () => nothing(), stop: async () => nothing() };
   const start = { config: cluster.configOf(name), restored: disk.restored(), seed: 1 };
   const incarnation = driver.incarnation + 500;
-  const twin = new Runtime(new Driver({ ...start, incarnation }, clock.now()), {
+  const marks = { peerId, found: disk.marks };
+  const twin = new Runtime(new Driver({ ...start, incarnation, marks }, clock.now()), {
     ...runtime.world,
+    pings: { send: nothing, receive: () => [], close: nothing },
     log: disk.open(clock),
     rollback: disk.rollbackOptions(peerId),
     agents: new Map(),

@@ -1,0 +1,202 @@
+/**
+ * Keeps a node out of Raft if it has lost writes. Its disk was put back, or a copy of it ran elsewhere.
+ * Such a node could vote twice, or elect a leader that lacks a committed entry (Raft §5.1).
+ *
+ * Each daemon signs a *mark*: its incarnation, and how far its log is durable. Heartbeats spread the marks,
+ * and every node stores the newest one of each member. An honest log never falls behind an earlier mark.
+ * So a daemon that is shown a mark beyond its own log ends, and does not start again.
+ *
+ * Only a node's own signature condemns it, so a faulty peer cannot. `adapters/mark-signer.ts` signs and
+ * verifies, because the key must not reach a trace.
+ *
+ * It cannot know what no reachable peer knows. See src/README.md, "Faulty members".
+ */
+import type { LogMark } from '../../detector/heartbeat.ts';
+import { problem } from '../../lib/error.ts';
+import type { Millis, NodeId } from '../../lib/ids.ts';
+import type { Persist, RaftMessage } from '../../raft/types.ts';
+import type { Context } from '../context.ts';
+import type { Output } from '../effects.ts';
+import { type Effect, log } from '../effects.ts';
+import type { NodeEvent, OfKind } from '../events.ts';
+
+type Node = Context<'config' | 'incarnation' | 'members'>;
+
+/** `found`: the stored marks of the peers. */
+export type StoredMarks = { readonly peerId: string; readonly found: readonly LogMark[] };
+
+/** `index`: the last entry of this term, or 0. Older entries do not count, since a leader may truncate them. */
+export type Place = Pick<LogMark, 'term' | 'index'>;
+
+/** The place of a log after a write. Without `before`, the place of a whole log. */
+export function placeAfter(
+  { hardState, entries, snapshot }: Omit<Persist, 'mark'>,
+  before: Place = { term: 0, index: 0 },
+): Place {
+  const term = hardState?.term ?? before.term;
+  const last = entries.at(-1) ?? snapshot?.meta;
+  const place = { term, index: last?.term === term ? last.index : 0 };
+  return isBeyond(place, before) ? place : before;
+}
+
+export function isBeyond(one: Place, other: Place): boolean {
+  return one.term === other.term ? one.index > other.index : one.term > other.term;
+}
+
+/** News travels in the heartbeats of two intervals. Every 32nd heartbeat repeats it. */
+const NEWS_INTERVALS = 2;
+const REPEAT_EVERY = 32;
+const ELECTING: readonly RaftMessage['kind'][] = [
+  'pre-vote',
+  'pre-vote-reply',
+  'vote',
+  'vote-reply',
+  'timeout-now',
+];
+
+export class RollbackGuard {
+  private readonly node: Node;
+  private readonly peerId: string;
+  /** Of the peers, by peer id. A replaced member has a new key, and so begins without a mark. */
+  private readonly marks: Map<string, LogMark>;
+  /** The places of the log: as this daemon found it, as it is durable now, and after each write that is under way. */
+  private readonly began: Place;
+  private place: Place;
+  private writes: readonly { readonly batch: number; readonly place: Place }[] = [];
+  private state: 'unchecked' | 'checked' | 'condemned' = 'unchecked';
+  /** Peers that have shown their marks, or that run no daemon. */
+  private readonly answered = new Set<NodeId>();
+  /** The first peer that answers may have been away too. So the others get one lease to speak, up to this time. */
+  private votesFromMs: Millis = Infinity;
+  private newsUntilMs: Millis = -Infinity;
+  /** Incarnations of peers: the one that was heard last, and the last one that had lost writes. */
+  private readonly heard = new Map<NodeId, number>();
+  private readonly outdated = new Map<NodeId, number>();
+
+  constructor(node: Node, { peerId, found }: StoredMarks, began: Place) {
+    this.node = node;
+    this.peerId = peerId;
+    this.marks = new Map(found.map((mark) => [mark.peerId, mark]));
+    this.began = began;
+    this.place = began;
+  }
+
+  /** It sees each event before any other part. */
+  step(event: NodeEvent | OfKind<Effect, 'persist'>, now: Millis): readonly Effect[] {
+    switch (event.kind) {
+      case 'persist': {
+        const place = placeAfter(event.batch, this.writes.at(-1)?.place ?? this.place);
+        this.writes = [...this.writes, { batch: event.batch.mark, place }];
+        break;
+      }
+      case 'durable':
+        this.place = this.writes.findLast(({ batch }) => batch <= event.mark)?.place ?? this.place;
+        this.writes = this.writes.filter(({ batch }) => batch > event.mark);
+        this.spread(now);
+        break;
+      case 'link':
+        if (event.state === 'open') this.spread(now);
+        if (event.state === 'refused') this.answered.add(event.node);
+        break;
+      case 'heartbeat': {
+        const { from, incarnation, marks } = event.heartbeat;
+        this.heard.set(from, incarnation);
+        return marks === undefined || this.state === 'condemned'
+          ? []
+          : this.compare(from, marks, now);
+      }
+      case 'message':
+        if (this.state !== 'checked' || !ELECTING.includes(event.message.kind)) break;
+        if (this.node.members.peers.every((peer) => this.answered.has(peer)))
+          this.votesFromMs = -Infinity;
+    }
+    return [];
+  }
+
+  /** Whether the other parts may get this event. */
+  admits(event: NodeEvent, now: Millis): boolean {
+    // A copy must not look like a restart of the original.
+    if (event.kind === 'heartbeat') return !this.isOutdated(event.heartbeat.from);
+    if (event.kind !== 'message') return this.state !== 'condemned' || !('from' in event);
+    const mayVote = now >= this.votesFromMs;
+    return this.state === 'checked' && (mayVote || !ELECTING.includes(event.message.kind));
+  }
+
+  /**
+   * Whether this output may leave. An outdated daemon needs no peer to lead if the witness votes for it,
+   * or if it is the only voter in its old log. It would then commit other entries than the cluster has.
+   */
+  permits(output: Output): boolean {
+    if (output.kind === 'send-raft')
+      return this.state === 'checked' || output.message.kind === 'pre-vote';
+    return (
+      this.state !== 'condemned' || (output.kind !== 'persist' && output.kind !== 'ask-witness')
+    );
+  }
+
+  /** Adds the marks if they are due. */
+  withMarks(output: OfKind<Output, 'send-heartbeat'>): Output {
+    const { sentMs, sequence, incarnation } = output.heartbeat;
+    const hasNews = this.state !== 'checked' || sentMs <= this.newsUntilMs;
+    if (!hasNews && sequence % REPEAT_EVERY !== 0) return output;
+    const ownMark = { peerId: this.peerId, incarnation, began: this.began, ...this.place };
+    return { ...output, ownMark, heartbeat: { ...output.heartbeat, marks: this.ofMembers } };
+  }
+
+  /** Whether the daemon of this peer that was heard last had lost writes. */
+  isOutdated(node: NodeId): boolean {
+    return this.outdated.has(node) && this.outdated.get(node) === this.heard.get(node);
+  }
+
+  private compare(from: NodeId, marks: readonly LogMark[], now: Millis): readonly Effect[] {
+    const own = marks.find(({ peerId }) => peerId === this.peerId);
+    if (own !== undefined && this.provesLoss(own)) {
+      this.state = 'condemned';
+      const detail = `${from} knows that this member had reached term ${own.term}, entry ${own.index}`;
+      return [{ kind: 'outdated', detail }];
+    }
+    const effects = this.node.members.all.flatMap((member) => {
+      const mark = marks.find(({ peerId }) => peerId === member.peerId);
+      if (mark === undefined || mark === own) return [];
+      return [...this.learn(mark), ...(member.node === from ? this.judge(from, mark, now) : [])];
+    });
+    if (this.isOutdated(from)) return effects;
+    this.state = 'checked';
+    this.answered.add(from);
+    this.votesFromMs = Math.min(this.votesFromMs, now + this.node.config.times.leaseMs);
+    return effects;
+  }
+
+  /** A snapshot of a running machine puts the memory back too, and keeps the incarnation. */
+  private provesLoss(mark: LogMark): boolean {
+    return isBeyond(mark, mark.incarnation === this.node.incarnation ? this.place : this.began);
+  }
+
+  private learn(mark: LogMark): readonly Effect[] {
+    const known = this.marks.get(mark.peerId);
+    // The proof of a loss stays, even if other peers have let that daemon go on.
+    if (known !== undefined && (!isBeyond(mark, known) || beganBehind(mark, known))) return [];
+    this.marks.set(mark.peerId, mark);
+    return [{ kind: 'save-marks', marks: this.ofMembers }];
+  }
+
+  private judge(node: NodeId, mark: LogMark, now: Millis): readonly Effect[] {
+    if (!beganBehind(mark, this.marks.get(mark.peerId) ?? mark)) return [];
+    this.spread(now);
+    if (this.outdated.get(node) === mark.incarnation) return [];
+    this.outdated.set(node, mark.incarnation);
+    return [log('error', `node ${node} has lost writes`, problem('DATA_OUTDATED'))];
+  }
+
+  private get ofMembers(): readonly LogMark[] {
+    return this.node.members.all.flatMap(({ peerId }) => this.marks.get(peerId) ?? []);
+  }
+
+  private spread(now: Millis): void {
+    this.newsUntilMs = now + NEWS_INTERVALS * this.node.config.times.heartbeatMs;
+  }
+}
+
+function beganBehind(mark: LogMark, other: LogMark): boolean {
+  return mark.incarnation !== other.incarnation && isBeyond(other, mark.began);
+}
