@@ -62,8 +62,8 @@ export const TAKEOVER: readonly Mutant[] = [
     },
     {
       name: 'poll-dated-by-its-answer',
-      find: 'poll.askedMs, now',
-      replace: 'now, now',
+      find: 'grantsUpToMs: poll.askedMs',
+      replace: 'grantsUpToMs: poll.askedMs + 10',
       breaks: 'P4: only the grants before the question are void.',
       test: 'two different voters',
     },
@@ -142,8 +142,8 @@ export const TAKEOVER: readonly Mutant[] = [
     },
     {
       name: 'unknown-type-needs-no-fence',
-      find: "?? 'application'",
-      replace: "?? 'mount'",
+      find: 'classOf(one)',
+      replace: "(one.type === 'application' ? one.type : 'mount')",
       breaks: 'An unknown type is an application.',
       test: 'must need a fence',
     },

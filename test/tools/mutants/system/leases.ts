@@ -28,8 +28,9 @@ export const LEASES: readonly SystemMutant[] = [
   {
     name: 'grant-without-a-quorum',
     file: granter,
-    find: "return [{ kind: 'raft', event: { kind: 'read', readId } }];",
-    replace: "return this.step({ kind: 'read-index', readId, index: 0 }, now);",
+    find: "return [{ kind: 'quorum-round', asker: 'leaseGranter', readId }];",
+    replace:
+      "return this.step({ kind: 'read-index', asker: 'leaseGranter', readId, index: 0 }, now);",
     breaks:
       'Ownership and lease: a lease is granted after a quorum round that began later than the request',
     scenario: 'epochs',

@@ -2,8 +2,8 @@
 import type { SystemMutant } from './system-mutant.ts';
 
 const PERMITS_ALL = {
-  file: 'src/daemon/runtime.ts',
-  find: 'if (this.rollbackGuard?.permits(output) === false) return;',
+  file: 'src/daemon/driver.ts',
+  find: '.filter((output) => guard?.permits(output) ?? true)',
   replace: '',
 };
 
@@ -11,8 +11,8 @@ export const MEMBERS: readonly SystemMutant[] = [
   {
     name: 'lost-writes-go-unnoticed',
     file: 'src/daemon/peers/rollback-guard.ts',
-    find: 'own !== undefined && this.#provesLoss(own)',
-    replace: 'own !== undefined && this.#provesLoss(own) && own.term < 0',
+    find: 'own !== undefined && this.provesLoss(own)',
+    replace: 'own !== undefined && this.provesLoss(own) && own.term < 0',
     breaks: 'Faulty members: a daemon that is shown a mark beyond its log ends',
     scenario: 'rollbacks',
     within: 4,
@@ -20,8 +20,8 @@ export const MEMBERS: readonly SystemMutant[] = [
   {
     name: 'raft-before-the-first-marks',
     file: 'src/daemon/peers/rollback-guard.ts',
-    find: "return this.#state === 'checked' &&",
-    replace: "return this.#state !== 'condemned' &&",
+    find: "return this.state === 'checked' &&",
+    replace: "return this.state !== 'condemned' &&",
     also: [PERMITS_ALL],
     breaks: 'Faulty members: a daemon takes no part in Raft before a peer has shown its marks',
     scenario: 'rollbacks',

@@ -7,8 +7,8 @@ const watch = 'src/daemon/peers/pulse-watch.ts';
 export const PULSE: readonly SystemMutant[] = [
   {
     name: 'dark-owner-costs-a-lease',
-    file: 'src/daemon/leader/dark-poll.ts',
-    find: 'this.ledger.voided(reply.node, poll.askedMs, now);',
+    file: 'src/daemon/leader/lease-granter.ts',
+    find: 'this.ledger.voided(event.node, event.grantsUpToMs, now);',
     replace: '',
     breaks: 'The short wait: a dark owner is replaced long before its lease ends',
     scenario: 'dark and off',

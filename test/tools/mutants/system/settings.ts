@@ -14,8 +14,8 @@ export const SETTINGS: readonly SystemMutant[] = [
   {
     name: 'longest-lease-falls-at-once',
     file: 'src/daemon/leader/timeouts-changer.ts',
-    find: 'now - this.used.sinceMs < longestLeaseMs',
-    replace: 'now < 0',
+    find: 'this.used.sinceMs + ledger.longestLeaseMs',
+    replace: 'this.used.sinceMs + ledger.longestLeaseMs / 1_000',
     breaks: 'Changing the timeouts: the longest lease falls only when the long leases are over',
     scenario: 'times',
     within: 24,
