@@ -57,7 +57,7 @@ async function start(setup: Setup, name: string, handler: (event: MeshEvent) => 
 }
 
 function beat(from: string, sequence: number): Heartbeat {
-  const group = (name: string) => ({ group: name, fit: true, code: null, ageMs: 12 });
+  const group = (name: string) => ({ group: name, eligible: true, code: null, ageMs: 12 });
   return {
     from,
     incarnation: process.pid,
@@ -69,7 +69,7 @@ function beat(from: string, sequence: number): Heartbeat {
     ]),
     level: 1,
     lateMs: 0.1,
-    fitness: ['database', 'files', 'mail'].map(group),
+    preflight: ['database', 'files', 'mail'].map(group),
     groups: [{ group: 'database', epoch: 7, state: 'serving' }],
   };
 }

@@ -23,7 +23,7 @@ import { handLeadershipOver, leave } from './daemon/leave.ts';
 import { Lifecycle } from './daemon/lifecycle.ts';
 import { noteFirstStart, refuseForgottenLog } from './daemon/log/first-start.ts';
 import { LevelLogStore } from './daemon/log/level-log-store.ts';
-import { MarkFile } from './daemon/log/mark-file.ts';
+import { WatermarkFile } from './daemon/log/watermark-file.ts';
 import { restartWindowMs } from './daemon/owner/restart.ts';
 import { provenOwner } from './daemon/peers/teardown-evidence.ts';
 import { Runtime } from './daemon/runtime.ts';
@@ -100,10 +100,10 @@ export async function startDaemon(options: DaemonOptions): Promise<RunningDaemon
   const directory = join(config.dataDirectory, 'log');
   const { clusterId, interconnects, node } = config;
   await refuseForgottenLog(config.dataDirectory, directory);
-  const marks = await MarkFile.open(directory);
+  const watermarks = await WatermarkFile.open(directory);
   const log = await LevelLogStore.open({ directory, clusterId, node });
   const lifecycle = new Lifecycle(logger);
-  await lifecycle.start([{ name: 'log', stop: () => marks.flush().then(() => log.close()) }]);
+  await lifecycle.start([{ name: 'log', stop: () => watermarks.flush().then(() => log.close()) }]);
   await noteFirstStart(config.dataDirectory);
   const restored = await log.load();
   checkFormats(restored);
@@ -112,7 +112,7 @@ export async function startDaemon(options: DaemonOptions): Promise<RunningDaemon
       config,
       incarnation,
       restored,
-      marks: { peerId: identity.peerId, found: marks.found },
+      watermarks: { peerId: identity.peerId, found: watermarks.found },
       seed: randomInt(2 ** 31),
       comebackMs: comebackMs(options),
       bootId: machineOf(options).bootId,
@@ -129,10 +129,10 @@ export async function startDaemon(options: DaemonOptions): Promise<RunningDaemon
     interconnects,
     release: version,
     get redialMs() {
-      return 2 * soonMs(driver.config.times);
+      return 2 * soonMs(driver.config.timeouts);
     },
     get connectTimeoutMs() {
-      const { heartbeatMs, detectionMs } = driver.config.times;
+      const { heartbeatMs, detectionMs } = driver.config.timeouts;
       return Math.max(1_000, 2 * heartbeatMs, 4 * detectionMs);
     },
     clock,
@@ -161,7 +161,7 @@ export async function startDaemon(options: DaemonOptions): Promise<RunningDaemon
     rollback: {
       peerId: identity.peerId,
       signer: signerOf(identity, `mark of ${clusterId}`),
-      store: marks,
+      store: watermarks,
     },
     openWitness: async (address, roster) =>
       (await import('./daemon/witness/open.ts')).openWitness(address, {
@@ -286,7 +286,7 @@ function hasNewAddresses({ members, raft, replica }: Driver, inFile: Member): bo
 async function listenForEvidence(runtime: Runtime, address: string): Promise<UdpEvidenceListener> {
   const listener = new UdpEvidenceListener([address]);
   await listener.start((evidence) => {
-    // A stranger's datagrams must not reach the trace.
+    // An unknown peer's datagrams must not reach the trace.
     if (provenOwner(runtime.driver, evidence) !== null)
       runtime.post({ kind: 'evidence', evidence });
   });

@@ -125,7 +125,7 @@ function loopProblems(source: Source): string[] {
   const used = [...source.text.matchAll(values)].some(([, from = '', late = '']) =>
     FOR_ASKERS.test(from || late),
   );
-  return used ? [`${source.path}: holds up the daemon's loop; answer with the basis`] : [];
+  return used ? [`${source.path}: holds up the daemon's loop; answer with the snapshot`] : [];
 }
 
 /** One list that is read as a whole (STYLE rule 5): long, and without any logic. */
@@ -367,7 +367,7 @@ describe('each rule reports a file that breaks it', () => {
       'a daemon that answers what would happen',
       {
         path: 'src/daemon/x.ts',
-        text: "/** x */\nimport { type Basis, whatIf } from '../what-if/what-if.ts';",
+        text: "/** x */\nimport { type ClusterSnapshot, whatIf } from '../what-if/what-if.ts';",
       },
       /holds up the daemon's loop/,
     ],

@@ -174,7 +174,7 @@ export class Campaign {
     if (fault.unnoticed) checkAllAnswered(answers);
     const told = fault.moves ? await this.#timeline(next) : undefined;
     await fault.repair(all, owner);
-    const { phasesMs = {}, stamps = [], evidence = '' } = told ?? {};
+    const { phasesMs = {}, timings = [], evidence = '' } = told ?? {};
     return {
       outageMs: rounded(longestSilenceMs(answers)),
       dualAnswersMs: rounded(dualAnswersMs(answers)),
@@ -182,7 +182,7 @@ export class Campaign {
       from: owner.node,
       to: next.node,
       phasesMs,
-      stamps,
+      timings,
       evidence,
     };
   }

@@ -60,9 +60,9 @@ export function medianRun(runs: readonly Run[]): Run | undefined {
 
 type Bar = { readonly phase: string; readonly fromMs: number; readonly lengthMs: number };
 
-/** Stamps of one clock stay as they were; the next clock begins where the one before ended. */
-export function bars(stamps: Run['stamps']): readonly Bar[] {
-  const clocks = [...Map.groupBy(stamps, (s) => `${s.node} ${s.incarnation}`).values()];
+/** Timings of one clock stay as they were; the next clock begins where the one before ended. */
+export function bars(timings: Run['timings']): readonly Bar[] {
+  const clocks = [...Map.groupBy(timings, (s) => `${s.node} ${s.incarnation}`).values()];
   let fromMs = 0;
   return clocks.flatMap((ofClock) => {
     const first = Math.min(...ofClock.map(({ startedMs }) => startedMs));
@@ -78,8 +78,8 @@ export function bars(stamps: Run['stamps']): readonly Bar[] {
 }
 
 function timeline(run: Run | undefined): string {
-  if (run === undefined || run.stamps.length === 0) return '<p>Nothing moved.';
-  const all = bars(run.stamps);
+  if (run === undefined || run.timings.length === 0) return '<p>Nothing moved.';
+  const all = bars(run.timings);
   const endMs = Math.max(...all.map((bar) => bar.fromMs + bar.lengthMs), run.outageMs);
   const x = (ms: number): number => LEFT + (ms / endMs) * (WIDTH - LEFT - 70);
   const lines = all.map(({ phase, fromMs, lengthMs }, i) => {

@@ -20,8 +20,8 @@ export type Run = {
   readonly to: string;
   /** As the cluster's own history tells; empty where nothing moved. */
   readonly phasesMs: Readonly<Record<string, number>>;
-  /** Begin and duration on the clock that stamped them, by node. */
-  readonly stamps: Timeline['stamps'];
+  /** Begin and duration on the clock that timed them, by node. */
+  readonly timings: Timeline['timings'];
   readonly evidence: string;
 };
 

@@ -130,7 +130,9 @@ async function holdfast(runs: number): Promise<object> {
   }
 }
 
-/** Times that are too short for a laboratory form no cluster there: said in the table, and the next one is measured. */
+/**
+ * Timeouts that are too short for a laboratory form no cluster there: said in the table, and the next one is measured.
+ */
 async function entry(peer: string, tuning: string, runs: number): Promise<object> {
   try {
     return await (peer === 'holdfast' ? holdfast(runs) : measure(peer, tuning, runs));

@@ -14,10 +14,10 @@ import { end, kill, signalGroup, startProgram } from './processes.ts';
 
 const ASK_LIMIT_MS = 1_000;
 
-export type Times = { readonly heartbeatMs: number; readonly electionMs: number };
-export const DEFAULT_TIMES: Times = { heartbeatMs: 100, electionMs: 1_000 };
+export type DerivedTimeouts = { readonly heartbeatMs: number; readonly electionMs: number };
+export const DEFAULT_TIMES: DerivedTimeouts = { heartbeatMs: 100, electionMs: 1_000 };
 /** The smallest election timeout that etcd 3.4 takes is ten times below its default. */
-export const SHORT_TIMES: Times = { heartbeatMs: 10, electionMs: 100 };
+export const SHORT_TIMES: DerivedTimeouts = { heartbeatMs: 10, electionMs: 100 };
 
 type Status = {
   readonly header: { readonly member_id: string };
@@ -28,17 +28,17 @@ export class EtcdCluster implements Contender {
   readonly name: string;
   readonly #directory: string;
   readonly #etcd: Etcd;
-  readonly #times: Times;
+  readonly #timeouts: DerivedTimeouts;
   readonly #children = new Map<number, ChildProcess>();
   #clients: readonly string[] = [];
   #peers: readonly string[] = [];
 
-  constructor(directory: string, etcd: Etcd, times: Times) {
-    const { heartbeatMs, electionMs } = times;
+  constructor(directory: string, etcd: Etcd, timeouts: DerivedTimeouts) {
+    const { heartbeatMs, electionMs } = timeouts;
     this.name = `etcd ${etcd.version}, heartbeat ${heartbeatMs} ms, election ${electionMs} ms`;
     this.#directory = directory;
     this.#etcd = etcd;
-    this.#times = times;
+    this.#timeouts = timeouts;
   }
 
   get doors(): readonly string[] {
@@ -91,8 +91,8 @@ export class EtcdCluster implements Contender {
         ...['--initial-advertise-peer-urls', url(this.#peers[member])],
         ...['--initial-cluster', all],
         ...['--initial-cluster-token', `benchmark-${process.pid}`],
-        ...['--heartbeat-interval', String(this.#times.heartbeatMs)],
-        ...['--election-timeout', String(this.#times.electionMs)],
+        ...['--heartbeat-interval', String(this.#timeouts.heartbeatMs)],
+        ...['--election-timeout', String(this.#timeouts.electionMs)],
       ],
       log: join(this.#directory, `${name(member)}.output`),
     });

@@ -9,16 +9,16 @@
 
 import { durationText } from '../lib/duration.ts';
 import type { NodeId } from '../lib/ids.ts';
+import { type ApplyResult, accept, acceptGroup, refuse, without } from './apply-result.ts';
 import type { CommandOf } from './command.ts';
 import { withoutFormerOwners } from './power-duty.ts';
 import { extensionOfNode, groupOf, holderOf, memberOf } from './queries.ts';
-import { accept, acceptGroup, type Ruling, refuse, without } from './ruling.ts';
 import type { ClusterState, Extension, GroupState } from './state.ts';
 
 export function extend(
   state: ClusterState,
   { kind: _, node, ...terms }: CommandOf<'extend'>,
-): Ruling {
+): ApplyResult {
   if (memberOf(state, node) === null) return refuse('UNKNOWN_NODE', `node ${node}`);
   if (extensionOfNode(state, node) !== null) return refuse('LEASE_EXTENDED', `node ${node}`);
   return accept(withExtension(state, node, { ...terms, isHeld: false, isSilent: false }));
@@ -27,7 +27,7 @@ export function extend(
 export function extensionHeld(
   state: ClusterState,
   { node, id }: CommandOf<'extension-held'>,
-): Ruling {
+): ApplyResult {
   const extension = extensionOfNode(state, node);
   if (extension?.id !== id || extension.isHeld) return accept(state);
   const detail = `${durationText(extension.forMs)}, for a ${extension.purpose}`;
@@ -38,7 +38,7 @@ export function extensionHeld(
 export function endExtension(
   state: ClusterState,
   { node, id, detail }: CommandOf<'end-extension'>,
-): Ruling {
+): ApplyResult {
   if (extensionOfNode(state, node)?.id !== id) return accept(state);
   return accept(withExtension(state, node, null), { event: 'extension-ended', node, detail });
 }
@@ -47,7 +47,7 @@ export function vacated(
   state: ClusterState,
   group: GroupState,
   { node }: CommandOf<'vacated'>,
-): Ruling {
+): ApplyResult {
   if (holderOf(group) !== node) return acceptGroup(state, group);
   const unfinished = group.unfinished.map((one) =>
     one.epoch === group.epoch ? { ...one, isVacated: true as const } : one,
@@ -58,7 +58,7 @@ export function vacated(
 export function ownerSilent(
   state: ClusterState,
   { node, isSilent }: CommandOf<'owner-silent'>,
-): Ruling {
+): ApplyResult {
   const extension = extensionOfNode(state, node);
   if (extension === null || extension.isSilent === isSilent) return accept(state);
   const line = isSilent ? ({ event: 'owner-silent', node } as const) : null;
@@ -69,7 +69,7 @@ export function ownerSilent(
 export function extensionsCounted(
   before: ClusterState,
   { left }: CommandOf<'extensions-counted'>,
-): Ruling {
+): ApplyResult {
   let state = before;
   for (const { node, id, leftMs } of left) {
     const extension = extensionOfNode(state, node);
@@ -79,23 +79,23 @@ export function extensionsCounted(
   return accept(state);
 }
 
-export function disarm(before: ClusterState, command: CommandOf<'disarm'>): Ruling {
+export function disarm(before: ClusterState, command: CommandOf<'disarm'>): ApplyResult {
   const { forMs, expiresAtMs, by } = command;
   let state: ClusterState = { ...before, disarmed: { forMs, expiresAtMs, by } };
-  // An earlier extension does not fulfil this wish.
+  // An earlier extension does not fulfil this request.
   for (const [node, earlier] of Object.entries(before.extensions ?? {}))
     state = withExtension(state, node, { ...earlier, isHeld: false });
   return accept(state, { event: 'disarmed', detail: `for ${durationText(forMs)}, by ${by}` });
 }
 
-export function arm(state: ClusterState, command: CommandOf<'arm'>): Ruling {
+export function arm(state: ClusterState, command: CommandOf<'arm'>): ApplyResult {
   const { expiredByMs = Infinity, by } = command;
   const { disarmed, ...armed } = state;
   if (disarmed === undefined || disarmed.expiresAtMs > expiredByMs) return accept(state);
   return accept(armed, { event: 'armed', detail: `by ${by}` });
 }
 
-export function vouch(before: ClusterState, command: CommandOf<'vouch'>): Ruling {
+export function vouch(before: ClusterState, command: CommandOf<'vouch'>): ApplyResult {
   const state = command.nodes.reduce((each, node) => withExtension(each, node, null), before);
   const groups = { ...state.groups };
   for (const name of command.groups) {

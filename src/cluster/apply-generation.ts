@@ -5,34 +5,34 @@
  * Reference: src/README.md, "Volumes".
  */
 import { MAX_EPOCH, type NodeId } from '../lib/ids.ts';
-import type { CommandOf, MemberReport } from './command.ts';
-import { withMembersOnly } from './file-locks/table.ts';
-import { clashOf } from './initiators.ts';
-import { extensionOfNode, lookup, memberOf } from './queries.ts';
 import {
+  type ApplyResult,
   accept,
   acceptVolume,
   clipped,
   type Line,
-  type Ruling,
   refuse,
   without,
   withVolume,
-} from './ruling.ts';
+} from './apply-result.ts';
+import type { CommandOf, MemberReport } from './command.ts';
+import { withMembersOnly } from './file-locks/table.ts';
+import { clashOf } from './initiators.ts';
+import { extensionOfNode, lookup, memberOf } from './queries.ts';
 import type { ClusterState, VolumeMember, VolumeState } from './state.ts';
 import { allVolumes, groupsOn, isQuiet, membershipOf } from './volume-queries.ts';
 
 type Begin = CommandOf<'begin-generation'>;
 
 /** `any phase -> stopping`, or `unmounted` without members. */
-export function begin(state: ClusterState, volume: VolumeState, command: Begin): Ruling {
+export function begin(state: ClusterState, volume: VolumeState, command: Begin): ApplyResult {
   const { change, node } = command;
   if (change === 'join') return join(state, volume, command);
   const member = membershipOf(volume, node);
   if (member === null) return refuse('VOLUME_NOT_MOUNTED', `${command.volume} on ${node}`);
   if (change === 'retry') return next(state, volume, command, 'volume-retried');
   // A joiner has no usable mount before its first generation starts.
-  const mayBeUsed = !member.isPaused && member.status !== 'joining';
+  const mayBeUsed = !member.isSuspended && member.status !== 'joining';
   if (mayBeUsed && extensionOfNode(state, node) !== null)
     return refuse('LEASE_EXTENDED', `${command.volume} on ${node}`);
   const reduced = withoutMember(volume, member);
@@ -46,7 +46,7 @@ export function begin(state: ClusterState, volume: VolumeState, command: Begin):
   return next(after, { ...reduced, offers }, command, 'volume-expelled');
 }
 
-function join(state: ClusterState, volume: VolumeState, command: Begin): Ruling {
+function join(state: ClusterState, volume: VolumeState, command: Begin): ApplyResult {
   const { node } = command;
   if (!isQuiet(volume)) return refuse('WRONG_PHASE', `volume ${command.volume} is changing`);
   const { number = 0, addresses = {} } = memberOf(state, node)?.member ?? {};
@@ -63,7 +63,7 @@ function join(state: ClusterState, volume: VolumeState, command: Begin): Ruling 
     number,
     epoch,
     addresses,
-    isPaused: false,
+    isSuspended: false,
     status: 'joining',
     step: 'none',
     wantsToLeave: false,
@@ -84,8 +84,8 @@ function next(
   volume: VolumeState,
   command: Begin,
   event: Line['event'],
-): Ruling {
-  const { node, evidence, stamps, change } = command;
+): ApplyResult {
+  const { node, evidence, timings, change } = command;
   const begun: VolumeState = {
     ...volume,
     generation: volume.generation + 1,
@@ -94,7 +94,7 @@ function next(
     fencer: fencerOf(volume, evidence.observer),
     retries: change === 'retry' ? volume.retries + 1 : 0,
   };
-  return acceptVolume(state, begun, { event, node, evidence, stamps, detail: evidence.detail });
+  return acceptVolume(state, begun, { event, node, evidence, timings, detail: evidence.detail });
 }
 
 /** A fence is due after a death, and before the first mount. The leader is best: its report needs no network. */
@@ -107,7 +107,7 @@ function fencerOf({ members, gone }: VolumeState, leader: NodeId): NodeId | null
 
 /** A joiner that was never started has no locks and no journal, so it does not count as dead. */
 function withoutMember(volume: VolumeState, member: VolumeMember): VolumeState {
-  const { node, number, epoch, addresses, isPaused, status } = member;
+  const { node, number, epoch, addresses, isSuspended, status } = member;
   const members = volume.members.filter((one) => one.node !== node);
   if (status === 'joining') return { ...volume, members };
   const former = {
@@ -115,7 +115,7 @@ function withoutMember(volume: VolumeState, member: VolumeMember): VolumeState {
     number,
     epoch,
     addresses,
-    isPaused,
+    isSuspended,
     isDead: status !== 'left',
     isFenced: false,
   };
@@ -149,7 +149,7 @@ export function awaitedBeforeStart({ members, fencer }: VolumeState): readonly V
 }
 
 /** `stopping -> recovering`. The leader vouches that the leases of the dead are over. */
-export function start(state: ClusterState, volume: VolumeState): Ruling {
+export function start(state: ClusterState, volume: VolumeState): ApplyResult {
   if (volume.phase !== 'stopping' || awaitedBeforeStart(volume).length > 0)
     return refuse('WRONG_PHASE', `volume ${volume.definition.volume} is not stopped and fenced`);
   const members = volume.members.map(
@@ -169,7 +169,7 @@ export function orderUnmount(
   state: ClusterState,
   volume: VolumeState,
   { node, volume: name }: CommandOf<'order-unmount'>,
-): Ruling {
+): ApplyResult {
   if (!isQuiet(volume)) return refuse('WRONG_PHASE', `volume ${name} is changing`);
   const user = groupsOn(state, name).find(({ owner }) => owner === node);
   if (user !== undefined)
@@ -181,11 +181,13 @@ export function memberReport(
   state: ClusterState,
   volume: VolumeState,
   { epoch, report }: CommandOf<'member-report'>,
-): Ruling {
+): ApplyResult {
   const member = volume.members.find((one) => one.epoch === epoch);
   if (member === undefined) {
-    if (report.kind !== 'paused') return accept(state);
-    const gone = volume.gone.map((one) => (one.epoch === epoch ? { ...one, isPaused: true } : one));
+    if (report.kind !== 'suspended') return accept(state);
+    const gone = volume.gone.map((one) =>
+      one.epoch === epoch ? { ...one, isSuspended: true } : one,
+    );
     return acceptVolume(state, { ...volume, gone });
   }
   if ('generation' in report && report.generation !== volume.generation) return accept(state);
@@ -198,7 +200,7 @@ export function memberReport(
       const line = {
         event: 'volume-fenced',
         node,
-        stamps: report.stamps,
+        timings: report.timings,
         detail: dead.join(', '),
       } as const;
       return acceptVolume(
@@ -216,7 +218,7 @@ export function memberReport(
       });
       if (after.members.some(({ step }) => step !== 'recovered')) return acceptVolume(state, after);
       const detail = after.members.map((one) => one.node).join(', ');
-      const line = { event: 'volume-running', node, stamps: report.stamps, detail } as const;
+      const line = { event: 'volume-running', node, timings: report.timings, detail } as const;
       return acceptVolume(state, { ...after, phase: 'running', gone: [], retries: 0 }, line);
     }
     case 'health':
@@ -231,7 +233,7 @@ function health(
   volume: VolumeState,
   { node, warning: before }: VolumeMember,
   { code, detail }: Extract<MemberReport, { kind: 'health' }>,
-): Ruling {
+): ApplyResult {
   if (code === (before?.code ?? null)) return accept(state);
   const warning = code === null ? null : { code, detail: clipped(detail) };
   const line: Line = warning
@@ -252,11 +254,11 @@ function changeOf(
     case 'wants-to-leave':
       return { wantsToLeave: true };
     case 'left':
-      return { status: 'left', isPaused: true };
+      return { status: 'left', isSuspended: true };
     case 'failed':
       return { failure: failure ?? { code: report.code, detail: clipped(report.detail) } };
-    case 'paused':
-      return { isPaused: true };
+    case 'suspended':
+      return { isSuspended: true };
   }
 }
 

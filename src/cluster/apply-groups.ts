@@ -3,6 +3,7 @@
  * because it must stop them by the definition that started them.
  */
 
+import { type ApplyResult, accept, acceptGroup, refuse, without } from './apply-result.ts';
 import type { CommandOf } from './command.ts';
 import type { GroupDefinition } from './definition.ts';
 import { type DependencyProblem, dependencyOrder } from './dependency-order.ts';
@@ -13,7 +14,6 @@ import { isName, NAME_RULE } from './name.ts';
 import { leadersOf } from './policy.ts';
 import { hasPowerFence, isPowerFence } from './power-duty.ts';
 import { groupCount, groupOf } from './queries.ts';
-import { accept, acceptGroup, type Ruling, refuse, without } from './ruling.ts';
 import {
   type ClusterState,
   DELETED_LIMIT,
@@ -26,7 +26,7 @@ import { conflictWithVolumes } from './volume-conflicts.ts';
 import { volumeOf, volumesUsedBy } from './volume-queries.ts';
 import { onWitnessDisk } from './witness-disk.ts';
 
-export function defineGroup(state: ClusterState, command: CommandOf<'define-group'>): Ruling {
+export function defineGroup(state: ClusterState, command: CommandOf<'define-group'>): ApplyResult {
   const { definition, expectedRevision, by, whenDown } = command;
   const { group: name } = definition;
   const before = groupOf(state, name);
@@ -68,7 +68,7 @@ export function deleteGroup(
   state: ClusterState,
   group: GroupState,
   { group: name, by }: CommandOf<'delete-group'>,
-): Ruling {
+): ApplyResult {
   const { owner, epoch, revision, definition, leftClean, fencedEpoch, diskWriters } = group;
   if (owner !== null) return refuse('GROUP_OWNED', `group ${name} is owned by ${owner}`);
   // A new group with this name would not wait for the lease of the old one.
@@ -110,7 +110,7 @@ function withoutFormerResources(group: GroupState): GroupState {
     ),
     diskWriters: writersFor(group, [definition, ...revisions.map((one) => one.definition)]),
     powerDuties: hasPowerFence(definition) ? group.powerDuties : [],
-    paused: group.paused.filter((one) => names.has(one)),
+    unmanaged: group.unmanaged.filter((one) => names.has(one)),
   };
 }
 

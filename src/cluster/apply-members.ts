@@ -8,13 +8,20 @@ import { MAX_EPOCH, type NodeId } from '../lib/ids.ts';
 import { withExtension } from './apply-extension.ts';
 import { withoutMemberships } from './apply-generation.ts';
 import { disowned } from './apply-ownership.ts';
+import {
+  type ApplyResult,
+  accept,
+  type Refused,
+  refuse,
+  withMember,
+  without,
+} from './apply-result.ts';
 import type { CommandOf } from './command.ts';
 import { MAX_MEMBER_NUMBER, type Member, memberNumberSchema } from './definition.ts';
 import { isName, NAME_RULE } from './name.ts';
 import { withLostMembers } from './power-duty.ts';
 import { afterUnknownEpochs } from './predecessor.ts';
 import { heldBy, invitationOf, lastHolderOf, memberOf, membersInOrder } from './queries.ts';
-import { accept, type Refused, type Ruling, refuse, withMember, without } from './ruling.ts';
 import {
   type ClusterState,
   type GroupState,
@@ -28,7 +35,10 @@ import { allVolumes, volumeHeldBy } from './volume-queries.ts';
 import { isWitnessAddress, WITNESS_RULE } from './witness-address.ts';
 import { onWitnessDisk } from './witness-disk.ts';
 
-export function createCluster(state: ClusterState, command: CommandOf<'create-cluster'>): Ruling {
+export function createCluster(
+  state: ClusterState,
+  command: CommandOf<'create-cluster'>,
+): ApplyResult {
   const { clusterId, firstEpoch } = command;
   if (state.clusterId !== null) {
     return refuse('CLUSTER_EXISTS', `this is cluster ${state.clusterId}`);
@@ -42,7 +52,10 @@ export function createCluster(state: ClusterState, command: CommandOf<'create-cl
   return accept(created, { event: 'created', detail: clusterId });
 }
 
-export function invite(state: ClusterState, { kind: _, ...invited }: CommandOf<'invite'>): Ruling {
+export function invite(
+  state: ClusterState,
+  { kind: _, ...invited }: CommandOf<'invite'>,
+): ApplyResult {
   const { peerId, node, role, by, replaces } = invited;
   if (peerId === '') return refuse('INVALID_DEFINITION', 'the peer id is empty');
   if (invitationOf(state, peerId) !== null) return refuse('INVITATION_EXISTS', peerId);
@@ -68,7 +81,7 @@ export function invite(state: ClusterState, { kind: _, ...invited }: CommandOf<'
 export function revokeInvitation(
   state: ClusterState,
   { peerId, by }: CommandOf<'revoke-invitation'>,
-): Ruling {
+): ApplyResult {
   const invitation = invitationOf(state, peerId);
   if (invitation === null) return refuse('INVITATION_UNKNOWN', peerId);
   const after = { ...state, invitations: state.invitations.filter((one) => one !== invitation) };
@@ -76,7 +89,7 @@ export function revokeInvitation(
   return accept(after, { event: 'invitation-revoked', node: invitation.node, detail: `by ${by}` });
 }
 
-export function admitMember(before: ClusterState, command: CommandOf<'admit-member'>): Ruling {
+export function admitMember(before: ClusterState, command: CommandOf<'admit-member'>): ApplyResult {
   const { member, invitation: key } = command;
   const { node, number } = member;
   const used = key === null ? null : invitationOf(before, key);
@@ -157,7 +170,10 @@ function collides(a: Member, b: Member): boolean {
   return Object.values(b.addresses).some((address) => taken.has(address));
 }
 
-export function setRole(state: ClusterState, { node, role, by }: CommandOf<'set-role'>): Ruling {
+export function setRole(
+  state: ClusterState,
+  { node, role, by }: CommandOf<'set-role'>,
+): ApplyResult {
   const member = memberOf(state, node);
   if (member === null) return refuse('UNKNOWN_NODE', `node ${node}`);
   if (member.role === role) return accept(state);
@@ -170,7 +186,10 @@ export function setRole(state: ClusterState, { node, role, by }: CommandOf<'set-
   return accept({ ...after, groups }, { event: 'role', node, detail: `${role}, by ${by}` });
 }
 
-export function setWitness(state: ClusterState, { address, by }: CommandOf<'set-witness'>): Ruling {
+export function setWitness(
+  state: ClusterState,
+  { address, by }: CommandOf<'set-witness'>,
+): ApplyResult {
   if (address === state.witness) return accept(state);
   if (address !== null && !isWitnessAddress(address)) {
     return refuse('INVALID_DEFINITION', `witness ${address}: ${WITNESS_RULE}`);
@@ -193,7 +212,10 @@ function awayFrom(node: NodeId, group: GroupState): GroupState {
 }
 
 /** The member must still be leaving, so an operator can call it back until this entry. */
-export function removeMember(state: ClusterState, { node }: CommandOf<'remove-member'>): Ruling {
+export function removeMember(
+  state: ClusterState,
+  { node }: CommandOf<'remove-member'>,
+): ApplyResult {
   const one = memberOf(state, node);
   if (one === null) return refuse('UNKNOWN_NODE', `node ${node}`);
   if (one.role !== 'leaving') return refuse('MEMBER_NOT_LEAVING', `${node} is a ${one.role}`);
@@ -213,11 +235,11 @@ export function removeMember(state: ClusterState, { node }: CommandOf<'remove-me
  * The lost majority may have given out epochs that the survivors never saw. So the counter jumps, and no
  * group starts before an operator ends the maintenance. Unfinished epochs stay: their leases may still run.
  */
-export function recover(state: ClusterState, command: CommandOf<'recover'>): Ruling {
+export function recover(state: ClusterState, command: CommandOf<'recover'>): ApplyResult {
   const { survivors, epochJump, by } = command;
   if (survivors.length === 0) return refuse('LAST_VOTER', 'no member survives');
-  const stranger = survivors.find((node) => memberOf(state, node) === null);
-  if (stranger !== undefined) return refuse('UNKNOWN_NODE', `node ${stranger}`);
+  const unknownPeer = survivors.find((node) => memberOf(state, node) === null);
+  if (unknownPeer !== undefined) return refuse('UNKNOWN_NODE', `node ${unknownPeer}`);
   if (epochJump < 1) return refuse('INVALID_DEFINITION', 'the epochs must jump by 1 or more');
   if (state.lastEpoch + epochJump > MAX_EPOCH) {
     return refuse('EPOCHS_EXHAUSTED', `epoch ${state.lastEpoch} and ${epochJump} more`);

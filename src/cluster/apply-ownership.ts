@@ -6,17 +6,24 @@
  * P1: one `assign` gives out an epoch, once, and the counter only grows.
  */
 import { type Epoch, MAX_EPOCH, type NodeId } from '../lib/ids.ts';
+import {
+  type ApplyResult,
+  acceptGroup,
+  clipped,
+  type Refused,
+  refuse,
+  withMember,
+} from './apply-result.ts';
 import type { CommandOf, Mode } from './command.ts';
 import { clashFor } from './initiators.ts';
-import { hashOfSecret } from './pledge.ts';
 import { hasPowerFence, powerDutyOf, powerTargets } from './power-duty.ts';
 import { afterCleanStop, inNextEpoch } from './predecessor.ts';
 import { homeOf, inMaintenance, isInUse, lookup, memberOf, unfinishedEpoch } from './queries.ts';
-import { acceptGroup, clipped, type Refused, type Ruling, refuse, withMember } from './ruling.ts';
 import { type ClusterState, FAILURE_LIMIT, type GroupState, LOSS_LIMIT } from './state.ts';
+import { hashOfSecret } from './teardown-hash.ts';
 import { missingVolume } from './volume-queries.ts';
 
-/** A restarted daemon gave its group back. That says nothing about the node's fitness. */
+/** A restarted daemon gave its group back. That says nothing about the node's eligibility. */
 export const OWNER_RESTARTED = 'OWNER_RESTARTED';
 
 const SHA256_HEX = /^[0-9a-f]{64}$/;
@@ -26,8 +33,8 @@ export function assign(
   state: ClusterState,
   group: GroupState,
   command: CommandOf<'assign'>,
-): Ruling {
-  const { node, reason, evidence, stamps, leaseRemainderMs, shortWaitMs } = command;
+): ApplyResult {
+  const { node, reason, evidence, timings, leaseRemainderMs, shortWaitMs } = command;
   const isMaintained = inMaintenance(state, group);
   const home = homeOf(state, group);
   const staysHome = isMaintained && node === home;
@@ -61,7 +68,7 @@ export function assign(
   const given = { ...state, lastEpoch: epoch };
   const died = evidence.kind === 'silence' || evidence.kind === 'proof-of-death';
   const after = died && group.owner !== null ? withLoss(given, group.owner, group.epoch) : given;
-  return acceptGroup(after, assigned, { event: 'assigned', node, from, reason, evidence, stamps });
+  return acceptGroup(after, assigned, { event: 'assigned', node, from, reason, evidence, timings });
 }
 
 /** `taking-over | serving -> releasing`. */
@@ -69,7 +76,7 @@ export function release(
   state: ClusterState,
   group: GroupState,
   command: CommandOf<'release'>,
-): Ruling {
+): ApplyResult {
   const { owner, phase } = group;
   if (owner === null || (phase !== 'taking-over' && phase !== 'serving')) {
     return refuse('WRONG_PHASE', `group ${command.group} is ${phase}`);
@@ -92,21 +99,21 @@ export function release(
   return acceptGroup(state, released, { event: 'released', from: owner, node: to, reason, detail });
 }
 
-/** The owner pledges once, before it serves. Then only a holder of the secret can speak for its guardian. */
-export function pledge(
+/** The owner commits the hash once, before it serves. Then only a holder of the secret can speak for its guardian. */
+export function noteTeardownHash(
   state: ClusterState,
   group: GroupState,
-  command: CommandOf<'pledge'>,
-): Ruling {
+  command: CommandOf<'teardown-hash'>,
+): ApplyResult {
   const { node, secretHash, awaitsDaemon } = command;
   const current = unfinishedEpoch(group, group.epoch);
   if (group.owner !== node || current === null) return notOwner(command);
   if (!SHA256_HEX.test(secretHash)) {
-    return refuse('EVIDENCE_REFUSED', 'the pledge is not a SHA-256 in hexadecimal');
+    return refuse('EVIDENCE_REFUSED', 'the teardown hash is not a SHA-256 in hexadecimal');
   }
   if (current.secretHash === secretHash) return acceptGroup(state, group);
   if (current.secretHash !== null) {
-    return refuse('EVIDENCE_REFUSED', `epoch ${group.epoch} has another pledge already`);
+    return refuse('EVIDENCE_REFUSED', `epoch ${group.epoch} has another teardown hash already`);
   }
   const unfinished = group.unfinished.map((one) =>
     one === current ? { ...one, secretHash, ...(awaitsDaemon && { awaitsDaemon }) } : one,
@@ -119,7 +126,7 @@ export function fenced(
   state: ClusterState,
   group: GroupState,
   command: CommandOf<'fenced'>,
-): Ruling {
+): ApplyResult {
   const { disk, node } = command;
   if (group.owner !== node) return notOwner(command);
   if (!group.definition.resources.some((resource) => resource.name === disk)) {
@@ -135,7 +142,7 @@ export function powerFenced(
   state: ClusterState,
   group: GroupState,
   command: CommandOf<'power-fenced'>,
-): Ruling {
+): ApplyResult {
   const { node, bootId } = command;
   const { epoch } = group;
   if (group.owner !== node) return notOwner(command);
@@ -156,8 +163,8 @@ export function serving(
   state: ClusterState,
   group: GroupState,
   command: CommandOf<'serving'>,
-): Ruling {
-  const { node, stamps } = command;
+): ApplyResult {
+  const { node, timings } = command;
   const { epoch, phase, previousOwner: from, reason, epochUpTo: upTo } = group;
   if (group.owner !== node) return notOwner(command);
   if (phase === 'serving') return acceptGroup(state, group);
@@ -171,7 +178,7 @@ export function serving(
     // A part of the group proves nothing about its application, and recovers no database.
     ...(upTo === undefined && { servedEpoch: epoch, failedStarts: {} }),
   };
-  const line = { event: 'serving', node, from, reason, stamps } as const;
+  const line = { event: 'serving', node, from, reason, timings } as const;
   return acceptGroup(state, served, { ...line, ...(upTo !== undefined && { upTo }) });
 }
 
@@ -180,7 +187,7 @@ export function takeoverFailed(
   state: ClusterState,
   group: GroupState,
   command: CommandOf<'takeover-failed'>,
-): Ruling {
+): ApplyResult {
   const { node, code } = command;
   const { epoch } = group;
   if ((group.owner ?? group.previousOwner) !== node || epoch === 0) return notOwner(command);
@@ -202,15 +209,15 @@ export function stopped(
   state: ClusterState,
   group: GroupState,
   command: CommandOf<'stopped'>,
-): Ruling {
+): ApplyResult {
   const { node, expectedEpoch: epoch, clean, proof, secret } = command;
-  const pledged = unfinishedEpoch(group, epoch);
-  const ending = pledged ?? powerDutyOf(group, epoch);
+  const running = unfinishedEpoch(group, epoch);
+  const ending = running ?? powerDutyOf(group, epoch);
   if (ending === null) {
     return refuse('STALE_EPOCH', `epoch ${epoch} of ${command.group} is over already`);
   }
   if (ending.node !== node) return notOwner(command);
-  if (proof === 'guardian' && (secret === null || hashOfSecret(secret) !== pledged?.secretHash)) {
+  if (proof === 'guardian' && (secret === null || hashOfSecret(secret) !== running?.secretHash)) {
     return refuse('EVIDENCE_REFUSED', `epoch ${epoch} of ${command.group}`);
   }
   const unfinished = group.unfinished.filter((one) => one.epoch !== epoch);
@@ -226,7 +233,7 @@ export function expired(
   state: ClusterState,
   group: GroupState,
   { detail }: CommandOf<'expired'>,
-): Ruling {
+): ApplyResult {
   if (!isInUse(group)) return acceptGroup(state, group);
   const ended = { ...disowned(group), unfinished: [] };
   return acceptGroup(state, ended, { event: 'expired', node: ended.previousOwner, detail });

@@ -1,13 +1,17 @@
 /** Commands that only note something for the planner: modes, capacities, forgotten failures, the feature level. */
+
+import { type ApplyResult, accept, acceptGroup, refuse, withMember } from './apply-result.ts';
 import type { CommandOf } from './command.ts';
 import { withNamesInherited } from './initiators.ts';
 import { FEATURE_LEVEL } from './level.ts';
 import { groupOf, inMaintenance, memberOf, modeOf } from './queries.ts';
-import { accept, acceptGroup, type Ruling, refuse, withMember } from './ruling.ts';
 import type { ClusterState, GroupState } from './state.ts';
 
 /** An operator who sets a subject online says that it is repaired, so its earlier failures no longer count. */
-export function setMode(state: ClusterState, { subject, mode, by }: CommandOf<'set-mode'>): Ruling {
+export function setMode(
+  state: ClusterState,
+  { subject, mode, by }: CommandOf<'set-mode'>,
+): ApplyResult {
   const line = { event: 'mode', detail: `${mode}, by ${by}` } as const;
   const isRepaired = mode === 'online';
   if (subject.kind === 'cluster') {
@@ -39,10 +43,10 @@ export function setMode(state: ClusterState, { subject, mode, by }: CommandOf<'s
   if (mode === 'standby') {
     return refuse('INVALID_DEFINITION', 'a resource is online or in maintenance');
   }
-  const others = group.paused.filter((one) => one !== resource);
-  const paused = mode === 'maintenance' ? [...others, resource] : others;
+  const others = group.unmanaged.filter((one) => one !== resource);
+  const unmanaged = mode === 'maintenance' ? [...others, resource] : others;
   const detail = `${mode} of ${resource}, by ${by}`;
-  return acceptGroup(state, { ...group, paused }, { event: 'mode', detail });
+  return acceptGroup(state, { ...group, unmanaged }, { event: 'mode', detail });
 }
 
 /**
@@ -53,7 +57,7 @@ export function setUpTo(
   state: ClusterState,
   group: GroupState,
   { group: name, resource, by }: CommandOf<'set-up-to'>,
-): Ruling {
+): ApplyResult {
   for (const { definition } of [group, group.pending ?? group]) {
     const names = definition.resources.map((one) => one.name);
     if (names.includes(resource)) continue;
@@ -72,7 +76,7 @@ export function setUpTo(
 }
 
 /** The level only rises. */
-export function setLevel(state: ClusterState, { level }: CommandOf<'set-level'>): Ruling {
+export function setLevel(state: ClusterState, { level }: CommandOf<'set-level'>): ApplyResult {
   // Only a faulty proposer gets here: a newer release writes this entry in a format that this one cannot read.
   if (level > FEATURE_LEVEL) {
     return refuse('FEATURE_LEVEL_LOW', `level ${level}; this release knows ${FEATURE_LEVEL}`);
@@ -81,7 +85,10 @@ export function setLevel(state: ClusterState, { level }: CommandOf<'set-level'>)
   return accept({ ...state, level }, { event: 'level', detail: `${level}` });
 }
 
-export function forgetFailures(state: ClusterState, command: CommandOf<'forget-failures'>): Ruling {
+export function forgetFailures(
+  state: ClusterState,
+  command: CommandOf<'forget-failures'>,
+): ApplyResult {
   const { subject, throughEpoch, by } = command;
   if (subject.kind === 'group') {
     const group = groupOf(state, subject.group);
@@ -106,13 +113,13 @@ export function clearLocationPreference(
   state: ClusterState,
   group: GroupState,
   { by }: CommandOf<'clear-location-preference'>,
-): Ruling {
+): ApplyResult {
   if (group.locationPreference === null) return acceptGroup(state, group);
   const line = { event: 'location-preference', detail: `undone, by ${by}` } as const;
   return acceptGroup(state, { ...group, locationPreference: null }, line);
 }
 
-export function setCapacity(state: ClusterState, command: CommandOf<'set-capacity'>): Ruling {
+export function setCapacity(state: ClusterState, command: CommandOf<'set-capacity'>): ApplyResult {
   const { node, capacity, by } = command;
   const member = memberOf(state, node);
   if (member === null) return refuse('UNKNOWN_NODE', `node ${node}`);

@@ -3,18 +3,18 @@
  * `draining`. A node that does not come back keeps its turn, so a bad kernel takes down only one node.
  */
 import type { GroupId, NodeId } from '../lib/ids.ts';
+import { type ApplyResult, accept, clipped, refuse, withMember } from './apply-result.ts';
 import type { CommandOf } from './command.ts';
 import type { GroupDefinition } from './definition.ts';
 import { allowsNode, policyOf } from './policy.ts';
 import { memberOf, membersInOrder } from './queries.ts';
-import { accept, clipped, type Ruling, refuse, withMember } from './ruling.ts';
 import type { ClusterState, MemberState } from './state.ts';
 import { volumeOf, volumesUsedBy } from './volume-queries.ts';
 
 export function reboot(
   state: ClusterState,
   { node, step, bootId, detail }: CommandOf<'reboot'>,
-): Ruling {
+): ApplyResult {
   const known = memberOf(state, node);
   if (known === null) return refuse('UNKNOWN_NODE', `node ${node}`);
   const { reboot: before, ...member } = known;

@@ -1,17 +1,17 @@
 /** Commands that change the settings of a running cluster: its timeouts and its interconnects. */
 
 import { durationText } from '../lib/duration.ts';
+import { type ApplyResult, accept, refuse, withMember, without } from './apply-result.ts';
 import type { CommandOf } from './command.ts';
 import { isName, NAME_RULE } from './name.ts';
 import { lookup, memberOf, membersInOrder } from './queries.ts';
-import { accept, type Ruling, refuse, withMember, without } from './ruling.ts';
 import type { ClusterState } from './state.ts';
 import { beginChange, nextStep, objectionTo } from './timing.ts';
 import { allVolumes } from './volume-queries.ts';
 
 const CHANGED_MEANWHILE = refuse('REVISION_MISMATCH', 'the timeouts have changed meanwhile');
 
-export function setTimeouts(state: ClusterState, command: CommandOf<'set-timeouts'>): Ruling {
+export function setTimeouts(state: ClusterState, command: CommandOf<'set-timeouts'>): ApplyResult {
   const { timing } = state;
   const { wanted, by } = command;
   if (timing === null) return refuse('NO_CLUSTER', 'the cluster was created without timeouts');
@@ -22,7 +22,10 @@ export function setTimeouts(state: ClusterState, command: CommandOf<'set-timeout
   return accept({ ...state, timing: beginChange(timing, wanted) }, { event: 'timeouts', detail });
 }
 
-export function returned(state: ClusterState, { node, silentMs }: CommandOf<'returned'>): Ruling {
+export function returned(
+  state: ClusterState,
+  { node, silentMs }: CommandOf<'returned'>,
+): ApplyResult {
   if (!memberOf(state, node)) return refuse('UNKNOWN_NODE', node);
   return accept(state, { event: 'returned', node, silentMs });
 }
@@ -30,7 +33,7 @@ export function returned(state: ClusterState, { node, silentMs }: CommandOf<'ret
 export function advanceTimeouts(
   state: ClusterState,
   command: CommandOf<'advance-timeouts'>,
-): Ruling {
+): ApplyResult {
   if (state.timing?.revision !== command.expectedRevision) return CHANGED_MEANWHILE;
   const timing = nextStep(state.timing);
   return accept(timing === null ? state : { ...state, timing });
@@ -39,11 +42,11 @@ export function advanceTimeouts(
 export function setInterconnect(
   state: ClusterState,
   command: CommandOf<'set-interconnect'>,
-): Ruling {
+): ApplyResult {
   const { interconnect: over, addresses: moved, by } = command;
   if (!isName(over)) return refuse('INVALID_DEFINITION', `interconnect ${over}: ${NAME_RULE}`);
-  const stranger = Object.keys(moved ?? {}).find((node) => memberOf(state, node) === null);
-  if (stranger !== undefined) return refuse('UNKNOWN_NODE', `node ${stranger}`);
+  const unknownPeer = Object.keys(moved ?? {}).find((node) => memberOf(state, node) === null);
+  if (unknownPeer !== undefined) return refuse('UNKNOWN_NODE', `node ${unknownPeer}`);
   const needed = whyLocksNeed(state, command);
   if (needed !== null) return refuse('VOLUME_NEEDS_INTERCONNECT', needed);
   let after = state;

@@ -2,19 +2,29 @@
 
 import { unreachable } from '../lib/assert.ts';
 import * as generation from './apply-generation.ts';
+import {
+  type ApplyResult,
+  accept,
+  acceptVolume,
+  clipped,
+  refuse,
+  without,
+} from './apply-result.ts';
 import type { Command, CommandOf } from './command.ts';
 import type { VolumeDefinition } from './definition.ts';
 import { NO_LOCKS } from './file-locks/schema.ts';
 import { withExtraPass, withRequest } from './file-locks/table.ts';
 import { isName, NAME_RULE } from './name.ts';
 import { groupOf, lookup, memberOf, membersInOrder } from './queries.ts';
-import { accept, acceptVolume, clipped, type Ruling, refuse, without } from './ruling.ts';
 import { type ClusterState, DELETED_LIMIT, firstVolumeState, type VolumeState } from './state.ts';
 import { conflictOf, lockNameFault, neighboursIn } from './volume-conflicts.ts';
 import { allVolumes, membershipOf, volumeOf, volumesUsedBy } from './volume-queries.ts';
 import { onWitnessDisk } from './witness-disk.ts';
 
-export function defineVolume(state: ClusterState, command: CommandOf<'define-volume'>): Ruling {
+export function defineVolume(
+  state: ClusterState,
+  command: CommandOf<'define-volume'>,
+): ApplyResult {
   const { definition, expectedRevision, by } = command;
   const { volume: name } = definition;
   const freeId = Math.max(0, ...allVolumes(state).map((one) => one.lockspaceId)) + 1;
@@ -46,7 +56,7 @@ export function defineVolume(state: ClusterState, command: CommandOf<'define-vol
 export function ruleOnVolume(
   state: ClusterState,
   command: Extract<Command, { volume: string }>,
-): Ruling {
+): ApplyResult {
   const volume = volumeOf(state, command.volume);
   if (volume === null) return refuse('UNKNOWN_VOLUME', `volume ${command.volume}`);
   if ('expectedGeneration' in command && command.expectedGeneration !== volume.generation) {
@@ -88,7 +98,7 @@ function deleteVolume(
   state: ClusterState,
   { members }: VolumeState,
   { volume, by }: CommandOf<'delete-volume'>,
-): Ruling {
+): ApplyResult {
   const user = Object.values(state.groups)
     .flatMap(({ definition, pending }) => [definition, pending?.definition ?? definition])
     .find((definition) => volumesUsedBy(definition).includes(volume));
@@ -104,7 +114,7 @@ function offerMount(
   state: ClusterState,
   volume: VolumeState,
   command: CommandOf<'offer-mount'>,
-): Ruling {
+): ApplyResult {
   const { node, incarnation, code, revision } = command;
   if (memberOf(state, node) === null) return refuse('UNKNOWN_NODE', `node ${node}`);
   if (revision !== volume.revision || membershipOf(volume, node) !== null) return accept(state);
@@ -116,7 +126,7 @@ function fileLock(
   state: ClusterState,
   volume: VolumeState,
   { epoch, request }: CommandOf<'file-lock'>,
-): Ruling {
+): ApplyResult {
   const member = volume.members.find((one) => one.epoch === epoch);
   if (member === undefined) return accept(state);
   const locks = withRequest(volume.locks ?? NO_LOCKS, { epoch, number: member.number, request });

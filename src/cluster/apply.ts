@@ -16,6 +16,7 @@ import * as members from './apply-members.ts';
 import * as ownership from './apply-ownership.ts';
 import * as policy from './apply-policy.ts';
 import { reboot } from './apply-reboot.ts';
+import { type ApplyResult, type Refused, refuse } from './apply-result.ts';
 import * as settings from './apply-settings.ts';
 import { defineVolume, ruleOnVolume } from './apply-volumes.ts';
 import type { Command, CommandEnvelope } from './command.ts';
@@ -23,7 +24,6 @@ import { repair, report, withLine } from './history.ts';
 import { setInitiators } from './initiators.ts';
 import { isTooNew, levelNeeded } from './level.ts';
 import { extensionOf, groupOf } from './queries.ts';
-import { type Refused, type Ruling, refuse } from './ruling.ts';
 import { type ClusterState, HISTORY_LIMIT } from './state.ts';
 import { unfencedOwners } from './volume-queries.ts';
 
@@ -43,9 +43,9 @@ export function applyEntry(
   { command, atMs }: Pick<CommandEnvelope, 'command' | 'atMs'>,
   historyLimit = HISTORY_LIMIT,
 ): Transition {
-  const ruling = rule(before, command);
-  if (!ruling.ok) return { state: before, outcome: ruling };
-  const { state, line, ...outcome } = ruling;
+  const result = rule(before, command);
+  if (!result.ok) return { state: before, outcome: result };
+  const { state, line, ...outcome } = result;
   if (line === null || ('by' in command && isEqual(before, state))) return { state, outcome };
   return { state: withLine(state, line, { index, atMs, limit: historyLimit }), outcome };
 }
@@ -55,7 +55,7 @@ export function apply(state: ClusterState, index: number, command: Command): Tra
   return applyEntry(state, index, { command });
 }
 
-function rule(state: ClusterState, command: Command): Ruling {
+function rule(state: ClusterState, command: Command): ApplyResult {
   if (command.kind !== 'create-cluster' && state.clusterId === null) {
     return refuse('NO_CLUSTER', `${command.kind} before create-cluster`);
   }
@@ -125,7 +125,10 @@ function rule(state: ClusterState, command: Command): Ruling {
   }
 }
 
-function ruleOnGroup(state: ClusterState, command: Extract<Command, { group: string }>): Ruling {
+function ruleOnGroup(
+  state: ClusterState,
+  command: Extract<Command, { group: string }>,
+): ApplyResult {
   const group = groupOf(state, command.group);
   if (group === null) return refuse('UNKNOWN_GROUP', `group ${command.group}`);
   // Of two commands that were planned on one state, only the first may win. `stopped` may end an earlier epoch.
@@ -153,8 +156,8 @@ function ruleOnGroup(state: ClusterState, command: Extract<Command, { group: str
       return ownership.assign(state, group, command);
     case 'release':
       return ownership.release(state, group, command);
-    case 'pledge':
-      return ownership.pledge(state, group, command);
+    case 'teardown-hash':
+      return ownership.noteTeardownHash(state, group, command);
     case 'vacated':
       return extension.vacated(state, group, command);
     case 'fenced':

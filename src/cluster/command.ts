@@ -4,7 +4,7 @@
  */
 
 import { z } from 'zod';
-import { PHASES, type PhaseStamp } from '../lib/phases.ts';
+import { PHASES, type PhaseTiming } from '../lib/phases.ts';
 import { counter, epoch, fields, finite, list, name, table, text } from '../lib/schema.ts';
 import {
   groupDefinitionSchema,
@@ -42,7 +42,7 @@ export const evidenceSchema = fields({
 });
 export type Evidence = z.infer<typeof evidenceSchema>;
 
-export const stampSchema: z.ZodType<PhaseStamp> = fields({
+export const phaseTimingSchema: z.ZodType<PhaseTiming> = fields({
   phase: z.enum(PHASES),
   node: name,
   startedMs: finite,
@@ -54,7 +54,7 @@ export const stampSchema: z.ZodType<PhaseStamp> = fields({
 const expiresAtMs = finite;
 /** The operator, or the part of the program, that gave the order. */
 const by = text;
-const stamps = list(stampSchema);
+const timings = list(phaseTimingSchema);
 
 export const invitationFields = {
   /** The peer id of the one-time key. */
@@ -114,8 +114,8 @@ const memberReportSchema = z.discriminatedUnion('kind', [
   // Its key is registered, and its lock manager grants nothing.
   kind('stopped', { generation }),
   // The disk refuses every former member.
-  kind('fenced', { generation, stamps }),
-  kind('recovered', { generation, stamps }),
+  kind('fenced', { generation, timings }),
+  kind('recovered', { generation, timings }),
   // A new daemon has adopted the mount, and cannot continue this generation.
   kind('stalled', { generation }),
   // Its daemon ends.
@@ -126,7 +126,7 @@ const memberReportSchema = z.discriminatedUnion('kind', [
   // `code` says why the mount is degraded. Null: it is well again.
   kind('health', { code: name.nullable(), detail: text }),
   // No process uses the mount in this epoch again, so its lease needs no wait.
-  kind('paused', {}),
+  kind('suspended', {}),
 ]);
 export type MemberReport = Readonly<z.infer<typeof memberReportSchema>>;
 
@@ -171,7 +171,7 @@ export const commandSchema = z.discriminatedUnion('kind', [
     /** The earlier owners are dark. This wait suffices, unless a machine still answers for an address. */
     shortWaitMs: finite.optional(),
     /** The phases `detect` and `elect`, on the leader's clock. */
-    stamps,
+    timings,
   }),
   // An orderly hand-over: the owner stops and reports `stopped`. Then the leader assigns the group.
   kind('release', {
@@ -182,8 +182,8 @@ export const commandSchema = z.discriminatedUnion('kind', [
     /** Replaces the group's location preference. */
     locationPreference: fields(locationPreferenceFields).optional(),
   }),
-  // The hash of the secret whose publication proves that this epoch was torn down (`pledge.ts`).
-  kind('pledge', { ...guard, node: name, secretHash: name, awaitsDaemon }),
+  // The hash of the secret whose publication proves that this epoch was torn down (`teardown-hash.ts`).
+  kind('teardown-hash', { ...guard, node: name, secretHash: name, awaitsDaemon }),
   // A node asks for one long lease, and the commit grants it (`apply-extension.ts`).
   kind('extend', { node: name, ...extensionFields }),
   // Its guardian has acknowledged the long lease.
@@ -207,7 +207,7 @@ export const commandSchema = z.discriminatedUnion('kind', [
     node: name,
     /** False: the resources were torn down by force. */
     clean: z.boolean(),
-    /** `guardian` needs the secret that was pledged for this epoch. */
+    /** `guardian` needs the secret whose hash was committed for this epoch. */
     proof: z.enum(['owner', 'guardian']),
     secret: text.nullable(),
   }),
@@ -215,9 +215,9 @@ export const commandSchema = z.discriminatedUnion('kind', [
   // The owner's power fence has succeeded. It starts what needs the fence only after this entry (`power-duty.ts`).
   kind('power-fenced', { ...guard, node: name, bootId: text }),
   // The owner answers clients.
-  kind('serving', { ...guard, node: name, stamps }),
+  kind('serving', { ...guard, node: name, timings }),
   // Adds phases that were measured after the `assign`, such as the leader's `decide`.
-  kind('report', { ...guard, node: name, stamps }),
+  kind('report', { ...guard, node: name, timings }),
   // The owner repairs a broken resource in place. Only the history keeps it.
   kind('repair', { ...guard, node: name, ...repairFields, code: name, detail: text }),
   kind('takeover-failed', { ...guard, node: name, code: name, detail: text }),
@@ -267,7 +267,7 @@ export const commandSchema = z.discriminatedUnion('kind', [
     change: z.enum(['join', 'remove', 'retry']),
     node: name,
     evidence: evidenceSchema,
-    stamps,
+    timings,
   }),
   // All members have stopped, the disk refuses the dead, and the leader has seen their leases run out.
   kind('start-generation', volumeGuard),

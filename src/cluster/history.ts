@@ -1,13 +1,13 @@
 /** Writes the history. It is for people, and it forgets: what a decision needs stands in the rest of the state. */
-import type { PhaseStamp } from '../lib/phases.ts';
+import type { PhaseTiming } from '../lib/phases.ts';
+import { type ApplyResult, acceptGroup, clipped, type Line } from './apply-result.ts';
 import type { CommandOf } from './command.ts';
-import { acceptGroup, clipped, type Line, type Ruling } from './ruling.ts';
 import {
   type ClusterState,
   type GroupState,
   type HistoryEntry,
   REPAIR_LIMIT,
-  STAMP_LIMIT,
+  TIMING_LIMIT,
 } from './state.ts';
 
 type Place = { readonly index: number; readonly atMs: number | undefined; readonly limit: number };
@@ -28,29 +28,29 @@ export function withLine(
     evidence: null,
     ...line,
     detail: clipped(line.detail ?? ''),
-    stamps: (line.stamps ?? []).slice(0, STAMP_LIMIT),
+    timings: (line.timings ?? []).slice(0, TIMING_LIMIT),
     ...(atMs === undefined ? {} : { atMs }),
   };
   return { ...state, history: [...state.history, entry].slice(-limit) };
 }
 
-/** Adds new stamps to the epoch's `assigned` line, if the history still has it. */
+/** Adds new timings to the epoch's `assigned` line, if the history still has it. */
 export function report(
   state: ClusterState,
   group: GroupState,
   command: CommandOf<'report'>,
-): Ruling {
+): ApplyResult {
   const at = state.history.findLastIndex(
     (one) => one.event === 'assigned' && one.group === command.group && one.epoch === group.epoch,
   );
   const line = state.history[at];
   if (line === undefined) return acceptGroup(state, group);
-  const key = (stamp: PhaseStamp): string =>
-    [stamp.phase, stamp.node, stamp.incarnation, stamp.startedMs].join(' ');
-  const known = new Set(line.stamps.map(key));
-  const added = command.stamps.filter((stamp) => !known.has(key(stamp)));
-  const stamps = [...line.stamps, ...added].slice(0, STAMP_LIMIT);
-  return acceptGroup({ ...state, history: state.history.with(at, { ...line, stamps }) }, group);
+  const key = (timing: PhaseTiming): string =>
+    [timing.phase, timing.node, timing.incarnation, timing.startedMs].join(' ');
+  const known = new Set(line.timings.map(key));
+  const added = command.timings.filter((timing) => !known.has(key(timing)));
+  const timings = [...line.timings, ...added].slice(0, TIMING_LIMIT);
+  return acceptGroup({ ...state, history: state.history.with(at, { ...line, timings }) }, group);
 }
 
 /** A group may restart all day. So its newest repairs replace its older ones, and push no other line out. */
@@ -58,7 +58,7 @@ export function repair(
   state: ClusterState,
   group: GroupState,
   { group: name, node, resource, action, code, detail }: CommandOf<'repair'>,
-): Ruling {
+): ApplyResult {
   const own = state.history.filter((one) => one.event === 'repair' && one.group === name);
   const old = own.slice(0, 1 - REPAIR_LIMIT);
   const history = state.history.filter((one) => !old.includes(one));

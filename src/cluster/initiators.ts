@@ -6,12 +6,15 @@
  * also thaw. So its names stay in its tombstone, until an operator sets a member with such a name online.
  */
 import type { NodeId } from '../lib/ids.ts';
+import { type ApplyResult, accept, refuse, withMember } from './apply-result.ts';
 import type { CommandOf } from './command.ts';
 import { memberOf } from './queries.ts';
-import { accept, type Ruling, refuse, withMember } from './ruling.ts';
 import type { ClusterState, GroupState } from './state.ts';
 
-export function setInitiators(state: ClusterState, command: CommandOf<'set-initiators'>): Ruling {
+export function setInitiators(
+  state: ClusterState,
+  command: CommandOf<'set-initiators'>,
+): ApplyResult {
   const { node, initiators } = command;
   const member = memberOf(state, node);
   if (member === null) return refuse('UNKNOWN_NODE', `node ${node}`);

@@ -20,7 +20,9 @@ export const policySchema = fields({
    * forgotten or an operator sets it online. With null, only `planner/rest.ts` limits the tries.
    */
   failovers: fields({ count: count.nullable(), windowMs: finite }),
-  /** How long another node must be fit while the owner waits for its storage. Missing: `DEFAULT_DISK_TIMEOUT_MS`. */
+  /**
+   * How long another node must be eligible while the owner waits for its storage. Missing: `DEFAULT_DISK_TIMEOUT_MS`.
+   */
   diskTimeoutMs: finite.optional(),
   /** The next owner waits for the whole lease of a dark owner, although the group is fenced. */
   waitsForLease: z.boolean().optional(),

@@ -121,8 +121,8 @@ export function homeOf(state: ClusterState, group: GroupState): NodeId | null {
 }
 
 /** The resources in maintenance. Maintenance of the group, its owner or the cluster covers all of them. */
-export function pausedIn(state: ClusterState, group: GroupState): readonly string[] {
-  if (!inMaintenance(state, group) && runsUpTo(group) === undefined) return group.paused;
+export function unmanagedIn(state: ClusterState, group: GroupState): readonly string[] {
+  if (!inMaintenance(state, group) && runsUpTo(group) === undefined) return group.unmanaged;
   return runDefinition(group).resources.map(({ name }) => name);
 }
 

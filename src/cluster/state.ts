@@ -14,11 +14,11 @@ import {
   locationPreferenceFields,
   modeSchema,
   offerFields,
+  phaseTimingSchema,
   reasonSchema,
   rebootStepSchema,
   repairFields,
   roleSchema,
-  stampSchema,
 } from './command.ts';
 import {
   type GroupDefinition,
@@ -48,7 +48,7 @@ export const WRITER_LIMIT = 8;
 /** Lines of the history about the repairs of one group. */
 export const REPAIR_LIMIT = 5;
 /** Phases in one line of the history. */
-export const STAMP_LIMIT = 64;
+export const TIMING_LIMIT = 64;
 
 const memberStateSchema = fields({
   member: memberSchema,
@@ -188,7 +188,7 @@ export const groupStateSchema = fields({
   /** Replaces `definition` as soon as the group is down everywhere. */
   pending: fields({ definition: groupDefinitionSchema, by: text }).nullable(),
   /** The resources in maintenance. */
-  paused: list(name),
+  unmanaged: list(name),
   /** An operator wants only this resource and what it needs (`up-to.ts`). */
   upTo: name.optional(),
   /** `upTo` at the newest `assign`. */
@@ -206,7 +206,7 @@ const membershipFields = {
   /** As they were at the join. */
   addresses: table(name),
   /** It has reported that no process uses its mount again. */
-  isPaused: z.boolean(),
+  isSuspended: z.boolean(),
 };
 
 const volumeMemberSchema = fields({
@@ -322,7 +322,7 @@ export const historyEntrySchema = fields({
   from: name.nullable(),
   reason: reasonSchema.nullable(),
   evidence: evidenceSchema.nullable(),
-  stamps: list(stampSchema),
+  timings: list(phaseTimingSchema),
   detail: text,
   /** Only in `defined` and `deleted`: the definition that came or went. */
   defined: revisionSchema.optional(),
@@ -422,7 +422,7 @@ export function firstState(definition: GroupDefinition): GroupState {
     revisions: [],
     locationPreference: null,
     pending: null,
-    paused: [],
+    unmanaged: [],
     servedEpoch: 0,
   };
 }

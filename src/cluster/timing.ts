@@ -1,5 +1,5 @@
 /**
- * The two timeouts of the cluster, and the times that follow from them. `detection` is for machines, and `lease` for
+ * The two timeouts of the cluster, and the timeouts that follow from them. `detection` is for machines, and `lease` for
  * all that processes do.
  *
  * A change takes up to three entries, so that nodes which apply them at different moments still fit together:
@@ -42,10 +42,10 @@ export function objectionTo({ detectionMs, leaseMs }: Timeouts) {
 }
 
 /** Formulas use these letters: D detectionMs, L leaseMs, H heartbeatMs, W teardownMs, ρ clockDrift. */
-export type Times = Readonly<ReturnType<typeof timesOf>>;
+export type DerivedTimeouts = Readonly<ReturnType<typeof deriveTimeouts>>;
 
 /** `shortestLeaseMs`: see `Timing`. */
-export function timesOf({ detectionMs, leaseMs }: Timeouts, shortestLeaseMs = leaseMs) {
+export function deriveTimeouts({ detectionMs, leaseMs }: Timeouts, shortestLeaseMs = leaseMs) {
   const sixthMs = Math.round(leaseMs / 6);
   const heartbeatMs = Math.min(1_000, Math.round(shortestLeaseMs / 6));
   const teardownMs = Math.min(400, sixthMs);
@@ -68,14 +68,14 @@ export function timesOf({ detectionMs, leaseMs }: Timeouts, shortestLeaseMs = le
     /** From the soft to the hard expiry. */
     quorumLossGraceMs: Math.max(2_000, 2 * leaseMs),
     /** How often a node checks whether it could take a group. */
-    fitnessIntervalMs: Math.min(2_000, Math.max(1_000, leaseMs)),
+    preflightIntervalMs: Math.min(2_000, Math.max(1_000, leaseMs)),
     /** Two clocks of the cluster never drift apart faster than this. */
     clockDrift: 0.001,
   };
 }
 
 /** News and repeated requests wait so long, and not for the next heartbeat. */
-export function soonMs({ heartbeatMs }: Pick<Times, 'heartbeatMs'>): Millis {
+export function soonMs({ heartbeatMs }: Pick<DerivedTimeouts, 'heartbeatMs'>): Millis {
   return Math.min(200, heartbeatMs);
 }
 

@@ -7,12 +7,12 @@
 
 import type { GroupId, NodeId } from '../lib/ids.ts';
 import { apply } from './apply.ts';
+import { without, withVolume } from './apply-result.ts';
 import type { Command } from './command.ts';
 import type { GroupDefinition, VolumeDefinition } from './definition.ts';
 import { differenceOf, interrupts } from './difference.ts';
 import { allowsNode, policyOf } from './policy.ts';
 import { groupOf, isInUse, membersInOrder } from './queries.ts';
-import { without, withVolume } from './ruling.ts';
 import type { ClusterState } from './state.ts';
 import { volumeOf } from './volume-queries.ts';
 import { settingChanges, type WantedSettings } from './wanted-settings.ts';

@@ -110,20 +110,20 @@ export const groupSchema = z.strictObject({
   ...policyKeys,
 });
 
-const actionTimesSchema = z.object({
+const actionTimeoutsSchema = z.object({
   'start-timeout': duration.optional(),
   'stop-timeout': duration.optional(),
   'monitor-interval': duration.optional(),
   'monitor-timeout': duration.optional(),
 });
-export type WrittenTimeouts = z.infer<typeof actionTimesSchema>;
+export type WrittenTimeouts = z.infer<typeof actionTimeoutsSchema>;
 
 export const resourceSchema = z.strictObject({
   name,
   type: z.string('expected a resource type, such as disk, filesystem, floating-ip or systemd'),
   needs: z.array(name).default([]),
   parameters: z.record(z.string(), z.unknown()).default({}),
-  ...actionTimesSchema.shape,
+  ...actionTimeoutsSchema.shape,
   'failure-threshold': z.int().min(1).max(1_000).optional(),
 });
 
@@ -143,7 +143,7 @@ export const volumeSchema = z.strictObject({
     .min(1, 'no node may mount the volume; remove `nodes` to allow all')
     .optional(),
   'on-expulsion': z.enum(['wait', 'reset']).default('wait'),
-  ...actionTimesSchema.omit({ 'stop-timeout': true }).shape,
+  ...actionTimeoutsSchema.omit({ 'stop-timeout': true }).shape,
 });
 
 export const timeoutsSchema = z.strictObject({ detection: duration, lease: duration }).partial();

@@ -30,13 +30,16 @@ export function writtenGroup(definition: GroupDefinition, { defaults = false } =
   const resources = definition.resources.map((resource) => {
     const { name, type, needs, failureThreshold = DEFAULT_FAILURE_THRESHOLD } = resource;
     const usual = MANIFESTS.get(type)?.timeouts;
-    const times = own(writtenTimes(resource), usual === undefined ? {} : writtenTimes(usual));
+    const timeouts = own(
+      writtenTimeouts(resource),
+      usual === undefined ? {} : writtenTimeouts(usual),
+    );
     const parameters = writtenParameters(resource);
     const threshold = own(
       { 'failure-threshold': failureThreshold },
       { 'failure-threshold': DEFAULT_FAILURE_THRESHOLD },
     );
-    return { name, type, ...own({ needs }, { needs: [] }), ...times, ...threshold, parameters };
+    return { name, type, ...own({ needs }, { needs: [] }), ...timeouts, ...threshold, parameters };
   });
   const { group: name, preferred } = definition;
   const policy = own(writtenPolicy(policyOf(definition)), writtenPolicy(DEFAULT_POLICY));
@@ -58,8 +61,8 @@ export function writtenVolume({
     interconnect,
     ...unusual({ nodes, 'on-expulsion': onExpulsion }, { nodes: [], 'on-expulsion': 'wait' }),
     ...unusual(
-      writtenTimes(disk),
-      writtenTimes({ ...VOLUME_DISK.timeouts, stopTimeoutMs: disk.stopTimeoutMs }),
+      writtenTimeouts(disk),
+      writtenTimeouts({ ...VOLUME_DISK.timeouts, stopTimeoutMs: disk.stopTimeoutMs }),
     ),
   };
 }
@@ -70,11 +73,11 @@ function unusual(all: Written, usual: Written): Written {
   );
 }
 
-const writtenTimes = (times: ActionTimeouts): Written => ({
-  'start-timeout': duration(times.startTimeoutMs),
-  'stop-timeout': duration(times.stopTimeoutMs),
-  'monitor-interval': duration(times.monitorIntervalMs),
-  'monitor-timeout': duration(times.monitorTimeoutMs),
+const writtenTimeouts = (timeouts: ActionTimeouts): Written => ({
+  'start-timeout': duration(timeouts.startTimeoutMs),
+  'stop-timeout': duration(timeouts.stopTimeoutMs),
+  'monitor-interval': duration(timeouts.monitorIntervalMs),
+  'monitor-timeout': duration(timeouts.monitorTimeoutMs),
 });
 
 function writtenPolicy({

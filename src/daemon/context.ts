@@ -5,7 +5,7 @@
 
 import type { Member } from '../cluster/definition.ts';
 import type { ClusterState } from '../cluster/state.ts';
-import type { Times } from '../cluster/timing.ts';
+import type { DerivedTimeouts } from '../cluster/timing.ts';
 import type { NodeConfig } from '../config/types.ts';
 import type { GroupStatus, GroupStatusSource } from '../detector/group-status.ts';
 import type { Heartbeat, LocalGroup } from '../detector/heartbeat.ts';
@@ -31,24 +31,16 @@ import type { WitnessProblem } from './witness/store.ts';
 /** The part of the configuration that decisions depend on. No other part reaches a trace. */
 export type DriverConfig = Pick<
   NodeConfig,
-  | 'clusterId'
-  | 'node'
-  | 'timeouts'
-  | 'interconnects'
-  | 'members'
-  | 'invited'
-  | 'groups'
-  | 'volumes'
-  | 'witness'
-> & { readonly times: Times };
+  'clusterId' | 'node' | 'interconnects' | 'members' | 'invited' | 'groups' | 'volumes' | 'witness'
+> & { readonly fileTimeouts: NodeConfig['timeouts']; readonly timeouts: DerivedTimeouts };
 
 /** The time and the state in which a check began. */
 export type Check = { readonly atMs: Millis; readonly revision: number; readonly lastEpoch: Epoch };
 
 export type Verdict = Check & {
   readonly group: GroupId;
-  readonly fit: boolean;
-  /** Why not. With `fit`, it is a warning. */
+  readonly eligible: boolean;
+  /** Why not. With `eligible`, it is a warning. */
   readonly code: string | null;
 };
 
@@ -56,7 +48,7 @@ export type Context<Name extends keyof NodeContext> = Pick<NodeContext, Name>;
 
 /** The class of each part explains its fields. */
 export type NodeContext = {
-  /** Times and interconnects follow the committed state, so a part reads them again in each step. */
+  /** Timeouts and interconnects follow the committed state, so a part reads them again in each step. */
   readonly config: DriverConfig;
   /** Tells this run of the daemon from earlier ones. */
   readonly incarnation: number;
@@ -134,7 +126,7 @@ export type NodeContext = {
     isReadyForRestart(now: Millis): boolean;
     membership(volume: string): { readonly isSettled: boolean } | undefined;
   }>;
-  readonly fitness: {
+  readonly preflight: {
     verdicts(only?: readonly GroupId[]): readonly Verdict[];
     accountsOf(group: GroupId): { readonly accounts?: number };
   };

@@ -8,6 +8,7 @@
  * and `runtime.ts` performs. The same events at the same times always give the same outputs.
  */
 
+import type { Timeouts } from '../cluster/timing.ts';
 import { unreachable } from '../lib/assert.ts';
 import type { Millis } from '../lib/ids.ts';
 import { seededRandom } from '../lib/random.ts';
@@ -30,11 +31,11 @@ import { Leader } from './leader/leader.ts';
 import { LeaderPlacement } from './leader/leader-placement.ts';
 import { LeaseGranter } from './leader/lease-granter.ts';
 import { TimeoutsChanger } from './leader/timeouts-changer.ts';
-import { Fitness } from './owner/fitness.ts';
 import { Isolation } from './owner/isolation.ts';
 import { LateStops } from './owner/late-stops.ts';
 import { LeaseHolder } from './owner/lease-holder.ts';
 import { LocalGroups } from './owner/local-groups.ts';
+import { Preflight } from './owner/preflight.ts';
 import { Restart } from './owner/restart.ts';
 import { admissionsIn } from './peers/admission.ts';
 import { Detection } from './peers/detection.ts';
@@ -42,18 +43,20 @@ import { ExtensionExpiry } from './peers/extension-expiry.ts';
 import { HeartbeatSender } from './peers/heartbeat-sender.ts';
 import { Members, rankOf } from './peers/members.ts';
 import { PulseWatch } from './peers/pulse-watch.ts';
-import { placeAfter, RollbackGuard, type StoredMarks } from './peers/rollback-guard.ts';
+import { placeAfter, RollbackGuard, type StoredWatermarks } from './peers/rollback-guard.ts';
 import { TeardownEvidence } from './peers/teardown-evidence.ts';
 import { LocalVolumes } from './volumes/local-volumes.ts';
 import { LockRelay } from './volumes/lock-relay.ts';
 
 export type DriverOptions = {
-  readonly config: Omit<DriverConfig, 'times'>;
+  readonly config: Omit<DriverConfig, 'timeouts' | 'fileTimeouts'> & {
+    readonly timeouts: Timeouts;
+  };
   readonly incarnation: number;
   /** What the log store found on the disk. */
   readonly restored: Restored;
   /** Missing: no disk is ever put back. */
-  readonly marks?: StoredMarks;
+  readonly watermarks?: StoredWatermarks;
   /** Seeds the jitter of elections and heartbeats. */
   readonly seed: number;
   /** See `NodeContext`. */
@@ -79,7 +82,7 @@ const TURN = {
   // The lease comes first, so that a heartbeat never reports an expired group as serving.
   deadline: [
     ...(['isolation', 'leaseHolder', 'groups', 'heartbeats', 'detection', 'raft'] as const),
-    ...(['election', 'extensions', 'fitness', 'leader', 'timeoutsChanger'] as const),
+    ...(['election', 'extensions', 'preflight', 'leader', 'timeoutsChanger'] as const),
   ],
   'heartbeat-due': ['leaseHolder', 'pulse', 'groups', 'volumes', 'heartbeats', 'settings'],
   // Raft comes twice, so that all proposals of the turn share one write.
@@ -120,7 +123,7 @@ export class Driver implements NodeContext {
   readonly leaseHolder: LeaseHolder;
   readonly locks = new LockRelay(this);
   readonly isolation = new Isolation(this);
-  readonly fitness = new Fitness(this);
+  readonly preflight = new Preflight(this);
   readonly restart = new Restart(this);
   readonly rollbackGuard: RollbackGuard | undefined;
   /** The time and the outputs of the current step. */
@@ -132,7 +135,15 @@ export class Driver implements NodeContext {
     const { incarnation, restored, seed, compactEvery, historyLimit, comebackMs, bootId } = start;
     const { clusterId, node, timeouts, interconnects, members, groups } = start.config;
     const { witness, volumes, invited = false } = start.config;
-    const file = { clusterId, node, timeouts, interconnects, members, groups, invited };
+    const file = {
+      clusterId,
+      node,
+      fileTimeouts: timeouts,
+      interconnects,
+      members,
+      groups,
+      invited,
+    };
     this.settings = new Settings(this, { ...file, witness, volumes }, now);
     const { config } = this.settings;
     this.incarnation = incarnation;
@@ -148,7 +159,8 @@ export class Driver implements NodeContext {
     this.detection = new Detection(this, now);
     this.heartbeats = new HeartbeatSender(this, random);
     this.leaseGranter = new LeaseGranter(this);
-    this.rollbackGuard = start.marks && new RollbackGuard(this, start.marks, placeAfter(restored));
+    this.rollbackGuard =
+      start.watermarks && new RollbackGuard(this, start.watermarks, placeAfter(restored));
     this.leaseHolder = new LeaseHolder(this);
   }
 
@@ -277,11 +289,11 @@ export class Driver implements NodeContext {
       case 'lock-request':
         this.tell(event, this.locks);
         break;
-      case 'fitness-checked':
-        this.tell(event, this.extensions, this.fitness, this.lateStops);
+      case 'preflight-checked':
+        this.tell(event, this.extensions, this.preflight, this.lateStops);
         break;
       case 'volume-checked':
-      case 'volume-armed':
+      case 'volume-registered':
       case 'volume-done':
       case 'volume-notice':
         this.tell(event, this.volumes);
@@ -341,14 +353,14 @@ export class Driver implements NodeContext {
           break;
         }
         this.tell(effect, this.settings, this.leader, this.proposals, this.extensions);
-        this.tell(effect, this.fitness, this.groups, this.volumes);
+        this.tell(effect, this.preflight, this.groups, this.volumes);
         this.outputs.push(effect);
         break;
       case 'restore':
         this.tell(effect, this.replica, this.settings, this.proposals, this.extensions);
         this.tell(effect, this.groups, this.volumes);
         break;
-      case 'times':
+      case 'timeouts':
         this.tell(effect, this.leaseGranter, this.raft, this.detection, this.heartbeats);
         this.tell(effect, this.groups);
         break;
@@ -379,14 +391,14 @@ export class Driver implements NodeContext {
         this.tell({ kind: 'wake' }, this.leader);
         break;
       case 'node-changed':
-        this.tell(effect, this.fitness, this.pulse, this.election);
+        this.tell(effect, this.preflight, this.pulse, this.election);
         this.tell({ kind: 'wake' }, this.leader);
         break;
       case 'pulse-late':
-        this.tell(effect, this.fitness, this.witness);
+        this.tell(effect, this.preflight, this.witness);
         break;
       case 'dark':
-        this.tell(effect, this.detection, this.darkPoll, this.fitness);
+        this.tell(effect, this.detection, this.darkPoll, this.preflight);
         break;
       case 'link-changed':
         this.tell(effect, this.heartbeats);
@@ -399,7 +411,7 @@ export class Driver implements NodeContext {
         for (const name of TURN['heartbeat-due']) this.tell(effect, this[name]);
         break;
       case 'send-heartbeat':
-        this.outputs.push(this.rollbackGuard?.withMarks(effect) ?? effect);
+        this.outputs.push(this.rollbackGuard?.withWatermarks(effect) ?? effect);
         break;
       case 'witness-ready':
       case 'unheard':
@@ -449,7 +461,7 @@ export class Driver implements NodeContext {
         this.outputs.push(effect);
         break;
       case 'group-ended':
-        this.tell(effect, this.fitness, this.groups, this.volumes, this.lateStops);
+        this.tell(effect, this.preflight, this.groups, this.volumes, this.lateStops);
         break;
       default:
         this.outputs.push(effect);

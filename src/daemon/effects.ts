@@ -9,9 +9,9 @@ import type { Applied } from '../cluster/apply.ts';
 import type { Command, CommandEnvelope } from '../cluster/command.ts';
 import type { Member, ResourceDefinition } from '../cluster/definition.ts';
 import type { ClusterState, HistoryEntry } from '../cluster/state.ts';
-import type { Times } from '../cluster/timing.ts';
+import type { DerivedTimeouts } from '../cluster/timing.ts';
 import type { DetectorEffect, DetectorEvent } from '../detector/detector.ts';
-import type { Heartbeat, LogMark } from '../detector/heartbeat.ts';
+import type { Heartbeat, LogWatermark } from '../detector/heartbeat.ts';
 import type { LeaseEffect, LeaseEnd, LeaseEvent } from '../lease/node-lease.ts';
 import type { GroupId, Interconnect, Millis, NodeId } from '../lib/ids.ts';
 import type { ControlMessage } from '../mesh/control.ts';
@@ -78,8 +78,8 @@ type InnerEffect =
   | OfKind<LeaseEffect, 'lease-renewed' | 'lease-changed'>
   /** What the leader has said about one epoch, beside its grant. */
   | (Ownership & OfKind<RunEvent, 'predecessors' | 'superseded'>)
-  /** The times in force have changed, or the longest lease has. */
-  | { readonly kind: 'times'; readonly times: Times }
+  /** The timeouts in force have changed, or the longest lease has. */
+  | { readonly kind: 'timeouts'; readonly timeouts: DerivedTimeouts }
   /** The other nodes may have gone on without this one, so its lease is void. `why` is for the log. */
   | { readonly kind: 'isolated'; readonly why: string }
   /** A ping got no answer. A takeover may follow. */
@@ -148,12 +148,12 @@ export type GuardianOutput =
   | (Ownership & { readonly kind: 'handover'; readonly handover: Handover | null })
   /** An adoption has failed. Only the guardian knows all that must be undone. */
   | (Ownership & { readonly kind: 'tear-down' })
-  | (Ownership & { readonly kind: 'disarm' });
+  | (Ownership & { readonly kind: 'unregister' });
 
 export type VolumeCall =
   | RunCall
   | { readonly verb: 'check' }
-  | { readonly verb: 'arm'; readonly source: DeadlineSource; readonly end: LeaseEnd };
+  | { readonly verb: 'register'; readonly source: DeadlineSource; readonly end: LeaseEnd };
 
 type OnResource = { readonly definition: ResourceDefinition; readonly context: GroupContext };
 
@@ -168,9 +168,9 @@ export type Output =
       readonly over: readonly Interconnect[];
       readonly heartbeat: Heartbeat;
       /** The runtime signs it, and adds it to the heartbeat. */
-      readonly ownMark?: Omit<LogMark, 'signature'>;
+      readonly ownWatermark?: Omit<LogWatermark, 'signature'>;
     }
-  | { readonly kind: 'save-marks'; readonly marks: readonly LogMark[] }
+  | { readonly kind: 'save-watermarks'; readonly watermarks: readonly LogWatermark[] }
   /** This node has lost writes. Its daemon must end, and must not start again. */
   | { readonly kind: 'outdated'; readonly detail: string }
   /** The answer to `restart`: the daemon may end now. */
@@ -198,12 +198,12 @@ export type Output =
   | (OnResource & { readonly kind: 'watch' })
   | { readonly kind: 'unwatch'; readonly group: GroupId; readonly resource: string }
   | { readonly kind: 'probe-addresses'; readonly context: GroupContext; readonly timeoutMs: Millis }
-  | { readonly kind: 'check-fitness'; readonly group: GroupId }
+  | { readonly kind: 'check-preflight'; readonly group: GroupId }
   /** The group may have to start here soon. Its agents may look ahead. */
   | { readonly kind: 'expect-start'; readonly group: GroupId }
   | { readonly kind: 'volume-call'; readonly mount: Mount; readonly call: VolumeCall }
-  /** Pauses the mounts that still rely on the lease of an earlier daemon. */
-  | { readonly kind: 'pause-inherited-volumes' }
+  /** Suspends the mounts that still rely on the lease of an earlier daemon. */
+  | { readonly kind: 'suspend-inherited-volumes' }
   | { readonly kind: 'self-fence'; readonly cause: string }
   | { readonly kind: 'answer'; readonly requestId: number; readonly outcome: Applied | null }
   | {

@@ -66,7 +66,7 @@ export type OwnershipEvent = Ownership &
         readonly resource: string;
         readonly code: string | null;
         readonly detail: string;
-        /** It waits for something that all nodes share (`resources/patience.ts`). */
+        /** It waits for something that all nodes share (`resources/verdict.ts`). */
         readonly isStalled?: true;
       }
     /** The guardian holds a secret with this hash. The secret itself never reaches the driver. */
@@ -75,10 +75,10 @@ export type OwnershipEvent = Ownership &
     | { readonly kind: 'torn-down' }
   );
 
-/** Why a mount gets a deadline. After a `lapse`, a grant may resume it; after the `last-pause`, nothing does. */
+/** Why a mount gets a deadline. After a `lapse`, a grant may resume it; after the `last-suspension`, nothing does. */
 export type DeadlineSource =
   | { readonly kind: 'grant'; readonly requestId: number }
-  | { readonly kind: 'lapse' | 'last-pause' };
+  | { readonly kind: 'lapse' | 'last-suspension' };
 
 type CallEnd = { readonly failure: Failure | null };
 
@@ -86,7 +86,7 @@ type CallEnd = { readonly failure: Failure | null };
 export type VolumeEvent = { readonly volume: string; readonly epoch: Epoch } & (
   | (CallEnd & { readonly kind: 'volume-checked'; readonly initiators?: readonly string[] })
   | (CallEnd & {
-      readonly kind: 'volume-armed';
+      readonly kind: 'volume-registered';
       readonly source: DeadlineSource;
       readonly end: LeaseEnd;
     })
@@ -114,10 +114,10 @@ export type NodeEvent =
   | { readonly kind: 'log-problem'; readonly problem: LogProblem | null }
   /** `code` says why this node cannot take the group; null: it can. */
   | {
-      readonly kind: 'fitness-checked';
+      readonly kind: 'preflight-checked';
       readonly group: GroupId;
       readonly code: string | null;
-      /** What will probably keep the service from working here. The node stays fit. */
+      /** What will probably keep the service from working here. The node stays eligible. */
       readonly warning?: string;
       /** A digest of the uids and gids of the group's users here. */
       readonly accounts?: number;

@@ -28,13 +28,13 @@ export async function leave(
     supervisor?.tell({ EXTEND_TIMEOUT_USEC: (UNMOUNT_LIMIT_MS + REST_MS) * 1_000 });
     await leaveVolumes(runtime);
   }
-  await runtime.until(() => proposals.idle, config.times.leaseMs);
+  await runtime.until(() => proposals.idle, config.timeouts.leaseMs);
 }
 
 /** Spares the other owners an election. It tries the voters that it hears, one after another. */
 export async function handLeadershipOver(runtime: Runtime): Promise<void> {
   const { raft, detection, config } = runtime.driver;
-  const timeoutMs = config.times.electionTimeoutMs;
+  const timeoutMs = config.timeouts.electionTimeoutMs;
   for (const to of raft.status().configuration.voters) {
     const isAlive = detection.view(runtime.world.clock.now(), []).nodes[to]?.state === 'alive';
     if (raft.role !== 'leader' || to === config.node || !isAlive) continue;
@@ -43,14 +43,14 @@ export async function handLeadershipOver(runtime: Runtime): Promise<void> {
   }
 }
 
-/** Without a leader, only an unmount that has begun can end. Any other mount stays paused for the next daemon. */
+/** Without a leader, only an unmount that has begun can end. Any other mount stays suspended for the next daemon. */
 async function leaveVolumes(runtime: Runtime): Promise<void> {
   const { volumes, raft, config } = runtime.driver;
   const { clock, logger } = runtime.world;
   let hopefulMs = clock.now();
   await runtime.until(() => {
     if (raft.leader !== null || volumes.isUnmounting) hopefulMs = clock.now();
-    return volumes.idle || clock.now() > hopefulMs + config.times.quorumLossGraceMs;
+    return volumes.idle || clock.now() > hopefulMs + config.timeouts.quorumLossGraceMs;
   }, UNMOUNT_LIMIT_MS);
   if (!volumes.idle)
     logger.warn('the cluster has not confirmed that this node has left its volumes');
@@ -61,7 +61,7 @@ function leaveLimitMs({ driver: { groups, replica, config } }: Runtime): Millis 
   const limits = Object.values(replica.state.groups).map(({ definition }) => {
     if (groups.owned(definition.group) === undefined) return 0;
     const startMs = Math.max(0, ...definition.resources.map((one) => one.startTimeoutMs));
-    return startMs + stopBudgetMs(definition, config.times.teardownMs);
+    return startMs + stopBudgetMs(definition, config.timeouts.teardownMs);
   });
   return Math.max(REST_MS, ...limits);
 }

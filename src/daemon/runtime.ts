@@ -14,13 +14,13 @@ import type { MeshEvent } from '../mesh/mesh.ts';
 import { volumeAgent } from '../resources/types/volume/agent.ts';
 import { probeAddresses } from './adapters/address-probe.ts';
 import { Executor } from './adapters/executor.ts';
-import { FitnessProbe } from './adapters/fitness-probe.ts';
 import { GuardianLink } from './adapters/guardian-link.ts';
 import { LockCaller } from './adapters/lock-caller.ts';
-import { MarkSigner } from './adapters/mark-signer.ts';
+import { PreflightProbe } from './adapters/preflight-probe.ts';
 import { PulseTimer } from './adapters/pulse-timer.ts';
 import { VolumeCaller } from './adapters/volume-caller.ts';
 import { Watcher } from './adapters/watcher.ts';
+import { WatermarkSigner } from './adapters/watermark-signer.ts';
 import { WitnessCaller } from './adapters/witness-caller.ts';
 import type { Driver } from './driver.ts';
 import type { Output } from './effects.ts';
@@ -37,11 +37,11 @@ export class Runtime {
   readonly guardian: GuardianLink;
   readonly watcher: Watcher;
   readonly witness: WitnessCaller;
-  readonly #signer: MarkSigner | undefined;
+  readonly #signer: WatermarkSigner | undefined;
   readonly #pulse: PulseTimer | undefined;
   readonly #locks: LockCaller;
   readonly #executor: Executor;
-  readonly #fitness: FitnessProbe;
+  readonly #preflight: PreflightProbe;
   readonly #volumes: VolumeCaller;
   readonly #reactor: Reactor;
   /** Requests of operators that wait for their `answer`. */
@@ -58,18 +58,18 @@ export class Runtime {
     this.guardian = new GuardianLink(ports);
     this.watcher = new Watcher(ports);
     const crash = (error: unknown) => this.#reactor.fail(error);
-    this.#signer = world.rollback && new MarkSigner({ ...ports, crash, ...world.rollback });
+    this.#signer = world.rollback && new WatermarkSigner({ ...ports, crash, ...world.rollback });
     this.#pulse = world.pings && new PulseTimer(ports, world.pings);
     this.#locks = new LockCaller({ ...ports, crash });
     this.#executor = new Executor(ports, this.watcher);
-    this.#fitness = new FitnessProbe(ports, this.#executor);
+    this.#preflight = new PreflightProbe(ports, this.#executor);
     this.witness = new WitnessCaller(ports);
     this.#volumes = new VolumeCaller(ports);
     this.#reactor = new Reactor({
       ...world,
       step: (event) => this.#step(event),
       get lateMs() {
-        return Math.max(20, soonMs(driver.config.times) / 2);
+        return Math.max(20, soonMs(driver.config.timeouts) / 2);
       },
     });
   }
@@ -91,7 +91,7 @@ export class Runtime {
     this.#reactor.stop();
     this.#pulse?.stop();
     this.#locks.stop();
-    this.#fitness.stop();
+    this.#preflight.stop();
     this.watcher.stop();
     this.#volumes.stop();
     this.witness.use(null);
@@ -162,8 +162,8 @@ export class Runtime {
       case 'send-heartbeat':
         this.#sendHeartbeat(output);
         break;
-      case 'save-marks':
-        this.world.rollback?.store.save(output.marks);
+      case 'save-watermarks':
+        this.world.rollback?.store.save(output.watermarks);
         break;
       case 'outdated':
         void this.#signer?.condemn(output.detail);
@@ -206,7 +206,7 @@ export class Runtime {
       case 'update-teardown':
       case 'handover':
       case 'tear-down':
-      case 'disarm':
+      case 'unregister':
         this.guardian.perform(output);
         break;
       case 'act':
@@ -226,16 +226,16 @@ export class Runtime {
       case 'probe-addresses':
         void probeAddresses({ ...this.world, post: (event) => this.post(event) }, output);
         break;
-      case 'check-fitness':
-        void this.#fitness.check(output.group);
+      case 'check-preflight':
+        void this.#preflight.check(output.group);
         break;
       case 'expect-start':
-        this.#fitness.expect(output.group);
+        this.#preflight.expect(output.group);
         break;
       case 'volume-call':
         void this.#volumes.perform(output);
         break;
-      case 'pause-inherited-volumes':
+      case 'suspend-inherited-volumes':
         this.world.guardian.volumes?.endInherited();
         break;
       case 'self-fence':
@@ -285,7 +285,7 @@ export class Runtime {
     const silent = () => 'silent' as const;
     const result = await withDeadline({
       clock: this.world.clock,
-      timeoutMs: this.driver.config.times.silenceMs,
+      timeoutMs: this.driver.config.timeouts.silenceMs,
       work: (signal) => this.world.mesh.probe(node, over, signal).catch(silent),
       late: silent,
     });

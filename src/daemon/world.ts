@@ -3,7 +3,7 @@
  * Only the runtime and its adapters use them. The driver never does.
  */
 
-import type { LogMark } from '../detector/heartbeat.ts';
+import type { LogWatermark } from '../detector/heartbeat.ts';
 import type { Ping, PulsePacket } from '../detector/pulse.ts';
 import type { FromGuardian, ToGuardian } from '../lease/guardian/messages.ts';
 import type { AlarmClock } from '../lib/clock.ts';
@@ -40,10 +40,10 @@ export type PingSocket = {
   close(): void;
 };
 
-/** Port: keeps the marks of the peers through a restart. */
-export type MarkStore = {
-  /** May write later, or fail without a word: the peers repeat their marks. */
-  save(marks: readonly LogMark[]): void;
+/** Port: keeps the watermarks of the peers through a restart. */
+export type WatermarkStore = {
+  /** May write later, or fail without a word: the peers repeat their watermarks. */
+  save(watermarks: readonly LogWatermark[]): void;
   /** Makes every later start fail. Never rejects. */
   condemn(): Promise<void>;
 };
@@ -51,7 +51,7 @@ export type MarkStore = {
 export type RollbackPorts = {
   readonly peerId: string;
   readonly signer: Signer;
-  readonly store: MarkStore;
+  readonly store: WatermarkStore;
 };
 
 /** One step of the driver. `outputs` is null if the step threw. */

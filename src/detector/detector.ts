@@ -11,9 +11,9 @@
 import { soonMs } from '../cluster/timing.ts';
 import { assertDefined } from '../lib/assert.ts';
 import type { GroupId, Interconnect, Millis, NodeId } from '../lib/ids.ts';
+import { ClockCheck } from './clock-check.ts';
 import type { Heartbeat, LinkState } from './heartbeat.ts';
 import type { LinkOptions, LinkWatch } from './link-watch.ts';
-import { PauseWitnesses } from './pause-witnesses.ts';
 import { PeerWatch } from './peer-watch.ts';
 import type { NodeView, View } from './view.ts';
 
@@ -43,7 +43,7 @@ export type DetectorEvent =
       readonly result: 'connected' | 'refused' | 'silent';
     }
   | { readonly kind: 'dark'; readonly node: NodeId; readonly silentMs: Millis }
-  | { readonly kind: 'times'; readonly times: LinkOptions }
+  | { readonly kind: 'timeouts'; readonly timeouts: LinkOptions }
   /** Our own loop did not run for so long. */
   | { readonly kind: 'woke-late'; readonly byMs: Millis }
   | { readonly kind: 'deadline' };
@@ -89,10 +89,10 @@ const PAUSE_INTERVALS = 3;
 const HOLD_INTERVALS = 2;
 
 export class FailureDetector {
-  /** The watches read this same object, and so see new times. */
+  /** The watches read this same object, and so see new timeouts. */
   private readonly options: DetectorOptions;
   private readonly peers = new Map<NodeId, PeerWatch>();
-  private readonly witnesses = new PauseWitnesses();
+  private readonly clockCheck = new ClockCheck();
   /** What the driver knows of each peer. */
   private readonly told = new Map<NodeId, Reported>();
   /** Silence is not judged before this time, since this node must catch up first. */
@@ -182,8 +182,8 @@ export class FailureDetector {
         for (const link of this.peers.get(event.node)?.links.values() ?? [])
           link.darken(event.silentMs, now);
         break;
-      case 'times':
-        Object.assign(this.options, event.times);
+      case 'timeouts':
+        Object.assign(this.options, event.timeouts);
         break;
       case 'woke-late':
         this.wokeLate(event.byMs, now);
@@ -234,7 +234,7 @@ export class FailureDetector {
     wasAlone: boolean,
     now: Millis,
   ): void {
-    if (this.witnesses.compare(peer.node, peer.clock.behindMs(heartbeat.sentMs, now), now)) {
+    if (this.clockCheck.compare(peer.node, peer.clock.behindMs(heartbeat.sentMs, now), now)) {
       // The false jumps have shifted all minima, which would hide a real pause.
       for (const other of this.peers.values()) other.forgetClock();
     }
@@ -246,7 +246,7 @@ export class FailureDetector {
       if (wasAlone && gainMs > limitMs) this.effects.push({ kind: 'paused', byMs: gainMs });
       return;
     }
-    const isBelieved = this.witnesses.jumped({ node: peer.node, byMs: aheadMs, atMs: now });
+    const isBelieved = this.clockCheck.jumped({ node: peer.node, byMs: aheadMs, atMs: now });
     if (!isBelieved && this.hears().some(({ node }) => node !== peer.node)) {
       peer.clock.shift(aheadMs);
       peer.clock.anchor(heartbeat.sentMs, now);

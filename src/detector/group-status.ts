@@ -7,9 +7,9 @@
  */
 import type { GroupId, Millis } from '../lib/ids.ts';
 import { valuesAt } from '../lib/map.ts';
-import type { Fitness, GroupNews, Heartbeat, LocalGroup, Piece } from './heartbeat.ts';
+import type { GroupNews, Heartbeat, LocalGroup, Piece, Preflight } from './heartbeat.ts';
 
-export type GroupStatus = Pick<Heartbeat, 'fitness' | 'groups'>;
+export type GroupStatus = Pick<Heartbeat, 'preflight' | 'groups'>;
 type Said = GroupStatus & Pick<Heartbeat, 'news'> & { readonly piece: Piece };
 
 /** Entries of each kind; with the longest names that there are they fit into one heartbeat. */
@@ -31,11 +31,13 @@ export type GroupStatusSource = {
   readonly read: (only?: readonly GroupId[]) => GroupStatus;
 };
 
-type RoundTimes = { readonly heartbeatMs: Millis; readonly fitnessIntervalMs: Millis };
+type RoundTimeouts = { readonly heartbeatMs: Millis; readonly preflightIntervalMs: Millis };
 
-/** The heartbeats between two regular looks at all groups: more in a large cluster, and at most a fitness interval. */
-export function beatsBetweenLooks(beats: number, groups: number, times: RoundTimes): number {
-  const mostBeats = Math.floor(times.fitnessIntervalMs / times.heartbeatMs);
+/**
+ * The heartbeats between two regular looks at all groups: more in a large cluster, and at most a preflight interval.
+ */
+export function beatsBetweenLooks(beats: number, groups: number, timeouts: RoundTimeouts): number {
+  const mostBeats = Math.floor(timeouts.preflightIntervalMs / timeouts.heartbeatMs);
   return Math.max(1, Math.min(beats * piecesFor(groups), mostBeats));
 }
 
@@ -49,7 +51,7 @@ export class GroupStatusSender {
   private round = 0;
   private at = 0;
   private of = 0;
-  private told: GroupStatus = { fitness: [], groups: [] };
+  private told: GroupStatus = { preflight: [], groups: [] };
   private toldMs: Millis = 0;
   private roundsDue = ROUNDS_AFTER_CHANGE;
   private isRoundNews = false;
@@ -77,14 +79,14 @@ export class GroupStatusSender {
   }
 
   /** What the next heartbeat says. */
-  next(source: GroupStatusSource, times: RoundTimes, now: Millis): Said {
-    const piece = this.nextPiece(source, times, now);
+  next(source: GroupStatusSource, timeouts: RoundTimeouts, now: Millis): Said {
+    const piece = this.nextPiece(source, timeouts, now);
     return this.news.size === 0 ? piece : { ...piece, news: this.nextNews(source) };
   }
 
   /** An empty piece, for a heartbeat that goes to only some peers. */
   nothing(): Said {
-    return { fitness: [], groups: [], piece: { round: this.round, at: 0, of: 0 } };
+    return { preflight: [], groups: [], piece: { round: this.round, at: 0, of: 0 } };
   }
 
   private nextNews(source: GroupStatusSource): readonly GroupNews[] {
@@ -95,37 +97,37 @@ export class GroupStatusSender {
     }
     return names.map((group) => {
       const {
-        fitness: [fitness],
+        preflight: [preflight],
         groups: [local],
       } = source.read([group]);
-      return { group, ...(fitness && { fitness }), ...(local && { local }) };
+      return { group, ...(preflight && { preflight }), ...(local && { local }) };
     });
   }
 
-  private nextPiece(source: GroupStatusSource, times: RoundTimes, now: Millis): Said {
+  private nextPiece(source: GroupStatusSource, timeouts: RoundTimeouts, now: Millis): Said {
     if (source.revision !== this.revision) this.roundsDue = ROUNDS_AFTER_CHANGE;
     this.revision = source.revision;
     this.beats += 1;
     if (this.at === this.of) {
       if (this.roundsDue === 0 && this.beats < this.repeatBeats) return this.nothing();
-      this.begin(source.read(), times, now);
+      this.begin(source.read(), timeouts, now);
     }
     const piece = { round: this.round, at: this.at, of: this.of };
     this.at += 1;
     const from = piece.at * PIECE_LENGTH;
     const agedMs = now - this.toldMs;
-    const fitness = this.told.fitness.slice(from, from + PIECE_LENGTH);
+    const preflight = this.told.preflight.slice(from, from + PIECE_LENGTH);
     return {
-      fitness: fitness.map((one) => ({ ...one, ageMs: one.ageMs + agedMs })),
+      preflight: preflight.map((one) => ({ ...one, ageMs: one.ageMs + agedMs })),
       groups: this.told.groups.slice(from, from + PIECE_LENGTH),
       piece,
     };
   }
 
   /** A change does not interrupt a round, or frequent changes would let no round finish. */
-  private begin(words: GroupStatus, times: RoundTimes, now: Millis): void {
-    const length = Math.max(words.fitness.length, words.groups.length);
-    this.repeatBeats = beatsBetweenLooks(REPEAT_BEATS, length, times);
+  private begin(words: GroupStatus, timeouts: RoundTimeouts, now: Millis): void {
+    const length = Math.max(words.preflight.length, words.groups.length);
+    this.repeatBeats = beatsBetweenLooks(REPEAT_BEATS, length, timeouts);
     this.isRoundNews = this.roundsDue > 0;
     this.roundsDue = Math.max(0, this.roundsDue - 1);
     this.told = words;
@@ -140,9 +142,9 @@ export class GroupStatusSender {
 /** A heartbeat without a piece carries the whole report. */
 const WHOLE: Piece = { round: 0, at: 0, of: 1 };
 
-type Verified = Omit<Fitness, 'ageMs'> & { readonly verifiedMs: Millis };
+type Verified = Omit<Preflight, 'ageMs'> & { readonly verifiedMs: Millis };
 /** What a peer has said about one group. */
-type Entry = { readonly fitness?: Verified | undefined; readonly local?: LocalGroup | undefined };
+type Entry = { readonly preflight?: Verified | undefined; readonly local?: LocalGroup | undefined };
 type Report = Map<GroupId, Entry>;
 
 /** The receiver's side, of one life of one peer. */
@@ -163,10 +165,10 @@ export class GroupStatusReceiver {
     const names = new Set(whole === null ? named : [...named, ...before.keys(), ...whole.keys()]);
     const earlier = Array.from(names, (group) => [group, before.get(group)] as const);
     this.known = whole ?? before;
-    for (const { group, fitness, local } of news) {
+    for (const { group, preflight, local } of news) {
       this.known.delete(group);
-      if ((fitness ?? local) === undefined || this.known.size >= MOST_GROUPS) continue;
-      this.known.set(group, { fitness: fitness && verified(fitness, now), local });
+      if ((preflight ?? local) === undefined || this.known.size >= MOST_GROUPS) continue;
+      this.known.set(group, { preflight: preflight && verified(preflight, now), local });
     }
     return earlier.flatMap(([group, entry]) => (isSame(entry, this.known.get(group)) ? [] : group));
   }
@@ -175,23 +177,25 @@ export class GroupStatusReceiver {
   words(now: Millis, only?: readonly GroupId[]): GroupStatus {
     const entries = valuesAt(this.known, only);
     return {
-      fitness: entries.flatMap(({ fitness }) => (fitness === undefined ? [] : aged(fitness, now))),
+      preflight: entries.flatMap(({ preflight }) =>
+        preflight === undefined ? [] : aged(preflight, now),
+      ),
       groups: entries.flatMap(({ local }) => local ?? []),
     };
   }
 
   /** Returns the whole report if this piece completes it. */
-  private collect({ fitness, groups, piece = WHOLE }: Heartbeat, now: Millis): Report | null {
+  private collect({ preflight, groups, piece = WHOLE }: Heartbeat, now: Millis): Report | null {
     const { round, at, of } = piece;
     if (of === 0 || of > MOST_PIECES) return null;
-    if (of > 1 && Math.max(fitness.length, groups.length) > PIECE_LENGTH) return null;
+    if (of > 1 && Math.max(preflight.length, groups.length) > PIECE_LENGTH) return null;
     const building =
       at === 0 ? { report: new Map<GroupId, Entry>(), round, next: 0 } : this.building;
     this.building = null;
     if (building === null || building.round !== round || building.next !== at) return null;
     const { report } = building;
-    for (const one of fitness)
-      report.set(one.group, { ...report.get(one.group), fitness: verified(one, now) });
+    for (const one of preflight)
+      report.set(one.group, { ...report.get(one.group), preflight: verified(one, now) });
     for (const local of groups) report.set(local.group, { ...report.get(local.group), local });
     if (at + 1 >= of) return report;
     this.building = { report, round, next: at + 1 };
@@ -199,19 +203,19 @@ export class GroupStatusReceiver {
   }
 }
 
-function verified({ ageMs, ...rest }: Fitness, now: Millis): Verified {
+function verified({ ageMs, ...rest }: Preflight, now: Millis): Verified {
   return { ...rest, verifiedMs: now - ageMs };
 }
 
-function aged({ verifiedMs, ...rest }: Verified, now: Millis): Fitness {
+function aged({ verifiedMs, ...rest }: Verified, now: Millis): Preflight {
   return { ...rest, ageMs: now - verifiedMs };
 }
 
-/** Ignores the age of the fitness and the states of the resources. */
+/** Ignores the age of the eligibility and the states of the resources. */
 function isSame(one: Entry = {}, other: Entry = {}): boolean {
   return (
-    one.fitness?.fit === other.fitness?.fit &&
-    one.fitness?.code === other.fitness?.code &&
+    one.preflight?.eligible === other.preflight?.eligible &&
+    one.preflight?.code === other.preflight?.code &&
     one.local?.epoch === other.local?.epoch &&
     one.local?.state === other.local?.state &&
     one.local?.blockedBy === other.local?.blockedBy &&

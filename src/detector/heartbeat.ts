@@ -7,17 +7,17 @@ export type LinkState = 'alive' | 'suspect' | 'dead';
 /** A digest of the uids and gids of the users that write to a group's file systems. */
 const accounts = counter.optional();
 
-const fitness = z.object({
+const preflight = z.object({
   group: id,
-  fit: z.boolean(),
-  /** Why not. With `fit`, it is a warning: the service will probably not work there. */
+  eligible: z.boolean(),
+  /** Why not. With `eligible`, it is a warning: the service will probably not work there. */
   code: id.nullable(),
   /** How long ago the sender verified this. */
   ageMs: millis,
   accounts,
 });
 /** Whether a node could take a group now: it has verified the disks and holds none of the resources. */
-export type Fitness = Readonly<z.infer<typeof fitness>>;
+export type Preflight = Readonly<z.infer<typeof preflight>>;
 
 const stallCauseSchema = z.enum(['storage', 'gateway', 'link']);
 export type StallCause = z.infer<typeof stallCauseSchema>;
@@ -45,7 +45,7 @@ export type LocalGroup = Readonly<z.infer<typeof localGroup>>;
 
 const groupNews = z.object({
   group: id,
-  fitness: fitness.optional(),
+  preflight: preflight.optional(),
   local: localGroup.optional(),
 });
 /** All that a node has to say about one group now. A missing part is gone from its report. */
@@ -57,7 +57,7 @@ const piece = z.object({ round: counter, at: counter, of: counter.max(4_096) });
 export type Piece = Readonly<z.infer<typeof piece>>;
 
 const place = { term: counter, index: counter };
-export const logMarksSchema = list(
+export const logWatermarksSchema = list(
   z.object({
     peerId: name,
     incarnation: counter,
@@ -68,7 +68,7 @@ export const logMarksSchema = list(
   }),
 );
 /** A member's signed word on how far its log was durable (`daemon/peers/rollback-guard.ts`). */
-export type LogMark = Readonly<z.infer<typeof logMarksSchema>[number]>;
+export type LogWatermark = Readonly<z.infer<typeof logWatermarksSchema>[number]>;
 
 export const heartbeatSchema = z.object({
   from: id,
@@ -80,15 +80,15 @@ export const heartbeatSchema = z.object({
   hears: list(z.object({ node: id, interconnect: id })),
   /** How late the sender's event loop ran lately. A late node accuses no peer. */
   lateMs: millis,
-  fitness: list(fitness),
+  preflight: list(preflight),
   groups: list(localGroup),
-  /** The newest mark of each member, as the sender knows it. Most heartbeats have none. */
-  marks: logMarksSchema.optional(),
+  /** The newest watermark of each member, as the sender knows it. Most heartbeats have none. */
+  watermarks: logWatermarksSchema.optional(),
   /** The sender's promise to the daemons with these incarnations (`daemon/peers/pulse-watch.ts`). */
   pulse: z.object({ terms: id, revision: counter, watches: list(counter) }).optional(),
   /** The code of the problem that the sender has with the witness. */
   witnessProblem: id.optional(),
-  /** Which part of `fitness` and `groups` this is. Missing: both are complete. */
+  /** Which part of `preflight` and `groups` this is. Missing: both are complete. */
   piece: piece.optional(),
   /** The groups that have changed lately. This is newer than any piece. */
   news: list(groupNews).optional(),

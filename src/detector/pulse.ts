@@ -11,7 +11,7 @@
  */
 import type { NodeId } from '../lib/ids.ts';
 
-/** `from` and `to` are incarnations, which a stranger cannot guess. An echo repeats all fields. */
+/** `from` and `to` are incarnations, which an unknown peer cannot guess. An echo repeats all fields. */
 export type Ping = {
   readonly from: number;
   readonly to: number;

@@ -1,6 +1,6 @@
 /** What one node believes about the others at one moment. The detector makes it; the planner and `status` read it. */
 import type { GroupId, Interconnect, Millis, NodeId } from '../lib/ids.ts';
-import type { Fitness, Heartbeat, LinkState, LocalGroup } from './heartbeat.ts';
+import type { Heartbeat, LinkState, LocalGroup, Preflight } from './heartbeat.ts';
 
 export type LinkView = {
   readonly state: LinkState;
@@ -30,7 +30,7 @@ export type NodeView = {
   /** Whom it hears on which interconnect, as last reported. Missing: it was never heard. */
   readonly hears?: Heartbeat['hears'] | undefined;
   /** As last reported; `ageMs` has grown by the time since. */
-  readonly fitness: readonly Fitness[];
+  readonly preflight: readonly Preflight[];
   readonly groups: readonly LocalGroup[];
   readonly lateMs: Millis;
   readonly witnessProblem?: string;
@@ -56,8 +56,8 @@ export function localGroup(seen: NodeView | null, name: GroupId): LocalGroup | n
 }
 
 /** Whether it could take the group, as it said last; null: it has not said. */
-export function fitnessFor(seen: NodeView | null, name: GroupId): Fitness | null {
-  return seen === null ? null : of(seen.fitness, name);
+export function preflightFor(seen: NodeView | null, name: GroupId): Preflight | null {
+  return seen === null ? null : of(seen.preflight, name);
 }
 
 const indexes = new WeakMap<readonly object[], ReadonlyMap<GroupId, object>>();
@@ -82,7 +82,7 @@ export function withSelf(view: View, heartbeat: Heartbeat): View {
     links: {},
     silentMs: 0,
     heardByOthers: false,
-    fitness: heartbeat.fitness,
+    preflight: heartbeat.preflight,
     groups: heartbeat.groups,
     lateMs: heartbeat.lateMs,
     level: heartbeat.level,

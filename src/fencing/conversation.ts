@@ -22,7 +22,7 @@ import {
 } from './fence-device.ts';
 
 /** How long a path may be silent while another one answers. */
-export const PATH_PATIENCE_MS: Millis = 2_000;
+export const PATH_TIMEOUT_MS: Millis = 2_000;
 const REPEAT_AFTER_MS: Millis = 25;
 
 export type ConversationOptions = {
@@ -32,8 +32,8 @@ export type ConversationOptions = {
   readonly paths: readonly PathId[];
   /** The deadline. */
   readonly signal: AbortSignal;
-  /** Default: `PATH_PATIENCE_MS`. */
-  readonly patienceMs?: Millis | undefined;
+  /** Default: `PATH_TIMEOUT_MS`. */
+  readonly pathTimeoutMs?: Millis | undefined;
 };
 
 export class Conversation {
@@ -99,8 +99,8 @@ export class Conversation {
 
   /** Gives `timeout` when one of the others has answered and `path` has not followed. All slow paths share one wait. */
   async #outrunBy(others: readonly PathId[], path: PathId, signal: AbortSignal): Promise<PrReply> {
-    const { clock, patienceMs = PATH_PATIENCE_MS } = this.#options;
-    const half = () => clock.after(patienceMs / 2, signal).catch(() => {}); // The abort is seen below.
+    const { clock, pathTimeoutMs = PATH_TIMEOUT_MS } = this.#options;
+    const half = () => clock.after(pathTimeoutMs / 2, signal).catch(() => {}); // The abort is seen below.
     for (await half(); !signal.aborted; ) {
       const answered = new Set<PathId>();
       const ask = async (other: PathId) => {

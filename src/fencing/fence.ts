@@ -88,7 +88,7 @@ export type Defend = {
   /** Only for the disk of a volume. */
   readonly registrants?: Registrants;
   /** See `ConversationOptions`. */
-  readonly patienceMs?: Millis;
+  readonly pathTimeoutMs?: Millis;
   readonly signal: AbortSignal;
 };
 
@@ -188,14 +188,14 @@ export class Fence {
   }
 
   /** Checks key and reservation on every path, and preempts older keys. Gives `slow` at the deadline. */
-  async defend({ device, held, registrants, patienceMs, signal }: Defend): Promise<DiskVerdict> {
+  async defend({ device, held, registrants, pathTimeoutMs, signal }: Defend): Promise<DiskVerdict> {
     const late: DiskVerdict = { kind: 'slow' };
     return await this.#mutex.take<DiskVerdict>(held.identity, signal, late, async () => {
       const { key, type } = held;
       // Check the map's new paths too: one without a registration ends the ownership.
       const live = (await device.livePaths?.()) ?? [];
       const paths = [...new Set([...held.paths, ...live])];
-      const talk = new Conversation({ clock: this.#clock, device, paths, patienceMs, signal });
+      const talk = new Conversation({ clock: this.#clock, device, paths, pathTimeoutMs, signal });
       const ask = async (command: PrCommand) => {
         const reply = await talk.send(command);
         this.#logPreempt(held.identity, command, reply);

@@ -13,12 +13,12 @@
 import type { ClusterState, Extension } from '../cluster/state.ts';
 import type { Millis } from '../lib/ids.ts';
 
-/** `key` tells wishes apart. An extension for another key ends before the owner asks again. */
-type Wish = Pick<Extension, 'purpose' | 'forMs'> & { readonly key: number };
+/** `key` tells requests apart. An extension for another key ends before the owner asks again. */
+type Request = Pick<Extension, 'purpose' | 'forMs'> & { readonly key: number };
 
 type Facts = {
   readonly committed: Extension | null;
-  readonly wish: Wish | null;
+  readonly request: Request | null;
   readonly lease: { readonly isExtended: boolean; readonly isSettled: boolean };
   /** This daemon is new, a peer does not hear it yet, and the lease leaves time to wait. */
   readonly isUnheard: boolean;
@@ -49,23 +49,23 @@ export class OwnerExtension {
     this.incarnation = incarnation;
   }
 
-  /** Takes at most one step towards the wish. */
-  step({ committed, wish, lease, isUnheard }: Facts, now: Millis): ExtensionEffect | null {
+  /** Takes at most one step towards the request. */
+  step({ committed, request, lease, isUnheard }: Facts, now: Millis): ExtensionEffect | null {
     const { state } = this;
     switch (state.kind) {
       case 'none':
-        if (committed !== null && isUnheard && wish?.purpose !== 'restart') return null;
+        if (committed !== null && isUnheard && request?.purpose !== 'restart') return null;
         if (committed !== null || lease.isExtended) return this.giveUp();
-        return wish === null ? null : this.ask(wish, now);
+        return request === null ? null : this.ask(request, now);
       case 'asked':
-        if (wish?.key !== state.key || now >= state.downByMs) return this.giveUp();
+        if (request?.key !== state.key || now >= state.downByMs) return this.giveUp();
         if (committed === null) return null;
         if (committed.id !== state.id) return this.giveUp();
         this.state = { ...state, kind: 'granted' };
         return { kind: 'extend-lease', downByMs: state.downByMs };
       case 'granted':
       case 'held':
-        if (wish?.key !== state.key || committed?.id !== state.id) return this.giveUp();
+        if (request?.key !== state.key || committed?.id !== state.id) return this.giveUp();
         if (state.kind === 'held' || !lease.isSettled) return null;
         this.state = { ...state, kind: 'held' };
         return { kind: 'extension-held', id: state.id };
@@ -92,14 +92,14 @@ export class OwnerExtension {
     return this.state.kind === 'granted' || this.state.kind === 'ending';
   }
 
-  private ask({ purpose, forMs, key }: Wish, now: Millis): ExtensionEffect {
+  private ask({ purpose, forMs, key }: Request, now: Millis): ExtensionEffect {
     const id = `${this.incarnation}-${++this.asked}`;
     this.state = { kind: 'asked', id, key, downByMs: now + forMs };
     return { kind: 'extend', id, purpose, forMs };
   }
 }
 
-type WishTimes = {
+type RequestTimeouts = {
   readonly disarmed: ClusterState['disarmed'];
   /** Null: the daemon does not restart. */
   readonly restartWithinMs: Millis | null;
@@ -108,11 +108,11 @@ type WishTimes = {
 };
 
 /** The longer one of a disarm and a restart. A wrong wall clock changes only how much the owner asks for. */
-export function wishFor({ disarmed, ...times }: WishTimes): Wish | null {
-  const leastMs = times.leaseMs + (times.restartWithinMs ?? 0);
+export function requestFor({ disarmed, ...timeouts }: RequestTimeouts): Request | null {
+  const leastMs = timeouts.leaseMs + (timeouts.restartWithinMs ?? 0);
   if (disarmed !== undefined) {
-    const forMs = Math.min(disarmed.forMs, disarmed.expiresAtMs - times.wallMs);
+    const forMs = Math.min(disarmed.forMs, disarmed.expiresAtMs - timeouts.wallMs);
     if (forMs > leastMs) return { purpose: 'disarm', forMs, key: disarmed.expiresAtMs };
   }
-  return times.restartWithinMs === null ? null : { purpose: 'restart', forMs: leastMs, key: 0 };
+  return timeouts.restartWithinMs === null ? null : { purpose: 'restart', forMs: leastMs, key: 0 };
 }

@@ -19,9 +19,9 @@ export type Phase = (typeof PHASES)[number];
 
 /**
  * One phase as the node that ran it saw it. `startedMs` is that node's own monotonic clock and is
- * compared only with stamps of the same node and incarnation.
+ * compared only with timings of the same node and incarnation.
  */
-export type PhaseStamp = {
+export type PhaseTiming = {
   readonly phase: Phase;
   readonly node: NodeId;
   readonly startedMs: Millis;

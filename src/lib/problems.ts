@@ -268,7 +268,7 @@ export const PROBLEMS = {
     remedy: 'wait until the group is served or stopped, and repeat the command',
   },
   EVIDENCE_REFUSED: {
-    cause: 'the secret does not match the pledge of this epoch, so it proves no teardown',
+    cause: 'the secret does not match the teardown hash of this epoch, so it proves no teardown',
     remedy: 'look for a guardian of another cluster or of an older daemon; nothing was done',
   },
   IN_MAINTENANCE: {
@@ -296,7 +296,7 @@ export const PROBLEMS = {
     cause: 'the node runs a group that must not share a node with this one',
     remedy: 'bring another node back, or change `apart:` of the groups',
   },
-  BAD_SUPPOSITION: {
+  BAD_SCENARIO: {
     cause: 'the command does not understand the condition after --if',
     remedy: 'use one of the conditions that the message lists',
   },
@@ -354,7 +354,7 @@ export const PROBLEMS = {
     remedy: 'nothing to do; the next owner serves it in a moment',
   },
   GROUP_RESTS: {
-    cause: 'the group has failed on every fit node, so the leader tries it only now and then',
+    cause: 'the group has failed on every eligible node, so the leader tries it only now and then',
     remedy:
       'repair it under `holdfast maintenance --group GROUP --up-to RESOURCE`, then run `holdfast online --group GROUP`',
   },
@@ -370,15 +370,15 @@ export const PROBLEMS = {
     cause: 'the leader hears the node, but the node does not hear the leader',
     remedy: 'check cables, switches and packet filters between the two nodes for one-way loss',
   },
-  FITNESS_UNKNOWN: {
+  PREFLIGHT_UNKNOWN: {
     cause: 'the node has not reported whether it can run the group',
     remedy: 'wait for its next check; read the log of that node if this continues',
   },
-  FITNESS_STALE: {
+  PREFLIGHT_STALE: {
     cause: 'the node has not checked recently that it can run the group',
     remedy: 'read the log of that node; a hanging disk delays the check',
   },
-  NO_FIT_NODE: {
+  NO_ELIGIBLE_NODE: {
     cause: 'no online node can run the group now',
     remedy: 'read the reason for each node in `holdfast status`; the leader retries automatically',
   },
@@ -463,7 +463,7 @@ export const PROBLEMS = {
     remedy:
       'use type 1 for one path and 5 for several; free a former volume with `holdfast disk release`',
   },
-  VOLUME_DISK_UNFIT: {
+  VOLUME_DISK_UNSUITABLE: {
     cause: 'a volume needs reservation type 7 and LOGICAL UNIT RESET, and this disk lacks one',
     remedy: 'use a SCSI disk that passes `holdfast disk verify`; NVMe has no reset',
   },
@@ -479,7 +479,7 @@ export const PROBLEMS = {
     cause:
       'fstab, crypttab, a unit, a udev rule or LVM would touch a shared disk when this node boots',
     remedy:
-      'run `holdfast doctor` on that node, and change what it names; the node is fit 30 s later',
+      'run `holdfast doctor` on that node, and change what it names; the node is eligible 30 s later',
   },
   INITIATOR_CLASH: {
     cause:

@@ -25,8 +25,8 @@ type Step =
       readonly startTicks: number;
     }
   | { readonly kind: 'unmount-lazily'; readonly path: string }
-  /** Stops all reading and writing on the GFS2 with this lock table (`disk/gfs2-pause.ts`). */
-  | { readonly kind: 'pause-volume'; readonly table: string }
+  /** Stops all reading and writing on the GFS2 with this lock table (`disk/gfs2-suspend.ts`). */
+  | { readonly kind: 'suspend-volume'; readonly table: string }
   /** Removes the maps of a partition, volume group or LUKS device from these disks (`disk/maps.ts`). */
   | { readonly kind: 'remove-maps'; readonly stem: string; readonly disks: readonly string[] }
   /** A command that exits with 0 when the resource is down. `environment` holds NAME=value words. */

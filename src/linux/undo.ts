@@ -4,7 +4,7 @@ import { dirname } from 'node:path';
 import { HoldfastError } from '../lib/error.ts';
 import type { Bound } from './deadline.ts';
 import { Gfs2 } from './disk/gfs2.ts';
-import { pauseMount } from './disk/gfs2-pause.ts';
+import { suspendMount } from './disk/gfs2-suspend.ts';
 import { removeMapsLazily } from './disk/maps.ts';
 import { rm, rmdir } from './files.ts';
 import { trustedPath } from './host/trusted-path.ts';
@@ -45,8 +45,8 @@ export async function undo(item: Teardown, options: UndoOptions): Promise<void> 
       return await killGroup(item, options);
     case 'unmount-lazily':
       return await unmountLazily(item.path, options);
-    case 'pause-volume':
-      return await pauseMount(new Gfs2(item.table));
+    case 'suspend-volume':
+      return await suspendMount(new Gfs2(item.table));
     case 'remove-maps':
       return await removeMapsLazily(item, options);
     case 'run-command':

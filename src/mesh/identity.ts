@@ -2,7 +2,7 @@
  * The node's Ed25519 key. Its public half is the peer id by which the members admit the node. The key lies
  * in the data directory, and only its owner may read it.
  *
- * A key is never overwritten, not even a broken one: with a new key the node would be a stranger to its
+ * A key is never overwritten, not even a broken one: with a new key the node would be an unknown peer to its
  * cluster. For the same reason the daemon only loads its key. The command line creates it.
  */
 import { randomUUID } from 'node:crypto';

@@ -1,5 +1,5 @@
 /**
- * Limits how often a refusal is logged, so that a stranger cannot fill the log. Each pair of code and
+ * Limits how often a refusal is logged, so that an unknown peer cannot fill the log. Each pair of code and
  * subject is logged at once, and then at most once in an interval, with the number of suppressed repeats.
  */
 import type { Millis } from '../lib/ids.ts';

@@ -2,7 +2,7 @@
 import type { Command, CommandOf, Evidence, Reason } from '../cluster/command.ts';
 import type { GroupState } from '../cluster/state.ts';
 import type { Millis, NodeId } from '../lib/ids.ts';
-import type { PhaseStamp } from '../lib/phases.ts';
+import type { PhaseTiming } from '../lib/phases.ts';
 import type { ProblemCode } from '../lib/problems.ts';
 import type { Proposal } from './bootstrap.ts';
 import { type Candidate, explain } from './placement.ts';
@@ -36,7 +36,7 @@ export function noNode(
   const { givenUp = [], others = [] } = Object.groupBy(candidates, ({ code }) =>
     code === 'GIVEN_UP' ? 'givenUp' : 'others',
   );
-  if (givenUp.length === 0) return waiting('NO_FIT_NODE', explain(others));
+  if (givenUp.length === 0) return waiting('NO_ELIGIBLE_NODE', explain(others));
   const byReason = Map.groupBy(givenUp, ({ why }) => why);
   const reasons = [...byReason].map(
     ([why, nodes]) => `${why} on ${nodes.map(({ node }) => node).join(', ')}`,
@@ -60,9 +60,9 @@ export function assign(input: PlannerInput, group: GroupState, assignment: Assig
   const name = group.definition.group;
   const leaseRemainderMs = input.ledger.remainderMs(group, input.now);
   const lostMs = ageOf(input, name).lostSinceMs ?? input.now;
-  const stamps = silentMs === null ? [] : detection(input, silentMs, lostMs);
+  const timings = silentMs === null ? [] : detection(input, silentMs, lostMs);
   const guard = { group: name, expectedEpoch: group.epoch } as const;
-  const what = { node, reason, evidence, leaseRemainderMs, stamps, ...shortWait(input, group) };
+  const what = { node, reason, evidence, leaseRemainderMs, timings, ...shortWait(input, group) };
   return { kind: 'propose', key: `assign:${name}`, command: { kind: 'assign', ...guard, ...what } };
 }
 
@@ -100,7 +100,7 @@ export function adopt(
 
 /**
  * `detect` and `elect`, both on this node's clock and together exactly the time from the last sign of life to the
- * moment at which the owner was known to be gone. Waiting for a fit node is not included. An election counts when
+ * moment at which the owner was known to be gone. Waiting for an eligible node is not included. An election counts when
  * it was won after that sign of life.
  */
 export function detection(
@@ -113,13 +113,13 @@ export function detection(
   }: Pick<PlannerInput, 'self' | 'incarnation' | 'now' | 'leaderSinceMs' | 'electionMs'>,
   silentMs: Millis,
   lostMs: Millis,
-): readonly PhaseStamp[] {
+): readonly PhaseTiming[] {
   const lastSignMs = now - silentMs;
   const knownMs = Math.max(0, lostMs - lastSignMs);
   const elected = electionMs !== null && leaderSinceMs > lastSignMs;
   const electMs = elected ? Math.min(electionMs, leaderSinceMs - lastSignMs, knownMs) : 0;
   const common = { node: self, incarnation } as const;
-  const detect: PhaseStamp = {
+  const detect: PhaseTiming = {
     ...common,
     phase: 'detect',
     startedMs: lastSignMs,

@@ -2,7 +2,7 @@
 import { groupOf, lookup, membersInOrder, modeOf } from '../cluster/queries.ts';
 import type { ClusterState, GroupState } from '../cluster/state.ts';
 import type { StallCause } from '../detector/heartbeat.ts';
-import { fitnessFor, localGroup, nodeView, type View } from '../detector/view.ts';
+import { localGroup, nodeView, preflightFor, type View } from '../detector/view.ts';
 import type { Epoch, GroupId, Millis, NodeId } from '../lib/ids.ts';
 import { groupsInFocus } from './planner-input.ts';
 
@@ -10,8 +10,8 @@ import { groupsInFocus } from './planner-input.ts';
 export type Stall = {
   readonly cause: StallCause;
   readonly sinceMs: Millis;
-  /** The nodes that are fit: since when without a break, and when their newest check began. */
-  readonly fit: ReadonlyMap<NodeId, { readonly sinceMs: Millis; readonly checkedMs: Millis }>;
+  /** The nodes that are eligible: since when without a break, and when their newest check began. */
+  readonly eligible: ReadonlyMap<NodeId, { readonly sinceMs: Millis; readonly checkedMs: Millis }>;
 };
 
 export type GroupAge = {
@@ -25,7 +25,7 @@ export type GroupAge = {
   readonly failuresSinceMs: readonly Millis[];
   /** The newest epoch that has served for `WELL_MS` and has ended; 0: none was seen. */
   readonly wellEpoch: Epoch;
-  /** By node: the newest failed epoch after which the node was dead, unfit or in standby. */
+  /** By node: the newest failed epoch after which the node was dead, ineligible or in standby. */
   readonly awayIn: Readonly<Record<NodeId, Epoch>>;
   /** Missing: the owner reports no stall in the current epoch. */
   readonly stall?: Stall | undefined;
@@ -41,7 +41,7 @@ type Known = GroupAge & {
 };
 
 const WELL_MS: Millis = 60_000;
-/** For so long after a failure, the remains of the group may make a node unfit. That is no news. */
+/** For so long after a failure, the remains of the group may make a node ineligible. That is no news. */
 const REMAINS_MS: Millis = 5_000;
 
 export class GroupAges {
@@ -104,8 +104,9 @@ function withAbsences(age: Known, state: ClusterState, view: View, now: Millis):
   if (now - (failedMs.get(epoch) ?? now) < REMAINS_MS) return age;
   const away = membersInOrder(state).flatMap(({ member: { node }, mode }) => {
     const seen = nodeView(view, node);
-    const isFit = seen?.state !== 'dead' && fitnessFor(seen, definition.group)?.fit === true;
-    const isThere = isFit && mode !== 'standby' && modeOf(state, group) !== 'standby';
+    const isEligible =
+      seen?.state !== 'dead' && preflightFor(seen, definition.group)?.eligible === true;
+    const isThere = isEligible && mode !== 'standby' && modeOf(state, group) !== 'standby';
     return isThere || lookup(awayIn, node) === epoch ? [] : [[node, epoch] as const];
   });
   return away.length === 0 ? age : { ...age, awayIn: { ...awayIn, ...Object.fromEntries(away) } };
@@ -124,18 +125,18 @@ function stallAfter(
   const goesOn = before?.state.epoch === group.epoch && before.stall?.cause === cause;
   const earlier = goesOn ? before.stall : undefined;
   const sinceMs = earlier?.sinceMs ?? now;
-  const fit = Object.values(view.nodes).flatMap((seen) => {
-    const told = seen.state === 'dead' ? null : fitnessFor(seen, name);
+  const eligible = Object.values(view.nodes).flatMap((seen) => {
+    const told = seen.state === 'dead' ? null : preflightFor(seen, name);
     // A check from before the stall says nothing about it.
-    if (told?.fit !== true || now - told.ageMs < sinceMs) return [];
-    // A check may have waited for the end of a pause, so the node is fit only since its answer.
+    if (told?.eligible !== true || now - told.ageMs < sinceMs) return [];
+    // A check may have waited for the end of a pause, so the node is eligible only since its answer.
     const span = {
-      sinceMs: earlier?.fit.get(seen.node)?.sinceMs ?? now,
+      sinceMs: earlier?.eligible.get(seen.node)?.sinceMs ?? now,
       checkedMs: now - told.ageMs,
     };
     return [[seen.node, span] as const];
   });
-  return { cause, sinceMs, fit: new Map(fit) };
+  return { cause, sinceMs, eligible: new Map(eligible) };
 }
 
 /** Whether the owner reports the current epoch, or cannot be heard to deny it. */

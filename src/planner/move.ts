@@ -14,12 +14,12 @@ export type MoveQuestion = {
   /** With the asking node in it (`withSelf`). Its reports must cover `withTiedGroups`. */
   readonly view: View;
   /** As the planner has it: what is allowed here must not be refused there. */
-  readonly maxFitnessAgeMs: Millis;
+  readonly maxPreflightAgeMs: Millis;
 };
 
 /** `to` null: anywhere else. Answers where it would go. */
 export function canMove(
-  { state, view, maxFitnessAgeMs }: MoveQuestion,
+  { state, view, maxPreflightAgeMs }: MoveQuestion,
   group: GroupId,
   to: NodeId | null,
 ): Result<NodeId, MoveRefused> {
@@ -36,7 +36,14 @@ export function canMove(
   if (known.phase !== 'serving' && known.phase !== 'taking-over') {
     return failure({ code: 'WRONG_PHASE', detail: `${group} is ${known.phase}` });
   }
-  const candidates = ranking({ state, view, group: known, maxFitnessAgeMs, first: to, last: null });
+  const candidates = ranking({
+    state,
+    view,
+    group: known,
+    maxPreflightAgeMs,
+    first: to,
+    last: null,
+  });
   const others = candidates.filter(({ node }) => node !== known.owner);
   const asked = to === null ? others : others.filter(({ node }) => node === to);
   const [best] = asked;

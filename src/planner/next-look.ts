@@ -12,7 +12,7 @@ import type { GroupId, Millis } from '../lib/ids.ts';
 import type { PlannerInput, PlannerOutput, Waiting } from './planner.ts';
 
 /** Heartbeats between two whole plans while nothing happens. */
-const CALM_BEATS = 8;
+const STEADY_BEATS = 8;
 
 /** Waits that only a command ends. */
 const BY_COMMAND: readonly string[] = ['GROUP_STANDBY', 'IN_MAINTENANCE', 'LEASE_EXTENDED'];
@@ -22,15 +22,15 @@ export function waitsForCommand({ code, untilMs }: Waiting): boolean {
 }
 
 /** The latest time for the next plan over all groups, after such a plan. */
-export function nextWholePlanMs({ now, state, times, appliedOwnTerm }: PlannerInput): Millis {
+export function nextWholePlanMs({ now, state, timeouts, appliedOwnTerm }: PlannerInput): Millis {
   if (!appliedOwnTerm) return now;
-  return now + beatsBetweenLooks(CALM_BEATS, groupCount(state), times) * times.heartbeatMs;
+  return now + beatsBetweenLooks(STEADY_BEATS, groupCount(state), timeouts) * timeouts.heartbeatMs;
 }
 
 /** When the groups of this plan need the next one. Infinity: only after an event. */
 export function nextLookMs(input: PlannerInput, output: PlannerOutput): Millis {
-  const { now, times } = input;
-  const againMs = now + soonMs(times);
+  const { now, timeouts } = input;
+  const againMs = now + soonMs(timeouts);
   if (!isTold(input, output)) return againMs;
   let nextMs = Infinity;
   for (const wait of output.waiting) {

@@ -13,17 +13,17 @@ import { homeOf, inMaintenance, memberOf, membersInOrder } from '../cluster/quer
 import type { ClusterState, GroupState, MemberState, TakeoverFailure } from '../cluster/state.ts';
 import { missingVolume } from '../cluster/volume-queries.ts';
 import {
-  fitnessFor,
   isHeardBy,
   localGroup,
   type NodeView,
   nodeView,
+  preflightFor,
   type View,
 } from '../detector/view.ts';
 import type { Millis, NodeId } from '../lib/ids.ts';
 import { lasts } from '../lib/problems.ts';
 import { followersOf, loadOf, objection } from './neighbours.ts';
-import { maxFitnessAgeMs, type PlannerInput } from './planner-input.ts';
+import { maxPreflightAgeMs, type PlannerInput } from './planner-input.ts';
 
 export type Candidate = {
   readonly node: NodeId;
@@ -42,7 +42,7 @@ export type PlacementQuestion = {
   readonly view: View;
   readonly group: GroupState;
   /** A verification that is older counts for nothing. */
-  readonly maxFitnessAgeMs: Millis;
+  readonly maxPreflightAgeMs: Millis;
   /** Taken before all others when eligible: asked for by an operator, or sticky. */
   readonly first: NodeId | null;
   /** Comes after all others that have not failed more often. */
@@ -63,7 +63,7 @@ export function candidatesFor(
   { first = null, last = null }: Partial<Pick<PlacementQuestion, 'first' | 'last'>> = {},
 ): readonly Candidate[] {
   const { state, view } = input;
-  return ranking({ state, view, group, maxFitnessAgeMs: maxFitnessAgeMs(input), first, last });
+  return ranking({ state, view, group, maxPreflightAgeMs: maxPreflightAgeMs(input), first, last });
 }
 
 /** All members, eligible ones first. None for a group that maintenance keeps down (`homeOf`). */
@@ -125,8 +125,8 @@ function judge(question: PlacementQuestion, { member, mode, role }: MemberState)
   if (clash !== null) return no('INITIATOR_CLASH', clash);
   const missing = missingVolume(state, group, node);
   if (missing !== null) return no('VOLUME_NOT_MOUNTED', `has not mounted volume ${missing}`);
-  const unfit = unfitness(question, seen);
-  if (unfit !== null) return no(unfit.code, unfit.why);
+  const ineligible = ineligibility(question, seen);
+  if (ineligible !== null) return no(ineligible.code, ineligible.why);
   const against = objection(question.state, question.group, node);
   if (against !== null) return no(against.code, against.why);
   const lasting = lastingFailure(question.group, node);
@@ -138,7 +138,7 @@ function judge(question: PlacementQuestion, { member, mode, role }: MemberState)
     ...(last === undefined ? [] : [`failed ${times(failures)} with ${last.code}`]),
     ...(quarantined ? ['is in quarantine: it died several times lately'] : []),
   ];
-  const why = buts.length === 0 ? 'fit' : `fit, but ${buts.join(', and ')}`;
+  const why = buts.length === 0 ? 'eligible' : `eligible, but ${buts.join(', and ')}`;
   return { ...known, eligible: true, code: null, why };
 }
 
@@ -157,13 +157,13 @@ export function lastingFailure(
 }
 
 /**
- * Why the service will probably not work on a fit node; null: no reason is known. A warning may be wrong, and all
+ * Why the service will probably not work on an eligible node; null: no reason is known. A warning may be wrong, and all
  * nodes may have it. So it only ranks the node behind its equals.
  */
 export function warningAbout(view: View, group: GroupState, node: NodeId): string | null {
   const name = group.definition.group;
-  const told = fitnessFor(nodeView(view, node), name);
-  if (told?.fit !== true) return null;
+  const told = preflightFor(nodeView(view, node), name);
+  if (told?.eligible !== true) return null;
   const owners = group.owner === null ? null : localGroup(nodeView(view, group.owner), name);
   const areKnown = told.accounts !== undefined && owners?.accounts !== undefined;
   return told.code ?? (areKnown && told.accounts !== owners.accounts ? 'USER_DIFFERS' : null);
@@ -173,16 +173,18 @@ function times(failures: number): string {
   return failures === 1 ? 'once,' : `${failures} times, last`;
 }
 
-function unfitness(
-  { group, maxFitnessAgeMs }: PlacementQuestion,
+function ineligibility(
+  { group, maxPreflightAgeMs }: PlacementQuestion,
   seen: NodeView,
 ): { readonly code: string; readonly why: string } | null {
-  const told = fitnessFor(seen, group.definition.group);
-  if (told === null) return { code: 'FITNESS_UNKNOWN', why: 'has not reported whether it is fit' };
-  if (!told.fit) return { code: told.code ?? 'NODE_NOT_ELIGIBLE', why: told.code ?? 'not fit' };
-  return told.ageMs <= maxFitnessAgeMs
+  const told = preflightFor(seen, group.definition.group);
+  if (told === null)
+    return { code: 'PREFLIGHT_UNKNOWN', why: 'has not reported whether it is eligible' };
+  if (!told.eligible)
+    return { code: told.code ?? 'NODE_NOT_ELIGIBLE', why: told.code ?? 'not eligible' };
+  return told.ageMs <= maxPreflightAgeMs
     ? null
-    : { code: 'FITNESS_STALE', why: `last verified ${Math.round(told.ageMs)} ms ago` };
+    : { code: 'PREFLIGHT_STALE', why: `last verified ${Math.round(told.ageMs)} ms ago` };
 }
 
 /** Smaller is better, compared from left to right. */
@@ -207,7 +209,7 @@ function rankOf(
 function followersLeftBehind({ state, view, group }: PlacementQuestion, node: NodeId): number {
   const seen = nodeView(view, node);
   return followersOf(state, group.definition.group).filter(({ definition, owner }) => {
-    return owner !== node && fitnessFor(seen, definition.group)?.fit !== true;
+    return owner !== node && preflightFor(seen, definition.group)?.eligible !== true;
   }).length;
 }
 

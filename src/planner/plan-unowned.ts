@@ -4,7 +4,7 @@ import { OWNER_RESTARTED } from '../cluster/apply-ownership.ts';
 import type { Evidence, Reason } from '../cluster/command.ts';
 import { allowsNode, policyOf } from '../cluster/policy.ts';
 import type { ClusterState, GroupState } from '../cluster/state.ts';
-import { fitnessFor, nodeView } from '../detector/view.ts';
+import { nodeView, preflightFor } from '../detector/view.ts';
 import type { Millis, NodeId } from '../lib/ids.ts';
 import { failoversSpent, preferredLocation, waitForLeaders } from './constraints.ts';
 import { assign, type Decision, noNode, waiting } from './decision.ts';
@@ -36,8 +36,8 @@ export function planUnowned(input: PlannerInput, group: GroupState): Decision {
   if (mounting !== null) return mounting;
   const returnsMs = first === back ? returnGraceMs(input, group, candidates) : null;
   if (returnsMs !== null) {
-    const why = `to go back to ${back}, which has not checked its fitness yet: ${explain(candidates)}`;
-    return waiting('FITNESS_UNKNOWN', why, returnsMs);
+    const why = `to go back to ${back}, which has not checked its eligibility yet: ${explain(candidates)}`;
+    return waiting('PREFLIGHT_UNKNOWN', why, returnsMs);
   }
   if (best === undefined || !best.eligible) return noNode(group, candidates);
   const next = nextTry(input, group, best, candidates);
@@ -48,8 +48,8 @@ export function planUnowned(input: PlannerInput, group: GroupState): Decision {
 }
 
 /**
- * Until when a first start waits for a better node; null: no longer. The wait ends when the best node is fit or all
- * nodes have reported. A new leader waits for every member; later, a new group waits only for live nodes.
+ * Until when a first start waits for a better node; null: no longer. The wait ends when the best node is eligible or
+ * all nodes have reported. A new leader waits for every member; later, a new group waits only for live nodes.
  */
 function bootGraceMs(
   input: PlannerInput,
@@ -57,9 +57,9 @@ function bootGraceMs(
   best: Candidate | undefined,
 ): Millis | null {
   if (group.releaseReason !== 'boot') return null;
-  const { state, view, times, now, leaderSinceMs } = input;
+  const { state, view, timeouts, now, leaderSinceMs } = input;
   const name = group.definition.group;
-  const everybodyMs = leaderSinceMs + unheardGraceMs(times);
+  const everybodyMs = leaderSinceMs + unheardGraceMs(timeouts);
   const { changedMs } = ageOf(input, name);
   const isNew = group.epoch === 0 && changedMs >= everybodyMs;
   const untilMs = isNew ? changedMs + toAppearMs(input) : everybodyMs;
@@ -72,14 +72,14 @@ function bootGraceMs(
   const spoken = wanted.every(({ member, mode, role }) => {
     const seen = nodeView(view, member.node);
     if (mode !== 'online' || role === 'leaving') return true;
-    return (isNew && seen?.state !== 'alive') || fitnessFor(seen, name) !== null;
+    return (isNew && seen?.state !== 'alive') || preflightFor(seen, name) !== null;
   });
   return spoken ? null : untilMs;
 }
 
 /**
  * Until when a redefined group waits for its previous owner; null: no longer. That node has just stopped the group,
- * so it reports its fitness later than the others.
+ * so it reports its eligibility later than the others.
  */
 function returnGraceMs(
   input: PlannerInput,
@@ -88,7 +88,7 @@ function returnGraceMs(
 ): Millis | null {
   if (group.releaseReason !== 'restart') return null;
   const owner = candidates.find(({ node }) => node === group.previousOwner);
-  if (owner?.code !== 'FITNESS_UNKNOWN') return null;
+  if (owner?.code !== 'PREFLIGHT_UNKNOWN') return null;
   const untilMs = ageOf(input, group.definition.group).changedMs + toAppearMs(input);
   return input.now < untilMs ? untilMs : null;
 }

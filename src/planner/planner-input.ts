@@ -1,4 +1,4 @@
-/** All that one plan depends on: the committed state, the leader's view, its grants, and the configured times. */
+/** All that one plan depends on: the committed state, the leader's view, its grants, and the configured timeouts. */
 
 import type {
   GroupDefinition,
@@ -9,7 +9,7 @@ import type {
 } from '../cluster/definition.ts';
 import { groupCount, groupOf } from '../cluster/queries.ts';
 import type { ClusterState, GroupState } from '../cluster/state.ts';
-import type { Timeouts, Times } from '../cluster/timing.ts';
+import type { DerivedTimeouts, Timeouts } from '../cluster/timing.ts';
 import { piecesFor } from '../detector/group-status.ts';
 import type { View } from '../detector/view.ts';
 import type { LeaseLedger } from '../lease/lease-ledger.ts';
@@ -17,8 +17,11 @@ import type { GroupId, Millis, NodeId } from '../lib/ids.ts';
 import type { GroupAge, GroupAgesAt } from './group-ages.ts';
 import type { NodeAgesAt } from './node-ages.ts';
 
-/** The configured times that placement depends on. */
-export type PlannerTimes = Pick<Times, 'heartbeatMs' | 'silenceMs' | 'fitnessIntervalMs'> & {
+/** The configured timeouts that placement depends on. */
+export type PlannerTimeouts = Pick<
+  DerivedTimeouts,
+  'heartbeatMs' | 'silenceMs' | 'preflightIntervalMs'
+> & {
   /** Budget for bringing what is visible down; missing: as short as can be. */
   readonly teardownMs?: Millis;
 };
@@ -45,7 +48,7 @@ export type PlannerInput = {
   readonly bootstrapGroups: readonly GroupDefinition[];
   /** Keys of proposals that are neither applied nor refused yet. */
   readonly inFlight: ReadonlySet<string>;
-  readonly times: PlannerTimes;
+  readonly timeouts: PlannerTimeouts;
   /** How long the election took that made this node leader; null: unknown. */
   readonly electionMs: Millis | null;
   /** From `GroupAges`. */
@@ -64,21 +67,21 @@ export function groupsInFocus({
 }
 
 /** After so long, a leader stops waiting for nodes that it has never heard. */
-export function unheardGraceMs({ silenceMs }: PlannerTimes): Millis {
+export function unheardGraceMs({ silenceMs }: PlannerTimeouts): Millis {
   return Math.min(10 * silenceMs, Math.max(10_000, silenceMs));
 }
 
-/** A node checks its fitness each interval, and one check may take five of them. */
-const FITNESS_INTERVALS = 6;
+/** A node checks its eligibility each interval, and one check may take five of them. */
+const PREFLIGHT_INTERVALS = 6;
 
-export function maxFitnessAgeMs({ times }: { readonly times: PlannerTimes }): Millis {
-  return FITNESS_INTERVALS * times.fitnessIntervalMs + times.silenceMs;
+export function maxPreflightAgeMs({ timeouts }: { readonly timeouts: PlannerTimeouts }): Millis {
+  return PREFLIGHT_INTERVALS * timeouts.preflightIntervalMs + timeouts.silenceMs;
 }
 
 /** How long a live node may take to report a change in its heartbeats. It first ends the round that it has begun. */
-export function toAppearMs({ times, state }: PlannerInput): Millis {
+export function toAppearMs({ timeouts, state }: PlannerInput): Millis {
   const beats = 2 * piecesFor(groupCount(state)) - 1;
-  return 2 * times.silenceMs + beats * times.heartbeatMs;
+  return 2 * timeouts.silenceMs + beats * timeouts.heartbeatMs;
 }
 
 const UNOBSERVED = {

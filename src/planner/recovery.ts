@@ -2,7 +2,7 @@
  * Judges the owner of a group: fine, gone, or not known yet.
  *
  * - A proof of death counts at once, and so does a live owner's own report of a failure.
- *   Exception: the guardian has pledged to wait for a new daemon while the lease lasts.
+ *   Exception: the guardian has promised to wait for a new daemon while the lease lasts.
  * - A dark owner is gone when the voters agree, if its group allows the short wait. Otherwise its lease must run out.
  * - Silence counts only on all interconnects. If another node still hears the owner, its lease must run out first.
  *
@@ -50,10 +50,10 @@ export function judgeOwner(input: PlannerInput, group: GroupState, owner: NodeId
 }
 
 function judgeSilent(input: PlannerInput, group: GroupState, seen: NodeView): OwnerVerdict {
-  const { now, leaderSinceMs, times, ledger } = input;
+  const { now, leaderSinceMs, timeouts, ledger } = input;
   if (seen.silentMs === null) {
     // This daemon is young and has never heard the owner: perhaps it is about to.
-    const untilMs = leaderSinceMs + unheardGraceMs(times);
+    const untilMs = leaderSinceMs + unheardGraceMs(timeouts);
     if (now < untilMs)
       return waiting('BOOT_GRACE', `${seen.node} has sent no heartbeat to the leader yet`, untilMs);
   }
@@ -96,7 +96,7 @@ function judgeLiving(input: PlannerInput, group: GroupState, seen: NodeView): Ow
   }
   const { changedMs, idleSinceMs } = ageOf(input, name);
   const sinceMs = Math.max(changedMs, leaderSinceMs, idleSinceMs ?? now);
-  const untilMs = sinceMs + patienceMs(input, group, local !== null && local.state !== 'stopped');
+  const untilMs = sinceMs + timeoutMs(input, group, local !== null && local.state !== 'stopped');
   if (now < untilMs) {
     return waiting(
       'OWNER_NOT_RUNNING',
@@ -121,7 +121,7 @@ export function waitForBlock(owner: NodeId, { blockedBy }: LocalGroup): Wait | n
  * How long a living owner may take to show the group: it applies the assignment and says so in its
  * next heartbeat. One that still brings an older epoch down gets the time that its resources may take.
  */
-function patienceMs(input: PlannerInput, group: GroupState, stopping: boolean): Millis {
+function timeoutMs(input: PlannerInput, group: GroupState, stopping: boolean): Millis {
   const toAppear = toAppearMs(input);
   const { resources } = group.definition;
   const toStop = resources.reduce((sum, { stopTimeoutMs }) => sum + stopTimeoutMs, 0);

@@ -2,7 +2,7 @@
  * Stops the travels of a group that fails everywhere. Each eligible node has one try, and then the group rests.
  *
  * A rest ends in these ways, so that the group comes back when the cause has passed (P6):
- * - A node that was dead, unfit or in standby during the rest has a new try. So has a node that joins.
+ * - A node that was dead, ineligible or in standby during the rest has a new try. So has a node that joins.
  * - An operator's order or a new definition clears the failures.
  * - The leader cannot see every cause. So it makes one more try after a time, which grows while the group fails.
  *
@@ -33,7 +33,7 @@ const EXCUSED: ReadonlySet<string> = new Set([
   'TAKEOVER_TIMED_OUT',
   'WRITES_LOST',
 ]);
-/** So many excused failures count as one try. Otherwise a node that calls itself fit could fail without end. */
+/** So many excused failures count as one try. Otherwise a node that calls itself eligible could fail without end. */
 const EXCUSES = 3;
 const LONGEST_DETAIL = 200;
 
@@ -78,7 +78,7 @@ export function restOf(group: GroupState, candidates: readonly Candidate[]): Wai
   const detail = last.detail === '' ? '' : ` (${last.detail.slice(0, LONGEST_DETAIL)})`;
   const mount = definition.resources.findLast(({ type }) => type === 'filesystem');
   const parts = [
-    `it has failed on every fit node, last on ${last.node} with ${last.code}${detail}`,
+    `it has failed on every eligible node, last on ${last.node} with ${last.code}${detail}`,
     `to repair it: \`holdfast maintenance --group ${definition.group} --up-to ${mount?.name ?? 'RESOURCE'}\``,
     `to try again: \`holdfast online --group ${definition.group}\``,
   ];

@@ -2,7 +2,7 @@
  * The rule for an owner that is *stalled*: it waits for its storage, its gateway or its link. All nodes may too.
  *
  * The owner cannot tell its own trouble from that of all nodes, so it does nothing. The leader moves the group only
- * with evidence that a move helps: another node has been fit for the whole `disk-timeout`, while the owner stayed
+ * with evidence that a move helps: another node has been eligible for the whole `disk-timeout`, while the owner stayed
  * stalled. So nothing moves if a standby recovers from a common pause some seconds before the owner.
  *
  * `group-ages.ts` keeps the times, and a new leader begins to count again.
@@ -27,17 +27,17 @@ const DEFAULT_LINK_GRACE_MS: Millis = 5_000;
 
 /** Moves the group off its stalled owner, or says why it stays. */
 export function planStalled(input: PlannerInput, group: GroupState, stall: Stall): Decision {
-  const { cause, fit } = stall;
+  const { cause, eligible: spans } = stall;
   const timeoutMs = timeoutOf(group, cause);
   const candidates = candidatesFor(input, group, { first: preferredLocation(group) });
   const bestAfter = (leastMs: Millis) =>
     candidates.find(({ node, eligible }) => {
-      const span = fit.get(node);
+      const span = spans.get(node);
       return eligible && span !== undefined && span.checkedMs - span.sinceMs >= leastMs;
     });
   const best = bestAfter(timeoutMs);
   // The nodes check at different moments. A better one must not lose because its next check is not due yet.
-  const isBetterNear = bestAfter(timeoutMs - 1.5 * input.times.fitnessIntervalMs) !== best;
+  const isBetterNear = bestAfter(timeoutMs - 1.5 * input.timeouts.preflightIntervalMs) !== best;
   if (best === undefined || isBetterNear) return waitForStall(group, cause, candidates);
   const { node } = best;
   const has = cause === 'link' ? 'has had one' : 'has reached it';
@@ -67,7 +67,7 @@ export function waitForStall(
   const timeout = durationText(timeoutOf(group, cause));
   const outlook =
     best?.eligible === true
-      ? `the group moves if ${best.node} stays fit for ${timeout} meanwhile`
+      ? `the group moves if ${best.node} stays eligible for ${timeout} meanwhile`
       : `no move helps (${explain(others) || 'there is no other node'})`;
   return waiting('OWNER_STALLED', `${group.owner} waits for its ${cause}; ${outlook}`);
 }

@@ -2,13 +2,13 @@
  * Builds the timelines of past failovers from the history (src/README.md, "Phases of a failover").
  *
  * Clocks of two nodes are never subtracted. The total adds up, for each clock, the time from its first to its last
- * stamp. So parallel phases count once, and the commit's way from the leader to the owner is not included.
+ * timing. So parallel phases count once, and the commit's way from the leader to the owner is not included.
  */
 
 import type { Evidence, Reason } from '../cluster/command.ts';
 import type { HistoryEntry } from '../cluster/state.ts';
 import type { Epoch, GroupId, Millis, NodeId } from '../lib/ids.ts';
-import { PHASES, type Phase, type PhaseStamp } from '../lib/phases.ts';
+import { PHASES, type Phase, type PhaseTiming } from '../lib/phases.ts';
 
 export type Timeline = {
   readonly group: GroupId;
@@ -20,7 +20,7 @@ export type Timeline = {
   readonly reason: Reason;
   /** In words: who saw what; and how it ended, when it did not end well. */
   readonly evidence: string;
-  readonly stamps: readonly PhaseStamp[];
+  readonly timings: readonly PhaseTiming[];
   readonly totalMs: Millis;
   readonly phasesMs: Readonly<Partial<Record<Phase, Millis>>>;
 };
@@ -35,7 +35,7 @@ export function timelines(
     if (line.event !== 'assigned' || line.group === null || line.node === null) return [];
     const { group, epoch, node, from } = line;
     const later = history.filter((other) => other.group === group && other.epoch === epoch);
-    const stamps = later.flatMap((other) => other.stamps).toSorted(byPhase);
+    const timings = later.flatMap((other) => other.timings).toSorted(byPhase);
     const words = [line.evidence === null ? '' : inWords(line.evidence), outcomeOf(later)];
     return [
       {
@@ -45,15 +45,15 @@ export function timelines(
         to: node,
         reason: line.reason ?? 'boot',
         evidence: words.filter((part) => part !== '').join('; '),
-        stamps,
-        totalMs: totalMs(stamps),
-        phasesMs: phasesMs(stamps),
+        timings,
+        totalMs: totalMs(timings),
+        phasesMs: phasesMs(timings),
       },
     ];
   });
 }
 
-/** No stamp covers the wait for the expelled member's lease, or a retry. The times of the entries show those. */
+/** No timing covers the wait for the expelled member's lease, or a retry. The times of the entries show those. */
 function recovery(expelled: HistoryEntry, later: readonly HistoryEntry[]): Timeline {
   const { volume = '', generation = 0, node: from, evidence } = expelled;
   const own = later.filter((line) => line.volume === volume);
@@ -61,7 +61,7 @@ function recovery(expelled: HistoryEntry, later: readonly HistoryEntry[]): Timel
   const steps = end < 0 ? own : own.slice(0, end + 1);
   const first = (event: HistoryEntry['event']) => steps.find((line) => line.event === event);
   const [fenced, running] = [first('volume-fenced'), first('volume-running')];
-  const stamps = [expelled, fenced, running].flatMap((line) => line?.stamps ?? []);
+  const timings = [expelled, fenced, running].flatMap((line) => line?.timings ?? []);
   const words = [
     evidence?.detail,
     first('volume-retried') && 'the recovery was begun again',
@@ -75,9 +75,9 @@ function recovery(expelled: HistoryEntry, later: readonly HistoryEntry[]): Timel
     to: evidence?.observer ?? '',
     reason: 'failover',
     evidence: words.filter(Boolean).join('; '),
-    stamps,
-    totalMs: Math.max(totalMs(stamps), totalMs(expelled.stamps) + betweenMs(expelled, running)),
-    phasesMs: phasesMs(stamps),
+    timings,
+    totalMs: Math.max(totalMs(timings), totalMs(expelled.timings) + betweenMs(expelled, running)),
+    phasesMs: phasesMs(timings),
   };
 }
 
@@ -85,14 +85,14 @@ function betweenMs(first: HistoryEntry | undefined, second: HistoryEntry | undef
   return first?.atMs === undefined || second?.atMs === undefined ? 0 : second.atMs - first.atMs;
 }
 
-/** From the first to the last stamp on each clock, added up. */
-function totalMs(stamps: readonly PhaseStamp[]): Millis {
-  return onEachClock(stamps, extentMs);
+/** From the first to the last timing on each clock, added up. */
+function totalMs(timings: readonly PhaseTiming[]): Millis {
+  return onEachClock(timings, extentMs);
 }
 
 /** Of the total, what no phase accounts for: nothing was done then but to wait. */
-export function waitedMs(stamps: readonly PhaseStamp[]): Millis {
-  return onEachClock(stamps, (ofClock) => {
+export function waitedMs(timings: readonly PhaseTiming[]): Millis {
+  return onEachClock(timings, (ofClock) => {
     const inOrder = ofClock.toSorted((a, b) => a.startedMs - b.startedMs);
     let until = inOrder[0]?.startedMs ?? 0;
     let waited = 0;
@@ -105,16 +105,16 @@ export function waitedMs(stamps: readonly PhaseStamp[]): Millis {
 }
 
 function onEachClock(
-  stamps: readonly PhaseStamp[],
-  measure: (ofClock: readonly PhaseStamp[]) => Millis,
+  timings: readonly PhaseTiming[],
+  measure: (ofClock: readonly PhaseTiming[]) => Millis,
 ): Millis {
-  const clocks = Map.groupBy(stamps, ({ node, incarnation }) => `${node} ${incarnation}`);
+  const clocks = Map.groupBy(timings, ({ node, incarnation }) => `${node} ${incarnation}`);
   return [...clocks.values()].reduce((sum, ofClock) => sum + measure(ofClock), 0);
 }
 
-/** Several stamps of one phase (two disks, three addresses) ran in parallel: their common extent. */
-function phasesMs(stamps: readonly PhaseStamp[]): Readonly<Partial<Record<Phase, Millis>>> {
-  const ofPhase = Map.groupBy(stamps, ({ phase }) => phase);
+/** Several timings of one phase (two disks, three addresses) ran in parallel: their common extent. */
+function phasesMs(timings: readonly PhaseTiming[]): Readonly<Partial<Record<Phase, Millis>>> {
+  const ofPhase = Map.groupBy(timings, ({ phase }) => phase);
   return Object.fromEntries(
     PHASES.flatMap((phase) => {
       const some = ofPhase.get(phase);
@@ -123,13 +123,13 @@ function phasesMs(stamps: readonly PhaseStamp[]): Readonly<Partial<Record<Phase,
   );
 }
 
-function extentMs(stamps: readonly PhaseStamp[]): Millis {
-  const first = Math.min(...stamps.map(({ startedMs }) => startedMs));
-  const last = Math.max(...stamps.map(({ startedMs, durationMs }) => startedMs + durationMs));
+function extentMs(timings: readonly PhaseTiming[]): Millis {
+  const first = Math.min(...timings.map(({ startedMs }) => startedMs));
+  const last = Math.max(...timings.map(({ startedMs, durationMs }) => startedMs + durationMs));
   return last - first;
 }
 
-function byPhase(a: PhaseStamp, b: PhaseStamp): number {
+function byPhase(a: PhaseTiming, b: PhaseTiming): number {
   return PHASES.indexOf(a.phase) - PHASES.indexOf(b.phase);
 }
 

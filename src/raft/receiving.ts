@@ -70,7 +70,7 @@ function acceptTerm(state: State, message: RaftMessage): boolean {
     default:
       break;
   }
-  // A reply. Strangers are not asked, so they have nothing to tell.
+  // A reply. Unknown peers are not asked, so they have nothing to tell.
   if (isMember(state.configurations.inForce, message.from)) {
     becomeFollower(state, message.term, null);
   }

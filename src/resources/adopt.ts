@@ -5,7 +5,7 @@
 import type { ResourceDefinition } from '../cluster/definition.ts';
 import type { Clock } from '../lib/clock.ts';
 import { type ActionContext, OK, type Outcome, type ResourceAgent } from './agent.ts';
-import { BETWEEN_TRIES_MS, DEGRADED, isStorage, judge } from './patience.ts';
+import { BETWEEN_TRIES_MS, DEGRADED, isStorage, judge } from './verdict.ts';
 
 /** `note` comes from the earlier agent. A degraded resource is adopted. */
 export async function adopt(
@@ -20,7 +20,7 @@ export async function adopt(
 }
 
 /** Asks a suspect resource again up to its `failure-threshold`, and a stalled one until the signal aborts. */
-export async function adoptPatiently(
+export async function adoptWithRetries(
   agent: ResourceAgent,
   definition: ResourceDefinition,
   context: ActionContext,

@@ -83,10 +83,10 @@ export type ResourceAgent = {
    * Could this node take the resource now, and does it hold no part of it? Nodes that do not own the group ask
    * regularly. `code` says why not.
    */
-  fitness(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
+  preflight(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
   /**
    * Stops in order what another program has started on a node that does not own the group. The node calls it after
-   * `fitness` has answered UNIT_STRAY, and never in maintenance.
+   * `preflight` has answered UNIT_STRAY, and never in maintenance.
    */
   stopStray?(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
   /** Disks only: the names under which the storage knows this node now, sorted. */

@@ -19,7 +19,7 @@ export abstract class BaseAgent<S extends ParameterSchema> implements ResourceAg
   protected abstract readonly schema: S;
 
   readonly validateAll = this.verb((action) => this.onValidateAll?.(action));
-  readonly fitness = this.verb((action) => this.onFitness(action));
+  readonly preflight = this.verb((action) => this.onPreflight(action));
   readonly prepare = this.verb((action) => this.onPrepare?.(action));
   readonly start = this.verb((action) => this.onStart(action));
   readonly stop = this.#ending((action) => this.onStop(action));
@@ -51,7 +51,7 @@ export abstract class BaseAgent<S extends ParameterSchema> implements ResourceAg
     return this.onTeardown(this.action(definition, context));
   }
 
-  protected abstract onFitness(action: Action<S>): Promise<Outcome>;
+  protected abstract onPreflight(action: Action<S>): Promise<Outcome>;
   protected abstract onStart(action: Action<S>): Promise<Outcome>;
   protected abstract onStop(action: Action<S>): Promise<Outcome>;
   protected abstract onMonitor(action: Action<S>): Promise<Outcome>;

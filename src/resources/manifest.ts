@@ -31,7 +31,7 @@ export type Manifest = Form & {
   /** The meaning of each parameter, unless `COMMON_DESCRIPTIONS` has it. `parent.key` wins over `key`. */
   readonly descriptions: Readonly<Record<string, string>>;
   /**
-   * The fitness check asks the machine, and not the daemon's memory, whether the resource still runs.
+   * The preflight check asks the machine, and not the daemon's memory, whether the resource still runs.
    * Default: true, except for the class `application`.
    */
   readonly provesStop?: boolean;

@@ -89,7 +89,7 @@ export class SharedDisk {
   }
 
   /** Checks that the disk answers and can carry a volume. It changes nothing. */
-  fitness(clusterId: string, deadline: AbortSignal): Promise<Outcome> {
+  preflight(clusterId: string, deadline: AbortSignal): Promise<Outcome> {
     return checked({ ...this.#definition, clock: this.#clock, signal: deadline }, ({ signal }) =>
       this.#withDisk(signal, async ({ device }) => {
         // A join that fails on a foreign key would stop all members for nothing.
@@ -179,7 +179,10 @@ export class SharedDisk {
     return guarded(signal, () => this.#defend(view, { signal }));
   }
 
-  async #defend(view: SharedView, bound: Pick<Defend, 'signal' | 'patienceMs'>): Promise<Outcome> {
+  async #defend(
+    view: SharedView,
+    bound: Pick<Defend, 'signal' | 'pathTimeoutMs'>,
+  ): Promise<Outcome> {
     const joined = this.#joinedAs(view);
     if (joined === null) return NOT_JOINED;
     const { device, held } = joined;
@@ -222,10 +225,10 @@ export class SharedDisk {
     );
   }
 
-  /** @throws HoldfastError VOLUME_DISK_UNFIT, VOLATILE_RESERVATIONS, DISK_* */
+  /** @throws HoldfastError VOLUME_DISK_UNSUITABLE, VOLATILE_RESERVATIONS, DISK_* */
   async #examine(parameters: DiskParameters, signal: AbortSignal): Promise<Opened> {
     const { adapter, identity: wanted } = parameters;
-    const unfit = (detail: string) => new HoldfastError('VOLUME_DISK_UNFIT', { detail });
+    const unsuitable = (detail: string) => new HoldfastError('VOLUME_DISK_UNSUITABLE', { detail });
     // The file system uses one device: the multipath map, or else the first path.
     const [first] = await whereabouts({ ...parameters, type: SHARED_TYPE });
     const name = assertDefined(first, 'a device');
@@ -241,8 +244,8 @@ export class SharedDisk {
       throw new HoldfastError('DISK_IDENTITY_MISMATCH', { found: identity, wanted });
     }
     const { reset, types, aptpl } = await device.capabilities(signal);
-    if (!reset) throw unfit('it has no LOGICAL UNIT RESET');
-    if (!types.includes(SHARED_TYPE)) throw unfit('it has no reservation type 7');
+    if (!reset) throw unsuitable('it has no LOGICAL UNIT RESET');
+    if (!types.includes(SHARED_TYPE)) throw unsuitable('it has no reservation type 7');
     if (!aptpl && !parameters.volatileReservations) {
       throw new HoldfastError('VOLATILE_RESERVATIONS', { identity });
     }

@@ -49,5 +49,5 @@ export function objectionToJoin(
   const offer = lookup(volume.offers, node);
   if (offer?.code) return { code: offer.code, why: offer.detail };
   if (offer?.incarnation === seen.incarnation) return null;
-  return { code: 'FITNESS_UNKNOWN', why: 'has not reported whether it can mount' };
+  return { code: 'PREFLIGHT_UNKNOWN', why: 'has not reported whether it can mount' };
 }

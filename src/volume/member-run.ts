@@ -34,8 +34,8 @@ export type MemberEvent =
   | { readonly kind: 'look' }
   /** It is time for the defence, or for another `clear`. */
   | { readonly kind: 'interval' }
-  /** The effect `pause` is complete. */
-  | { readonly kind: 'paused' };
+  /** The effect `suspend` is complete. */
+  | { readonly kind: 'suspended' };
 
 export type MemberFacts = {
   /** Null: the volume is deleted, or this node is removed from the cluster. */
@@ -49,7 +49,7 @@ export type MemberEffect =
   | { readonly kind: 'call'; readonly call: RunCall }
   | { readonly kind: 'report'; readonly report: MemberReport }
   /** The lease ends for good. */
-  | { readonly kind: 'pause' };
+  | { readonly kind: 'suspend' };
 
 export class MemberRun {
   readonly epoch: Epoch;
@@ -104,13 +104,13 @@ export class MemberRun {
       case 'recovered':
         this.called.unblock = event.generation;
         if (!this.hasEnded)
-          this.report({ kind: 'recovered', generation: event.generation, stamps: [] });
+          this.report({ kind: 'recovered', generation: event.generation, timings: [] });
         break;
       case 'broken':
         this.end(event);
         break;
-      case 'paused':
-        this.report({ kind: 'paused' });
+      case 'suspended':
+        this.report({ kind: 'suspended' });
         break;
       case 'interval':
         if (this.clearing === 'failed') this.clearing = 'due';
@@ -150,7 +150,7 @@ export class MemberRun {
         this.report({ kind: 'stopped', generation: this.called.stop });
         break;
       case 'fence':
-        this.report({ kind: 'fenced', generation: this.called.fence, stamps: [] });
+        this.report({ kind: 'fenced', generation: this.called.fence, timings: [] });
         break;
       case 'unmount':
         this.phase = 'left';
@@ -182,7 +182,7 @@ export class MemberRun {
       return fencer === self.node && fence < generation ? 'fence' : null;
     }
     if (phase !== 'recovering' || stop < generation) return null;
-    // Only an armed guardian can pause a mount.
+    // Only a registered guardian can suspend a mount.
     if (start < generation) return this.wasStarted || hasLease ? 'start' : null;
     const isReplayed = members.some(({ step }) => step === 'recovered');
     const isBlocked = self.status !== 'mounting' && gone.some(({ isDead }) => isDead);
@@ -209,7 +209,7 @@ export class MemberRun {
   private end(failure: Failure | null): void {
     if (this.hasEnded) return;
     this.phase = 'expelled';
-    this.effects.push({ kind: 'pause' });
+    this.effects.push({ kind: 'suspend' });
     if (failure !== null)
       this.report({ kind: 'failed', code: failure.code, detail: failure.detail });
   }

@@ -6,7 +6,7 @@
  * 3. Begin a recovery again that does not end.
  * 4. While no volume is changing, let one node leave or join.
  *
- * An expulsion costs the node its mount for ten minutes. So the leader has more patience than with a group's owner.
+ * An expulsion costs the node its mount for ten minutes. So the leader has a longer timeout than with a group's owner.
  */
 
 import { apply } from '../cluster/apply.ts';
@@ -36,9 +36,9 @@ import { objectionToJoin } from './eligibility.ts';
 import { unreadyJoiner } from './member-run.ts';
 
 /** A host that refuses connections has lost only its daemon, and its kernel still answers the other members. */
-const DAEMON_PATIENCE_MS: Millis = 30_000;
-/** The paused mount of a group's last owner probably keeps a lock that the next owner needs. */
-const OWNER_PATIENCE_MS: Millis = 5_000;
+const DAEMON_TIMEOUT_MS: Millis = 30_000;
+/** The suspended mount of a group's last owner probably keeps a lock that the next owner needs. */
+const OWNER_TIMEOUT_MS: Millis = 5_000;
 export const REPORT_LIMIT_MS: Millis = 15_000;
 export const UNMOUNT_LIMIT_MS: Millis = 60_000;
 /** A member may wait so long for its disk while another member reaches it. */
@@ -50,7 +50,7 @@ const STOP_AND_FENCE_MS: Millis = 20;
 const MOST_RETRIES = 3;
 /** The nodes do not all come back from an outage of the network at the same moment. */
 const LEAST_RETURN_GRACE_MS: Millis = 3_000;
-/** A living owner proves within so many checks of its fitness that its group is down. */
+/** A living owner proves within so many preflight checks that its group is down. */
 const PROOF_INTERVALS = 3;
 
 export type VolumePlanInput = Omit<
@@ -75,7 +75,7 @@ export type VolumePlan = {
 type Planning = VolumePlanInput & {
   readonly next: { readonly since: Map<string, Millis>; nextLookMs: Millis };
 };
-type Cause = Pick<CommandOf<'begin-generation'>, 'node' | 'evidence' | 'stamps'>;
+type Cause = Pick<CommandOf<'begin-generation'>, 'node' | 'evidence' | 'timings'>;
 
 export function planVolumes(input: VolumePlanInput): VolumePlan {
   const planning: Planning = { ...input, next: { since: new Map(), nextLookMs: Infinity } };
@@ -90,11 +90,11 @@ export function planVolumes(input: VolumePlanInput): VolumePlan {
     propose(volume, [...removals(planning, volume), ...progress(planning, volume)]),
   );
   // A kernel mounts one file system at a time, so two joins could wait for each other.
-  const isCalm =
+  const isSteady =
     input.appliedOwnTerm &&
     urgent.length === 0 &&
     volumes.every((one) => isQuiet(one) && !input.inFlight.has(keyOf(one)));
-  const proposals = isCalm
+  const proposals = isSteady
     ? volumes.flatMap((volume) => propose(volume, changes(input, volume))).slice(0, 1)
     : urgent;
   return { proposals, ...planning.next };
@@ -130,8 +130,8 @@ function faultOf(
   )
     return `it has not reached the disk for ${durationText(SLOW_DISK_LIMIT_MS)} (DISK_SLOW)`;
   const blocked = awaitingFenceOf(planning, node);
-  const { times, ledger } = planning;
-  const limitMs = PROOF_INTERVALS * times.fitnessIntervalMs + ledger.longestLeaseMs;
+  const { timeouts, ledger } = planning;
+  const limitMs = PROOF_INTERVALS * timeouts.preflightIntervalMs + ledger.longestLeaseMs;
   if (blocked === undefined || !hasLasted(planning, `unproven ${epoch}`, limitMs)) return null;
   return `it has not proven that group ${blocked.group} is down`;
 }
@@ -160,33 +160,33 @@ function deathOf(
   seen: NodeView,
 ): Cause | null {
   if (seen.state !== 'dead') return null;
-  const { now, leaderSinceMs, ledger, times } = planning;
+  const { now, leaderSinceMs, ledger, timeouts } = planning;
   const dead = (kind: Evidence['kind'], detail: string): Cause => ({
     node: member.node,
     evidence: evidenceAbout(planning, seen, kind, detail),
-    stamps: seen.silentMs === null ? [] : detection(planning, seen.silentMs, now),
+    timings: seen.silentMs === null ? [] : detection(planning, seen.silentMs, now),
   });
   if (seen.proofOfDeath || seen.isStarting === true) {
-    const limitMs = patienceWith(planning, definition.volume, member, seen);
+    const limitMs = timeoutFor(planning, definition.volume, member, seen);
     const isOver = hasLasted(planning, `away ${member.epoch}`, limitMs);
     return isOver ? dead('proof-of-death', 'its daemon has ended, and no new one has come') : null;
   }
-  // Without a leader for so long, every mount is paused already.
+  // Without a leader for so long, every mount is suspended already.
   const followsOutage = leaderSinceMs - (now - (seen.silentMs ?? Infinity)) > ledger.longestLeaseMs;
-  const graceMs = Math.max(LEAST_RETURN_GRACE_MS, unheardGraceMs(times));
+  const graceMs = Math.max(LEAST_RETURN_GRACE_MS, unheardGraceMs(timeouts));
   if (followsOutage && !hasCome(planning, leaderSinceMs + graceMs)) return null;
   // An earlier expulsion would only keep all lock managers stopped until the end of this lease.
   const leaseEndMs = now + ledger.shortWaitOfMs(definition.volume, [member], now);
   // A group of this member needs a little more: its next owner is assigned after the fence, and must prepare its start.
   const isAwaited = awaitingFenceOf(planning, member.node) !== undefined;
-  const aheadMs = STOP_AND_FENCE_MS + (isAwaited ? soonMs(times) : 0);
+  const aheadMs = STOP_AND_FENCE_MS + (isAwaited ? soonMs(timeouts) : 0);
   if (!hasCome(planning, leaseEndMs - (seen.heardByOthers && !seen.isDark ? 0 : aheadMs)))
     return null;
   return dead('silence', 'no heartbeat on any network');
 }
 
 /** How long the leader waits for the next daemon of a member. */
-function patienceWith(
+function timeoutFor(
   { state }: Planning,
   volume: string,
   { node, status }: VolumeMember,
@@ -196,7 +196,7 @@ function patienceWith(
   const hasLostGroup = groupsOn(state, volume).some(
     ({ previousOwner, reason }) => previousOwner === node && reason === 'failover',
   );
-  return hasLostGroup && isStarting !== true ? OWNER_PATIENCE_MS : DAEMON_PATIENCE_MS;
+  return hasLostGroup && isStarting !== true ? OWNER_TIMEOUT_MS : DAEMON_TIMEOUT_MS;
 }
 
 function progress(planning: Planning, volume: VolumeState): readonly Command[] {
@@ -239,7 +239,7 @@ function whileStopping(planning: Planning, volume: VolumeState): readonly Comman
     });
   }
   // The fence stops the writes of the dead. Only the end of their leases stops their reads from the cache.
-  const readers = gone.filter(({ isPaused }) => !isPaused);
+  const readers = gone.filter(({ isSuspended }) => !isSuspended);
   if (!hasCome(planning, now + ledger.shortWaitOfMs(definition.volume, readers, now))) return [];
   return [{ kind: 'start-generation', ...guardOf(volume) }];
 }
@@ -275,7 +275,7 @@ function reported({ self }: VolumePlanInput, node: NodeId, detail: string): Caus
   return {
     node,
     evidence: { kind: 'reported', observer: self, perInterconnectMs: {}, detail },
-    stamps: [],
+    timings: [],
   };
 }
 

@@ -3,8 +3,8 @@
  *
  *   check -> join | adopt -> (stop -> [fence] -> start -> [unblock])* -> [unmount] -> clear
  *
- * The calls for one volume run strictly one after another. The exceptions are `arm`, `defend` and `unmount`, which run
- * beside the others. A call fails by rejecting with a HoldfastError. A failure ends the membership, unless the call
+ * The calls for one volume run strictly one after another. The exceptions are `register`, `defend` and `unmount`, which
+ * run beside the others. A call fails by rejecting with a HoldfastError. A failure ends the membership, unless the call
  * says otherwise, so the port itself repeats a step that may succeed soon. Each call ends soon after its signal aborts.
  *
  * No call removes this node's own key: the reservation would end with the last key, and a thawed node could write.
@@ -94,17 +94,17 @@ export type VolumePort = {
     signal: AbortSignal,
   ): Promise<Warning | null> | Promise<void>;
   /**
-   * Arms the guardian with the volume, its directory and these deadlines, which replace the earlier ones. Processes may
-   * use the mount until `serveUntilMs`. By `downByMs` it is *paused*: no process reads or writes, even if the daemon
-   * hangs or is dead. The death of the daemon changes neither the deadlines nor the mount.
+   * Registers the guardian with the volume, its directory and these deadlines, which replace the earlier ones.
+   * Processes may use the mount until `serveUntilMs`. By `downByMs` it is *suspended*: no process reads or writes, even
+   * if the daemon hangs or is dead. The death of the daemon changes neither the deadlines nor the mount.
    *
-   * A deadline in the future resumes a paused mount, and one in the past pauses it at once. Calls take effect in their
-   * order, and resolve when they have. One comes with each heartbeat, also before the mount is there. After a failure,
-   * the grant does not count.
+   * A deadline in the future resumes a suspended mount, and one in the past suspends it at once. Calls take effect in
+   * their order, and resolve when they have. One comes with each heartbeat, also before the mount is there. After a
+   * failure, the grant does not count.
    */
-  arm(mount: Mount, end: LeaseEnd): Promise<void>;
+  register(mount: Mount, end: LeaseEnd): Promise<void>;
   /**
-   * Ends the users of the mount and unmounts in order, even if it is paused. Resolves as soon as the kernel has left
+   * Ends the users of the mount and unmounts in order, even if it is suspended. Resolves as soon as the kernel has left
    * the lockspace. `stop` and `start` must work until then, and do nothing afterwards.
    */
   unmount(mount: Mount, signal: AbortSignal): Promise<void>;

@@ -58,7 +58,7 @@ export function assign(
     reason: 'boot',
     evidence: { kind: 'boot', observer: 'n1', perInterconnectMs: {}, detail: '' },
     leaseRemainderMs: 0,
-    stamps: [],
+    timings: [],
     ...more,
   };
 }
@@ -111,5 +111,5 @@ export const takingOver = applyAll(founded, assign('web', 0, 'n1'));
 export const serving = applyAll(
   takingOver,
   { kind: 'fenced', ...onN1, disk: 'disk' },
-  { kind: 'serving', ...onN1, stamps: [] },
+  { kind: 'serving', ...onN1, timings: [] },
 );

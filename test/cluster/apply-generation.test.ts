@@ -30,12 +30,12 @@ const says = (epoch: number, report: MemberReport): Command => ({
   epoch,
   report,
 });
-const fenced = (generation = GENERATION) => ({ kind: 'fenced', generation, stamps: [] }) as const;
-const RECOVERED = { kind: 'recovered', generation: GENERATION, stamps: [] } as const;
+const fenced = (generation = GENERATION) => ({ kind: 'fenced', generation, timings: [] }) as const;
+const RECOVERED = { kind: 'recovered', generation: GENERATION, timings: [] } as const;
 
 function begin(change: CommandOf<'begin-generation'>['change'], node: string): Command {
   const { evidence } = assign('web', 0, node);
-  return { kind: 'begin-generation', ...guard, change, node, evidence, stamps: [] };
+  return { kind: 'begin-generation', ...guard, change, node, evidence, timings: [] };
 }
 
 const interconnect = (addresses: Record<string, string> | null): Command => ({
@@ -100,10 +100,10 @@ it.each<[string, VolumeState, Command]>([
 });
 
 describe('the log remembers a dead member', () => {
-  it('with its fence and its pause', () => {
-    expect(changed(STOPPING, says(1, fenced()), says(3, { kind: 'paused' }))).toMatchObject({
+  it('with its fence and its suspend', () => {
+    expect(changed(STOPPING, says(1, fenced()), says(3, { kind: 'suspended' }))).toMatchObject({
       fencer: null,
-      gone: [former(3, { isFenced: true, isPaused: true })],
+      gone: [former(3, { isFenced: true, isSuspended: true })],
     });
   });
 

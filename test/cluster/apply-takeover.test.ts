@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { apply } from '../../src/cluster/apply.ts';
 import type { Command } from '../../src/cluster/command.ts';
-import { hashOfSecret } from '../../src/cluster/pledge.ts';
+import { hashOfSecret } from '../../src/cluster/teardown-hash.ts';
 import { applyAll, assign, group, outcomeOf, refusal, serving, takingOver } from './a-cluster.ts';
 
 const onN1 = { group: 'web', expectedEpoch: 1, node: 'n1' } as const;
@@ -21,7 +21,7 @@ const releaseTo = (to: string | null): Command => ({
   by: 'op',
 });
 describe('the guardian’s proof', () => {
-  const pledge = { kind: 'pledge', ...onN1, secretHash: hashOfSecret('s3cret') } as const;
+  const pledge = { kind: 'teardown-hash', ...onN1, secretHash: hashOfSecret('s3cret') } as const;
   const proof = { ...stoppedN1, clean: false, proof: 'guardian', secret: 's3cret' } as const;
 
   test('a secret ends the epoch whose owner pledged its hash', () => {
@@ -67,7 +67,7 @@ describe('the takeover', () => {
       group: 'web',
       expectedEpoch: 2,
       node: 'n2',
-      stamps: [],
+      timings: [],
     } as const;
     const served = applyAll(second, serves);
     expect(group(served)).toMatchObject({ phase: 'serving', failures: [{ epoch: 1 }] });
@@ -112,7 +112,7 @@ describe('the takeover', () => {
   });
 
   test('phases that are known late join the line of their assignment, once', () => {
-    const stamp = {
+    const timing = {
       phase: 'decide',
       node: 'n3',
       startedMs: 5,
@@ -124,11 +124,11 @@ describe('the takeover', () => {
       group: 'web',
       expectedEpoch: 1,
       node: 'n3',
-      stamps: [stamp],
+      timings: [timing],
     } as const;
     const state = applyAll(takingOver, report, report);
     const line = state.history.find(({ event }) => event === 'assigned');
-    expect(line?.stamps).toEqual([stamp]);
+    expect(line?.timings).toEqual([timing]);
     expect(refusal(state, { ...report, expectedEpoch: 3 })).toBe('STALE_EPOCH');
   });
 });

@@ -29,7 +29,7 @@ const join = (node: string, expectedGeneration: number): Command => ({
   change: 'join',
   node,
   evidence,
-  stamps: [],
+  timings: [],
 });
 const said = (report: MemberReport): Command => ({
   kind: 'member-report',
@@ -46,9 +46,9 @@ const mounted = applyAll(
   { kind: 'offer-mount', volume, revision: 1, node: 'n1', incarnation: 1, code: null, detail: '' },
   join('n1', 0),
   said({ kind: 'stopped', generation: 1 }),
-  said({ kind: 'fenced', generation: 1, stamps: [] }),
+  said({ kind: 'fenced', generation: 1, timings: [] }),
   { kind: 'start-generation', volume, expectedGeneration: 1 },
-  said({ kind: 'recovered', generation: 1, stamps: [] }),
+  said({ kind: 'recovered', generation: 1, timings: [] }),
   assign('db', 0, 'n1'),
 );
 

@@ -7,8 +7,8 @@ import { describe, expect, test } from 'vitest';
 import { type Applied, apply } from '../../src/cluster/apply.ts';
 import { decodeState, encodeState } from '../../src/cluster/codec.ts';
 import type { Command } from '../../src/cluster/command.ts';
-import { hashOfSecret } from '../../src/cluster/pledge.ts';
 import { type ClusterState, FAILURE_LIMIT, HISTORY_LIMIT } from '../../src/cluster/state.ts';
+import { hashOfSecret } from '../../src/cluster/teardown-hash.ts';
 import { applyAll, assign, definition, founded, member } from './a-cluster.ts';
 
 const start = applyAll(founded, {
@@ -75,7 +75,7 @@ const ownership: fc.Arbitrary<Command> = fc.oneof(
     by,
   }),
   fc.record({
-    kind: fc.constant('pledge' as const),
+    kind: fc.constant('teardown-hash' as const),
     ...guard,
     node,
     secretHash: fc.constant(hashOfSecret('s')),
@@ -89,7 +89,7 @@ const ownership: fc.Arbitrary<Command> = fc.oneof(
     secret: fc.constantFrom('s', 'wrong', null),
   }),
   fc.record({ kind: fc.constant('fenced' as const), ...guard, node, disk: fc.constant('disk') }),
-  fc.record({ kind: fc.constant('serving' as const), ...guard, node, stamps: fc.constant([]) }),
+  fc.record({ kind: fc.constant('serving' as const), ...guard, node, timings: fc.constant([]) }),
   fc.record({
     kind: fc.constant('takeover-failed' as const),
     ...guard,

@@ -31,7 +31,7 @@ describe('log entries', () => {
     assign('web', 4_294_967_294, 'n1', {
       leaseRemainderMs: 361.72,
       evidence: { kind: 'silence', observer: 'n2', perInterconnectMs: { a: 201.5 }, detail: '' },
-      stamps: [
+      timings: [
         { phase: 'detect', node: 'n2', startedMs: 1.5, durationMs: 201.5, incarnation: 2 ** 52 },
       ],
     }),

@@ -102,7 +102,7 @@ test('a node doubles its start timeouts for each of its failed starts, until the
     group: 'web',
     expectedEpoch: 3,
     node: 'n1',
-    stamps: [],
+    timings: [],
   } as const;
   expect(timeoutIn(forgetting(third, served, ...attempt(3)))).toBe(10_000);
 });

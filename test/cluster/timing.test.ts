@@ -2,11 +2,11 @@ import { expect, test } from 'vitest';
 import {
   beginChange,
   DEFAULT_TIMEOUTS,
+  deriveTimeouts,
   firstTiming,
   nextStep,
   objectionTo,
   type Timing,
-  timesOf,
 } from '../../src/cluster/timing.ts';
 import { settingChanges } from '../../src/cluster/wanted-settings.ts';
 import { applyAll, founded, refusal } from './a-cluster.ts';
@@ -19,7 +19,7 @@ const SOME = [300, 301, 999, 2_100, 6_000, 600_000].flatMap((leaseMs) =>
 );
 const stepsFrom = (step: Timing | null): Timing[] =>
   step ? [step, ...stepsFrom(nextStep(step))] : [];
-const timesAt = (step: Timing) => timesOf(step.inForce, step.shortestLeaseMs ?? undefined);
+const timesAt = (step: Timing) => deriveTimeouts(step.inForce, step.shortestLeaseMs ?? undefined);
 
 test.each([
   [49, 6_000, '`detection` must be at least 50ms'],
@@ -34,7 +34,8 @@ test.each([
 
 test.each(SOME)('with %j, a lease outlasts the replacement of a leader that hangs', (timeouts) => {
   expect(objectionTo(timeouts)).toBeNull();
-  const { heartbeatMs, electionTimeoutMs, electionGapMs, teardownMs, leaseMs } = timesOf(timeouts);
+  const { heartbeatMs, electionTimeoutMs, electionGapMs, teardownMs, leaseMs } =
+    deriveTimeouts(timeouts);
   expect(heartbeatMs + electionTimeoutMs + 4 * electionGapMs + teardownMs).toBeLessThanOrEqual(
     leaseMs,
   );

@@ -51,7 +51,7 @@ test('a clean stop of the part does not make up for a crash of the application',
     { ...end, expectedEpoch: 1, clean: false },
     upTo('data'),
     assign('web', 1, 'n1'),
-    { kind: 'serving', group: 'web', node: 'n1', expectedEpoch: 2, stamps: [] },
+    { kind: 'serving', group: 'web', node: 'n1', expectedEpoch: 2, timings: [] },
     { ...end, expectedEpoch: 2, clean: true },
   );
   expect(group(after).leftClean).toBe(false);

@@ -1,6 +1,6 @@
 /** The context of one part under test. The test sets what the part reads, and may change it between steps. */
 import { type ClusterState, emptyState } from '../../src/cluster/state.ts';
-import { timesOf } from '../../src/cluster/timing.ts';
+import { deriveTimeouts } from '../../src/cluster/timing.ts';
 import type { NodeContext } from '../../src/daemon/context.ts';
 import type { Effect } from '../../src/daemon/effects.ts';
 import type { OfKind } from '../../src/daemon/events.ts';
@@ -12,8 +12,8 @@ type Changeable = {
   readonly replica: { state: ClusterState; appliedIndex: number };
 };
 
-export const TIMEOUTS = { detectionMs: 100, leaseMs: 300 };
-export const TIMES = timesOf(TIMEOUTS);
+export const CONFIGURED = { detectionMs: 100, leaseMs: 300 };
+export const TIMEOUTS = deriveTimeouts(CONFIGURED);
 export const TURN_ENDED = { kind: 'turn-ended', wallMs: 1_000_000 } as const;
 export const OPERATOR = { kind: 'operator', requestId: 1 } as const;
 
@@ -22,7 +22,7 @@ export function aNode(parts: Parts = {}): NodeContext & Changeable {
   return {
     incarnation: 7,
     ...parts,
-    config: { node: 'node1', clusterId: 'lab', times: TIMES, members: [], ...parts.config },
+    config: { node: 'node1', clusterId: 'lab', timeouts: TIMEOUTS, members: [], ...parts.config },
     pulse: { isCutOff: false, promise: {}, ...parts.pulse },
     raft: { leader: null, term: 1, entriesAfter: () => [], ...parts.raft },
     replica: { state: emptyState, appliedIndex: 0, ...parts.replica },

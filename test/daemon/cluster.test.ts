@@ -58,7 +58,7 @@ function tellOfEpoch(owner: string, epoch: number): void {
     hears: [],
     level: 1,
     lateMs: 0,
-    fitness: [],
+    preflight: [],
     groups: [{ group: 'g', epoch, state: 'serving' }],
   } as const;
   cluster.machine(owner).runtime.post({ kind: 'heartbeat', over: 'lan-a', heartbeat });
@@ -208,7 +208,7 @@ describe('a cluster of three', () => {
 
   it('a move assigns after the stop is committed, and the next owner waits for no lease', async () => {
     await boot();
-    // The other nodes report their fitness.
+    // The other nodes report their preflight.
     await cluster.clock.advance(200);
     const from = cluster.serving() ?? '';
     const { driver, runtime } = cluster.leader() ?? cluster.machine(from);
@@ -219,9 +219,9 @@ describe('a cluster of three', () => {
     const assignedMs = cluster.clock.now();
     expect(driver.replica.state.groups['g']?.leaseRemainderMs).toBe(0);
     await servedByAnother(from);
-    expect(cluster.clock.now() - assignedMs).toBeLessThan(driver.config.times.leaseMs / 2);
+    expect(cluster.clock.now() - assignedMs).toBeLessThan(driver.config.timeouts.leaseMs / 2);
     const assigned = driver.replica.state.history.findLast(({ event }) => event === 'assigned');
-    expect(assigned?.stamps.map(({ phase }) => phase)).toContain('decide');
+    expect(assigned?.timings.map(({ phase }) => phase)).toContain('decide');
   });
 
   it('a stop that nobody asked for is judged when all that is said of it is known', async () => {
@@ -236,7 +236,7 @@ describe('a cluster of three', () => {
     const { runtime } = cluster.machine(cluster.serving() ?? '');
     const named = () => {
       const [group] = clusterStatus(runtime, '1').groups;
-      return group?.fitness.map(({ node }) => node).join();
+      return group?.preflight.map(({ node }) => node).join();
     };
     expect(await cluster.clock.until(() => named() === 'node2,node3', 20_000), named()).toBe(true);
     cluster.machine('node3').powerOff();
@@ -325,7 +325,7 @@ describe('things that happen at a bad moment', () => {
     expect(cluster.machine('node2').driver.replica.state.groups['g']?.epoch).toBeGreaterThan(1);
   });
 
-  it('a group that is defined anew goes back to where it was, although others are fit earlier', async () => {
+  it('a group that is defined anew goes back to where it was, although others are eligible earlier', async () => {
     await boot();
     cluster.machine('node1').powerOff();
     const was = await servedByAnother('node1');
@@ -333,7 +333,7 @@ describe('things that happen at a bad moment', () => {
     await cluster.clock.advance(5_000);
     const group = () => cluster.machine('node1').driver.replica.state.groups['g'];
     const { epoch = 0, revision = 0 } = group() ?? {};
-    // node1 is wanted most, and fit all the time.
+    // node1 is wanted most, and eligible all the time.
     const { resources, ...rest } = groupNamed('g', ['node1']);
     const definition = {
       ...rest,

@@ -85,7 +85,7 @@ describe('a member whose disk is put back to yesterday', () => {
     a.powerOff();
     c.rollBack(yesterday);
     b.powerOn();
-    await pass(cluster.times.leaseMs + 2_000);
+    await pass(cluster.timeouts.leaseMs + 2_000);
     // The limit of any protocol: to b and c, this looks like an honest restart of a majority.
     expect([cluster.leader() !== null, hasEntry(b)]).toEqual([true, false]);
     a.powerOn();
@@ -95,7 +95,7 @@ describe('a member whose disk is put back to yesterday', () => {
   });
 });
 
-test('a log that a new leader truncates does not fall behind its mark', () => {
+test('a log that a new leader truncates does not fall behind its watermark', () => {
   const log = (term: number, index: number, lastTerm: number) => ({
     hardState: { term, votedFor: null, commitIndex: 0 },
     entries: [{ kind: 'no-op', index, term: lastTerm } as const],
@@ -104,10 +104,10 @@ test('a log that a new leader truncates does not fall behind its mark', () => {
   expect(placeAfter(log(4, 9, 3))).toEqual(placeAfter(log(4, 5, 2)));
 });
 
-test('a forged mark condemns no node', async () => {
+test('a forged watermark condemns no node', async () => {
   const { driver, mesh, clock } = daemonOf(c);
   const signature = Buffer.from(c.peerId);
-  const marks = [a, b].map(({ peerId }) => ({
+  const watermarks = [a, b].map(({ peerId }) => ({
     peerId,
     incarnation: 1,
     term: 99,
@@ -115,7 +115,12 @@ test('a forged mark condemns no node', async () => {
     index: 9,
     signature,
   }));
-  const heartbeat = { ...driver.detection.signOfLife(clock.now()), fitness: [], groups: [], marks };
+  const heartbeat = {
+    ...driver.detection.signOfLife(clock.now()),
+    preflight: [],
+    groups: [],
+    watermarks,
+  };
   for (const { name } of [a, b]) mesh.sendHeartbeat(name, 'ic1', heartbeat);
   await pass(2_000);
   expect(clusterStatus(daemonOf(a).runtime, '1').verdict.line).toBe('served');

@@ -5,7 +5,7 @@ import { failed } from '../../src/resources/outcome.ts';
 import { StoryCluster } from '../tools/simulation/story-cluster.ts';
 import { groupNamed } from './a-group.ts';
 
-it('a fitness check repeats the kill, so that the node becomes fit again', async () => {
+it('a preflight check repeats the kill, so that the node becomes eligible again', async () => {
   const cluster = new StoryCluster({
     nodes: 3,
     leaseMs: 6_000,
@@ -15,12 +15,12 @@ it('a fitness check repeats the kill, so that the node becomes fit again', async
   cluster.start();
   const machine = cluster.machine('node1');
   const agent = assertDefined(machine.runtime.world.agents.get('filesystem'), 'agent');
-  const { kill, fitness } = agent;
+  const { kill, preflight } = agent;
   let kills = 0;
   const isStuck = () => kills > 0 && kills < 5;
   machine.illness.failStart = 'app';
-  agent.fitness = async (one, context) =>
-    isStuck() ? failed('DISK_MOUNTED', '') : fitness.call(agent, one, context);
+  agent.preflight = async (one, context) =>
+    isStuck() ? failed('DISK_MOUNTED', '') : preflight.call(agent, one, context);
   agent.stop = async () => failed('UNMOUNT_FAILED', '');
   agent.kill = async (one, context) => {
     kills += 1;

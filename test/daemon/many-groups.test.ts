@@ -1,7 +1,7 @@
 /** Counts the work of a simulated cluster that gets many groups. `npm run bench -- groups` measures real daemons. */
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { CHECKED_AT_ONCE } from '../../src/daemon/owner/fitness.ts';
 import { OwnedGroup } from '../../src/daemon/owner/owned-group.ts';
+import { CHECKED_AT_ONCE } from '../../src/daemon/owner/preflight.ts';
 import { GroupStatusSender } from '../../src/detector/group-status.ts';
 import { OperatorView, type OperatorViewOptions } from '../../src/operator/view/operator-view.ts';
 import { Focus } from '../../src/planner/focus.ts';
@@ -35,7 +35,7 @@ test('many groups start once each, and then cost a bounded amount of work', asyn
   let [mostChecks, renewals] = [0, 0];
   cluster.traced = (_, { event, outputs }) => {
     if (event.kind === 'renewed' && event.refused.length === 0) renewals += 1;
-    const checks = outputs?.filter(({ kind }) => kind === 'check-fitness') ?? [];
+    const checks = outputs?.filter(({ kind }) => kind === 'check-preflight') ?? [];
     mostChecks = Math.max(mostChecks, checks.length);
   };
   await cluster.clock.advance(2_000);

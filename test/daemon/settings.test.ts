@@ -1,11 +1,11 @@
 /** Timeouts and interconnects change while a cluster on a virtual clock serves. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { DEFAULT_TIMEOUTS, nextStep, timesOf } from '../../src/cluster/timing.ts';
+import { DEFAULT_TIMEOUTS, deriveTimeouts, nextStep } from '../../src/cluster/timing.ts';
 import type { WantedSettings } from '../../src/cluster/wanted-settings.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
 import { OperatorView, type OperatorViewOptions } from '../../src/operator/view/operator-view.ts';
 import { memberOf } from '../tools/simulation/cluster.ts';
-import { TIMEOUTS } from './a-node.ts';
+import { CONFIGURED } from './a-node.ts';
 import { MembershipCluster } from './membership-cluster.ts';
 
 let cluster: MembershipCluster;
@@ -48,13 +48,13 @@ function expectUndisturbed(): void {
 }
 
 test('longer and shorter timeouts cause no suspicion, even on a node that learns of them late', async () => {
-  for (const timeouts of [DEFAULT_TIMEOUTS, TIMEOUTS]) {
+  for (const timeouts of [DEFAULT_TIMEOUTS, CONFIGURED]) {
     cluster.machine('node3').stopDaemon();
     cluster.clock.schedule(60, () => cluster.machine('node3').continueDaemon());
     expect(await apply({ timeouts })).toBe('done');
     await cluster.clock.advance(1_000);
     for (const { driver } of cluster.machines)
-      expect(driver.config.times).toEqual(timesOf(timeouts));
+      expect(driver.config.timeouts).toEqual(deriveTimeouts(timeouts));
     expect(timing().longestLeaseMs).toBe(timeouts.leaseMs);
   }
   expect(told.filter(({ kind }) => kind === 'link-changed')).toEqual([]);
@@ -86,7 +86,7 @@ test('a lease that is too short for any leader can still be corrected', async ()
   cluster = new MembershipCluster({ nodes: 3, trusting: true, leaseMs: 6_000 });
   cluster.start();
   await cluster.clock.until(() => cluster.serving() !== null, 20_000);
-  expect(await apply({ timeouts: TIMEOUTS })).toBe('done');
+  expect(await apply({ timeouts: CONFIGURED })).toBe('done');
   const slow = { lossPerMille: 0, jitterMs: 0, delayMs: 95 };
   for (const from of cluster.machines)
     for (const to of cluster.machines)
@@ -135,7 +135,7 @@ test('impossible settings are refused, and change nothing', async () => {
   expect(await apply({ addresses: { node1: { ic1: 'nowhere' } } })).toBe('ADDRESS_INVALID');
   expect(await apply({ addresses: { node1: { ic1: '10.1.0.2:7100' } } })).toBe('DUPLICATE_ADDRESS');
   expect(await apply({ addresses: { node9: { ic1: '10.1.0.9:1' } } })).toBe('UNKNOWN_NODE');
-  const timeouts = { ...TIMEOUTS, leaseMs: 50 };
+  const timeouts = { ...CONFIGURED, leaseMs: 50 };
   expect(await apply({ timeouts })).toBe('TIMEOUTS_INVALID');
   expect(cluster.state).toBe(before);
 });

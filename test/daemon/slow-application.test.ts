@@ -151,13 +151,13 @@ describe('a stop that needs 90 s of its 5 min', () => {
 });
 
 describe('a pause of the storage for 40 s', () => {
-  const TIMEOUTS = { startTimeoutMs: 5_000, stopTimeoutMs: 5_000 };
+  const CONFIGURED = { startTimeoutMs: 5_000, stopTimeoutMs: 5_000 };
 
   /** The first such action begins the pause on all nodes, and waits for its end. */
   function meets(verb: 'start' | 'stop'): void {
     let isFirst = true;
     boot(
-      TIMEOUTS,
+      CONFIGURED,
       verb,
       (act) => async (definition, context) => {
         if (isFirst) {

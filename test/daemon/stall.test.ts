@@ -36,7 +36,7 @@ async function boot(
   });
   cluster.start();
   for (const node of ALL) {
-    for (const verb of ['monitor', 'fitness'] as const) {
+    for (const verb of ['monitor', 'preflight'] as const) {
       intercept(node, 'disk', verb);
       intercept(node, 'floating-ip', verb);
     }
@@ -45,7 +45,7 @@ async function boot(
   await until(() => cluster.serving() === 'node1' && status().verdict.level === 'ok');
 }
 
-function intercept(node: string, type: string, verb: 'monitor' | 'fitness' | 'stop' | 'kill') {
+function intercept(node: string, type: string, verb: 'monitor' | 'preflight' | 'stop' | 'kill') {
   const agent = assertDefined(cluster.machine(node).runtime.world.agents.get(type), 'agent');
   const act = agent[verb].bind(agent);
   const isEnd = verb === 'stop' || verb === 'kill';
@@ -102,7 +102,7 @@ describe('storage that does not answer', () => {
     }
     pause(['node2', 'node3'], false);
     await cluster.clock.advance(20_000);
-    expect(why()).toContain('the group moves if node2 stays fit for 30.0 s');
+    expect(why()).toContain('the group moves if node2 stays eligible for 30.0 s');
     pause(['node1'], false);
     await expectUntouched();
   });
@@ -134,7 +134,7 @@ describe('storage that does not answer', () => {
     const subject = { kind: 'resource', group: 'g', resource: 'lun' } as const;
     const { runtime } = cluster.machine('node3');
     void runtime.submit({ kind: 'set-mode', subject, mode: 'maintenance', by: 'test' }, 5_000);
-    await until(() => group().paused.length > 0);
+    await until(() => group().unmanaged.length > 0);
     pause(['node1']);
     await cluster.clock.advance(15_000);
     expect([ends, group().owner]).toEqual([[], 'node1']);

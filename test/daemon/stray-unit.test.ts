@@ -23,9 +23,11 @@ async function boot(): Promise<void> {
   cluster.start();
   for (const { name, runtime } of cluster.machines) {
     const agent = assertDefined(runtime.world.agents.get('systemd'), 'agent');
-    const fitness = agent.fitness.bind(agent);
-    agent.fitness = async (...call) =>
-      strays.has(name) ? failed('UNIT_STRAY', 'db.service is active here') : await fitness(...call);
+    const preflight = agent.preflight.bind(agent);
+    agent.preflight = async (...call) =>
+      strays.has(name)
+        ? failed('UNIT_STRAY', 'db.service is active here')
+        : await preflight(...call);
     agent.stopStray = async (_, { signal }) => {
       if (!strays.has(name)) return OK;
       stops.push(name);

@@ -18,7 +18,7 @@ async function aCluster(findings: Findings) {
     const { runtime } = cluster.machine(node);
     const post = runtime.post.bind(runtime);
     runtime.post = (event) =>
-      post(event.kind === 'fitness-checked' ? { ...event, ...findings[node] } : event);
+      post(event.kind === 'preflight-checked' ? { ...event, ...findings[node] } : event);
   }
   const settled = async () => {
     await cluster.clock.advance(5_000);

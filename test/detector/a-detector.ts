@@ -21,7 +21,7 @@ export type Beat = {
   readonly sentMs?: Millis;
   readonly sequence?: number;
   readonly groups?: Heartbeat['groups'];
-  readonly fitness?: Heartbeat['fitness'];
+  readonly preflight?: Heartbeat['preflight'];
 };
 
 export class Bench {
@@ -68,7 +68,7 @@ export class Bench {
       hears: beat.hears ?? BOTH.map((interconnect) => ({ node: 'n1', interconnect })),
       level: 1,
       lateMs: 0,
-      fitness: beat.fitness ?? [],
+      preflight: beat.preflight ?? [],
       groups: beat.groups ?? [],
     };
     for (const over of beat.over ?? BOTH) this.step({ kind: 'heartbeat', over, heartbeat });

@@ -13,7 +13,7 @@ const BEAT_MS = 20;
 function words(count: number, epoch = 1): GroupStatus {
   const names = Array.from({ length: count }, (_, i) => `group${i}`);
   return {
-    fitness: names.map((group) => ({ group, fit: true, code: null, ageMs: 0 })),
+    preflight: names.map((group) => ({ group, eligible: true, code: null, ageMs: 0 })),
     groups: names.map((group) => ({ group, epoch, state: 'serving' })),
   };
 }
@@ -21,14 +21,14 @@ function words(count: number, epoch = 1): GroupStatus {
 function beat(said: Partial<Heartbeat>): Heartbeat {
   return {
     ...{ from: 'n2', incarnation: 1, sequence: 1, sentMs: 0, hears: [], level: 1, lateMs: 0 },
-    ...{ fitness: [], groups: [] },
+    ...{ preflight: [], groups: [] },
     ...said,
   };
 }
 
 function next(sender: GroupStatusSender, status: GroupStatus, now: number) {
   const source = { revision: epochs(status).join(), read: () => status };
-  return sender.next(source, { heartbeatMs: BEAT_MS, fitnessIntervalMs: 1_000 }, now);
+  return sender.next(source, { heartbeatMs: BEAT_MS, preflightIntervalMs: 1_000 }, now);
 }
 
 const epochs = ({ groups }: GroupStatus): readonly number[] => [
@@ -54,7 +54,7 @@ describe('what heartbeats say of the groups', () => {
     expect(spoken).toEqual([0, 1, 11, 21]);
   });
 
-  it('is repeated less often if it is long, but once in each fitness interval', () => {
+  it('is repeated less often if it is long, but once in each preflight interval', () => {
     const teller = new GroupStatusSender();
     const status = words(1000);
     const said = Array.from({ length: 200 }, (_, i) => next(teller, status, i * BEAT_MS));
@@ -71,13 +71,13 @@ describe('what heartbeats say of the groups', () => {
     expect(next(teller, words(3, 2), 0).groups).toHaveLength(3);
   });
 
-  it('a thousand groups with long names fit, piece by piece', () => {
+  it('a thousand groups with long names eligible, piece by piece', () => {
     const long = words(1000);
     const named = <T extends { readonly group: string }>(one: T): T => ({
       ...one,
       group: one.group.padEnd(63, '-'),
     });
-    const said = { fitness: long.fitness.map(named), groups: long.groups.map(named) };
+    const said = { preflight: long.preflight.map(named), groups: long.groups.map(named) };
     const teller = new GroupStatusSender();
     const listener = new GroupStatusReceiver();
     for (let i = 0; i < 10; i += 1) {
@@ -91,10 +91,10 @@ describe('what heartbeats say of the groups', () => {
   it('ages go on between the words', () => {
     const teller = new GroupStatusSender();
     const listener = new GroupStatusReceiver();
-    const old = { groups: [], fitness: [{ group: 'a', fit: true, code: null, ageMs: 100 }] };
+    const old = { groups: [], preflight: [{ group: 'a', eligible: true, code: null, ageMs: 100 }] };
     listener.hear(beat(next(teller, old, 0)), 5_000);
     listener.hear(beat(teller.nothing()), 5_040);
-    expect(listener.words(5_050).fitness).toEqual([{ ...old.fitness[0], ageMs: 150 }]);
+    expect(listener.words(5_050).preflight).toEqual([{ ...old.preflight[0], ageMs: 150 }]);
   });
 
   it('a release that says everything each time is understood', () => {
@@ -141,10 +141,10 @@ describe('the news about a group', () => {
     const [sender, receiver] = [new GroupStatusSender(), new GroupStatusReceiver()];
     const running = new Map(words(count).groups.map((one) => [one.group, one]));
     const read = (only: readonly string[] = [...running.keys()]) => ({
-      fitness: [],
+      preflight: [],
       groups: only.flatMap((group) => running.get(group) ?? []),
     });
-    const times = { heartbeatMs: BEAT_MS, fitnessIntervalMs: 10_000 };
+    const times = { heartbeatMs: BEAT_MS, preflightIntervalMs: 10_000 };
     const send = () => beat(sender.next({ revision: '', read }, times, 0));
     const pass = (beats: number) =>
       Array.from({ length: beats }, () => receiver.hear(send(), 0)).flat();

@@ -3,14 +3,14 @@ import { isHeardBy, nodeView, withSelf } from '../../src/detector/view.ts';
 import { H, settled } from './a-detector.ts';
 
 describe('the view', () => {
-  test('what a node said of its fitness grows older until it speaks again', () => {
+  test('what a node said of its eligibility grows older until it speaks again', () => {
     const bench = settled(['n2']);
-    const fitness = [{ group: 'web', fit: true, code: null, ageMs: 300 }];
-    bench.beat('n2', { fitness });
+    const preflight = [{ group: 'web', eligible: true, code: null, ageMs: 300 }];
+    bench.beat('n2', { preflight });
     bench.pass(120);
-    expect(bench.node('n2')).toMatchObject({ silentMs: 120, fitness: [{ ageMs: 420 }] });
-    bench.beat('n2', { fitness });
-    expect(bench.node('n2').fitness[0]?.ageMs).toBe(300);
+    expect(bench.node('n2')).toMatchObject({ silentMs: 120, preflight: [{ ageMs: 420 }] });
+    bench.beat('n2', { preflight });
+    expect(bench.node('n2').preflight[0]?.ageMs).toBe(300);
   });
 
   test('the later copy of a heartbeat over a slower link does not bring old news back', () => {
@@ -36,12 +36,12 @@ describe('the view', () => {
         level: 1,
         lateMs: 0,
       },
-      fitness: [{ group: 'web', fit: true, code: null, ageMs: 1 }],
+      preflight: [{ group: 'web', eligible: true, code: null, ageMs: 1 }],
       groups: [],
     };
     const whole = withSelf(view, heartbeat);
     expect(nodeView(whole, 'n1')).toMatchObject({ state: 'alive', incarnation: 9 });
-    expect(nodeView(whole, 'n1')?.fitness).toHaveLength(1);
+    expect(nodeView(whole, 'n1')?.preflight).toHaveLength(1);
     expect(Object.keys(view.nodes)).toEqual(['n2']);
   });
 

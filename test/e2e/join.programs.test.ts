@@ -82,7 +82,7 @@ test('an invited node joins, votes, and can own the group', async () => {
   await cluster.whole(...NODES, 'node4');
 
   await cluster.seen('node4', 'it can take the group', ({ groups }) =>
-    groups.some(({ fitness }) => fitness.some((one) => one.node === 'node4' && one.fit)),
+    groups.some(({ preflight }) => preflight.some((one) => one.node === 'node4' && one.eligible)),
   );
   const moved = await on(cluster, 'node4', 'move', GROUP, 'node4');
   expect(moved.status, moved.stderr).toBe(EXIT.ok);

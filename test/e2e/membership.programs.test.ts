@@ -1,6 +1,6 @@
 /**
  * Members as operators change them, on one running cluster of real processes while clients work: one
- * is demoted and promoted, a wish that would cost the majority is refused, one leaves for good. Each
+ * is demoted and promoted, a request that would cost the majority is refused, one leaves for good. Each
  * chapter leaves its cluster to the next.
  */
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
@@ -83,7 +83,7 @@ test('a demoted voter follows, asks a majority through the leader, and is promot
   await load.waitForAcknowledged(ANSWERS, PATIENCE_MS);
 });
 
-test('a wish that would leave no majority is refused in words, and nothing is changed', async () => {
+test('a request that would leave no majority is refused in words, and nothing is changed', async () => {
   const { owner } = await calmOf(cluster);
   const [lost = '', asked = ''] = NODES.filter((one) => one !== owner);
   cluster.powerOff(lost);

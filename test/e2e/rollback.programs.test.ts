@@ -4,7 +4,7 @@ import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { MarkFile } from '../../src/daemon/log/mark-file.ts';
+import { WatermarkFile } from '../../src/daemon/log/watermark-file.ts';
 import { EmbeddedCluster, PATIENCE_MS } from '../tools/demo/embedded-cluster.ts';
 import { until } from '../tools/lab/kernel/index.ts';
 
@@ -21,7 +21,7 @@ test('a member that was put back ends, stays down, and is told the way back', as
   cluster.startDaemon('node1');
   await until(
     async () =>
-      (await MarkFile.open(logOf('node1'))).found.find(
+      (await WatermarkFile.open(logOf('node1'))).found.find(
         ({ peerId, index }) => peerId === key && index > 0,
       ),
     { what: 'node1 has stored how far node2 has come', limitMs: PATIENCE_MS },

@@ -54,7 +54,7 @@ describe('holdfast disk verify on LIO', () => {
       ['SYNCHRONIZE CACHE (10)', 'differs'],
       ['SYNCHRONIZE CACHE (16)', 'differs'],
     ]);
-    expect(report).toMatchObject({ verdict: 'fit', status: 0 });
+    expect(report).toMatchObject({ verdict: 'suitable', status: 0 });
     // LIO registers sessions that do not exist; it knows no limit.
     const room = report.findings.find(({ check }) => check === 'room for keys');
     expect(room?.seen).toMatch(/^32 at once, no limit was met/);

@@ -45,17 +45,17 @@ describe('holdfast disk verify on tgt', () => {
       expect.arrayContaining([
         'power loss (APTPL): limited',
         'PREEMPT AND ABORT: limited',
-        'WRITE SAME (10): unfit',
-        'WRITE SAME (16): unfit',
-        'WRITE AND VERIFY (10): unfit',
-        'WRITE AND VERIFY (16): unfit',
-        'ORWRITE (16): unfit',
+        'WRITE SAME (10): unsuitable',
+        'WRITE SAME (16): unsuitable',
+        'WRITE AND VERIFY (10): unsuitable',
+        'WRITE AND VERIFY (16): unsuitable',
+        'ORWRITE (16): unsuitable',
       ]),
     );
     // What tgt does hold to: the reservation itself, and ordinary writes.
     const works = findings.filter(({ outcome }) => outcome === 'works').map(({ check }) => check);
     expect(works).toEqual(expect.arrayContaining(['registration', 'one holder', 'PREEMPT']));
     expect(works).toEqual(expect.arrayContaining(['WRITE (10)', 'WRITE (16)', 'refused write']));
-    expect(verdict).toBe('unfit');
+    expect(verdict).toBe('unsuitable');
   });
 });

@@ -13,7 +13,7 @@ const TAKE_OVER = runnerCommand('takeover-runner');
 const PATIENCE_MS = 240_000;
 
 type Told = { readonly outcome: { readonly status: number; readonly code: string | null } };
-type Report = Record<'fitness' | 'start' | 'monitor', Told>;
+type Report = Record<'preflight' | 'start' | 'monitor', Told>;
 
 const lab = new KernelLab();
 let first: Guest;

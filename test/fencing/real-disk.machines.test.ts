@@ -20,10 +20,10 @@ const lab = new KernelLab();
 let first: Guest;
 let second: Guest;
 
-type Report = Record<'fitness' | 'start' | 'monitor', { readonly outcome: Told }>;
+type Report = Record<'preflight' | 'start' | 'monitor', { readonly outcome: Told }>;
 type Told = { readonly status: number; readonly code: string | null; readonly detail: string };
 
-/** The disk agent of that machine checks its fitness, takes the disk and looks at it. */
+/** The disk agent of that machine checks its eligibility, takes the disk and looks at it. */
 async function takeOver(guest: Guest, epoch: number, history: string, type = 1): Promise<Report> {
   const argv = [TAKE_OVER, `$(readlink -f ${DISK})`, guest.id, epoch, history, 'scsi', type];
   return JSON.parse(await guest.ok(argv.join(' '), PATIENCE_MS)) as Report;
@@ -153,7 +153,7 @@ describe('a node that uses the disk registers nothing', () => {
   it.each(users)('$what', async ({ code, begin, end }) => {
     await first.ok(begin, PATIENCE_MS);
     const used = await takeOver(first, 1, 'first');
-    expect(used.fitness.outcome).toMatchObject({ status: 1, code });
+    expect(used.preflight.outcome).toMatchObject({ status: 1, code });
     expect(used.start.outcome).toMatchObject({ status: 1, code });
     expect(await first.ok(`sg_persist -n -i -y -k ${DISK}`)).toContain('NO registered');
 
@@ -207,7 +207,7 @@ describe('two machines', () => {
       expect((await first.exec(read)).status).toBe(0);
       expect((await second.exec(read)).output).toContain('Invalid exchange');
       const taken = await takeOver(second, 2, 'after-fenced', type);
-      expect(taken.fitness.outcome).toMatchObject({ status: 0 });
+      expect(taken.preflight.outcome).toMatchObject({ status: 0 });
       expect(taken.start.outcome).toMatchObject({ status: 0 });
       expect(taken.monitor.outcome).toMatchObject({ status: 0 });
       for (const command of [read, write]) {

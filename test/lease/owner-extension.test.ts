@@ -1,11 +1,11 @@
 /** The owner's steps towards a long lease, and back. */
 import { describe, expect, it } from 'vitest';
-import { OwnerExtension, wishFor } from '../../src/lease/owner-extension.ts';
+import { OwnerExtension, requestFor } from '../../src/lease/owner-extension.ts';
 
 type Facts = Parameters<OwnerExtension['step']>[0];
 
 const TERMS = { purpose: 'disarm', forMs: 60_000 } as const;
-const WISH = { ...TERMS, key: 1 };
+const REQUEST = { ...TERMS, key: 1 };
 const RESTART = { purpose: 'restart', forMs: 10_000, key: 0 } as const;
 const ORDINARY = { isExtended: false, isSettled: true };
 const LONG = { isExtended: true, isSettled: true };
@@ -15,7 +15,7 @@ const entry = (id: string) => ({ ...TERMS, id, isHeld: false, isSilent: false })
 /** The daemon of incarnation 7. A fact stays until a later step changes it. */
 function anOwner() {
   const extension = new OwnerExtension(7);
-  let facts: Facts = { committed: null, wish: null, lease: ORDINARY, isUnheard: false };
+  let facts: Facts = { committed: null, request: null, lease: ORDINARY, isUnheard: false };
   const step = (changes: Partial<Facts> = {}, now = 1_000) => {
     facts = { ...facts, ...changes };
     return extension.step(facts, now);
@@ -26,7 +26,7 @@ function anOwner() {
 /** It has asked for `7-1` at 1000 ms. */
 function asking() {
   const owner = anOwner();
-  owner.step({ wish: WISH });
+  owner.step({ request: REQUEST });
   return owner;
 }
 
@@ -37,11 +37,11 @@ function holding() {
   return owner;
 }
 
-describe('an owner that wishes an extension', () => {
+describe('an owner that requests an extension', () => {
   it('asks once, and keeps its ordinary lease until the commit', () => {
     const { step } = anOwner();
     expect(step()).toBeNull();
-    expect(step({ wish: WISH })).toEqual({ kind: 'extend', id: '7-1', ...TERMS });
+    expect(step({ request: REQUEST })).toEqual({ kind: 'extend', id: '7-1', ...TERMS });
     expect(step({}, 60_999)).toBeNull();
   });
 
@@ -66,9 +66,9 @@ describe('an owner that wishes an extension', () => {
     expect(asking().step({ committed: entry('7-1') }, 61_000)).toEqual(GIVE_UP);
   });
 
-  it('ends one whose commit comes after the wish has gone', () => {
+  it('ends one whose commit comes after the request has gone', () => {
     const { step } = asking();
-    expect([step({ wish: null }), step()]).toEqual([GIVE_UP, null]);
+    expect([step({ request: null }), step()]).toEqual([GIVE_UP, null]);
     expect(step({ committed: entry('7-1') })).toEqual(GIVE_UP);
     expect(step()).toMatchObject({ kind: 'end-extension', id: '7-1' });
   });
@@ -76,8 +76,8 @@ describe('an owner that wishes an extension', () => {
 
 describe('an owner that holds an extension', () => {
   it.each<[string, Partial<Facts>]>([
-    ['the wish has gone', { wish: null }],
-    ['the operator has disarmed again', { wish: { ...WISH, key: 2 } }],
+    ['the request has gone', { request: null }],
+    ['the operator has disarmed again', { request: { ...REQUEST, key: 2 } }],
     ['the log has ended it', { committed: null }],
     ['the log holds another one', { committed: entry('7-9') }],
   ])('gives it up when %s', (_, changes) => {
@@ -86,14 +86,14 @@ describe('an owner that holds an extension', () => {
 
   it('reports the end only after the guardian has an ordinary lease', () => {
     const { step } = holding();
-    step({ wish: null });
+    step({ request: null });
     expect(step({ lease: { ...LONG, isSettled: false } })).toBeNull();
     expect(step({ lease: ORDINARY })).toMatchObject({ kind: 'end-extension', id: '7-1' });
   });
 
   it('asks for the next one under a new id, after the end of the first is committed', () => {
     const { step } = holding();
-    step({ wish: { ...WISH, key: 2 } });
+    step({ request: { ...REQUEST, key: 2 } });
     step({ lease: ORDINARY });
     expect([step(), step()]).toEqual([null, null]);
     step({ committed: null });
@@ -106,12 +106,12 @@ describe('a new daemon with an inherited extension', () => {
 
   it('keeps it until its peers hear it', () => {
     const { step } = anOwner();
-    expect(step({ ...inherited, wish: WISH })).toBeNull();
+    expect(step({ ...inherited, request: REQUEST })).toBeNull();
     expect(step({ isUnheard: false })).toEqual(GIVE_UP);
   });
 
   it('does not wait for its peers if it must restart again', () => {
-    expect(anOwner().step({ ...inherited, wish: RESTART })).toEqual(GIVE_UP);
+    expect(anOwner().step({ ...inherited, request: RESTART })).toEqual(GIVE_UP);
   });
 
   it('shortens its lease at once if the log has ended the extension', () => {
@@ -119,25 +119,25 @@ describe('a new daemon with an inherited extension', () => {
   });
 });
 
-describe('the wish', () => {
+describe('the request', () => {
   const disarmed = { forMs: 60_000, expiresAtMs: 100_000, by: 'me' };
-  const wish = (wallMs: number, restartWithinMs: number | null = null) =>
-    wishFor({ disarmed, leaseMs: 6_000, restartWithinMs, wallMs });
+  const request = (wallMs: number, restartWithinMs: number | null = null) =>
+    requestFor({ disarmed, leaseMs: 6_000, restartWithinMs, wallMs });
 
   it('is the rest of a disarm', () => {
-    expect(wish(70_000)).toEqual({ purpose: 'disarm', forMs: 30_000, key: 100_000 });
+    expect(request(70_000)).toEqual({ purpose: 'disarm', forMs: 30_000, key: 100_000 });
   });
 
   it('is never more than the operator asked for, even with a wall clock that is behind', () => {
-    expect(wish(0)?.forMs).toBe(60_000);
+    expect(request(0)?.forMs).toBe(60_000);
   });
 
   it('ends when an ordinary lease covers the rest of the disarm', () => {
-    expect([wish(93_999)?.forMs, wish(94_000)]).toEqual([6_001, null]);
+    expect([request(93_999)?.forMs, request(94_000)]).toEqual([6_001, null]);
   });
 
   it('is the longer one of a disarm and a restart', () => {
-    expect(wish(83_999, 10_000)?.purpose).toBe('disarm');
-    expect(wish(84_000, 10_000)).toEqual({ purpose: 'restart', forMs: 16_000, key: 0 });
+    expect(request(83_999, 10_000)?.purpose).toBe('disarm');
+    expect(request(84_000, 10_000)).toEqual({ purpose: 'restart', forMs: 16_000, key: 0 });
   });
 });

@@ -12,15 +12,15 @@ import { failure, success } from '../../src/lib/result.ts';
 import { parseAddress } from '../../src/mesh/address.ts';
 import type { Identity } from '../../src/mesh/identity.ts';
 import { Endpoint } from '../../src/mesh/libp2p/endpoint.ts';
-import type { JoinRequest } from '../../src/mesh/libp2p/guest-connections.ts';
+import type { JoinAttempt } from '../../src/mesh/libp2p/guest-connections.ts';
 import { type AskOptions, askToJoin } from '../../src/mesh/libp2p/join-client.ts';
 import type { Libp2pMeshOptions } from '../../src/mesh/libp2p/libp2p-mesh.ts';
 import type { StreamKind } from '../../src/mesh/libp2p/link.ts';
 import { encodeHello } from '../../src/mesh/wire/hello.ts';
 import {
-  encodeWish,
+  encodeRequest,
   type JoinGrant,
-  MAX_WISH_BYTES,
+  MAX_REQUEST_BYTES,
   proofOf,
 } from '../../src/mesh/wire/join-protocol.ts';
 import { bearerOf, type JoinToken, oneTimeKey } from '../../src/mesh/wire/join-token.ts';
@@ -43,7 +43,7 @@ let endpoints: Endpoint[];
 let bearer: Identity;
 let token: JoinToken;
 let newcomer: Identity;
-let asked: JoinRequest[];
+let asked: JoinAttempt[];
 
 beforeEach(async () => {
   cluster = await Libp2pCluster.create(false);
@@ -102,7 +102,7 @@ async function start(
   return node;
 }
 
-/** The wish of an honest newcomer, from an address where nobody listens. */
+/** The request of an honest newcomer, from an address where nobody listens. */
 async function asking(changes: Partial<AskOptions> = {}): Promise<AskOptions> {
   const [port] = await freePorts('127.0.1.99', 1);
   const addresses = { red: `127.0.1.99:${port}` };
@@ -149,7 +149,7 @@ describe('the bearer of an invitation', () => {
       {
         invitation: bearer.peerId,
         over: 'red',
-        wish: { node: 'd', peerId: newcomer.peerId, addresses: options.addresses },
+        request: { node: 'd', peerId: newcomer.peerId, addresses: options.addresses },
       },
     ]);
   });
@@ -226,7 +226,7 @@ describe('the bearer of an invitation', () => {
       addresses: { red: '127.0.1.99:1' },
     };
     const proof = await proofOf({ ...claim, invitation: 'another' }, newcomer);
-    (await openJoin()).send(framed(encodeWish({ ...claim, proof })));
+    (await openJoin()).send(framed(encodeRequest({ ...claim, proof })));
     await cluster.until(() => refusals(victim).includes('JOIN_PROOF_WRONG'), 'it was refused');
     await cluster.until(() => connection.status !== 'open', 'it was hung up on');
   });
@@ -234,12 +234,12 @@ describe('the bearer of an invitation', () => {
   test.each([
     ['bytes that are no msgpack', () => framed(new Uint8Array(50).fill(0xc1))],
     [
-      'a value that is no wish',
+      'a value that is no request',
       () => framed(encode({ versions: { oldest: 1, newest: 1 }, node: 7 })),
     ],
     ['no version', () => framed(encode('let me in'))],
     ['a length beyond all bounds', () => new Uint8Array(9).fill(0xff)],
-    ['a wish that is too long', () => framed(new Uint8Array(MAX_WISH_BYTES + 1))],
+    ['a request that is too long', () => framed(new Uint8Array(MAX_REQUEST_BYTES + 1))],
   ])('%s: garbled, and over', async (_what, bytes) => {
     const [member] = inOrder();
     const victim = await start(member, { invited: [bearer.peerId] });

@@ -1,5 +1,5 @@
 /**
- * A leader's moment, told in few words: who lives, who is fit, what was granted. The planner's answer
+ * A leader's moment, told in few words: who lives, who is eligible, what was granted. The planner's answer
  * comes back as lines that read as a story.
  */
 import type { GroupDefinition, Member } from '../../src/cluster/definition.ts';
@@ -13,14 +13,14 @@ import { type PlannerInput, type PlannerOutput, plan } from '../../src/planner/p
 import { classOf } from '../../src/resources/manifests.ts';
 import { member } from '../cluster/a-cluster.ts';
 
-export const TIMES = { heartbeatMs: 50, silenceMs: 200, fitnessIntervalMs: 1_000 };
+export const TIMEOUTS = { heartbeatMs: 50, silenceMs: 200, preflightIntervalMs: 1_000 };
 export const L = 360;
 
 export type Seen = Partial<NodeView> & {
-  /** Groups that it could take: fit, verified just now. */
-  readonly fit?: readonly string[];
+  /** Groups that it could take: eligible, verified just now. */
+  readonly eligible?: readonly string[];
   /** Groups that it could not take, with the code. */
-  readonly unfit?: Readonly<Record<string, string>>;
+  readonly ineligible?: Readonly<Record<string, string>>;
 };
 
 const hears = { state: 'alive', silentMs: 10, hearsUs: true } as const;
@@ -62,10 +62,15 @@ export class Leader {
 
   view(): View {
     const nodes = Object.entries(this.seen).map(([node, seen]): [NodeId, NodeView] => {
-      const { fit = [], unfit = {}, ...rest } = seen;
-      const fitness = [
-        ...fit.map((group) => ({ group, fit: true, code: null, ageMs: 100 })),
-        ...Object.entries(unfit).map(([group, code]) => ({ group, fit: false, code, ageMs: 100 })),
+      const { eligible = [], ineligible = {}, ...rest } = seen;
+      const preflight = [
+        ...eligible.map((group) => ({ group, eligible: true, code: null, ageMs: 100 })),
+        ...Object.entries(ineligible).map(([group, code]) => ({
+          group,
+          eligible: false,
+          code,
+          ageMs: 100,
+        })),
       ];
       const base = {
         node,
@@ -74,7 +79,7 @@ export class Leader {
         incarnation: 1,
         links: {},
       } as const;
-      const said = { silentMs: 0, heardByOthers: false, fitness, groups: [], lateMs: 0 };
+      const said = { silentMs: 0, heardByOthers: false, preflight, groups: [], lateMs: 0 };
       return [node, { ...base, ...said, ...rest }];
     });
     return { self: 'n1', nodes: Object.fromEntries(nodes), hears: [] };
@@ -96,7 +101,7 @@ export class Leader {
       bootstrapGroups: this.bootstrapGroups,
       classOf,
       inFlight: this.inFlight,
-      times: TIMES,
+      timeouts: TIMEOUTS,
       electionMs: this.electionMs,
       ages: this.ages.observe(this.state, view, this.now),
     };

@@ -17,7 +17,7 @@ const disarmed = applyAll(
 );
 
 function aLeader(state: ClusterState, owner: Seen): Leader {
-  return new Leader(state, { n1: owner, n2: alive({ fit: ['web'] }), n3: alive() });
+  return new Leader(state, { n1: owner, n2: alive({ eligible: ['web'] }), n3: alive() });
 }
 
 function tended(state: ClusterState, owner: Seen, wallMs = 0) {

@@ -4,8 +4,8 @@ import { canMove } from '../../src/planner/planner.ts';
 import { applyAll, founded, serving } from '../cluster/a-cluster.ts';
 import { alive, dead, Leader, runs, type Seen } from './a-plan.ts';
 
-const fit = alive({ fit: ['web'] });
-const usual = { n1: alive(runs(1)), n2: fit, n3: dead() };
+const eligible = alive({ eligible: ['web'] });
+const usual = { n1: alive(runs(1)), n2: eligible, n3: dead() };
 
 function answer(
   state: typeof serving,
@@ -13,7 +13,7 @@ function answer(
   seen: Readonly<Record<string, Seen>> = usual,
 ) {
   const result = canMove(
-    { state, view: new Leader(state, seen).view(), maxFitnessAgeMs: 6_200 },
+    { state, view: new Leader(state, seen).view(), maxPreflightAgeMs: 6_200 },
     'web',
     to,
   );
@@ -28,7 +28,7 @@ const maintenance: Command = {
 };
 
 describe('may the group be moved', () => {
-  test('to a fit node, or anywhere when there is one', () => {
+  test('to an eligible node, or anywhere when there is one', () => {
     expect(answer(serving, 'n2')).toBe('yes');
     expect(answer(serving, null)).toBe('yes');
   });
@@ -37,7 +37,7 @@ describe('may the group be moved', () => {
     expect(answer(serving, 'n1')).toBe('ALREADY_OWNER n1 owns web');
     expect(answer(serving, 'n9')).toBe('UNKNOWN_NODE node n9');
     expect(answer(serving, 'n3')).toBe('NODE_NOT_ELIGIBLE n3: not heard');
-    const blind = { ...usual, n2: alive({ unfit: { web: 'DISK_MISSING' } }) };
+    const blind = { ...usual, n2: alive({ ineligible: { web: 'DISK_MISSING' } }) };
     expect(answer(serving, null, blind)).toBe('NODE_NOT_ELIGIBLE n2: DISK_MISSING; n3: not heard');
   });
 
@@ -53,8 +53,10 @@ describe('may the group be moved', () => {
     expect(answer(applyAll(serving, away), 'n2')).toBe('WRONG_PHASE web is releasing');
     expect(answer(applyAll(serving, maintenance), 'n2')).toBe('IN_MAINTENANCE web');
     const view = new Leader(serving, usual).view();
-    expect(canMove({ state: serving, view, maxFitnessAgeMs: 6_200 }, 'mail', 'n2')).toMatchObject({
-      error: { code: 'UNKNOWN_GROUP' },
-    });
+    expect(canMove({ state: serving, view, maxPreflightAgeMs: 6_200 }, 'mail', 'n2')).toMatchObject(
+      {
+        error: { code: 'UNKNOWN_GROUP' },
+      },
+    );
   });
 });

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { whatIf } from '../../src/operator/what-if/what-if.ts';
 import { BATCH, SMALL_BATCH, WINDOW_MS } from '../../src/planner/pace.ts';
 import { applyAll, assign, definition, founded } from '../cluster/a-cluster.ts';
-import { alive, dead, Leader, TIMES } from './a-plan.ts';
+import { alive, dead, Leader, TIMEOUTS } from './a-plan.ts';
 
 const NAMES = Array.from({ length: 2 * BATCH + 5 }, (_, i) => `g${String(i).padStart(2, '0')}`);
 
@@ -21,11 +21,11 @@ function aLoss(): Leader {
     return [
       assign(group, 0, 'n3'),
       { kind: 'fenced' as const, ...on, disk: 'disk' },
-      { kind: 'serving' as const, ...on, stamps: [] },
+      { kind: 'serving' as const, ...on, timings: [] },
     ];
   });
   const state = applyAll(founded, ...defined, ...served);
-  return new Leader(state, { n1: alive({ fit: NAMES }), n2: alive(), n3: dead(2_000) });
+  return new Leader(state, { n1: alive({ eligible: NAMES }), n2: alive(), n3: dead(2_000) });
 }
 
 const POLICY = {
@@ -60,7 +60,7 @@ it('one batch at a time, the most important first, and the others know why they 
 
 it('a node that runs late gets less at once', () => {
   const leader = aLoss();
-  leader.seen = { ...leader.seen, n1: alive({ fit: NAMES, lateMs: 80 }) };
+  leader.seen = { ...leader.seen, n1: alive({ eligible: NAMES, lateMs: 80 }) };
   expect(assigned(leader)).toHaveLength(SMALL_BATCH);
 });
 
@@ -79,7 +79,7 @@ it('what is on its way counts, what was begun a window ago does not, served or n
 
 it('what if: all of them find their place', () => {
   const { state, view } = aLoss().input();
-  const answer = whatIf({ state, view, times: TIMES, wallMs: null }, []);
+  const answer = whatIf({ state, view, timeouts: TIMEOUTS, wallMs: null }, []);
   if (!answer.ok) throw new Error(answer.error.code);
   expect(NAMES.map((name) => answer.value.owners[name])).toEqual(NAMES.map(() => 'n1'));
 });

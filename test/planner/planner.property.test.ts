@@ -108,7 +108,7 @@ class World {
 
   #report(node: string, what: Trouble['what'], group: string, expectedEpoch: number): void {
     const guard = { group, expectedEpoch, node } as const;
-    if (what === 'serves') this.#apply({ kind: 'serving', ...guard, stamps: [] });
+    if (what === 'serves') this.#apply({ kind: 'serving', ...guard, timings: [] });
     if (what === 'fails') {
       this.hosts[node]?.runs.delete(group);
       this.#apply({ kind: 'takeover-failed', ...guard, code: 'MOUNT', detail: '' });
@@ -189,8 +189,8 @@ class World {
       });
       const free = GROUPS.filter((group) => !host.runs.has(group));
       const seen = host.disk
-        ? { fit: free }
-        : { unfit: Object.fromEntries(free.map((group) => [group, 'DISK_MISSING'])) };
+        ? { eligible: free }
+        : { ineligible: Object.fromEntries(free.map((group) => [group, 'DISK_MISSING'])) };
       return [node, alive({ ...seen, groups, incarnation: host.life })];
     });
     return Object.fromEntries(entries);

@@ -5,7 +5,7 @@ import { MAX_EPOCH } from '../../src/lib/ids.ts';
 import { applyAll, assign, definition, founded, serving } from '../cluster/a-cluster.ts';
 import { alive, dead, Leader, runs, type Seen } from './a-plan.ts';
 
-const fit = alive({ fit: ['web'] });
+const eligible = alive({ eligible: ['web'] });
 const owner = alive(runs(1));
 const onN2 = { group: 'web', expectedEpoch: 1, node: 'n2' } as const;
 
@@ -14,7 +14,7 @@ const servedByN2 = applyAll(
   founded,
   assign('web', 0, 'n2'),
   { kind: 'fenced', ...onN2, disk: 'disk' },
-  { kind: 'serving', ...onN2, stamps: [] },
+  { kind: 'serving', ...onN2, timings: [] },
 );
 const mode = (
   subject: Extract<Command, { kind: 'set-mode' }>['subject'],
@@ -64,8 +64,8 @@ describe('a cluster that does not exist yet', () => {
     leader.plan();
     for (const { key } of leader.last?.proposals ?? []) leader.inFlight.add(key);
     expect(leader.plan()).toEqual([]);
-    const fitEverywhere = { n1: fit, n2: fit, n3: fit };
-    const half = new Leader(founded, fitEverywhere);
+    const eligibleEverywhere = { n1: eligible, n2: eligible, n3: eligible };
+    const half = new Leader(founded, eligibleEverywhere);
     half.bootstrapGroups = [definition('web'), definition('db')];
     expect(half.plan()).toEqual(['define db', 'web waits: BOOT_GRACE']);
   });
@@ -83,7 +83,7 @@ describe('a cluster that does not exist yet', () => {
   });
 
   test('a definition that contradicts itself is reported, not written', () => {
-    const leader = new Leader(founded, { n1: fit, n2: fit, n3: fit });
+    const leader = new Leader(founded, { n1: eligible, n2: eligible, n3: eligible });
     leader.bootstrapGroups = [{ ...definition('db'), group: 'no name' }];
     expect(leader.plan()).toEqual(['assign web@0 to n1: boot, boot']);
     expect(leader.last?.refused).toMatchObject([{ code: 'INVALID_DEFINITION' }]);
@@ -103,43 +103,45 @@ describe('a group that is started for the first time', () => {
     by: 'op',
   });
 
-  test('goes to the preferred node at once when that is fit', () => {
-    expect(young(prefersN3, { n1: fit, n2: fit, n3: fit }).plan()).toEqual([
+  test('goes to the preferred node at once when that is eligible', () => {
+    expect(young(prefersN3, { n1: eligible, n2: eligible, n3: eligible }).plan()).toEqual([
       'assign web@0 to n3: boot, boot',
     ]);
   });
 
   test('waits a little for the preferred node to appear, then goes to the best', () => {
-    const leader = young(prefersN3, { n1: fit, n2: fit, n3: dead(null) });
+    const leader = young(prefersN3, { n1: eligible, n2: eligible, n3: dead(null) });
     expect(leader.plan()).toEqual(['web waits: BOOT_GRACE for 1900']);
     leader.now += 1_900;
     expect(leader.plan()).toEqual(['assign web@0 to n2: boot, boot']);
   });
 
-  test('does not wait for a node that has said that it is unfit', () => {
-    const unfit = alive({ unfit: { web: 'DISK_MISSING' } });
-    expect(young(prefersN3, { n1: fit, n2: fit, n3: unfit }).plan()).toEqual([
+  test('does not wait for a node that has said that it is ineligible', () => {
+    const ineligible = alive({ ineligible: { web: 'DISK_MISSING' } });
+    expect(young(prefersN3, { n1: eligible, n2: eligible, n3: ineligible }).plan()).toEqual([
       'assign web@0 to n2: boot, boot',
     ]);
   });
 
   test('stays where it is when no node reaches its disk, and says why for each', () => {
-    const no = alive({ unfit: { web: 'DISK_MISSING' } });
+    const no = alive({ ineligible: { web: 'DISK_MISSING' } });
     const leader = new Leader(founded, { n1: no, n2: no, n3: dead() });
-    expect(leader.plan()).toEqual(['web waits: NO_FIT_NODE']);
+    expect(leader.plan()).toEqual(['web waits: NO_ELIGIBLE_NODE']);
     expect(leader.last?.waiting[0]?.why).toBe('n1: DISK_MISSING; n2: DISK_MISSING; n3: not heard');
   });
 
-  const stale = [{ group: 'web', fit: true, code: null, ageMs: 7_000 }];
+  const stale = [{ group: 'web', eligible: true, code: null, ageMs: 7_000 }];
   const deaf = { 'net-a': { state: 'alive', silentMs: 1, hearsUs: false } } as const;
   test.each([
-    ['that has verified its disk too long ago', alive({ fitness: stale })],
+    ['that has verified its disk too long ago', alive({ preflight: stale })],
     ['that has said nothing', alive()],
-    ['that does not hear us', alive({ fit: ['web'], links: deaf })],
-    ['that is suspect', alive({ fit: ['web'], state: 'suspect' })],
+    ['that does not hear us', alive({ eligible: ['web'], links: deaf })],
+    ['that is suspect', alive({ eligible: ['web'], state: 'suspect' })],
   ])('does not go to a node %s', (_what, seen) => {
-    expect(new Leader(founded, { n2: seen }).plan()).toEqual(['web waits: NO_FIT_NODE']);
-    expect(new Leader(founded, { n2: fit }).plan()).toEqual(['assign web@0 to n2: boot, boot']);
+    expect(new Leader(founded, { n2: seen }).plan()).toEqual(['web waits: NO_ELIGIBLE_NODE']);
+    expect(new Leader(founded, { n2: eligible }).plan()).toEqual([
+      'assign web@0 to n2: boot, boot',
+    ]);
   });
 });
 
@@ -147,17 +149,17 @@ describe('a takeover fails', () => {
   const first = applyAll(founded, assign('web', 0, 'n2'), failed());
 
   test('the next node that has not failed takes it', () => {
-    expect(new Leader(first, { n1: fit, n2: fit, n3: fit }).plan()).toEqual([
+    expect(new Leader(first, { n1: eligible, n2: eligible, n3: eligible }).plan()).toEqual([
       'assign web@1 to n1: boot, reported',
     ]);
   });
 
   test('an owner whose daemon was started anew has not failed', () => {
     const restarted = applyAll(servedByN2, failed('OWNER_RESTARTED'));
-    expect(new Leader(restarted, { n1: fit, n2: fit, n3: fit }).plan()).toEqual([
+    expect(new Leader(restarted, { n1: eligible, n2: eligible, n3: eligible }).plan()).toEqual([
       'assign web@1 to n2: restart, reported',
     ]);
-    const away = new Leader(restarted, { n1: fit, n2: alive(), n3: fit });
+    const away = new Leader(restarted, { n1: eligible, n2: alive(), n3: eligible });
     expect(away.plan()).toEqual(['assign web@1 to n1: failover, reported']);
   });
 
@@ -171,17 +173,17 @@ describe('a takeover fails', () => {
       assign('web', 2, 'n2'),
       { kind: 'takeover-failed', ...guard, expectedEpoch: 3, code: 'OWNER_RESTARTED', detail: '' },
     );
-    expect(new Leader(again, { n1: alive(), n2: fit, n3: fit }).plan()).toEqual([
+    expect(new Leader(again, { n1: alive(), n2: eligible, n3: eligible }).plan()).toEqual([
       'assign web@3 to n3: boot, reported',
     ]);
   });
 
   test('an owner that stopped by itself is asked again only when nobody else can', () => {
     const gaveUp = applyAll(servedByN2, stopped);
-    expect(new Leader(gaveUp, { n1: fit, n2: fit, n3: fit }).plan()).toEqual([
+    expect(new Leader(gaveUp, { n1: eligible, n2: eligible, n3: eligible }).plan()).toEqual([
       'assign web@1 to n1: failover, reported',
     ]);
-    expect(new Leader(gaveUp, { n1: alive(), n2: fit, n3: alive() }).plan()).toEqual([
+    expect(new Leader(gaveUp, { n1: alive(), n2: eligible, n3: alive() }).plan()).toEqual([
       'assign web@1 to n2: restart, reported',
     ]);
   });
@@ -191,13 +193,21 @@ describe('a move', () => {
   const moving = applyAll(servedByN2, release('n3'));
 
   test('nobody comes before the owner has stopped', () => {
-    const leader = new Leader(moving, { n1: fit, n2: alive(runs(1, 'stopping')), n3: fit });
+    const leader = new Leader(moving, {
+      n1: eligible,
+      n2: alive(runs(1, 'stopping')),
+      n3: eligible,
+    });
     leader.now = leader.leaderSinceMs + 1_000;
     expect(leader.plan()).toEqual(['web waits: OWNER_STOPPING for 69000']);
   });
 
   test('an owner that should have stopped long ago is not waited for (pain 11: waited for for ever)', () => {
-    const leader = new Leader(moving, { n1: fit, n2: alive(runs(1, 'stopping')), n3: fit });
+    const leader = new Leader(moving, {
+      n1: eligible,
+      n2: alive(runs(1, 'stopping')),
+      n3: eligible,
+    });
     leader.now = leader.leaderSinceMs + 70_000;
     expect(leader.plan()).toEqual(['assign web@1 to n3: move, reported']);
     const alone = new Leader(moving, { n2: alive(runs(1, 'stopping')) });
@@ -205,30 +215,34 @@ describe('a move', () => {
   });
 
   test('then the node that was asked for, without a wait', () => {
-    const leader = new Leader(applyAll(moving, stopped), { n1: fit, n2: fit, n3: fit });
+    const leader = new Leader(applyAll(moving, stopped), {
+      n1: eligible,
+      n2: eligible,
+      n3: eligible,
+    });
     leader.ledger.granted('web', 1, leader.now);
     expect(leader.plan()).toEqual(['assign web@1 to n3: move, operator']);
   });
 
-  test('to a node that became unfit meanwhile: the best other, the old owner last', () => {
+  test('to a node that became ineligible meanwhile: the best other, the old owner last', () => {
     const gone = applyAll(moving, stopped);
-    expect(new Leader(gone, { n1: fit, n2: fit, n3: dead() }).plan()).toEqual([
+    expect(new Leader(gone, { n1: eligible, n2: eligible, n3: dead() }).plan()).toEqual([
       'assign web@1 to n1: move, operator',
     ]);
-    expect(new Leader(gone, { n1: alive(), n2: fit, n3: dead() }).plan()).toEqual([
+    expect(new Leader(gone, { n1: alive(), n2: eligible, n3: dead() }).plan()).toEqual([
       'assign web@1 to n2: move, operator',
     ]);
   });
 
   test('whose owner dies on the way does not wait for it to stop', () => {
-    const leader = new Leader(moving, { n1: fit, n2: dead(), n3: fit });
+    const leader = new Leader(moving, { n1: eligible, n2: dead(), n3: eligible });
     leader.ledger.granted('web', 1, leader.now - 260);
     expect(leader.plan()).toEqual(['assign web@1 to n3: failover, silence, wait 100']);
   });
 
   test('of an owner that never began to run it ends by itself', () => {
     const early = applyAll(founded, assign('web', 0, 'n2'), release('n3'));
-    const leader = new Leader(early, { n1: fit, n2: fit, n3: fit });
+    const leader = new Leader(early, { n1: eligible, n2: eligible, n3: eligible });
     leader.plan();
     leader.now += 450;
     expect(leader.plan()).toEqual(['assign web@1 to n3: move, reported']);
@@ -238,7 +252,7 @@ describe('a move', () => {
 describe('standby and maintenance', () => {
   test('a node in standby gives its groups away', () => {
     const state = applyAll(serving, mode({ kind: 'node', node: 'n1' }, 'standby'));
-    const leader = new Leader(state, { n1: owner, n2: fit, n3: fit });
+    const leader = new Leader(state, { n1: owner, n2: eligible, n3: eligible });
     expect(leader.plan()).toEqual(['release web@1 to n2']);
     leader.inFlight.add('release:web');
     expect(leader.plan()).toEqual([]);
@@ -247,43 +261,43 @@ describe('standby and maintenance', () => {
   test('but keeps them while nobody else can serve them', () => {
     const state = applyAll(serving, mode({ kind: 'node', node: 'n1' }, 'standby'));
     const leader = new Leader(state, { n1: owner, n2: alive(), n3: dead() });
-    expect(leader.plan()).toEqual(['web waits: NO_FIT_NODE']);
+    expect(leader.plan()).toEqual(['web waits: NO_ELIGIBLE_NODE']);
   });
 
   test('a node that leaves the cluster gives its groups away, and is no place to go', () => {
     const by = 'op';
     const leaves = { kind: 'set-role', node: 'n1', role: 'leaving', by } as const;
     const state = applyAll(serving, leaves);
-    expect(new Leader(state, { n1: owner, n2: fit, n3: fit }).plan()).toEqual([
+    expect(new Leader(state, { n1: owner, n2: eligible, n3: eligible }).plan()).toEqual([
       'release web@1 to n2',
     ]);
     expect(new Leader(state, { n1: owner, n2: alive(), n3: dead() }).plan()).toEqual([
-      'web waits: NO_FIT_NODE',
+      'web waits: NO_ELIGIBLE_NODE',
     ]);
     expect(
-      new Leader(applyAll(servedByN2, leaves), { n1: fit, n2: dead(), n3: fit }).plan(),
+      new Leader(applyAll(servedByN2, leaves), { n1: eligible, n2: dead(), n3: eligible }).plan(),
     ).toEqual(['assign web@1 to n3: failover, silence']);
   });
 
   test('a node in standby is no place to go', () => {
     const state = applyAll(servedByN2, mode({ kind: 'node', node: 'n1' }, 'standby'));
-    expect(new Leader(state, { n1: fit, n2: dead(), n3: fit }).plan()).toEqual([
+    expect(new Leader(state, { n1: eligible, n2: dead(), n3: eligible }).plan()).toEqual([
       'assign web@1 to n3: failover, silence',
     ]);
   });
 
   test('a group in standby is stopped and stays so, and starts again when it is online', () => {
     const asleep = applyAll(servedByN2, mode({ kind: 'group', group: 'web' }, 'standby'));
-    const up = { n1: fit, n2: owner, n3: fit };
+    const up = { n1: eligible, n2: owner, n3: eligible };
     const leader = new Leader(asleep, up);
     const asked = leader.command();
     expect(asked).toMatchObject({ kind: 'release', to: null });
     const down = applyAll(asleep, asked ?? stopped, stopped);
-    expect(new Leader(down, { n1: fit, n2: fit, n3: fit }).plan()).toEqual([
+    expect(new Leader(down, { n1: eligible, n2: eligible, n3: eligible }).plan()).toEqual([
       'web waits: GROUP_STANDBY',
     ]);
     const awake = applyAll(down, mode({ kind: 'group', group: 'web' }, 'online'));
-    expect(new Leader(awake, { n1: fit, n2: fit, n3: fit }).plan()).toEqual([
+    expect(new Leader(awake, { n1: eligible, n2: eligible, n3: eligible }).plan()).toEqual([
       'assign web@1 to n1: boot, boot',
     ]);
   });
@@ -294,14 +308,14 @@ describe('standby and maintenance', () => {
     ['the owner', { kind: 'node', node: 'n2' }],
   ] as const)('%s in maintenance: a dead owner is replaced as it is without', (_what, subject) => {
     const state = applyAll(servedByN2, mode(subject, 'maintenance'));
-    expect(new Leader(state, { n1: fit, n2: dead(), n3: fit }).plan()).toEqual(
-      new Leader(servedByN2, { n1: fit, n2: dead(), n3: fit }).plan(),
+    expect(new Leader(state, { n1: eligible, n2: dead(), n3: eligible }).plan()).toEqual(
+      new Leader(servedByN2, { n1: eligible, n2: dead(), n3: eligible }).plan(),
     );
   });
 });
 
 test('a plan is the same when it is asked for twice', () => {
-  const leader = new Leader(servedByN2, { n1: fit, n2: dead(), n3: fit });
+  const leader = new Leader(servedByN2, { n1: eligible, n2: dead(), n3: eligible });
   leader.plan();
   const once = leader.last;
   leader.plan();
@@ -309,7 +323,7 @@ test('a plan is the same when it is asked for twice', () => {
 });
 
 test('a command with the epoch of an applied assignment cannot be applied twice', () => {
-  const leader = new Leader(servedByN2, { n1: fit, n2: dead(), n3: fit });
+  const leader = new Leader(servedByN2, { n1: eligible, n2: dead(), n3: eligible });
   const command = leader.command();
   expect(command).toBeDefined();
   leader.state = applyAll(servedByN2, command ?? stopped);
@@ -318,6 +332,6 @@ test('a command with the epoch of an applied assignment cannot be applied twice'
 
 test('what the state refuses is told to whoever asks why the group waits', () => {
   const spent = { ...servedByN2, lastEpoch: MAX_EPOCH };
-  const leader = new Leader(spent, { n1: fit, n2: dead(), n3: fit });
+  const leader = new Leader(spent, { n1: eligible, n2: dead(), n3: eligible });
   expect(leader.plan()).toEqual(['web waits: EPOCHS_EXHAUSTED']);
 });

@@ -120,7 +120,7 @@ class World {
       const { owner, phase, epoch } = group;
       if (owner === null || !this.#up.has(owner)) continue;
       const guard = { group: name, expectedEpoch: epoch, node: owner } as const;
-      if (phase === 'taking-over') this.#commit({ kind: 'serving', ...guard, stamps: [] });
+      if (phase === 'taking-over') this.#commit({ kind: 'serving', ...guard, timings: [] });
       if (phase === 'releasing') {
         this.#commit({ kind: 'stopped', ...guard, clean: true, proof: 'owner', secret: null });
       }
@@ -165,8 +165,8 @@ class World {
             ? [{ group, epoch, state: phase === 'releasing' ? 'stopping' : 'serving' }]
             : [],
         );
-        const fit = GROUPS.filter((name) => !runs.some(({ group }) => group === name));
-        return [node, alive({ fit, groups: runs as never })];
+        const eligible = GROUPS.filter((name) => !runs.some(({ group }) => group === name));
+        return [node, alive({ eligible, groups: runs as never })];
       }),
     );
   }

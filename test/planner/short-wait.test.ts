@@ -13,7 +13,7 @@ const SHORT = { shortWaitMs: 50 };
 
 function aLeader(voided = 'n2', limits: object = SHORT): Leader {
   const leader = new Leader(state, {
-    n1: alive({ fit: ['web'] }),
+    n1: alive({ eligible: ['web'] }),
     n2: dead(100, { isDark: true }),
   });
   leader.ledger.limit({ leaseMs: L, clockDrift: 0, ...limits });

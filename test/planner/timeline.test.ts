@@ -1,16 +1,16 @@
 import { describe, expect, test } from 'vitest';
-import type { Phase, PhaseStamp } from '../../src/lib/phases.ts';
+import type { Phase, PhaseTiming } from '../../src/lib/phases.ts';
 import type { Timeline } from '../../src/operator/api/operator.ts';
 import { timelines, waitedMs } from '../../src/planner/timeline.ts';
 import { applyAll, assign, serving } from '../cluster/a-cluster.ts';
 
-const stamp = (
+const timing = (
   node: string,
   phase: Phase,
   startedMs: number,
   durationMs: number,
   incarnation = 1,
-): PhaseStamp => ({ phase, node, startedMs, durationMs, incarnation });
+): PhaseTiming => ({ phase, node, startedMs, durationMs, incarnation });
 
 const onN2 = { group: 'web', expectedEpoch: 2, node: 'n2' } as const;
 
@@ -24,7 +24,7 @@ const failover = applyAll(
       perInterconnectMs: { 'net-a': 230.4, 'net-b': 241 },
       detail: 'silent on every interconnect',
     },
-    stamps: [stamp('n3', 'detect', 1_000, 240), stamp('n3', 'elect', 1_240, 20)],
+    timings: [timing('n3', 'detect', 1_000, 240), timing('n3', 'elect', 1_240, 20)],
   }),
   // The leader learns how long the decision took when it is committed.
   {
@@ -32,19 +32,19 @@ const failover = applyAll(
     group: 'web',
     expectedEpoch: 2,
     node: 'n3',
-    stamps: [stamp('n3', 'decide', 1_260, 5)],
+    timings: [timing('n3', 'decide', 1_260, 5)],
   },
   { kind: 'fenced', ...onN2, disk: 'disk' },
   {
     kind: 'serving',
     ...onN2,
-    stamps: [
-      stamp('n2', 'fence', 900_000, 8),
-      stamp('n2', 'fence', 900_001, 9), // the second disk, in parallel
-      stamp('n2', 'mount', 900_010, 60),
-      stamp('n2', 'address', 900_020, 45), // beside the mount
-      stamp('n2', 'application', 900_070, 12),
-      stamp('n2', 'serve', 900_082, 18),
+    timings: [
+      timing('n2', 'fence', 900_000, 8),
+      timing('n2', 'fence', 900_001, 9), // the second disk, in parallel
+      timing('n2', 'mount', 900_010, 60),
+      timing('n2', 'address', 900_020, 45), // beside the mount
+      timing('n2', 'application', 900_070, 12),
+      timing('n2', 'serve', 900_082, 18),
     ],
   },
 );
@@ -74,7 +74,7 @@ describe('timelines', () => {
       serve: 18,
     });
     expect(line?.totalMs).toBe(265 + 100);
-    expect(line?.stamps.map(({ phase }) => phase)).toEqual([
+    expect(line?.timings.map(({ phase }) => phase)).toEqual([
       ...['detect', 'elect', 'decide', 'fence', 'fence'],
       ...['mount', 'address', 'application', 'serve'],
     ]);
@@ -83,29 +83,29 @@ describe('timelines', () => {
   test('a leader that takes the group itself has one clock', () => {
     const own = applyAll(
       serving,
-      assign('web', 1, 'n2', { stamps: [stamp('n2', 'detect', 100, 200)] }),
-      { kind: 'serving', ...onN2, stamps: [stamp('n2', 'serve', 350, 50)] },
+      assign('web', 1, 'n2', { timings: [timing('n2', 'detect', 100, 200)] }),
+      { kind: 'serving', ...onN2, timings: [timing('n2', 'serve', 350, 50)] },
     );
     expect(timelines(own.history)[1]?.totalMs).toBe(300);
   });
 
   test('what no phase accounts for is waiting, on each clock for itself', () => {
-    const stamps = [
-      stamp('n3', 'detect', 0, 100),
-      stamp('n3', 'decide', 130, 5),
-      stamp('n2', 'mount', 900_000, 200),
-      stamp('n2', 'fence', 900_010, 20), // within the mount
-      stamp('n2', 'address', 904_200, 10),
+    const timings = [
+      timing('n3', 'detect', 0, 100),
+      timing('n3', 'decide', 130, 5),
+      timing('n2', 'mount', 900_000, 200),
+      timing('n2', 'fence', 900_010, 20), // within the mount
+      timing('n2', 'address', 904_200, 10),
     ];
-    expect(waitedMs(stamps)).toBe(30 + 4_000);
+    expect(waitedMs(timings)).toBe(30 + 4_000);
     expect(waitedMs([])).toBe(0);
   });
 
   test('another life of the same node is another clock', () => {
     const reborn = applyAll(
       serving,
-      assign('web', 1, 'n2', { stamps: [stamp('n2', 'detect', 900_000, 200, 1)] }),
-      { kind: 'serving', ...onN2, stamps: [stamp('n2', 'serve', 5, 50, 2)] },
+      assign('web', 1, 'n2', { timings: [timing('n2', 'detect', 900_000, 200, 1)] }),
+      { kind: 'serving', ...onN2, timings: [timing('n2', 'serve', 5, 50, 2)] },
     );
     expect(timelines(reborn.history)[1]?.totalMs).toBe(250);
   });

@@ -6,8 +6,8 @@ import { aVolume, usingVolume } from '../volume/a-volume.ts';
 import { former, member, volume } from '../volume/a-volume-state.ts';
 import { alive, dead, Leader, runs, type Seen } from './a-plan.ts';
 
-const fit = { fit: ['web'] };
-const FIT = { n1: alive(fit), n2: alive(fit), n3: alive(fit) };
+const eligible = { eligible: ['web'] };
+const ELIGIBLE = { n1: alive(eligible), n2: alive(eligible), n3: alive(eligible) };
 const BOTH = volume('running', [member(1), member(2)]);
 const on = (state: ClusterState, shared: VolumeState) => ({ ...state, volumes: { shared } });
 
@@ -21,7 +21,7 @@ const unowned = applyAll(on({ ...founded, lastEpoch: 9 }, BOTH), {
 
 describe('a first start', () => {
   function booting(change: Partial<VolumeState> = {}): Leader {
-    const leader = new Leader(on(unowned, volume('running', [member(1)], change)), FIT);
+    const leader = new Leader(on(unowned, volume('running', [member(1)], change)), ELIGIBLE);
     leader.now = leader.leaderSinceMs + 5_000;
     return leader;
   }
@@ -47,10 +47,10 @@ describe('a group that n2 serves', () => {
     group: 'web',
     expectedEpoch: 10,
     node: 'n2',
-    stamps: [],
+    timings: [],
   });
-  const plan = (shared: VolumeState, n2: Seen = alive({ ...fit, ...runs(10) })) =>
-    new Leader(on(serving, shared), { ...FIT, n2 }).plan();
+  const plan = (shared: VolumeState, n2: Seen = alive({ ...eligible, ...runs(10) })) =>
+    new Leader(on(serving, shared), { ...ELIGIBLE, n2 }).plan();
   const failover = [expect.stringMatching(/^assign web@10 to n1: failover/)];
 
   it('stays while n2 is a member', () => {

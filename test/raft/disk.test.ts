@@ -1,5 +1,5 @@
 /**
- * The log disk: liveness does not wait for it, and it is part of fitness (hashicorp/raft#503,
+ * The log disk: liveness does not wait for it, and it is part of preflight (hashicorp/raft#503,
  * etcd#13527). Writes that queue up share their end; late ones vouch for nothing that was replaced.
  */
 import { describe, expect, test } from 'vitest';

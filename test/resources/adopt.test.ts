@@ -1,6 +1,6 @@
 /** What proves to a new daemon that a resource runs. */
 import { expect, it } from 'vitest';
-import { adoptPatiently } from '../../src/resources/adopt.ts';
+import { adoptWithRetries } from '../../src/resources/adopt.ts';
 import {
   type ActionContext,
   NOT_RUNNING,
@@ -33,7 +33,7 @@ async function adopting(
   const context = { signal: isLate ? AbortSignal.abort() : new AbortController().signal };
   const definition = resource('one', type);
   const clock = { now: () => 0, after: async () => void calls.push('pause') };
-  const outcome = await adoptPatiently(
+  const outcome = await adoptWithRetries(
     agent as ResourceAgent,
     definition,
     context as ActionContext,

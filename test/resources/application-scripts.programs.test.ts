@@ -131,7 +131,7 @@ describe('an application with commands of its own', () => {
     const definition = background();
     expect(await agent.start(definition, told({}))).toMatchObject({ status: 0 });
     expect(await agent.monitor(definition, told({}))).toMatchObject({ status: 0 });
-    expect(await agent.fitness(definition, told({}))).toMatchObject({ code: 'RESOURCE_HELD' });
+    expect(await agent.preflight(definition, told({}))).toMatchObject({ code: 'RESOURCE_HELD' });
     const heard: Outcome[] = [];
     agent.watch(definition, told({}), (outcome) => heard.push(outcome));
     process.kill(Number(read('pid')[0]), 'SIGKILL');

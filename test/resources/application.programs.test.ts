@@ -209,7 +209,7 @@ describe.each([
       await agent.prepare(definition, context);
       await toldAll('loaded');
       expect(await agent[verb](definition, context)).toMatchObject({ status: 0 });
-      expect(await agent.fitness(definition, context)).toMatchObject({ status: 0 });
+      expect(await agent.preflight(definition, context)).toMatchObject({ status: 0 });
       expect(log()).toBe('loaded\n');
     });
 

@@ -1,4 +1,4 @@
-/** Boot settings in a made-up /etc. The scenario `unfit-nodes` has a real disk and the real LVM. */
+/** Boot settings in a made-up /etc. The scenario `ineligible-nodes` has a real disk and the real LVM. */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -6,7 +6,7 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { monotonicClock } from '../../src/linux/clock.ts';
 import { OK } from '../../src/resources/agent.ts';
 import { createDiskAgent } from '../../src/resources/types/disk/agent.ts';
-import { withBootFitness } from '../../src/resources/types/disk/boot-fitness.ts';
+import { withBootPreflight } from '../../src/resources/types/disk/boot-preflight.ts';
 import { contextOf, resource } from './support/definitions.ts';
 
 const SERIAL = '600140500000000000000000000000a1';
@@ -23,12 +23,12 @@ function nodeWith(file: string, text: string) {
   writeFileSync(join(etc, file), text);
   const time = { nowMs: 0 };
   const clock = { now: () => time.nowMs, after: monotonicClock.after };
-  const disk = { ...createDiskAgent({ initiator: 'node1' }), fitness: async () => OK };
-  const agent = withBootFitness(disk, { clock, log: () => {}, etc });
+  const disk = { ...createDiskAgent({ initiator: 'node1' }), preflight: async () => OK };
+  const agent = withBootPreflight(disk, { clock, log: () => {}, etc });
   const resources = text.includes('shop')
     ? [DISK, resource('volume-group', { name: 'shop' })]
     : PLAIN;
-  return { etc, time, fitness: () => agent.fitness(DISK, contextOf({ resources })) };
+  return { etc, time, preflight: () => agent.preflight(DISK, contextOf({ resources })) };
 }
 
 it.each([
@@ -48,8 +48,8 @@ it.each([
     `ENV{ID_SERIAL}=="3${SERIAL}", \\\n RUN+="/usr/bin/systemd-mount $devnode"`,
     'remove this udev rule',
   ],
-])('%s with %j makes the node unfit', async (file, text, words) => {
-  const { code, detail } = await nodeWith(file, text).fitness();
+])('%s with %j makes the node ineligible', async (file, text, words) => {
+  const { code, detail } = await nodeWith(file, text).preflight();
   expect([code, detail]).toEqual(['DISK_USED_AT_BOOT', expect.stringContaining(words)]);
 });
 
@@ -62,13 +62,13 @@ it.each([
   [RULES, `ENV{ID_SERIAL}=="3${SERIAL}", ATTR{queue/scheduler}="none"`],
   [RULES, `ENV{ID_SERIAL}!="3${SERIAL}", RUN+="/usr/bin/systemd-mount $devnode"`],
 ])('%s with %j is harmless', async (file, text) => {
-  expect(await nodeWith(file, text).fitness()).toEqual(OK);
+  expect(await nodeWith(file, text).preflight()).toEqual(OK);
 });
 
-it('a node is fit again after the line is gone', async () => {
-  const { etc, time, fitness } = nodeWith('fstab', '/dev/sdz /srv/db ext4 defaults');
-  expect((await fitness()).code).toBe('DISK_USED_AT_BOOT');
+it('a node is eligible again after the line is gone', async () => {
+  const { etc, time, preflight } = nodeWith('fstab', '/dev/sdz /srv/db ext4 defaults');
+  expect((await preflight()).code).toBe('DISK_USED_AT_BOOT');
   writeFileSync(join(etc, 'fstab'), '');
   time.nowMs = 30_000;
-  await vi.waitFor(async () => expect(await fitness()).toEqual(OK), 20_000);
+  await vi.waitFor(async () => expect(await preflight()).toEqual(OK), 20_000);
 });

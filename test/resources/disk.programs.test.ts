@@ -129,7 +129,7 @@ describe('the disk agent', () => {
     expect(code(await adopt(next, definition(), context(1, 1), note))).toBe(expected);
   });
 
-  it('is taken over at once: a fitness check that hangs on it is ended', async () => {
+  it('is taken over at once: a preflight check that hangs on it is ended', async () => {
     const { promise: hangs, resolve: hung } = Promise.withResolvers<void>();
     const open = async (choice: DeviceChoice): Promise<OpenDevice> =>
       Object.assign(await openFenceDevice(choice), {
@@ -140,10 +140,10 @@ describe('the disk agent', () => {
           }),
       });
     const agent = createDiskAgent({ initiator: 'node1', open });
-    const fitness = agent.fitness(definition(), context(1, 1));
+    const preflight = agent.preflight(definition(), context(1, 1));
     await hangs;
     expect(await agent.start(definition(), context(1, 1))).toMatchObject({ status: 0 });
-    expect(code(await fitness)).toBe('DISK_SLOW');
+    expect(code(await preflight)).toBe('DISK_SLOW');
   });
 
   it('start takes the disk: this node writes, the others do not', async () => {
@@ -211,7 +211,7 @@ describe('the disk agent', () => {
       return Object.assign(device, { capabilities });
     };
     const agent = createDiskAgent({ initiator: 'node1', open });
-    await agent.fitness(definition(), context(1, 1));
+    await agent.preflight(definition(), context(1, 1));
     expect(asked).toBe(1);
     expect(await agent.start(definition(), context(1, 1))).toMatchObject({ status: 0 });
     expect(asked).toBe(2); // whether it keeps the reservation is read back
@@ -256,7 +256,7 @@ describe('the disk agent', () => {
   it('a disk whose epochs nobody committed is a rolled-back cluster', async () => {
     await agentOf('node2').start(definition(), context(2, 50));
     const agent = agentOf('node1');
-    expect(code(await agent.fitness(definition(), context(1, 3)))).toBe('STATE_ROLLED_BACK');
+    expect(code(await agent.preflight(definition(), context(1, 3)))).toBe('STATE_ROLLED_BACK');
     expect(code(await agent.start(definition(), context(1, 3)))).toBe('STATE_ROLLED_BACK');
   });
 
@@ -271,7 +271,7 @@ describe('the disk agent', () => {
     const degraded = await agent.monitor(definition(), context(1, 1));
     expect(degraded).toMatchObject({ status: 190, code: 'FOREIGN_RESERVATION' });
     const other = agentOf('node2');
-    expect(code(await other.fitness(definition(), context(2, 2)))).toBe('FOREIGN_RESERVATION');
+    expect(code(await other.preflight(definition(), context(2, 2)))).toBe('FOREIGN_RESERVATION');
     expect(code(await other.start(definition(), context(2, 2)))).toBe('FOREIGN_RESERVATION');
   });
 
@@ -301,12 +301,12 @@ describe('the disk agent', () => {
     expect(lines).toHaveLength(3);
   });
 
-  it('is fit without registering, and not for a disk that is gone', async () => {
+  it('is eligible without registering, and not for a disk that is gone', async () => {
     const agent = agentOf('node1');
-    expect(await agent.fitness(definition(), context(1, 1))).toMatchObject({ status: 0 });
+    expect(await agent.preflight(definition(), context(1, 1))).toMatchObject({ status: 0 });
     expect(server.target('0')?.inspect().registrations.size).toBe(0);
     const elsewhere = definition({ device: 'emulated:127.0.0.1:1#0' });
-    expect(code(await agent.fitness(elsewhere, context(1, 1)))).toBe('DISK_PATHS_LOST');
+    expect(code(await agent.preflight(elsewhere, context(1, 1)))).toBe('DISK_PATHS_LOST');
     const wrong = definition({ identity: 'naa.77' });
     expect(code(await agent.start(wrong, context(1, 1)))).toBe('DISK_IDENTITY_MISMATCH');
   });
@@ -354,8 +354,8 @@ describe('the disk agent', () => {
     const [one, two] = [agentOf('node1'), agentOf('node2')];
     expect((await one.start(wanted, context(1, 1))).status).toBe(0);
     expect(await writeAs('node1')).toBe('good');
-    // Others cannot even read it: that the disk answers is enough to be fit.
-    expect(await two.fitness(wanted, context(2, 1))).toMatchObject({ status: 0 });
+    // Others cannot even read it: that the disk answers is enough to be eligible.
+    expect(await two.preflight(wanted, context(2, 1))).toMatchObject({ status: 0 });
     const next = context(2, 2, { predecessorFenced: true });
     expect((await two.start(wanted, next)).status).toBe(0);
     expect(await writeAs('node1')).toBe('RESERVATION_CONFLICT');
@@ -413,7 +413,7 @@ describe('bad parameters', () => {
     ],
   ])('%s', async (_, parameters) => {
     const agent = agentOf('node1');
-    for (const action of ['validateAll', 'start', 'fitness', 'prepare'] as const) {
+    for (const action of ['validateAll', 'start', 'preflight', 'prepare'] as const) {
       const outcome = await agent[action](definition(parameters), context(1, 1));
       expect(outcome).toMatchObject({ status: 6, code: 'DISK_PARAMETER_INVALID' });
     }

@@ -21,7 +21,7 @@ export function createAgent({ log }) {
     async validateAll({ parameters }) {
       return parameters.name ? OK : { status: 6, code: 'RESOURCE_MISCONFIGURED', detail: 'no name' };
     },
-    async fitness({ parameters }) {
+    async preflight({ parameters }) {
       return on.has(parameters.name) ? { status: 1, code: 'RESOURCE_HELD', detail: 'on' } : OK;
     },
     prepare: well,

@@ -96,7 +96,7 @@ describe('two applications whose names read the same when they are joined', () =
 
   it('run beside each other', async () => {
     expect(await agent.start(...one)).toMatchObject({ status: 0 });
-    expect(await agent.fitness(...other)).toMatchObject({ status: 0 });
+    expect(await agent.preflight(...other)).toMatchObject({ status: 0 });
     expect(await agent.start(...other)).toMatchObject({ status: 0 });
     expect(await agent.monitor(...one)).toMatchObject({ status: 0 });
     expect(await agent.stop(...other)).toMatchObject({ status: 0 });

@@ -133,10 +133,10 @@ describe('an NFS export', () => {
 
   it('needs a server that runs, on the owner and on every node that may become one', async () => {
     writeFileSync(join(nfsd, 'threads'), '0\n');
-    expect(await agent.fitness(definition, context)).toMatchObject({ code: 'NFS_SERVER_DOWN' });
+    expect(await agent.preflight(definition, context)).toMatchObject({ code: 'NFS_SERVER_DOWN' });
     expect(await agent.start(definition, context)).toMatchObject({ status: 5 });
     rmSync(nfsd, { recursive: true });
-    expect(await agent.fitness(definition, context)).toMatchObject({ code: 'NFS_SERVER_DOWN' });
+    expect(await agent.preflight(definition, context)).toMatchObject({ code: 'NFS_SERVER_DOWN' });
   });
 
   it("is only suspect while the node's server restarts, and has ended if it is gone afterwards", async () => {

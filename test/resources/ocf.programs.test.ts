@@ -165,7 +165,7 @@ describe('an OCF agent', () => {
       OCF_RESKEY_CRM_meta_interval: '1000',
     });
     await agent.stop(definition, context);
-    await agent.fitness(definition, context);
+    await agent.preflight(definition, context);
     expect(environmentOf('monitor'), 'a probe').toMatchObject({
       OCF_CHECK_LEVEL: '0',
       OCF_RESKEY_CRM_meta_interval: '0',
@@ -212,10 +212,10 @@ describe('an OCF agent', () => {
     expect(await says(77)).toMatchObject({ status: 1, code: 'OCF_FAILED' });
   });
 
-  it('that runs where nobody owns it makes the node unfit', async () => {
+  it('that runs where nobody owns it makes the node ineligible', async () => {
     const definition = define();
     writeFileSync(`${state}.monitor`, '0');
-    const outcome = await agent.fitness(definition, context);
+    const outcome = await agent.preflight(definition, context);
     rmSync(`${state}.monitor`);
     expect(outcome).toMatchObject({ code: 'RESOURCE_HELD' });
   });

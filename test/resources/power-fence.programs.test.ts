@@ -165,11 +165,11 @@ describe('a power fence', () => {
     expect(outcome.detail).toContain('no device is named for node9');
   });
 
-  it('makes a node unfit that does not have the program', async () => {
-    expect(await agent.fitness(definition(), context())).toMatchObject({ status: 0 });
+  it('makes a node ineligible that does not have the program', async () => {
+    expect(await agent.preflight(definition(), context())).toMatchObject({ status: 0 });
     const other = { node: 'node1', ...fake.device({ program: 'fence_none' }) };
     const missing = definition({ devices: [JSON.stringify(other)] });
-    expect(await agent.fitness(missing, context())).toMatchObject({
+    expect(await agent.preflight(missing, context())).toMatchObject({
       status: 5,
       code: 'COMMAND_NOT_FOUND',
     });

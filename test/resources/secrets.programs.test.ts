@@ -74,22 +74,22 @@ describe('an environment file', () => {
     ['a zero byte', `PASSWORD=${SECRET}\0`],
   ])('with %s is refused by its line, which is not repeated', async (_what, line) => {
     holding(`A=b\n${line}\n`);
-    const outcome = await agent.fitness(withFile, context);
+    const outcome = await agent.preflight(withFile, context);
     expect(outcome.code).toBe('RESOURCE_MISCONFIGURED');
     expect(outcome.detail).toContain(`line 2 of ${path}`);
     expect(outcome.detail).not.toContain(SECRET);
   });
 
-  it('that others can read, or that is not there, makes a node unfit and keeps it from starting', async () => {
+  it('that others can read, or that is not there, makes a node ineligible and keeps it from starting', async () => {
     holding(`PASSWORD=${SECRET}`, 0o640);
-    expect(await agent.fitness(withFile, context)).toMatchObject({ code: 'SECRET_FILE_EXPOSED' });
+    expect(await agent.preflight(withFile, context)).toMatchObject({ code: 'SECRET_FILE_EXPOSED' });
     expect(await agent.start(withFile, context)).toMatchObject({ code: 'SECRET_FILE_EXPOSED' });
     rmSync(path);
-    expect(await agent.fitness(withFile, context)).toMatchObject({
+    expect(await agent.preflight(withFile, context)).toMatchObject({
       code: 'SECRET_FILE_UNREADABLE',
     });
     holding(`PASSWORD=${SECRET}`);
-    expect(await agent.fitness(withFile, context)).toMatchObject({ status: 0 });
+    expect(await agent.preflight(withFile, context)).toMatchObject({ status: 0 });
   });
 });
 

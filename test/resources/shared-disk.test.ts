@@ -136,18 +136,18 @@ it('commands that a reset has dropped are not the loss of the disk', async () =>
   expect((await disk.defend(view(1), signal)).status).toBe(0);
 });
 
-it('a node is unfit for the disk of another cluster', async () => {
+it('a node is ineligible for the disk of another cluster', async () => {
   await joined(1);
-  expect((await diskOf(2).fitness('other', signal)).code).toBe('FOREIGN_RESERVATION');
+  expect((await diskOf(2).preflight('other', signal)).code).toBe('FOREIGN_RESERVATION');
 });
 
 it.each([
-  [{ reset: false }, 'VOLUME_DISK_UNFIT'],
-  [{ types: [1, 5] }, 'VOLUME_DISK_UNFIT'],
+  [{ reset: false }, 'VOLUME_DISK_UNSUITABLE'],
+  [{ types: [1, 5] }, 'VOLUME_DISK_UNSUITABLE'],
   [{ aptpl: false }, 'VOLATILE_RESERVATIONS'],
 ] as const)('a target with %j is refused untouched', async (change, code) => {
   target = aTarget(change);
-  expect((await diskOf(1).fitness('lab', signal)).code).toBe(code);
+  expect((await diskOf(1).preflight('lab', signal)).code).toBe(code);
   expect((await diskOf(1).join(view(1), signal)).code).toBe(code);
   expect(done).toEqual([]);
 });

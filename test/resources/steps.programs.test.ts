@@ -60,7 +60,7 @@ describe('steps', () => {
   it('are not started after a reboot', async () => {
     mkdirSync(join(directory, 'db'));
     symlinkSync('done another-boot', join(directory, 'db/steps-1.log.started'));
-    expect(await agent.fitness(steps(), context)).toMatchObject({ status: 0 });
+    expect(await agent.preflight(steps(), context)).toMatchObject({ status: 0 });
     await agent.start(steps(), context);
     expect(story()).toEqual(['start 7']);
   });
@@ -80,7 +80,7 @@ describe('steps', () => {
     const stuck = steps({ stop: ['false'] });
     await agent.start(stuck, context);
     expect(await agent.stop(stuck, context)).toMatchObject({ code: 'STEP_FAILED' });
-    expect(await agent.fitness(stuck, context)).toMatchObject({ code: 'RESOURCE_HELD' });
+    expect(await agent.preflight(stuck, context)).toMatchObject({ code: 'RESOURCE_HELD' });
   });
 
   it('are asked again after a refusal, which proves nothing', async () => {

@@ -63,7 +63,7 @@ class Storage {
   }
 
   /** Calls the agent as the node does, with a deadline that `progress` moves. */
-  call(verb: 'start' | 'prepare' | 'monitor' | 'fitness') {
+  call(verb: 'start' | 'prepare' | 'monitor' | 'preflight') {
     const ports = { clock: this.clock, agents: new Map([['disk', this.agent]]) };
     const timeoutMs = verb === 'monitor' ? DISK.monitorTimeoutMs : DISK.startTimeoutMs;
     return this.timed(
@@ -154,14 +154,17 @@ describe.each(CASES)('while all paths pause (%s, %j)', (trouble, paths) => {
     expect(storage.opened).toEqual(paths);
   });
 
-  it('a member of a volume only warns, a standby is unfit, and a fence ends after the pause', async () => {
+  it('a member of a volume only warns, a standby is ineligible, and a fence ends after the pause', async () => {
     const storage = new Storage(...paths);
     const disk = new SharedDisk(DISK, storage.options);
     await storage.timed(disk.join(VIEW, signal));
     storage.strike(trouble, 60_000);
     const slow = { code: 'DISK_SLOW' };
     expect(await storage.timed(disk.defend(VIEW, signal))).toMatchObject({ status: 190, ...slow });
-    expect(await storage.timed(disk.fitness('lab', signal))).toMatchObject({ status: 1, ...slow });
+    expect(await storage.timed(disk.preflight('lab', signal))).toMatchObject({
+      status: 1,
+      ...slow,
+    });
     expect((await storage.timed(disk.fence(VIEW, signal))).status).toBe(0);
     expect(storage.opened).toEqual(paths);
   });
@@ -211,7 +214,7 @@ it('a path that loses the answer to each change is slow, not lost', async () => 
   expect((await storage.call('monitor')).code).toBe('DISK_SLOW');
 });
 
-it.each(['start', 'fitness'] as const)('%s fails at once without any path', async (verb) => {
+it.each(['start', 'preflight'] as const)('%s fails at once without any path', async (verb) => {
   const storage = new Storage('a', 'b');
   storage.strike('path-lost', 100_000);
   expect(await storage.call(verb)).toMatchObject({ code: 'DISK_PATHS_LOST', tookMs: 0 });

@@ -17,7 +17,7 @@ export const EXCEPTIONS: Readonly<Record<string, Readonly<Record<string, number>
     'main.ts': 4,
     'lease/guardian/main.ts': 3,
     'linux/logger/logger.ts': 2,
-    'daemon/log/mark-file.ts': 1,
+    'daemon/log/watermark-file.ts': 1,
     'daemon/log/recovery.ts': 1,
     'linux/host/accounts.ts': 1,
     'linux/host/exit.ts': 1,
@@ -27,7 +27,7 @@ export const EXCEPTIONS: Readonly<Record<string, Readonly<Record<string, number>
   },
   'A variable holds a path in /proc, /sys or /run, or the name of a node in /dev.': {
     'volume/gfs2/dlm.ts': 2,
-    'volume/gfs2/fitness.ts': 3,
+    'volume/gfs2/preflight.ts': 3,
     'volume/gfs2/gfs2-mount.ts': 4,
     'fencing/devices/multipath/multipathd-gate.ts': 10,
     'lease/guardian/left-over.ts': 4,
@@ -36,7 +36,7 @@ export const EXCEPTIONS: Readonly<Record<string, Readonly<Record<string, number>
     'linux/disk/block-device.ts': 7,
     'linux/disk/capacity.ts': 1,
     'linux/disk/filesystem-holders.ts': 1,
-    'linux/disk/gfs2-pause.ts': 6,
+    'linux/disk/gfs2-suspend.ts': 6,
     'linux/disk/initiator-names.ts': 2,
     'linux/disk/kernel-files.ts': 3,
     'linux/disk/nvme.ts': 1,
@@ -54,7 +54,7 @@ export const EXCEPTIONS: Readonly<Record<string, Readonly<Record<string, number>
     'linux/host/kernel-log.ts': 1,
     'linux/host/watchdog.ts': 4,
   },
-  'It loads code once, at the first use. See "Times and size" in docs/limits.md.': {
+  'It loads code once, at the first use. See "DerivedTimeouts and size" in docs/limits.md.': {
     'fencing/devices/choose.ts': 1,
     'start-daemon.ts': 3,
     'operator/server/server.ts': 1,

@@ -8,7 +8,7 @@ export const GENERATION = 5;
 export function member(number: number, change: Partial<VolumeMember> = {}): VolumeMember {
   return {
     ...{ node: `n${number}`, number, epoch: number, addresses: {} },
-    ...{ status: 'mounted', step: 'recovered', isPaused: false, wantsToLeave: false },
+    ...{ status: 'mounted', step: 'recovered', isSuspended: false, wantsToLeave: false },
     failure: null,
     ...change,
   };
@@ -16,8 +16,8 @@ export function member(number: number, change: Partial<VolumeMember> = {}): Volu
 
 /** A former member. Without a change, it is dead and not fenced yet. */
 export function former(number: number, change: Partial<VolumeState['gone'][number]> = {}) {
-  const { node, epoch, addresses, isPaused } = member(number);
-  return { node, number, epoch, addresses, isPaused, isDead: true, isFenced: false, ...change };
+  const { node, epoch, addresses, isSuspended } = member(number);
+  return { node, number, epoch, addresses, isSuspended, isDead: true, isFenced: false, ...change };
 }
 
 export function volume(

@@ -1,7 +1,7 @@
 /** Definitions for tests of volumes. */
 import type { ResourceDefinition, VolumeDefinition } from '../../src/cluster/definition.ts';
 
-const TIMES = {
+const TIMEOUTS = {
   startTimeoutMs: 5_000,
   stopTimeoutMs: 5_000,
   monitorIntervalMs: 500,
@@ -11,7 +11,13 @@ const TIMES = {
 export function aVolume(change: Partial<VolumeDefinition> = {}): VolumeDefinition {
   return {
     volume: 'shared',
-    disk: { name: 'disk', type: 'disk', needs: [], parameters: { identity: 'naa.6001' }, ...TIMES },
+    disk: {
+      name: 'disk',
+      type: 'disk',
+      needs: [],
+      parameters: { identity: 'naa.6001' },
+      ...TIMEOUTS,
+    },
     filesystem: { type: 'gfs2', directory: '/srv/shared', options: [] },
     nodes: [],
     interconnect: 'red',
@@ -22,5 +28,5 @@ export function aVolume(change: Partial<VolumeDefinition> = {}): VolumeDefinitio
 
 /** The resource by which a group uses a volume. */
 export function usingVolume(volume = 'shared'): ResourceDefinition {
-  return { name: 'data', type: 'volume', needs: [], parameters: { volume }, ...TIMES };
+  return { name: 'data', type: 'volume', needs: [], parameters: { volume }, ...TIMEOUTS };
 }

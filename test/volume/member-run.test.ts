@@ -37,7 +37,7 @@ class Run {
 }
 
 function inWords(effect: MemberEffect): string {
-  if (effect.kind === 'pause') return 'pause';
+  if (effect.kind === 'suspend') return 'suspend';
   const [word, about] =
     effect.kind === 'call'
       ? [effect.call.verb, effect.call]
@@ -161,9 +161,9 @@ describe('an expelled member', () => {
   const without = (isFenced: boolean) =>
     volume('stopping', [member(2)], { gone: [former(1, { isFenced })] });
 
-  it('pauses at once, and clears its mount only after the fence', () => {
+  it('suspends at once, and clears its mount only after the fence', () => {
     const run = mounted();
-    expect(run.gets({ kind: 'broken', ...LOST })).toBe('pause, say failed');
+    expect(run.gets({ kind: 'broken', ...LOST })).toBe('suspend, say failed');
     expect(run.gets({ kind: 'recovered', generation: GENERATION })).toBe('');
     expect(run.sees(without(false))).toBe('');
     expect(run.sees(without(true))).toBe('clear fenced');
@@ -171,7 +171,7 @@ describe('an expelled member', () => {
 
   it('tries a failed clearing again in the next interval', () => {
     const run = mounted();
-    expect(run.sees(without(true))).toBe('pause, clear fenced');
+    expect(run.sees(without(true))).toBe('suspend, clear fenced');
     expect(run.ends('clear', LOST)).toBe('');
     expect(run.gets({ kind: 'interval' })).toBe('clear fenced');
     expect([run.ends('clear'), run.gets({ kind: 'interval' })]).toEqual(['', '']);
@@ -179,12 +179,12 @@ describe('an expelled member', () => {
 
   it('claims no fence if no member is left', () => {
     expect(mounted().sees(volume('unmounted', [], { gone: [former(1)] }))).toBe(
-      'pause, clear unfenced',
+      'suspend, clear unfenced',
     );
   });
 
   it('claims no fence if it was never started', () => {
-    expect(joiner().sees(volume('stopping', [member(2)]))).toBe('pause, clear unfenced');
+    expect(joiner().sees(volume('stopping', [member(2)]))).toBe('suspend, clear unfenced');
   });
 
   it('of an unknown epoch waits for the fence of each dead member', () => {

@@ -6,7 +6,7 @@ import type { Millis } from '../../src/lib/ids.ts';
 import { whyNotMember } from '../../src/volume/eligibility.ts';
 import { planVolumes, type VolumePlanInput } from '../../src/volume/plan.ts';
 import { founded, group } from '../cluster/a-cluster.ts';
-import { alive, dead, L, Leader, type Seen, TIMES } from '../planner/a-plan.ts';
+import { alive, dead, L, Leader, type Seen, TIMEOUTS } from '../planner/a-plan.ts';
 import { aVolume, usingVolume } from './a-volume.ts';
 import { former, member, volume } from './a-volume-state.ts';
 
@@ -112,7 +112,7 @@ describe('a living member', () => {
   });
 
   it.each([
-    ['VOLUME_NOT_FENCED', `remove n2 after ${3 * TIMES.fitnessIntervalMs + L} ms`],
+    ['VOLUME_NOT_FENCED', `remove n2 after ${3 * TIMEOUTS.preflightIntervalMs + L} ms`],
     ['NO_ELIGIBLE_NODE', 'nothing'],
   ])('whose former group waits with %s', (code, expected) => {
     const unfinished = [{ epoch: 8, node: 'n2', secretHash: null }];
@@ -193,11 +193,14 @@ describe('a silent member', () => {
   it.each([
     [L, ['remove n2']],
     [L + 1, []],
-  ])('gets that time as soon as every mount is paused: silent for %d ms', (silentMs, expected) => {
-    const leader = leading(running(), { n2: dead(silentMs) });
-    leader.leaderSinceMs = leader.now;
-    expect(leader.plan()).toEqual(expected);
-  });
+  ])(
+    'gets that time as soon as every mount is suspended: silent for %d ms',
+    (silentMs, expected) => {
+      const leader = leading(running(), { n2: dead(silentMs) });
+      leader.leaderSinceMs = leader.now;
+      expect(leader.plan()).toEqual(expected);
+    },
+  );
 });
 
 describe('a generation that stops', () => {
@@ -242,9 +245,9 @@ describe('a generation that stops', () => {
 
   it.each([
     ['may still read its cache', false, 300],
-    ['has paused its mount', true, 0],
-  ])('after the fence of a member that %s', (_, isPaused, waitMs) => {
-    const leader = leading(stopping({}, { gone: [former(3, { isFenced: true, isPaused })] }));
+    ['has suspended its mount', true, 0],
+  ])('after the fence of a member that %s', (_, isSuspended, waitMs) => {
+    const leader = leading(stopping({}, { gone: [former(3, { isFenced: true, isSuspended })] }));
     leader.leaseMs = 300;
     expect(leader.next()).toBe(`start-generation after ${waitMs} ms`);
   });
@@ -343,7 +346,7 @@ describe('a node with an offer', () => {
     ['DOES_NOT_HEAR_LEADER', [offered()], deaf],
     ['INVALID_DEFINITION', [offered(), another(running(), 'net-b')], alive()],
     ['DISK_PATHS_LOST', [offered({ offers: { n3: { ...OFFER, ...BROKEN } } })], alive()],
-    ['FITNESS_UNKNOWN', [offered()], alive({ incarnation: 2 })],
+    ['PREFLIGHT_UNKNOWN', [offered()], alive({ incarnation: 2 })],
   ])('does not join: %s', (code, volumes, n3) => {
     const leader = new VolumeLeader(volumes, { n3 });
     expect([why(leader, 'n3'), leader.plan()]).toEqual([code, []]);

@@ -77,6 +77,6 @@ function parse(bytes: Uint8Array): GuardianEvidence | null {
   try {
     return datagram.parse(JSON.parse(new TextDecoder().decode(bytes)));
   } catch {
-    return null; // A stranger's datagram.
+    return null; // An unknown peer's datagram.
   }
 }

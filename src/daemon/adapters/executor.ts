@@ -13,10 +13,10 @@ import { isHeardBy } from '../../detector/view.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { GroupId, Millis, NodeId } from '../../lib/ids.ts';
 import { withDeadline } from '../../linux/deadline.ts';
-import { adoptPatiently } from '../../resources/adopt.ts';
+import { adoptWithRetries } from '../../resources/adopt.ts';
 import type { ActionContext, Outcome, Progress, ResourceAgent } from '../../resources/agent.ts';
-import { isStorage } from '../../resources/patience.ts';
 import type { ActionEnd, ActionVerb } from '../../resources/run/run-types.ts';
+import { isStorage } from '../../resources/verdict.ts';
 import type { GroupContext, Output } from '../effects.ts';
 import type { OfKind } from '../events.ts';
 import { LONGEST_DETAIL } from '../owner/resource-report.ts';
@@ -230,7 +230,7 @@ export class Executor {
       const { inherited } = attempt;
       const { clock } = this.#ports;
       if (inherited)
-        return await adoptPatiently(agent, definition, context, { ...inherited, clock });
+        return await adoptWithRetries(agent, definition, context, { ...inherited, clock });
       return await (agent[verb] ?? agent.start).call(agent, definition, context);
     } finally {
       if (attempt.isAbandoned) await this.#killAgain(agent, attempt);
@@ -238,7 +238,7 @@ export class Executor {
     }
   }
 
-  /** If this kill fails, the next fitness check reports what is left. */
+  /** If this kill fails, the next preflight check reports what is left. */
   async #killAgain(agent: ResourceAgent, { definition, context }: Attempt): Promise<boolean> {
     const limit = new AbortController();
     const cancel = this.#ports.clock.alarm(definition.stopTimeoutMs, () => limit.abort());

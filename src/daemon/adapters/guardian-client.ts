@@ -7,17 +7,17 @@ import { createInterface } from 'node:readline';
 import type { NodeConfig } from '../../config/types.ts';
 import { guardianArgv } from '../../lease/guardian/argv.ts';
 import type {
-  ArmedVolume,
   FromGuardian,
+  RegisteredVolume,
   ToGuardian,
-  VolumeArmed,
+  VolumeRegistered,
 } from '../../lease/guardian/messages.ts';
 import type { AlarmClock } from '../../lib/clock.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { withDeadline } from '../../linux/deadline.ts';
 import { Gfs2 } from '../../linux/disk/gfs2.ts';
-import { pauseMount } from '../../linux/disk/gfs2-pause.ts';
+import { suspendMount } from '../../linux/disk/gfs2-suspend.ts';
 import type { Logger } from '../../linux/logger/logger.ts';
 import { type LongLived, startLongLived } from '../../linux/process/long-lived.ts';
 import type { Guardian } from '../world.ts';
@@ -34,10 +34,10 @@ export type GuardianClientOptions = {
   readonly argv?: readonly string[];
 };
 
-type Answer = FromGuardian | VolumeArmed;
+type Answer = FromGuardian | VolumeRegistered;
 
 const WORDS: readonly Answer['kind'][] = [
-  'volume-armed',
+  'volume-registered',
   'ready',
   'staying',
   'renewed',
@@ -64,8 +64,8 @@ export class GuardianClient implements Guardian {
     this.volumes = new VolumeDeadlines({
       clock: options.clock,
       send: (message) => this.send(message),
-      pause: (table) => pauseMount(new Gfs2(table)),
-      log: (detail) => options.logger.error('a volume was not paused', { detail }),
+      suspend: (table) => suspendMount(new Gfs2(table)),
+      log: (detail) => options.logger.error('a volume was not suspended', { detail }),
     });
   }
 
@@ -80,7 +80,7 @@ export class GuardianClient implements Guardian {
   }
 
   /** A lost message gets no acknowledgement, so it does not count. */
-  send(message: ToGuardian | ArmedVolume): void {
+  send(message: ToGuardian | RegisteredVolume): void {
     const input = this.#process?.pipes?.input;
     if (input?.writable === true) input.write(`${JSON.stringify(message)}\n`);
   }
@@ -120,7 +120,7 @@ export class GuardianClient implements Guardian {
         const message = parse(line);
         if (message === null) logger.warn('the guardian sent an unknown message', { line });
         else if (message.kind === 'staying') this.#staying.resolve();
-        else if (message.kind === 'volume-armed') this.volumes.acknowledged(message.requestId);
+        else if (message.kind === 'volume-registered') this.volumes.acknowledged(message.requestId);
         else this.#handler(message);
         if (message?.kind !== 'ready') return;
         this.volumes.guardianReady(message.volumes ?? []);

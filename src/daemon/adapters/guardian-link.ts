@@ -2,15 +2,15 @@
  * Translates between the driver and the guardian. It adds two things that the driver must not hold: the
  * secret of each epoch, and the teardown list, which comes from the agents.
  *
- * The guardian gets the list of a group (`arm`) only when the list has changed.
+ * The guardian gets the list of a group (`register`) only when the list has changed.
  *
  * An inherited group keeps its secret. It also keeps its list until every agent has adopted its resource.
  */
 import { z } from 'zod';
 import type { ResourceClass, ResourceDefinition } from '../../cluster/definition.ts';
-import { hashOfSecret } from '../../cluster/pledge.ts';
+import { hashOfSecret } from '../../cluster/teardown-hash.ts';
 import { needsFencedStorage } from '../../cluster/up-to.ts';
-import type { ArmedGroup, FromGuardian } from '../../lease/guardian/messages.ts';
+import type { FromGuardian, RegisteredGroup } from '../../lease/guardian/messages.ts';
 import type { LeaseEnd } from '../../lease/node-lease.ts';
 import type { GroupId, NodeId } from '../../lib/ids.ts';
 import { valuesAt } from '../../lib/map.ts';
@@ -40,7 +40,7 @@ const writtenSchema = z.object({
   handover: handoverSchema,
   notes: z.record(z.string(), z.unknown()),
 });
-type Inherited = ArmedGroup & { readonly written: z.infer<typeof writtenSchema> | undefined };
+type Inherited = RegisteredGroup & { readonly written: z.infer<typeof writtenSchema> | undefined };
 
 /** What clients can see goes first. */
 const TEARDOWN_ORDER: readonly ResourceClass[] = ['address', 'application', 'mount', 'disk'];
@@ -68,8 +68,8 @@ export class GuardianLink {
     const { post } = this.#ports;
     switch (message.kind) {
       case 'ready':
-        for (const armed of message.inherited ?? [])
-          this.#inherited.set(armed.group, { ...armed, written: read(armed) });
+        for (const registered of message.inherited ?? [])
+          this.#inherited.set(registered.group, { ...registered, written: read(registered) });
         break;
       case 'torn-down':
         post({ kind: 'torn-down', group: message.group, epoch: message.epoch });
@@ -155,7 +155,7 @@ export class GuardianLink {
       case 'tear-down':
         guarded.handover = null;
         break;
-      case 'disarm':
+      case 'unregister':
         this.#guarded.delete(output.group);
         break;
     }
@@ -176,7 +176,7 @@ export class GuardianLink {
     guarded.sentTeardown = text;
     const addresses = teardown.flatMap((one) => (one.kind === 'block-address' ? one.address : []));
     const list = { addresses, teardown, secret, publishTo, ...(handover !== null && { handover }) };
-    this.#ports.guardian.send({ kind: 'arm', group, epoch, ...end, ...list });
+    this.#ports.guardian.send({ kind: 'register', group, epoch, ...end, ...list });
   }
 
   #teardown(context: GroupContext): readonly Teardown[] {
@@ -217,7 +217,7 @@ export class GuardianLink {
 }
 
 /** Undefined: another release has written a format that this one cannot read. */
-function read({ handover = '' }: ArmedGroup): Inherited['written'] {
+function read({ handover = '' }: RegisteredGroup): Inherited['written'] {
   try {
     return writtenSchema.parse(JSON.parse(handover));
   } catch {

@@ -27,7 +27,7 @@ export class PulseTimer {
 
   start(): void {
     const { clock, node } = this.#ports;
-    const { detectionMs } = node.config.times;
+    const { detectionMs } = node.config.timeouts;
     const lateMs = clock.now() + detectionMs;
     const delayMs = (this.#pulse.ticksAhead * detectionMs) / TICKS_IN_A_DETECTION;
     this.#cancel = clock.alarm(delayMs, () => {

@@ -15,7 +15,7 @@ import type { Output, VolumeCall } from '../effects.ts';
 import type { OfKind } from '../events.ts';
 import type { Ports } from '../world.ts';
 
-type TimedCall = Exclude<VolumeCall, { verb: 'arm' }>;
+type TimedCall = Exclude<VolumeCall, { verb: 'register' }>;
 type Answer = {
   readonly isStopped?: boolean;
   readonly initiators?: readonly string[];
@@ -41,7 +41,7 @@ export class VolumeCaller {
     let failure: Failure | null = null;
     try {
       const port = await this.#open();
-      if (call.verb === 'arm') await port.arm(mount, call.end);
+      if (call.verb === 'register') await port.register(mount, call.end);
       else answer = await this.#inTime(port, mount, call);
     } catch (error) {
       failure = {
@@ -51,8 +51,8 @@ export class VolumeCaller {
     }
     const { post } = this.#ports;
     const result = { volume: mount.definition.volume, epoch: mount.epoch, failure, ...answer };
-    if (call.verb === 'arm')
-      post({ kind: 'volume-armed', source: call.source, end: call.end, ...result });
+    if (call.verb === 'register')
+      post({ kind: 'volume-registered', source: call.source, end: call.end, ...result });
     else if (call.verb === 'check') post({ kind: 'volume-checked', ...result });
     else post({ kind: 'volume-done', verb: call.verb, ...result });
   }

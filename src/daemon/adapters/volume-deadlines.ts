@@ -1,15 +1,15 @@
 /**
- * Tells the guardian when to pause each volume. The daemon also watches the deadlines that the guardian has, in case
+ * Tells the guardian when to suspend each volume. The daemon also watches the deadlines that the guardian has, in case
  * the guardian hangs or is killed. A deadline that no guardian has acknowledged extends nothing.
  */
-import type { ArmedVolume } from '../../lease/guardian/messages.ts';
+import type { RegisteredVolume } from '../../lease/guardian/messages.ts';
 import { VolumeGuard, type VolumeGuardOptions } from '../../lease/guardian/volume-guard.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { withDeadline } from '../../linux/deadline.ts';
 
-type Options = Pick<VolumeGuardOptions, 'clock' | 'pause' | 'log'> & {
-  readonly send: (message: ArmedVolume) => void;
+type Options = Pick<VolumeGuardOptions, 'clock' | 'suspend' | 'log'> & {
+  readonly send: (message: RegisteredVolume) => void;
 };
 
 const ANSWER_LIMIT_MS: Millis = 2_000;
@@ -20,7 +20,7 @@ export class VolumeDeadlines {
   readonly #options: Options;
   readonly #ownGuard: VolumeGuard;
   /** By lock table: the last message, for a new guardian. */
-  readonly #last = new Map<string, ArmedVolume>();
+  readonly #last = new Map<string, RegisteredVolume>();
   readonly #unanswered = new Map<number, () => void>();
   #lastRequestId = 0;
 
@@ -33,7 +33,7 @@ export class VolumeDeadlines {
   async set(table: string, serveUntilMs: Millis | null): Promise<void> {
     const { clock, send } = this.#options;
     const requestId = ++this.#lastRequestId;
-    const message = { kind: 'arm-volume', requestId, table, serveUntilMs } as const;
+    const message = { kind: 'register-volume', requestId, table, serveUntilMs } as const;
     this.#last.set(table, message);
     send(message);
     await withDeadline<void>({
@@ -44,7 +44,7 @@ export class VolumeDeadlines {
         throw new HoldfastError('VOLUME_TIMEOUT', { detail: 'the guardian does not answer' });
       },
     }).finally(() => this.#unanswered.delete(requestId));
-    this.#ownGuard.arm(message);
+    this.#ownGuard.register(message);
   }
 
   acknowledged(requestId: number): void {
@@ -52,11 +52,11 @@ export class VolumeDeadlines {
   }
 
   /** A guardian has started. `inherited`: the deadlines that it has from the guardian of an earlier daemon. */
-  guardianReady(inherited: readonly ArmedVolume[]): void {
+  guardianReady(inherited: readonly RegisteredVolume[]): void {
     for (const message of this.#last.values()) this.#options.send(message);
     for (const message of inherited.filter(({ table }) => !this.#last.has(table))) {
       this.#last.set(message.table, { ...message, requestId: INHERITED });
-      this.#ownGuard.arm(message);
+      this.#ownGuard.register(message);
     }
   }
 
@@ -67,7 +67,7 @@ export class VolumeDeadlines {
       const message = { ...last, serveUntilMs: 0 };
       this.#last.set(last.table, message);
       this.#options.send(message);
-      this.#ownGuard.arm(message);
+      this.#ownGuard.register(message);
     }
   }
 

@@ -1,6 +1,6 @@
 /**
  * Watches the resources that run here. An agent reports a proof at once, and the watcher calls its monitor at
- * intervals for the rest. `resources/patience.ts` judges the answers.
+ * intervals for the rest. `resources/verdict.ts` judges the answers.
  *
  * An application that waits for its disk looks like one that hangs, and its probe may notice that first. So after a
  * failed probe, the watcher asks the group's storage. The failure counts only if the storage answers, has not been
@@ -21,7 +21,7 @@ import {
   isStorage,
   type Judgement,
   judge,
-} from '../../resources/patience.ts';
+} from '../../resources/verdict.ts';
 import type { GroupContext, Output } from '../effects.ts';
 import type { OfKind } from '../events.ts';
 import type { Ports } from '../world.ts';

@@ -40,7 +40,7 @@ export class WitnessCaller {
 
   async ask(command: WitnessCommand): Promise<void> {
     const { clock, node, post } = this.#ports;
-    const { checkQuorumMs } = node.config.times;
+    const { checkQuorumMs } = node.config.timeouts;
     const askedMs = clock.now();
     this.#slowSinceMs ??= askedMs;
     const untilMs = askedMs + Math.min(askedMs - this.#slowSinceMs, SLOW_DISK_LIMIT_MS);
@@ -70,7 +70,7 @@ export class WitnessCaller {
     const askedMs = clock.now();
     const over = new AbortController();
     const work = this.#perform(command, over.signal).catch(failed);
-    for (let waitMs = timeoutMs; ; waitMs = soonMs(node.config.times)) {
+    for (let waitMs = timeoutMs; ; waitMs = soonMs(node.config.timeouts)) {
       const limit = { clock, timeoutMs: waitMs, work: () => work, late: () => null };
       const answer = await withDeadline<WitnessAnswer | null>(limit);
       if (answer !== null) return answer;

@@ -14,7 +14,7 @@ import { serversAmong } from '../../raft/witness/voter.ts';
 import type { Context } from '../context.ts';
 
 type Node = Context<
-  'config' | 'replica' | 'raft' | 'witness' | 'detection' | 'groups' | 'volumes' | 'fitness'
+  'config' | 'replica' | 'raft' | 'witness' | 'detection' | 'groups' | 'volumes' | 'preflight'
 >;
 
 /**
@@ -25,10 +25,10 @@ type Node = Context<
 export type Stance = 'ask' | 'keep-leases' | 'defer';
 
 /** The other server needs up to three: it must see that the record stands still, and then win an election. */
-const PATIENCE_ELECTION_TIMEOUTS = 6;
+const DEFERRED_ELECTION_TIMEOUTS = 6;
 
 type Separation = {
-  /** Only later checks of fitness count. A leader comes first at the witness, before an older check could expire. */
+  /** Only later preflight checks count. A leader comes first at the witness, before an older check could expire. */
   readonly checkedFromMs: Millis;
   /** Each other server's host refuses connections, so no daemon there could take the witness. */
   isOtherDown: boolean;
@@ -59,7 +59,7 @@ export class Deference {
 
   hearsOtherServer(status: RaftStatus, now: Millis): boolean {
     const view = this.node.detection.view(now, []);
-    const nearMs = this.node.config.times.electionTimeoutMs / 2;
+    const nearMs = this.node.config.timeouts.electionTimeoutMs / 2;
     return this.otherServers(status, view).some(
       (other) => (other.silentMs ?? Infinity) < nearMs && isHeardBy(view, other),
     );
@@ -84,8 +84,8 @@ export class Deference {
   }
 
   defers(now: Millis): boolean {
-    const patienceMs = PATIENCE_ELECTION_TIMEOUTS * this.node.config.times.electionTimeoutMs;
-    return now < (this.separation?.defersSinceMs ?? -Infinity) + patienceMs;
+    const timeoutMs = DEFERRED_ELECTION_TIMEOUTS * this.node.config.timeouts.electionTimeoutMs;
+    return now < (this.separation?.defersSinceMs ?? -Infinity) + timeoutMs;
   }
 
   private otherServers({ configuration }: RaftStatus, view: View): readonly NodeView[] {
@@ -103,7 +103,7 @@ export class Deference {
   }
 
   private mayGoOn({ checkedFromMs, isOtherDown }: Separation): boolean {
-    const { config, fitness, groups, raft, replica, volumes } = this.node;
+    const { config, preflight, groups, raft, replica, volumes } = this.node;
     if (groups.hasAny('starting', 'serving') || groupCount(replica.state) === 0) return true;
     // An orderly stop ends in a kill without leases. A leader grants them only after a commit in its term.
     const grantsLeases = raft.role === 'leader' && replica.appliedTerm === raft.term;
@@ -114,6 +114,6 @@ export class Deference {
     if (isOtherDown) return true;
     const member = memberOf(replica.state, config.node);
     if (member?.mode === 'standby' || member?.role === 'leaving') return false;
-    return fitness.verdicts().some(({ fit, atMs }) => fit && atMs >= checkedFromMs);
+    return preflight.verdicts().some(({ eligible, atMs }) => eligible && atMs >= checkedFromMs);
   }
 }

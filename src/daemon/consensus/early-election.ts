@@ -49,7 +49,7 @@ export class EarlyElection {
       case 'deadline': {
         if (now < this.nextDeadlineMs) return [];
         // A real vote needs the disks, which may be slow.
-        const { heartbeatMs, electionTimeoutMs } = config.times;
+        const { heartbeatMs, electionTimeoutMs } = config.timeouts;
         const longestMs = raft.term > this.term ? electionTimeoutMs : heartbeatMs;
         this.pauseMs = Math.min(2 * this.pauseMs, longestMs);
         this.wait(now);
@@ -63,7 +63,7 @@ export class EarlyElection {
   }
 
   private begin(now: Millis): void {
-    this.pauseMs = FIRST_PAUSE_GAPS * this.node.config.times.electionGapMs;
+    this.pauseMs = FIRST_PAUSE_GAPS * this.node.config.timeouts.electionGapMs;
     this.term = this.node.raft.term;
     this.wait(now);
   }
@@ -71,6 +71,6 @@ export class EarlyElection {
   private wait(now: Millis): void {
     const { raft, members, config } = this.node;
     if (raft.leader !== null) this.nextDeadlineMs = Infinity;
-    else this.nextDeadlineMs = now + this.pauseMs + members.rank() * config.times.electionGapMs;
+    else this.nextDeadlineMs = now + this.pauseMs + members.rank() * config.timeouts.electionGapMs;
   }
 }

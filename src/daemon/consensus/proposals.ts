@@ -165,7 +165,7 @@ export class Proposals {
     if (isPlanVoid) return this.settle(request, null);
     if (now >= pending.deadlineMs) return this.expire(pending);
     if (now < pending.nextTryMs) return [];
-    pending.nextTryMs = now + Math.min(1_000, config.times.electionTimeoutMs);
+    pending.nextTryMs = now + Math.min(1_000, config.timeouts.electionTimeoutMs);
     if (leads) return this.append({ ...request, command }, now, wallMs);
     if (raft.leader === null) return [];
     const { origin: from, ...ids } = request;

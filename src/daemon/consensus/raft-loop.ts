@@ -33,7 +33,7 @@ import type { NodeEvent, OfKind } from '../events.ts';
 export type RaftLoopEvent =
   | OfKind<Effect, 'raft'>['event']
   | OfKind<NodeEvent, 'log-problem' | 'turn-ended'>
-  | OfKind<Effect, 'times' | 'quorum-round'>
+  | OfKind<Effect, 'timeouts' | 'quorum-round'>
   /** This node's place among the voters, which spaces the election timeouts. */
   | { readonly kind: 'rank'; readonly rank: number; readonly abstains: boolean };
 
@@ -58,7 +58,7 @@ export class RaftLoop {
   term = 0;
   commitIndex = 0;
   logProblem: LogProblem | null = null;
-  /** The core reads this same object, and so sees a new rank and new times. */
+  /** The core reads this same object, and so sees a new rank and new timeouts. */
   private readonly options: { -readonly [Key in keyof RaftOptions]: RaftOptions[Key] };
   private readonly random: Random;
   /** Not yet durable, oldest first. */
@@ -105,8 +105,8 @@ export class RaftLoop {
       case 'beat':
         if (this.role === 'leader') this.stepCore(event, now);
         break;
-      case 'times':
-        Object.assign(this.options, event.times);
+      case 'timeouts':
+        Object.assign(this.options, event.timeouts);
         break;
       case 'rank':
         this.options.rank = event.rank;

@@ -2,9 +2,9 @@
 import type { Configuration, RaftOptions } from '../../raft/types.ts';
 import type { DriverConfig } from '../context.ts';
 
-export function raftOptions({ times, node }: DriverConfig, rank: number): RaftOptions {
+export function raftOptions({ timeouts, node }: DriverConfig, rank: number): RaftOptions {
   return {
-    ...times,
+    ...timeouts,
     id: node,
     rank,
     maxInflightAppends: 64,

@@ -96,7 +96,7 @@ export class Reads {
       return [{ kind: 'settled', asker: read.asker, outcome }];
     }
     if (read.index !== Infinity || now < read.nextTryMs) return [];
-    read.nextTryMs = now + 2 * soonMs(config.times);
+    read.nextTryMs = now + 2 * soonMs(config.timeouts);
     if (raft.leader === null) return [];
     const requestId = ++this.lastId;
     read.attempts = [...read.attempts, requestId].slice(-MAX_ATTEMPTS);

@@ -35,7 +35,7 @@ type Node = Context<
   | 'pulse'
   | 'groups'
   | 'volumes'
-  | 'fitness'
+  | 'preflight'
 >;
 
 type WitnessLinkEvent =
@@ -176,7 +176,7 @@ export class WitnessLink {
   private askNext(now: Millis): readonly Effect[] {
     if (this.address === null || this.command !== 'none') return [];
     if (this.voter === null) return now < this.nextLookMs ? [] : this.send({ kind: 'read' }, now);
-    this.voter.proxy.stickyMs = this.node.config.times.electionTimeoutMs;
+    this.voter.proxy.stickyMs = this.node.config.timeouts.electionTimeoutMs;
     this.voter.proxy.isLost ||= this.isForged;
     const request = this.nextRequest(now);
     return request === null ? [] : this.follow(this.voter.proxy.ask(request), now);
@@ -185,7 +185,7 @@ export class WitnessLink {
   private nextRequest(now: Millis): WitnessRequest | null {
     const { engagement, message, record } = this;
     const status = this.node.raft.status();
-    const isNeeded = engagement?.observe(status, this.node.config.times, now) ?? true;
+    const isNeeded = engagement?.observe(status, this.node.config.timeouts, now) ?? true;
     const hasMessage = message !== null && message.to === this.voter?.name;
     this.deference.observe(status, now);
     const stance = hasMessage && isNeeded ? this.deference.stance(status, now) : 'defer';
@@ -217,11 +217,11 @@ export class WitnessLink {
         : this.follow(this.voter.proxy.answered(answer, now), now);
     if (this.command !== 'none') return effects;
     // A late answer is used, but such a witness could not keep a lone server's leases.
-    const isLate = now - this.sentMs > this.node.config.times.checkQuorumMs;
+    const isLate = now - this.sentMs > this.node.config.timeouts.checkQuorumMs;
     this.failures = answer.kind === 'failed' || isLate ? this.failures + 1 : 0;
     const isInDoubt = this.failures > 0 && this.failures < FAILURES_TO_TELL;
-    const { heartbeatMs, fitnessIntervalMs } = this.node.config.times;
-    this.nextLookMs = now + (isInDoubt ? heartbeatMs : fitnessIntervalMs);
+    const { heartbeatMs, preflightIntervalMs } = this.node.config.timeouts;
+    this.nextLookMs = now + (isInDoubt ? heartbeatMs : preflightIntervalMs);
     if (isInDoubt) return effects;
     return [...effects, ...this.report(this.problemIn(answer) ?? (isLate ? TOO_SLOW : null))];
   }
@@ -275,10 +275,10 @@ export class WitnessLink {
     return creator === 'removed' || (creator === 'member' && record.creator.term <= raft.term);
   }
 
-  private creatorOf({ creator }: WitnessRecord): 'member' | 'removed' | 'stranger' {
+  private creatorOf({ creator }: WitnessRecord): 'member' | 'removed' | 'unknown' {
     const isCreator = ({ peerId }: { readonly peerId: string }) => peerId === creator.peerId;
     if (this.node.members.all.some(isCreator)) return 'member';
-    return this.node.replica.state.removed.some(isCreator) ? 'removed' : 'stranger';
+    return this.node.replica.state.removed.some(isCreator) ? 'removed' : 'unknown';
   }
 
   private problemIn(answer: WitnessAnswer): WitnessProblem | null {
@@ -290,7 +290,7 @@ export class WitnessLink {
   problemOfNew(answer: WitnessAnswer): WitnessProblem | null {
     if (answer.kind === 'failed') return { code: answer.code, detail: answer.detail };
     const record = answer.kind === 'read' ? answer.record : null;
-    if (record === null || this.creatorOf(record) !== 'stranger') return null;
+    if (record === null || this.creatorOf(record) !== 'unknown') return null;
     return { code: 'WITNESS_FOREIGN', detail: 'it holds the record of another cluster' };
   }
 

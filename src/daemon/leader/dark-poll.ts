@@ -76,9 +76,9 @@ export class DarkPoll {
     return [{ kind: 'lease-voided', node: reply.node, grantsUpToMs: poll.askedMs }];
   }
 
-  /** The same daemon is back, so its machine was only paused or cut off. The operator may want more patience. */
+  /** The same daemon is back, so its machine was only paused or cut off. The operator may want a longer timeout. */
   private reportReturn(node: NodeId, now: Millis): readonly Effect[] {
-    const { detectionMs, heartbeatMs, leaseMs } = this.node.config.times;
+    const { detectionMs, heartbeatMs, leaseMs } = this.node.config.timeouts;
     const poll = this.polls.get(node);
     const dark = this.node.pulse.darknessOf(node);
     if (poll === undefined || now < (dark?.untilMs ?? 0) + heartbeatMs / 2) return [];

@@ -42,7 +42,7 @@ export class LeaderPlacement {
     if (this.newest?.index !== status.lastIndex)
       this.newest = { index: status.lastIndex, sinceMs: now };
     if (this.newest.sinceMs === null || sharedPlace(status) === null) return [];
-    const wasQuick = now - this.newest.sinceMs <= soonMs(config.times);
+    const wasQuick = now - this.newest.sinceMs <= soonMs(config.timeouts);
     this.newest.sinceMs = null;
     if (!wasQuick || status.transferringTo !== null || this.attempts >= MAX_ATTEMPTS) return [];
     const to = serversAmong(status.configuration.voters).find((server) =>
@@ -52,7 +52,10 @@ export class LeaderPlacement {
     this.attempts += 1;
     return [
       log('info', 'this node hands over the leadership to the owner of most groups', { to }),
-      { kind: 'raft', event: { kind: 'transfer', to, timeoutMs: config.times.electionTimeoutMs } },
+      {
+        kind: 'raft',
+        event: { kind: 'transfer', to, timeoutMs: config.timeouts.electionTimeoutMs },
+      },
     ];
   }
 }

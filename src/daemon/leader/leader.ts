@@ -57,7 +57,7 @@ type Term = {
   readonly inFlight: Map<string, { readonly command: Command; readonly plannedMs: Millis }>;
   /** When a `takeover-failed` arrived, until it is applied. */
   readonly failing: Map<GroupId, Millis>;
-  /** Each waits for the new owner's `pledge`, so that both share one write during the takeover. */
+  /** Each waits for the new owner's `teardown-hash`, so that both share one write during the takeover. */
   readonly reports: Map<GroupId, Command>;
   refused: PlannerOutput['refused'];
   volumesSince: VolumePlan['since'];
@@ -69,7 +69,7 @@ type Term = {
 /** A plan for 1000 groups takes 3 to 20 ms. The leader rests after large plans, so that heartbeats get their turn. */
 const MANY_GROUPS = 50;
 const REST_PER_GROUP_MS = 0.2;
-/** A calm leader saves up this many rests, so that a single move or failover waits for none. */
+/** A steady leader saves up this many rests, so that a single move or failover waits for none. */
 const SAVED_RESTS = 4;
 
 export class Leader {
@@ -101,7 +101,9 @@ export class Leader {
         // A failed owner reports `stopped` first, and then the cause. A plan between the two would give
         // the group back to the same node.
         if (event.command.kind === 'takeover-failed') term.failing.set(event.command.group, now);
-        return event.command.kind === 'pledge' ? this.report(term, event.command.group, now) : [];
+        return event.command.kind === 'teardown-hash'
+          ? this.report(term, event.command.group, now)
+          : [];
       case 'applied':
         return this.applied(term, event, now);
       case 'settled':
@@ -223,7 +225,7 @@ export class Leader {
       const restMs = groups * REST_PER_GROUP_MS;
       term.restsUntilMs = Math.max(term.restsUntilMs, now - SAVED_RESTS * restMs) + restMs;
     }
-    const againMs = now + soonMs(this.node.config.times);
+    const againMs = now + soonMs(this.node.config.timeouts);
     term.nextLookMs = Math.min(
       term.membership.isSettled ? nextLookMs(input, output) : againMs,
       Math.max(term.focus.wholeAtMs, againMs),
@@ -241,7 +243,7 @@ export class Leader {
     const view = detection.view(now, focus);
     // A report that is not applied within one lease may be lost. It then delays no plan.
     const failing = [...term.failing].flatMap(([group, heardMs]) =>
-      now - heardMs < config.times.leaseMs ? [`fail:${group}`] : [],
+      now - heardMs < config.timeouts.leaseMs ? [`fail:${group}`] : [],
     );
     return {
       state,
@@ -258,12 +260,12 @@ export class Leader {
       // The list of an invited node only says where the cluster is.
       bootstrapMembers: config.invited === true ? [] : config.members,
       bootstrapWitness: config.witness,
-      bootstrapTimeouts: config.timeouts,
+      bootstrapTimeouts: config.fileTimeouts,
       bootstrapVolumes: config.volumes,
       bootstrapGroups: config.groups,
       classOf,
       inFlight: new Set([...term.inFlight.keys(), ...failing]),
-      times: config.times,
+      timeouts: config.timeouts,
       electionMs: term.electionMs,
       ages: term.groupAges.observe(state, view, now, focus),
       nodeAges: term.nodeAges.observe(state, now),
@@ -288,8 +290,8 @@ export class Leader {
     const { config, incarnation } = this.node;
     const { node } = config;
     const durationMs = now - startedMs;
-    const stamps = [{ phase: 'decide', node, startedMs, durationMs, incarnation } as const];
-    term.reports.set(group, { kind: 'report', group, expectedEpoch: epoch, node, stamps });
+    const timings = [{ phase: 'decide', node, startedMs, durationMs, incarnation } as const];
+    term.reports.set(group, { kind: 'report', group, expectedEpoch: epoch, node, timings });
   }
 
   private report(term: Term, group: GroupId, now: Millis): Effect[] {
@@ -301,7 +303,12 @@ export class Leader {
 
   private submit(term: Term, { key, command }: Proposal, now: Millis): Effect {
     const asker = { kind: 'planner', key, term: term.number } as const;
-    return { kind: 'submit', asker, command, deadlineMs: now + this.node.config.times.leaseMs * 4 };
+    return {
+      kind: 'submit',
+      asker,
+      command,
+      deadlineMs: now + this.node.config.timeouts.leaseMs * 4,
+    };
   }
 }
 

@@ -26,10 +26,10 @@ type Waiting = { readonly round: Round; readonly receivedMs: Millis };
 
 export type LeaseGranterEvent =
   | Round
-  | OfKind<Effect, 'read-index' | 'leadership' | 'times'>
+  | OfKind<Effect, 'read-index' | 'leadership' | 'timeouts'>
   | OfKind<Effect, 'close-leases' | 'reopen-leases' | 'lease-voided'>;
 
-const CHANGES_TIMES: readonly Command['kind'][] = [
+const CHANGES_TIMEOUTS: readonly Command['kind'][] = [
   'create-cluster',
   'set-timeouts',
   'advance-timeouts',
@@ -47,7 +47,7 @@ export class LeaseGranter {
 
   constructor(node: Node) {
     this.node = node;
-    const { leaseMs, clockDrift } = node.config.times;
+    const { leaseMs, clockDrift } = node.config.timeouts;
     this.ledger = new LeaseLedger({ leaseMs, clockDrift, epsilonMs: EPSILON_MS });
   }
 
@@ -82,7 +82,7 @@ export class LeaseGranter {
       case 'lease-voided':
         this.ledger.voided(event.node, event.grantsUpToMs, now);
         return [];
-      case 'times':
+      case 'timeouts':
         if (this.node.raft.role === 'leader') this.limitLeases();
         return [];
     }
@@ -92,15 +92,15 @@ export class LeaseGranter {
   private limitLeases(): void {
     const { config, raft, replica } = this.node;
     let { state } = replica;
-    let leaseMs = state.timing?.longestLeaseMs ?? config.times.leaseMs;
+    let leaseMs = state.timing?.longestLeaseMs ?? config.timeouts.leaseMs;
     for (const command of commandsIn(raft.entriesAfter(replica.appliedIndex))) {
-      if (!CHANGES_TIMES.includes(command.kind)) continue;
+      if (!CHANGES_TIMEOUTS.includes(command.kind)) continue;
       state = apply(state, 0, command).state;
       leaseMs = Math.max(leaseMs, state.timing?.longestLeaseMs ?? 0);
     }
     const { timing } = replica.state;
     const isSteady = state.timing === timing && timing !== null && nextStep(timing) === null;
-    const { clockDrift, shortWaitMs } = config.times;
+    const { clockDrift, shortWaitMs } = config.timeouts;
     this.ledger.limit({ leaseMs, clockDrift, shortWaitMs: isSteady ? shortWaitMs : undefined });
   }
 
@@ -133,7 +133,7 @@ export class LeaseGranter {
 
   private reply(round: Round, refused: Reply['refused'], waits: Reply['waits']): Effect {
     const { from: to, to: from, requestId, incarnation } = round;
-    const { leaseMs, teardownMs } = this.node.config.times;
+    const { leaseMs, teardownMs } = this.node.config.timeouts;
     const head = { from, to, requestId, incarnation, terms: { leaseMs, teardownMs } };
     return { kind: 'send', message: { kind: 'lease-round-reply', ...head, refused, waits } };
   }

@@ -9,7 +9,7 @@ import { soonMs } from '../../cluster/timing.ts';
 import type { View } from '../../detector/view.ts';
 import type { Millis, NodeId } from '../../lib/ids.ts';
 import type { Proposal } from '../../planner/bootstrap.ts';
-import { CatchUp, type CatchUpTimes } from '../../planner/voters/catch-up.ts';
+import { CatchUp, type CatchUpTimeouts } from '../../planner/voters/catch-up.ts';
 import { type MemberWaiting, planMembership } from '../../planner/voters/plan-membership.ts';
 import type { RaftStatus } from '../../raft/types.ts';
 import type { Context } from '../context.ts';
@@ -33,7 +33,7 @@ export class MembershipReconciler {
 
   constructor(node: Node) {
     this.node = node;
-    this.catchUp = new CatchUp(catchUpTimes(node));
+    this.catchUp = new CatchUp(catchUpTimeouts(node));
   }
 
   /** `inFlight`: the keys of the proposals that are not yet settled. */
@@ -49,7 +49,7 @@ export class MembershipReconciler {
     }
     const { configuration } = raft;
     const alive = aliveIn(view);
-    this.catchUp.times = catchUpTimes(this.node);
+    this.catchUp.timeouts = catchUpTimeouts(this.node);
     const settled =
       raft.configurationIndex <= raft.commitIndex && configuration.outgoing.length === 0;
     const { step, proposals, waiting } = planMembership({
@@ -61,7 +61,7 @@ export class MembershipReconciler {
       witness,
       alive: witness.healthyVoter === null ? alive : new Set([...alive, witness.healthyVoter]),
       caughtUp: this.catchUp.observe(raft, now),
-      fitToLead: this.fitToLead(raft, alive, now),
+      eligibleToLead: this.eligibleToLead(raft, alive, now),
       failedTransfers: this.failedTransfers,
       inFlight,
     });
@@ -72,7 +72,7 @@ export class MembershipReconciler {
       this.isTransferring = true;
       effects.push(
         log('info', 'this node hands over the leadership, because it leaves', { to: step.to }),
-        { kind: 'raft', event: { ...step, timeoutMs: config.times.electionTimeoutMs * 2 } },
+        { kind: 'raft', event: { ...step, timeoutMs: config.timeouts.electionTimeoutMs * 2 } },
       );
     } else if (step.kind === 'change') {
       effects.push({ kind: 'raft', event: { ...step, proposalId: CHANGE_ID } });
@@ -84,23 +84,23 @@ export class MembershipReconciler {
     return !this.isTransferring && !this.witnessMayFollow && this.waiting.length === 0;
   }
 
-  private fitToLead(raft: RaftStatus, alive: ReadonlySet<NodeId>, now: Millis): Set<NodeId> {
-    const fit = raft.followers.filter(
+  private eligibleToLead(raft: RaftStatus, alive: ReadonlySet<NodeId>, now: Millis): Set<NodeId> {
+    const eligible = raft.followers.filter(
       ({ node, matchIndex, contactMs }) =>
         raft.configuration.voters.includes(node) &&
         alive.has(node) &&
-        now - contactMs <= this.node.config.times.checkQuorumMs &&
+        now - contactMs <= this.node.config.timeouts.checkQuorumMs &&
         raft.lastIndex - matchIndex <= CLOSE_ENTRIES,
     );
-    return new Set(fit.map(({ node }) => node));
+    return new Set(eligible.map(({ node }) => node));
   }
 }
 
-function catchUpTimes({ config: { times } }: Node): CatchUpTimes {
+function catchUpTimeouts({ config: { timeouts } }: Node): CatchUpTimeouts {
   return {
-    shortestRoundMs: soonMs(times),
-    longestRoundMs: times.electionTimeoutMs,
-    freshMs: times.checkQuorumMs,
+    shortestRoundMs: soonMs(timeouts),
+    longestRoundMs: timeouts.electionTimeoutMs,
+    freshMs: timeouts.checkQuorumMs,
   };
 }
 

@@ -8,7 +8,7 @@ import type { Millis } from '../../lib/ids.ts';
 import type { ProblemCode } from '../../lib/problems.ts';
 import { withTiedGroups } from '../../planner/neighbours.ts';
 import { canMove } from '../../planner/planner.ts';
-import { maxFitnessAgeMs } from '../../planner/planner-input.ts';
+import { maxPreflightAgeMs } from '../../planner/planner-input.ts';
 import type { Context } from '../context.ts';
 import { lateAdmission } from './invitations.ts';
 
@@ -60,7 +60,7 @@ export function objectionTo(
   if (!isForwarded || command.kind !== 'release' || command.reason !== 'move') return null;
   // The operator's node has checked this move, but the leader's view decides the next owner.
   const view = detection.view(now, withTiedGroups(state, command.group));
-  const question = { state, view, maxFitnessAgeMs: maxFitnessAgeMs(config) };
+  const question = { state, view, maxPreflightAgeMs: maxPreflightAgeMs(config) };
   const may = canMove(question, command.group, command.to);
   return may.ok ? null : may.error;
 }

@@ -1,11 +1,11 @@
 /**
- * The witness: a file beside LevelDB's logs that says how many bytes of each log were synced.
+ * The length file: a file beside LevelDB's logs that says how many bytes of each log were synced.
  *
  * A log that was cut short or emptied looks like one that a power loss tore. LevelDB would start on it,
- * and the node would have forgotten its vote. So the next start demands every byte that the witness names.
- * The witness names all logs, because LevelDB keeps an old log until a table holds its content.
+ * and the node would have forgotten its vote. So the next start demands every byte that the length file names.
+ * The length file names all logs, because LevelDB keeps an old log until a table holds its content.
  *
- * The witness itself is not synced. After a crash it may be old or missing. It never claims too much.
+ * The length file itself is not synced. After a crash it may be old or missing. It never claims too much.
  */
 import { constants, readdir, readFile, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -20,7 +20,7 @@ const NOTE = /^((?:\d+\.log \d+ )+)([0-9a-f]{8}) *\n$/;
 /** LevelDB needs two at most; only attempts to open that failed leave more. */
 const MOST_LOGS = 3;
 
-/** The synced bytes of each log, by file name. Empty if the witness is missing or damaged. */
+/** The synced bytes of each log, by file name. Empty if the length file is missing or damaged. */
 export async function readDurableLengths(directory: string): Promise<ReadonlyMap<string, number>> {
   const text = await readFile(join(directory, NAME), 'latin1').catch(() => '');
   const [, lengths = '', checksum] = NOTE.exec(text) ?? [];

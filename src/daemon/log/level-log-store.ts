@@ -46,7 +46,7 @@ const SNAPSHOT_STATE = 'snapshot/state';
 const ENTRY = 'entry/';
 /** The next character after the slash: the end of all entry keys. */
 const ENTRY_END = 'entry0';
-/** The witness follows a sync within this time. A note costs more than a batch, so close batches share one. */
+/** The length file follows a sync within this time. A note costs more than a batch, so close batches share one. */
 const NOTE_EVERY_MS: Millis = 20;
 
 const ownerSchema = fields({ format: counter, clusterId: name, node: name });

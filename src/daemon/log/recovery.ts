@@ -20,7 +20,7 @@ import { HoldfastError } from '../../lib/error.ts';
 import type { NodeId } from '../../lib/ids.ts';
 import type { Configuration, Entry, Restored } from '../../raft/types.ts';
 import { LevelLogStore, type LevelLogStoreOptions } from './level-log-store.ts';
-import { acceptOutdated } from './mark-file.ts';
+import { acceptOutdated } from './watermark-file.ts';
 
 /** How far the log of this node goes, and what it says. */
 export type Survey = {

@@ -5,7 +5,7 @@
  * a record torn by a power loss, whose batch was never acknowledged. Damage in the middle, however, would
  * lose synced votes and entries. Two facts show that a damaged record had been synced:
  *   - Another record begins behind it. The store syncs one batch before it begins the next.
- *   - It lies within the length that the witness has noted (`durable-length.ts`).
+ *   - It lies within the length that the length file has noted (`durable-length.ts`).
  *
  * Reference: LevelDB `doc/log_format.md`, `util/crc32c.h` (masked CRC-32C).
  */

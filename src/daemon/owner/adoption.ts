@@ -33,6 +33,6 @@ export function judgeAdoption(
 }
 
 /** An operator may have stopped an application that is in maintenance. */
-function mayBeDown({ paused, type }: RunResource): boolean {
-  return paused && classOf({ type }) === 'application';
+function mayBeDown({ unmanaged, type }: RunResource): boolean {
+  return unmanaged && classOf({ type }) === 'application';
 }

@@ -13,16 +13,16 @@ export const handoverSchema = z.object({
   node: name,
   nodeNumber: counter,
   volumeDirectories: table(text).optional(),
-  /** `paused` also covers the maintenance of the group, the node or the cluster. */
+  /** `unmanaged` also covers the maintenance of the group, the node or the cluster. */
   state: z.object({
     definition: groupDefinitionSchema,
     epoch,
     reason: reasonSchema,
     previousOwner: name.nullable(),
     foundClean: z.boolean().nullable(),
-    paused: list(name),
+    unmanaged: list(name),
   }),
-  /** As it was pledged for this epoch. */
+  /** As it was promised for this epoch. */
   awaitsDaemon: z.boolean(),
   /** The deadlines that the guardian holds may come from an extension. */
   isExtended: z.boolean(),
@@ -35,15 +35,15 @@ export function handoverState({
   reason,
   previousOwner,
   foundClean,
-  paused,
+  unmanaged,
 }: GroupState): Handover['state'] {
-  return { definition, epoch, reason, previousOwner, foundClean, paused };
+  return { definition, epoch, reason, previousOwner, foundClean, unmanaged };
 }
 
-/** Whether a new daemon could come within an ordinary lease after a crash. The times may change within an epoch. */
+/** Whether a new daemon could come within an ordinary lease after a crash. The timeouts may change within an epoch. */
 export function comesBackInTime({
   comebackMs,
-  config: { times },
+  config: { timeouts },
 }: Context<'config' | 'comebackMs'>): boolean {
-  return comebackMs < times.leaseMs - times.teardownMs - times.heartbeatMs;
+  return comebackMs < timeouts.leaseMs - timeouts.teardownMs - timeouts.heartbeatMs;
 }

@@ -29,7 +29,7 @@ export class Isolation {
       case 'alone':
         if (this.isAsking || !this.needsNoPeer) return this.isolated();
         this.isAsking = true;
-        this.nextDeadlineMs = now + this.node.config.times.shortWaitMs / 2;
+        this.nextDeadlineMs = now + this.node.config.timeouts.shortWaitMs / 2;
         return [{ kind: 'quorum-round', asker: 'isolation', readId: 1 }];
       case 'read-index':
         this.isAsking = false;

@@ -16,10 +16,10 @@ import type { Context } from '../context.ts';
 import type { Effect } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
 
-type Node = Context<'config' | 'bootId' | 'replica' | 'groups' | 'fitness'>;
+type Node = Context<'config' | 'bootId' | 'replica' | 'groups' | 'preflight'>;
 
 type LateStopsEvent =
-  | OfKind<NodeEvent, 'fitness-checked'>
+  | OfKind<NodeEvent, 'preflight-checked'>
   | OfKind<Effect, 'group-ended'>
   | { readonly kind: 'caught-up' };
 
@@ -34,7 +34,7 @@ export class LateStops {
 
   step(event: LateStopsEvent, now: Millis): readonly Effect[] {
     const { state } = this.node.replica;
-    // The next owner waits only for the old lease. That may end before the next fitness check.
+    // The next owner waits only for the old lease. That may end before the next preflight check.
     const groups =
       event.kind === 'caught-up'
         ? Object.values(state.groups)
@@ -67,7 +67,7 @@ export class LateStops {
         kind: 'submit',
         asker: { kind: 'owner' },
         command,
-        deadlineMs: now + config.times.fitnessIntervalMs,
+        deadlineMs: now + config.timeouts.preflightIntervalMs,
       },
     ];
   }
@@ -87,10 +87,10 @@ export class LateStops {
 
   /** A check from before `caught-up` counts too, because only a run of this daemon can start something after it. */
   private holdsNothing({ definition: { group, resources }, revision }: GroupState): boolean {
-    const [verdict] = this.node.fitness.verdicts([group]);
-    if (!verdict?.fit || verdict.revision !== revision) return false;
+    const [verdict] = this.node.preflight.verdicts([group]);
+    if (!verdict?.eligible || verdict.revision !== revision) return false;
     if (verdict.atMs <= (this.endedMs.get(group) ?? -Infinity)) return false;
-    // `stopped` also ends the wait for the lease. The fitness of a real address proves that it is gone.
+    // `stopped` also ends the wait for the lease. The eligibility of a real address proves that it is gone.
     return resources.every(
       (one) => MANIFESTS.get(one.type)?.provesStop ?? classOf(one) !== 'application',
     );

@@ -11,7 +11,7 @@ import { extensionOfNode, holderOf } from '../../cluster/queries.ts';
 import { soonMs } from '../../cluster/timing.ts';
 import { allVolumes, membershipOf } from '../../cluster/volume-queries.ts';
 import { type LeaseEvent, NodeLease } from '../../lease/node-lease.ts';
-import { type ExtensionEffect, OwnerExtension, wishFor } from '../../lease/owner-extension.ts';
+import { type ExtensionEffect, OwnerExtension, requestFor } from '../../lease/owner-extension.ts';
 import type { Millis } from '../../lib/ids.ts';
 import type { Context } from '../context.ts';
 import { type Effect, log, report } from '../effects.ts';
@@ -47,7 +47,7 @@ export class LeaseHolder {
   }
 
   step(event: LeaseHolderEvent, now: Millis): readonly Effect[] {
-    const { times } = this.node.config;
+    const { timeouts } = this.node.config;
     switch (event.kind) {
       case 'lease':
         return this.stepLease(event.event, now);
@@ -57,7 +57,7 @@ export class LeaseHolder {
       case 'turn-ended':
         return [
           ...this.stepExtension(event.wallMs, now),
-          ...this.stepLease({ kind: 'ask', againInMs: soonMs(times) }, now),
+          ...this.stepLease({ kind: 'ask', againInMs: soonMs(timeouts) }, now),
         ];
       case 'lease-round-reply':
         // An earlier run of the daemon used the same request ids for other epochs.
@@ -67,7 +67,7 @@ export class LeaseHolder {
         return [];
       case 'woke-late':
         // After a shorter delay, the peers cannot have declared this node dead.
-        return event.byMs < times.silenceMs
+        return event.byMs < timeouts.silenceMs
           ? this.stepLease({ kind: 'deadline' }, now)
           : this.doubt(now);
       case 'isolated':
@@ -77,7 +77,7 @@ export class LeaseHolder {
         return [
           ...this.follow(this.extension.giveUp(), now),
           ...this.void(now),
-          { kind: 'pause-inherited-volumes' },
+          { kind: 'suspend-inherited-volumes' },
           log('warn', 'this machine was paused', { byMs: Math.round(event.byMs) }),
         ];
       default:
@@ -130,14 +130,14 @@ export class LeaseHolder {
     const { config, replica, groups, volumes, detection } = this.node;
     if (!groups.isCaughtUp || groups.isAdopting) return [];
     const { lease, restartWithinMs } = this;
-    const { leaseMs } = config.times;
+    const { leaseMs } = config.timeouts;
     // A node that only mounts volumes keeps its short lease, so that its death holds no locks for hours.
     const disarmed = groups.runsAny ? replica.state.disarmed : undefined;
     const isInUse = groups.runsAny || volumes.mountsAny;
     const { isExtended } = lease;
     const facts = {
       committed: extensionOfNode(replica.state, config.node),
-      wish: isInUse ? wishFor({ disarmed, restartWithinMs, leaseMs, wallMs }) : null,
+      request: isInUse ? requestFor({ disarmed, restartWithinMs, leaseMs, wallMs }) : null,
       lease: { isExtended, isSettled: this.extension.isChanging && this.isSettled(now) },
       isUnheard: isExtended && lease.remainingMs(now) > leaseMs && detection.isNewToPeers(now),
     };
@@ -156,7 +156,7 @@ export class LeaseHolder {
     );
     const areMountsSettled = allVolumes(replica.state).every(
       (volume) =>
-        (membershipOf(volume, config.node)?.isPaused ?? true) ||
+        (membershipOf(volume, config.node)?.isSuspended ?? true) ||
         volumes.membership(volume.definition.volume)?.isSettled,
     );
     return areGroupsSettled && areMountsSettled;

@@ -8,7 +8,7 @@
 
 import { groupNamedBy } from '../../cluster/command.ts';
 import { powerDutyOf } from '../../cluster/power-duty.ts';
-import { groupOf, pausedIn } from '../../cluster/queries.ts';
+import { groupOf, unmanagedIn } from '../../cluster/queries.ts';
 import { firstState, type GroupState } from '../../cluster/state.ts';
 import { runDefinition } from '../../cluster/up-to.ts';
 import { type LocalGroup, runsIn } from '../../detector/heartbeat.ts';
@@ -28,7 +28,7 @@ type Node = Context<
 
 type LocalGroupsEvent =
   | OwnershipEvent
-  | OfKind<Effect, 'lease-changed' | 'predecessors' | 'superseded' | 'times'>
+  | OfKind<Effect, 'lease-changed' | 'predecessors' | 'superseded' | 'timeouts'>
   | OfKind<NodeEvent, 'deadline' | 'turn-ended' | 'heartbeat' | 'leave' | 'restart' | 'inherited'>
   | OfKind<Effect, 'applied' | 'restore' | 'group-ended'>
   | OfKind<Effect, 'heartbeat-due'>
@@ -38,7 +38,7 @@ type LocalGroupsEvent =
 export class LocalGroups {
   private readonly node: Node;
   private readonly running = new Map<GroupId, OwnedGroup>();
-  /** The running groups that are not calm. Only they cost work in each turn. */
+  /** The running groups that are not steady. Only they cost work in each turn. */
   private readonly busy = new Map<GroupId, OwnedGroup>();
   /** The newest epoch of each group that has run here. An epoch runs once. */
   private readonly lastRun = new Map<GroupId, Epoch>();
@@ -91,7 +91,7 @@ export class LocalGroups {
         });
       case 'lease-changed':
         return event.subjects.flatMap(([group]) => this.tell(group, event, now));
-      case 'times':
+      case 'timeouts':
         return this.tellAll(event, now);
       case 'leave':
       case 'restart':
@@ -201,8 +201,8 @@ export class LocalGroups {
     if (group?.owner !== config.node || (run !== undefined && run.epoch !== group.epoch)) {
       return this.tell(name, { kind: 'superseded' }, now);
     }
-    const resources = pausedIn(replica.state, group);
-    const events: OwnedGroupEvent[] = [{ kind: 'paused', resources }];
+    const resources = unmanagedIn(replica.state, group);
+    const events: OwnedGroupEvent[] = [{ kind: 'unmanaged', resources }];
     const added: Effect[] = [];
     if (run === undefined) {
       if (!this.mayBegin(group)) return [];
@@ -235,7 +235,7 @@ export class LocalGroups {
     const before = newsOf(owned);
     const effects = [...owned.step(event, now)];
     const isDown = owned.run.phase === 'down';
-    if (isDown || owned.isCalm) this.busy.delete(group);
+    if (isDown || owned.isSteady) this.busy.delete(group);
     else this.busy.set(group, owned);
     if (isDown || newsOf(owned) !== before) effects.push({ kind: 'report-changed', group });
     if (!isDown) return effects;

@@ -42,8 +42,8 @@ type Node = Context<'config' | 'incarnation' | 'comebackMs' | 'bootId' | 'replic
 
 export type OwnedGroupEvent =
   | OwnershipEvent
-  | OfKind<Effect, 'lease-changed' | 'times'>
-  | OfKind<RunEvent, 'begin' | 'stop' | 'superseded' | 'paused' | 'predecessors' | 'deadline'>
+  | OfKind<Effect, 'lease-changed' | 'timeouts'>
+  | OfKind<RunEvent, 'begin' | 'stop' | 'superseded' | 'unmanaged' | 'predecessors' | 'deadline'>
   | OfKind<RunEvent, 'power-fenced'>
   | OfKind<NodeEvent, 'inherited' | 'restart' | 'leave'>;
 
@@ -118,7 +118,7 @@ export class OwnedGroup {
       classOf,
       visibleFromMs: now + group.leaseRemainderMs,
       restarts: policyOf(group.definition).restarts,
-      killTimeoutMs: killTimeoutMs(config.times.teardownMs),
+      killTimeoutMs: killTimeoutMs(config.timeouts.teardownMs),
     });
   }
 
@@ -134,7 +134,7 @@ export class OwnedGroup {
         if (now >= this.hardMs) this.lose(now);
         else this.followLease(now);
         break;
-      case 'times':
+      case 'timeouts':
         break;
       case 'begin':
         this.stepRun(event, now);
@@ -166,7 +166,7 @@ export class OwnedGroup {
         const awaits = this.awaitsDaemon && ({ awaitsDaemon: true } as const);
         return [
           report({
-            kind: 'pledge',
+            kind: 'teardown-hash',
             group,
             expectedEpoch,
             node: config.node,
@@ -188,8 +188,8 @@ export class OwnedGroup {
         this.effects.push({ kind: 'update-teardown', ...this.ownership });
         this.stepRun(event, now);
         break;
-      case 'paused': {
-        if (this.paused.sort().join() !== event.resources.toSorted().join())
+      case 'unmanaged': {
+        if (this.unmanaged.sort().join() !== event.resources.toSorted().join())
           this.stepRun(event, now);
         break;
       }
@@ -210,7 +210,7 @@ export class OwnedGroup {
   }
 
   /** The group serves, and only an event can change that. */
-  get isCalm(): boolean {
+  get isSteady(): boolean {
     return this.restartWithinMs === null && this.nextDeadlineMs === Infinity && this.isCompletelyUp;
   }
 
@@ -227,14 +227,14 @@ export class OwnedGroup {
     return run.phase === 'serving' && run.resources().every(({ state }) => state === 'started');
   }
 
-  private get paused(): string[] {
-    return this.run.resources().flatMap(({ name, paused }) => (paused ? [name] : []));
+  private get unmanaged(): string[] {
+    return this.run.resources().flatMap(({ name, unmanaged }) => (unmanaged ? [name] : []));
   }
 
   /** A dark owner whose daemon stands still does not fall silent. Its kernel then answers for the address. */
   private probeAddresses(): void {
     if (this.shortWaitEndMs === null || this.run.mayBeSeen || !this.run.runs) return;
-    const timeoutMs = this.node.config.times.shortWaitMs / 2;
+    const timeoutMs = this.node.config.timeouts.shortWaitMs / 2;
     this.effects.push({ kind: 'probe-addresses', context: this.context, timeoutMs });
   }
 
@@ -244,7 +244,7 @@ export class OwnedGroup {
     this.adoption = 'running';
     this.awaitsDaemon = awaitsDaemon;
     this.stepRun({ kind: 'begin', adopts: true }, now);
-    this.stepRun({ kind: 'paused', resources: state.paused }, now);
+    this.stepRun({ kind: 'unmanaged', resources: state.unmanaged }, now);
     const inherited = { epoch: state.epoch, serveUntilMs, downByMs, isExtended };
     if (now >= serveUntilMs) this.lose(now);
     else this.effects.push({ kind: 'lease', event: { kind: 'inherit', ...inherited } });
@@ -301,14 +301,15 @@ export class OwnedGroup {
         this.effects.unshift({ kind: 'handover', ...this.ownership, handover: null });
       return;
     }
-    const { paused } = this;
-    if (before?.isExtended === isExtended && before.state.paused.join() === paused.join()) return;
+    const { unmanaged } = this;
+    if (before?.isExtended === isExtended && before.state.unmanaged.join() === unmanaged.join())
+      return;
     const { node, nodeNumber, volumeDirectories } = this.context;
     this.handover = {
       node,
       nodeNumber,
       ...(volumeDirectories && { volumeDirectories }),
-      state: { ...this.state, paused },
+      state: { ...this.state, unmanaged },
       awaitsDaemon,
       isExtended,
     };
@@ -321,7 +322,7 @@ export class OwnedGroup {
     const { group, epoch } = this.ownership;
     const before = this.cover.kind;
     if (before === 'over' || lease.covers(epoch, now) === (before === 'covered')) return;
-    const hardMs = now + config.times.teardownMs;
+    const hardMs = now + config.timeouts.teardownMs;
     const state = NEXT_STATE[before];
     this.cover =
       state === 'suspend' ? { kind: 'lapsed', hardMs, hasGrace: false } : { kind: 'covered' };
@@ -419,7 +420,7 @@ export class OwnedGroup {
   private endLease(): void {
     this.sendHeldReport();
     this.leaveLease();
-    this.effects.push({ kind: 'disarm', ...this.ownership });
+    this.effects.push({ kind: 'unregister', ...this.ownership });
   }
 
   private leaveLease(): void {
@@ -430,7 +431,7 @@ export class OwnedGroup {
   /** The suspended group is silent and frozen. So daemon and guardian may wait for a renewal. */
   private beginGrace(): void {
     if (this.cover.kind !== 'lapsed' || this.cover.hasGrace) return;
-    const { teardownMs, quorumLossGraceMs } = this.node.config.times;
+    const { teardownMs, quorumLossGraceMs } = this.node.config.timeouts;
     const hardMs = this.cover.hardMs + quorumLossGraceMs;
     this.cover = { kind: 'lapsed', hardMs, hasGrace: true };
     this.effects.push({ kind: 'frozen', ...this.ownership, downByMs: hardMs + teardownMs });

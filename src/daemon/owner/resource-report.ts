@@ -6,9 +6,9 @@
 
 import type { LocalGroup } from '../../detector/heartbeat.ts';
 import type { Millis } from '../../lib/ids.ts';
-import { isStorage } from '../../resources/patience.ts';
 import type { RunResource } from '../../resources/run/run-types.ts';
 import { timeThatSuffices } from '../../resources/run/start-time.ts';
+import { isStorage } from '../../resources/verdict.ts';
 
 /** A heartbeat carries positions in this list. So add new states at the end. */
 const STATES = [
@@ -50,7 +50,7 @@ export function reportOn(
     return { state: 'degraded', code: 'START_TIMEOUT_SHORT', detail: timeThatSuffices(tookMs) };
   });
   const stalled = resources.filter(
-    (one) => !one.paused && (health.get(one.name)?.isStalled || isSlowTakeover(one)),
+    (one) => !one.unmanaged && (health.get(one.name)?.isStalled || isSlowTakeover(one)),
   );
   const lacksLink = resources.some(({ state }) => state === 'repairing');
   const cause = stalled.some(isStorage) ? 'storage' : lacksLink ? 'link' : 'gateway';

@@ -13,7 +13,7 @@ type Node = Context<'config' | 'groups' | 'volumes'>;
 const SHORTEST_WINDOW_MS: Millis = 10_000;
 /** A new release starts with cold caches. */
 const SLOWER_START = 5;
-const LEAST_PATIENCE_MS: Millis = 3_000;
+const LEAST_TIMEOUT_MS: Millis = 3_000;
 
 /** How long the next daemon may take. If the machine dies in this time, the failover waits for the rest of it. */
 export function restartWindowMs(ownStartMs: Millis): Millis {
@@ -32,13 +32,13 @@ export class Restart {
   step(event: OfKind<NodeEvent, 'restart' | 'turn-ended'>, now: Millis): readonly Effect[] {
     const { config, groups, volumes } = this.node;
     if (event.kind === 'restart')
-      this.nextDeadlineMs = now + LEAST_PATIENCE_MS + config.times.leaseMs;
+      this.nextDeadlineMs = now + LEAST_TIMEOUT_MS + config.timeouts.leaseMs;
     if (event.kind === 'restart' || this.nextDeadlineMs === Infinity) return [];
     const warnings = [
       groups.idle ? [] : 'a group cannot run on through this restart, so it stops',
       volumes.isReadyForRestart(now)
         ? []
-        : 'a volume got no long lease, so it pauses during this restart',
+        : 'a volume got no long lease, so it suspends during this restart',
     ].flat();
     if (warnings.length > 0 && now < this.nextDeadlineMs) return [];
     this.nextDeadlineMs = Infinity;

@@ -13,7 +13,7 @@ import { type Effect, log } from '../effects.ts';
 import type { OfKind } from '../events.ts';
 
 type Node = Context<
-  'config' | 'incarnation' | 'raft' | 'witness' | 'members' | 'groups' | 'fitness'
+  'config' | 'incarnation' | 'raft' | 'witness' | 'members' | 'groups' | 'preflight'
 >;
 
 /** A peer that has not heard a daemon by this age is probably down. */
@@ -28,16 +28,16 @@ export class Detection {
   private late = { byMs: 0, untilMs: 0 };
 
   constructor(node: Node, now: Millis) {
-    const { node: self, interconnects, times } = node.config;
+    const { node: self, interconnects, timeouts } = node.config;
     this.node = node;
     this.startedMs = now;
-    this.detector = new FailureDetector({ ...times, self, interconnects }, now);
+    this.detector = new FailureDetector({ ...timeouts, self, interconnects }, now);
   }
 
   step(event: DetectorEvent, now: Millis): readonly Effect[] {
     if (event.kind === 'deadline' && now < this.nextDeadlineMs) return [];
     if (event.kind === 'woke-late') {
-      this.late = { byMs: event.byMs, untilMs: now + 2 * this.node.config.times.heartbeatMs };
+      this.late = { byMs: event.byMs, untilMs: now + 2 * this.node.config.timeouts.heartbeatMs };
     }
     const { effects, nextDeadlineMs } = this.detector.step(event, now);
     this.nextDeadlineMs = nextDeadlineMs;
@@ -77,18 +77,20 @@ export class Detection {
   }
 
   groupStatus(now: Millis): GroupStatusSource {
-    const { groups, members, raft, fitness } = this.node;
+    const { groups, members, raft, preflight } = this.node;
     const isOffering = groups.acceptsGroups && !members.isRemoved;
     const hindrance = raft.logProblem === 'DATA_DISK_FULL' ? raft.logProblem : null;
     const read = (only?: readonly GroupId[]): GroupStatus => ({
-      fitness: (isOffering ? fitness.verdicts(only) : []).map(({ group, fit, code, atMs }) => ({
-        group,
-        fit: fit && hindrance === null,
-        code: fit ? (hindrance ?? code) : code,
-        ageMs: now - atMs,
-        ...fitness.accountsOf(group),
-      })),
-      groups: groups.states(only).map((one) => ({ ...one, ...fitness.accountsOf(one.group) })),
+      preflight: (isOffering ? preflight.verdicts(only) : []).map(
+        ({ group, eligible, code, atMs }) => ({
+          group,
+          eligible: eligible && hindrance === null,
+          code: eligible ? (hindrance ?? code) : code,
+          ageMs: now - atMs,
+          ...preflight.accountsOf(group),
+        }),
+      ),
+      groups: groups.states(only).map((one) => ({ ...one, ...preflight.accountsOf(one.group) })),
     });
     return { revision: `${isOffering} ${hindrance}`, read };
   }

@@ -4,7 +4,7 @@
  * - A node counts an extension from the moment at which it applied the entry. The owner began to count earlier.
  * - A new daemon cannot know when that was, because no wall clock can be trusted. So the leader commits the rest of
  *   each disarm at intervals, and a node also counts from that entry. Time in which all nodes were off does not count.
- * - A node that has rebooted, or is fit for a group, holds nothing of it. Its report frees the group.
+ * - A node that has rebooted, or is eligible for a group, holds nothing of it. Its report frees the group.
  *
  * Reference: src/README.md, "Restart and disarm".
  */
@@ -21,7 +21,7 @@ import { EPSILON_MS } from '../leader/lease-granter.ts';
 type Node = Context<'config' | 'bootId' | 'replica' | 'raft' | 'detection' | 'groups'>;
 
 type ExpiryEvent =
-  | OfKind<NodeEvent, 'start' | 'deadline' | 'fitness-checked'>
+  | OfKind<NodeEvent, 'start' | 'deadline' | 'preflight-checked'>
   | OfKind<Effect, 'applied' | 'restore'>;
 
 type Known = {
@@ -52,7 +52,7 @@ export class ExtensionExpiry {
     switch (event.kind) {
       case 'deadline':
         return [...this.endOverdue(now), ...this.noteRests(now)];
-      case 'fitness-checked':
+      case 'preflight-checked':
         return this.vacate(event.group, event.code === null);
       default: {
         const extensions = Object.entries(this.node.replica.state.extensions ?? {});
@@ -72,7 +72,7 @@ export class ExtensionExpiry {
   /** Each committed rest gives a safe end, so the earliest one holds. */
   private counted(node: NodeId, extension: Extension, now: Millis): Known {
     const { id, purpose, forMs, leftMs = forMs } = extension;
-    const lastsMs = leftMs * (1 + 2 * this.node.config.times.clockDrift) + EPSILON_MS;
+    const lastsMs = leftMs * (1 + 2 * this.node.config.timeouts.clockDrift) + EPSILON_MS;
     const endsMs = now + lastsMs;
     const known = this.all.find((one) => one.node === node);
     if (known?.id === id) {
@@ -113,14 +113,14 @@ export class ExtensionExpiry {
   }
 
   /** The newest epoch is this node's, but this daemon does not run it. */
-  private vacate(group: GroupId, isFit: boolean): Effect[] {
+  private vacate(group: GroupId, isEligible: boolean): Effect[] {
     const { config, replica, groups, bootId } = this.node;
     const { node } = config;
     const known = groupOf(replica.state, group);
     const extension = known && extensionOf(replica.state, known);
     if (known === null || extension === null) return [];
     const hasRebooted = bootId !== '' && (extension.bootId ?? bootId) !== bootId;
-    if (!isFit && !hasRebooted) return [];
+    if (!isEligible && !hasRebooted) return [];
     if (holderOf(known) !== node || groups.owned(group) !== undefined) return [];
     if (this.vacated.has(known.epoch)) return [];
     this.vacated.add(known.epoch);

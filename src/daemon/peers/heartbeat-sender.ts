@@ -17,7 +17,10 @@ type Node = Context<'config' | 'members' | 'detection' | 'pulse'>;
 
 type SenderEvent =
   | OfKind<NodeEvent, 'deadline' | 'beat' | 'link' | 'durable' | 'marked' | 'turn-ended'>
-  | OfKind<Effect, 'report-changed' | 'link-changed' | 'peer-reached' | 'times' | 'heartbeat-due'>;
+  | OfKind<
+      Effect,
+      'report-changed' | 'link-changed' | 'peer-reached' | 'timeouts' | 'heartbeat-due'
+    >;
 
 /** Jitter shortens the interval by up to an eighth. BFD allows a quarter (RFC 5880 §6.8.7). */
 const JITTER_DIVISOR = 8;
@@ -54,7 +57,7 @@ export class HeartbeatSender {
       case 'report-changed':
         this.groupStatus.changed(event.group);
     }
-    return this.sendBy(now + soonMs(this.node.config.times));
+    return this.sendBy(now + soonMs(this.node.config.timeouts));
   }
 
   private sendBy(atMs: Millis): readonly Effect[] {
@@ -70,10 +73,10 @@ export class HeartbeatSender {
       const heartbeat = { ...report, ...this.groupStatus.nothing() };
       return [{ kind: 'send-heartbeat', to: [event.node], over: [event.over], heartbeat }];
     }
-    const { heartbeatMs } = config.times;
+    const { heartbeatMs } = config.timeouts;
     const jitterMs = this.random.below(Math.max(1, Math.floor(heartbeatMs / JITTER_DIVISOR)));
     this.nextDeadlineMs = now + heartbeatMs - jitterMs;
-    const piece = this.groupStatus.next(detection.groupStatus(now), config.times, now);
+    const piece = this.groupStatus.next(detection.groupStatus(now), config.timeouts, now);
     const heartbeat = { ...report, ...piece };
     return [{ kind: 'send-heartbeat', to: members.peers, over: config.interconnects, heartbeat }];
   }

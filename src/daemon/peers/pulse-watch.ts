@@ -115,7 +115,7 @@ export class PulseWatch {
 
   /** Two nodes can rely on each other's pulse only while they have the same terms. */
   get terms(): string {
-    return `${this.node.config.times.detectionMs}/${this.servers.length}`;
+    return `${this.node.config.timeouts.detectionMs}/${this.servers.length}`;
   }
 
   /** The field of a heartbeat. An extension outlasts silence, and a new daemon does not know all its mounts yet. */
@@ -153,7 +153,7 @@ export class PulseWatch {
 
   /** A daemon that runs has sent a heartbeat within this time before its machine is dark. */
   private get recentMs(): Millis {
-    const { heartbeatMs, detectionMs } = this.node.config.times;
+    const { heartbeatMs, detectionMs } = this.node.config.timeouts;
     return 2 * (heartbeatMs + detectionMs);
   }
 
@@ -180,7 +180,7 @@ export class PulseWatch {
 
   /** A daemon that has ended holds no promise. A firewall can refuse connections too, so its kernel must answer on. */
   private review(peer: Peer, now: Millis): Effect[] {
-    const hasEnded = now >= peer.endedMs + this.node.config.times.detectionMs;
+    const hasEnded = now >= peer.endedMs + this.node.config.timeouts.detectionMs;
     const isWanted = !hasEnded && now >= peer.steadyMs;
     if (peer.level !== 'answers' || isWanted === peer.isWatched) return [];
     return this.watch(peer, isWanted, now);
@@ -192,7 +192,7 @@ export class PulseWatch {
     peer.level = level;
     peer.wasReported &&= level !== 'answers';
     if (!peer.isWatched) {
-      const { heartbeatMs } = this.node.config.times;
+      const { heartbeatMs } = this.node.config.timeouts;
       if (level === 'answers') peer.steadyMs = Math.min(peer.steadyMs, now + heartbeatMs);
       else if (level !== 'late') peer.steadyMs = Infinity;
       return this.review(peer, now);
@@ -207,7 +207,7 @@ export class PulseWatch {
     if (level !== 'dark') endDarkness(peer, now);
     else {
       peer.dark = { sinceMs: now, untilMs: Infinity };
-      effects.push({ kind: 'dark', node, silentMs: this.node.config.times.detectionMs });
+      effects.push({ kind: 'dark', node, silentMs: this.node.config.timeouts.detectionMs });
     }
     return effects;
   }

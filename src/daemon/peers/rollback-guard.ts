@@ -2,16 +2,16 @@
  * Keeps a node out of Raft if it has lost writes. Its disk was put back, or a copy of it ran elsewhere.
  * Such a node could vote twice, or elect a leader that lacks a committed entry (Raft §5.1).
  *
- * Each daemon signs a *mark*: its incarnation, and how far its log is durable. Heartbeats spread the marks,
- * and every node stores the newest one of each member. An honest log never falls behind an earlier mark.
- * So a daemon that is shown a mark beyond its own log ends, and does not start again.
+ * Each daemon signs a *watermark*: its incarnation, and how far its log is durable. Heartbeats spread the watermarks,
+ * and every node stores the newest one of each member. An honest log never falls behind an earlier watermark.
+ * So a daemon that is shown a watermark beyond its own log ends, and does not start again.
  *
- * Only a node's own signature condemns it, so a faulty peer cannot. `adapters/mark-signer.ts` signs and
+ * Only a node's own signature condemns it, so a faulty peer cannot. `adapters/watermark-signer.ts` signs and
  * verifies, because the key must not reach a trace.
  *
  * It cannot know what no reachable peer knows. See src/README.md, "Faulty members".
  */
-import type { LogMark } from '../../detector/heartbeat.ts';
+import type { LogWatermark } from '../../detector/heartbeat.ts';
 import { problem } from '../../lib/error.ts';
 import type { Millis, NodeId } from '../../lib/ids.ts';
 import type { Persist, RaftMessage } from '../../raft/types.ts';
@@ -22,11 +22,11 @@ import type { NodeEvent, OfKind } from '../events.ts';
 
 type Node = Context<'config' | 'incarnation' | 'members'>;
 
-/** `found`: the stored marks of the peers. */
-export type StoredMarks = { readonly peerId: string; readonly found: readonly LogMark[] };
+/** `found`: the stored watermarks of the peers. */
+export type StoredWatermarks = { readonly peerId: string; readonly found: readonly LogWatermark[] };
 
 /** `index`: the last entry of this term, or 0. Older entries do not count, since a leader may truncate them. */
-export type Place = Pick<LogMark, 'term' | 'index'>;
+export type Place = Pick<LogWatermark, 'term' | 'index'>;
 
 /** The place of a log after a write. Without `before`, the place of a whole log. */
 export function placeAfter(
@@ -57,14 +57,14 @@ const ELECTING: readonly RaftMessage['kind'][] = [
 export class RollbackGuard {
   private readonly node: Node;
   private readonly peerId: string;
-  /** Of the peers, by peer id. A replaced member has a new key, and so begins without a mark. */
-  private readonly marks: Map<string, LogMark>;
+  /** Of the peers, by peer id. A replaced member has a new key, and so begins without a watermark. */
+  private readonly watermarks: Map<string, LogWatermark>;
   /** The places of the log: as this daemon found it, as it is durable now, and after each write that is under way. */
   private readonly began: Place;
   private place: Place;
   private writes: readonly { readonly batch: number; readonly place: Place }[] = [];
   private state: 'unchecked' | 'checked' | 'condemned' = 'unchecked';
-  /** Peers that have shown their marks, or that run no daemon. */
+  /** Peers that have shown their watermarks, or that run no daemon. */
   private readonly answered = new Set<NodeId>();
   /** The first peer that answers may have been away too. So the others get one lease to speak, up to this time. */
   private votesFromMs: Millis = Infinity;
@@ -73,10 +73,10 @@ export class RollbackGuard {
   private readonly heard = new Map<NodeId, number>();
   private readonly outdated = new Map<NodeId, number>();
 
-  constructor(node: Node, { peerId, found }: StoredMarks, began: Place) {
+  constructor(node: Node, { peerId, found }: StoredWatermarks, began: Place) {
     this.node = node;
     this.peerId = peerId;
-    this.marks = new Map(found.map((mark) => [mark.peerId, mark]));
+    this.watermarks = new Map(found.map((watermark) => [watermark.peerId, watermark]));
     this.began = began;
     this.place = began;
   }
@@ -99,11 +99,11 @@ export class RollbackGuard {
         if (event.state === 'refused') this.answered.add(event.node);
         break;
       case 'heartbeat': {
-        const { from, incarnation, marks } = event.heartbeat;
+        const { from, incarnation, watermarks } = event.heartbeat;
         this.heard.set(from, incarnation);
-        return marks === undefined || this.state === 'condemned'
+        return watermarks === undefined || this.state === 'condemned'
           ? []
-          : this.compare(from, marks, now);
+          : this.compare(from, watermarks, now);
       }
       case 'message':
         if (this.state !== 'checked' || !ELECTING.includes(event.message.kind)) break;
@@ -134,13 +134,17 @@ export class RollbackGuard {
     );
   }
 
-  /** Adds the marks if they are due. */
-  withMarks(output: OfKind<Output, 'send-heartbeat'>): Output {
+  /** Adds the watermarks if they are due. */
+  withWatermarks(output: OfKind<Output, 'send-heartbeat'>): Output {
     const { sentMs, sequence, incarnation } = output.heartbeat;
     const hasNews = this.state !== 'checked' || sentMs <= this.newsUntilMs;
     if (!hasNews && sequence % REPEAT_EVERY !== 0) return output;
-    const ownMark = { peerId: this.peerId, incarnation, began: this.began, ...this.place };
-    return { ...output, ownMark, heartbeat: { ...output.heartbeat, marks: this.ofMembers } };
+    const ownWatermark = { peerId: this.peerId, incarnation, began: this.began, ...this.place };
+    return {
+      ...output,
+      ownWatermark,
+      heartbeat: { ...output.heartbeat, watermarks: this.ofMembers },
+    };
   }
 
   /** Whether the daemon of this peer that was heard last had lost writes. */
@@ -148,55 +152,66 @@ export class RollbackGuard {
     return this.outdated.has(node) && this.outdated.get(node) === this.heard.get(node);
   }
 
-  private compare(from: NodeId, marks: readonly LogMark[], now: Millis): readonly Effect[] {
-    const own = marks.find(({ peerId }) => peerId === this.peerId);
+  private compare(
+    from: NodeId,
+    watermarks: readonly LogWatermark[],
+    now: Millis,
+  ): readonly Effect[] {
+    const own = watermarks.find(({ peerId }) => peerId === this.peerId);
     if (own !== undefined && this.provesLoss(own)) {
       this.state = 'condemned';
       const detail = `${from} knows that this member had reached term ${own.term}, entry ${own.index}`;
       return [{ kind: 'outdated', detail }];
     }
     const effects = this.node.members.all.flatMap((member) => {
-      const mark = marks.find(({ peerId }) => peerId === member.peerId);
-      if (mark === undefined || mark === own) return [];
-      return [...this.learn(mark), ...(member.node === from ? this.judge(from, mark, now) : [])];
+      const watermark = watermarks.find(({ peerId }) => peerId === member.peerId);
+      if (watermark === undefined || watermark === own) return [];
+      return [
+        ...this.learn(watermark),
+        ...(member.node === from ? this.judge(from, watermark, now) : []),
+      ];
     });
     if (this.isOutdated(from)) return effects;
     this.state = 'checked';
     this.answered.add(from);
-    this.votesFromMs = Math.min(this.votesFromMs, now + this.node.config.times.leaseMs);
+    this.votesFromMs = Math.min(this.votesFromMs, now + this.node.config.timeouts.leaseMs);
     return effects;
   }
 
   /** A snapshot of a running machine puts the memory back too, and keeps the incarnation. */
-  private provesLoss(mark: LogMark): boolean {
-    return isBeyond(mark, mark.incarnation === this.node.incarnation ? this.place : this.began);
+  private provesLoss(watermark: LogWatermark): boolean {
+    return isBeyond(
+      watermark,
+      watermark.incarnation === this.node.incarnation ? this.place : this.began,
+    );
   }
 
-  private learn(mark: LogMark): readonly Effect[] {
-    const known = this.marks.get(mark.peerId);
+  private learn(watermark: LogWatermark): readonly Effect[] {
+    const known = this.watermarks.get(watermark.peerId);
     // The proof of a loss stays, even if other peers have let that daemon go on.
-    if (known !== undefined && (!isBeyond(mark, known) || beganBehind(mark, known))) return [];
-    this.marks.set(mark.peerId, mark);
-    return [{ kind: 'save-marks', marks: this.ofMembers }];
+    if (known !== undefined && (!isBeyond(watermark, known) || beganBehind(watermark, known)))
+      return [];
+    this.watermarks.set(watermark.peerId, watermark);
+    return [{ kind: 'save-watermarks', watermarks: this.ofMembers }];
   }
 
-  private judge(node: NodeId, mark: LogMark, now: Millis): readonly Effect[] {
-    if (!beganBehind(mark, this.marks.get(mark.peerId) ?? mark)) return [];
+  private judge(node: NodeId, watermark: LogWatermark, now: Millis): readonly Effect[] {
+    if (!beganBehind(watermark, this.watermarks.get(watermark.peerId) ?? watermark)) return [];
     this.spread(now);
-    if (this.outdated.get(node) === mark.incarnation) return [];
-    this.outdated.set(node, mark.incarnation);
+    if (this.outdated.get(node) === watermark.incarnation) return [];
+    this.outdated.set(node, watermark.incarnation);
     return [log('error', `node ${node} has lost writes`, problem('DATA_OUTDATED'))];
   }
 
-  private get ofMembers(): readonly LogMark[] {
-    return this.node.members.all.flatMap(({ peerId }) => this.marks.get(peerId) ?? []);
+  private get ofMembers(): readonly LogWatermark[] {
+    return this.node.members.all.flatMap(({ peerId }) => this.watermarks.get(peerId) ?? []);
   }
 
   private spread(now: Millis): void {
-    this.newsUntilMs = now + NEWS_INTERVALS * this.node.config.times.heartbeatMs;
+    this.newsUntilMs = now + NEWS_INTERVALS * this.node.config.timeouts.heartbeatMs;
   }
 }
 
-function beganBehind(mark: LogMark, other: LogMark): boolean {
-  return mark.incarnation !== other.incarnation && isBeyond(other, mark.began);
+function beganBehind(watermark: LogWatermark, other: LogWatermark): boolean {
+  return watermark.incarnation !== other.incarnation && isBeyond(other, watermark.began);
 }

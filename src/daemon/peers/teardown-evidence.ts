@@ -5,8 +5,9 @@
  * The proof is a secret whose hash the owner has committed, so the sender needs no authentication. The
  * proof arrives many times, and gives one command. Reference: src/README.md, "Ownership and lease".
  */
-import { hashOfSecret } from '../../cluster/pledge.ts';
+
 import { unfinishedOf } from '../../cluster/queries.ts';
+import { hashOfSecret } from '../../cluster/teardown-hash.ts';
 import type { GuardianEvidence } from '../../lease/guardian/messages.ts';
 import type { Millis, NodeId } from '../../lib/ids.ts';
 import type { Context } from '../context.ts';
@@ -40,7 +41,7 @@ export class TeardownEvidence {
     this.submitted.add(key);
     const guard = { group, expectedEpoch: epoch, node };
     const command = { kind: 'stopped', ...guard, clean: false, proof: 'guardian', secret } as const;
-    const deadlineMs = now + this.node.config.times.leaseMs * 4;
+    const deadlineMs = now + this.node.config.timeouts.leaseMs * 4;
     return [{ kind: 'submit', asker: { kind: 'evidence', key }, command, deadlineMs }];
   }
 }

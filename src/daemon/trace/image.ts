@@ -5,10 +5,10 @@
  * Every field passes through the mask on its way into an image.
  */
 
+import { ClockCheck } from '../../detector/clock-check.ts';
 import { FailureDetector } from '../../detector/detector.ts';
 import { GroupStatusReceiver, GroupStatusSender } from '../../detector/group-status.ts';
 import { LinkWatch } from '../../detector/link-watch.ts';
-import { PauseWitnesses } from '../../detector/pause-witnesses.ts';
 import { PeerClock } from '../../detector/peer-clock.ts';
 import { PeerWatch } from '../../detector/peer-watch.ts';
 import { LeaseLedger } from '../../lease/lease-ledger.ts';
@@ -49,12 +49,12 @@ import { LeaderPlacement } from '../leader/leader-placement.ts';
 import { LeaseGranter } from '../leader/lease-granter.ts';
 import { MembershipReconciler } from '../leader/membership-reconciler.ts';
 import { TimeoutsChanger } from '../leader/timeouts-changer.ts';
-import { Fitness } from '../owner/fitness.ts';
 import { Isolation } from '../owner/isolation.ts';
 import { LateStops } from '../owner/late-stops.ts';
 import { LeaseHolder } from '../owner/lease-holder.ts';
 import { LocalGroups } from '../owner/local-groups.ts';
 import { OwnedGroup } from '../owner/owned-group.ts';
+import { Preflight } from '../owner/preflight.ts';
 import { Restart } from '../owner/restart.ts';
 import { Detection } from '../peers/detection.ts';
 import { ExtensionExpiry } from '../peers/extension-expiry.ts';
@@ -73,9 +73,9 @@ const CLASSES: Readonly<Record<string, { readonly prototype: object }>> = {
   ...{ Driver, SeededRandom, Proposals, Reads, Replica, RaftLoop, EntryCheck, LockRelay },
   ...{ RaftCore, RaftLog, ConfigurationHistory, Outbox, Progress, WriteQueue },
   ...{ Members, TeardownEvidence, HeartbeatSender, GroupStatusSender, GroupStatusReceiver },
-  ...{ Detection, FailureDetector, PeerWatch, LinkWatch, PeerClock, PauseWitnesses },
+  ...{ Detection, FailureDetector, PeerWatch, LinkWatch, PeerClock, ClockCheck },
   ...{ Leader, LeaseGranter, LeaseLedger, MembershipReconciler, CatchUp, GroupAges, NodeAges },
-  ...{ LocalGroups, OwnedGroup, GroupRun, Slots, NodeLease, LeaseHolder, Fitness },
+  ...{ LocalGroups, OwnedGroup, GroupRun, Slots, NodeLease, LeaseHolder, Preflight },
   ...{ Kills, RepairBudget, Restart, RollbackGuard },
   ...{ WitnessLink, WitnessProxy, Engagement, Isolation, Deference, LeaderPlacement },
   ...{ LocalVolumes, Membership, MemberRun, LateStops },

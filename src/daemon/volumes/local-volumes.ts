@@ -28,7 +28,7 @@ import type { NodeEvent, OfKind, VolumeEvent } from '../events.ts';
 import { Membership, type MembershipEvent } from './membership.ts';
 
 type Node = Context<
-  'config' | 'incarnation' | 'replica' | 'members' | 'detection' | 'lease' | 'groups' | 'fitness'
+  'config' | 'incarnation' | 'replica' | 'members' | 'detection' | 'lease' | 'groups' | 'preflight'
 >;
 
 type LocalVolumesEvent =
@@ -78,7 +78,7 @@ export class LocalVolumes {
       case 'volume-checked':
         return this.checked(event, now);
       case 'volume-done':
-      case 'volume-armed':
+      case 'volume-registered':
       case 'volume-notice': {
         const name = event.volume;
         return this.membership(name)?.run.epoch === event.epoch ? this.tell(name, event, now) : [];
@@ -196,7 +196,7 @@ export class LocalVolumes {
     const volume = volumeOf(replica.state, name);
     const candidacy = this.candidacy(name);
     const revision = candidacy.checking;
-    const deadlineMs = now + config.times.fitnessIntervalMs;
+    const deadlineMs = now + config.timeouts.preflightIntervalMs;
     candidacy.checking = null;
     candidacy.nextCheckMs = Math.max(candidacy.nextCheckMs, deadlineMs);
     if (volume?.revision !== revision || !this.isOutside(volume)) return [];
@@ -221,7 +221,7 @@ export class LocalVolumes {
 
   /** What keeps this node from joining, apart from its kernel and the disk. */
   private hindrance(volume: string): Failure | null {
-    const { config, replica, groups, fitness } = this.node;
+    const { config, replica, groups, preflight } = this.node;
     if (this.isLeaving) return { code: 'NODE_LEAVING', detail: 'its daemon ends' };
     for (const [name, { run }] of this.memberships) {
       if (run.phase === 'expelled')
@@ -230,7 +230,7 @@ export class LocalVolumes {
     // P2: a process of a former owner must not find the volume mounted again.
     for (const { definition, epoch } of groupsOn(replica.state, volume)) {
       const { group } = definition;
-      const [verdict] = fitness.verdicts([group]);
+      const [verdict] = preflight.verdicts([group]);
       const isUnknown =
         verdict === undefined && epoch > 0 && allowsNode(policyOf(definition), config.node);
       const isHeld = verdict?.code === 'RESOURCE_HELD' || verdict?.code === 'UNIT_STRAY';

@@ -1,7 +1,7 @@
 /**
  * One membership of this node in a volume. It joins the run (`volume/member-run.ts`) with the node's lease.
  *
- * A mount has no hard expiry: it stays paused until a grant or an expulsion comes.
+ * A mount has no hard expiry: it stays suspended until a grant or an expulsion comes.
  * Reference: src/README.md, "Volumes".
  */
 
@@ -21,7 +21,7 @@ import type { DeadlineSource, NodeEvent, OfKind } from '../events.ts';
 type Node = Context<'config' | 'incarnation' | 'replica' | 'members' | 'detection' | 'lease'>;
 
 export type MembershipEvent =
-  | OfKind<NodeEvent, 'volume-done' | 'volume-armed' | 'volume-notice'>
+  | OfKind<NodeEvent, 'volume-done' | 'volume-registered' | 'volume-notice'>
   | OfKind<Effect, 'lease-renewed' | 'lease-changed'>
   | OfKind<Effect, 'heartbeat-due'>
   /** The committed state or `mustLeave` has changed. */
@@ -45,7 +45,7 @@ export class Membership {
   private isNamed = false;
   private hasLapsed = false;
   /** The last deadline that the port has acknowledged. */
-  private armed: { source: DeadlineSource; serveUntilMs: Millis } = {
+  private registered: { source: DeadlineSource; serveUntilMs: Millis } = {
     source: { kind: 'lapse' },
     serveUntilMs: 0,
   };
@@ -82,16 +82,17 @@ export class Membership {
       case 'volume-notice':
         this.stepRun(event.notice, now);
         break;
-      case 'volume-armed':
+      case 'volume-registered':
         if (event.failure !== null) break;
-        this.armed = { source: event.source, serveUntilMs: event.end.serveUntilMs };
-        this.stepRun({ kind: event.source.kind === 'last-pause' ? 'paused' : 'look' }, now);
+        this.registered = { source: event.source, serveUntilMs: event.end.serveUntilMs };
+        this.stepRun({ kind: event.source.kind === 'last-suspension' ? 'suspended' : 'look' }, now);
         break;
       case 'heartbeat-due':
         this.checkIntervals(now);
         break;
       case 'lease-renewed':
-        if (this.isCovered(now)) this.arm(event.end, { kind: 'grant', requestId: event.requestId });
+        if (this.isCovered(now))
+          this.register(event.end, { kind: 'grant', requestId: event.requestId });
         break;
       case 'lease-changed':
         this.followLease(now);
@@ -100,20 +101,20 @@ export class Membership {
     return this.effects.splice(0);
   }
 
-  /** Processes may use the mount, and the guardian knows when to pause it. */
+  /** Processes may use the mount, and the guardian knows when to suspend it. */
   hasLease(now: Millis): boolean {
-    return this.isCovered(now) && now < this.armed.serveUntilMs;
+    return this.isCovered(now) && now < this.registered.serveUntilMs;
   }
 
   /** The mount has a deadline from after the last change of the node's extension. */
   get isSettled(): boolean {
-    const { source } = this.armed;
+    const { source } = this.registered;
     return source.kind === 'grant' && source.requestId >= this.node.lease.settlingId;
   }
 
   /** The mount stays usable until the next daemon has come. */
   isReadyForRestart(withinMs: Millis, now: Millis): boolean {
-    const hasTime = this.hasLease(now) && this.armed.serveUntilMs > now + withinMs / 2;
+    const hasTime = this.hasLease(now) && this.registered.serveUntilMs > now + withinMs / 2;
     return this.run.hasEnded || (this.node.lease.isExtended && this.isSettled && hasTime);
   }
 
@@ -185,11 +186,11 @@ export class Membership {
 
   private followRun(effect: MemberEffect, now: Millis): void {
     switch (effect.kind) {
-      case 'pause':
-        this.arm({ serveUntilMs: now, downByMs: now }, { kind: 'last-pause' });
+      case 'suspend':
+        this.register({ serveUntilMs: now, downByMs: now }, { kind: 'last-suspension' });
         break;
       case 'report':
-        this.report(this.stamped(effect.report, now));
+        this.report(this.timed(effect.report, now));
         break;
       case 'call': {
         const { verb } = effect.call;
@@ -202,14 +203,14 @@ export class Membership {
     }
   }
 
-  private stamped(said: MemberReport, now: Millis): MemberReport {
-    if (!('stamps' in said)) return said;
+  private timed(said: MemberReport, now: Millis): MemberReport {
+    if (!('timings' in said)) return said;
     const phase = said.kind === 'fenced' ? 'fence' : 'mount';
     const startedMs = this.beganMs[phase];
     const { config, incarnation } = this.node;
     return {
       ...said,
-      stamps: [{ phase, node: config.node, incarnation, startedMs, durationMs: now - startedMs }],
+      timings: [{ phase, node: config.node, incarnation, startedMs, durationMs: now - startedMs }],
     };
   }
 
@@ -218,15 +219,15 @@ export class Membership {
     if (this.hasLapsed !== this.isCovered(now)) return;
     this.hasLapsed = !this.hasLapsed;
     // A void lease ends before the deadline that the guardian has.
-    if (this.hasLapsed) this.arm({ serveUntilMs: now, downByMs: now }, { kind: 'lapse' });
+    if (this.hasLapsed) this.register({ serveUntilMs: now, downByMs: now }, { kind: 'lapse' });
     const text = this.hasLapsed
-      ? `the lease of volume ${volume} has lapsed, so it is paused`
+      ? `the lease of volume ${volume} has lapsed, so it is suspended`
       : `volume ${volume} is usable again`;
     this.effects.push(log('warn', text));
   }
 
-  private arm({ serveUntilMs, downByMs }: LeaseEnd, source: DeadlineSource): void {
-    this.call({ verb: 'arm', source, end: { serveUntilMs, downByMs } });
+  private register({ serveUntilMs, downByMs }: LeaseEnd, source: DeadlineSource): void {
+    this.call({ verb: 'register', source, end: { serveUntilMs, downByMs } });
   }
 
   private call(call: VolumeCall): void {

@@ -56,7 +56,7 @@ export async function askAgent(
   }
 }
 
-/** Is there such a program on this node? It is not started: a fitness check asks every second. */
+/** Is there such a program on this node? It is not started: a preflight check asks every second. */
 export async function isInstalled(program: string): Promise<boolean> {
   const places = program.includes('/')
     ? [program]

@@ -41,7 +41,7 @@ export type DefenceVerdict =
       /** Paths that gave no answer in time; the others are still ours. */
       readonly silent: readonly PathId[];
       /** Keys that are not of this cluster: with type 5 their owners can write. An alarm. */
-      readonly strangers: readonly ReservationKey[];
+      readonly foreignKeys: readonly ReservationKey[];
       /** Keys of fenced nodes that were still there after their preempts. An alarm. */
       readonly survivors: readonly ReservationKey[];
     }
@@ -203,9 +203,9 @@ function nextPath(facts: Facts): DefenceState {
   const { goal, silent } = facts;
   const keys = [...new Set(facts.keys)];
   if (silent.length === goal.paths.length) return over({ kind: 'unreachable' });
-  const strangers = keys.filter((key) => standing(goal.key, key) === 'stranger');
+  const foreignKeys = keys.filter((key) => standing(goal.key, key) === 'foreign');
   const survivors = keys.filter((key) => hasSurvived(facts, key));
-  return over({ kind: 'mine', silent, strangers, survivors });
+  return over({ kind: 'mine', silent, foreignKeys, survivors });
 }
 
 function repeat(state: Looking): DefenceState {

@@ -9,7 +9,7 @@ import { type Epoch, MAX_EPOCH } from '../../lib/ids.ts';
 import type { ReservationKey } from '../fence-device.ts';
 
 export type KeyParts = {
-  /** 1 … 65535: 0 is never ours, so that keys typed by hand (0x1, 0xa1) are strangers. */
+  /** 1 … 65535: 0 is never ours, so that keys typed by hand (0x1, 0xa1) are foreign. */
   readonly tag: number;
   /** 1 … 65535, given again only to the member's replacement. */
   readonly node: number;
@@ -18,7 +18,7 @@ export type KeyParts = {
 };
 
 /** Where another key stands, seen from one's own. `rival`: not older, so it is never preempted. */
-export type Standing = 'mine' | 'own-older' | 'older' | 'rival' | 'stranger';
+export type Standing = 'mine' | 'own-older' | 'older' | 'rival' | 'foreign';
 
 const MAX_16_BITS = 0xffff;
 
@@ -61,7 +61,7 @@ export function standing(mine: ReservationKey, other: ReservationKey): Standing 
   if (other === mine) return 'mine';
   const own = unpackKey(mine);
   const their = unpackKey(other);
-  if (their.tag !== own.tag) return 'stranger';
+  if (their.tag !== own.tag) return 'foreign';
   if (their.epoch >= own.epoch) return 'rival';
   return their.node === own.node ? 'own-older' : 'older';
 }

@@ -23,9 +23,9 @@ type Judge = { readonly key: ReservationKey; readonly registrants: Registrants }
 export function roleOf(
   { key, registrants }: Judge,
   other: ReservationKey,
-): 'member' | 'stranger' | 'newer' | 'dead' {
+): 'member' | 'foreign' | 'newer' | 'dead' {
   if (other === key || registrants.members.includes(other)) return 'member';
-  if (standing(key, other) === 'stranger') return 'stranger';
+  if (standing(key, other) === 'foreign') return 'foreign';
   return unpackKey(other).epoch > registrants.lastEpoch ? 'newer' : 'dead';
 }
 

@@ -121,7 +121,7 @@ function onReply(state: Running, reply: PrReply): SharingState {
     case 'reservation-conflict':
       return onConflict(state);
     case 'not-supported':
-      return failed('VOLUME_DISK_UNFIT');
+      return failed('VOLUME_DISK_UNSUITABLE');
     case 'no-room':
       return failed('RESERVATION_KEYS_FULL');
     case 'timeout':
@@ -148,8 +148,8 @@ function onReservation(
 /** reading-keys → registering. REGISTER compares and swaps, so a late one never replaces a newer key. */
 function register(facts: Facts, keys: readonly ReservationKey[]): SharingState {
   const { goal } = facts;
-  const stranger = keys.find((key) => roleOf(goal, key) === 'stranger');
-  if (stranger !== undefined) return failed('FOREIGN_RESERVATION', stranger);
+  const foreign = keys.find((key) => roleOf(goal, key) === 'foreign');
+  if (foreign !== undefined) return failed('FOREIGN_RESERVATION', foreign);
   const own = keys.filter((key) => key === goal.key || standing(goal.key, key) === 'own-older');
   const candidates = [...new Set([...own, 0n])];
   return { kind: 'registering', facts, left: facts.paths, candidates, tried: 0 };

@@ -44,8 +44,8 @@ export function withTaking(facts: Facts, holder: ReservationKey | null): Facts {
 /** Finds a key that ends the attempt. A foreign key or a newer key is never preempted. */
 export function obstacle(facts: Facts): TakeoverFailed | null {
   const { goal } = facts;
-  const stranger = facts.keys.find((key) => standing(goal.key, key) === 'stranger');
-  if (stranger !== undefined) return failed('FOREIGN_RESERVATION', stranger);
+  const foreign = facts.keys.find((key) => standing(goal.key, key) === 'foreign');
+  if (foreign !== undefined) return failed('FOREIGN_RESERVATION', foreign);
   const rivals = facts.keys.filter((key) => standing(goal.key, key) === 'rival');
   const unheardOf = rivals.find((key) => unpackKey(key).epoch > goal.lastEpoch);
   if (unheardOf !== undefined) return failed('STATE_ROLLED_BACK', unheardOf);

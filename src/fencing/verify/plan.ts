@@ -37,14 +37,14 @@ export const CHECKS: readonly Check[] = [
   IN_FLIGHT,
 ];
 
-export type Verdict = 'fit' | 'limited' | 'unfit';
+export type Verdict = 'suitable' | 'limited' | 'unsuitable';
 
 /** An unproven capability counts like a missing one. */
 export function verdictOf(findings: readonly Finding[]): Verdict {
   const has = (outcome: Finding['outcome']) => findings.some((one) => one.outcome === outcome);
-  if (has('unfit') || both(findings, 'type 1', 'type 5')) return 'unfit';
-  if (both(findings, 'PREEMPT AND ABORT', 'LOGICAL UNIT RESET')) return 'unfit';
-  return has('limited') || has('unproven') ? 'limited' : 'fit';
+  if (has('unsuitable') || both(findings, 'type 1', 'type 5')) return 'unsuitable';
+  if (both(findings, 'PREEMPT AND ABORT', 'LOGICAL UNIT RESET')) return 'unsuitable';
+  return has('limited') || has('unproven') ? 'limited' : 'suitable';
 }
 
 /** Whether the disk lacks both of two capabilities that can replace each other. */

@@ -15,9 +15,9 @@ const check = 'power loss (tried)';
 
 /** Leaves a key and a reservation. @throws HoldfastError FOREIGN_RESERVATION, RESERVATIONS_UNSUPPORTED */
 export function* beforePowerLoss(key: ReservationKey): Talk<readonly Finding[]> {
-  const [stranger] = (yield* look()).keys;
-  if (stranger !== undefined) {
-    throw new HoldfastError('FOREIGN_RESERVATION', { key: formatKey(stranger) });
+  const [foreign] = (yield* look()).keys;
+  if (foreign !== undefined) {
+    throw new HoldfastError('FOREIGN_RESERVATION', { key: formatKey(foreign) });
   }
   const registered = yield* register('first', 0n, key);
   const reserved = yield* reserve('first', key, 1);
@@ -31,9 +31,9 @@ export function* beforePowerLoss(key: ReservationKey): Talk<readonly Finding[]> 
 /** Judges and removes what is left. `mine` is an unused key. @throws HoldfastError FOREIGN_RESERVATION */
 export function* afterPowerLoss(mine: ReservationKey): Talk<readonly Finding[]> {
   const { keys, holder, type } = yield* look();
-  const stranger = keys.find((key) => !isVerificationKey(key));
-  if (stranger !== undefined) {
-    throw new HoldfastError('FOREIGN_RESERVATION', { key: formatKey(stranger) });
+  const foreign = keys.find((key) => !isVerificationKey(key));
+  if (foreign !== undefined) {
+    throw new HoldfastError('FOREIGN_RESERVATION', { key: formatKey(foreign) });
   }
   yield* release(mine);
   const [key] = keys;

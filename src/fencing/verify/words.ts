@@ -58,7 +58,7 @@ export type Outcome =
   /** It was not tried, or could not be seen. */
   | 'unproven'
   /** This disk must not carry a failover group. */
-  | 'unfit';
+  | 'unsuitable';
 
 export type Finding = Judgement & { readonly check: string };
 export type Judgement = {

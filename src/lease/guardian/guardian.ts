@@ -6,7 +6,7 @@
  * Four rules keep acknowledgements and proofs true:
  * - The guardian renews the packet filter before it acknowledges.
  * - A renewal moves only the deadline of the epochs that it names.
- * - It never arms an epoch that has ended.
+ * - It never registers an epoch that has ended.
  * - It publishes the secret only when every address and every process is down.
  *
  * Reference: src/README.md, "Ownership and lease".
@@ -18,21 +18,23 @@ import type { PacketFilter } from '../../linux/network/packet-filter.ts';
 import type { Teardown } from '../../linux/teardown.ts';
 import type { LeftOverGroup } from './left-over.ts';
 import {
-  type ArmedGroup as Arm,
   type FromGuardian,
   type GuardianEvidence,
   LONGEST_STAY_MS,
+  type RegisteredGroup as Registration,
   type ToGuardian,
 } from './messages.ts';
 import { isVital, timeOf, undoEssential, undoRest } from './undo-steps.ts';
 
 type Renew = Extract<ToGuardian, { kind: 'renew' }>;
 type Frozen = Extract<ToGuardian, { kind: 'frozen' }>;
-type Disarm = Extract<ToGuardian, { kind: 'disarm' }>;
+type Unregister = Extract<ToGuardian, { kind: 'unregister' }>;
 /** Why the guardian refuses, by group. */
 type Reasons = Map<GroupId, string>;
 /** `left`: the vital steps that have not succeeded, each with the time that it may still take. */
-type Overdue = Pick<Arm, 'group' | 'epoch' | 'downByMs'> & { readonly left: Map<Teardown, Millis> };
+type Overdue = Pick<Registration, 'group' | 'epoch' | 'downByMs'> & {
+  readonly left: Map<Teardown, Millis>;
+};
 
 export type GuardianOptions = {
   readonly clusterId: string;
@@ -54,17 +56,17 @@ export type GuardianOptions = {
 export class Guardian {
   readonly #options: GuardianOptions;
   /** Each has the deadlines of the newest renewal that covered it, or those of its grace. */
-  readonly #armed = new Map<GroupId, Arm>();
+  readonly #registered = new Map<GroupId, Registration>();
   /** The newest deadline of each group that has arrived and is not handled yet. */
   readonly #heard = new Map<GroupId, { epoch: Epoch; message: Renew | Frozen }>();
-  /** The newest epoch of each group that was torn down or disarmed, and its addresses that are still blocked. */
-  readonly #ended = new Map<GroupId, Pick<Arm, 'epoch' | 'addresses'>>();
+  /** The newest epoch of each group that was torn down or unregistered, and its addresses that are still blocked. */
+  readonly #ended = new Map<GroupId, Pick<Registration, 'epoch' | 'addresses'>>();
   readonly #tearing = new Map<GroupId, Promise<void>>();
   /** Work that no group waits for, but that must finish before this process ends. */
   readonly #background = new Set<Promise<void>>();
   /** By group and epoch: teardowns that have begun and have not succeeded. */
   readonly #overdue = new Map<string, Overdue>();
-  /** Armed, or not yet undone. */
+  /** Registered, or not yet undone. */
   readonly #remembered = new Map<GroupId, LeftOverGroup>();
   /** Why the last renewal was refused. Each reason is logged once. */
   #refused: Reasons = new Map();
@@ -104,14 +106,14 @@ export class Guardian {
     }
   }
 
-  /** unarmed | armed -> armed | ended. The caller awaits each call before it makes the next. */
+  /** unregistered | registered -> registered | ended. The caller awaits each call before it makes the next. */
   async receive(...messages: readonly ToGuardian[]): Promise<void> {
     for (const message of messages) {
       // A late renewal must not save a group that is overdue.
       this.#tearDownOverdue();
-      if (message.kind === 'arm') this.#arm(message);
+      if (message.kind === 'register') this.#register(message);
       else if (message.kind === 'tear-down') this.tearDown(message);
-      else if (message.kind === 'disarm') this.#disarm(message);
+      else if (message.kind === 'unregister') this.#unregister(message);
       else if (message.kind === 'silence') await this.#silence();
       else {
         if (message.kind === 'renew') await this.#renew(message);
@@ -124,11 +126,11 @@ export class Guardian {
   }
 
   /** A list that is not taken shows in the answer to the next renewal. */
-  #arm(message: Arm): void {
+  #register(message: Registration): void {
     const { group, epoch } = message;
     if (this.#objection(group, epoch) !== null) return;
     const { serveUntilMs, downByMs } = this.#held(group, epoch) ?? message;
-    this.#armed.set(group, { ...message, serveUntilMs, downByMs });
+    this.#registered.set(group, { ...message, serveUntilMs, downByMs });
     this.#remember(message);
     this.#wakeWatchBy(downByMs);
   }
@@ -141,7 +143,8 @@ export class Guardian {
   async #renew({ requestId, subjects, serveUntilMs, downByMs }: Renew): Promise<void> {
     const { clock, filter, log, tell } = this.#options;
     // A new guardian may read a renewal before the lists. It must not close the addresses of those groups.
-    const isKnown = ([group]: LeaseSubject) => this.#armed.has(group) || this.#ended.has(group);
+    const isKnown = ([group]: LeaseSubject) =>
+      this.#registered.has(group) || this.#ended.has(group);
     if (downByMs <= clock.now() || !subjects.every(isKnown)) return;
     const addresses = subjects.flatMap((subject) => this.#held(...subject)?.addresses ?? []);
     const failure = await filter.open(addresses, serveUntilMs).then(
@@ -150,10 +153,11 @@ export class Guardian {
     );
     const reasons: Reasons = new Map();
     for (const [group, epoch] of subjects) {
-      const arm = this.#held(group, epoch);
-      if (arm === undefined) reasons.set(group, this.#objection(group, epoch) ?? 'it is not armed');
-      else if (failure !== null && arm.addresses.length > 0) reasons.set(group, failure);
-      else this.#armed.set(group, { ...arm, serveUntilMs, downByMs });
+      const registration = this.#held(group, epoch);
+      if (registration === undefined)
+        reasons.set(group, this.#objection(group, epoch) ?? 'it is not registered');
+      else if (failure !== null && registration.addresses.length > 0) reasons.set(group, failure);
+      else this.#registered.set(group, { ...registration, serveUntilMs, downByMs });
     }
     for (const [group, reason] of reasons)
       if (this.#refused.get(group) !== reason) log(`renewal of ${group} refused: ${reason}`);
@@ -163,40 +167,43 @@ export class Guardian {
 
   async #silence(): Promise<void> {
     const { filter, log } = this.#options;
-    for (const arm of this.groups) this.#armed.set(arm.group, { ...arm, serveUntilMs: 0 });
-    const addresses = this.groups.flatMap((arm) => arm.addresses);
+    for (const registration of this.groups)
+      this.#registered.set(registration.group, { ...registration, serveUntilMs: 0 });
+    const addresses = this.groups.flatMap((registration) => registration.addresses);
     await filter.block(addresses).catch((error: unknown) => log(`silence: ${String(error)}`));
   }
 
   #beginGrace({ group, epoch, downByMs }: Frozen): void {
-    const arm = this.#held(group, epoch);
-    if (arm === undefined) return;
-    this.#armed.set(group, { ...arm, serveUntilMs: 0, downByMs });
+    const registration = this.#held(group, epoch);
+    if (registration === undefined) return;
+    this.#registered.set(group, { ...registration, serveUntilMs: 0, downByMs });
     // A renewal that was in the pipe may have opened the addresses after the daemon had blocked them.
-    this.#inBackground(`silence of ${group}`, () => this.#options.filter.block(arm.addresses));
+    this.#inBackground(`silence of ${group}`, () =>
+      this.#options.filter.block(registration.addresses),
+    );
   }
 
-  #held(group: GroupId, epoch: Epoch): Arm | undefined {
-    const armed = this.#armed.get(group);
-    return armed?.epoch === epoch ? armed : undefined;
+  #held(group: GroupId, epoch: Epoch): Registration | undefined {
+    const registered = this.#registered.get(group);
+    return registered?.epoch === epoch ? registered : undefined;
   }
 
-  /** Why this epoch cannot be armed, or null. */
+  /** Why this epoch cannot be registered, or null. */
   #objection(group: GroupId, epoch: Epoch): string | null {
-    const armed = this.#armed.get(group);
+    const registered = this.#registered.get(group);
     if (epoch <= (this.#ended.get(group)?.epoch ?? 0)) return 'this epoch has ended here';
-    if (armed && epoch < armed.epoch) return `armed for epoch ${armed.epoch}`;
+    if (registered && epoch < registered.epoch) return `registered for epoch ${registered.epoch}`;
     return this.#tearing.has(group) ? 'an older epoch is still being torn down' : null;
   }
 
-  /** The armed groups. */
-  get groups(): readonly Arm[] {
-    return [...this.#armed.values()];
+  /** The registered groups. */
+  get groups(): readonly Registration[] {
+    return [...this.#registered.values()];
   }
 
-  tearDown({ group, epoch }: Pick<Arm, 'group' | 'epoch'>): void {
-    const armed = this.#held(group, epoch);
-    if (armed !== undefined) this.#tearDown(armed);
+  tearDown({ group, epoch }: Pick<Registration, 'group' | 'epoch'>): void {
+    const registered = this.#held(group, epoch);
+    if (registered !== undefined) this.#tearDown(registered);
   }
 
   /**
@@ -206,30 +213,34 @@ export class Guardian {
   keepForNextDaemon(): boolean {
     if (this.groups.every(({ handover }) => handover === undefined)) return false;
     const latestMs = this.#options.clock.now() + LONGEST_STAY_MS;
-    for (const arm of this.groups) {
-      if (arm.handover === undefined) this.#tearDown(arm);
-      else this.inherit({ staysUntilMs: Math.min(arm.serveUntilMs, latestMs), ...arm });
+    for (const registration of this.groups) {
+      if (registration.handover === undefined) this.#tearDown(registration);
+      else
+        this.inherit({
+          staysUntilMs: Math.min(registration.serveUntilMs, latestMs),
+          ...registration,
+        });
     }
     return true;
   }
 
   /** Guards a group with the deadlines that it has. The packet filter already knows them. */
-  inherit(arm: Arm): void {
-    this.#armed.set(arm.group, arm);
-    this.#remember(arm);
+  inherit(registration: Registration): void {
+    this.#registered.set(registration.group, registration);
+    this.#remember(registration);
     this.#abort.abort(WITHDRAWN);
   }
 
   /** The next guardian guards the groups now. Returns those that this one has not begun to tear down. */
   release(): readonly GroupId[] {
-    const groups = [...this.#armed.keys()];
-    this.#armed.clear();
+    const groups = [...this.#registered.keys()];
+    this.#registered.clear();
     return groups;
   }
 
   /** Tears all groups down in parallel, after the death of the daemon. */
   async tearDownAll(): Promise<void> {
-    for (const arm of [...this.#armed.values()]) this.#tearDown(arm);
+    for (const registration of [...this.#registered.values()]) this.#tearDown(registration);
     await Promise.all(this.#tearing.values());
     this.#endSilence([...this.#ended.values()].flatMap(({ addresses }) => addresses));
     await Promise.all(this.#background);
@@ -238,8 +249,8 @@ export class Guardian {
   /** Describes a group that still does harm `graceMs` after its deadline and its time to stop. Null: none. */
   trouble(graceMs: Millis): string | null {
     const now = this.#options.clock.now();
-    const isLate = ({ downByMs }: Pick<Arm, 'downByMs'>) => downByMs + graceMs < now;
-    const words = ({ group, epoch }: Arm | Overdue, what: string) =>
+    const isLate = ({ downByMs }: Pick<Registration, 'downByMs'>) => downByMs + graceMs < now;
+    const words = ({ group, epoch }: Registration | Overdue, what: string) =>
       `group ${group} epoch ${epoch} had to be down: ${what}`;
     for (const one of this.#overdue.values()) {
       const late = [...one.left].filter(([, ms]) => isLate({ downByMs: one.downByMs + ms }));
@@ -249,10 +260,10 @@ export class Guardian {
     return late === undefined ? null : words(late, 'it is not down yet');
   }
 
-  #disarm({ group, epoch }: Disarm): void {
-    const armed = this.#held(group, epoch);
-    if (armed !== undefined) {
-      this.#end(armed);
+  #unregister({ group, epoch }: Unregister): void {
+    const registered = this.#held(group, epoch);
+    if (registered !== undefined) {
+      this.#end(registered);
       this.#forget(group);
     }
     const ended = this.#ended.get(group);
@@ -264,37 +275,40 @@ export class Guardian {
 
   #tearDownOverdue(): void {
     const now = this.#options.clock.now();
-    for (const arm of [...this.#armed.values()]) if (this.#dueMs(arm) <= now) this.#tearDown(arm);
+    for (const registration of [...this.#registered.values()])
+      if (this.#dueMs(registration) <= now) this.#tearDown(registration);
   }
 
   #nextDueMs(): Millis {
-    return Math.min(...this.groups.map((arm) => this.#dueMs(arm)));
+    return Math.min(...this.groups.map((registration) => this.#dueMs(registration)));
   }
 
-  #dueMs({ group, epoch, downByMs, staysUntilMs }: Arm): Millis {
+  #dueMs({ group, epoch, downByMs, staysUntilMs }: Registration): Millis {
     if (staysUntilMs !== undefined) return Math.min(staysUntilMs, downByMs);
     const next = this.#heard.get(group);
     return next?.epoch === epoch ? Math.max(downByMs, next.message.downByMs) : downByMs;
   }
 
-  #tearDown(arm: Arm): void {
-    this.#end(arm);
-    const { group, epoch, downByMs } = arm;
-    const left = new Map(arm.teardown.filter(isVital).map((item) => [item, timeOf(item)]));
+  #tearDown(registration: Registration): void {
+    this.#end(registration);
+    const { group, epoch, downByMs } = registration;
+    const left = new Map(registration.teardown.filter(isVital).map((item) => [item, timeOf(item)]));
     this.#overdue.set(`${group}/${epoch}`, { group, epoch, downByMs, left });
-    const done = this.#undoAll(arm, left)
-      .catch((error: unknown) => this.#options.log(`tear-down of ${arm.group}: ${String(error)}`))
-      .finally(() => this.#tearing.delete(arm.group));
-    this.#tearing.set(arm.group, done);
+    const done = this.#undoAll(registration, left)
+      .catch((error: unknown) =>
+        this.#options.log(`tear-down of ${registration.group}: ${String(error)}`),
+      )
+      .finally(() => this.#tearing.delete(registration.group));
+    this.#tearing.set(registration.group, done);
   }
 
-  #end({ group, epoch, addresses }: Arm): void {
-    this.#armed.delete(group);
+  #end({ group, epoch, addresses }: Registration): void {
+    this.#registered.delete(group);
     this.#ended.set(group, { epoch, addresses });
   }
 
   /** Writes only changes, so a renewal costs no write. */
-  #remember({ group, epoch, teardown }: Arm): void {
+  #remember({ group, epoch, teardown }: Registration): void {
     const next = { group, epoch, teardown };
     if (isDeepStrictEqual(this.#remembered.get(group), next)) return;
     this.#remembered.set(group, next);
@@ -306,15 +320,18 @@ export class Guardian {
     this.#options.remember?.([...this.#remembered.values()]);
   }
 
-  async #undoAll(arm: Arm, left: Overdue['left']): Promise<void> {
-    const { group, epoch } = arm;
+  async #undoAll(registration: Registration, left: Overdue['left']): Promise<void> {
+    const { group, epoch } = registration;
     this.#options.log(`tearing down ${group} epoch ${epoch}`);
     const undo = (item: Teardown) => this.#options.undo(item).then(() => void left.delete(item));
-    const failures = await undoEssential(arm.teardown, { clock: this.#options.clock, undo });
+    const failures = await undoEssential(registration.teardown, {
+      clock: this.#options.clock,
+      undo,
+    });
     for (const item of left.keys()) left.set(item, 0);
     if (left.size === 0) this.#overdue.delete(`${group}/${epoch}`);
-    if (failures.length === 0) this.#publish(arm);
-    const rest = await undoRest(arm.teardown, this.#options);
+    if (failures.length === 0) this.#publish(registration);
+    const rest = await undoRest(registration.teardown, this.#options);
     const all = [...failures, ...rest].map(({ item, reason }) => `${item.kind}: ${reason}`);
     for (const failure of all) this.#options.log(`${group}: ${failure}`);
     if (all.length === 0) this.#forget(group);
@@ -322,16 +339,16 @@ export class Guardian {
   }
 
   /**
-   * Unblocks addresses that have left this machine, so that other programs can use them. Call it only after `disarm` or
-   * the death of the daemon: a daemon that was frozen during a start may add the address again.
+   * Unblocks addresses that have left this machine, so that other programs can use them. Call it only after
+   * `unregister` or the death of the daemon: a daemon that was frozen during a start may add the address again.
    */
   #endSilence(addresses: readonly string[]): void {
     const { filter, hasAddress } = this.#options;
     this.#inBackground('end of a silence', async () => {
       const areThere = await Promise.all(addresses.map((address) => hasAddress(address)));
       const gone = addresses.filter((_, at) => !areThere[at]);
-      // No `await` before the transaction: a group that is armed meanwhile would lose its guard.
-      const guarded = new Set(this.groups.flatMap((arm) => arm.addresses));
+      // No `await` before the transaction: a group that is registered meanwhile would lose its guard.
+      const guarded = new Set(this.groups.flatMap((registration) => registration.addresses));
       await filter.forget(gone.filter((address) => !guarded.has(address)));
     });
   }
@@ -343,7 +360,7 @@ export class Guardian {
     this.#background.add(done);
   }
 
-  #publish({ group, epoch, secret, publishTo }: Arm): void {
+  #publish({ group, epoch, secret, publishTo }: Registration): void {
     const { clusterId, publish } = this.#options;
     const proof = { kind: 'torn-down', clusterId, group, epoch, secret } as const;
     this.#inBackground(`proof of ${group}`, () => publish(proof, publishTo));

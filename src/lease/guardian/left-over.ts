@@ -97,7 +97,7 @@ export async function undoLeftOver(options: UndoLeftOverOptions): Promise<boolea
       whole = false;
       log(`${name}: ${item.kind}: ${String(error)}`);
     });
-  for (const table of volumes) await attempt(table, { kind: 'pause-volume', table });
+  for (const table of volumes) await attempt(table, { kind: 'suspend-volume', table });
   // All groups share one order, so that no address and no process waits for the stop command of another group.
   const owners = new Map(groups.flatMap((one) => one.teardown.map((item) => [item, one] as const)));
   const once = (item: Teardown): Promise<void> => {
@@ -117,7 +117,7 @@ export function isAbandoned(path: string): boolean {
   return found?.isStaying === true && !isAlive(found.guardian);
 }
 
-/** null where there is no such file: no guardian was ever armed. */
+/** null where there is no such file: no guardian was ever registered. */
 function read(path: string): LeftOver | null {
   try {
     return JSON.parse(readFileSync(path, 'utf8')) as LeftOver;

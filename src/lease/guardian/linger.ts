@@ -9,7 +9,7 @@ import type { Guardian } from './guardian.ts';
 /** The least time that the other nodes need to agree and to take the disk. */
 const LINGER_MS: Millis = 30;
 
-/** Resolves at once where nothing is armed. */
+/** Resolves at once where nothing is registered. */
 export async function linger(guardian: Guardian, clock: Clock): Promise<void> {
   if (guardian.trouble(Number.NEGATIVE_INFINITY) === null) return;
   await clock.after(LINGER_MS);

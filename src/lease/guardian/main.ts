@@ -13,7 +13,7 @@ import { setImmediate as turn } from 'node:timers/promises';
 import { HoldfastError } from '../../lib/error.ts';
 import { monotonicClock as clock } from '../../linux/clock.ts';
 import { Gfs2, holdDlmMonitor } from '../../linux/disk/gfs2.ts';
-import { noteUsers } from '../../linux/disk/gfs2-pause.ts';
+import { noteUsers } from '../../linux/disk/gfs2-suspend.ts';
 import { exitAtOnce } from '../../linux/host/exit.ts';
 import { tellKernel } from '../../linux/host/kernel-log.ts';
 import { shareMallocArenas } from '../../linux/host/malloc.ts';
@@ -34,7 +34,7 @@ import { feedWatchdog } from './feeder.ts';
 import { Guardian } from './guardian.ts';
 import { isAbandoned, LeftOverFile, leftOverPath, undoLeftOver } from './left-over.ts';
 import { linger } from './linger.ts';
-import type { ArmedVolume, FromGuardian, ToGuardian, VolumeArmed } from './messages.ts';
+import type { FromGuardian, RegisteredVolume, ToGuardian, VolumeRegistered } from './messages.ts';
 import { parseMessage } from './parse.ts';
 import { publish } from './publish.ts';
 import { StarvedDaemon } from './starved-daemon.ts';
@@ -76,18 +76,18 @@ function protectProcess(): void {
 async function listen(guardian: Guardian, volumes: VolumeGuard): Promise<void> {
   for await (const together of linesTogether(process.stdin, LONGEST_LINE)) {
     const all = together.map(parseOrThrow);
-    for (const message of all.filter((one) => one.kind === 'arm-volume')) {
-      volumes.arm(message);
-      tell({ kind: 'volume-armed', requestId: message.requestId });
+    for (const message of all.filter((one) => one.kind === 'register-volume')) {
+      volumes.register(message);
+      tell({ kind: 'volume-registered', requestId: message.requestId });
     }
-    const messages = all.filter((one) => one.kind !== 'arm-volume');
+    const messages = all.filter((one) => one.kind !== 'register-volume');
     guardian.hear(messages);
     await guardian.receive(...messages);
   }
 }
 
 /** @throws HoldfastError PIPE_GARBLED */
-function parseOrThrow(line: string): ToGuardian | ArmedVolume {
+function parseOrThrow(line: string): ToGuardian | RegisteredVolume {
   const message = parseMessage(line);
   if (message === null) throw new HoldfastError('PIPE_GARBLED', { line: line.slice(0, 200) });
   return message;
@@ -116,7 +116,7 @@ function undoing(filter: PacketFilter): (item: Teardown) => Promise<void> {
   return (item) => undo(item, { filter, clock, timeoutMs: UNDO_TIMEOUT_MS });
 }
 
-function tell(message: FromGuardian | VolumeArmed): void {
+function tell(message: FromGuardian | VolumeRegistered): void {
   process.stdout.write(`${JSON.stringify(message)}\n`);
 }
 
@@ -128,7 +128,7 @@ async function stay(
   file: LeftOverFile,
 ): Promise<void> {
   if (!guardian.keepForNextDaemon()) {
-    if (volumes.armed.length === 0) return;
+    if (volumes.registered.length === 0) return;
     for (const group of guardian.groups) guardian.tearDown(group);
   }
   const listening = () => {
@@ -147,7 +147,7 @@ function volumeGuard(filter: PacketFilter, file: LeftOverFile): VolumeGuard {
     clock,
     log,
     holdMonitor: holdDlmMonitor,
-    pause: (table) => undoing(filter)({ kind: 'pause-volume', table }),
+    suspend: (table) => undoing(filter)({ kind: 'suspend-volume', table }),
     noteUsers: (table) => noteUsers(new Gfs2(table)),
     remember: (volumes) => file.update({ volumes }),
   });
@@ -188,13 +188,13 @@ async function main({ clusterId, watchdog: wanted, socketPath }: GuardianArgumen
       ? null
       : await waitForWatchdog({ path: wanted.device, timeoutMs: wanted.timeoutMs }).catch(
           async (error: unknown) => {
-            await Promise.all([guardian.tearDownAll(), volumes.pauseAll()]);
+            await Promise.all([guardian.tearDownAll(), volumes.suspendAll()]);
             throw error;
           },
         );
   const end = async (status: number, why: string) => {
     log(`${why}; the guardian tears down all groups`);
-    await Promise.all([guardian.tearDownAll(), volumes.pauseAll()]);
+    await Promise.all([guardian.tearDownAll(), volumes.suspendAll()]);
     over.abort();
     const left = guardian.trouble(-Infinity);
     // Feeding has stopped. If a group is still up, the watchdog resets the machine.
@@ -225,7 +225,7 @@ async function main({ clusterId, watchdog: wanted, socketPath }: GuardianArgumen
   }
   tell({
     kind: 'ready',
-    ...(volumes.armed.length > 0 && { volumes: volumes.armed }),
+    ...(volumes.registered.length > 0 && { volumes: volumes.registered }),
     pid: process.pid,
     inherited: guardian.groups,
   });

@@ -11,7 +11,7 @@ export type ToGuardian =
    * The deadlines count only for a guardian that does not hold this epoch yet. They open no address.
    */
   | {
-      readonly kind: 'arm';
+      readonly kind: 'register';
       readonly group: GroupId;
       readonly epoch: Epoch;
       readonly serveUntilMs: Millis;
@@ -24,7 +24,7 @@ export type ToGuardian =
       readonly publishTo: readonly string[];
       /** Set: after the end of the daemon, the group waits for the next one, which gets this text. */
       readonly handover?: string;
-      /** When that wait ends. Only a guardian sets it, and the next daemon's `arm` clears it. */
+      /** When that wait ends. Only a guardian sets it, and the next daemon's `register` clears it. */
       readonly staysUntilMs?: Millis;
     }
   /** Runs the teardown now. */
@@ -49,18 +49,18 @@ export type ToGuardian =
       readonly epoch: Epoch;
       readonly downByMs: Millis;
     }
-  | { readonly kind: 'disarm'; readonly group: GroupId; readonly epoch: Epoch };
+  | { readonly kind: 'unregister'; readonly group: GroupId; readonly epoch: Epoch };
 
-export type ArmedGroup = Extract<ToGuardian, { kind: 'arm' }>;
+export type RegisteredGroup = Extract<ToGuardian, { kind: 'register' }>;
 
-/** The guardian pauses the mount with this lock table at `serveUntilMs`. Null ends the guard. */
-export type ArmedVolume = {
-  readonly kind: 'arm-volume';
+/** The guardian suspends the mount with this lock table at `serveUntilMs`. Null ends the guard. */
+export type RegisteredVolume = {
+  readonly kind: 'register-volume';
   readonly requestId: number;
   readonly table: string;
   readonly serveUntilMs: Millis | null;
 };
-export type VolumeArmed = { readonly kind: 'volume-armed'; readonly requestId: number };
+export type VolumeRegistered = { readonly kind: 'volume-registered'; readonly requestId: number };
 
 /** No group waits longer for a daemon: the kernel may drop a floating address after 40 s without one. */
 export const LONGEST_STAY_MS: Millis = 35_000;
@@ -70,8 +70,8 @@ export type FromGuardian =
   | {
       readonly kind: 'ready';
       readonly pid: number;
-      readonly inherited?: readonly ArmedGroup[];
-      readonly volumes?: readonly ArmedVolume[];
+      readonly inherited?: readonly RegisteredGroup[];
+      readonly volumes?: readonly RegisteredVolume[];
     }
   /** The pipe has closed, and the guardian keeps groups for the next daemon. */
   | { readonly kind: 'staying' }

@@ -3,7 +3,7 @@
  * daemon. The checks use no schema library: the guardian has to stay small.
  */
 import type { Teardown } from '../../linux/teardown.ts';
-import type { ArmedVolume, ToGuardian } from './messages.ts';
+import type { RegisteredVolume, ToGuardian } from './messages.ts';
 
 type Check = (value: unknown) => boolean;
 /** A check for each field of each kind. The compiler finds a missing one. */
@@ -52,16 +52,16 @@ const teardown = oneOf<Teardown>({
   'seal-cgroup': { path: text },
   'kill-process-group': { pid, startTicks: number },
   'unmount-lazily': { path: text },
-  'pause-volume': { table: text },
+  'suspend-volume': { table: text },
   'remove-maps': { stem: text, disks: list(text) },
   'run-command': { argv: command, environment: list(text), timeoutMs: optional(number) },
   'remove-drop-in': { path: text, reload: command },
   'withdraw-port': { segment: text, address: text, node: text },
 });
 
-const isMessage = oneOf<ToGuardian | ArmedVolume>({
-  'arm-volume': { requestId: number, table: text, serveUntilMs: orNull(number) },
-  arm: {
+const isMessage = oneOf<ToGuardian | RegisteredVolume>({
+  'register-volume': { requestId: number, table: text, serveUntilMs: orNull(number) },
+  register: {
     group: text,
     epoch: number,
     serveUntilMs: number,
@@ -77,14 +77,14 @@ const isMessage = oneOf<ToGuardian | ArmedVolume>({
   renew: { requestId: number, serveUntilMs: number, downByMs: number, subjects: list(subject) },
   silence: {},
   frozen: { group: text, epoch: number, downByMs: number },
-  disarm: { group: text, epoch: number },
+  unregister: { group: text, epoch: number },
 });
 
 /** Returns null if the line is not a message. */
-export function parseMessage(line: string): ToGuardian | ArmedVolume | null {
+export function parseMessage(line: string): ToGuardian | RegisteredVolume | null {
   try {
     const value: unknown = JSON.parse(line);
-    return isMessage(value) ? (value as ToGuardian | ArmedVolume) : null;
+    return isMessage(value) ? (value as ToGuardian | RegisteredVolume) : null;
   } catch {
     return null;
   }

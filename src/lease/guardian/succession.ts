@@ -2,7 +2,7 @@
  * A guardian whose daemon has ended hands its groups to the guardian of the next daemon. So each restart also replaces
  * the guardian, and a group is never without one. The two talk over a Unix socket, in lines:
  *
- * 1. The old guardian sends the `arm` message of each group and volume, and an empty line.
+ * 1. The old guardian sends the `register` message of each group and volume, and an empty line.
  * 2. The new one guards these groups with the same deadlines, and answers `taken`.
  * 3. The old one lets go. It sends the name of each group that it has not begun to tear down, and an empty line.
  *
@@ -46,7 +46,11 @@ export async function offerGroups(
   const server = createServer((socket) => {
     found();
     socket.write(
-      paragraph([...guardian.groups, ...(volumes?.armed ?? [])].map((arm) => JSON.stringify(arm))),
+      paragraph(
+        [...guardian.groups, ...(volumes?.registered ?? [])].map((registration) =>
+          JSON.stringify(registration),
+        ),
+      ),
     );
     linesOf(socket).once('line', (line) => {
       if (line === TAKEN) volumes?.release();
@@ -61,20 +65,20 @@ export async function offerGroups(
   await once(server, 'listening');
   listening();
   const untilMs = clock.now() + LONGEST_STAY_MS;
-  await untilUnarmed(guardian, clock, isOvertaken);
-  // `systemctl stop` removes the socket. A guardian that no successor can find would keep pausing its volumes.
-  while (volumes?.armed.length && isOwnSocket(path) && clock.now() < untilMs)
+  await untilUnregistered(guardian, clock, isOvertaken);
+  // `systemctl stop` removes the socket. A guardian that no successor can find would keep suspending its volumes.
+  while (volumes?.registered.length && isOwnSocket(path) && clock.now() < untilMs)
     await clock.after(LOOK_EVERY_MS);
   await once(server.close(), 'close');
 }
 
-export async function untilUnarmed(
+export async function untilUnregistered(
   guardian: Guardian,
   clock: Clock,
   isOvertaken: () => boolean,
 ): Promise<void> {
   while (guardian.groups.length > 0 && !isOvertaken()) await clock.after(LOOK_EVERY_MS);
-  for (const arm of guardian.groups) guardian.tearDown(arm);
+  for (const registration of guardian.groups) guardian.tearDown(registration);
 }
 
 /** Call it after `inheritGroups`. The mark is a symbolic link, which needs no free block. A failure is only logged. */
@@ -113,9 +117,9 @@ export async function inheritGroups(
   let confirmed: readonly string[] = [];
   try {
     // All or none: the old guardian must keep a list that this release cannot read.
-    for (const arm of (await readParagraph(lines)).map(parseArm)) {
-      if (arm.kind === 'arm') guardian.inherit(arm);
-      else volumes?.arm(arm);
+    for (const registration of (await readParagraph(lines)).map(parseRegister)) {
+      if (registration.kind === 'register') guardian.inherit(registration);
+      else volumes?.register(registration);
     }
     socket.write(`${TAKEN}\n`);
     confirmed = await readParagraph(lines);
@@ -123,7 +127,8 @@ export async function inheritGroups(
     log(`the earlier guardian has handed nothing over: ${String(error)}`);
   }
   socket.destroy();
-  for (const arm of guardian.groups) if (!confirmed.includes(arm.group)) guardian.tearDown(arm);
+  for (const registration of guardian.groups)
+    if (!confirmed.includes(registration.group)) guardian.tearDown(registration);
 }
 
 /** Another user's socket could name any command as a step of a teardown. */
@@ -153,8 +158,8 @@ async function readParagraph(lines: AsyncIterator<string>): Promise<readonly str
   throw new HoldfastError('PIPE_GARBLED', { line: 'missing' });
 }
 
-function parseArm(line: string) {
+function parseRegister(line: string) {
   const message = parseMessage(line);
-  if (message?.kind === 'arm' || message?.kind === 'arm-volume') return message;
+  if (message?.kind === 'register' || message?.kind === 'register-volume') return message;
   throw new HoldfastError('PIPE_GARBLED', { line: 'an unknown format' });
 }

@@ -78,7 +78,7 @@ export class FilesystemHolders {
     const detached = this.#detached;
     this.#detached = new Map();
     const users: FilesystemUser[] = [];
-    const others = [...this.#strangersBelow(here), ...this.#swapFiles(here)];
+    const others = [...this.#foreignMountsBelow(here), ...this.#swapFiles(here)];
     const kept = new Map(here.flatMap((mount) => keptNamespace(mount.root, mount.directory)));
     for (const name of processes()) {
       await slices.next();
@@ -181,7 +181,7 @@ export class FilesystemHolders {
   }
 
   /** Foreign mounts below its directory. They block the unmount. */
-  #strangersBelow(here: readonly Mount[]): readonly string[] {
+  #foreignMountsBelow(here: readonly Mount[]): readonly string[] {
     const below = `${this.#subject.directory}/`;
     return here
       .filter((mount) => mount.directory.startsWith(below) && !this.#isOurs(mount))

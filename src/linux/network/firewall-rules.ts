@@ -34,7 +34,7 @@ type Ends = { readonly all: ReadonlySet<End>; readonly usual: End };
 
 const NEXT = only('next');
 /** No rule names this device. */
-const STRANGER = '\0';
+const ANY_CLIENT = '\0';
 const TRANSLATIONS = /^(dnat|redirect|tproxy)$/i;
 
 export class FirewallRules {
@@ -71,8 +71,8 @@ export class FirewallRules {
       if (own.usual !== 'drop') continue;
       const name = `${tableOf(chain)} ${chain['name']}`;
       const endsOn = (device: string) => [...this.#enter(chain, { ...arrival, device }).all];
-      const isStranger = endsOn(STRANGER).join() === [...own.all].join();
-      if (isStranger && parent !== arrival.device) {
+      const isForeign = endsOn(ANY_CLIENT).join() === [...own.all].join();
+      if (isForeign && parent !== arrival.device) {
         const isFavoured = endsOn(parent).some((end) => end !== 'drop' && !own.all.has(end));
         if (isFavoured) return { kind: 'only-parent', chain: name };
       }

@@ -15,20 +15,20 @@ import {
   encodeReply,
   isProven,
   type JoinReply,
-  type JoinWish,
-  MAX_WISH_BYTES,
-  readWish,
+  type JoinRequest,
+  MAX_REQUEST_BYTES,
+  readRequest,
 } from '../wire/join-protocol.ts';
 import { abortConnection, closeConnection, LINGER_MS } from './end-connection.ts';
 import { FramedStream } from './framed-stream.ts';
 import type { StreamKind } from './link.ts';
 
-export type JoinRequest = {
+export type JoinAttempt = {
   /** Peer id of the invitation, proven by the connection. */
   readonly invitation: string;
   readonly over: Interconnect;
-  /** Proven: the sender holds the key of `wish.peerId`. */
-  readonly wish: JoinWish;
+  /** Proven: the sender holds the key of `request.peerId`. */
+  readonly request: JoinRequest;
 };
 
 export type GuestConnectionsOptions = {
@@ -36,7 +36,7 @@ export type GuestConnectionsOptions = {
   readonly versions: VersionRange;
   /** How long a guest may stay, from the connection to the last byte of the reply. */
   readonly limitMs: Millis;
-  readonly answer: (request: JoinRequest) => Promise<JoinReply>;
+  readonly answer: (attempt: JoinAttempt) => Promise<JoinReply>;
   readonly refused: (peerId: string, refusal: MeshRefusal) => void;
 };
 
@@ -108,7 +108,7 @@ export class GuestConnections {
     this.#asked.add(connection);
     let asked = false;
     const framed = new FramedStream(stream);
-    const garbled = await framed.read(MAX_WISH_BYTES, (frame) => {
+    const garbled = await framed.read(MAX_REQUEST_BYTES, (frame) => {
       if (!asked) void this.#reply(framed, frame, connection, over);
       asked = true;
     });
@@ -135,16 +135,16 @@ export class GuestConnections {
     this.#endWithin(connection, LINGER_MS);
   }
 
-  async #answer(frame: Uint8Array, from: Omit<JoinRequest, 'wish'>): Promise<JoinReply> {
+  async #answer(frame: Uint8Array, from: Omit<JoinAttempt, 'request'>): Promise<JoinReply> {
     const { answer, clusterId, versions } = this.#options;
-    const read = readWish(frame, versions);
+    const read = readRequest(frame, versions);
     if (!read.ok) return read;
-    const wish = read.value;
-    if (wish.clusterId !== clusterId) return refusal('WRONG_CLUSTER', `this is ${clusterId}`);
-    if (!(await isProven(wish, from.invitation))) {
-      return refusal('JOIN_PROOF_WRONG', `${wish.node} as ${wish.peerId}`);
+    const request = read.value;
+    if (request.clusterId !== clusterId) return refusal('WRONG_CLUSTER', `this is ${clusterId}`);
+    if (!(await isProven(request, from.invitation))) {
+      return refusal('JOIN_PROOF_WRONG', `${request.node} as ${request.peerId}`);
     }
-    return await answer({ ...from, wish });
+    return await answer({ ...from, request });
   }
 
   #endWithin(connection: Connection, limitMs: Millis): void {

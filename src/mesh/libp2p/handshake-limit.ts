@@ -1,11 +1,11 @@
 /**
  * Limits connections whose key is not proven yet. Each costs a place in libp2p, and a key exchange.
  *
- * - Strangers share a small number of handshakes in each period. They cannot use up the places.
+ * - Unknown peers share a small number of handshakes in each period. They cannot use up the places.
  * - A member's host has no such limit. Nor has a host from which an admitted key came before, which
  *   covers host names and NAT.
  * - Any host may have only a few handshakes open. A new one ends the oldest.
- * - Handshakes take turns, because many key exchanges at once would delay the heartbeats. Strangers have their own
+ * - Handshakes take turns, because many key exchanges at once would delay the heartbeats. Unknown peers have their own
  *   queue, or a member's handshake would time out behind theirs on a slow machine.
  * - A handshake gets only a few answers. libp2p would answer any number of offered protocols in one turn of the loop.
  */
@@ -15,7 +15,7 @@ import type { Millis } from '../../lib/ids.ts';
 import { keepNewest } from '../../lib/map.ts';
 import { Turns } from '../../linux/turns.ts';
 
-const MOST = { strangers: 40, ofOneStranger: 20, openOfOneHost: 32, provenHosts: 256 };
+const MOST = { unknownPeers: 40, ofOneUnknownPeer: 20, openOfOneHost: 32, provenHosts: 256 };
 /** An honest peer needs three: two for multistream-select, and one for Noise. */
 const MOST_ANSWERS = 8;
 /** An honest peer sends less than 1 KB. */
@@ -32,8 +32,8 @@ export class HandshakeLimit {
   readonly #proven = new Map<string, true>();
   /** With their hosts, oldest first. */
   readonly #open = new Map<Handshake, string>();
-  readonly #turns = { known: new Turns(), strangers: new Turns() };
-  #period = { untilMs: -Infinity, strangers: [] as string[] };
+  readonly #turns = { known: new Turns(), unknownPeers: new Turns() };
+  #period = { untilMs: -Infinity, unknownPeers: [] as string[] };
 
   /** `periodMs`: the longest time that a handshake may take. */
   constructor(periodMs: Millis, isMembersHost: (host: string) => boolean) {
@@ -44,13 +44,13 @@ export class HandshakeLimit {
   /** False: the caller must end the connection. */
   begin(handshake: Handshake, host: string, now: Millis): boolean {
     const isKnown = this.#proven.has(host) || this.#isMembersHost(host);
-    if (!isKnown && !this.#countStranger(host, now)) return false;
+    if (!isKnown && !this.#countUnknownPeer(host, now)) return false;
     for (const one of this.#open.keys()) if (one.status !== 'open') this.#open.delete(one);
     const own = [...this.#open.set(handshake, host)].filter(([, from]) => from === host);
     for (const [oldest] of own.slice(0, -MOST.openOfOneHost)) {
       oldest.abort(new Error('too many handshakes'));
     }
-    this.#pace(handshake, isKnown ? this.#turns.known : this.#turns.strangers);
+    this.#pace(handshake, isKnown ? this.#turns.known : this.#turns.unknownPeers);
     this.#limitAnswers(handshake);
     return true;
   }
@@ -90,13 +90,14 @@ export class HandshakeLimit {
     };
   }
 
-  #countStranger(host: string, now: Millis): boolean {
+  #countUnknownPeer(host: string, now: Millis): boolean {
     if (now >= this.#period.untilMs)
-      this.#period = { untilMs: now + this.#periodMs, strangers: [] };
-    const { strangers } = this.#period;
-    const own = strangers.filter((one) => one === host);
-    if (strangers.length >= MOST.strangers || own.length >= MOST.ofOneStranger) return false;
-    strangers.push(host);
+      this.#period = { untilMs: now + this.#periodMs, unknownPeers: [] };
+    const { unknownPeers } = this.#period;
+    const own = unknownPeers.filter((one) => one === host);
+    if (unknownPeers.length >= MOST.unknownPeers || own.length >= MOST.ofOneUnknownPeer)
+      return false;
+    unknownPeers.push(host);
     return true;
   }
 }

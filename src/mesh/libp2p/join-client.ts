@@ -11,9 +11,9 @@ import { type Address, parseAddress } from '../address.ts';
 import type { Identity } from '../identity.ts';
 import { PROTOCOL_VERSIONS, type VersionRange } from '../wire/hello.ts';
 import {
-  encodeWish,
+  encodeRequest,
   type JoinReply,
-  type JoinWish,
+  type JoinRequest,
   MAX_REPLY_BYTES,
   proofOf,
   readReply,
@@ -54,14 +54,14 @@ const NOT_FINAL: readonly ProblemCode[] = ['NO_QUORUM', 'NOT_LEADER', 'TOO_MANY_
 /** The members' answer; INVITATION_NOT_OPEN or JOIN_UNREACHABLE where none gave one. */
 export async function askToJoin(options: AskOptions): Promise<JoinReply> {
   const bearer = await bearerOf(options.token);
-  const wish = await signedWish(options, bearer.peerId);
+  const request = await signedRequest(options, bearer.peerId);
   let last: JoinReply | null = null;
   let hungUp = '';
   const tried: string[] = [];
   for (const attempt of attemptsOf(options)) {
     const where = `${attempt.peer.node} over ${attempt.over}`;
     options.asking?.(where);
-    const outcome = await ask(attempt, bearer, wish, options);
+    const outcome = await ask(attempt, bearer, request, options);
     if (outcome.kind === 'answered') {
       last = outcome.reply;
       if (last.ok || !NOT_FINAL.includes(last.error.code)) return last;
@@ -76,7 +76,7 @@ export async function askToJoin(options: AskOptions): Promise<JoinReply> {
   return failure({ code: 'JOIN_UNREACHABLE', detail });
 }
 
-async function signedWish(options: AskOptions, invitation: string): Promise<JoinWish> {
+async function signedRequest(options: AskOptions, invitation: string): Promise<JoinRequest> {
   const { token, node, identity, addresses } = options;
   const claim = { clusterId: token.clusterId, node, peerId: identity.peerId, addresses };
   return { ...claim, proof: await proofOf({ ...claim, invitation }, identity) };
@@ -96,7 +96,7 @@ function attemptsOf({ token, addresses }: AskOptions): readonly Attempt[] {
 async function ask(
   { peer, over, address, from }: Attempt,
   bearer: Identity,
-  wish: JoinWish,
+  request: JoinRequest,
   { limitMs, versions = PROTOCOL_VERSIONS }: AskOptions,
 ): Promise<Outcome> {
   // Asked before the dial, and again when Noise has proven who answers.
@@ -120,7 +120,7 @@ async function ask(
   try {
     connection = await endpoint.dial(peer.peerId, address, signal);
     const stream = await endpoint.openStream(connection, 'join', signal);
-    const reply = await exchange(stream, encodeWish(wish, versions), signal);
+    const reply = await exchange(stream, encodeRequest(request, versions), signal);
     if (reply === null) return { kind: 'hung-up', why: 'it hung up without an answer' };
     return { kind: 'answered', reply: readReply(reply) };
   } catch (error) {

@@ -45,7 +45,7 @@ import {
 import type { JoinReply } from '../wire/join-protocol.ts';
 import { abortConnection } from './end-connection.ts';
 import { type Direction, Endpoint, isForeignKey } from './endpoint.ts';
-import { GuestConnections, type JoinRequest } from './guest-connections.ts';
+import { GuestConnections, type JoinAttempt } from './guest-connections.ts';
 import type { StreamKind } from './link.ts';
 import { type Listener, Listeners } from './listeners.ts';
 import { PeerLink } from './peer-link.ts';
@@ -74,7 +74,7 @@ export type Libp2pMeshOptions = {
   /** Starts another listener on each own address. It stops with the mesh's listener there. */
   readonly alsoListen?: (address: string) => Promise<Pick<Listener, 'stop'>>;
   /** Answers the bearer of an invitation. Missing: this node refuses each request to join. */
-  readonly onJoin?: (request: JoinRequest) => Promise<JoinReply>;
+  readonly onJoin?: (request: JoinAttempt) => Promise<JoinReply>;
   /** How long a guest may stay, its answer included. Missing: 15 s. */
   readonly guestLimitMs?: Millis;
   /** Tests set this to play another release. */

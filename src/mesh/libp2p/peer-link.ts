@@ -15,7 +15,9 @@ import { isRefusal } from './tcp-probe.ts';
 
 /** Connections of one peer that may be waiting for their greeting; more, and the oldest goes. */
 const MAX_CANDIDATES = 4;
-/** A healthy peer dials long before this. The probes must not use up what `handshake-limit.ts` allows a stranger. */
+/**
+ * A healthy peer dials long before this. The probes must not use up what `handshake-limit.ts` allows an unknown peer.
+ */
 const PROBES_BEFORE_ASKING = 15;
 
 export type PeerLinkOptions = {

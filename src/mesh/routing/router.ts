@@ -129,8 +129,8 @@ export class Router {
     if (forged !== null) return { kind: 'refused', code: 'SENDER_FORGED', detail: forged };
     const { from, to } = envelope;
     if (!this.#members.has(from) || !this.#members.has(to)) {
-      const stranger = this.#members.has(from) ? to : from;
-      const detail = `relayed from or to ${stranger.slice(0, MAX_QUOTED)}`;
+      const unknownPeer = this.#members.has(from) ? to : from;
+      const detail = `relayed from or to ${unknownPeer.slice(0, MAX_QUOTED)}`;
       return { kind: 'ignored', code: 'NOT_A_MEMBER', detail };
     }
     if (this.#seen.has(envelope)) {

@@ -1,7 +1,7 @@
 /**
- * Joining: a new node sends one wish, and a member sends one reply.
+ * Joining: a new node sends one request, and a member sends one reply.
  *
- * The new node signs its wish with its own key, so the bearer of an invitation can bring in only a key that
+ * The new node signs its request with its own key, so the bearer of an invitation can bring in only a key that
  * it holds. The node's `AdmissionServer` decides whether the new node is admitted.
  */
 
@@ -16,10 +16,10 @@ import { type Identity, isSignedBy } from '../identity.ts';
 import { type MeshRefusal, read, refusal } from './codec.ts';
 import { commonVersion, PROTOCOL_VERSIONS, preamble } from './hello.ts';
 
-export const MAX_WISH_BYTES = 32_768;
+export const MAX_REQUEST_BYTES = 32_768;
 export const MAX_REPLY_BYTES = 1_048_576;
 
-const wishSchema = z.object({
+const requestSchema = z.object({
   clusterId: id,
   node: id,
   /** Of the key that the node will have as a member. */
@@ -28,7 +28,7 @@ const wishSchema = z.object({
   /** A signature by that key: see `proofOf`. */
   proof: bytes,
 });
-export type JoinWish = Readonly<z.infer<typeof wishSchema>>;
+export type JoinRequest = Readonly<z.infer<typeof requestSchema>>;
 
 const grantSchema = z.object({
   clusterId: id,
@@ -49,17 +49,17 @@ const replySchema = z.discriminatedUnion('ok', [
 ]);
 export type JoinReply = Result<JoinGrant, MeshRefusal>;
 
-export function encodeWish(wish: JoinWish, versions = PROTOCOL_VERSIONS): Uint8Array {
-  return encode({ versions, ...wish });
+export function encodeRequest(request: JoinRequest, versions = PROTOCOL_VERSIONS): Uint8Array {
+  return encode({ versions, ...request });
 }
 
-export function readWish(
+export function readRequest(
   frame: Uint8Array,
   versions = PROTOCOL_VERSIONS,
-): Result<JoinWish, MeshRefusal> {
+): Result<JoinRequest, MeshRefusal> {
   const first = read(preamble, frame);
   const version = first.ok ? commonVersion(first.value.versions, versions) : first;
-  return version.ok ? read(wishSchema, frame) : version;
+  return version.ok ? read(requestSchema, frame) : version;
 }
 
 export function encodeReply(reply: JoinReply, versions = PROTOCOL_VERSIONS): Uint8Array {
@@ -77,16 +77,16 @@ export function readReply(frame: Uint8Array): JoinReply {
   return refusal('JOIN_REFUSED', `${code}: ${detail}`);
 }
 
-type Claim = Omit<JoinWish, 'proof'> & { readonly invitation: string };
+type Claim = Omit<JoinRequest, 'proof'> & { readonly invitation: string };
 
-/** The signature of `identity` under its wish to come in by this invitation. */
+/** The signature of `identity` under its request to come in by this invitation. */
 export async function proofOf(claim: Claim, identity: Identity): Promise<Uint8Array> {
   return await identity.privateKey.sign(claimed(claim));
 }
 
-export async function isProven(wish: JoinWish, invitation: string): Promise<boolean> {
-  const signed = { bytes: claimed({ ...wish, invitation }), signature: wish.proof };
-  return await isSignedBy(wish.peerId, signed);
+export async function isProven(request: JoinRequest, invitation: string): Promise<boolean> {
+  const signed = { bytes: claimed({ ...request, invitation }), signature: request.proof };
+  return await isSignedBy(request.peerId, signed);
 }
 
 function claimed({ clusterId, invitation, node, peerId, addresses: at }: Claim): Uint8Array {

@@ -2,7 +2,7 @@
 import type { Mode } from '../../cluster/command.ts';
 import type { HistoryEntry } from '../../cluster/state.ts';
 import type { GroupId } from '../../lib/ids.ts';
-import type { Basis } from '../what-if/what-if.ts';
+import type { ClusterSnapshot } from '../what-if/what-if.ts';
 import type * as requests from './requests.ts';
 import type * as answers from './schemas.ts';
 
@@ -33,7 +33,7 @@ export type Daemon = {
   invitations(): Answered<readonly answers.InvitationStatus[]>;
   revokeInvitation(peerId: string, by: string): Answered<null>;
   /** The input of `holdfast plan`. The client computes the plan, which would block the daemon's loop. */
-  basis(): Answered<Basis>;
+  snapshot(): Answered<ClusterSnapshot>;
   apply(request: requests.ApplyRequest, by: string): Answered<answers.ApplyAnswer>;
   rollback(request: requests.RollbackRequest, by: string): Answered<answers.ApplyAnswer>;
   /** In the text format of Prometheus. */

@@ -7,10 +7,10 @@ import { z } from 'zod';
 import {
   invitationFields,
   modeSchema,
+  phaseTimingSchema,
   reasonSchema,
   rebootStepSchema,
   roleSchema,
-  stampSchema,
 } from '../../cluster/command.ts';
 import { groupDefinitionSchema } from '../../cluster/definition.ts';
 import * as state from '../../cluster/state.ts';
@@ -101,7 +101,7 @@ const groupStatus = fields({
     resources,
   }).describe('what this node does for the group'),
   failures: list(fields({ epoch, node: name, code: name, detail: text, hadServed })),
-  fitness: list(fields({ node: name, fit: z.boolean(), code: text.nullable() })),
+  preflight: list(fields({ node: name, eligible: z.boolean(), code: text.nullable() })),
   locationPreference: state.locationPreferenceSchema.nullish().describe('set by a move'),
   disarmed: state.disarmedSchema.optional().describe('set by `holdfast disarm`'),
   extension: state.extensionSchema.optional().describe('a long lease, which rules out a failover'),
@@ -111,7 +111,7 @@ const groupStatus = fields({
   upTo: fields({ resource: name, isUp: z.boolean() })
     .optional()
     .describe('in maintenance, only this resource and what it needs shall run'),
-  paused: list(name).optional().describe('the resources in maintenance'),
+  unmanaged: list(name).optional().describe('the resources in maintenance'),
 });
 export type GroupStatus = z.infer<typeof groupStatus>;
 
@@ -215,7 +215,7 @@ const timeline = fields({
   to: name,
   reason: reasonSchema,
   evidence: text,
-  stamps: list(stampSchema).describe('each on the monotonic clock of its own node'),
+  timings: list(phaseTimingSchema).describe('each on the monotonic clock of its own node'),
   totalMs: millis,
   phasesMs: z.partialRecord(z.enum(PHASES), millis),
   overruns: list(overrun).optional().describe("phases that exceeded the group's current budgets"),
@@ -308,7 +308,9 @@ export const SCHEMAS = {
   InvitationStatus: state.invitationSchema,
   InviteAnswer: inviteAnswer,
   ApplyAnswer: applyAnswer,
-  Basis: z.looseObject({}).describe("the committed state and this node's view; not a stable form"),
+  ClusterSnapshot: z
+    .looseObject({})
+    .describe("the committed state and this node's view; not a stable form"),
   Nothing: z.null(),
   ClusterEvent: clusterEvent,
 };

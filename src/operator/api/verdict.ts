@@ -159,7 +159,7 @@ function clusterDangers(status: Facts): Danger[] {
 }
 
 /** A dead node has a danger of its own. The other two codes pass by themselves. */
-const NO_DANGER = ['NODE_DEAD', 'VOLUME_CHANGING', 'FITNESS_UNKNOWN'];
+const NO_DANGER = ['NODE_DEAD', 'VOLUME_CHANGING', 'PREFLIGHT_UNKNOWN'];
 
 function volumeDangers(
   { volume, mode, served, retries, nodes, onExpulsion }: VolumeStatus,
@@ -202,7 +202,7 @@ const FULL = 'FILESYSTEM_FULL';
 const RESTS = 'GROUP_RESTS: ';
 
 function groupDangers(status: GroupStatus, { members, volumes, mode: clusterMode }: Facts) {
-  const { group, mode, served, owner, fitness, resources, paused = [] } = status;
+  const { group, mode, served, owner, preflight, resources, unmanaged = [] } = status;
   const danger = about('group', group);
   const [why, online] = [`why ${group}`, `online --group ${group}`];
   const unusual = mode === 'online' ? [] : danger(`${group} is in ${mode}`, online);
@@ -240,7 +240,7 @@ function groupDangers(status: GroupStatus, { members, volumes, mode: clusterMode
       one.node !== owner &&
       one.mode === 'online' &&
       one.role !== 'leaving' &&
-      fitness.some(({ node, fit }) => fit && node === one.node),
+      preflight.some(({ node, eligible }) => eligible && node === one.node),
   );
   if (status.stalled !== undefined) {
     const outlook = hasSpare ? 'it moves if that lasts' : 'no move helps';
@@ -250,8 +250,8 @@ function groupDangers(status: GroupStatus, { members, volumes, mode: clusterMode
   return [
     ...unusual,
     ...(hasSpare || status.pinned ? [] : danger(`no other node can take ${group}`, why)),
-    ...fitness.flatMap(({ node, fit, code }) =>
-      fit && code !== null ? danger(`${group} may not work on ${node}: ${code}`, why) : [],
+    ...preflight.flatMap(({ node, eligible, code }) =>
+      eligible && code !== null ? danger(`${group} may not work on ${node}: ${code}`, why) : [],
     ),
     ...resources.flatMap(({ resource, state, code, detail }) => {
       const subject = `${resource} of ${group} is`;
@@ -268,7 +268,7 @@ function groupDangers(status: GroupStatus, { members, volumes, mode: clusterMode
           `problems ${code}`,
         );
       }
-      if (paused.includes(resource)) {
+      if (unmanaged.includes(resource)) {
         return danger(`${subject} in maintenance`, `${online} --resource ${resource}`);
       }
       if (state === 'started' || state === 'unknown') return [];

@@ -12,7 +12,7 @@ import type {
   MoveAnswer,
   RoleAnswer,
 } from '../api/operator.ts';
-import type { Basis } from '../what-if/what-if.ts';
+import type { ClusterSnapshot } from '../what-if/what-if.ts';
 import { type CommandContext, printResult } from './command.ts';
 import type { ExitCode } from './exit-codes.ts';
 import { waitFor } from './wait-for.ts';
@@ -36,7 +36,10 @@ export async function move(
 }
 
 export async function unmove(context: CommandContext, group: string): Promise<ExitCode> {
-  const before = groupOf((await context.client.get<Basis>('/v1/plan/basis')).data.state, group);
+  const before = groupOf(
+    (await context.client.get<ClusterSnapshot>('/v1/plan/snapshot')).data.state,
+    group,
+  );
   const answer = await context.client.post(`/v1/groups/${encodeURIComponent(group)}/unmove`, {});
   if (!before?.locationPreference)
     return printResult(context, answer, [`${group} has no preference from a move.`]);
@@ -246,7 +249,7 @@ function maintenanceWarning({ group, resource }: ModeOptions, name: string): rea
   const stopped = group ?? `the groups of ${name}`;
   return [
     `Holdfast does not monitor, stop or move ${stopped} until you run \`holdfast online\``,
-    `a lost node or a stop of its daemon stops ${stopped}; then a fit node starts everything again,`,
+    `a lost node or a stop of its daemon stops ${stopped}; then an eligible node starts everything again,`,
     'even resources that you stopped by hand. To keep a group down: `holdfast standby --group GROUP`',
     'use that standby for fsck or a resize, because a failover would take the disk in the middle of it',
   ];

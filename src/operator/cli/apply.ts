@@ -7,7 +7,7 @@ import { changedValues } from '../../config/written.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import { describeDisks, knownDisks } from '../../linux/disk/block-device.ts';
 import type { Answer, ApplyAnswer, MemberStatus } from '../api/operator.ts';
-import type { Basis } from '../what-if/what-if.ts';
+import type { ClusterSnapshot } from '../what-if/what-if.ts';
 import { type CommandContext, printResult } from './command.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
 import { renderFaults } from './render-faults.ts';
@@ -43,8 +43,15 @@ async function read(context: CommandContext, file: string): Promise<WantedGroups
   const { data } = await context.client.get<readonly MemberStatus[]>('/v1/members');
   const nodes = data.map(({ node }) => node);
   const namesTimeouts = valueAt(new Source(file, text).value, 'timeouts') !== undefined;
-  const basis = namesTimeouts ? await context.client.get<Basis>('/v1/plan/basis') : null;
-  const { wanted, faults } = checkGroupsFile(file, text, nodes, basis?.data.state.timing?.wanted);
+  const snapshot = namesTimeouts
+    ? await context.client.get<ClusterSnapshot>('/v1/plan/snapshot')
+    : null;
+  const { wanted, faults } = checkGroupsFile(
+    file,
+    text,
+    nodes,
+    snapshot?.data.state.timing?.wanted,
+  );
   if (context.json && wanted === null) context.printJson({ ok: false, faults });
   else if (!context.json) context.print(renderFaults(context.terminal, faults));
   return wanted;

@@ -1,12 +1,12 @@
 /** Draws a failover as a bar chart in the terminal. `operator/explain/chart/timeline-chart.ts` places the bars. */
 
 import { durationText } from '../../lib/duration.ts';
-import { PHASES, type PhaseStamp } from '../../lib/phases.ts';
+import { PHASES, type PhaseTiming } from '../../lib/phases.ts';
 import type { Timeline } from '../api/operator.ts';
 import { layoutPhases, titleOf } from '../explain/chart/timeline-chart.ts';
 import { paint, type Style, type Terminal } from './terminal.ts';
 
-const STYLES: Readonly<Record<PhaseStamp['phase'], Style>> = {
+const STYLES: Readonly<Record<PhaseTiming['phase'], Style>> = {
   detect: 'yellow',
   elect: 'yellow',
   decide: 'yellow',
@@ -21,8 +21,11 @@ const FIGURES_WIDTH = 10;
 const MIN_BAR_WIDTH = 10;
 
 /** The lines of the chart, without a heading. Empty when nothing was measured. */
-export function renderChart(terminal: Terminal, stamps: readonly PhaseStamp[]): readonly string[] {
-  const bars = layoutPhases(stamps);
+export function renderChart(
+  terminal: Terminal,
+  timings: readonly PhaseTiming[],
+): readonly string[] {
+  const bars = layoutPhases(timings);
   const totalMs = Math.max(1, ...bars.map((bar) => bar.offsetMs + bar.durationMs));
   const phaseWidth = Math.max(...PHASES.map((phase) => phase.length));
   const nodeWidth = Math.max(0, ...bars.map((bar) => bar.node.length));
@@ -45,7 +48,7 @@ export function renderTimeline(terminal: Terminal, timeline: Timeline): readonly
   const { evidence, totalMs } = timeline;
   const title = titleOf(timeline);
   const total = `${durationText(totalMs)} in all`;
-  const chart = renderChart(terminal, timeline.stamps);
+  const chart = renderChart(terminal, timeline.timings);
   const restMs =
     timeline.generation === undefined
       ? 0

@@ -17,7 +17,7 @@ import type { Initiator, Verb } from '../../fencing/verify/words.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import { contentOf, type FilesystemType, format, sizeOf } from '../../linux/disk/format.ts';
 import { readSuperblock } from '../../linux/disk/superblock.ts';
-import { lockTable } from '../../volume/gfs2/fitness.ts';
+import { lockTable } from '../../volume/gfs2/preflight.ts';
 import type { ClusterStatus } from '../api/operator.ts';
 import { type CommandContext, interruptible, printResult } from './command.ts';
 import type { ExitCode } from './exit-codes.ts';

@@ -82,7 +82,7 @@ function printReport(
   report: Report,
   initiators: readonly (Initiator | null)[],
 ): ExitCode {
-  if (context.json) context.printJson({ ok: report.verdict === 'fit', ...report });
+  if (context.json) context.printJson({ ok: report.verdict === 'suitable', ...report });
   else context.print(renderReport(context.terminal, report, initiators));
   return VERDICTS[report.verdict].exit;
 }
@@ -149,17 +149,21 @@ const STYLES: Readonly<Record<Outcome, Style>> = {
   differs: 'dim',
   limited: 'yellow',
   unproven: 'yellow',
-  unfit: 'red',
+  unsuitable: 'red',
 };
 
 const VERDICTS = {
-  fit: { exit: EXIT.ok, style: 'green', text: 'this disk can carry a failover group' },
+  suitable: { exit: EXIT.ok, style: 'green', text: 'this disk can carry a failover group' },
   limited: {
     exit: EXIT.limited,
     style: 'yellow',
     text: 'this disk can carry a failover group within the limits above',
   },
-  unfit: { exit: EXIT.unfit, style: 'alarm', text: 'this disk must not carry a failover group' },
+  unsuitable: {
+    exit: EXIT.unsuitable,
+    style: 'alarm',
+    text: 'this disk must not carry a failover group',
+  },
 } as const;
 
 /** Renders the table, then the meaning of each unusual result, then the verdict. */

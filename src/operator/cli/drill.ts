@@ -4,7 +4,7 @@ import type { GroupPolicy } from '../../cluster/policy.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import { overruns } from '../../planner/budget.ts';
 import type { GroupStatus, MoveAnswer, Timeline } from '../api/operator.ts';
-import type { Basis } from '../what-if/what-if.ts';
+import type { ClusterSnapshot } from '../what-if/what-if.ts';
 import { renderTimeline } from './chart.ts';
 import { type CommandContext, printResult } from './command.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
@@ -20,8 +20,8 @@ export async function drill(
   { within, back = false, timeout: limitMs }: DrillOptions,
 ): Promise<ExitCode> {
   const { owner } = await groupOf(context, group);
-  const { data: basis } = await context.client.get<Basis>('/v1/plan/basis');
-  const budgets = { ...basis.state.groups[group]?.definition.policy?.budgetsMs };
+  const { data: snapshot } = await context.client.get<ClusterSnapshot>('/v1/plan/snapshot');
+  const budgets = { ...snapshot.state.groups[group]?.definition.policy?.budgetsMs };
   if (within !== undefined) budgets.total = within;
   const { to } = await failOver(context, { group, to: node ?? null, budgets, limitMs });
   if (back && owner !== null && owner !== to) {

@@ -12,7 +12,7 @@ export const EXIT = {
   tryAgain: 6,
   notStarted: 7,
   limited: 8,
-  unfit: 9,
+  unsuitable: 9,
   /** EX_SOFTWARE of sysexits.h. */
   internal: 70,
 } as const;
@@ -36,7 +36,7 @@ export const EXIT_WORDS: Readonly<Record<ExitCode, string>> = {
 
 const CODES: Partial<Readonly<Record<ProblemCode, ExitCode>>> = {
   USAGE: EXIT.usage,
-  BAD_SUPPOSITION: EXIT.usage,
+  BAD_SCENARIO: EXIT.usage,
   NAME_INVALID: EXIT.usage,
   TOKEN_EXPOSED: EXIT.usage,
   DAEMON_UNREACHABLE: EXIT.unreachable,
@@ -71,7 +71,7 @@ const CODES: Partial<Readonly<Record<ProblemCode, ExitCode>>> = {
   JOIN_UNREACHABLE: EXIT.tryAgain,
   VERIFICATION_ENDED: EXIT.tryAgain,
   WITNESS_UNREACHABLE: EXIT.tryAgain,
-  WITNESS_UNSUPPORTED: EXIT.unfit,
+  WITNESS_UNSUPPORTED: EXIT.unsuitable,
   INTERNAL: EXIT.internal,
 };
 

@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { decodeState, encodeState } from '../../cluster/codec.ts';
 import { HoldfastError, messageOf } from '../../lib/error.ts';
 import type { Answer } from '../api/operator.ts';
-import { type Basis, type WhatIf, whatIf } from '../what-if/what-if.ts';
+import { type ClusterSnapshot, type WhatIf, whatIf } from '../what-if/what-if.ts';
 import { type CommandContext, printAnswer } from './command.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
 import { paint, type Terminal } from './terminal.ts';
@@ -17,25 +17,27 @@ export type PlanOptions = {
 
 /**
  * This process computes the plan, because that can take seconds and would delay the daemon's heartbeats.
- * @throws {HoldfastError} BAD_SUPPOSITION, UNKNOWN_NODE, UNKNOWN_GROUP
+ * @throws {HoldfastError} BAD_SCENARIO, UNKNOWN_NODE, UNKNOWN_GROUP
  */
 export async function plan(context: CommandContext, options: PlanOptions): Promise<ExitCode> {
   const { if: texts = [], from, save } = options;
-  const basis =
-    from === undefined ? await context.client.get<Basis>('/v1/plan/basis') : await readBasis(from);
-  if (save !== undefined) return await keep(context, basis, save);
-  const result = whatIf(basis.data, texts);
+  const snapshot =
+    from === undefined
+      ? await context.client.get<ClusterSnapshot>('/v1/plan/snapshot')
+      : await readSnapshot(from);
+  if (save !== undefined) return await keep(context, snapshot, save);
+  const result = whatIf(snapshot.data, texts);
   if (!result.ok) throw new HoldfastError(result.error.code, { detail: result.error.detail });
-  return printAnswer(context, { ...basis, data: result.value }, renderPlan);
+  return printAnswer(context, { ...snapshot, data: result.value }, renderPlan);
 }
 
 async function keep(
   context: CommandContext,
-  basis: Answer<Basis>,
+  snapshot: Answer<ClusterSnapshot>,
   file: string,
 ): Promise<ExitCode> {
   // It holds the definitions of the groups, which other users of this machine may not read.
-  await writeFile(file, `${JSON.stringify(basis)}\n`, { mode: 0o600 });
+  await writeFile(file, `${JSON.stringify(snapshot)}\n`, { mode: 0o600 });
   if (context.json) context.printJson({ ok: true, file });
   else context.print([`saved; use it with \`holdfast plan --from ${file} --if "NODE dies"\``]);
   return EXIT.ok;
@@ -45,27 +47,27 @@ const seen = z.looseObject({
   node: z.string(),
   state: z.enum(['alive', 'suspect', 'dead']),
   links: z.record(z.string(), z.looseObject({ state: z.string() })),
-  fitness: z.array(z.looseObject({ group: z.string(), fit: z.boolean() })),
+  preflight: z.array(z.looseObject({ group: z.string(), eligible: z.boolean() })),
   groups: z.array(z.looseObject({ group: z.string(), epoch: z.number(), state: z.string() })),
 });
 const saved = z.looseObject({
   data: z.looseObject({
     state: z.unknown(),
     view: z.looseObject({ self: z.string(), nodes: z.record(z.string(), seen) }),
-    times: z.looseObject({
+    timeouts: z.looseObject({
       heartbeatMs: z.number(),
       silenceMs: z.number(),
-      fitnessIntervalMs: z.number(),
+      preflightIntervalMs: z.number(),
     }),
     wallMs: z.number().nullable(),
   }),
 });
 
 /** @throws HoldfastError CONFIG_NOT_FOUND, CONFIG_INVALID: the file is not what `--save` wrote. */
-async function readBasis(file: string): Promise<Answer<Basis>> {
+async function readSnapshot(file: string): Promise<Answer<ClusterSnapshot>> {
   try {
     const answer = saved.parse(JSON.parse(await readFile(file, 'utf8'))) as unknown;
-    const kept = answer as Answer<Basis>;
+    const kept = answer as Answer<ClusterSnapshot>;
     const checked = decodeState(encodeState(kept.data.state));
     if (!checked.ok) throw new Error(checked.error.detail);
     return { ...kept, data: { ...kept.data, state: checked.value } };

@@ -4,7 +4,7 @@ import { memberOf } from '../../cluster/queries.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { ClusterStatus } from '../api/operator.ts';
 import { rebootWaitsFor } from '../api/reboot-wait.ts';
-import type { Basis } from '../what-if/what-if.ts';
+import type { ClusterSnapshot } from '../what-if/what-if.ts';
 import { type CommandContext, printResult } from './command.ts';
 import { waitFor } from './wait-for.ts';
 
@@ -30,7 +30,7 @@ export async function reboot(
 
 /** How the reboot has ended; null: it goes on. */
 async function endOf({ client, progress }: CommandContext, node: string) {
-  const { state } = (await client.get<Basis>('/v1/plan/basis')).data;
+  const { state } = (await client.get<ClusterSnapshot>('/v1/plan/snapshot')).data;
   const member = memberOf(state, node);
   const step = member?.reboot?.step;
   if (step === undefined) return member?.lastReboot ?? { end: 'failed', detail: 'it was removed' };

@@ -171,7 +171,7 @@ export function renderGroups(terminal: Terminal, groups: readonly GroupStatus[])
 
 /** The details below the table: why the group is not served, its failures, and its resources. */
 function detail(terminal: Terminal, status: GroupStatus): Lines {
-  const { group, owner, epoch, served, why, local, fitness, resources } = status;
+  const { group, owner, epoch, served, why, local, preflight, resources } = status;
   const rows = resources.map(({ resource, type, state, code, detail }): readonly Cell[] => [
     resource,
     type,
@@ -185,10 +185,10 @@ function detail(terminal: Terminal, status: GroupStatus): Lines {
   const notes = [
     ...(why === '' ? [] : [`${served ? 'waits' : 'not served'}: ${why}`]),
     ...(isBehind ? [`epoch ${local.epoch} is still ${local.state} on this node`] : []),
-    ...fitness.flatMap(({ node, fit, code }) =>
-      fit && code === null
+    ...preflight.flatMap(({ node, eligible, code }) =>
+      eligible && code === null
         ? []
-        : `${node} ${fit ? 'may fail with' : 'cannot take'} it: ${code ?? 'unknown'}`,
+        : `${node} ${eligible ? 'may fail with' : 'cannot take'} it: ${code ?? 'unknown'}`,
     ),
     ...failureLines(status),
   ];

@@ -23,7 +23,7 @@ const FOLDER = 'holdfast-report';
 const LOG_BYTES = 4 << 20;
 const ANSWERS = {
   'status.json': '/v1/status',
-  'state.json': '/v1/plan/basis',
+  'state.json': '/v1/plan/snapshot',
   'history.json': '/v1/history?limit=512',
 } as const;
 const JOURNAL = ['journalctl', '--quiet', '--output=short-iso-precise', '--lines=10000'];

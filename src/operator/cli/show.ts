@@ -5,11 +5,11 @@ import { allVolumes } from '../../cluster/volume-queries.ts';
 import { writtenGroup, writtenVolume } from '../../config/written.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import { hasHiddenValues } from '../server/disclosure.ts';
-import type { Basis } from '../what-if/what-if.ts';
+import type { ClusterSnapshot } from '../what-if/what-if.ts';
 import { type CommandContext, printResult, renderStaleness } from './command.ts';
 
 export async function show(context: CommandContext, group: string | undefined) {
-  const answer = await context.client.get<Basis>('/v1/plan/basis');
+  const answer = await context.client.get<ClusterSnapshot>('/v1/plan/snapshot');
   const all = Object.values(answer.data.state.groups);
   const shown = all.filter(({ definition }) => group === undefined || definition.group === group);
   const volumes = allVolumes(answer.data.state)

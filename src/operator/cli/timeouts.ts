@@ -1,4 +1,4 @@
-/** Chooses and explains the timeouts of a new node. A virtual machine needs more patience: its host may pause it. */
+/** Chooses and explains the timeouts of a new node. A virtual machine needs a longer timeout: its host may pause it. */
 import { readFile } from 'node:fs/promises';
 import {
   DEFAULT_TIMEOUTS,
@@ -38,14 +38,14 @@ export function chooseTimeouts(
 export function renderTimeouts(timeouts: Timeouts, hypervisor: string | null): Lines {
   if (hypervisor === null) return [timeoutsText(timeouts)];
   const { detectionMs } = VIRTUAL_MACHINE_TIMEOUTS;
-  const [own, patient, usual] = [timeouts, VIRTUAL_MACHINE_TIMEOUTS, DEFAULT_TIMEOUTS].map((one) =>
+  const [own, virtual, usual] = [timeouts, VIRTUAL_MACHINE_TIMEOUTS, DEFAULT_TIMEOUTS].map((one) =>
     writtenDuration(one.detectionMs),
   );
   return [
     timeoutsText(timeouts),
     `  This is a virtual machine (${hypervisor}), and its host may pause it.`,
     timeouts.detectionMs < detectionMs
-      ? `  Warning: a short pause causes a failover. Consider \`detection: ${patient}\`.`
+      ? `  Warning: a short pause causes a failover. Consider \`detection: ${virtual}\`.`
       : `  So \`detection\` is ${own}. Physical machines use ${usual}.`,
   ];
 }

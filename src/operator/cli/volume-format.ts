@@ -3,7 +3,7 @@ import { isName } from '../../cluster/name.ts';
 import { diskNames, lockNameFault } from '../../cluster/volume-conflicts.ts';
 import { allVolumes } from '../../cluster/volume-queries.ts';
 import { HoldfastError } from '../../lib/error.ts';
-import type { Basis } from '../what-if/what-if.ts';
+import type { ClusterSnapshot } from '../what-if/what-if.ts';
 import type { CommandContext } from './command.ts';
 
 export type VolumeFormat = { cluster?: string; volume?: string; journals?: number };
@@ -35,7 +35,7 @@ export async function volumeFormat(
 
 async function stateOf({ client }: CommandContext) {
   try {
-    return (await client.get<Basis>('/v1/plan/basis')).data.state;
+    return (await client.get<ClusterSnapshot>('/v1/plan/snapshot')).data.state;
   } catch (error) {
     if (!(error instanceof HoldfastError) || error.code !== 'DAEMON_UNREACHABLE') throw error;
     throw usage('no daemon runs here, so gfs2 needs --cluster, --volume and --journals');

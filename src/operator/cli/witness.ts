@@ -6,7 +6,7 @@ import { admit, askForKey } from '../../daemon/witness/network/network-witness.t
 import { keyInSecret, SECRET } from '../../daemon/witness/network/wire.ts';
 import { durationText } from '../../lib/duration.ts';
 import { HoldfastError } from '../../lib/error.ts';
-import type { Basis } from '../what-if/what-if.ts';
+import type { ClusterSnapshot } from '../what-if/what-if.ts';
 import { type CommandContext, printResult } from './command.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
 import { receiveSecret } from './receive-token.ts';
@@ -39,7 +39,8 @@ export async function use(context: CommandContext, text: string): Promise<ExitCo
   const order = () => context.client.post('/v1/witness', { address });
   const answer = await order().catch(async (error: unknown) => {
     if (!(error instanceof HoldfastError && error.code === 'WITNESS_NOT_ADMITTED')) throw error;
-    const { clusterId, members } = (await context.client.get<Basis>('/v1/plan/basis')).data.state;
+    const { clusterId, members } = (await context.client.get<ClusterSnapshot>('/v1/plan/snapshot'))
+      .data.state;
     if (clusterId === null) throw new HoldfastError('NO_CLUSTER');
     const peerIds = Object.values(members).map(({ member }) => member.peerId);
     await admitCluster(context, address, { clusterId, peerIds });

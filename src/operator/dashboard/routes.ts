@@ -22,7 +22,7 @@ import { verdictOf } from '../api/verdict.ts';
 import { whyGroup, whyNode } from '../explain/why.ts';
 import { whyVolume } from '../explain/why-volume.ts';
 import { badRequest, checked } from '../server/http.ts';
-import type { Basis } from '../what-if/what-if.ts';
+import type { ClusterSnapshot } from '../what-if/what-if.ts';
 import { ALL, may, type Role, type User } from './page/roles.ts';
 import type { Author, SharedDaemon } from './shared-daemon.ts';
 
@@ -145,7 +145,7 @@ function setMode({ daemon, user, body, author }: Asked) {
 }
 
 async function definition({ daemon, name }: Asked) {
-  const group = groupOf((await daemon.get<Basis>('/v1/plan/basis')).data.state, name);
+  const group = groupOf((await daemon.get<ClusterSnapshot>('/v1/plan/snapshot')).data.state, name);
   if (group === null) throw new HoldfastError('UNKNOWN_GROUP', { group: name });
   const groups = [writtenGroup((group.pending ?? group).definition)];
   return { data: stringify({ groups }, { lineWidth: 0, aliasDuplicateObjects: false }) };

@@ -59,7 +59,7 @@ export function entryText(entry: HistoryEntry): string {
         : `${who} ran the power fence against ${detail}`;
     case 'serving':
       if (entry.upTo !== undefined) return `${who} brought it up to ${entry.upTo}, for maintenance`;
-      return `served by ${who}${entry.stamps.length === 0 ? '' : ', '}${phasesText(entry.stamps)}${more}`;
+      return `served by ${who}${entry.timings.length === 0 ? '' : ', '}${phasesText(entry.timings)}${more}`;
     case 'repair':
       return `${who} ${REPAIR_WORDS[entry.repair?.action ?? 'restart']} ${entry.repair?.resource}${more}`;
     case 'takeover-failed':
@@ -217,8 +217,8 @@ function evidenceText({ evidence }: HistoryEntry): string {
   return `; ${evidence.kind}, seen by ${evidence.observer}${silent}${detail}`;
 }
 
-export function phasesText(stamps: HistoryEntry['stamps']): string {
-  return stamps.map(({ phase, durationMs }) => `${phase} ${durationText(durationMs)}`).join(', ');
+export function phasesText(timings: HistoryEntry['timings']): string {
+  return timings.map(({ phase, durationMs }) => `${phase} ${durationText(durationMs)}`).join(', ');
 }
 
 export const inParentheses = (text: string): string => (text === '' ? '' : ` (${text})`);

@@ -79,7 +79,7 @@ export function whyGroup(
     ...candidates(group),
   );
   const troubles = group.served
-    ? [group.why, ...[...unwell, ...group.fitness].map(({ code }) => code ?? '')]
+    ? [group.why, ...[...unwell, ...group.preflight].map(({ code }) => code ?? '')]
     : [group.why, ...group.failures.map(({ code }) => code)];
   // `online --group` would not help.
   const isUnmounted = volumes.some(({ mode }) => mode === 'standby');
@@ -100,8 +100,8 @@ export function whyNode(status: ClusterStatus, history: History, name: string): 
     return name === 'witness' ? whyWitness(status, history) : null;
   const owned = status.groups.filter(({ owner }) => owner === name);
   const failures = own.filter(({ event }) => event === 'takeover-failed').slice(-NEWEST);
-  const fitness = status.groups.flatMap((group) =>
-    group.fitness.filter(({ node }) => node === name).map((one) => ({ ...one, group })),
+  const preflight = status.groups.flatMap((group) =>
+    group.preflight.filter(({ node }) => node === name).map((one) => ({ ...one, group })),
   );
   const mounts = (status.volumes ?? []).flatMap(({ volume, nodes }) =>
     nodes.filter(({ node }) => node === name).map((one) => ({ ...one, volume })),
@@ -114,9 +114,9 @@ export function whyNode(status: ClusterStatus, history: History, name: string): 
     ...lostGroups(history, name),
     ...pauseAdvice(own, status.timeouts),
     ...failures.map((entry) => failure(history, entry, 1)),
-    ...fitness.flatMap((one) => objection(one.group, one)),
+    ...preflight.flatMap((one) => objection(one.group, one)),
   ];
-  const codes = fitness.map(({ code }) => code ?? '');
+  const codes = preflight.map(({ code }) => code ?? '');
   const troubles = [
     member?.waits ?? '',
     ...(member?.links ?? []).map(({ refused }) => refused ?? ''),
@@ -277,13 +277,13 @@ function fenced(entry: HistoryEntry): Sentence {
 
 function served(group: GroupStatus, assigned: HistoryEntry, serving: HistoryEntry): Sentence {
   if (serving.upTo !== undefined) return proven(serving, `${entryText(serving)}.`);
-  const stamps = [...assigned.stamps, ...serving.stamps];
+  const timings = [...assigned.timings, ...serving.timings];
   const parts = [`${serving.node} began to answer clients.`];
-  if (stamps.length > 0) parts.push(`Phases: ${phasesText(stamps)}.`);
-  if (waitedMs(stamps) >= NOTABLE_WAIT_MS) {
+  if (timings.length > 0) parts.push(`Phases: ${phasesText(timings)}.`);
+  if (waitedMs(timings) >= NOTABLE_WAIT_MS) {
     const until = `until the old owner could no longer ${hasAddress(group) ? 'use the address' : 'serve'}`;
     const what = assigned.from === null ? 'between the phases' : until;
-    parts.push(`The other ${durationText(waitedMs(stamps))} were spent waiting ${what}.`);
+    parts.push(`The other ${durationText(waitedMs(timings))} were spent waiting ${what}.`);
   }
   return proven(serving, parts.join(' '));
 }
@@ -328,24 +328,24 @@ function unusualMode(subject: string, mode: string, own: History): readonly Sent
 }
 
 function candidates(group: GroupStatus): readonly Sentence[] {
-  const { owner, fitness } = group;
-  const others = fitness.filter(({ node }) => node !== owner);
-  const fit = others.filter((one) => one.fit).map(({ node }) => node);
+  const { owner, preflight } = group;
+  const others = preflight.filter(({ node }) => node !== owner);
+  const eligible = others.filter((one) => one.eligible).map(({ node }) => node);
   return [
-    now(`${fit.join(' or ') || 'No other node'} could take it now.`),
+    now(`${eligible.join(' or ') || 'No other node'} could take it now.`),
     ...others.flatMap((one) => objection(group, one)),
   ];
 }
 
 function objection(
   { group, resources }: GroupStatus,
-  { node, fit, code }: GroupStatus['fitness'][number],
+  { node, eligible, code }: GroupStatus['preflight'][number],
 ): readonly Sentence[] {
-  if (fit && code === null) return [];
+  if (eligible && code === null) return [];
   const cause = code !== null && isProblemCode(code) ? `: ${PROBLEMS[code].cause}` : '';
   const units = code === 'UNIT_STRAY' ? resources.flatMap(({ unit }) => unit ?? []) : [];
   const which = inParentheses(units.join(' or '));
-  const what = fit ? `${group} may not work on ${node}` : `${node} cannot take ${group}`;
+  const what = eligible ? `${group} may not work on ${node}` : `${node} cannot take ${group}`;
   return [now(`${what}: ${code ?? 'unknown'}${which}${cause}.`)];
 }
 

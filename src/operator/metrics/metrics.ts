@@ -11,7 +11,7 @@ import type { GroupPhase } from '../../cluster/state.ts';
 import type { LinkState } from '../../detector/heartbeat.ts';
 import { LONGEST_TIMER_MS } from '../../lib/clock.ts';
 import type { Epoch, GroupId, Interconnect, Millis, NodeId } from '../../lib/ids.ts';
-import type { PhaseStamp } from '../../lib/phases.ts';
+import type { PhaseTiming } from '../../lib/phases.ts';
 import { LOG_PROBLEMS, type LogProblem } from '../../raft/log-store.ts';
 import type { Role } from '../../raft/types.ts';
 import type { Danger, GroupStatus, VolumeStatus } from '../api/operator.ts';
@@ -50,7 +50,7 @@ export type Metrics = {
   /** All volumes. It forgets the others. */
   observeVolumes(volumes: readonly VolumeStatus[]): void;
   /** For all groups together: a histogram for each would make the answer seven times as long. */
-  observePhase(stamp: PhaseStamp): void;
+  observePhase(timing: PhaseTiming): void;
   observeLink(node: NodeId, interconnect: Interconnect, state: LinkState): void;
   /** How late the node's own loop ran, in milliseconds. */
   observeLateness(lateMs: Millis): void;

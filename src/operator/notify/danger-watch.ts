@@ -20,15 +20,15 @@ export type DangerReport = {
 };
 
 export const LOOK_EVERY_MS: Millis = 1_000;
-export const PATIENCE_MS: Millis = 5_000;
+export const TIMEOUT_MS: Millis = 5_000;
 /** For a group that moves or starts as planned. Its application may take a while to stop and to start. */
-export const PLANNED_PATIENCE_MS: Millis = 120_000;
+export const PLANNED_TIMEOUT_MS: Millis = 120_000;
 /** A danger has ended when it was absent for this long. */
 export const CLEAR_MS: Millis = 10_000;
 /** Between two reports of one sort. */
 export const GAP_MS: Millis = 30_000;
 /** Between two reports of one danger in other words. A danger that returns within this time also ends this late. */
-export const CALM_MS: Millis = 300_000;
+export const STEADY_MS: Millis = 300_000;
 
 const SORTS = [
   { level: 'critical', ended: false },
@@ -68,7 +68,7 @@ export class DangerWatch {
       } else if (now - one.seenMs >= one.clearMs) {
         Object.assign(one, FRESH);
         if (one.told !== null && !hides(one.danger)) over.push(one);
-        if (one.told === null && now - one.endedMs >= CALM_MS) this.#watched.delete(key);
+        if (one.told === null && now - one.endedMs >= STEADY_MS) this.#watched.delete(key);
       }
     }
     return SORTS.flatMap((sort) => {
@@ -105,12 +105,12 @@ function joined(first: Danger, next: Danger): Danger {
 }
 
 function isDue({ untoldMs, unplannedMs, told }: Watched, now: Millis): boolean {
-  const hasLasted = unplannedMs >= PATIENCE_MS || untoldMs >= PLANNED_PATIENCE_MS;
-  return hasLasted && (told === null || now - told.atMs >= CALM_MS);
+  const hasLasted = unplannedMs >= TIMEOUT_MS || untoldMs >= PLANNED_TIMEOUT_MS;
+  return hasLasted && (told === null || now - told.atMs >= STEADY_MS);
 }
 
 function tell(one: Watched, now: Millis): Danger {
-  if (one.told === null) one.clearMs = now - one.endedMs < CALM_MS ? CALM_MS : CLEAR_MS;
+  if (one.told === null) one.clearMs = now - one.endedMs < STEADY_MS ? STEADY_MS : CLEAR_MS;
   Object.assign(one, FRESH, { told: { danger: one.danger, atMs: now } });
   return one.danger;
 }

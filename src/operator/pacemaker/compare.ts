@@ -1,6 +1,6 @@
 /**
  * Puts Holdfast's placement beside Pacemaker's. Both start from the first status in the output of `crm_simulate`.
- * The planner assumes a majority, and that every online node is fit for every group.
+ * The planner assumes a majority, and that every online node is eligible for every group.
  */
 import { apply } from '../../cluster/apply.ts';
 import type { Command } from '../../cluster/command.ts';
@@ -102,7 +102,7 @@ function plannedOwners(
       reason: 'boot',
       evidence,
       leaseRemainderMs: 0,
-      stamps: [],
+      timings: [],
     });
   }
   const seen = (node: string): NodeView => ({
@@ -114,7 +114,7 @@ function plannedOwners(
     silentMs: 0,
     heardByOthers: true,
     lateMs: 0,
-    fitness: wanted.groups.map(({ group }) => ({ group, fit: true, code: null, ageMs: 0 })),
+    preflight: wanted.groups.map(({ group }) => ({ group, eligible: true, code: null, ageMs: 0 })),
     groups: Object.entries(state.groups).flatMap(([group, { owner, epoch }]) =>
       owner === node ? { group, epoch, state: 'serving' as const } : [],
     ),
@@ -124,8 +124,8 @@ function plannedOwners(
     hears: [],
     nodes: Object.fromEntries(nodes.map((node) => [node, seen(node)])),
   };
-  const times = { heartbeatMs: 1, silenceMs: 1, fitnessIntervalMs: 1 };
-  const result = whatIf({ state, view, times, wallMs: null }, []);
+  const timeouts = { heartbeatMs: 1, silenceMs: 1, preflightIntervalMs: 1 };
+  const result = whatIf({ state, view, timeouts, wallMs: null }, []);
   if (!result.ok) throw new HoldfastError(result.error.code, { detail: result.error.detail });
   return result.value.owners;
 }

@@ -40,7 +40,7 @@ export function translatePrimitive(primitive: Primitive, around: Surroundings): 
     .toSorted((a, b) => (millisOf(a['interval']) ?? 0) - (millisOf(b['interval']) ?? 0))[0];
   const timeoutOf = (action: string) =>
     duration(operations.find((op) => op['name'] === action)?.['timeout']);
-  const times = {
+  const timeouts = {
     'start-timeout': timeoutOf('start'),
     'stop-timeout': timeoutOf('stop'),
     'monitor-interval': duration(monitor?.['interval']),
@@ -53,11 +53,14 @@ export function translatePrimitive(primitive: Primitive, around: Surroundings): 
       stop: [script, 'stop'],
       readiness: { command: [script, 'status'] },
     };
-    return translation({ name, type: 'application', ...times, parameters: commands }, parameters);
+    return translation(
+      { name, type: 'application', ...timeouts, parameters: commands },
+      parameters,
+    );
   }
   if (standard !== 'ocf') {
     return translation(
-      { name, type: 'systemd', ...times, parameters: { unit: words.join(':') } },
+      { name, type: 'systemd', ...timeouts, parameters: { unit: words.join(':') } },
       parameters,
     );
   }
@@ -66,7 +69,7 @@ export function translatePrimitive(primitive: Primitive, around: Surroundings): 
     parameters: Object.keys(parameters).length > 0 ? withoutStars(parameters) : undefined,
     'check-level': Number(monitor?.['OCF_CHECK_LEVEL']) || undefined,
   };
-  return translation({ name, type: 'ocf', ...times, parameters: ocf }, {});
+  return translation({ name, type: 'ocf', ...timeouts, parameters: ocf }, {});
 }
 
 /** The crm shell prints stars in place of a password. */

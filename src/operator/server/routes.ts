@@ -126,7 +126,7 @@ export const ROUTES: readonly Route[] = [
     summary: 'Explains the timeouts of the cluster',
     data: 'Explanation',
     run: async (daemon) => {
-      const { timing } = (await daemon.basis()).data.state;
+      const { timing } = (await daemon.snapshot()).data.state;
       if (timing === null) throw new HoldfastError('NO_CLUSTER');
       const history = await daemon.history({ limit: HISTORY_LIMIT });
       return { ...history, data: whyTimeouts(timing, history.data) };
@@ -166,10 +166,10 @@ export const ROUTES: readonly Route[] = [
     body: requests.modeBody,
     run: (daemon, { body, by }) => daemon.setMode(body.subject, body.mode, by),
   }),
-  route('GET', '/v1/plan/basis', {
+  route('GET', '/v1/plan/snapshot', {
     summary: 'The input from which `holdfast plan` computes what would happen',
-    data: 'Basis',
-    run: (daemon) => daemon.basis(),
+    data: 'ClusterSnapshot',
+    run: (daemon) => daemon.snapshot(),
   }),
   route('POST', '/v1/apply', {
     summary:

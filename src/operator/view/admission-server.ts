@@ -23,8 +23,8 @@ import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { failure, success } from '../../lib/result.ts';
 import { parseAddress } from '../../mesh/address.ts';
-import type { JoinRequest } from '../../mesh/libp2p/guest-connections.ts';
-import type { JoinReply, JoinWish } from '../../mesh/wire/join-protocol.ts';
+import type { JoinAttempt } from '../../mesh/libp2p/guest-connections.ts';
+import type { JoinReply, JoinRequest } from '../../mesh/wire/join-protocol.ts';
 import { canSetRole } from '../../planner/voters/change-role.ts';
 import { isVoter } from '../../raft/configuration.ts';
 
@@ -44,12 +44,12 @@ export class AdmissionServer {
     this.#config = config;
   }
 
-  async answer(request: JoinRequest, triesLeft = MAX_TRIES): Promise<JoinReply> {
-    const { wish, invitation } = request;
+  async answer(attempt: JoinAttempt, triesLeft = MAX_TRIES): Promise<JoinReply> {
+    const { request, invitation } = attempt;
     const { state } = this.#runtime.driver.replica;
-    const known = this.#answerAtOnce(state, invitationOf(state, invitation), wish);
+    const known = this.#answerAtOnce(state, invitationOf(state, invitation), request);
     if (known !== null) return known;
-    const { node, peerId, addresses } = wish;
+    const { node, peerId, addresses } = request;
     const { replaces, by = '' } = invitationOf(state, invitation) ?? {};
     const former = replaces === undefined ? null : lastHolderOf(state, node);
     if (former !== null && former.peerId !== replaces) {
@@ -68,7 +68,7 @@ export class AdmissionServer {
     const outcome = await this.#runtime.submit(command.value, JOIN_LIMIT_MS);
     if (outcome === null) return refusal('NO_QUORUM', 'no majority admitted the node in time');
     if (outcome.ok || (AGAIN.includes(outcome.code) && triesLeft > 0)) {
-      return await this.answer(request, triesLeft - 1);
+      return await this.answer(attempt, triesLeft - 1);
     }
     return refusal(outcome.code, outcome.detail);
   }
@@ -99,14 +99,14 @@ export class AdmissionServer {
   #answerAtOnce(
     state: ClusterState,
     invitation: Invitation | null,
-    wish: JoinWish,
+    request: JoinRequest,
   ): JoinReply | null {
     if (invitation === null)
       return refusal('INVITATION_UNKNOWN', 'this node knows no such invitation');
     const { usedBy, expiresAtMs, node } = invitation;
     if (usedBy !== null) {
       const came = memberOf(state, usedBy)?.member;
-      const same = came !== undefined && isSame(came, wish);
+      const same = came !== undefined && isSame(came, request);
       const votes = isVoter(this.#runtime.driver.raft.membership().configuration, usedBy);
       if (same && !votes) return this.#grant(state, came);
       // A voter that asks again has lost its data, and with it what it had promised (Raft §5.1).
@@ -118,15 +118,15 @@ export class AdmissionServer {
     if (expiresAtMs <= this.#runtime.world.wallMs()) {
       return refusal('INVITATION_EXPIRED', `it expired at ${new Date(expiresAtMs).toISOString()}`);
     }
-    const former = state.removed.find(({ peerId }) => peerId === wish.peerId);
+    const former = state.removed.find(({ peerId }) => peerId === request.peerId);
     if (former !== undefined) return refusal('REMOVED', `this key belonged to ${former.node}`);
-    if (node !== null && node !== wish.node) {
-      return refusal('INVITATION_MISMATCH', `made for ${node}, not for ${wish.node}`);
+    if (node !== null && node !== request.node) {
+      return refusal('INVITATION_MISMATCH', `made for ${node}, not for ${request.node}`);
     }
-    return this.#addressFault(wish);
+    return this.#addressFault(request);
   }
 
-  #addressFault({ addresses }: JoinWish): JoinReply | null {
+  #addressFault({ addresses }: JoinRequest): JoinReply | null {
     const { interconnects } = this.#runtime.driver.config;
     const wanted = `one address for each of ${interconnects.join(', ')}`;
     const named = Object.keys(addresses);
@@ -157,7 +157,7 @@ export class AdmissionServer {
 /** Another admission came first, so the answer may be different now. */
 const AGAIN: readonly string[] = ['NUMBER_USED', 'INVITATION_USED'];
 
-function isSame(member: Member, { node, peerId, addresses }: JoinWish): boolean {
+function isSame(member: Member, { node, peerId, addresses }: JoinRequest): boolean {
   const names = new Set([...Object.keys(member.addresses), ...Object.keys(addresses)]);
   const same = [...names].every((over) => member.addresses[over] === addresses[over]);
   return same && member.node === node && member.peerId === peerId;

@@ -27,7 +27,7 @@ export async function changeInterconnect(
 ): Promise<void> {
   const { driver, world } = runtime;
   const { interconnect } = command;
-  const settle = () => world.clock.after(SETTLE_BEATS * driver.config.times.heartbeatMs);
+  const settle = () => world.clock.after(SETTLE_BEATS * driver.config.timeouts.heartbeatMs);
   const endangered = unreached(runtime, (over) => over !== interconnect);
   if (endangered.length > 0 && !isForced) {
     throw new HoldfastError('WOULD_CUT_OFF', { interconnect, nodes: endangered });

@@ -70,7 +70,7 @@ export function observe(news: News, metrics: Metrics, logger: Logger): void {
           metrics.countRepair(group, entry.repair.action);
         // The histogram describes takeovers, and a mount of a volume would distort it.
         if (entry.volume !== undefined) continue;
-        for (const stamp of entry.stamps) metrics.observePhase(stamp);
+        for (const timing of entry.timings) metrics.observePhase(timing);
       }
       for (const { event, group } of news.history) {
         if (event !== 'deleted' || group === null) continue;

@@ -35,7 +35,7 @@ import { overruns } from '../../planner/budget.ts';
 import { vouchedFor } from '../../planner/extension.ts';
 import { withTiedGroups } from '../../planner/neighbours.ts';
 import { canMove } from '../../planner/planner.ts';
-import { maxFitnessAgeMs } from '../../planner/planner-input.ts';
+import { maxPreflightAgeMs } from '../../planner/planner-input.ts';
 import { timelines } from '../../planner/timeline.ts';
 import { canSetRole } from '../../planner/voters/change-role.ts';
 import type {
@@ -104,12 +104,12 @@ export class OperatorView implements Daemon {
 
   readonly invitations: Daemon['invitations'] = async () => this.#answer(this.#state.invitations);
 
-  readonly basis: Daemon['basis'] = async () =>
+  readonly snapshot: Daemon['snapshot'] = async () =>
     this.#answer({
       state: { ...this.#state, history: [] },
       isWitnessWell: !witnessStatus(this.#runtime.driver, this.#view())?.problem,
       view: this.#view(),
-      times: this.#runtime.driver.config.times,
+      timeouts: this.#runtime.driver.config.timeouts,
       wallMs: this.#runtime.world.wallMs(),
     });
 
@@ -124,9 +124,9 @@ export class OperatorView implements Daemon {
     const state = this.#state;
     const about = { group, to: to ?? 'any' };
     const view = driver.detection.view(world.clock.now(), withTiedGroups(state, group));
-    const question = { state, view, maxFitnessAgeMs: maxFitnessAgeMs(driver.config) };
+    const question = { state, view, maxPreflightAgeMs: maxPreflightAgeMs(driver.config) };
     const may = canMove(question, group, to);
-    // A follower leaves fitness to the leader, which may hear more nodes.
+    // A follower leaves eligibility to the leader, which may hear more nodes.
     if (!may.ok && (may.error.code !== 'NODE_NOT_ELIGIBLE' || driver.raft.role === 'leader')) {
       throw refusal(may.error, about);
     }
@@ -140,8 +140,8 @@ export class OperatorView implements Daemon {
       // A named node gets ready while the owner stops.
       await this.#order({ ...release, ...preference, to: node }, about);
     } catch (error) {
-      const isUnfit = error instanceof HoldfastError && error.code === 'NODE_NOT_ELIGIBLE';
-      if (node === to || !isUnfit) throw error;
+      const isIneligible = error instanceof HoldfastError && error.code === 'NODE_NOT_ELIGIBLE';
+      if (node === to || !isIneligible) throw error;
       // The operator named no node, and the leader rejects this node's choice. The leader chooses.
       await this.#order({ ...release, to }, about);
     }

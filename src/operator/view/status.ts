@@ -13,8 +13,8 @@ import { missingVolume, volumesUsedBy } from '../../cluster/volume-queries.ts';
 import type { NodeContext } from '../../daemon/context.ts';
 import { unpackResource } from '../../daemon/owner/resource-report.ts';
 import type { Runtime } from '../../daemon/runtime.ts';
-import type { Fitness, LocalGroup } from '../../detector/heartbeat.ts';
-import { fitnessFor, nodeView, type View } from '../../detector/view.ts';
+import type { LocalGroup, Preflight } from '../../detector/heartbeat.ts';
+import { nodeView, preflightFor, type View } from '../../detector/view.ts';
 import type { Epoch, GroupId, Interconnect, Millis, NodeId } from '../../lib/ids.ts';
 import { PROBLEMS } from '../../lib/problems.ts';
 import { lastingFailure, warningAbout } from '../../planner/placement.ts';
@@ -37,7 +37,7 @@ export function clusterStatus(runtime: Runtime, version: string): ClusterStatus 
   const raft = driver.raft.status();
   const noQuorum = whyNoQuorum(driver, view, now);
   const local = byGroup(nodeView(view, driver.config.node)?.groups ?? []);
-  const fitness = byGroup(driver.fitness.verdicts());
+  const preflight = byGroup(driver.preflight.verdicts());
   const waiting = byGroup(driver.leader.waiting);
   const facts = {
     driver,
@@ -46,7 +46,7 @@ export function clusterStatus(runtime: Runtime, version: string): ClusterStatus 
     now,
     noQuorum,
     local,
-    fitness,
+    preflight,
     waiting,
     epochs: servedEpochs(state.history),
   };
@@ -207,7 +207,7 @@ type GroupFacts = SeenGroups & {
   readonly noQuorum: string;
   readonly epochs: ReadonlyMap<Epoch, boolean>;
   readonly local: ReadonlyMap<GroupId, LocalGroup>;
-  readonly fitness: ReadonlyMap<GroupId, Pick<Fitness, 'fit' | 'code'>>;
+  readonly preflight: ReadonlyMap<GroupId, Pick<Preflight, 'eligible' | 'code'>>;
 };
 
 function byGroup<T extends { readonly group: GroupId }>(list: readonly T[]): Map<GroupId, T> {
@@ -225,16 +225,18 @@ function groupStatus(facts: GroupFacts, group: GroupState): GroupStatus {
   const { driver, view, now } = facts;
   const name = group.definition.group;
   const owned = driver.groups.owned(name);
-  const mine = facts.fitness.get(name);
-  const fitness = driver.members.peers.flatMap((node) => {
+  const mine = facts.preflight.get(name);
+  const preflight = driver.members.peers.flatMap((node) => {
     const seen = nodeView(view, node);
     // The last report of a dead node does not count.
-    const told = seen?.state === 'dead' ? null : fitnessFor(seen, name);
-    return told === null ? [] : [{ node, fit: told.fit, code: told.code }];
+    const told = seen?.state === 'dead' ? null : preflightFor(seen, name);
+    return told === null ? [] : [{ node, eligible: told.eligible, code: told.code }];
   });
   const verified = [
-    ...(mine === undefined ? [] : [{ node: driver.config.node, fit: mine.fit, code: mine.code }]),
-    ...fitness,
+    ...(mine === undefined
+      ? []
+      : [{ node: driver.config.node, eligible: mine.eligible, code: mine.code }]),
+    ...preflight,
   ];
   const volumes = volumesUsedBy(group.definition);
   const report = ownersReport(view, group);
@@ -282,16 +284,16 @@ function groupStatus(facts: GroupFacts, group: GroupState): GroupStatus {
     ...(report?.stalled && { stalled: report.stalled }),
     ...(isPinned(driver, group) && { pinned: true }),
     ...(volumes.length > 0 && { volumes }),
-    paused: group.paused ?? [],
-    fitness: verified.map((one) => {
+    unmanaged: group.unmanaged ?? [],
+    preflight: verified.map((one) => {
       if (clashFor(driver.replica.state, group, one.node) !== null) {
-        return { ...one, fit: false, code: 'INITIATOR_CLASH' };
+        return { ...one, eligible: false, code: 'INITIATOR_CLASH' };
       }
       if (missingVolume(driver.replica.state, group, one.node) !== null) {
-        return { ...one, fit: false, code: 'VOLUME_NOT_MOUNTED' };
+        return { ...one, eligible: false, code: 'VOLUME_NOT_MOUNTED' };
       }
-      const isGivenUp = one.fit && lastingFailure(group, one.node) !== null;
-      if (isGivenUp) return { ...one, fit: false, code: 'GIVEN_UP' };
+      const isGivenUp = one.eligible && lastingFailure(group, one.node) !== null;
+      if (isGivenUp) return { ...one, eligible: false, code: 'GIVEN_UP' };
       return { ...one, code: one.code ?? warningAbout(view, group, one.node) };
     }),
   };

@@ -14,7 +14,7 @@ import { waitForExtension } from '../../planner/extension.ts';
 import { maintained } from '../../planner/maintenance.ts';
 import { type Candidate, ranking } from '../../planner/placement.ts';
 import type { Waiting } from '../../planner/planner.ts';
-import { maxFitnessAgeMs } from '../../planner/planner-input.ts';
+import { maxPreflightAgeMs } from '../../planner/planner-input.ts';
 import { waitForBlock } from '../../planner/recovery.ts';
 import { restOf } from '../../planner/rest.ts';
 import { waitForStall } from '../../planner/stall.ts';
@@ -69,7 +69,12 @@ function progressOf(view: View, group: GroupState): string {
 
 function candidatesOf({ driver, view }: SeenGroups, group: GroupState): readonly Candidate[] {
   const { config, replica } = driver;
-  const question = { state: replica.state, group, view, maxFitnessAgeMs: maxFitnessAgeMs(config) };
+  const question = {
+    state: replica.state,
+    group,
+    view,
+    maxPreflightAgeMs: maxPreflightAgeMs(config),
+  };
   return ranking({ ...question, first: null, last: null });
 }
 

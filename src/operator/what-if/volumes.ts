@@ -46,9 +46,9 @@ function reportsOf(
   { node, status, step }: VolumeMember,
 ): MemberReport[] {
   if (phase === 'running') return status === 'leaving' ? [{ kind: 'left' }] : [];
-  if (phase === 'recovering') return [{ kind: 'recovered', generation, stamps: [] }];
+  if (phase === 'recovering') return [{ kind: 'recovered', generation, timings: [] }];
   if (step === 'none') return [{ kind: 'stopped', generation }];
-  return fencer === node ? [{ kind: 'fenced', generation, stamps: [] }] : [];
+  return fencer === node ? [{ kind: 'fenced', generation, timings: [] }] : [];
 }
 
 /** Null: the command is a mere step of a change. */

@@ -15,20 +15,20 @@ import { failure, type Result, success } from '../../lib/result.ts';
 import { GroupAges } from '../../planner/group-ages.ts';
 import { candidatesFor } from '../../planner/placement.ts';
 import { type PlannerOutput, plan, type Waiting } from '../../planner/planner.ts';
-import type { PlannerInput, PlannerTimes } from '../../planner/planner-input.ts';
+import type { PlannerInput, PlannerTimeouts } from '../../planner/planner-input.ts';
 import { SERVERS_WITH_WITNESS } from '../../planner/voters/plan-witness.ts';
 import { classOf } from '../../resources/manifests.ts';
-import { type BadSupposition, parseSupposition, type Supposed, suppose } from './suppositions.ts';
+import { type BadScenario, parseScenario, type Supposed, suppose } from './scenarios.ts';
 import { volumeCommands, volumeStep, withMembersObeying } from './volumes.ts';
 
 /** Everything that the answer depends on; plain data, so that it can be kept and asked later. */
-export type Basis = {
+export type ClusterSnapshot = {
   /** Its history may be left out. */
   readonly state: ClusterState;
   readonly view: View;
   /** Counts only if the state has a witness. */
   readonly isWitnessWell?: boolean;
-  readonly times: PlannerTimes;
+  readonly timeouts: PlannerTimeouts;
   /** Wall clock, milliseconds since 1970; null: unknown. */
   readonly wallMs: Millis | null;
 };
@@ -61,10 +61,13 @@ const NOW_MS = 3_600_000;
 const ROUND_MS = 60_000;
 
 /** `texts` none: what the cluster is about to do as it is. */
-export function whatIf(basis: Basis, texts: readonly string[]): Result<WhatIf, BadSupposition> {
-  let supposed: Supposed = { ...basis, state: { ...basis.state, history: [] } };
+export function whatIf(
+  snapshot: ClusterSnapshot,
+  texts: readonly string[],
+): Result<WhatIf, BadScenario> {
+  let supposed: Supposed = { ...snapshot, state: { ...snapshot.state, history: [] } };
   for (const text of texts) {
-    const what = parseSupposition(text);
+    const what = parseScenario(text);
     if (!what.ok) return what;
     const next = suppose(supposed, what.value);
     if (!next.ok) return failure(next.error);
@@ -75,7 +78,7 @@ export function whatIf(basis: Basis, texts: readonly string[]): Result<WhatIf, B
     const owners = Object.keys(supposed.state.groups).map((name) => [name, null] as const);
     return success({ steps: [], waiting: [], owners: Object.fromEntries(owners), noQuorum });
   }
-  return success({ ...unfold(basis, supposed), noQuorum: '' });
+  return success({ ...unfold(snapshot, supposed), noQuorum: '' });
 }
 
 function quorumOf({ state, view, isWitnessWell }: Supposed): string {
@@ -92,7 +95,7 @@ function quorumOf({ state, view, isWitnessWell }: Supposed): string {
   return `${heard.length} of ${voters.length} voters would be left (${names}): no majority, nothing is served`;
 }
 
-function unfold(basis: Basis, start: Supposed): Omit<WhatIf, 'noQuorum'> {
+function unfold(snapshot: ClusterSnapshot, start: Supposed): Omit<WhatIf, 'noQuorum'> {
   const ages = new GroupAges();
   let { state } = start;
   let view = seenBy(start.view);
@@ -101,7 +104,7 @@ function unfold(basis: Basis, start: Supposed): Omit<WhatIf, 'noQuorum'> {
   let output: PlannerOutput | null = null;
   const rounds = ROUNDS * (1 + allVolumes(state).length) + Object.keys(state.groups).length;
   for (let round = 0; round < rounds; round += 1) {
-    const input = inputOf(basis, { state, view }, ages, NOW_MS + round * ROUND_MS);
+    const input = inputOf(snapshot, { state, view }, ages, NOW_MS + round * ROUND_MS);
     output = plan(input);
     const known = output.proposals.filter(({ command }) => command.kind !== 'set-level');
     for (const { command } of known) {
@@ -148,7 +151,7 @@ function seenBy(view: View): View {
 }
 
 function inputOf(
-  { times, wallMs }: Basis,
+  { timeouts, wallMs }: ClusterSnapshot,
   { state, view }: Supposed,
   ages: GroupAges,
   now: Millis,
@@ -168,7 +171,7 @@ function inputOf(
     bootstrapGroups: [],
     classOf,
     inFlight: new Set(),
-    times,
+    timeouts,
     electionMs: null,
     ages: ages.observe(state, view, now),
     wallMs,
@@ -181,7 +184,7 @@ function obey(start: ClusterState, view: View): ClusterState {
     if (owner === null || view.nodes[owner]?.state !== 'alive') return state;
     const guard = { group: name, expectedEpoch: epoch, node: owner } as const;
     if (phase === 'taking-over') {
-      return apply(state, 0, { kind: 'serving', ...guard, stamps: [] }).state;
+      return apply(state, 0, { kind: 'serving', ...guard, timings: [] }).state;
     }
     if (phase !== 'releasing') return state;
     const stopped = { kind: 'stopped', clean: true, proof: 'owner', secret: null } as const;
@@ -189,20 +192,20 @@ function obey(start: ClusterState, view: View): ClusterState {
   }, start);
 }
 
-/** Each live node reports the groups that it owns, and is fit for those that it has stopped. */
+/** Each live node reports the groups that it owns, and is eligible for those that it has stopped. */
 function reporting(view: View, { groups }: ClusterState): View {
   const nodes = Object.values(view.nodes).map((seen): [NodeId, NodeView] => {
     if (seen.state !== 'alive') return [seen.node, seen];
     const isMine = (name: GroupId): boolean => groups[name]?.owner === seen.node;
-    const fitness = seen.fitness.filter(({ group }) => !isMine(group));
-    const judged = new Set(fitness.map(({ group }) => group));
+    const preflight = seen.preflight.filter(({ group }) => !isMine(group));
+    const judged = new Set(preflight.map(({ group }) => group));
     const freed = seen.groups
       .filter(({ group }) => !isMine(group) && !judged.has(group))
-      .map(({ group }) => ({ group, fit: true, code: null, ageMs: 0 }));
+      .map(({ group }) => ({ group, eligible: true, code: null, ageMs: 0 }));
     const runs = Object.entries(groups)
       .filter(([name]) => isMine(name))
       .map(([group, { epoch }]) => ({ group, epoch, state: 'serving' as const }));
-    return [seen.node, { ...seen, fitness: [...fitness, ...freed], groups: runs }];
+    return [seen.node, { ...seen, preflight: [...preflight, ...freed], groups: runs }];
   });
   return { ...view, nodes: Object.fromEntries(nodes) };
 }

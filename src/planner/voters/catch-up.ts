@@ -15,7 +15,7 @@
 import type { Millis, NodeId } from '../../lib/ids.ts';
 import type { FollowerStatus, RaftStatus } from '../../raft/types.ts';
 
-export type CatchUpTimes = {
+export type CatchUpTimeouts = {
   /** A round is not over sooner: one moment's luck proves nothing. */
   readonly shortestRoundMs: Millis;
   /** A round that takes longer says that the learner is behind. */
@@ -32,11 +32,11 @@ type Round = {
 };
 
 export class CatchUp {
-  times: CatchUpTimes;
+  timeouts: CatchUpTimeouts;
   private readonly rounds = new Map<NodeId, Round>();
 
-  constructor(times: CatchUpTimes) {
-    this.times = times;
+  constructor(timeouts: CatchUpTimeouts) {
+    this.timeouts = timeouts;
   }
 
   /** Asked on the leader after every step; answers the learners that may vote. */
@@ -60,7 +60,7 @@ export class CatchUp {
     last: number,
     now: Millis,
   ): Round | null {
-    const { shortestRoundMs, longestRoundMs, freshMs } = this.times;
+    const { shortestRoundMs, longestRoundMs, freshMs } = this.timeouts;
     if (now - contactMs > freshMs) return null;
     const round = this.rounds.get(node);
     if (round === undefined) return { target: last, beganMs: now, keptUp: false };

@@ -4,7 +4,7 @@
  *
  * - A new member first becomes a learner. It votes when it has caught up (`catch-up.ts`).
  * - A leaving member goes out of the configuration when it holds no group. Then it is removed.
- * - A leader that must stop voting first hands over, if another voter is fit to lead.
+ * - A leader that must stop voting first hands over, if another voter is eligible to lead.
  * - Founders that vote but are not committed as members yet are left alone.
  *
  * A change without a live majority of the new voters can be neither finished nor undone, so none is begun. Voters
@@ -23,7 +23,7 @@ import { votersText } from '../../raft/witness/voter.ts';
 import type { Proposal } from '../bootstrap.ts';
 import { planWitness, votersWithout, type WitnessFacts } from './plan-witness.ts';
 
-export type ElectorateInput = {
+export type VotersInput = {
   readonly state: ClusterState;
   readonly self: NodeId;
   /** Raft's configuration in force. */
@@ -37,13 +37,13 @@ export type ElectorateInput = {
   /** Learners, from `CatchUp`. */
   readonly caughtUp: ReadonlySet<NodeId>;
   /** Voters that could lead at once: heard just now and next to nothing behind. */
-  readonly fitToLead: ReadonlySet<NodeId>;
+  readonly eligibleToLead: ReadonlySet<NodeId>;
   /** Attempts of this leader to hand over that came to nothing. */
   readonly failedTransfers: number;
   readonly inFlight: ReadonlySet<string>;
 };
 
-export type ElectorateStep =
+export type VotersStep =
   | { readonly kind: 'nothing' }
   | { readonly kind: 'change'; readonly target: ChangeTarget }
   | { readonly kind: 'transfer'; readonly to: NodeId };
@@ -55,8 +55,8 @@ export type MemberWaiting = {
   readonly why: string;
 };
 
-export type ElectorateOutput = {
-  readonly step: ElectorateStep;
+export type VotersOutput = {
+  readonly step: VotersStep;
   /** `remove-member` for each member that is out and holds nothing. */
   readonly proposals: readonly Proposal[];
   readonly waiting: readonly MemberWaiting[];
@@ -65,10 +65,10 @@ export type ElectorateOutput = {
 /** After so many attempts a leader that is to go removes itself; it steps down when that is committed. */
 const MAX_TRANSFERS = 3;
 
-const NOTHING: ElectorateStep = { kind: 'nothing' };
+const NOTHING: VotersStep = { kind: 'nothing' };
 
 /** Called on the leader only, when it has applied an entry of its own term. */
-export function planMembership(input: ElectorateInput): ElectorateOutput {
+export function planMembership(input: VotersInput): VotersOutput {
   const { settled, transferring } = input;
   const attempts = settled && !transferring ? voterChanges(input) : [];
   const step =
@@ -83,7 +83,7 @@ export function planMembership(input: ElectorateInput): ElectorateOutput {
 }
 
 /** Learners come and go in one step, since they do not count for any majority. */
-function learnerChange({ state, configuration }: ElectorateInput): ElectorateStep | null {
+function learnerChange({ state, configuration }: VotersInput): VotersStep | null {
   const { voters, learners } = configuration;
   const newcomers = membersInOrder(state)
     .filter(({ role }) => role !== 'leaving')
@@ -94,12 +94,7 @@ function learnerChange({ state, configuration }: ElectorateInput): ElectorateSte
   return { kind: 'change', target: { voters, learners: [...staying, ...newcomers] } };
 }
 
-function witnessChange({
-  state,
-  configuration,
-  witness,
-  alive,
-}: ElectorateInput): ElectorateStep | null {
+function witnessChange({ state, configuration, witness, alive }: VotersInput): VotersStep | null {
   if (witness === undefined) return null;
   const voters = planWitness(configuration.voters, state.witness ?? null, witness);
   if (voters === null || !isMajority(voters, alive)) return null;
@@ -109,7 +104,7 @@ function witnessChange({
 type Attempt = { readonly node: NodeId; readonly target: ChangeTarget; readonly safe: boolean };
 
 /** Every change of one voter that is wanted, promotions first, this node itself last. */
-function voterChanges(input: ElectorateInput): readonly Attempt[] {
+function voterChanges(input: VotersInput): readonly Attempt[] {
   const { state, self, configuration, alive, caughtUp } = input;
   const { voters, learners } = configuration;
   const attempt = (node: NodeId, target: ChangeTarget): Attempt => {
@@ -137,13 +132,13 @@ function voterChanges(input: ElectorateInput): readonly Attempt[] {
   return [...promotions, ...departures.toSorted((a, b) => place(a) - place(b))];
 }
 
-function chosen(input: ElectorateInput, attempts: readonly Attempt[]): ElectorateStep {
-  const { self, fitToLead, failedTransfers } = input;
+function chosen(input: VotersInput, attempts: readonly Attempt[]): VotersStep {
+  const { self, eligibleToLead, failedTransfers } = input;
   const first = attempts.find(({ safe }) => safe);
   if (first === undefined) return NOTHING;
   const { node, target } = first;
   if (node !== self || failedTransfers >= MAX_TRANSFERS) return { kind: 'change', target };
-  const to = target.voters.find((one) => fitToLead.has(one));
+  const to = target.voters.find((one) => eligibleToLead.has(one));
   return to === undefined ? { kind: 'change', target } : { kind: 'transfer', to };
 }
 
@@ -161,7 +156,7 @@ export function isMajority(voters: readonly NodeId[], alive: ReadonlySet<NodeId>
   return voters.filter((node) => alive.has(node)).length * 2 > voters.length;
 }
 
-function removals({ state, configuration, inFlight }: ElectorateInput): readonly Proposal[] {
+function removals({ state, configuration, inFlight }: VotersInput): readonly Proposal[] {
   const { voters, learners } = configuration;
   return leavers(state)
     .filter((node) => !voters.includes(node) && !learners.includes(node))
@@ -176,7 +171,7 @@ function leavers(state: ClusterState): readonly NodeId[] {
     .map(({ member }) => member.node);
 }
 
-function holding({ state }: ElectorateInput): readonly MemberWaiting[] {
+function holding({ state }: VotersInput): readonly MemberWaiting[] {
   return leavers(state).flatMap((node): MemberWaiting[] => {
     const held = heldBy(state, node)?.definition.group;
     const volume = volumeHeldBy(state, node)?.definition.volume;
@@ -187,7 +182,7 @@ function holding({ state }: ElectorateInput): readonly MemberWaiting[] {
   });
 }
 
-function behind(input: ElectorateInput): readonly MemberWaiting[] {
+function behind(input: VotersInput): readonly MemberWaiting[] {
   const { state, configuration, alive, caughtUp } = input;
   return configuration.learners
     .filter((node) => memberOf(state, node)?.role === 'voter')

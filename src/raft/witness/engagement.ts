@@ -33,14 +33,18 @@ export class Engagement {
   }
 
   /** Call this in each turn. Returns whether the leader needs the witness. */
-  observe(status: RaftStatus, times: { readonly electionTimeoutMs: Millis }, now: Millis): boolean {
+  observe(
+    status: RaftStatus,
+    timeouts: { readonly electionTimeoutMs: Millis },
+    now: Millis,
+  ): boolean {
     const index = status.lastIndex;
     const matchIndex = ofServers(status, 'matchIndex');
     if (this.awaited === null || matchIndex >= this.awaited.index) {
       this.awaited = matchIndex < index ? { index, sinceMs: now } : null;
     }
     // The leader must be seen at the witness before the other server's election timeout ends.
-    const lateMs = now - times.electionTimeoutMs / 2;
+    const lateMs = now - timeouts.electionTimeoutMs / 2;
     const isSilent = ofServers(status, 'contactMs') <= Math.max(lateMs, this.aloneMs);
     const lags = this.awaited !== null && this.awaited.sinceMs <= lateMs;
     // A new leader does not wait for a server that has not acknowledged anything yet.

@@ -9,7 +9,7 @@ import type { Millis } from '../../lib/ids.ts';
 import type { Outcome } from '../agent.ts';
 import { type Action, keyOf } from '../base-agent.ts';
 import { busy, failed } from '../outcome.ts';
-import { DEGRADED } from '../patience.ts';
+import { DEGRADED } from '../verdict.ts';
 import { LONGEST_START_MS } from './start-progress.ts';
 
 /** The time since the last good answer. `probe` and `own` are the newest words of each source. */
@@ -27,7 +27,7 @@ type Circumstances = {
   /** What the program itself says about its recovery (`own-words.ts`). */
   readonly words?: string;
   /** The longest time without progress. Default: the start timeout. */
-  readonly patienceMs?: Millis;
+  readonly timeoutMs?: Millis;
 };
 
 export class BusySpells {
@@ -35,7 +35,7 @@ export class BusySpells {
 
   /**
    * Returns RESOURCE_BUSY in two cases, and else the answer or a suspicion:
-   * - The answer is APPLICATION_STARTING, and the last progress is younger than `patienceMs`.
+   * - The answer is APPLICATION_STARTING, and the last progress is younger than `timeoutMs`.
    * - The probe has failed, but the program's own words have changed since the last answer.
    */
   judge(resource: Resource, answer: Outcome, circumstances: Circumstances): Outcome {
@@ -43,7 +43,7 @@ export class BusySpells {
       this.forget(resource);
       return answer;
     }
-    const { now, words = '', patienceMs = resource.startTimeoutMs } = circumstances;
+    const { now, words = '', timeoutMs = resource.startTimeoutMs } = circumstances;
     const saysBusy = answer.code === 'APPLICATION_STARTING';
     const first = { sinceMs: now, progressMs: now, probe: '', own: words };
     const before = this.#spells.get(keyOf(resource)) ?? first;
@@ -56,10 +56,10 @@ export class BusySpells {
     this.#spells.set(keyOf(resource), { sinceMs: before.sinceMs, progressMs, probe, own });
     if (recovers) return busy(own);
     if (!saysBusy) return answer;
-    if (now - progressMs < patienceMs) return busy(probe);
+    if (now - progressMs < timeoutMs) return busy(probe);
     return failed(
       'APPLICATION_NOT_ANSWERING',
-      `no progress for ${durationText(patienceMs)}: ${probe}`,
+      `no progress for ${durationText(timeoutMs)}: ${probe}`,
     );
   }
 

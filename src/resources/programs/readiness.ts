@@ -19,8 +19,8 @@ import { withoutRights } from '../../linux/process/user.ts';
 import type { Variables } from '../../linux/process/variables.ts';
 import { OK, type Outcome } from '../agent.ts';
 import { failed } from '../outcome.ts';
-import { DEGRADED } from '../patience.ts';
 import { parseEndpoint } from '../values.ts';
+import { DEGRADED } from '../verdict.ts';
 
 export type Probe = readonly string[] | undefined;
 

@@ -20,10 +20,10 @@
 import { OWNER_RESTARTED } from '../../cluster/apply-ownership.ts';
 import { isPowerFence } from '../../cluster/power-duty.ts';
 import type { Epoch, GroupId, Millis } from '../../lib/ids.ts';
-import type { PhaseStamp } from '../../lib/phases.ts';
+import type { PhaseTiming } from '../../lib/phases.ts';
 import { Kills } from './kills.ts';
 import { RepairBudget } from './repair-budget.ts';
-import { type Report, type Reporter, repairOf, reportOf, stampsOf } from './run-report.ts';
+import { type Report, type Reporter, repairOf, reportOf, timingsOf } from './run-report.ts';
 import {
   begin,
   isGivenUp,
@@ -61,8 +61,8 @@ export class GroupRun {
   mayBeSeen = false;
   /** Why the run ends; decides what is proposed when all is down. */
   private ending: { readonly code: string; readonly detail: string } | null = null;
-  /** By resource: what is started anew is stamped anew, the rest stays as it was. */
-  private readonly stamps = new Map<string, readonly PhaseStamp[]>();
+  /** By resource: what is started anew is timed anew, the rest stays as it was. */
+  private readonly timings = new Map<string, readonly PhaseTiming[]>();
   /** Addresses are being put back. The applications are not watched meanwhile, because their probes may use them. */
   isRepairing = false;
   /** It waits for the end of that repair. With a dead card, a commit through a witness would bar the other server. */
@@ -101,8 +101,8 @@ export class GroupRun {
   }
 
   resources(): readonly RunResource[] {
-    return this.slots.all.map(({ definition: { name, type }, state, code, detail, paused }) => {
-      return { name, type, state, code, paused, ...(detail !== null && { detail }) };
+    return this.slots.all.map(({ definition: { name, type }, state, code, detail, unmanaged }) => {
+      return { name, type, state, code, unmanaged, ...(detail !== null && { detail }) };
     });
   }
 
@@ -136,7 +136,7 @@ export class GroupRun {
       case 'stop':
         if (this.runs) this.enter('stopping', '');
         break;
-      case 'paused':
+      case 'unmanaged':
         this.pause(event.resources);
         break;
       case 'superseded':
@@ -212,7 +212,7 @@ export class GroupRun {
     const again = slot.proof !== 'given';
     if (slot.proof === 'asked') slot.proof = 'given';
     if (again) return;
-    this.stamps.set(slot.definition.name, stampsOf(this.options, slot.class, end));
+    this.timings.set(slot.definition.name, timingsOf(this.options, slot.class, end));
     if (slot.class === 'disk') this.report({ kind: 'fenced', disk: slot.definition.name });
     if (this.slots.awaitsPowerFenced && isPowerFence(slot.definition)) {
       this.report({ kind: 'power-fenced', bootId: this.options.bootId });
@@ -228,7 +228,7 @@ export class GroupRun {
     // A resource that is being changed is not watched, so this report is stale.
     if (slot.state !== 'started' || slot.owed === 'repair') return;
     // A disk that another node has taken is lost, even in maintenance.
-    if (slot.paused && code !== 'DISK_FENCED') return;
+    if (slot.unmanaged && code !== 'DISK_FENCED') return;
     if (this.isRepairing && slot.class === 'application') return;
     slot.unclean ||= slot.class === 'application';
     // What is about to stop needs no repair. But no stop can end in order without its storage.
@@ -251,7 +251,7 @@ export class GroupRun {
     this.say(`${code}, repair of ${what}`);
     if (incident === 'new') this.repairReport = repairOf(slot, code, detail);
     for (const one of this.slots.all) {
-      if (one.state !== 'started' || one.paused || !isVisible(one)) continue;
+      if (one.state !== 'started' || one.unmanaged || !isVisible(one)) continue;
       if (one.class === 'address') one.owed ??= 'repair';
       this.effects.push({ kind: 'unwatch', resource: one.definition.name });
     }
@@ -292,7 +292,7 @@ export class GroupRun {
     // was never written, and a new process would serve it as durable (P3).
     for (const one of this.slots.storage) if (isInUse(one)) one.proof = 'due';
     for (const one of this.slots.withDependents(slot)) {
-      this.stamps.delete(one.definition.name);
+      this.timings.delete(one.definition.name);
       if (one.state !== 'stopped') one.owed = 'stop';
       // During a stop, an application would acknowledge what it writes into the bare directory (P3).
       if (isStorage && isVisible(one)) one.forced = true;
@@ -372,7 +372,7 @@ export class GroupRun {
   private serving(): void {
     this.budget.beginService(this.now);
     this.enter('serving', '');
-    this.report({ kind: 'serving', stamps: [...this.stamps.values()].flat() });
+    this.report({ kind: 'serving', timings: [...this.timings.values()].flat() });
   }
 
   private mayShow(): boolean {
@@ -459,11 +459,11 @@ export class GroupRun {
   /** What comes back from maintenance is watched anew: what broke meanwhile is found then. */
   private pause(names: readonly string[]): void {
     for (const slot of this.slots.all) {
-      const paused = names.includes(slot.definition.name);
-      if (paused === slot.paused) continue;
-      slot.paused = paused;
+      const unmanaged = names.includes(slot.definition.name);
+      if (unmanaged === slot.unmanaged) continue;
+      slot.unmanaged = unmanaged;
       if (slot.state !== 'started') continue;
-      if (!paused) this.watch(slot);
+      if (!unmanaged) this.watch(slot);
       else if (slot.class !== 'disk') {
         this.effects.push({ kind: 'unwatch', resource: slot.definition.name });
       }
@@ -471,7 +471,7 @@ export class GroupRun {
   }
 
   private watch(slot: Slot): void {
-    if (slot.paused && slot.class !== 'disk') return;
+    if (slot.unmanaged && slot.class !== 'disk') return;
     this.effects.push({ kind: 'watch', resource: slot.definition.name });
   }
 

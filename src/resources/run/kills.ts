@@ -37,7 +37,7 @@ export class Kills {
   /** By resource: when the attempts have used up its stop timeout. */
   private readonly untilMs = new Map<Slot, Millis>();
   /** Until then, a group that is being killed waits for the applications that a fence makes harmless. */
-  private patientUntilMs: Millis = Infinity;
+  private waitsUntilMs: Millis = Infinity;
   private retryMs: Millis = Infinity;
 
   constructor(slots: Slots, briefMs: Millis) {
@@ -46,7 +46,7 @@ export class Kills {
   }
 
   get nextDeadlineMs(): Millis {
-    return Math.min(this.patientUntilMs, this.retryMs);
+    return Math.min(this.waitsUntilMs, this.retryMs);
   }
 
   /** An application that keeps the group on this node. */
@@ -79,7 +79,7 @@ export class Kills {
 
   /** The whole group is killed from now on. */
   hurry(now: Millis): void {
-    this.patientUntilMs = now + MAX_KILLS * this.briefMs;
+    this.waitsUntilMs = now + MAX_KILLS * this.briefMs;
   }
 
   /**
@@ -87,8 +87,8 @@ export class Kills {
    * on its lost disk. The agent goes on with its kill.
    */
   leaveBehind(now: Millis): readonly Slot[] {
-    if (now < this.patientUntilMs) return [];
-    this.patientUntilMs = Infinity;
+    if (now < this.waitsUntilMs) return [];
+    this.waitsUntilMs = Infinity;
     if (this.slots.sparesAFence) return [];
     const slow = this.slots.all.filter(
       (one) => one.class === 'application' && one.state === 'killing' && this.slots.isFenced(one),

@@ -1,7 +1,7 @@
-/** The commands and phase stamps that a run reports to the cluster. */
+/** The commands and phase timings that a run reports to the cluster. */
 import type { Command, CommandOf } from '../../cluster/command.ts';
 import type { Millis } from '../../lib/ids.ts';
-import type { Phase, PhaseStamp } from '../../lib/phases.ts';
+import type { Phase, PhaseTiming } from '../../lib/phases.ts';
 import type { Slot } from './run-slots.ts';
 import type { ActionEnd, RunClass, RunOptions } from './run-types.ts';
 
@@ -10,7 +10,7 @@ export type Reporter = Pick<RunOptions, 'group' | 'epoch' | 'node' | 'incarnatio
 export type Report =
   | { readonly kind: 'fenced'; readonly disk: string }
   | { readonly kind: 'power-fenced'; readonly bootId: string }
-  | { readonly kind: 'serving'; readonly stamps: readonly PhaseStamp[] }
+  | { readonly kind: 'serving'; readonly timings: readonly PhaseTiming[] }
   | Pick<CommandOf<'repair'>, 'kind' | 'resource' | 'action' | 'code' | 'detail'>
   | { readonly kind: 'stopped'; readonly clean: boolean }
   | { readonly kind: 'takeover-failed'; readonly code: string; readonly detail: string };
@@ -36,19 +36,19 @@ export function repairOf(slot: Slot, code: string, words: string): Report {
 }
 
 /** The phases that one start is worth; an application has two, since it runs before it answers. */
-export function stampsOf(
+export function timingsOf(
   { node, incarnation }: Reporter,
   kind: RunClass,
   { startedMs, endedMs, spawnedMs }: ActionEnd,
-): readonly PhaseStamp[] {
-  const stamp = (phase: Phase, fromMs: Millis, toMs: Millis): PhaseStamp => ({
+): readonly PhaseTiming[] {
+  const timing = (phase: Phase, fromMs: Millis, toMs: Millis): PhaseTiming => ({
     phase,
     node,
     incarnation,
     startedMs: fromMs,
     durationMs: toMs - fromMs,
   });
-  if (kind !== 'application') return [stamp(kind === 'disk' ? 'fence' : kind, startedMs, endedMs)];
+  if (kind !== 'application') return [timing(kind === 'disk' ? 'fence' : kind, startedMs, endedMs)];
   const ranMs = spawnedMs ?? endedMs;
-  return [stamp('application', startedMs, ranMs), stamp('serve', ranMs, endedMs)];
+  return [timing('application', startedMs, ranMs), timing('serve', ranMs, endedMs)];
 }

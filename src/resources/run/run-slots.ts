@@ -24,7 +24,7 @@ export type Slot = {
   code: string | null;
   /** The last progress of the running action; null: it has reported none. */
   detail: string | null;
-  paused: boolean;
+  unmanaged: boolean;
   /** It has failed on a full file system, so its next `prepare` waits for room. */
   awaitsRoom: boolean;
   /** The action that a repair in place still owes this resource. */
@@ -92,7 +92,7 @@ export class Slots {
         failures: 0,
         code: null,
         detail: null,
-        paused: false,
+        unmanaged: false,
         awaitsRoom: false,
         owed: null,
         proof: 'given',
@@ -177,7 +177,7 @@ export class Slots {
       .filter(isVisible)
       .every((one) => this.withDependents(one).every(isVisible));
     if (slot.class === 'application') return isInOrder;
-    return isInOrder && affected.every((one) => one.class !== 'disk' && !one.paused);
+    return isInOrder && affected.every((one) => one.class !== 'disk' && !one.unmanaged);
   }
 
   isFenced(slot: Slot): boolean {

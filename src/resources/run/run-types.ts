@@ -62,7 +62,7 @@ export type RunEvent =
   /** A committed `release`, or the daemon is asked to stop. */
   | { readonly kind: 'stop' }
   /** Under maintenance now, by name: not watched, and what is found broken changes nothing. */
-  | { readonly kind: 'paused'; readonly resources: readonly string[] }
+  | { readonly kind: 'unmanaged'; readonly resources: readonly string[] }
   /** A newer epoch of the group exists. */
   | { readonly kind: 'superseded' }
   /** From then on nothing of an earlier epoch can be seen; of several moments the earliest is in force. */
@@ -113,5 +113,5 @@ export type RunResource = {
   /** The last progress of its running action. */
   readonly detail?: string;
   /** Under maintenance. */
-  readonly paused: boolean;
+  readonly unmanaged: boolean;
 };

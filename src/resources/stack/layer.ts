@@ -19,7 +19,7 @@ import { LINUX, type StackHost } from './host.ts';
 /** udev opens each device for a moment after a change, so a removal may need another attempt. */
 const AGAIN_MS: Millis = 100;
 /** The share of a timeout after which a stop gives up, and a monitor stops waiting for the disk. */
-const PATIENCE = 0.7;
+const TIMEOUT = 0.7;
 
 export type Limit = { readonly signal: AbortSignal; readonly timeoutMs: Millis };
 type Planned<S extends ParameterSchema> = Omit<Action<S>, 'signal'>;
@@ -65,7 +65,7 @@ export abstract class LayerAgent<S extends ParameterSchema> extends BaseAgent<S>
     return OK;
   }
 
-  protected async onFitness(action: Action<S>): Promise<Outcome> {
+  protected async onPreflight(action: Action<S>): Promise<Outcome> {
     const maps = mapsOf(this.stemOf(action), this.host).map(({ name }) => name);
     if (maps.length > 0) throw new HoldfastError(this.leftOver, { maps: maps.join(' ') });
     return await this.onValidateAll(action);
@@ -91,7 +91,7 @@ export abstract class LayerAgent<S extends ParameterSchema> extends BaseAgent<S>
   protected async onStop(action: Action<S>): Promise<Outcome> {
     const { clock } = this.#options;
     const { signal, stopTimeoutMs: timeoutMs } = action;
-    const untilMs = clock.now() + timeoutMs * PATIENCE;
+    const untilMs = clock.now() + timeoutMs * TIMEOUT;
     for (let refusal: string | null = null; ; ) {
       const left = await mapsOn(this.#layerOf(action), this.host);
       if (left.length === 0) return OK;
@@ -114,7 +114,7 @@ export abstract class LayerAgent<S extends ParameterSchema> extends BaseAgent<S>
   /** A changed disk is only "degraded", because no other node could start the group. */
   protected async onMonitor(action: Action<S>): Promise<Outcome> {
     if (!this.isOpen(action)) return notRunning(`${this.stemOf(action)} is not active`);
-    const limit = { signal: action.signal, timeoutMs: action.monitorTimeoutMs * PATIENCE };
+    const limit = { signal: action.signal, timeoutMs: action.monitorTimeoutMs * TIMEOUT };
     const outcome = await outcomeOf(async () => void (await this.inspect?.(action, limit)));
     return outcome.status === 0 ? OK : { ...outcome, status: 190 };
   }

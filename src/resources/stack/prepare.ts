@@ -98,7 +98,7 @@ export class StackMaker {
       if (resource.type === 'filesystem')
         await mustHave(this.#host, `mkfs.${resource.parameters['type']}`);
       if (resource.type === 'partition') await mustHave(this.#host, 'sfdisk');
-      await this.#act('fitness', resource);
+      await this.#act('preflight', resource);
     }
   }
 
@@ -179,7 +179,7 @@ export class StackMaker {
   }
 
   async #act(
-    verb: 'fitness' | 'start' | 'stop',
+    verb: 'preflight' | 'start' | 'stop',
     resource: ResourceDefinition,
     signal = this.#limit.signal,
   ): Promise<void> {

@@ -2,8 +2,8 @@
  * The mount of one membership, with its lockspace. `mount` and `umount` wait in the kernel for the daemon's answers. So
  * they run as child processes: a waiting thread would keep a killed daemon from ending.
  *
- * A pause and a recovery both hold locks back with the same switch. The daemon must not open it while a journal may be
- * unreplayed. A file in /run marks that time, so that the next daemon knows it too.
+ * A suspension and a recovery both hold locks back with the same switch. The daemon must not open it while a journal
+ * may be unreplayed. A file in /run marks that time, so that the next daemon knows it too.
  */
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import type { Clock } from '../../lib/clock.ts';
@@ -11,7 +11,12 @@ import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { pollUntil } from '../../linux/deadline.ts';
 import { Gfs2, holdDlmMonitor } from '../../linux/disk/gfs2.ts';
-import { continueUsers, forgetUsers, isPaused, pauseMount } from '../../linux/disk/gfs2-pause.ts';
+import {
+  continueUsers,
+  forgetUsers,
+  isSuspended,
+  suspendMount,
+} from '../../linux/disk/gfs2-suspend.ts';
 import { deviceNumber } from '../../linux/disk/superblock.ts';
 import { mkdir } from '../../linux/files.ts';
 import { trustedPath } from '../../linux/host/trusted-path.ts';
@@ -22,8 +27,8 @@ import { FilesystemStop } from '../../resources/types/filesystem/stop.ts';
 import type { Generation, Mount, Notice, Peer } from '../port.ts';
 import { attempt, detach, killUsers, leaveByForce } from './abandon.ts';
 import type { Dlm } from './dlm.ts';
-import { lockCluster, lockTable } from './fitness.ts';
 import { hostOn } from './lock-network.ts';
+import { lockCluster, lockTable } from './preflight.ts';
 
 export type Gfs2MountOptions = {
   readonly mount: Mount;
@@ -159,7 +164,7 @@ export class Gfs2Mount {
   }
 
   resume(): void {
-    if (this.#state === 'ended' || !isPaused(this.gfs2)) return;
+    if (this.#state === 'ended' || !isSuspended(this.gfs2)) return;
     if (this.#isRecovered) this.gfs2.setBlocked(false);
     continueUsers(this.gfs2);
   }
@@ -228,7 +233,7 @@ export class Gfs2Mount {
     }
     this.#mountAbort.abort();
     await this.#mounting;
-    await pauseMount(this.gfs2);
+    await suspendMount(this.gfs2);
     await killUsers(abandoned);
     await leaveByForce(abandoned, isFenced);
     await locks.forget(this.#name);
@@ -264,10 +269,12 @@ export class Gfs2Mount {
     return !existsSync(this.#recoveryMark) && this.#options.locks.isRunning(this.#name);
   }
 
-  /** When the whole cluster stops, the last member gets no lease any more. A mount without users needs no pause. */
+  /**
+   * When the whole cluster stops, the last member gets no lease any more. A mount without users needs no suspension.
+   */
   async #outlastLease(endGuard: () => Promise<void>, signal: AbortSignal): Promise<void> {
     const { locks, clock } = this.#options;
-    const isStuck = () => isPaused(this.gfs2) && locks.membersOf(this.#name).length === 1;
+    const isStuck = () => isSuspended(this.gfs2) && locks.membersOf(this.#name).length === 1;
     if (!(await pollUntil({ clock, signal, timeoutMs: KERNEL_LIMIT_MS }, isStuck))) return;
     await detach({ ...this.#options, gfs2: this.gfs2, signal });
     if (signal.aborted || this.gfs2.isMounted) return;
@@ -325,7 +332,7 @@ export class Gfs2Mount {
     const hasEnded = await pollUntil({ clock, timeoutMs: KERNEL_LIMIT_MS }, isOver);
     if (!hasEnded || this.#recovery !== recovery) return;
     this.#recovery = null;
-    if (isPaused(this.gfs2)) pauseMount(this.gfs2).catch((error: unknown) => this.fail(error));
+    if (isSuspended(this.gfs2)) suspendMount(this.gfs2).catch((error: unknown) => this.fail(error));
     else this.gfs2.setBlocked(false);
     rmSync(this.#recoveryMark, { force: true });
     // A replay leaves the statistics in the cache without a lock. An update drops them, and no peer may come first.

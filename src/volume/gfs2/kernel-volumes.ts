@@ -10,7 +10,7 @@ import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import type { ProblemCode } from '../../lib/problems.ts';
 import { abortable } from '../../linux/deadline.ts';
-import { pauseMount } from '../../linux/disk/gfs2-pause.ts';
+import { suspendMount } from '../../linux/disk/gfs2-suspend.ts';
 import { initiatorNames } from '../../linux/disk/initiator-names.ts';
 import { enterRealTime } from '../../linux/host/scheduling.ts';
 import type { Logger } from '../../linux/logger/logger.ts';
@@ -21,7 +21,6 @@ import { SharedDisk, type SharedView } from '../../resources/shared-disk.ts';
 import { deviceOfDisk } from '../../resources/types/disk/whereabouts.ts';
 import type { Generation, Mount, Notice, Notify, Peer, VolumePort, Warning } from '../port.ts';
 import { Dlm, socketAddress } from './dlm.ts';
-import { checkFormat, prepareKernel } from './fitness.ts';
 import { Gfs2Mount } from './gfs2-mount.ts';
 import {
   type Detours,
@@ -31,6 +30,7 @@ import {
   setDetours,
   stalledHosts,
 } from './lock-network.ts';
+import { checkFormat, prepareKernel } from './preflight.ts';
 
 export type KernelVolumesOptions = {
   readonly clock: AlarmClock;
@@ -47,7 +47,7 @@ export type KernelVolumesOptions = {
 
 type Membership = {
   readonly filesystem: Gfs2Mount;
-  /** Of the latest `arm`. Until the first one, the guardian keeps the deadline of the earlier daemon. */
+  /** Of the latest `register`. Until the first one, the guardian keeps the deadline of the earlier daemon. */
   serveUntilMs: Millis;
   /** No program can reach the mount any more, so it needs no lease. */
   isDetached?: true;
@@ -82,7 +82,7 @@ export class KernelVolumes implements VolumePort {
     const address = hostOn({ addresses: this.#options.addresses() }, interconnect);
     if (isIP(address) !== 0 && !(await hasAddress(address)))
       throw new HoldfastError('ADDRESS_NOT_LOCAL', { interconnect, address });
-    demand(await this.#disk(mount).fitness(mount.clusterId, signal));
+    demand(await this.#disk(mount).preflight(mount.clusterId, signal));
     const wanted = { table: gfs2.table, journals: this.#options.membersOf(volume).length + 1 };
     const read = async () => await checkFormat(await deviceOfDisk(disk), wanted);
     await abortable(this.#flights.ask(gfs2.table, read), signal);
@@ -141,14 +141,14 @@ export class KernelVolumes implements VolumePort {
     return this.#blockedLocks(mount, generation) ?? degraded;
   }
 
-  async arm(mount: Mount, { serveUntilMs }: LeaseEnd): Promise<void> {
+  async register(mount: Mount, { serveUntilMs }: LeaseEnd): Promise<void> {
     const { clock, guard } = this.#options;
     const membership = this.#membership(mount);
     const { filesystem } = membership;
     if (membership.isDetached) return;
     membership.serveUntilMs = serveUntilMs;
     const guarded = guard(filesystem.gfs2.table, Math.max(0, serveUntilMs));
-    await Promise.all([guarded, serveUntilMs <= clock.now() && pauseMount(filesystem.gfs2)]);
+    await Promise.all([guarded, serveUntilMs <= clock.now() && suspendMount(filesystem.gfs2)]);
     if (clock.now() < Math.min(serveUntilMs, membership.serveUntilMs)) filesystem.resume();
   }
 
@@ -233,11 +233,11 @@ export class KernelVolumes implements VolumePort {
     return { code: 'VOLUME_LOCKS_BLOCKED', detail: `its locks do not reach ${blocked.node}` };
   }
 
-  /** After a thaw, the pause must run before the programs that read from the cache. */
+  /** After a thaw, the suspension must run before the programs that read from the cache. */
   #outrankReaders(): void {
     const { allowed, reason } = enterRealTime();
     if (!allowed)
-      this.#options.logger.warn('a pause may be late without real-time priority', {
+      this.#options.logger.warn('a suspension may be late without real-time priority', {
         detail: reason,
       });
   }

@@ -57,7 +57,7 @@ const mounted: VolumeState = {
       status: 'mounted',
       step: 'stopped',
     },
-    ...{ isPaused: false, wantsToLeave: false, failure: null },
+    ...{ isSuspended: false, wantsToLeave: false, failure: null },
   })) as VolumeState['members'],
 };
 
@@ -132,7 +132,7 @@ export const WORST_CASES: Cases = {
   'delete-group': [[idle, { group: 'g1', by }]],
   assign: [[busy, assign('g1', 1, 'n2')]],
   release: [[busy, { ...guard, to: 'n2', reason: 'move', by }]],
-  pledge: [[busy, { ...owner, secretHash: 'ab'.repeat(32) }]],
+  'teardown-hash': [[busy, { ...owner, secretHash: 'ab'.repeat(32) }]],
   extend: [[busy, { node: 'n1', ...terms }]],
   'extension-held': [[extended, { node: 'n1', id: 'x' }]],
   'end-extension': [[extended, { node: 'n1', id: 'x', detail: '' }]],
@@ -150,8 +150,8 @@ export const WORST_CASES: Cases = {
   stopped: [[busy, { ...owner, clean: true, proof: 'owner', secret: null }]],
   fenced: [[busy, { ...owner, disk: 'disk' }]],
   'power-fenced': [[powered, { ...owner, bootId: '' }]],
-  serving: [[takingOver, { group: 'g1', expectedEpoch: 2, node: 'n2', stamps: [] }]],
-  report: [[busy, { ...owner, stamps: [] }]],
+  serving: [[takingOver, { group: 'g1', expectedEpoch: 2, node: 'n2', timings: [] }]],
+  report: [[busy, { ...owner, timings: [] }]],
   repair: [
     [
       { ...busy, level: 2 },
@@ -203,7 +203,7 @@ export const WORST_CASES: Cases = {
     [idle, { volume, revision: 0, node: 'n1', incarnation: 1, code: null, detail: '' }],
   ],
   'begin-generation': [
-    [busy, { volume, expectedGeneration: 0, change: 'remove', node: 'n1', evidence, stamps: [] }],
+    [busy, { volume, expectedGeneration: 0, change: 'remove', node: 'n1', evidence, timings: [] }],
   ],
   'start-generation': WORST_LOCKS.flatMap((locks) =>
     [mounted.members, mounted.members.slice(1)].map(

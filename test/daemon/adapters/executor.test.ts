@@ -19,7 +19,7 @@ function anExecutor(change: (clock: VirtualClock, done: string[]) => Partial<Res
   };
   const agent: ResourceAgent = {
     validateAll: async () => OK,
-    fitness: async () => OK,
+    preflight: async () => OK,
     prepare: say('prepare'),
     start: say('start'),
     stop: say('stop'),

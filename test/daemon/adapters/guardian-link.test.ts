@@ -1,7 +1,7 @@
 /** The guardian gets each teardown list once, and a new guardian gets the right deadlines. */
 import { expect, it } from 'vitest';
-import { hashOfSecret } from '../../../src/cluster/pledge.ts';
 import { firstState } from '../../../src/cluster/state.ts';
+import { hashOfSecret } from '../../../src/cluster/teardown-hash.ts';
 import { GuardianLink } from '../../../src/daemon/adapters/guardian-link.ts';
 import type { NodeEvent } from '../../../src/daemon/events.ts';
 import { contextOf } from '../../../src/daemon/owner/owned-group.ts';
@@ -10,7 +10,7 @@ import type { ResourceAgent } from '../../../src/resources/agent.ts';
 import { groupNamed } from '../a-group.ts';
 import { aNode } from '../a-node.ts';
 
-/** Each group is armed in epoch 5. */
+/** Each group is registered in epoch 5. */
 function aLink(...groups: string[]) {
   const devices: string[] = [];
   const sent: ToGuardian[] = [];
@@ -42,7 +42,7 @@ function aLink(...groups: string[]) {
 
 it('the guardian gets the secret, and the driver only its hash', () => {
   const { sent, events } = aLink('db').first;
-  expect(sent).toMatchObject([{ kind: 'arm', secret: 'the secret' }]);
+  expect(sent).toMatchObject([{ kind: 'register', secret: 'the secret' }]);
   expect(events).toEqual([
     { kind: 'guarded', group: 'db', epoch: 5, secretHash: hashOfSecret('the secret') },
   ]);
@@ -59,7 +59,7 @@ it('the driver hears of a refused group, and the guardian gets its list again', 
   const answer = { kind: 'renewed', requestId: 2, refused: ['db'] } as const;
   link.receive(answer);
   expect(events).toEqual([answer]);
-  expect(sent).toMatchObject([{ kind: 'arm', group: 'db' }]);
+  expect(sent).toMatchObject([{ kind: 'register', group: 'db' }]);
 });
 
 it('the list is sent again only when it has changed, or when the guardian is new', () => {
@@ -70,11 +70,11 @@ it('the list is sent again only when it has changed, or when the guardian is new
   devices.push('d0');
   update();
   update();
-  expect(sent).toMatchObject([{ kind: 'arm', teardown: [{ device: 'd0' }] }]);
+  expect(sent).toMatchObject([{ kind: 'register', teardown: [{ device: 'd0' }] }]);
   link.restarted();
-  link.perform({ kind: 'disarm', group: 'db', epoch: 5 });
+  link.perform({ kind: 'unregister', group: 'db', epoch: 5 });
   link.restarted();
-  expect(sent.map(({ kind }) => kind)).toEqual(['arm', 'arm', 'disarm']);
+  expect(sent.map(({ kind }) => kind)).toEqual(['register', 'register', 'unregister']);
 });
 
 it('a new guardian gets for each group its last grant, or its grace', () => {
@@ -84,9 +84,9 @@ it('a new guardian gets for each group its last grant, or its grace', () => {
   link.perform({ kind: 'frozen', group: 'frozen', epoch: 5, downByMs: 3_000 });
   link.restarted();
   expect(sent.slice(-3)).toMatchObject([
-    { kind: 'arm', serveUntilMs: 500, downByMs: 560 },
-    { kind: 'arm', serveUntilMs: 400, downByMs: 460 },
-    { kind: 'arm', serveUntilMs: 0, downByMs: 3_000 },
+    { kind: 'register', serveUntilMs: 500, downByMs: 560 },
+    { kind: 'register', serveUntilMs: 400, downByMs: 460 },
+    { kind: 'register', serveUntilMs: 0, downByMs: 3_000 },
   ]);
 });
 
@@ -102,7 +102,7 @@ it('the guardian learns the stop timeout of a command, and whether a fence makes
   });
   const context = contextOf(aNode(), { ...firstState(groupNamed('db', [])), epoch: 5 });
   link.perform({ kind: 'guard', context, publishTo: [] });
-  expect(sent.flatMap((one) => (one.kind === 'arm' ? one.teardown : []))).toEqual([
+  expect(sent.flatMap((one) => (one.kind === 'register' ? one.teardown : []))).toEqual([
     { ...step, timeoutMs: 2_000 },
     { ...step, timeoutMs: 2_000, isFenced: true },
   ]);

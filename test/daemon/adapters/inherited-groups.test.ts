@@ -4,7 +4,7 @@ import { GuardianLink } from '../../../src/daemon/adapters/guardian-link.ts';
 import type { NodeEvent } from '../../../src/daemon/events.ts';
 import { handoverState } from '../../../src/daemon/owner/handover.ts';
 import { contextOf } from '../../../src/daemon/owner/owned-group.ts';
-import type { ArmedGroup, ToGuardian } from '../../../src/lease/guardian/messages.ts';
+import type { RegisteredGroup, ToGuardian } from '../../../src/lease/guardian/messages.ts';
 import type { ResourceAgent } from '../../../src/resources/agent.ts';
 import { group, serving } from '../../cluster/a-cluster.ts';
 import { aNode } from '../a-node.ts';
@@ -20,7 +20,7 @@ const HANDOVER = {
 };
 
 /** Its agent knows the process `pid`, and its secret is `secret`. */
-function aDaemon(pid: number, secret: string, inherited: readonly ArmedGroup[] = []) {
+function aDaemon(pid: number, secret: string, inherited: readonly RegisteredGroup[] = []) {
   const sent: ToGuardian[] = [];
   const events: NodeEvent[] = [];
   const agent: Partial<ResourceAgent> = {
@@ -39,18 +39,19 @@ function aDaemon(pid: number, secret: string, inherited: readonly ArmedGroup[] =
     link.perform({ kind: 'guard', context, publishTo: [`told to ${secret}`] });
     link.perform({ kind: 'renew', requestId: 1, ...ENDS, subjects: [['web', epoch]] });
   };
-  const lastArm = () => sent.findLast((one) => one.kind === 'arm') ?? expect.fail('no arm');
-  return { link, sent, events, guard, lastArm };
+  const lastRegister = () =>
+    sent.findLast((one) => one.kind === 'register') ?? expect.fail('no register');
+  return { link, sent, events, guard, lastRegister };
 }
 
-function leftWithTheGuardian(): ArmedGroup {
-  const { link, guard, lastArm } = aDaemon(4711, 'old');
+function leftWithTheGuardian(): RegisteredGroup {
+  const { link, guard, lastRegister } = aDaemon(4711, 'old');
   guard(1);
   link.perform({ kind: 'handover', ...WEB, handover: HANDOVER });
-  return lastArm();
+  return lastRegister();
 }
 
-const aNewDaemon = (changes: Partial<ArmedGroup> = {}) =>
+const aNewDaemon = (changes: Partial<RegisteredGroup> = {}) =>
   aDaemon(99, 'new', [{ ...leftWithTheGuardian(), ...changes }]);
 
 it('the new daemon gets the handover, the notes of the agents, and unchanged deadlines', () => {
@@ -71,26 +72,26 @@ it.each([
 });
 
 it('an inherited group keeps its secret for good, and its teardown list until it is adopted', () => {
-  const { link, guard, lastArm } = aNewDaemon();
+  const { link, guard, lastRegister } = aNewDaemon();
   guard(1);
   link.perform({ kind: 'update-teardown', ...WEB });
-  expect(lastArm()).toEqual(leftWithTheGuardian());
+  expect(lastRegister()).toEqual(leftWithTheGuardian());
   link.perform({ kind: 'handover', ...WEB, handover: null });
-  expect(lastArm()).toMatchObject({ secret: 'old', teardown: [{ pid: 99 }] });
-  expect(lastArm().handover).toBeUndefined();
+  expect(lastRegister()).toMatchObject({ secret: 'old', teardown: [{ pid: 99 }] });
+  expect(lastRegister().handover).toBeUndefined();
 });
 
 it('the next epoch gets nothing of an inherited one, whose secret may be public', () => {
-  const { guard, lastArm } = aNewDaemon();
+  const { guard, lastRegister } = aNewDaemon();
   guard(2);
-  expect(lastArm()).toMatchObject({ epoch: 2, secret: 'new', teardown: [{ pid: 99 }] });
-  expect(lastArm().handover).toBeUndefined();
+  expect(lastRegister()).toMatchObject({ epoch: 2, secret: 'new', teardown: [{ pid: 99 }] });
+  expect(lastRegister().handover).toBeUndefined();
 });
 
 it('a restarted guardian gets no handover for a group whose adoption has failed', () => {
-  const { link, guard, lastArm } = aNewDaemon();
+  const { link, guard, lastRegister } = aNewDaemon();
   guard(1);
   link.perform({ kind: 'tear-down', ...WEB });
   link.restarted();
-  expect(lastArm().handover).toBeUndefined();
+  expect(lastRegister().handover).toBeUndefined();
 });

@@ -9,7 +9,7 @@ import { HoldfastError } from '../../../src/lib/error.ts';
 import { firstRecord } from '../../../src/raft/witness/record.ts';
 import { founded } from '../../cluster/a-cluster.ts';
 import { VirtualTime } from '../../mesh/memory/virtual-time.ts';
-import { aNode, TIMES } from '../a-node.ts';
+import { aNode, TIMEOUTS } from '../a-node.ts';
 
 const RECORD = firstRecord('g1', { peerId: 'peer-1', term: 1 });
 const SWAP = { kind: 'swap', expected: null, next: RECORD } as const;
@@ -64,7 +64,7 @@ it('a store that hangs fails at the deadline, and its late answer is dropped', a
   });
   const asked = caller.ask(SWAP);
   const signal = await called.promise;
-  clock.advance(TIMES.checkQuorumMs);
+  clock.advance(TIMEOUTS.checkQuorumMs);
   await asked;
   expect(signal.aborted).toBe(true);
   late.resolve(true);

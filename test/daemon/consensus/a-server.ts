@@ -45,7 +45,7 @@ export class Server {
   running: RunPhase | null = null;
   isLeaving = false;
   hasMounts = false;
-  verdict = { fit: false, atMs: 0 };
+  verdict = { eligible: false, atMs: 0 };
   readonly link: WitnessLink;
 
   constructor() {
@@ -56,7 +56,7 @@ export class Server {
       replica: this.replica,
       members: { all: [member(1), member(2)] },
       detection: { view: () => this.#view() },
-      fitness: { verdicts: () => [this.verdict] },
+      preflight: { verdicts: () => [this.verdict] },
       volumes: {
         get idle() {
           return !server.hasMounts;

@@ -3,15 +3,15 @@ import { describe, expect, it } from 'vitest';
 import type { Command } from '../../../src/cluster/command.ts';
 import type { Role } from '../../../src/raft/types.ts';
 import { applyAll, group } from '../../cluster/a-cluster.ts';
-import { TIMES } from '../a-node.ts';
+import { TIMEOUTS } from '../a-node.ts';
 import { aServer, LAST, RECORD, type Server } from './a-server.ts';
 
 type Change = (server: Server) => unknown;
 
-const SILENT_MS = TIMES.electionTimeoutMs / 2;
-const PATIENCE_MS = 6 * TIMES.electionTimeoutMs;
+const SILENT_MS = TIMEOUTS.electionTimeoutMs / 2;
+const PATIENCE_MS = 6 * TIMEOUTS.electionTimeoutMs;
 
-/** It has not heard n2 for half an election timeout. It runs no group, and is fit for none. */
+/** It has not heard n2 for half an election timeout. It runs no group, and is eligible for none. */
 function cutOff(role: Role, ...changes: Change[]): Server {
   const server = aServer(role);
   server.other.silentMs = SILENT_MS;
@@ -36,7 +36,7 @@ const commit =
   (command: Command): Change =>
   ({ replica }) =>
     Object.assign(replica, { state: applyAll(replica.state, command) });
-const fit = set({ verdict: { fit: true, atMs: 0 } });
+const eligible = set({ verdict: { eligible: true, atMs: 0 } });
 const leaving = set({ isLeaving: true });
 const otherDown: Change = ({ other }) => Object.assign(other, { proofOfDeath: true });
 const standby = commit({
@@ -57,7 +57,7 @@ describe('a follower that is cut off', () => {
     ['serves a group', set({ running: 'serving' })],
     ['starts a group', set({ running: 'starting' })],
     ['stops a group in order, which needs a lease', set({ running: 'stopping' })],
-    ['is fit for a group', fit],
+    ['is eligible for a group', eligible],
     ['has a cluster without groups', noGroups],
     ['has a proof that the other daemon is gone', otherDown, standby],
     ['shuts down, and must still unmount a volume', leaving, set({ hasMounts: true })],
@@ -67,14 +67,14 @@ describe('a follower that is cut off', () => {
   });
 
   it.each<[string, ...Change[]]>([
-    ['is fit for no group'],
-    ['is in standby', fit, standby],
+    ['is eligible for no group'],
+    ['is in standby', eligible, standby],
     [
       'leaves the cluster',
-      fit,
+      eligible,
       commit({ kind: 'set-role', node: 'n1', role: 'leaving', by: 'me' }),
     ],
-    ['shuts down, even if the other daemon is gone', fit, leaving, otherDown],
+    ['shuts down, even if the other daemon is gone', eligible, leaving, otherDown],
     [
       'hears the other server, but is not heard',
       ({ other }) => Object.assign(other, { silentMs: 0, hearsUs: false }),
@@ -91,10 +91,10 @@ describe('a follower that is cut off', () => {
 
   it('waits again after a failure of the witness, which the other server may have had too', () => {
     const server = cutOff('follower');
-    server.now += TIMES.fitnessIntervalMs / 2;
+    server.now += TIMEOUTS.preflightIntervalMs / 2;
     asks(server);
     server.isStoreDown = true;
-    expect(server.settle(TIMES.fitnessIntervalMs / 2)).toEqual(['read']);
+    expect(server.settle(TIMEOUTS.preflightIntervalMs / 2)).toEqual(['read']);
     server.isStoreDown = false;
     expect([PATIENCE_MS - 1, 1].map((ms) => asks(server, ms))).toEqual([false, true]);
   });
@@ -108,10 +108,10 @@ describe('a follower that is cut off', () => {
     expect(asks(server)).toBe(true);
   });
 
-  it('stops waiting when it becomes fit', () => {
+  it('stops waiting when it becomes eligible', () => {
     const server = cutOff('follower');
     asks(server);
-    server.verdict = { fit: true, atMs: server.now };
+    server.verdict = { eligible: true, atMs: server.now };
     expect([asks(server), server.link.defers(server.now)]).toEqual([true, false]);
   });
 
@@ -124,17 +124,17 @@ describe('a follower that is cut off', () => {
 });
 
 describe('a leader that is cut off', () => {
-  it('needs a check of its fitness from after the cut', () => {
-    const server = cutOff('leader', fit);
+  it('needs a check of its eligibility from after the cut', () => {
+    const server = cutOff('leader', eligible);
     expect(asks(server)).toBe(false);
-    server.verdict = { fit: true, atMs: server.now };
+    server.verdict = { eligible: true, atMs: server.now };
     expect(asks(server)).toBe(true);
   });
 
   it('does not go on for an entry that the witness signed in an earlier term', () => {
     const server = cutOff('leader', (one) => one.hearFollower(0));
     server.record = { ...RECORD, sequence: 1, signed: { index: 5, term: RECORD.term } };
-    server.settle(TIMES.fitnessIntervalMs);
+    server.settle(TIMEOUTS.preflightIntervalMs);
     expect([server.link.record?.signed.index, asks(server)]).toEqual([5, false]);
   });
 

@@ -1,6 +1,6 @@
 /** A node without a leader does not wait for Raft's election timeout. */
 import { expect, it } from 'vitest';
-import { DEFAULT_TIMEOUTS, timesOf } from '../../../src/cluster/timing.ts';
+import { DEFAULT_TIMEOUTS, deriveTimeouts } from '../../../src/cluster/timing.ts';
 import { EarlyElection } from '../../../src/daemon/consensus/early-election.ts';
 import type { RaftMessage } from '../../../src/raft/types.ts';
 import { aNode, elect } from '../a-node.ts';
@@ -11,7 +11,7 @@ const ALIVE = { ...SILENT, state: 'alive' } as const;
 const forgets = (isLast: boolean) => [{ kind: 'raft', event: { kind: 'forget-leader', isLast } }];
 
 function anElection(raft = {}, rank = 0) {
-  const config = { times: timesOf(DEFAULT_TIMEOUTS) };
+  const config = { timeouts: deriveTimeouts(DEFAULT_TIMEOUTS) };
   const node = aNode({ config, raft, members: { rank: () => rank } });
   const election = new EarlyElection(node);
   election.step(ALIVE, 0);

@@ -175,7 +175,7 @@ describe('a command that another node forwards', () => {
     [
       'if it assigns',
       'node1',
-      { kind: 'assign', ...guard, evidence, leaseRemainderMs: 0, stamps: [] },
+      { kind: 'assign', ...guard, evidence, leaseRemainderMs: 0, timings: [] },
     ],
     ['if it recovers', 'node1', { kind: 'recover', survivors: ['node2'], epochJump: 1, by: 'x' }],
   ])('is refused %s', (_name, leader, command) => {

@@ -3,11 +3,11 @@ import { describe, expect, it } from 'vitest';
 import type { ClusterState } from '../../../src/cluster/state.ts';
 import { firstRecord, type WitnessRecord } from '../../../src/raft/witness/record.ts';
 import { witnessName } from '../../../src/raft/witness/voter.ts';
-import { ofKind, TIMES } from '../a-node.ts';
+import { ofKind, TIMEOUTS } from '../a-node.ts';
 import { ADDRESS, aServer, LAST, RECORD, Server, TERM, votersOf, WITNESS } from './a-server.ts';
 
-const LOOK_MS = TIMES.fitnessIntervalMs;
-const SILENT_MS = TIMES.electionTimeoutMs / 2;
+const LOOK_MS = TIMEOUTS.preflightIntervalMs;
+const SILENT_MS = TIMEOUTS.electionTimeoutMs / 2;
 
 /** n2 has not answered for half an election timeout. */
 function aLoneLeader(): Server {
@@ -123,7 +123,7 @@ describe('a candidate', () => {
   it('leaves a leader alone until the record has stood still for an election timeout', () => {
     const server = aServer('follower');
     server.record = { ...RECORD, sequence: 1, countedBy: 'n2' };
-    const leaders = [0, TIMES.electionTimeoutMs - 1, 1].map((afterMs) => {
+    const leaders = [0, TIMEOUTS.electionTimeoutMs - 1, 1].map((afterMs) => {
       server.campaign('pre-vote');
       server.settle(afterMs);
       return server.link.activeLeader;
@@ -169,9 +169,9 @@ describe('an idle server', () => {
     const server = aServer('follower');
     server.isStoreDown = true;
     server.settle(LOOK_MS);
-    server.settle(TIMES.heartbeatMs);
+    server.settle(TIMEOUTS.heartbeatMs);
     expect([server.reports, server.link.healthyVoter]).toEqual([[], WITNESS]);
-    server.settle(TIMES.heartbeatMs);
+    server.settle(TIMEOUTS.heartbeatMs);
     expect([server.reports, server.link.healthyVoter]).toEqual([['WITNESS_UNREACHABLE'], null]);
     expect([server.settle(LOOK_MS - 1), server.settle(1)]).toEqual([[], ['read']]);
     server.isStoreDown = false;
@@ -346,7 +346,7 @@ describe('a witness that is no voter yet', () => {
     const server = aLeaderThatFinds(null);
     for (const _ of [1, 2, 3]) {
       server.isStoreDown = false;
-      server.turn(TIMES.heartbeatMs);
+      server.turn(TIMEOUTS.heartbeatMs);
       server.answer();
       server.isStoreDown = true;
       server.answer();

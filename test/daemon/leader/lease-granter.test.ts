@@ -6,7 +6,7 @@ import { emptyState, firstState } from '../../../src/cluster/state.ts';
 import { beginChange, firstTiming } from '../../../src/cluster/timing.ts';
 import { LeaseGranter } from '../../../src/daemon/leader/lease-granter.ts';
 import { groupNamed } from '../a-group.ts';
-import { aNode, elect, messages, TIMEOUTS, TIMES } from '../a-node.ts';
+import { aNode, CONFIGURED, elect, messages, TIMEOUTS } from '../a-node.ts';
 
 const HEAD = { requestId: 1, incarnation: 9 };
 const ROUND = {
@@ -97,13 +97,13 @@ it('a group that is being taken over is told for how long an earlier owner may s
 });
 
 it('a new leader counts a longer lease that it has in its log, but has not applied', () => {
-  const wanted = { ...TIMEOUTS, leaseMs: 9_000 };
+  const wanted = { ...CONFIGURED, leaseMs: 9_000 };
   const command = { kind: 'set-timeouts', wanted, by: 'ada' } as const;
   const data = encodeEnvelope({ origin: 'node2', ...HEAD, command });
   const state = {
     ...emptyState,
     clusterId: 'lab',
-    timing: firstTiming(TIMEOUTS),
+    timing: firstTiming(CONFIGURED),
   };
   const node = aNode({
     replica: { state },
@@ -118,12 +118,12 @@ it('a new leader counts a longer lease that it has in its log, but has not appli
 it('the short wait holds only while the timeouts do not change', () => {
   const { node, ledger, granter } = aGranter();
   Object.assign(node.raft, { role: 'leader' });
-  const steady = firstTiming(TIMEOUTS);
-  const waits = [steady, beginChange(steady, { ...TIMEOUTS, detectionMs: 50 })].map((timing) => {
+  const steady = firstTiming(CONFIGURED);
+  const waits = [steady, beginChange(steady, { ...CONFIGURED, detectionMs: 50 })].map((timing) => {
     node.replica.state = { ...node.replica.state, timing };
-    granter.step({ kind: 'times', times: TIMES }, 0);
+    granter.step({ kind: 'timeouts', timeouts: TIMEOUTS }, 0);
     ledger.voided('node2', 0, 0);
     return ledger.shortWaitOfMs('g', [{ epoch: 5, node: 'node2' }], 0);
   });
-  expect(waits).toEqual([TIMES.shortWaitMs, ledger.longestLeaseMs]);
+  expect(waits).toEqual([TIMEOUTS.shortWaitMs, ledger.longestLeaseMs]);
 });

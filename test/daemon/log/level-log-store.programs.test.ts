@@ -37,7 +37,7 @@ const WITNESS = 'DURABLE';
 const HARD_STATE: HardState = { term: 7, votedFor: 'b', commitIndex: 3 };
 
 /**
- * Twenty synced batches, one entry each. Answers the witness as it was before the last of them: it is
+ * Twenty synced batches, one entry each. Answers the length file as it was before the last of them: it is
  * what a power loss in that batch leaves.
  */
 async function fill(): Promise<Buffer> {
@@ -150,7 +150,7 @@ test('a torn end that reads as zeros is dropped as a whole', async () => {
   await store.close();
 });
 
-test('after an orderly end the witness names the whole log', async () => {
+test('after an orderly end the length file names the whole log', async () => {
   await fill();
   const log = await fileEnding('.log');
   const { size } = await stat(log);
@@ -174,7 +174,7 @@ describe('a log that lost what was synced', () => {
     expect((await readdir(directory)).toSorted()).toEqual(before);
   });
 
-  test('is gone: it is refused, also without the witness', async () => {
+  test('is gone: it is refused, also without the length file', async () => {
     await fill();
     await rm(await fileEnding('.log'));
     expect(await refusal(openAndLoad)).toBe('DATABASE_CORRUPT');
@@ -182,14 +182,17 @@ describe('a log that lost what was synced', () => {
     expect(await refusal(openAndLoad)).toBe('DATABASE_CORRUPT');
   });
 
-  test.each(LOSSES)('control: %s, and without the witness nobody notices', async (_name, lose) => {
-    await fill();
-    await lose(await fileEnding('.log'));
-    await rm(join(directory, WITNESS));
-    expect(await refusal(openAndLoad)).toBe('nothing was refused');
-  });
+  test.each(LOSSES)(
+    'control: %s, and without the length file nobody notices',
+    async (_name, lose) => {
+      await fill();
+      await lose(await fileEnding('.log'));
+      await rm(join(directory, WITNESS));
+      expect(await refusal(openAndLoad)).toBe('nothing was refused');
+    },
+  );
 
-  test('the witness follows LevelDB to its next log', async () => {
+  test('the length file follows LevelDB to its next log', async () => {
     const store = await open();
     const first = basename(await fileEnding('.log'));
     let index = 0;
@@ -207,7 +210,7 @@ describe('a log that lost what was synced', () => {
     expect(await refusal(openAndLoad)).toBe('DATABASE_CORRUPT');
   });
 
-  test('a witness of a log that was replaced meanwhile says nothing', async () => {
+  test('a length file of a log that was replaced meanwhile says nothing', async () => {
     const before = await fill();
     // Opening replays the log into a table, and begins the next one.
     await (await open()).close();

@@ -56,7 +56,7 @@ const COMMANDS: readonly Command[] = [
     reason: 'boot',
     evidence: { kind: 'boot', observer: 'n1', perInterconnectMs: {}, detail: '' },
     leaseRemainderMs: 0,
-    stamps: [],
+    timings: [],
   },
 ];
 

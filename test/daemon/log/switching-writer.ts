@@ -1,6 +1,6 @@
 /**
  * Writes batches until LevelDB has changed to a new log several times, which a small memory makes it do soon.
- * After each batch it is idle until the witness beside the log has followed; then it says which one was durable.
+ * After each batch it is idle until the length file beside the log has followed; then it says which one was durable.
  */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';

@@ -4,7 +4,7 @@ import type { Command } from '../../../src/cluster/command.ts';
 import { type ClusterState, emptyState } from '../../../src/cluster/state.ts';
 import { handoverSchema } from '../../../src/daemon/owner/handover.ts';
 import { applyAll, assign, serving, takingOver } from '../../cluster/a-cluster.ts';
-import { ofKind, TIMES } from '../a-node.ts';
+import { ofKind, TIMEOUTS } from '../a-node.ts';
 import { extend, Owner, servingOwner, WEB } from './an-owner.ts';
 
 const GUARD = { group: 'web', expectedEpoch: 1 } as const;
@@ -22,7 +22,7 @@ function aRestart({ commands = [] as Command[], takesMs = 2_000 } = {}) {
   earlier.step({ kind: 'restart', withinMs: 10_000 });
   const downByMs = extend(earlier);
   for (const command of commands) earlier.commit(command);
-  const ends = { serveUntilMs: downByMs - TIMES.teardownMs, downByMs };
+  const ends = { serveUntilMs: downByMs - TIMEOUTS.teardownMs, downByMs };
   const handover = handoverSchema.parse(JSON.parse(JSON.stringify(earlier.handover)));
   const owner = new Owner(emptyState);
   owner.now = earlier.now + takesMs;
@@ -94,7 +94,7 @@ describe('a new daemon without a log and without a majority', () => {
     owner.commit({ kind: 'create-cluster', clusterId: 'lab', firstEpoch: 1 });
     expect(owner.phase).toBe('serving');
     owner.node.replica.state = serving;
-    owner.wait(TIMES.heartbeatMs);
+    owner.wait(TIMEOUTS.heartbeatMs);
     expect(owner.acknowledge()).toBe(ends.downByMs);
   });
 });
@@ -126,7 +126,7 @@ describe('the guardian tears the group down, and the daemon gives it back, if', 
   });
 
   it('the daemon comes at the end of the inherited lease', () => {
-    const { owner } = aRestart({ takesMs: 10_000 + TIMES.leaseMs - TIMES.teardownMs });
+    const { owner } = aRestart({ takesMs: 10_000 + TIMEOUTS.leaseMs - TIMEOUTS.teardownMs });
     expect(adopted(owner)).not.toContain('ip');
     expectFailure(owner, 'the lease ran out');
   });
@@ -196,7 +196,7 @@ describe('a new daemon that has caught up with the log', () => {
     catchUp();
     expect(owner.acknowledge()).toBe(ends.downByMs);
     owner.finish();
-    expect(owner.acknowledge()).toBe(owner.now + TIMES.leaseMs);
+    expect(owner.acknowledge()).toBe(owner.now + TIMEOUTS.leaseMs);
     expect(submitted(owner, 'end-extension')).toHaveLength(1);
     expect(owner.handover).toBeNull();
   });
@@ -206,9 +206,9 @@ describe('a new daemon that has caught up with the log', () => {
     owner.isNewToPeers = true;
     owner.finish();
     catchUp();
-    owner.wait(ends.serveUntilMs - TIMES.leaseMs - 1 - owner.now);
+    owner.wait(ends.serveUntilMs - TIMEOUTS.leaseMs - 1 - owner.now);
     expect(owner.acknowledge()).toBe(ends.downByMs);
-    owner.wait(TIMES.heartbeatMs);
+    owner.wait(TIMEOUTS.heartbeatMs);
     owner.acknowledge();
     expect(submitted(owner, 'end-extension')).toHaveLength(1);
   });

@@ -6,7 +6,7 @@ import { LeaseHolder, type LeaseHolderEvent } from '../../../src/daemon/owner/le
 import { LocalGroups } from '../../../src/daemon/owner/local-groups.ts';
 import { assertDefined } from '../../../src/lib/assert.ts';
 import { applyAll, assign, founded } from '../../cluster/a-cluster.ts';
-import { aNode, applied, ofKind, TIMES, TURN_ENDED } from '../a-node.ts';
+import { aNode, applied, ofKind, TIMEOUTS, TURN_ENDED } from '../a-node.ts';
 
 export const WEB = { group: 'web', epoch: 1 } as const;
 
@@ -22,7 +22,7 @@ const FOR_THE_LEASE = [
   'lease-round-reply',
   'renewed',
   'woke-late',
-  'paused',
+  'unmanaged',
   'isolated',
 ];
 const INNER = ['lease', 'frozen', 'lease-changed', 'predecessors', 'superseded'];
@@ -92,7 +92,7 @@ export class Owner {
   /** Lets the time pass in one leap. */
   wait(ms: number): readonly Effect[] {
     this.now += ms;
-    if (ms >= TIMES.heartbeatMs)
+    if (ms >= TIMEOUTS.heartbeatMs)
       this.#route(this.#holder.step({ kind: 'heartbeat-due' }, this.now));
     return this.step({ kind: 'deadline' });
   }
@@ -111,7 +111,7 @@ export class Owner {
   /** The leader answers the newest request. */
   answer(changes: Partial<Extract<LeaseHolderEvent, { kind: 'lease-round-reply' }>>) {
     const head = { from: 'n2', to: 'n1', requestId: this.#requestId, incarnation: 7 };
-    const grant = { terms: TIMES, refused: [], waits: [] };
+    const grant = { terms: TIMEOUTS, refused: [], waits: [] };
     return this.step({ kind: 'lease-round-reply', ...head, ...grant, ...changes });
   }
 

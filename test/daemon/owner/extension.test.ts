@@ -4,7 +4,7 @@ import { extensionOfNode } from '../../../src/cluster/queries.ts';
 import { restartWindowMs } from '../../../src/daemon/owner/restart.ts';
 import { LONGEST_STAY_MS } from '../../../src/lease/guardian/messages.ts';
 import { assign, founded } from '../../cluster/a-cluster.ts';
-import { TIMES, TURN_ENDED } from '../a-node.ts';
+import { TIMEOUTS, TURN_ENDED } from '../a-node.ts';
 import { extend, Owner, servingOwner, WEB } from './an-owner.ts';
 
 const HOUR_MS = 3_600_000;
@@ -32,8 +32,8 @@ describe('a disarm', () => {
     const owner = servingOwner();
     const askedMs = owner.now;
     owner.commit(DISARM);
-    owner.wait(TIMES.heartbeatMs);
-    expect(owner.acknowledge()).toBe(owner.now + TIMES.leaseMs);
+    owner.wait(TIMEOUTS.heartbeatMs);
+    expect(owner.acknowledge()).toBe(owner.now + TIMEOUTS.leaseMs);
     owner.now += 1;
     expect(extend(owner)).toBe(askedMs + HOUR_MS);
     expect(extensionOfNode(owner.node.replica.state, 'n1')?.isHeld).toBe(true);
@@ -41,7 +41,7 @@ describe('a disarm', () => {
 
   it('lets the group serve without grants until its end, and no longer', () => {
     const owner = disarmedOwner();
-    owner.wait(HOUR_MS - TIMES.teardownMs - 1);
+    owner.wait(HOUR_MS - TIMEOUTS.teardownMs - 1);
     expect(owner.asked('suspend')).toEqual([]);
     owner.wait(1);
     expect(owner.asked('suspend')).toEqual(['ip', 'app']);
@@ -60,7 +60,7 @@ describe('a disarm', () => {
     const owner = disarmedOwner();
     owner.step({ kind: 'paused', byMs: 5_000 });
     expect(owner.asked('suspend')).toEqual(['ip', 'app']);
-    expect(owner.acknowledge()).toBe(owner.now + TIMES.leaseMs);
+    expect(owner.acknowledge()).toBe(owner.now + TIMEOUTS.leaseMs);
   });
 
   it('is not used if the clock stood still between the request and the commit', () => {
@@ -68,14 +68,14 @@ describe('a disarm', () => {
     owner.commit(DISARM);
     owner.step({ kind: 'paused', byMs: 5_000 });
     owner.commit();
-    expect(owner.acknowledge()).toBe(owner.now + TIMES.leaseMs);
+    expect(owner.acknowledge()).toBe(owner.now + TIMEOUTS.leaseMs);
   });
 
   it('ends in the log only after the guardian has acknowledged the short deadline', () => {
     const owner = disarmedOwner();
     owner.commit(ARM);
     const short = owner.grant();
-    expect(short.downByMs).toBe(owner.now + TIMES.leaseMs);
+    expect(short.downByMs).toBe(owner.now + TIMEOUTS.leaseMs);
     expect(owner.submitted).toEqual([]);
     owner.acknowledge(short);
     expect(owner.submitted).toMatchObject([{ kind: 'end-extension', id: '7-1' }]);
@@ -83,7 +83,7 @@ describe('a disarm', () => {
 
   it('does not end with a late acknowledgement of the long deadline', () => {
     const owner = disarmedOwner();
-    owner.wait(TIMES.heartbeatMs);
+    owner.wait(TIMEOUTS.heartbeatMs);
     const long = owner.grant();
     owner.commit(ARM);
     owner.acknowledge(long);
@@ -97,7 +97,7 @@ describe('a daemon that restarts', () => {
     owner.step(RESTART);
     owner.commit();
     const long = owner.grant();
-    expect(long.downByMs).toBe(owner.now + RESTART.withinMs + TIMES.leaseMs);
+    expect(long.downByMs).toBe(owner.now + RESTART.withinMs + TIMEOUTS.leaseMs);
     expect([owner.groups.idle, owner.handover]).toEqual([false, undefined]);
     owner.acknowledge(long);
     expect(owner.groups.idle).toBe(true);
@@ -121,7 +121,7 @@ describe('a daemon that restarts', () => {
     const owner = restartingOwner();
     owner.wait(RESTART.withinMs / 2);
     expect(owner.groups.idle).toBe(true);
-    owner.wait(TIMES.leaseMs);
+    owner.wait(TIMEOUTS.leaseMs);
     owner.step({ kind: 'leave' });
     expect(owner.asked('stop')).toEqual(['app']);
   });
@@ -141,7 +141,7 @@ describe('a daemon that restarts', () => {
 
   it('does not rely on an ordinary lease, even if that leaves a handover', () => {
     const owner = servingOwner(0);
-    owner.step({ ...RESTART, withinMs: TIMES.leaseMs });
+    owner.step({ ...RESTART, withinMs: TIMEOUTS.leaseMs });
     expect([owner.handover?.isExtended, owner.groups.idle]).toEqual([false, false]);
   });
 
@@ -182,7 +182,7 @@ it('the guardian loses the handover before an agent changes a resource', () => {
 });
 
 it('an ordinary lease leaves a handover only if a new daemon can come within it', () => {
-  const spareMs = TIMES.leaseMs - TIMES.teardownMs - TIMES.heartbeatMs;
+  const spareMs = TIMEOUTS.leaseMs - TIMEOUTS.teardownMs - TIMEOUTS.heartbeatMs;
   expect(servingOwner(spareMs - 1).handover).toMatchObject({ isExtended: false });
   expect(servingOwner(spareMs).handover).toBeUndefined();
 });

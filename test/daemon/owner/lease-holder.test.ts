@@ -1,7 +1,7 @@
 /** What the leader's answer means for each of a node's groups. */
 import { describe, expect, it } from 'vitest';
 import { assign, definition, resource } from '../../cluster/a-cluster.ts';
-import { messages, ofKind, TIMES, TURN_ENDED } from '../a-node.ts';
+import { messages, ofKind, TIMEOUTS, TURN_ENDED } from '../a-node.ts';
 import { extend, newOwner, type Owner, servingOwner, WEB } from './an-owner.ts';
 
 const PENDING = { group: 'web', code: 'ASSIGN_PENDING', newestEpoch: 1 };
@@ -17,7 +17,7 @@ function ownerOfTwo(): Owner {
   owner.acknowledge();
   owner.finish();
   owner.commit();
-  owner.forget().wait(TIMES.heartbeatMs);
+  owner.forget().wait(TIMEOUTS.heartbeatMs);
   return owner;
 }
 
@@ -31,7 +31,7 @@ it('a group that the leader may give away freezes alone, and goes on if it stays
   owner.acknowledge(owner.grant(PENDING));
   owner.finish();
   expect(states(owner)).toEqual(['web frozen', 'mail serving']);
-  owner.wait(TIMES.heartbeatMs);
+  owner.wait(TIMEOUTS.heartbeatMs);
   owner.acknowledge();
   expect(states(owner)).toEqual(['web serving', 'mail serving']);
 });
@@ -61,7 +61,7 @@ it('isolation silences and freezes all groups', () => {
 it('a node that is cut off by the pulse asks for no lease', () => {
   const owner = servingOwner();
   Object.assign(owner.node.pulse, { isCutOff: true });
-  expect(messages(owner.wait(TIMES.heartbeatMs))).toEqual([]);
+  expect(messages(owner.wait(TIMEOUTS.heartbeatMs))).toEqual([]);
 });
 
 it('an answer to an earlier run of the daemon grants nothing', () => {
@@ -73,7 +73,7 @@ it('an answer to an earlier run of the daemon grants nothing', () => {
 it('without a leader nothing is sent', () => {
   const owner = servingOwner();
   owner.node.raft.leader = null;
-  expect(owner.wait(TIMES.heartbeatMs)).toEqual([]);
+  expect(owner.wait(TIMEOUTS.heartbeatMs)).toEqual([]);
 });
 
 it('a restart asks for one extension for all groups', () => {
@@ -111,7 +111,7 @@ describe('an extension stands while a group may still have the long deadline, be
     owner.acknowledge(owner.grant(PENDING));
     expect(ends(owner)).toEqual([]);
     owner.finish();
-    owner.wait(TIMES.heartbeatMs);
+    owner.wait(TIMEOUTS.heartbeatMs);
     owner.acknowledge();
     expect(ends(owner)).toHaveLength(1);
   });

@@ -2,11 +2,11 @@
 import { expect, it } from 'vitest';
 import { FEATURE_LEVEL } from '../../../src/cluster/level.ts';
 import { assign, founded } from '../../cluster/a-cluster.ts';
-import { ofKind, TIMES } from '../a-node.ts';
+import { ofKind, TIMEOUTS } from '../a-node.ts';
 import { newOwner, Owner, servingOwner, WEB } from './an-owner.ts';
 
-const { teardownMs: W, quorumLossGraceMs: GRACE } = TIMES;
-const SOFT_MS = TIMES.leaseMs - W;
+const { teardownMs: W, quorumLossGraceMs: GRACE } = TIMEOUTS;
+const SOFT_MS = TIMEOUTS.leaseMs - W;
 
 it('the guardian is told what to undo before anything is done', () => {
   const order = newOwner().effects.filter(({ kind }) => kind === 'guard' || kind === 'act');
@@ -63,11 +63,11 @@ it('a grant after the hard expiry thaws nothing, even if the timer is late', () 
   expect(owner.phase).toBe('killing');
 });
 
-it('a run that is down disarms its guardian and asks for nothing more', () => {
+it('a run that is down unregisters its guardian and asks for nothing more', () => {
   const owner = newOwner();
   owner.step({ kind: 'superseded', ...WEB });
   owner.finish();
-  expect(owner.effects).toContainEqual({ kind: 'disarm', ...WEB });
+  expect(owner.effects).toContainEqual({ kind: 'unregister', ...WEB });
   expect([owner.phase, owner.wait(10_000)]).toEqual(['down', []]);
 });
 

@@ -1,4 +1,6 @@
-/** How a node ends an extension that its owner cannot end. `test/tools/simulation/extensions.test.ts` has the stories. */
+/**
+ * How a node ends an extension that its owner cannot end. `test/tools/simulation/extensions.test.ts` has the stories.
+ */
 import { describe, expect, it } from 'vitest';
 import type { Command } from '../../../src/cluster/command.ts';
 import { extensionOf } from '../../../src/cluster/queries.ts';
@@ -7,7 +9,7 @@ import { EPSILON_MS } from '../../../src/daemon/leader/lease-granter.ts';
 import { ExtensionExpiry } from '../../../src/daemon/peers/extension-expiry.ts';
 import type { View } from '../../../src/detector/view.ts';
 import { applyAll, group, serving } from '../../cluster/a-cluster.ts';
-import { aNode, applied, ofKind, TIMES } from '../a-node.ts';
+import { aNode, applied, ofKind, TIMEOUTS } from '../a-node.ts';
 
 const HOUR_MS = 3_600_000;
 const TERMS = { id: 'x', purpose: 'disarm', forMs: 12 * HOUR_MS } as const;
@@ -64,8 +66,8 @@ describe('a node that applies an extension', () => {
   const RESTART = { id: 'r', purpose: 'restart', forMs: 10_000, bootId: 'first' } as const;
   const ON_N1 = { node: 'n1' } as const;
   const END = { kind: 'end-extension', ...ON_N1, id: 'r', detail: '' } as const;
-  const LASTS_MS = RESTART.forMs * (1 + 2 * TIMES.clockDrift) + EPSILON_MS;
-  const FIT = { kind: 'fitness-checked', group: 'web', code: null } as const;
+  const LASTS_MS = RESTART.forMs * (1 + 2 * TIMEOUTS.clockDrift) + EPSILON_MS;
+  const ELIGIBLE = { kind: 'preflight-checked', group: 'web', code: null } as const;
 
   /** It applies the extension of n1 at 500 ms. */
   function aCounter(name: string, { runsGroup = false, bootId = 'first' } = {}) {
@@ -116,22 +118,24 @@ describe('a node that applies an extension', () => {
     expect(expiry.nextDeadlineMs).toBe(9_000 + LASTS_MS);
   });
 
-  it('frees a group from its own at once if it is fit for it again', () => {
+  it('frees a group from its own at once if it is eligible for it again', () => {
     const { step } = aCounter('n1');
-    expect(step(FIT, 600)).toEqual([{ kind: 'vacated', group: 'web', expectedEpoch: 1, ...ON_N1 }]);
-    expect(step(FIT, 700)).toEqual([]);
+    expect(step(ELIGIBLE, 600)).toEqual([
+      { kind: 'vacated', group: 'web', expectedEpoch: 1, ...ON_N1 },
+    ]);
+    expect(step(ELIGIBLE, 700)).toEqual([]);
   });
 
-  it('frees a group after a reboot, even if it is not fit', () => {
+  it('frees a group after a reboot, even if it is not eligible', () => {
     const { step } = aCounter('n1', { bootId: 'second' });
-    expect(step({ ...FIT, code: 'DISK_NOT_FOUND' }, 600)).toMatchObject([{ kind: 'vacated' }]);
+    expect(step({ ...ELIGIBLE, code: 'DISK_NOT_FOUND' }, 600)).toMatchObject([{ kind: 'vacated' }]);
   });
 
   it.each([
     ['is another node', 'n2', false, null],
     ['still holds a resource', 'n1', false, 'RESOURCE_HELD'],
     ['runs the group', 'n1', true, null],
-  ])('frees no group after a check of its fitness if it %s', (_, name, runsGroup, code) => {
-    expect(aCounter(name, { runsGroup }).step({ ...FIT, code }, 600)).toEqual([]);
+  ])('frees no group after a check of its eligibility if it %s', (_, name, runsGroup, code) => {
+    expect(aCounter(name, { runsGroup }).step({ ...ELIGIBLE, code }, 600)).toEqual([]);
   });
 });

@@ -23,7 +23,7 @@ class Log {
   constructor() {
     const calm = {
       addresses: {},
-      isPaused: false,
+      isSuspended: false,
       wantsToLeave: false,
       failure: null,
     };
@@ -157,14 +157,14 @@ it('an expelled member gets no lock, and keeps its old ones until the next gener
       change: 'remove',
       node: 'node1',
       evidence,
-      stamps: [],
+      timings: [],
     },
     { kind: 'member-report', volume, epoch: 2, report: { kind: 'stopped', generation: 1 } },
     {
       kind: 'member-report',
       volume,
       epoch: 2,
-      report: { kind: 'fenced', generation: 1, stamps: [] },
+      report: { kind: 'fenced', generation: 1, timings: [] },
     },
   );
   expect([await ask(dead, 'wait'), await ask(dead, 'cancel'), waited]).toEqual([

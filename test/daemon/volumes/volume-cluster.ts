@@ -73,7 +73,7 @@ export class VolumeCluster extends StoryCluster {
   }
 }
 
-/** A frozen machine pauses its mount only after the thaw, but runs no process until then. */
-function isUsable({ state, isPaused, machine }: SharedMount): boolean {
-  return state === 'mounted' && !isPaused && !machine.isFrozen;
+/** A frozen machine suspends its mount only after the thaw, but runs no process until then. */
+function isUsable({ state, isSuspended, machine }: SharedMount): boolean {
+  return state === 'mounted' && !isSuspended && !machine.isFrozen;
 }

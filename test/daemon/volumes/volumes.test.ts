@@ -73,7 +73,7 @@ afterEach(() => {
 });
 
 describe('a member of a volume', () => {
-  it('that is cut off is fenced and paused before the others go on, and joins again later', async () => {
+  it('that is cut off is fenced and suspended before the others go on, and joins again later', async () => {
     await boot();
     cut('node3');
     await runsOn(WITHOUT_3);
@@ -81,7 +81,7 @@ describe('a member of a volume', () => {
       { node: 'node3', evidence: { kind: 'silence' } },
     ]);
     expect(lines('volume-fenced')).toMatchObject([
-      { detail: 'node3', stamps: [{ phase: 'fence' }] },
+      { detail: 'node3', timings: [{ phase: 'fence' }] },
     ]);
     cut('node3', false);
     await runsOn(ALL);
@@ -141,7 +141,7 @@ describe('a member of a volume', () => {
     await runsOn(WITHOUT_3);
   });
 
-  it('pauses without a majority, and keeps its mount even if it returns last', async () => {
+  it('suspends without a majority, and keeps its mount even if it returns last', async () => {
     await boot();
     cut(ALL);
     await cluster.clock.advance(12_000);

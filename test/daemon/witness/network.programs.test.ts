@@ -101,7 +101,7 @@ describe('a network witness', () => {
     ]);
   });
 
-  it('gives a stranger no place, and no record to change', async () => {
+  it('gives an unknown peer no place, and no record to change', async () => {
     const { add, address, directory, secretPath } = await aWitness();
     const squatting = { members: [a, b, c], index: Number.MAX_SAFE_INTEGER };
     const mail = storeAt(address, c, { ...squatting, clusterId: 'mail' });
@@ -140,7 +140,7 @@ describe('a network witness', () => {
     await expect(aWitness(directory)).rejects.toThrow('holds no secret');
   });
 
-  it('answers a member before a crowd of strangers, and each stranger once', async () => {
+  it('answers a member before a crowd of unknown peers, and each stranger once', async () => {
     const { address, port } = await aWitness();
     const member = storeAt(address, a);
     await member.read(signal);

@@ -146,7 +146,7 @@ test('a fourth machine joins with a token and nothing else, and can own the grou
   await cluster.startNewcomer('node4', invited?.token ?? 'no token');
   await cluster.whole(...FOUNDERS, 'node4');
   await cluster.seen('node1', 'node4 can take the group', ({ groups }) =>
-    groups.some(({ fitness }) => fitness.some((one) => one.node === 'node4' && one.fit)),
+    groups.some(({ preflight }) => preflight.some((one) => one.node === 'node4' && one.eligible)),
   );
   const moved = await cluster.holdfast('node4', 'move', GROUP, 'node4');
   expect(moved.status, moved.output).toBe(EXIT.ok);

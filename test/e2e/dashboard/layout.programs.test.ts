@@ -16,7 +16,7 @@ const BAD_DAY = {
   ...QUORATE,
   members: [dead, halfCut, self],
   groups: [
-    { ...ledger, fitness: [{ node: 'node3', fit: false, code: 'DISK_PATHS_LOST' }] },
+    { ...ledger, preflight: [{ node: 'node3', eligible: false, code: 'DISK_PATHS_LOST' }] },
     { ...ledger, group: 'mail', owner: 'node3' },
   ],
 };

@@ -49,7 +49,7 @@ function look(
 describe('the owner looks at its disk', () => {
   it('and it is still its own, on both paths', () => {
     const { verdict, sent } = look(owned());
-    expect(verdict).toEqual({ kind: 'mine', silent: [], strangers: [], survivors: [] });
+    expect(verdict).toEqual({ kind: 'mine', silent: [], foreignKeys: [], survivors: [] });
     expect(sent.filter((kind) => kind === 'register')).toHaveLength(2);
   });
 
@@ -92,7 +92,12 @@ describe('the owner looks at its disk', () => {
           ? { kind, path: command.path }
           : execute(target, `n2:${command.path}`, command),
       );
-      expect(verdict).toEqual({ kind: 'mine', silent: [], strangers: [], survivors: [key(1, 19)] });
+      expect(verdict).toEqual({
+        kind: 'mine',
+        silent: [],
+        foreignKeys: [],
+        survivors: [key(1, 19)],
+      });
     },
   );
 
@@ -119,7 +124,7 @@ describe('the owner looks at its disk', () => {
   it('and a stranger has registered: it tells, and leaves the stranger alone', () => {
     const target = owned();
     registered('x:a', 0xa1n, target);
-    expect(look(target).verdict).toMatchObject({ kind: 'mine', strangers: [0xa1n] });
+    expect(look(target).verdict).toMatchObject({ kind: 'mine', foreignKeys: [0xa1n] });
     expect(target.inspect().registrations.get('x:a')).toBe(0xa1n);
   });
 

@@ -51,8 +51,8 @@ describe('a reservation key', () => {
     expect(at(1, 11)).toBe('rival');
     expect(at(2, 11)).toBe('rival');
     expect(at(1, 10)).toBe('rival');
-    expect(standing(mine, packKey({ tag: 8, node: 2, epoch: 1 }))).toBe('stranger');
-    expect(standing(mine, 0xa1n)).toBe('stranger');
+    expect(standing(mine, packKey({ tag: 8, node: 2, epoch: 1 }))).toBe('foreign');
+    expect(standing(mine, 0xa1n)).toBe('foreign');
   });
 
   it('keys typed by hand are not ours', () => {

@@ -24,11 +24,11 @@ const besides = (report: Report, ...good: readonly Finding['outcome'][]) =>
   report.findings.filter(({ outcome }) => !good.includes(outcome));
 
 describe('a target that keeps to the standard', () => {
-  it('is fit: every check works, nothing is left behind', async () => {
+  it('is suitable: every check works, nothing is left behind', async () => {
     const made = storage();
     const report = await examine(made);
     expect(besides(report, 'works')).toEqual([]);
-    expect(report.verdict).toBe('fit');
+    expect(report.verdict).toBe('suitable');
     expect(made.content()).toBe('what was there');
     const { registrations, reservation } = made.target.inspect();
     expect({ keys: registrations.size, reservation }).toEqual({ keys: 0, reservation: null });
@@ -152,7 +152,7 @@ const CONTROLS: readonly Control[] = [
       const conflict = verb.kind === 'register' && answer.kind === 'reservation-conflict';
       return conflict ? { kind: 'good' } : answer;
     },
-    ['registration', 'unfit', 'unfit'],
+    ['registration', 'unsuitable', 'unsuitable'],
   ),
   bad(
     'keys lose their highest bits',
@@ -168,7 +168,7 @@ const CONTROLS: readonly Control[] = [
       }
       return null;
     },
-    ['key width', 'unfit', 'unfit'],
+    ['key width', 'unsuitable', 'unsuitable'],
   ),
   bad(
     'PRgeneration stands still',
@@ -176,7 +176,7 @@ const CONTROLS: readonly Control[] = [
       const answer = go();
       return answer.kind === 'keys' ? { ...answer, generation: 4 } : answer;
     },
-    ['generation', 'differs', 'fit'],
+    ['generation', 'differs', 'suitable'],
   ),
   {
     what: 'the storage keeps nothing through a power loss',
@@ -197,12 +197,12 @@ const CONTROLS: readonly Control[] = [
   bad(
     'a holder may not preempt itself',
     says((verb) => 'victim' in verb && verb.victim === verb.key, 'reservation-conflict'),
-    ['change of type', 'differs', 'fit'],
+    ['change of type', 'differs', 'suitable'],
   ),
   bad(
     'a flush fails',
     says((verb) => verb.kind === 'synchronize-cache', 'failed'),
-    ['flush of the owner', 'unfit', 'unfit'],
+    ['flush of the owner', 'unsuitable', 'unsuitable'],
   ),
   {
     what: 'there is no LOGICAL UNIT RESET',
@@ -218,7 +218,7 @@ const CONTROLS: readonly Control[] = [
       if (verb.kind === 'logical-unit-reset') forget(target, who);
       return answer;
     },
-    ['LOGICAL UNIT RESET', 'unfit', 'unfit'],
+    ['LOGICAL UNIT RESET', 'unsuitable', 'unsuitable'],
   ),
   bad(
     'a path that comes back has lost its registration',
@@ -244,7 +244,7 @@ const CONTROLS: readonly Control[] = [
         }),
       check: `type ${type}`,
       outcome: needed ? 'limited' : 'differs',
-      verdict: type === 1 || type === 5 ? 'unfit' : 'fit',
+      verdict: type === 1 || type === 5 ? 'unsuitable' : 'suitable',
     };
   }),
   bad(
@@ -255,7 +255,7 @@ const CONTROLS: readonly Control[] = [
       const there = target.inspect();
       return refused ? { kind: 'data', data: there.cache.get(7) ?? '' } : answer;
     },
-    ['type 3', 'differs', 'fit'],
+    ['type 3', 'differs', 'suitable'],
   ),
   bad(
     'a registrant may write under type 1',
@@ -284,14 +284,14 @@ const CONTROLS: readonly Control[] = [
       const second = verb.kind === 'reserve' && who === 'second';
       return second && answer.kind === 'reservation-conflict' ? { kind: 'good' } : answer;
     },
-    ['one holder', 'unfit', 'unfit'],
+    ['one holder', 'unsuitable', 'unsuitable'],
   ),
   {
     what: 'there is room for one key only',
     made: () => storage({ target: { maxRegistrations: 1 } }),
     check: 'room for keys',
-    outcome: 'unfit',
-    verdict: 'unfit',
+    outcome: 'unsuitable',
+    verdict: 'unsuitable',
   },
   {
     what: 'there is room for five keys',
@@ -303,7 +303,7 @@ const CONTROLS: readonly Control[] = [
   bad(
     'PREEMPT removes nothing',
     says((verb) => verb.kind === 'preempt', 'good'),
-    ['PREEMPT', 'unfit', 'unfit'],
+    ['PREEMPT', 'unsuitable', 'unsuitable'],
   ),
   {
     what: 'there is no PREEMPT AND ABORT',
@@ -317,12 +317,12 @@ const CONTROLS: readonly Control[] = [
     made: () => storage({ target: { abort: false, reset: false } }),
     check: 'writes in flight',
     outcome: 'limited',
-    verdict: 'unfit',
+    verdict: 'unsuitable',
   },
   bad(
     'PREEMPT AND ABORT takes nothing',
     says((verb) => verb.kind === 'preempt-and-abort', 'good'),
-    ['PREEMPT AND ABORT', 'unfit', 'unfit'],
+    ['PREEMPT AND ABORT', 'unsuitable', 'unsuitable'],
   ),
   bad(
     'PREEMPT AND ABORT does not abort',
@@ -330,7 +330,7 @@ const CONTROLS: readonly Control[] = [
       (verb) => verb.kind === 'preempt-and-abort',
       (verb) => ({ ...verb, kind: 'preempt' }) as Verb,
     ),
-    ['writes in flight', 'unfit', 'unfit'],
+    ['writes in flight', 'unsuitable', 'unsuitable'],
   ),
   bad(
     'an aborted write says so, and lands all the same',
@@ -342,7 +342,7 @@ const CONTROLS: readonly Control[] = [
       if (typeof task === 'object' && 'id' in task) target.completeWrite(task.id);
       return answer;
     },
-    ['writes in flight', 'unfit', 'unfit'],
+    ['writes in flight', 'unsuitable', 'unsuitable'],
   ),
   bad(
     'who was preempted is not told',
@@ -350,7 +350,7 @@ const CONTROLS: readonly Control[] = [
       const answer = go();
       return answer.kind === 'unit-attention' ? go() : answer;
     },
-    ['unit attentions', 'differs', 'fit'],
+    ['unit attentions', 'differs', 'suitable'],
   ),
   bad(
     'who was preempted is told something else',
@@ -358,7 +358,7 @@ const CONTROLS: readonly Control[] = [
       const answer = go();
       return answer.kind === 'unit-attention' ? { ...answer, code: '3f/0e' } : answer;
     },
-    ['unit attentions', 'differs', 'fit'],
+    ['unit attentions', 'differs', 'suitable'],
   ),
   bad(
     'a refused write lands all the same',
@@ -370,24 +370,24 @@ const CONTROLS: readonly Control[] = [
       if (typeof task === 'object' && 'id' in task) target.completeWrite(task.id);
       return answer;
     },
-    ['refused write', 'unfit', 'unfit'],
+    ['refused write', 'unsuitable', 'unsuitable'],
   ),
   bad('WRITE SAME is let through, as tgt does', leaks('WRITE SAME (16)'), [
     'WRITE SAME (16)',
-    'unfit',
-    'unfit',
+    'unsuitable',
+    'unsuitable',
   ]),
-  bad('UNMAP is let through', leaks('UNMAP'), ['UNMAP', 'unfit', 'unfit']),
+  bad('UNMAP is let through', leaks('UNMAP'), ['UNMAP', 'unsuitable', 'unsuitable']),
   bad('COMPARE AND WRITE is let through', leaks('COMPARE AND WRITE'), [
     'COMPARE AND WRITE',
-    'unfit',
-    'unfit',
+    'unsuitable',
+    'unsuitable',
   ]),
-  bad('WRITE (16) is let through', leaks('WRITE (16)'), ['WRITE (16)', 'unfit', 'unfit']),
+  bad('WRITE (16) is let through', leaks('WRITE (16)'), ['WRITE (16)', 'unsuitable', 'unsuitable']),
   bad('a flush of a stranger is let through', leaks('SYNCHRONIZE CACHE (16)'), [
     'SYNCHRONIZE CACHE (16)',
     'differs',
-    'fit',
+    'suitable',
   ]),
   bad(
     'the holder itself may not UNMAP',

@@ -11,11 +11,11 @@ import { isAlive } from '../../linux/support/alive.ts';
 import { requireKernel } from '../../linux/support/kernel.ts';
 import { until } from '../../tools/until.ts';
 import {
-  arm,
   destroy,
   Ear,
   GuardianProcess,
   killing,
+  register,
   startVictim,
 } from './support/guardian-process.ts';
 
@@ -56,7 +56,7 @@ describe('a guardian that is to feed a watchdog', () => {
 
 describe('the guardian process', () => {
   it('when the daemon and its whole process group are killed, tears down and publishes', async () => {
-    const message = arm({ teardown: [killing(victim)], publishTo: [ear.address] });
+    const message = register({ teardown: [killing(victim)], publishTo: [ear.address] });
     const daemon = spawn(
       process.execPath,
       [fileURLToPath(new URL('support/parent.ts', import.meta.url)), JSON.stringify(message)],
@@ -81,7 +81,7 @@ describe('the guardian process', () => {
     const guardian = await startGuardian();
     const downByMs = monotonicClock.now() + 700;
     guardian.grant({ downByMs, teardown: [killing(victim)], publishTo: [ear.address] });
-    await guardian.armed(1);
+    await guardian.registered(1);
     await until(() => !isAlive(victim.mark.pid), { what: 'the victim is down' });
     expect(monotonicClock.now()).toBeGreaterThanOrEqual(downByMs);
     await until(() => guardian.has({ kind: 'torn-down', epoch: 7 }), {
@@ -94,19 +94,19 @@ describe('the guardian process', () => {
     const guardian = await startGuardian();
     const firstMs = monotonicClock.now() + 1_500;
     guardian.grant({ downByMs: firstMs, teardown: [killing(victim)] });
-    await guardian.armed(1);
+    await guardian.registered(1);
     guardian.grant({ requestId: 2, teardown: [killing(victim)] });
-    await guardian.armed(2);
+    await guardian.registered(2);
     await until(() => monotonicClock.now() > firstMs + 200);
     expect(isAlive(victim.mark.pid)).toBe(true);
     expect(guardian.has({ kind: 'torn-down' })).toBe(false);
   });
 
-  it('disarmed, it harms nobody when the pipe closes', async () => {
+  it('unregistered, it harms nobody when the pipe closes', async () => {
     const guardian = await startGuardian();
     guardian.grant({ teardown: [killing(victim)], publishTo: [ear.address] });
-    await guardian.armed(1);
-    guardian.send({ kind: 'disarm', group: 'db', epoch: 7 });
+    await guardian.registered(1);
+    guardian.send({ kind: 'unregister', group: 'db', epoch: 7 });
     guardian.closePipe();
     expect(await guardian.ended).toEqual({ status: 0, signal: null });
     expect(isAlive(victim.mark.pid)).toBe(true);
@@ -120,7 +120,7 @@ describe('the guardian process', () => {
   ])('%s on the pipe: says so, and takes the daemon for dead', async (_, text) => {
     const guardian = await startGuardian();
     guardian.grant({ teardown: [killing(victim)] });
-    await guardian.armed(1);
+    await guardian.registered(1);
     guardian.write(text);
     expect(await guardian.ended).toEqual({ status: 70, signal: null });
     expect(guardian.errors).toContain('PIPE_GARBLED');
@@ -130,12 +130,12 @@ describe('the guardian process', () => {
   it('is not impressed by the signals that stop a service', async () => {
     const guardian = await startGuardian();
     guardian.grant({ teardown: [killing(victim)] });
-    await guardian.armed(1);
+    await guardian.registered(1);
     for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP'] as const)
       process.kill(guardian.pid, signal);
     await until(() => guardian.errors.includes('ignores SIGHUP'), { what: 'it says so' });
     guardian.grant({ requestId: 2, teardown: [killing(victim)] });
-    await guardian.armed(2);
+    await guardian.registered(2);
     expect(isAlive(victim.mark.pid)).toBe(true);
   });
 
@@ -143,12 +143,12 @@ describe('the guardian process', () => {
     const guardian = await startGuardian();
     const downByMs = monotonicClock.now() + 1_500;
     guardian.grant({ downByMs, teardown: [killing(victim)] });
-    await guardian.armed(1);
+    await guardian.registered(1);
     process.kill(guardian.pid, 'SIGSTOP');
     guardian.grant({ requestId: 2, teardown: [killing(victim)] });
     await until(() => monotonicClock.now() > downByMs + 10);
     process.kill(guardian.pid, 'SIGCONT');
-    await guardian.armed(2);
+    await guardian.registered(2);
     expect(isAlive(victim.mark.pid)).toBe(true);
   });
 
@@ -156,7 +156,7 @@ describe('the guardian process', () => {
     const guardian = await startGuardian();
     const downByMs = monotonicClock.now() + 1_500;
     guardian.grant({ downByMs, teardown: [killing(victim)] });
-    await guardian.armed(1);
+    await guardian.registered(1);
     process.kill(guardian.pid, 'SIGSTOP');
     guardian.grant({ requestId: 2, downByMs: downByMs + 5, teardown: [killing(victim)] });
     await until(() => monotonicClock.now() > downByMs + 10);
@@ -172,7 +172,7 @@ describe('the guardian process', () => {
     const { pid, startTicks } = victim.mark;
     const stale = { kind: 'kill-process-group', pid, startTicks: startTicks - 1 } as const;
     guardian.grant({ teardown: [stale], publishTo: [ear.address] });
-    await guardian.armed(1);
+    await guardian.registered(1);
     guardian.closePipe();
     expect(await guardian.ended).toEqual({ status: 0, signal: null });
     expect(isAlive(victim.mark.pid)).toBe(true);
@@ -193,7 +193,7 @@ describe('the guardian process', () => {
     for (let requestId = 1; serveUntilMs === 0 || !isLive(); requestId += 1) {
       serveUntilMs = monotonicClock.now() + 4_000;
       guardian.grant({ requestId, serveUntilMs, addresses: ['192.0.2.9/24'] });
-      await guardian.armed(requestId);
+      await guardian.registered(requestId);
     }
     process.kill(guardian.pid, 'SIGSTOP');
     await until(() => !isLive(), { what: 'the address is silent' });

@@ -10,7 +10,7 @@ describe('the guardian', () => {
     const stage = new Stage();
     const device = { kind: 'delete-link', device: 'hf1' } as const;
     const address = { kind: 'delete-address', device: 'hf1', address: '192.0.2.9/24' } as const;
-    await stage.arm({ teardown: [device, address, ...ITEMS] });
+    await stage.register({ teardown: [device, address, ...ITEMS] });
     stage.resisting.set('delete-link', 1_000_000);
     await stage.guardian.tearDownAll();
     expect(stage.done.slice(2, 6)).toEqual([
@@ -27,7 +27,7 @@ describe('the guardian', () => {
     const stage = new Stage();
     await linger(stage.guardian, stage.clock);
     expect(stage.nowMs).toBe(1_000);
-    await stage.arm();
+    await stage.register();
     const before = [...stage.done];
     await linger(stage.guardian, stage.clock);
     expect(stage.nowMs).toBeGreaterThan(1_000);
@@ -37,13 +37,13 @@ describe('the guardian', () => {
 
   it('renews the packet filter before it acknowledges', async () => {
     const stage = new Stage();
-    await stage.arm();
+    await stage.register();
     expect(stage.done).toEqual(['open 192.0.2.9 until 1300', 'renewed']);
   });
 
   it('blocks the addresses of a void lease, stops nothing, and opens them with the next renewal', async () => {
     const stage = new Stage();
-    await stage.arm();
+    await stage.register();
     await stage.guardian.receive({ kind: 'silence' });
     expect(stage.guardian.groups).toMatchObject([{ serveUntilMs: 0 }]);
     await stage.guardian.receive(stage.renewal({ requestId: 2 }));
@@ -57,7 +57,7 @@ describe('the guardian', () => {
   it('acknowledges nothing when the packet filter fails, yet undoes it when its time comes', async () => {
     const stage = new Stage();
     stage.filterFails = true;
-    await stage.arm();
+    await stage.register();
     expect(stage.told).toMatchObject([{ refused: ['db'], requestId: 1 }]);
     await stage.guardian.tearDownAll();
     expect(stage.done).toContain('kill-process-group');
@@ -65,19 +65,19 @@ describe('the guardian', () => {
 
   it('keeps the earlier deadline when a renewal fails', async () => {
     const stage = new Stage();
-    await stage.arm();
+    await stage.register();
     stage.filterFails = true;
-    await stage.arm({ requestId: 2, downByMs: 9_000 });
+    await stage.register({ requestId: 2, downByMs: 9_000 });
     stage.nowMs = 1_351;
     stage.filterFails = false;
-    await stage.arm({ requestId: 3, downByMs: 9_500 });
+    await stage.register({ requestId: 3, downByMs: 9_500 });
     expect(stage.done).toContain('block-address');
     expect(stage.told.at(-1)).toMatchObject({ refused: ['db'], requestId: 3 });
   });
 
   it('kept waiting, finds what was renewed all the time, and leaves it up', async () => {
     const stage = new Stage();
-    await stage.arm();
+    await stage.register();
     stage.nowMs = 1_500;
     const renewals = [1_400, 1_450, 1_700].map((downByMs, i) =>
       stage.renewal({ requestId: 2 + i, downByMs }),
@@ -90,7 +90,7 @@ describe('the guardian', () => {
 
   it('takes down what was renewed until a moment that has passed as well', async () => {
     const stage = new Stage();
-    await stage.arm();
+    await stage.register();
     stage.nowMs = 1_500;
     const renewal = stage.renewal({ requestId: 2, downByMs: 1_450 });
     stage.guardian.hear([renewal]);
@@ -101,7 +101,7 @@ describe('the guardian', () => {
 
   it('heeds the earlier deadline again when the renewal that it heard fails', async () => {
     const stage = new Stage();
-    await stage.arm();
+    await stage.register();
     stage.nowMs = 1_500;
     stage.filterFails = true;
     const renewal = stage.renewal({ requestId: 2, downByMs: 9_000 });
@@ -120,8 +120,8 @@ describe('the guardian', () => {
       ({ kind: 'renew', requestId: 9, serveUntilMs: 1_600, downByMs: 1_650, subjects }) as const;
     const two = async () => {
       const stage = new Stage();
-      await stage.arm();
-      await stage.arm({ requestId: 2, group: 'web', epoch: 8, addresses: ['192.0.2.10'] });
+      await stage.register();
+      await stage.register({ requestId: 2, group: 'web', epoch: 8, addresses: ['192.0.2.10'] });
       stage.done.length = 0;
       return stage;
     };
@@ -135,7 +135,7 @@ describe('the guardian', () => {
       expect(stage.guardian.trouble(0)).toBeNull();
     });
 
-    it('does not renew what is not armed in this epoch, and says which', async () => {
+    it('does not renew what is not registered in this epoch, and says which', async () => {
       const stage = await two();
       await stage.guardian.receive(renewal(['db', 6], ['web', 8]));
       expect(stage.told.at(-1)).toMatchObject({ kind: 'renewed', refused: ['db'] });
@@ -168,7 +168,7 @@ describe('the guardian', () => {
 
     it('covers a group without an address although the packet filter fails', async () => {
       const stage = await two();
-      await stage.arm({ group: 'web', epoch: 8, addresses: [] });
+      await stage.register({ group: 'web', epoch: 8, addresses: [] });
       stage.filterFails = true;
       await stage.guardian.receive(renewal(['db', 7], ['web', 8]));
       expect(stage.told.at(-1)).toMatchObject({ kind: 'renewed', refused: ['db'] });
@@ -193,12 +193,12 @@ describe('the guardian', () => {
     stage.repeated = new Promise((resolve) => {
       end = resolve;
     });
-    await stage.arm();
+    await stage.register();
     stage.nowMs = 1_400;
-    await stage.arm({ requestId: 2, epoch: 7, downByMs: 2_000 }); // too late: it goes down
+    await stage.register({ requestId: 2, epoch: 7, downByMs: 2_000 }); // too late: it goes down
     while (stage.published.length === 0 || stage.told.at(-1)?.kind !== 'torn-down') await turn();
     await turn();
-    await stage.arm({ requestId: 3, epoch: 8, downByMs: 2_000 });
+    await stage.register({ requestId: 3, epoch: 8, downByMs: 2_000 });
     expect(stage.told.at(-1)).toEqual({ kind: 'renewed', refused: [], requestId: 3 });
     let isDown = false;
     const down = stage.guardian.tearDownAll().then(() => {
@@ -220,7 +220,7 @@ describe('the guardian', () => {
 
   it('undoes in the written order, and publishes before it unmounts', async () => {
     const stage = new Stage();
-    await stage.arm();
+    await stage.register();
     stage.done.length = 0;
     await stage.guardian.tearDownAll();
     expect(stage.done).toEqual([
@@ -235,7 +235,7 @@ describe('the guardian', () => {
   it('publishes nothing while a process resists, and the truth once it has given way', async () => {
     const stage = new Stage();
     stage.resisting.set('kill-process-group', 3);
-    await stage.arm();
+    await stage.register();
     stage.done.length = 0;
     await stage.guardian.tearDownAll();
     const kills = [
@@ -254,7 +254,7 @@ describe('the guardian', () => {
   it('never publishes what did not come true, and says what it was', async () => {
     const stage = new Stage();
     stage.resisting.set('kill-process-group', 1_000_000);
-    await stage.arm();
+    await stage.register();
     await stage.guardian.tearDownAll();
     expect(stage.published).toEqual([]);
     const last = stage.told.at(-1);
@@ -265,48 +265,48 @@ describe('the guardian', () => {
   it('does not let a mount that hangs keep the proof back', async () => {
     const stage = new Stage();
     stage.resisting.set('unmount-lazily', 1_000_000);
-    await stage.arm();
+    await stage.register();
     await stage.guardian.tearDownAll();
     expect(stage.published).toMatchObject([{ group: 'db', epoch: 7, secret: 's' }]);
   });
 
-  it('arms a newer epoch over an older one, but never the other way', async () => {
+  it('registers a newer epoch over an older one, but never the other way', async () => {
     const stage = new Stage();
-    await stage.arm({ epoch: 8 });
-    await stage.arm({ requestId: 2, epoch: 7 });
+    await stage.register({ epoch: 8 });
+    await stage.register({ requestId: 2, epoch: 7 });
     expect(stage.told).toMatchObject([
       { kind: 'renewed', refused: [] },
       { refused: ['db'], requestId: 2 },
     ]);
-    await stage.arm({ requestId: 3, epoch: 9 });
+    await stage.register({ requestId: 3, epoch: 9 });
     expect(stage.told.at(-1)).toMatchObject({ kind: 'renewed', refused: [], requestId: 3 });
   });
 
-  it('never arms an epoch again that it has torn down: its secret is out', async () => {
+  it('never registers an epoch again that it has torn down: its secret is out', async () => {
     const stage = new Stage();
-    await stage.arm();
+    await stage.register();
     await stage.guardian.tearDownAll();
     stage.nowMs = 1_001;
-    await stage.arm({ requestId: 2, downByMs: 9_000_000 });
+    await stage.register({ requestId: 2, downByMs: 9_000_000 });
     expect(stage.told.at(-1)).toMatchObject({ refused: ['db'], requestId: 2 });
-    await stage.arm({ requestId: 3, epoch: 8, downByMs: 9_000_000 });
+    await stage.register({ requestId: 3, epoch: 8, downByMs: 9_000_000 });
     expect(stage.told.at(-1)).toMatchObject({ kind: 'renewed', refused: [], requestId: 3 });
   });
 
-  it('disarmed, has nothing to undo, and does not arm that epoch again', async () => {
+  it('unregistered, has nothing to undo, and does not register that epoch again', async () => {
     const stage = new Stage();
-    await stage.arm();
-    await stage.guardian.receive({ kind: 'disarm', group: 'db', epoch: 7 });
+    await stage.register();
+    await stage.guardian.receive({ kind: 'unregister', group: 'db', epoch: 7 });
     await stage.guardian.tearDownAll();
     expect(stage.published).toEqual([]);
-    await stage.arm({ requestId: 3 });
+    await stage.register({ requestId: 3 });
     expect(stage.told.at(-1)).toMatchObject({ refused: ['db'], requestId: 3 });
   });
 
-  it('a disarm of an older epoch leaves the newer one armed', async () => {
+  it('an unregister of an older epoch leaves the newer one registered', async () => {
     const stage = new Stage();
-    await stage.arm({ epoch: 8 });
-    await stage.guardian.receive({ kind: 'disarm', group: 'db', epoch: 7 });
+    await stage.register({ epoch: 8 });
+    await stage.guardian.receive({ kind: 'unregister', group: 'db', epoch: 7 });
     await stage.guardian.tearDownAll();
     expect(stage.published).toMatchObject([{ epoch: 8 }]);
   });
@@ -314,40 +314,40 @@ describe('the guardian', () => {
   it('one group that resists does not hold up another', async () => {
     const stage = new Stage();
     stage.resisting.set('kill-process-group', 1_000_000);
-    await stage.arm();
+    await stage.register();
     const silent = ITEMS.filter((item) => item.kind === 'block-address');
-    await stage.arm({ group: 'web', teardown: silent, secret: 'w' });
+    await stage.register({ group: 'web', teardown: silent, secret: 'w' });
     await stage.guardian.tearDownAll();
     expect(stage.published).toMatchObject([{ group: 'web', secret: 'w' }]);
   });
 });
 
 describe('the silence of an address', () => {
-  const disarm = { kind: 'disarm', group: 'db', epoch: 7 } as const;
+  const unregister = { kind: 'unregister', group: 'db', epoch: 7 } as const;
 
   it('ends when its group was stopped in order, or torn down', async () => {
     const stopped = new Stage();
-    await stopped.arm();
-    await stopped.guardian.receive(disarm);
+    await stopped.register();
+    await stopped.guardian.receive(unregister);
     await stopped.guardian.tearDownAll();
     expect(stopped.forgotten).toEqual(['192.0.2.9']);
     const torn = new Stage();
-    await torn.arm();
+    await torn.register();
     await torn.guardian.tearDownAll();
     expect(torn.forgotten).toEqual(['192.0.2.9']);
   });
 
-  it('stays after a tear-down until the daemon, which lives, disarms the group', async () => {
+  it('stays after a tear-down until the daemon, which lives, unregisters the group', async () => {
     const stage = new Stage();
-    await stage.arm();
+    await stage.register();
     stage.nowMs = 1_400;
     const later = { serveUntilMs: 2_300, downByMs: 2_350 };
-    await stage.arm({ requestId: 2, group: 'web', addresses: [], ...later });
+    await stage.register({ requestId: 2, group: 'web', addresses: [], ...later });
     while (!stage.told.some(({ kind }) => kind === 'torn-down')) await turn();
     await turn();
     expect(stage.forgotten).toEqual([]);
     // The daemon has silenced and removed the address itself by then, and so guarded it anew.
-    await stage.guardian.receive(disarm);
+    await stage.guardian.receive(unregister);
     await turn();
     expect(stage.forgotten).toEqual(['192.0.2.9']);
   });
@@ -355,17 +355,17 @@ describe('the silence of an address', () => {
   it('stays while this machine still has the address', async () => {
     const stage = new Stage();
     stage.here.add('192.0.2.9');
-    await stage.arm();
-    await stage.guardian.receive(disarm);
+    await stage.register();
+    await stage.guardian.receive(unregister);
     await stage.guardian.tearDownAll();
     expect(stage.forgotten).toEqual([]);
   });
 
   it('stays for a group that came back before the machine was asked', async () => {
     const stage = new Stage();
-    await stage.arm();
+    await stage.register();
     await stage.guardian.receive(
-      disarm,
+      unregister,
       stage.message({ epoch: 8 }),
       stage.renewal({ requestId: 3, epoch: 8 }),
     );
@@ -381,16 +381,16 @@ describe('what the watchdog is told', () => {
   it('nothing is owned, or every lease is held: all is well (pain 24: a watchdog resets a healthy node)', async () => {
     const stage = new Stage();
     expect(stage.guardian.trouble(GRACE_MS)).toBeNull();
-    await stage.arm();
+    await stage.register();
     expect(stage.guardian.trouble(GRACE_MS)).toBeNull();
-    await stage.guardian.receive({ kind: 'disarm', group: 'db', epoch: 7 });
+    await stage.guardian.receive({ kind: 'unregister', group: 'db', epoch: 7 });
     stage.nowMs = 1_000_000;
     expect(stage.guardian.trouble(GRACE_MS)).toBeNull();
   });
 
   it('what ran out and is down is no trouble', async () => {
     const stage = new Stage();
-    await stage.arm();
+    await stage.register();
     stage.nowMs = 2_000;
     await stage.guardian.tearDownAll();
     stage.nowMs = 1_000_000;
@@ -401,7 +401,7 @@ describe('what the watchdog is told', () => {
   it('what resists is, as soon as the grace is over, and for ever if it stays', async () => {
     const stage = new Stage();
     stage.resisting.set('kill-process-group', 1_000_000);
-    await stage.arm();
+    await stage.register();
     await stage.guardian.tearDownAll();
     stage.nowMs = 1_350 + GRACE_MS;
     expect(stage.guardian.trouble(GRACE_MS)).toBeNull();
@@ -410,7 +410,7 @@ describe('what the watchdog is told', () => {
       'group db epoch 7 had to be down: kill-process-group',
     );
     // A newer epoch that ends well does not excuse the older one.
-    await stage.arm({ epoch: 8, downByMs: 9_000 });
+    await stage.register({ epoch: 8, downByMs: 9_000 });
     stage.resisting.clear();
     await stage.guardian.tearDownAll();
     expect(stage.guardian.trouble(GRACE_MS)).toContain('epoch 7');
@@ -418,7 +418,7 @@ describe('what the watchdog is told', () => {
 
   it('what nobody looked at in time is', async () => {
     const stage = new Stage();
-    await stage.arm();
+    await stage.register();
     stage.nowMs = 1_351 + GRACE_MS;
     expect(stage.guardian.trouble(GRACE_MS)).toContain('it is not down yet');
   });
@@ -426,7 +426,7 @@ describe('what the watchdog is told', () => {
   it('a mount that hangs is not: the disk is fenced', async () => {
     const stage = new Stage();
     stage.resisting.set('unmount-lazily', 1_000_000);
-    await stage.arm();
+    await stage.register();
     await stage.guardian.tearDownAll();
     expect(stage.guardian.trouble(-Infinity)).toBeNull();
   });

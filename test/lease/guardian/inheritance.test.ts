@@ -1,23 +1,23 @@
 /** How long a guardian keeps a group between two daemons. `succession.ts` only carries the messages. */
 import { expect, it } from 'vitest';
 import { LONGEST_STAY_MS } from '../../../src/lease/guardian/messages.ts';
-import { untilUnarmed } from '../../../src/lease/guardian/succession.ts';
-import { type Arm, Stage } from './support/stage.ts';
+import { untilUnregistered } from '../../../src/lease/guardian/succession.ts';
+import { type Register, Stage } from './support/stage.ts';
 
 const EXTENDED = { serveUntilMs: 11_000, downByMs: 11_050, handover: 'text' };
 const DISARMED = { ...EXTENDED, serveUntilMs: 3_600_000, downByMs: 3_600_050 };
 
 /** Its daemon ends at 1000 ms. */
-async function withoutDaemon(fields: Partial<Arm>): Promise<Stage> {
+async function withoutDaemon(fields: Partial<Register>): Promise<Stage> {
   const stage = new Stage();
-  await stage.arm(fields);
+  await stage.register(fields);
   expect(stage.guardian.keepForNextDaemon()).toBe(true);
   return stage;
 }
 
 function successorOf({ guardian }: Stage): Stage {
   const next = new Stage();
-  for (const arm of guardian.groups) next.guardian.inherit(arm);
+  for (const register of guardian.groups) next.guardian.inherit(register);
   return next;
 }
 
@@ -30,7 +30,7 @@ async function keptAt(stage: Stage, nowMs: number): Promise<readonly string[]> {
 
 it('a guardian without any handover waits for no daemon', async () => {
   const stage = new Stage();
-  await stage.arm();
+  await stage.register();
   expect(stage.guardian.keepForNextDaemon()).toBe(false);
 });
 
@@ -53,9 +53,9 @@ it('daemons that crash before they adopt the group do not prolong its stay', asy
   expect(await keptAt(next, 1_000 + LONGEST_STAY_MS)).toEqual([]);
 });
 
-it('a group that the new daemon has armed stays for its whole lease', async () => {
+it('a group that the new daemon has registered stays for its whole lease', async () => {
   const next = successorOf(await withoutDaemon(DISARMED));
-  await next.arm(DISARMED);
+  await next.register(DISARMED);
   expect(await keptAt(next, DISARMED.serveUntilMs)).toEqual(['db']);
 });
 
@@ -79,7 +79,7 @@ it('a guardian keeps its group until it is overtaken, and no longer', async () =
   const after = async () => {
     if (kept.push(guardian.groups.length) > 2) throw new Error('it still waits');
   };
-  await untilUnarmed(guardian, { ...clock, after }, () => kept.length === 2);
+  await untilUnregistered(guardian, { ...clock, after }, () => kept.length === 2);
   expect(kept).toEqual([1, 1]);
   expect(guardian.groups).toEqual([]);
 });

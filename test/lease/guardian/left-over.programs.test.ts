@@ -53,17 +53,17 @@ async function undone(): Promise<{ readonly status: unknown; readonly words: str
   return { status, words: said };
 }
 
-it('is written before the acknowledgement, and gone with the disarming', async () => {
+it('is written before the acknowledgement, and gone with the unregistering', async () => {
   guardian.grant({ teardown: [killing(victim)] });
-  await guardian.armed(1);
+  await guardian.registered(1);
   expect(groups()).toEqual([{ group: 'db', epoch: 7, teardown: [killing(victim)] }]);
-  guardian.send({ kind: 'disarm', group: 'db', epoch: 7 });
-  await until(() => isDeepStrictEqual(groups(), []), { what: 'it is disarmed' });
+  guardian.send({ kind: 'unregister', group: 'db', epoch: 7 });
+  await until(() => isDeepStrictEqual(groups(), []), { what: 'it is unregistered' });
 });
 
 it('is taken down when the guardian was killed as well', async () => {
   guardian.grant({ teardown: [killing(victim)] });
-  await guardian.armed(1);
+  await guardian.registered(1);
   process.kill(guardian.pid, 'SIGKILL');
   await guardian.ended;
   expect(isAlive(victim.mark.pid)).toBe(true);
@@ -76,7 +76,7 @@ it('is taken down when the guardian was killed as well', async () => {
 
 it('is left to a guardian that is still at work', async () => {
   guardian.grant({ teardown: [killing(victim)] });
-  await guardian.armed(1);
+  await guardian.registered(1);
   const done = undone();
   guardian.closePipe();
   const { status, words } = await done;
@@ -87,7 +87,7 @@ it('is left to a guardian that is still at work', async () => {
 
 it('stays, and is said, while something cannot be undone', async () => {
   guardian.grant({ teardown: [IMPOSSIBLE, killing(victim)] });
-  await guardian.armed(1);
+  await guardian.registered(1);
   process.kill(guardian.pid, 'SIGKILL');
   await guardian.ended;
   const { status, words } = await undone();
@@ -98,7 +98,7 @@ it('stays, and is said, while something cannot be undone', async () => {
   expect(existsSync(path)).toBe(true);
 });
 
-it('is nothing where no guardian was ever armed; what cannot be read is said', async () => {
+it('is nothing where no guardian was ever registered; what cannot be read is said', async () => {
   expect(await undone()).toEqual({ status: 0, words: '' });
   writeFileSync(path, '{');
   const { status, words } = await undone();

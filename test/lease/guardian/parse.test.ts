@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { parseMessage } from '../../../src/lease/guardian/parse.ts';
-import { arm } from './support/guardian-process.ts';
+import { register } from './support/guardian-process.ts';
 
-const whole = arm({
+const whole = register({
   teardown: [
     { kind: 'kill-process-group', pid: 2, startTicks: 3 },
     { kind: 'unmount-lazily', path: '/srv' },
@@ -14,8 +14,8 @@ const whole = arm({
 describe('a line on the pipe', () => {
   it('that was written by the daemon is read as it was meant', () => {
     expect(parseMessage(JSON.stringify(whole))).toEqual(whole);
-    const disarm = { kind: 'disarm', group: 'db', epoch: 7 } as const;
-    expect(parseMessage(JSON.stringify(disarm))).toEqual(disarm);
+    const unregister = { kind: 'unregister', group: 'db', epoch: 7 } as const;
+    expect(parseMessage(JSON.stringify(unregister))).toEqual(unregister);
   });
 
   it('that lacks anything is not read', () => {

@@ -41,9 +41,9 @@ async function tearingDown(
       done.push(name);
     },
   });
-  const arm = new Stage().message({ teardown, downByMs: clock.now() + 1 });
-  await guardian.receive(arm);
-  guardian.tearDown(arm);
+  const register = new Stage().message({ teardown, downByMs: clock.now() + 1 });
+  await guardian.receive(register);
+  guardian.tearDown(register);
   return { clock, done, trouble: () => guardian.trouble(GRACE_MS) };
 }
 

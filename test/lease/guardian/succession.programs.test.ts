@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { Guardian } from '../../../src/lease/guardian/guardian.ts';
-import type { ArmedGroup } from '../../../src/lease/guardian/messages.ts';
+import type { RegisteredGroup } from '../../../src/lease/guardian/messages.ts';
 import { inheritGroups, offerGroups } from '../../../src/lease/guardian/succession.ts';
 import { monotonicClock as clock } from '../../../src/linux/clock.ts';
 import { until } from '../../tools/until.ts';
@@ -32,16 +32,16 @@ function aGuardian() {
   return { guardian, proven };
 }
 
-function armed(group: string): ArmedGroup {
+function registered(group: string): RegisteredGroup {
   const ends = { serveUntilMs: clock.now() + 600_000, downByMs: clock.now() + 601_000 };
   const lists = { addresses: [], teardown: [], publishTo: [] };
-  return { kind: 'arm', group, epoch: 1, secret: 's', ...ends, ...lists };
+  return { kind: 'register', group, epoch: 1, secret: 's', ...ends, ...lists };
 }
 
 test('the next guardian gets the groups with a handover, and the old one tears the others down', async () => {
   const [old, next] = [aGuardian(), aGuardian()];
-  const kept = { ...armed('kept'), handover: 'text' };
-  await old.guardian.receive(kept, armed('other'));
+  const kept = { ...registered('kept'), handover: 'text' };
+  await old.guardian.receive(kept, registered('other'));
   expect(old.guardian.keepForNextDaemon()).toBe(true);
   const { promise, resolve: listening } = Promise.withResolvers<void>();
   const offer = { path, clock, listening, found: nothing, isOvertaken: () => false };
@@ -61,7 +61,7 @@ test.each([
   ['comes with an unknown message is left to the old guardian', '{"kind":"later"}\n', []],
 ])('a group that %s', async (_, more, tornDown) => {
   const server = createServer((socket) =>
-    socket.resume().end(`${JSON.stringify(armed('g'))}\n${more}\n`),
+    socket.resume().end(`${JSON.stringify(registered('g'))}\n${more}\n`),
   );
   await once(server.listen(path), 'listening');
   const { guardian, proven } = aGuardian();
@@ -81,7 +81,7 @@ async function aProcess(): Promise<GuardianProcess> {
 async function aProcessWithAHandover(): Promise<GuardianProcess> {
   const old = await aProcess();
   old.grant({ handover: 'text' });
-  await old.armed(1);
+  await old.registered(1);
   return old;
 }
 

@@ -14,8 +14,8 @@ it('the next guardian gets the deadline and holds the monitor', async () => {
   const path = join(directory, 'socket');
   const noGroups = { groups: [], release: () => [] } as unknown as Guardian;
   const [old, next] = [aGuard(), aGuard()];
-  old.arm(Date.now() + 600_000);
-  const { armed } = old.guard;
+  old.register(Date.now() + 600_000);
+  const { registered } = old.guard;
   const { promise, resolve: listening } = Promise.withResolvers<void>();
   await Promise.all([
     offerGroups(noGroups, {
@@ -28,14 +28,14 @@ it('the next guardian gets the deadline and holds the monitor', async () => {
     }),
     promise.then(() => inheritGroups(noGroups, path, next.log, next.guard)),
   ]);
-  expect([old.guard.armed, next.guard.armed]).toEqual([[], armed]);
+  expect([old.guard.registered, next.guard.registered]).toEqual([[], registered]);
   expect(next.holdMonitor).toHaveBeenCalled();
 });
 
 it('waits for no successor after systemd has removed the socket', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'holdfast-next-'));
-  const { guard, arm } = aGuard();
-  arm(0);
+  const { guard, register } = aGuard();
+  register(0);
   const after = vi.fn(async () => rmSync(directory, { recursive: true }));
   await offerGroups({ groups: [] } as unknown as Guardian, {
     path: join(directory, 'socket'),
@@ -46,5 +46,5 @@ it('waits for no successor after systemd has removed the socket', async () => {
     isOvertaken: () => false,
   });
   expect(after).toHaveBeenCalledOnce();
-  expect(guard.armed).toHaveLength(1);
+  expect(guard.registered).toHaveLength(1);
 });

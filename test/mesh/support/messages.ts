@@ -68,7 +68,7 @@ export function everyRaftMessage(pair: Pair): readonly RaftMessage[] {
 
 export function everyCommand(): readonly Command[] {
   const guard = { group: 'db', expectedEpoch: 0xffff_ffff };
-  const stamps = [
+  const timings = [
     { phase: 'detect', node: 'a', startedMs: 1.5, durationMs: 200.25, incarnation: 5 },
   ] as const;
   return [
@@ -117,15 +117,15 @@ export function everyCommand(): readonly Command[] {
         detail: 'refused on both',
       },
       leaseRemainderMs: 12.5,
-      stamps,
+      timings,
     },
     { ...guard, kind: 'release', to: null, reason: 'move', by: 'operator' },
-    { ...guard, kind: 'pledge', node: 'b', secretHash: 'ab'.repeat(32) },
+    { ...guard, kind: 'teardown-hash', node: 'b', secretHash: 'ab'.repeat(32) },
     { ...guard, kind: 'stopped', node: 'b', clean: false, proof: 'guardian', secret: 'cd' },
     { ...guard, kind: 'fenced', node: 'b', disk: 'naa.6001405' },
     { ...guard, kind: 'power-fenced', node: 'b', bootId: 'f00d' },
-    { ...guard, kind: 'serving', node: 'b', stamps },
-    { ...guard, kind: 'report', node: 'c', stamps },
+    { ...guard, kind: 'serving', node: 'b', timings },
+    { ...guard, kind: 'report', node: 'c', timings },
     {
       ...guard,
       kind: 'repair',
@@ -198,7 +198,7 @@ export function everyCommand(): readonly Command[] {
       change: 'join',
       node: 'b',
       evidence: { kind: 'boot', observer: 'a', perInterconnectMs: {}, detail: '' },
-      stamps: [],
+      timings: [],
     },
     { kind: 'start-generation', volume: 'v', expectedGeneration: 1 },
     { kind: 'file-lock', volume: 'shared', epoch: 3, request: aRequest({ verb: 'wait' }, 1) },
@@ -252,8 +252,8 @@ export function heartbeat(from: NodeId, sequence: number): Heartbeat {
     ],
     level: 1,
     lateMs: 0.125,
-    fitness: [
-      { group: 'db', fit: false, code: 'NODE_NOT_ELIGIBLE', ageMs: Number.POSITIVE_INFINITY },
+    preflight: [
+      { group: 'db', eligible: false, code: 'NODE_NOT_ELIGIBLE', ageMs: Number.POSITIVE_INFINITY },
     ],
     groups: [{ group: 'db', epoch: 3, state: 'serving' }],
   };

@@ -22,10 +22,10 @@ import {
 } from '../support/messages.ts';
 
 const PAIR = { from: 'a', to: 'b' };
-const STAMP = { incarnation: 2 ** 53 - 1, sequence: 3 };
+const TIMING = { incarnation: 2 ** 53 - 1, sequence: 3 };
 
 function roundTrip(carried: Carried): unknown {
-  const envelope = readEnvelope(encodeFrame(carried, STAMP));
+  const envelope = readEnvelope(encodeFrame(carried, TIMING));
   return envelope.ok ? readCarried(envelope.value) : envelope;
 }
 
@@ -66,7 +66,7 @@ const COMMAND_KINDS: Readonly<Record<Command['kind'], true>> = {
   'delete-group': true,
   assign: true,
   release: true,
-  pledge: true,
+  'teardown-hash': true,
   stopped: true,
   fenced: true,
   'power-fenced': true,
@@ -145,7 +145,10 @@ describe('codec', () => {
   });
 
   test('bytes come back as a copy of their own', () => {
-    const frame = encodeFrame({ kind: 'raft', message: everyRaftMessage(PAIR)[4] as never }, STAMP);
+    const frame = encodeFrame(
+      { kind: 'raft', message: everyRaftMessage(PAIR)[4] as never },
+      TIMING,
+    );
     const envelope = readEnvelope(Buffer.from(frame));
     const carried = envelope.ok ? readCarried(envelope.value) : envelope;
     frame.fill(0);

@@ -25,7 +25,7 @@ const save = (to = file()) =>
   });
 
 beforeEach(async () => {
-  const { clusterId } = await here.daemon.basis();
+  const { clusterId } = await here.daemon.snapshot();
   writeFileSync(config(), EXAMPLE.replace(/^cluster: .*/m, `cluster: ${clusterId}`));
 });
 
@@ -35,7 +35,7 @@ it('replaces an older backup with a private file, and no other file', async () =
   await save();
   expect(statSync(file()).mode & 0o777).toBe(0o600);
   await expect(save(config())).rejects.toThrow(/BACKUP_UNWRITABLE.*not a backup/);
-  const { state } = here.daemon.planBasis;
+  const { state } = here.daemon.planSnapshot;
   expect(await readBackup(file())).toMatchObject({ state, config: readFileSync(config(), 'utf8') });
 });
 
@@ -99,7 +99,7 @@ it.each([
 });
 
 it('a restored cluster refuses all old keys, and assumes nothing about the data', () => {
-  const { state: old } = here.daemon.planBasis;
+  const { state: old } = here.daemon.planSnapshot;
   const members = membersInOrder(old).map(({ member }) => member);
   const founding = {
     founder: { ...assertDefined(members[0], 'a member'), peerId: 'new' },

@@ -163,9 +163,9 @@ describe('a command', () => {
   });
 
   it.each([
-    [['--group', 'ledger'], 'stops ledger; then a fit node starts everything again,'],
-    [['node1'], 'stops the groups of node1; then a fit node starts everything again,'],
-    [['--cluster'], 'then a fit node starts everything again,'],
+    [['--group', 'ledger'], 'stops ledger; then an eligible node starts everything again,'],
+    [['node1'], 'stops the groups of node1; then an eligible node starts everything again,'],
+    [['--cluster'], 'then an eligible node starts everything again,'],
     [['--group', 'ledger', '--resource', 'app'], 'moves ledger to another node, and starts app'],
   ])('maintenance of %j says what a stop will do', async (subject, words) => {
     expect((await ask('maintenance', ...subject)).stdout).toContain(words);

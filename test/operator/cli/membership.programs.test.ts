@@ -15,8 +15,8 @@ import { FramedStream } from '../../../src/mesh/libp2p/framed-stream.ts';
 import {
   encodeReply,
   type JoinGrant,
-  MAX_WISH_BYTES,
-  readWish,
+  MAX_REQUEST_BYTES,
+  readRequest,
 } from '../../../src/mesh/wire/join-protocol.ts';
 import { encodeToken, type JoinToken, oneTimeKey } from '../../../src/mesh/wire/join-token.ts';
 import { freeEndpoints } from '../../tools/demo/loopback.ts';
@@ -299,11 +299,11 @@ describe('joining', () => {
       onStream: () => undefined,
       onJoin: (stream) => {
         const answer = (frame: Uint8Array): void => {
-          const wish = readWish(frame);
-          if (!wish.ok) throw new Error('no wish');
+          const request = readRequest(frame);
+          if (!request.ok) throw new Error('no request');
           asked += 1;
           admitted();
-          const { node, peerId, addresses } = wish.value;
+          const { node, peerId, addresses } = request.value;
           const grant: JoinGrant = {
             clusterId: 'lab',
             node,
@@ -315,7 +315,7 @@ describe('joining', () => {
           lane.send(encodeReply(success(grant)));
         };
         const lane = new FramedStream(stream);
-        void lane.read(MAX_WISH_BYTES, answer);
+        void lane.read(MAX_REQUEST_BYTES, answer);
       },
     });
     await endpoint.start();

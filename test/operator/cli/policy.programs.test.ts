@@ -57,15 +57,15 @@ describe('plan', () => {
     const { code, stdout } = await ask('plan', '--if', 'n1 dies');
     expect(code).toBe(0);
     expect(stdout).toContain('1. web goes from n1 to n2, as failover\n   because: ');
-    expect(stdout).toContain('   n3: fit');
+    expect(stdout).toContain('   n3: eligible');
     expect(stdout).toContain('in the end:\n  web: n2\n');
-    expect(verbs()).toEqual(['basis']);
+    expect(verbs()).toEqual(['snapshot']);
   });
 
   it('of what is not understood is a matter of usage', async () => {
     const { code, stderr } = await ask('plan', '--if', 'the roof burns');
     expect(code).toBe(2);
-    expect(stderr).toContain('BAD_SUPPOSITION');
+    expect(stderr).toContain('BAD_SCENARIO');
   });
 
   it('answers without a daemon from what was kept', async () => {
@@ -112,9 +112,9 @@ describe('defined groups', () => {
   function define(text: string) {
     const { wanted, faults } = checkGroupsFile('f', text, ['node1', 'node2', 'node3']);
     if (wanted === null) throw new Error(JSON.stringify(faults));
-    const empty = { ...here.daemon.planBasis.state, groups: {} };
+    const empty = { ...here.daemon.planSnapshot.state, groups: {} };
     const { state } = tryChanges(empty, changesFor(empty, { ...wanted, prune: false }, 'ada'));
-    here.daemon.planBasis = { ...here.daemon.planBasis, state };
+    here.daemon.planSnapshot = { ...here.daemon.planSnapshot, state };
     return wanted.groups;
   }
 
@@ -164,7 +164,7 @@ describe('defined groups', () => {
     expect(answer).toMatch(/old-secret.*new-secret/);
     const forReader = writerFor('read-only');
     expect(forReader(JSON.parse(answer))).not.toContain('secret');
-    here.daemon.planBasis = JSON.parse(forReader(here.daemon.planBasis));
+    here.daemon.planSnapshot = JSON.parse(forReader(here.daemon.planSnapshot));
     const { stdout } = await ask('show');
     expect(stdout).toMatch(/^# Only admins.*WORD: \(hidden\)/s);
     expect((await ask('apply', '-f', file('g.yaml', stdout))).code).toBe(5);
@@ -273,11 +273,11 @@ describe('apply', () => {
 
 it('unmove says where the group stays, and which preference is gone', async () => {
   expect((await ask('unmove', 'web')).stdout).toBe('web has no preference from a move.\n');
-  const basis = structuredClone(here.daemon.planBasis);
-  Object.assign(basis.state.groups['web'] ?? {}, {
+  const snapshot = structuredClone(here.daemon.planSnapshot);
+  Object.assign(snapshot.state.groups['web'] ?? {}, {
     locationPreference: { node: 'n1', expiresAtMs: 1, by: 'ada' },
   });
-  here.daemon.planBasis = basis;
+  here.daemon.planSnapshot = snapshot;
   expect((await ask('unmove', 'web')).stdout).toBe(
     'web stays on n1. The preference for n1 is removed.\n',
   );
@@ -302,13 +302,13 @@ describe('standby', () => {
   it('says what the node still owns when it takes too long', async () => {
     here.daemon.clusterStatus = {
       ...QUORATE,
-      groups: QUORATE.groups.map((one) => ({ ...one, why: 'NO_FIT_NODE: node3: in standby' })),
+      groups: QUORATE.groups.map((one) => ({ ...one, why: 'NO_ELIGIBLE_NODE: node3: in standby' })),
     };
     const { code, stderr } = await ask('standby', 'node2', '--timeout', '500ms');
     expect(code).toBe(6);
-    expect(stderr).toContain('ledger (NO_FIT_NODE: node3: in standby)');
+    expect(stderr).toContain('ledger (NO_ELIGIBLE_NODE: node3: in standby)');
     expect(stderr.split('\n').filter((line) => line.startsWith('node2 still owns'))).toEqual([
-      'node2 still owns ledger (NO_FIT_NODE: node3: in standby)',
+      'node2 still owns ledger (NO_ELIGIBLE_NODE: node3: in standby)',
     ]);
     const { stderr: silent } = await ask('--json', 'standby', 'node2', '--timeout', '500ms');
     expect(silent).not.toContain('still owns');
@@ -342,13 +342,13 @@ describe('reboot', () => {
     [{ end: 'failed', detail: 'no systemd' }, 1, 'failed, no systemd'],
     [{ end: 'cancelled', detail: 'by ada' }, 1, 'cancelled, by ada'],
   ] as const)('says how it has ended, without the history: %j', async (lastReboot, code, words) => {
-    const { planBasis } = here.daemon;
-    const { state } = planBasis;
+    const { planSnapshot } = here.daemon;
+    const { state } = planSnapshot;
     const rebooted = { ...assertDefined(state.members['n3'], 'a member'), lastReboot };
     const members = { ...state.members, n3: rebooted };
-    here.daemon.planBasis = { ...planBasis, state: { ...state, members, history: [] } };
+    here.daemon.planSnapshot = { ...planSnapshot, state: { ...state, members, history: [] } };
     const ended = await ask('reboot', 'n3');
     expect(ended.stdout + ended.stderr).toContain(words);
-    expect([ended.code, verbs()]).toEqual([code, ['reboot', 'basis']]);
+    expect([ended.code, verbs()]).toEqual([code, ['reboot', 'snapshot']]);
   });
 });

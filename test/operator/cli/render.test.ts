@@ -9,7 +9,7 @@ import { type Terminal, terminalOf } from '../../../src/operator/cli/terminal.ts
 import { whenText } from '../../../src/operator/cli/watch.ts';
 import { layoutPhases } from '../../../src/operator/explain/chart/timeline-chart.ts';
 import { INQUORATE, QUORATE, withVerdict } from '../server/fake-daemon.ts';
-import { HISTORY, STAMPS, TIMELINE } from '../server/fake-history.ts';
+import { HISTORY, TIMELINE, TIMINGS } from '../server/fake-history.ts';
 
 const plain: Terminal = { width: 80, colour: false, unicode: true, wraps: false };
 
@@ -234,7 +234,7 @@ ledger  epoch 6  failover from node1 to node2  358 ms in all
   });
 
   it('on a console without block characters', () => {
-    const chart = renderChart({ ...plain, unicode: false }, STAMPS);
+    const chart = renderChart({ ...plain, unicode: false }, TIMINGS);
     expect(chart.join('')).toMatch(/^[\x20-\x7e]+$/);
     expect(chart[5]).toContain('|');
   });
@@ -242,19 +242,19 @@ ledger  epoch 6  failover from node1 to node2  358 ms in all
   it('fits into the width of the terminal, whatever the durations are', () => {
     for (const width of [40, 60, 80, 160]) {
       for (const factor of [0.001, 1, 1_000]) {
-        const stamps = STAMPS.map((stamp) => ({
-          ...stamp,
-          durationMs: stamp.durationMs * factor,
-          startedMs: stamp.startedMs * factor,
+        const timings = TIMINGS.map((timing) => ({
+          ...timing,
+          durationMs: timing.durationMs * factor,
+          startedMs: timing.startedMs * factor,
         }));
-        const longest = Math.max(...renderChart({ ...plain, width }, stamps).map((l) => l.length));
+        const longest = Math.max(...renderChart({ ...plain, width }, timings).map((l) => l.length));
         expect(longest).toBeLessThanOrEqual(Math.max(width, 46));
       }
     }
   });
 
   it('never compares the clocks of two nodes: the owner goes on where the leader ended', () => {
-    const bars = layoutPhases(STAMPS);
+    const bars = layoutPhases(TIMINGS);
     expect(bars.map(({ phase, offsetMs }) => [phase, offsetMs])).toEqual([
       ['detect', 0],
       ['elect', 204],
@@ -268,14 +268,14 @@ ledger  epoch 6  failover from node1 to node2  358 ms in all
   });
 
   it('nor two lives of one node', () => {
-    const [detect, , , fence] = STAMPS;
-    if (detect === undefined || fence === undefined) throw new Error('the fixture has stamps');
+    const [detect, , , fence] = TIMINGS;
+    if (detect === undefined || fence === undefined) throw new Error('the fixture has timings');
     const bars = layoutPhases([detect, { ...fence, node: 'node3', incarnation: 99 }]);
     expect(bars[1]?.offsetMs).toBe(detect.durationMs);
   });
 
   it('of nothing is a sentence', () => {
-    expect(renderTimeline(plain, { ...TIMELINE, stamps: [], evidence: '' })).toEqual([
+    expect(renderTimeline(plain, { ...TIMELINE, timings: [], evidence: '' })).toEqual([
       'ledger  epoch 6  failover from node1 to node2  358 ms in all',
       '  no phase was measured',
     ]);
@@ -288,7 +288,7 @@ describe('history', () => {
     const atMs = new Date(2026, 11, 8, 3, 5, 9).getTime();
     const short = HISTORY.map((entry) => ({
       ...entry,
-      stamps: entry.stamps.slice(0, 3),
+      timings: entry.timings.slice(0, 3),
       ...(entry.group === null ? {} : { atMs }),
     }));
     expect(`\n${renderHistory(plain, short).join('\n')}\n`).toBe(`

@@ -49,8 +49,8 @@ beforeEach(() => {
 });
 
 it('holds log, trace, state and history, but no secret, not even a quoted one', async () => {
-  const { planBasis, clusterStatus } = here.daemon;
-  here.daemon.planBasis = { ...planBasis, state: { ...planBasis.state, groups: { web } } };
+  const { planSnapshot, clusterStatus } = here.daemon;
+  here.daemon.planSnapshot = { ...planSnapshot, state: { ...planSnapshot.state, groups: { web } } };
   here.daemon.clusterStatus = { ...clusterStatus, why: 'it said SESAME-variable' };
   await write();
   for (const name of [TRACE, 'log.txt', 'state.json', 'history.json', 'configuration.json'])

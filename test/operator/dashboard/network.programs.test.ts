@@ -202,7 +202,7 @@ describe('an account', () => {
     [404, '/v1/invitations', {}],
     [404, '/v1/members/node1/role', { role: 'leaving' }],
     [404, '/v1/apply', { prune: true }],
-    [404, '/v1/plan/basis', undefined],
+    [404, '/v1/plan/snapshot', undefined],
     [404, '/v1/groups', undefined],
     [404, '/metrics', undefined],
     [404, '/v1/groups/web/../ledger/move', {}],

@@ -23,8 +23,8 @@ describe('the chart', () => {
     ]);
     fc.assert(
       fc.property(fc.double({ min: 0, max: 1e7, noNaN: true }), (durationMs) => {
-        const stamps = TIMELINE.stamps.slice(0, 1).map((stamp) => ({ ...stamp, durationMs }));
-        const { ticks, endMs } = timelineChart({ ...TIMELINE, stamps });
+        const timings = TIMELINE.timings.slice(0, 1).map((timing) => ({ ...timing, durationMs }));
+        const { ticks, endMs } = timelineChart({ ...TIMELINE, timings });
         expect(ticks.length).toBeGreaterThan(1);
         expect(ticks.length).toBeLessThanOrEqual(7);
         for (const { atMs } of ticks) expect(atMs).toBeLessThanOrEqual(endMs);
@@ -69,7 +69,7 @@ describe('the picture', () => {
   });
 
   it('of nothing says so', () => {
-    const svg = timelineSvg({ ...TIMELINE, stamps: [] });
+    const svg = timelineSvg({ ...TIMELINE, timings: [] });
     expect(svg).toContain('no phase was measured');
   });
 });

@@ -17,7 +17,7 @@ const line = (index: number, change: Partial<HistoryEntry>): HistoryEntry => ({
   from: null,
   reason: null,
   evidence: null,
-  stamps: [],
+  timings: [],
   detail: '',
   ...change,
 });
@@ -77,12 +77,12 @@ describe('why a group', () => {
 
   it('answered late, although every phase was short: what lies between them is told', () => {
     const on = { node: 'node2', incarnation: 1 };
-    const stamps = [
+    const timings = [
       { ...on, phase: 'fence', startedMs: 100, durationMs: 40 },
       { ...on, phase: 'mount', startedMs: 120, durationMs: 80 },
       { ...on, phase: 'address', startedMs: 4_500, durationMs: 10 },
     ] as const;
-    const history = HISTORY.map((one) => (one.event === 'serving' ? { ...one, stamps } : one));
+    const history = HISTORY.map((one) => (one.event === 'serving' ? { ...one, timings } : one));
     const words = told(whyGroup(QUORATE, history, 'ledger')).join(' ');
     expect(words).toMatch(
       /address 10 ms\. The other 4\.3 s were spent waiting until the old owner/,

@@ -9,12 +9,12 @@ import type {
 } from '../../../src/operator/api/operator.ts';
 import { createMetrics } from '../../../src/operator/metrics/metrics.ts';
 import {
-  CALM_MS,
   CLEAR_MS,
   GAP_MS,
   LOOK_EVERY_MS,
-  PATIENCE_MS,
-  PLANNED_PATIENCE_MS,
+  PLANNED_TIMEOUT_MS,
+  STEADY_MS,
+  TIMEOUT_MS,
 } from '../../../src/operator/notify/danger-watch.ts';
 import type { Notification, Severity } from '../../../src/operator/notify/notification.ts';
 import { Notifier, PAST_MS } from '../../../src/operator/notify/notifier.ts';
@@ -137,12 +137,10 @@ describe.each([
   it.each(cases)('"%s" is told once, alerts, and ends', async (words, change) => {
     const { show } = await aNotifier(level);
     const text = expect.stringContaining(words);
-    expect(await show(change, PATIENCE_MS)).toMatchObject([
-      { severity: level, text, ended: false },
-    ]);
-    expect(await show(change, 2 * CALM_MS)).toEqual([]);
+    expect(await show(change, TIMEOUT_MS)).toMatchObject([{ severity: level, text, ended: false }]);
+    expect(await show(change, 2 * STEADY_MS)).toEqual([]);
     expect(await show({}, CLEAR_MS)).toMatchObject([{ severity: 'info', text, ended: true }]);
-    expect(await show({}, 2 * CALM_MS)).toEqual([]);
+    expect(await show({}, 2 * STEADY_MS)).toEqual([]);
     expect(await alertsOn(change)).toContain(level);
     expect(await alertsOn(change, {})).toEqual([]);
   });
@@ -152,7 +150,7 @@ describe('patience', () => {
   it('a short outage is not told, but one that keeps coming back is', async () => {
     const { lines } = await aNotifier();
     const blip = async (pauseMs: number) => [
-      ...(await lines(DOWN, PATIENCE_MS - LOOK_EVERY_MS)),
+      ...(await lines(DOWN, TIMEOUT_MS - LOOK_EVERY_MS)),
       ...(await lines({}, pauseMs)),
     ];
     expect([await blip(CLEAR_MS), await blip(LOOK_EVERY_MS)]).toEqual([[], []]);
@@ -166,7 +164,7 @@ describe('patience', () => {
     const told = [
       ...(await lines(ledger({ served: false, phase: 'releasing' }), 50_000)),
       ...(await lines(ledger({ served: false, phase: 'unowned', owner: null }), LOOK_EVERY_MS)),
-      ...(await lines(MOVING, PLANNED_PATIENCE_MS - 52_000)),
+      ...(await lines(MOVING, PLANNED_TIMEOUT_MS - 52_000)),
     ];
     expect(told).toEqual([]);
     expect(await lines(MOVING, LOOK_EVERY_MS)).toHaveLength(1);
@@ -178,7 +176,7 @@ describe('patience', () => {
     ['a move to a node that died', ledger({ ...MOVING.groups?.[0], owner: 'node1' })],
   ])('%s has no more time than any outage', async (_what, change) => {
     const { lines } = await aNotifier('critical');
-    expect(await lines({ ...DEAD, ...change }, PATIENCE_MS)).toHaveLength(1);
+    expect(await lines({ ...DEAD, ...change }, TIMEOUT_MS)).toHaveLength(1);
   });
 });
 
@@ -191,7 +189,7 @@ describe('no flood', () => {
 
   it('many groups share a notification, also when they come back one by one', async () => {
     const { show } = await aNotifier();
-    const [begun, ...others] = await show(many(100), PATIENCE_MS);
+    const [begun, ...others] = await show(many(100), TIMEOUT_MS);
     expect([begun?.text, others]).toEqual([expect.stringContaining('(and 97 more)'), []]);
     const ends = [];
     for (let down = 99; down >= 0; down--) ends.push(...(await show(many(down), LOOK_EVERY_MS)));
@@ -206,7 +204,7 @@ describe('no flood', () => {
     for (let round = 0; round < 20; round++)
       told.push(...(await show(DEAD, GAP_MS)), ...(await show({}, GAP_MS)));
     expect(told.map(({ ended }) => ended)).toEqual([false, true, false]);
-    expect(await show({}, CALM_MS)).toMatchObject([{ ended: true }]);
+    expect(await show({}, STEADY_MS)).toMatchObject([{ ended: true }]);
   });
 
   it('a second danger of one subject is told, but a progress is not told at each step', async () => {
@@ -214,9 +212,9 @@ describe('no flood', () => {
     const at = (percent: number) => {
       const detail = `${percent} %`;
       const resources = [{ resource: 'data', type: 'x', state: 'degraded', code: null, detail }];
-      return ledger({ fitness: [], resources });
+      return ledger({ preflight: [], resources });
     };
-    expect(await lines(ledger({ fitness: [] }), CALM_MS + PATIENCE_MS)).toHaveLength(1);
+    expect(await lines(ledger({ preflight: [] }), STEADY_MS + TIMEOUT_MS)).toHaveLength(1);
     const told = [];
     for (let percent = 0; percent < 100; percent++) told.push(...(await lines(at(percent), 2_000)));
     expect(told).toEqual([expect.stringContaining('data of ledger is degraded')]);
@@ -229,14 +227,14 @@ describe('an end', () => {
     ['the majority is lost', INQUORATE],
   ])('is not told while %s, since the status then hides the danger', async (_when, worse) => {
     const { show } = await aNotifier();
-    await show(ledger({ fitness: [] }), PATIENCE_MS);
-    expect(await show(worse, CALM_MS)).toMatchObject([{ severity: 'critical' }]);
+    await show(ledger({ preflight: [] }), TIMEOUT_MS);
+    expect(await show(worse, STEADY_MS)).toMatchObject([{ severity: 'critical' }]);
     expect(await show({}, CLEAR_MS)).toMatchObject([{ ended: true }, { ended: true }]);
   });
 
   it('of a warning does not reach a receiver of critical notifications', async () => {
     const { show } = await aNotifier('critical');
-    expect([await show(DEAD, CALM_MS), await show({}, CALM_MS)]).toEqual([[], []]);
+    expect([await show(DEAD, STEADY_MS), await show({}, STEADY_MS)]).toEqual([[], []]);
   });
 });
 
@@ -245,13 +243,13 @@ describe('which node tells', () => {
     const { lines } = await aNotifier();
     const counts = [];
     for (const leader of ['node2', 'node3', 'node2', 'node3'])
-      counts.push((await lines({ ...DEAD, leader }, CALM_MS)).length);
+      counts.push((await lines({ ...DEAD, leader }, STEADY_MS)).length);
     expect(counts).toEqual([0, 1, 0, 0]);
   });
 
   it('without a majority, a node leaves it to an earlier node that it hears', async () => {
     const { lines } = await aNotifier();
-    expect(await lines({ ...INQUORATE, ...node1({}) }, CALM_MS)).toEqual([]);
+    expect(await lines({ ...INQUORATE, ...node1({}) }, STEADY_MS)).toEqual([]);
   });
 });
 
@@ -262,7 +260,7 @@ it('a status that throws is logged once, and the notifier goes on', async () => 
   notify(clock, status, { told, least: 'critical' }, broken);
   const bug = (): never => assert.fail('a bug');
   status.mockImplementationOnce(bug).mockImplementationOnce(bug);
-  await clock.until(() => told.length > 0, PAST_MS + 2 * PATIENCE_MS);
+  await clock.until(() => told.length > 0, PAST_MS + 2 * TIMEOUT_MS);
   expect([broken.mock.calls.length, told.length]).toEqual([1, 1]);
 });
 
@@ -289,11 +287,11 @@ it('a cluster tells each trouble once: a dead link, an outage that commits nothi
     const expectedEpoch = driver.replica.state.groups['g']?.epoch ?? 0;
     const release = { kind: 'release', group: 'g', reason: 'move', expectedEpoch, to } as const;
     void runtime.submit({ ...release, ...order }, Infinity);
-    expect([await after(2 * PATIENCE_MS), cluster.serving()]).toEqual([[], to]);
+    expect([await after(2 * TIMEOUT_MS), cluster.serving()]).toEqual([[], to]);
   }
 
   cluster.cut('node2', 'ic2', true);
-  expect(await after(2 * PATIENCE_MS)).toEqual([
+  expect(await after(2 * TIMEOUT_MS)).toEqual([
     expect.stringMatching(/^warning lab: redundancy lost: ic2 does not reach/),
   ]);
   cluster.healAll();
@@ -316,12 +314,12 @@ it('a cluster tells each trouble once: a dead link, an outage that commits nothi
     const subject = { kind: 'node', node } as const;
     void runtime.submit({ kind: 'set-mode', subject, mode: 'standby', ...order }, Infinity);
   }
-  expect(await after(2 * PATIENCE_MS)).toEqual([
+  expect(await after(2 * TIMEOUT_MS)).toEqual([
     expect.stringContaining('no other node can take g'),
   ]);
   powerOff(0);
   const isCritical = (line: string) => line.startsWith('critical');
-  expect((await after(2 * PATIENCE_MS)).filter(isCritical)).toEqual([
+  expect((await after(2 * TIMEOUT_MS)).filter(isCritical)).toEqual([
     expect.stringMatching(/g is not served.*node1 is dead/),
   ]);
   expect(driver.replica.state.groups['g']?.phase).toBe('serving');

@@ -15,7 +15,7 @@ import { writerFor } from '../../../src/operator/server/disclosure.ts';
 import { ROUTES } from '../../../src/operator/server/routes.ts';
 import { createOperatorServer, type OperatorServer } from '../../../src/operator/server/server.ts';
 import { OperatorView } from '../../../src/operator/view/operator-view.ts';
-import { type Basis, whatIf } from '../../../src/operator/what-if/what-if.ts';
+import { type ClusterSnapshot, whatIf } from '../../../src/operator/what-if/what-if.ts';
 import { groupNamed, volumeNamed } from '../../daemon/a-group.ts';
 import { StoryCluster } from '../../tools/simulation/story-cluster.ts';
 import { askAs, type Request } from './as-another.ts';
@@ -120,16 +120,16 @@ describe('the values of parameters', () => {
   });
 
   it('are not needed to know what would happen', async () => {
-    const path = '/v1/plan/basis';
+    const path = '/v1/plan/snapshot';
     const asked = [{ method: 'GET', path }] as const;
     const [told] = await askAs({ uid: READERS, gid: READERS }, socketPath, asked);
-    const { data } = JSON.parse(told?.text ?? '') as Answer<Basis>;
+    const { data } = JSON.parse(told?.text ?? '') as Answer<ClusterSnapshot>;
     expect(decodeState(encodeState(data.state))).toMatchObject({ ok: true });
     expect(whatIf(data, ['node1 dies'])).toMatchObject({ ok: true, value: { noQuorum: '' } });
   });
 
   it('are shown to an administrator, who needs them to define a group anew', async () => {
-    expect(await shownTo(ADMINS)).toEqual(['/v1/history', '/v1/plan/basis', '/v1/events']);
+    expect(await shownTo(ADMINS)).toEqual(['/v1/history', '/v1/plan/snapshot', '/v1/events']);
   });
 });
 

@@ -18,9 +18,9 @@ import type {
   VolumeStatus,
 } from '../../../src/operator/api/operator.ts';
 import { verdictOf } from '../../../src/operator/api/verdict.ts';
-import type { Basis } from '../../../src/operator/what-if/what-if.ts';
+import type { ClusterSnapshot } from '../../../src/operator/what-if/what-if.ts';
 import { serving } from '../../cluster/a-cluster.ts';
-import { alive, Leader, runs, TIMES } from '../../planner/a-plan.ts';
+import { alive, Leader, runs, TIMEOUTS } from '../../planner/a-plan.ts';
 import { HISTORY, TIMELINE } from './fake-history.ts';
 
 export type Asked = readonly [string, ...unknown[]];
@@ -67,9 +67,9 @@ const group: GroupStatus = {
   ],
   local: { state: 'stopped', epoch: 0, leaseRemainingMs: null, resources: [] },
   failures: [],
-  fitness: [
-    { node: 'node2', fit: true, code: null },
-    { node: 'node3', fit: true, code: null },
+  preflight: [
+    { node: 'node2', eligible: true, code: null },
+    { node: 'node3', eligible: true, code: null },
   ],
 };
 
@@ -130,7 +130,7 @@ export const INQUORATE = withVerdict({
       served: false,
       resources: group.resources.map((one) => ({ ...one, state: 'unknown' })),
       why: 'node2 owns it and is not heard; without a majority no other node may take it',
-      fitness: [{ node: 'node3', fit: false, code: 'IDENTITY_MISMATCH' }],
+      preflight: [{ node: 'node3', eligible: false, code: 'IDENTITY_MISMATCH' }],
       failures: [{ epoch: 5, node: 'node3', code: 'FOREIGN_RESERVATION', detail: 'key 0x99' }],
     },
   ],
@@ -147,12 +147,12 @@ export const INVITATION: InvitationStatus = {
 };
 
 /** Three nodes; n1 serves `web`, the others could take it. */
-function servedBasis(): Basis {
-  const fit = alive({ fit: ['web'] });
-  const seen = { n1: alive(runs(1)), n2: fit, n3: fit };
+function servedSnapshot(): ClusterSnapshot {
+  const eligible = alive({ eligible: ['web'] });
+  const seen = { n1: alive(runs(1)), n2: eligible, n3: eligible };
   const { view } = new Leader(serving, seen).input();
   const timing = firstTiming({ detectionMs: 100, leaseMs: 6_000 });
-  return { state: { ...serving, timing }, view, times: TIMES, wallMs: null };
+  return { state: { ...serving, timing }, view, timeouts: TIMEOUTS, wallMs: null };
 }
 
 export class FakeDaemon implements Daemon {
@@ -161,8 +161,8 @@ export class FakeDaemon implements Daemon {
   stale = false;
   /** A move is over at once: the group is served in the next epoch. */
   servesAfterMove = false;
-  /** What `basis` and `apply` are asked about. */
-  planBasis: Basis = servedBasis();
+  /** What `snapshot` and `apply` are asked about. */
+  planSnapshot: ClusterSnapshot = servedSnapshot();
   /** Thrown by `move`, `setMode` and `setRole`. */
   refusal: HoldfastError | Error | null = null;
   /** Nothing is ever answered. */
@@ -220,15 +220,15 @@ export class FakeDaemon implements Daemon {
     return this.#answer(null);
   }
 
-  basis(): ReturnType<Daemon['basis']> {
-    this.asked.push(['basis']);
-    return this.#answer(this.planBasis);
+  snapshot(): ReturnType<Daemon['snapshot']> {
+    this.asked.push(['snapshot']);
+    return this.#answer(this.planSnapshot);
   }
 
   async apply(request: Parameters<Daemon['apply']>[0], by: string): ReturnType<Daemon['apply']> {
     this.asked.push(['apply', request, by]);
     if (this.refusal !== null) throw this.refusal;
-    const changes = changesFor(this.planBasis.state, request, by).map(
+    const changes = changesFor(this.planSnapshot.state, request, by).map(
       ({ command: _, ...change }) => change,
     );
     const stops = changes.filter(({ interrupts }) => interrupts).map(({ name }) => name);

@@ -1,10 +1,15 @@
 /** A failover of group `ledger` from node1 to node2, led by node3, as the history would tell it. */
 
 import type { HistoryEntry } from '../../../src/cluster/state.ts';
-import type { Phase, PhaseStamp } from '../../../src/lib/phases.ts';
+import type { Phase, PhaseTiming } from '../../../src/lib/phases.ts';
 import type { Timeline } from '../../../src/operator/api/operator.ts';
 
-const stamp = (phase: Phase, node: string, startedMs: number, durationMs: number): PhaseStamp => ({
+const timing = (
+  phase: Phase,
+  node: string,
+  startedMs: number,
+  durationMs: number,
+): PhaseTiming => ({
   phase,
   node,
   startedMs,
@@ -13,15 +18,15 @@ const stamp = (phase: Phase, node: string, startedMs: number, durationMs: number
 });
 
 /** The clocks of node3 (1 000 000 …) and node2 (500 …) have nothing to do with each other. */
-export const STAMPS: readonly PhaseStamp[] = [
-  stamp('detect', 'node3', 1_000_000, 204),
-  stamp('elect', 'node3', 1_000_204, 18),
-  stamp('decide', 'node3', 1_000_222, 6),
-  stamp('fence', 'node2', 500, 14),
-  stamp('mount', 'node2', 514, 61),
-  stamp('address', 'node2', 540, 2),
-  stamp('application', 'node2', 575, 35),
-  stamp('serve', 'node2', 610, 20),
+export const TIMINGS: readonly PhaseTiming[] = [
+  timing('detect', 'node3', 1_000_000, 204),
+  timing('elect', 'node3', 1_000_204, 18),
+  timing('decide', 'node3', 1_000_222, 6),
+  timing('fence', 'node2', 500, 14),
+  timing('mount', 'node2', 514, 61),
+  timing('address', 'node2', 540, 2),
+  timing('application', 'node2', 575, 35),
+  timing('serve', 'node2', 610, 20),
 ];
 
 export const TIMELINE: Timeline = {
@@ -31,9 +36,9 @@ export const TIMELINE: Timeline = {
   to: 'node2',
   reason: 'failover',
   evidence: 'silence on lan-a 204 ms, lan-b 204 ms, seen by node3',
-  stamps: STAMPS,
+  timings: TIMINGS,
   totalMs: 358,
-  phasesMs: Object.fromEntries(STAMPS.map(({ phase, durationMs }) => [phase, durationMs])),
+  phasesMs: Object.fromEntries(TIMINGS.map(({ phase, durationMs }) => [phase, durationMs])),
 };
 
 const entry = (index: number, change: Partial<HistoryEntry>): HistoryEntry => ({
@@ -45,7 +50,7 @@ const entry = (index: number, change: Partial<HistoryEntry>): HistoryEntry => ({
   from: null,
   reason: null,
   evidence: null,
-  stamps: [],
+  timings: [],
   detail: '',
   ...change,
 });
@@ -63,5 +68,5 @@ export const HISTORY: readonly HistoryEntry[] = [
     },
   }),
   entry(1038, { event: 'fenced', detail: 'ledger-disk' }),
-  entry(1041, { event: 'serving', stamps: STAMPS }),
+  entry(1041, { event: 'serving', timings: TIMINGS }),
 ];

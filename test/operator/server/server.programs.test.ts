@@ -192,7 +192,7 @@ describe('answers', () => {
       'POST /v1/members/{node}/role',
       'POST /v1/witness',
       'POST /v1/mode',
-      'GET /v1/plan/basis',
+      'GET /v1/plan/snapshot',
       'POST /v1/apply',
       'POST /v1/groups/{group}/rollback',
       'POST /v1/groups/{group}/unmove',

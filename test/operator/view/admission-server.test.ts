@@ -21,7 +21,7 @@ const INVITE = {
   by: 'op',
 } as const;
 
-const wish = (changes: object = {}) => ({
+const request = (changes: object = {}) => ({
   clusterId: 'lab',
   node: 'n4',
   peerId: 'peer-4',
@@ -73,7 +73,7 @@ function aServer({ wallMs = () => NOW, voters = [] }: Changes = {}): AdmissionSe
 }
 
 const ask = (changes: object = {}, options: Changes = {}): Promise<JoinReply> =>
-  aServer(options).answer({ invitation: 'key', over: 'net-a', wish: wish(changes) });
+  aServer(options).answer({ invitation: 'key', over: 'net-a', request: request(changes) });
 
 const codeOf = (reply: JoinReply): string => (reply.ok ? 'granted' : reply.error.code);
 
@@ -130,7 +130,7 @@ describe('a newcomer', () => {
   test.each([
     [
       'an unknown invitation',
-      () => aServer().answer({ invitation: 'x', over: 'a', wish: wish() }),
+      () => aServer().answer({ invitation: 'x', over: 'a', request: request() }),
       'INVITATION_UNKNOWN',
     ],
     ['an expired one', () => ask({}, { wallMs: () => NOW + 1_000 }), 'INVITATION_EXPIRED'],

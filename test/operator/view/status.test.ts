@@ -22,7 +22,7 @@ async function readsFor(groups: readonly string[]): Promise<readonly number[]> {
   const { driver, runtime } = cluster.machine('node1');
   const lists = [
     vi.spyOn(driver.groups, 'states'),
-    vi.spyOn(driver.fitness, 'verdicts'),
+    vi.spyOn(driver.preflight, 'verdicts'),
     vi.spyOn(driver.leader, 'waiting', 'get'),
   ];
   const status = clusterStatus(runtime, '1');
@@ -80,7 +80,7 @@ it.each([{}, { detail: 'x'.repeat(LONGEST_DETAIL) }])(
     );
     const frame = encodeHeartbeat({
       ...{ from: group, incarnation: 1, sequence: 1, sentMs: 0, hears: [], lateMs: 0, level: 1 },
-      fitness: Array(100).fill({ group, fit: false, code, ageMs: 0.5, accounts: 2 ** 31 }),
+      preflight: Array(100).fill({ group, eligible: false, code, ageMs: 0.5, accounts: 2 ** 31 }),
       groups: Array(100).fill({
         group,
         epoch: 2 ** 31,

@@ -1,11 +1,11 @@
 /** What would happen: told from what is committed and seen, without touching either. */
 import { describe, expect, test } from 'vitest';
 import { DEFAULT_POLICY } from '../../../src/cluster/policy.ts';
-import { SUPPOSITIONS } from '../../../src/operator/what-if/suppositions.ts';
-import { type Basis, whatIf } from '../../../src/operator/what-if/what-if.ts';
+import { SCENARIOS } from '../../../src/operator/what-if/scenarios.ts';
+import { type ClusterSnapshot, whatIf } from '../../../src/operator/what-if/what-if.ts';
 import { overruns } from '../../../src/planner/budget.ts';
 import { applyAll, assign, definition, serving } from '../../cluster/a-cluster.ts';
-import { alive, dead, Leader, runs, type Seen, TIMES } from '../../planner/a-plan.ts';
+import { alive, dead, Leader, runs, type Seen, TIMEOUTS } from '../../planner/a-plan.ts';
 
 const db = definition('db');
 const onN2 = { group: 'db', expectedEpoch: 2, node: 'n2' } as const;
@@ -15,19 +15,19 @@ const both = applyAll(
   { kind: 'define-group', definition: db, expectedRevision: 0, by: 'op' },
   assign('db', 0, 'n2'),
   { kind: 'fenced', ...onN2, disk: 'disk' },
-  { kind: 'serving', ...onN2, stamps: [] },
+  { kind: 'serving', ...onN2, timings: [] },
 );
 const seen = {
-  n1: alive({ ...runs(1), fit: ['db'] }),
-  n2: alive({ ...runs(2, 'serving', 'db'), fit: ['web'] }),
-  n3: alive({ fit: ['web', 'db'] }),
+  n1: alive({ ...runs(1), eligible: ['db'] }),
+  n2: alive({ ...runs(2, 'serving', 'db'), eligible: ['web'] }),
+  n3: alive({ eligible: ['web', 'db'] }),
 };
 
-function basis(state = both, nodes: Readonly<Record<string, Seen>> = seen): Basis {
-  return { state, view: new Leader(state, nodes).view(), times: TIMES, wallMs: 0 };
+function snapshot(state = both, nodes: Readonly<Record<string, Seen>> = seen): ClusterSnapshot {
+  return { state, view: new Leader(state, nodes).view(), timeouts: TIMEOUTS, wallMs: 0 };
 }
 
-function told(of: Basis, ...texts: readonly string[]) {
+function told(of: ClusterSnapshot, ...texts: readonly string[]) {
   const result = whatIf(of, texts);
   if (!result.ok) return `${result.error.code}: ${result.error.detail}`;
   const { steps, waiting, owners, noQuorum } = result.value;
@@ -41,7 +41,7 @@ function told(of: Basis, ...texts: readonly string[]) {
 
 describe('what would happen', () => {
   test('as it is: nothing', () => {
-    expect(told(basis())).toEqual({
+    expect(told(snapshot())).toEqual({
       steps: [],
       waiting: [],
       owners: { web: 'n1', db: 'n2' },
@@ -50,35 +50,35 @@ describe('what would happen', () => {
   });
 
   test('if a node dies: its group goes to the node that carries least, with the reason for each node', () => {
-    expect(told(basis(), 'n2 dies')).toMatchObject({
+    expect(told(snapshot(), 'n2 dies')).toMatchObject({
       steps: ['db goes from n2 to n3, as failover'],
       owners: { web: 'n1', db: 'n3' },
     });
-    const result = whatIf(basis(), ['n2 dies']);
+    const result = whatIf(snapshot(), ['n2 dies']);
     const [step] = result.ok ? result.value.steps : [];
     expect(step?.why).toContain('refused on every interconnect');
     expect(step?.nodes.map(({ node, why }) => `${node}: ${why}`)).toEqual([
-      'n3: fit',
-      'n1: fit',
+      'n3: eligible',
+      'n1: eligible',
       'n2: not heard',
     ]);
   });
 
   test('if the leader itself dies, somebody else decides the same way', () => {
-    expect(told(basis(), 'node n1 dies')).toMatchObject({ owners: { web: 'n3', db: 'n2' } });
+    expect(told(snapshot(), 'node n1 dies')).toMatchObject({ owners: { web: 'n3', db: 'n2' } });
   });
 
   test('if two of three die: no majority, nothing is served', () => {
-    const { noQuorum, owners } = told(basis(), 'n2 dies', 'n3 dies') as never;
+    const { noQuorum, owners } = told(snapshot(), 'n2 dies', 'n3 dies') as never;
     expect(noQuorum).toBe('1 of 3 voters would be left (n1): no majority, nothing is served');
     expect(owners).toEqual({ web: null, db: null });
   });
 
   test('if a node goes to standby, and comes back', () => {
-    expect(told(basis(), 'n2 standby')).toMatchObject({
+    expect(told(snapshot(), 'n2 standby')).toMatchObject({
       steps: ['db is stopped on n2 for n3', 'db goes from n2 to n3, as move'],
     });
-    const broken = basis(both, { ...seen, n3: dead() });
+    const broken = snapshot(both, { ...seen, n3: dead() });
     expect(told(broken, 'n2 dies', 'n3 returns')).toMatchObject({ owners: { db: 'n3' } });
   });
 
@@ -90,39 +90,39 @@ describe('what would happen', () => {
       expectedRevision: 1,
       by: 'op',
     });
-    expect(told(basis(state), 'group db stops')).toMatchObject({
+    expect(told(snapshot(state), 'group db stops')).toMatchObject({
       steps: ['db is stopped on n2'],
       waiting: ['GROUP_STANDBY'],
       owners: { web: 'n1', db: null },
     });
-    expect(told(basis(state), 'group db stops', 'group web fails')).toMatchObject({
+    expect(told(snapshot(state), 'group db stops', 'group web fails')).toMatchObject({
       waiting: ['WAITS_FOR_GROUP', 'GROUP_STANDBY'],
     });
   });
 
   test('if a group fails, or is moved', () => {
-    expect(told(basis(), 'group db fails')).toMatchObject({ owners: { db: 'n3' } });
-    expect(told(basis(), 'db moves to n1')).toMatchObject({ owners: { db: 'n1', web: 'n1' } });
+    expect(told(snapshot(), 'group db fails')).toMatchObject({ owners: { db: 'n3' } });
+    expect(told(snapshot(), 'db moves to n1')).toMatchObject({ owners: { db: 'n1', web: 'n1' } });
   });
 
   test('what nobody could take is said, with the reason for each node', () => {
-    const blind = basis(both, {
+    const blind = snapshot(both, {
       ...seen,
       n1: alive(runs(1)),
-      n3: alive({ unfit: { db: 'DISK_NOT_FOUND' } }),
+      n3: alive({ ineligible: { db: 'DISK_NOT_FOUND' } }),
     });
     const result = whatIf(blind, ['n2 dies']);
     expect(result.ok && result.value.waiting).toEqual([
       {
         group: 'db',
-        code: 'NO_FIT_NODE',
-        why: 'n2: not heard; n3: DISK_NOT_FOUND; n1: has not reported whether it is fit',
+        code: 'NO_ELIGIBLE_NODE',
+        why: 'n2: not heard; n3: DISK_NOT_FOUND; n1: has not reported whether it is eligible',
       },
     ]);
   });
 
   test('nothing is touched', () => {
-    const asked = basis();
+    const asked = snapshot();
     const before = structuredClone(asked);
     whatIf(asked, ['n2 dies', 'group web fails']);
     expect(asked).toEqual(before);
@@ -132,9 +132,9 @@ describe('what would happen', () => {
     ['n9 dies', 'UNKNOWN_NODE: node n9'],
     ['group mail stops', 'UNKNOWN_GROUP: group mail'],
     ['db moves to n9', 'UNKNOWN_NODE: node n9'],
-    ['the roof burns', `BAD_SUPPOSITION: "the roof burns" is none of ${SUPPOSITIONS}`],
+    ['the roof burns', `BAD_SCENARIO: "the roof burns" is none of ${SCENARIOS}`],
   ])('%s: %s', (text, words) => {
-    expect(told(basis(), text)).toBe(words);
+    expect(told(snapshot(), text)).toBe(words);
   });
 });
 

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { CatchUp } from '../../../src/planner/voters/catch-up.ts';
 import type { RaftStatus } from '../../../src/raft/types.ts';
 
-const TIMES = { shortestRoundMs: 50, longestRoundMs: 200, freshMs: 250 };
+const TIMEOUTS = { shortestRoundMs: 50, longestRoundMs: 200, freshMs: 250 };
 
 type Seen = { readonly last: number; readonly match: number; readonly heardMs?: number };
 
@@ -30,7 +30,7 @@ function status({ last, match }: Seen, contactMs: number, learners = ['d']): Raf
 
 /** Whether `d` has caught up at each of the moments. */
 function play(moments: readonly (readonly [number, Seen])[]): readonly boolean[] {
-  const catchUp = new CatchUp(TIMES);
+  const catchUp = new CatchUp(TIMEOUTS);
   return moments.map(([now, seen]) => {
     return catchUp.observe(status(seen, seen.heardMs ?? now), now).has('d');
   });
@@ -89,7 +89,7 @@ describe('a learner', () => {
   });
 
   test('that is none any more is forgotten, and voters are no learners', () => {
-    const catchUp = new CatchUp(TIMES);
+    const catchUp = new CatchUp(TIMEOUTS);
     const seen = { last: 10, match: 10 };
     catchUp.observe(status(seen, 0), 0);
     expect([...catchUp.observe(status(seen, 60), 60)]).toEqual(['d']);

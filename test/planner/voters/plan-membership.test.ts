@@ -3,10 +3,7 @@ import { describe, expect, test } from 'vitest';
 import type { MemberRole } from '../../../src/cluster/command.ts';
 import type { ClusterState } from '../../../src/cluster/state.ts';
 import { canSetRole } from '../../../src/planner/voters/change-role.ts';
-import {
-  type ElectorateInput,
-  planMembership,
-} from '../../../src/planner/voters/plan-membership.ts';
+import { planMembership, type VotersInput } from '../../../src/planner/voters/plan-membership.ts';
 import { applyAll, founded, member, serving } from '../../cluster/a-cluster.ts';
 
 /** Members by their roles, n1 first. */
@@ -25,17 +22,17 @@ function members(...roles: readonly MemberRole[]): ClusterState {
   );
 }
 
-type Situation = Partial<Omit<ElectorateInput, 'alive' | 'caughtUp' | 'fitToLead'>> & {
+type Situation = Partial<Omit<VotersInput, 'alive' | 'caughtUp' | 'eligibleToLead'>> & {
   readonly voters?: readonly string[];
   readonly learners?: readonly string[];
   readonly dead?: readonly string[];
   readonly behind?: readonly string[];
-  readonly unfitToLead?: readonly string[];
+  readonly ineligibleToLead?: readonly string[];
 };
 
 function ask(state: ClusterState, situation: Situation = {}): readonly string[] {
   const { voters = ['n1', 'n2', 'n3'], learners = [], dead = [], behind = [], ...rest } = situation;
-  const { unfitToLead = [], ...input } = rest;
+  const { ineligibleToLead = [], ...input } = rest;
   const living = [...voters, ...learners].filter((node) => !dead.includes(node));
   const { step, proposals, waiting } = planMembership({
     state,
@@ -45,9 +42,9 @@ function ask(state: ClusterState, situation: Situation = {}): readonly string[] 
     transferring: false,
     alive: new Set(living),
     caughtUp: new Set(learners.filter((node) => !behind.includes(node))),
-    fitToLead: new Set(
+    eligibleToLead: new Set(
       voters.filter(
-        (node) => node !== 'n1' && living.includes(node) && !unfitToLead.includes(node),
+        (node) => node !== 'n1' && living.includes(node) && !ineligibleToLead.includes(node),
       ),
     ),
     failedTransfers: 0,
@@ -192,12 +189,12 @@ describe('a leader that goes', () => {
 
   test('hands leadership over first', () => {
     expect(ask(state)).toEqual(['transfer to n2']);
-    expect(ask(state, { unfitToLead: ['n2'] })).toEqual(['transfer to n3']);
+    expect(ask(state, { ineligibleToLead: ['n2'] })).toEqual(['transfer to n3']);
     expect(ask(members('learner', 'voter', 'voter'))).toEqual(['transfer to n2']);
   });
 
-  test('goes by itself where nobody is fit, or all attempts have failed', () => {
-    expect(ask(state, { unfitToLead: ['n2', 'n3'] })).toEqual(['voters n2 n3; learners']);
+  test('goes by itself where nobody is eligible, or all attempts have failed', () => {
+    expect(ask(state, { ineligibleToLead: ['n2', 'n3'] })).toEqual(['voters n2 n3; learners']);
     expect(ask(state, { failedTransfers: 3 })).toEqual(['voters n2 n3; learners']);
   });
 

@@ -22,7 +22,7 @@ import { imageOf } from './fork.ts';
 import type { Sabotage } from './sabotage.ts';
 
 /** Deadlines may come in any order, so the ranks are equal and nothing is left to chance. */
-export const TIMES = {
+export const TIMEOUTS = {
   heartbeatMs: 0,
   electionTimeoutMs: 1000,
   electionGapMs: 100,
@@ -150,5 +150,5 @@ export function isSticky({ core, now }: Node): boolean {
     role === 'leader'
       ? quorumValue(configuration, (voter) => contacts.get(voter) ?? Number.POSITIVE_INFINITY)
       : leaderContactMs;
-  return now < heardMs + TIMES.electionTimeoutMs;
+  return now < heardMs + TIMEOUTS.electionTimeoutMs;
 }

@@ -28,7 +28,7 @@ import {
   type Setting,
   stateChain,
   stateOf,
-  TIMES,
+  TIMEOUTS,
   type Violation,
   type Write,
 } from './node.ts';
@@ -62,7 +62,7 @@ function restored(setting: Setting, id: NodeId, disk: Restored, now: Millis): Ra
   const { bootstrap, limits, sabotage } = setting;
   const forgets = sabotage === 'vote-forgotten-at-restart';
   const hardState = forgets ? { ...disk.hardState, votedFor: null } : disk.hardState;
-  const options = { id, ...TIMES, ...limits };
+  const options = { id, ...TIMEOUTS, ...limits };
   const core = RaftCore.restore(options, { ...disk, hardState }, bootstrap, now, NO_CHANCE);
   return spoilt(sabotage, null, core);
 }
@@ -127,7 +127,7 @@ class Run {
         break;
       case 'silence':
         // The core is told of the time with the next event; time alone changes nothing in it.
-        this.#now += TIMES.electionTimeoutMs;
+        this.#now += TIMEOUTS.electionTimeoutMs;
         break;
       default:
         this.#now = Math.max(this.#now, this.#timeOf(action));
@@ -140,7 +140,7 @@ class Run {
       case 'timeout':
         return this.#deadlineMs;
       case 'quorum-lost':
-        return this.#now + TIMES.checkQuorumMs;
+        return this.#now + TIMEOUTS.checkQuorumMs;
       case 'transfer-expires':
         return this.#now + TRANSFER_MS;
       default:

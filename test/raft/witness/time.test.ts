@@ -10,7 +10,7 @@ import {
 } from '../../../src/raft/witness/record.ts';
 import { WITNESS } from './scopes.ts';
 
-const TIMES = { electionTimeoutMs: 100 };
+const TIMEOUTS = { electionTimeoutMs: 100 };
 const place = { prevIndex: 0, prevTerm: 0, entries: [], commitIndex: 0 };
 const ROUND = { kind: 'append', from: 'a', to: WITNESS, term: 2, readId: 1, ...place } as const;
 const VOTE = {
@@ -30,7 +30,7 @@ function twoServers() {
     record: firstRecord('1', { peerId: 'a', term: 1 }),
   };
   const server = () => {
-    const proxy = Object.assign(new WitnessProxy('1'), { stickyMs: TIMES.electionTimeoutMs });
+    const proxy = Object.assign(new WitnessProxy('1'), { stickyMs: TIMEOUTS.electionTimeoutMs });
     return (request: WitnessRequest, now = 0) => {
       let step = proxy.ask(request);
       while (step.command !== null) {
@@ -100,7 +100,7 @@ describe('a leader', () => {
   it('needs the witness only while the other server is silent or lags', () => {
     const engagement = new Engagement(0);
     const needs = (now: number, matchIndex: number, contactMs: number) =>
-      engagement.observe(leading({ matchIndex, contactMs }), TIMES, now);
+      engagement.observe(leading({ matchIndex, contactMs }), TIMEOUTS, now);
     expect([needs(49, 5, 0), needs(50, 5, 0)]).toEqual([false, true]);
     expect([needs(60, 4, 60), needs(110, 4, 110), needs(111, 5, 110)]).toEqual([
       false,

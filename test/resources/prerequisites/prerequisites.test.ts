@@ -1,8 +1,8 @@
-/** When a survey runs, and what the fitness of a node makes of it. */
+/** When a survey runs, and what the eligibility of a node makes of it. */
 import { expect, it } from 'vitest';
 import { emptyState, firstState } from '../../../src/cluster/state.ts';
 import type { Executor } from '../../../src/daemon/adapters/executor.ts';
-import { FitnessProbe } from '../../../src/daemon/adapters/fitness-probe.ts';
+import { PreflightProbe } from '../../../src/daemon/adapters/preflight-probe.ts';
 import type { NodeEvent } from '../../../src/daemon/events.ts';
 import type { Ports } from '../../../src/daemon/world.ts';
 import { OK } from '../../../src/resources/agent.ts';
@@ -75,19 +75,23 @@ it('a group that has left does not find its own port', async () => {
 
 it.each([
   ['a likely lack is only a warning', TAKEN, { code: null, warning: 'PORT_IN_USE' }],
-  ['a certain lack makes the node unfit', { ids: async () => 'unknown' }, { code: 'USER_UNKNOWN' }],
+  [
+    'a certain lack makes the node ineligible',
+    { ids: async () => 'unknown' },
+    { code: 'USER_UNKNOWN' },
+  ],
 ])('%s', async (_, changes, verdict) => {
   const { clock, prerequisites } = aMachine(changes);
   const groups = { db: firstState({ group: 'db', preferred: [], resources }) };
   const events: NodeEvent[] = [];
   const ports = {
     ...{ clock, prerequisites, post: (event: NodeEvent) => events.push(event) },
-    agents: new Map(resources.map(({ type }) => [type, { fitness: async () => OK }])),
+    agents: new Map(resources.map(({ type }) => [type, { preflight: async () => OK }])),
     node: aNode({ replica: { state: { ...emptyState, groups } } }),
   };
-  await new FitnessProbe(
+  await new PreflightProbe(
     ports as unknown as Ports,
     { busy: () => false } as unknown as Executor,
   ).check('db');
-  expect(events).toEqual([{ kind: 'fitness-checked', group: 'db', ...verdict }]);
+  expect(events).toEqual([{ kind: 'preflight-checked', group: 'db', ...verdict }]);
 });

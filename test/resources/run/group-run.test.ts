@@ -90,7 +90,7 @@ describe('starting', () => {
     const all = play(run, [...effects, ...run.step({ kind: 'lease', state: 'serve' }, 0)]);
     const command = all.flatMap((e) => (e.kind === 'propose' ? [e.command] : [])).at(-1);
     expect(command?.kind).toBe('serving');
-    const phases = command?.kind === 'serving' ? command.stamps.map((stamp) => stamp.phase) : [];
+    const phases = command?.kind === 'serving' ? command.timings.map((timing) => timing.phase) : [];
     expect(phases).toEqual(
       expect.arrayContaining(['fence', 'mount', 'address', 'application', 'serve']),
     );
@@ -353,12 +353,12 @@ describe('an application that dies', () => {
     const broken = { kind: 'broken', resource: 'ledger', code: 'EXITED', detail: '' } as const;
     const all = play(run, run.step(broken, 10), 10);
     const command = all.flatMap((e) => (e.kind === 'propose' ? [e.command] : [])).at(-1);
-    const stamps = command?.kind === 'serving' ? command.stamps : [];
-    const phases = stamps.map(({ phase }) => phase);
+    const timings = command?.kind === 'serving' ? command.timings : [];
+    const phases = timings.map(({ phase }) => phase);
     expect(phases).toEqual(
       expect.arrayContaining(['fence', 'mount', 'address', 'application', 'serve']),
     );
-    expect(stamps.find(({ phase }) => phase === 'application')?.startedMs).toBe(10);
+    expect(timings.find(({ phase }) => phase === 'application')?.startedMs).toBe(10);
   });
 
   it('is started again here as often as the policy says, then the group is given away', () => {

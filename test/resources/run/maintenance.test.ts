@@ -82,20 +82,20 @@ describe('maintenance', () => {
   test('of one resource: it is not watched, and nothing comes of its death', () => {
     const bench = new Bench().serve();
     bench.effects.length = 0;
-    bench.step({ kind: 'paused', resources: ['app'] });
+    bench.step({ kind: 'unmanaged', resources: ['app'] });
     expect(bench.watches()).toEqual(['unwatch app']);
     expect(bench.step(broken('app'))).toEqual([]);
     expect(bench.run.phase).toBe('serving');
     expect(bench.run.resources().find(({ name }) => name === 'app')).toMatchObject({
-      paused: true,
+      unmanaged: true,
     });
   });
 
   test('it ends: what was left alone is watched again, and what broke is found then', () => {
     const bench = new Bench().serve();
-    bench.step({ kind: 'paused', resources: ['app', 'ip'] });
+    bench.step({ kind: 'unmanaged', resources: ['app', 'ip'] });
     bench.effects.length = 0;
-    bench.step({ kind: 'paused', resources: ['ip'] });
+    bench.step({ kind: 'unmanaged', resources: ['ip'] });
     expect(bench.watches()).toEqual(['watch app']);
     expect(bench.step(broken('app'))).toContain('act');
   });
@@ -103,7 +103,7 @@ describe('maintenance', () => {
   test('of everything: a disk is watched all the same, and one that was taken ends it', () => {
     const bench = new Bench().serve();
     bench.effects.length = 0;
-    bench.step({ kind: 'paused', resources: resources.map(({ name }) => name) });
+    bench.step({ kind: 'unmanaged', resources: resources.map(({ name }) => name) });
     expect(bench.watches()).not.toContain('unwatch disk');
     expect(bench.step(broken('disk', 'DISK_PATHS_LOST'))).toEqual([]);
     bench.step(broken('disk', 'DISK_FENCED'));
@@ -116,7 +116,7 @@ describe('maintenance', () => {
 
   test('a start under maintenance watches nothing but the disk', () => {
     const bench = new Bench();
-    bench.step({ kind: 'paused', resources: resources.map(({ name }) => name) });
+    bench.step({ kind: 'unmanaged', resources: resources.map(({ name }) => name) });
     bench.serve();
     expect(bench.watches()).toEqual(['watch disk']);
   });

@@ -17,7 +17,7 @@ export const DISK_A = named('a', 'disk', { device: '/dev/sda' });
 export const DISK_B = named('b', 'disk', { device: '/dev/sdb' });
 
 type Program = (argv: readonly string[]) => Partial<Completion> | undefined;
-type Verb = 'fitness' | 'start' | 'monitor' | 'stop' | 'kill';
+type Verb = 'preflight' | 'start' | 'monitor' | 'stop' | 'kill';
 
 export class Host {
   /** By name. A map without `disks` has lost them. */

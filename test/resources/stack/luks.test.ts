@@ -33,7 +33,7 @@ describe('the key of an encrypted device', () => {
     );
   });
 
-  it.each(['fitness', 'start'] as const)(
+  it.each(['preflight', 'start'] as const)(
     'fails the %s if other users can read its file',
     async (verb) => {
       const host = withKey({ 'key-file': keyFile(0o640) });
@@ -56,17 +56,17 @@ describe('the key of an encrypted device', () => {
     expect(words).toEqual(['sh', '-c', script, 'sh', ...reader, ...COMMAND['key-command']]);
   });
 
-  it('makes a standby unfit if its command is not installed', async () => {
+  it('makes a standby ineligible if its command is not installed', async () => {
     const host = withKey(COMMAND);
-    expect(await host.act('fitness', 'vault')).toEqual(OK);
+    expect(await host.act('preflight', 'vault')).toEqual(OK);
     host.notInstalled.add('fetch-key');
-    expect(await host.act('fitness', 'vault')).toMatchObject({ code: 'COMMAND_NOT_FOUND' });
+    expect(await host.act('preflight', 'vault')).toMatchObject({ code: 'COMMAND_NOT_FOUND' });
     expect(host.calls).toEqual([]);
   });
 
-  it('makes a standby unfit if the keyring lacks it', async () => {
+  it('makes a standby ineligible if the keyring lacks it', async () => {
     const host = withKey({ 'key-keyring': 'holdfast:absent' });
-    expect(await host.act('fitness', 'vault')).toMatchObject({ code: 'LUKS_KEY_MISSING' });
+    expect(await host.act('preflight', 'vault')).toMatchObject({ code: 'LUKS_KEY_MISSING' });
   });
 });
 

@@ -24,20 +24,20 @@ function owner(): Host {
 }
 
 describe('a standby', () => {
-  it('is fit without a command, so it reads no metadata', async () => {
+  it('is eligible without a command, so it reads no metadata', async () => {
     const host = standby();
-    expect(await host.act('fitness', 'pool')).toEqual(OK);
+    expect(await host.act('preflight', 'pool')).toEqual(OK);
     expect(host.calls).toEqual([]);
   });
 
-  it.each(['lvm', 'dmsetup'])('is unfit without %s', async (program) => {
+  it.each(['lvm', 'dmsetup'])('is ineligible without %s', async (program) => {
     const host = standby();
     host.notInstalled.add(program);
-    expect(await host.act('fitness', 'pool')).toMatchObject({ code: 'COMMAND_NOT_FOUND' });
+    expect(await host.act('preflight', 'pool')).toMatchObject({ code: 'COMMAND_NOT_FOUND' });
   });
 
-  it('is unfit while a volume of the group is active', async () => {
-    expect(await owner().act('fitness', 'pool')).toMatchObject({ code: 'VOLUME_GROUP_ACTIVE' });
+  it('is ineligible while a volume of the group is active', async () => {
+    expect(await owner().act('preflight', 'pool')).toMatchObject({ code: 'VOLUME_GROUP_ACTIVE' });
   });
 });
 
@@ -186,7 +186,7 @@ it.each([
 ])('a multipath map with the alias %s is no volume of the group shop', async (alias, uuid) => {
   const host = standby();
   host.map(alias, ['sda'], uuid);
-  for (const verb of ['kill', 'fitness', 'start', 'stop'] as const) {
+  for (const verb of ['kill', 'preflight', 'start', 'stop'] as const) {
     expect([verb, await host.act(verb, 'pool')]).toEqual([verb, OK]);
     expect([...host.maps.keys()]).toContain(alias);
   }

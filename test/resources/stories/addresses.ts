@@ -169,7 +169,7 @@ function virtualMacStories(stage: NetworkStage): readonly Story[] {
       },
     },
     {
-      name: 'a wire without carrier makes address and MAC fail, and the node unfit (pain 19: the card is down)',
+      name: 'a wire without carrier makes address and MAC fail, and the node ineligible (pain 19: the card is down)',
       run: async () => {
         await virtualMac.start(MAC, context);
         const plain = addressOn(PUBLIC, '192.0.2.31/24');
@@ -182,7 +182,7 @@ function virtualMacStories(stage: NetworkStage): readonly Story[] {
         stage.unplug();
         await until(() => heard.includes('LINK_DOWN'), { what: 'the loss is told' });
         equal((await floatingIp.monitor(plain, context)).code, 'LINK_DOWN');
-        equal((await virtualMac.fitness(MAC, context)).code, 'LINK_DOWN');
+        equal((await virtualMac.preflight(MAC, context)).code, 'LINK_DOWN');
         // A device above another one hears of it a moment later.
         const monitored = async () => (await virtualMac.monitor(MAC, context)).code;
         await until(async () => (await monitored()) === 'LINK_DOWN', {
@@ -240,7 +240,7 @@ function watchfulStories(stage: NetworkStage): readonly Story[] {
         const place = { address, device: PUBLIC, gateway };
         const reports = resource('floating-ip', place);
         const moves = resource('floating-ip', { ...place, 'gateway-loss': 'move' });
-        equal((await floatingIp.fitness(reports, context)).status, 0, 'fit');
+        equal((await floatingIp.preflight(reports, context)).status, 0, 'eligible');
         await lease(address);
         equal((await floatingIp.start(reports, context)).status, 0);
         equal((await floatingIp.monitor(moves, context)).status, 0, 'the gateway answers');
@@ -249,7 +249,7 @@ function watchfulStories(stage: NetworkStage): readonly Story[] {
         deepEqual({ status, code }, { status: 190, code: 'GATEWAY_SILENT' });
         equal((await floatingIp.monitor(moves, context)).status, 1);
         await floatingIp.stop(reports, context);
-        equal((await floatingIp.fitness(reports, context)).code, 'GATEWAY_SILENT');
+        equal((await floatingIp.preflight(reports, context)).code, 'GATEWAY_SILENT');
         const nodad = neighbour.includes(':') ? ['nodad'] : [];
         stage.outside('ip', 'addr', 'add', neighbour, 'dev', 'wire0', ...nodad);
       },

@@ -92,11 +92,11 @@ export async function describeContainer(
     });
 
     // First, because the other tests need the image.
-    it('makes the node fit only after the image was pulled', async () => {
-      expect(await agent.fitness(app(), context)).toMatchObject({ code: 'IMAGE_MISSING' });
+    it('makes the node eligible only after the image was pulled', async () => {
+      expect(await agent.preflight(app(), context)).toMatchObject({ code: 'IMAGE_MISSING' });
       await until(() => logged.length > 0, { what: 'the pull has ended' });
       expect(logged).toEqual([`pulled ${image('app')}`]);
-      expect(await agent.fitness(app(), context)).toMatchObject({ status: 0 });
+      expect(await agent.preflight(app(), context)).toMatchObject({ status: 0 });
       const unknown = app({ image: image('unknown') });
       expect(await agent.start(unknown, context)).toMatchObject({ code: 'IMAGE_MISSING' });
     });
@@ -157,7 +157,7 @@ export async function describeContainer(
           output,
         });
         await until(() => isPopulated(cgroup) === true, { what: 'it has entered' });
-        await agent.fitness(app(), context);
+        await agent.preflight(app(), context);
         expect(await late.ended).toMatchObject({ signal: 'SIGKILL' });
         expect(textOf(path('late'))).toBe('');
       });

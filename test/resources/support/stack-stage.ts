@@ -117,13 +117,13 @@ export class Stack {
     return { definition, agent: assertDefined(this.#agents.get(definition.type), name) };
   }
 
-  act(verb: 'start' | 'stop' | 'kill' | 'monitor' | 'fitness', name: string): Promise<Outcome> {
+  act(verb: 'start' | 'stop' | 'kill' | 'monitor' | 'preflight', name: string): Promise<Outcome> {
     const { agent, definition } = this.part(name);
     return agent[verb](definition, this.context);
   }
 
   /** The first outcome that is no success. */
-  async attempt(verb: 'start' | 'stop' | 'monitor' | 'fitness'): Promise<Outcome | null> {
+  async attempt(verb: 'start' | 'stop' | 'monitor' | 'preflight'): Promise<Outcome | null> {
     const { resources } = this.context;
     for (const { name } of verb === 'stop' ? resources.toReversed() : resources) {
       const outcome = await this.act(verb, name);

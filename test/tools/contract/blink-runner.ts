@@ -173,7 +173,7 @@ try {
         must('nft', 'flush', 'ruleset');
         await waits();
         const elsewhere = resource('route', { destination: 'default', device: PUBLIC });
-        equal((await new RouteAgent().fitness(elsewhere, contextOf())).code, 'LINK_DOWN');
+        equal((await new RouteAgent().preflight(elsewhere, contextOf())).code, 'LINK_DOWN');
         ip(`link set ${PUBLIC} up`);
         ip(`addr add 192.0.2.2/24 dev ${PUBLIC}`);
         await lease(IP, IP6);

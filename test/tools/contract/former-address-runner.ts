@@ -36,7 +36,7 @@ const isSilenced = (): boolean => ADDRESSES.some((address) => rules().includes(a
 async function serving(teardown = TEARDOWN): Promise<GuardianProcess> {
   const guardian = await GuardianProcess.start({ environment });
   guardian.grant({ addresses: PLACES, teardown });
-  await guardian.armed(1);
+  await guardian.registered(1);
   for (const place of PLACES) await addAddress(PUBLIC, place);
   equal(isSilenced(), true);
   return guardian;
@@ -69,8 +69,8 @@ try {
     for (const place of PLACES) await deleteAddress(PUBLIC, place);
     // The lease is renewed until the whole group is down, and its addresses with it.
     guardian.grant({ requestId: 2, addresses: PLACES, teardown: TEARDOWN });
-    await guardian.armed(2);
-    guardian.send({ kind: 'disarm', group: 'db', epoch: 7 });
+    await guardian.registered(2);
+    guardian.send({ kind: 'unregister', group: 'db', epoch: 7 });
     await until(() => !isSilenced(), { what: 'no rule names it' });
     await answersAgain();
     guardian.closePipe();

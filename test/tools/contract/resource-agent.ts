@@ -20,7 +20,7 @@ export type AgentLab = {
   /** What the guardian does while there is a lease; called before each start and resume. */
   lease(): Promise<void>;
   undo(item: Teardown): Promise<void>;
-  /** Whether a node that runs it is not fit to take it; only a name elsewhere may be taken twice. */
+  /** Whether a node that runs it is not eligible to take it; only a name elsewhere may be taken twice. */
   readonly holds: boolean;
 };
 
@@ -28,7 +28,7 @@ export type Clause = { readonly name: string; readonly run: (lab: AgentLab) => P
 
 type Verb = 'prepare' | 'start' | 'stop' | 'kill' | 'suspend' | 'resume' | 'monitor';
 
-async function act(lab: AgentLab, verb: Verb | 'validateAll' | 'fitness'): Promise<Outcome> {
+async function act(lab: AgentLab, verb: Verb | 'validateAll' | 'preflight'): Promise<Outcome> {
   if (verb === 'start' || verb === 'resume') await lab.lease();
   return await lab.agent[verb](lab.definition, lab.context);
 }
@@ -45,10 +45,10 @@ async function isRunning(lab: AgentLab, running: boolean): Promise<void> {
   equal(status, running ? 0 : 7, `monitor: ${code} ${detail}`);
 }
 
-async function isFit(lab: AgentLab, fit: boolean): Promise<void> {
-  const { status, code, detail } = await act(lab, 'fitness');
-  if (fit) equal(status, 0, `fitness: ${code} ${detail}`);
-  else notEqual(status, 0, 'fit to take what it holds');
+async function isEligible(lab: AgentLab, eligible: boolean): Promise<void> {
+  const { status, code, detail } = await act(lab, 'preflight');
+  if (eligible) equal(status, 0, `preflight: ${code} ${detail}`);
+  else notEqual(status, 0, 'eligible to take what it holds');
 }
 
 /** A later daemon tries to adopt the resource. The note travels as JSON. */
@@ -72,7 +72,7 @@ export const RESOURCE_AGENT_CONTRACT: readonly Clause[] = [
       await isRunning(lab, false);
       const { status, code, detail } = await act(lab, 'validateAll');
       equal(status, 0, `validate-all: ${code} ${detail}`);
-      await isFit(lab, true);
+      await isEligible(lab, true);
       await isRunning(lab, false);
     },
   },
@@ -90,7 +90,7 @@ export const RESOURCE_AGENT_CONTRACT: readonly Clause[] = [
       await isRunning(lab, false);
       await succeeds(lab, 'stop');
       await isRunning(lab, false);
-      await isFit(lab, true);
+      await isEligible(lab, true);
     },
   },
   {
@@ -102,25 +102,25 @@ export const RESOURCE_AGENT_CONTRACT: readonly Clause[] = [
       await isRunning(lab, true);
       await succeeds(lab, 'stop', 'prepare', 'start');
       await isRunning(lab, true);
-      if (lab.holds) await isFit(lab, false);
+      if (lab.holds) await isEligible(lab, false);
     },
   },
   {
-    name: 'stopped, and stopped again, it leaves a node that is fit to take it',
+    name: 'stopped, and stopped again, it leaves a node that is eligible to take it',
     run: async (lab) => {
       await succeeds(lab, 'start', 'stop');
       await isRunning(lab, false);
       await succeeds(lab, 'stop');
-      await isFit(lab, true);
+      await isEligible(lab, true);
     },
   },
   {
-    name: 'killed, and killed again, it leaves a node that is fit to take it, and can start',
+    name: 'killed, and killed again, it leaves a node that is eligible to take it, and can start',
     run: async (lab) => {
       await succeeds(lab, 'prepare', 'start', 'kill');
       await isRunning(lab, false);
       await succeeds(lab, 'kill');
-      await isFit(lab, true);
+      await isEligible(lab, true);
       await succeeds(lab, 'start');
       await isRunning(lab, true);
     },

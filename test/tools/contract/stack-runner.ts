@@ -86,7 +86,7 @@ function refused(outcome: Outcome | null, code: ProblemCode, words: string): voi
 async function asNextOwner(look: () => void, description = WHOLE): Promise<void> {
   const next = new Stack(description);
   try {
-    await next.must('fitness', 'start');
+    await next.must('preflight', 'start');
     look();
   } finally {
     await next.must('stop');
@@ -103,7 +103,7 @@ await story(
     sh(`cmp -n 4M ${a.device} /dev/zero`);
     match(stack.prepare(program, '--yes', '--force'), new RegExp(`data  uuid: ${XFS}`));
     deepEqual(maps(), []);
-    await stack.must('fitness', 'start', 'monitor', 'start');
+    await stack.must('preflight', 'start', 'monitor', 'start');
     equal(sh('vgs --noheadings --binary -o autoactivation my-shop'), '0');
     await stack.must('stop');
   },
@@ -173,7 +173,7 @@ await story(
     const keys = () => sh(`sg_persist -k ${a.device}; sg_persist -k ${b.device}`);
     const before = keys();
     refused(await next.attempt('start'), 'DISK_HAS_HOLDERS', 'part \\(used by my--shop');
-    refused(await next.act('fitness', 'vault'), 'MAPPING_LEFT_OVER', 'vault.*dmsetup remove');
+    refused(await next.act('preflight', 'vault'), 'MAPPING_LEFT_OVER', 'vault.*dmsetup remove');
     equal(keys(), before);
     holder.kill('SIGKILL');
     // The agent's own descriptors end with the daemon.
@@ -194,7 +194,7 @@ const makePlain = () =>
 
 await story('wrong: the volume group is active on the standby', PLAIN, async (stack) => {
   makePlain();
-  refused(await stack.act('fitness', 'pool'), 'VOLUME_GROUP_ACTIVE', 'plain-raw.*vgchange -an');
+  refused(await stack.act('preflight', 'pool'), 'VOLUME_GROUP_ACTIVE', 'plain-raw.*vgchange -an');
   refused(await stack.attempt('start'), 'DISK_HAS_HOLDERS', 'plain-raw.*vgchange -an');
 });
 
@@ -324,9 +324,9 @@ await story(
   'a binary key comes from the keyring',
   withKey({ 'key-keyring': 'holdfast:db' }),
   async (stack) => {
-    refused(await stack.attempt('fitness'), 'LUKS_KEY_MISSING', 'holdfast:db');
+    refused(await stack.attempt('preflight'), 'LUKS_KEY_MISSING', 'holdfast:db');
     sh(`keyctl padd user holdfast:db @u < ${KEY}`);
-    await stack.must('fitness', 'start', 'stop');
+    await stack.must('preflight', 'start', 'stop');
   },
 );
 
@@ -342,12 +342,12 @@ for (const type of ['xfs', 'btrfs']) {
       sh(`mkfs.${type} -q -f ${type === 'xfs' ? `-m uuid=${XFS}` : ''} ${c.device}; udevadm settle
       cp --sparse=always /tmp/lun2 /tmp/snapshot; mount -o loop /tmp/snapshot /mnt`);
       try {
-        refused(await stack.attempt('fitness'), 'FILESYSTEM_UUID_IN_USE', '/mnt.*nouuid');
+        refused(await stack.attempt('preflight'), 'FILESYSTEM_UUID_IN_USE', '/mnt.*nouuid');
         refused(await stack.attempt('start'), 'FILESYSTEM_UUID_IN_USE', '/mnt');
         if (type !== 'xfs') return;
-        refused(await new Stack(WHOLE).attempt('fitness'), 'FILESYSTEM_UUID_IN_USE', '/mnt');
+        refused(await new Stack(WHOLE).attempt('preflight'), 'FILESYSTEM_UUID_IN_USE', '/mnt');
         sh('umount /mnt; mount -o loop,nouuid /tmp/snapshot /mnt');
-        await stack.must('fitness', 'start', 'stop');
+        await stack.must('preflight', 'start', 'stop');
       } finally {
         sh('umount /mnt; rm /tmp/snapshot');
       }

@@ -209,10 +209,10 @@ export async function otherHands(stage: Stage): Promise<void> {
   await clause('a stray unit is stopped in order, at the latest for a takeover', async () => {
     systemctl('start', 'db');
     await tells('start');
-    const { code, detail } = await agent.fitness(db, context);
+    const { code, detail } = await agent.preflight(db, context);
     deepEqual([code, detail], ['UNIT_STRAY', 'db.service is active here']);
     deepEqual(await agent.stopStray(db, context), OK);
-    deepEqual(await agent.fitness(db, context), OK);
+    deepEqual(await agent.preflight(db, context), OK);
     systemctl('start', 'db');
     await tells('start stop start');
     equal((await agent.start(db, context)).status, 0);
@@ -223,9 +223,9 @@ export async function otherHands(stage: Stage): Promise<void> {
     const shop = resource('systemd', { unit: 'shop' });
     equal((await agent.start(mall, context)).status, 0);
     for (const one of [mall, shop, db]) {
-      equal((await agent.fitness(one, context)).code, 'RESOURCE_HELD');
+      equal((await agent.preflight(one, context)).code, 'RESOURCE_HELD');
       await agent.stopStray(one, context);
-      notEqual((await agent.fitness(one, context)).status, 0);
+      notEqual((await agent.preflight(one, context)).status, 0);
     }
     for (const one of [mall, shop]) await agent.kill(one, context);
   });

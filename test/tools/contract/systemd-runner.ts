@@ -208,9 +208,9 @@ try {
   await report('a unit that fails says so, one that is enabled or unknown is refused', async () => {
     equal((await agent.start(on('broken'), context)).code, 'UNIT_FAILED');
     await agent.kill(on('broken'), context);
-    equal((await agent.fitness(on('enabled'), context)).code, 'UNIT_ENABLED');
+    equal((await agent.preflight(on('enabled'), context)).code, 'UNIT_ENABLED');
     equal((await agent.start(on('enabled'), context)).code, 'UNIT_ENABLED');
-    equal((await agent.fitness(on('absent'), context)).code, 'UNIT_NOT_FOUND');
+    equal((await agent.preflight(on('absent'), context)).code, 'UNIT_NOT_FOUND');
     equal((await agent.validateAll(on('-x'), context)).code, 'RESOURCE_MISCONFIGURED');
   });
   await report('a unit that asks for time or changes its status is left alone', async () => {

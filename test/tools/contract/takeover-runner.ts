@@ -50,8 +50,8 @@ const timed = async <T>(work: () => Promise<T>) => {
   const outcome = await work();
   return { outcome, durationMs: Math.round(monotonicClock.now() - begunMs) };
 };
-const fitness = await timed(() => agent.fitness(definition, context));
+const preflight = await timed(() => agent.preflight(definition, context));
 const start = await timed(() => agent.start(definition, context));
 const monitor = await timed(() => agent.monitor(definition, context));
-process.stdout.write(`${JSON.stringify({ fitness, start, monitor })}\n`);
+process.stdout.write(`${JSON.stringify({ preflight, start, monitor })}\n`);
 process.exit(0);

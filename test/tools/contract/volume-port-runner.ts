@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { monotonicClock as clock } from '../../../src/linux/clock.ts';
 import { Gfs2 } from '../../../src/linux/disk/gfs2.ts';
-import { continueUsers, noteUsers, pauseMount } from '../../../src/linux/disk/gfs2-pause.ts';
+import { continueUsers, noteUsers, suspendMount } from '../../../src/linux/disk/gfs2-suspend.ts';
 import { processStat } from '../../../src/linux/process/process.ts';
 import { KernelVolumes } from '../../../src/volume/gfs2/kernel-volumes.ts';
 import { aVolume } from '../../volume/a-volume.ts';
@@ -40,8 +40,8 @@ async function isReadable(): Promise<boolean> {
   return !noneRuns();
 }
 
-/** A pause stops a noted user first, although other users are newer. It still finds those. */
-async function checkPauseOrder(): Promise<void> {
+/** A suspension stops a noted user first, although other users are newer. It still finds those. */
+async function checkSuspendOrder(): Promise<void> {
   const begin = async () => {
     const { child } = reader('read');
     await once(child.stdout, 'data');
@@ -50,8 +50,8 @@ async function checkPauseOrder(): Promise<void> {
   const noted = await begin();
   await noteUsers(gfs2);
   const users = [noted, await begin()];
-  await pauseMount(gfs2);
-  const list = readFileSync(`/run/holdfast-paused-${gfs2.table}`, 'utf8');
+  await suspendMount(gfs2);
+  const list = readFileSync(`/run/holdfast-suspended-${gfs2.table}`, 'utf8');
   const pids = users.map(({ pid }) => String(pid));
   const stopped = [...new Set(list.match(/^\d+/gm))].filter((pid) => pids.includes(pid));
   assert.deepEqual(stopped, pids);
@@ -86,7 +86,7 @@ for await (const step of steps) {
   if (step.includes('first member')) {
     assert.match(readFileSync('/proc/mounts', 'utf8'), / gfs2 .*\bcommit=2000000\b/);
     await checkRealLocks('/srv/data/locked', wait);
-    await checkPauseOrder();
+    await checkSuspendOrder();
   }
   console.log(`ok ${step}`);
 }

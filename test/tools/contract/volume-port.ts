@@ -30,7 +30,7 @@ export async function* volumePortContract(subject: VolumeSubject): AsyncGenerato
   let mount = outside;
   let port = await open();
   const lease = (forMs: Millis) =>
-    port.arm(mount, { serveUntilMs: subject.now() + forMs, downByMs: subject.now() + forMs });
+    port.register(mount, { serveUntilMs: subject.now() + forMs, downByMs: subject.now() + forMs });
   const generation = (number: number): Generation => {
     const { node, nodeNumber, epoch } = mount;
     const members = [{ node, number: nodeNumber, epoch, addresses: subject.addresses }];
@@ -63,7 +63,7 @@ export async function* volumePortContract(subject: VolumeSubject): AsyncGenerato
 
   await lease(-1);
   assert.equal(await subject.isReadable(), false);
-  yield 'the end of the lease pauses the mount';
+  yield 'the end of the lease suspends the mount';
 
   assert.deepEqual(await adopt(), { isStopped: false });
   await lease(600_000);

@@ -2,9 +2,9 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { KernelLab } from './kernel/index.ts';
 import { Report, type Scenario } from './scenario.ts';
+import { ineligibleNodes } from './scenarios/ineligible-nodes.ts';
 import { multipathd } from './scenarios/multipathd.ts';
 import { nfsLocks } from './scenarios/nfs-locks.ts';
-import { unfitNodes } from './scenarios/unfit-nodes.ts';
 
 const LIMIT = { timeout: 900_000 };
 
@@ -18,7 +18,7 @@ async function failedChecks(scenario: Scenario, sabotage?: string): Promise<stri
   return checks.flatMap(({ ok, what }) => (ok ? [] : [what])).join('\n');
 }
 
-it.each([nfsLocks, multipathd, unfitNodes])('$name: $about', LIMIT, async (scenario) => {
+it.each([nfsLocks, multipathd, ineligibleNodes])('$name: $about', LIMIT, async (scenario) => {
   expect(await failedChecks(scenario)).toBe('');
 });
 

@@ -28,7 +28,7 @@ it('without the fence, an isolated member destroys acknowledged lines', async ()
   expect(summary?.['lateWrites']).toBeGreaterThan(0);
 });
 
-it('without the pause, an isolated member reads stale data', async () => {
-  const { summary } = await play(volume, { fault: 'isolate', sabotage: 'pause' });
+it('without the suspension, an isolated member reads stale data', async () => {
+  const { summary } = await play(volume, { fault: 'isolate', sabotage: 'suspend' });
   expect(summary?.['staleReads']).toBeGreaterThan(0);
 });

@@ -40,8 +40,8 @@ export const ADOPTION: readonly Mutant[] = [
   {
     name: 'maintenance-excuses-a-lost-mount',
     file: 'src/daemon/owner/adoption.ts',
-    find: "paused && classOf({ type }) === 'application'",
-    replace: 'paused',
+    find: "unmanaged && classOf({ type }) === 'application'",
+    replace: 'unmanaged',
     breaks: 'P2: maintenance excuses only an application that is down.',
     caughtBy: { file: daemon, test: 'a mount is gone, even in maintenance' },
   },
@@ -72,8 +72,8 @@ export const ADOPTION: readonly Mutant[] = [
   {
     name: 'each-crash-prolongs-the-stay',
     file: 'src/lease/guardian/guardian.ts',
-    find: '{ staysUntilMs: Math.min(arm.serveUntilMs, latestMs), ...arm }',
-    replace: '{ ...arm, staysUntilMs: Math.min(arm.serveUntilMs, latestMs) }',
+    find: 'latestMs),\n        ...registration,',
+    replace: 'latestMs), ...registration, ...(latestMs > 0 && { staysUntilMs: latestMs }),',
     breaks: 'A group runs without a daemon for a bounded time.',
     caughtBy: { file: 'test/lease/guardian/inheritance.test.ts', test: 'do not prolong its stay' },
   },

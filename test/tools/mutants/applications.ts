@@ -9,7 +9,7 @@ export const APPLICATIONS: readonly Mutant[] = [
   {
     name: 'busy-for-ever',
     file: 'src/resources/programs/busy-spells.ts',
-    find: 'if (now - progressMs < patienceMs) return busy(probe);',
+    find: 'if (now - progressMs < timeoutMs) return busy(probe);',
     replace: 'if (now >= progressMs) return busy(probe);',
     breaks: 'An application that is busy without progress becomes suspect.',
     caughtBy: { file: spells, test: 'has repeated itself for the start timeout' },
@@ -40,7 +40,7 @@ export const APPLICATIONS: readonly Mutant[] = [
   },
   {
     name: 'stray-stopped-in-maintenance',
-    file: 'src/daemon/adapters/fitness-probe.ts',
+    file: 'src/daemon/adapters/preflight-probe.ts',
     find: 'return !isLeftAlone && ',
     replace: 'return ',
     breaks: 'Holdfast stops no unit in maintenance.',
@@ -48,10 +48,10 @@ export const APPLICATIONS: readonly Mutant[] = [
   },
   {
     name: 'stray-stays',
-    file: 'src/daemon/adapters/fitness-probe.ts',
+    file: 'src/daemon/adapters/preflight-probe.ts',
     find: "if (code === 'UNIT_STRAY') void",
     replace: "if (code === 'UNIT_FAILED') void",
-    breaks: 'P6: a unit that was started on a standby does not keep it unfit.',
+    breaks: 'P6: a unit that was started on a standby does not keep it ineligible.',
     caughtBy: { file: strays, test: 'then a standby takes over' },
   },
 ];

@@ -49,7 +49,7 @@ export const EXTENSION: readonly Mutant[] = [
   {
     name: 'extension-expires-without-drift',
     file: 'src/daemon/peers/extension-expiry.ts',
-    find: '(1 + 2 * this.node.config.times.clockDrift)',
+    find: '(1 + 2 * this.node.config.timeouts.clockDrift)',
     replace: '1',
     breaks: 'P4: the other nodes add the drift of both clocks to an extension.',
     caughtBy: { file: 'test/daemon/peers/extension-expiry.test.ts', test: 'drift of both clocks' },

@@ -13,11 +13,11 @@ export const LAB_ONLY: readonly Mutant[] = [
     caughtBy: { file, test: 'without the fence, an isolated member destroys acknowledged lines' },
   })),
   {
-    name: 'no-volume-pause',
-    file: 'src/linux/disk/gfs2-pause.ts',
+    name: 'no-volume-suspend',
+    file: 'src/linux/disk/gfs2-suspend.ts',
     find: 'if (stands || !gfs2.isInService) return;',
     replace: 'if (gfs2) return;',
     breaks: 'a member without a lease reads nothing',
-    caughtBy: { file, test: 'without the pause, an isolated member reads stale data' },
+    caughtBy: { file, test: 'without the suspension, an isolated member reads stale data' },
   },
 ];

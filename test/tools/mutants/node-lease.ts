@@ -60,7 +60,7 @@ export const NODE_LEASE: readonly Mutant[] = [
     name: 'renewal-opens-every-address',
     file: guardian,
     find: 'subjects.flatMap((subject) => this.#held(...subject)?.addresses ?? [])',
-    replace: 'this.groups.flatMap((arm) => arm.addresses)',
+    replace: 'this.groups.flatMap((register) => register.addresses)',
     breaks: 'P4: the gate moves only for the addresses of the epochs that a grant covers.',
     caughtBy: { file: ofGuardian, test: 'that it leaves out' },
   },

@@ -1,10 +1,10 @@
 /** Mutants of the rule "slow is not dead": what counts as broken, and when a stalled group moves. */
 import type { Mutant } from './mutant.ts';
 
-const patience = 'src/resources/patience.ts';
+const patience = 'src/resources/verdict.ts';
 const watcher = 'src/daemon/adapters/watcher.ts';
 const ages = 'src/planner/group-ages.ts';
-const judged = 'test/resources/patience.test.ts';
+const judged = 'test/resources/verdict.test.ts';
 const watched = 'test/daemon/adapters/watcher.test.ts';
 const story = 'test/daemon/stall.test.ts';
 const golden = { file: 'test/tools/golden/failover/golden.test.ts', test: 'stalls' };
@@ -67,7 +67,7 @@ export const PATIENCE: readonly Mutant[] = [
     caughtBy: { file: watched, test: 'while the application catches up' },
   },
   {
-    name: 'fitness-from-before-the-stall',
+    name: 'preflight-from-before-the-stall',
     file: ages,
     find: ' || now - told.ageMs < sinceMs',
     replace: '',
@@ -87,7 +87,7 @@ export const PATIENCE: readonly Mutant[] = [
     file: 'src/planner/stall.ts',
     find: 'span.checkedMs - span.sinceMs',
     replace: 'input.now - span.sinceMs',
-    breaks: 'A node whose check hangs has not stayed fit.',
+    breaks: 'A node whose check hangs has not stayed eligible.',
     caughtBy: golden,
   },
   {

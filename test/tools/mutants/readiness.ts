@@ -6,11 +6,11 @@ const rules = 'test/linux/network/firewall-rules.test.ts';
 
 export const READINESS: readonly Mutant[] = [
   {
-    name: 'guess-makes-unfit',
-    file: 'src/daemon/adapters/fitness-probe.ts',
+    name: 'guess-makes-ineligible',
+    file: 'src/daemon/adapters/preflight-probe.ts',
     find: 'lacks.find(({ isCertain }) => isCertain)',
     replace: 'lacks.at(0)',
-    breaks: 'P6: a lack that is only likely makes no node unfit.',
+    breaks: 'P6: a lack that is only likely makes no node ineligible.',
     caughtBy: {
       file: 'test/resources/prerequisites/prerequisites.test.ts',
       test: 'is only a warning',
@@ -39,7 +39,7 @@ export const READINESS: readonly Mutant[] = [
     name: 'firewall-ignores-the-parent',
     file: 'src/linux/network/firewall-rules.ts',
     find: 'endsOn(parent)',
-    replace: 'endsOn(STRANGER)',
+    replace: 'endsOn(ANY_CLIENT)',
     breaks: 'A firewall that admits clients only on the parent device is named.',
     caughtBy: { file: rules, test: 'a rule for the parent' },
   },

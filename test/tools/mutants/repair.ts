@@ -9,7 +9,7 @@ export const REPAIR: readonly Mutant[] = [
     file: 'src/planner/rest.ts',
     find: 'return input.now < untilMs ? { ...rest, untilMs } : best;',
     replace: 'return best;',
-    breaks: 'A group that has failed on every fit node rests.',
+    breaks: 'A group that has failed on every eligible node rests.',
     caughtBy: rests,
   },
   {

@@ -61,7 +61,7 @@ export const VOLUME_PLAN: readonly Mutant[] = [
     find: 'offer?.incarnation === seen.incarnation',
     replace: 'offer !== null',
     breaks: 'Volumes: an offer counts only for the daemon that made it.',
-    caughtBy: { file: plan, test: 'FITNESS_UNKNOWN' },
+    caughtBy: { file: plan, test: 'PREFLIGHT_UNKNOWN' },
   },
   {
     name: 'old-stop-counts-for-the-new-generation',

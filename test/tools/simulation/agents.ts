@@ -124,7 +124,7 @@ abstract class SimulatedAgent implements ResourceAgent {
     return OK;
   }
 
-  async fitness(_definition: ResourceDefinition, { group }: ActionContext): Promise<Outcome> {
+  async preflight(_definition: ResourceDefinition, { group }: ActionContext): Promise<Outcome> {
     const { kernel, sabotage } = this.options;
     if (!kernel.holds(group) || sabotage.has('idle-proof')) return OK;
     return failed('RESOURCE_HELD', 'something is left here');
@@ -298,13 +298,13 @@ export class AddressAgent extends SimulatedAgent {
     return isAnswered;
   }
 
-  /** On a volume, a fit node reports `stopped`. That relies on this check of the real agent. */
-  override fitness(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
+  /** On a volume, an eligible node reports `stopped`. That relies on this check of the real agent. */
+  override preflight(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
     const { cardDead, linkDown, gatewayGone } = this.options.illness();
     if (cardDead || linkDown) return Promise.resolve(NO_LINK);
     if (context.volumeDirectories && this.look(definition, context) === OK)
       return Promise.resolve(failed('ADDRESS_DUPLICATE', 'it is still here'));
-    return gatewayGone ? Promise.resolve(NO_GATEWAY) : super.fitness(definition, context);
+    return gatewayGone ? Promise.resolve(NO_GATEWAY) : super.preflight(definition, context);
   }
 
   override watch(

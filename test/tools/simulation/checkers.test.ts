@@ -28,7 +28,7 @@ const ASSIGNED: HistoryEntry = {
   from: null,
   reason: 'failover',
   evidence: { kind: 'silence', observer: 'node2', perInterconnectMs: {}, detail: '' },
-  stamps: [],
+  timings: [],
   detail: '',
 };
 

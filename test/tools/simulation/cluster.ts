@@ -6,7 +6,11 @@
 
 import type { Member } from '../../../src/cluster/definition.ts';
 import type { HistoryEntry } from '../../../src/cluster/state.ts';
-import { DEFAULT_TIMEOUTS, type Times, timesOf } from '../../../src/cluster/timing.ts';
+import {
+  DEFAULT_TIMEOUTS,
+  type DerivedTimeouts,
+  deriveTimeouts,
+} from '../../../src/cluster/timing.ts';
 import type { NodeConfig } from '../../../src/config/types.ts';
 import type { News } from '../../../src/daemon/effects.ts';
 import type { Step } from '../../../src/daemon/world.ts';
@@ -53,7 +57,7 @@ export class Cluster {
   readonly effects = new Effects();
   readonly options: Setting;
   /** Of the nodes' files. */
-  readonly times: Times;
+  readonly timeouts: DerivedTimeouts;
   longestDetectionMs = DEFAULT_TIMEOUTS.detectionMs;
   readonly random: Random;
   readonly sabotage: ReadonlySet<Sabotage>;
@@ -86,7 +90,10 @@ export class Cluster {
 
   constructor(options: Setting, sabotage: readonly Sabotage[] = []) {
     this.options = options;
-    this.times = timesOf({ ...DEFAULT_TIMEOUTS, leaseMs: options.leaseMs ?? SHORT_LEASE_MS });
+    this.timeouts = deriveTimeouts({
+      ...DEFAULT_TIMEOUTS,
+      leaseMs: options.leaseMs ?? SHORT_LEASE_MS,
+    });
     this.sabotage = new Set(sabotage);
     this.random = seededRandom(options.seed);
     const fork = (): Random => seededRandom(this.random.below(2 ** 31));
@@ -95,7 +102,7 @@ export class Cluster {
     this.network = new SimulatedNetwork({ clock, random: fork(), gatherMs, effects });
     this.san = new San(clock, fork(), effects);
     this.witness = new SimulatedWitness(this.san);
-    this.checkers = new Checkers((...what) => this.report(...what), this.times);
+    this.checkers = new Checkers((...what) => this.report(...what), this.timeouts);
     const withDisks = options.groups.filter(({ volume }) => volume === undefined);
     const luns = withDisks.map(({ name, paths, target, queues = true }) => {
       const ignoreExisting = this.sabotage.has('register-and-ignore');
@@ -196,7 +203,7 @@ export class Cluster {
     const founders = this.founders.map(({ number }) => memberOf(number));
     const joined = isFounder ? {} : { invited: true };
     const members = isFounder ? founders : [...founders, memberOf(this.machine(node).number)];
-    const { detectionMs, leaseMs } = this.times;
+    const { detectionMs, leaseMs } = this.timeouts;
     const nodes = this.machines.map(({ name }) => name);
     const { defaults = false } = options;
     const groups = options.groups.map((one, i) =>
@@ -305,7 +312,7 @@ export class Cluster {
     } else if (news.kind === 'applied') {
       const { timing } = news.after;
       if (timing !== null) {
-        this.checkers.times.applied(timing, this.clock.now());
+        this.checkers.timeouts.applied(timing, this.clock.now());
         this.longestDetectionMs = Math.max(this.longestDetectionMs, timing.inForce.detectionMs);
         this.checkers.lease.allow(timing.inForce.leaseMs);
       }
@@ -389,7 +396,7 @@ export class Cluster {
 
   /** An awake machine that can tell gets through to it, so it can find out that its clock stood still. */
   hearsInformant(machine: Machine): boolean {
-    const { heartbeatMs } = machine.daemon?.driver.config.times ?? this.times;
+    const { heartbeatMs } = machine.daemon?.driver.config.timeouts ?? this.timeouts;
     return this.machines.some(
       (other) =>
         other !== machine &&

@@ -63,7 +63,7 @@ export class DarkExcuse {
     if (this.#current().length === 0 || !this.#unanswered.has(group)) return false;
     if ((daemon?.driver.groups.owned(group)?.run.phase ?? 'serving') === 'serving') return false;
     const endsWithinMs =
-      cluster.checkers.lease.termsOf(name).teardownMs + cluster.times.shortWaitMs;
+      cluster.checkers.lease.termsOf(name).teardownMs + cluster.timeouts.shortWaitMs;
     return this.#reports.some(
       ({ atMs }) =>
         cluster.clock.now() <= atMs + endsWithinMs || this.#isUnaware(atMs, endsWithinMs),

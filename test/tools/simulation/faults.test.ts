@@ -13,7 +13,7 @@ const STRIKE_MS = 400;
 /** Three voters, a spare that may join (seed 7), a disk whose reservations are volatile or not. */
 async function calmCluster(nodes: number): Promise<Cluster> {
   const { setting } = scriptOf({ seed: 7, nodes, groups: 1, faults: [] });
-  const cluster = new Cluster({ ...setting, marks: true });
+  const cluster = new Cluster({ ...setting, watermarks: true });
   cluster.start();
   await cluster.clock.advance(BOOT_MS);
   return cluster;

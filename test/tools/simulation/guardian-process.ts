@@ -9,12 +9,12 @@ import type { Guardian as GuardianPort } from '../../../src/daemon/world.ts';
 import { Guardian } from '../../../src/lease/guardian/guardian.ts';
 import { linger } from '../../../src/lease/guardian/linger.ts';
 import type {
-  ArmedVolume,
   FromGuardian,
   GuardianEvidence,
+  RegisteredVolume,
   ToGuardian,
 } from '../../../src/lease/guardian/messages.ts';
-import { untilUnarmed } from '../../../src/lease/guardian/succession.ts';
+import { untilUnregistered } from '../../../src/lease/guardian/succession.ts';
 import { VolumeGuard } from '../../../src/lease/guardian/volume-guard.ts';
 import type { Millis } from '../../../src/lib/ids.ts';
 import type { Teardown } from '../../../src/linux/teardown.ts';
@@ -52,7 +52,7 @@ export class GuardianProcess implements GuardianPort {
     this.volumes = new VolumeDeadlines({
       clock: options.daemon,
       send: (message) => this.#sendVolume(message),
-      pause: async (volume) => options.kernel.setPaused(volume, true),
+      suspend: async (volume) => options.kernel.setSuspended(volume, true),
       log: options.said,
     });
   }
@@ -80,7 +80,7 @@ export class GuardianProcess implements GuardianPort {
     const guardian = this.#launch();
     // The steps of `lease/guardian/succession.ts`, without its socket.
     const { staying } = this.#options.kernel;
-    for (const armed of staying?.groups ?? []) guardian.inherit(armed);
+    for (const registered of staying?.groups ?? []) guardian.inherit(registered);
     staying?.release();
     handler({ kind: 'ready', pid: 0, inherited: guardian.groups });
   }
@@ -99,12 +99,12 @@ export class GuardianProcess implements GuardianPort {
       });
   }
 
-  #sendVolume(message: ArmedVolume): void {
+  #sendVolume(message: RegisteredVolume): void {
     const { kernel, daemon } = this.#options;
     const process = this.#process;
     kernel.clock.alarm(PIPE_MS, () => {
       if (process === null || process.over.signal.aborted) return;
-      kernel.volumeGuard?.arm(message);
+      kernel.volumeGuard?.register(message);
       daemon.run(() => this.volumes.acknowledged(message.requestId));
     });
   }
@@ -145,7 +145,9 @@ export class GuardianProcess implements GuardianPort {
     const { kernel } = this.#options;
     kernel.staying = guardian;
     const isOvertaken = () => kernel.newestGuardian !== guardian;
-    return untilUnarmed(guardian, kernel.clock, isOvertaken).then(() => guardian.tearDownAll());
+    return untilUnregistered(guardian, kernel.clock, isOvertaken).then(() =>
+      guardian.tearDownAll(),
+    );
   }
 
   #launch(): Guardian {
@@ -181,12 +183,12 @@ export class GuardianProcess implements GuardianPort {
       clock: kernel.clock,
       holdMonitor: () => undefined,
       remember: () => undefined,
-      pause: async (volume) => kernel.setPaused(volume, true),
+      suspend: async (volume) => kernel.setSuspended(volume, true),
       log: said,
     });
     kernel.newestGuardian = guardian;
     this.#process = { guardian, over, tail: Promise.resolve() };
-    this.volumes.guardianReady(kernel.volumeGuard.armed);
+    this.volumes.guardianReady(kernel.volumeGuard.registered);
     guardian.watch(over.signal).catch(() => undefined); // it ends with its process
     return guardian;
   }

@@ -126,15 +126,15 @@ export class Kernel {
     return new Promise((resolve) => mount.detach(resolve));
   }
 
-  setPaused(volume: string, isPaused: boolean): void {
+  setSuspended(volume: string, isSuspended: boolean): void {
     const mount = this.volumes.get(volume);
-    if (mount !== undefined) mount.isPaused = isPaused;
+    if (mount !== undefined) mount.isSuspended = isSuspended;
   }
 
   /** Everything that a daemon made. The lock manager stops, because no process holds its monitor open. */
   takeDown(): void {
     for (const mount of this.volumes.values()) {
-      mount.isPaused = true;
+      mount.isSuspended = true;
       mount.stop();
     }
     for (const application of this.applications.values()) application.kill();

@@ -8,7 +8,7 @@
  */
 
 import type { RollbackPorts } from '../../../src/daemon/world.ts';
-import type { LogMark } from '../../../src/detector/heartbeat.ts';
+import type { LogWatermark } from '../../../src/detector/heartbeat.ts';
 import type { Clock } from '../../../src/lib/clock.ts';
 import type { Millis } from '../../../src/lib/ids.ts';
 import type { LogStore } from '../../../src/raft/log-store.ts';
@@ -53,13 +53,13 @@ export class LogDisk {
     return this.#content;
   }
 
-  /** The peers' marks, and the verdict on this log (`daemon/log/mark-file.ts`). */
-  marks: readonly LogMark[] = [];
+  /** The peers' watermarks, and the verdict on this log (`daemon/log/watermark-file.ts`). */
+  watermarks: readonly LogWatermark[] = [];
   isCondemned = false;
   /** The disk as the last daemon found it. */
   backup: Restored = NOTHING;
 
-  /** Another disk with this content, and without marks. */
+  /** Another disk with this content, and without watermarks. */
   copy(content: Restored): LogDisk {
     const copy = new LogDisk(this.#effects);
     copy.#content = content;
@@ -86,8 +86,8 @@ export class LogDisk {
         verify: (author, { signature }) => Buffer.from(author).equals(signature),
       },
       store: {
-        save: (marks) => {
-          this.marks = marks;
+        save: (watermarks) => {
+          this.watermarks = watermarks;
         },
         condemn: async () => {
           this.isCondemned = true;

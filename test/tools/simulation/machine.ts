@@ -229,7 +229,9 @@ export class Machine {
     const start = { config, incarnation, compactEvery, restored: this.log.restored() };
     const host = {
       comebackMs,
-      ...(cluster.options.marks && { marks: { peerId: this.peerId, found: this.log.marks } }),
+      ...(cluster.options.watermarks && {
+        watermarks: { peerId: this.peerId, found: this.log.watermarks },
+      }),
       bootId: `boot ${this.#boots}`,
       ...(!keepsHistory && { historyLimit: HISTORY_LINES }),
     };
@@ -388,7 +390,7 @@ export class Machine {
     const sender = cluster.machine(heartbeat.from);
     if (sender.daemon?.driver.incarnation !== heartbeat.incarnation) return;
     const ageMs = sender.hostNow - heartbeat.sentMs;
-    const { heartbeatMs } = this.driver.config.times;
+    const { heartbeatMs } = this.driver.config.timeouts;
     const isShown = standstills.areShownBy(
       sender.standstills,
       { ...heartbeat, ageMs },

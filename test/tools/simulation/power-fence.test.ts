@@ -54,17 +54,20 @@ it('a target that wakes up reports its stop, so the group needs no board', async
   expect(group().phase).toBe('serving');
 });
 
-it.each([true, false])('a target that has rebooted is spared; it is fit: %s', async (isFit) => {
-  owner.powerOff();
-  owner.powerOn();
-  const kernel = assertDefined(owner.kernel, 'a kernel');
-  if (!isFit) kernel.holds = () => true;
-  await pass(2_000);
-  repairBoard();
-  await endOfRest();
-  expect(group().phase).toBe('serving');
-  expect(owner.kernel).toBe(kernel);
-});
+it.each([true, false])(
+  'a target that has rebooted is spared; it is eligible: %s',
+  async (isEligible) => {
+    owner.powerOff();
+    owner.powerOn();
+    const kernel = assertDefined(owner.kernel, 'a kernel');
+    if (!isEligible) kernel.holds = () => true;
+    await pass(2_000);
+    repairBoard();
+    await endOfRest();
+    expect(group().phase).toBe('serving');
+    expect(owner.kernel).toBe(kernel);
+  },
+);
 
 it('an operator who has switched the target off says so, and the group starts', async () => {
   owner.powerOff();

@@ -169,7 +169,7 @@ class History {
     cluster.score.note('calm', 'everything is well from here on');
     this.#heal(names);
     const groups = cluster.options.groups.map(({ name }) => name);
-    await this.#pass(() => false, SETTLE_MS + cluster.times.leaseMs);
+    await this.#pass(() => false, SETTLE_MS + cluster.timeouts.leaseMs);
     await this.#volumesWork();
     await this.#membersSettle();
     if (!(await this.#served(groups, LIVE_LIMIT_MS))) this.#broken('is not served in the end');

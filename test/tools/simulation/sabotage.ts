@@ -11,7 +11,7 @@ export const ALL_SABOTAGES = [
   'log-forgets',
   /** What is written to a full disk of the log is acknowledged. */
   'full-log',
-  /** Whoever holds a mount may register, and is called fit. */
+  /** Whoever holds a mount may register, and is called eligible. */
   'idle-proof',
   /** The owner never looks after its keys. */
   'defence',

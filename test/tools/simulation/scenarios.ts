@@ -201,9 +201,9 @@ const SCENARIOS = {
   rollbacks: { ...small, family: 'living', faults: ['rolled-back', 'copy-runs', 'move'] },
   'faulty members': { ...small, family: 'living', faults: ['faulty-frame', 'daemon-killed'] },
   twins: { ...directed, strikes: twinOwners },
-  times: {
+  timeouts: {
     ...small,
-    faults: ['times-changed', 'isolated', 'daemon-stopped', 'leadership-transfer'],
+    faults: ['timeouts-changed', 'isolated', 'daemon-stopped', 'leadership-transfer'],
   },
   replacements: { ...small, faults: ['machine-replaced', 'address-changed', 'move', 'power-loss'] },
   pauses: { ...small, faults: ['machine-paused', 'leadership-transfer'] },

@@ -52,8 +52,8 @@ export type Setting = {
   readonly volumes?: readonly VolumeSetting[];
   /** All groups prefer the nodes in one order, so one blow fails all of them over; missing: each its own. */
   readonly together?: boolean;
-  /** Heartbeats carry marks against rollbacks, as in production; missing: they do not. */
-  readonly marks?: boolean;
+  /** Heartbeats carry watermarks against rollbacks, as in production; missing: they do not. */
+  readonly watermarks?: boolean;
   /** The daemons can ping each other's kernels; missing: they cannot. */
   readonly pulse?: boolean;
   /** Resources have the timeouts of production; missing: far shorter ones (`definitions.ts`). */
@@ -247,7 +247,7 @@ function stormOf(options: ScriptOptions, faults: readonly StormFault[]): Script 
     gatherMs: random.below(4) === 0 ? 0 : 0.5,
     trusting: random.below(16) !== 0,
     thinkMs: 120,
-    marks: options.family === 'living',
+    watermarks: options.family === 'living',
     ...comebackOf(options),
     ...leaseOf(options),
   };

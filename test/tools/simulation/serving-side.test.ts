@@ -91,21 +91,24 @@ describe('a dead card', () => {
 });
 
 describe('a lone server', () => {
-  it.each(['unfit', 'in standby'])('that is %s waits, and then takes commands', async (why) => {
-    const { first, second, pass } = await twoServers();
-    if (why === 'unfit') second.illness = { ...second.illness, cardDead: true };
-    else setMode(first, { kind: 'node', node: 'node2' }, 'standby');
-    await pass();
-    first.powerOff();
-    await pass(500);
-    expect(statusOf(second).why).toContain('can serve no group');
-    await pass();
-    setMode(second, { kind: 'cluster' }, 'maintenance');
-    await pass(100);
-    expect(statusOf(second)).toMatchObject({ quorate: true, mode: 'maintenance' });
-  });
+  it.each(['ineligible', 'in standby'])(
+    'that is %s waits, and then takes commands',
+    async (why) => {
+      const { first, second, pass } = await twoServers();
+      if (why === 'ineligible') second.illness = { ...second.illness, cardDead: true };
+      else setMode(first, { kind: 'node', node: 'node2' }, 'standby');
+      await pass();
+      first.powerOff();
+      await pass(500);
+      expect(statusOf(second).why).toContain('can serve no group');
+      await pass();
+      setMode(second, { kind: 'cluster' }, 'maintenance');
+      await pass(100);
+      expect(statusOf(second)).toMatchObject({ quorate: true, mode: 'maintenance' });
+    },
+  );
 
-  it('that is unfit does not wait for a server whose daemon is proven gone', async () => {
+  it('that is ineligible does not wait for a server whose daemon is proven gone', async () => {
     const { second, pass, strike } = await twoServers();
     second.illness = { ...second.illness, cardDead: true };
     await pass();

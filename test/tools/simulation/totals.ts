@@ -48,7 +48,7 @@ export class Totals {
     return JSON.stringify(this.sums());
   }
 
-  /** Times in seconds, `cpuSeconds` of this process alone. */
+  /** Timeouts in seconds, `cpuSeconds` of this process alone. */
   sums() {
     const { wallSeconds, cpuSeconds, perSecond, eventsPerSecond } = this.#speed();
     const failoversPerCpuSecond = round(this.#failovers / Math.max(0.001, cpuSeconds));

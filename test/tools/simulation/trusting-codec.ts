@@ -30,9 +30,9 @@ const carriedOf = (envelope: Envelope): Carried =>
   ({ kind: envelope.kind, message: envelope.body }) as Carried;
 
 export const TRUSTING: MeshCodec = {
-  encodeFrame: ({ kind, message }, stamp) => {
+  encodeFrame: ({ kind, message }, timing) => {
     const { from, to } = message;
-    const { sequence, incarnation } = stamp;
+    const { sequence, incarnation } = timing;
     return frameOf<Envelope>({
       kind,
       relayed: false,

@@ -15,7 +15,7 @@ export const statusOf = (machine: Machine) => clusterStatus(daemonOf(machine).ru
 export async function twoServers({ groups = 1, powerFence = false } = {}) {
   const { setting } = scriptOf({ seed: 5, family: 'witness', groups, faults: [] });
   const settings = setting.groups.map((one) => ({ ...one, ...(powerFence && { powerFence }) }));
-  const cluster = new Cluster({ ...setting, groups: settings, marks: true });
+  const cluster = new Cluster({ ...setting, groups: settings, watermarks: true });
   onTestFinished(() => {
     cluster.end();
     expect(cluster.violations).toEqual([]);

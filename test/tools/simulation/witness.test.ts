@@ -26,7 +26,7 @@ describe('two servers and a witness', () => {
   it('fail over without waiting longer than the old lease', async () => {
     const { cluster, first, second, pass } = await twoServers();
     first.powerOff();
-    expect(await pass(cluster.times.leaseMs + 50)).toEqual(['', 'node2']);
+    expect(await pass(cluster.timeouts.leaseMs + 50)).toEqual(['', 'node2']);
     expect(statusOf(second)).toMatchObject({ quorate: true, witness: { countedBy: 'node2' } });
   });
 
@@ -180,7 +180,7 @@ describe('two servers and a witness', () => {
     expect(await use(WITNESS_ADDRESS, SETTLE_MS)).toBe('accepted');
     const problem = { detail: expect.stringContaining('node1') };
     expect(statusOf(second).witness).toMatchObject({ votes: false, problem });
-    expect((await view.basis()).data.isWitnessWell).toBe(false);
+    expect((await view.snapshot()).data.isWitnessWell).toBe(false);
     cluster.witness.hiddenFrom = null;
     await pass();
     expect(statusOf(second).witness).toMatchObject({ votes: true, problem: null });
@@ -193,7 +193,7 @@ describe('two servers and a witness', () => {
     await pass(100);
     expect(statusOf(first).witness?.votes).toBe(false);
     const longerLease = 0;
-    strike('times-changed', first, longerLease);
+    strike('timeouts-changed', first, longerLease);
     await pass(5_000);
     expect(statusOf(first).witness).toMatchObject({ votes: true, problem: null });
   });

@@ -46,7 +46,9 @@ export function worldOf(parts: Parts): Omit<World, 'record' | 'crash'> {
     mesh,
     openWitness: async () =>
       cluster.witness.open(name, clock, () => machine.daemon?.driver.witness.record ?? null),
-    ...(cluster.options.marks ? { rollback: machine.log.rollbackOptions(machine.peerId) } : {}),
+    ...(cluster.options.watermarks
+      ? { rollback: machine.log.rollbackOptions(machine.peerId) }
+      : {}),
     openVolumes: async (notify) => cluster.openVolumes(parts, notify),
     openLocks: async () => lockPortOf(parts),
     agents: agentsOf(parts),

@@ -18,7 +18,7 @@ const NEW_KERNEL = {
   members: [],
   isRunning: false,
   recovered: 0,
-  lease: 'unarmed',
+  lease: 'unregistered',
 } as const;
 
 export function perform(world: World, machine: Machine, call: Machine['calls'][number]): Performed {
@@ -26,8 +26,8 @@ export function perform(world: World, machine: Machine, call: Machine['calls'][n
   const epoch = machine.run?.epoch ?? 0;
   const changed = (change: Partial<Kernel> | null): World =>
     withMachine(world, { ...machine, kernel: kernel && change && { ...kernel, ...change } });
-  if (call.verb === 'pause')
-    return { world: changed({ lease: 'over' }), event: { kind: 'paused' } };
+  if (call.verb === 'suspend')
+    return { world: changed({ lease: 'over' }), event: { kind: 'suspended' } };
   const event = {
     kind: 'done',
     verb: call.verb,

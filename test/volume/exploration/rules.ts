@@ -29,13 +29,13 @@ export const RULES: readonly Rule[] = [
   },
   {
     name: 'the start waits for the lease of the dead',
-    patch: ['volume/plan.ts', '=> !isPaused', '=> false'],
+    patch: ['volume/plan.ts', '=> !isSuspended', '=> false'],
     scope: 'one-of-two',
     harm: 'stale-read',
   },
   {
-    name: 'a failure alone does not prove the pause',
-    patch: [LOG, '{ failure: failure ??', '{ isPaused: true, failure: failure ??'],
+    name: 'a failure alone does not prove the suspension',
+    patch: [LOG, '{ failure: failure ??', '{ isSuspended: true, failure: failure ??'],
     scope: 'one-of-two',
     harm: 'stale-read',
   },

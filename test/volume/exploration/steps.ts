@@ -1,7 +1,7 @@
 /** All that can happen next in a world. The real state machine, plan and run decide. */
 import type { Command } from '../../../src/cluster/command.ts';
 import type { ClusterState } from '../../../src/cluster/state.ts';
-import { timesOf } from '../../../src/cluster/timing.ts';
+import { deriveTimeouts } from '../../../src/cluster/timing.ts';
 import { membershipOf } from '../../../src/cluster/volume-queries.ts';
 import type { NodeView } from '../../../src/detector/view.ts';
 import { assertDefined } from '../../../src/lib/assert.ts';
@@ -29,7 +29,7 @@ const LEADER = {
   appliedOwnTerm: true,
   electionMs: null,
   classOf,
-  times: timesOf({ detectionMs: 100, leaseMs: 300 }),
+  timeouts: deriveTimeouts({ detectionMs: 100, leaseMs: 300 }),
   inFlight: new Set<string>(),
   waiting: [],
 };
@@ -39,7 +39,7 @@ const HEARD = {
   links: { a: { state: 'alive', silentMs: 0, hearsUs: true } },
   silentMs: 0,
   heardByOthers: false,
-  fitness: [],
+  preflight: [],
   groups: [],
   lateMs: 0,
 } as const;
@@ -199,7 +199,7 @@ export class Steps {
       ({ node, calls }) => node === machine.node && calls.length === 0,
     );
     const readsLater =
-      machine.kernel?.lease === 'unarmed' ||
+      machine.kernel?.lease === 'unregistered' ||
       world.budget.some((one) => one.includes('leave') || one.includes('defence'));
     if (!isIdle || readsLater)
       yield [`${machine.node} learns: generation ${seen.generation} is ${seen.phase}`, after];
@@ -210,7 +210,7 @@ export class Steps {
     if (kernel === null) return;
     const { epoch, lease, started, members } = kernel;
     const isMember = membershipOf(volumeIn(world), node)?.epoch === epoch;
-    if (isMember && lease === 'unarmed' && run?.phase === 'member')
+    if (isMember && lease === 'unregistered' && run?.phase === 'member')
       yield [
         `${node} gets a lease`,
         this.#tell(world, { ...machine, kernel: { ...kernel, lease: 'valid' } }, LOOK),
@@ -308,7 +308,7 @@ export class Steps {
           epoch: run.epoch,
           report: effect.report,
         });
-      else calls.push(effect.kind === 'call' ? effect.call : { verb: 'pause' });
+      else calls.push(effect.kind === 'call' ? effect.call : { verb: 'suspend' });
     }
     const ended = run.clearing === 'done' && { run: null, seen: null, calls: [], mustLeave: false };
     return withMachine(world, { ...machine, run, calls, reports, ...ended });

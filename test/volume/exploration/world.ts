@@ -42,7 +42,7 @@ export type Kernel = {
   readonly members: readonly number[];
   readonly isRunning: boolean;
   readonly recovered: number;
-  readonly lease: 'unarmed' | 'valid' | 'over';
+  readonly lease: 'unregistered' | 'valid' | 'over';
 };
 
 export type Machine = {
@@ -53,7 +53,7 @@ export type Machine = {
   readonly lastEpoch: number;
   readonly mustLeave: boolean;
   /** Calls of the port that have not taken effect yet. */
-  readonly calls: readonly (RunCall | { readonly verb: 'pause' })[];
+  readonly calls: readonly (RunCall | { readonly verb: 'suspend' })[];
   /** On their way to the log, in any order. */
   readonly reports: readonly Command[];
   readonly kernel: Kernel | null;

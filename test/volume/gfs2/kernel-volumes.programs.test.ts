@@ -3,7 +3,7 @@ import { monotonicClock as clock } from '../../../src/linux/clock.ts';
 import { KernelVolumes } from '../../../src/volume/gfs2/kernel-volumes.ts';
 import { aVolume } from '../a-volume.ts';
 
-vi.mock('../../../src/volume/gfs2/fitness.ts', async (original) => ({
+vi.mock('../../../src/volume/gfs2/preflight.ts', async (original) => ({
   ...(await original<object>()),
   prepareKernel: async () => {},
 }));

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { messageOf } from '../../../lib/error.ts';
 import { Records } from './records.ts';
-import { Strangers } from './strangers.ts';
+import { UnknownPeers } from './unknown-peers.ts';
 import {
   isRequest,
   isSigned,
@@ -24,7 +24,11 @@ export type WitnessOptions = {
   readonly maxClusters: number;
 };
 
-type Shared = { readonly records: Records; readonly key: KeyObject; readonly strangers: Strangers };
+type Shared = {
+  readonly records: Records;
+  readonly key: KeyObject;
+  readonly unknownPeers: UnknownPeers;
+};
 
 const MAX_CONNECTIONS = 4_096;
 /** Nodes ask every few seconds, so a connection that is silent for this long is dead. */
@@ -38,10 +42,10 @@ export async function startWitness({ host, port, directory, maxClusters }: Witne
   const records = new Records(directory, maxClusters);
   const key = await records.open();
   const sockets = new Set<Socket>();
-  const strangers = new Strangers();
+  const unknownPeers = new UnknownPeers();
   const server = createServer({ noDelay: true }, (socket) => {
     sockets.add(socket.on('close', () => sockets.delete(socket)));
-    serve(socket, { records, key, strangers });
+    serve(socket, { records, key, unknownPeers });
   });
   server.maxConnections = MAX_CONNECTIONS;
   await once(server.listen({ host, port }), 'listening');
@@ -57,10 +61,10 @@ export async function startWitness({ host, port, directory, maxClusters }: Witne
 }
 
 /** It uses plain events, which need less memory than `linux/lines.ts`. Requests are ASCII. */
-function serve(socket: Socket, { records, key, strangers }: Shared): void {
-  // A broken connection or a stranger's garbage is not worth a line in the log.
+function serve(socket: Socket, { records, key, unknownPeers }: Shared): void {
+  // A broken connection or an unknown peer's garbage is not worth a line in the log.
   const end = (): void => void socket.destroy();
-  strangers.add(socket);
+  unknownPeers.add(socket);
   const greeting = `${PROTOCOL} ${keyText(key)} ${randomBytes(16).toString('base64url')}`;
   let received = '';
   const answer = async (line: string): Promise<void> => {
@@ -72,7 +76,7 @@ function serve(socket: Socket, { records, key, strangers }: Shared): void {
     }));
     const answered = `${signedLine(reply, line, key)}\n`;
     if ('refused' in reply) return void socket.end(answered, end);
-    strangers.remove(socket);
+    unknownPeers.remove(socket);
     received = '';
     // A node that reads no replies must not fill the memory.
     if (!socket.write(answered)) end();
@@ -82,8 +86,8 @@ function serve(socket: Socket, { records, key, strangers }: Shared): void {
     received += chunk.toString('latin1');
     if (isBusy || received.length > MAX_LINE_LENGTH) end();
     else if (received.endsWith('\n'))
-      strangers.run(socket, () => void answer(received.slice(0, -1)).catch(end));
+      unknownPeers.run(socket, () => void answer(received.slice(0, -1)).catch(end));
   });
-  socket.on('error', end).on('close', () => strangers.remove(socket));
+  socket.on('error', end).on('close', () => unknownPeers.remove(socket));
   socket.setTimeout(IDLE_MS, end).write(`${greeting}\n`);
 }

@@ -14,7 +14,7 @@ import { type Clock, WITHDRAWN } from '../../../lib/clock.ts';
 import { HoldfastError } from '../../../lib/error.ts';
 import type { Millis } from '../../../lib/ids.ts';
 import { askPaths, firstAnswer, hasCode } from '../../ask-paths.ts';
-import { PATH_PATIENCE_MS } from '../../conversation.ts';
+import { PATH_TIMEOUT_MS } from '../../conversation.ts';
 import type {
   FenceCapabilities,
   FenceDevice,
@@ -61,7 +61,7 @@ export class MultipathDisk implements FenceDevice {
     const bound = AbortSignal.any([signal, over.signal]);
     const answers = paths.map((path) => this.#on(path, (disk) => disk.identity(bound)));
     const all = Promise.allSettled(answers);
-    const grace = () => this.#options.clock.after(PATH_PATIENCE_MS / 2, bound);
+    const grace = () => this.#options.clock.after(PATH_TIMEOUT_MS / 2, bound);
     await Promise.race([all, Promise.any(answers).then(grace)]).catch(() => {}); // Judged below.
     over.abort(WITHDRAWN);
     const found: string[] = [];

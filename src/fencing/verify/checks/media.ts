@@ -54,7 +54,7 @@ function judge(opcode: WriteOpcode, own: Kind, strange: Kind): Judgement {
   const seen = `the disk answered "${strange}" to an unregistered node`;
   const basic = opcode.startsWith('WRITE (');
   return judged(
-    'unfit',
+    'unsuitable',
     seen,
     basic
       ? 'reservations are not enforced: no group may use this disk'
@@ -68,7 +68,7 @@ export const CONFLICT_DATA: Check = {
   *talk({ keys, scratch }) {
     yield* hold(keys.first, 1);
     const { data } = yield* read('first');
-    if (data === null) return judged('unfit', 'the disk cannot be read');
+    if (data === null) return judged('unsuitable', 'the disk cannot be read');
     const sent = scratch ? altered(data, 0x5a) : data;
     const kind = yield* write('second', sent);
     const after = yield* read('first');
@@ -76,7 +76,7 @@ export const CONFLICT_DATA: Check = {
       const found = after.data === data ? 'unchanged' : 'changed';
       const seen = `the write returned ${kind}, and the data are ${found}`;
       const means = 'a fenced machine can write: no group may use this disk';
-      return judged('unfit', seen, means);
+      return judged('unsuitable', seen, means);
     }
     const seen = 'the disk refuses a write of an unregistered node';
     if (scratch) return judged('works', `${seen}; the data are unchanged`);
@@ -91,7 +91,7 @@ export const IN_FLIGHT: Check = {
     yield* hold(keys.first, 1);
     yield* register('second', 0n, keys.second);
     const { data } = yield* read('first');
-    if (data === null) return judged('unfit', 'the disk cannot be read');
+    if (data === null) return judged('unsuitable', 'the disk cannot be read');
     const begun = yield* ask('first', {
       kind: 'begin-writes',
       data: scratch ? altered(data, 0x11) : data,
@@ -107,15 +107,15 @@ export const IN_FLIGHT: Check = {
     const last = ended.kind === 'writes' ? ended.last : ended.kind;
     if (begun.kind !== 'good' || taken !== 'good' || wrote !== 'good') {
       const seen = `begin ${begun.kind}, preempt ${taken}, write of the new owner ${wrote}`;
-      return judged('unfit', seen, 'a takeover under load does not work');
+      return judged('unsuitable', seen, 'a takeover under load does not work');
     }
     if (last === 'good') {
       const seen = `the old owner wrote ${good} times and was never refused`;
-      return judged('unfit', seen, 'a fenced machine goes on writing');
+      return judged('unsuitable', seen, 'a fenced machine goes on writing');
     }
     if (after.data !== newer) {
       const seen = 'a write of the old owner landed after PREEMPT AND ABORT was answered';
-      return judged('unfit', seen, 'a takeover would lose newer data');
+      return judged('unsuitable', seen, 'a takeover would lose newer data');
     }
     const seen = `${good} writes succeeded, then ${last}`;
     if (scratch) {
@@ -142,7 +142,7 @@ export const FLUSH: Check = {
       return judged('differs', seen, 'ask the storage vendor');
     }
     const means = 'acknowledged writes may be lost: no group may use this disk';
-    return judged('unfit', `SYNCHRONIZE CACHE returned ${kind}`, means);
+    return judged('unsuitable', `SYNCHRONIZE CACHE returned ${kind}`, means);
   },
 };
 

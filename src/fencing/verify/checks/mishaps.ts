@@ -20,7 +20,7 @@ export const RESET: Check = {
       ['the key is still there', yield* hasKeys('first', first), true],
       ['the holder', (yield* holdingOn('first'))?.holder, first],
     ];
-    const wrong = deviation(steps, 'unfit', 'a reset would let a fenced machine write');
+    const wrong = deviation(steps, 'unsuitable', 'a reset would let a fenced machine write');
     return wrong ?? judged('works', 'keys and reservation stay');
   },
 };

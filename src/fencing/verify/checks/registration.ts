@@ -17,7 +17,8 @@ import {
 import type { Check, Talk } from '../words.ts';
 
 const CONFLICT = 'reservation-conflict';
-const UNFIT = 'two nodes could overwrite each other’s registration: no group may use this disk';
+const UNSUITABLE =
+  'two nodes could overwrite each other’s registration: no group may use this disk';
 
 export const REGISTRATION: Check = {
   name: 'registration',
@@ -33,7 +34,7 @@ export const REGISTRATION: Check = {
     steps.push(['READ KEYS finds the last key only', yield* hasKeys('first', other), true]);
     steps.push(['REGISTER of 0', yield* register('first', other, 0n), 'good']);
     steps.push(['READ KEYS finds none', yield* hasKeys('first'), true]);
-    const wrong = deviation(steps, 'unfit', UNFIT);
+    const wrong = deviation(steps, 'unsuitable', UNSUITABLE);
     return wrong ?? judged('works', 'REGISTER compares before it swaps');
   },
 };
@@ -45,7 +46,7 @@ export const KEY_WIDTH: Check = {
     const [back = null] = (yield* keysOn('first')) ?? [];
     if (back === first) return judged('works', 'all 64 bits of a key come back');
     const seen = `registered ${formatKey(first)}, read ${back === null ? 'none' : formatKey(back)}`;
-    return judged('unfit', seen, 'cluster, node and epoch do not fit into a key');
+    return judged('unsuitable', seen, 'cluster, node and epoch do not fit into a key');
   },
 };
 

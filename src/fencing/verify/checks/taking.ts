@@ -38,7 +38,7 @@ export const EXCLUSIVE: Check = {
     steps.push(['the holder that the second node reads', found?.holder, keys.first]);
     steps.push(['both keys are read', yield* hasKeys('second', keys.first, keys.second), true]);
     const means = 'two nodes could own the disk at once: no group may use it';
-    const wrong = deviation(steps, 'unfit', means);
+    const wrong = deviation(steps, 'unsuitable', means);
     return wrong ?? judged('works', 'only one registered node can reserve');
   },
 };
@@ -69,7 +69,7 @@ export const PREEMPT: Check = {
     const data = (yield* read('second')).data ?? '';
     steps.push(['a write of the preempted node', yield* write('second', data), CONFLICT]);
     const means = 'an older node would keep its registration: no group may use this disk';
-    const wrong = deviation(steps, 'unfit', means);
+    const wrong = deviation(steps, 'unsuitable', means);
     return wrong ?? judged('works', 'removes the other node’s key and its right to write');
   },
 };
@@ -101,7 +101,7 @@ export const PREEMPT_AND_ABORT: Check = {
     steps.push(['RESERVE of the old holder', yield* reserve('first', keys.first, 1), CONFLICT]);
     steps.push(['a write of the new holder', yield* write('second', data), 'good']);
     const means = 'a disk cannot be taken from a dead owner: no group may use it';
-    const wrong = deviation(steps, 'unfit', means);
+    const wrong = deviation(steps, 'unsuitable', means);
     return wrong ?? judged('works', 'takes key and reservation; the old holder cannot write');
   },
 };
@@ -138,7 +138,7 @@ export const ATTENTIONS: Check = {
     const means = 'no effect: the cluster reads the keys and needs no unit attention';
     if (then.kind !== 'good') {
       const seen = `after a preempt the path keeps returning ${then.kind}`;
-      return judged('unfit', seen, 'a node that lost the disk can never take it again');
+      return judged('unsuitable', seen, 'a node that lost the disk can never take it again');
     }
     if (told.kind !== 'unit-attention') {
       const seen = 'the preempted node gets no unit attention';

@@ -298,7 +298,7 @@ function checkFurtherKeys(
     .find((one) => !['mine', 'rival'].includes(standing(holder, one)));
   if (key === undefined) return null;
   const name = `${group}/${disk}`;
-  if (standing(holder, key) === 'stranger') {
+  if (standing(holder, key) === 'foreign') {
     return failure(
       `${name} has a foreign key, ${formatKey(key)}`,
       PROBLEMS.FOREIGN_RESERVATION.remedy,

@@ -20,7 +20,7 @@ import { releaseVersion } from '../../../linux/host/release.ts';
 import type { ClusterStatus } from '../../api/operator.ts';
 import { witnessText } from '../../explain/entry.ts';
 import { pauseAdvice } from '../../explain/why-timeouts.ts';
-import type { Basis } from '../../what-if/what-if.ts';
+import type { ClusterSnapshot } from '../../what-if/what-if.ts';
 import type { CommandContext } from '../command.ts';
 import { EXIT, type ExitCode } from '../exit-codes.ts';
 import { counted } from '../render-faults.ts';
@@ -90,7 +90,11 @@ export async function nodeFile(options: DoctorOptions, running?: string, usual =
 
 /** The file of a node does not have the groups that `holdfast apply` has defined. */
 async function askForGroups({ client }: CommandContext): Promise<Defined> {
-  const { clusterId, answeredBy: node, data } = await client.get<Basis>('/v1/plan/basis');
+  const {
+    clusterId,
+    answeredBy: node,
+    data,
+  } = await client.get<ClusterSnapshot>('/v1/plan/snapshot');
   const all = Object.values(data.state.groups).map((one) => one.definition);
   const volumes = allVolumes(data.state).map((one) => one.definition);
   return { clusterId, node, volumes, groups: all.filter((one) => allowsNode(policyOf(one), node)) };
@@ -223,12 +227,12 @@ export function checkPulse(
 ): Findings {
   const { warning } = findingsOf('pulse');
   const { cause, remedy } = PROBLEMS.NO_PULSE;
-  const patience = 'if such pauses are normal here, set that with `holdfast apply`';
+  const advice = 'if such pauses are normal here, set that with `holdfast apply`';
   return [
     ...(noPulse.length > 0
       ? [warning(`NO_PULSE for ${noPulse.join(', ')}: ${cause}`, remedy)]
       : []),
-    ...pauseAdvice(history, timeouts).map(({ text }) => warning(text, patience)),
+    ...pauseAdvice(history, timeouts).map(({ text }) => warning(text, advice)),
   ];
 }
 

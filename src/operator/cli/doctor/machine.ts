@@ -96,7 +96,7 @@ function checkClass({ daemon, hasVolume }: SchedulingFacts): Finding {
     );
   }
   if (hasVolume) {
-    const text = 'the daemon has no real-time priority (SCHED_RR), so it may pause a volume late';
+    const text = 'the daemon has no real-time priority (SCHED_RR), so it may suspend a volume late';
     const advice =
       'give the service CAP_SYS_NICE or LimitRTPRIO=1. ' +
       'If this machine paused, real-time priority was taken away for now. It comes back by itself';

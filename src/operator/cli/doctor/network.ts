@@ -17,7 +17,7 @@ type Addresses = Readonly<Record<string, string>>;
 export type InterconnectFacts = Awaited<ReturnType<typeof interconnectFacts>>[number];
 type PortFacts = Awaited<ReturnType<typeof portFacts>>[number];
 type PortOutcome = 'accepted' | 'refused' | 'silent' | 'unreachable';
-type MetricsFacts = { address: string; outcome: 'answered' | 'stranger' | 'silent' };
+type MetricsFacts = { address: string; outcome: 'answered' | 'foreign' | 'silent' };
 
 const SYS_NET = '/sys/class/net';
 const LLDP_LIMIT_MS = 3_000;
@@ -155,7 +155,7 @@ export async function metricsFacts({ host, port }: Endpoint, node: string): Prom
   if (text === null) return { address, outcome: 'silent' };
   const build = text.split('\n').find((line) => line.startsWith('holdfast_build_info{'));
   const own = build?.includes(`node="${node}"`) === true;
-  return { address, outcome: own ? 'answered' : 'stranger' };
+  return { address, outcome: own ? 'answered' : 'foreign' };
 }
 
 /** Connects and closes at once. A daemon ignores such a connection. */

@@ -15,7 +15,7 @@ import { hasHiddenValues } from '../../server/disclosure.ts';
 import { type Defined, resourcesOf } from './disks.ts';
 import { type Findings, findingsOf } from './finding.ts';
 
-type Groups = readonly Pick<GroupStatus, 'group' | 'owner' | 'fitness'>[];
+type Groups = readonly Pick<GroupStatus, 'group' | 'owner' | 'preflight'>[];
 
 const { good, unknown, warning, failure } = findingsOf('services');
 
@@ -41,7 +41,7 @@ export async function examinePrerequisites(
     const own = lacks.map(({ resource, code, detail, isCertain }) =>
       (isCertain ? failure : warning)(`${resource} of ${group}: ${detail}`, PROBLEMS[code].remedy),
     );
-    const others = known?.fitness.filter(({ code }) => code === 'USER_DIFFERS') ?? [];
+    const others = known?.preflight.filter(({ code }) => code === 'USER_DIFFERS') ?? [];
     return others.length === 0 ? own : [...own, await differing(needs, others, host)];
   });
   const found = (await Promise.all(all)).flat();
@@ -54,7 +54,7 @@ export async function examinePrerequisites(
   return found.length > 0 ? found : [good('the groups lack no user, program or port here')];
 }
 
-async function differing(needs: Needs, others: Groups[number]['fitness'], host: HostFacts) {
+async function differing(needs: Needs, others: Groups[number]['preflight'], host: HostFacts) {
   const users = [...new Set(writersOf(needs))].map(
     async (one) => `${one} is ${await host.ids(one)}`,
   );

@@ -7,13 +7,13 @@ import { clusterTag, formatKey, isOurs, unpackKey } from '../../../fencing/proto
 import { HoldfastError } from '../../../lib/error.ts';
 import { PROBLEMS } from '../../../lib/problems.ts';
 import { findByIdentity } from '../../../linux/disk/block-device.ts';
+import { canCarryLocks, DLM_PORT, hostOn } from '../../../volume/gfs2/lock-network.ts';
 import {
   checkFormat,
   crashesAtWithdrawal,
   lockTable,
   missingModules,
-} from '../../../volume/gfs2/fitness.ts';
-import { canCarryLocks, DLM_PORT, hostOn } from '../../../volume/gfs2/lock-network.ts';
+} from '../../../volume/gfs2/preflight.ts';
 import type { ClusterStatus, MountStatus } from '../../api/operator.ts';
 import { hasHiddenValues } from '../../server/disclosure.ts';
 import { counted } from '../render-faults.ts';

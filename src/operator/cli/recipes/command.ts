@@ -3,7 +3,7 @@ import { writeFile } from 'node:fs/promises';
 import { checkGroupsFile } from '../../../config/groups-file.ts';
 import { HoldfastError } from '../../../lib/error.ts';
 import { cidr } from '../../../resources/values.ts';
-import type { Basis } from '../../what-if/what-if.ts';
+import type { ClusterSnapshot } from '../../what-if/what-if.ts';
 import { ask, checkName, expectAnswers } from '../answers.ts';
 import { type CommandContext, printResult } from '../command.ts';
 import { checkVirtualMac, trialOn } from '../doctor/virtual-mac.ts';
@@ -115,8 +115,8 @@ async function siteOf(
 async function chooseMac({ client }: CommandContext, device: string, wanted: boolean | undefined) {
   if (wanted !== undefined) return { virtualMac: wanted, macReason: 'the command line said so' };
   // Without a daemon, the trial asks the neighbours that this machine knows.
-  const basis = await client.get<Basis>('/v1/plan/basis').catch(() => null);
-  const members = Object.values(basis?.data.state.members ?? {}).map(({ member }) => member);
+  const snapshot = await client.get<ClusterSnapshot>('/v1/plan/snapshot').catch(() => null);
+  const members = Object.values(snapshot?.data.state.members ?? {}).map(({ member }) => member);
   const { level, text } = checkVirtualMac(device, await trialOn(device, members));
   return { virtualMac: level === 'good', macReason: text };
 }

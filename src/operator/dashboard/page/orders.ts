@@ -33,8 +33,10 @@ export async function act(
 
 function move(status: ClusterStatus, name: string): void {
   const group = status.groups.find((one) => one.group === name);
-  const fit = (group?.fitness ?? []).filter((one) => one.fit && one.node !== group?.owner);
-  const options = fit.map(({ node }) => h('option', { value: node }, node));
+  const eligible = (group?.preflight ?? []).filter(
+    (one) => one.eligible && one.node !== group?.owner,
+  );
+  const options = eligible.map(({ node }) => h('option', { value: node }, node));
   const select = h(
     'select',
     {},

@@ -65,10 +65,10 @@ export function foldedLine(name: string, { state, note, buttons, inside }: Line)
 export const part = (title: string, ...body: Child[]) => h('div', {}, h('h4', {}, title), ...body);
 
 function insideView({ user, history, timelines }: Facts, status: GroupStatus, epoch: string) {
-  const { group, mode, owner, paused = [] } = status;
+  const { group, mode, owner, unmanaged = [] } = status;
   const isOwn = (one: { group: string | null }) => one.group === group;
   const resources = status.resources.map(({ resource, type, state, code, detail }) => {
-    const words = [state, code, detail, paused.includes(resource) && 'in maintenance'].filter(
+    const words = [state, code, detail, unmanaged.includes(resource) && 'in maintenance'].filter(
       Boolean,
     );
     return h(
@@ -78,10 +78,11 @@ function insideView({ user, history, timelines }: Facts, status: GroupStatus, ep
       mark(TONES[state] ?? 'warn', words.join(', ')),
     );
   });
-  const others = status.fitness.filter(({ node }) => node !== owner);
-  const spares = others.map(
-    ({ node, fit, code }) =>
-      `${node} ${fit && code === null ? 'is ready for it' : `${fit ? 'may fail with' : 'cannot take'} it: ${code}`}.`,
+  const others = status.preflight.filter(({ node }) => node !== owner);
+  const spares = others.map(({ node, eligible, code }) =>
+    eligible && code === null
+      ? `${node} is ready for it.`
+      : `${node} ${eligible ? 'may fail with' : 'cannot take'} it: ${code}.`,
   );
   const button = buttonsFor('group', group);
   const buttons = [

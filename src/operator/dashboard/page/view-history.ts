@@ -18,7 +18,7 @@ export function historyView(history: readonly HistoryEntry[], group: string | nu
       'li',
       {},
       when,
-      h('span', {}, subject, entryText({ ...entry, stamps: [], evidence: null })),
+      h('span', {}, subject, entryText({ ...entry, timings: [], evidence: null })),
     );
   });
   const label = `History of ${group ?? 'the cluster'}`;

@@ -138,7 +138,7 @@ function volumeLine({ volume, nodes }: VolumeStatus): Line {
 }
 
 /** A node reports only the first obstacle for a whole group. If that is no disk, the disks are unknown. */
-function diskLine({ group, owner, resources, fitness }: GroupStatus): Line[] {
+function diskLine({ group, owner, resources, preflight }: GroupStatus): Line[] {
   const disks = resources.filter(({ type }) => type === 'disk');
   const joint = ({ node }: MemberStatus): Joint => {
     if (node === owner) {
@@ -146,8 +146,8 @@ function diskLine({ group, owner, resources, fitness }: GroupStatus): Line[] {
       if (state === undefined) return ['holds', 'holds it'];
       return [state === 'unknown' ? state : state === 'failed' ? 'bad' : 'warn', state];
     }
-    const { fit, code } = fitness.find((one) => one.node === node) ?? {};
-    if (fit) return ['good', 'ready'];
+    const { eligible, code } = preflight.find((one) => one.node === node) ?? {};
+    if (eligible) return ['good', 'ready'];
     if (!DISK_PROBLEM.test(code ?? '')) return ['unknown', 'unknown'];
     return ['bad', /NOT_FOUND|PATHS_LOST/.test(code ?? '') ? 'cut' : 'unusable'];
   };

@@ -8,23 +8,23 @@
  */
 
 import { durationText } from '../../../lib/duration.ts';
-import { PHASES, type PhaseStamp } from '../../../lib/phases.ts';
+import { PHASES, type PhaseTiming } from '../../../lib/phases.ts';
 import type { Timeline } from '../../api/operator.ts';
 
 export type Bar = {
-  readonly phase: PhaseStamp['phase'];
+  readonly phase: PhaseTiming['phase'];
   readonly node: string;
   readonly offsetMs: number;
   readonly durationMs: number;
 };
 
 /** In the order in which they began, the earliest at 0. A phase that was measured twice counts once. */
-export function layoutPhases(stamps: readonly PhaseStamp[]): readonly Bar[] {
-  const ordered = PHASES.flatMap((phase) => stamps.findLast((one) => one.phase === phase) ?? []);
+export function layoutPhases(timings: readonly PhaseTiming[]): readonly Bar[] {
+  const ordered = PHASES.flatMap((phase) => timings.findLast((one) => one.phase === phase) ?? []);
   const bars: Bar[] = [];
   let endMs = 0;
   for (const run of runsOfOneClock(ordered)) {
-    const firstMs = Math.min(...run.map((stamp) => stamp.startedMs));
+    const firstMs = Math.min(...run.map((timing) => timing.startedMs));
     const beginMs = endMs;
     for (const { phase, node, startedMs, durationMs } of run) {
       const offsetMs = beginMs + (startedMs - firstMs);
@@ -35,16 +35,20 @@ export function layoutPhases(stamps: readonly PhaseStamp[]): readonly Bar[] {
   return bars.toSorted((one, other) => one.offsetMs - other.offsetMs);
 }
 
-/** Splits the stamps into runs that come from one node and one incarnation. */
-function runsOfOneClock(stamps: readonly PhaseStamp[]): readonly (readonly PhaseStamp[])[] {
-  const runs: PhaseStamp[][] = [];
-  for (const stamp of stamps) {
+/** Splits the timings into runs that come from one node and one incarnation. */
+function runsOfOneClock(timings: readonly PhaseTiming[]): readonly (readonly PhaseTiming[])[] {
+  const runs: PhaseTiming[][] = [];
+  for (const timing of timings) {
     const run = runs.at(-1);
     const last = run?.at(-1);
-    if (run !== undefined && last?.node === stamp.node && last.incarnation === stamp.incarnation) {
-      run.push(stamp);
+    if (
+      run !== undefined &&
+      last?.node === timing.node &&
+      last.incarnation === timing.incarnation
+    ) {
+      run.push(timing);
     } else {
-      runs.push([stamp]);
+      runs.push([timing]);
     }
   }
   return runs;
@@ -63,7 +67,7 @@ export type TimelineChart = {
 };
 
 export function timelineChart(timeline: Timeline): TimelineChart {
-  const bars = layoutPhases(timeline.stamps);
+  const bars = layoutPhases(timeline.timings);
   const endMs = Math.max(1, ...bars.map((bar) => bar.offsetMs + bar.durationMs));
   const told = bars.map(({ phase, node, durationMs }) => {
     return `${phase} on ${node} ${durationText(durationMs)}`;

@@ -83,7 +83,7 @@ export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
     return OK;
   }
 
-  protected async onFitness(action: ApplicationAction): Promise<Outcome> {
+  protected async onPreflight(action: ApplicationAction): Promise<Outcome> {
     const key = keyOf(action);
     const running = this.#running.get(key);
     if (running?.isAlive() === true) return failed('RESOURCE_HELD', 'it still runs here');

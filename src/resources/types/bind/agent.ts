@@ -36,7 +36,7 @@ export class BindAgent extends BaseAgent<typeof bindSchema> {
     this.#clock = clock;
   }
 
-  protected async onFitness({ parameters }: BindAction): Promise<Outcome> {
+  protected async onPreflight({ parameters }: BindAction): Promise<Outcome> {
     return await checkVacant(parameters.directory);
   }
 

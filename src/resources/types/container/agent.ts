@@ -67,13 +67,13 @@ export class ContainerAgent extends BaseAgent<typeof containerSchema> {
     return this.#clients.validateAll(this.#client(action), action);
   }
 
-  protected async onFitness(action: ContainerAction): Promise<Outcome> {
+  protected async onPreflight(action: ContainerAction): Promise<Outcome> {
     const { cgroup } = placeOf(action);
     if (textOf(`${dirname(cgroup)}/cgroup.stat`) === '') {
       return failed('CGROUP_FAILED', 'a container needs control groups of version 2');
     }
     const inhabited = isPopulated(cgroup) === true;
-    const outcome = await this.#clients.fitness(this.#client(action), action);
+    const outcome = await this.#clients.preflight(this.#client(action), action);
     if (outcome.status !== 0) return outcome;
     // Without a client, these are the frozen processes of a start that came too late.
     if (inhabited) await this.#seal(action);

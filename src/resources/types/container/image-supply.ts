@@ -1,7 +1,7 @@
 /**
  * Keeps one image ready on this node, so that a failover never waits for a registry.
  *
- * A call to an engine is too expensive for each fitness check. So a check answers with the last result, and renews an
+ * A call to an engine is too expensive for each preflight check. So a check answers with the last result, and renews an
  * old result in the background. An image that the node has is never pulled again.
  */
 import type { Clock } from '../../../lib/clock.ts';

@@ -5,14 +5,14 @@
  * key and reservation in place, since a thawed machine could write to an unreserved disk. A stop fails while this
  * node still claims the disk, because its cached writes would be lost.
  *
- * A start waits for a disk that pauses. A monitor or a fitness check answers DISK_SLOW.
+ * A start waits for a disk that pauses. A monitor or a preflight check answers DISK_SLOW.
  *
  * It does not mount and never unregisters. Reference: src/README.md, "Fencing".
  */
 import { z } from 'zod';
 import type { ResourceDefinition } from '../../../cluster/definition.ts';
 import { hasCode } from '../../../fencing/ask-paths.ts';
-import { PATH_PATIENCE_MS } from '../../../fencing/conversation.ts';
+import { PATH_TIMEOUT_MS } from '../../../fencing/conversation.ts';
 import {
   type DeviceChoice,
   type OpenDevice,
@@ -90,16 +90,16 @@ export function createDiskAgent(options: DiskAgentOptions): ResourceAgent {
   const agent = new DiskAgent(options);
   return {
     validateAll: (definition, context) => agent.validate(definition, context),
-    fitness: (definition, context) => agent.fitness(definition, context),
+    preflight: (definition, context) => agent.preflight(definition, context),
     initiators: (definition) => (isRealDisk(definition) ? initiatorNames() : []),
     expect: (definition) => agent.expect(definition),
     prepare: (definition, context) =>
-      agent.patiently(definition, context, () => agent.validate(definition, context)),
+      agent.throughPause(definition, context, () => agent.validate(definition, context)),
     start: (definition, context) =>
-      agent.patiently(definition, context, () => agent.start(definition, context)),
+      agent.throughPause(definition, context, () => agent.start(definition, context)),
     note: (definition, context) => agent.note(definition, context),
     adopt: (definition, context, note) =>
-      agent.patiently(definition, context, () => agent.adopt(definition, context, note)),
+      agent.throughPause(definition, context, () => agent.adopt(definition, context, note)),
     stop: (definition, context) => agent.stop(definition, context),
     kill: async (definition, context) => agent.forget(definition, context),
     // A disk is not visible outside, and a reservation stays in place.
@@ -116,16 +116,16 @@ class DiskAgent {
   readonly #options: DiskAgentOptions;
   readonly #clock: Clock;
   readonly #fence: Fence;
-  /** A fitness check claims the disk for a moment. A start must not run into that claim. */
+  /** A preflight check claims the disk for a moment. A start must not run into that claim. */
   readonly #mutex = new KeyedMutex();
   /** Monitor and watch share a defence, so neither waits for a slow path twice. */
   readonly #defences = new SingleFlight<DiskVerdict>();
   readonly #open = new Map<string, OpenDevice>();
   readonly #taken = new Map<string, Taken>();
-  /** From the last fitness check, so that a takeover need not ask again. */
+  /** From the last preflight check, so that a takeover need not ask again. */
   readonly #capable = new WeakMap<OpenDevice, { atMs: Millis; capabilities: FenceCapabilities }>();
-  /** Fitness checks under way: a start ends them, since clients wait for it. */
-  readonly #fitnessChecks = new Map<string, AbortController>();
+  /** Preflight checks under way: a start ends them, since clients wait for it. */
+  readonly #preflightChecks = new Map<string, AbortController>();
 
   constructor(options: DiskAgentOptions) {
     this.#options = options;
@@ -134,15 +134,15 @@ class DiskAgent {
   }
 
   /** Lets an action outlast a pause of the storage, and tells the operator that it waits. */
-  async patiently(
+  async throughPause(
     { startTimeoutMs }: ResourceDefinition,
     context: ActionContext,
     attempt: () => Promise<Outcome>,
   ): Promise<Outcome> {
-    const withinMs = allowPause({ ...context, startTimeoutMs }) - PATH_PATIENCE_MS;
+    const withinMs = allowPause({ ...context, startTimeoutMs }) - PATH_TIMEOUT_MS;
     const over = new AbortController();
     const tell = () => context.progress?.({ withinMs, detail: 'waiting for the disk' });
-    this.#clock.after(PATH_PATIENCE_MS, over.signal).then(tell, () => {}); // The action has ended.
+    this.#clock.after(PATH_TIMEOUT_MS, over.signal).then(tell, () => {}); // The action has ended.
     try {
       return await pastPause({ clock: this.#clock, signal: context.signal }, attempt);
     } finally {
@@ -163,20 +163,20 @@ class DiskAgent {
     if (isRealDisk(definition) && this.#options.proveIdle === undefined) lookAheadForWriters();
   }
 
-  async fitness(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
+  async preflight(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
     if (this.#takenNow(definition, context) !== null) return OK;
     const name = nameOf(definition, context);
     const look = new AbortController();
     const signal = AbortSignal.any([context.signal, look.signal]);
-    this.#fitnessChecks.set(name, look);
+    this.#preflightChecks.set(name, look);
     try {
-      return await this.#checkFitness(definition, { ...context, signal });
+      return await this.#checkPreflight(definition, { ...context, signal });
     } finally {
-      if (this.#fitnessChecks.get(name) === look) this.#fitnessChecks.delete(name);
+      if (this.#preflightChecks.get(name) === look) this.#preflightChecks.delete(name);
     }
   }
 
-  async #checkFitness(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
+  async #checkPreflight(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
     return await this.#withDisk(definition, context, async (parameters, device) => {
       const { signal } = context;
       await device.identity(signal);
@@ -207,7 +207,7 @@ class DiskAgent {
     if (this.#takenNow(definition, context) !== null) {
       return await this.monitor(definition, context);
     }
-    this.#fitnessChecks.get(nameOf(definition, context))?.abort();
+    this.#preflightChecks.get(nameOf(definition, context))?.abort();
     return await this.#withDisk(definition, context, async (parameters, device) => {
       const taken = nameOf(definition, context);
       // The proof runs while the takeover reads. The takeover awaits it before its first change.
@@ -326,7 +326,7 @@ class DiskAgent {
     }
   }
 
-  async #defend(taken: Taken, bound: Pick<Defend, 'signal' | 'patienceMs'>): Promise<Outcome> {
+  async #defend(taken: Taken, bound: Pick<Defend, 'signal' | 'pathTimeoutMs'>): Promise<Outcome> {
     const { device, held } = taken;
     const defend = () => this.#fence.defend({ device, held, ...bound });
     return verdictOutcome(

@@ -1,8 +1,8 @@
 /**
  * Finds what would touch a group's disks when this node boots. Such a node would hold a disk that another node serves,
- * or hang in its boot. Fitness and `holdfast doctor` ask here.
+ * or hang in its boot. Preflight and `holdfast doctor` ask here.
  *
- * A finding makes the node unfit, so only a certain one counts. A disk or program that does not answer gives none.
+ * A finding makes the node ineligible, so only a certain one counts. A disk or program that does not answer gives none.
  * Reference: lvmautoactivation(7).
  */
 

@@ -135,7 +135,7 @@ export const manifest: Manifest = {
   },
   createAgent: async (tools) => {
     const { createDiskAgent } = await import('./agent.ts');
-    const { withBootFitness } = await import('./boot-fitness.ts');
-    return withBootFitness(createDiskAgent(tools), tools);
+    const { withBootPreflight } = await import('./boot-preflight.ts');
+    return withBootPreflight(createDiskAgent(tools), tools);
   },
 };

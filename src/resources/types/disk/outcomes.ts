@@ -1,6 +1,6 @@
 /** Turns what the disk agent finds into OCF outcomes. */
 import { askPaths } from '../../../fencing/ask-paths.ts';
-import { PATH_PATIENCE_MS } from '../../../fencing/conversation.ts';
+import { PATH_TIMEOUT_MS } from '../../../fencing/conversation.ts';
 import type { Defend, DiskVerdict, Held } from '../../../fencing/fence.ts';
 import {
   type FenceDevice,
@@ -29,9 +29,9 @@ export function verdictOutcome(verdict: DiskVerdict, type: ReservationType): Out
         const detail = `key ${verdict.survivors.map(formatKey).join(', ')}`;
         return { status: DEGRADED, code, detail };
       }
-      const [stranger] = verdict.strangers;
-      if (stranger !== undefined) {
-        const detail = `key ${formatKey(stranger)}`;
+      const [foreign] = verdict.foreignKeys;
+      if (foreign !== undefined) {
+        const detail = `key ${formatKey(foreign)}`;
         return { status: DEGRADED, code: 'FOREIGN_RESERVATION', detail };
       }
       if (verdict.silent.length > 0) {
@@ -80,8 +80,8 @@ export async function checkKeys(
     throw new HoldfastError('RESERVATIONS_UNSUPPORTED', { path });
   });
   const tag = clusterTag(context.clusterId);
-  const stranger = keys.find((key) => !isOurs(key, tag));
-  if (stranger !== undefined) return failed('FOREIGN_RESERVATION', `key ${formatKey(stranger)}`);
+  const foreign = keys.find((key) => !isOurs(key, tag));
+  if (foreign !== undefined) return failed('FOREIGN_RESERVATION', `key ${formatKey(foreign)}`);
   const newer = keys.find((key) => unpackKey(key).epoch > context.lastEpoch);
   return newer === undefined ? null : failed('STATE_ROLLED_BACK', `key ${formatKey(newer)}`);
 }
@@ -106,16 +106,16 @@ const CHECK_SHARE = 0.8;
 /** Runs a check of the disk. Gives `LATE` if the disk has not answered shortly before the monitor timeout. */
 export function checked(
   limit: { readonly clock: Clock; readonly monitorTimeoutMs: Millis; readonly signal: AbortSignal },
-  check: (bound: Pick<Defend, 'signal' | 'patienceMs'>) => Promise<Outcome>,
+  check: (bound: Pick<Defend, 'signal' | 'pathTimeoutMs'>) => Promise<Outcome>,
 ): Promise<Outcome> {
   const { clock, monitorTimeoutMs } = limit;
   // One slow path must not use up a short timeout.
-  const patienceMs = Math.min(PATH_PATIENCE_MS, monitorTimeoutMs / 2);
+  const pathTimeoutMs = Math.min(PATH_TIMEOUT_MS, monitorTimeoutMs / 2);
   return withDeadline({
     clock,
     timeoutMs: monitorTimeoutMs * CHECK_SHARE,
     outer: limit.signal,
-    work: (signal) => guarded(signal, () => check({ signal, patienceMs })),
+    work: (signal) => guarded(signal, () => check({ signal, pathTimeoutMs })),
     late: () => LATE,
   });
 }

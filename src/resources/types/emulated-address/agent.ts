@@ -19,7 +19,7 @@ type AddressAction = Action<typeof emulatedAddressSchema>;
 export class EmulatedAddressAgent extends BaseAgent<typeof emulatedAddressSchema> {
   protected readonly schema = emulatedAddressSchema;
 
-  protected async onFitness(action: AddressAction): Promise<Outcome> {
+  protected async onPreflight(action: AddressAction): Promise<Outcome> {
     await request('who-has', action, action.monitorTimeoutMs);
     return OK;
   }

@@ -92,7 +92,7 @@ export class FilesystemAgent extends BaseAgent<typeof filesystemSchema> {
     return OK;
   }
 
-  protected async onFitness(action: FilesystemAction): Promise<Outcome> {
+  protected async onPreflight(action: FilesystemAction): Promise<Outcome> {
     const { directory, uuid } = action.parameters;
     const vacant = await checkVacant(directory);
     if (vacant.status !== 0) return vacant;

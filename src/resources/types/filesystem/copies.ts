@@ -10,9 +10,9 @@ import { readSuperblock } from '../../../linux/disk/superblock.ts';
 import { type Mount, mounts } from '../../../linux/mounts.ts';
 import { SingleFlight } from '../../../linux/single-flight.ts';
 
-/** The fitness checks of all groups share one read of each superblock for this long. */
+/** The preflight checks of all groups share one read of each superblock for this long. */
 const KNOWN_FOR_MS: Millis = 10_000;
-/** A dead disk of another group must not make this node unfit. */
+/** A dead disk of another group must not make this node ineligible. */
 const READ_TIMEOUT_MS: Millis = 1_000;
 
 /** The mounts that would keep a file system of this type from mounting, if they had its UUID. */

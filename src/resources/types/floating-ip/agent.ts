@@ -82,7 +82,7 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
     return OK;
   }
 
-  protected async onFitness(action: AddressAction): Promise<Outcome> {
+  protected async onPreflight(action: AddressAction): Promise<Outcome> {
     const { address, device, through } = placeOf(action);
     const found = await link(through);
     if (!found.up || !found.carrier) return failed('LINK_DOWN', through);

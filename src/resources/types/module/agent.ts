@@ -18,7 +18,7 @@ import { type ActionContext, OK, type Outcome, type ResourceAgent } from '../../
 import type { Changed } from '../../base-agent.ts';
 import { outcomeOf, stillRuns } from '../../outcome.ts';
 import { checkParameters, parametersOf } from '../../parameters.ts';
-import { refuseStrangers } from '../ocf/program.ts';
+import { refuseForeignOwners } from '../ocf/program.ts';
 import { moduleSchema } from './manifest.ts';
 
 /** What a module is given. */
@@ -45,7 +45,7 @@ type Verb = Exclude<
 
 const VERBS = [
   'validateAll',
-  'fitness',
+  'preflight',
   'prepare',
   'start',
   'stop',
@@ -69,7 +69,7 @@ export class ModuleAgent implements ResourceAgent {
   }
 
   readonly validateAll = this.#forward('validateAll');
-  readonly fitness = this.#forward('fitness');
+  readonly preflight = this.#forward('preflight');
   readonly prepare = this.#forward('prepare');
   readonly start = this.#forward('start');
   readonly stop = this.#ending('stop');
@@ -133,7 +133,7 @@ export class ModuleAgent implements ResourceAgent {
     const texts = await Promise.all(places.map((place) => readFile(place).catch(() => null)));
     const path = places.find((_, index) => texts[index] !== null);
     if (path === undefined) throw new HoldfastError('MODULE_AGENT_INVALID', { places });
-    await refuseStrangers(path);
+    await refuseForeignOwners(path);
     const found: unknown = await import(pathToFileURL(path).href).catch((cause: unknown) => {
       throw new HoldfastError('MODULE_AGENT_INVALID', { path, reason: String(cause) }, { cause });
     });

@@ -52,7 +52,7 @@ export class NfsExportAgent extends BaseAgent<typeof nfsExportSchema> {
     this.#places = places ?? { nfsd: '/proc/fs/nfsd', caches: '/proc/net/rpc' };
   }
 
-  protected async onFitness(action: ExportAction): Promise<Outcome> {
+  protected async onPreflight(action: ExportAction): Promise<Outcome> {
     if (hasOwnServer(action)) return OK;
     const running = await this.#serverRuns();
     if (running.status !== 0) return running;

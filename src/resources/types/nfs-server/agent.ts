@@ -71,7 +71,7 @@ export class NfsServerAgent extends BaseAgent<typeof nfsServerSchema> {
     this.#applications = applications;
   }
 
-  protected async onFitness(action: ServerAction): Promise<Outcome> {
+  protected async onPreflight(action: ServerAction): Promise<Outcome> {
     if (isOurs(action)) return failed('RESOURCE_HELD', 'its NFS server still runs here');
     await requireProgram({
       argv: ['rpc.nfsd'],
@@ -90,8 +90,8 @@ export class NfsServerAgent extends BaseAgent<typeof nfsServerSchema> {
 
   protected async onStart(action: ServerAction): Promise<Outcome> {
     if (isOurs(action) && (await threads()) > 0) return await this.#recallClients(action);
-    const fitness = await this.onFitness(action);
-    if (fitness.status !== 0) return fitness;
+    const preflight = await this.onPreflight(action);
+    if (preflight.status !== 0) return preflight;
     await mountOnce('nfsd', NFSD, action);
     await mountOnce('rpc_pipefs', PIPES, action);
     await symlink(keyOf(action), CLAIM).catch((cause: unknown) => {

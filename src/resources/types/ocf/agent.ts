@@ -63,8 +63,8 @@ export class OcfAgent extends BaseAgent<typeof ocfSchema> {
     return await this.#call(action, 'validate-all', action.startTimeoutMs);
   }
 
-  /** A resource that runs on a node that does not own it makes the node unfit. */
-  protected async onFitness(action: OcfAction): Promise<Outcome> {
+  /** A resource that runs on a node that does not own it makes the node ineligible. */
+  protected async onPreflight(action: OcfAction): Promise<Outcome> {
     const key = keyOf(action);
     const left = await this.#homes.inhabited(action);
     if (left !== null) return failed('RESOURCE_HELD', `processes still run in ${left}`);
@@ -74,7 +74,7 @@ export class OcfAgent extends BaseAgent<typeof ocfSchema> {
     const atMs = clock.now();
     await this.#metaData(action);
     const probe = await this.#call(action, 'monitor', action.monitorTimeoutMs);
-    const outcome = fitnessOf(probe);
+    const outcome = preflightOf(probe);
     this.#probed.set(key, { atMs, outcome });
     return outcome;
   }
@@ -262,8 +262,8 @@ export function instanceOf(resource: string, group: string): string {
   return `${group}-${resource}-${group.length}`;
 }
 
-/** A node that does not own the resource is fit only if the resource is not running there. */
-function fitnessOf(probe: Outcome): Outcome {
+/** A node that does not own the resource is eligible only if the resource is not running there. */
+function preflightOf(probe: Outcome): Outcome {
   if (probe.status === 7) return OK;
   if (probe.status === 0 || probe.status === 8 || probe.status >= 190) {
     return failed('RESOURCE_HELD', `it runs here, although this node does not own it`);

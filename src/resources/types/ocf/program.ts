@@ -93,7 +93,7 @@ export class OcfProgram {
     } catch (cause) {
       throw new HoldfastError('OCF_AGENT_MISSING', context, { cause });
     }
-    if (this.#isOwn) await refuseStrangers(this.path);
+    if (this.#isOwn) await refuseForeignOwners(this.path);
     return (await stat(this.path)).mtimeMs;
   }
 }
@@ -103,7 +103,7 @@ export class OcfProgram {
  *
  * @throws HoldfastError AGENT_NOT_TRUSTED
  */
-export async function refuseStrangers(path: string): Promise<void> {
+export async function refuseForeignOwners(path: string): Promise<void> {
   for (const place of [path, dirname(path)]) {
     const { uid, mode } = await stat(place);
     const ours = uid === 0 || uid === process.getuid?.();

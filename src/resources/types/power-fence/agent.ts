@@ -71,7 +71,7 @@ export class PowerFenceAgent extends BaseAgent<typeof committedPowerSchema> {
     return OK;
   }
 
-  protected async onFitness({ parameters }: PowerAction): Promise<Outcome> {
+  protected async onPreflight({ parameters }: PowerAction): Promise<Outcome> {
     for (const program of new Set(parameters.devices.map((device) => device.program))) {
       if (!(await this.#programs.isInstalled(program))) return failed('COMMAND_NOT_FOUND', program);
     }

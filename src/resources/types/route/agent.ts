@@ -28,7 +28,7 @@ export class RouteAgent extends BaseAgent<typeof routeSchema> {
     return OK;
   }
 
-  protected async onFitness(action: RouteAction): Promise<Outcome> {
+  protected async onPreflight(action: RouteAction): Promise<Outcome> {
     const route = routeOf(action);
     // A virtual MAC's device is made only on the owner.
     const isDown = action.parameters.on === undefined && !(await link(route.device)).up;

@@ -20,7 +20,7 @@ const DEFAULT_PRIORITY = 21_200;
 export class RoutingRuleAgent extends BaseAgent<typeof routingRuleSchema> {
   protected readonly schema = routingRuleSchema;
 
-  protected async onFitness(action: RuleAction): Promise<Outcome> {
+  protected async onPreflight(action: RuleAction): Promise<Outcome> {
     const rule = ruleOf(action);
     return (await hasRule(rule))
       ? failed('RESOURCE_HELD', `the rule for table ${rule.table} is still here`)

@@ -51,7 +51,7 @@ export class StepsAgent extends BaseAgent<typeof stepsSchema> {
     this.#homes = new ProcessHomes(options);
   }
 
-  protected async onFitness(action: StepsAction): Promise<Outcome> {
+  protected async onPreflight(action: StepsAction): Promise<Outcome> {
     await readEnvironmentFile(action);
     return (await this.#stage(action)) === null
       ? OK

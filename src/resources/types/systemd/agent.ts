@@ -1,5 +1,5 @@
 /**
- * Starts and stops a systemd unit. An enabled unit makes the node unfit, because it would start at boot.
+ * Starts and stops a systemd unit. An enabled unit makes the node ineligible, because it would start at boot.
  *
  * While this node owns the unit, it has a drop-in below /run (`systemd/drop-in.ts`). Other programs may stop, restart
  * and reload the unit and systemd. The unit is busy then, for as long as such a job may take.
@@ -96,7 +96,7 @@ export class SystemdAgent extends BaseAgent<typeof systemdSchema> {
     return usable(await this.#systemctl.state(action));
   }
 
-  protected async onFitness(action: UnitAction): Promise<Outcome> {
+  protected async onPreflight(action: UnitAction): Promise<Outcome> {
     const state = await this.#systemctl.state(action);
     const refusal = usable(state);
     if (refusal.status !== 0) return refusal;
@@ -109,7 +109,7 @@ export class SystemdAgent extends BaseAgent<typeof systemdSchema> {
     const state = await this.#systemctl.state(action, action.startTimeoutMs);
     const refusal = usable(state);
     if (refusal.status !== 0) return refusal;
-    // The unit may have started after the last check of this node's fitness.
+    // The unit may have started after the last check of this node's eligibility.
     if (this.#strayStops.has(unitOf(action)) || (await this.#isStray(action, state))) {
       action.progress?.({ withinMs: action.stopTimeoutMs + WIND_UP_MS });
       const stopped = await this.#stopStray(action);
@@ -356,14 +356,14 @@ export class SystemdAgent extends BaseAgent<typeof systemdSchema> {
   /** Another program stops or starts the unit. A stopped unit gets the start timeout to come back. */
   async #between(action: UnitAction, state: UnitState): Promise<Outcome> {
     if (!(await this.#dropIns.exists(unitOf(action)))) return ended(state);
-    const patienceMs =
+    const timeoutMs =
       state.active === 'deactivating'
         ? action.stopTimeoutMs + WIND_UP_MS
         : state.active === 'activating' && mayAskForTime(action, state)
           ? LONGEST_START_MS
           : action.startTimeoutMs;
     const words = [describe(state), state.status].filter(Boolean).join(': ');
-    const judged = await this.#judge(action, state, starting(words), patienceMs);
+    const judged = await this.#judge(action, state, starting(words), timeoutMs);
     return isTrouble(judged) && isDown(state) ? ended(state) : judged;
   }
 
@@ -371,12 +371,12 @@ export class SystemdAgent extends BaseAgent<typeof systemdSchema> {
     action: UnitAction,
     state: UnitState,
     answer: Outcome,
-    patienceMs = action.startTimeoutMs,
+    timeoutMs = action.startTimeoutMs,
   ): Promise<Outcome> {
     const mayRecover = isTrouble(answer) && tellsOfRecovery(action.parameters.progress);
     // Without the journal, the probe's answer still stands.
     const words = mayRecover ? await this.#ownWords(action, state).catch(() => '') : '';
-    return this.#spells.judge(action, answer, { now: this.#clock.now(), words, patienceMs });
+    return this.#spells.judge(action, answer, { now: this.#clock.now(), words, timeoutMs });
   }
 
   protected override onWatch(action: UnitAction, changed: Changed): void {

@@ -11,9 +11,9 @@ import { withNeeds } from '../../../cluster/up-to.ts';
 import { STORAGE_PAUSE_MS } from '../../../lib/storage-pause.ts';
 import { mkdir, readFile, rm, writeFile } from '../../../linux/files.ts';
 import { removeDropIn } from '../../../linux/undo.ts';
-import { isStorage } from '../../patience.ts';
 import { failoverEnvironment } from '../../programs/failover-environment.ts';
 import { WIND_UP_MS } from '../../programs/start-progress.ts';
+import { isStorage } from '../../verdict.ts';
 import { type UnitAction, unitOf } from './systemctl.ts';
 import type { UnitState } from './unit-state.ts';
 

@@ -94,7 +94,7 @@ export class VirtualMacAgent extends BaseAgent<typeof virtualMacSchema> {
     return OK;
   }
 
-  protected async onFitness(action: MacAction): Promise<Outcome> {
+  protected async onPreflight(action: MacAction): Promise<Outcome> {
     const parent = await link(action.parameters.parent);
     if (!parent.up || !parent.carrier) return failed('LINK_DOWN', parent.name);
     const own = await findLink(virtualMacDevice(action.name, action));

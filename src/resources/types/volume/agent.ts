@@ -2,7 +2,8 @@
  * Agent `volume`: a group's use of a volume. It mounts and fences nothing. The log gives the group only to a member,
  * and only when the previous owner has stopped or is fenced. Reference: src/README.md, "Volumes".
  *
- * The membership checks the disk. While that check is late, the group is stalled here, or this node is unfit for it.
+ * The membership checks the disk. While that check is late, the group is stalled here, or this node is ineligible for
+ * it.
  */
 import type { ResourceDefinition } from '../../../cluster/definition.ts';
 import { OK, type Outcome, type ResourceAgent } from '../../agent.ts';
@@ -28,7 +29,7 @@ export function volumeAgent(memberships: Memberships): ResourceAgent {
   };
   return {
     validateAll: nothing,
-    fitness: answers,
+    preflight: answers,
     prepare: nothing,
     start: isMember,
     stop: nothing,

@@ -232,7 +232,7 @@ describe('an owner whose paths come and go', () => {
     expect(room.target.inspect().registrations.has(room.nexus('n1', 'sda'))).toBe(false);
   });
 
-  it('leaves a standby fit until its last path is lost', async () => {
+  it('leaves a standby eligible until its last path is lost', async () => {
     room.dead.add('sda');
     expect(await checkKeys(room.device('n1'), contextOf())).toBeNull();
     room.dead.add('sdb');

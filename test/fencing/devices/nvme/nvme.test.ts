@@ -242,7 +242,7 @@ describe('the verification of a namespace', () => {
     ['Write Zeroes', 0x08],
     ['Dataset Management', 0x09],
   ])('finds a controller that lets %s through', async (name, unguarded) => {
-    expect(await flaws({ unguarded }, true)).toContain(`${name}: unfit`);
+    expect(await flaws({ unguarded }, true)).toContain(`${name}: unsuitable`);
   });
 });
 

@@ -9,7 +9,7 @@ export function aGuard() {
     return () => clearTimeout(timer);
   };
   const ports = {
-    pause: vi.fn(async () => {}),
+    suspend: vi.fn(async () => {}),
     noteUsers: vi.fn(async () => {}),
     holdMonitor: vi.fn(),
     remember: vi.fn(),
@@ -20,7 +20,7 @@ export function aGuard() {
     clock: { ...monotonicClock, now: () => Date.now(), alarm },
   });
   onTestFinished(() => guard.release());
-  const arm = (serveUntilMs: number | null) =>
-    guard.arm({ kind: 'arm-volume', requestId: 1, table: 'shop:data', serveUntilMs });
-  return { ...ports, guard, arm };
+  const register = (serveUntilMs: number | null) =>
+    guard.register({ kind: 'register-volume', requestId: 1, table: 'shop:data', serveUntilMs });
+  return { ...ports, guard, register };
 }

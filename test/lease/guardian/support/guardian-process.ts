@@ -15,7 +15,7 @@ import { type LongLived, startLongLived } from '../../../../src/linux/process/lo
 import { killGroup } from '../../../../src/linux/process/process.ts';
 import type { Teardown } from '../../../../src/linux/teardown.ts';
 import { until } from '../../../tools/until.ts';
-import { type Arm, type Grant, renewalOf } from './stage.ts';
+import { type Grant, type Register, renewalOf } from './stage.ts';
 
 export type GuardianOptions = {
   readonly ownNetwork?: boolean;
@@ -60,7 +60,7 @@ export class GuardianProcess {
 
   /** Sends the list of a group, and a renewal for that group alone. */
   grant({ requestId = 1, ...fields }: Grant): void {
-    const list = arm(fields);
+    const list = register(fields);
     this.write(`${JSON.stringify(list)}\n${JSON.stringify(renewalOf(list, requestId))}\n`);
   }
 
@@ -79,10 +79,10 @@ export class GuardianProcess {
     });
   }
 
-  async armed(requestId: number): Promise<void> {
+  async registered(requestId: number): Promise<void> {
     const answer = { kind: 'renewed', requestId, refused: [] };
     await until(() => this.heard.some((one) => isDeepStrictEqual(one, answer)), {
-      what: `request ${requestId} is armed`,
+      what: `request ${requestId} is registered`,
     });
   }
 
@@ -132,10 +132,10 @@ export class Ear {
   }
 }
 
-export function arm(fields: Partial<Arm>): Arm {
+export function register(fields: Partial<Register>): Register {
   const now = monotonicClock.now();
   return {
-    kind: 'arm',
+    kind: 'register',
     group: 'db',
     epoch: 7,
     serveUntilMs: now + 60_000,

@@ -1,5 +1,5 @@
 /**
- * Plays the daemon that is about to die: starts a guardian, arms it with the message in its argument,
+ * Plays the daemon that is about to die: starts a guardian, registers it with the message in its argument,
  * prints the guardian's pid once that is acknowledged, and waits.
  */
 import { assertDefined } from '../../../../src/lib/assert.ts';
@@ -7,6 +7,6 @@ import { GuardianProcess } from './guardian-process.ts';
 
 const guardian = await GuardianProcess.start();
 guardian.grant(JSON.parse(assertDefined(process.argv[2], 'a message')));
-await guardian.armed(1);
+await guardian.registered(1);
 process.stdout.write(`${guardian.pid}\n`);
 setInterval(() => {}, 60_000);

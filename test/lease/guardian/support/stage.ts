@@ -8,11 +8,11 @@ import type { Clock } from '../../../../src/lib/clock.ts';
 import { HoldfastError } from '../../../../src/lib/error.ts';
 import type { Teardown } from '../../../../src/linux/teardown.ts';
 
-export type Arm = Extract<ToGuardian, { kind: 'arm' }>;
-export type Grant = Partial<Arm> & { readonly requestId?: number };
+export type Register = Extract<ToGuardian, { kind: 'register' }>;
+export type Grant = Partial<Register> & { readonly requestId?: number };
 
 export function renewalOf(
-  { group, epoch, serveUntilMs, downByMs }: Arm,
+  { group, epoch, serveUntilMs, downByMs }: Register,
   requestId: number,
 ): ToGuardian {
   return { kind: 'renew', requestId, serveUntilMs, downByMs, subjects: [[group, epoch]] };
@@ -71,7 +71,7 @@ export class Stage {
   });
 
   /** Sends the list of a group, and a renewal for that group alone. */
-  async arm({ requestId = 1, ...fields }: Grant = {}): Promise<void> {
+  async register({ requestId = 1, ...fields }: Grant = {}): Promise<void> {
     await this.guardian.receive(this.message(fields), this.renewal({ requestId, ...fields }));
   }
 
@@ -79,9 +79,9 @@ export class Stage {
     return renewalOf(this.message(fields), requestId);
   }
 
-  message(fields: Partial<Arm> = {}): Arm {
+  message(fields: Partial<Register> = {}): Register {
     return {
-      kind: 'arm',
+      kind: 'register',
       group: 'db',
       epoch: 7,
       serveUntilMs: 1_300,

@@ -56,7 +56,7 @@ describe('clocks', () => {
 describe('metrics', () => {
   it.each([
     ['answered', /^$/],
-    ['stranger', /^warning: another program, or another node, answers at 10.1.0.1:9413$/],
+    ['foreign', /^warning: another program, or another node, answers at 10.1.0.1:9413$/],
     ['silent', /^warning: no program answers at 10.1.0.1:9413$/],
   ] as const)('%s', (outcome, expected) =>
     found(checkMetrics({ address: '10.1.0.1:9413', outcome }), expected),

@@ -2,7 +2,7 @@
 import { memberOf } from '../../../../src/cluster/queries.ts';
 import { ranking } from '../../../../src/planner/placement.ts';
 import { canMove, type PlannerOutput } from '../../../../src/planner/planner.ts';
-import { maxFitnessAgeMs } from '../../../../src/planner/planner-input.ts';
+import { maxPreflightAgeMs } from '../../../../src/planner/planner-input.ts';
 import { canSetRole } from '../../../../src/planner/voters/change-role.ts';
 import { StoryFailure } from '../story.ts';
 import type { World } from './world.ts';
@@ -144,10 +144,10 @@ function form(source: string, holds: Form[1]): Form {
 function codeOf(world: World, node: string | undefined, name: string | undefined): string | null {
   const input = world.input();
   const { state, view } = input;
-  const age = maxFitnessAgeMs(input);
+  const age = maxPreflightAgeMs(input);
   const order = { first: null, last: null };
   const group = world.group(name ?? '');
-  const all = ranking({ state, view, group, maxFitnessAgeMs: age, ...order });
+  const all = ranking({ state, view, group, maxPreflightAgeMs: age, ...order });
   const candidate = all.find((one) => one.node === node);
   if (candidate === undefined) throw new StoryFailure(`${node} is no member`);
   return candidate.code;

@@ -1,17 +1,17 @@
 /**
  * Raft's configuration as a story needs it: who votes, whether a change is under way, how far
- * learners are. It follows the electorate's steps at once when the story says `do it`.
+ * learners are. It follows the voters's steps at once when the story says `do it`.
  */
 
 import type { NodeId } from '../../../../src/lib/ids.ts';
 import { CatchUp } from '../../../../src/planner/voters/catch-up.ts';
 import {
-  type ElectorateOutput,
-  type ElectorateStep,
   planMembership,
+  type VotersOutput,
+  type VotersStep,
 } from '../../../../src/planner/voters/plan-membership.ts';
 import type { Configuration, RaftStatus } from '../../../../src/raft/types.ts';
-import { TIMES } from './machine.ts';
+import { TIMEOUTS } from './machine.ts';
 import type { World } from './world.ts';
 
 const LAST_INDEX = 10_000;
@@ -44,10 +44,10 @@ export class Electing {
     return this.#catchUp.observe(this.#status(), this.#world.now);
   }
 
-  plan(): ElectorateOutput {
+  plan(): VotersOutput {
     const { state, leader } = this.#world;
     const alive = this.#alive();
-    const fit = this.configuration.voters.filter(
+    const eligible = this.configuration.voters.filter(
       (node) => node !== leader && alive.has(node) && (this.lacks.get(node) ?? 0) <= CLOSE_ENTRIES,
     );
     return planMembership({
@@ -58,13 +58,13 @@ export class Electing {
       transferring: this.transferring,
       alive,
       caughtUp: this.observe(),
-      fitToLead: new Set(fit),
+      eligibleToLead: new Set(eligible),
       failedTransfers: this.failedTransfers,
       inFlight: new Set(this.#world.inFlight.keys()),
     });
   }
 
-  perform(step: ElectorateStep): void {
+  perform(step: VotersStep): void {
     if (step.kind === 'change') this.configuration = { ...step.target, outgoing: [] };
     if (step.kind === 'transfer') this.transferring = true;
   }
@@ -105,8 +105,8 @@ export class Electing {
 
 function newCatchUp(): CatchUp {
   return new CatchUp({
-    shortestRoundMs: TIMES.heartbeatMs,
-    longestRoundMs: TIMES.electionTimeoutMs,
-    freshMs: TIMES.checkQuorumMs,
+    shortestRoundMs: TIMEOUTS.heartbeatMs,
+    longestRoundMs: TIMEOUTS.electionTimeoutMs,
+    freshMs: TIMEOUTS.checkQuorumMs,
   });
 }

@@ -12,24 +12,24 @@ import {
   type DetectorEvent,
   FailureDetector,
 } from '../../../../src/detector/detector.ts';
-import type { Fitness, Heartbeat, LocalGroup } from '../../../../src/detector/heartbeat.ts';
+import type { Heartbeat, LocalGroup, Preflight } from '../../../../src/detector/heartbeat.ts';
 import type { View } from '../../../../src/detector/view.ts';
 import type { Epoch, GroupId, Interconnect, Millis, NodeId } from '../../../../src/lib/ids.ts';
-import { STORY_TIMES } from '../times.ts';
+import { STORY_TIMEOUTS } from '../timeouts.ts';
 
-export const TIMES = STORY_TIMES;
+export const TIMEOUTS = STORY_TIMEOUTS;
 export const INTERCONNECTS: readonly Interconnect[] = ['net-a', 'net-b'];
 
 /** - `gone`: no power, or frozen: nothing answers. - `refusing`: the host runs, the daemon does not. */
 export type Power = 'up' | 'gone' | 'refusing';
 
-/** What a node says of one group, other than that it is fit; `atMs`: when it was verified. */
+/** What a node says of one group, other than that it is eligible; `atMs`: when it was verified. */
 export type Said =
-  | { readonly kind: 'unfit'; readonly code: string }
+  | { readonly kind: 'ineligible'; readonly code: string }
   | { readonly kind: 'hung'; readonly atMs: Millis }
   | { readonly kind: 'silent' };
 
-type Verified = Omit<Fitness, 'ageMs'> & { readonly atMs: Millis };
+type Verified = Omit<Preflight, 'ageMs'> & { readonly atMs: Millis };
 
 export class Machine {
   readonly node: NodeId;
@@ -58,8 +58,8 @@ export class Machine {
       {
         self: this.node,
         interconnects: INTERCONNECTS,
-        heartbeatMs: TIMES.heartbeatMs,
-        silenceMs: TIMES.silenceMs,
+        heartbeatMs: TIMEOUTS.heartbeatMs,
+        silenceMs: TIMEOUTS.silenceMs,
       },
       now,
     );
@@ -86,7 +86,10 @@ export class Machine {
       sentMs: now,
       hears: this.view(now).hears,
       lateMs: 0,
-      fitness: this.#verified.map(({ atMs, ...fitness }) => ({ ...fitness, ageMs: now - atMs })),
+      preflight: this.#verified.map(({ atMs, ...preflight }) => ({
+        ...preflight,
+        ageMs: now - atMs,
+      })),
       groups: this.groups(),
       level: this.level,
     };
@@ -122,9 +125,9 @@ export class Machine {
       const said = this.said.get(group);
       const runs = running.some((one) => one.group === group);
       if (runs || said?.kind === 'silent') return [];
-      if (said?.kind === 'hung') return [{ group, fit: true, code: null, atMs: said.atMs }];
-      const atMs = now - (now % TIMES.fitnessIntervalMs);
-      return [{ group, fit: said === undefined, code: said?.code ?? null, atMs }];
+      if (said?.kind === 'hung') return [{ group, eligible: true, code: null, atMs: said.atMs }];
+      const atMs = now - (now % TIMEOUTS.preflightIntervalMs);
+      return [{ group, eligible: said === undefined, code: said?.code ?? null, atMs }];
     });
   }
 }

@@ -9,7 +9,7 @@ import type { DetectorEffect, DetectorEvent } from '../../../../src/detector/det
 import { assertDefined } from '../../../../src/lib/assert.ts';
 import type { Interconnect, Millis, NodeId } from '../../../../src/lib/ids.ts';
 import { StoryFailure } from '../story.ts';
-import { INTERCONNECTS, Machine, TIMES } from './machine.ts';
+import { INTERCONNECTS, Machine, TIMEOUTS } from './machine.ts';
 import { Wire } from './wire.ts';
 
 export const BEGINNING_MS = 100_020;
@@ -64,7 +64,7 @@ export class Network {
   advance(ms: Millis): void {
     const until = this.now + ms;
     while (this.now < until) {
-      const beatMs = (Math.floor(this.now / TIMES.heartbeatMs) + 1) * TIMES.heartbeatMs;
+      const beatMs = (Math.floor(this.now / TIMEOUTS.heartbeatMs) + 1) * TIMEOUTS.heartbeatMs;
       const deadlines = this.up.map(({ nextDeadlineMs }) => nextDeadlineMs);
       const next = Math.min(until, beatMs, ...deadlines.filter((at) => at > this.now));
       this.now = next;

@@ -103,7 +103,7 @@ function lose(stage: FailoverStage, group: string, node: string): void {
     reason: 'failover',
     evidence: { kind, observer: other, perInterconnectMs: {}, detail: 'as the story says' },
     leaseRemainderMs: 0,
-    stamps: [],
+    timings: [],
   });
   stage.happen(given(node, 'reported'));
   stage.happen(given(other, 'silence'));

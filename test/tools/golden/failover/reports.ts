@@ -1,5 +1,5 @@
 /** What nodes report and what is committed of it, at the moment at which the story says so. */
-import { hashOfSecret } from '../../../../src/cluster/pledge.ts';
+import { hashOfSecret } from '../../../../src/cluster/teardown-hash.ts';
 import { type Form, N } from './form.ts';
 import type { FailoverStage } from './stage.ts';
 
@@ -14,7 +14,7 @@ export const REPORTS: readonly Form[] = [
       const guard = { group, expectedEpoch, node: owner ?? '' };
       return stage.happen(
         { kind: 'fenced', ...guard, disk: 'disk' },
-        { kind: 'serving', ...guard, stamps: [] },
+        { kind: 'serving', ...guard, timings: [] },
       );
     },
   ],
@@ -48,7 +48,7 @@ export const REPORTS: readonly Form[] = [
     (stage, [node = '', group = '']) => {
       const { epoch } = stage.running.group(group);
       const secretHash = hashOfSecret(secretOf(node, epoch));
-      return stage.happen({ kind: 'pledge', group, expectedEpoch: epoch, node, secretHash });
+      return stage.happen({ kind: 'teardown-hash', group, expectedEpoch: epoch, node, secretHash });
     },
   ],
   [

@@ -21,8 +21,8 @@ export function sabotaged(how: Sabotage, input: PlannerInput): PlannerInput {
     case 'everyone-is-fit':
       return withNodes(input, (node) => ({
         ...node,
-        fitness: Object.keys(input.state.groups).map((group) => {
-          return { group, fit: true, code: null, ageMs: 0 };
+        preflight: Object.keys(input.state.groups).map((group) => {
+          return { group, eligible: true, code: null, ageMs: 0 };
         }),
       }));
     case 'suspects-are-dead':

@@ -200,7 +200,7 @@ function assign(
     reason: epoch === 0 && owner === null ? 'boot' : 'failover',
     evidence: { kind, observer, perInterconnectMs: {}, detail: 'as the story says' },
     leaseRemainderMs,
-    stamps: [],
+    timings: [],
   };
 }
 
@@ -208,7 +208,7 @@ function serve(stage: FailoverStage, group: GroupId, node: NodeId): void {
   stage.happen(assign(stage, group, node, 0));
   const guard = { group, expectedEpoch: stage.world.group(group).epoch, node };
   stage.happen({ kind: 'fenced', ...guard, disk: 'disk' });
-  stage.happen({ kind: 'serving', ...guard, stamps: [] });
+  stage.happen({ kind: 'serving', ...guard, timings: [] });
 }
 
 /** A takeover that failed in order: everything is down, and the node says why. */

@@ -126,7 +126,8 @@ const SAYING: readonly Form[] = [
   ],
   [
     `${NODES} cannot take ${N}: ([A-Z_]+)`,
-    (stage, [nodes, group = '', code = '']) => say(stage, nodes, group, { kind: 'unfit', code }),
+    (stage, [nodes, group = '', code = '']) =>
+      say(stage, nodes, group, { kind: 'ineligible', code }),
   ],
   [
     `${NODES} (?:has|have) not checked ${N} yet`,

@@ -16,11 +16,11 @@ import type { Sabotage } from './sabotage.ts';
 import { commandOf } from './script.ts';
 import {
   candidatesInWords,
-  electorateInWords,
   groupInWords,
   ms,
   nodeInWords,
   planInWords,
+  votersInWords,
   waitInWords,
 } from './words.ts';
 import { World } from './world.ts';
@@ -110,9 +110,7 @@ export class FailoverStage implements Stage {
   plan(): readonly string[] {
     const input = this.running.input();
     const sentences = planInWords(input, this.#world.plan());
-    const members = this.#world.appliedOwnTerm
-      ? electorateInWords(this.#world.electing.plan())
-      : [];
+    const members = this.#world.appliedOwnTerm ? votersInWords(this.#world.electing.plan()) : [];
     return [...sentences, ...members];
   }
 
@@ -151,7 +149,7 @@ export class FailoverStage implements Stage {
     const output = electing.plan();
     this.#world.propose(output.proposals);
     electing.perform(output.step);
-    return electorateInWords({ ...output, waiting: [] });
+    return votersInWords({ ...output, waiting: [] });
   }
 
   wait(msToWait: Millis): undefined {

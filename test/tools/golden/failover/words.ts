@@ -7,8 +7,8 @@ import type { NodeView } from '../../../../src/detector/view.ts';
 import type { GroupId, Millis } from '../../../../src/lib/ids.ts';
 import { ranking } from '../../../../src/planner/placement.ts';
 import type { PlannerOutput, Waiting } from '../../../../src/planner/planner.ts';
-import { maxFitnessAgeMs, type PlannerInput } from '../../../../src/planner/planner-input.ts';
-import type { ElectorateOutput } from '../../../../src/planner/voters/plan-membership.ts';
+import { maxPreflightAgeMs, type PlannerInput } from '../../../../src/planner/planner-input.ts';
+import type { VotersOutput } from '../../../../src/planner/voters/plan-membership.ts';
 
 type Assign = Extract<Command, { readonly kind: 'assign' }>;
 
@@ -37,11 +37,7 @@ export function planInWords(input: PlannerInput, output: PlannerOutput): readonl
   ];
 }
 
-export function electorateInWords({
-  step,
-  proposals,
-  waiting,
-}: ElectorateOutput): readonly string[] {
+export function votersInWords({ step, proposals, waiting }: VotersOutput): readonly string[] {
   const next =
     step.kind === 'change'
       ? [`members: next, voters ${listed(step.target.voters)}; ${learners(step.target.learners)}`]
@@ -59,9 +55,9 @@ export function candidatesInWords(input: PlannerInput, name: GroupId): string {
   const { state, view } = input;
   const group = state.groups[name];
   if (group === undefined) return '';
-  const age = maxFitnessAgeMs(input);
+  const age = maxPreflightAgeMs(input);
   const order = { first: null, last: null };
-  return ranking({ state, view, group, maxFitnessAgeMs: age, ...order })
+  return ranking({ state, view, group, maxPreflightAgeMs: age, ...order })
     .toSorted((a, b) => (a.node < b.node ? -1 : 1))
     .map(({ node, eligible, code, why }) => {
       if (eligible || code === why) return `${node}: ${why}`;
@@ -151,7 +147,7 @@ function commandInWords(command: Command, epoch: number): readonly string[] {
 }
 
 function assignInWords(command: Assign, epoch: number): readonly string[] {
-  const { group, node, reason, evidence, leaseRemainderMs, stamps } = command;
+  const { group, node, reason, evidence, leaseRemainderMs, timings } = command;
   const wait =
     leaseRemainderMs === 0 ? 'waits for no lease' : `may be seen after ${ms(leaseRemainderMs)}`;
   const silences = Object.entries(evidence.perInterconnectMs).map(
@@ -161,7 +157,7 @@ function assignInWords(command: Assign, epoch: number): readonly string[] {
     silences.length === 0 || evidence.kind === 'reported'
       ? ''
       : ` (silent: ${silences.join(', ')})`;
-  const times = stamps.map(({ phase, durationMs }) => `${phase} ${ms(durationMs)}`);
+  const times = timings.map(({ phase, durationMs }) => `${phase} ${ms(durationMs)}`);
   return [
     `${group} goes to ${node} in epoch ${epoch}, as ${reason}; ${node} ${wait}`,
     `  because ${evidence.observer} saw: ${evidence.kind}, ${evidence.detail}${silent}`,

@@ -19,11 +19,11 @@ import { GroupAges } from '../../../../src/planner/group-ages.ts';
 import type { MoveQuestion } from '../../../../src/planner/move.ts';
 import { NodeAges } from '../../../../src/planner/node-ages.ts';
 import { type PlannerInput, type PlannerOutput, plan } from '../../../../src/planner/planner.ts';
-import { maxFitnessAgeMs } from '../../../../src/planner/planner-input.ts';
+import { maxPreflightAgeMs } from '../../../../src/planner/planner-input.ts';
 import { classOf } from '../../../../src/resources/manifests.ts';
 import { StoryFailure } from '../story.ts';
 import { Electing } from './electing.ts';
-import { TIMES } from './machine.ts';
+import { TIMEOUTS } from './machine.ts';
 import { BEGINNING_MS, Network } from './network.ts';
 import { type Sabotage, sabotaged } from './sabotage.ts';
 
@@ -108,7 +108,11 @@ export class World {
   /** As the leader is asked: it is the leader who assigns. */
   moveQuestion(): MoveQuestion {
     const { state } = this;
-    return { state, view: this.view(), maxFitnessAgeMs: maxFitnessAgeMs({ times: TIMES }) };
+    return {
+      state,
+      view: this.view(),
+      maxPreflightAgeMs: maxPreflightAgeMs({ timeouts: TIMEOUTS }),
+    };
   }
 
   input(): PlannerInput {
@@ -128,7 +132,7 @@ export class World {
       bootstrapGroups: this.bootstrapGroups,
       classOf,
       inFlight: new Set(this.inFlight.keys()),
-      times: TIMES,
+      timeouts: TIMEOUTS,
       electionMs: this.electionMs,
       ages: this.#ages.observe(this.state, view, this.now),
       nodeAges: this.#nodeAges.observe(this.state, this.now),
@@ -229,6 +233,6 @@ export class World {
 }
 
 function newLedger(): LeaseLedger {
-  const { leaseMs, clockDrift } = TIMES;
+  const { leaseMs, clockDrift } = TIMEOUTS;
   return new LeaseLedger({ leaseMs, clockDrift, epsilonMs: EPSILON_MS });
 }

@@ -2,7 +2,7 @@
  * The world of one story: machines, their network and clock, everything that watches them, and the
  * questions that a script may ask about them. It changes only through what `stage.ts` calls.
  *
- * Times are the stories' own (`../times.ts`).
+ * Timeouts are the stories' own (`../timeouts.ts`).
  */
 import type { Millis, NodeId } from '../../../../src/lib/ids.ts';
 import { seededRandom } from '../../../../src/lib/random.ts';
@@ -18,7 +18,7 @@ import type {
 } from '../../../../src/raft/types.ts';
 import { Timeline } from '../../../raft/simulation/timeline.ts';
 import { StoryFailure } from '../story.ts';
-import { STORY_TIMES } from '../times.ts';
+import { STORY_TIMEOUTS } from '../timeouts.ts';
 import { Checks } from './checks.ts';
 import { Happenings } from './happenings.ts';
 import { EMPTY_DISK, Machine, type Sabotage } from './machine.ts';
@@ -69,7 +69,7 @@ export class World {
   constructor({ configuration, spares, disks, limits, sabotage, seed }: Cast) {
     const nodes = [...membersOf(configuration), ...spares];
     const { checkQuorumMs, clockDrift, electionGapMs, electionTimeoutMs, heartbeatMs } =
-      STORY_TIMES;
+      STORY_TIMEOUTS;
     this.happenings = new Happenings(nodes);
     this.#narrator = new Narrator({
       happenings: this.happenings,

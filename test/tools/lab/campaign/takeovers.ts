@@ -82,9 +82,9 @@ export class Takeovers {
   async #ready(): Promise<Owner> {
     const { lab } = this.#all;
     await this.#all.whole();
-    await this.#waitFor('every node is fit', async () => {
+    await this.#waitFor('every node is eligible', async () => {
       const statuses = await Promise.all(lab.nodes.map(({ id }) => this.#all.group(id)));
-      return statuses.every((group) => group?.fitness.every(({ fit }) => fit)) || null;
+      return statuses.every((group) => group?.preflight.every(({ eligible }) => eligible)) || null;
     });
     return await this.#waitFor('an owner that writes', async () => {
       const owner = await this.#all.served();
@@ -151,7 +151,7 @@ export class Takeovers {
   async #returned(owner: Owner, landings: readonly Landing[]): Promise<number | null> {
     const told = await this.#all.timelines(owner.id);
     const line = told.find(({ group, epoch }) => group === GROUP && epoch === owner.epoch);
-    const ends = (line?.stamps ?? [])
+    const ends = (line?.timings ?? [])
       .filter(({ phase }) => phase === 'fence')
       .map(({ startedMs, durationMs }) => startedMs + durationMs);
     return ends.length === 0 ? null : hostTime(landings, owner.epoch, Math.max(...ends));

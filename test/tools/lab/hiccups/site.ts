@@ -114,7 +114,7 @@ export class Site {
       () => this.writers.lastError,
     );
     await groupsWhen(this.all, 'all is well again', (groups) =>
-      groups.every((one) => isWell(one) && one.fitness.every(({ fit }) => fit)),
+      groups.every((one) => isWell(one) && one.preflight.every(({ eligible }) => eligible)),
     );
   }
 

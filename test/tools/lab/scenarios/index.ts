@@ -7,6 +7,7 @@ import { disarm, restart } from './extensions.ts';
 import { firstHour } from './first-hour.ts';
 import { freeze, freezeForAnHour } from './freeze.ts';
 import { hiccups } from './hiccups.ts';
+import { ineligibleNodes } from './ineligible-nodes.ts';
 import { interconnectCut } from './interconnect-cut.ts';
 import { isolate } from './isolate.ts';
 import { leftovers } from './leftovers.ts';
@@ -30,7 +31,6 @@ import { takeovers } from './takeovers.ts';
 import { targetForgets, targetReboot, targetRestart } from './target-reboot.ts';
 import { thirdHand } from './third-hand.ts';
 import { twoServers } from './two-servers.ts';
-import { unfitNodes } from './unfit-nodes.ts';
 import { volume } from './volume.ts';
 import { volumeFailover } from './volume-failover.ts';
 import { volumeUpkeep } from './volume-upkeep.ts';
@@ -69,7 +69,7 @@ export const scenarios: readonly Scenario[] = [
   storageStack,
   nfsLocks,
   recipes,
-  unfitNodes,
+  ineligibleNodes,
   firstHour,
   secondDay,
   slowReboot,

@@ -30,17 +30,17 @@ export const act: Act = async (all, report) => {
   );
   await noteOutage(all, report, before);
   await all.whole();
-  const fit = await all
+  const eligible = await all
     .waitForStatus(
       next.id,
-      ({ groups }) => groups[0]?.fitness.every((one) => one.fit) === true,
-      'hears that every node is fit',
+      ({ groups }) => groups[0]?.preflight.every((one) => one.eligible) === true,
+      'hears that every node is eligible',
     )
     .then(
       () => '',
       (error: unknown) => String(error).slice(0, 2000),
     );
-  report.check('the former owner could take it again', fit === '', fit);
+  report.check('the former owner could take it again', eligible === '', eligible);
 };
 
 export const loginAnew = failoverScenario({

@@ -34,10 +34,10 @@ export const act: Act = async (all, report) => {
   await all.answered();
   report.check('another node serves', next.id !== owner.id, `${owner.node} → ${next.node}`);
   await noteOutage(all, report, before);
-  const unfit = await fitnessOf(all, next.id, owner.node, false);
-  report.check('the former owner counts as unfit', unfit !== '', unfit);
+  const ineligible = await preflightOf(all, next.id, owner.node, false);
+  report.check('the former owner counts as ineligible', ineligible !== '', ineligible);
   await lab.restore(cut);
-  await fitnessOf(all, next.id, owner.node, true);
+  await preflightOf(all, next.id, owner.node, true);
   const still = await all.served();
   report.check('the group stays where it is', still.id === next.id, still.node);
 };
@@ -49,17 +49,17 @@ async function byAnother(all: FailoverLab, report: Report, owner: Owner): Promis
   const cut = { guest: other.id, network: 0 } as const;
   const words = new Words(all.lab.guest(owner.id), report);
   await all.lab.cut(cut);
-  const code = await fitnessOf(all, owner.id, other.name, false);
+  const code = await preflightOf(all, owner.id, other.name, false);
   report.check('a node without paths says that it cannot take the group', code !== '', code);
   await all.answered();
   const { epoch } = await all.served();
   report.check('the owner goes on', epoch === owner.epoch && !words.hasLetGo(), `epoch ${epoch}`);
   await all.lab.restore(cut);
-  await fitnessOf(all, owner.id, other.name, true);
+  await preflightOf(all, owner.id, other.name, true);
 }
 
-/** Waits until `asking` has heard that `node` is fit, or is not; answers the code. */
-async function fitnessOf(
+/** Waits until `asking` has heard that `node` is eligible, or is not; answers the code. */
+async function preflightOf(
   all: FailoverLab,
   asking: number,
   node: string,
@@ -68,15 +68,15 @@ async function fitnessOf(
   const status = await all.waitForStatus(
     asking,
     ({ groups }) =>
-      groups[0]?.fitness.some((one) => one.node === node && one.fit === wanted) === true,
-    `hears that ${node} is ${wanted ? '' : 'un'}fit`,
+      groups[0]?.preflight.some((one) => one.node === node && one.eligible === wanted) === true,
+    `hears that ${node} is ${wanted ? '' : 'in'}eligible`,
   );
-  return status.groups[0]?.fitness.find((one) => one.node === node)?.code ?? '';
+  return status.groups[0]?.preflight.find((one) => one.node === node)?.code ?? '';
 }
 
 export const pathsLost = failoverScenario({
   name: 'paths-lost',
   about:
-    'the owner loses every path to its disk: it lets go, another serves, and it becomes fit again',
+    'the owner loses every path to its disk: it lets go, another serves, and it becomes eligible again',
   act,
 });

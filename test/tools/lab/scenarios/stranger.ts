@@ -24,7 +24,9 @@ export const act: Act = async (all, report) => {
   const words = new Words(lab.guest(owner.id), report);
   await sgPersist(hand, `-o -G -S ${STRANGER}`, DISK);
   const codes = async (asking: number): Promise<readonly (string | null)[]> =>
-    (await all.group(asking))?.fitness.filter(({ fit }) => !fit).map(({ code }) => code) ?? [];
+    (await all.group(asking))?.preflight
+      .filter(({ eligible }) => !eligible)
+      .map(({ code }) => code) ?? [];
   const seen = await until(
     async () => {
       const found = await codes(owner.id);

@@ -52,7 +52,7 @@ async function measure(
   return outagesMs;
 }
 
-/** The owner kills its application while the mount is paused. */
+/** The owner kills its application while the mount is suspended. */
 async function loseMajority(room: VolumeLab): Promise<void> {
   const { lab, all, report } = room;
   const { id, epoch } = await all.served();

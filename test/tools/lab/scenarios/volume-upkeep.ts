@@ -25,7 +25,7 @@ function resetsOf({ lab }: VolumeLab, { name }: Machine): number {
 
 function standStill(room: VolumeLab, users: readonly User[], forMs = QUIET_MS) {
   const isQuiet = ({ notes }: User) => Date.now() - (notes.at(-1)?.endedAt ?? 0) > forMs;
-  return room.until(() => users.every(isQuiet), 'the programs are paused', {
+  return room.until(() => users.every(isQuiet), 'the programs are suspended', {
     limitMs: forMs + 30_000,
     intervalMs: 200,
   });

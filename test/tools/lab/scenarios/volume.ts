@@ -9,7 +9,7 @@ import { VolumeLab } from '../volume/volume-lab.ts';
 export const volume: Scenario = {
   name: 'volume',
   about: 'all nodes write one GFS2 through faults; --rounds N',
-  sabotages: ['fence', 'pause'],
+  sabotages: ['fence', 'suspend'],
   faults: FAULTS,
   repeatsItself: true,
   usualRuns: FAULTS.length,

@@ -126,7 +126,7 @@ export const TAKEOVER: readonly Mutant[] = [
   ...mutantsOf('src/daemon/consensus/settings.ts', 'test/daemon/settings.test.ts', [
     {
       name: 'short-lease-for-ever',
-      find: 'now < this.patientUntilMs &&',
+      find: 'now < this.fallbackUntilMs &&',
       replace: 'false &&',
       breaks: 'A lease that is too short can be corrected.',
       test: 'too short for any leader',

@@ -34,7 +34,7 @@ export const DISKS: readonly SystemMutant[] = [
     name: 'newer-keys-preempted',
     file: rules,
     find: "const rivals = facts.keys.filter((key) => standing(goal.key, key) === 'rival');",
-    replace: "const rivals = facts.keys.filter((key) => standing(goal.key, key) === 'stranger');",
+    replace: "const rivals = facts.keys.filter((key) => standing(goal.key, key) === 'foreign');",
     breaks: 'Fencing: a newer key is never preempted',
     scenario: 'takeovers',
     within: 24,
@@ -42,9 +42,9 @@ export const DISKS: readonly SystemMutant[] = [
   {
     name: 'strangers-preempted',
     file: rules,
-    find: "const stranger = facts.keys.find((key) => standing(goal.key, key) === 'stranger');",
+    find: "const foreign = facts.keys.find((key) => standing(goal.key, key) === 'foreign');",
     replace:
-      "const stranger = facts.keys.find((key) => key === 0n && standing(goal.key, key) === 'stranger');",
+      "const foreign = facts.keys.find((key) => key === 0n && standing(goal.key, key) === 'foreign');",
     breaks: 'Fencing: a key that is not of this cluster is never stolen',
     scenario: 'disks',
     within: 12,

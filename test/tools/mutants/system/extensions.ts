@@ -76,7 +76,7 @@ export const EXTENSIONS: readonly SystemMutant[] = [
   {
     name: 'old-guardian-keeps-its-groups',
     file: 'src/lease/guardian/guardian.ts',
-    find: 'this.#armed.clear();',
+    find: 'this.#registered.clear();',
     replace: '',
     breaks: 'Restart and disarm: the old guardian lets go of what it has handed over',
     ...unnoticed,

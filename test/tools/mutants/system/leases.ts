@@ -122,8 +122,8 @@ export const LEASES: readonly SystemMutant[] = [
   {
     name: 'grace-for-what-is-not-silent',
     file: owned,
-    find: 'now + config.times.teardownMs;',
-    replace: 'now + config.times.teardownMs + config.times.quorumLossGraceMs;',
+    find: 'now + config.timeouts.teardownMs;',
+    replace: 'now + config.timeouts.teardownMs + config.timeouts.quorumLossGraceMs;',
     breaks: 'Ownership and lease: what is not silent when its lease ends is brought down',
     scenario: 'a-start-that-outlives-its-lease-without-a-guardian.json',
     within: 1,
@@ -149,7 +149,7 @@ export const LEASES: readonly SystemMutant[] = [
   {
     name: 'guardian-missing',
     file: guardian,
-    find: '    for (const arm of [...this.#armed.values()]) this.#tearDown(arm);\n    await',
+    find: '    for (const registration of [...this.#registered.values()]) this.#tearDown(registration);\n    await',
     replace: '    await',
     breaks: 'Ownership and lease: the guardian tears down when its daemon is gone',
     scenario: 'guardians',
@@ -158,8 +158,8 @@ export const LEASES: readonly SystemMutant[] = [
   {
     name: 'teardown-forgets-the-address',
     file: guardian,
-    find: 'undoEssential(arm.teardown,',
-    replace: "undoEssential(arm.teardown.filter(({ kind }) => kind === 'kill-cgroup'),",
+    find: 'undoEssential(registration.teardown,',
+    replace: "undoEssential(registration.teardown.filter(({ kind }) => kind === 'kill-cgroup'),",
     breaks: 'Ownership and lease: the proof goes out when every address is down',
     scenario: 'guardians',
     within: 12,
@@ -167,8 +167,8 @@ export const LEASES: readonly SystemMutant[] = [
   {
     name: 'teardown-forgets-the-application',
     file: guardian,
-    find: 'undoEssential(arm.teardown,',
-    replace: "undoEssential(arm.teardown.filter(({ kind }) => kind === 'block-address'),",
+    find: 'undoEssential(registration.teardown,',
+    replace: "undoEssential(registration.teardown.filter(({ kind }) => kind === 'block-address'),",
     breaks: 'Ownership and lease: the proof goes out when every process is down',
     scenario: 'guardians',
     within: 12,

@@ -105,7 +105,7 @@ export const MECHANISMS: readonly SystemMutant[] = [
       {
         file: 'src/lease/guardian/guardian.ts',
         find: 'async tearDownAll(): Promise<void> {',
-        replace: 'async tearDownAll(): Promise<void> { this.#armed.clear();',
+        replace: 'async tearDownAll(): Promise<void> { this.#registered.clear();',
       },
     ],
     breaks: 'Ownership and lease: the guardian tears down for a daemon that hangs or dies',

@@ -35,8 +35,8 @@ export const OWNERSHIP: readonly SystemMutant[] = [
   {
     name: 'history-without-evidence',
     file: ownership,
-    find: 'node, from, reason, evidence, stamps })',
-    replace: 'node, from, reason, stamps })',
+    find: 'node, from, reason, evidence, timings })',
+    replace: 'node, from, reason, timings })',
     breaks: 'Phases of a failover: the history says why each group is where it is',
     scenario: 'owners',
     within: 2,

@@ -1,4 +1,4 @@
-/** Changes to a running cluster: new times, and a new machine in a member's place. */
+/** Changes to a running cluster: new timeouts, and a new machine in a member's place. */
 import type { SystemMutant } from './system-mutant.ts';
 
 export const SETTINGS: readonly SystemMutant[] = [
@@ -8,7 +8,7 @@ export const SETTINGS: readonly SystemMutant[] = [
     find: '{ ...this.options, ...longest }',
     replace: '{ ...longest, ...this.options }',
     breaks: 'Changing the timeouts: a new owner waits for the longest lease',
-    scenario: 'times',
+    scenario: 'timeouts',
     within: 24,
   },
   {
@@ -17,16 +17,16 @@ export const SETTINGS: readonly SystemMutant[] = [
     find: 'this.used.sinceMs + ledger.longestLeaseMs',
     replace: 'this.used.sinceMs + ledger.longestLeaseMs / 1_000',
     breaks: 'Changing the timeouts: the longest lease falls only when the long leases are over',
-    scenario: 'times',
+    scenario: 'timeouts',
     within: 24,
   },
   {
     name: 'ledger-counts-the-lease-in-force',
     file: 'src/daemon/leader/lease-granter.ts',
     find: 'this.ledger.limit({ leaseMs,',
-    replace: 'this.ledger.limit({ leaseMs: Math.min(leaseMs, config.times.leaseMs),',
+    replace: 'this.ledger.limit({ leaseMs: Math.min(leaseMs, config.timeouts.leaseMs),',
     breaks: 'Changing the timeouts: a long lease counts after the lease got shorter',
-    scenario: 'times',
+    scenario: 'timeouts',
     within: 24,
   },
   {

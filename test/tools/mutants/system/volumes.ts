@@ -69,7 +69,7 @@ export const VOLUMES: readonly SystemMutant[] = [
   {
     name: 'guardian-pauses-no-volume',
     file: 'src/lease/guardian/volume-guard.ts',
-    find: 'await this.#pause(message.table);',
+    find: 'await this.#suspend(message.table);',
     replace: '',
     breaks: 'Volumes: the guardian pauses a mount at the end of its lease',
     scenario: 'members with a stopped daemon',
@@ -78,13 +78,13 @@ export const VOLUMES: readonly SystemMutant[] = [
   {
     name: 'daemon-pauses-no-volume',
     file: 'src/daemon/adapters/volume-deadlines.ts',
-    find: 'delete(requestId));\n    this.#ownGuard.arm(message);',
+    find: 'delete(requestId));\n    this.#ownGuard.register(message);',
     replace: 'delete(requestId));',
     also: [
       {
         file: 'src/daemon/volumes/membership.ts',
-        find: 'if (this.hasLapsed) this.arm(',
-        replace: 'if (false) this.arm(',
+        find: 'if (this.hasLapsed) this.register(',
+        replace: 'if (false) this.register(',
       },
     ],
     breaks: 'Volumes: without a guardian, the daemon pauses a mount',
@@ -103,8 +103,8 @@ export const VOLUMES: readonly SystemMutant[] = [
   {
     name: 'member-ignores-its-standstill',
     file: 'src/daemon/volumes/membership.ts',
-    find: 'if (this.hasLapsed) this.arm(',
-    replace: 'if (false) this.arm(',
+    find: 'if (this.hasLapsed) this.register(',
+    replace: 'if (false) this.register(',
     breaks: 'Volumes: a member whose clock stood still pauses its mount',
     scenario: 'paused members',
     within: 6,
@@ -115,7 +115,7 @@ export const VOLUMES: readonly SystemMutant[] = [
     find: 'last.requestId !== INHERITED',
     replace: 'last.requestId >= INHERITED',
     breaks:
-      'Volumes: a new daemon whose clock stood still pauses the mounts that it has not adopted yet',
+      'Volumes: a new daemon whose clock stood still suspends the mounts that it has not adopted yet',
     scenario: 'paused heirs',
     within: 6,
   },

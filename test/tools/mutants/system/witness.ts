@@ -16,9 +16,9 @@ export const WITNESS: readonly SystemMutant[] = [
   {
     name: 'a-deaf-leader-trusts-an-old-check',
     file: deference,
-    find: 'fit && atMs >= checkedFromMs',
-    replace: 'fit && atMs >= Math.min(0, checkedFromMs)',
-    breaks: 'P6: a leader that serves nothing needs a check of its fitness from after the cut',
+    find: 'eligible && atMs >= checkedFromMs',
+    replace: 'eligible && atMs >= Math.min(0, checkedFromMs)',
+    breaks: 'P6: a leader that serves nothing needs a check of its eligibility from after the cut',
     ...hunted,
   },
   {

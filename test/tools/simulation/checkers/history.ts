@@ -39,7 +39,7 @@ export class HistoryChecker {
         else if (first <= 1) this.#report('history', host, `${group} in epoch ${epoch} is missing`);
       }
     }
-    for (const { group, epoch, to, stamps } of timelines(state.history)) {
+    for (const { group, epoch, to, timings } of timelines(state.history)) {
       const wasServed = state.history.some(
         (entry) => entry.event === 'serving' && entry.group === group && entry.epoch === epoch,
       );
@@ -47,7 +47,7 @@ export class HistoryChecker {
       const { definition } = state.groups[group] ?? {};
       const isOnVolume = definition !== undefined && volumesUsedBy(definition).length > 0;
       for (const phase of isOnVolume ? PHASES_ON_A_VOLUME : OWNERS_PHASES) {
-        const some = stamps.filter((stamp) => stamp.phase === phase);
+        const some = timings.filter((timing) => timing.phase === phase);
         if (some.length === 0) this.#report('timeline', to, `${group} epoch ${epoch}: no ${phase}`);
         for (const { durationMs } of some) {
           if (durationMs >= 0) continue;

@@ -1,5 +1,6 @@
 /** All checkers of one history. Each has a file of its own and a test that makes it speak. */
 
+import { StrangerChecker } from './foreign-keys.ts';
 import { HarmChecker } from './harm.ts';
 import { HistoryChecker } from './history.ts';
 import { LateWriteChecker } from './late-writes.ts';
@@ -12,8 +13,7 @@ import { RaftChecker } from './raft.ts';
 import { RecordChecker } from './records.ts';
 import type { Report } from './report.ts';
 import { ReservationChecker } from './reservations.ts';
-import { StrangerChecker } from './strangers.ts';
-import { TimesChecker } from './times.ts';
+import { TimeoutsChecker } from './timeouts.ts';
 import { TwinChecker } from './twins.ts';
 import { UnnoticedChecker } from './unnoticed.ts';
 import { VisibleChecker } from './visible.ts';
@@ -26,7 +26,7 @@ export class Checkers {
   readonly visible: VisibleChecker;
   readonly records: RecordChecker;
   readonly lease: LeaseChecker;
-  readonly times: TimesChecker;
+  readonly timeouts: TimeoutsChecker;
   readonly strangers: StrangerChecker;
   readonly reservations: ReservationChecker;
   readonly twins: TwinChecker;
@@ -44,7 +44,7 @@ export class Checkers {
     this.visible = new VisibleChecker(report);
     this.records = new RecordChecker(report);
     this.lease = new LeaseChecker(report, times);
-    this.times = new TimesChecker(report);
+    this.timeouts = new TimeoutsChecker(report);
     this.strangers = new StrangerChecker(report);
     this.reservations = new ReservationChecker(report);
     this.twins = new TwinChecker(report);

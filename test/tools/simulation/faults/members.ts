@@ -16,7 +16,9 @@ function isKnownToAll(machine: Machine): boolean {
   return peers.every(
     (peer) =>
       !peer.isRolledBack &&
-      peer.log.marks.some((mark) => mark.peerId === peerId && isBeyond(mark, old)),
+      peer.log.watermarks.some(
+        (watermark) => watermark.peerId === peerId && isBeyond(watermark, old),
+      ),
   );
 }
 
@@ -28,8 +30,8 @@ function startTwin(machine: Machine, { clock, driver, runtime, mesh }: Daemon): 
   const idle = { start: async () => nothing(), stop: async () => nothing() };
   const start = { config: cluster.configOf(name), restored: disk.restored(), seed: 1 };
   const incarnation = driver.incarnation + 500;
-  const marks = { peerId, found: disk.marks };
-  const twin = new Runtime(new Driver({ ...start, incarnation, marks }, clock.now()), {
+  const watermarks = { peerId, found: disk.watermarks };
+  const twin = new Runtime(new Driver({ ...start, incarnation, watermarks }, clock.now()), {
     ...runtime.world,
     pings: { send: nothing, receive: () => [], close: nothing },
     log: disk.open(clock),

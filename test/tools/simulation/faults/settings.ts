@@ -24,7 +24,7 @@ function replace(target: Target, replaces: string): void {
   const peerId = `${replaces}+`;
   const invitation = `invitation-${peerId}`;
   const { addresses } = memberOf(number);
-  const wish = { clusterId: config.clusterId, node, peerId, addresses, proof: new Uint8Array() };
+  const request = { clusterId: config.clusterId, node, peerId, addresses, proof: new Uint8Array() };
   const terms = { peerId: invitation, node, role: 'voter', replaces, expiresAtMs: 4e12 } as const;
   const attempt = async (): Promise<void> => {
     if (machine.peerId !== replaces) return;
@@ -35,7 +35,7 @@ function replace(target: Target, replaces: string): void {
     await runtime.submit({ kind: 'invite', ...terms, by }, RETRY_MS);
     const reply = await new AdmissionServer(runtime, config).answer({
       invitation,
-      wish,
+      request,
       over: 'ic1',
     });
     if (!reply.ok || machine.peerId !== replaces) return;
@@ -76,7 +76,7 @@ function cutOffHalfway(target: Target, patienceMs: number): void {
 
 export const settingFaults: readonly Fault[] = [
   {
-    name: 'times-changed',
+    name: 'timeouts-changed',
     rate: 8,
     longestMs: 2_500,
     begin: ({ cluster, machine, amount }) => {

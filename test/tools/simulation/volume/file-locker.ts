@@ -44,8 +44,8 @@ export class FileLocker {
   }
 
   get #runs(): boolean {
-    const { isPaused, state, machine } = this.#mount;
-    return !this.#isKilled && !isPaused && state === 'mounted' && !machine.isFrozen;
+    const { isSuspended, state, machine } = this.#mount;
+    return !this.#isKilled && !isSuspended && state === 'mounted' && !machine.isFrozen;
   }
 
   async #fcntl(call: Call): Promise<boolean> {

@@ -45,7 +45,7 @@ export class GroupFile implements LedgerFile {
 
   /** The application has one thread. It drops a request that comes while it waits or is stopped. */
   sync(_file: OpenFile, done: (ok: boolean) => void): void {
-    if (this.#isWriting || this.#mount.isPaused) return;
+    if (this.#isWriting || this.#mount.isSuspended) return;
     this.#isWriting = true;
     void this.#mount.append(this.#group).then((line) => {
       this.#mount.volume.lines.acknowledged(this.#mount.machine.name, this.#group, line);

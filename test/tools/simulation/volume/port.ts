@@ -22,7 +22,7 @@ export class SimulatedVolumes implements VolumePort {
   readonly #parts: Parts;
   readonly #notify: Notify;
   readonly #disks = new Map<string, SharedDisk>();
-  /** By volume: the deadline of the latest `arm`. */
+  /** By volume: the deadline of the latest `register`. */
   readonly #serveUntilMs = new Map<string, Millis>();
 
   constructor(parts: Parts, notify: Notify) {
@@ -32,7 +32,7 @@ export class SimulatedVolumes implements VolumePort {
 
   async check(mount: Mount, signal: AbortSignal) {
     if (this.#found(mount) !== undefined) throw new HoldfastError('VOLUME_LEFT_OVER');
-    demand(await this.#disk(mount).fitness(mount.clusterId, signal));
+    demand(await this.#disk(mount).preflight(mount.clusterId, signal));
     return { initiators: [] };
   }
 
@@ -90,14 +90,14 @@ export class SimulatedVolumes implements VolumePort {
     return code === null ? null : { code, detail };
   }
 
-  async arm(mount: Mount, { serveUntilMs }: LeaseEnd): Promise<void> {
+  async register(mount: Mount, { serveUntilMs }: LeaseEnd): Promise<void> {
     const { kernel, clock, guardian } = this.#parts;
     const { volume } = mount.definition;
     this.#serveUntilMs.set(volume, serveUntilMs);
-    if (serveUntilMs <= clock.now()) kernel.setPaused(volume, true);
+    if (serveUntilMs <= clock.now()) kernel.setSuspended(volume, true);
     await guardian.volumes.set(volume, serveUntilMs);
     if (clock.now() < Math.min(serveUntilMs, this.#serveUntilMs.get(volume) ?? 0))
-      kernel.setPaused(volume, false);
+      kernel.setSuspended(volume, false);
   }
 
   async unmount(mount: Mount, signal: AbortSignal): Promise<void> {
@@ -113,7 +113,7 @@ export class SimulatedVolumes implements VolumePort {
     const { volume } = mount.definition;
     const found = this.#found(mount);
     this.#serveUntilMs.delete(volume);
-    kernel.setPaused(volume, true);
+    kernel.setSuspended(volume, true);
     this.#killUsers(mount);
     if (found !== undefined && found.state !== 'gone')
       await this.#abandon(found, known.isFenced, signal);

@@ -1,11 +1,13 @@
-/** The programs that use a volume on each node. They belong to no group, so only the pause of the mount stops them. */
+/**
+ * The programs that use a volume on each node. They belong to no group, so only the suspension of the mount stops them.
+ */
 import type { Millis } from '../../../../src/lib/ids.ts';
 import type { SharedMount } from './shared-mount.ts';
 
 export const COMMON_FILE = 'common';
 
 type Program = {
-  /** The pause between two rounds is at most this long. */
+  /** The suspension between two rounds is at most this long. */
   readonly thinkMs: Millis;
   readonly round: (mount: SharedMount) => Promise<void>;
 };
@@ -44,5 +46,5 @@ async function read(mount: SharedMount): Promise<void> {
   const { volume, machine } = mount;
   const line = await mount.read(COMMON_FILE);
   // A program that was stopped during its read shows nothing.
-  if (!mount.isPaused) volume.lines.read(machine, COMMON_FILE, line);
+  if (!mount.isSuspended) volume.lines.read(machine, COMMON_FILE, line);
 }

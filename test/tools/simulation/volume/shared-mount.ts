@@ -30,7 +30,7 @@ export class SharedMount {
   readonly locker: FileLocker;
   readonly disk: BlockQueue;
   state: 'mounting' | 'mounted' | 'unmounting' | 'withdrawn' | 'gone' = 'mounting';
-  isPaused = false;
+  isSuspended = false;
   /** The daemon of the moment listens here. */
   tell: (notice: Notice) => void = () => undefined;
   /** By file: its last line. */
@@ -92,7 +92,7 @@ export class SharedMount {
   /** Never returns if the mount ends first, and neither does `append`. A cached page stays readable after an error. */
   async read(file: string): Promise<Line> {
     const cached = this.#cache.get(file);
-    if (cached !== undefined && !this.isPaused) return cached;
+    if (cached !== undefined && !this.isSuspended) return cached;
     const line = await this.#lock(file, 'shared');
     this.#busy.delete(file);
     return line;
@@ -123,14 +123,14 @@ export class SharedMount {
     this.#wanted.delete(file);
   }
 
-  /** It needs a lock, so it hangs during a recovery or a pause. */
+  /** It needs a lock, so it hangs during a recovery or a suspension. */
   async unmount(): Promise<void> {
     const { files } = this.volume;
     this.state = 'unmounting';
     for (const file of files) void this.giveUp(file);
     await this.until(() => this.#wanted.size === 0);
-    // A lone member ends the pause when its users are gone.
-    const mayLock = () => !this.isPaused || this.locks.members.length === 1;
+    // A lone member ends the suspension when its users are gone.
+    const mayLock = () => !this.isSuspended || this.locks.members.length === 1;
     await this.until(() => mayLock() && !this.#isBlocked && this.locks.tryLock('live', 'shared'));
     this.withdraw();
     this.locks.held.clear();
@@ -169,7 +169,7 @@ export class SharedMount {
   }
 
   #tryLock(file: string, mode: Mode): boolean {
-    if (this.state !== 'mounted' || this.isPaused) return false;
+    if (this.state !== 'mounted' || this.isSuspended) return false;
     if (this.#busy.has(file) || this.#wanted.has(file)) return false;
     const held = this.locks.held.get(file);
     if (held !== mode && held !== 'exclusive') {

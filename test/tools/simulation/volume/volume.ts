@@ -76,10 +76,10 @@ export class Volume {
 
   /** What the kernel and the leader know of a node that stands still. */
   describe(node: string): string {
-    const { state = 'none', isPaused, isBlocked, locks } = this.on(node) ?? {};
+    const { state = 'none', isSuspended, isBlocked, locks } = this.on(node) ?? {};
     const committed = this.#cluster.leader()?.daemon?.driver.replica.state;
     const { phase, offers } = (committed && volumeOf(committed, this.name)) ?? {};
-    const mount = { state, isPaused, isBlocked, locks: locks?.state };
+    const mount = { state, isSuspended, isBlocked, locks: locks?.state };
     return JSON.stringify({
       mount,
       phase,

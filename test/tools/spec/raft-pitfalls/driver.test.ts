@@ -45,7 +45,7 @@ describe('pitfall 12: a loop that stood still reads its mail before it judges by
   });
 });
 
-describe('pitfall 14: the disk is part of a leader’s fitness, and its clock does not wait for it', () => {
+describe('pitfall 14: the disk is part of a leader’s preflight, and its clock does not wait for it', () => {
   test('pitfall 14: a leader whose disk stalls is replaced, though its heartbeats go out (hashicorp/raft#503)', () => {
     const cluster = led();
     cluster.holdDisks('a');

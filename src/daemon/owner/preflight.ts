@@ -3,7 +3,7 @@
  * that finds a missing disk only during a failover causes a second outage.
  *
  * Each group has its own check, so a disk that hangs delays no other group. Groups that run here are not
- * checked. `adapters/fitness-probe.ts` asks the agents.
+ * checked. `adapters/preflight-probe.ts` asks the agents.
  */
 
 import { groupNamedBy } from '../../cluster/command.ts';
@@ -18,14 +18,14 @@ import { isNewcomer } from '../peers/admission.ts';
 
 type Node = Context<'config' | 'replica' | 'raft' | 'witness' | 'groups'>;
 
-export type FitnessEvent =
-  | OfKind<NodeEvent, 'deadline' | 'fitness-checked'>
+export type PreflightEvent =
+  | OfKind<NodeEvent, 'deadline' | 'preflight-checked'>
   | OfKind<Effect, 'applied' | 'node-changed' | 'pulse-late' | 'group-ended' | 'dark'>;
 
 /** A round with more groups is spread over the interval. */
 export const CHECKED_AT_ONCE = 50;
 
-export class Fitness {
+export class Preflight {
   private readonly node: Node;
   private readonly known = new Map<GroupId, Verdict>();
   private readonly checking = new Map<GroupId, Check>();
@@ -47,12 +47,12 @@ export class Fitness {
     this.node = node;
   }
 
-  step(event: FitnessEvent, now: Millis): readonly Effect[] {
+  step(event: PreflightEvent, now: Millis): readonly Effect[] {
     const { config, replica } = this.node;
     switch (event.kind) {
       case 'deadline':
         return [...this.resolveDoubts(now), ...this.checkBatch(now)];
-      case 'fitness-checked': {
+      case 'preflight-checked': {
         const { group, code, initiators, warning = null } = event;
         const check = this.checking.get(group);
         if (check === undefined) return [];
@@ -63,10 +63,10 @@ export class Fitness {
         if (initiators !== undefined && initiators.join() !== committed?.join()) {
           return this.report(group, initiators, now);
         }
-        const verdict = { ...check, group, fit: code === null, code: code ?? warning };
+        const verdict = { ...check, group, eligible: code === null, code: code ?? warning };
         const hasOtherAccounts = this.noteAccounts(group, event.accounts);
         if (code !== 'STATE_ROLLED_BACK') return this.accept(verdict, now, hasOtherAccounts);
-        this.doubted.set(group, { ...verdict, untilMs: now + config.times.silenceMs });
+        this.doubted.set(group, { ...verdict, untilMs: now + config.timeouts.silenceMs });
         return this.resolveDoubts(now);
       }
       case 'group-ended':
@@ -113,7 +113,7 @@ export class Fitness {
     const batch = this.unchecked.splice(0, CHECKED_AT_ONCE);
     // A new daemon can take no group before its first check.
     const isNew = (name: GroupId) => !this.known.has(name) && this.revisionToCheck(name) !== null;
-    const pauseMs = config.times.fitnessIntervalMs / this.batches;
+    const pauseMs = config.timeouts.preflightIntervalMs / this.batches;
     this.nextBatchMs = now + (this.unchecked.some(isNew) ? pauseMs / 10 : pauseMs);
     return batch.flatMap((name) => this.check(name, now));
   }
@@ -137,10 +137,10 @@ export class Fitness {
 
   /** The group gets no verdict until the names are committed, so the leader has compared them before it assigns. */
   private report(group: GroupId, initiators: readonly string[], now: Millis): Effect[] {
-    const { node, times } = this.node.config;
+    const { node, timeouts } = this.node.config;
     const forgotten = this.forget(group);
     if (now < this.reportsUntilMs) return forgotten;
-    this.reportsUntilMs = now + times.fitnessIntervalMs;
+    this.reportsUntilMs = now + timeouts.preflightIntervalMs;
     const command = { kind: 'set-initiators', node, initiators } as const;
     return [
       ...forgotten,
@@ -153,7 +153,7 @@ export class Fitness {
     const forgotten = this.known.get(group)?.revision === revision ? [] : this.forget(group);
     if (revision === null || this.checking.has(group) || this.doubted.has(group)) return forgotten;
     this.checking.set(group, { atMs: now, revision, lastEpoch: this.node.replica.state.lastEpoch });
-    return [...forgotten, { kind: 'check-fitness', group }];
+    return [...forgotten, { kind: 'check-preflight', group }];
   }
 
   /** The group may have been redefined, deleted or assigned to this node during the check. */
@@ -161,7 +161,7 @@ export class Fitness {
     const { group, revision } = verdict;
     if (revision !== this.revisionToCheck(group)) return this.check(group, now);
     const before = this.known.get(group);
-    const isSame = !isNews && before?.code === verdict.code && before.fit === verdict.fit;
+    const isSame = !isNews && before?.code === verdict.code && before.eligible === verdict.eligible;
     this.known.set(group, verdict);
     return isSame ? [] : [{ kind: 'report-changed', group }];
   }

@@ -1,5 +1,5 @@
 /**
- * Adds `boot-users.ts` to the fitness of real disks. Only the first search for a group is awaited. Later ones run
+ * Adds `boot-users.ts` to the eligibility of real disks. Only the first search for a group is awaited. Later ones run
  * in the background, because a node's boot settings rarely change. Peers learn only the code, so the log has the words.
  */
 import type { Clock } from '../../../lib/clock.ts';
@@ -11,7 +11,7 @@ import { failed } from '../../outcome.ts';
 import { bootUsersOf } from './boot-users.ts';
 import { isRealDisk } from './parameters.ts';
 
-export type BootFitnessOptions = {
+export type BootPreflightOptions = {
   readonly clock: Clock;
   readonly log: (line: string) => void;
   readonly etc?: string;
@@ -19,9 +19,9 @@ export type BootFitnessOptions = {
 
 const SEARCH_EVERY_MS: Millis = 30_000;
 
-export function withBootFitness(
+export function withBootPreflight(
   disk: ResourceAgent,
-  { clock, log, etc }: BootFitnessOptions,
+  { clock, log, etc }: BootPreflightOptions,
 ): ResourceAgent {
   const found = new Map<GroupId, { readonly atMs: Millis; readonly detail: string }>();
   const searches = new SingleFlight<string>();
@@ -32,13 +32,13 @@ export function withBootFitness(
       const users = await bootUsersOf(resources, await files.ask('etc', () => bootEntries(etc)));
       const detail = users.map(({ text, remedy }) => `${text}: ${remedy}`).join('; ');
       if (detail !== '' && detail !== found.get(group)?.detail)
-        log(`unfit for ${group}: ${detail}`);
+        log(`ineligible for ${group}: ${detail}`);
       found.set(group, { atMs: clock.now(), detail });
       return detail;
     });
 
-  const fitness: ResourceAgent['fitness'] = async (definition, context) => {
-    const outcome = await disk.fitness(definition, context);
+  const preflight: ResourceAgent['preflight'] = async (definition, context) => {
+    const outcome = await disk.preflight(definition, context);
     if (outcome.status !== 0 || !isRealDisk(definition)) return outcome;
     const last = found.get(context.group);
     if (last !== undefined && clock.now() - last.atMs >= SEARCH_EVERY_MS) {
@@ -47,5 +47,5 @@ export function withBootFitness(
     const detail = last?.detail ?? (await search(context));
     return detail === '' ? outcome : failed('DISK_USED_AT_BOOT', detail);
   };
-  return { ...disk, fitness };
+  return { ...disk, preflight };
 }

@@ -14,8 +14,8 @@ import type { Scenario, ScenarioContext, ScenarioReport } from '../scenario.ts';
 const NO_AUTOACTIVATION =
   "echo 'activation { auto_activation_volume_list = [] }' > /etc/lvm/lvmlocal.conf";
 
-export const unfitNodes: Scenario = {
-  name: 'unfit-nodes',
+export const ineligibleNodes: Scenario = {
+  name: 'ineligible-nodes',
   about: 'a node that would touch the disk at boot, and two with one initiator name, get no disk',
   lab: { luns: 2, needs: { lvm: 'lvm2' } },
   run,
@@ -46,10 +46,10 @@ async function run({ lab, report }: ScenarioContext): Promise<ScenarioReport> {
     all.waitForStatus(
       3,
       ({ groups }) =>
-        groups.some(({ fitness }) =>
-          fitness.some(({ node, code }) => node === `node${id}` && code === wanted),
+        groups.some(({ preflight }) =>
+          preflight.some(({ node, code }) => node === `node${id}` && code === wanted),
         ),
-      `node${id} is ${wanted ?? 'fit'}`,
+      `node${id} is ${wanted ?? 'eligible'}`,
     );
 
   await untilCode(3, 'DISK_USED_AT_BOOT');
@@ -66,7 +66,7 @@ async function run({ lab, report }: ScenarioContext): Promise<ScenarioReport> {
   await third.ok(': > /etc/fstab');
   await lab.guest(owner.id).ok('vgchange --setautoactivation n shop');
   await untilCode(3, null);
-  say('node3 is fit after both remedies');
+  say('node3 is eligible after both remedies');
 
   const twin = lab.guest(owner.id === 1 ? 2 : 1);
   await extraSession(twin, { initiator: `iqn.2026-01.lab:${owner.node}`, lun: 0 });

@@ -1,10 +1,10 @@
 /** When a standby checks a group, and when its agents may look ahead. */
 import { expect, it } from 'vitest';
 import { emptyState, firstState, type GroupState } from '../../../src/cluster/state.ts';
-import { Fitness } from '../../../src/daemon/owner/fitness.ts';
 import type { OwnedGroup } from '../../../src/daemon/owner/owned-group.ts';
+import { Preflight } from '../../../src/daemon/owner/preflight.ts';
 import { groupNamed } from '../a-group.ts';
-import { aNode, applied, TIMES } from '../a-node.ts';
+import { aNode, applied, TIMEOUTS } from '../a-node.ts';
 
 const SERVED: GroupState = {
   ...firstState(groupNamed('g', [])),
@@ -19,9 +19,9 @@ const stateOf = (changes: Partial<GroupState> = {}) => ({
 });
 const RELEASED = applied({ before: stateOf(), after: stateOf({ phase: 'releasing' }) });
 const EXPECTED = [{ kind: 'expect-start', group: 'g' }];
-const CHECK = [{ kind: 'check-fitness', group: 'g' }];
+const CHECK = [{ kind: 'check-preflight', group: 'g' }];
 
-const checked = (code: string | null) => ({ kind: 'fitness-checked', group: 'g', code }) as const;
+const checked = (code: string | null) => ({ kind: 'preflight-checked', group: 'g', code }) as const;
 
 function suspect(node: string) {
   const evidence = { kind: 'boot', observer: 'node1', perInterconnectMs: {}, detail: '' } as const;
@@ -31,56 +31,56 @@ function suspect(node: string) {
 /** Its first check is under way. */
 function aStandby() {
   const node = aNode({ replica: { state: stateOf() }, groups: { owned: () => undefined } });
-  const fitness = new Fitness(node);
-  expect(fitness.step({ kind: 'deadline' }, 0)).toEqual(CHECK);
-  return { node, fitness, codes: () => fitness.verdicts().map(({ code }) => code) };
+  const preflight = new Preflight(node);
+  expect(preflight.step({ kind: 'deadline' }, 0)).toEqual(CHECK);
+  return { node, preflight, codes: () => preflight.verdicts().map(({ code }) => code) };
 }
 
 it('the agents look ahead when the owner is silent or lets go, and not for another node', () => {
-  const { fitness } = aStandby();
-  expect(fitness.step(suspect('node3'), 1)).toEqual([]);
-  expect(fitness.step(suspect('node2'), 1)).toEqual(EXPECTED);
-  expect(fitness.step(RELEASED, 1)).toEqual(EXPECTED);
+  const { preflight } = aStandby();
+  expect(preflight.step(suspect('node3'), 1)).toEqual([]);
+  expect(preflight.step(suspect('node2'), 1)).toEqual(EXPECTED);
+  expect(preflight.step(RELEASED, 1)).toEqual(EXPECTED);
 });
 
 it('a group that runs here is neither checked nor expected', () => {
   const groups = { owned: () => ({}) as OwnedGroup };
-  const fitness = new Fitness(aNode({ replica: { state: stateOf() }, groups }));
+  const preflight = new Preflight(aNode({ replica: { state: stateOf() }, groups }));
   const events = [{ kind: 'deadline' } as const, suspect('node2'), RELEASED];
-  expect(events.flatMap((event) => fitness.step(event, 0))).toEqual([]);
+  expect(events.flatMap((event) => preflight.step(event, 0))).toEqual([]);
 });
 
 it('an answer about an earlier definition does not count', () => {
-  const { node, fitness, codes } = aStandby();
+  const { node, preflight, codes } = aStandby();
   node.replica.state = stateOf({ revision: SERVED.revision + 1 });
-  expect(fitness.step(checked(null), 1)).toEqual(CHECK);
+  expect(preflight.step(checked(null), 1)).toEqual(CHECK);
   expect(codes()).toEqual([]);
 });
 
 it('a newer key on the disk is checked again when its assignment arrives', () => {
-  const { node, fitness, codes } = aStandby();
-  fitness.step(checked('STATE_ROLLED_BACK'), 1);
+  const { node, preflight, codes } = aStandby();
+  preflight.step(checked('STATE_ROLLED_BACK'), 1);
   node.replica.state = { ...stateOf(), lastEpoch: 6 };
-  expect(fitness.step(applied({ before: stateOf(), after: node.replica.state }), 30)).toEqual(
+  expect(preflight.step(applied({ before: stateOf(), after: node.replica.state }), 30)).toEqual(
     CHECK,
   );
   expect(codes()).toEqual([]);
-  fitness.step(checked(null), 31);
+  preflight.step(checked(null), 31);
   expect(codes()).toEqual([null]);
 });
 
-it('a newer key whose assignment never arrives makes the node unfit', () => {
-  const { fitness, codes } = aStandby();
-  fitness.step(checked('STATE_ROLLED_BACK'), 1);
-  expect([codes(), fitness.nextDeadlineMs]).toEqual([[], 1 + TIMES.silenceMs]);
-  fitness.step({ kind: 'deadline' }, fitness.nextDeadlineMs);
+it('a newer key whose assignment never arrives makes the node ineligible', () => {
+  const { preflight, codes } = aStandby();
+  preflight.step(checked('STATE_ROLLED_BACK'), 1);
+  expect([codes(), preflight.nextDeadlineMs]).toEqual([[], 1 + TIMEOUTS.silenceMs]);
+  preflight.step({ kind: 'deadline' }, preflight.nextDeadlineMs);
   expect(codes()).toEqual(['STATE_ROLLED_BACK']);
 });
 
-it('a node is not fit before its initiator names are committed', () => {
-  const { fitness, codes } = aStandby();
+it('a node is not eligible before its initiator names are committed', () => {
+  const { preflight, codes } = aStandby();
   const initiators = ['iqn.a'];
-  expect(fitness.step({ ...checked(null), initiators }, 1)).toMatchObject([
+  expect(preflight.step({ ...checked(null), initiators }, 1)).toMatchObject([
     { kind: 'submit', command: { kind: 'set-initiators', node: 'node1', initiators } },
   ]);
   expect(codes()).toEqual([]);
@@ -92,16 +92,16 @@ it('a replacement does not take the names of the earlier machine for its own', (
     const own = { node: 'node1', number: 1, peerId: 'new', addresses: {} };
     const rest = { mode: 'online', role: 'voter', losses: [], capacity: null } as const;
     const known = { ...rest, member: { ...own, peerId }, initiators };
-    const fitness = new Fitness(
+    const preflight = new Preflight(
       aNode({
         config: { invited: true, members: [own] },
         replica: { state: { ...stateOf(), members: { node1: known } } },
         groups: { owned: () => undefined },
       }),
     );
-    fitness.step({ kind: 'deadline' }, 0);
-    fitness.step({ ...checked(null), initiators }, 1);
-    return fitness.verdicts().map(({ code }) => code);
+    preflight.step({ kind: 'deadline' }, 0);
+    preflight.step({ ...checked(null), initiators }, 1);
+    return preflight.verdicts().map(({ code }) => code);
   };
   expect([codesWith('old'), codesWith('new')]).toEqual([[], [null]]);
 });

@@ -17,7 +17,7 @@ const CONFIRM_MS: Millis = 200;
 
 type Jump = { readonly node: NodeId; readonly byMs: Millis; readonly atMs: Millis };
 
-export class PauseWitnesses {
+export class ClockCheck {
   /** No other peer has confirmed or contradicted this jump yet. */
   private open: Jump | null = null;
   /** The peer whose last jumps were contradicted. One faulty clock at a time is tolerated. */

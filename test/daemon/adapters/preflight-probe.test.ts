@@ -1,33 +1,33 @@
-/** A check of fitness that gets no answer names its cause. */
+/** A preflight check that gets no answer names its cause. */
 import { expect, it } from 'vitest';
 import type { Executor } from '../../../src/daemon/adapters/executor.ts';
-import { FitnessProbe } from '../../../src/daemon/adapters/fitness-probe.ts';
+import { PreflightProbe } from '../../../src/daemon/adapters/preflight-probe.ts';
 import type { NodeEvent } from '../../../src/daemon/events.ts';
 import type { Ports } from '../../../src/daemon/world.ts';
 import { OK } from '../../../src/resources/agent.ts';
 import { founded, group } from '../../cluster/a-cluster.ts';
 import { VirtualClock } from '../../tools/simulation/virtual-clock.ts';
-import { aNode, TIMES } from '../a-node.ts';
+import { aNode, TIMEOUTS } from '../a-node.ts';
 
 it.each([
   ['disk', 'DISK_SLOW'],
   ['application', 'MONITOR_TIMED_OUT'],
-])('a silent %s makes the node unfit with %s, until it answers', async (silent, code) => {
+])('a silent %s makes the node ineligible with %s, until it answers', async (silent, code) => {
   const clock = new VirtualClock();
   const events: NodeEvent[] = [];
   const pause = Promise.withResolvers<typeof OK>();
   const agents = new Map(
     group(founded).definition.resources.map(({ type }) => [
       type,
-      { fitness: async () => (type === silent ? await pause.promise : OK) },
+      { preflight: async () => (type === silent ? await pause.promise : OK) },
     ]),
   );
   const node = aNode({ replica: { state: founded }, groups: { owned: () => undefined } });
   const post = (event: NodeEvent) => events.push(event);
   const executor = { busy: () => false, killLeftovers: () => {} } as unknown as Executor;
-  const probe = new FitnessProbe({ clock, node, agents, post } as unknown as Ports, executor);
+  const probe = new PreflightProbe({ clock, node, agents, post } as unknown as Ports, executor);
   const checking = probe.check('web');
-  await clock.advance(5 * TIMES.fitnessIntervalMs);
+  await clock.advance(5 * TIMEOUTS.preflightIntervalMs);
   await checking;
   pause.resolve(OK);
   await probe.check('web');

@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { socketAddress } from '../../../src/volume/gfs2/dlm.ts';
-import { checkFormat } from '../../../src/volume/gfs2/fitness.ts';
 import { detoursTo, stalledIn } from '../../../src/volume/gfs2/lock-network.ts';
+import { checkFormat } from '../../../src/volume/gfs2/preflight.ts';
 import { GFS2 } from '../../tools/sandbox/needs.ts';
 import { provide } from '../../tools/sandbox/packages.ts';
 

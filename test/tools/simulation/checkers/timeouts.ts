@@ -3,7 +3,7 @@ import type { Timing } from '../../../../src/cluster/timing.ts';
 import type { Millis } from '../../../../src/lib/ids.ts';
 import type { Report } from './report.ts';
 
-export class TimesChecker {
+export class TimeoutsChecker {
   readonly #report: Report;
   #timing: Timing | null = null;
   /** By its length: until when a lease may run. */

@@ -5,11 +5,11 @@
  */
 import type { Socket } from 'node:net';
 
-const MAX_STRANGERS = 256;
+const MAX_UNKNOWN_PEERS = 256;
 /** A connection ends after this time, unless a request has succeeded. */
 const TRIAL_MS = 10_000;
 
-export class Strangers {
+export class UnknownPeers {
   /** Oldest first. */
   readonly #trials = new Map<Socket, NodeJS.Timeout>();
   readonly #waiting = new Map<Socket, () => void>();
@@ -18,7 +18,8 @@ export class Strangers {
   /** A full list drops its oldest connection, so silent connections keep no server out. */
   add(socket: Socket): void {
     const [oldest] = this.#trials.keys();
-    if (oldest !== undefined && this.#trials.size >= MAX_STRANGERS) this.remove(oldest.destroy());
+    if (oldest !== undefined && this.#trials.size >= MAX_UNKNOWN_PEERS)
+      this.remove(oldest.destroy());
     this.#trials.set(
       socket,
       setTimeout(() => socket.destroy(), TRIAL_MS),
@@ -32,7 +33,7 @@ export class Strangers {
     this.#waiting.delete(socket);
   }
 
-  /** Runs a member's work at once, and a stranger's work in its turn. */
+  /** Runs a member's work at once, and an unknown peer's work in its turn. */
   run(socket: Socket, work: () => void): void {
     if (!this.#trials.has(socket)) {
       work();

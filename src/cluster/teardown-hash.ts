@@ -1,4 +1,4 @@
-/** An owner pledges the hash of a secret. Its guardian publishes the secret after a teardown. */
+/** An owner commits the hash of a secret. Its guardian publishes the secret after a teardown. */
 import { sha256 } from '@noble/hashes/sha2.js';
 import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils.js';
 

@@ -13,7 +13,7 @@ import type { GroupId, NodeId } from '../../lib/ids.ts';
 import type { ProblemCode } from '../../lib/problems.ts';
 import { failure, type Result, success } from '../../lib/result.ts';
 
-export type Supposition =
+export type Scenario =
   | { readonly kind: 'node-dies' | 'node-standby' | 'node-returns'; readonly node: NodeId }
   | { readonly kind: 'volume-stops'; readonly volume: string }
   | { readonly kind: 'volume-lost'; readonly volume: string; readonly node: NodeId }
@@ -21,16 +21,16 @@ export type Supposition =
   | { readonly kind: 'group-stops' | 'group-fails'; readonly group: GroupId }
   | { readonly kind: 'group-moves'; readonly group: GroupId; readonly to: NodeId };
 
-export type BadSupposition = {
+export type BadScenario = {
   readonly code: Extract<
     ProblemCode,
-    'UNKNOWN_NODE' | 'UNKNOWN_GROUP' | 'UNKNOWN_VOLUME' | 'BAD_SUPPOSITION'
+    'UNKNOWN_NODE' | 'UNKNOWN_GROUP' | 'UNKNOWN_VOLUME' | 'BAD_SCENARIO'
   >;
   readonly detail: string;
 };
 
 const NAME = '([A-Za-z0-9][A-Za-z0-9._-]*)';
-const FORMS: readonly (readonly [pattern: string, (a: string, b: string) => Supposition])[] = [
+const FORMS: readonly (readonly [pattern: string, (a: string, b: string) => Scenario])[] = [
   ['the witness (dies|returns)', (verb) => ({ kind: 'witness', isWell: verb === 'returns' })],
   [`(?:node )?${NAME} (?:dies|is dead)`, (node) => ({ kind: 'node-dies', node })],
   [`(?:node )?${NAME} (?:goes to |in )?standby`, (node) => ({ kind: 'node-standby', node })],
@@ -45,18 +45,18 @@ const FORMS: readonly (readonly [pattern: string, (a: string, b: string) => Supp
   [`(?:group )?${NAME} moves to ${NAME}`, (group, to) => ({ kind: 'group-moves', group, to })],
 ];
 
-export const SUPPOSITIONS =
+export const SCENARIOS =
   '`NODE dies`, `NODE returns`, `NODE standby`, `group GROUP stops`, `group GROUP fails`, `GROUP moves to NODE`, ' +
   '`volume VOLUME stops`, `NODE loses volume VOLUME`, `the witness dies`';
 
-export function parseSupposition(text: string): Result<Supposition, BadSupposition> {
+export function parseScenario(text: string): Result<Scenario, BadScenario> {
   const plain = text.trim().replace(/\s+/g, ' ');
   for (const [pattern, make] of FORMS) {
     const match = new RegExp(`^${pattern}$`).exec(plain);
     if (match !== null) return success(make(match[1] ?? '', match[2] ?? ''));
   }
-  const detail = `${JSON.stringify(plain)} is none of ${SUPPOSITIONS}`;
-  return failure({ code: 'BAD_SUPPOSITION', detail });
+  const detail = `${JSON.stringify(plain)} is none of ${SCENARIOS}`;
+  return failure({ code: 'BAD_SCENARIO', detail });
 }
 
 /** What is committed and what is seen, as they would be. */
@@ -66,7 +66,7 @@ export type Supposed = {
   readonly isWitnessWell?: boolean;
 };
 
-export function suppose(before: Supposed, what: Supposition): Result<Supposed, BadSupposition> {
+export function suppose(before: Supposed, what: Scenario): Result<Supposed, BadScenario> {
   const { state, view } = before;
   if ('node' in what && memberOf(state, what.node) === null) {
     return failure({ code: 'UNKNOWN_NODE', detail: `node ${what.node}` });
@@ -86,7 +86,7 @@ export function suppose(before: Supposed, what: Supposition): Result<Supposed, B
       return success(withoutDisk(before, what));
     case 'witness':
       if (state.witness) return success({ state, view, isWitnessWell: what.isWell });
-      return failure({ code: 'BAD_SUPPOSITION', detail: 'this cluster has no witness' });
+      return failure({ code: 'BAD_SCENARIO', detail: 'this cluster has no witness' });
     case 'node-dies':
       return success({ state, view: withNode(view, what.node, gone) });
     case 'node-returns':
@@ -117,7 +117,7 @@ export function suppose(before: Supposed, what: Supposition): Result<Supposed, B
   }
 }
 
-const IF = 'a supposition';
+const IF = 'a scenario';
 
 function after({ state, view }: Supposed, ...commands: readonly Command[]): Supposed {
   return { state: commands.reduce((before, one) => apply(before, 0, one).state, state), view };
@@ -184,7 +184,7 @@ function gone(seen: NodeView): NodeView {
     links: Object.fromEntries(Object.keys(seen.links).map((over) => [over, link])),
     silentMs: SILENT_MS,
     heardByOthers: false,
-    fitness: [],
+    preflight: [],
     groups: [],
   };
 }
@@ -200,7 +200,12 @@ function back(seen: NodeView, { groups }: ClusterState): NodeView {
     proofOfDeath: false,
     links: Object.fromEntries((over.length === 0 ? ['any'] : over).map((name) => [name, link])),
     silentMs: 0,
-    fitness: Object.keys(groups).map((group) => ({ group, fit: true, code: null, ageMs: 0 })),
+    preflight: Object.keys(groups).map((group) => ({
+      group,
+      eligible: true,
+      code: null,
+      ageMs: 0,
+    })),
     groups: [],
   };
 }

@@ -1,5 +1,5 @@
 /**
- * Pauses all reading and writing on a GFS2 mount, so that its caches mislead no program after the end of a lease.
+ * Suspends all reading and writing on a GFS2 mount, so that its caches mislead no program after the end of a lease.
  * Programs get no error. They wait, and go on after the resume.
  *
  * 1. GFS2 holds newly granted locks back.
@@ -8,12 +8,12 @@
  * 3. Processes with an open or mapped file get SIGSTOP, because a read of a cached page takes no lock.
  *
  * A scan of all processes takes long on a large machine. So the guardian notes the users of the mount in advance, and a
- * pause visits them first. That note changes only the order: a pause still visits each process.
+ * suspend visits them first. That note changes only the order: a suspension still visits each process.
  *
- * Daemon and guardian may both pause. A file in /run lists the stopped processes, so any daemon can continue them.
+ * Daemon and guardian may both suspend. A file in /run lists the stopped processes, so any daemon can continue them.
  * The scan asks only /proc, because stat(2) would wait for a lock.
  *
- * Reference: Linux Documentation/filesystems/gfs2-glocks.rst; `volume/gfs2/README.md`, "The pause".
+ * Reference: Linux Documentation/filesystems/gfs2-glocks.rst; `volume/gfs2/README.md`, "The suspension".
  */
 import {
   closeSync,
@@ -44,13 +44,13 @@ const COMPLETE = 'complete';
 const AT_ONCE = 16;
 const O_PATH = 0o10_000_000;
 
-const listOf = ({ table }: Gfs2) => `/run/holdfast-paused-${table}`;
+const listOf = ({ table }: Gfs2) => `/run/holdfast-suspended-${table}`;
 const noteOf = ({ table }: Gfs2) => `/run/holdfast-users-${table}`;
 
-/** Idempotent, and cheap if the pause still stands. The end of a recovery or of a mount needs another call. */
-export async function pauseMount(gfs2: Gfs2): Promise<void> {
+/** Idempotent, and cheap if the suspension still stands. The end of a recovery or of a mount needs another call. */
+export async function suspendMount(gfs2: Gfs2): Promise<void> {
   const stands =
-    isPaused(gfs2) &&
+    isSuspended(gfs2) &&
     (gfs2.isBlocked || gfs2.isWithdrawn) &&
     textOf(listOf(gfs2)).endsWith(COMPLETE);
   if (stands || !gfs2.isInService) return;
@@ -70,7 +70,7 @@ export async function pauseMount(gfs2: Gfs2): Promise<void> {
   writeSync(list.fd, `${COMPLETE}\n`);
 }
 
-/** Notes the processes that a pause would act on now. It touches neither them nor the mount. */
+/** Notes the processes that a suspension would act on now. It touches neither them nor the mount. */
 export async function noteUsers(gfs2: Gfs2): Promise<void> {
   if (!gfs2.isInService) return;
   const users = new Set<number>();
@@ -83,15 +83,15 @@ export function forgetUsers(gfs2: Gfs2): void {
   rmSync(noteOf(gfs2), { force: true });
 }
 
-export function isPaused(gfs2: Gfs2): boolean {
+export function isSuspended(gfs2: Gfs2): boolean {
   return existsSync(listOf(gfs2));
 }
 
 /** Undoes step 3. Only the daemon knows whether a recovery still needs step 1. */
 export function continueUsers(gfs2: Gfs2): void {
-  if (!isPaused(gfs2)) return;
+  if (!isSuspended(gfs2)) return;
   using list = opened(listOf(gfs2), 'r');
-  // First, so that a pause that is still under way stops no further process.
+  // First, so that a suspension that is still under way stops no further process.
   rmSync(listOf(gfs2));
   for (const [, pid, startTicks] of readFileSync(list.fd, 'utf8').matchAll(/^(\d+) (\d+)$/gm)) {
     const mark = { pid: Number(pid), startTicks: Number(startTicks) };
@@ -153,7 +153,7 @@ class Scan {
     for (const { id, device, directory } of table) {
       if (device !== this.#device) continue;
       this.#mountIds.add(String(id));
-      // The way through a paused volume would block this process.
+      // The way through a suspended volume would block this process.
       const isBehindVolume = table.some(
         (one) => one.type === 'gfs2' && isWithin(dirname(directory), one.directory),
       );

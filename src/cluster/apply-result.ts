@@ -15,18 +15,18 @@ type Accepted = {
   readonly line: Line | null;
 };
 
-export type Ruling = Accepted | Refused;
+export type ApplyResult = Accepted | Refused;
 
 export function refuse(code: ProblemCode, detail: string): Refused {
   return { ok: false, code, detail };
 }
 
-export function accept(state: ClusterState, line: Line | null = null): Ruling {
+export function accept(state: ClusterState, line: Line | null = null): ApplyResult {
   return { ok: true, state, epoch: null, line };
 }
 
 /** Accepts a command about one group. `group` is the group afterwards. */
-export function acceptGroup(before: ClusterState, group: GroupState, line?: Line): Ruling {
+export function acceptGroup(before: ClusterState, group: GroupState, line?: Line): ApplyResult {
   const { epoch, definition } = group;
   const name = definition.group;
   const isSame = before.groups[name] === group;
@@ -35,7 +35,7 @@ export function acceptGroup(before: ClusterState, group: GroupState, line?: Line
 }
 
 /** Accepts a command about one volume. `volume` is the volume afterwards. */
-export function acceptVolume(before: ClusterState, volume: VolumeState, line?: Line): Ruling {
+export function acceptVolume(before: ClusterState, volume: VolumeState, line?: Line): ApplyResult {
   const { definition, generation } = volume;
   return accept(
     withVolume(before, volume),

@@ -1,7 +1,7 @@
 /** Slow is not dead: which answers of a monitor count at once, which when they last, and which never. */
 import { describe, expect, it } from 'vitest';
 import { NOT_RUNNING, OK, type Outcome } from '../../src/resources/agent.ts';
-import { judge, type Verdict } from '../../src/resources/patience.ts';
+import { judge, type Verdict } from '../../src/resources/verdict.ts';
 
 const failed = (code: string): Outcome => ({ status: 1, code, detail: '' });
 const SILENT = failed('MONITOR_TIMED_OUT');

@@ -1,6 +1,6 @@
 /**
- * Asks the agents of a group whether this node could take it over. `owner/fitness.ts` says when.
- * It also ends what would keep this node unfit for ever: the leftovers of a run, and stray units.
+ * Asks the agents of a group whether this node could take it over. `owner/preflight.ts` says when.
+ * It also ends what would keep this node ineligible for ever: the leftovers of a run, and stray units.
  */
 import type { ResourceDefinition } from '../../cluster/definition.ts';
 import { groupOf, inMaintenance, memberOf, modeOf } from '../../cluster/queries.ts';
@@ -16,11 +16,11 @@ import type { Ports } from '../world.ts';
 import { callAgent, failed } from './call-agent.ts';
 import type { Executor } from './executor.ts';
 
-/** A check may take this many intervals. Then the node counts as unfit. */
-const PATIENCE = 5;
+/** A check may take this many intervals. Then the node counts as ineligible. */
+const TIMEOUT = 5;
 const SLOW_DISK = failed('DISK_SLOW', 'the disk has not answered its check');
 
-export class FitnessProbe {
+export class PreflightProbe {
   readonly #ports: Ports;
   readonly #executor: Executor;
   readonly #stop = new AbortController();
@@ -32,7 +32,7 @@ export class FitnessProbe {
     this.#executor = executor;
   }
 
-  /** Always ends with a `fitness-checked` event. */
+  /** Always ends with a `preflight-checked` event. */
   async check(group: GroupId): Promise<void> {
     const context = this.#context(group);
     const surveying = context === null ? undefined : this.#survey(context);
@@ -44,7 +44,7 @@ export class FitnessProbe {
       ?.resources.map((one) => this.#ports.agents.get(one.type)?.initiators?.(one) ?? [])
       .find((names) => names.length > 0);
     this.#ports.post({
-      ...{ kind: 'fitness-checked', group, code },
+      ...{ kind: 'preflight-checked', group, code },
       ...(initiators && { initiators }),
       ...(warning && { warning }),
       ...(accounts !== undefined && { accounts }),
@@ -67,9 +67,9 @@ export class FitnessProbe {
     const calls = context.resources.map((resource) =>
       callAgent(this.#ports, {
         type: resource.type,
-        timeoutMs: this.#ports.node.config.times.fitnessIntervalMs * PATIENCE,
+        timeoutMs: this.#ports.node.config.timeouts.preflightIntervalMs * TIMEOUT,
         outer: this.#stop.signal,
-        work: (agent, signal) => agent.fitness(resource, { ...context, signal }),
+        work: (agent, signal) => agent.preflight(resource, { ...context, signal }),
         ...(classOf(resource) === 'disk' && { late: SLOW_DISK }),
       }),
     );
@@ -127,12 +127,12 @@ export class FitnessProbe {
     if (raft.leader === null || replica.appliedIndex < raft.status().commitIndex) return false;
     const isLeftAlone =
       inMaintenance(state, group) ||
-      group.paused.includes(resource) ||
+      group.unmanaged.includes(resource) ||
       memberOf(state, config.node)?.mode === 'maintenance';
     return !isLeftAlone && modeOf(state, group) === 'online' && !this.#stop.signal.aborted;
   }
 
-  /** A run gives up after three kills. What it has left behind would keep this node unfit for ever. */
+  /** A run gives up after three kills. What it has left behind would keep this node ineligible for ever. */
   #killLeftovers(group: GroupId): void {
     const context = this.#context(group);
     if (context === null || this.#stop.signal.aborted) return;
