@@ -215,7 +215,8 @@ function missingFileProblems({ path, text }: Source): string[] {
   const isInTree = (name: string): boolean =>
     existsSync(join(root, name)) || sources.some((source) => source.endsWith(`/${name}`));
   const links = [...text.matchAll(LOCAL_LINK)].map(([, target = '']) => target);
-  const names = (text.match(FILE_NAME) ?? []).filter((name) => !isInTree(name));
+  const prose = text.replace(/^```ts.*?^```/gms, '');
+  const names = (prose.match(FILE_NAME) ?? []).filter((name) => !isInTree(name));
   return [...new Set([...links, ...names])]
     .filter((name) => !isBeside(name))
     .map((name) => `${path}: names ${name}, which does not exist`);
@@ -312,6 +313,13 @@ const sources = ['src', 'test', 'benchmarks', 'config', 'docker', 'docs']
   .map((path) => relative(root, join(root, path)))
   .concat('README.md');
 
+/** Takes away each file that imports none of the others. A circle stays, with the files that lead into it. */
+function circleIn(files: readonly Source[]): string[] {
+  const paths = files.map(({ path }) => path);
+  const rest = files.filter((one) => importsOf(one).some((target) => paths.includes(target)));
+  return rest.length === files.length ? paths : circleIn(rest);
+}
+
 describe('the tree', () => {
   it('keeps every rule of the house', () => {
     const problems = sources.flatMap((path) => {
@@ -322,6 +330,13 @@ describe('the tree', () => {
       return CODE.test(path) ? [...sizeProblems(source), ...always] : always;
     });
     expect(problems).toEqual([]);
+  });
+
+  it('has no circle of imports in the daemon', () => {
+    expect(circleIn(sources.filter((path) => /^src\/daemon\/.*ts$/.test(path)).map(read))).toEqual(
+      [],
+    );
+    expect(circleIn([{ path: 'a.ts', text: "import './a.ts'" }])).toEqual(['a.ts']);
   });
 
   it('has each file that may block the loop', () => {

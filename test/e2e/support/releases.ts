@@ -11,7 +11,7 @@ import { FEATURE_LEVEL } from '../../../src/cluster/level.ts';
 const root = fileURLToPath(new URL('../../..', import.meta.url));
 
 /** The upgrade tests begin with this commit. `../README.md` says when to move it. */
-export const PREVIOUS_COMMIT = '463d5e118fb7812e4bed8ea2762789a54032d945';
+export const PREVIOUS_COMMIT = 'b76b606f91f65e593d1a0817c67a5c9daad1e730';
 
 /** Lays the pinned commit out there; answers its program. @throws if the clone lacks the commit. */
 export function layPrevious(directory: string): string {
