@@ -5,6 +5,7 @@ import { excessOfGroups } from '../cluster/group-limit.ts';
 import { allowsNode, DEFAULT_POLICY, leadersOf, policyOf } from '../cluster/policy.ts';
 import { isPowerFence } from '../cluster/power-duty.ts';
 import { PROBLEMS } from '../lib/problems.ts';
+import { mountPointOf } from '../resources/stack/below.ts';
 import { nodesWithoutDevice } from '../resources/types/power-fence/manifest.ts';
 import { parseCidr, parseEndpoint } from '../resources/values.ts';
 import type { Path } from './fault.ts';
@@ -22,7 +23,6 @@ import { groupSchema } from './schema.ts';
 import { listAt, readPart } from './shape.ts';
 import type { Source } from './source.ts';
 import { checkStack, withOuterMounts } from './stack.ts';
-import { mountPointOf } from '../resources/stack/below.ts';
 import { Uses } from './uses.ts';
 
 /** Returns the groups that could be read, and reports the others to `source`. */

@@ -4,12 +4,12 @@ import { expect, it } from 'vitest';
 import { StoryCluster } from '../tools/simulation/story-cluster.ts';
 import { groupNamed } from './a-group.ts';
 
-const DESIGN = readFileSync(new URL('../../src/README.md', import.meta.url), 'utf8');
+const PAGE = readFileSync(new URL('../../src/README.md', import.meta.url), 'utf8');
 const ROLES = { node1: 'leader', node2: 'owner', node3: 'next' };
 
 /** Each row as `node part case`. */
 function rowsOf(way: string): string[] {
-  const table = DESIGN.split(`### ${way}\n\n`)[1]?.split('\n\n')[0] ?? '';
+  const table = PAGE.split(`### ${way}\n\n`)[1]?.split('\n\n')[0] ?? '';
   return [...table.matchAll(/^\| (\w+) \| `(.+?)\.ts` \| `(.+?)`/gm)].map((row) =>
     row.slice(1).join(' '),
   );

@@ -17,7 +17,6 @@ import { candidatesFor } from '../../planner/placement.ts';
 import { type PlannerOutput, plan, type Waiting } from '../../planner/planner.ts';
 import type { PlannerInput, PlannerTimeouts } from '../../planner/planner-input.ts';
 import { SERVERS_WITH_WITNESS } from '../../planner/voters/plan-witness.ts';
-import { classOf } from '../../resources/manifests.ts';
 import { type BadScenario, parseScenario, type Supposed, suppose } from './scenarios.ts';
 import { volumeCommands, volumeStep, withMembersObeying } from './volumes.ts';
 
@@ -169,7 +168,8 @@ function inputOf(
     clusterId: state.clusterId ?? '',
     bootstrapMembers: [],
     bootstrapGroups: [],
-    classOf,
+    // No lease runs here, so the planner asks for no class.
+    classOf: () => 'application',
     inFlight: new Set(),
     timeouts,
     electionMs: null,

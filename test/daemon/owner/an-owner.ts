@@ -22,7 +22,7 @@ const FOR_THE_LEASE = [
   'lease-round-reply',
   'renewed',
   'woke-late',
-  'unmanaged',
+  'paused',
   'isolated',
 ];
 const INNER = ['lease', 'frozen', 'lease-changed', 'predecessors', 'superseded'];

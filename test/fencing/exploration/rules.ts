@@ -275,7 +275,7 @@ export const RULES: readonly Rule[] = [
     scope: 'stranger',
     harm: 'stolen',
     patches: [
-      judgement("if (stranger !== undefined) return failed('FOREIGN_RESERVATION', stranger);", ''),
+      judgement("if (foreign !== undefined) return failed('FOREIGN_RESERVATION', foreign);", ''),
     ],
   },
 ];

@@ -136,7 +136,7 @@ export const RULES: readonly Rule[] = [
     'a join stops at a foreign key',
     'other-cluster',
     'stolen',
-    sharing('if (stranger !== undefined)', 'if (false)'),
+    sharing('if (foreign !== undefined)', 'if (false)'),
   ],
   [
     'a join stops at the reservation of a group',

@@ -205,9 +205,9 @@ describe('what clients see', () => {
 
   it('a longest lease that falls while a longer one may run', () => {
     const { told, checkers } = bench();
-    checkers.times.applied(firstTiming({ detectionMs: 100, leaseMs: 2_100 }), 0);
+    checkers.timeouts.applied(firstTiming({ detectionMs: 100, leaseMs: 2_100 }), 0);
     expect(told).toEqual([]);
-    checkers.times.applied(
+    checkers.timeouts.applied(
       { ...firstTiming({ detectionMs: 100, leaseMs: 300 }), revision: 2 },
       9_000,
     );
