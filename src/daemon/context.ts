@@ -92,6 +92,7 @@ export type NodeContext = {
     view(now: Millis, only?: readonly GroupId[]): View;
     incarnationOf(node: NodeId): number | null;
     isNewToPeers(now: Millis): boolean;
+    stallsFor(leader: NodeId, now: Millis): { readonly stalled?: readonly LocalGroup[] };
     signOfLife(now: Millis): Omit<Heartbeat, keyof GroupStatus>;
     groupStatus(now: Millis): GroupStatusSource;
   };

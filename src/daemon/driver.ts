@@ -270,7 +270,7 @@ export class Driver implements NodeContext {
 
       // Leases, and the groups that run here.
       case 'lease-round':
-        this.tell(event, this.leaseGranter);
+        this.tell(event, this.leaseGranter, this.detection);
         break;
       case 'lease-round-reply':
       case 'renewed':

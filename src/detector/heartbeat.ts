@@ -22,7 +22,7 @@ export type Preflight = Readonly<z.infer<typeof preflight>>;
 const stallCauseSchema = z.enum(['storage', 'gateway', 'link']);
 export type StallCause = z.infer<typeof stallCauseSchema>;
 
-const localGroup = z.object({
+export const localGroupSchema = z.object({
   group: id,
   epoch,
   state: z.enum(['stopped', 'starting', 'serving', 'frozen', 'stopping', 'failed']),
@@ -41,12 +41,12 @@ const localGroup = z.object({
     .optional(),
 });
 /** What a node really does for a group. The committed state may differ. */
-export type LocalGroup = Readonly<z.infer<typeof localGroup>>;
+export type LocalGroup = Readonly<z.infer<typeof localGroupSchema>>;
 
 const groupNews = z.object({
   group: id,
   preflight: preflight.optional(),
-  local: localGroup.optional(),
+  local: localGroupSchema.optional(),
 });
 /** All that a node has to say about one group now. A missing part is gone from its report. */
 export type GroupNews = Readonly<z.infer<typeof groupNews>>;
@@ -81,7 +81,7 @@ export const heartbeatSchema = z.object({
   /** How late the sender's event loop ran lately. A late node accuses no peer. */
   lateMs: millis,
   preflight: list(preflight),
-  groups: list(localGroup),
+  groups: list(localGroupSchema),
   /** The newest watermark of each member, as the sender knows it. Most heartbeats have none. */
   watermarks: logWatermarksSchema.optional(),
   /** The sender's promise to the daemons with these incarnations (`daemon/peers/pulse-watch.ts`). */

@@ -21,16 +21,26 @@ type Gone = Extract<OwnerVerdict, { readonly kind: 'gone' }>;
 /** `taking-over | serving`: the owner keeps the group, unless it is gone or the group must move. */
 export function planOwned(input: PlannerInput, group: GroupState, owner: NodeId): Decision {
   const verdict = judgeOwner(input, group, owner);
-  if (verdict.kind === 'wait') return verdict;
+  const { stall } = ageOf(input, group.definition.group);
+  const mayMove = input.appliedOwnTerm && !inMaintenance(input.state, group);
+  if (verdict.kind === 'wait') {
+    // An owner that a third node connects to the leader never loses its lease.
+    const seen = nodeView(input.view, owner);
+    const decision =
+      mayMove &&
+      seen?.state === 'dead' &&
+      seen.heardByOthers &&
+      stall &&
+      planStalled(input, group, stall);
+    return decision && decision.kind === 'propose' ? decision : verdict;
+  }
   if (verdict.kind === 'gone') return failOver(input, group, owner, verdict);
   if (stateAt(input, group, owner) === 'stopping') {
     const why = `${owner} is stopping the group, because its daemon ends or a resource has failed`;
     return endStalledStop(input, group, owner) ?? waiting('OWNER_STOPPING', why);
   }
-  const mayMove = input.appliedOwnTerm && !inMaintenance(input.state, group);
   if (!mayMove) return nothing;
   const decision = moveOff(input, group, owner);
-  const { stall } = ageOf(input, group.definition.group);
   return stall === undefined || decision.kind === 'propose'
     ? decision
     : planStalled(input, group, stall);

@@ -23,6 +23,7 @@ export function aNode(parts: Parts = {}): NodeContext & Changeable {
     incarnation: 7,
     ...parts,
     config: { node: 'node1', clusterId: 'lab', timeouts: TIMEOUTS, members: [], ...parts.config },
+    detection: { stallsFor: () => ({}), ...parts.detection },
     pulse: { isCutOff: false, promise: {}, ...parts.pulse },
     raft: { leader: null, term: 1, entriesAfter: () => [], ...parts.raft },
     replica: { state: emptyState, appliedIndex: 0, ...parts.replica },

@@ -213,3 +213,18 @@ it('an application that hangs for good is restarted twice, and then moved', asyn
   expect(ends).toHaveLength(3);
   expect(group().failures).toMatchObject([{ node: 'node1', code: 'MONITOR_TIMED_OUT' }]);
 });
+
+// Seed 89 of the family `mixed` found this.
+it('a stalled owner that reaches the leader only through a third node loses its group', async () => {
+  await boot();
+  cluster.leader()?.runtime.post({ kind: 'transfer', to: 'node3', timeoutMs: 1_000 });
+  await until(() => cluster.leader()?.name === 'node3');
+  for (const over of ['ic1', 'ic2']) {
+    cluster.cutPath('node1', 'node3', over, true);
+    cluster.cutPath('node3', 'node1', over, true);
+  }
+  await cluster.clock.advance(20_000);
+  expect(group().owner).toBe('node1');
+  pause(['node1']);
+  await until(() => group().owner === 'node2', 60_000);
+});

@@ -18,13 +18,13 @@ import { everyControlMessage, everyRaftMessage } from './support/messages.ts';
 const FRAMES = 10_000;
 const SEED = 20_262;
 const PAIR = { from: 'a', to: 'b' };
-const TIMING = { incarnation: 7, sequence: 3 };
+const STAMP = { incarnation: 7, sequence: 3 };
 /** How many of ten thousand may still be what somebody could have sent: another number, another letter. */
 const HARMLESS = 3_500;
 
 const GOOD: readonly Uint8Array[] = [
-  ...everyRaftMessage(PAIR).map((message) => encodeFrame({ kind: 'raft', message }, TIMING)),
-  ...everyControlMessage(PAIR).map((message) => encodeFrame({ kind: 'control', message }, TIMING)),
+  ...everyRaftMessage(PAIR).map((message) => encodeFrame({ kind: 'raft', message }, STAMP)),
+  ...everyControlMessage(PAIR).map((message) => encodeFrame({ kind: 'control', message }, STAMP)),
 ];
 const WRONG: readonly unknown[] = [
   null,

@@ -117,12 +117,13 @@ export class LeaseHolder {
   }
 
   private stepLease(event: LeaseEvent, now: Millis): readonly Effect[] {
-    const { config, incarnation, raft, pulse } = this.node;
+    const { config, incarnation, raft, pulse, detection } = this.node;
     return this.lease.step(event, now).flatMap((effect): Effect[] => {
       if (effect.kind !== 'request') return [effect];
       if (raft.leader === null || pulse.isCutOff) return [];
       const head = { from: config.node, to: raft.leader, incarnation };
-      return [{ kind: 'send', message: { ...effect, ...head, kind: 'lease-round' } }];
+      const stalls = detection.stallsFor(raft.leader, now);
+      return [{ kind: 'send', message: { ...effect, ...head, ...stalls, kind: 'lease-round' } }];
     });
   }
 

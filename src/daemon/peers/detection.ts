@@ -5,12 +5,12 @@
 import { FEATURE_LEVEL } from '../../cluster/level.ts';
 import { type DetectorEvent, FailureDetector } from '../../detector/detector.ts';
 import type { GroupStatus, GroupStatusSource } from '../../detector/group-status.ts';
-import type { Heartbeat } from '../../detector/heartbeat.ts';
+import type { Heartbeat, LocalGroup } from '../../detector/heartbeat.ts';
 import { isHeardBy, type View, withSelf } from '../../detector/view.ts';
 import type { GroupId, Millis, NodeId } from '../../lib/ids.ts';
 import type { Context } from '../context.ts';
 import { type Effect, log } from '../effects.ts';
-import type { OfKind } from '../events.ts';
+import type { NodeEvent, OfKind } from '../events.ts';
 
 type Node = Context<
   'config' | 'incarnation' | 'raft' | 'witness' | 'members' | 'groups' | 'preflight'
@@ -18,6 +18,8 @@ type Node = Context<
 
 /** A peer that has not heard a daemon by this age is probably down. */
 const NEW_FOR_MS: Millis = 5_000;
+/** So many fit into a frame that a third node relays. */
+const MOST_STALLED = 8;
 
 export class Detection {
   nextDeadlineMs: Millis = 0;
@@ -26,6 +28,8 @@ export class Detection {
   private readonly startedMs: Millis;
   /** The last delay of the event loop. Heartbeats report it for two intervals. */
   private late = { byMs: 0, untilMs: 0 };
+  /** What each owner has said in its last request for a lease. */
+  private readonly stalled = new Map<NodeId, readonly LocalGroup[] | undefined>();
 
   constructor(node: Node, now: Millis) {
     const { node: self, interconnects, timeouts } = node.config;
@@ -34,7 +38,11 @@ export class Detection {
     this.detector = new FailureDetector({ ...timeouts, self, interconnects }, now);
   }
 
-  step(event: DetectorEvent, now: Millis): readonly Effect[] {
+  step(event: DetectorEvent | OfKind<NodeEvent, 'lease-round'>, now: Millis): readonly Effect[] {
+    if (event.kind === 'lease-round') {
+      this.stalled.set(event.from, event.stalled);
+      return [];
+    }
     if (event.kind === 'deadline' && now < this.nextDeadlineMs) return [];
     if (event.kind === 'woke-late') {
       this.late = { byMs: event.byMs, untilMs: now + 2 * this.node.config.timeouts.heartbeatMs };
@@ -47,7 +55,22 @@ export class Detection {
   /** All nodes, this one included. `only`: their reports leave the other groups out. */
   view(now: Millis, only?: readonly GroupId[]): View {
     const ownReport = { ...this.signOfLife(now), ...this.groupStatus(now).read(only) };
-    return withSelf(this.detector.view(now, only), ownReport);
+    const view = this.detector.view(now, only);
+    const nodes = { ...view.nodes };
+    for (const [node, groups] of this.stalled) {
+      const seen = nodes[node];
+      if (groups && seen?.state === 'dead' && seen.heardByOthers) nodes[node] = { ...seen, groups };
+    }
+    return withSelf({ ...view, nodes }, ownReport);
+  }
+
+  /** The field of a request for a lease. */
+  stallsFor(leader: NodeId, now: Millis): { readonly stalled?: readonly LocalGroup[] } {
+    const view = this.detector.view(now, []);
+    const seen = view.nodes[leader];
+    if (seen === undefined || isHeardBy(view, seen)) return {};
+    const stalled = this.node.groups.states().filter((one) => one.stalled !== undefined);
+    return { stalled: stalled.slice(0, MOST_STALLED).map(({ resources: _, ...one }) => one) };
   }
 
   incarnationOf(node: NodeId): number | null {

@@ -22,10 +22,10 @@ import {
 } from '../support/messages.ts';
 
 const PAIR = { from: 'a', to: 'b' };
-const TIMING = { incarnation: 2 ** 53 - 1, sequence: 3 };
+const STAMP = { incarnation: 2 ** 53 - 1, sequence: 3 };
 
 function roundTrip(carried: Carried): unknown {
-  const envelope = readEnvelope(encodeFrame(carried, TIMING));
+  const envelope = readEnvelope(encodeFrame(carried, STAMP));
   return envelope.ok ? readCarried(envelope.value) : envelope;
 }
 
@@ -145,10 +145,7 @@ describe('codec', () => {
   });
 
   test('bytes come back as a copy of their own', () => {
-    const frame = encodeFrame(
-      { kind: 'raft', message: everyRaftMessage(PAIR)[4] as never },
-      TIMING,
-    );
+    const frame = encodeFrame({ kind: 'raft', message: everyRaftMessage(PAIR)[4] as never }, STAMP);
     const envelope = readEnvelope(Buffer.from(frame));
     const carried = envelope.ok ? readCarried(envelope.value) : envelope;
     frame.fill(0);

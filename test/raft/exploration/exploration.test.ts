@@ -4,15 +4,7 @@ import { keyOf } from './catalogue.ts';
 import { CONTROLS, checkControl, checkScope, walk } from './checks.ts';
 import { scopeOf } from './scopes.ts';
 
-const SMALL = [
-  'repeated-votes',
-  'old-messages',
-  'succession',
-  'figure-8',
-  'reads',
-  'false-news',
-  'own-snapshot',
-];
+const SMALL = ['repeated-votes', 'succession', 'reads'];
 
 for (const scope of SMALL.map(scopeOf)) {
   test(`${scope.name}: ${scope.about}`, () => {

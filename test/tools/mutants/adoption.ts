@@ -72,7 +72,7 @@ export const ADOPTION: readonly Mutant[] = [
   {
     name: 'each-crash-prolongs-the-stay',
     file: 'src/lease/guardian/guardian.ts',
-    find: 'latestMs),\n        ...registration,',
+    find: 'latestMs),\n          ...registration,',
     replace: 'latestMs), ...registration, ...(latestMs > 0 && { staysUntilMs: latestMs }),',
     breaks: 'A group runs without a daemon for a bounded time.',
     caughtBy: { file: 'test/lease/guardian/inheritance.test.ts', test: 'do not prolong its stay' },

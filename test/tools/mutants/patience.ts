@@ -11,6 +11,14 @@ const golden = { file: 'test/tools/golden/failover/golden.test.ts', test: 'stall
 
 export const PATIENCE: readonly Mutant[] = [
   {
+    name: 'relayed-owner-hides-its-stall',
+    file: 'src/daemon/peers/detection.ts',
+    find: 'stalled.slice(0, MOST_STALLED)',
+    replace: 'stalled.slice(MOST_STALLED)',
+    breaks: 'P6: the leader learns of a stall also through a third node.',
+    caughtBy: { file: story, test: 'only through a third node' },
+  },
+  {
     name: 'one-refusal-is-enough',
     file: patience,
     find: 'failures + 1 < failureThreshold',

@@ -30,9 +30,9 @@ const carriedOf = (envelope: Envelope): Carried =>
   ({ kind: envelope.kind, message: envelope.body }) as Carried;
 
 export const TRUSTING: MeshCodec = {
-  encodeFrame: ({ kind, message }, timing) => {
+  encodeFrame: ({ kind, message }, stamp) => {
     const { from, to } = message;
-    const { sequence, incarnation } = timing;
+    const { sequence, incarnation } = stamp;
     return frameOf<Envelope>({
       kind,
       relayed: false,
