@@ -46,6 +46,15 @@ export type Verdict = Check & {
 
 export type Context<Name extends keyof NodeContext> = Pick<NodeContext, Name>;
 
+/** A part that needs only its share of the context to be built. */
+export abstract class Part<Name extends keyof NodeContext> {
+  protected readonly node: Context<Name>;
+
+  constructor(node: Context<Name>) {
+    this.node = node;
+  }
+}
+
 /** The class of each part explains its fields. */
 export type NodeContext = {
   /** Timeouts and interconnects follow the committed state, so a part reads them again in each step. */

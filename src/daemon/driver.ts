@@ -69,7 +69,7 @@ export type DriverOptions = {
   readonly compactEvery?: number | undefined;
 };
 
-type Part<Event> = {
+type Steppable<Event> = {
   readonly nextDeadlineMs?: Millis;
   readonly step: (event: Event, now: Millis) => readonly Effect[];
 };
@@ -469,7 +469,7 @@ export class Driver implements NodeContext {
   }
 
   /** Steps each part in turn. A part's effects are routed, in their order, before the next part steps. */
-  private tell<const Event>(event: Event, ...parts: readonly Part<NoInfer<Event>>[]): void {
+  private tell<const Event>(event: Event, ...parts: readonly Steppable<NoInfer<Event>>[]): void {
     for (const part of parts) for (const effect of part.step(event, this.now)) this.route(effect);
   }
 
@@ -483,7 +483,7 @@ export class Driver implements NodeContext {
   }
 
   private get nextDeadlineMs(): Millis {
-    const deadlineOf = (part: Part<never>) => part.nextDeadlineMs ?? Infinity;
+    const deadlineOf = (part: Steppable<never>) => part.nextDeadlineMs ?? Infinity;
     return Math.min(...TIMED.map((name) => deadlineOf(this[name])));
   }
 }

@@ -11,11 +11,7 @@ import { isHeardBy, type NodeView, type View } from '../../detector/view.ts';
 import type { Millis } from '../../lib/ids.ts';
 import type { RaftStatus } from '../../raft/types.ts';
 import { serversAmong } from '../../raft/witness/voter.ts';
-import type { Context } from '../context.ts';
-
-type Node = Context<
-  'config' | 'replica' | 'raft' | 'witness' | 'detection' | 'groups' | 'volumes' | 'preflight'
->;
+import { Part } from '../context.ts';
 
 /**
  * - `ask`: the witness gets Raft's message.
@@ -35,14 +31,11 @@ type Separation = {
   defersSinceMs: Millis | null;
 };
 
-export class Deference {
-  private readonly node: Node;
+export class Deference extends Part<
+  'config' | 'replica' | 'raft' | 'witness' | 'detection' | 'groups' | 'volumes' | 'preflight'
+> {
   /** Null while this node and another server hear each other. */
   private separation: Separation | null = null;
-
-  constructor(node: Node) {
-    this.node = node;
-  }
 
   /** Call this in each turn. */
   observe(status: RaftStatus, now: Millis): void {

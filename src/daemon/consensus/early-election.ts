@@ -8,11 +8,9 @@
  * Pre-votes change no term, so none of this can depose a leader.
  */
 import type { Millis } from '../../lib/ids.ts';
-import type { Context } from '../context.ts';
+import { Part } from '../context.ts';
 import type { Effect } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
-
-type Node = Context<'config' | 'raft' | 'members'>;
 
 type ElectionEvent =
   | OfKind<Effect, 'node-changed' | 'leadership'>
@@ -21,18 +19,13 @@ type ElectionEvent =
 const HURRY: Effect = { kind: 'raft', event: { kind: 'hurry' } };
 const FIRST_PAUSE_GAPS = 4;
 
-export class EarlyElection {
+export class EarlyElection extends Part<'config' | 'raft' | 'members'> {
   nextDeadlineMs: Millis = Infinity;
-  private readonly node: Node;
   private pauseMs: Millis = 0;
   /** The term in which the pauses began. */
   private term = 0;
   /** A pre-vote has come since the leader's last message. */
   private wasAsked = false;
-
-  constructor(node: Node) {
-    this.node = node;
-  }
 
   step(event: ElectionEvent, now: Millis): readonly Effect[] {
     const { raft, config } = this.node;

@@ -6,21 +6,14 @@
  */
 import { type Corrupt, decodeEnvelope, decodeState } from '../../cluster/codec.ts';
 import type { Millis } from '../../lib/ids.ts';
-import type { Context } from '../context.ts';
+import { Part } from '../context.ts';
 import { type Effect, log } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
 
-type Node = Context<'raft'>;
-
 const WARN_EVERY_MS: Millis = 10_000;
 
-export class EntryCheck {
-  private readonly node: Node;
+export class EntryCheck extends Part<'raft'> {
   private warnedMs: Millis = -Infinity;
-
-  constructor(node: Node) {
-    this.node = node;
-  }
 
   step(event: OfKind<NodeEvent, 'message'>, now: Millis): readonly Effect[] {
     const { message } = event;

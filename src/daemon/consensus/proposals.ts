@@ -21,12 +21,10 @@ import type { Command, CommandEnvelope } from '../../cluster/command.ts';
 import { assert } from '../../lib/assert.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { keepNewest } from '../../lib/map.ts';
-import type { Context } from '../context.ts';
+import { Part } from '../context.ts';
 import { type Asker, type Effect, log } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
 import { FINAL_OBJECTIONS, type Objection, objectionTo } from '../leader/objections.ts';
-
-type Node = Context<'config' | 'incarnation' | 'replica' | 'raft' | 'detection'>;
 
 export type ProposalsEvent =
   | OfKind<NodeEvent, 'propose' | 'propose-refused' | 'turn-ended'>
@@ -53,8 +51,7 @@ const MAX_SEEN = 4_096;
 const MAX_DETAIL = 1_000;
 const TOO_MANY: Objection = { code: 'TOO_MANY_UNCOMMITTED', detail: 'too many commands wait' };
 
-export class Proposals {
-  private readonly node: Node;
+export class Proposals extends Part<'config' | 'incarnation' | 'replica' | 'raft' | 'detection'> {
   /** This node's commands, by `keyOf` their request. */
   private readonly pending = new Map<string, Pending>();
   /** Reports of owners that found no room in `pending`. Oldest first. */
@@ -69,10 +66,6 @@ export class Proposals {
   private readonly offered = new Map<number, Request>();
   private lastRequestId = 0;
   private lastProposalId = 0;
-
-  constructor(node: Node) {
-    this.node = node;
-  }
 
   step(event: ProposalsEvent, now: Millis): readonly Effect[] {
     switch (event.kind) {

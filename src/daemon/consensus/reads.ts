@@ -6,11 +6,9 @@
  */
 import { soonMs } from '../../cluster/timing.ts';
 import type { Millis } from '../../lib/ids.ts';
-import type { Context } from '../context.ts';
+import { Part } from '../context.ts';
 import type { Asker, Effect } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
-
-type Node = Context<'config' | 'incarnation' | 'replica' | 'raft'>;
 
 export type ReadsEvent =
   | { readonly kind: 'begin'; readonly asker: Asker; readonly deadlineMs: Millis }
@@ -30,16 +28,11 @@ type Read = {
 const MAX_READS = 1_024;
 const MAX_ATTEMPTS = 16;
 
-export class Reads {
-  private readonly node: Node;
+export class Reads extends Part<'config' | 'incarnation' | 'replica' | 'raft'> {
   private readonly own = new Set<Read>();
   /** On the leader: the questions that wait for their quorum round, by read id. */
   private readonly questions = new Map<number, OfKind<NodeEvent, 'read'>>();
   private lastId = 0;
-
-  constructor(node: Node) {
-    this.node = node;
-  }
 
   step(event: ReadsEvent, now: Millis): readonly Effect[] {
     switch (event.kind) {

@@ -6,13 +6,9 @@
  */
 import { extensionOfNode, memberOf } from '../../cluster/queries.ts';
 import type { Epoch, Millis, NodeId } from '../../lib/ids.ts';
-import type { Context } from '../context.ts';
+import { Part } from '../context.ts';
 import type { Effect } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
-
-type Node = Context<
-  'config' | 'incarnation' | 'replica' | 'raft' | 'witness' | 'members' | 'pulse'
->;
 
 type PollEvent =
   | OfKind<Effect, 'dark' | 'leadership'>
@@ -25,15 +21,12 @@ type Poll = {
   readonly lastLoss: Epoch | undefined;
 };
 
-export class DarkPoll {
-  private readonly node: Node;
+export class DarkPoll extends Part<
+  'config' | 'incarnation' | 'replica' | 'raft' | 'witness' | 'members' | 'pulse'
+> {
   private readonly polls = new Map<NodeId, Poll>();
   private horizonMs: Millis = Infinity;
   private lastRequestId = 0;
-
-  constructor(node: Node) {
-    this.node = node;
-  }
 
   step(event: PollEvent, now: Millis): readonly Effect[] {
     if (this.node.raft.role !== 'leader') return [];

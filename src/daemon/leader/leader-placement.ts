@@ -12,24 +12,17 @@ import { soonMs } from '../../cluster/timing.ts';
 import type { Millis, NodeId } from '../../lib/ids.ts';
 import { sharedPlace } from '../../raft/witness/engagement.ts';
 import { serversAmong } from '../../raft/witness/voter.ts';
-import type { Context } from '../context.ts';
+import { Part } from '../context.ts';
 import { type Effect, log } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
-
-type Node = Context<'config' | 'replica' | 'raft' | 'witness'>;
 
 /** In one term. Commands wait during each attempt. */
 const MAX_ATTEMPTS = 3;
 
-export class LeaderPlacement {
-  private readonly node: Node;
+export class LeaderPlacement extends Part<'config' | 'replica' | 'raft' | 'witness'> {
   /** The end of the log. `sinceMs` is null once both servers have it. */
   private newest: { readonly index: number; sinceMs: Millis | null } | null = null;
   private attempts = 0;
-
-  constructor(node: Node) {
-    this.node = node;
-  }
 
   step(_: OfKind<NodeEvent, 'turn-ended'>, now: Millis): readonly Effect[] {
     const { config, raft, replica, witness } = this.node;

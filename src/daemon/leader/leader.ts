@@ -20,15 +20,11 @@ import { NodeAges } from '../../planner/node-ages.ts';
 import { type PlannerInput, type PlannerOutput, plan } from '../../planner/planner.ts';
 import { classOf } from '../../resources/manifests.ts';
 import { planVolumes, type VolumePlan } from '../../volume/plan.ts';
-import type { Context } from '../context.ts';
+import { Part } from '../context.ts';
 import { type Effect, log } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
 import { expiredInvitations } from './invitations.ts';
 import { MembershipReconciler } from './membership-reconciler.ts';
-
-type Node = Context<
-  'config' | 'incarnation' | 'replica' | 'raft' | 'witness' | 'detection' | 'ledger'
->;
 
 type Settled = {
   readonly kind: 'settled';
@@ -72,15 +68,12 @@ const REST_PER_GROUP_MS = 0.2;
 /** A steady leader saves up this many rests, so that a single move or failover waits for none. */
 const SAVED_RESTS = 4;
 
-export class Leader {
-  private readonly node: Node;
+export class Leader extends Part<
+  'config' | 'incarnation' | 'replica' | 'raft' | 'witness' | 'detection' | 'ledger'
+> {
   /** Null while this node does not lead. */
   private term: Term | null = null;
   private electionBeganMs: Millis | null = null;
-
-  constructor(node: Node) {
-    this.node = node;
-  }
 
   step(event: LeaderEvent, now: Millis): readonly Effect[] {
     if (event.kind === 'leadership') this.followRole(event, now);

@@ -6,20 +6,13 @@
  */
 import { nextStep } from '../../cluster/timing.ts';
 import type { Millis } from '../../lib/ids.ts';
-import type { Context } from '../context.ts';
+import { Part } from '../context.ts';
 import type { Effect } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
 
-type Node = Context<'replica' | 'raft' | 'ledger'>;
-
-export class TimeoutsChanger {
-  private readonly node: Node;
+export class TimeoutsChanger extends Part<'replica' | 'raft' | 'ledger'> {
   /** Since when this node has led with this revision, or has last asked for the next one. */
   private used = { term: 0, revision: 0, sinceMs: 0 };
-
-  constructor(node: Node) {
-    this.node = node;
-  }
 
   get nextDeadlineMs(): Millis {
     const { raft, replica, ledger } = this.node;

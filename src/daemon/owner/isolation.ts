@@ -5,21 +5,14 @@
  * quorum round succeeds at once, no other leader has given a group away, and clients notice nothing.
  */
 import type { Millis } from '../../lib/ids.ts';
-import type { Context } from '../context.ts';
+import { Part } from '../context.ts';
 import type { Effect } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
 
-type Node = Context<'config' | 'witness' | 'pulse'>;
-
-export class Isolation {
+export class Isolation extends Part<'config' | 'witness' | 'pulse'> {
   nextDeadlineMs: Millis = Infinity;
-  private readonly node: Node;
   /** Raft has not answered the last read yet. That read proves nothing about a later loss. */
   private isAsking = false;
-
-  constructor(node: Node) {
-    this.node = node;
-  }
 
   step(
     event: OfKind<Effect, 'alone' | 'read-index'> | OfKind<NodeEvent, 'deadline'>,

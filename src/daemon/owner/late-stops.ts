@@ -12,25 +12,18 @@ import type { GroupState } from '../../cluster/state.ts';
 import { volumesUsedBy } from '../../cluster/volume-queries.ts';
 import type { Epoch, GroupId, Millis } from '../../lib/ids.ts';
 import { classOf, MANIFESTS } from '../../resources/manifests.ts';
-import type { Context } from '../context.ts';
+import { Part } from '../context.ts';
 import type { Effect } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
-
-type Node = Context<'config' | 'bootId' | 'replica' | 'groups' | 'preflight'>;
 
 type LateStopsEvent =
   | OfKind<NodeEvent, 'preflight-checked'>
   | OfKind<Effect, 'group-ended'>
   | { readonly kind: 'caught-up' };
 
-export class LateStops {
-  private readonly node: Node;
+export class LateStops extends Part<'config' | 'bootId' | 'replica' | 'groups' | 'preflight'> {
   /** Only a check that began later counts. So the run's own report, which knows more, comes first. */
   private readonly endedMs = new Map<GroupId, Millis>();
-
-  constructor(node: Node) {
-    this.node = node;
-  }
 
   step(event: LateStopsEvent, now: Millis): readonly Effect[] {
     const { state } = this.node.replica;

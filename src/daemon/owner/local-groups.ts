@@ -16,15 +16,11 @@ import type { Epoch, GroupId, Millis } from '../../lib/ids.ts';
 import { valuesAt } from '../../lib/map.ts';
 import type { GroupRun } from '../../resources/run/group-run.ts';
 import type { RunPhase } from '../../resources/run/run-types.ts';
-import type { Context } from '../context.ts';
+import { Part } from '../context.ts';
 import type { Effect } from '../effects.ts';
 import { report } from '../effects.ts';
 import type { NodeEvent, OfKind, OwnershipEvent } from '../events.ts';
 import { OwnedGroup, type OwnedGroupEvent } from './owned-group.ts';
-
-type Node = Context<
-  'config' | 'incarnation' | 'comebackMs' | 'bootId' | 'replica' | 'members' | 'lease'
->;
 
 type LocalGroupsEvent =
   | OwnershipEvent
@@ -35,8 +31,9 @@ type LocalGroupsEvent =
   /** The replica holds every entry that was committed before this daemon started. */
   | { readonly kind: 'caught-up' };
 
-export class LocalGroups {
-  private readonly node: Node;
+export class LocalGroups extends Part<
+  'config' | 'incarnation' | 'comebackMs' | 'bootId' | 'replica' | 'members' | 'lease'
+> {
   private readonly running = new Map<GroupId, OwnedGroup>();
   /** The running groups that are not steady. Only they cost work in each turn. */
   private readonly busy = new Map<GroupId, OwnedGroup>();
@@ -46,10 +43,6 @@ export class LocalGroups {
   private lastEpochAtStart: Epoch = Infinity;
   /** The daemon is about to end. */
   isLeaving = false;
-
-  constructor(node: Node) {
-    this.node = node;
-  }
 
   step(event: LocalGroupsEvent, now: Millis): readonly Effect[] {
     switch (event.kind) {

@@ -11,12 +11,10 @@ import { allowsNode, policyOf } from '../../cluster/policy.ts';
 import { groupOf, memberOf } from '../../cluster/queries.ts';
 import type { GroupId, Millis } from '../../lib/ids.ts';
 import { valuesAt } from '../../lib/map.ts';
-import type { Check, Context, Verdict } from '../context.ts';
+import { type Check, Part, type Verdict } from '../context.ts';
 import type { Effect } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
 import { isNewcomer } from '../peers/admission.ts';
-
-type Node = Context<'config' | 'replica' | 'raft' | 'witness' | 'groups'>;
 
 export type PreflightEvent =
   | OfKind<NodeEvent, 'deadline' | 'preflight-checked'>
@@ -25,8 +23,7 @@ export type PreflightEvent =
 /** A round with more groups is spread over the interval. */
 export const CHECKED_AT_ONCE = 50;
 
-export class Preflight {
-  private readonly node: Node;
+export class Preflight extends Part<'config' | 'replica' | 'raft' | 'witness' | 'groups'> {
   private readonly known = new Map<GroupId, Verdict>();
   private readonly checking = new Map<GroupId, Check>();
   /**
@@ -42,10 +39,6 @@ export class Preflight {
   private nextBatchMs: Millis = 0;
   /** A report of this node's initiator names is under way until then. */
   private reportsUntilMs: Millis = 0;
-
-  constructor(node: Node) {
-    this.node = node;
-  }
 
   step(event: PreflightEvent, now: Millis): readonly Effect[] {
     const { config, replica } = this.node;

@@ -4,11 +4,9 @@
  */
 import { LONGEST_STAY_MS } from '../../lease/guardian/messages.ts';
 import type { Millis } from '../../lib/ids.ts';
-import type { Context } from '../context.ts';
+import { Part } from '../context.ts';
 import { type Effect, log } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
-
-type Node = Context<'config' | 'groups' | 'volumes'>;
 
 const SHORTEST_WINDOW_MS: Millis = 10_000;
 /** A new release starts with cold caches. */
@@ -21,13 +19,8 @@ export function restartWindowMs(ownStartMs: Millis): Millis {
 }
 
 /** A later `leave` stops only the groups that got no long lease. */
-export class Restart {
+export class Restart extends Part<'config' | 'groups' | 'volumes'> {
   nextDeadlineMs: Millis = Infinity;
-  private readonly node: Node;
-
-  constructor(node: Node) {
-    this.node = node;
-  }
 
   step(event: OfKind<NodeEvent, 'restart' | 'turn-ended'>, now: Millis): readonly Effect[] {
     const { config, groups, volumes } = this.node;

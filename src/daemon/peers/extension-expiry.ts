@@ -12,13 +12,11 @@
 import { extensionOf, groupOf, holderOf } from '../../cluster/queries.ts';
 import type { Extension } from '../../cluster/state.ts';
 import type { Epoch, GroupId, Millis, NodeId } from '../../lib/ids.ts';
-import type { Context } from '../context.ts';
+import { Part } from '../context.ts';
 import type { Effect } from '../effects.ts';
 import { report } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
 import { EPSILON_MS } from '../leader/lease-granter.ts';
-
-type Node = Context<'config' | 'bootId' | 'replica' | 'raft' | 'detection' | 'groups'>;
 
 type ExpiryEvent =
   | OfKind<NodeEvent, 'start' | 'deadline' | 'preflight-checked'>
@@ -38,15 +36,12 @@ type Known = {
 const NOTES_OF_A_DISARM = 48;
 const LEAST_NOTE_INTERVAL_MS: Millis = 1_000;
 
-export class ExtensionExpiry {
-  private readonly node: Node;
+export class ExtensionExpiry extends Part<
+  'config' | 'bootId' | 'replica' | 'raft' | 'detection' | 'groups'
+> {
   private all: readonly Known[] = [];
   /** Each is reported once, because a report is repeated until it is applied. */
   private readonly vacated = new Set<Epoch>();
-
-  constructor(node: Node) {
-    this.node = node;
-  }
 
   step(event: ExpiryEvent, now: Millis): readonly Effect[] {
     switch (event.kind) {

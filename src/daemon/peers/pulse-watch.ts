@@ -14,13 +14,9 @@ import type { PulseLevel, PulsePeer } from '../../detector/pulse.ts';
 import type { Millis, NodeId } from '../../lib/ids.ts';
 import { votersOf } from '../../raft/configuration.ts';
 import { serversAmong } from '../../raft/witness/voter.ts';
-import type { Context } from '../context.ts';
+import { Part } from '../context.ts';
 import type { Effect } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
-
-type Node = Context<
-  'config' | 'incarnation' | 'raft' | 'witness' | 'members' | 'detection' | 'lease' | 'groups'
->;
 
 type WatchEvent =
   | OfKind<NodeEvent, 'pulse' | 'heartbeat' | 'unwatch-pulse' | 'pulse-unwatched' | 'dark-poll'>
@@ -56,18 +52,15 @@ type Peer = {
 
 const NEW = { wasReported: false, steadyMs: 0, endedMs: Infinity };
 
-export class PulseWatch {
+export class PulseWatch extends Part<
+  'config' | 'incarnation' | 'raft' | 'witness' | 'members' | 'detection' | 'lease' | 'groups'
+> {
   /** For the pulse. A voter asks all peers, and any other node asks the voters. */
   asked: readonly PulsePeer[] = [];
   /** The voters without the witness. */
   servers: readonly NodeId[] = [];
-  private readonly node: Node;
   private readonly peers = new Map<NodeId, Peer>();
   private revision = 0;
-
-  constructor(node: Node) {
-    this.node = node;
-  }
 
   step(event: WatchEvent, now: Millis): readonly Effect[] {
     switch (event.kind) {

@@ -22,14 +22,10 @@ import { getOrInsert } from '../../lib/map.ts';
 import { missingRoute } from '../../volume/lock-routes.ts';
 import type { Failure } from '../../volume/member-run.ts';
 import type { Mount } from '../../volume/port.ts';
-import type { Context } from '../context.ts';
+import { Part } from '../context.ts';
 import type { Effect } from '../effects.ts';
 import type { NodeEvent, OfKind, VolumeEvent } from '../events.ts';
 import { Membership, type MembershipEvent } from './membership.ts';
-
-type Node = Context<
-  'config' | 'incarnation' | 'replica' | 'members' | 'detection' | 'lease' | 'groups' | 'preflight'
->;
 
 type LocalVolumesEvent =
   | VolumeEvent
@@ -51,8 +47,9 @@ type Candidacy = {
 const FIRST_BACK_OFF_MS: Millis = 500;
 const LONGEST_BACK_OFF_MS: Millis = 60_000;
 
-export class LocalVolumes {
-  private readonly node: Node;
+export class LocalVolumes extends Part<
+  'config' | 'incarnation' | 'replica' | 'members' | 'detection' | 'lease' | 'groups' | 'preflight'
+> {
   private readonly memberships = new Map<string, Membership>();
   private readonly candidacies = new Map<string, Candidacy>();
   /** Epochs up to this one belong to earlier daemons. Null until `caught-up`. */
@@ -60,10 +57,6 @@ export class LocalVolumes {
   private isLeaving = false;
   private restartWithinMs: Millis | null = null;
   private hasNews = false;
-
-  constructor(node: Node) {
-    this.node = node;
-  }
 
   step(event: LocalVolumesEvent, now: Millis): readonly Effect[] {
     switch (event.kind) {

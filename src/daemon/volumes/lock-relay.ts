@@ -9,18 +9,15 @@ import { fileAwaitingPass, sessionOf } from '../../cluster/file-locks/table.ts';
 import { allVolumes, membershipOf } from '../../cluster/volume-queries.ts';
 import type { Millis } from '../../lib/ids.ts';
 import type { KernelAnswer, KernelRequest } from '../../volume/lock-port.ts';
-import type { Context } from '../context.ts';
+import { Part } from '../context.ts';
 import type { Effect } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
-
-type Node = Context<'config' | 'replica'>;
 
 type RelayEvent = OfKind<NodeEvent, 'lock-request' | 'turn-ended'> | { readonly kind: 'caught-up' };
 
 const SUBMIT_AGAIN_MS: Millis = 5_000;
 
-export class LockRelay {
-  private readonly node: Node;
+export class LockRelay extends Part<'config' | 'replica'> {
   /** A replica that is `behind` may show a grant whose lock was given back long ago. */
   private phase: 'behind' | 'without-volumes' | 'reading' = 'behind';
   private current: KernelRequest | null = null;
@@ -29,10 +26,6 @@ export class LockRelay {
   private told = new Set<number>();
   /** By volume: the last `grant-locks` that this daemon has submitted. */
   private readonly passes = new Map<string, { extraPasses: number; deadlineMs: Millis }>();
-
-  constructor(node: Node) {
-    this.node = node;
-  }
 
   step(event: RelayEvent, now: Millis): readonly Effect[] {
     switch (event.kind) {
