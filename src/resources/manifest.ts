@@ -11,6 +11,18 @@ export type ActionTimeouts = Pick<
   'startTimeoutMs' | 'stopTimeoutMs' | 'monitorIntervalMs' | 'monitorTimeoutMs'
 >;
 
+/** A type's default timeouts, given in seconds. `interval` is the time between two monitors. */
+export function seconds(
+  times: Readonly<Record<'start' | 'stop' | 'interval' | 'monitor', number>>,
+): ActionTimeouts {
+  return {
+    startTimeoutMs: times.start * 1_000,
+    stopTimeoutMs: times.stop * 1_000,
+    monitorIntervalMs: times.interval * 1_000,
+    monitorTimeoutMs: times.monitor * 1_000,
+  };
+}
+
 /** How a file defines such a resource. */
 export type Form = {
   /**

@@ -1,9 +1,10 @@
 /** The commands and phase timings that a run reports to the cluster. */
 import type { Command, CommandOf } from '../../cluster/command.ts';
+import type { ResourceClass } from '../../cluster/definition.ts';
 import type { Millis } from '../../lib/ids.ts';
 import type { Phase, PhaseTiming } from '../../lib/phases.ts';
 import type { Slot } from './run-slots.ts';
-import type { ActionEnd, RunClass, RunOptions } from './run-types.ts';
+import type { ActionEnd, RunOptions } from './run-types.ts';
 
 export type Reporter = Pick<RunOptions, 'group' | 'epoch' | 'node' | 'incarnation'>;
 
@@ -38,7 +39,7 @@ export function repairOf(slot: Slot, code: string, words: string): Report {
 /** The phases that one start is worth; an application has two, since it runs before it answers. */
 export function timingsOf(
   { node, incarnation }: Reporter,
-  kind: RunClass,
+  kind: ResourceClass,
   { startedMs, endedMs, spawnedMs }: ActionEnd,
 ): readonly PhaseTiming[] {
   const timing = (phase: Phase, fromMs: Millis, toMs: Millis): PhaseTiming => ({

@@ -1,14 +1,14 @@
 /** The resources of one run: their states, their dependencies, and the order in which they end. */
-import type { ResourceDefinition } from '../../cluster/definition.ts';
+import type { ResourceClass, ResourceDefinition } from '../../cluster/definition.ts';
 import { isPowerFence } from '../../cluster/power-duty.ts';
 import { needsFencedStorage } from '../../cluster/up-to.ts';
 import { assert } from '../../lib/assert.ts';
 import { MAX_KILLS } from '../../planner/stop-budget.ts';
-import type { ActionEnd, ActionVerb, RunClass, RunOptions, RunResourceState } from './run-types.ts';
+import type { ActionEnd, ActionVerb, RunOptions, RunResourceState } from './run-types.ts';
 
 export type Slot = {
   readonly definition: ResourceDefinition;
-  readonly class: RunClass;
+  readonly class: ResourceClass;
   state: RunResourceState;
   /** Already prepared, or in need of no preparation. */
   prepared: boolean;
@@ -59,7 +59,7 @@ const REACHED_BY: Readonly<Record<ActionVerb, RunResourceState>> = {
 };
 
 /** On loss of the lease: what clients see first, then what works for them, then the mounts. */
-const LOSS_RANK: Readonly<Record<RunClass, number>> = {
+const LOSS_RANK: Readonly<Record<ResourceClass, number>> = {
   address: 0,
   application: 1,
   mount: 2,
@@ -267,7 +267,7 @@ export function lacksRoom(slot: Slot, code: string): boolean {
   return slot.class === 'application' && code === 'FILESYSTEM_FULL';
 }
 
-function needsPreparation(kind: RunClass): boolean {
+function needsPreparation(kind: ResourceClass): boolean {
   return kind === 'address' || kind === 'application';
 }
 

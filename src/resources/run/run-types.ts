@@ -1,12 +1,9 @@
 /** The events and effects of a `GroupRun`. They are plain data, so a trace can record and replay them. */
 import type { Command } from '../../cluster/command.ts';
-import type { ResourceDefinition } from '../../cluster/definition.ts';
+import type { ResourceClass, ResourceDefinition } from '../../cluster/definition.ts';
 import type { Epoch, GroupId, Millis, NodeId } from '../../lib/ids.ts';
 
 export type ActionVerb = 'prepare' | 'start' | 'stop' | 'kill' | 'suspend' | 'resume' | 'repair';
-
-/** The class decides what an action waits for and in which order a lost lease takes things down. */
-export type RunClass = 'disk' | 'mount' | 'address' | 'application';
 
 export type RunResourceState =
   | 'stopped'
@@ -96,7 +93,7 @@ export type RunOptions = {
   /** Of this machine. Missing: unknown. */
   readonly bootId?: string;
   readonly resources: readonly ResourceDefinition[];
-  readonly classOf: (resource: ResourceDefinition) => RunClass;
+  readonly classOf: (resource: ResourceDefinition) => ResourceClass;
   /** Nothing visible outside before this time on the local clock, or an earlier one that is told later. */
   readonly visibleFromMs: Millis;
   /** How often a broken resource is repaired here before the group is given away. */

@@ -1,10 +1,10 @@
 /** A run of five resources, and the means to play its actions. */
 import { expect } from 'vitest';
-import type { ResourceDefinition } from '../../../src/cluster/definition.ts';
+import type { ResourceClass, ResourceDefinition } from '../../../src/cluster/definition.ts';
 import { GroupRun } from '../../../src/resources/run/group-run.ts';
-import type { ActionVerb, RunClass, RunEffect } from '../../../src/resources/run/run-types.ts';
+import type { ActionVerb, RunEffect } from '../../../src/resources/run/run-types.ts';
 
-const CLASSES: Readonly<Record<string, RunClass>> = {
+const CLASSES: Readonly<Record<string, ResourceClass>> = {
   disk: 'disk',
   filesystem: 'mount',
   'virtual-mac': 'address',

@@ -1,11 +1,12 @@
 /** A run under maintenance, and what it tells of a stop that hangs. */
 import { describe, expect, test } from 'vitest';
+import type { ResourceClass } from '../../../src/cluster/definition.ts';
 import { killTimeoutMs, stopBudgetMs } from '../../../src/planner/stop-budget.ts';
 import { GroupRun } from '../../../src/resources/run/group-run.ts';
-import type { ActionVerb, RunClass, RunEffect } from '../../../src/resources/run/run-types.ts';
+import type { ActionVerb, RunEffect } from '../../../src/resources/run/run-types.ts';
 import { definition } from '../../cluster/a-cluster.ts';
 
-const CLASSES: Readonly<Record<string, RunClass>> = {
+const CLASSES: Readonly<Record<string, ResourceClass>> = {
   disk: 'disk',
   filesystem: 'mount',
   'floating-ip': 'address',

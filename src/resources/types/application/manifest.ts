@@ -1,6 +1,6 @@
 /** The type `application`. */
 import { z } from 'zod';
-import type { Manifest } from '../../manifest.ts';
+import { type Manifest, seconds } from '../../manifest.ts';
 import { environment, probe, progressSource, signalName } from '../../programs/values.ts';
 import { absolutePath, userName, words } from '../../values.ts';
 
@@ -60,12 +60,7 @@ export const manifest: Manifest = {
     'readiness',
     'monitor',
   ],
-  timeouts: {
-    startTimeoutMs: 30_000,
-    stopTimeoutMs: 15_000,
-    monitorIntervalMs: 1_000,
-    monitorTimeoutMs: 5_000,
-  },
+  timeouts: seconds({ start: 30, stop: 15, interval: 1, monitor: 5 }),
   descriptions: {
     command: 'The program and its arguments. It may go into the background.',
     prestart: 'Runs `command` early. It must wait for the line `start` on standard input.',

@@ -1,6 +1,6 @@
 /** The type `bind`. */
 import { z } from 'zod';
-import type { Manifest } from '../../manifest.ts';
+import { type Manifest, seconds } from '../../manifest.ts';
 import { matching, mountPoint } from '../../stack/values.ts';
 import { name } from '../../values.ts';
 
@@ -18,12 +18,7 @@ export const manifest: Manifest = {
   class: 'mount',
   schema: bindSchema,
   refersTo: { filesystem: ['filesystem', 'volume'] },
-  timeouts: {
-    startTimeoutMs: 15_000,
-    stopTimeoutMs: 15_000,
-    monitorIntervalMs: 2_000,
-    monitorTimeoutMs: 5_000,
-  },
+  timeouts: seconds({ start: 15, stop: 15, interval: 2, monitor: 5 }),
   descriptions: {
     filesystem: 'The filesystem or volume resource that holds the directory.',
     subdirectory: 'The directory inside the file system. Default: its top.',

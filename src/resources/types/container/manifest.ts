@@ -1,6 +1,6 @@
 /** The type `container`. */
 import { z } from 'zod';
-import type { Manifest } from '../../manifest.ts';
+import { type Manifest, seconds } from '../../manifest.ts';
 import { environment, probe, progressSource, signalName } from '../../programs/values.ts';
 import { absolutePath, words } from '../../values.ts';
 
@@ -40,12 +40,7 @@ export const manifest: Manifest = {
   class: 'application',
   schema: containerSchema,
   perNode: ['engine', 'options', 'environment', 'environment-file', 'readiness', 'monitor'],
-  timeouts: {
-    startTimeoutMs: 60_000,
-    stopTimeoutMs: 30_000,
-    monitorIntervalMs: 2_000,
-    monitorTimeoutMs: 10_000,
-  },
+  timeouts: seconds({ start: 60, stop: 30, interval: 2, monitor: 10 }),
   descriptions: {
     image:
       'The image, with a fixed tag or a digest. containerd needs the full name, with its registry.',

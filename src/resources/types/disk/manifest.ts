@@ -1,6 +1,6 @@
 /** The parameters of a `disk`. `docs/resources.md` explains them. */
 import { z } from 'zod';
-import type { Form, Manifest } from '../../manifest.ts';
+import { type Form, type Manifest, seconds } from '../../manifest.ts';
 import { parsed, words } from '../../values.ts';
 
 const IDENTITY = 'the identity (naa.6001405…) that `cat /sys/block/sdX/device/wwid` prints';
@@ -105,12 +105,7 @@ export function whyNoWholeDisk(path: string): string | null {
 export const VOLUME_DISK: Form = {
   schema: volumeDiskSchema,
   perNode: ['device'],
-  timeouts: {
-    startTimeoutMs: 30_000,
-    stopTimeoutMs: 60_000,
-    monitorIntervalMs: 500,
-    monitorTimeoutMs: 4_000,
-  },
+  timeouts: seconds({ start: 30, stop: 60, interval: 0.5, monitor: 4 }),
 };
 
 export const manifest: Manifest = {
@@ -118,12 +113,7 @@ export const manifest: Manifest = {
   class: 'disk',
   schema: diskSchema,
   perNode: ['device'],
-  timeouts: {
-    startTimeoutMs: 15_000,
-    stopTimeoutMs: 5_000,
-    monitorIntervalMs: 2_000,
-    monitorTimeoutMs: 4_000,
-  },
+  timeouts: seconds({ start: 15, stop: 5, interval: 2, monitor: 4 }),
   descriptions: {
     identity: 'Identifies the shared disk on every node (VPD page 83h).',
     device: '`/dev/…`, a list of paths, or `emulated:SOCKET#LUN`. Default: found by `identity`.',

@@ -1,6 +1,6 @@
 /** The type `emulated-address`. */
 import { z } from 'zod';
-import type { Manifest } from '../../manifest.ts';
+import { type Manifest, seconds } from '../../manifest.ts';
 import { parsed, parseEndpoint } from '../../values.ts';
 
 /** Where something answers: `host:port`, or the path of a socket. */
@@ -20,12 +20,7 @@ export const manifest: Manifest = {
   class: 'address',
   schema: emulatedAddressSchema,
   perNode: ['target'],
-  timeouts: {
-    startTimeoutMs: 5_000,
-    stopTimeoutMs: 5_000,
-    monitorIntervalMs: 1_000,
-    monitorTimeoutMs: 3_000,
-  },
+  timeouts: seconds({ start: 5, stop: 5, interval: 1, monitor: 3 }),
   descriptions: {
     segment: 'Where the emulated network answers.',
     target: 'Where the application listens on this node.',

@@ -1,6 +1,6 @@
 /** The type `filesystem`. */
 import { z } from 'zod';
-import type { Manifest } from '../../manifest.ts';
+import { type Manifest, seconds } from '../../manifest.ts';
 import { filesystemType, mountOptions } from '../../stack/mount-options.ts';
 import { matching, mountPoint, place } from '../../stack/values.ts';
 
@@ -23,12 +23,7 @@ export const manifest: Manifest = {
   class: 'mount',
   schema: filesystemSchema,
   refersTo: { disk: ['disk', 'partition', 'volume-group', 'luks'] },
-  timeouts: {
-    startTimeoutMs: 60_000,
-    stopTimeoutMs: 15_000,
-    monitorIntervalMs: 2_000,
-    monitorTimeoutMs: 5_000,
-  },
+  timeouts: seconds({ start: 60, stop: 15, interval: 2, monitor: 5 }),
   descriptions: {
     directory: 'The mount point. A symbolic link on the way must belong to root.',
     type: 'The file system: ext4, xfs, ext3, or btrfs on one device.',

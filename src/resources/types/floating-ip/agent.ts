@@ -12,7 +12,6 @@
  * Reference: RFC 5227, RFC 4861 §7.2.6; VRRP, RFC 9568.
  */
 
-import type { Clock } from '../../../lib/clock.ts';
 import { HoldfastError } from '../../../lib/error.ts';
 import type { Millis } from '../../../lib/ids.ts';
 import { KeyedMutex } from '../../../linux/keyed-mutex.ts';
@@ -26,21 +25,18 @@ import {
   findLink,
   link,
 } from '../../../linux/network/network.ts';
-import type { PacketFilter } from '../../../linux/network/packet-filter.ts';
 import type { Teardown } from '../../../linux/teardown.ts';
 import { OK, type Outcome, type ResourceAgent } from '../../agent.ts';
 import { type Action, BaseAgent, type Changed, keyOf } from '../../base-agent.ts';
 import { whenLinkIsBack } from '../../link-grace.ts';
+import type { AgentTools } from '../../manifest.ts';
 import { failed, notRunning, outcomeOf } from '../../outcome.ts';
 import type { Prerequisites } from '../../prerequisites/prerequisites.ts';
 import { devicesOf } from '../virtual-mac/agent.ts';
 import { Announcer, LIFETIME_S } from './announcer.ts';
 import { floatingIpSchema } from './manifest.ts';
 
-export type FloatingIpOptions = {
-  readonly clock: Clock;
-  readonly filter: PacketFilter;
-  readonly log: (line: string) => void;
+export type FloatingIpOptions = Pick<AgentTools, 'clock' | 'filter' | 'log'> & {
   /** Missing: the monitor does not look at the firewall. */
   readonly prerequisites?: Pick<Prerequisites, 'ofOwner'>;
   /** The interval of the duplicate probe while the address is served. */

@@ -1,6 +1,6 @@
 /** The type `floating-ip`. */
 import { z } from 'zod';
-import type { Manifest } from '../../manifest.ts';
+import { type Manifest, seconds } from '../../manifest.ts';
 import {
   cidr,
   deviceName,
@@ -40,12 +40,7 @@ export const manifest: Manifest = {
   schema: floatingIpSchema,
   perNode: ['device', 'gateway'],
   refersTo: { on: 'virtual-mac' },
-  timeouts: {
-    startTimeoutMs: 5_000,
-    stopTimeoutMs: 5_000,
-    monitorIntervalMs: 1_000,
-    monitorTimeoutMs: 3_000,
-  },
+  timeouts: seconds({ start: 5, stop: 5, interval: 1, monitor: 3 }),
   descriptions: {
     gateway: 'A node takes the group only if this neighbour answers.',
     ports:

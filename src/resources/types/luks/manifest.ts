@@ -1,6 +1,6 @@
 /** The type `luks`. */
 import { z } from 'zod';
-import type { Manifest } from '../../manifest.ts';
+import { type Manifest, seconds } from '../../manifest.ts';
 import { matching, place } from '../../stack/values.ts';
 import { absolutePath } from '../../values.ts';
 
@@ -24,12 +24,7 @@ export const manifest: Manifest = {
   schema: luksSchema,
   perNode: ['key-file', 'key-command', 'key-keyring'],
   refersTo: { disk: ['disk', 'partition', 'volume-group'] },
-  timeouts: {
-    startTimeoutMs: 60_000,
-    stopTimeoutMs: 15_000,
-    monitorIntervalMs: 5_000,
-    monitorTimeoutMs: 5_000,
-  },
+  timeouts: seconds({ start: 60, stop: 15, interval: 5, monitor: 5 }),
   descriptions: {
     'key-file': 'A file with the key on each node, owned by root, mode 0600.',
     'key-command': 'A command that prints the key. A line end counts as part of the key.',

@@ -1,6 +1,6 @@
 /** The type `module`. */
 import { z } from 'zod';
-import type { Manifest } from '../../manifest.ts';
+import { type Manifest, seconds } from '../../manifest.ts';
 import { agentParameters } from '../../programs/values.ts';
 
 export const moduleSchema = z.strictObject({
@@ -13,12 +13,7 @@ export const manifest: Manifest = {
   class: 'application',
   schema: moduleSchema,
   perNode: ['parameters'],
-  timeouts: {
-    startTimeoutMs: 30_000,
-    stopTimeoutMs: 15_000,
-    monitorIntervalMs: 2_000,
-    monitorTimeoutMs: 5_000,
-  },
+  timeouts: seconds({ start: 30, stop: 15, interval: 2, monitor: 5 }),
   descriptions: {
     module: 'The name of a module in /etc/holdfast/agents, without .js.',
   },

@@ -1,6 +1,6 @@
 /** The type `nfs-export`. */
 import { z } from 'zod';
-import type { Manifest } from '../../manifest.ts';
+import { type Manifest, seconds } from '../../manifest.ts';
 import { absolutePath, words } from '../../values.ts';
 
 const OPTIONS = [
@@ -31,12 +31,7 @@ export const manifest: Manifest = {
   summary: 'A directory that NFS clients may mount.',
   class: 'application',
   schema: nfsExportSchema,
-  timeouts: {
-    startTimeoutMs: 20_000,
-    stopTimeoutMs: 20_000,
-    monitorIntervalMs: 5_000,
-    monitorTimeoutMs: 10_000,
-  },
+  timeouts: seconds({ start: 20, stop: 20, interval: 5, monitor: 10 }),
   descriptions: {
     directory: 'The directory to export.',
     clients: 'The hosts or networks that may mount the export.',

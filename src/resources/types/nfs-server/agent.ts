@@ -33,12 +33,11 @@ import type { Teardown } from '../../../linux/teardown.ts';
 import { adopt } from '../../adopt.ts';
 import { OK, type Outcome, type ResourceAgent } from '../../agent.ts';
 import { type Action, BaseAgent, type Changed, keyOf } from '../../base-agent.ts';
+import type { AgentTools } from '../../manifest.ts';
 import { failed, notRunning } from '../../outcome.ts';
 import { nfsServerSchema } from './manifest.ts';
 
-export type NfsServerOptions = {
-  readonly clock: Clock;
-  readonly log: (line: string) => void;
+export type NfsServerOptions = Pick<AgentTools, 'clock' | 'log'> & {
   readonly applications: ResourceAgent;
 };
 

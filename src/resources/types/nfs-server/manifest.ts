@@ -1,6 +1,6 @@
 /** The type `nfs-server`. */
 import { z } from 'zod';
-import type { Manifest } from '../../manifest.ts';
+import { type Manifest, seconds } from '../../manifest.ts';
 import { absolutePath, ipAddress } from '../../values.ts';
 
 export const nfsServerSchema = z.strictObject({
@@ -15,12 +15,7 @@ export const manifest: Manifest = {
   summary: 'The NFS server of the kernel.',
   class: 'application',
   schema: nfsServerSchema,
-  timeouts: {
-    startTimeoutMs: 60_000,
-    stopTimeoutMs: 30_000,
-    monitorIntervalMs: 5_000,
-    monitorTimeoutMs: 10_000,
-  },
+  timeouts: seconds({ start: 60, stop: 30, interval: 5, monitor: 10 }),
   descriptions: {
     directory:
       'Where the server remembers its clients: on a file system of the group, outside every export.',

@@ -1,6 +1,6 @@
 /** The type `ocf`. */
 import { z } from 'zod';
-import type { Manifest } from '../../manifest.ts';
+import { type Manifest, seconds } from '../../manifest.ts';
 import { agentParameters } from '../../programs/values.ts';
 
 export const ocfSchema = z.strictObject({
@@ -19,12 +19,7 @@ export const manifest: Manifest = {
   class: 'application',
   schema: ocfSchema,
   perNode: ['parameters'],
-  timeouts: {
-    startTimeoutMs: 60_000,
-    stopTimeoutMs: 60_000,
-    monitorIntervalMs: 10_000,
-    monitorTimeoutMs: 20_000,
-  },
+  timeouts: seconds({ start: 60, stop: 60, interval: 10, monitor: 20 }),
   descriptions: {
     agent: 'An OCF agent such as heartbeat:pgsql, or a program in /etc/holdfast/agents.',
     'check-level': 'The depth of the health check (OCF_CHECK_LEVEL).',

@@ -1,6 +1,6 @@
 /** The type `partition`. */
 import { z } from 'zod';
-import type { Manifest } from '../../manifest.ts';
+import { type Manifest, seconds } from '../../manifest.ts';
 import { matching, size } from '../../stack/values.ts';
 import { name } from '../../values.ts';
 
@@ -19,12 +19,7 @@ export const manifest: Manifest = {
   class: 'mount',
   schema: partitionSchema,
   refersTo: { disk: 'disk' },
-  timeouts: {
-    startTimeoutMs: 30_000,
-    stopTimeoutMs: 15_000,
-    monitorIntervalMs: 30_000,
-    monitorTimeoutMs: 20_000,
-  },
+  timeouts: seconds({ start: 30, stop: 15, interval: 30, monitor: 20 }),
   descriptions: {
     number: 'The number in the partition table.',
   },

@@ -9,6 +9,7 @@ import type { Clock } from '../../../lib/clock.ts';
 import type { Epoch, Millis, NodeId } from '../../../lib/ids.ts';
 import { NOT_RUNNING, OK, type Outcome } from '../../agent.ts';
 import { type Action, BaseAgent, keyOf } from '../../base-agent.ts';
+import type { AgentTools } from '../../manifest.ts';
 import { failed } from '../../outcome.ts';
 
 const amount = z.number().min(0);
@@ -38,9 +39,7 @@ export type FencePrograms = {
   readonly isInstalled: typeof isInstalled;
 };
 
-type PowerFenceOptions = {
-  readonly clock: Clock;
-  readonly log: (line: string) => void;
+type PowerFenceOptions = Pick<AgentTools, 'clock' | 'log'> & {
   readonly programs?: FencePrograms;
 };
 

@@ -4,7 +4,7 @@
  */
 import { z } from 'zod';
 import type { ResourceDefinition } from '../../../cluster/definition.ts';
-import type { Manifest } from '../../manifest.ts';
+import { type Manifest, seconds } from '../../manifest.ts';
 import { duration, name } from '../../values.ts';
 
 export const PASSWORDS = ['passwd', 'password', 'snmp_priv_passwd'];
@@ -62,12 +62,7 @@ export const manifest: Manifest = {
   // Clients do not see it. The run still lets it wait for the old lease.
   class: 'mount',
   schema: powerFence,
-  timeouts: {
-    startTimeoutMs: 120_000,
-    stopTimeoutMs: 5_000,
-    monitorIntervalMs: 60_000,
-    monitorTimeoutMs: 5_000,
-  },
+  timeouts: seconds({ start: 120, stop: 5, interval: 60, monitor: 5 }),
   descriptions: {
     action: 'Whether the machine stays off, or is switched on again.',
     policy: 'With best-effort, the group starts even if all devices fail.',

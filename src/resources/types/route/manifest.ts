@@ -1,6 +1,6 @@
 /** The type `route`. */
 import { z } from 'zod';
-import type { Manifest } from '../../manifest.ts';
+import { type Manifest, seconds } from '../../manifest.ts';
 import { deviceName, ipAddress, name, network, oneFamily, oneOfDevices } from '../../values.ts';
 
 export const routeSchema = z
@@ -22,12 +22,7 @@ export const manifest: Manifest = {
   schema: routeSchema,
   perNode: ['device', 'gateway'],
   refersTo: { on: 'virtual-mac' },
-  timeouts: {
-    startTimeoutMs: 5_000,
-    stopTimeoutMs: 5_000,
-    monitorIntervalMs: 2_000,
-    monitorTimeoutMs: 3_000,
-  },
+  timeouts: seconds({ start: 5, stop: 5, interval: 2, monitor: 3 }),
   descriptions: {
     destination: 'Where the route leads.',
     gateway: 'The next hop.',

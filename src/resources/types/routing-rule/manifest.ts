@@ -1,6 +1,6 @@
 /** The type `routing-rule`. */
 import { z } from 'zod';
-import type { Manifest } from '../../manifest.ts';
+import { type Manifest, seconds } from '../../manifest.ts';
 import { ipAddress, network, parsed } from '../../values.ts';
 
 const selector = parsed(
@@ -29,12 +29,7 @@ export const manifest: Manifest = {
   summary: 'A rule of policy routing that moves with the group.',
   class: 'address',
   schema: routingRuleSchema,
-  timeouts: {
-    startTimeoutMs: 5_000,
-    stopTimeoutMs: 5_000,
-    monitorIntervalMs: 1_000,
-    monitorTimeoutMs: 3_000,
-  },
+  timeouts: seconds({ start: 5, stop: 5, interval: 1, monitor: 3 }),
   descriptions: {
     from: 'The rule applies to packets from this address or network.',
     to: 'The rule applies to packets to this address or network.',

@@ -1,6 +1,6 @@
 /** The type `steps`. */
 import { z } from 'zod';
-import type { Manifest } from '../../manifest.ts';
+import { type Manifest, seconds } from '../../manifest.ts';
 import { environment, probe } from '../../programs/values.ts';
 import { absolutePath, userName, words } from '../../values.ts';
 
@@ -19,12 +19,7 @@ export const manifest: Manifest = {
   class: 'application',
   schema: stepsSchema,
   perNode: ['start', 'stop', 'user', 'directory', 'environment', 'environment-file', 'monitor'],
-  timeouts: {
-    startTimeoutMs: 30_000,
-    stopTimeoutMs: 15_000,
-    monitorIntervalMs: 5_000,
-    monitorTimeoutMs: 5_000,
-  },
+  timeouts: seconds({ start: 30, stop: 15, interval: 5, monitor: 5 }),
   descriptions: {
     start: 'Runs once when the group starts. Exit status 0 means started.',
     stop: 'Undoes `start`. Runs once when the group stops.',

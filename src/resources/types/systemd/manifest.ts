@@ -1,6 +1,6 @@
 /** The type `systemd`. */
 import { z } from 'zod';
-import type { Manifest } from '../../manifest.ts';
+import { type Manifest, seconds } from '../../manifest.ts';
 import { probe, progressSource } from '../../programs/values.ts';
 
 export const systemdSchema = z.strictObject({
@@ -21,12 +21,7 @@ export const manifest: Manifest = {
   class: 'application',
   schema: systemdSchema,
   perNode: ['readiness', 'monitor'],
-  timeouts: {
-    startTimeoutMs: 60_000,
-    stopTimeoutMs: 30_000,
-    monitorIntervalMs: 2_000,
-    monitorTimeoutMs: 10_000,
-  },
+  timeouts: seconds({ start: 60, stop: 30, interval: 2, monitor: 10 }),
   descriptions: {
     unit: 'The systemd unit. Disable it on every node.',
   },

@@ -1,6 +1,6 @@
 /** The type `virtual-mac`. */
 import { z } from 'zod';
-import type { Manifest } from '../../manifest.ts';
+import { type Manifest, seconds } from '../../manifest.ts';
 import { deviceName, duration, macAddress } from '../../values.ts';
 
 export const virtualMacSchema = z.strictObject({
@@ -14,12 +14,7 @@ export const manifest: Manifest = {
   class: 'address',
   schema: virtualMacSchema,
   perNode: ['parent'],
-  timeouts: {
-    startTimeoutMs: 5_000,
-    stopTimeoutMs: 5_000,
-    monitorIntervalMs: 1_000,
-    monitorTimeoutMs: 3_000,
-  },
+  timeouts: seconds({ start: 5, stop: 5, interval: 1, monitor: 3 }),
   descriptions: {
     parent: 'The network device that carries the virtual MAC.',
     mac: 'The MAC address. Default: derived from cluster, group and name.',

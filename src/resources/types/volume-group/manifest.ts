@@ -1,6 +1,6 @@
 /** The type `volume-group`. */
 import { z } from 'zod';
-import type { Manifest } from '../../manifest.ts';
+import { type Manifest, seconds } from '../../manifest.ts';
 import { lvmName } from '../../stack/values.ts';
 import { name } from '../../values.ts';
 
@@ -14,12 +14,7 @@ export const manifest: Manifest = {
   class: 'mount',
   schema: volumeGroupSchema,
   refersTo: { disks: ['disk', 'partition', 'luks'] },
-  timeouts: {
-    startTimeoutMs: 60_000,
-    stopTimeoutMs: 30_000,
-    monitorIntervalMs: 30_000,
-    monitorTimeoutMs: 20_000,
-  },
+  timeouts: seconds({ start: 60, stop: 30, interval: 30, monitor: 20 }),
   descriptions: {
     name: 'The name of the volume group in LVM.',
     disks: 'The resources that hold all its physical volumes.',

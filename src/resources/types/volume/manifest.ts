@@ -1,18 +1,13 @@
 /** The type `volume`. */
 import { z } from 'zod';
-import type { Manifest } from '../../manifest.ts';
+import { type Manifest, seconds } from '../../manifest.ts';
 import { name } from '../../values.ts';
 
 export const manifest: Manifest = {
   summary: 'The use of a volume, which several nodes have mounted.',
   class: 'mount',
   schema: z.strictObject({ volume: name }),
-  timeouts: {
-    startTimeoutMs: 15_000,
-    stopTimeoutMs: 15_000,
-    monitorIntervalMs: 2_000,
-    monitorTimeoutMs: 5_000,
-  },
+  timeouts: seconds({ start: 15, stop: 15, interval: 2, monitor: 5 }),
   descriptions: {
     volume: 'The volume that holds the data of this group.',
   },
