@@ -1,5 +1,5 @@
 /**
- * The two timeouts of the cluster, and the timeouts that follow from them. `detection` is for machines, and `lease` for
+ * The two timeouts of the cluster, and the others that follow from them. `detection` is for machines, and `lease` for
  * all that processes do.
  *
  * A change takes up to three entries, so that nodes which apply them at different moments still fit together:

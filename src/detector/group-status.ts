@@ -211,7 +211,7 @@ function aged({ verifiedMs, ...rest }: Verified, now: Millis): Preflight {
   return { ...rest, ageMs: now - verifiedMs };
 }
 
-/** Ignores the age of the eligibility and the states of the resources. */
+/** Ignores the age of the preflight check and the states of the resources. */
 function isSame(one: Entry = {}, other: Entry = {}): boolean {
   return (
     one.preflight?.eligible === other.preflight?.eligible &&

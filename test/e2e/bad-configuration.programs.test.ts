@@ -75,7 +75,7 @@ test.each(FAULTS)('%s is refused: %s', async (_name, code, says, changes) => {
 test('two members on one address are refused, and both places are named', async () => {
   const address = place.config.addresses['node1']?.['lan-a'] ?? '';
   const argv = ['--config', changed(place, [['members', 1, 'addresses', 'lan-b'], address])];
-  const says = `${address.replace(':', ' port ')} is already used in line 12`;
+  const says = `${address.replace(':', ' port ')} is already used in line 14`;
   await refused(place, { code: 'DUPLICATE_ADDRESS', status: EXIT.configuration, says }, { argv });
 });
 

@@ -83,7 +83,7 @@ export class LateStops extends Part<'config' | 'bootId' | 'replica' | 'groups' |
     const [verdict] = this.node.preflight.verdicts([group]);
     if (!verdict?.eligible || verdict.revision !== revision) return false;
     if (verdict.atMs <= (this.endedMs.get(group) ?? -Infinity)) return false;
-    // `stopped` also ends the wait for the lease. The eligibility of a real address proves that it is gone.
+    // `stopped` also ends the wait for the lease. The preflight check of a real address proves that it is gone.
     return resources.every(
       (one) => MANIFESTS.get(one.type)?.provesStop ?? classOf(one) !== 'application',
     );

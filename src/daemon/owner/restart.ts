@@ -31,7 +31,7 @@ export class Restart extends Part<'config' | 'groups' | 'volumes'> {
       groups.idle ? [] : 'a group cannot run on through this restart, so it stops',
       volumes.isReadyForRestart(now)
         ? []
-        : 'a volume got no long lease, so it suspends during this restart',
+        : 'a volume got no long lease, so it is suspended during this restart',
     ].flat();
     if (warnings.length > 0 && now < this.nextDeadlineMs) return [];
     this.nextDeadlineMs = Infinity;

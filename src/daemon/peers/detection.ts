@@ -29,7 +29,7 @@ export class Detection {
   /** The last delay of the event loop. Heartbeats report it for two intervals. */
   private late = { byMs: 0, untilMs: 0 };
   /** What each owner has said in its last request for a lease. */
-  private readonly stalled = new Map<NodeId, readonly LocalGroup[] | undefined>();
+  private readonly stalled = new Map<NodeId, { groups: readonly LocalGroup[]; untilMs: Millis }>();
 
   constructor(node: Node, now: Millis) {
     const { node: self, interconnects, timeouts } = node.config;
@@ -40,7 +40,8 @@ export class Detection {
 
   step(event: DetectorEvent | OfKind<NodeEvent, 'lease-round'>, now: Millis): readonly Effect[] {
     if (event.kind === 'lease-round') {
-      this.stalled.set(event.from, event.stalled);
+      const untilMs = event.stalled ? now + this.node.config.timeouts.leaseMs : 0;
+      this.stalled.set(event.from, { groups: event.stalled ?? [], untilMs });
       return [];
     }
     if (event.kind === 'deadline' && now < this.nextDeadlineMs) return [];
@@ -57,9 +58,10 @@ export class Detection {
     const ownReport = { ...this.signOfLife(now), ...this.groupStatus(now).read(only) };
     const view = this.detector.view(now, only);
     const nodes = { ...view.nodes };
-    for (const [node, groups] of this.stalled) {
+    for (const [node, { groups, untilMs }] of this.stalled) {
       const seen = nodes[node];
-      if (groups && seen?.state === 'dead' && seen.heardByOthers) nodes[node] = { ...seen, groups };
+      const isRelayed = seen?.state === 'dead' && seen.heardByOthers;
+      if (isRelayed && now < untilMs) nodes[node] = { ...seen, groups };
     }
     return withSelf({ ...view, nodes }, ownReport);
   }

@@ -216,10 +216,9 @@ async function main({ clusterId, watchdog: wanted, socketPath }: GuardianArgumen
     .watch(over.signal)
     .catch(crash);
   if (watchdog !== null) {
-    const { identity, timeoutMs, magicClose } = watchdog;
-    log(
-      `feeds ${identity}, ${timeoutMs / 1000} s${magicClose ? '' : ', which has no magic close'}`,
-    );
+    const { identity, timeoutMs, magicClose, noWayOut } = watchdog;
+    const flaw = noWayOut ? 'cannot be stopped (nowayout)' : magicClose ? '' : 'has no magic close';
+    log(`feeds ${identity}, ${timeoutMs / 1000} s${flaw && `, which ${flaw}`}`);
     const trouble = () => guardian.trouble(OVERDUE_GRACE_MS);
     feedWatchdog({ watchdog, clock, trouble, log: logToKernel }, over.signal).catch(crash);
   }

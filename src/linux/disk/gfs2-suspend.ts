@@ -8,7 +8,7 @@
  * 3. Processes with an open or mapped file get SIGSTOP, because a read of a cached page takes no lock.
  *
  * A scan of all processes takes long on a large machine. So the guardian notes the users of the mount in advance, and a
- * suspend visits them first. That note changes only the order: a suspension still visits each process.
+ * suspension visits them first. That note changes only the order: a suspension still visits each process.
  *
  * Daemon and guardian may both suspend. A file in /run lists the stopped processes, so any daemon can continue them.
  * The scan asks only /proc, because stat(2) would wait for a lock.

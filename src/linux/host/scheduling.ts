@@ -5,7 +5,7 @@
  * it, and then lose its leases. A busy daemon at −20 would leave an application almost no time on its processor.
  *
  * Only a daemon that mounts a volume enters the real-time class SCHED_RR, at its lowest priority. After a thaw, it must
- * pause the mount before any program reads from it. The guardian is never real-time
+ * suspend the mount before any program reads from it. The guardian is never real-time
  * (`lease/guardian/starved-daemon.ts`).
  *
  * All threads get the same priority, because the main thread waits for those of libuv and V8. Child processes start

@@ -4,7 +4,7 @@
  *
  * The text is `hf1.` and base64url of msgpack `[payload, signer, signature]`. A token has exactly one valid
  * spelling. A member's signature protects it against changes. The signature does not prove that the cluster
- * is the right one, because an unknown peer can sign for a cluster of their own.
+ * is the right one, because anyone can sign for a cluster of their own.
  */
 import { randomBytes } from 'node:crypto';
 import { generateKeyPairFromSeed } from '@libp2p/crypto/keys';

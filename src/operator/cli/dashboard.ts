@@ -114,6 +114,7 @@ export async function account(context: CommandContext, name: string, options: Ac
   // Make the certificate now, so that the service and `info` cannot make two at once.
   const node = await loadConfig(options.config, options);
   await certificateFor(node, existsSync(file.path) ? file.read().tls : undefined);
+  const isFirst = all().length === 0;
   file.writeAccounts([...others(), { ...user, password: hash }]);
   const password = keeps || own !== null ? null : random;
   const { facts, lines } = await prepare(options);
@@ -125,7 +126,7 @@ export async function account(context: CommandContext, name: string, options: Ac
       : []),
     ...lines,
     `other nodes need a copy of ${file.path}`,
-    ...(all.length === 0 ? ['next: systemctl enable --now holdfast-dashboard'] : []),
+    ...(isFirst ? ['next: systemctl enable --now holdfast-dashboard'] : []),
   ]);
 }
 

@@ -20,7 +20,7 @@ export function renderTable(
   return [heads, ...rows].flatMap((row) => drawRow(terminal, row, widths));
 }
 
-/** Takes from the widest column until all eligible, or none may become narrower. */
+/** Takes from the widest column until all fit, or none may become narrower. */
 function fitted(natural: readonly number[], width: number): readonly number[] {
   const widths = [...natural];
   const over = (): number => sum(widths) + GAP.length * (widths.length - 1) - width;

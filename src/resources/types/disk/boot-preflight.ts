@@ -1,5 +1,5 @@
 /**
- * Adds `boot-users.ts` to the eligibility of real disks. Only the first search for a group is awaited. Later ones run
+ * Adds `boot-users.ts` to the preflight of real disks. Only the first search for a group is awaited. Later ones run
  * in the background, because a node's boot settings rarely change. Peers learn only the code, so the log has the words.
  */
 import type { Clock } from '../../../lib/clock.ts';

@@ -90,7 +90,7 @@ it('the metrics of this node are told apart from those of another, and from sile
   const { port } = server.address() as { readonly port: number };
   const ask = async (node: string): Promise<string> =>
     (await metricsFacts({ host: '127.0.0.1', port }, node)).outcome;
-  expect([await ask('node1'), await ask('node2')]).toEqual(['answered', 'stranger']);
+  expect([await ask('node1'), await ask('node2')]).toEqual(['answered', 'foreign']);
   server.closeAllConnections();
   await new Promise((resolve) => server.close(resolve));
   expect(await ask('node1')).toBe('silent');

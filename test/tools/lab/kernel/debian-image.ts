@@ -11,7 +11,7 @@ import { join, resolve } from 'node:path';
 import { provide, refreshLists } from '../../sandbox/packages.ts';
 import { run } from './host.ts';
 
-const CACHE = resolve(import.meta.dirname, '../../../node_modules/.cache/holdfast-debian');
+const CACHE = resolve(import.meta.dirname, '../../../../node_modules/.cache/holdfast-debian');
 const BUILD = { timeoutMs: 900_000 };
 
 type Say = (line: string) => void;

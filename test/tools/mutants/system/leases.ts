@@ -1,4 +1,4 @@
-/** Until when an owner may be seen: src/membership, src/lease/lease-ledger.ts, src/daemon, src/lease/guardian. */
+/** Until when an owner may be seen: src/lease and src/daemon. */
 import type { SystemMutant } from './system-mutant.ts';
 
 const ledger = 'src/lease/lease-ledger.ts';
