@@ -98,68 +98,63 @@ groups:
     # priority: 0                            # a higher priority is placed first when capacity is short
     # budgets: {}                            # serve: 30s, total: 1min; `holdfast drill` checks them
 
-    # A resource starts after those that it needs, and stops before them. Independent resources start together.
+    # A resource starts after those before it, and stops before them. Storage and network start together.
+    # A name defaults to the type.
     # Any resource may set start-timeout, stop-timeout, monitor-interval, monitor-timeout and failure-threshold.
     resources:
       # Name a disk by its identity (VPD page 83h), never as /dev/sdX. The new owner takes it with a SCSI-3
       # persistent reservation. After that the old owner cannot write, even if it was only frozen.
       - name: ledger-disk
         type: disk
-        parameters:
-          identity: naa.600140500000000000000000000000a1
-          # reservation-type: write-exclusive-registrants-only   # several paths; write-exclusive: one
-          # device: /dev/mapper/ledger     # a multipath map (type 5), where its paths are not found by the identity
-          # volatile-reservations: true    # accept storage that forgets reservations on power loss
-      # `disk` implies `needs`. The type is ext4, xfs, ext3 or btrfs. A journal and write barriers are required.
+        identity: naa.600140500000000000000000000000a1
+        # reservation-type: write-exclusive   # uses only one path
+        # device: /dev/mapper/ledger     # a multipath map, where its paths are not found by the identity
+        # volatile-reservations: true    # accept storage that forgets reservations on power loss
+      # By default it lies on the disk before it, and has that disk's ext4, xfs, ext3 or btrfs.
       - name: ledger-data
         type: filesystem
-        parameters:
-          disk: ledger-disk
-          directory: /srv/ledger
-          type: ext4
-          options: [noatime]
+        disk: ledger-disk
+        directory: /srv/ledger
+        fstype: ext4
+        options: [noatime]
 
       # A virtual network device on top of `parent`. Its MAC address moves with the group.
       - name: ledger-mac
         type: virtual-mac
-        parameters:
-          parent: { per-node: { node1: eth2, node2: eth2, node3: enp3s0 } } # may differ
-          mac: "02:00:5e:10:00:01"
+        parent: { per-node: { node1: eth2, node2: eth2, node3: enp3s0 } } # may differ
+        mac: "02:00:5e:10:00:01"
 
-      # Put the address `on` a virtual-mac, or on a `device` of the node.
+      # By default it is `on` the virtual-mac before it, or else on the `device` that has its network.
       - name: ledger-address
         type: floating-ip
-        parameters:
-          address: 192.0.2.10/24
-          on: ledger-mac
-          # gateway: 192.0.2.1 # a node that cannot reach the gateway does not take the group
-          # gateway-loss: move # the default, `report`, only reports a silent gateway
+        address: 192.0.2.10/24
+        on: ledger-mac
+        # gateway: 192.0.2.1 # a node that cannot reach the gateway does not take the group
+        # gateway-loss: move # the default, `report`, only reports a silent gateway
       # The application gets HOLDFAST_GROUP, _RESOURCE, _NODE, _EPOCH, _REASON, _PREVIOUS_OWNER, _CLEAN.
       - name: ledger-service
         type: application
-        needs: [ledger-data, ledger-address]
+        needs: [ledger-data, ledger-address] # the default; name fewer to loosen the order
         start-timeout: 20s
-        parameters:
-          command: [/usr/local/bin/ledger, --data, /srv/ledger]
-          directory: /srv/ledger
-          environment: { LEDGER_PORT: 7000 }
-          # Passwords: NAME=VALUE lines as for systemd, on each node; the file belongs to root and has mode 0600.
-          # environment-file: /etc/holdfast/ledger.env
-          readiness: { tcp: "192.0.2.10:7000" } # or { http: URL } or { command: [words] }
-          # monitor: { http: "http://192.0.2.10:7001/health" } # the health check; default: as `readiness`
-          # recover: [/usr/local/bin/ledger-repair] # before each start; sees HOLDFAST_CLEAN
-          # user: ledger # all its commands run as this user
-          # stop-signal: SIGINT # or stop: [words]; default SIGTERM
-          # start: [/etc/init.d/ledger, start] # instead of `command`, for a script that exits after the start
+        command: [/usr/local/bin/ledger, --data, /srv/ledger]
+        directory: /srv/ledger
+        environment: { LEDGER_PORT: 7000 }
+        # Passwords: NAME=VALUE lines as for systemd, on each node; the file belongs to root and has mode 0600.
+        # environment-file: /etc/holdfast/ledger.env
+        readiness: { tcp: "192.0.2.10:7000" } # or { http: URL } or { command: [words] }
+        # monitor: { http: "http://192.0.2.10:7001/health" } # the health check; default: as `readiness`
+        # recover: [/usr/local/bin/ledger-repair] # before each start; sees HOLDFAST_CLEAN
+        # user: ledger # all its commands run as this user
+        # stop-signal: SIGINT # or stop: [words]; default SIGTERM
+        # start: [/etc/init.d/ledger, start] # instead of `command`, for a script that exits after the start
 
-      # Switches the previous owner's machine off before the resources that need `power` start. Use it for a
+      # Switches the previous owner's machine off before the resources after it start. Use it for a
       # group without a disk, or as a second protection.
       # It runs any program of fence-agents; resources.md in the manual has all keys.
       # - name: power
       #   type: power-fence
-      #   parameters:
-      #     devices:
-      #       - { node: node1, program: fence_ipmilan, options: { ip: 10.0.0.1, username: ha, passwd_script: /etc/holdfast/bmc1 } }
+      #   devices:
+      #     - { node: node1, program: fence_ipmilan, options: { ip: 10.0.0.1, username: ha, passwd_script: /etc/holdfast/bmc1 } }
 
 # File systems that all nodes mount and write at once. See volumes.md in the manual, and examples/volume.yaml.
 # volumes: []

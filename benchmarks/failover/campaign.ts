@@ -80,11 +80,9 @@ export class Campaign {
       name: 'server',
       type: 'application',
       needs: ['data', 'address'],
-      parameters: {
-        command: [...command, String(startMs), ...(prestart ? ['prestart'] : [])],
-        prestart,
-        readiness: { tcp: `${FLOATING_IP}:${LEDGER_PORT}` },
-      },
+      command: [...command, String(startMs), ...(prestart ? ['prestart'] : [])],
+      prestart,
+      readiness: { tcp: `${FLOATING_IP}:${LEDGER_PORT}` },
     };
     const all = await form({
       ...{ lab, say, timeouts, application },

@@ -5,28 +5,17 @@
 groups:
   - name: web
     resources:
-      - name: disk
-        type: disk
-        parameters:
-          identity: naa.600140500000000000000000000000a1 # cat /sys/block/sdX/device/wwid
-      - name: data
-        type: filesystem
-        parameters:
-          disk: disk
-          directory: /srv/web
-          type: ext4
-          options: [noatime]
-      - name: address
-        type: floating-ip
-        parameters:
-          address: 192.0.2.10/24
-          device: eth0
+      - type: disk
+        identity: naa.600140500000000000000000000000a1 # from `holdfast disk list`
+      - type: filesystem
+        directory: /srv/web
+        options: [noatime]
+      - type: floating-ip
+        address: 192.0.2.10/24
       - name: server
         type: application
-        needs: [data, address]
-        parameters:
-          command: [/usr/bin/python3, -m, http.server, "8080"]
-          user: nobody
-          directory: /srv/web
-          environment: { PYTHONUNBUFFERED: 1 } # passwords belong in an `environment-file`
-          readiness: { http: "http://192.0.2.10:8080/" }
+        command: [/usr/bin/python3, -m, http.server, "8080"]
+        user: nobody
+        directory: /srv/web
+        environment: { PYTHONUNBUFFERED: 1 } # passwords belong in an `environment-file`
+        readiness: { http: "http://192.0.2.10:8080/" }

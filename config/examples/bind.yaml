@@ -6,19 +6,10 @@
 groups:
   - name: files
     resources:
-      - name: disk
-        type: disk
-        parameters:
-          identity: naa.600140500000000000000000000000a1 # cat /sys/block/sdX/device/wwid
-      - name: data
-        type: filesystem
-        parameters:
-          disk: disk
-          directory: /srv/files
-          type: ext4
-      - name: www
-        type: bind
-        parameters:
-          filesystem: data
-          subdirectory: www
-          directory: /var/www
+      - type: disk
+        identity: naa.600140500000000000000000000000a1 # from `holdfast disk list`
+      - type: filesystem
+        directory: /srv/files
+      - type: bind
+        subdirectory: www
+        directory: /var/www

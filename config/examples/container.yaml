@@ -5,17 +5,11 @@
 groups:
   - name: shop
     resources:
-      - name: address
-        type: floating-ip
-        parameters:
-          address: 192.0.2.10/24
-          device: eth0
-      - name: server
-        type: container
-        needs: [address]
-        parameters:
-          engine: podman # or docker, or containerd
-          image: registry.example/shop:1.4
-          volumes: ["/etc/shop:/config:ro"]
-          options: [--memory=1g]
-          readiness: { http: "http://192.0.2.10:8080/" }
+      - type: floating-ip
+        address: 192.0.2.10/24
+      - type: container
+        engine: podman # or docker, or containerd
+        image: registry.example/shop:1.4
+        volumes: ["/etc/shop:/config:ro"]
+        options: [--memory=1g]
+        readiness: { http: "http://192.0.2.10:8080/" }

@@ -7,10 +7,7 @@ groups:
     resources:
       - name: disk
         type: disk
-        parameters:
-          identity: naa.600140500000000000000000000000a1 # cat /sys/block/sdX/device/wwid
+        identity: naa.600140500000000000000000000000a1 # from `holdfast disk list`
       - name: second-disk
         type: disk
-        parameters:
-          identity: "t10.ACME    Array 7         0042" # keep every space
-          reservation-type: write-exclusive-registrants-only # for several paths
+        identity: "t10.ACME    Array 7         0042" # keep every space

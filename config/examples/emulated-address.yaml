@@ -5,9 +5,7 @@
 groups:
   - name: demo
     resources:
-      - name: address
-        type: emulated-address
-        parameters:
-          segment: /run/demo/segment.sock
-          address: web
-          target: { per-node: { node1: "127.0.0.1:8001", node2: "127.0.0.1:8002", node3: "127.0.0.1:8003" } }
+      - type: emulated-address
+        segment: /run/demo/segment.sock
+        address: web
+        target: { per-node: { node1: "127.0.0.1:8001", node2: "127.0.0.1:8002", node3: "127.0.0.1:8003" } }

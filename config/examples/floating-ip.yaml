@@ -5,9 +5,7 @@
 groups:
   - name: front
     resources:
-      - name: address
-        type: floating-ip
-        parameters:
-          address: 192.0.2.10/24
-          device: { per-node: { node1: eth0, node2: eth0, node3: enp3s0 } } # or one name for all
-          gateway: 192.0.2.1 # a node takes the group only if this neighbour answers
+      - type: floating-ip
+        address: 192.0.2.10/24
+        device: { per-node: { node1: eth0, node2: eth0, node3: enp3s0 } } # or one name for all
+        gateway: 192.0.2.1 # a node takes the group only if this neighbour answers

@@ -7,18 +7,9 @@
 groups:
   - name: files
     resources:
-      - name: disk
-        type: disk
-        parameters:
-          identity: naa.600140500000000000000000000000a1 # cat /sys/block/sdX/device/wwid
-      - name: vault
-        type: luks
-        parameters:
-          disk: disk
-          key-file: /root/files.key
-      - name: data
-        type: filesystem
-        parameters:
-          disk: vault
-          directory: /srv/files
-          type: ext4
+      - type: disk
+        identity: naa.600140500000000000000000000000a1 # from `holdfast disk list`
+      - type: luks
+        key-file: /root/files.key
+      - type: filesystem
+        directory: /srv/files

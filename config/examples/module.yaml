@@ -5,20 +5,12 @@
 groups:
   - name: queue
     resources:
-      - name: disk
-        type: disk
-        parameters:
-          identity: naa.600140500000000000000000000000a1 # cat /sys/block/sdX/device/wwid
-      - name: data
-        type: filesystem
-        parameters:
-          disk: disk
-          directory: /srv/queue
-          type: ext4
-          options: [noatime]
+      - type: disk
+        identity: naa.600140500000000000000000000000a1 # from `holdfast disk list`
+      - type: filesystem
+        directory: /srv/queue
+        options: [noatime]
       - name: queue
         type: module
-        needs: [data]
-        parameters:
-          module: queue
-          parameters: { spool: /srv/queue, workers: 4 }
+        module: queue
+        parameters: { spool: /srv/queue, workers: 4 }

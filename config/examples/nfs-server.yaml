@@ -6,32 +6,16 @@
 groups:
   - name: share
     resources:
-      - name: disk
-        type: disk
-        parameters:
-          identity: naa.600140500000000000000000000000a1 # cat /sys/block/sdX/device/wwid
-      - name: data
-        type: filesystem
-        parameters:
-          disk: disk
-          directory: /srv/share
-          type: ext4
-      - name: server
-        type: nfs-server
-        needs: [data]
-        parameters:
-          directory: /srv/share/server
-          address: 192.0.2.10
-      - name: export
-        type: nfs-export
-        needs: [server]
-        parameters:
-          directory: /srv/share/files
-          clients: [192.0.2.0/24]
-          options: [rw, sync, fsid=1]
-      - name: address
-        type: floating-ip
-        needs: [export]
-        parameters:
-          address: 192.0.2.10/24
-          device: eth0
+      - type: disk
+        identity: naa.600140500000000000000000000000a1 # from `holdfast disk list`
+      - type: filesystem
+        directory: /srv/share
+      - type: nfs-server
+        directory: /srv/share/server
+        address: 192.0.2.10
+      - type: nfs-export
+        directory: /srv/share/files
+        clients: [192.0.2.0/24]
+        options: [rw, sync, fsid=1]
+      - type: floating-ip
+        address: 192.0.2.10/24

@@ -5,20 +5,12 @@
 groups:
   - name: jobs
     resources:
-      - name: disk
-        type: disk
-        parameters:
-          identity: naa.600140500000000000000000000000a1 # cat /sys/block/sdX/device/wwid
-      - name: data
-        type: filesystem
-        parameters:
-          disk: disk
-          directory: /srv/jobs
-          type: ext4
-          options: [noatime]
+      - type: disk
+        identity: naa.600140500000000000000000000000a1 # from `holdfast disk list`
+      - type: filesystem
+        directory: /srv/jobs
+        options: [noatime]
       - name: crontab
         type: ocf
-        needs: [data]
-        parameters:
-          agent: heartbeat:symlink
-          parameters: { link: /etc/cron.d/jobs, target: /srv/jobs/crontab }
+        agent: heartbeat:symlink
+        parameters: { link: /etc/cron.d/jobs, target: /srv/jobs/crontab }

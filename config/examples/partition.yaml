@@ -6,30 +6,20 @@
 groups:
   - name: files
     resources:
-      - name: disk
-        type: disk
-        parameters:
-          identity: naa.600140500000000000000000000000a1 # cat /sys/block/sdX/device/wwid
+      - type: disk
+        identity: naa.600140500000000000000000000000a1 # from `holdfast disk list`
       - name: first
         type: partition
-        parameters:
-          disk: disk
-          number: 1
-          size: 10GiB
+        number: 1
+        size: 10GiB
       - name: second
         type: partition
-        parameters:
-          disk: disk
-          number: 2
+        number: 2
       - name: log
         type: filesystem
-        parameters:
-          disk: first
-          directory: /srv/log
-          type: ext4
+        disk: first
+        directory: /srv/log
       - name: data
         type: filesystem
-        parameters:
-          disk: second
-          directory: /srv/files
-          type: ext4
+        disk: second
+        directory: /srv/files

@@ -5,21 +5,17 @@
 groups:
   - name: scheduler
     resources:
-      - name: power
-        type: power-fence
-        parameters:
-          devices:
-            - node: node1
-              program: fence_ipmilan
-              options: { ip: 10.0.0.1, username: ha, passwd_script: /etc/holdfast/bmc1 }
-            - node: node2
-              program: fence_ipmilan
-              options: { ip: 10.0.0.2, username: ha, passwd_script: /etc/holdfast/bmc2 }
-            - node: node3
-              program: fence_ipmilan
-              options: { ip: 10.0.0.3, username: ha, passwd_script: /etc/holdfast/bmc3 }
+      - type: power-fence
+        devices:
+          - node: node1
+            program: fence_ipmilan
+            options: { ip: 10.0.0.1, username: ha, passwd_script: /etc/holdfast/bmc1 }
+          - node: node2
+            program: fence_ipmilan
+            options: { ip: 10.0.0.2, username: ha, passwd_script: /etc/holdfast/bmc2 }
+          - node: node3
+            program: fence_ipmilan
+            options: { ip: 10.0.0.3, username: ha, passwd_script: /etc/holdfast/bmc3 }
       - name: service
         type: systemd
-        needs: [power]
-        parameters:
-          unit: scheduler.service
+        unit: scheduler.service

@@ -5,16 +5,10 @@
 groups:
   - name: partner
     resources:
-      - name: address
-        type: floating-ip
-        parameters:
-          address: 192.0.2.10/24
-          device: eth0
-      - name: route
-        type: route
-        needs: [address]
-        parameters:
-          destination: 198.51.100.0/24
-          device: eth0
-          gateway: 192.0.2.1
-          source: 192.0.2.10
+      - type: floating-ip
+        address: 192.0.2.10/24
+      - type: route
+        destination: 198.51.100.0/24
+        device: eth0
+        gateway: 192.0.2.1
+        source: 192.0.2.10

@@ -5,29 +5,20 @@
 groups:
   - name: shop
     resources:
-      - name: address
-        type: floating-ip
-        parameters:
-          address: 192.0.2.10/24
-          device: eth1
+      - type: floating-ip
+        address: 192.0.2.10/24
+        device: eth1
       - name: neighbours
         type: route
-        needs: [address]
-        parameters:
-          destination: 192.0.2.0/24
-          device: eth1
-          table: 100
+        destination: 192.0.2.0/24
+        device: eth1
+        table: 100
       - name: gateway
         type: route
-        needs: [neighbours]
-        parameters:
-          destination: default
-          device: eth1
-          gateway: 192.0.2.1
-          table: 100
-      - name: rule
-        type: routing-rule
-        needs: [gateway]
-        parameters:
-          from: 192.0.2.10
-          table: 100
+        destination: default
+        device: eth1
+        gateway: 192.0.2.1
+        table: 100
+      - type: routing-rule
+        from: 192.0.2.10
+        table: 100

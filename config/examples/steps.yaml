@@ -8,7 +8,6 @@ groups:
       # The job begins with `test -e /run/reports-here &&`. A reboot empties /run.
       - name: flag
         type: steps
-        parameters:
-          start: [touch, /run/reports-here]
-          stop: [rm, -f, /run/reports-here]
-          monitor: { command: [test, -e, /run/reports-here] } # optional
+        start: [touch, /run/reports-here]
+        stop: [rm, -f, /run/reports-here]
+        monitor: { command: [test, -e, /run/reports-here] } # optional

@@ -5,25 +5,14 @@
 groups:
   - name: web
     resources:
-      - name: disk
-        type: disk
-        parameters:
-          identity: naa.600140500000000000000000000000a1 # cat /sys/block/sdX/device/wwid
-      - name: data
-        type: filesystem
-        parameters:
-          disk: disk
-          directory: /var/www
-          type: ext4
-          options: [noatime]
-      - name: address
-        type: floating-ip
-        parameters:
-          address: 192.0.2.10/24
-          device: eth0
+      - type: disk
+        identity: naa.600140500000000000000000000000a1 # from `holdfast disk list`
+      - type: filesystem
+        directory: /var/www
+        options: [noatime]
+      - type: floating-ip
+        address: 192.0.2.10/24
       - name: nginx
         type: systemd
-        needs: [data, address]
-        parameters:
-          unit: nginx.service
-          readiness: { tcp: "192.0.2.10:80" }
+        unit: nginx.service
+        readiness: { tcp: "192.0.2.10:80" }

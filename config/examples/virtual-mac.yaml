@@ -7,11 +7,8 @@ groups:
     resources:
       - name: mac
         type: virtual-mac
-        parameters:
-          parent: eth0
-          mac: "02:00:5e:10:00:01" # optional
-      - name: address
-        type: floating-ip
-        parameters:
-          address: 192.0.2.10/24
-          on: mac
+        parent: eth0
+        mac: "02:00:5e:10:00:01" # optional
+      - type: floating-ip
+        address: 192.0.2.10/24
+        on: mac

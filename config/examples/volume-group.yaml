@@ -8,30 +8,19 @@ groups:
     resources:
       - name: disk-a
         type: disk
-        parameters:
-          identity: naa.600140500000000000000000000000a1 # cat /sys/block/sdX/device/wwid
+        identity: naa.600140500000000000000000000000a1 # from `holdfast disk list`
       - name: disk-b
         type: disk
-        parameters:
-          identity: naa.600140500000000000000000000000a2 # cat /sys/block/sdX/device/wwid
-      - name: pool
-        type: volume-group
-        parameters:
-          name: shop
-          disks: [disk-a, disk-b]
+        identity: naa.600140500000000000000000000000a2 # from `holdfast disk list`
+      - type: volume-group
+        vgname: shop
       - name: data
         type: filesystem
-        parameters:
-          disk: pool
-          volume: data
-          size: 100GiB
-          directory: /srv/files
-          type: ext4
+        volume: data
+        size: 100GiB
+        directory: /srv/files
       - name: log
         type: filesystem
-        parameters:
-          disk: pool
-          volume: log
-          size: 10GiB
-          directory: /srv/log
-          type: ext4
+        volume: log
+        size: 10GiB
+        directory: /srv/log

@@ -7,7 +7,7 @@
 volumes:
   - name: shared
     disk:
-      identity: naa.600140500000000000000000000000b1 # cat /sys/block/sdX/device/wwid
+      identity: naa.600140500000000000000000000000b1 # from `holdfast disk list`
     cluster-filesystem:
       type: gfs2
       directory: /srv/shared
@@ -18,18 +18,11 @@ volumes:
 groups:
   - name: downloads
     resources:
-      - name: data
-        type: volume
-        parameters:
-          volume: shared
-      - name: address
-        type: floating-ip
-        parameters:
-          address: 192.0.2.10/24
-          device: eth0
+      - type: volume
+        volume: shared
+      - type: floating-ip
+        address: 192.0.2.10/24
       - name: server
         type: application
-        needs: [data, address]
-        parameters:
-          command: [python3, -m, http.server, "8080", --bind, 192.0.2.10, --directory, /srv/shared]
-          user: www-data
+        command: [python3, -m, http.server, "8080", --bind, 192.0.2.10, --directory, /srv/shared]
+        user: www-data

@@ -31,21 +31,18 @@ groups:
     resources:
       - name: disk
         type: disk
-        parameters:
-          identity: naa.60014050000000000000000000000001
-          device: "emulated:10.77.4.10:7500#0"
-          adapter: emulated
+        identity: naa.60014050000000000000000000000001
+        device: "emulated:10.77.4.10:7500#0"
+        adapter: emulated
       - name: service
         type: application
         needs: [disk]
-        parameters:
-          command: [node, /opt/holdfast/example/service.js, "8080"]
-          readiness: { tcp: "127.0.0.1:8080" }
+        command: [node, /opt/holdfast/example/service.js, "8080"]
+        readiness: { tcp: "127.0.0.1:8080" }
       - name: address
         type: floating-ip
         needs: [service]
-        parameters:
-          address: 10.77.3.100/24
-          device: PUBLIC-DEVICE
+        address: 10.77.3.100/24
+        device: PUBLIC-DEVICE
 YAML
 mv "$file.new" "$file"

@@ -5,6 +5,7 @@ import { excessOfGroups } from '../cluster/group-limit.ts';
 import { allowsNode, DEFAULT_POLICY, leadersOf, policyOf } from '../cluster/policy.ts';
 import { isPowerFence } from '../cluster/power-duty.ts';
 import { PROBLEMS } from '../lib/problems.ts';
+import { classOf } from '../resources/manifests.ts';
 import { mountPointOf } from '../resources/stack/below.ts';
 import { nodesWithoutDevice } from '../resources/types/power-fence/manifest.ts';
 import { parseCidr, parseEndpoint } from '../resources/values.ts';
@@ -20,9 +21,10 @@ import {
   readResource,
 } from './resources.ts';
 import { groupSchema } from './schema.ts';
-import { listAt, readPart } from './shape.ts';
+import { fitServices } from './services.ts';
+import { listAt, readPart, valueAt } from './shape.ts';
 import type { Source } from './source.ts';
-import { checkStack, withOuterMounts } from './stack.ts';
+import { checkStack } from './stack.ts';
 import { Uses } from './uses.ts';
 
 /** Returns the groups that could be read, and reports the others to `source`. */
@@ -141,15 +143,29 @@ function readResources(
   hosts: Hosts,
 ): readonly PlacedResource[] {
   const own = new Uses(source);
-  const written = raw.flatMap((each, index): readonly PlacedResource[] => {
+  const written = raw.map(glance);
+  const resources: PlacedResource[] = [];
+  const mark = source.faults.length;
+  raw.forEach((each, index) => {
     const at = [...path, 'resources', index];
     const { name } = glance(each);
-    if (name !== null && !own.use('DUPLICATE_NAME', 'name', name, [...at, 'name'])) return [];
-    const resource = readResource(source, at, each, hosts);
-    return resource === null ? [] : [resource];
+    if (
+      valueAt(each, 'name') === undefined &&
+      name !== null &&
+      written.findIndex((one) => one.name === name) < index
+    ) {
+      source.error('DUPLICATE_NAME', at, `the group has a second ${name}`, 'give it a `name`');
+    } else if (name === null || own.use('DUPLICATE_NAME', 'name', name, [...at, 'name'])) {
+      const read = resources.map(({ definition }) => definition);
+      const resource = readResource(source, at, each, hosts, {
+        written: written.slice(0, index),
+        read,
+      });
+      if (resource !== null) resources.push(resource);
+    }
   });
-  const resources = withOuterMounts(written);
-  checkDependencies(source, path, resources, raw.map(glance));
+  checkDependencies(source, resources, written);
+  const isSound = source.faults.length === mark;
   for (const resource of resources) claim(source, uses, resource);
   for (const { path: at, definition } of resources) {
     // One entry in the log says that the group's fence has succeeded.
@@ -163,14 +179,30 @@ function readResources(
         remedy,
       );
   }
-  if (resources.length === raw.length) checkNfs(source, resources);
-  return resources;
+  if (!isSound) return resources;
+  checkNfs(source, resources);
+  warnOfEarlyStart(source, resources);
+  return fitServices(source, resources);
+}
+
+/** Such a program would write into the bare directory. One that only prepares the storage is followed by another. */
+function warnOfEarlyStart(source: Source, resources: readonly PlacedResource[]): void {
+  const at = resources.findLastIndex(({ definition }) => classOf(definition) === 'application');
+  const mount = resources.slice(at).find(({ definition }) => mountPointOf(definition) !== null);
+  const program = resources[at];
+  if (program === undefined || mount === undefined) return;
+  const detail = `${program.definition.name} starts before ${mountPointOf(mount.definition)} is mounted`;
+  source.warn(
+    program.path,
+    detail,
+    `list it after ${mount.definition.name}, if it uses that directory`,
+  );
 }
 
 /** Registers the things that no other resource of the cluster may use. */
 function claim(source: Source, uses: Uses, { path, definition }: PlacedResource): void {
   const { parameters, type } = definition;
-  const at = (key: string): Path => [...path, 'parameters', key];
+  const at = (key: string): Path => [...path, key];
   const once = (kind: string, key: string): void => {
     const value = parameters[key];
     if (typeof value === 'string') uses.use('DUPLICATE_ADDRESS', kind, value, at(key));
@@ -179,10 +211,10 @@ function claim(source: Source, uses: Uses, { path, definition }: PlacedResource)
     case 'disk':
       once('disk', 'identity');
       claimDevices(uses, parameters['device'], at('device'));
-      warnOfWeakFence(source, [...path, 'parameters'], parameters);
+      warnOfWeakFence(source, path, parameters);
       break;
     case 'volume-group':
-      once('volume group', 'name');
+      once('volume group', 'vgname');
       break;
     case 'filesystem':
     case 'bind':
@@ -228,7 +260,7 @@ function claimUnits(
 ): void {
   for (const { path, definition } of resources.filter((one) => one.definition.type === 'systemd')) {
     const unit = String(definition.parameters['unit']).replace(/\.service$/, '');
-    uses.use('DUPLICATE_ADDRESS', 'unit', unit, [...path, 'parameters', 'unit'], only);
+    uses.use('DUPLICATE_ADDRESS', 'unit', unit, [...path, 'unit'], only);
   }
 }
 

@@ -23,6 +23,7 @@ import {
   volumeSchema,
   watchdogSchema,
 } from './schema.ts';
+import { EXTENSION } from './shape.ts';
 
 type Json = { [key: string]: unknown };
 
@@ -42,7 +43,9 @@ export function configJsonSchema(): Json {
   for (const [key, part] of Object.entries(parts)) properties[key] = part;
   const { required: _, ...whole } = withPerNode(file, FILE_KEYS_PER_NODE);
   describe(whole, '');
-  const only = ({ shape }: z.ZodObject) => ({ propertyNames: { enum: Object.keys(shape) } });
+  const only = ({ shape }: z.ZodObject) => ({
+    propertyNames: { anyOf: [{ enum: Object.keys(shape) }, { pattern: EXTENSION.source }] },
+  });
   const ofNode = requiring(only(fileSchema), 'cluster', 'interconnects', 'members');
   return {
     $schema: 'https://json-schema.org/draft/2020-12/schema',
@@ -57,14 +60,17 @@ function describe(schema: unknown, parent: string, meanings = DESCRIPTIONS): voi
   if (typeof schema !== 'object' || schema === null) return;
   const { properties = {}, ...rest } = schema as { properties?: Record<string, Json> };
   for (const inner of Object.values(rest)) describe(inner, parent, meanings);
+  const ofType = (type: unknown) => {
+    const own = MANIFESTS.get(String(type))?.descriptions;
+    return own ? { ...meanings, ...COMMON_DESCRIPTIONS, ...own } : meanings;
+  };
+  const here = ofType(properties['type']?.['const']);
   for (const [key, value] of Object.entries(properties)) {
-    const meaning = meanings[`${parent}.${key}`] ?? meanings[key];
+    const meaning = here[`${parent}.${key}`] ?? here[key];
     const form = value['description'] === undefined ? '' : ` Write ${value['description']}.`;
     const described = { ...structuredClone(value), description: meaning && meaning + form };
     properties[key] = described;
-    const type = parent === 'volumes' ? key : String(properties['type']?.['const']);
-    const own = MANIFESTS.get(type)?.descriptions;
-    describe(described, key, own ? { ...meanings, ...COMMON_DESCRIPTIONS, ...own } : meanings);
+    describe(described, key, parent === 'volumes' ? ofType(key) : here);
   }
 }
 
@@ -83,12 +89,14 @@ function volumeJson(): Json {
   return volume;
 }
 
-function resourceJson(type: string, { schema, perNode }: Form): Json {
-  const resource = requiring(plain(resourceSchema), 'name', 'type');
-  const properties = resource['properties'] as Record<string, Json>;
-  properties['type'] = { const: type };
-  properties['parameters'] = withPerNode(plain(schema), perNode);
-  return resource;
+function resourceJson(type: string, { schema, perNode, refersTo = {} }: Form): Json {
+  const own = withPerNode(plain(schema), perNode) as { properties: Json; required?: string[] };
+  const common = plain(resourceSchema)['properties'] as Json;
+  return {
+    ...own,
+    properties: { ...common, type: { const: type }, ...own.properties },
+    required: ['type', ...(own.required ?? []).filter((key) => !(key in refersTo))],
+  };
 }
 
 /** Each of these keys may also be written `{per-node: {node1: …}}`. */
@@ -122,5 +130,5 @@ const list = (items: Json): Json => ({ type: 'array', items });
 
 function plain(schema: z.ZodType): Json {
   const { $schema: _, ...json } = z.toJSONSchema(schema, { io: 'input', unrepresentable: 'any' });
-  return json;
+  return { ...json, patternProperties: { [EXTENSION.source]: {} } };
 }

@@ -14,7 +14,7 @@ export function checkNfs(source: Source, resources: readonly PlacedResource[]): 
   const mustNeed = (one: PlacedResource, { definition }: PlacedResource) => {
     if (below(one, resources).has(definition)) return;
     const detail = `${one.definition.name} must start after ${definition.name}`;
-    refuse(one, detail, `add ${definition.name} to its \`needs\``);
+    refuse(one, detail, `list it after ${definition.name}, and keep that in its \`needs\``);
   };
   if (second) refuse(second, 'a node has only one NFS server', 'use one for all exports');
 

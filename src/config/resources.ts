@@ -1,6 +1,6 @@
 /**
  * Reads one resource into its definition: the parameters of its type, the values that differ per node, and the
- * dependencies that follow from its references.
+ * defaults that follow from its place in the list.
  *
  * A resource with per-node values is read once for each possible owner. This finds faults like "node3 has no device".
  */
@@ -9,15 +9,25 @@ import {
   type Parameter,
   type ResourceDefinition,
 } from '../cluster/definition.ts';
-import { dependencyOrder } from '../cluster/dependency-order.ts';
 import { isName } from '../cluster/name.ts';
 import { parameterOnNode } from '../cluster/parameters.ts';
 import type { ActionTimeouts, Form } from '../resources/manifest.ts';
 import { MANIFESTS } from '../resources/manifests.ts';
 import type { Path } from './fault.ts';
 import { checkNode, type Nodes } from './members.ts';
+import { liesInside, needsOf, referencesOf } from './order.ts';
 import { resourceSchema, type WrittenTimeouts } from './schema.ts';
-import { choice, knownKeys, readPart, textAt, valueAt } from './shape.ts';
+import {
+  choice,
+  EXTENSION,
+  isMap,
+  knownKeys,
+  pick,
+  type Raw,
+  readPart,
+  textAt,
+  valueAt,
+} from './shape.ts';
 import type { Source } from './source.ts';
 
 export const PER_NODE = 'per-node';
@@ -32,7 +42,8 @@ export type RawResource = { readonly name: string | null; readonly type: string 
 
 /** The name and type of a resource that may be malformed, so that references to it can still be checked. */
 export function glance(raw: unknown): RawResource {
-  return { name: textAt(raw, 'name'), type: textAt(raw, 'type') };
+  const type = textAt(raw, 'type');
+  return { name: valueAt(raw, 'name') === undefined ? type : textAt(raw, 'name'), type };
 }
 
 /** Our types for the names that users of Pacemaker try first. */
@@ -47,25 +58,26 @@ const OTHER_NAMES = [
   [/exportfs/, 'nfs-export'],
 ] as const;
 
+/** The resources before one: all that are written, and those that could be read. */
+type Earlier = {
+  readonly written: readonly RawResource[];
+  readonly read: readonly ResourceDefinition[];
+};
+
+export const isParameter = (key: string): boolean => !Object.hasOwn(resourceSchema.shape, key);
+
 export function readResource(
   source: Source,
   path: Path,
   raw: unknown,
   hosts: Hosts,
+  earlier: Earlier,
 ): PlacedResource | null {
-  const typeName = glance(raw).type ?? '';
+  const common = isMap(raw) ? pick(raw, (key) => !isParameter(key)) : raw;
+  const read = readPart(source, path, common, resourceSchema);
+  const typeName = glance(raw).type;
+  if (typeName === null || !isMap(raw)) return null;
   const type = MANIFESTS.get(typeName);
-  const isStray = (key: string) =>
-    !(key in resourceSchema.shape) && valueAt(raw, key) !== undefined;
-  const stray = knownKeys(type?.schema).filter(isStray);
-  if (stray[0] !== undefined) {
-    const remedy = `indent ${stray.join(', ')} under \`parameters:\``;
-    const detail = `\`${stray[0]}\` is outside of \`parameters:\``;
-    source.errorAtKey('CONFIG_UNKNOWN_KEY', [...path, stray[0]], detail, remedy);
-    return null;
-  }
-  const read = readPart(source, path, raw, resourceSchema);
-  if (glance(raw).type === null) return null;
   if (type === undefined) {
     const meant = OTHER_NAMES.find(([pattern]) => pattern.test(typeName))?.[1] ?? typeName;
     const remedy = choice(meant, [...MANIFESTS.keys()], 'use `ocf` for an OCF agent');
@@ -73,17 +85,16 @@ export function readResource(
     source.error('UNKNOWN_RESOURCE_TYPE', [...path, 'type'], detail, remedy);
     return null;
   }
-  const given = valueAt(raw, 'parameters') ?? read?.parameters;
-  if (!isMap(given)) return null;
-  const parameters = readParameters(source, [...path, 'parameters'], given, type, hosts);
+  if (!checkKeys(source, path, raw, type)) return null;
+  const given = withReferences(source, path, pick(raw, isParameter), type, earlier);
+  const parameters = given && readParameters(source, path, given, type, hosts);
   if (read === null || parameters === null) return null;
-  const references = Object.keys(type.refersTo ?? {}).flatMap((key) => parameters[key] ?? []);
-  const needs = [...new Set([...read.needs, ...references.map(String)])];
+  const needs = needsOf({ type: typeName, parameters }, earlier.read, read.needs);
   const failureThreshold = read['failure-threshold'] ?? DEFAULT_FAILURE_THRESHOLD;
   return {
     path,
     definition: {
-      name: read.name,
+      name: read.name ?? typeName,
       type: typeName,
       needs,
       parameters,
@@ -92,6 +103,38 @@ export function readResource(
       ...(failureThreshold !== DEFAULT_FAILURE_THRESHOLD && { failureThreshold }),
     },
   };
+}
+
+function checkKeys(source: Source, path: Path, raw: Raw, type: Form): boolean {
+  const known = [...knownKeys(type.schema), ...knownKeys(resourceSchema)];
+  const unknown = Object.keys(raw).filter((key) => !known.includes(key) && !EXTENSION.test(key));
+  for (const key of unknown) {
+    const remedy =
+      key === 'parameters' ? 'write its keys beside `type`' : choice(key, known, 'remove it');
+    source.errorAtKey('CONFIG_UNKNOWN_KEY', [...path, key], `unknown key \`${key}\``, remedy);
+  }
+  return unknown.length === 0;
+}
+
+/** A layer lies on the one before it, and a volume group on all that are still unused. Null: there is none. */
+function withReferences(source: Source, path: Path, given: Raw, type: Form, earlier: Earlier) {
+  const filled = { ...given };
+  const isSound = earlier.read.length === earlier.written.length;
+  for (const [key, allowed] of Object.entries(type.refersTo ?? {})) {
+    if (key in given || (key === 'on' && 'device' in given)) continue;
+    const used = key === 'disks' ? earlier.read.flatMap(referencesOf) : [];
+    const names = earlier.written
+      .filter((one) => [allowed].flat().includes(one.type ?? ''))
+      .flatMap(({ name }) => (name === null || !isName(name) || used.includes(name) ? [] : name));
+    if (names.length > 0) filled[key] = key === 'disks' ? names : names.at(-1);
+    else if (key !== 'on') {
+      const remedy = `list a ${[allowed].flat()[0]} before it`;
+      // Otherwise a faulty resource may be the one that is meant.
+      if (isSound) source.error('UNKNOWN_DEPENDENCY', path, 'it has nothing to lie on', remedy);
+      return null;
+    }
+  }
+  return filled;
 }
 
 export function actionTimeouts(read: WrittenTimeouts, type: Form): ActionTimeouts {
@@ -103,7 +146,6 @@ export function actionTimeouts(read: WrittenTimeouts, type: Form): ActionTimeout
   };
 }
 
-type Raw = Readonly<Record<string, unknown>>;
 type Parameters = Readonly<Record<string, Parameter>>;
 
 export function readParameters(
@@ -162,28 +204,25 @@ function mayDiffer(source: Source, path: Path, raw: Raw, type: Form, nodes: Node
   });
 }
 
-export function isMap(value: unknown): value is Raw {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
-}
-
 export function isPerNode(value: unknown): value is { readonly [PER_NODE]: Raw } {
   return isMap(value) && Object.keys(value).join() === PER_NODE && isMap(value[PER_NODE]);
 }
 
 /**
- * Checks that each dependency exists, has the right type, and is part of no cycle. `all` holds every resource of
+ * Checks that each dependency exists, has the right type, and comes earlier in the list. `all` holds every resource of
  * the group, including those that could not be read.
  */
 export function checkDependencies(
   source: Source,
-  groupPath: Path,
   resources: readonly PlacedResource[],
   all: readonly RawResource[],
 ): void {
   const types = new Map(all.map(({ name, type }) => [name ?? '', type]));
   const names = [...types.keys()].filter(isName);
-  // A malformed or repeated name is a fault already, and a reference may mean that resource.
+  // A malformed or repeated name is a fault already. A reference may mean any faulty resource.
   if (names.length < all.length) return;
+  const areAllRead = resources.length === all.length;
+  const mark = source.faults.length;
   const unknown = new Set<string>();
   for (const { path, definition } of resources) {
     const refersTo = MANIFESTS.get(definition.type)?.refersTo ?? {};
@@ -197,16 +236,16 @@ export function checkDependencies(
         const allowed = allowedAt(key).join(' or ');
         const detail = `${target} is of type ${found}, not ${allowed}`;
         const remedy = `name a resource of type ${allowed}`;
-        source.error('UNKNOWN_DEPENDENCY', [...path, 'parameters', key], detail, remedy);
+        source.error('UNKNOWN_DEPENDENCY', [...path, key], detail, remedy);
       }
     }
     for (const needed of definition.needs.filter(
-      (each) => !types.has(each) && !unknown.has(each),
+      (each) => areAllRead && !types.has(each) && !unknown.has(each),
     )) {
       unknown.add(needed);
       const key = Object.keys(refersTo).find((each) => targetsOf(each).includes(needed));
       const at = source.indexOf([...path, 'needs'], needed);
-      const where = at ?? (key === undefined ? [...path, 'needs'] : [...path, 'parameters', key]);
+      const where = at ?? (key === undefined ? [...path, 'needs'] : [...path, key]);
       const [type] = allowedAt(key);
       const others = names.filter(
         (one) =>
@@ -216,12 +255,24 @@ export function checkDependencies(
       source.error('UNKNOWN_DEPENDENCY', where, `the group has no resource ${needed}`, remedy);
     }
   }
-  if (unknown.size > 0 || resources.length < all.length) return;
-  const order = dependencyOrder(resources.map(({ definition }) => definition));
-  if (order.ok || order.error.code !== 'CYCLIC_DEPENDENCY') return;
-  const [first = '', second = ''] = order.error.cycle;
-  const placed = resources.find(({ definition }) => definition.name === first);
-  const needs = placed === undefined ? groupPath : [...placed.path, 'needs'];
-  const at = source.indexOf(needs, second) ?? needs;
-  source.error('CYCLIC_DEPENDENCY', at, order.error.cycle.join(' needs '));
+  if (source.faults.length === mark) checkOrder(source, resources);
+}
+
+function checkOrder(source: Source, resources: readonly PlacedResource[]): void {
+  resources.forEach(({ path, definition }, at) => {
+    const { name, needs } = definition;
+    const later = resources
+      .slice(at)
+      .map((one) => one.definition)
+      .find((one) => needs.includes(one.name) || liesInside(definition, one))?.name;
+    if (later === undefined) return;
+    const place = source.indexOf([...path, 'needs'], later) ?? path;
+    const detail = `${name} needs ${later}, which does not come before it`;
+    source.error(
+      'CYCLIC_DEPENDENCY',
+      place,
+      detail,
+      'list the resources in the order of their start',
+    );
+  });
 }

@@ -118,11 +118,11 @@ const actionTimeoutsSchema = z.object({
 });
 export type WrittenTimeouts = z.infer<typeof actionTimeoutsSchema>;
 
+/** The keys that every resource has. Its other keys are the parameters of its type. */
 export const resourceSchema = z.strictObject({
-  name,
+  name: name.optional(),
   type: z.string('expected a resource type, such as disk, filesystem, floating-ip or systemd'),
-  needs: z.array(name).default([]),
-  parameters: z.record(z.string(), z.unknown()).default({}),
+  needs: z.array(name).optional(),
   ...actionTimeoutsSchema.shape,
   'failure-threshold': z.int().min(1).max(1_000).optional(),
 });

@@ -8,6 +8,9 @@ import type { Path } from './fault.ts';
 import type { Source } from './source.ts';
 import { causeAndRemedy, expectation } from './wording.ts';
 
+/** Such a key only holds anchors or notes, as in a Compose file. */
+export const EXTENSION = /^x-/;
+
 /** Returns the parsed value, or reports faults to `source` and returns null. */
 export function readPart<S extends z.ZodType>(
   source: Source,
@@ -15,7 +18,8 @@ export function readPart<S extends z.ZodType>(
   raw: unknown,
   schema: S,
 ): z.output<S> | null {
-  const result = schema.safeParse(raw, { error: expectation });
+  const given = isMap(raw) ? pick(raw, (key) => !EXTENSION.test(key)) : raw;
+  const result = schema.safeParse(given, { error: expectation });
   if (result.success) return result.data;
   const { issues } = result.error;
   const hasUnknownKey = issues.some(({ code }) => code === 'unrecognized_keys');
@@ -57,6 +61,16 @@ export function choice(word: string, known: readonly string[], otherwise: string
   const guess = nearest(word, known);
   if (guess !== null) return `write \`${guess}\` if you meant that, or ${otherwise}`;
   return known.length === 0 ? otherwise : `${otherwise}, or use one of: ${known.join(', ')}`;
+}
+
+export type Raw = Readonly<Record<string, unknown>>;
+
+export function isMap(value: unknown): value is Raw {
+  return typeof value === 'object' && value !== null && !Array.isArray(value);
+}
+
+export function pick(raw: Raw, isWanted: (key: string) => boolean): Raw {
+  return Object.fromEntries(Object.entries(raw).filter(([key]) => isWanted(key)));
 }
 
 /** This function and the next two look into a part that may have failed its schema. */

@@ -1,8 +1,8 @@
 /**
  * Parses a YAML file and remembers the position of each value, so that a fault can say `cluster.yaml:31:18`.
  *
- * It accepts only the YAML 1.2 core schema, in which `no` is a string. It refuses duplicate keys, unknown tags and
- * too many aliases. It does not know what the values mean.
+ * It accepts the YAML 1.2 core schema, in which `no` is a string, and `<<`. It refuses duplicate keys, unknown tags
+ * and too many aliases. It does not know what the values mean.
  */
 import { readFile, stat } from 'node:fs/promises';
 import { type Document, isMap, isNode, isScalar, isSeq, LineCounter, parseDocument } from 'yaml';
@@ -13,7 +13,8 @@ import { subjectAt, syntaxFault } from './wording.ts';
 
 /** A configuration has a few kilobytes. A much larger file was named by mistake. */
 const MAX_FILE_BYTES = 1 << 20;
-const MAX_ALIASES = 64;
+/** A thousand groups may share one anchor. */
+const MAX_ALIASES = 1_024;
 /** The parser compares each key of a map with all keys before it. This allows one map of about 3000 keys. */
 const MAX_KEY_COMPARISONS = 5_000_000;
 
@@ -67,6 +68,7 @@ export class Source {
       version: '1.2',
       uniqueKeys: (a, b) =>
         ++comparisons > MAX_KEY_COMPARISONS || (isScalar(a) && isScalar(b) && a.value === b.value),
+      merge: true,
       stringKeys: true,
       prettyErrors: false,
     });

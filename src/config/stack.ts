@@ -1,23 +1,10 @@
+/** Checks that the layers on the disks of a group fit together. */
 import type { ResourceDefinition } from '../cluster/definition.ts';
 import { MAX_MAP_NAME, ownMapName } from '../linux/disk/map-names.ts';
-import { isWithin } from '../linux/mounts.ts';
-import { LAYERS, mountPointOf, namesBelow } from '../resources/stack/below.ts';
+import { LAYERS, namesBelow } from '../resources/stack/below.ts';
 import type { PlacedResource } from './resources.ts';
 import type { Source } from './source.ts';
 import { Uses } from './uses.ts';
-
-/** Makes each mount need the mounts around it. Otherwise the outer one could come second and hide it. */
-export function withOuterMounts(resources: readonly PlacedResource[]): readonly PlacedResource[] {
-  return resources.map(({ path, definition }) => {
-    const inner = mountPointOf(definition);
-    const around = resources.flatMap(({ definition: other }) => {
-      const outer = mountPointOf(other);
-      return inner && outer && inner !== outer && isWithin(inner, outer) ? [other.name] : [];
-    });
-    const needs = [...new Set([...definition.needs, ...around])];
-    return { path, definition: { ...definition, needs } };
-  });
-}
 
 export function checkStack(
   source: Source,
@@ -28,7 +15,7 @@ export function checkStack(
   for (const { path, definition } of resources) {
     if (definition.type !== 'partition') continue;
     // Partitions share their disk with each other, and with nothing else.
-    uses.claim('disk', String(definition.parameters['disk']), [...path, 'parameters', 'disk']);
+    uses.claim('disk', String(definition.parameters['disk']), [...path, 'disk']);
   }
   for (const placed of resources) {
     const { name, type } = placed.definition;
@@ -54,7 +41,7 @@ function checkPlace(
 ): void {
   const { volume, number, size, uuid } = parameters;
   const reference = type === 'volume-group' ? 'disks' : 'disk';
-  const at = (key: string) => [...path, 'parameters', key];
+  const at = (key: string) => [...path, key];
   const refuse = (key: string, detail: string, remedy: string) =>
     source.error('CONFIG_INVALID', at(key), detail, remedy);
   if (String(below.parameters['device']).startsWith('emulated:')) {
@@ -72,9 +59,9 @@ function checkPlace(
   } else {
     uses.use('DUPLICATE_ADDRESS', 'volume', `${volume} of ${below.name}`, at('volume'));
   }
-  const refusesCopies = parameters['type'] === 'xfs' || parameters['type'] === 'btrfs';
+  const refusesCopies = parameters['fstype'] === 'xfs' || parameters['fstype'] === 'btrfs';
   if (refusesCopies && uuid === undefined && LAYERS.includes(below.type)) {
     const detail = 'a standby cannot read this UUID, so it would overlook a mounted snapshot';
-    source.warn(at('type'), detail, 'add `uuid:` as `blkid` prints it on the owner');
+    source.warn(at('fstype'), detail, 'add `uuid:` as `blkid` prints it on the owner');
   }
 }

@@ -112,9 +112,9 @@ function checkReferences(source: Source): void {
   const known = listAt(source.value, 'volumes').flatMap((raw) => glance(raw).name ?? []);
   listAt(source.value, 'groups').forEach((group, index) => {
     listAt(group, 'resources').forEach((resource, at) => {
-      const name = textAt(valueAt(resource, 'parameters'), 'volume');
+      const name = textAt(resource, 'volume');
       if (glance(resource).type !== 'volume' || name === null || known.includes(name)) return;
-      const path = ['groups', index, 'resources', at, 'parameters', 'volume'];
+      const path = ['groups', index, 'resources', at, 'volume'];
       source.warn(
         path,
         `this file has no volume ${name}`,

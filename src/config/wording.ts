@@ -8,7 +8,8 @@ export function subjectAt(document: Document, path: Path): string {
   const names = path.slice(0, 4).flatMap((part, at) => {
     const kind = /^(member|group|volume|resource)s$/.exec(String(path[at - 1]))?.[1];
     if (kind === undefined || typeof part !== 'number') return [];
-    const name = document.getIn([...path.slice(0, at + 1), 'name']);
+    const value = (key: string) => document.getIn([...path.slice(0, at + 1), key]);
+    const name = value('name') ?? (kind === 'resource' ? value('type') : undefined);
     return `${kind} ${typeof name === 'string' ? name : `number ${part + 1}`}`;
   });
   return names.join(', ');

@@ -20,14 +20,16 @@ import type { ActionTimeouts } from '../resources/manifest.ts';
 import { MANIFESTS } from '../resources/manifests.ts';
 import { asWritten } from '../resources/programs/values.ts';
 import { VOLUME_DISK } from '../resources/types/disk/manifest.ts';
-import { isMap, isPerNode, PER_NODE } from './resources.ts';
+import { needsOf } from './order.ts';
+import { isParameter, isPerNode, PER_NODE } from './resources.ts';
+import { isMap, pick } from './shape.ts';
 
 type Written = Record<string, unknown>;
 
-/** Leaves out policy and timeouts that equal their defaults, unless `defaults` is set. */
+/** Leaves out policy, needs and timeouts that equal their defaults, unless `defaults` is set. */
 export function writtenGroup(definition: GroupDefinition, { defaults = false } = {}) {
   const own = (all: Written, usual: Written): Written => (defaults ? all : unusual(all, usual));
-  const resources = definition.resources.map((resource) => {
+  const resources = definition.resources.map((resource, at) => {
     const { name, type, needs, failureThreshold = DEFAULT_FAILURE_THRESHOLD } = resource;
     const usual = MANIFESTS.get(type)?.timeouts;
     const timeouts = own(
@@ -39,7 +41,8 @@ export function writtenGroup(definition: GroupDefinition, { defaults = false } =
       { 'failure-threshold': failureThreshold },
       { 'failure-threshold': DEFAULT_FAILURE_THRESHOLD },
     );
-    return { name, type, ...own({ needs }, { needs: [] }), ...timeouts, ...threshold, parameters };
+    const order = own({ needs }, { needs: needsOf(resource, definition.resources.slice(0, at)) });
+    return { name, type, ...parameters, ...order, ...timeouts, ...threshold };
   });
   const { group: name, preferred } = definition;
   const policy = own(writtenPolicy(policyOf(definition)), writtenPolicy(DEFAULT_POLICY));
@@ -128,7 +131,8 @@ export function changedValues(before: GroupDefinition, after: GroupDefinition): 
     const [was, is] = [old, now].map((all) => all.find((one) => one.name === name));
     const lines =
       was && is ? differences(was, is) : [`${is ? 'new' : 'removed'}, ${(is ?? was)?.type}`];
-    if (!was || !is) lines.push(...differences(was?.parameters, is?.parameters, ['parameters']));
+    if (!was || !is)
+      lines.push(...differences(was && pick(was, isParameter), is && pick(is, isParameter)));
     return lines.map((line) => `resource ${name}: ${line}`);
   });
   const order = resources.length > 0 ? [] : differences(oldNames, newNames, ['resources']);

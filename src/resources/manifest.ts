@@ -32,7 +32,7 @@ export type Form = {
   readonly schema: z.ZodType<Readonly<Record<string, Parameter | undefined>>>;
   /** Parameters that may be written as `{per-node: {…}}`. What they name is local to a machine. */
   readonly perNode?: readonly string[];
-  /** Parameter → the types of resource that it may name in its group. Each name becomes a `needs`. */
+  /** Parameter → the types of resource that it may name in its group. Default: the last such one before it. */
   readonly refersTo?: Readonly<Record<string, string | readonly string[]>>;
   readonly timeouts: ActionTimeouts;
 };
@@ -47,6 +47,8 @@ export type Manifest = Form & {
    * Default: true, except for the class `application`.
    */
   readonly provesStop?: boolean;
+  /** Set for the types of `service/`. Without its `mountOption`, the program loses acknowledged data. */
+  readonly service?: { readonly mountOption: string | undefined };
   /** Loads the agent's code, which only a daemon needs. Null: the runtime makes this agent. */
   readonly createAgent: ((tools: AgentTools) => Promise<ResourceAgent>) | null;
 };
@@ -66,13 +68,13 @@ export type AgentTools = {
 
 /** The parameters that several types have. */
 export const COMMON_DESCRIPTIONS: Manifest['descriptions'] = {
-  disk: 'The resource that this one lies on.',
+  disk: 'The resource that this one lies on. Default: the nearest one before it.',
   volume: 'The logical volume, if `disk` names a volume group.',
   size: 'For `holdfast disk prepare`: the size of the partition or volume. Default: the rest.',
   uuid: 'A start refuses a partition or file system with another UUID.',
   address: 'The address that clients use. It moves with the group.',
   device: 'The network device. Set either this or `on`.',
-  on: 'The virtual-mac resource to use instead of `device`.',
+  on: 'The virtual-mac resource to use instead of `device`. Default: the nearest one before it.',
   recover: 'A command that runs before each start, and must succeed.',
   user: 'All commands of the application run as this user.',
   environment: 'Environment variables. Put passwords into `environment-file`.',
@@ -83,6 +85,7 @@ export const COMMON_DESCRIPTIONS: Manifest['descriptions'] = {
   tcp: 'The probe connects to this port.',
   http: 'The probe requests this URL.',
   command: 'The probe runs this program, and expects exit status 0.',
+  parameters: 'The settings of the agent or module.',
   table: 'The number of the routing table.',
   'link-grace': 'How long another node must have a link while the owner has none. Default: 5s.',
 };

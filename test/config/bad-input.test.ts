@@ -22,7 +22,7 @@ const replaced: readonly Case[] = [
     'a parameter that nothing reads',
     'identity:',
     'identty:',
-    ['CONFIG_UNKNOWN_KEY groups[0].resources[0].parameters.identty @ identty'],
+    ['CONFIG_UNKNOWN_KEY groups[0].resources[0].identty @ identty'],
   ],
   [
     'a name with a blank',
@@ -71,7 +71,7 @@ const replaced: readonly Case[] = [
     'a floating IP that is the address of a member',
     'address: 192.0.2.10/24',
     'address: 10.1.0.2/24',
-    ['DUPLICATE_ADDRESS groups[0].resources[3].parameters.address @ 10.1.0.2/24'],
+    ['DUPLICATE_ADDRESS groups[0].resources[3].address @ 10.1.0.2/24'],
   ],
   [
     'a member without an address on an interconnect',
@@ -158,13 +158,13 @@ const replaced: readonly Case[] = [
     'a reference that is not defined',
     'disk: disk',
     'disk: ghost',
-    ['UNKNOWN_DEPENDENCY groups[0].resources[1].parameters.disk @ ghost'],
+    ['UNKNOWN_DEPENDENCY groups[0].resources[1].disk @ ghost'],
   ],
   [
     'a reference to a resource of another type',
     'disk: disk',
     'disk: mac',
-    ['UNKNOWN_DEPENDENCY groups[0].resources[1].parameters.disk @ mac'],
+    ['UNKNOWN_DEPENDENCY groups[0].resources[1].disk @ mac'],
   ],
   [
     'a circle of needs',
@@ -174,123 +174,123 @@ const replaced: readonly Case[] = [
   ],
   [
     'an ext2 file system',
-    'type: ext4',
-    'type: ext2',
-    ['NO_JOURNAL groups[0].resources[1].parameters.type @ ext2'],
+    'fstype: ext4',
+    'fstype: ext2',
+    ['NO_JOURNAL groups[0].resources[1].fstype @ ext2'],
   ],
   [
     'a file system that is not supported',
-    'type: ext4',
-    'type: zfs',
-    ['CONFIG_INVALID groups[0].resources[1].parameters.type @ zfs'],
+    'fstype: ext4',
+    'fstype: zfs',
+    ['CONFIG_INVALID groups[0].resources[1].fstype @ zfs'],
   ],
   [
     'a mount without barriers',
     '[noatime]',
     '[noatime, nobarrier]',
-    ['BARRIER_REFUSED groups[0].resources[1].parameters.options[1] @ nobarrier'],
+    ['BARRIER_REFUSED groups[0].resources[1].options[1] @ nobarrier'],
   ],
   [
     'a mount without barriers, written as ext4 also takes it',
     '[noatime]',
     'noatime,barrier=0',
-    ['BARRIER_REFUSED groups[0].resources[1].parameters.options[1] @ noatime'],
+    ['BARRIER_REFUSED groups[0].resources[1].options[1] @ noatime'],
   ],
   [
     'a mount that skips its journal',
     '[noatime]',
     '[noload]',
-    ['NO_JOURNAL groups[0].resources[1].parameters.options[0] @ noload'],
+    ['NO_JOURNAL groups[0].resources[1].options[0] @ noload'],
   ],
   [
     'a mount point that is the root',
     'directory: /srv/ledger',
     'directory: /',
-    ['CONFIG_INVALID groups[0].resources[1].parameters.directory @ /'],
+    ['CONFIG_INVALID groups[0].resources[1].directory @ /'],
   ],
   [
     'a disk called by its device name',
     'naa.6001405000000001',
     '/dev/sda',
-    ['CONFIG_INVALID groups[0].resources[0].parameters.identity @ /dev/sda'],
+    ['CONFIG_INVALID groups[0].resources[0].identity @ /dev/sda'],
   ],
   [
     'a reservation type without a single holder',
     'identity: naa.6001405000000001',
-    'identity: naa.6001405000000001\n          reservation-type: 7',
-    ['CONFIG_INVALID groups[0].resources[0].parameters.reservation-type @ 7'],
+    'identity: naa.6001405000000001\n        reservation-type: 7',
+    ['CONFIG_INVALID groups[0].resources[0].reservation-type @ 7'],
   ],
   [
     'an emulated disk that says not where it answers',
     'identity: naa.6001405000000001',
-    'identity: naa.6001405000000001\n          adapter: emulated',
-    ['CONFIG_INVALID groups[0].resources[0].parameters.device @ identity'],
+    'identity: naa.6001405000000001\n        adapter: emulated',
+    ['CONFIG_INVALID groups[0].resources[0].device @ name'],
   ],
   [
     'a floating IP without a prefix length',
     '192.0.2.10/24',
     '192.0.2.10',
-    ['CONFIG_INVALID groups[0].resources[3].parameters.address @ 192.0.2.10'],
+    ['CONFIG_INVALID groups[0].resources[3].address @ 192.0.2.10'],
   ],
   [
-    'a floating IP that is nowhere',
-    '          on: mac\n',
-    '',
-    ['CONFIG_INVALID groups[0].resources[3].parameters @ address'],
+    'a floating IP in two places',
+    'on: mac',
+    'on: mac\n        device: eth0',
+    ['CONFIG_INVALID groups[0].resources[3] @ name'],
   ],
   [
     'a MAC address of a group of stations',
     '02:00:5e:10:00:01',
     '01:00:5e:10:00:01',
-    ['CONFIG_INVALID groups[0].resources[2].parameters.mac @ "01:00:5e:10:00:01"'],
+    ['CONFIG_INVALID groups[0].resources[2].mac @ "01:00:5e:10:00:01"'],
   ],
   [
     'a device name that the kernel would refuse',
     'node3: enp3s0',
     'node3: a-name-of-17-char',
-    ['CONFIG_INVALID groups[0].resources[2].parameters.parent @ { per-node'],
+    ['CONFIG_INVALID groups[0].resources[2].parent @ { per-node'],
   ],
   [
     'a value that is missing for one node',
     ', node3: enp3s0',
     '',
-    ['CONFIG_INVALID groups[0].resources[2].parameters.parent @ { per-node'],
+    ['CONFIG_INVALID groups[0].resources[2].parent @ { per-node'],
   ],
   [
     'a value for a node that is no member',
     'node3: enp3s0',
     'node3: enp3s0, node4: eth0',
-    ['NODE_NOT_IN_MEMBERS groups[0].resources[2].parameters.parent.per-node.node4 @ node4'],
+    ['NODE_NOT_IN_MEMBERS groups[0].resources[2].parent.per-node.node4 @ node4'],
   ],
   [
     'a value that may not differ between nodes',
     'directory: /srv/ledger',
     'directory: { per-node: { node1: /a, node2: /b, node3: /c } }',
-    ['CONFIG_INVALID groups[0].resources[1].parameters.directory @ { per-node'],
+    ['CONFIG_INVALID groups[0].resources[1].directory @ { per-node'],
   ],
   [
     'an application without a command',
     '[/usr/bin/ledger]',
     '[]',
-    ['CONFIG_INVALID groups[0].resources[4].parameters.command @ ['],
+    ['CONFIG_INVALID groups[0].resources[4].command @ ['],
   ],
   [
     'a variable that the cluster sets itself',
     '{ PORT: 7000 }',
     '{ HOLDFAST_EPOCH: 1 }',
-    ['CONFIG_INVALID groups[0].resources[4].parameters.environment.HOLDFAST_EPOCH @ 1 '],
+    ['CONFIG_INVALID groups[0].resources[4].environment.HOLDFAST_EPOCH @ 1 '],
   ],
   [
     'a readiness probe of no known kind',
     '{ tcp: "192.0.2.10:7000" }',
     '{ ping: "192.0.2.10" }',
-    ['CONFIG_INVALID groups[0].resources[4].parameters.readiness @ { ping'],
+    ['CONFIG_INVALID groups[0].resources[4].readiness @ { ping'],
   ],
   [
     'a readiness probe with a password',
     '{ tcp: "192.0.2.10:7000" }',
     '{ http: "http://ada:pw@192.0.2.10/" }',
-    ['CONFIG_INVALID groups[0].resources[4].parameters.readiness @ { http'],
+    ['CONFIG_INVALID groups[0].resources[4].readiness @ { http'],
   ],
   [
     'a duration in an unknown unit',
@@ -332,22 +332,22 @@ describe('a configuration with one mistake is refused at its place:', () => {
     const group = VALID.slice(VALID.indexOf('  - name: ledger'));
     const text = VALID + group.replace('name: ledger', 'name: second');
     expect(faultsOf(text)).toEqual([
-      'DUPLICATE_ADDRESS groups[1].resources[0].parameters.identity @ naa.6001405000000001',
-      'DUPLICATE_ADDRESS groups[1].resources[1].parameters.directory @ /srv/ledger',
-      'DUPLICATE_ADDRESS groups[1].resources[2].parameters.mac @ "02:00:5e:10:00:01"',
-      'DUPLICATE_ADDRESS groups[1].resources[3].parameters.address @ 192.0.2.10/24',
+      'DUPLICATE_ADDRESS groups[1].resources[0].identity @ naa.6001405000000001',
+      'DUPLICATE_ADDRESS groups[1].resources[1].directory @ /srv/ledger',
+      'DUPLICATE_ADDRESS groups[1].resources[2].mac @ "02:00:5e:10:00:01"',
+      'DUPLICATE_ADDRESS groups[1].resources[3].address @ 192.0.2.10/24',
     ]);
     expect(detailsOf(text)[0]).toBe(
-      'disk naa.6001405000000001 is already used in line 27 (group ledger, resource disk)',
+      'disk naa.6001405000000001 is already used in line 26 (group ledger, resource disk)',
     );
   });
 
   it('a unit that another group uses, in two spellings', () => {
     const group = (name: string, unit: string) =>
-      `  - name: ${name}\n    resources:\n      - { name: app, type: systemd, parameters: { unit: ${unit} } }\n`;
+      `  - name: ${name}\n    resources:\n      - { name: app, type: systemd, unit: ${unit} }\n`;
     const text = VALID + group('second', 'nginx') + group('third', 'nginx.service');
     expect(faultsOf(text)).toEqual([
-      'DUPLICATE_ADDRESS groups[2].resources[0].parameters.unit @ nginx.service ',
+      'DUPLICATE_ADDRESS groups[2].resources[0].unit @ nginx.service ',
     ]);
   });
 
@@ -362,7 +362,7 @@ describe('a configuration with one mistake is refused at its place:', () => {
         .replace('name: address', 'name: address6')
         .replace('192.0.2.10/24', '2001:0DB8:0:0::10/64');
     expect(faultsOf(text)).toEqual([
-      'DUPLICATE_ADDRESS groups[0].resources[5].parameters.address @ 2001:0DB8:0:0::10/64',
+      'DUPLICATE_ADDRESS groups[0].resources[5].address @ 2001:0DB8:0:0::10/64',
     ]);
   });
 
@@ -374,7 +374,7 @@ describe('a configuration with one mistake is refused at its place:', () => {
   it('mistakes in several places are all reported, in the order of the file', () => {
     let text = edited('timeouts: {}', 'timeouts: { detection: 10ms }');
     text = edited('number: 2', 'number: two', text);
-    text = edited('type: ext4', 'type: ext2', text);
+    text = edited('fstype: ext4', 'fstype: ext2', text);
     text = edited('needs: [data, address]', 'needs: [ghost]', text);
     text = edited('command: [/usr/bin/ledger]', 'command: /usr/bin/ledger', text);
     expect(faultsOf(text).map((fault) => fault.split(' ')[0])).toEqual([

@@ -26,33 +26,28 @@ groups:
     resources:
       - name: disk
         type: disk
-        parameters:
-          identity: naa.6001405000000001
+        identity: naa.6001405000000001
       - name: data
         type: filesystem
-        parameters:
-          disk: disk
-          directory: /srv/ledger
-          type: ext4
-          options: [noatime]
+        disk: disk
+        directory: /srv/ledger
+        fstype: ext4
+        options: [noatime]
       - name: mac
         type: virtual-mac
-        parameters:
-          parent: { per-node: { node1: eth0, node2: eth0, node3: enp3s0 } }
-          mac: "02:00:5e:10:00:01"
+        parent: { per-node: { node1: eth0, node2: eth0, node3: enp3s0 } }
+        mac: "02:00:5e:10:00:01"
       - name: address
         type: floating-ip
-        parameters:
-          address: 192.0.2.10/24
-          on: mac
+        address: 192.0.2.10/24
+        on: mac
       - name: app
         type: application
         needs: [data, address]
         start-timeout: 20s
-        parameters:
-          command: [/usr/bin/ledger]
-          environment: { PORT: 7000 }
-          readiness: { tcp: "192.0.2.10:7000" }
+        command: [/usr/bin/ledger]
+        environment: { PORT: 7000 }
+        readiness: { tcp: "192.0.2.10:7000" }
 `;
 
 /** The text with `from` replaced, which must stand in it exactly once unless `all` is said. */

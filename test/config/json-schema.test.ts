@@ -73,7 +73,7 @@ describe('the schema for editors', () => {
 
 describe('config/examples', () => {
   it.each([...MANIFESTS.keys()])('shows the type %s', (type) => {
-    expect(file(`examples/${type}.yaml`)).toContain(` type: ${type}\n`);
+    expect(file(`examples/${type}.yaml`)).toMatch(new RegExp(` type: ${type}[,\\s]`));
   });
 
   it.each(readdirSync(new URL('../../config/examples', import.meta.url)))('%s is valid', (name) => {

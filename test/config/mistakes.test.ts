@@ -8,33 +8,29 @@ import { edited, VALID } from './fixture.ts';
 const NODE = VALID.slice(0, VALID.indexOf('groups:'));
 const DISK = `      - name: db-disk
         type: disk
-        parameters:
-          identity: naa.6001
+        identity: naa.6001
 `;
 const DB = `  - name: db
     preferred: [node1, node2]
     resources:
 ${DISK}      - name: db-data
         type: filesystem
-        parameters:
-          disk: db-disk
-          directory: /var/lib/postgresql
-          type: ext4
-          options: [noatime]
+        disk: db-disk
+        directory: /var/lib/postgresql
+        fstype: ext4
+        options: [noatime]
       - name: db-ip
         type: floating-ip
-        parameters:
-          address: 10.99.3.100/24
-          device: eth3
+        address: 10.99.3.100/24
+        device: eth3
       - name: postgresql
         type: application
         needs: [db-data, db-ip]
-        parameters:
-          command: [postgres, -i]
+        command: [postgres, -i]
 `;
 const WEB = `  - name: web
     resources:
-      - { name: ip, type: floating-ip, parameters: { address: 10.99.3.100/24, device: eth3 } }
+      - { name: ip, type: floating-ip, address: 10.99.3.100/24, device: eth3 }
 `;
 const GROUPS = `groups:\n${DB}`;
 
@@ -45,24 +41,19 @@ const IN_GROUPS = [
   ['too little indentation', ' type: filesystem', 'type: filesystem'],
   ['too much indentation', ' type: filesystem', '  type: filesystem'],
   ['an item out of line', ' - name: db-ip', '- name: db-ip'],
-  ['a tab', '          disk:', '\tdisk:'],
+  ['a tab', '        disk:', '\tdisk:'],
   ['no colon', ' directory:', ' directory'],
   ['no dash', '- name: db-ip', '  name: db-ip'],
   ['an open bracket', '[noatime]', '[noatime'],
   ['an open quote', 'eth3', '"eth3'],
   ['a misspelt key', 'preferred', 'prefered'],
   ['a misspelt parameter', 'options', 'option'],
-  ['a misspelt required parameter', 'device', 'nic'],
+  ["Pacemaker's name for a parameter", 'device', 'nic'],
   ['a misspelt inner key', 'preferred: [node1, node2]', 'restarts: { cont: 1, within: 1s }'],
   ['an unknown phase', 'preferred: [node1, node2]', 'budgets: { totl: 1s }'],
-  [
-    'parameters that are not indented',
-    '  address: 10.99.3.100/24\n  ',
-    'address: 10.99.3.100/24\n',
-  ],
+  ['parameters in a block of their own', 'device: eth3', 'parameters: { device: eth3 }'],
   ['one address in two groups', DB, DB + WEB],
   ['no disk for the file system', DISK, ''],
-  ['no network device', '          device: eth3\n', ''],
   ["Pacemaker's name for an address", 'floating-ip', 'IPaddr2'],
   ["Pacemaker's name for a unit", 'application', 'service'],
   ['a device name as identity', 'naa.6001', '/dev/sdb'],
@@ -107,8 +98,7 @@ describe('one mistake gives one message', () => {
   it.each([
     ['a misspelt key', /(?<=[a-z]):(?=\s)/g, 'x:'],
     ['a tab', /^ +/gm, '\t'],
-    // The only key of a block may have any indentation.
-    ['one space less', /^ (?! *identity)/gm, ''],
+    ['one space less', /^ /gm, ''],
     ['a value of the wrong kind', /(?<=: )\S.*/g, '[[]]'],
   ])('at any place of a file: %s', (_name, pattern, to) => {
     for (const { index, 0: from } of VALID.matchAll(pattern)) {
@@ -130,14 +120,13 @@ it('a group without a disk gets a warning, until it has a power-fence', () => {
   expect(said(checkGroupsFile('f', `groups:\n${WEB}`, null))).toEqual([
     'group web | group web has no disk, so no storage can shut out a frozen node | add a `power-fence`, or accept it',
   ]);
-  const power =
-    '{ name: p, type: power-fence, parameters: { devices: [{ node: a, program: /x }] } }';
+  const power = '{ name: p, type: power-fence, devices: [{ node: a, program: /x }] }';
   expect(said(checkGroupsFile('f', `groups:\n${WEB}      - ${power}`, null))).toEqual([]);
 });
 
 it('a group with two power-fences is refused', () => {
   const power = (name: string) =>
-    `      - { name: ${name}, type: power-fence, parameters: { devices: [{ node: a, program: /x }] } }\n`;
+    `      - { name: ${name}, type: power-fence, devices: [{ node: a, program: /x }] }\n`;
   const told = said(checkGroupsFile('f', `groups:\n${WEB}${power('p')}${power('q')}`, null));
   expect(told).toEqual([expect.stringContaining('type power-fence is already used')]);
 });

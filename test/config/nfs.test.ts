@@ -9,9 +9,9 @@ const EXAMPLE = readFileSync(
 );
 
 it.each([
-  ['needs: [data]', 'needs: []', 'server must start after data'],
-  ['needs: [server]', 'needs: [data]', 'export must start after server'],
-  ['needs: [export]', 'needs: [server]', 'address must start after export'],
+  ['type: nfs-server', '$&\n        needs: []', 'server must start after filesystem'],
+  ['type: nfs-export', '$&\n        needs: [filesystem]', 'export must start after nfs-server'],
+  ['type: floating-ip', '$&\n        needs: [nfs-server]', 'ip must start after nfs-export'],
   ['/srv/share/server', '/var/lib/nfs', '/var/lib/nfs would not move'],
   ['/srv/share/files', '/srv/share', 'clients could change /srv/share/server'],
   ['192.0.2.10/24', '192.0.2.11/24', 'no floating-ip 192.0.2.10'],

@@ -75,15 +75,15 @@ describe('a configuration that is valid but weak is told so:', () => {
   });
 
   it('a group without a disk, and a disk that forgets its reservations', () => {
-    const app = '{ name: a, type: application, parameters: { command: [x] } }';
+    const app = '{ name: a, type: application, command: [x] }';
     const none = `${VALID}  - name: web\n    resources: [${app}]\n`;
     expect(faultsOf(none, 'warning')).toEqual(['CONFIG_UNWISE groups[1] @ name']);
     const volatile = edited(
       'identity: naa.6001405000000001',
-      'identity: naa.6001405000000001\n          volatile-reservations: true',
+      'identity: naa.6001405000000001\n        volatile-reservations: true',
     );
     expect(faultsOf(volatile, 'warning')).toEqual([
-      'CONFIG_UNWISE groups[0].resources[0].parameters.volatile-reservations @ true',
+      'CONFIG_UNWISE groups[0].resources[0].volatile-reservations @ true',
     ]);
   });
 });

@@ -68,7 +68,7 @@ describe('`disk-timeout` and `failure-threshold`', () => {
   - name: a
     disk-timeout: ${timeout}
     resources:
-      - { name: one, type: steps, failure-threshold: ${threshold}, parameters: { start: [/bin/true] } }
+      - { name: one, type: steps, failure-threshold: ${threshold}, start: [/bin/true] }
 `);
 
   test('are committed and shown as they were written', () => {
@@ -127,7 +127,7 @@ test('an excluded node needs no per-node value', () => {
   - name: web
     ${rule}
     resources:
-      - {name: mac, type: virtual-mac, parameters: {parent: {per-node: {node1: eth0, node2: eth1}}}}`;
+      - {name: mac, type: virtual-mac, parent: {per-node: {node1: eth0, node2: eth1}}}`;
   expect(read(file('never: [node3]')).wanted?.groups).toHaveLength(1);
   expect(read(file('never: [node2]')).wanted).toBeNull();
 });
@@ -137,7 +137,7 @@ test.each([
   ['only: [node1, node2]', false],
   ['priority: 0', false],
 ])('a second group with %s may use the unit of a group on node1: %s', (rule, isAccepted) => {
-  const unit = 'resources: [{name: web, type: systemd, parameters: {unit: nginx}}]';
+  const unit = 'resources: [{name: web, type: systemd, unit: nginx}]';
   const { wanted } = read(
     `groups: [{name: a, only: [node1], ${unit}}, {name: b, ${rule}, ${unit}}]`,
   );

@@ -16,7 +16,7 @@ const atSocket = (...[type, parameters]: Case) =>
 
 function inFile(type: string, parameters: object): string {
   const text = JSON.stringify({
-    groups: [{ name: 'g', resources: [{ name: 'r', type, parameters }] }],
+    groups: [{ name: 'g', resources: [{ name: 'r', type, ...parameters }] }],
   });
   const { wanted, faults } = checkGroupsFile('g.yaml', text, ['n1', 'n2']);
   return `${wanted === null ? 'refused' : 'accepted'} ${JSON.stringify(faults)}`;
@@ -32,7 +32,11 @@ it.each<Case>([
   ['application', { command: [''] }, 'first word'],
   ['application', { command: ['echo', 'a\0b'] }, 'zero byte'],
   ['systemd', { unit: 'postgresql@.service' }, 'template'],
-  ['disk', { identity: 'naa.1', adapter: 'multipath' }, 'multipath map needs'],
+  [
+    'disk',
+    { identity: 'naa.1', adapter: 'multipath', 'reservation-type': 1 },
+    'multipath map needs',
+  ],
   ['nfs-export', { ...EXPORT, options: ['rw,noatime', 'fsid=1'] }, 'noatime'],
   ['nfs-export', { ...EXPORT, options: ['fsid=share'] }, 'fsid=share'],
   ['nfs-export', { ...EXPORT, clients: ['*(rw)'] }, 'without options'],

@@ -3,12 +3,12 @@ import { checkGroupsFile } from '../../src/config/groups-file.ts';
 import { hasStem, mapName } from '../../src/linux/disk/map-names.ts';
 import { planStack } from '../../src/resources/stack/prepare.ts';
 
-const one = (name: string, type: string, parameters: object) => ({ name, type, parameters });
+const one = (name: string, type: string, parameters: object) => ({ name, type, ...parameters });
 const disk = (device: string) => one('b', 'disk', { identity: 'naa.2', device });
-const pool = one('pool', 'volume-group', { name: 'shop', disks: ['a'] });
+const pool = one('pool', 'volume-group', { vgname: 'shop', disks: ['a'] });
 const part = (name: string) => one(name, 'partition', { disk: 'a', number: 1 });
 const mount = (name: string, more: object = {}) =>
-  one(name, 'filesystem', { disk: 'a', type: 'ext4', directory: `/srv/${name}`, ...more });
+  one(name, 'filesystem', { disk: 'a', fstype: 'ext4', directory: `/srv/${name}`, ...more });
 const volume = (name: string, more: object = {}) =>
   mount(name, { disk: 'pool', volume: name, ...more });
 const bind = (more: object) => one('bind', 'bind', { filesystem: 'x', directory: '/www', ...more });
@@ -38,7 +38,7 @@ describe('the check of a storage stack', () => {
     ['a file system over a volume group', [pool, mount('x')], 'already used'],
     [
       'an unknown disk',
-      [one('v', 'volume-group', { name: 'v', disks: ['a', 'z'] })],
+      [one('v', 'volume-group', { vgname: 'v', disks: ['a', 'z'] })],
       'no resource z',
     ],
     ['LUKS without a key', [one('l', 'luks', { disk: 'a' })], 'key-file'],
@@ -61,7 +61,7 @@ describe('the check of a storage stack', () => {
   ])('accepts the device %s', (device) => expect(check(disk(device)).faults).toEqual([]));
 
   it('asks for the UUID of an XFS that a standby cannot read', () => {
-    expect(check(pool, volume('x', { type: 'xfs' })).faults).toMatchObject([
+    expect(check(pool, volume('x', { fstype: 'xfs' })).faults).toMatchObject([
       { severity: 'warning' },
     ]);
   });
@@ -69,17 +69,17 @@ describe('the check of a storage stack', () => {
   it('makes an inner mount wait for the outer one', () => {
     const { resources } = check(
       pool,
-      volume('log', { directory: '/srv/x/log' }),
       volume('x'),
+      volume('log', { directory: '/srv/x/log' }),
       volume('xy'),
     );
-    expect(resources.map(({ needs }) => needs.join())).toEqual(['', 'a', 'pool,x', 'pool', 'pool']);
+    expect(resources.map(({ needs }) => needs.join())).toEqual(['', 'a', 'pool', 'pool,x', 'pool']);
   });
 });
 
 describe('the plan of `disk prepare`', () => {
   it('goes from the bottom up, gives the rest away last, and spares a bare disk', () => {
-    const { resources } = check(volume('x'), volume('y', { size: '1GiB' }), pool, disk('/dev/sdb'));
+    const { resources } = check(pool, volume('x'), volume('y', { size: '1GiB' }), disk('/dev/sdb'));
     expect(planStack(resources).map(({ makes }) => makes)).toEqual([
       'overwrite naa.1',
       'volume group shop on a, with y (1GiB), x (the rest)',

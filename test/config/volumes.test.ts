@@ -53,7 +53,7 @@ describe('a file with a volume', () => {
     ['volumes:', 'delete: [shared]\nvolumes:', 'deletes volume shared'],
     [
       'resources:',
-      `resources:\n      - {name: d, type: disk, parameters: {identity: ${DISK}}}`,
+      `resources:\n      - {name: d, type: disk, identity: ${DISK}}`,
       'group downloads use the same disk',
     ],
   ])('gives one fault if %j becomes %j', (right, wrong, said) => {

@@ -321,12 +321,12 @@ describe('groups as they are to be', () => {
   test('apply shows changed values, but the log and the text of the history do not', async () => {
     const before = await calmOf(cluster);
     const wanted = parse((await on(bystander, 'show', GROUP)).stdout);
-    const { parameters } = wanted.groups[0].resources.find(
+    const server = wanted.groups[0].resources.find(
       ({ name }: { name: string }) => name === 'server',
     );
     // A value for another node does not interrupt the owner.
     const other = NODES.find((node) => node !== before.owner) ?? '';
-    parameters.recover = { 'per-node': { [other]: ['true', 'open-sesame'] } };
+    server.recover = { 'per-node': { [other]: ['true', 'open-sesame'] } };
     writeFileSync(file, stringify(wanted));
     const { status, stdout } = await on(bystander, 'apply', '-f', file);
     expect(status).toBe(EXIT.ok);

@@ -1,12 +1,12 @@
-/** The monitor of the PostgreSQL recipe tells a busy database from a broken one. */
+/** The monitor of PostgreSQL tells a busy database from a broken one. */
 import { appendFileSync, readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { postgresql } from '../../src/operator/cli/recipes/postgresql.ts';
+import { service as postgresql } from '../../src/resources/types/postgresql/service.ts';
 import { POSTGRESQL } from '../tools/sandbox/needs.ts';
 import { provide } from '../tools/sandbox/packages.ts';
 import { until } from '../tools/until.ts';
 import { AS_POSTGRES } from './support/database.ts';
-import { runRecipe } from './support/recipe-run.ts';
+import { runService } from './support/service-run.ts';
 import { must, works } from './support/shell.ts';
 
 provide(POSTGRESQL);
@@ -15,15 +15,15 @@ provide(POSTGRESQL);
 const IMPATIENT = { startTimeoutMs: 0 };
 
 async function database() {
-  const service = await runRecipe(postgresql);
+  const service = await runService('postgresql', postgresql);
   const data = `${service.directory}/data`;
-  const psql = `${AS_POSTGRES.join(' ')} ${service.run}/bin/psql -Xh ${service.run}/socket`;
+  const psql = `${AS_POSTGRES.join(' ')} ${service.run}+bin/psql -Xh ${service.run}`;
   const postmaster = () => readFileSync(`${data}/postmaster.pid`, 'utf8').split('\n')[0] ?? '';
   const child = (title: string) => must('pgrep', '-P', postmaster(), '-f', title).trim();
   return { ...service, data, psql, postmaster, child };
 }
 
-describe('the recipe for PostgreSQL', { timeout: 120_000 }, () => {
+describe('the type postgresql', { timeout: 120_000 }, () => {
   it('is only degraded while clients hold all connections, however long that lasts', async () => {
     const { data, psql, act, client, complaint } = await database();
     await act('stop');
@@ -57,6 +57,21 @@ describe('the recipe for PostgreSQL', { timeout: 120_000 }, () => {
     must('sh', '-c', `exec > ${gate}; mv ${directory}/kept ${gate}; cat ${gate}`);
     await until(async () => (await act('monitor')).status === 0, { what: 'it has recovered' });
     expect(postmaster()).toBe(before);
+  });
+
+  it("starts on another node's files and lock, and names a version that is missing", async () => {
+    const { data, psql, act } = await database();
+    must('sh', '-c', `${psql} -c 'create table kept as select 42'`);
+    await act('kill');
+    must('sh', '-c', `sed -i 1c1 ${data}/postmaster.pid; chown -R 4242 ${data}`);
+    expect(await act('start')).toMatchObject({ status: 0 });
+    expect(must('sh', '-c', `${psql} -Atc 'table kept'`).trim()).toBe('42');
+    await act('stop');
+    must('sh', '-c', `echo 99 > ${data}/PG_VERSION`);
+    expect(await act('start')).toMatchObject({
+      status: 5,
+      detail: expect.stringContaining('postgres 99'),
+    });
   });
 
   it('is only degraded on a full disk', async () => {

@@ -1,10 +1,10 @@
-/** The monitors of the recipes for MariaDB and Redis tell a busy server from a broken one. */
+/** The monitors of MariaDB and Redis tell a busy server from a broken one. */
 import { appendFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { mariadb } from '../../src/operator/cli/recipes/mariadb.ts';
-import { redis } from '../../src/operator/cli/recipes/redis.ts';
+import { service as mariadb } from '../../src/resources/types/mariadb/service.ts';
+import { service as redis } from '../../src/resources/types/redis/service.ts';
 import { provide } from '../tools/sandbox/packages.ts';
-import { runRecipe } from './support/recipe-run.ts';
+import { runService } from './support/service-run.ts';
 
 provide({ mariadbd: 'mariadb-server', 'redis-server': 'redis-server' });
 
@@ -12,7 +12,7 @@ provide({ mariadbd: 'mariadb-server', 'redis-server': 'redis-server' });
 const IMPATIENT = { startTimeoutMs: 0 };
 
 async function redisWith(setting: string) {
-  const service = await runRecipe(redis);
+  const service = await runService('redis', redis);
   await service.act('stop');
   appendFileSync(`${service.directory}/data/redis.conf`, `${setting}\n`);
   await service.act('start');
@@ -21,9 +21,9 @@ async function redisWith(setting: string) {
 }
 
 it('MariaDB is busy while root holds all connections, and suspect if it also writes nothing', async () => {
-  const { directory, run, act, client, complaint } = await runRecipe(mariadb);
+  const { directory, run, act, client, complaint } = await runService('mariadb', mariadb);
   await act('stop');
-  appendFileSync(`${directory}/my.cnf`, 'max-connections=10\n');
+  appendFileSync(`${directory}/data/my.cnf`, 'max-connections=10\n');
   await act('start');
   const session = `mariadb --no-defaults -S ${run}/socket`;
   for (let count = 0; count < 11; count++) client(session);
@@ -36,7 +36,7 @@ it('Redis is only degraded while it has too many clients', async () => {
   client(`${cli} blpop nothing 0`);
   expect(await complaint()).toMatchObject({
     status: 190,
-    detail: 'status 190: max number of clients',
+    detail: 'max number of clients',
   });
 });
 

@@ -26,7 +26,7 @@ function nodeWith(file: string, text: string) {
   const disk = { ...createDiskAgent({ initiator: 'node1' }), preflight: async () => OK };
   const agent = withBootPreflight(disk, { clock, log: () => {}, etc });
   const resources = text.includes('shop')
-    ? [DISK, resource('volume-group', { name: 'shop' })]
+    ? [DISK, resource('volume-group', { vgname: 'shop' })]
     : PLAIN;
   return { etc, time, preflight: () => agent.preflight(DISK, contextOf({ resources })) };
 }

@@ -11,7 +11,7 @@ import { floatingIpSchema } from '../../src/resources/types/floating-ip/manifest
 import { ocfSchema } from '../../src/resources/types/ocf/manifest.ts';
 import { contextOf, resource } from './support/definitions.ts';
 
-const mount = { disk: 'disk', directory: '/srv', type: 'xfs' };
+const mount = { disk: 'disk', directory: '/srv', fstype: 'xfs' };
 
 it.each([
   [{ command: ['x'], environment: { A: 'b=c', N: 1, E: '' } }, applicationSchema],

@@ -1,6 +1,7 @@
 /** `npm run generate`: writes the schema for editors and the reference page from the list of resource types. */
 import { writeFileSync } from 'node:fs';
 import { configJsonSchema } from '../../src/config/json-schema.ts';
+import { isParameter } from '../../src/config/resources.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
 import { writtenDuration } from '../../src/lib/duration.ts';
 import { MANIFESTS } from '../../src/resources/manifests.ts';
@@ -31,14 +32,16 @@ export function referencePage(): string {
 
 function section(resource: Schema): string {
   const type = String(resource.properties?.['type']?.const);
-  const { properties = {}, required } = resource.properties?.['parameters'] ?? {};
+  const { properties = {}, required } = resource;
   const { summary, perNode, timeouts } = assertDefined(MANIFESTS.get(type), type);
-  const rows = Object.entries(properties).map(([key, one]) => {
-    const name = required?.includes(key) ? `**\`${key}\`**` : `\`${key}\``;
-    const values = (one.anyOf?.[0] ?? one).enum?.join(', ');
-    const meaning = `${one.description}${values ? ` Values: ${values}.` : ''}`;
-    return `| ${name}${perNode?.includes(key) ? '†' : ''} | ${meaning} |`;
-  });
+  const rows = Object.entries(properties)
+    .filter(([key]) => isParameter(key))
+    .map(([key, one]) => {
+      const name = required?.includes(key) ? `**\`${key}\`**` : `\`${key}\``;
+      const values = (one.anyOf?.[0] ?? one).enum?.join(', ');
+      const meaning = `${one.description}${values ? ` Values: ${values}.` : ''}`;
+      return `| ${name}${perNode?.includes(key) ? '†' : ''} | ${meaning} |`;
+    });
   const defaults = Object.entries(timeouts).map(([key, ms]) => {
     return `\`${key.slice(0, -2).replace(/[A-Z]/, '-$&').toLowerCase()}: ${writtenDuration(ms)}\``;
   });

@@ -188,7 +188,7 @@ export async function addressState(device: string, address: string): Promise<Add
   const all = await addressQueries[family].ask();
   // The callers that shared the list share this query too.
   const found = await findLink(device);
-  return found === null ? 'absent' : (all.get(placeOf(found.index, bytes)) ?? 'absent');
+  return found === null ? 'absent' : (all.get(placeOf(found.index, bytes))?.state ?? 'absent');
 }
 
 /** Whether any device of this machine has the address. */
@@ -197,6 +197,27 @@ export async function hasAddress(address: string): Promise<boolean> {
   const ending = placeOf('', bytes);
   const all = await addressQueries[family].ask();
   return [...all.keys()].some((place) => place.endsWith(ending));
+}
+
+/** The device that has the address, or else an address of its own in the narrowest network around it. Null: none. */
+export async function deviceFor(address: string): Promise<string | null> {
+  const { family, bytes } = parseAddress(address);
+  const all = [...(await addressQueries[family].ask()).values()];
+  const around = all.filter(
+    (one) => !one.isFloating && haveOnePrefix(one.bytes, bytes, one.prefix),
+  );
+  const found =
+    all.find((one) => one.bytes.equals(bytes)) ?? around.sort((a, b) => b.prefix - a.prefix)[0];
+  if (found === undefined) return null;
+  const answer = await ask({ type: RTM_GETLINK, flags: 0, body: linkHeader(found.index, 0, 0) });
+  if (answer.refusal === 'ENODEV') return null;
+  return accept(answer, { look: address }).messages.map(decodeLink)[0]?.name ?? null;
+}
+
+function haveOnePrefix(one: Uint8Array, other: Uint8Array, bits: number): boolean {
+  return one.every(
+    (byte, at) => (byte ^ (other[at] ?? 0)) >> Math.min(8, Math.max(0, 8 * at + 8 - bits)) === 0,
+  );
 }
 
 const addressQueries = {
@@ -211,7 +232,7 @@ const addressQueries = {
 };
 
 /** All addresses of one family, by device and address. */
-async function readAddresses(family: 4 | 6): Promise<ReadonlyMap<string, AddressState>> {
+async function readAddresses(family: 4 | 6) {
   const body = Buffer.alloc(8);
   body.writeUInt8(familyNumber({ family }), 0);
   const answer = accept(await ask({ type: RTM_GETADDR, flags: NLM_F_DUMP, body }), {
@@ -224,7 +245,10 @@ async function readAddresses(family: 4 | 6): Promise<ReadonlyMap<string, Address
     if (!isFloating && network !== null && !firstOwn.has(network)) firstOwn.set(network, at);
   }
   return new Map(
-    all.map((one, at) => [one.place, at < (firstOwn.get(one.network) ?? 0) ? 'ahead' : one.state]),
+    all.map((one, at) => {
+      const state: AddressState = at < (firstOwn.get(one.network) ?? 0) ? 'ahead' : one.state;
+      return [one.place, { ...one, state }] as const;
+    }),
   );
 }
 
@@ -234,6 +258,7 @@ function decodeAddress(message: Buffer) {
   const flags = found.get(IFA_FLAGS)?.readUInt32LE(0) ?? 0;
   const [prefix, index] = [message.readUInt8(1), message.readUInt32LE(4)];
   return {
+    ...{ index, bytes, prefix },
     place: placeOf(index, bytes),
     state: (flags & IFA_F_DADFAILED) === 0 ? 'usable' : 'duplicate',
     isFloating: found.get(IFA_RT_PRIORITY)?.readUInt32LE(0) === LAST_METRIC,

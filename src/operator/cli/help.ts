@@ -38,10 +38,10 @@ Give a machine its new address first, and take the old one away afterwards.`,
   show: `Leaves out timeouts and policy that have their default values. To change a group:
 
   holdfast show db > db.yaml && editor db.yaml && holdfast apply -f db.yaml`,
-  recipe: `The file has a disk, a file system, a floating address and the service, with a monitor and with the
-settings that keep acknowledged data. On a terminal the command asks for missing values.
+  recipe: `The file has a disk, a file system, a floating address and the service.
+On a terminal the command asks for missing values.
 
-  holdfast recipe redis --disk naa.6001405… --address 192.0.2.10/24 --device eth0`,
+  holdfast recipe redis --disk naa.6001405… --address 192.0.2.10/24 > redis.yaml`,
   import: `Reads cib.xml, or the output of \`pcs cluster cib\` or \`crm configure show\`; - means stdin.
 It lists what has no equal, and what to use instead. It never overwrites a file.
 

@@ -197,25 +197,21 @@ function addRecipe(program: Command, act: Act): void {
   const engines = ['podman', 'docker', 'containerd'];
   program
     .command('recipe [name]')
-    .description('write the file of a group for a common service; or list the recipes')
+    .description('print the file of a group for a common service; or list the recipes')
     .option('--disk <identity>', 'the shared disk, such as naa.6001405…')
     .option('--address <ip/prefix>', "a free address in the clients' network")
-    .option('--device <device>', "the nodes' device in that network")
-    .option('--virtual-mac', 'move a MAC address too (default: if a trial on the device succeeds)')
+    .option('--device <device>', "the nodes' device (default: the one in that network)")
+    .option('--virtual-mac', 'move a MAC address too (default: if a trial on --device succeeds)')
     .option('--no-virtual-mac', 'put the address on the device itself, and send no trial')
     .option('--group <name>', "the name of the group (default: the recipe's name)")
     .option('--directory <path>', 'the mount point (default: /srv/GROUP)')
-    .addOption(
-      new Option('--filesystem <type>', 'its type').choices(['ext4', 'xfs']).default('ext4'),
-    )
     .option('--image <image>', 'container: its image')
     .addOption(
       new Option('--engine <engine>', 'container: its engine').choices(engines).default('podman'),
     )
     .option('--port <port>', 'container: the TCP port on which it answers', integer(1, 65_535), 80)
     .option('--volume <path>', 'container: where it keeps its data', '/data')
-    .option('-o, --output <file>', 'the file to write; - means stdout', 'groups.yaml')
-    .action(act(() => import('./recipes/command.ts'), 'recipe'));
+    .action(act(() => import('./recipe.ts'), 'recipe'));
 }
 
 function addModes(program: Command, act: Act): void {

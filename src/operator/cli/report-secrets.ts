@@ -1,11 +1,13 @@
 /** Keeps secrets out of `holdfast report`: first where they are defined, then where a message quotes them. */
+import { isParameter } from '../../config/resources.ts';
+import { isMap, pick } from '../../config/shape.ts';
 import { formsOf, HIDDEN, hideWords } from '../../lib/secrets.ts';
 
 /** Any value below these keys may be a password. */
-const PRIVATE = /^(parameters|webhook|command)$|secret|password|token/;
+const PRIVATE = /^(parameters|webhook|command)$|^x-|secret|password|token/;
 /** These parameters name parts of a machine. A log would be useless without them. */
 const HARMLESS =
-  /^(address|device|directory|disks?|identity|type|unit|agent|parent|on|user|volume|filesystem)(@|$)/;
+  /^(address|device|directory|disks?|identity|name|type|fstype|vgname|port|unit|agent|parent|on|user|volume|filesystem)(@|$)/;
 const FREE_TEXT = /^(detail|why|text|line|cause)$/;
 
 export class Secrets {
@@ -14,6 +16,18 @@ export class Secrets {
   /** Returns the value as JSON without its private values, and remembers those. */
   hide(value: unknown): string {
     return JSON.stringify(value, (key, one) => (PRIVATE.test(key) ? this.#hidden(one, key) : one));
+  }
+
+  /** The same for a configuration, in which the parameters of a resource stand beside its other keys. */
+  hideInFile(file: unknown): string {
+    const apart = (one: unknown) =>
+      isMap(one)
+        ? { ...pick(one, (key) => !isParameter(key)), parameters: pick(one, isParameter) }
+        : one;
+    const nested = JSON.stringify(file, (key, value) =>
+      key === 'resources' && Array.isArray(value) ? value.map(apart) : value,
+    );
+    return this.hide(JSON.parse(nested));
   }
 
   /** Replaces each remembered word. In JSON it changes only free text, so that the names of groups and nodes stay. */

@@ -94,7 +94,8 @@ async function collect({ client }: CommandContext, folder: string, options: Repo
     node ??= answer?.answeredBy;
     texts.set(name, answer && secrets.hide(answer));
   }
-  const written = async () => secrets.hide(parse(await readFile(options.config, 'utf8')));
+  const written = async () =>
+    secrets.hideInFile(parse(await readFile(options.config, 'utf8'), { merge: true }));
   texts.set('configuration.json', await attempt('configuration.json', written));
   for (const [name, argv] of Object.entries(COMMANDS))
     texts.set(name, await attempt(name, () => outputOf(argv)));

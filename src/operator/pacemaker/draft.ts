@@ -4,9 +4,10 @@ import type { Cib, Primitive } from './cib.ts';
 import type { Constraint } from './constraints.ts';
 import { type FenceEntry, fenceEntries } from './fence-devices.ts';
 import { Layout, type Unit } from './layout.ts';
-import { isFenceDevice, type Note } from './no-equal.ts';
+import { DISK_FENCE, isFenceDevice, type Note, typeOf } from './no-equal.ts';
+import { ordered } from './order.ts';
 import { capacityOf, limitsOf, placementOf, rankedNodes } from './policy.ts';
-import type { Translation } from './resources.ts';
+import { diskOf, disksOf, type Translation } from './resources.ts';
 import {
   Blank,
   nameFor,
@@ -55,7 +56,7 @@ export class Draft {
   }
 
   /** The primitives that caused the value at this place of the file. */
-  originOf([, groupIndex, key, index, , , deviceIndex]: Path): readonly Primitive[] {
+  originOf([, groupIndex, key, index, , deviceIndex]: Path): readonly Primitive[] {
     const { unit = [], group } = this.#groups[Number(groupIndex)] ?? {};
     const resource = key === 'resources' ? group?.resources[Number(index)] : undefined;
     if (resource?.type === POWER) return [this.#fence[Number(deviceIndex)]?.primitive ?? []].flat();
@@ -78,14 +79,14 @@ export class Draft {
         name: nameFor(`${name}-${node}`),
         only: [node],
         ...limits,
-        resources,
+        resources: ordered(resources),
       }));
     }
     const [after, apart] = [this.#layout.after, this.#layout.apart].map((all) =>
       unlessEmpty([...(all.get(unit) ?? [])].map(nameOf)),
     );
     const policy = { ...placementOf(cib, constraints, unit), after, apart, ...limits };
-    return [{ name, ...policy, resources: this.#fenced(resources) }];
+    return [{ name, ...policy, resources: ordered(this.#fenced(this.#withDisks(resources))) }];
   }
 
   /** A disk or volume group that several primitives yield is written once. */
@@ -116,9 +117,29 @@ export class Draft {
       {
         name: nameFor(primitive.id),
         type,
-        parameters: new Blank('its parameters', { agent: 'any' }),
+        agent: new Blank('its parameters, in place of this key', 'any'),
       },
     ];
+  }
+
+  /** Keeps the fence of `fence_scsi`. Pacemaker does not say which of several groups uses which of its disks. */
+  #withDisks(resources: readonly WrittenResource[]): readonly WrittenResource[] {
+    const fences = this.#input.cib.primitives.filter((one) => DISK_FENCE.test(typeOf(one)));
+    if (fences.length === 0) return resources;
+    const isIn = (all: readonly WrittenResource[], disk: WrittenResource) =>
+      all.some((one) => one.name === disk.name || one['identity'] === disk['identity']);
+    const known = this.#layout.units.flat().flatMap((one) => this.#stackOf(one));
+    const left = fences
+      .flatMap(disksOf)
+      .filter((disk, at, all) => !isIn([...known, ...all.slice(0, at)], disk));
+    const own = resources.filter(({ type }) => type === 'disk');
+    // The operator must look at these disks anyway.
+    if (own.some((disk) => disk['identity'] instanceof Blank)) return resources;
+    if (left.length === 0 && own.length > 0) return resources;
+    const moving = this.#layout.units.filter((unit) => unit[0]?.within !== 'clone');
+    if (left.length > 0 && moving.length === 1) return [...left, ...resources];
+    const what = `a disk of ${fences[0]?.id} that this group uses; add the others, or delete this resource`;
+    return [diskOf('fenced-disk', new Blank(what, `of-${resources.at(-1)?.name}`)), ...resources];
   }
 
   /** A disk fences its group. Any other group gets the fence devices. */
@@ -130,10 +151,7 @@ export class Draft {
       action: action === 'reboot' ? action : 'off',
       devices: this.#fence.map(({ written }) => written),
     };
-    return [
-      { name: POWER, type: POWER, parameters },
-      ...resources.map((one) => ({ ...one, needs: one.needs ?? [POWER] })),
-    ];
+    return [{ name: POWER, type: POWER, ...parameters }, ...resources];
   }
 
   /** In an opt-in cluster, a resource without a location runs nowhere. An empty `only` cannot say that. */

@@ -10,6 +10,8 @@ const NO_REPLICATION =
 const ONE_WRITER =
   'Only one node uses a disk. Mount it in one group, and share it with `nfs-export`.';
 
+export const DISK_FENCE = /^fence_(scsi|mpath)$/;
+
 /** By the last part of the agent's name. */
 const AGENTS = [
   [/^drbd$/, NO_REPLICATION],
@@ -21,13 +23,11 @@ const AGENTS = [
     'Nodes have no attributes. Use `only`, `never` and `capacity`.',
   ],
   [/^(ClusterMon|MailTo)$/, "Use `notifications:` in the node's file."],
-  [
-    /^(fence_(scsi|mpath)|sfex|sg_persist|mpathpersist|scsi2reservation)$/,
-    'Every `disk` is fenced by a reservation.',
-  ],
+  [DISK_FENCE, 'A `disk` resource does its work. Check that each group has all its disks.'],
+  [/^(sfex|sg_persist|mpathpersist|scsi2reservation)$/, 'Every `disk` is fenced by a reservation.'],
   [
     /^(fence_(sbd|watchdog)|external\/sbd)$/,
-    "Every `disk` is fenced. For the reset, set `watchdog:` in the node's file.",
+    "Give each group a `disk` or a `power-fence`. For the reset, set `watchdog:` in the node's file.",
   ],
   [/^fence_kdump$/, 'A `disk` is fenced without a reset, so a crash dump can finish.'],
   [/^iscsi$/, 'Log in to the storage on every node at boot. A standby node must see the disk.'],

@@ -53,23 +53,17 @@ export function translatePrimitive(primitive: Primitive, around: Surroundings): 
       stop: [script, 'stop'],
       readiness: { command: [script, 'status'] },
     };
-    return translation(
-      { name, type: 'application', ...timeouts, parameters: commands },
-      parameters,
-    );
+    return translation({ name, type: 'application', ...commands, ...timeouts }, parameters);
   }
   if (standard !== 'ocf') {
-    return translation(
-      { name, type: 'systemd', ...timeouts, parameters: { unit: words.join(':') } },
-      parameters,
-    );
+    return translation({ name, type: 'systemd', unit: words.join(':'), ...timeouts }, parameters);
   }
   const ocf = {
     agent: words.join(':'),
     parameters: Object.keys(parameters).length > 0 ? withoutStars(parameters) : undefined,
     'check-level': Number(monitor?.['OCF_CHECK_LEVEL']) || undefined,
   };
-  return translation({ name, type: 'ocf', ...timeouts, parameters: ocf }, {});
+  return translation({ name, type: 'ocf', ...ocf, ...timeouts }, {});
 }
 
 /** The crm shell prints stars in place of a password. */
@@ -110,13 +104,13 @@ function ownType(type = '', name: string, given: Values, around: Surroundings): 
       // No client reaches such an address, so it needs no lease.
       if (isLoopback(ip ?? '')) return null;
       const address = ip && (ip.includes('/') ? ip : `${ip}/${prefixOf(ip, mask)}`);
-      const parameters = { address, device: nic?.split(':')[0] || anyDevice };
-      return translation({ name, type: 'floating-ip', parameters }, rest);
+      const parameters = { address, device: nic?.split(':')[0] || around.device };
+      return translation({ name, type: 'floating-ip', ...parameters }, rest);
     }
     case 'Route': {
       const { destination, device = anyDevice, gateway, source, table, ...rest } = given;
       const parameters = { destination, device, gateway, source, table: Number(table) || table };
-      return translation({ name, type: 'route', parameters }, rest);
+      return translation({ name, type: 'route', ...parameters }, rest);
     }
     case 'Filesystem': {
       const { device = '', directory, fstype = '', options, ...rest } = given;
@@ -126,10 +120,10 @@ function ownType(type = '', name: string, given: Values, around: Surroundings): 
         disk: stack.at(-1)?.name,
         volume,
         directory,
-        type: fstype,
+        fstype: fstype || undefined,
         options: options?.split(','),
       };
-      return translation({ name, type: 'filesystem', parameters }, rest, stack);
+      return translation({ name, type: 'filesystem', ...parameters }, rest, stack);
     }
     case 'LVM':
     case 'LVM-activate': {
@@ -145,13 +139,13 @@ function ownType(type = '', name: string, given: Values, around: Surroundings): 
         ...rest
       } = given;
       const parameters = { directory, address };
-      return translation({ name, type: 'nfs-server', parameters }, rest);
+      return translation({ name, type: 'nfs-server', ...parameters }, rest);
     }
     case 'exportfs': {
       const { directory, clientspec, fsid, options, ...rest } = given;
       const all = [...(options?.split(',') ?? []), ...(fsid ? [`fsid=${fsid}`] : [])];
       const parameters = { directory, clients: clientspec?.trim().split(/\s+/), options: all };
-      return translation({ name, type: 'nfs-export', parameters }, rest);
+      return translation({ name, type: 'nfs-export', ...parameters }, rest);
     }
     default:
       return null;
@@ -189,12 +183,12 @@ function stackOf(device: string): {
   const wwn = WWN.exec(whole)?.[1];
   const identity = wwn
     ? `naa.${wwn}`
-    : new Blank(`the identity of ${whole}, from /sys/block/*/device/wwid`, name);
+    : new Blank(`the identity of ${whole}, from \`holdfast disk list\``, name);
   const disk = diskOf(name, identity);
   if (number === undefined) return { stack: [disk] };
   const parameters = { disk: name, number: Number(number) };
   return {
-    stack: [disk, { name: nameFor(`${name}-part${number}`), type: 'partition', parameters }],
+    stack: [disk, { name: nameFor(`${name}-part${number}`), type: 'partition', ...parameters }],
   };
 }
 
@@ -204,18 +198,19 @@ function volumeGroup(group: string): readonly [disk: WrittenResource, group: Wri
     `the identity of the disk of ${group}; add a disk for each further line of \`pvs\``,
     name,
   );
-  const parameters = { name: group, disks: [name] };
+  const parameters = { vgname: group, disks: [name] };
   return [
     diskOf(name, identity),
-    { name: nameFor(`vg-${group}`), type: 'volume-group', parameters },
+    { name: nameFor(`vg-${group}`), type: 'volume-group', ...parameters },
   ];
 }
 
-/** This type of reservation works with one path and with multipath. */
-function diskOf(name: string, identity: string | Blank): WrittenResource {
-  return {
-    name,
-    type: 'disk',
-    parameters: { identity, 'reservation-type': 'write-exclusive-registrants-only' },
-  };
+export function diskOf(name: string, identity: string | Blank): WrittenResource {
+  return { name, type: 'disk', identity };
+}
+
+/** The disks that a `fence_scsi` or a `fence_mpath` names. */
+export function disksOf({ parameters }: Primitive): readonly WrittenResource[] {
+  const devices = parameters['devices']?.match(/[^\s,]+/g) ?? [];
+  return devices.flatMap((device) => stackOf(device).stack.slice(0, 1));
 }

@@ -20,7 +20,7 @@ export type WrittenResource = {
   readonly name: string;
   readonly type: string | Blank;
   readonly needs?: readonly string[] | undefined;
-  readonly parameters: Readonly<Record<string, unknown>> | Blank;
+  readonly [parameter: string]: unknown;
 };
 export type WrittenGroup = {
   readonly name: string;

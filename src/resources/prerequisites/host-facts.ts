@@ -6,6 +6,7 @@ import { trustedPath } from '../../linux/host/trusted-path.ts';
 import { readFirewall } from '../../linux/network/firewall.ts';
 import type { FirewallRules } from '../../linux/network/firewall-rules.ts';
 import { portsOnAllAddresses } from '../../linux/network/listening.ts';
+import { deviceFor } from '../../linux/network/network.ts';
 import { requireProgram } from '../../linux/process/launch.ts';
 import { commandEnvironment } from '../../linux/process/run.ts';
 import { idsOf } from '../../linux/process/user.ts';
@@ -19,6 +20,7 @@ export type HostFacts = {
   ids(user: string): Promise<string | 'unknown' | null>;
   /** The path of a program with all links followed, if there is no such program. */
   missingProgram(program: string): Promise<string | null>;
+  deviceFor(address: string): Promise<string | null>;
   lacksIpv6(device: string): Promise<boolean>;
 };
 
@@ -40,6 +42,7 @@ export function hostFacts(): HostFacts {
       if ((await requireProgram(wanted, true).catch(codeOf)) !== 'COMMAND_NOT_FOUND') return null;
       return program.includes('/') ? await trustedPath(program).catch(() => null) : program;
     }),
+    deviceFor,
     lacksIpv6: once((device) =>
       readFile(`/proc/sys/net/ipv6/conf/${device}/disable_ipv6`, 'utf8').then(
         (text) => text.trim() !== '0',

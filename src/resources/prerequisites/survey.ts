@@ -12,6 +12,7 @@ import { groupsBeside } from '../../cluster/policy.ts';
 import type { GroupId, NodeId } from '../../lib/ids.ts';
 import type { ProblemCode } from '../../lib/problems.ts';
 import type { ActionContext } from '../agent.ts';
+import { MANIFESTS } from '../manifests.ts';
 import { floatingIpSchema } from '../types/floating-ip/manifest.ts';
 import { virtualMacDevice } from '../types/virtual-mac/agent.ts';
 import { canonicalAddress, parseEndpoint } from '../values.ts';
@@ -72,7 +73,7 @@ export function resourcesBeside(
 type Check = (resource: ResourceDefinition, needs: Needs, host: HostFacts) => Promise<Lack | null>;
 
 const firewall: Check = async (resource, needs, host) => {
-  const place = placeOf(resource, needs);
+  const place = await placeOf(resource, needs, host);
   const rules = place && (await host.firewall());
   if (!rules) return null;
   const { address, device, parent, ports } = place;
@@ -91,8 +92,11 @@ const firewall: Check = async (resource, needs, host) => {
 
 /** The other program may let go in time, or be the one that the group takes over. */
 const takenPort: Check = async (resource, needs, host) => {
-  const place = placeOf(resource, needs);
-  if (!place?.ports.length || !needs.resources.some(({ type }) => SERVERS.includes(type)))
+  const place = await placeOf(resource, needs, host);
+  if (
+    !place?.ports.length ||
+    !needs.resources.some(({ type }) => SERVERS.includes(type) || MANIFESTS.get(type)?.service)
+  )
     return null;
   // A listener of IPv6 usually takes the port of IPv4 too.
   const families = isIP(place.address) === 4 ? ([4, 6] as const) : ([6] as const);
@@ -103,7 +107,7 @@ const takenPort: Check = async (resource, needs, host) => {
 };
 
 const noIpv6: Check = async (resource, needs, host) => {
-  const place = placeOf(resource, needs);
+  const place = await placeOf(resource, needs, host);
   if (place === null || isIP(place.address) !== 6 || place.device !== place.parent) return null;
   if (!(await host.lacksIpv6(place.device))) return null;
   const lack = likely(resource, 'IPV6_DISABLED', `${place.device} cannot have ${place.address}`);
@@ -134,7 +138,7 @@ const missingProgram: Check = async (resource, needs, host) => {
   return { ...lack, isCertain };
 };
 
-/** The users that write to the group's file systems. The recipes name none, because they change the files' owner. */
+/** The users that write to the group's file systems. A service names none, because it changes the files' owner. */
 export function writersOf(needs: Needs): readonly string[] {
   if (mountsOf(needs).length === 0) return [];
   return needs.resources.flatMap(({ type, parameters: { user } }) =>
@@ -149,19 +153,22 @@ async function accountsOf(needs: Needs, host: HostFacts): Promise<number | null>
 }
 
 /** Null for another type, and for a definition that its agent refuses. */
-function placeOf({ type, parameters }: ResourceDefinition, needs: Needs) {
+async function placeOf({ type, parameters }: ResourceDefinition, needs: Needs, host: HostFacts) {
   const given = type === 'floating-ip' ? floatingIpSchema.safeParse(parameters).data : undefined;
   if (given === undefined) return null;
   const [address = ''] = given.address.split('/');
   const mac = needs.resources.find(({ name }) => name === given.on);
-  const device = given.device ?? virtualMacDevice(given.on ?? '', needs);
-  const parent = given.device ?? String(mac?.parameters['parent']);
+  const device =
+    given.device ?? (given.on ? virtualMacDevice(given.on, needs) : await host.deviceFor(address));
+  if (device === null) return null;
+  const parent = given.on ? String(mac?.parameters['parent']) : device;
   const ports = given.ports?.map(Number) ?? needs.resources.flatMap((one) => probed(one, address));
   return { address, device, parent, ports };
 }
 
-/** The ports of `address` that the probes of a resource ask. */
+/** The ports of `address` that a service opens, or that the probes of a resource ask. */
 function probed({ parameters }: ResourceDefinition, address: string): readonly number[] {
+  if (typeof parameters['port'] === 'number') return [parameters['port']];
   // The engine of a container with its own network opens the firewall itself.
   if (wordsOf(parameters['options']).some((word) => word.startsWith('--net'))) return [];
   return [parameters['readiness'], parameters['monitor']].flatMap((probe) => {
@@ -173,7 +180,7 @@ function probed({ parameters }: ResourceDefinition, address: string): readonly n
   });
 }
 
-/** Looks behind `setpriv --reuid=USER …`, with which the recipes change the user. */
+/** Looks behind `setpriv --reuid=USER …`. */
 function commandOf({ parameters }: ResourceDefinition) {
   const [first = '', ...rest] = wordsOf(parameters['command'] ?? parameters['start']);
   const at = rest.findIndex((word) => !word.startsWith('-'));

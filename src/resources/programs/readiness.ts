@@ -3,7 +3,8 @@
  * - `['tcp', 'host:port']`: the connection succeeds;
  * - `['http', URL]`: the status is 2xx or 3xx, or 429 for "degraded";
  * - `['command', …words]`: the exit status is 0, or 190 for "degraded" as in OCF 1.1. Status 75 means "starting
- *   or busy", and the last line of the output says how far the application has come.
+ *   or busy", and the last line of the output says how far the application has come;
+ * - a function that calls programs, and judges their answers (`service/`).
  *
  * No answer of a probe is proof, so none has status 7. A failure carries the probe's last words.
  */
@@ -14,7 +15,7 @@ import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { PROBLEMS } from '../../lib/problems.ts';
 import { hideValues } from '../../lib/secrets.ts';
-import { run } from '../../linux/process/run.ts';
+import { type Completion, run } from '../../linux/process/run.ts';
 import { withoutRights } from '../../linux/process/user.ts';
 import type { Variables } from '../../linux/process/variables.ts';
 import { OK, type Outcome } from '../agent.ts';
@@ -22,7 +23,9 @@ import { failed } from '../outcome.ts';
 import { parseEndpoint } from '../values.ts';
 import { DEGRADED } from '../verdict.ts';
 
-export type Probe = readonly string[] | undefined;
+/** Runs a program. Its outputs are trimmed, and lack the values of the application's environment. */
+export type Call = (argv: readonly string[], more?: Variables) => Promise<Completion>;
+export type Probe = readonly string[] | ((call: Call) => Promise<Outcome>) | undefined;
 
 type ProbeOptions = {
   readonly timeoutMs: Millis;
@@ -51,21 +54,29 @@ const EX_TEMPFAIL = 75;
 /** RFC 6585 §4: the server works, and limits its clients. */
 const TOO_MANY_REQUESTS = 429;
 
-const degraded = (detail: string): Outcome => ({
+/** An entry of the history has room for so much. */
+const MOST_CHARACTERS = 240;
+
+export const degraded = (detail: string): Outcome => ({
   status: 190,
   code: 'APPLICATION_DEGRADED',
-  detail,
+  detail: detail.slice(-MOST_CHARACTERS),
 });
-const refuses = (reason: string): Outcome => failed('APPLICATION_NOT_ANSWERING', reason);
+export const refuses = (reason: string): Outcome =>
+  failed('APPLICATION_NOT_ANSWERING', reason.slice(-MOST_CHARACTERS));
+/** The application starts or is busy. Another last line is progress. */
+export const starting = (lines: string): Outcome =>
+  failed('APPLICATION_STARTING', (lines.split('\n').at(-1) ?? '').slice(0, 200));
 const silent = (reason: string): Outcome => failed('MONITOR_TIMED_OUT', reason);
 
 /** Runs the probe once. */
 export async function ask(probe: Probe, options: ProbeOptions): Promise<Outcome> {
   if (probe === undefined) return OK;
+  if (typeof probe === 'function') return await askPrograms(probe, options);
   const [kind, target = ''] = probe;
   if (kind === 'tcp') return await askTcp(target, options);
   if (kind === 'http') return await askHttp(target, options);
-  return await askCommand(probe.slice(1), options);
+  return await askPrograms(async (call) => judgeExit(await call(probe.slice(1))), options);
 }
 
 /** Repeats the probe until the application answers. Returns null then, or else why the start has failed. */
@@ -132,25 +143,33 @@ async function askHttp(url: string, { timeoutMs, signal }: ProbeOptions): Promis
   }
 }
 
-async function askCommand(argv: readonly string[], bound: ProbeOptions): Promise<Outcome> {
-  const { prefix = withoutRights(), environment = {} } = bound;
+function judgeExit({ status, stdout, stderr }: Completion): Outcome {
+  if (status === 0) return OK;
+  if (status === EX_TEMPFAIL) return starting(stdout || stderr);
+  const detail = `status ${status}: ${(stderr || stdout).slice(-200)}`;
+  return DEGRADED.has(status) ? degraded(detail) : refuses(detail);
+}
+
+async function askPrograms(judge: (call: Call) => Promise<Outcome>, bound: ProbeOptions) {
+  const { prefix = withoutRights(), environment: own = {} } = bound;
+  const clean = (text: string) => hideValues(text, own).trim();
+  let program: string | undefined;
   try {
-    const asked = { ...bound, keep: 'end', alone: true } as const;
-    const { status, ...printed } = await run([...prefix, ...argv], asked);
-    if (status === 0) return OK;
-    const stdout = hideValues(printed.stdout, environment);
-    const stderr = hideValues(printed.stderr, environment);
-    if (status === EX_TEMPFAIL) {
-      const line = (stdout.trim() || stderr.trim()).split('\n').at(-1) ?? '';
-      return failed('APPLICATION_STARTING', line.slice(0, 200));
-    }
-    const said = (stderr.trim() || stdout.trim()).slice(-200);
-    const detail = `status ${status}: ${said}`;
-    return DEGRADED.has(status) ? degraded(detail) : refuses(detail);
+    return await judge(async (argv, more) => {
+      program = argv.find((word) => word !== 'setpriv' && !word.startsWith('-'));
+      const asked = {
+        ...bound,
+        environment: { ...own, ...more },
+        keep: 'end',
+        alone: true,
+      } as const;
+      const { status, stdout, stderr } = await run([...prefix, ...argv], asked);
+      return { status, stdout: clean(stdout), stderr: clean(stderr) };
+    });
   } catch (error) {
     bound.signal.throwIfAborted();
     if (!(error instanceof HoldfastError)) return refuses(String(error));
-    const reason = `${argv[0]}: ${PROBLEMS[error.code].cause}`;
+    const reason = `${program}: ${PROBLEMS[error.code].cause}`;
     // A probe that did not run says nothing about the application, so it keeps its own code.
     return error.code === 'COMMAND_TIMED_OUT' ? silent(reason) : failed(error.code, reason);
   }

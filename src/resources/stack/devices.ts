@@ -37,7 +37,7 @@ export async function deviceAt(
   if (below.type === 'disk') return await deviceOf(below, asker);
   const wanted =
     below.type === 'volume-group'
-      ? mapName(String(below.parameters['name']), volume)
+      ? mapName(String(below.parameters['vgname']), volume)
       : ownMapName(asker.group, below.name);
   const map = mapsOf(wanted, host).find(({ name }) => name === wanted);
   if (map === undefined) throw new HoldfastError('VOLUME_MISSING', { device: wanted });

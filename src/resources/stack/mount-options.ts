@@ -5,7 +5,7 @@
 import { z } from 'zod';
 import type { ProblemCode } from '../../lib/problems.ts';
 
-const JOURNALED: readonly string[] = ['ext4', 'xfs', 'ext3', 'btrfs'];
+export const JOURNALED: readonly string[] = ['ext4', 'xfs', 'ext3', 'btrfs'];
 /** No kernel of today mounts it any more. */
 const GONE: readonly string[] = ['reiserfs', 'reiser4'];
 const WITHOUT_JOURNAL: readonly string[] = ['ext2', 'vfat', 'msdos', 'exfat', 'minix', 'udf'];

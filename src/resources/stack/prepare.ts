@@ -30,6 +30,7 @@ export type Step = {
   readonly makes: string;
 };
 
+const NEW_FILESYSTEM = 'ext4';
 const STEP_TIMEOUT_MS: Millis = 300_000;
 /** Each takeover waits for the key derivation. cryptsetup's default is two seconds and up to 1 GiB. */
 const KEY_DERIVATION = ['--iter-time', '100', '--pbkdf-memory', '32768'];
@@ -54,13 +55,13 @@ function partsOf(whole: ResourceDefinition, above: readonly ResourceDefinition[]
     throw misconfigured(rest[1], 'size', `missing; only one can take the rest of ${whole.name}`);
   }
   if (whole.type === 'volume-group' && parts.length === 0) {
-    throw misconfigured(whole, 'name', 'no resource names a `volume` of it');
+    throw misconfigured(whole, 'vgname', 'no resource names a `volume` of it');
   }
   return [...parts.filter((part) => !rest.includes(part)), ...rest];
 }
 
 function inWords(resource: ResourceDefinition, parts: readonly ResourceDefinition[]): string {
-  const { volume, number, name, type, identity } = resource.parameters;
+  const { volume, number, vgname, fstype = NEW_FILESYSTEM, identity } = resource.parameters;
   const below = `${volume === undefined ? '' : `volume ${volume} of `}${namesBelow(resource).join(' and ')}`;
   const sizeIn = ({ parameters }: ResourceDefinition) => parameters['size'] ?? 'the rest';
   switch (resource.type) {
@@ -70,10 +71,10 @@ function inWords(resource: ResourceDefinition, parts: readonly ResourceDefinitio
       return `partition ${number} of ${below} (${sizeIn(resource)})`;
     case 'volume-group': {
       const volumes = parts.map((part) => `${part.parameters['volume']} (${sizeIn(part)})`);
-      return `volume group ${name} on ${below}, with ${volumes.join(', ')}`;
+      return `volume group ${vgname} on ${below}, with ${volumes.join(', ')}`;
     }
     default:
-      return `${type ?? 'LUKS2'} on ${below}`;
+      return `${resource.type === 'luks' ? 'LUKS2' : fstype} on ${below}`;
   }
 }
 
@@ -96,7 +97,7 @@ export class StackMaker {
   async check(steps: readonly Step[]): Promise<void> {
     for (const { resource } of steps) {
       if (resource.type === 'filesystem')
-        await mustHave(this.#host, `mkfs.${resource.parameters['type']}`);
+        await mustHave(this.#host, `mkfs.${resource.parameters['fstype'] ?? NEW_FILESYSTEM}`);
       if (resource.type === 'partition') await mustHave(this.#host, 'sfdisk');
       await this.#act('preflight', resource);
     }
@@ -132,7 +133,7 @@ export class StackMaker {
       }
       case 'volume-group': {
         const devices = await Promise.all(namesBelow(resource).map((disk) => at({ disk })));
-        await this.#makeVolumeGroup(String(resource.parameters['name']), devices, parts);
+        await this.#makeVolumeGroup(String(resource.parameters['vgname']), devices, parts);
         return undefined;
       }
       case 'luks': {
@@ -142,7 +143,11 @@ export class StackMaker {
         return undefined;
       }
       default: {
-        const { type, uuid, ...place } = parametersOf(resource, filesystemSchema);
+        const {
+          fstype: type = NEW_FILESYSTEM,
+          uuid,
+          ...place
+        } = parametersOf(resource, filesystemSchema);
         const device = await at(place);
         const bytes = await sizeOf(device);
         await format({ device, type, uuid, label: null, bytes }, this.#limit.signal);

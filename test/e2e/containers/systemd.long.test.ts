@@ -102,8 +102,8 @@ test('begun with the first command of the manual, it starts, says what it does, 
 groups:
   - name: web
     resources:
-      - { name: service, type: application, parameters: { command: [${APPLICATION.replace(' ', ', "')}"] } }
-      - { name: address, type: floating-ip, parameters: { address: ${ADDRESS}/24, device: eth0 } }
+      - { name: service, type: application, command: [${APPLICATION.replace(' ', ', "')}"] }
+      - { name: address, type: floating-ip, address: ${ADDRESS}/24, device: eth0 }
 `;
   inside(`cat >/root/groups.yaml <<'END'\n${groups}END`);
   inside('holdfast apply -f /root/groups.yaml');

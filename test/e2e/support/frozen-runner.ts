@@ -55,7 +55,7 @@ const parameters = {
   directory: join(frozen, 'application'),
   readiness: { tcp: 'application.test:7000' },
 };
-file.groups[0].resources.splice(1, 2, { name: 'server', type: 'application', parameters });
+file.groups[0].resources.splice(1, 2, { name: 'server', type: 'application', ...parameters });
 writeFileSync(cluster.config.path, stringify(file));
 symlinkSync(join(frozen, 'output'), join(cluster.config.dataOf(OWNER), 'output'));
 const logFile = join(frozen, 'daemon.log');

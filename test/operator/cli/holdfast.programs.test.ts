@@ -310,7 +310,7 @@ describe('config check', () => {
   });
 
   it('every fault has place, cause and remedy', async () => {
-    const text = edited('type: ext4', 'type: ext2', edited('timeouts: {}', 'timeout: fast'));
+    const text = edited('fstype: ext4', 'fstype: ext2', edited('timeouts: {}', 'timeout: fast'));
     const { code, stdout } = await check(text);
     expect(code).toBe(5);
     expect(stdout.replaceAll(here.directory, '')).toBe(
@@ -329,7 +329,7 @@ describe('config check', () => {
   });
 
   it('as JSON', async () => {
-    const { code, stdout } = await check(edited('type: ext4', 'type: ext2'), '--json');
+    const { code, stdout } = await check(edited('fstype: ext4', 'fstype: ext2'), '--json');
     expect(code).toBe(5);
     expect(JSON.parse(stdout)).toMatchObject({
       ok: false,
@@ -348,7 +348,7 @@ describe('config check', () => {
 describe('run', () => {
   it('with a wrong configuration starts nothing, says every fault and exits with 5', async () => {
     const file = join(here.directory, 'lab.yaml');
-    writeFileSync(file, edited('type: ext4', 'type: ext2', edited('number: 2', 'number: 1')));
+    writeFileSync(file, edited('fstype: ext4', 'fstype: ext2', edited('number: 2', 'number: 1')));
     const { code, stderr } = await holdfast(['run', '--config', file]);
     expect(code).toBe(5);
     expect(stderr).toContain('lab.yaml:13:13: error DUPLICATE_NAME');

@@ -93,19 +93,17 @@ describe('defined groups', () => {
     priority: -1
     budgets: { total: 1h }
     resources:
-      - { name: disk, type: disk, parameters: { identity: "t10.ATA   Absent #1" } }
+      - { name: disk, type: disk, identity: "t10.ATA   Absent #1" }
       - name: power
         type: power-fence
-        parameters:
-          policy: best-effort
-          devices: [{ node: node1, program: fence_x, delay: 2s, options: { plug: 4 } }]
+        policy: best-effort
+        devices: [{ node: node1, program: fence_x, delay: 2s, options: { plug: 4 } }]
       - name: app
         type: application
         stop-timeout: 9s
-        parameters:
-          command: [run it, "true", "", "a, b"]
-          monitor: { per-node: { node2: { command: [check, "1"] } } }
-          environment: { WORD: old-secret, EMPTY: "", SUM: a=b, LINES: "a\\n\\n" }
+        command: [run it, "true", "", "a, b"]
+        monitor: { per-node: { node2: { command: [check, "1"] } } }
+        environment: { WORD: old-secret, EMPTY: "", SUM: a=b, LINES: "a\\n\\n" }
 `;
 
   /** Commits the file to the daemon's state, and returns the definitions. */
@@ -144,12 +142,12 @@ describe('defined groups', () => {
   it.each([
     ['-1', '5', 'priority: -1 → 5'],
     ['stop-timeout: 9s', '', 'resource app: stop-timeout: 9s → 15s'],
-    ['plug: 4', 'plug: 5', 'resource power: parameters.devices.0.options.plug: 4 → 5'],
-    ['SUM: a=b,', '', 'resource app: parameters.environment.SUM: a=b → (not set)'],
+    ['plug: 4', 'plug: 5', 'resource power: devices.0.options.plug: 4 → 5'],
+    ['SUM: a=b,', '', 'resource app: environment.SUM: a=b → (not set)'],
     [
       'run it',
       'run, it',
-      'resource app: parameters.command: ["run it", true, "", "a, b"] → [run, it, true, "", "a, b"]',
+      'resource app: command: ["run it", true, "", "a, b"] → [run, it, true, "", "a, b"]',
     ],
   ])('apply shows the old and the new value of %s', async (from, to, line) => {
     define(ODD);
@@ -201,7 +199,7 @@ describe('apply', () => {
   const dense = (groups: number, resources: number): string => {
     const items = Array.from(
       { length: resources },
-      (_, n) => `{name: r${n}, type: application, parameters: {command: [x]}}`,
+      (_, n) => `{name: r${n}, type: application, command: [x]}`,
     );
     const one = (_: unknown, n: number): string => `- {name: g${n}, resources: [${items}]}\n`;
     return `groups:\n${Array.from({ length: groups }, one).join('')}`;

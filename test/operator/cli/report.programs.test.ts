@@ -40,6 +40,8 @@ beforeEach(() => {
     'data-directory': here.directory,
     log: { file: at('messages') },
     notifications,
+    'x-common': { recover: ['SESAME-anchor'] },
+    groups: [{ name: 'g', resources: [{ type: 'steps', start: ['login', 'SESAME-file'] }] }],
   };
   writeFileSync(at('config'), `# SESAME-comment\n${stringify(config)}`);
   mkdirSync(at('trace'));

@@ -26,8 +26,8 @@ const GROUP = `groups:
   - name: web
     preferred: [node3, node2]
     resources:
-      - {name: data, type: volume, parameters: {volume: shared}}
-      - {name: app, type: application, needs: [data], parameters: {command: [serve]}}
+      - {name: data, type: volume, volume: shared}
+      - {name: app, type: application, needs: [data], command: [serve]}
 `;
 
 let cluster: VolumeCluster;
@@ -219,7 +219,7 @@ it('apply refuses what would harm a mounted volume, and deletes it together with
     [`${VOLUME}    nodes: [node1]`]: 'WOULD_INTERRUPT',
     [VOLUME.replaceAll('shared', 'other')]: 'INVALID_DEFINITION',
     [GROUP.replace('shared', 'other')]: 'INVALID_DEFINITION',
-    'groups: [{name: db, resources: [{name: d, type: disk, parameters: {identity: naa.6001}}]}]':
+    'groups: [{name: db, resources: [{name: d, type: disk, identity: naa.6001}]}]':
       'INVALID_DEFINITION',
     'addresses: {node2: {ic1: "10.1.0.22:7100"}}': 'VOLUME_NEEDS_INTERCONNECT',
     'delete: [shared]': 'VOLUME_IN_USE',

@@ -82,11 +82,8 @@ test('two partitions share their disk, whose identity comes from its link', () =
     `directory=/srv/${part} fstype=ext4`;
   const { groups, blanks } = cluster(mount(1), mount(2), 'group g fs1 fs2');
   expect(groups[0].resources).toMatchObject([
-    { type: 'disk', parameters: { identity: 'naa.6001405000000001' } },
-    ...[1, 2].flatMap((number) => [
-      { type: 'partition', parameters: { number } },
-      { name: `fs${number}` },
-    ]),
+    { type: 'disk', identity: 'naa.6001405000000001' },
+    ...[1, 2].flatMap((number) => [{ type: 'partition', number }, { name: `fs${number}` }]),
   ]);
   expect(blanks).toBe(0);
 });
@@ -129,7 +126,7 @@ test('a fencing level that lacks one of its devices is left out', () => {
     'primitive right stonith:external/rackpdu',
     'fencing_topology a: board left,right b: right',
   );
-  expect(groups[0].resources[0].parameters.devices).toEqual([
+  expect(groups[0].resources[0].devices).toEqual([
     { node: 'a', program: 'fence_ipmilan', options: { ip: '10.0.0.1' } },
     { node: 'c', program: 'fence_apc', options: { port: 'c' } },
   ]);
@@ -149,7 +146,7 @@ test('an opt-in cluster allows only the named nodes, and a template gives its ag
     'property symmetric-cluster=false',
   );
   expect(groups).toMatchObject([
-    { only: ['b'], resources: [{ parameters: { agent: 'own:thing', parameters: { x: '1' } } }] },
+    { only: ['b'], resources: [{ agent: 'own:thing', parameters: { x: '1' } }] },
   ]);
 });
 
@@ -201,4 +198,40 @@ test('a pattern that would backtrack for ever matches nothing, and a class of PO
 test('groups within groups are refused, however deep they lie', () => {
   const groups = Array.from({ length: 8_000 }, (_, at) => `group g${8_000 - at} g${7_999 - at}`);
   expect(() => cluster('primitive g0 Dummy', ...groups)).toThrow(/IMPORT_UNREADABLE.*a group too/);
+});
+
+describe('no fence and no order is lost', () => {
+  const pool = (name: string) => `primitive ${name} ZFS params pool=${name}`;
+  const devices = 'devices="/dev/mapper/36001405000000001,/dev/mapper/36001405000000002"';
+  const fence = (parameters: string) => `primitive fence stonith:fence_scsi params ${parameters}`;
+
+  test('the disks of fence_scsi fence the only group', () => {
+    expect(cluster(pool('tank'), fence(devices)).wanted.groups[0]?.resources).toMatchObject([
+      { type: 'disk', parameters: { identity: 'naa.6001405000000001' } },
+      { type: 'disk', parameters: { identity: 'naa.6001405000000002' } },
+      { name: 'tank', needs: { length: 2 } },
+    ]);
+  });
+
+  test.each([
+    [[pool('tank'), fence('pcmk_host_list=a')], 1],
+    [[pool('tank'), pool('pond'), fence(devices)], 2],
+  ])('a group whose disks are not clear gets a blank, which `apply` refuses', (lines, count) => {
+    const { blanks, text } = cluster(...lines);
+    expect(blanks).toBe(count);
+    expect(checkGroupsFile('groups.yaml', text, null).faults).toHaveLength(count);
+  });
+
+  test('applications that are only colocated wait for the mount, and not for each other', () => {
+    const { wanted } = cluster(
+      'primitive one systemd:one',
+      'primitive two systemd:two',
+      'primitive files Filesystem params device=/dev/sdb directory=/srv fstype=xfs',
+      'colocation all inf: one two files',
+    );
+    expect(wanted.groups[0]?.resources.slice(2)).toMatchObject([
+      { name: 'one', needs: ['files'] },
+      { name: 'two', needs: ['disk-sdb', 'files'] },
+    ]);
+  });
 });

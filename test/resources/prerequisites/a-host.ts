@@ -7,6 +7,7 @@ export function aHost(changes: Partial<HostFacts> = {}): HostFacts {
     takenPorts: async () => new Set(),
     ids: async () => '100:100',
     missingProgram: async () => null,
+    deviceFor: async () => 'eth0',
     lacksIpv6: async () => false,
     ...changes,
   };

@@ -105,7 +105,7 @@ describe('an encrypted logical volume on a partition and a disk', () => {
       DISK_A,
       DISK_B,
       named('part', 'partition', { disk: 'a', number: 1 }),
-      named('pool', 'volume-group', { name: 'shop', disks: ['part', 'b'] }),
+      named('pool', 'volume-group', { vgname: 'shop', disks: ['part', 'b'] }),
       named('vault', 'luks', { disk: 'pool', volume: 'data', ...COMMAND }),
     );
 

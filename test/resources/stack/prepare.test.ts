@@ -12,7 +12,7 @@ function emptyDisks() {
     DISK_A,
     DISK_B,
     { ...named('part', 'partition', { disk: 'a', number: 2, size: '8GiB' }), needs: ['a'] },
-    { ...named('pool', 'volume-group', { name: 'shop', disks: ['part'] }), needs: ['part'] },
+    { ...named('pool', 'volume-group', { vgname: 'shop', disks: ['part'] }), needs: ['part'] },
     { ...named('x', 'luks', { disk: 'pool', volume: 'x', ...KEY }), needs: ['pool'] },
     { ...named('y', 'luks', { disk: 'pool', volume: 'y', size: '1GiB', ...KEY }), needs: ['x'] },
   ];

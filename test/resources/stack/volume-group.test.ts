@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { OK } from '../../../src/resources/agent.ts';
 import { DISK_A, DISK_B, Host, named } from './a-host.ts';
 
-const POOL = named('pool', 'volume-group', { name: 'shop', disks: ['a', 'b'] });
+const POOL = named('pool', 'volume-group', { vgname: 'shop', disks: ['a', 'b'] });
 const DATA = named('data', 'filesystem', { disk: 'pool', volume: 'my-data' });
 const SPARE = named('spare', 'disk', { device: '/dev/sdc' });
 const MAP = 'shop-my--data';

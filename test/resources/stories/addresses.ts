@@ -37,6 +37,23 @@ function lifeOf(stage: NetworkStage, address: string): readonly Story[] {
   };
   return [
     {
+      name: `${address} finds the device of its network, and a stranger to all networks finds none`,
+      run: async () => {
+        const bare = resource('floating-ip', { address: String(definition.parameters['address']) });
+        await floatingIp.prepare(bare, context);
+        await lease(address);
+        equal((await floatingIp.start(bare, context)).status, 0);
+        equal(await addressState(PUBLIC, address), 'usable');
+        await floatingIp.stop(bare, context);
+        equal(await addressState(PUBLIC, address), 'absent');
+        const lost = resource('floating-ip', {
+          address: address.includes(':') ? '2001:db9::1/64' : '192.0.3.1/24',
+        });
+        equal((await floatingIp.preflight(lost, context)).code, 'DEVICE_NOT_FOUND');
+        equal((await floatingIp.stop(lost, context)).status, 0);
+      },
+    },
+    {
       name: `${address} answers with a lease, and not before, not suspended, not after`,
       run: async () => {
         await floatingIp.prepare(definition, context);

@@ -36,7 +36,7 @@ function writeSynced(path: string, text: string): void {
 
 export function durabilityStories(disks: DiskStage): readonly Story[] {
   const on = (device: string, type: string) =>
-    filesystemOn({ device, directory: disks.directory(`durable-${type}`), type });
+    filesystemOn({ device, directory: disks.directory(`durable-${type}`), fstype: type });
   return JOURNALED.flatMap((type): readonly Story[] => [
     {
       name: `${type}: each fsync goes to the disk as a flush, and without barriers none does (the control)`,
@@ -104,7 +104,7 @@ export function injuryStories(disks: DiskStage): readonly Story[] {
     stopTimeoutMs = 20_000,
   ) =>
     filesystemOn(
-      { device, directory: disks.directory('injured'), type: 'ext4', ...more },
+      { device, directory: disks.directory('injured'), fstype: 'ext4', ...more },
       { stopTimeoutMs },
     );
   return [
@@ -213,7 +213,7 @@ export function injuryStories(disks: DiskStage): readonly Story[] {
 /** What a failover must not mount, in words that say what to do. */
 export function refusalStories(disks: DiskStage): readonly Story[] {
   const on = (device: string, type: string, options: readonly string[] = []) =>
-    filesystemOn({ device, directory: disks.directory('refused'), type, options });
+    filesystemOn({ device, directory: disks.directory('refused'), fstype: type, options });
   return [
     {
       name: 'ReiserFS is refused with the reason, by its name and by what lies on the disk',

@@ -25,23 +25,23 @@ export function filesystemStories(disks: DiskStage): readonly Story[] {
   const on = (device: string, parameters: Readonly<Record<string, Parameter>>) =>
     filesystemOn({ device, directory: disks.directory('story'), ...parameters });
   const fresh = async () => {
-    await filesystem.kill(on('/dev/null', { type: 'ext4' }), context);
+    await filesystem.kill(on('/dev/null', { fstype: 'ext4' }), context);
     disks.destroy();
   };
   const refused = async (definition: ReturnType<typeof on>, code: string) => {
     equal((await filesystem.start(definition, context)).code, code);
-    const sameDirectory = on('/dev/null', { type: 'ext4' });
+    const sameDirectory = on('/dev/null', { fstype: 'ext4' });
     equal((await filesystem.monitor(sameDirectory, context)).status, 7, 'nothing stays mounted');
   };
   const stories: readonly Story[] = [
     {
       name: 'a file system without a journal is refused, whatever it calls itself',
       run: async () => {
-        await refused(on(disks.disk('ext2', 'ext2'), { type: 'ext4' }), 'NO_JOURNAL');
-        const honest = on('/dev/null', { type: 'ext2' });
+        await refused(on(disks.disk('ext2', 'ext2'), { fstype: 'ext4' }), 'NO_JOURNAL');
+        const honest = on('/dev/null', { fstype: 'ext2' });
         equal((await filesystem.start(honest, context)).code, 'NO_JOURNAL');
         const bare = disks.disk('bare', 'ext4', '-O', '^has_journal');
-        await refused(on(bare, { type: 'ext4' }), 'NO_JOURNAL');
+        await refused(on(bare, { fstype: 'ext4' }), 'NO_JOURNAL');
       },
     },
     {
@@ -49,19 +49,19 @@ export function filesystemStories(disks: DiskStage): readonly Story[] {
       run: async () => {
         const disk = disks.disk('barrier', 'ext4');
         for (const options of ['nobarrier', 'noatime,barrier=0']) {
-          await refused(on(disk, { type: 'ext4', options }), 'BARRIER_REFUSED');
+          await refused(on(disk, { fstype: 'ext4', options }), 'BARRIER_REFUSED');
         }
-        await refused(on(disk, { type: 'ext4', options: ['noload'] }), 'NO_JOURNAL');
+        await refused(on(disk, { fstype: 'ext4', options: ['noload'] }), 'NO_JOURNAL');
         must('tune2fs', '-o', 'nobarrier', disk);
-        await refused(on(disk, { type: 'ext4' }), 'BARRIER_REFUSED');
+        await refused(on(disk, { fstype: 'ext4' }), 'BARRIER_REFUSED');
         must('tune2fs', '-o', '^nobarrier', '-E', 'mount_opts=nobarrier', disk);
-        await refused(on(disk, { type: 'ext4' }), 'BARRIER_REFUSED');
+        await refused(on(disk, { fstype: 'ext4' }), 'BARRIER_REFUSED');
       },
     },
     {
       name: 'a disk that hides a cache from the kernel does not stay mounted',
       run: async () => {
-        const disk = on(disks.disk('hides', 'ext4'), { type: 'ext4' });
+        const disk = on(disks.disk('hides', 'ext4'), { fstype: 'ext4' });
         const hiding = { clock, deviceOf, hiddenCache: async () => 'sda' };
         const agent = new FilesystemAgent(hiding);
         equal((await agent.start(disk, context)).code, 'WRITE_CACHE_HIDDEN');
@@ -72,9 +72,9 @@ export function filesystemStories(disks: DiskStage): readonly Story[] {
     {
       name: 'a disk that carries something else is refused',
       run: async () => {
-        await refused(on(disks.disk('xfs', 'xfs'), { type: 'ext4' }), 'FILESYSTEM_TYPE_MISMATCH');
-        await refused(on(disks.disk('empty', ''), { type: 'xfs' }), 'FILESYSTEM_TYPE_MISMATCH');
-        await refused(on('/dev/no-such-disk', { type: 'xfs' }), 'DEVICE_UNREADABLE');
+        await refused(on(disks.disk('xfs', 'xfs'), { fstype: 'ext4' }), 'FILESYSTEM_TYPE_MISMATCH');
+        await refused(on(disks.disk('empty', ''), { fstype: 'xfs' }), 'FILESYSTEM_TYPE_MISMATCH');
+        await refused(on('/dev/no-such-disk', { fstype: 'xfs' }), 'DEVICE_UNREADABLE');
       },
     },
     {
@@ -83,10 +83,10 @@ export function filesystemStories(disks: DiskStage): readonly Story[] {
         const disk = disks.disk('elsewhere', 'ext4');
         const there = disks.directory('elsewhere');
         must('mount', disk, there);
-        await refused(on(disk, { type: 'ext4' }), 'FILESYSTEM_BUSY');
-        const other = on(disks.disk('other', 'ext4'), { type: 'ext4', directory: there });
+        await refused(on(disk, { fstype: 'ext4' }), 'FILESYSTEM_BUSY');
+        const other = on(disks.disk('other', 'ext4'), { fstype: 'ext4', directory: there });
         equal((await filesystem.start(other, context)).code, 'FILESYSTEM_BUSY');
-        equal((await filesystem.stop(on(disk, { type: 'ext4' }), context)).status, 0);
+        equal((await filesystem.stop(on(disk, { fstype: 'ext4' }), context)).status, 0);
         equal((await filesystem.kill(other, context)).status, 0);
         equal(mountAt(there)?.source, disk, 'it belongs to others, and stays');
         must('umount', there);
@@ -96,7 +96,7 @@ export function filesystemStories(disks: DiskStage): readonly Story[] {
       name: 'a disk that a child of ours still claims, since it does not run its own program yet, is waited for',
       run: async () => {
         const disk = disks.disk('unborn', 'ext4');
-        const definition = on(disk, { type: 'ext4' });
+        const definition = on(disk, { fstype: 'ext4' });
         const copies = await open(disk, constants.O_RDONLY | constants.O_EXCL);
         equal((await filesystem.start(definition, context)).code, 'MOUNT_FAILED', 'claimed');
         void trackFork(clock.after(100, calm).then(() => copies.close()));
@@ -107,7 +107,7 @@ export function filesystemStories(disks: DiskStage): readonly Story[] {
     {
       name: 'what was written and synced is there after the mount was torn away, journal replayed',
       run: async () => {
-        const definition = on(disks.disk('replay', 'ext4'), { type: 'ext4' });
+        const definition = on(disks.disk('replay', 'ext4'), { fstype: 'ext4' });
         equal((await filesystem.start(definition, context)).status, 0);
         const file = join(String(definition.parameters['directory']), 'ledger');
         writeFileSync(file, 'paid', { flush: true });
@@ -121,7 +121,7 @@ export function filesystemStories(disks: DiskStage): readonly Story[] {
       name: 'a write that was lost is not forgotten: not started again, but mounted anew it is well',
       run: async () => {
         const disk = disks.scarce('lost');
-        const definition = on(disk.device, { type: 'ext4' });
+        const definition = on(disk.device, { fstype: 'ext4' });
         equal((await filesystem.start(definition, context)).status, 0);
         const file = join(String(definition.parameters['directory']), 'ledger');
         writeFileSync(file, 'paid', { flush: true });
@@ -148,7 +148,7 @@ export function filesystemStories(disks: DiskStage): readonly Story[] {
       name: 'an orderly stop ends those who keep it busy, and says whom',
       run: async () => {
         const definition = {
-          ...on(disks.disk('busy', 'xfs'), { type: 'xfs' }),
+          ...on(disks.disk('busy', 'xfs'), { fstype: 'xfs' }),
           stopTimeoutMs: 8_000,
         };
         equal((await filesystem.start(definition, context)).status, 0);
@@ -168,7 +168,7 @@ export function filesystemStories(disks: DiskStage): readonly Story[] {
     {
       name: 'a kill takes a busy mount off the tree at once and touches no process',
       run: async () => {
-        const definition = on(disks.disk('lazy', 'ext4'), { type: 'ext4' });
+        const definition = on(disks.disk('lazy', 'ext4'), { fstype: 'ext4' });
         equal((await filesystem.start(definition, context)).status, 0);
         const directory = String(definition.parameters['directory']);
         const output = { kind: 'file', path: '/dev/null' } as const;
@@ -185,7 +185,7 @@ export function filesystemStories(disks: DiskStage): readonly Story[] {
         const disk = disks.disk('gone', type);
         const node = join(disks.directory('devices'), type);
         must('cp', '--archive', disk, node);
-        const definition = on(node, { type });
+        const definition = on(node, { fstype: type });
         equal((await filesystem.start(definition, context)).status, 0);
         rmSync(node);
         equal((await filesystem.kill(definition, context)).status, 0);
@@ -195,7 +195,7 @@ export function filesystemStories(disks: DiskStage): readonly Story[] {
     {
       name: 'a file system that the kernel made read-only is a failure',
       run: async () => {
-        const definition = on(disks.disk('readonly', 'ext4'), { type: 'ext4' });
+        const definition = on(disks.disk('readonly', 'ext4'), { fstype: 'ext4' });
         equal((await filesystem.start(definition, context)).status, 0);
         const directory = String(definition.parameters['directory']);
         must('mount', '-o', 'remount,ro', directory);
@@ -207,7 +207,7 @@ export function filesystemStories(disks: DiskStage): readonly Story[] {
       name: 'an ext4 that refuses writes after an error is a failure, and then asks for e2fsck',
       run: async () => {
         const device = disks.disk('erring', 'ext4');
-        const definition = on(device, { type: 'ext4', options: ['errors=remount-ro'] });
+        const definition = on(device, { fstype: 'ext4', options: ['errors=remount-ro'] });
         const monitor = () => filesystem.monitor(definition, context);
         equal((await filesystem.start(definition, context)).status, 0);
         equal((await monitor()).status, 0);
@@ -234,7 +234,7 @@ export function filesystemStories(disks: DiskStage): readonly Story[] {
       name: 'an ext4 that goes on after an error is only degraded, also while it is frozen',
       run: async () => {
         const device = disks.disk('going-on', 'ext4');
-        const definition = on(device, { type: 'ext4', options: ['errors=continue'] });
+        const definition = on(device, { fstype: 'ext4', options: ['errors=continue'] });
         const directory = String(definition.parameters['directory']);
         const code = async () => (await filesystem.monitor(definition, context)).code;
         equal((await filesystem.start(definition, context)).status, 0);
@@ -256,7 +256,7 @@ export function filesystemStories(disks: DiskStage): readonly Story[] {
     {
       name: 'a shut-down XFS is a failure and comes down, and nobody is told that all was written',
       run: async () => {
-        const definition = on(disks.disk('shut', 'xfs'), { type: 'xfs' });
+        const definition = on(disks.disk('shut', 'xfs'), { fstype: 'xfs' });
         equal((await filesystem.start(definition, context)).status, 0);
         const directory = String(definition.parameters['directory']);
         must('xfs_io', '-x', '-c', 'shutdown', directory);

@@ -73,7 +73,7 @@ export function flakyStories(disks: DiskStage): readonly Story[] {
   const directory = disks.directory('flaky-at');
   const on = (device: string, more: Readonly<Record<string, boolean>> = {}) =>
     filesystemOn(
-      { device, directory, type: 'ext4', ...more },
+      { device, directory, fstype: 'ext4', ...more },
       { stopTimeoutMs: STOP_MS, monitorTimeoutMs: 2_000 },
     );
   const story = (name: string, run: (disk: FlakyDisk) => Promise<void>): Story => ({

@@ -39,7 +39,7 @@ export function heldDiskStories(disks: DiskStage): readonly Story[] {
     run: async () => {
       const device = disks.disk('held', 'ext4');
       const directory = disks.directory('held-at');
-      const parameters = { device, directory, type: 'ext4' };
+      const parameters = { device, directory, fstype: 'ext4' };
       const definition = filesystemOn(parameters, { stopTimeoutMs: STOP_MS });
       const pids: number[] = [];
       const hold = async (...argv: readonly string[]) => {

@@ -74,7 +74,7 @@ export function labs(disks: DiskStage, directory: string): Readonly<Record<strin
   });
   const mounted = (type: string) => {
     const disk = resource('disk', { device: disks.disk(`contract-${type}`, type) });
-    const parameters = { disk: disk.name, directory: disks.directory(`on-${type}`), type };
+    const parameters = { disk: disk.name, directory: disks.directory(`on-${type}`) };
     return lab(filesystem, resource('filesystem', parameters), [disk]);
   };
   const stacked = new StackedAgent({ clock, filter, log: () => {} });

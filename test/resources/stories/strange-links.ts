@@ -26,7 +26,7 @@ const SECRET = 'root:x:0:0:root:/root:/bin/bash\n';
 export function strangeLinkStories(disks: DiskStage): readonly Story[] {
   const on = (directory: string, more: Readonly<Record<string, Parameter>> = {}) => {
     const device = disks.disk('linked', 'ext4');
-    return filesystemOn({ device, directory, type: 'ext4', ...more });
+    return filesystemOn({ device, directory, fstype: 'ext4', ...more });
   };
   const linkOf = (owner: number, target: string, at: string) => {
     symlinkSync(target, at);

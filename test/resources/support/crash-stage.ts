@@ -81,7 +81,7 @@ export class CrashStage {
   /** One node with the group: the first owner, or the next one after the crash. */
   async serve(group: Group): Promise<{ readonly end: () => Promise<void> }> {
     const { device, mountPoint, options = [], epoch } = group;
-    const place = { device, directory: mountPoint, type: TYPE };
+    const place = { device, directory: mountPoint, fstype: TYPE };
     const mount = filesystemOn(options.length === 0 ? place : { ...place, options });
     const server: ResourceDefinition = resource('application', group.application, {
       name: 'server',

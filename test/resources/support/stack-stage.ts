@@ -96,7 +96,7 @@ export class Stack {
 
   constructor(description: Description) {
     const written = Object.entries(description).map(([name, [type, parameters]]) => {
-      return { name, type, parameters, 'stop-timeout': '10s' };
+      return { name, type, ...parameters, 'stop-timeout': '10s' };
     });
     this.#text = JSON.stringify({ groups: [{ name: 'db', resources: written }] });
     const { wanted, faults } = checkGroupsFile('db.yaml', this.#text, null);

@@ -222,7 +222,7 @@ try {
   );
   const place = disks.directory('data');
   const data = filesystemOn(
-    { device: disks.disk('data', 'ext4'), directory: place, type: 'ext4' },
+    { device: disks.disk('data', 'ext4'), directory: place, fstype: 'ext4' },
     { name: 'data' },
   );
   await story(

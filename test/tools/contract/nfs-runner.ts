@@ -42,7 +42,7 @@ const filesystem = new FilesystemAgent({ clock, deviceOf });
 const mount = filesystemOn({
   device: disks.disk('exported', 'ext4'),
   directory: served,
-  type: 'ext4',
+  fstype: 'ext4',
 });
 equal((await filesystem.start(mount, context)).status, 0);
 writeFileSync(join(served, 'paid'), 'paid', { flush: true });

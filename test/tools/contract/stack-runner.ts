@@ -32,15 +32,15 @@ const keyFile = { 'key-file': KEY };
 writeFileSync(KEY, Buffer.concat([randomBytes(60), Buffer.from([0, 255, 10])]), { mode: 0o600 });
 
 const disk = ({ identity }: Lun) => ['disk', { identity }] as const;
-const xfs = { type: 'xfs', uuid: XFS, directory: '/srv/db' };
+const xfs = { fstype: 'xfs', uuid: XFS, directory: '/srv/db' };
 const WHOLE: Description = {
   a: disk(a),
   b: disk(b),
   part: ['partition', { disk: 'a', number: 2, uuid: PARTITION, size: '300MiB' }],
-  pool: ['volume-group', { name: 'my-shop', disks: ['part', 'b'] }],
+  pool: ['volume-group', { vgname: 'my-shop', disks: ['part', 'b'] }],
   vault: ['luks', { disk: 'pool', volume: 'the-log', size: '64MiB', ...keyFile }],
   data: ['filesystem', { disk: 'pool', volume: 'data', size: '420MiB', ...xfs }],
-  log: ['filesystem', { disk: 'vault', type: 'ext4', directory: '/srv/db/log' }],
+  log: ['filesystem', { disk: 'vault', fstype: 'ext4', directory: '/srv/db/log' }],
   www: ['bind', { filesystem: 'log', subdirectory: 'www', directory: '/srv/www' }],
 };
 
@@ -112,8 +112,8 @@ await story(
 const LVM_ON_LUKS: Description = {
   d: disk(d),
   vault: ['luks', { disk: 'd', 'key-command': ['cat', KEY] }],
-  pool: ['volume-group', { name: 'inner', disks: ['vault'] }],
-  data: ['filesystem', { disk: 'pool', volume: 'all', type: 'btrfs', directory: '/srv/db' }],
+  pool: ['volume-group', { vgname: 'inner', disks: ['vault'] }],
+  data: ['filesystem', { disk: 'pool', volume: 'all', fstype: 'btrfs', directory: '/srv/db' }],
 };
 await story('a volume group may lie on LUKS', LVM_ON_LUKS, async (stack) => {
   match(stack.prepare(program, '--yes'), /done;/);
@@ -185,7 +185,7 @@ await story(
 
 const PLAIN: Description = {
   c: disk(c),
-  pool: ['volume-group', { name: 'plain', disks: ['c'] }],
+  pool: ['volume-group', { vgname: 'plain', disks: ['c'] }],
 };
 const makePlain = () =>
   sh(
@@ -216,7 +216,7 @@ await story(
 
 await story(
   'wrong: a local volume group has the same name',
-  changed('pool', { name: 'plain' }),
+  changed('pool', { vgname: 'plain' }),
   async (stack) => {
     makePlain();
     try {
@@ -242,7 +242,7 @@ const WRONG: readonly [string, Description, ProblemCode, string][] = [
   ],
   [
     'another volume group',
-    changed('pool', { name: 'shoe' }),
+    changed('pool', { vgname: 'shoe' }),
     'VOLUME_GROUP_NOT_FOUND',
     'shoe.*`pvs`',
   ],
@@ -330,14 +330,14 @@ await story(
   },
 );
 
-const direct = (type: string): Description => ({
+const DIRECT: Description = {
   c: disk(c),
-  data: ['filesystem', { disk: 'c', type, directory: '/srv/db' }],
-});
+  data: ['filesystem', { disk: 'c', directory: '/srv/db' }],
+};
 for (const type of ['xfs', 'btrfs']) {
   await story(
     `wrong: a snapshot of the ${type} is mounted on the standby`,
-    direct(type),
+    DIRECT,
     async (stack) => {
       sh(`mkfs.${type} -q -f ${type === 'xfs' ? `-m uuid=${XFS}` : ''} ${c.device}; udevadm settle
       cp --sparse=always /tmp/lun2 /tmp/snapshot; mount -o loop /tmp/snapshot /mnt`);

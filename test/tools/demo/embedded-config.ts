@@ -71,33 +71,31 @@ export async function writeConfig(
   const disk = {
     name: 'disk',
     type: 'disk',
-    parameters: { identity: IDENTITY, device, adapter: 'emulated' },
+    identity: IDENTITY,
+    device,
+    adapter: 'emulated',
   };
   const idle = {
     name: 'idle',
     type: 'application',
     needs: ['disk'],
-    parameters: { command: IDLE },
+    command: IDLE,
   };
   const ledger = [
     {
       name: 'server',
       type: 'application',
       needs: ['disk'],
-      parameters: {
-        command: perNode(Object.fromEntries(commands)),
-        readiness: perNode(Object.fromEntries(NODES.map((node) => [node, { tcp: targets[node] }]))),
-      },
+      command: perNode(Object.fromEntries(commands)),
+      readiness: perNode(Object.fromEntries(NODES.map((node) => [node, { tcp: targets[node] }]))),
     },
     {
       name: 'address',
       type: 'emulated-address',
       needs: ['server'],
-      parameters: {
-        segment: join(directory, 'segment.sock'),
-        address: 'ledger',
-        target: perNode(targets),
-      },
+      segment: join(directory, 'segment.sock'),
+      address: 'ledger',
+      target: perNode(targets),
     },
   ];
   const clusterId = `embedded-${process.pid}`;

@@ -1,12 +1,4 @@
-/**
- * The PostgreSQL recipe in two bad nights. First a forgotten dump fills its file system. Then a broken configuration
- * makes it fail on every node, and the operator repairs that under `maintenance --up-to`.
- */
-import { execFileSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { parse } from 'yaml';
 import { POSTGRESQL } from '../sandbox/needs.ts';
 import { daemonFiles } from './daemon-command.ts';
 import { FailoverLab } from './failover-lab.ts';
@@ -16,18 +8,17 @@ import { openLab } from './open-lab.ts';
 import { bundledProgram } from './program.ts';
 
 const DIRECTORY = '/srv/postgresql';
-const PSQL = `cd /; setpriv --reuid=postgres psql -XAt -U postgres -h /run/holdfast.postgresql/socket`;
+const PSQL = `cd /; setpriv --reuid=postgres psql -XAt -U postgres -h /run/holdfast.postgresql/postgresql`;
 const LIMIT_MS = 120_000;
 
-/** What `holdfast recipe` writes, on the laboratory's disk. */
-async function recipe(lab: Lab, program: string): Promise<object> {
-  const parameters = await lab.diskParameters(0);
-  const file = join(lab.directory, 'recipe.yaml');
-  const site = `--disk ${parameters['identity']} --address ${FLOATING_IP}/24 --device eth3 --no-virtual-mac`;
-  execFileSync(process.execPath, [program, 'recipe', 'postgresql', ...site.split(' '), '-o', file]);
-  const [group] = parse(readFileSync(file, 'utf8')).groups;
-  group.resources.find(({ type }: { type: string }) => type === 'disk').parameters = parameters;
-  return { ...group, name: GROUP, preferred: ['node1'] };
+async function database(lab: Lab): Promise<object> {
+  const resources = [
+    { type: 'disk', ...(await lab.diskParameters(0)) },
+    { name: 'data', type: 'filesystem', directory: DIRECTORY },
+    { type: 'floating-ip', address: `${FLOATING_IP}/24` },
+    { type: 'postgresql', directory: `${DIRECTORY}/data` },
+  ];
+  return { name: GROUP, preferred: ['node1'], resources };
 }
 
 it('a full disk moves nothing, and a group that fails everywhere rests until it is repaired', async () => {
@@ -35,7 +26,7 @@ it('a full disk moves nothing, and a group that fails everywhere rests until it 
   const lab = await openLab('native', { nodes: 3, luns: 1, needs: POSTGRESQL, say });
   onTestFinished(() => lab.down());
   const program = await bundledProgram();
-  const groups = [await recipe(lab, program)];
+  const groups = [await database(lab)];
   const all = await FailoverLab.start({ lab, say, groups, clients: false, bundled: true });
   const { id, epoch } = await all.served();
   const owner = lab.guest(id);

@@ -116,21 +116,24 @@ function resources(options: LabConfigOptions): readonly object[] {
   const mount = options.mount ?? { directory: MOUNT_POINT };
   const nameOf = (lun: number): string => (lun === 0 ? 'lun' : `lun${lun}`);
   const ownDisk = [
-    ...disks.map((parameters, lun) => ({ name: nameOf(lun), type: 'disk', parameters })),
+    ...disks.map((parameters, lun) => ({ name: nameOf(lun), type: 'disk', ...parameters })),
     {
       name: 'data',
       type: 'filesystem',
-      parameters: { disk: 'lun', type: filesystem, ...mount },
+      disk: 'lun',
+      fstype: filesystem,
+      ...mount,
     },
   ];
-  const onVolume = [{ name: 'data', type: 'volume', parameters: { volume: VOLUME } }];
+  const onVolume = [{ name: 'data', type: 'volume', volume: VOLUME }];
   return [
     ...(options.volumes === undefined ? ownDisk : onVolume),
-    { name: 'mac', type: 'virtual-mac', parameters: { parent: 'eth3', mac: FLOATING_MAC } },
+    { name: 'mac', type: 'virtual-mac', parent: 'eth3', mac: FLOATING_MAC },
     {
       name: 'address',
       type: 'floating-ip',
-      parameters: { address: `${FLOATING_IP}/24`, on: 'mac' },
+      address: `${FLOATING_IP}/24`,
+      on: 'mac',
     },
     application ?? ledger(sabotage, options.volumes === undefined ? MOUNT_POINT : `/srv/${VOLUME}`),
     ...(options.more ?? []),
@@ -144,11 +147,9 @@ function ledger(sabotage: string | undefined, directory: string): object {
     type: 'application',
     needs: ['data', 'address'],
     'start-timeout': '90s',
-    parameters: {
-      command: [LEDGER_PROGRAM, `${FLOATING_IP}:${LEDGER_PORT}`, directory],
-      ...(sabotage === 'fsync' ? { environment: { LEDGER_SABOTAGE: 'no-fsync' } } : {}),
-      readiness: { tcp: `${FLOATING_IP}:${LEDGER_PORT}` },
-    },
+    command: [LEDGER_PROGRAM, `${FLOATING_IP}:${LEDGER_PORT}`, directory],
+    ...(sabotage === 'fsync' ? { environment: { LEDGER_SABOTAGE: 'no-fsync' } } : {}),
+    readiness: { tcp: `${FLOATING_IP}:${LEDGER_PORT}` },
   };
 }
 
@@ -159,7 +160,7 @@ export function stamper(disks: readonly (readonly [string, string])[]): object {
     name: 'stamper',
     type: 'application',
     needs: disks.map(([name]) => name),
-    parameters: { command: [process.execPath, program, ...disks.map(([, device]) => device)] },
+    command: [process.execPath, program, ...disks.map(([, device]) => device)],
   };
 }
 
@@ -171,7 +172,7 @@ export function addressGroups(count: number): readonly object[] {
     return {
       name: i === 0 ? GROUP : `group${i}`,
       preferred: ['node1'],
-      resources: [{ name: 'ip', type: 'floating-ip', parameters: { address, device: 'eth3' } }],
+      resources: [{ name: 'ip', type: 'floating-ip', address, device: 'eth3' }],
     };
   });
 }

@@ -27,7 +27,7 @@ const NAMES: Readonly<Record<ReservationType, string>> = {
 
 /** What a cluster loses if this type does not work. */
 const NEEDED: Partial<Record<ReservationType, string>> = {
-  1: 'groups need `reservation-type: 5`, if that type works',
+  1: 'groups cannot use `reservation-type: 1`',
   5: 'groups can use one path only, with `reservation-type: 1`',
 };
 

@@ -166,7 +166,8 @@ export function checkErrors(all: Readonly<ReturnType<typeof errorFacts>>): Findi
 async function journalFacts(config: Defined) {
   return await Promise.all(
     resourcesOf(config, 'filesystem').map(async ({ group, resource }) => {
-      const { type = 'ext4', directory } = resource.parameters;
+      const { fstype, directory } = resource.parameters;
+      const type = fstype ?? mountAt(String(directory))?.type ?? 'ext4';
       const common = { group, resource: resource.name, type: String(type) };
       try {
         const mount = mountAt(String(directory));

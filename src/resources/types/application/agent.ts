@@ -25,7 +25,7 @@ import { readEnvironmentFile } from '../../programs/environment-file.ts';
 import { failoverEnvironment } from '../../programs/failover-environment.ts';
 import { OUTPUT_BYTES, ownWords, tellsOfRecovery } from '../../programs/own-words.ts';
 import { type ProcessHomeOptions, ProcessHomes } from '../../programs/process-home.ts';
-import { ask, untilReady } from '../../programs/readiness.ts';
+import { ask, type Probe, untilReady } from '../../programs/readiness.ts';
 import {
   LONGEST_START_MS,
   type Start,
@@ -49,7 +49,16 @@ const PART = 0.9;
 /** The supervised program; null if the application runs in the background. */
 const noteSchema = z.object({ pid: z.int().min(2), startTicks: z.number() }).nullable();
 
-type ApplicationAction = Action<typeof applicationSchema>;
+/** Runs a command among the processes of the application. Null if its status was 0, else why not. */
+export type Command = (argv: readonly string[]) => Promise<string | null>;
+
+/** A service adds this to the context. It takes the place of the parameters `recover` and `readiness`. */
+export type OwnLogic = {
+  readonly setUp?: (command: Command, signal: AbortSignal) => Promise<void>;
+  readonly probe?: Probe;
+};
+
+type ApplicationAction = Action<typeof applicationSchema> & OwnLogic;
 
 export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
   protected readonly schema = applicationSchema;
@@ -223,7 +232,10 @@ export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
     const { monitor, readiness } = action.parameters;
     const timeoutMs = action.monitorTimeoutMs * PART;
     const bound = { timeoutMs, signal: action.signal };
-    const answer = await ask(monitor ?? readiness, { ...run.surroundings, ...bound });
+    const answer = await ask(action.probe ?? monitor ?? readiness, {
+      ...run.surroundings,
+      ...bound,
+    });
     const mayRecover = isTrouble(answer) && tellsOfRecovery(action.parameters.progress);
     const words = mayRecover ? await wordsOf(run, action) : '';
     return this.#spells.judge(action, answer, { now: this.#options.clock.now(), words });
@@ -289,11 +301,12 @@ export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
   /** Null when it was started, else why not. */
   async #begin(
     run: ApplicationRun,
-    { parameters, signal, startTimeoutMs }: ApplicationAction,
+    { parameters, signal, startTimeoutMs, setUp }: ApplicationAction,
     untilMs: Millis,
   ): Promise<Outcome | null> {
     const { recover, command, prestart, start = [] } = parameters;
     const leftMs = () => Math.max(1, untilMs - this.#options.clock.now());
+    await setUp?.((argv) => run.command(argv, leftMs(), { signal }), signal);
     if (recover !== undefined) {
       const refusal = await run.command(recover, leftMs(), { signal });
       if (refusal !== null) return failed('RECOVERY_FAILED', refusal);
@@ -327,7 +340,7 @@ export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
 
 async function started(
   run: ApplicationRun,
-  { parameters, signal }: ApplicationAction,
+  { parameters, signal, probe = parameters.readiness }: ApplicationAction,
   untilMs: Millis,
   heard: Start['heard'],
 ): Promise<Outcome> {
@@ -341,7 +354,7 @@ async function started(
     heard,
     ended: ifEnded,
   };
-  const failure = (await untilReady(parameters.readiness, options)) ?? (await ifEnded());
+  const failure = (await untilReady(probe, options)) ?? (await ifEnded());
   const detail = logProblem === null ? '' : `its output is lost: ${logProblem}`;
   return failure ?? { ...OK, detail, ...(spawnedMs === null ? {} : { spawnedMs }) };
 }

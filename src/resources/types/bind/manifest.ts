@@ -20,7 +20,8 @@ export const manifest: Manifest = {
   refersTo: { filesystem: ['filesystem', 'volume'] },
   timeouts: seconds({ start: 15, stop: 15, interval: 2, monitor: 5 }),
   descriptions: {
-    filesystem: 'The filesystem or volume resource that holds the directory.',
+    filesystem:
+      'The filesystem or volume resource that holds the directory. Default: the nearest one before it.',
     subdirectory: 'The directory inside the file system. Default: its top.',
     directory: 'Where the directory also appears.',
   },

@@ -32,7 +32,7 @@ export async function bootUsersOf(
   resources: Resources,
   entries: readonly BootEntry[],
 ): Promise<readonly BootUser[]> {
-  const volumeGroups = valuesOf(resources, 'name', 'volume-group');
+  const volumeGroups = valuesOf(resources, 'vgname', 'volume-group');
   const isShared = await recogniser(resources, volumeGroups);
   const users: BootUser[] = [];
   for (const { place, words, remedy } of entries) {

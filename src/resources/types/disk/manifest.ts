@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { type Form, type Manifest, seconds } from '../../manifest.ts';
 import { parsed, words } from '../../values.ts';
 
-const IDENTITY = 'the identity (naa.6001405…) that `cat /sys/block/sdX/device/wwid` prints';
+const IDENTITY = 'the identity (naa.6001405…) that `holdfast disk list` prints';
 
 /** VPD page 83h as text; `t10.…` has spaces. A device name is refused, because it can change at each boot. */
 const identity = parsed((value) => {
@@ -51,8 +51,8 @@ export const diskSchema = z
     const refuse = (key: string, message: string): void =>
       context.addIssue({ code: 'custom', path: [key], message });
     const type = given['reservation-type'];
-    if (adapter === 'multipath' && type !== 5 && type !== 6) {
-      refuse('adapter', 'a multipath map needs type 5 or 6; set `reservation-type: 5`');
+    if (adapter === 'multipath' && (type === 1 || type === 3)) {
+      refuse('adapter', 'a multipath map needs type 5 or 6; remove `reservation-type`');
     }
     const emulated = adapter === 'emulated' || device.some((path) => path.startsWith('emulated:'));
     if (emulated) {
@@ -78,8 +78,7 @@ export const volumeDiskSchema = z
   .omit({ 'reservation-type': true, 'accept-late-writes': true })
   .extend({ adapter: z.enum(['scsi', 'multipath']).optional() })
   .superRefine((given, context) => {
-    // Several paths need type 5 in a group. The other rules are the same.
-    const { error } = diskSchema.safeParse({ ...given, 'reservation-type': 5 });
+    const { error } = diskSchema.safeParse(given);
     for (const { path, message } of error?.issues ?? [])
       context.addIssue({ code: 'custom', path, message });
   });
@@ -119,7 +118,7 @@ export const manifest: Manifest = {
     device: '`/dev/…`, a list of paths, or `emulated:SOCKET#LUN`. Default: found by `identity`.',
     adapter: 'How Holdfast sends reservation commands. Default: by the kind of disk.',
     'reservation-type':
-      '1 (default) uses the first path, 5 all paths. 3 and 6 also keep other nodes from reading.',
+      '5 (default) uses all paths, 1 only the first. 3 and 6 also keep other nodes from reading.',
     'volatile-reservations': 'Accepts storage that forgets reservations when it loses power.',
     'accept-late-writes': 'Accepts storage that cannot abort the writes of the old owner.',
   },

@@ -33,7 +33,7 @@ export function diskParameters(
     identity: given.identity ?? null,
     devices,
     adapter: given.adapter ?? (devices.some(isEmulated) ? 'emulated' : null),
-    type: given['reservation-type'] ?? 1,
+    type: given['reservation-type'] ?? 5,
     volatileReservations: given['volatile-reservations'] ?? false,
     acceptLateWrites: given['accept-late-writes'] ?? false,
   });

@@ -110,7 +110,7 @@ export class FilesystemAgent extends BaseAgent<typeof filesystemSchema> {
     for (const look of [hiding, superblock]) look.catch(() => {});
     const directory = await trustedPath(wanted.directory);
     await mkdir(directory, { recursive: true });
-    if (isMountedAlready(number, directory, wanted.type)) {
+    if (isMountedAlready(number, directory, wanted.fstype)) {
       this.#remember(wanted.directory, mountAt(directory));
       return await this.#prove(this.#writesOf(wanted.directory, directory), directory);
     }
@@ -118,10 +118,10 @@ export class FilesystemAgent extends BaseAgent<typeof filesystemSchema> {
     const detached = this.#writes.get(wanted.directory);
     const proof = detached === undefined ? OK : await this.#prove(detached, directory);
     if (proof.status !== 0) return proof;
-    const { replay, uuid } = await superblock;
+    const { replay, uuid, fstype } = await superblock;
     this.#mounted.set(wanted.directory, { source: device, number, directory, id: null });
     const refusal = await withJournalInMemory(device, replay, this.#options.clock, () =>
-      mount({ device, directory, type: wanted.type, options: wanted.options ?? [] }, limit),
+      mount({ device, directory, type: fstype, options: wanted.options ?? [] }, limit),
     );
     if (refusal !== null) {
       return (await this.#findCopy(action, uuid)) ?? failed('MOUNT_FAILED', refusal);
@@ -227,8 +227,8 @@ export class FilesystemAgent extends BaseAgent<typeof filesystemSchema> {
 
   /** Without a `known` UUID it reads the disk's. A standby cannot look inside a partition, a volume or LUKS. */
   async #findCopy(action: FilesystemAction, known: string | undefined): Promise<Outcome | null> {
-    const { disk, type, options } = action.parameters;
-    const rivals = rivalsOf(type, options);
+    const { disk, fstype, options } = action.parameters;
+    const rivals = (fstype ? [fstype] : ['xfs', 'btrfs']).flatMap((one) => rivalsOf(one, options));
     if (rivals.length === 0) return null;
     if (known === undefined && resourceNamed(disk, action).type !== 'disk') return null;
     const uuid =

@@ -19,7 +19,7 @@ import { trustedPath } from '../../../linux/host/trusted-path.ts';
 import { type Mount, mountAt, mounts } from '../../../linux/mounts.ts';
 import { OK, type Outcome } from '../../agent.ts';
 import { failed } from '../../outcome.ts';
-import { mountOptionFault } from '../../stack/mount-options.ts';
+import { JOURNALED, mountOptionFault } from '../../stack/mount-options.ts';
 
 /** As the superblock tells them; ext3 and ext4 are one format. */
 const ON_DISK: Readonly<Record<string, string>> = { ext3: 'ext', ext4: 'ext' };
@@ -32,9 +32,10 @@ export async function checkVacant(directory: string): Promise<Outcome> {
 }
 
 /** @throws HoldfastError FILESYSTEM_BUSY when device or directory is used for something else. */
-export function isMountedAlready(number: string, directory: string, type: string): boolean {
+export function isMountedAlready(number: string, directory: string, type?: string): boolean {
   const there = mountAt(directory);
-  if (there !== null && numberOf(there) === number && there.type === type) return true;
+  if (there !== null && numberOf(there) === number && there.type === (type ?? there.type))
+    return true;
   if (there !== null) {
     throw new HoldfastError('FILESYSTEM_BUSY', { directory, holds: there.source });
   }
@@ -70,11 +71,16 @@ export function numberOf(mount: Mount): string {
 /** @throws HoldfastError FILESYSTEM_*_MISMATCH, NO_JOURNAL, BARRIER_REFUSED, SEVERAL_DEVICES */
 export async function checkSuperblock(
   device: string,
-  { type, uuid }: { readonly type: string; readonly uuid?: string | undefined },
-): Promise<Superblock> {
+  {
+    fstype: wanted,
+    uuid,
+  }: { readonly fstype?: string | undefined; readonly uuid?: string | undefined },
+): Promise<Superblock & { readonly fstype: string }> {
   const found = await readSuperblock(device);
-  if (found.type !== (ON_DISK[type] ?? type)) {
-    const context = { device, wanted: type, found: found.type };
+  const types = wanted === undefined ? JOURNALED : [wanted];
+  const fstype = types.find((type) => found.type === (ON_DISK[type] ?? type));
+  if (fstype === undefined) {
+    const context = { device, wanted: types.join(' or '), found: found.type };
     throw new HoldfastError('FILESYSTEM_TYPE_MISMATCH', context);
   }
   if (uuid !== undefined && uuid.toLowerCase() !== withDashes(found.uuid)) {
@@ -87,7 +93,7 @@ export async function checkSuperblock(
     const problem = mountOptionFault(option)?.problem;
     if (problem) throw new HoldfastError(problem, { option });
   }
-  return found;
+  return { ...found, fstype };
 }
 
 export function describe({ source, directory, type }: Mount): string {

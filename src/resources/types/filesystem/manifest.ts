@@ -12,7 +12,7 @@ const uuid = matching(
 export const filesystemSchema = z.strictObject({
   ...place,
   directory: mountPoint,
-  type: filesystemType,
+  fstype: filesystemType.optional(),
   uuid: uuid.optional(),
   options: mountOptions.optional(),
   'write-probe': z.boolean().optional(),
@@ -26,7 +26,8 @@ export const manifest: Manifest = {
   timeouts: seconds({ start: 60, stop: 15, interval: 2, monitor: 5 }),
   descriptions: {
     directory: 'The mount point. A symbolic link on the way must belong to root.',
-    type: 'The file system: ext4, xfs, ext3, or btrfs on one device.',
+    fstype:
+      'ext4, xfs, ext3, or btrfs on one device. Default: what the disk has; `disk prepare` makes ext4.',
     options: 'Mount options. They must keep the journal and write barriers on.',
     'write-probe': 'The health check also writes and syncs a file.',
   },

@@ -22,6 +22,7 @@ import {
   addAddress,
   addressState,
   deleteAddress,
+  deviceFor,
   findLink,
   link,
 } from '../../../linux/network/network.ts';
@@ -60,11 +61,14 @@ const LOOK_EVERY_MS: Millis = 50;
 const ALONE_EVERY_MS: Millis = 10_000;
 
 type AddressAction = Action<typeof floatingIpSchema>;
+type Place = Readonly<Record<'address' | 'device' | 'through', string>>;
 
 export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
   protected readonly schema = floatingIpSchema;
   readonly #options: FloatingIpOptions;
   readonly #running = new Map<string, Running>();
+  /** The devices that were found for addresses that name none. */
+  readonly #found = new Map<string, string>();
   /** Each probe reads all ARP frames of its device. So the served addresses of a device take turns. */
   readonly #probes = new KeyedMutex();
 
@@ -74,12 +78,12 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
   }
 
   protected override async onValidateAll(action: AddressAction): Promise<Outcome> {
-    devicesOf(action);
+    this.#knownPlace(action);
     return OK;
   }
 
   protected async onPreflight(action: AddressAction): Promise<Outcome> {
-    const { address, device, through } = placeOf(action);
+    const { address, device, through } = await this.#placeOf(action);
     const found = await link(through);
     if (!found.up || !found.carrier) return failed('LINK_DOWN', through);
     if ((await this.#options.filter.layout()) === 'bridge' && found.kind !== 'bridge') {
@@ -101,13 +105,13 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
     context,
     timeoutMs,
   ) => {
-    const { address, through } = placeOf(this.action(definition, context));
+    const { address, through } = await this.#placeOf(this.action(definition, context));
     return (await probeDuplicate(through, address, { ...this.#options, timeoutMs })) !== null;
   };
 
   /** On a virtual MAC that is still down it also adds the address: no frame passes, but a program can bind to it. */
   protected override async onPrepare(action: AddressAction): Promise<Outcome> {
-    const { address, device, through } = placeOf(action);
+    const { address, device, through } = await this.#placeOf(action);
     await this.#options.filter.guard([address]);
     this.#stateOf(action).guarded = true;
     const silent = device !== through && (await findLink(device))?.up === false;
@@ -119,7 +123,7 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
 
   protected async onStart(action: AddressAction): Promise<Outcome> {
     const { filter } = this.#options;
-    const { address, device } = placeOf(action);
+    const { address, device } = await this.#placeOf(action);
     const running = this.#stateOf(action);
     await running.leaving;
     if (!running.guarded) await filter.guard([address]);
@@ -135,18 +139,20 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
 
   protected async onStop(action: AddressAction): Promise<Outcome> {
     const { filter } = this.#options;
-    const { address, device } = placeOf(action);
+    const { address } = action.parameters;
+    const known = this.#knownPlace(action);
     const silenced = this.#forget(action);
     await filter.block([address]);
     await silenced;
-    await deleteAddress(device, address);
+    const device = known?.device ?? (await deviceFor(address));
+    if (device !== null) await deleteAddress(device, address);
     return OK;
   }
 
   /** It does not wait for the removal. The kernel's network lock can be busy, and a late answer costs the grace. */
   protected override async onSuspend(action: AddressAction): Promise<Outcome> {
     const { filter, log } = this.#options;
-    const { address, device } = placeOf(action);
+    const { address, device } = await this.#placeOf(action);
     const running = this.#stateOf(action);
     running.leaving = Promise.all([running.leaving, running.announcer?.stop()])
       .then(() => deleteAddress(device, address))
@@ -162,7 +168,7 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
   }
 
   protected override async onRepair(action: AddressAction): Promise<Outcome> {
-    const { address, device } = placeOf(action);
+    const { address, device } = await this.#placeOf(action);
     return await whenLinkIsBack(action, { clock: this.#options.clock, device }, async () => {
       if ((await addressState(device, address)) === 'ahead') await deleteAddress(device, address);
       return await this.onStart(action);
@@ -170,7 +176,7 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
   }
 
   protected async onMonitor(action: AddressAction): Promise<Outcome> {
-    const outcome = await look(action);
+    const outcome = await look(await this.#placeOf(action));
     if (outcome.status !== 0) return outcome;
     const intruder = this.#running.get(keyOf(action))?.intruder ?? null;
     if (intruder !== null) {
@@ -189,13 +195,13 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
     let last: number = OK.status;
     let askedMs = clock.now();
     watchLinks(action.signal, async () => {
-      const outcome = await outcomeOf(() => look(action));
+      const outcome = await outcomeOf(async () => look(await this.#placeOf(action)));
       if (action.signal.aborted) return;
       if (outcome.status !== last) changed(outcome);
       last = outcome.status;
       if (outcome.status !== 0 || clock.now() - askedMs <= aloneEveryMs) return;
       askedMs = Infinity;
-      void this.#probes.run(placeOf(action).through, async () => {
+      void this.#probes.run(this.#knownPlace(action)?.through ?? '', async () => {
         askedMs = clock.now();
         if (!action.signal.aborted) await this.#defend(action);
       });
@@ -203,17 +209,18 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
   }
 
   protected onTeardown(action: AddressAction): readonly Teardown[] {
-    const { address, device } = placeOf(action);
+    const { address } = action.parameters;
+    const { device } = this.#knownPlace(action) ?? {};
     return [
       { kind: 'block-address', group: action.group, address },
-      { kind: 'delete-address', device, address },
+      ...(device === undefined ? [] : [{ kind: 'delete-address', device, address } as const]),
     ];
   }
 
   /** The probe names the floating address as its sender, so it runs only while the address is live. */
   async #askGateway(action: AddressAction): Promise<Outcome> {
     const { gateway } = action.parameters;
-    const { address, device } = placeOf(action);
+    const { address, device } = await this.#placeOf(action);
     const { clock, filter } = this.#options;
     if (gateway === undefined || !(await filter.isLive(address))) return OK;
     const timeoutMs = Math.min(PROBE_TIMEOUT_MS, action.monitorTimeoutMs / 2);
@@ -230,7 +237,7 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
     const { clock, filter, log } = this.#options;
     const { signal } = action;
     try {
-      const { address, device } = placeOf(action);
+      const { address, device } = await this.#placeOf(action);
       const running = this.#stateOf(action);
       if (!(await filter.isLive(address))) return;
       const asking = { clock, timeoutMs: PROBE_TIMEOUT_MS, signal };
@@ -261,6 +268,28 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
     }
   }
 
+  /** An address keeps its device while it runs, even if the node loses its own address there. */
+  async #placeOf(action: Omit<AddressAction, 'signal'>): Promise<Place> {
+    const { address, device, on } = action.parameters;
+    const known = this.#knownPlace(action);
+    const isFixed = (device ?? on) !== undefined || this.#running.has(keyOf(action));
+    if (known !== null && isFixed) return known;
+    const found = await deviceFor(address);
+    if (found === null) {
+      const detail = `no device has an address in the network of ${address}; correct it, or add \`device\``;
+      throw new HoldfastError('DEVICE_NOT_FOUND', { detail });
+    }
+    this.#found.set(address, found);
+    return { address, device: found, through: found };
+  }
+
+  #knownPlace(action: Omit<AddressAction, 'signal'>): Place | null {
+    const { address, device, on } = action.parameters;
+    if ((device ?? on) !== undefined) return { address, ...devicesOf(action) };
+    const found = this.#found.get(address);
+    return found === undefined ? null : { address, device: found, through: found };
+  }
+
   #stateOf(action: AddressAction): Running {
     const key = keyOf(action);
     const state = this.#running.get(key);
@@ -278,8 +307,7 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
   }
 }
 
-async function look(action: AddressAction): Promise<Outcome> {
-  const { address, device, through } = placeOf(action);
+async function look({ address, device, through }: Place): Promise<Outcome> {
   const state = await addressState(device, address);
   if (state === 'absent') return notRunning(`${address} is not on ${device}`);
   if (state === 'ahead') return notRunning(`${address} stands before the node's own address`);
@@ -288,8 +316,4 @@ async function look(action: AddressAction): Promise<Outcome> {
   // The address is prepared, but not reachable yet.
   if (device !== through && found?.up !== true) return notRunning(`${device} is down`);
   return found?.up === true && found.carrier ? OK : failed('LINK_DOWN', device);
-}
-
-function placeOf(action: Omit<AddressAction, 'signal'>) {
-  return { address: action.parameters.address, ...devicesOf(action) };
 }

@@ -31,7 +31,9 @@ export const floatingIpSchema = z
     'link-grace': duration.optional(),
     ports: z.array(port).optional(),
   })
-  .superRefine(oneOfDevices)
+  .superRefine((given, context) => {
+    if (given.on !== undefined) oneOfDevices(given, context);
+  })
   .superRefine(oneFamily);
 
 export const manifest: Manifest = {
@@ -42,9 +44,11 @@ export const manifest: Manifest = {
   refersTo: { on: 'virtual-mac' },
   timeouts: seconds({ start: 5, stop: 5, interval: 1, monitor: 3 }),
   descriptions: {
+    device:
+      'The network device. Default: the one on which the node has an address of the same network.',
     gateway: 'A node takes the group only if this neighbour answers.',
     ports:
-      'The TCP ports of the service. Each node checks that they are free and open. Default: those of a probe.',
+      'The TCP ports of the service. Each node checks that they are free and open. Default: those of a service or probe.',
     'gateway-loss':
       'With move, the group goes to a node that has reached the gateway for 10 s. Default: report.',
   },

@@ -30,7 +30,7 @@ export class VolumeGroupAgent extends LayerAgent<typeof volumeGroupSchema> {
   }
 
   protected override stemOf({ parameters }: GroupAction): string {
-    return mapName(parameters.name);
+    return mapName(parameters.vgname);
   }
 
   protected async open(action: GroupAction, limit: Limit): Promise<void> {
@@ -64,11 +64,11 @@ export class VolumeGroupAgent extends LayerAgent<typeof volumeGroupSchema> {
       return `physical volume ${uuid} ${await abortable(search, signal).catch(() => NOT_SEEN)}`;
     };
     const detail = (await Promise.all(uuids.map(describe))).join('; ');
-    throw new HoldfastError('VOLUME_GROUP_INCOMPLETE', { name: action.parameters.name, detail });
+    throw new HoldfastError('VOLUME_GROUP_INCOMPLETE', { name: action.parameters.vgname, detail });
   }
 
   #checkVolumes(action: GroupAction): void {
-    const { name } = action.parameters;
+    const { vgname: name } = action.parameters;
     const active = mapsOf(this.stemOf(action), this.host).map((map) => map.name);
     const missing = action.resources
       .filter(({ parameters }) => parameters['disk'] === action.name)
@@ -80,7 +80,7 @@ export class VolumeGroupAgent extends LayerAgent<typeof volumeGroupSchema> {
 
   async #lvm(action: GroupAction, command: string, words: readonly string[]) {
     const devices = await Promise.all(this.placesOf(action).map((at) => this.deviceAt(at, action)));
-    return ['lvm', command, '--devices', devices.join(), ...words, action.parameters.name];
+    return ['lvm', command, '--devices', devices.join(), ...words, action.parameters.vgname];
   }
 }
 

@@ -5,7 +5,7 @@ import { lvmName } from '../../stack/values.ts';
 import { name } from '../../values.ts';
 
 export const volumeGroupSchema = z.strictObject({
-  name: lvmName,
+  vgname: lvmName,
   disks: z.array(name, 'expected a list of resources, such as [disk-a, disk-b]').min(1),
 });
 
@@ -16,8 +16,8 @@ export const manifest: Manifest = {
   refersTo: { disks: ['disk', 'partition', 'luks'] },
   timeouts: seconds({ start: 60, stop: 30, interval: 30, monitor: 20 }),
   descriptions: {
-    name: 'The name of the volume group in LVM.',
-    disks: 'The resources that hold all its physical volumes.',
+    vgname: 'The name of the volume group in LVM.',
+    disks: 'The resources that hold all its physical volumes. Default: the unused ones before it.',
   },
   createAgent: async (tools) => new (await import('./agent.ts')).VolumeGroupAgent(tools),
 };

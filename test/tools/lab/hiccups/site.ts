@@ -15,7 +15,7 @@ import { PSQL, SCHEMA, Writers } from './writers.ts';
 
 export const DATABASE = 'postgresql';
 export const DIRECTORY = `/srv/${DATABASE}`;
-export const LOCAL_PSQL = `setpriv --reuid=postgres ${PSQL} -XAt -U postgres -h /run/holdfast.${DATABASE}/socket`;
+export const LOCAL_PSQL = `setpriv --reuid=postgres ${PSQL} -XAt -U postgres -h /run/holdfast.${DATABASE}/${DATABASE}`;
 /** The keepalives end a connection to a former owner. The kernel of a waiting server answers them. */
 const KEEPALIVES = 'keepalives_idle=10 keepalives_interval=5';
 export const TARGET = `host=${FLOATING_IP} user=postgres password=lab connect_timeout=20 ${KEEPALIVES}`;
@@ -36,7 +36,7 @@ case $1 in
   validate-all) ;;
   *) exit 3;;
 esac`;
-const POOL = { name: 'pool', type: 'ocf', 'stop-timeout': '90s', parameters: { agent: 'pool' } };
+const POOL = { name: 'pool', type: 'ocf', 'stop-timeout': '90s', agent: 'pool' };
 
 /** The laboratory's initiators give up a silent target after 5 s. open-iscsi's own default is 120 s. */
 const USUAL_INITIATOR = 'echo 120 > $(echo /sys/class/iscsi_session/*/recovery_tmo)';
@@ -77,7 +77,7 @@ export class Site {
     // The trial of a virtual MAC needs a known neighbour.
     await first.ok('busybox ping -c 1 10.99.3.12');
     const site = `--disk ${identity} --address ${FLOATING_IP}/24 --device eth3`;
-    await holdfast(first, `recipe ${DATABASE} ${site} -o /lab/recipe.yaml`);
+    await holdfast(first, `recipe ${DATABASE} ${site} > /lab/recipe.yaml`);
     await holdfast(first, 'standby node2', 'standby node3', 'apply -f /lab/recipe.yaml');
     await groupsWhen(
       all,
@@ -121,7 +121,7 @@ export class Site {
   /** The process id of PostgreSQL's first process, from the socket's lock file, which lies on no shared disk. */
   async postmaster(node: Machine = this.owner): Promise<string> {
     return (
-      await node.exec(`head -qn 1 /run/holdfast.${DATABASE}/socket/.s.PGSQL.*.lock`)
+      await node.exec(`head -qn 1 /run/holdfast.${DATABASE}/${DATABASE}/.s.PGSQL.*.lock`)
     ).output.trim();
   }
 

@@ -25,9 +25,9 @@ async function run({ lab, report }: ScenarioContext): Promise<ScenarioReport> {
   const say = (line: string) => report.say(line);
   const third = lab.guest(3);
   const resources = [
-    { name: 'a', type: 'disk', parameters: await lab.diskParameters(0) },
-    { name: 'b', type: 'disk', parameters: await lab.diskParameters(1) },
-    { name: 'volumes', type: 'volume-group', parameters: { name: 'shop', disks: ['b'] } },
+    { name: 'a', type: 'disk', ...(await lab.diskParameters(0)) },
+    { name: 'b', type: 'disk', ...(await lab.diskParameters(1)) },
+    { name: 'volumes', type: 'volume-group', vgname: 'shop', disks: ['b'] },
   ];
   const prepare = async () => {
     for (const id of [1, 2]) await lab.guest(id).ok(`modprobe dm-mod; ${NO_AUTOACTIVATION}`);

@@ -28,7 +28,8 @@ const APPLICATION = {
   'stop-timeout': '60s',
   'monitor-interval': '5s',
   'monitor-timeout': '20s',
-  parameters: { ...MAIL_APPLICATION, readiness: { tcp: `${FLOATING_IP}:${PORT}` } },
+  ...MAIL_APPLICATION,
+  readiness: { tcp: `${FLOATING_IP}:${PORT}` },
 };
 const DELIVERY_LIMIT_MS = 180_000;
 const LOOK_LIMIT_MS = 60_000;

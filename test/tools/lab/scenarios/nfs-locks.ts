@@ -94,7 +94,7 @@ async function run({ lab, report, sabotage }: ScenarioContext): Promise<Scenario
 async function group(lab: Lab): Promise<object> {
   const chain = Object.entries({
     disk: await lab.diskParameters(0),
-    filesystem: { disk: 'disk', directory: MOUNT_POINT, type: 'ext4' },
+    filesystem: { disk: 'disk', directory: MOUNT_POINT, fstype: 'ext4' },
     'nfs-server': { directory: MEMORY, address: FLOATING_IP, 'grace-seconds': GRACE_SECONDS },
     'nfs-export': {
       directory: FILES,
@@ -103,9 +103,7 @@ async function group(lab: Lab): Promise<object> {
     },
     'floating-ip': { address: `${FLOATING_IP}/24`, device: 'eth3' },
   });
-  const resources = chain.map(([type, parameters], at) => {
-    return { name: type, type, parameters, needs: chain.slice(0, at).map(([name]) => name) };
-  });
+  const resources = chain.map(([type, parameters]) => ({ type, ...parameters }));
   return { name: GROUP, preferred: ['node1'], resources };
 }
 

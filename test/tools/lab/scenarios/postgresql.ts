@@ -29,14 +29,12 @@ const APPLICATION = {
   'stop-timeout': '60s',
   'monitor-interval': '5s',
   'monitor-timeout': '20s',
-  parameters: {
-    user: 'postgres',
-    command: [POSTGRES, '-D', DATA],
-    'stop-signal': 'SIGINT',
-    // Of a postmaster that died with its machine: its pid may be another's here.
-    recover: ['sh', '-c', `[ "$HOLDFAST_CLEAN" = yes ] || rm -f ${DATA}/postmaster.pid`],
-    readiness: { command: ['/usr/lib/postgresql/15/bin/pg_isready', '-q', '-h', FLOATING_IP] },
-  },
+  user: 'postgres',
+  command: [POSTGRES, '-D', DATA],
+  'stop-signal': 'SIGINT',
+  // Of a postmaster that died with its machine: its pid may be another's here.
+  recover: ['sh', '-c', `[ "$HOLDFAST_CLEAN" = yes ] || rm -f ${DATA}/postmaster.pid`],
+  readiness: { command: ['/usr/lib/postgresql/15/bin/pg_isready', '-q', '-h', FLOATING_IP] },
 };
 /** Without it the write-ahead log is written each 200 ms, and soon by the kernel as well. */
 const LOOSE = 'fsync = off\n';

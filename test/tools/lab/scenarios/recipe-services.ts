@@ -30,8 +30,8 @@ nc -ll -p 8080 -e sh -c 'read line && echo $line >> /data/receipts && echo store
 const files = (directory: string) => `find ${directory} -type f -exec cat {} +`;
 
 const PSQL = '/usr/lib/postgresql/15/bin/psql -XAt -U postgres';
-const LOCAL_PSQL = `setpriv --reuid=postgres ${PSQL} -h /run/holdfast.postgresql/socket`;
-const LOCAL_MARIADB = 'mariadb -S /run/holdfast.mariadb/socket';
+const LOCAL_PSQL = `setpriv --reuid=postgres ${PSQL} -h /run/holdfast.postgresql/postgresql`;
+const LOCAL_MARIADB = 'mariadb -S /run/holdfast.mariadb/mariadb/socket';
 const REDIS_PASSWORD = "cut -d ' ' -f 2 /srv/redis/data/redis.conf";
 const CURL = "curl -sSf --noproxy '*'";
 
@@ -56,22 +56,23 @@ export const SERVICES: readonly Service[] = [
     needs: { 'redis-server': 'redis-server' },
     admit: REDIS_PASSWORD,
     write: 'REDISCLI_AUTH=$secret redis-cli -h $ip sadd receipts $receipt | grep -x 1',
-    read: `REDISCLI_AUTH=$(${REDIS_PASSWORD}) redis-cli -s /run/holdfast.redis/socket smembers receipts`,
+    read: `REDISCLI_AUTH=$(${REDIS_PASSWORD}) redis-cli -s /run/holdfast.redis/redis/socket smembers receipts`,
   },
   {
     name: 'nginx',
     needs: NGINX,
-    admit: "echo 'lab:{PLAIN}lab' >> /srv/nginx/site/passwords",
+    options: '--device eth3',
+    admit: "echo 'lab:{PLAIN}lab' >> /srv/nginx/data/passwords",
     write: `echo $receipt | ${CURL} -u lab:lab -T - http://$ip/uploads/$receipt`,
-    read: files('/srv/nginx/site/www/uploads'),
+    read: files('/srv/nginx/data/www/uploads'),
   },
   {
     name: 'samba',
     needs: { smbd: 'samba', smbclient: 'smbclient' },
     onEachNode: "echo 'lab:x:4242:100::/:/bin/false' >> /etc/passwd",
-    admit: "printf 'lab\\nlab\\n' | smbpasswd -c /run/holdfast.samba/smb.conf -s -a lab",
+    admit: "printf 'lab\\nlab\\n' | smbpasswd -c /run/holdfast.samba/samba/smb.conf -s -a lab",
     write: 'echo $receipt | smbclient //$ip/files -U lab%lab -c "put - $receipt"',
-    read: files('/srv/samba/samba/files'),
+    read: files('/srv/samba/data/files'),
   },
   {
     name: 'nfs',
@@ -93,7 +94,7 @@ export const SERVICES: readonly Service[] = [
   {
     name: 'container',
     needs: ENGINES.podman,
-    options: `--image ${IMAGE} --port 8080 --no-virtual-mac`,
+    options: `--image ${IMAGE} --port 8080`,
     onEachNode: `mount -t cgroup2 none /sys/fs/cgroup
       mkdir -p /var/lib/containers; mount -t tmpfs none /var/lib/containers
       podman load -q -i /lab/image.tar`,

@@ -2,13 +2,12 @@
  * Runs the files that `holdfast recipe` writes. All groups begin on empty disks on node1, which loses its power while
  * clients write to every service. Each acknowledged write must be on the next owner.
  *
- * The sabotage `defaults` removes the lines that protect acknowledged data. It shows which service needs them.
+ * The sabotage `defaults` takes the mount option `sync` from the container. It shows that a loss would be found.
  */
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { ClusterStatus } from '../../../../src/operator/api/operator.ts';
-import { DURABLE } from '../../../../src/operator/cli/recipes/recipe.ts';
 import { busyboxImage } from '../../../resources/support/busybox-image.ts';
 import { provide } from '../../sandbox/packages.ts';
 import { FailoverLab } from '../failover-lab.ts';
@@ -28,7 +27,7 @@ const PATIENCE_MS = 300_000;
 /** `FailoverLab` waits for a group of this name. */
 const FIRST_GROUP = {
   name: GROUP,
-  resources: [{ name: 'nothing', type: 'steps', parameters: { start: ['true'] } }],
+  resources: [{ name: 'nothing', type: 'steps', start: ['true'] }],
 };
 
 export const recipes: Scenario = {
@@ -167,11 +166,11 @@ async function deploy(
     const { name, options = '' } = service;
     const { identity } = await all.lab.diskParameters(lun);
     await order(
-      `recipe ${name} --disk ${identity} --address ${ip}/24 --device eth3 ${options} -o /lab/${name}.yaml`,
+      `recipe ${name} --disk ${identity} --address ${ip}/24 ${options} > /lab/${name}.yaml`,
     );
     const text = readFileSync(join(first.share, `${name}.yaml`), 'utf8');
-    const kept = text.split('\n').filter((line) => !(defaults && line.endsWith(DURABLE)));
-    writeFileSync(join(first.share, `${name}-tried.yaml`), kept.join('\n'));
+    const kept = defaults ? text.replace(', options: [sync]', '') : text;
+    writeFileSync(join(first.share, `${name}-tried.yaml`), kept);
     await order(`apply -f /lab/${name}-tried.yaml`);
     await untilStatus(
       all,

@@ -40,16 +40,19 @@ exec postgres -k $PGDATA -h ${ADDRESS} -c log_line_prefix='%n ' 2>> /srv/db/log
 };
 
 const RESOURCES = [
-  { name: 'disk', type: 'disk', parameters: { identity: 'naa.600140500000000a5e00000000000004' } },
+  { name: 'disk', type: 'disk', identity: 'naa.600140500000000a5e00000000000004' },
   {
     name: 'data',
     type: 'filesystem',
-    parameters: { disk: 'disk', directory: '/srv/db', type: 'ext4' },
+    disk: 'disk',
+    directory: '/srv/db',
+    fstype: 'ext4',
   },
   {
     name: 'address',
     type: 'floating-ip',
-    parameters: { address: `${ADDRESS}/24`, device: 'eth3' },
+    address: `${ADDRESS}/24`,
+    device: 'eth3',
   },
   {
     name: 'postgresql',
@@ -57,18 +60,17 @@ const RESOURCES = [
     needs: ['data', 'address'],
     'start-timeout': '3min',
     'stop-timeout': '2min',
-    parameters: {
-      unit: 'slow-db',
-      progress: 'postgresql',
-      readiness: { command: ['/usr/lib/postgresql/15/bin/pg_isready', '-h', ADDRESS] },
-    },
+    unit: 'slow-db',
+    progress: 'postgresql',
+    readiness: { command: ['/usr/lib/postgresql/15/bin/pg_isready', '-h', ADDRESS] },
   },
   {
     name: 'application',
     type: 'application',
     needs: ['postgresql'],
     'stop-timeout': '1min',
-    parameters: { command: ['sleep', 'infinity'], stop: ['sh', '/etc/slow-app-stop'] },
+    command: ['sleep', 'infinity'],
+    stop: ['sh', '/etc/slow-app-stop'],
   },
 ];
 

@@ -78,7 +78,7 @@ export const storageStack: Scenario = {
 };
 
 async function resources(lab: Lab): Promise<readonly object[]> {
-  const one = (name: string, type: string, parameters: object) => ({ name, type, parameters });
+  const one = (name: string, type: string, parameters: object) => ({ name, type, ...parameters });
   const volume = (name: string) => ({ disk: 'pool', volume: name, size: `${VOLUME_MB}MiB` });
   const server = one('server', 'application', {
     command: ['unshare', '--mount', ...AS_POSTGRES, POSTGRES, '-D', DATA],
@@ -89,10 +89,10 @@ async function resources(lab: Lab): Promise<readonly object[]> {
   return [
     one('lun0', 'disk', await lab.diskParameters(0)),
     one('lun1', 'disk', await lab.diskParameters(1)),
-    one('pool', 'volume-group', { name: 'shop', disks: ['lun0', 'lun1'] }),
-    one('data', 'filesystem', { ...volume('data'), type: 'xfs', directory: '/srv/data' }),
+    one('pool', 'volume-group', { vgname: 'shop', disks: ['lun0', 'lun1'] }),
+    one('data', 'filesystem', { ...volume('data'), fstype: 'xfs', directory: '/srv/data' }),
     one('vault', 'luks', { ...volume('log'), 'key-file': KEY }),
-    one('log', 'filesystem', { disk: 'vault', type: 'ext4', directory: '/srv/log' }),
+    one('log', 'filesystem', { disk: 'vault', fstype: 'ext4', directory: '/srv/log' }),
     one('wal', 'bind', { filesystem: 'log', subdirectory: 'pg_wal', directory: `${DATA}/pg_wal` }),
     one('mac', 'virtual-mac', { parent: 'eth3', mac: FLOATING_MAC }),
     one('address', 'floating-ip', { address: `${FLOATING_IP}/24`, on: 'mac' }),

@@ -34,15 +34,14 @@ const STUCK_LIMIT_MS = 30_000;
  */
 const READER = {
   name: 'reader',
+  needs: [],
   type: 'application',
   'stop-timeout': '2s',
-  parameters: {
-    command: [
-      '/bin/sh',
-      '-c',
-      `while sleep 0.2; do dd if=${STUCK} of=/dev/null bs=4096 count=1 iflag=direct 2>/dev/null; done`,
-    ],
-  },
+  command: [
+    '/bin/sh',
+    '-c',
+    `while sleep 0.2; do dd if=${STUCK} of=/dev/null bs=4096 count=1 iflag=direct 2>/dev/null; done`,
+  ],
 };
 
 type Blow = (all: FailoverLab, owner: Owner, report: Report) => Promise<void>;

@@ -1,0 +1,48 @@
+/**
+ * The list of a group is its order: a resource starts after those before it. Storage and network cannot depend on each
+ * other, so they start at the same time. `needs` replaces this default, and may name only earlier resources.
+ */
+import type { ResourceDefinition } from '../cluster/definition.ts';
+import { withNeeds } from '../cluster/up-to.ts';
+import { isWithin } from '../linux/mounts.ts';
+import { classOf, MANIFESTS } from '../resources/manifests.ts';
+import { mountPointOf } from '../resources/stack/below.ts';
+
+type Resource = Pick<ResourceDefinition, 'type' | 'parameters'>;
+
+/** `written` is the key `needs`. It cannot free a resource from what it lies on, or from the mounts around it. */
+export function needsOf(
+  resource: Resource,
+  earlier: readonly ResourceDefinition[],
+  written: readonly string[] = nearest(resource, earlier),
+): readonly string[] {
+  const around = earlier.filter((one) => liesInside(resource, one)).map(({ name }) => name);
+  return [...new Set([...written, ...referencesOf(resource), ...around])];
+}
+
+export function referencesOf({ type, parameters }: Resource): readonly string[] {
+  const keys = Object.keys(MANIFESTS.get(type)?.refersTo ?? {});
+  return keys.flatMap((key) => parameters[key] ?? []).map(String);
+}
+
+/** Both are mounts, and the second one would hide the first if it came later. */
+export function liesInside(inner: Resource, outer: Resource): boolean {
+  const [within, around] = [mountPointOf(inner), mountPointOf(outer)];
+  return within !== null && around !== null && within !== around && isWithin(within, around);
+}
+
+/** Leaves out the resources that the others bring along. */
+function nearest(resource: Resource, earlier: readonly ResourceDefinition[]): readonly string[] {
+  const wanted = earlier.filter((one) => mayDependOn(resource, one));
+  const brought = withNeeds(
+    earlier,
+    wanted.flatMap(({ needs }) => needs),
+  );
+  return wanted.filter((one) => !brought.includes(one)).map(({ name }) => name);
+}
+
+function mayDependOn(later: Resource, earlier: Resource): boolean {
+  if (earlier.type === 'power-fence') return true;
+  if (classOf(later) === 'application' || classOf(earlier) === 'application') return true;
+  return ['route', 'routing-rule'].includes(later.type) && classOf(earlier) === 'address';
+}

@@ -1,0 +1,66 @@
+/** Fits a service, such as `postgresql`, into its group: its data must move with the group, and it needs an address. */
+import type { ResourceDefinition } from '../cluster/definition.ts';
+import { withNeeds } from '../cluster/up-to.ts';
+import { isWithin } from '../linux/mounts.ts';
+import { MANIFESTS } from '../resources/manifests.ts';
+import { mountPointOf } from '../resources/stack/below.ts';
+import type { PlacedResource } from './resources.ts';
+import type { Source } from './source.ts';
+
+/** Returns the resources. A file system gets the mount options without which its services lose acknowledged data. */
+export function fitServices(
+  source: Source,
+  resources: readonly PlacedResource[],
+): readonly PlacedResource[] {
+  const all = resources.map(({ definition }) => definition);
+  const wanted = resources.flatMap((placed) => {
+    const { service } = MANIFESTS.get(placed.definition.type) ?? {};
+    const home = service && homeOf(source, placed, withNeeds(all, placed.definition.needs));
+    const option = service?.mountOption;
+    if (home === undefined || option === undefined) return [];
+    if (home.type === 'filesystem') return { home, option };
+    const detail = `${placed.definition.type} does not sync all that it acknowledges`;
+    source.warn(placed.path, detail, `check that the volume has the mount option \`${option}\``);
+    return [];
+  });
+  return resources.map(({ path, definition }) => {
+    const more = wanted.filter(({ home }) => home === definition).map(({ option }) => option);
+    if (more.length === 0) return { path, definition };
+    const options = [...new Set([definition.parameters['options'] ?? [], more].flat().map(String))];
+    return {
+      path,
+      definition: { ...definition, parameters: { ...definition.parameters, options } },
+    };
+  });
+}
+
+/** The file system or the volume that holds the data of the service. */
+function homeOf(
+  source: Source,
+  { path, definition }: PlacedResource,
+  needed: readonly ResourceDefinition[],
+): ResourceDefinition | undefined {
+  if (!needed.some(({ type }) => type === 'floating-ip')) {
+    const remedy = 'list a floating-ip before it, and keep that in its `needs`';
+    source.error('CONFIG_INVALID', path, `${definition.name} has no address to listen on`, remedy);
+  }
+  const directory = String(definition.parameters['directory']);
+  const refuse = (detail: string, remedy: string) =>
+    source.error('CONFIG_INVALID', [...path, 'directory'], detail, remedy);
+  const mount = needed.findLast((one) => {
+    const point = mountPointOf(one);
+    return point !== null && isWithin(directory, point);
+  });
+  if (mount !== undefined && mountPointOf(mount) === directory) {
+    refuse('the first start cannot create a mount point', `use ${directory}/data`);
+  }
+  const bound = needed.find(({ name }) => name === mount?.parameters['filesystem']);
+  const home = bound ?? mount ?? needed.find(({ type }) => type === 'volume');
+  if (home === undefined) {
+    refuse(
+      `${directory} would not move`,
+      'use a directory on a filesystem that is listed before it',
+    );
+  }
+  return home;
+}

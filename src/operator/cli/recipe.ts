@@ -1,0 +1,120 @@
+/** `holdfast recipe` prints the file of a group for a common service. It needs no daemon. */
+import { checkGroupsFile } from '../../config/groups-file.ts';
+import { HoldfastError } from '../../lib/error.ts';
+import { cidr } from '../../resources/values.ts';
+import type { ClusterSnapshot } from '../what-if/what-if.ts';
+import { ask, checkName, expectAnswers } from './answers.ts';
+import { type CommandContext, printResult } from './command.ts';
+import { checkVirtualMac, trialOn } from './doctor/virtual-mac.ts';
+import type { ExitCode } from './exit-codes.ts';
+import { type Choices, groupsFile, RECIPES, type Recipe } from './recipes.ts';
+
+export type RecipeOptions = {
+  readonly disk?: string;
+  readonly address?: string;
+  readonly device?: string;
+  readonly virtualMac?: boolean;
+  readonly group?: string;
+  readonly directory?: string;
+  readonly image?: string;
+  readonly engine: string;
+  readonly port: number;
+  readonly volume: string;
+};
+
+/** @throws {HoldfastError} USAGE, NAME_INVALID */
+export async function recipe(
+  context: CommandContext,
+  name: string | undefined,
+  options: RecipeOptions,
+): Promise<ExitCode> {
+  if (name === undefined) {
+    const recipes = [...RECIPES].map(([name, { about }]) => ({ name, about }));
+    return printResult(
+      context,
+      { ok: true, recipes },
+      recipes.map(({ name, about }) => `${name.padEnd(12)}${about}`),
+    );
+  }
+  const chosen = RECIPES.get(name);
+  if (chosen === undefined)
+    throw usage(`there is no recipe ${name}; choose one of ${[...RECIPES.keys()].join(', ')}`);
+  const choices = await choose(context, chosen, checkName(options.group ?? name), options);
+  const text = groupsFile(name, chosen, choices);
+  const { wanted, faults } = checkGroupsFile(name, text, null);
+  if (wanted === null)
+    throw usage(faults.map(({ detail, remedy }) => `${detail} (${remedy})`).join('; '));
+  return printResult(context, { ok: true, text }, [text]);
+}
+
+async function choose(
+  context: CommandContext,
+  chosen: Recipe,
+  group: string,
+  options: RecipeOptions,
+): Promise<Choices> {
+  const hasImage = chosen === RECIPES.get('container');
+  if (!hasImage && options.image !== undefined)
+    throw usage('only the recipe `container` takes --image');
+  const directory = word(options.directory ?? chosen.directory ?? `/srv/${group}`);
+  if (directory !== (chosen.directory ?? directory))
+    throw usage(`this service needs ${chosen.directory}; leave out --directory`);
+  expectAnswers({
+    ...{ '--disk': options.disk, '--address': options.address },
+    ...(hasImage ? { '--image': options.image } : {}),
+  });
+  const disk = await answer(options.disk, 'Identity of the shared disk', JSON.stringify);
+  const address = await answer(
+    options.address,
+    'Floating address, such as 192.0.2.10/24',
+    checkAddress,
+  );
+  const device = options.device === undefined ? undefined : word(options.device);
+  const image = hasImage ? await answer(options.image, 'Image', word) : '';
+  const mac = await chooseMac(context, device, options.virtualMac);
+  return {
+    ...options,
+    ...mac,
+    group,
+    disk,
+    address,
+    device,
+    directory,
+    image,
+    volume: word(options.volume),
+  };
+}
+
+async function chooseMac({ client }: CommandContext, device?: string, wanted?: boolean) {
+  if (device === undefined && wanted) throw usage('--virtual-mac needs --device');
+  if (device === undefined || wanted !== undefined)
+    return { virtualMac: wanted ?? false, macReason: 'the command line said so' };
+  // Without a daemon, the trial asks the neighbours that this machine knows.
+  const snapshot = await client.get<ClusterSnapshot>('/v1/plan/snapshot').catch(() => null);
+  const members = Object.values(snapshot?.data.state.members ?? {}).map(({ member }) => member);
+  const { level, text } = checkVirtualMac(device, await trialOn(device, members));
+  return { virtualMac: level === 'good', macReason: text };
+}
+
+async function answer(
+  given: string | undefined,
+  question: string,
+  check: (text: string) => string,
+) {
+  return given === undefined ? await ask(question, '', check) : check(given);
+}
+
+function checkAddress(text: string): string {
+  if (cidr.safeParse(text).success) return word(text);
+  throw usage(
+    `${text} is no floating address; expected one with its prefix, such as 192.0.2.10/24`,
+  );
+}
+
+/** The value must need no quotes in YAML. */
+function word(text: string): string {
+  if (/^[\w/][\w/.:@+-]*$/.test(text)) return text;
+  throw usage(`a recipe cannot use "${text}"; use only letters, digits and _ / . : @ + -`);
+}
+
+const usage = (detail: string) => new HoldfastError('USAGE', { detail });

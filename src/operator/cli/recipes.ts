@@ -1,0 +1,179 @@
+/** The files that `holdfast recipe` prints. They are text, because their comments are for the operator. */
+
+/** The operator's choices. Each value is safe as a word in YAML. */
+export type Choices = {
+  readonly group: string;
+  /** The identity of the disk, in quotes. */
+  readonly disk: string;
+  /** The floating address with its prefix length. */
+  readonly address: string;
+  /** Undefined: the device that has the address's network. */
+  readonly device: string | undefined;
+  readonly virtualMac: boolean;
+  /** Why the address is on a virtual MAC, or is not. */
+  readonly macReason: string;
+  /** The mount point. */
+  readonly directory: string;
+  readonly image: string;
+  readonly engine: string;
+  readonly port: number;
+  readonly volume: string;
+};
+
+/** `host` is the address as it stands before a port. `data` and `run` are the directories of a service. */
+type Site = Choices & Readonly<Record<'ip' | 'host' | 'data' | 'run', string>>;
+
+export type Recipe = {
+  readonly about: string;
+  /** A mount point that the service dictates. */
+  readonly directory?: string;
+  write(site: Site): {
+    /** The command that prepares a node with Debian. */
+    readonly install: string;
+    /** What the operator does after the first start. */
+    readonly notes: readonly string[];
+    /** More keys of the group, of its file system and of its address. */
+    readonly ofGroup?: string;
+    readonly ofFilesystem?: string;
+    readonly ofAddress?: string;
+    readonly beforeAddress?: readonly string[];
+    /** Default: the type that has the recipe's name. */
+    readonly afterAddress?: readonly string[];
+  };
+};
+
+export const RECIPES: ReadonlyMap<string, Recipe> = new Map(
+  Object.entries<Recipe>({
+    postgresql: {
+      about: 'A PostgreSQL database',
+      write: ({ data, run }) => ({
+        install: 'apt install postgresql',
+        notes: [
+          `The first start creates the database. Its settings are in ${data}. Set a password on the owner:`,
+          `  su - postgres -c "psql -h ${run} -c '\\password'"`,
+        ],
+      }),
+    },
+    mariadb: {
+      about: 'A MariaDB database',
+      write: ({ data, run }) => ({
+        install: 'apt install mariadb-server',
+        notes: [
+          `The first start creates the database. Its settings are in ${data}/my.cnf.`,
+          'Use InnoDB tables: MyISAM does not survive a crash. Create users as root on the owner:',
+          `  mariadb -S ${run}/socket`,
+        ],
+      }),
+    },
+    redis: {
+      about: 'A Redis server that syncs each write',
+      write: ({ data }) => ({
+        install: 'apt install redis-server',
+        notes: [
+          `The first start writes a random password into ${data}/redis.conf. Add your settings there.`,
+        ],
+      }),
+    },
+    nginx: {
+      about: 'A web server that also takes uploads',
+      write: ({ data }) => ({
+        install: 'apt install nginx && systemctl disable --now nginx',
+        notes: [
+          `Put pages into ${data}/www, and settings into ${data}/server.conf.`,
+          'To let a user PUT files into /uploads/:',
+          `  echo "NAME:$(openssl passwd -6)" >> ${data}/passwords`,
+        ],
+      }),
+    },
+    samba: {
+      about: 'A Samba file server with the share "files"',
+      write: ({ data, run }) => ({
+        install: 'apt install samba smbclient && systemctl disable --now smbd nmbd',
+        notes: [
+          `The shares are in ${data}/shares.conf. Clients must open their files again after a failover.`,
+          'A user needs the same number on every node, and the group `users`. Then run on the owner:',
+          `  smbpasswd -c ${run}/smb.conf -a NAME`,
+        ],
+      }),
+    },
+    nfs: {
+      about: 'An NFS server whose clients keep their open files and locks',
+      write: ({ directory, ip, host, address }) => ({
+        install:
+          'apt install nfs-kernel-server && systemctl mask --now nfs-server nfs-mountd nfsdcld rpc-statd',
+        notes: [
+          `After the first start, create directories for your users in ${directory}/files. On a client:`,
+          `  mount -t nfs4 -o hard ${host}:/ /mnt`,
+        ],
+        ofAddress: ', ports: [2049]',
+        beforeAddress: [
+          `- { type: nfs-server, directory: ${directory}/server, address: "${ip}" }`,
+          '- type: nfs-export',
+          `  directory: ${directory}/files`,
+          `  clients: ["${address}"] # Every machine in this network may mount it.`,
+          '  options: [rw, sync, no_subtree_check, fsid=0]',
+        ],
+        afterAddress: [],
+      }),
+    },
+    opensmtpd: {
+      about: 'A mail server that delivers into maildirs',
+      directory: '/var/spool/smtpd',
+      write: ({ directory }) => ({
+        install: 'apt install opensmtpd curl && systemctl disable --now opensmtpd',
+        notes: [
+          `After the first start, enter your domains in ${directory}/settings/rules.conf.`,
+          'A recipient needs the same user number on every node. The server relays no mail.',
+        ],
+        ofGroup: '\n    wait-for-lease: true # The disk cannot stop an old owner from sending.',
+        afterAddress: ['- { type: opensmtpd }'],
+      }),
+    },
+    container: {
+      about: 'A container with its data on the shared disk',
+      write: ({ data, host, image, engine, port, volume }) => ({
+        install: `apt install ${engine === 'docker' ? 'docker.io' : engine}`,
+        notes: [
+          `The container uses the node's network. Only its files in ${volume} move with the group.`,
+          'If the program syncs its own data, remove the mount option `sync`: it makes writes slow.',
+        ],
+        ofFilesystem: ', options: [sync]',
+        afterAddress: [
+          '- type: container',
+          `  engine: ${engine}`,
+          `  image: "${image}"`,
+          `  recover: [mkdir, -p, ${data}]`,
+          `  volumes: ["${data}:${volume}"]`,
+          `  readiness: { tcp: "${host}:${port}" } # Better: {http: URL}, or a command that logs in.`,
+          '  start-timeout: 2min',
+          '  stop-timeout: 1min',
+        ],
+      }),
+    },
+  }),
+);
+
+export function groupsFile(name: string, recipe: Recipe, choices: Choices): string {
+  const { group, disk, address, device, directory, virtualMac, macReason } = choices;
+  const [ip = ''] = address.split('/');
+  const [data, run] = [`${directory}/data`, `/run/holdfast.${group}/${name}`];
+  const own = recipe.write({ ...choices, ip, host: ip.includes(':') ? `[${ip}]` : ip, data, run });
+  const { ofGroup = '', ofFilesystem = '', ofAddress = '' } = own;
+  const header = [`${recipe.about}. Prepare every node:`, `  ${own.install}`, ...own.notes];
+  const choice = `# ${virtualMac ? 'With' : 'Without'} a virtual MAC, because ${macReason}.`;
+  const onDevice = device === undefined || virtualMac ? '' : `, device: "${device}"`;
+  const resources = [
+    `- { type: disk, identity: ${disk} }`,
+    `- { type: filesystem, directory: ${directory}${ofFilesystem} }`,
+    ...(device === undefined ? [] : [choice.replace(/\s+/g, ' ')]),
+    ...(virtualMac ? [`- { type: virtual-mac, parent: "${device}" }`] : []),
+    ...(own.beforeAddress ?? []),
+    `- { type: floating-ip, address: ${address}${onDevice}${ofAddress} }`,
+    ...(own.afterAddress ?? [`- { type: ${name}, directory: ${data} }`]),
+  ];
+  return [
+    ...header.map((line) => `# ${line}`),
+    `groups:\n  - name: "${group}"${ofGroup}\n    resources:`,
+    ...resources.map((line) => `      ${line}`),
+  ].join('\n');
+}

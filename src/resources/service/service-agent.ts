@@ -1,0 +1,90 @@
+/** Runs a service as an application, with the service's own set-up and probe. */
+import { withNeeds } from '../../cluster/up-to.ts';
+import { isInstalled } from '../../linux/process/run.ts';
+import type { Outcome } from '../agent.ts';
+import { type Action, BaseAgent, type Changed } from '../base-agent.ts';
+import { failed } from '../outcome.ts';
+import { misconfigured } from '../parameters.ts';
+import type { ProcessHomeOptions } from '../programs/process-home.ts';
+import { ApplicationAgent, type OwnLogic } from '../types/application/agent.ts';
+import type { Service, Site } from './service.ts';
+import { serviceSchema } from './service-manifest.ts';
+import { Setup } from './setup.ts';
+
+type ServiceAction = Action<typeof serviceSchema>;
+type Resource = Omit<ServiceAction, 'signal'>;
+
+export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
+  protected readonly schema = serviceSchema;
+  readonly #service: Service;
+  readonly #applications: ApplicationAgent;
+
+  constructor(options: ProcessHomeOptions, service: Service) {
+    super();
+    this.#service = service;
+    this.#applications = new ApplicationAgent(options);
+  }
+
+  protected override onPrepare = this.#passOn('prepare');
+  protected onStop = this.#passOn('stop');
+  protected override onKill = this.#passOn('kill');
+  protected override onSuspend = this.#passOn('suspend');
+  protected override onResume = this.#passOn('resume');
+  protected onMonitor = this.#passOn('monitor');
+
+  protected async onPreflight(action: ServiceAction): Promise<Outcome> {
+    for (const program of await this.#service.programs()) {
+      if (await isInstalled(program)) continue;
+      return failed('COMMAND_NOT_FOUND', `there is no program ${program}`);
+    }
+    return await this.#applications.preflight(...this.#asApplication(action));
+  }
+
+  protected onStart(action: ServiceAction): Promise<Outcome> {
+    if (siteOf(action).ips.length === 0) throw misconfigured(action, 'needs', 'no floating-ip');
+    return this.#applications.start(...this.#asApplication(action));
+  }
+
+  protected override onNote(action: Resource): unknown {
+    return this.#applications.note(...this.#asApplication(action));
+  }
+
+  protected override onAdopt(action: ServiceAction, note: unknown): Promise<Outcome> {
+    return this.#applications.adopt(...this.#asApplication(action), note);
+  }
+
+  protected override onWatch(action: ServiceAction, changed: Changed): void {
+    this.#applications.watch(...this.#asApplication(action), changed);
+  }
+
+  protected onTeardown(action: Resource) {
+    return this.#applications.teardown(...this.#asApplication(action));
+  }
+
+  #passOn(verb: 'prepare' | 'stop' | 'kill' | 'suspend' | 'resume' | 'monitor') {
+    return (action: ServiceAction) => this.#applications[verb](...this.#asApplication(action));
+  }
+
+  #asApplication<Context extends Resource>(action: Context) {
+    const site = siteOf(action);
+    const { application, setUp, probe } = this.#service;
+    const logic: OwnLogic = {
+      setUp: (command, signal) => setUp(site, new Setup(command, signal)),
+      probe: probe && ((call) => probe(site, call)),
+    };
+    const parameters = { directory: '/', ...application(site) };
+    return [
+      { ...action, parameters },
+      { ...action, ...logic },
+    ] as const;
+  }
+}
+
+function siteOf({ group, name, needs, resources, parameters }: Resource): Site {
+  const addresses = withNeeds(resources, needs)
+    .filter(({ type }) => type === 'floating-ip')
+    .map((one) => String(one.parameters['address']));
+  const ips = addresses.map((address) => address.replace(/\/.*/, ''));
+  const endpoints = ips.map((ip) => `${ip.includes(':') ? `[${ip}]` : ip}:${parameters.port}`);
+  return { ...parameters, group, run: `/run/holdfast.${group}/${name}`, addresses, ips, endpoints };
+}

@@ -1,0 +1,51 @@
+/** What the manifests of all services share. */
+import { resolve } from 'node:path';
+import { z } from 'zod';
+import type { Manifest } from '../manifest.ts';
+import { matching } from '../stack/values.ts';
+import type { Service } from './service.ts';
+
+const port = z.int().min(1).max(65_535);
+
+export const serviceSchema = z.strictObject({
+  directory: matching(
+    /^\/[\w/.@+-]+$/,
+    'an absolute path of letters, digits and _ . @ + -',
+  ).transform((path) => resolve(path)),
+  port,
+});
+
+type Options = Pick<Manifest, 'summary' | 'timeouts'> & {
+  readonly port: number;
+  /** What lies in the directory. */
+  readonly holds: string;
+  /** A directory that the program dictates. */
+  readonly directory?: string;
+  readonly mountOption?: string;
+  readonly load: () => Promise<{ readonly service: Service }>;
+};
+
+export function serviceManifest(options: Options): Manifest {
+  const { summary, timeouts, directory, mountOption } = options;
+  return {
+    summary,
+    class: 'application',
+    schema: z.strictObject({
+      directory: directory
+        ? z.literal(directory).default(directory)
+        : serviceSchema.shape.directory,
+      port: port.default(options.port),
+    }),
+    timeouts,
+    descriptions: {
+      directory: `Holds ${options.holds}. The first start creates it, on a file system of the group.`,
+      port: `The TCP port on the floating addresses. Default: ${options.port}.`,
+    },
+    service: { mountOption },
+    provesStop: true,
+    createAgent: async (tools) => {
+      const { ServiceAgent } = await import('./service-agent.ts');
+      return new ServiceAgent(tools, (await options.load()).service);
+    },
+  };
+}

@@ -1,0 +1,13 @@
+/** The type `opensmtpd`. */
+import { seconds } from '../../manifest.ts';
+import { serviceManifest } from '../../service/service-manifest.ts';
+
+export const manifest = serviceManifest({
+  summary: 'A mail server that delivers into maildirs. Mount its disk on /var/spool/smtpd.',
+  holds: '`rules.conf`',
+  port: 25,
+  directory: '/var/spool/smtpd/settings',
+  mountOption: 'sync',
+  timeouts: seconds({ start: 120, stop: 60, interval: 10, monitor: 20 }),
+  load: () => import('./service.ts'),
+});

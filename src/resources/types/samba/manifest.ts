@@ -1,0 +1,12 @@
+/** The type `samba`. */
+import { seconds } from '../../manifest.ts';
+import { serviceManifest } from '../../service/service-manifest.ts';
+
+export const manifest = serviceManifest({
+  summary: 'A Samba file server with the share "files".',
+  holds: '`files`, `shares.conf` and the accounts',
+  port: 445,
+  mountOption: 'dirsync',
+  timeouts: seconds({ start: 120, stop: 30, interval: 10, monitor: 20 }),
+  load: () => import('./service.ts'),
+});

@@ -1,0 +1,96 @@
+/** What a file may leave out, and what follows from the order of its list. */
+import { describe, expect, it } from 'vitest';
+import { checkGroupsFile } from '../../src/config/groups-file.ts';
+import { writtenGroup } from '../../src/config/written.ts';
+
+const disk = { type: 'disk', identity: 'naa.1' };
+const mount = { type: 'filesystem', directory: '/srv/db' };
+const ip = { type: 'floating-ip', address: '192.0.2.10/24' };
+const mac = { type: 'virtual-mac', parent: 'eth0' };
+const power = { type: 'power-fence', devices: [{ node: 'a', program: '/off' }] };
+const database = { type: 'postgresql', directory: '/srv/db/data' };
+const app = (name: string, more = {}) => ({ name, type: 'application', command: ['x'], ...more });
+
+const read = (groups: readonly object[]) => checkGroupsFile('f', JSON.stringify({ groups }), null);
+const check = (resources: readonly object[]) => read([{ name: 'db', resources }]);
+
+describe('the list is the order', () => {
+  it.each<[string, object[], string]>([
+    ['storage and network overlap', [disk, mount, ip, database], '|disk||filesystem,floating-ip'],
+    ['programs follow each other', [disk, mount, app('a'), app('b'), ip], '|disk|filesystem|a|b'],
+    ['`needs` loosens', [disk, app('a'), app('b', { needs: ['disk'] }), ip], '|disk|disk|a,b'],
+    ['`needs` keeps the layer below', [disk, { ...mount, needs: [] }], '|disk'],
+    ['all wait for a power fence', [power, ip, app('a')], '|power-fence|floating-ip'],
+    [
+      'an address is on the MAC before it',
+      [mac, ip, { type: 'route', destination: 'default' }],
+      '|virtual-mac|floating-ip,virtual-mac',
+    ],
+    ['a named device wins', [mac, { ...ip, device: 'eth1' }], '|'],
+    [
+      'a volume group takes the unused devices',
+      [
+        disk,
+        { type: 'partition', number: 1 },
+        { ...disk, name: 'b', identity: 'naa.2' },
+        { type: 'volume-group', vgname: 'v' },
+        { ...mount, volume: 'data' },
+      ],
+      '|disk||partition,b|volume-group',
+    ],
+  ])('%s, also after `show`', (_, resources, needs) => {
+    const groups = check(resources).wanted?.groups ?? [];
+    expect(groups[0]?.resources.map((one) => one.needs).join('|')).toBe(needs);
+    expect(read(groups.map((one) => writtenGroup(one))).wanted?.groups).toEqual(groups);
+  });
+
+  it.each<[object[], string, string]>([
+    [[disk, app('a'), mount], 'warning', 'a starts before /srv/db is mounted'],
+    [[app('a', { needs: ['disk'] }), disk], 'error', 'a needs disk, which does not come before it'],
+    [[mount, disk], 'error', 'it has nothing to lie on'],
+    [[disk, { ...disk, identity: 'naa.2' }], 'error', 'the group has a second disk'],
+    [[disk, ip, database, mount], 'error', '/srv/db/data would not move'],
+    [[disk, mount, database, ip], 'error', 'postgresql has no address to listen on'],
+    [
+      [disk, mount, ip, { ...database, directory: '/srv/db/' }],
+      'error',
+      'the first start cannot create a mount point',
+    ],
+    [
+      [disk, mount, ip, { ...database, directory: '/srv/db/../x' }],
+      'error',
+      '/srv/x would not move',
+    ],
+    [
+      [disk, mount, ip, { ...database, directory: '/srv/db/a;b' }],
+      'error',
+      '`directory` is not valid',
+    ],
+  ])('mistake %# gets one message', (resources, severity, detail) => {
+    expect(check(resources).faults).toMatchObject([{ severity, detail }]);
+  });
+});
+
+it('a service that does not sync gets a mount that does', () => {
+  const { wanted } = check([
+    disk,
+    { ...mount, options: ['noatime'] },
+    ip,
+    { ...database, type: 'nginx' },
+  ]);
+  expect(wanted?.groups[0]?.resources[1]?.parameters['options']).toEqual(['noatime', 'sync']);
+});
+
+it('anchors, `<<` and `x-` keys work as in a Compose file', () => {
+  const text = `x-patient: &patient { type: application, command: [x], stop-timeout: 2min }
+groups:
+  - name: web
+    x-team: shop
+    resources:
+      - { <<: *patient, name: one, x-note: first }
+      - { stop-timeout: 3min, <<: [*patient], name: two }`;
+  expect(checkGroupsFile('f', text, null).wanted?.groups[0]?.resources).toMatchObject([
+    { name: 'one', stopTimeoutMs: 120_000, parameters: { command: ['x'] } },
+    { name: 'two', stopTimeoutMs: 180_000 },
+  ]);
+});
