@@ -59,6 +59,24 @@ export function reboot(
   }
 }
 
+/** Each new boot gets a line in the history, also one that no operator has asked for. */
+export function booted(state: ClusterState, { node, bootId }: CommandOf<'booted'>): ApplyResult {
+  const member = memberOf(state, node);
+  if (member === null) return refuse('UNKNOWN_NODE', `node ${node}`);
+  const after = withMember(state, { ...member, bootId: clipped(bootId) });
+  return hasRebooted(state, { node, bootId })
+    ? accept(after, { event: 'rebooted', node })
+    : accept(after);
+}
+
+/** Whether the node has reported another boot before this one. An empty `bootId` is unknown. */
+export function hasRebooted(
+  state: ClusterState,
+  { node, bootId }: Omit<CommandOf<'booted'>, 'kind'>,
+): boolean {
+  return bootId !== '' && (memberOf(state, node)?.bootId ?? bootId) !== bootId;
+}
+
 /** The node whose turn it is. */
 export function rebootingNode(state: ClusterState): NodeId | null {
   const found = membersInOrder(state).find(

@@ -15,7 +15,7 @@ import * as groups from './apply-groups.ts';
 import * as members from './apply-members.ts';
 import * as ownership from './apply-ownership.ts';
 import * as policy from './apply-policy.ts';
-import { reboot } from './apply-reboot.ts';
+import { booted, reboot } from './apply-reboot.ts';
 import { type ApplyResult, type Refused, refuse } from './apply-result.ts';
 import * as settings from './apply-settings.ts';
 import { defineVolume, ruleOnVolume } from './apply-volumes.ts';
@@ -96,6 +96,8 @@ function rule(state: ClusterState, command: Command): ApplyResult {
       return settings.advanceTimeouts(state, command);
     case 'set-initiators':
       return setInitiators(state, command);
+    case 'booted':
+      return booted(state, command);
     case 'reboot':
       return reboot(state, command);
     case 'set-interconnect':

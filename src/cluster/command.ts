@@ -247,6 +247,8 @@ export const commandSchema = z.discriminatedUnion('kind', [
   kind('returned', { node: name, silentMs: counter }),
   // A member reports the names under which the storage knows it (`initiators.ts`).
   kind('set-initiators', { node: name, initiators: list(text) }),
+  // A member reports which boot of its machine this is. Only the history uses that.
+  kind('booted', { node: name, bootId: text }),
   // An operator queues a reboot. The node proposes the other steps (`apply-reboot.ts`).
   kind('reboot', {
     node: name,

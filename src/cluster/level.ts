@@ -11,9 +11,13 @@ import type { GroupDefinition } from './definition.ts';
 export const FIRST_LEVEL = 1;
 
 /** The highest level that this release knows. */
-export const FEATURE_LEVEL = 2;
+export const FEATURE_LEVEL = 3;
 
-const SINCE_LEVEL: Partial<Record<Command['kind'], number>> = { 'set-up-to': 2, repair: 2 };
+const SINCE_LEVEL: Partial<Record<Command['kind'], number>> = {
+  'set-up-to': 2,
+  repair: 2,
+  booted: 3,
+};
 
 /** The level that a release must know to apply the command. */
 export function levelNeeded(command: Command): number {

@@ -60,6 +60,8 @@ const memberStateSchema = fields({
   capacity: table(finite).nullable(),
   /** Its names at the storage. Missing: it has reported none. */
   initiators: list(text).optional(),
+  /** The boot of its machine that it has reported last. */
+  bootId: text.optional(),
   /** `bootId` names the boot that shall end. */
   reboot: fields({ step: rebootStepSchema, bootId: text, wasOnline: z.boolean() }).optional(),
   /** How its last reboot ended. */
@@ -292,6 +294,7 @@ export const historyEntrySchema = fields({
     'capacity',
     'initiators',
     'reboot',
+    'rebooted',
     'timeouts',
     'returned',
     'interconnect',

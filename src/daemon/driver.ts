@@ -38,6 +38,7 @@ import { LocalGroups } from './owner/local-groups.ts';
 import { Preflight } from './owner/preflight.ts';
 import { Restart } from './owner/restart.ts';
 import { admissionsIn } from './peers/admission.ts';
+import { BootReport } from './peers/boot-report.ts';
 import { Detection } from './peers/detection.ts';
 import { ExtensionExpiry } from './peers/extension-expiry.ts';
 import { HeartbeatSender } from './peers/heartbeat-sender.ts';
@@ -106,6 +107,7 @@ export class Driver implements NodeContext {
   readonly reads = new Reads(this);
   readonly witness = new WitnessLink(this);
   readonly members: Members;
+  readonly bootReport = new BootReport(this);
   readonly detection: Detection;
   readonly pulse = new PulseWatch(this);
   readonly darkPoll = new DarkPoll(this);
@@ -353,12 +355,12 @@ export class Driver implements NodeContext {
           break;
         }
         this.tell(effect, this.settings, this.leader, this.proposals, this.extensions);
-        this.tell(effect, this.preflight, this.groups, this.volumes);
+        this.tell(effect, this.preflight, this.groups, this.volumes, this.bootReport);
         this.outputs.push(effect);
         break;
       case 'restore':
         this.tell(effect, this.replica, this.settings, this.proposals, this.extensions);
-        this.tell(effect, this.groups, this.volumes);
+        this.tell(effect, this.groups, this.volumes, this.bootReport);
         break;
       case 'timeouts':
         this.tell(effect, this.leaseGranter, this.raft, this.detection, this.heartbeats);
@@ -478,6 +480,7 @@ export class Driver implements NodeContext {
     if (asker.kind === 'planner') this.tell({ ...asker, kind: 'settled', outcome }, this.leader);
     if (asker.kind === 'evidence') this.tell({ ...asker, kind: 'settled' }, this.evidence);
     if (asker.kind === 'start') {
+      this.tell({ kind: 'caught-up' }, this.bootReport);
       this.tell({ kind: 'caught-up' }, this.groups, this.volumes, this.locks, this.lateStops);
     }
   }

@@ -6,6 +6,7 @@
  * each other group back (OWNER_RESTARTED), and the leader assigns a new epoch.
  */
 
+import { hasRebooted } from '../../cluster/apply-reboot.ts';
 import { groupNamedBy } from '../../cluster/command.ts';
 import { powerDutyOf } from '../../cluster/power-duty.ts';
 import { groupOf, unmanagedIn } from '../../cluster/queries.ts';
@@ -169,7 +170,9 @@ export class LocalGroups extends Part<
     const { node } = this.node.config;
     const { groups, lastEpoch } = this.node.replica.state;
     this.lastEpochAtStart = lastEpoch;
-    const why = { code: 'OWNER_RESTARTED', detail: 'the daemon has restarted' };
+    const isNewBoot = hasRebooted(this.node.replica.state, { node, bootId: this.node.bootId });
+    const detail = isNewBoot ? 'the machine has rebooted' : 'the daemon has restarted';
+    const why = { code: 'OWNER_RESTARTED', detail };
     return Object.entries(groups)
       .filter(
         ([group, { owner, epoch }]) =>

@@ -56,6 +56,7 @@ import { LocalGroups } from '../owner/local-groups.ts';
 import { OwnedGroup } from '../owner/owned-group.ts';
 import { Preflight } from '../owner/preflight.ts';
 import { Restart } from '../owner/restart.ts';
+import { BootReport } from '../peers/boot-report.ts';
 import { Detection } from '../peers/detection.ts';
 import { ExtensionExpiry } from '../peers/extension-expiry.ts';
 import { HeartbeatSender } from '../peers/heartbeat-sender.ts';
@@ -78,7 +79,7 @@ const CLASSES: Readonly<Record<string, { readonly prototype: object }>> = {
   ...{ LocalGroups, OwnedGroup, GroupRun, Slots, NodeLease, LeaseHolder, Preflight },
   ...{ Kills, RepairBudget, Restart, RollbackGuard },
   ...{ WitnessLink, WitnessProxy, Engagement, Isolation, Deference, LeaderPlacement },
-  ...{ LocalVolumes, Membership, MemberRun, LateStops },
+  ...{ LocalVolumes, Membership, MemberRun, BootReport, LateStops },
   ...{ OwnerExtension, ExtensionExpiry, Focus },
   ...{ Settings, TimeoutsChanger, PulseWatch, DarkPoll, EarlyElection },
   Object,

@@ -44,8 +44,9 @@ export function entryText(entry: HistoryEntry): string {
     case 'deleted':
       return `the group was deleted${more}`;
     case 'assigned':
-      return `${reason ?? 'assigned'}: ${from ?? 'no owner'} -> ${who}${evidenceText(entry)}${more}`;
+      return `${reasonText(entry)}: ${from ?? 'no owner'} -> ${who}${evidenceText(entry)}${more}`;
     case 'released':
+      if (reason === 'boot') return `${from ?? 'the owner'} was told to stop it${more}`;
       return `${reason ?? 'release'}: ${from ?? 'the owner'} was told to hand it over${aim}${more}`;
     case 'stopped':
       if (detail.endsWith('guardian'))
@@ -80,6 +81,8 @@ export function entryText(entry: HistoryEntry): string {
       return `the storage knows ${who} as ${detail}`;
     case 'reboot':
       return `reboot of ${who}: ${detail}`;
+    case 'rebooted':
+      return `${who} is back after a reboot of its machine`;
     case 'interconnect':
       return `an interconnect was changed${more}`;
     case 'capacity':
@@ -124,6 +127,15 @@ export function entryText(entry: HistoryEntry): string {
     case 'volume-running':
       return `mounted on ${detail}`;
   }
+}
+
+/** The log calls each first start of a group `boot`, although no machine need have booted. */
+export function reasonText({
+  reason,
+  evidence,
+}: Pick<HistoryEntry, 'reason' | 'evidence'>): string {
+  if (reason !== 'boot') return reason ?? 'assignment';
+  return evidence?.kind === 'reported' ? 'retry' : 'start';
 }
 
 /** What stands before the text of an entry: `web (epoch 3): `, `volume shared: `, or nothing. */

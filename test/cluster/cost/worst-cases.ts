@@ -170,6 +170,12 @@ export const WORST_CASES: Cases = {
   'set-level': [[busy, { level: 1 }]],
   'forget-failures': [[busy, { subject: { kind: 'node', node: 'n1' }, throughEpoch: 1, by }]],
   'clear-location-preference': [[busy, { group: 'g1', by }]],
+  booted: [
+    [
+      { ...busy, level: 3 },
+      { node: 'n1', bootId: 'a' },
+    ],
+  ],
   returned: [[busy, { node: 'n1', silentMs: 400 }]],
   'set-timeouts': [[busy, { wanted, by }]],
   'advance-timeouts': [[busy, { expectedRevision: firstTiming(wanted).revision }]],

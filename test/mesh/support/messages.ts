@@ -169,6 +169,7 @@ export function everyCommand(): readonly Command[] {
     { kind: 'clear-location-preference', group: 'db', by: 'operator' },
     { kind: 'set-timeouts', wanted: DEFAULT_TIMEOUTS, by: 'operator' },
     { kind: 'advance-timeouts', expectedRevision: 2 },
+    { kind: 'booted', node: 'b', bootId: 'first' },
     { kind: 'returned', node: 'b', silentMs: 420 },
     { kind: 'set-witness', address: 'disk:naa.6001', by: 'operator' },
     { kind: 'set-initiators', node: 'b', initiators: ['iqn.2026-01.example:b'] },

@@ -81,6 +81,7 @@ const COMMAND_KINDS: Readonly<Record<Command['kind'], true>> = {
   'clear-location-preference': true,
   'set-timeouts': true,
   'advance-timeouts': true,
+  booted: true,
   returned: true,
   'set-initiators': true,
   'set-interconnect': true,
