@@ -14,6 +14,8 @@ export type AttendOptions = {
   readonly initiator: Initiator;
   readonly identity: string;
   readonly node: string;
+  /** The names under which the storage knows this node. */
+  readonly names: readonly string[];
   /** Ends with the pipe. */
   readonly lines: AsyncIterable<string>;
   readonly write: (text: string) => void;
@@ -27,9 +29,9 @@ const CLEANING_MS = 15_000;
 
 /** @throws HoldfastError DISK_FRAME_GARBLED */
 export async function attend(options: AttendOptions): Promise<void> {
-  const { initiator, identity, node, lines, signal } = options;
+  const { initiator, identity, node, names, lines, signal } = options;
   const say = (frame: object) => options.write(encodeLine(frame));
-  say({ holdfast: 'disk-attend', version: VERSION, node, device: initiator.name, identity });
+  say({ holdfast: 'disk-attend', version: VERSION, node, names, device: initiator.name, identity });
   const atWork = new Set<Promise<void>>();
   try {
     for await (const line of lines) {

@@ -22,7 +22,6 @@ export type VerificationOptions = {
   readonly run: number;
   /** Ends the verification between two commands. It still cleans up. */
   readonly signal: AbortSignal;
-  readonly found?: (finding: Finding) => void;
 };
 
 export type Report = {
@@ -47,10 +46,7 @@ export async function verify(given: VerificationOptions): Promise<Report> {
   const findings: Finding[] = [];
   for (const check of CHECKS) {
     const result = await runCheck(check, options, before);
-    for (const finding of Array.isArray(result) ? result : [{ check: check.name, ...result }]) {
-      findings.push(finding);
-      options.found?.(finding);
-    }
+    findings.push(...(Array.isArray(result) ? result : [{ check: check.name, ...result }]));
   }
   return { identity, verdict: verdictOf(findings), findings };
 }

@@ -38,6 +38,7 @@ const grantSchema = z.object({
   interconnects: list(id, 64),
   /** Includes the new member. */
   members: list(memberSchema, 65_535),
+  hasWitness: z.boolean().optional(),
 });
 /** The settings from which the new node writes its configuration. */
 export type JoinGrant = Readonly<z.infer<typeof grantSchema>>;

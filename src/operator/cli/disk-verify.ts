@@ -18,6 +18,7 @@ import { type Report, verify } from '../../fencing/verify/verification.ts';
 import type { Finding, Initiator, Outcome } from '../../fencing/verify/words.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import { monotonicClock } from '../../linux/clock.ts';
+import { initiatorNames } from '../../linux/disk/initiator-names.ts';
 import { lines } from '../../linux/lines.ts';
 import { type CommandContext, problemOf } from './command.ts';
 import { withDisk } from './disk-upkeep.ts';
@@ -56,8 +57,8 @@ export async function verifyDisk(
     try {
       const second = other?.initiator ?? null;
       const run = randomInt(MAX_RUN);
-      const found = ({ check, outcome }: Finding) => context.progress(`${check}: ${outcome}`);
-      const report = await verify({ first, second, scratch, run, signal, found });
+      context.progress('runs the checks');
+      const report = await verify({ first, second, scratch, run, signal });
       return printReport(context, report, [first, second]);
     } finally {
       await other?.release();
@@ -98,13 +99,25 @@ export async function attendDisk(
       const identity = await identityOf(initiator, signal);
       const input = lines(process.stdin, MAX_LINE_BYTES);
       const write = (text: string) => process.stdout.write(text);
-      await attend({ initiator, identity, node: hostname(), lines: input, write, signal });
+      const machine = { node: hostname(), names: initiatorNames() };
+      await attend({ initiator, identity, ...machine, lines: input, write, signal });
     });
     return EXIT.ok;
   } catch (error) {
-    context.printJson(problemOf(error));
+    context.printJson(problemOf(namingThisNode(error)));
     return EXIT.refused;
   }
+}
+
+/** The operator reads this error on another machine. */
+function namingThisNode(error: unknown): unknown {
+  if (!(error instanceof HoldfastError)) return error;
+  const node = hostname();
+  const facts = Object.entries(error.context).map(([key, value]) => [
+    key,
+    typeof value === 'string' ? value.replaceAll('this machine', node) : value,
+  ]);
+  return new HoldfastError(error.code, { node, ...Object.fromEntries(facts) });
 }
 
 async function openSecond(options: VerifyOptions, first: Initiator, signal: AbortSignal) {
@@ -120,7 +133,9 @@ async function openSecond(options: VerifyOptions, first: Initiator, signal: Abor
   if (ways.length === 0) return null;
   const argv = farCommand(options, await identityOf(first, signal));
   const said = (line: string) => process.stderr.write(`${line}\n`);
-  const initiator = await RemoteInitiator.start({ argv, clock: monotonicClock, said });
+  // A command of the operator's own may lead to this same machine.
+  const ownNames = options.with === undefined ? [] : initiatorNames();
+  const initiator = await RemoteInitiator.start({ argv, clock: monotonicClock, said, ownNames });
   return { initiator, release: () => initiator.close() };
 }
 

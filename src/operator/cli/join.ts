@@ -76,7 +76,7 @@ export async function join(
     `Its configuration is in ${place.path}.`,
     ...renderTimeouts(timeouts, hypervisor),
     '',
-    ...(members.length < 3
+    ...(members.length < 3 && !grant.hasWitness
       ? ['To survive the loss of one, two servers need a witness or a third member.']
       : []),
     ...(start

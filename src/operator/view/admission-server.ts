@@ -150,7 +150,8 @@ export class AdmissionServer {
     const { interconnects } = this.#runtime.driver.config;
     const timeouts = state.timing?.wanted ?? this.#config.timeouts;
     const members = membersInOrder(state).map(({ member }) => member);
-    return success({ clusterId, node, number, timeouts, interconnects, members });
+    const hasWitness = Boolean(state.witness);
+    return success({ clusterId, node, number, timeouts, interconnects, members, hasWitness });
   }
 }
 

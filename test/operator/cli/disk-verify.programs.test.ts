@@ -1,8 +1,9 @@
 /** `holdfast disk verify` and `disk attend` as an operator types them, on an emulated disk. */
 import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { RemoteInitiator } from '../../../src/fencing/verify/initiators/remote.ts';
 import { verificationKeys } from '../../../src/fencing/verify/keys.ts';
 import { monotonicClock } from '../../../src/linux/clock.ts';
 import { DEFAULT_TARGET } from '../../fencing/emulated/commands.ts';
@@ -47,7 +48,7 @@ describe('holdfast disk verify', () => {
     const { code, stdout, stderr } = await verify(device, '--scratch', '--with-command', attend());
     expect({ code, stderr }).toMatchObject({
       code: 0,
-      stderr: expect.stringMatching(/^([^:\n]+: works\n)+$/),
+      stderr: 'runs the checks\n',
     });
     expect(stdout).toMatch(/^works +PREEMPT AND ABORT +takes key and reservation/m);
     expect(stdout).toContain('this disk can carry a failover group\n');
@@ -110,6 +111,22 @@ describe('holdfast disk verify', () => {
     expect(code).toBe(1);
     expect(stderr).toContain('VERIFICATION_PEER_FAILED');
     expect(stderr).toContain(reason);
+  });
+
+  it('names the node that lacks the disk', async () => {
+    const there = attend().replace(device, 'naa.6001dead');
+    const { stderr } = await verify(device, '--with-command', there);
+    expect(stderr).toContain('DISK_NOT_FOUND');
+    expect(stderr).toContain(`node: ${hostname()}`);
+    expect(stderr).not.toContain('this machine');
+  });
+
+  it('refuses a node that has the same name at the storage', async () => {
+    const greeting = { holdfast: 'disk-attend', version: 1, node: 'node2', names: ['nqn.a'] };
+    const argv = ['sh', '-c', `echo '${JSON.stringify(greeting)}'; cat`];
+    await expect(
+      RemoteInitiator.start({ argv, clock: monotonicClock, said: () => {}, ownNames: ['nqn.a'] }),
+    ).rejects.toMatchObject({ code: 'INITIATOR_CLASH', context: { node: 'node2', name: 'nqn.a' } });
   });
 
   it('passes on what the far side refuses', async () => {

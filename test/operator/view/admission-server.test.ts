@@ -93,6 +93,12 @@ describe('a newcomer', () => {
     expect(await ask()).toMatchObject({ ok: true, value: { number: 4 } });
   });
 
+  test.each([null, 'disk:naa.6001'])('is told whether there is a witness: %s', async (witness) => {
+    if (witness !== null)
+      state = applyAll(state, { kind: 'set-witness', address: witness, by: 'op' });
+    expect(await ask()).toMatchObject({ value: { hasWitness: witness !== null } });
+  });
+
   test('that asks again hears the same, and nothing is proposed again', async () => {
     const first = await ask();
     expect(await ask()).toEqual(first);

@@ -20,6 +20,8 @@ export type RemoteOptions = {
   readonly clock: Clock;
   /** What the command says on its standard error, line by line. */
   readonly said: (line: string) => void;
+  /** The storage takes two nodes with one name for one node. A verification would then blame the disk. */
+  readonly ownNames: readonly string[];
 };
 
 const GREETING_LIMIT_MS: Millis = 30_000;
@@ -36,8 +38,8 @@ export class RemoteInitiator implements Initiator {
   readonly #pending = new PendingRequests<Answer | HoldfastError>();
   #over = false;
 
-  /** @throws HoldfastError VERIFICATION_PEER_FAILED, COMMAND_NOT_FOUND, or the error of the other node. */
-  static async start({ argv, clock, said }: RemoteOptions): Promise<RemoteInitiator> {
+  /** @throws HoldfastError VERIFICATION_PEER_FAILED, COMMAND_NOT_FOUND, INITIATOR_CLASH, or the error of the other node. */
+  static async start({ argv, clock, said, ownNames }: RemoteOptions): Promise<RemoteInitiator> {
     const failure = (reason: string) =>
       new HoldfastError('VERIFICATION_PEER_FAILED', { command: argv.join(' '), reason });
     const started = await startLongLived({ argv, output: { kind: 'pipes' } });
@@ -49,7 +51,7 @@ export class RemoteInitiator implements Initiator {
     const problem = await withDeadline({
       clock,
       timeoutMs: GREETING_LIMIT_MS,
-      work: () => remote.#listen(),
+      work: () => remote.#listen(ownNames),
       late: () => `it did not answer within ${GREETING_LIMIT_MS / 1000} s`,
     });
     if (problem === null) return remote;
@@ -78,17 +80,22 @@ export class RemoteInitiator implements Initiator {
   }
 
   /** Reads the command's output until it ends. Resolves early: with null at the greeting, or with what came instead. */
-  #listen(): Promise<HoldfastError | string | null> {
+  #listen(ownNames: readonly string[]): Promise<HoldfastError | string | null> {
     const output = createInterface({ input: this.#pipes.output });
     const drained = new Promise<void>((done) => output.once('close', done));
     return new Promise((greeted) => {
       output.on('line', (line) => {
         try {
-          const { id, answer, problem, holdfast, version, device, node } = decodeLine(line);
+          const { id, answer, problem, holdfast, version, device, node, names } = decodeLine(line);
           const error = problemOf(problem);
           if (holdfast === 'disk-attend') {
             this.name = `${device} of ${node}`;
-            greeted(version === VERSION ? null : 'the other node has another release of holdfast');
+            const name = ownNames.find((one) => Array.isArray(names) && names.includes(one));
+            if (name !== undefined) greeted(new HoldfastError('INITIATOR_CLASH', { node, name }));
+            else
+              greeted(
+                version === VERSION ? null : 'the other node has another release of holdfast',
+              );
           } else if (id === undefined && error !== null) greeted(error);
           else this.#pending.settle(id, error ?? (answer as Answer));
         } catch {
