@@ -93,6 +93,7 @@ export class KernelVolumes implements VolumePort {
     const disk = this.#disk(mount);
     const { filesystem } = this.#membership(mount);
     this.#outrankReaders();
+    this.#stalled = [];
     demand(await disk.join(viewOf(mount, generation), signal));
     // Again, because a GFS2 that was changed to `lock_nolock` would mount at once.
     await abortable(
@@ -117,6 +118,8 @@ export class KernelVolumes implements VolumePort {
   }
 
   stop(mount: Mount, generation: Generation, signal: AbortSignal): Promise<void> {
+    // The last look may date from the silence of a node that now joins again.
+    this.#stalled = [];
     return abortable(this.#membership(mount).filesystem.stop(generation), signal);
   }
 
