@@ -23,7 +23,8 @@ export const DESCRIPTIONS: Readonly<Record<string, string>> = {
   'cluster-filesystem.options': 'Mount options, such as noatime.',
   interconnect: 'Carries the locks, without encryption. All volumes must use the same one.',
   'volumes.nodes': 'The nodes that mount the volume. Default: all.',
-  'on-expulsion': 'An expelled node waits ten minutes for its unmount, or resets its machine.',
+  'on-expulsion':
+    'An expelled node waits up to ten minutes for its unmount, or resets its machine.',
   invited: 'Written by `holdfast join`: the members in this file only say where to connect.',
   delete: 'For `holdfast apply`: the groups and volumes to delete.',
   '.addresses': 'For `holdfast apply`: new addresses of members, by node and interconnect.',

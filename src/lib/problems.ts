@@ -527,7 +527,7 @@ export const PROBLEMS = {
     remedy: 'check the storage and its network; a group moves only to a node that reaches the disk',
   },
   DISK_NOT_FOUND: {
-    cause: 'no disk of this machine has the identity that the group or volume names',
+    cause: 'the node has no disk with this identity',
     remedy:
       'check the login to the storage; `holdfast doctor` on that node lists the disks that it has',
   },
@@ -1418,7 +1418,7 @@ export const PROBLEMS = {
     remedy: 'nothing to do; if no daemon comes before the lease ends, another node takes the group',
   },
   OWNER_RESTARTED: {
-    cause: 'the daemon of the owner restarted and no longer runs the group',
+    cause: 'the machine or the daemon of the owner restarted, and no longer runs the group',
     remedy: 'nothing to do; the leader assigns the group again in a new epoch',
   },
   POWER_FENCE_FAILED: {
@@ -1478,7 +1478,7 @@ export const PROBLEMS = {
   },
   VOLUME_EXPELLED: {
     cause:
-      'the other members went on without this node, and its kernel needs ten minutes to unmount',
+      'the other members went on without this node, and its kernel needs up to ten minutes to unmount',
     remedy: 'wait or reboot the node; with `on-expulsion: reset` it resets itself',
   },
   VOLUME_LEFT_OVER: {

@@ -46,7 +46,7 @@ test('init --witness and one join make a cluster that survives the loss of a ser
   expect(await joinWith(cluster, token, ...place(second))).toMatchObject({ status: 0 });
   cluster.startDaemon(second);
   await cluster.seen(second, 'is in no danger', ({ verdict }) => verdict.level === 'ok');
-  expect(await said('doctor')).toMatch(/3 of 3 voters are alive.*good witness/);
+  expect(await said('doctor')).toMatch(/good \d+ checks .*quorum, .*witness/);
   expect(await said('plan', '--if', 'the witness dies')).toContain('nothing would happen');
 
   await said('witness', 'remove');

@@ -58,7 +58,9 @@ const memberStatus = fields({
     .describe(
       'the actual role; `joining` votes only among the new voters, `outgoing` among the old',
     ),
-  lag: counter.nullable().describe('log entries that it lacks; null unless the leader answers'),
+  lag: counter
+    .nullable()
+    .describe('log entries that it lacks; known only to a leader that has reached it'),
   clash: text.optional().describe('which other member has its name at the storage'),
   waits: text.describe('on the leader: why it does not have its requested role yet, or empty'),
   self: z.boolean(),
@@ -102,6 +104,9 @@ const groupStatus = fields({
   }).describe('what this node does for the group'),
   failures: list(fields({ epoch, node: name, code: name, detail: text, hadServed })),
   preflight: list(fields({ node: name, eligible: z.boolean(), code: text.nullable() })),
+  candidates: list(fields({ node: name, code: text.nullable(), why: text })).describe(
+    'the members but the owner, as the planner ranks them; `code` says why one cannot take the group',
+  ),
   locationPreference: state.locationPreferenceSchema.nullish().describe('set by a move'),
   disarmed: state.disarmedSchema.optional().describe('set by `holdfast disarm`'),
   extension: state.extensionSchema.optional().describe('a long lease, which rules out a failover'),
@@ -239,8 +244,9 @@ export type Sentence = z.infer<typeof sentence>;
 const explanation = fields({
   kind: z.enum(['group', 'volume', 'node', 'cluster']),
   name,
-  sentences: list(sentence),
+  answer: list(text).describe('at most three lines'),
   remedies: list(text).describe('what to do about each current problem'),
+  sentences: list(sentence).describe('the evidence, oldest first'),
 });
 export type Explanation = z.infer<typeof explanation>;
 

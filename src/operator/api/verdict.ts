@@ -172,7 +172,9 @@ function volumeDangers(
   if (cluster.mode === 'standby') return [];
   const again = retries === 0 ? '' : `: its recovery did not end, and is in attempt ${retries + 1}`;
   const fate =
-    onExpulsion === 'reset' ? 'resets its machine' : 'needs ten minutes or a reboot to come back';
+    onExpulsion === 'reset'
+      ? 'resets its machine'
+      : 'needs up to ten minutes or a reboot to come back';
   return [
     ...(served ? [] : danger(`volume ${volume} is not served${again}`, why, 'critical')),
     ...nodes.flatMap(({ node, state, wanted, code }) => {
@@ -199,6 +201,8 @@ function isOnItsWay({ phase, reason, owner }: GroupStatus, members: readonly Mem
 }
 
 const FULL = 'FILESYSTEM_FULL';
+/** These keep a group off a node that has passed its preflight check, also after the owner's death. */
+const NO_ROOM: readonly (string | null)[] = ['APART_FROM_GROUP', 'CAPACITY_EXCEEDED'];
 const RESTS = 'GROUP_RESTS: ';
 
 function groupDangers(status: GroupStatus, { members, volumes, mode: clusterMode }: Facts) {
@@ -240,6 +244,7 @@ function groupDangers(status: GroupStatus, { members, volumes, mode: clusterMode
       one.node !== owner &&
       one.mode === 'online' &&
       one.role !== 'leaving' &&
+      !status.candidates.some(({ node, code }) => node === one.node && NO_ROOM.includes(code)) &&
       preflight.some(({ node, eligible }) => eligible && node === one.node),
   );
   if (status.stalled !== undefined) {

@@ -17,8 +17,8 @@ On a terminal it asks for missing values. Add nodes with --invite, or later with
 The exit status is 5 if the file has an error, and 0 if it has only warnings.`,
   status: `Without --current, this node answers at once from its own state. The answer begins with STALE if
 the node cannot reach a majority. If a group is not served, run \`holdfast why GROUP\`.`,
-  why: `A number such as #1036 names the history entry that proves the sentence. "now" marks a current
-observation of this node. If a group is not served, the remedies follow.
+  why: `The answer comes first, then what to do, then the evidence in the order of time. A number such as
+#1036 names the history entry that proves a sentence. "now" marks an observation of this node.
 
   holdfast why ledger
   holdfast why node2
@@ -50,6 +50,7 @@ It lists what has no equal, and what to use instead. It never overwrites a file.
   crm_simulate --simulate -x cib.xml --node-fail node1 | holdfast import cib.xml --compare -`,
   doctor: `Checks quorum, versions, clocks, scheduling, watchdog, interconnects, ports and the data
 directory. It asks the daemon for the groups, and checks their disks and journals.
+A group that is not served is a failure. One row names the good checks; --json has their details.
 For a volume, it also checks the kernel modules and the port of the locks.
 To try a virtual MAC, it sends a few frames from a second MAC address. A switch with port security
 may then shut the port down. It changes nothing else. The exit status is 1 if a check fails.`,

@@ -17,7 +17,7 @@ export type PlanOptions = {
 
 /**
  * This process computes the plan, because that can take seconds and would delay the daemon's heartbeats.
- * @throws {HoldfastError} BAD_SCENARIO, UNKNOWN_NODE, UNKNOWN_GROUP
+ * @throws {HoldfastError} BAD_SCENARIO, UNKNOWN_NODE, UNKNOWN_GROUP, or the refusal of a move
  */
 export async function plan(context: CommandContext, options: PlanOptions): Promise<ExitCode> {
   const { if: texts = [], from, save } = options;

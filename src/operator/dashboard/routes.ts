@@ -90,7 +90,13 @@ function demand(user: User, role: Role, group: string): void {
 async function status({ daemon, user }: Asked) {
   const whole = await daemon.get<ClusterStatus>('/v1/status');
   if (may(user, 'look', ALL)) return whole;
-  const groups = whole.data.groups.filter((one) => isVisible(user, one));
+  const groups = whole.data.groups
+    .filter((one) => isVisible(user, one))
+    // The planner's words may name any group.
+    .map((group) => ({
+      ...group,
+      candidates: group.candidates.map((one) => ({ ...one, why: one.code ?? '' })),
+    }));
   const volumes = whole.data.volumes?.filter((one) => isVisible(user, one));
   // `waits` and `refused` may name any group.
   const members = whole.data.members.map((one) => ({ ...one, waits: '' }));

@@ -1,6 +1,5 @@
 /** The sentences of `holdfast why timeouts`, and the advice after a pause that cost a failover. */
 
-import type { HistoryEntry } from '../../cluster/state.ts';
 import {
   DETECTIONS_IN_A_LEASE,
   nextStep,
@@ -11,19 +10,17 @@ import {
 import { durationText, writtenDuration } from '../../lib/duration.ts';
 import type { Explanation, Sentence } from '../api/operator.ts';
 import { entryText } from './entry.ts';
-
-type History = readonly HistoryEntry[];
+import { explanation, type History, NEWEST } from './explanation.ts';
 
 export function whyTimeouts(timing: Timing, history: History): Explanation {
-  const now = [
+  const answer = [
     timeoutsText(timing.inForce),
     nextStep(timing) === null
       ? "`holdfast apply` changes the timeouts. A node's own file does not."
       : 'A change is under way. It ends when the earlier leases are over.',
   ];
-  const changes = history.filter(({ event }) => event === 'timeouts').slice(-3);
+  const changes = history.filter(({ event }) => event === 'timeouts').slice(-NEWEST);
   const sentences = [
-    ...now.map((text) => ({ text, index: null })),
     ...changes.map(({ index, atMs, detail }) => ({
       text: `The timeouts were changed (${detail}).`,
       index,
@@ -31,7 +28,7 @@ export function whyTimeouts(timing: Timing, history: History): Explanation {
     })),
     ...pauseAdvice(history, timing.wanted),
   ];
-  return { kind: 'cluster', name: 'timeouts', sentences, remedies: [] };
+  return explanation({ kind: 'cluster', name: 'timeouts', answer, remedies: [], sentences });
 }
 
 export function timeoutsText({ detectionMs, leaseMs }: Timeouts): string {

@@ -1,14 +1,16 @@
 /** The sentences of `holdfast why VOLUME`: its state, last expulsion, newest generation, and absent nodes. */
 
-import type { HistoryEntry } from '../../cluster/state.ts';
 import type { ClusterStatus, Explanation, VolumeStatus } from '../api/operator.ts';
-import { entryText, localTime, mountedOn, mountText } from './entry.ts';
-import { mountTroubles, now, proven, remediesIn } from './why.ts';
+import { entryText, mountedOn, mountText } from './entry.ts';
+import {
+  explanation,
+  type History,
+  mountTroubles,
+  now,
+  proven,
+  remediesIn,
+} from './explanation.ts';
 
-type History = readonly HistoryEntry[];
-
-/** The kernel's own limit, as measured on Linux 6.1. */
-const EXPELLED_UNMOUNT_MS = 635_000;
 const MOST_ENTRIES = 12;
 
 /** Returns null if there is no such volume. */
@@ -25,12 +27,11 @@ export function whyVolume(
     volumes?.includes(name) ? group : [],
   );
   const sentences = [
-    now(stateText(volume)),
     ...notable(volume, own).map((entry) =>
       proven(entry, `${entryText(entry).replace(/^(generation|mounted on) /, capitalised)}.`),
     ),
     ...absent.map((one) =>
-      now(`${mountText(name, one)}.${one.state === 'expelled' ? fate(volume, own, one.node) : ''}`),
+      now(`${mountText(name, one)}.${one.state === 'expelled' ? fate(volume) : ''}`),
     ),
     ...(users.length > 0 ? [now(`Groups on it: ${users.join(', ')}.`)] : []),
   ];
@@ -40,7 +41,8 @@ export function whyVolume(
     volume.retries > 0 ? 'VOLUME_RECOVERY_STUCK' : '',
     ...absent.flatMap(mountTroubles),
   ];
-  return { kind: 'volume', name, sentences, remedies: remediesIn(troubles) };
+  const answer = [stateText(volume)];
+  return explanation({ kind: 'volume', name, answer, remedies: remediesIn(troubles), sentences });
 }
 
 const capitalised = (words: string) => words.charAt(0).toUpperCase() + words.slice(1);
@@ -67,14 +69,7 @@ function notable({ generation, mode }: VolumeStatus, own: History): History {
     .slice(-MOST_ENTRIES);
 }
 
-function fate({ onExpulsion }: VolumeStatus, own: History, name: string): string {
+function fate({ onExpulsion }: VolumeStatus): string {
   if (onExpulsion === 'reset') return ' It resets its machine, and joins again after the boot.';
-  const atMs = own.findLast(
-    ({ event, node }) => event === 'volume-expelled' && node === name,
-  )?.atMs;
-  const when =
-    atMs === undefined
-      ? ''
-      : `, so it stays out until ${localTime(atMs + EXPELLED_UNMOUNT_MS)} or later`;
-  return ` Its kernel needs ten minutes to unmount${when}. Then it joins again by itself.`;
+  return ' Its kernel needs up to ten minutes to unmount. Then it joins again by itself.';
 }

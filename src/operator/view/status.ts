@@ -26,7 +26,14 @@ import type { ClusterStatus, GroupStatus, LinkStatus, MemberStatus } from '../ap
 import { verdictOf } from '../api/verdict.ts';
 import { servedEpochs } from '../explain/entry.ts';
 import { volumeStatuses } from './volume-status.ts';
-import { isServed, isUpTo, ownersReport, type SeenGroups, whyNotServed } from './why-not-served.ts';
+import {
+  isServed,
+  isUpTo,
+  otherNodes,
+  ownersReport,
+  type SeenGroups,
+  whyNotServed,
+} from './why-not-served.ts';
 import { whyNoVote, witnessStatus } from './witness-status.ts';
 
 export function clusterStatus(runtime: Runtime, version: string): ClusterStatus {
@@ -197,7 +204,8 @@ function lagOf(
   if (role !== 'leader') return null;
   const follower = followers.find((one) => one.node === node);
   if (self) return 0;
-  return follower === undefined ? null : lastIndex - follower.matchIndex;
+  // A new leader knows nothing of a follower's log until that follower answers.
+  return follower?.matchIndex ? lastIndex - follower.matchIndex : null;
 }
 
 /** What this node knows of each group, by name. */
@@ -285,6 +293,7 @@ function groupStatus(facts: GroupFacts, group: GroupState): GroupStatus {
     ...(isPinned(driver, group) && { pinned: true }),
     ...(volumes.length > 0 && { volumes }),
     unmanaged: group.unmanaged ?? [],
+    candidates: otherNodes(facts, group),
     preflight: verified.map((one) => {
       if (clashFor(driver.replica.state, group, one.node) !== null) {
         return { ...one, eligible: false, code: 'INITIATOR_CLASH' };

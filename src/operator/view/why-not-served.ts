@@ -2,13 +2,14 @@
  * Says why a group is not served; empty if it is served. The leader takes the reason from its last plan.
  * A follower applies the planner's rules to its own view.
  */
-import { extensionOf, inMaintenance } from '../../cluster/queries.ts';
+import { extensionOf, inMaintenance, modeOf } from '../../cluster/queries.ts';
 import type { GroupState } from '../../cluster/state.ts';
 import { runDefinition, runsUpTo } from '../../cluster/up-to.ts';
 import type { NodeContext } from '../../daemon/context.ts';
 import { isAnyStopping } from '../../daemon/owner/resource-report.ts';
 import { localGroup, nodeView, type View } from '../../detector/view.ts';
 import type { GroupId } from '../../lib/ids.ts';
+import { waitForLeaders } from '../../planner/constraints.ts';
 import { noNode } from '../../planner/decision.ts';
 import { waitForExtension } from '../../planner/extension.ts';
 import { maintained } from '../../planner/maintenance.ts';
@@ -18,6 +19,7 @@ import { maxPreflightAgeMs } from '../../planner/planner-input.ts';
 import { waitForBlock } from '../../planner/recovery.ts';
 import { restOf } from '../../planner/rest.ts';
 import { waitForStall } from '../../planner/stall.ts';
+import type { GroupStatus } from '../api/operator.ts';
 
 export type SeenGroups = {
   readonly driver: NodeContext;
@@ -78,11 +80,25 @@ function candidatesOf({ driver, view }: SeenGroups, group: GroupState): readonly
   return ranking({ ...question, first: null, last: null });
 }
 
+/** The planner's verdict on each member but the owner, best first. */
+export function otherNodes(seen: SeenGroups, group: GroupState): GroupStatus['candidates'] {
+  const held = waitForLeaders(seen.driver.replica.state, group);
+  return candidatesOf(seen, group)
+    .filter(({ node }) => node !== group.owner)
+    .map((one) => {
+      const { code, why } = one.eligible && held?.kind === 'wait' ? held : one;
+      return { node: one.node, code, why };
+    });
+}
+
 /** Null: a node is about to get it. */
 function whyUnowned(seen: SeenGroups, group: GroupState): string | null {
   const { state } = seen.driver.replica;
+  if (modeOf(state, group) === 'standby') return 'GROUP_STANDBY: stopped on purpose';
   const candidates = candidatesOf(seen, group);
-  const decision = candidates[0]?.eligible ? restOf(group, candidates) : noNode(group, candidates);
+  const decision =
+    waitForLeaders(state, group) ??
+    (candidates[0]?.eligible ? restOf(group, candidates) : noNode(group, candidates));
   if (decision === null) return null;
   const told = inMaintenance(state, group) ? maintained(state, group, decision) : decision;
   return told.kind === 'wait' ? `${told.code}: ${told.why}` : null;
@@ -112,6 +128,7 @@ function isUp({ view, driver }: SeenGroups, group: GroupState): boolean {
   // A restart in place keeps the committed phase, but its stop may take minutes, and its recovery hours.
   if (state === 'starting' && (resources?.note !== undefined || isAnyStopping(resources)))
     return false;
+  if (state === 'starting' && (phase !== 'serving' || wasRepaired(driver, group))) return false;
   // The commit of `serving` may arrive before the heartbeat. And only this node may be cut off from the owner.
   const seen = owner === null ? null : nodeView(view, owner);
   const isHeardElsewhere = seen?.state !== 'alive' && seen?.heardByOthers === true;
@@ -120,4 +137,9 @@ function isUp({ view, driver }: SeenGroups, group: GroupState): boolean {
   const isHostUp = seen?.proofOfDeath === true || seen?.isStarting === true;
   const isRestarting = isHostUp && extensionOf(driver.replica.state, group) !== null;
   return phase === 'serving' && (isEarly || isHeardElsewhere || isRestarting);
+}
+
+/** After a repair, a report of a start is no late heartbeat from the takeover. */
+function wasRepaired({ replica }: NodeContext, { epoch }: GroupState): boolean {
+  return replica.state.history.some((line) => line.event === 'repair' && line.epoch === epoch);
 }

@@ -4,7 +4,7 @@
  */
 
 import { apply } from '../../cluster/apply.ts';
-import type { Command } from '../../cluster/command.ts';
+import type { Command, Evidence } from '../../cluster/command.ts';
 import { groupOf, memberOf } from '../../cluster/queries.ts';
 import type { ClusterState } from '../../cluster/state.ts';
 import { allVolumes, membershipOf, volumeOf } from '../../cluster/volume-queries.ts';
@@ -115,6 +115,11 @@ export function suppose(before: Supposed, what: Scenario): Result<Supposed, BadS
     case 'group-fails':
       return success(failed(before, what.group));
   }
+}
+
+/** The silences and closed connections of a supposed death are made up, so a step does not quote them. */
+export function causeText(node: NodeId | null, { kind, detail }: Evidence): string {
+  return kind === 'silence' || kind === 'proof-of-death' ? `${node} is dead` : detail;
 }
 
 const IF = 'a scenario';

@@ -7,6 +7,7 @@ import type { View } from '../../detector/view.ts';
 import type { Waiting } from '../../planner/planner.ts';
 import type { PlannerInput } from '../../planner/planner-input.ts';
 import { planVolumes } from '../../volume/plan.ts';
+import { causeText } from './scenarios.ts';
 
 /** A node that dies has lost its whole machine, so the leader does not wait for a new daemon. */
 export function volumeCommands(
@@ -66,6 +67,6 @@ export function volumeStep(
     return null;
   return {
     what: `${node} is expelled from volume ${volume}; writers wait until its journal is replayed`,
-    why: evidence.detail,
+    why: causeText(node, evidence),
   };
 }

@@ -12,12 +12,18 @@ import { allVolumes } from '../../cluster/volume-queries.ts';
 import type { NodeView, View } from '../../detector/view.ts';
 import type { GroupId, Millis, NodeId } from '../../lib/ids.ts';
 import { failure, type Result, success } from '../../lib/result.ts';
-import { GroupAges } from '../../planner/group-ages.ts';
+import { GroupAges, type GroupAgesAt } from '../../planner/group-ages.ts';
+import { canMove, type MoveRefused } from '../../planner/move.ts';
 import { candidatesFor } from '../../planner/placement.ts';
 import { type PlannerOutput, plan, type Waiting } from '../../planner/planner.ts';
-import type { PlannerInput, PlannerTimeouts } from '../../planner/planner-input.ts';
+import {
+  maxPreflightAgeMs,
+  type PlannerInput,
+  type PlannerTimeouts,
+} from '../../planner/planner-input.ts';
 import { SERVERS_WITH_WITNESS } from '../../planner/voters/plan-witness.ts';
-import { type BadScenario, parseScenario, type Supposed, suppose } from './scenarios.ts';
+import { reasonText } from '../explain/entry.ts';
+import { type BadScenario, causeText, parseScenario, type Supposed, suppose } from './scenarios.ts';
 import { volumeCommands, volumeStep, withMembersObeying } from './volumes.ts';
 
 /** Everything that the answer depends on; plain data, so that it can be kept and asked later. */
@@ -63,13 +69,18 @@ const ROUND_MS = 60_000;
 export function whatIf(
   snapshot: ClusterSnapshot,
   texts: readonly string[],
-): Result<WhatIf, BadScenario> {
+): Result<WhatIf, BadScenario | MoveRefused> {
   let supposed: Supposed = { ...snapshot, state: { ...snapshot.state, history: [] } };
   for (const text of texts) {
     const what = parseScenario(text);
     if (!what.ok) return what;
     const next = suppose(supposed, what.value);
     if (!next.ok) return failure(next.error);
+    if (what.value.kind === 'group-moves') {
+      const question = { ...supposed, maxPreflightAgeMs: maxPreflightAgeMs(snapshot) };
+      const may = canMove(question, what.value.group, what.value.to);
+      if (!may.ok) return may;
+    }
     supposed = { ...supposed, ...next.value };
   }
   const noQuorum = quorumOf(supposed);
@@ -107,7 +118,8 @@ function unfold(snapshot: ClusterSnapshot, start: Supposed): Omit<WhatIf, 'noQuo
     output = plan(input);
     const known = output.proposals.filter(({ command }) => command.kind !== 'set-level');
     for (const { command } of known) {
-      steps.push(stepOf({ ...input, state }, command));
+      const step = stepOf({ ...input, state }, command);
+      if (step !== null) steps.push(step);
       state = apply(state, 0, command).state;
     }
     const before = state;
@@ -150,7 +162,7 @@ function seenBy(view: View): View {
 }
 
 function inputOf(
-  { timeouts, wallMs }: ClusterSnapshot,
+  { timeouts, wallMs, state: actual }: ClusterSnapshot,
   { state, view }: Supposed,
   ages: GroupAges,
   now: Millis,
@@ -173,9 +185,19 @@ function inputOf(
     inFlight: new Set(),
     timeouts,
     electionMs: null,
-    ages: ages.observe(state, view, now),
+    ages: withFreshFailures(ages.observe(state, view, now), actual),
     wallMs,
   };
+}
+
+/** No failure expires and no rest ends, or a group that fails everywhere would seem to come up. */
+function withFreshFailures(ages: GroupAgesAt, actual: ClusterState): GroupAgesAt {
+  const fresh = [...ages].map(([name, age]) => {
+    const group = groupOf(actual, name);
+    const wellEpoch = group?.phase === 'serving' ? group.epoch : 0;
+    return [name, { ...age, failuresSinceMs: [], wellEpoch }] as const;
+  });
+  return new Map(fresh);
 }
 
 /** Owners that live serve what they were given, and stop what they are to stop. */
@@ -210,7 +232,8 @@ function reporting(view: View, { groups }: ClusterState): View {
   return { ...view, nodes: Object.fromEntries(nodes) };
 }
 
-function stepOf(input: PlannerInput, command: Command): Step {
+/** Null: the command is the leader's own bookkeeping. */
+function stepOf(input: PlannerInput, command: Command): Step | null {
   const group = 'group' in command ? command.group : null;
   const known = group === null ? null : groupOf(input.state, group);
   const from = known?.owner ?? known?.previousOwner ?? null;
@@ -218,10 +241,10 @@ function stepOf(input: PlannerInput, command: Command): Step {
     known === null ? [] : candidatesFor(input, known).map(({ node, why }) => ({ node, why }));
   switch (command.kind) {
     case 'assign': {
-      const { node, reason, evidence } = command;
+      const { node, evidence } = command;
       const place = from === null || from === node ? '' : ` from ${from}`;
-      const what = `${group} goes${place} to ${node}, as ${reason}`;
-      return { group, what, why: evidence.detail, nodes: nodes() };
+      const what = `${group} goes${place} to ${node}, as ${reasonText(command)}`;
+      return { group, what, why: causeText(from, evidence), nodes: nodes() };
     }
     case 'release': {
       const what = `${group} is stopped on ${from}${command.to === null ? '' : ` for ${command.to}`}`;
@@ -235,6 +258,6 @@ function stepOf(input: PlannerInput, command: Command): Step {
       return { group: name, what: `${name} gets its new definition`, why, nodes: [] };
     }
     default:
-      return { group, what: command.kind, why: 'by' in command ? command.by : '', nodes: [] };
+      return null;
   }
 }

@@ -183,7 +183,7 @@ export class GroupRun {
   private actionFailed(slot: Slot, verb: ActionVerb, end: ActionEnd): void {
     const ends = verb === 'stop' || verb === 'kill';
     const code = end.code ?? (ends ? 'STOP_FAILED' : 'START_FAILED');
-    const what = `${verb} of ${slot.definition.name}: ${end.detail}`;
+    const what = `${verb} of ${slot.definition.name}${end.detail ? `: ${end.detail}` : ''}`;
     // An adopted mount cannot give its proof. But it is not lost, so the other applications stop in order.
     if (code === OWNER_RESTARTED && slot.proof !== 'given') {
       slot.state = 'started';

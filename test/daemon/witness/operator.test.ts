@@ -63,10 +63,8 @@ describe('a witness', () => {
 
   it('that fails is explained with its remedy, and causes a warning', () => {
     const witness = { address: 'disk:naa.6001', votes: true, problem, countedBy: null };
-    const { sentences, remedies } = whyNode({ ...QUORATE, witness }, [], 'witness') ?? {};
-    expect(sentences?.[0]?.text).toContain(
-      'disk:naa.6001 fails: WITNESS_UNREACHABLE (no such disk)',
-    );
+    const { answer, remedies } = whyNode({ ...QUORATE, witness }, [], 'witness') ?? {};
+    expect(answer?.[0]).toContain('disk:naa.6001 fails: WITNESS_UNREACHABLE (no such disk)');
     expect(remedies?.join()).toContain('keep both servers running');
     const { dangers } = withVerdict({ ...QUORATE, witness }).verdict;
     expect(dangers.find(({ name }) => name === 'witness')?.level).toBe('warning');

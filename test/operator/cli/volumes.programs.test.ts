@@ -165,10 +165,10 @@ it('an expulsion and a restarted recovery are told everywhere', async () => {
   for (const over of INTERCONNECTS) cluster.cut('node3', over, false);
   await cluster.clock.until(() => false, 3_000);
   expect(await ask('status')).toMatch(
-    /^served; node3 was expelled from shared, and needs ten minutes/,
+    /^served; node3 was expelled from shared, and needs up to ten minutes/,
   );
   expect(await ask('why', 'shared')).toMatch(
-    /node3 was expelled; silence.*ten minutes to unmount.*reboot/,
+    /reboot.*node3 was expelled; silence.*up to ten minutes to unmount/,
   );
   expect(await ask('why', 'web')).toContain('locked node3 out of the disk of volume shared');
   expect(await ask('why', 'node3')).toContain('node3 was expelled from shared');

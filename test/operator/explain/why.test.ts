@@ -1,8 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import type { HistoryEntry } from '../../../src/cluster/state.ts';
 import { firstTiming } from '../../../src/cluster/timing.ts';
-import type { Explanation } from '../../../src/operator/api/operator.ts';
+import type { Explanation, GroupStatus } from '../../../src/operator/api/operator.ts';
 import { checkPulse } from '../../../src/operator/cli/doctor/doctor.ts';
+import { renderWhy } from '../../../src/operator/cli/render-why.ts';
+import { terminalOf } from '../../../src/operator/cli/terminal.ts';
 import { whyGroup, whyNode } from '../../../src/operator/explain/why.ts';
 import { whyTimeouts } from '../../../src/operator/explain/why-timeouts.ts';
 import { INQUORATE, QUORATE } from '../server/fake-daemon.ts';
@@ -24,6 +26,12 @@ const line = (index: number, change: Partial<HistoryEntry>): HistoryEntry => ({
 
 const evidence = (change: Partial<NonNullable<HistoryEntry['evidence']>>) =>
   ({ kind: 'reported', observer: 'node3', perInterconnectMs: {}, detail: '', ...change }) as const;
+
+const withGroup = (change: Partial<GroupStatus>) => ({
+  ...QUORATE,
+  groups: QUORATE.groups.map((one) => ({ ...one, ...change })),
+});
+const FAILURE = { epoch: 5, node: 'node3', code: 'APPLICATION_EXITED', detail: 'exit 1' };
 
 const told = (explanation: Explanation | null): readonly string[] =>
   (explanation?.sentences ?? []).map(({ text, index }) => `${index ?? 'now'} ${text}`);
@@ -54,14 +62,13 @@ describe('why a group', () => {
   it('is where a failover by silence has brought it', () => {
     const before = line(900, { epoch: 5, node: 'node1', reason: 'boot' });
     expect(told(whyGroup(QUORATE, [before, ...HISTORY], 'ledger'))).toEqual([
-      '1041 ledger is served by node2 in epoch 6.',
       '1036 Epoch 6 was given to node2 by failover. The leader, node3, had heard nothing from node1. ' +
         'Silence: 204 ms on lan-a, 204 ms on lan-b.',
-      'now node1 may still be running. It can do no harm: the disk rejects its writes.',
       '1038 node2 reserved ledger-disk, which now refuses writes of older epochs.',
       '1041 node2 began to answer clients. Phases: detect 204 ms, elect 18 ms, decide 6 ms, ' +
         'fence 14 ms, mount 61 ms, address 2 ms, application 35 ms, serve 20 ms.',
-      'now node3 could take it now.',
+      'now node1 may still be running. It can do no harm: the disk rejects its writes.',
+      'now node1 cannot take ledger: not heard (NODE_DEAD).',
     ]);
   });
 
@@ -109,68 +116,94 @@ describe('why a group', () => {
       }),
     ];
     const words = told(whyGroup(QUORATE, history, 'ledger'));
-    expect(words.slice(1, 4)).toEqual([
+    expect(words.slice(0, 3)).toEqual([
       '20 node1 was told to hand it over to node2 (move), by alice (uid 1000).',
-      '22 Epoch 6 was given to node2 by move, as ordered (node1 has stopped the group).',
       '21 node1 reported that it stopped the group cleanly.',
+      '22 Epoch 6 was given to node2 by move, as ordered (node1 has stopped the group).',
     ]);
   });
 
   it('failed over by proof of death', () => {
     const proof = evidence({ kind: 'proof-of-death', perInterconnectMs: { 'lan-a': 31 } });
     const history = [line(22, { node: 'node2', from: 'node1', evidence: proof })];
-    expect(told(whyGroup(QUORATE, history, 'ledger'))[1]).toBe(
+    expect(told(whyGroup(QUORATE, history, 'ledger'))[0]).toBe(
       '22 Epoch 6 was given to node2 by failover. The leader, node3, had proof that no daemon runs on ' +
         'node1. Silence: 31 ms on lan-a.',
     );
   });
 
-  it('is not served: says why, who failed with what meaning, and what to do', () => {
-    const history = [
-      line(30, { epoch: 5, node: 'node3' }),
-      line(31, {
-        epoch: 5,
-        event: 'takeover-failed',
-        node: 'node3',
-        detail: 'FOREIGN_RESERVATION: key 0x99',
-      }),
-    ];
-    const explanation = whyGroup(INQUORATE, history, 'ledger');
-    const words = told(explanation);
-    expect(words[0]).toMatch(
-      /^now ledger is not served: .+ node2 owns it in epoch 6 \(phase: serving\)/,
-    );
-    expect(words[1]).toBe('now The history no longer shows how node2 got epoch 6.');
-    expect(words[2]).toMatch(
-      /^31 node3 could not start ledger: key 0x99 \(FOREIGN_RESERVATION, epoch 5\)\. Cause: /,
-    );
-    expect(explanation?.remedies.join()).toMatch(/^FOREIGN_RESERVATION: /);
-  });
-
-  it('failed after it had served: that is no failed start', () => {
-    const on = { epoch: 5, node: 'node1' };
-    const history = [
-      line(1, on),
-      line(2, { ...on, event: 'serving' }),
-      line(3, { ...on, event: 'stopped', clean: false }),
-      line(4, { ...on, event: 'takeover-failed', detail: 'DIED: app: exit 1' }),
-      line(5, { node: 'node2', from: 'node1' }),
-    ];
-    expect(told(whyGroup(QUORATE, history, 'ledger')).slice(2, 4)).toEqual([
-      '3 node1 reported that it stopped the group after a failure or by force.',
-      '4 node1 stopped serving ledger: app: exit 1 (DIED, epoch 5).',
+  it.each<readonly [Partial<GroupStatus>, string]>([
+    [{}, 'node3 could take it now, but without node2 there is no majority.'],
+    [{ failures: [FAILURE] }, 'Only node3 could try it, and it has failed there before.'],
+    [
+      { candidates: [{ node: 'node3', code: 'NODE_STANDBY', why: '' }] },
+      'No other node can take it now.',
+    ],
+    [{ mode: 'maintenance' }, 'Maintenance keeps it there while node2 runs.'],
+    [
+      { disarmed: { forMs: 1, expiresAtMs: 1, by: 'bob' } },
+      'node2 has a long lease, so there is no failover.',
+    ],
+  ])('is served with %j: %s', (change, outlook) => {
+    expect(whyGroup(withGroup(change), HISTORY, 'ledger')?.answer).toEqual([
+      'ledger is served by node2 in epoch 6.',
+      'It failed over, because node1 stopped answering.',
+      outlook,
     ]);
   });
 
-  it('was tried again and again: the newest failure of each kind is told, and how often it came', () => {
-    const failed = (index: number, detail: string) =>
-      line(index, { epoch: index - 26, event: 'takeover-failed', node: 'node3', detail });
-    const history = [...Array(9).keys()].map((i) => failed(30 + i, 'MOUNT_FAILED: exit 32'));
-    const words = told(whyGroup(INQUORATE, [...history, failed(39, 'USER_UNKNOWN: db')], 'ledger'));
-    expect(words.filter((text) => text.includes('gave up ledger'))).toEqual([
-      expect.stringMatching(/^38 .* exit 32 \(MOUNT_FAILED, epoch 12, 9 times\)/),
-      expect.stringMatching(/^39 .* db \(USER_UNKNOWN, epoch 13\)/),
+  it('may be served elsewhere, if this node has no quorum', () => {
+    const { answer, remedies } = whyGroup(INQUORATE, [], 'ledger') ?? {};
+    expect(answer?.[0]).toBe(
+      'node3 has no quorum, so it cannot tell whether another node serves ledger.',
+    );
+    expect(remedies).toEqual([expect.stringMatching(/^NO_QUORUM: /)]);
+  });
+
+  it('fails: three lines answer, the commands follow, and the evidence has the whole failure', () => {
+    const long = { ...FAILURE, epoch: 6, detail: `${'word '.repeat(80)}end`, hadServed: false };
+    const status = withGroup({
+      served: false,
+      owner: null,
+      why: 'GROUP_RESTS: …',
+      failures: [FAILURE, long],
+    });
+    const why =
+      whyGroup(status, [line(31, { event: 'takeover-failed' })], 'ledger') ?? expect.fail();
+    expect(renderWhy(terminalOf({}, {}), why).slice(0, 6)).toEqual([
+      'ledger is not served: it has failed on node3.',
+      expect.stringMatching(/^node3 could not start ledger: word/),
+      expect.stringMatching(/…$/),
+      '',
+      'What to do:',
+      "- Read the application's output: `holdfast logs ledger`.",
     ]);
+    expect(why.remedies.join()).toContain('`holdfast cleanup ledger`');
+    expect(told(why).filter((text) => text.includes('node3'))).toEqual([
+      expect.stringMatching(/^31 .* end \(APPLICATION_EXITED, epoch 6, 2 times\)/),
+    ]);
+  });
+
+  it.each([
+    ['still counts', [{ ...FAILURE, hadServed: true }], [], true],
+    ['is forgotten', [], [], false],
+    [
+      'was followed by service on its node',
+      [FAILURE],
+      [line(9, { event: 'serving', node: 'node3' })],
+      false,
+    ],
+  ])('had a failure that %s', (_, failures, later, isTold) => {
+    const history = [
+      line(4, { epoch: 5, node: 'node3', event: 'takeover-failed', detail: 'exit 1' }),
+      ...later,
+    ];
+    const status = withGroup({ failures });
+    for (const why of [whyGroup(status, history, 'ledger'), whyNode(status, history, 'node3')]) {
+      expect(told(why).filter((text) => text.includes('exit 1'))).toEqual(
+        isTold ? ['4 node3 stopped serving ledger: exit 1 (APPLICATION_EXITED, epoch 5).'] : [],
+      );
+    }
   });
 
   it('stands still, since operators said so', () => {
@@ -193,19 +226,23 @@ describe('why a group', () => {
 
 describe('why a node', () => {
   it('is silent, and what it lost by that', () => {
+    expect(whyNode(QUORATE, HISTORY, 'node1')).toMatchObject({
+      answer: [
+        'node3 sees node1 as dead (silent for 1 min 23 s on lan-a, lan-b).',
+        'It is a voter, and owns no group.',
+      ],
+      remedies: [expect.stringMatching(/^NODE_DEAD: /)],
+    });
     expect(told(whyNode(QUORATE, HISTORY, 'node1'))).toEqual([
-      'now node3 sees node1 as dead (silent for 1 min 23 s on lan-a, lan-b). ' +
-        'node1 is a voter.',
       '1036 ledger: Epoch 6 was given to node2 by failover. The leader, node3, had heard nothing from node1. ' +
         'Silence: 204 ms on lan-a, 204 ms on lan-b.',
     ]);
   });
 
   it('leads and owns', () => {
-    const words = told(whyNode(QUORATE, HISTORY, 'node2'));
-    expect(words).toEqual([
-      'now node3 sees node2 as alive. node2 is the leader.',
-      'now It owns ledger in epoch 6: serving.',
+    expect(whyNode(QUORATE, HISTORY, 'node2')?.answer).toEqual([
+      'node3 sees node2 as alive.',
+      'It is the leader, and owns ledger.',
     ]);
   });
 
@@ -217,7 +254,6 @@ describe('why a node', () => {
       line(9, { ...own, event: 'member-removed' }),
     ];
     expect(told(whyNode(QUORATE, history, 'node4'))).toEqual([
-      'now node4 is not a member.',
       '7 node4 was admitted (as voter, invited by root).',
       '8 node4 was set to standby, by bob.',
       '9 node4 was removed.',
@@ -228,6 +264,6 @@ describe('why a node', () => {
   it('cannot take a group, with meaning and remedy', () => {
     const explanation = whyNode(INQUORATE, [], 'node3');
     expect(told(explanation).at(-1)).toMatch(/^now node3 cannot take ledger: IDENTITY_MISMATCH: /);
-    expect(explanation?.remedies[0]).toMatch(/^IDENTITY_MISMATCH: /);
+    expect(explanation?.remedies.join()).toMatch(/^NO_QUORUM: .*,IDENTITY_MISMATCH: /);
   });
 });

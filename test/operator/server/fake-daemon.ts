@@ -67,6 +67,10 @@ const group: GroupStatus = {
   ],
   local: { state: 'stopped', epoch: 0, leaseRemainingMs: null, resources: [] },
   failures: [],
+  candidates: [
+    { node: 'node3', code: null, why: 'eligible' },
+    { node: 'node1', code: 'NODE_DEAD', why: 'not heard' },
+  ],
   preflight: [
     { node: 'node2', eligible: true, code: null },
     { node: 'node3', eligible: true, code: null },
@@ -131,6 +135,7 @@ export const INQUORATE = withVerdict({
       resources: group.resources.map((one) => ({ ...one, state: 'unknown' })),
       why: 'node2 owns it and is not heard; without a majority no other node may take it',
       preflight: [{ node: 'node3', eligible: false, code: 'IDENTITY_MISMATCH' }],
+      candidates: [{ node: 'node3', code: 'IDENTITY_MISMATCH', why: 'IDENTITY_MISMATCH' }],
       failures: [{ epoch: 5, node: 'node3', code: 'FOREIGN_RESERVATION', detail: 'key 0x99' }],
     },
   ],

@@ -56,7 +56,7 @@ describe('what would happen', () => {
     });
     const result = whatIf(snapshot(), ['n2 dies']);
     const [step] = result.ok ? result.value.steps : [];
-    expect(step?.why).toContain('refused on every interconnect');
+    expect(step?.why).toBe('n2 is dead');
     expect(step?.nodes.map(({ node, why }) => `${node}: ${why}`)).toEqual([
       'n3: eligible',
       'n1: eligible',
@@ -119,6 +119,16 @@ describe('what would happen', () => {
         why: 'n2: not heard; n3: DISK_NOT_FOUND; n1: has not reported whether it is eligible',
       },
     ]);
+  });
+
+  test('the bookkeeping of the leader is no step', () => {
+    expect(told(snapshot(), 'group db fails')).toMatchObject({
+      steps: ['db goes from n2 to n3, as failover'],
+    });
+  });
+
+  test('a move that would be refused is refused', () => {
+    expect(told(snapshot(), 'n3 dies', 'db moves to n3')).toBe('NODE_NOT_ELIGIBLE: n3: not heard');
   });
 
   test('nothing is touched', () => {

@@ -92,10 +92,11 @@ export async function diskFacts(config: Defined, status: ClusterStatus | null) {
       try {
         device = await openDisk(resource, config.node);
         const signal = AbortSignal.timeout(LIMIT_MS);
-        const { aptplActive } = await device.capabilities(signal);
+        const { aptpl, aptplActive } = await device.capabilities(signal);
         const paths = await pathFacts(device);
         const registered = paths.some(({ keys }) => keys.length > 0);
-        return { ...common, error: null, paths, persistent: registered ? aptplActive : null };
+        const persistent = aptpl && (registered ? aptplActive : null);
+        return { ...common, error: null, paths, persistent };
       } catch (error) {
         const present = device === null ? `\n${describeDisks(await knownDisks())}` : '';
         return { ...common, error: messageOf(error) + present, paths: [], persistent: null };
@@ -143,10 +144,16 @@ function ownerOf(status: ClusterStatus | null, name: string): DiskFacts['owner']
   return { number: member.number, epoch: group.epoch };
 }
 
-function errorFacts(config: Defined) {
+/** Only the owner can examine a file system. */
+function mountedHere(config: Defined) {
   return resourcesOf(config, 'filesystem').flatMap(({ group, resource }) => {
     const mount = mountAt(String(resource.parameters['directory']));
-    if (mount === null) return [];
+    return mount === null ? [] : { group, resource, mount };
+  });
+}
+
+function errorFacts(config: Defined) {
+  return mountedHere(config).map(({ group, resource, mount }) => {
     return { group, resource: resource.name, device: mount.source, errors: extErrorCount(mount) };
   });
 }
@@ -165,13 +172,11 @@ export function checkErrors(all: Readonly<ReturnType<typeof errorFacts>>): Findi
 
 async function journalFacts(config: Defined) {
   return await Promise.all(
-    resourcesOf(config, 'filesystem').map(async ({ group, resource }) => {
-      const { type = 'ext4', directory } = resource.parameters;
-      const common = { group, resource: resource.name, type: String(type) };
+    mountedHere(config).map(async ({ group, resource, mount }) => {
+      const { type } = mount;
+      const common = { group, resource: resource.name, type };
       try {
-        const mount = mountAt(String(directory));
-        if (mount === null) return { ...common, journalBytes: null, error: 'not mounted here' };
-        return { ...common, journalBytes: await journalBytes(String(type), mount), error: '' };
+        return { ...common, journalBytes: await journalBytes(type, mount), error: '' };
       } catch (error) {
         return { ...common, journalBytes: null, error: messageOf(error) };
       }
@@ -217,7 +222,7 @@ export type DiskFacts = {
   /** Why the disk could not be opened, or null. */
   readonly error: string | null;
   readonly paths: readonly PathFacts[];
-  /** Reservations outlive a power loss of the target; null: nothing is registered yet. */
+  /** Reservations outlive a power loss of the target; null: it offers that, and nothing is registered yet. */
   readonly persistent: boolean | null;
   readonly accepted: { readonly volatile: boolean };
   /** The committed owner. It is null if the group is not served or no daemon answers. */
@@ -244,8 +249,9 @@ export function checkDisk(tag: number, facts: DiskFacts, checkKeys = checkHolder
     failure(`${name}: path ${path} does not answer: ${why}`, 'check its cable and its session'),
   );
   if (persistent === false && !accepted.volatile) {
-    const text = `${name}: the storage forgets reservations when it loses power (PTPL_A is 0)`;
-    found.push(failure(text, 'enable APTPL on the storage, then run `holdfast disk verify`'));
+    const text = `${name}: the storage forgets reservations when it loses power, so no node can take the disk`;
+    found.push(failure(text, PROBLEMS.VOLATILE_RESERVATIONS.remedy));
+    if (answered.every(({ holder }) => holder === null)) return found;
   }
   return answered.length === 0 ? found : [...found, checkKeys(tag, facts, answered)];
 }
@@ -262,7 +268,7 @@ function checkHolder(tag: number, facts: DiskFacts, paths: readonly PathFacts[])
   }
   if (holder === null) {
     const text = `${name} is not reserved, so any machine can write to it`;
-    if (owner === null) return warning(text, 'the next takeover reserves it');
+    if (owner === null) return warning(text, `a node reserves it when it starts ${group}`);
     return failure(`${text}, although it has an owner`, `\`holdfast move ${group}\` reserves it`);
   }
   if (!isOurs(holder, tag)) {
@@ -337,7 +343,7 @@ export function checkJournals(all: readonly JournalFacts[]): Findings {
   return all.map(({ group, resource, type, journalBytes, error }) => {
     const name = `${group}/${resource}`;
     if (journalBytes === null) {
-      const advice = 'run `holdfast doctor` on the node that owns the group';
+      const advice = 'run this as root, with e2fsprogs or xfsprogs installed';
       return unknown(`${name}: the size of the journal is not known (${error})`, advice);
     }
     const text = `${name}: the journal of ${type} has ${mebibytes(journalBytes)}`;

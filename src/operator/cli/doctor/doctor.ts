@@ -119,6 +119,7 @@ async function examine(
   );
   const general = [
     ...checkQuorum(quorumFacts(status)),
+    ...(status === null ? [] : checkGroups(status)),
     ...checkWitness(status?.witness),
     ...checkVersions(await versionFacts(version, status?.version ?? null, types)),
     ...checkClocks(await clockFacts()),
@@ -178,11 +179,20 @@ const STYLES: Readonly<Record<Level, Style>> = {
 
 const MARGIN = 2 + 'failure'.length + 2 + 'interconnects'.length + 2;
 
-/** Prints the worst findings last, next to the prompt. */
-function renderFindings(terminal: Terminal, findings: Findings): readonly string[] {
-  const levels: readonly Level[] = ['good', 'unknown', 'warning', 'failure'];
+/** One row names the checks that have found nothing. */
+function folded(findings: Findings): Findings {
+  const bad = findings.filter(({ level }) => level !== 'good');
+  const checksOf = (some: Findings) => new Set(some.map(({ check }) => check));
+  const good = [...checksOf(findings)].filter((check) => !checksOf(bad).has(check));
+  if (good.length === 0) return bad;
+  return [...bad, findingsOf(counted(good.length, 'check')).good(good.join(', '))];
+}
+
+/** Prints the worst findings first. */
+export function renderFindings(terminal: Terminal, findings: Findings): readonly string[] {
+  const levels: readonly Level[] = ['failure', 'warning', 'unknown', 'good'];
   const lines = levels.flatMap((level) =>
-    findings
+    folded(findings)
       .filter((one) => one.level === level)
       .flatMap(({ check, text, advice }) => {
         // The lines after the first are a list of disks. Wrapping would change the spaces in an identity.
@@ -206,7 +216,7 @@ export function checkQuorum({ cluster }: ReturnType<typeof quorumFacts>): Findin
   const { good, unknown, warning, failure } = findingsOf('quorum');
   if (cluster === null) return [unknown('no daemon answers', 'run `systemctl status holdfast`')];
   const { voters, heard, quorate, why } = cluster;
-  if (!quorate) return [failure(`nothing is served: ${why}`, 'start or reconnect members')];
+  if (!quorate) return [failure(`this node has no quorum: ${why}`, 'start or reconnect members')];
   const spare = heard - (Math.floor(voters / 2) + 1);
   const text = `${heard} of ${voters} voters are alive; ${spare} more may fail`;
   if (spare === 0)
@@ -219,6 +229,21 @@ export function checkQuorum({ cluster }: ReturnType<typeof quorumFacts>): Findin
   return voters % 2 === 0
     ? [warning(`${text}; an even number of voters adds no safety`, 'add a voter')]
     : [good(text)];
+}
+
+/** A group that is not served is a failure, even if an operator has stopped it. */
+export function checkGroups(status: ClusterStatus): Findings {
+  const { good, warning, failure } = findingsOf('groups');
+  return status.groups.flatMap(({ group, served, owner, why }) => {
+    if (!served) return failure(`${group} is not served: ${why}`, `run \`holdfast why ${group}\``);
+    const dangers = status.verdict.dangers.filter(
+      ({ kind, name }) => kind === 'group' && name === group,
+    );
+    if (dangers.length === 0) return good(`${group} is served by ${owner}`);
+    return dangers.map(({ level, text, command }) =>
+      (level === 'critical' ? failure : warning)(text, `run \`${command}\``),
+    );
+  });
 }
 
 export function checkPulse(

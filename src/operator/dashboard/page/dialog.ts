@@ -25,14 +25,15 @@ export function tell(title: string, ...body: readonly Child[]): void {
   open(title, body, [closing('Close')]);
 }
 
-export function explain({ name, sentences, remedies }: Explanation): void {
+export function explain({ name, answer, sentences, remedies }: Explanation): void {
   const told = sentences.map(({ text, index, atMs }) => {
     const place = index === null ? 'seen now' : placeInLog(index, atMs);
     return h('li', {}, text, ' ', h('time', {}, place));
   });
   const advice = remedies.map((text) => h('li', {}, text));
-  const body = [h('ul', {}, ...told)];
+  const body = [h('p', {}, answer.join(' '))];
   if (advice.length > 0) body.push(h('h3', {}, 'What to do'), h('ul', {}, ...advice));
+  if (told.length > 0) body.push(h('h3', {}, 'Evidence'), h('ul', {}, ...told));
   tell(`Why ${name}`, ...body);
 }
 

@@ -9,8 +9,12 @@ import {
   type DiskFacts,
   type PathFacts,
 } from '../../../../src/operator/cli/doctor/disks.ts';
-import { checkQuorum } from '../../../../src/operator/cli/doctor/doctor.ts';
-import type { Findings } from '../../../../src/operator/cli/doctor/finding.ts';
+import {
+  checkGroups,
+  checkQuorum,
+  renderFindings,
+} from '../../../../src/operator/cli/doctor/doctor.ts';
+import { type Findings, findingsOf } from '../../../../src/operator/cli/doctor/finding.ts';
 import {
   type ClockFacts,
   checkClocks,
@@ -26,6 +30,8 @@ import {
   checkPorts,
   type InterconnectFacts,
 } from '../../../../src/operator/cli/doctor/network.ts';
+import { terminalOf } from '../../../../src/operator/cli/terminal.ts';
+import { QUORATE, withVerdict } from '../../server/fake-daemon.ts';
 
 /** `level: words` of what is not good. */
 const troubles = (findings: Findings): readonly string[] =>
@@ -36,6 +42,37 @@ const found = (findings: Findings, expected: RegExp): void => {
   expect(troubles(findings).join('\n')).toMatch(expected);
   for (const { level, advice } of findings) if (level !== 'good') expect(advice).not.toBe('');
 };
+
+it('the report begins with what is wrong, and folds what is good', () => {
+  const findings = [
+    ...['quorum', 'clocks', 'clocks', 'ports'].map((check) => findingsOf(check).good('well')),
+    findingsOf('ports').warning('closed', 'open it'),
+    findingsOf('groups').failure('down', 'start it'),
+  ];
+  expect(renderFindings(terminalOf({}, {}), findings)).toEqual([
+    '  failure  groups         down',
+    '                          → start it',
+    '  warning  ports          closed',
+    '                          → open it',
+    '  good     2 checks       quorum, clocks',
+    '',
+    '1 failure, 1 warning, 0 unknown',
+  ]);
+});
+
+it.each([
+  [{}, /^$/],
+  [{ served: false, why: 'it rests' }, /^failure: ledger is not served: it rests$/],
+  [{ served: false, mode: 'standby' as const }, /^failure: ledger is not served/],
+  [{ stalled: 'storage' as const }, /^failure: ledger waits for its storage/],
+  [
+    { candidates: [{ node: 'node3', code: 'CAPACITY_EXCEEDED', why: '' }] },
+    /^warning: no other node can take ledger/,
+  ],
+])('a group with %j', (change, expected) => {
+  const groups = QUORATE.groups.map((one) => ({ ...one, ...change }));
+  found(checkGroups(withVerdict({ ...QUORATE, groups })), expected);
+});
 
 describe('clocks', () => {
   const sound: ClockFacts = { source: 'tsc', synchronized: true, maxErrorMs: 12 };
@@ -195,6 +232,11 @@ describe('reservations', () => {
       /^failure: .* member 1 in epoch 5, so that fenced node can write/,
     ],
     ['a stranger beside it', held(key(2, 6), [key(2, 6), 0xa1n]), /^failure: .* has a foreign key/],
+    [
+      'volatile and unused',
+      { ...held(null, []), owner: null, persistent: false },
+      /^failure: .* no node can take the disk$/,
+    ],
     ['volatile', { persistent: false }, /^failure: .* forgets reservations/],
     [
       'a dead path',
@@ -228,7 +270,7 @@ describe('the journal', () => {
   it.each([
     [{ journalBytes: 1 << 30 }, /^warning: .* 1024 MiB/],
     [{ journalBytes: 1 << 20 }, /^warning: .* 1 MiB/],
-    [{ journalBytes: null, error: 'not mounted here' }, /^unknown: .*not mounted here/],
+    [{ journalBytes: null, error: 'no dumpe2fs' }, /^unknown: .*no dumpe2fs/],
   ])('%j', (change, expected) => found(checkJournals([{ ...sound, ...change }]), expected));
 });
 
@@ -301,7 +343,7 @@ describe('the quorum', () => {
   it.each([
     [{ heard: 2 }, /^warning: 2 of 3 voters are alive; 0 more may fail/],
     [{ voters: 4, heard: 4 }, /^warning: .* even number/],
-    [{ quorate: false, why: 'no majority' }, /^failure: nothing is served: no majority/],
+    [{ quorate: false, why: 'no majority' }, /^failure: this node has no quorum: no majority/],
   ])('%j', (change, expected) =>
     found(checkQuorum({ cluster: { ...sound, ...change } }), expected),
   );
