@@ -4,6 +4,8 @@ import { describe, expect, it } from 'vitest';
 import { emptyState, type HistoryEntry } from '../../../src/cluster/state.ts';
 import { firstTiming } from '../../../src/cluster/timing.ts';
 import { packKey } from '../../../src/fencing/protocol/key.ts';
+import { QUORATE } from '../../operator/server/fake-daemon.ts';
+import { TIMEOUTS } from '../../planner/a-plan.ts';
 import { whyUnsettled } from './checkers/configuration.ts';
 import { checkHolders } from './checkers/holders.ts';
 import { Checkers } from './checkers/index.ts';
@@ -31,6 +33,32 @@ const ASSIGNED: HistoryEntry = {
   timings: [],
   detail: '',
 };
+
+it('answers that the clients, the planner or the next failover refute', () => {
+  const {
+    told,
+    checkers: { answers },
+  } = bench();
+  answers.judgeServed([QUORATE], 0);
+  answers.served('ledger', 'node2');
+  answers.judgeServed([QUORATE], 1_000);
+  answers.judgePlan({ g: 'node1' }, 'g', 'node1');
+  expect(told).toEqual([]);
+  answers.served('ledger', 'node1');
+  answers.judgeServed([QUORATE], 2_000);
+  answers.judgeWhy(QUORATE, {
+    state: emptyState,
+    view: { self: 'node3', nodes: {}, hears: [] },
+    timeouts: TIMEOUTS,
+    wallMs: 0,
+  });
+  answers.judgePlan({ g: 'node1' }, 'g', 'node2');
+  expect(told).toEqual([
+    'served is true: node3: node2 has not answered for ledger since 1000',
+    'why is true: node3: node3 cannot take ledger: UNKNOWN_GROUP',
+    'plan is true: world: g went to node2, not to node1',
+  ]);
+});
 
 it('a configuration that is not what the roles say, and a member that does not go', () => {
   const configuration = { voters: ['b', 'a', 'witness:1'], outgoing: [], learners: ['c'] };

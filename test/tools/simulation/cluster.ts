@@ -356,6 +356,7 @@ export class Cluster {
   /** A client of the group has its acknowledgement from this owner. */
   served(group: string, epoch: Epoch, host: string): void {
     this.checkers.history.served(group, epoch, host);
+    this.checkers.answers.served(group, host);
     if (this.#failedOver.delete(epoch)) this.servedFailovers += 1;
   }
 

@@ -355,3 +355,13 @@ export const shortFreeze = (seed: number): readonly Strike[] => [
   strike(1_001, 'machine-frozen', 250 + 10 * seed, {}),
   strike(1_002, 'streams-stalled', 900, {}),
 ];
+
+/** Looks deceive: a node in standby passes its preflight check, and a slow restart keeps the phase `serving`. */
+export function temptingAnswers(): readonly Strike[] {
+  return [
+    strike(FIRST_MS, 'standby', 1_000, { host: 2 }),
+    strike(1_500, 'start-slow', 1_000, { aim: 'owner', amount: 950 }),
+    strike(1_600, 'application-dies', 1, {}),
+    strike(3_500, 'isolated', 1_400, { aim: 'owner' }),
+  ];
+}

@@ -9,7 +9,9 @@ import { setVolumeMode } from './faults/volumes.ts';
 import './engine.ts';
 import type { Millis } from '../../../src/lib/ids.ts';
 import { clusterStatus } from '../../../src/operator/view/status.ts';
+import { whatIf } from '../../../src/operator/what-if/what-if.ts';
 import { healthy } from './agents.ts';
+import { snapshotOf } from './checkers/answers.ts';
 import { whyUnsettled } from './checkers/configuration.ts';
 import { Cluster, INTERCONNECTS, type Violation } from './cluster.ts';
 import type { Effect } from './effects.ts';
@@ -43,6 +45,7 @@ export type PlayOptions = {
 };
 
 const STEP_MS: Millis = 25;
+const ASK_EVERY_MS: Millis = 100;
 const BOOT_LIMIT_MS: Millis = 20_000;
 const LIVE_LIMIT_MS: Millis = 60_000;
 const CALM_MS: Millis = 1_500;
@@ -61,6 +64,7 @@ class History {
   /** Ends of faults that are still on: in the second phase they never come. */
   #healed = false;
   #darkExcusedMs: Millis = 0;
+  #askedMs: Millis = 0;
 
   constructor(script: Script, trace: ((line: string) => void) | null) {
     this.#script = script;
@@ -80,10 +84,12 @@ class History {
     }
     cluster.checkers.harm.isWatching = this.#script.harmless === true;
     await this.#safety();
+    if (!this.#isBroken) this.#ask();
     if (!this.#isBroken) await this.#liveness();
     if (!this.#isBroken) await this.#calm();
     cluster.checkers.harm.isWatching = false;
     if (!this.#isBroken && cluster.options.witness) await this.#lastBlow(all);
+    if (!this.#isBroken && this.#script.asks) await this.#tryPlan(all);
     const simulatedMs = cluster.clock.now() - beganMs;
     cluster.end();
     const { checkers, score, machines, violations, clock, handled } = cluster;
@@ -218,6 +224,31 @@ class History {
     await this.#volumesWork([]);
   }
 
+  /** Asks each node that is awake for `status` and `why`. */
+  #ask(): void {
+    const { machines, checkers, clock } = this.#cluster;
+    this.#askedMs = clock.now();
+    const statuses = machines
+      .filter(({ isAwake }) => isAwake)
+      .map(({ runtime }) => {
+        const status = clusterStatus(runtime, 'simulated');
+        checkers.answers.judgeWhy(status, snapshotOf(runtime));
+        return status;
+      });
+    checkers.answers.judgeServed(statuses, clock.now());
+  }
+
+  /** Asks an owner what its death would cause, and then cuts its power. */
+  async #tryPlan(groups: readonly string[]): Promise<void> {
+    const { clients, checkers } = this.#cluster;
+    const owner = this.#cluster.machine(clients[0]?.servedBy ?? '');
+    const plan = whatIf(snapshotOf(owner.runtime), [`${owner.name} dies`]);
+    owner.powerOff();
+    if (!(await this.#served(groups, LIVE_LIMIT_MS))) this.#broken('is not served as planned');
+    for (const { group, servedBy } of this.#isBroken ? [] : clients)
+      checkers.answers.judgePlan(plan.ok ? plan.value.owners : {}, group, servedBy);
+  }
+
   #epochs(): string {
     const { groups } = this.#cluster.options;
     return groups.map(({ name }) => `${name}/${this.#epochOf(name)}`).join(' ');
@@ -319,6 +350,7 @@ class History {
     while (clock.now() < endMs && !this.#isBroken) {
       if (holds()) return true;
       await clock.advance(Math.min(STEP_MS, endMs - clock.now()));
+      if (this.#script.asks && clock.now() >= this.#askedMs + ASK_EVERY_MS) this.#ask();
       for (const { kernel, isFrozen, darkExcuse } of this.#cluster.machines) {
         const shows = kernel !== null && kernel.addresses.size + kernel.volumes.size > 0;
         if (shows && !isFrozen && darkExcuse.holds) this.#darkExcusedMs += STEP_MS;

@@ -31,6 +31,7 @@ import {
   stoppedRestarts,
   stubbornStarts,
   survivingKey,
+  temptingAnswers,
   twinOwners,
   unawareExtensions,
   unheardOwners,
@@ -42,7 +43,7 @@ import { VOLUME_STRIKES } from './volume/directed.ts';
 /** `strikes`: instead of those that are drawn. */
 type Scenario = Omit<ScriptOptions, 'seed'> & {
   readonly strikes?: (seed: number) => readonly Strike[];
-} & Partial<Pick<Script, 'maintained' | 'unnoticed' | 'moves' | 'quorum'>>;
+} & Partial<Pick<Script, 'maintained' | 'unnoticed' | 'moves' | 'asks' | 'quorum'>>;
 
 const small = { nodes: 3, groups: 2, safetyMs: 15_000 } as const;
 const patient = { ...small, leaseMs: 1_200 } as const;
@@ -264,6 +265,30 @@ const SCENARIOS = {
     powerFence: false,
     faults: ['start-stubborn', 'move', 'daemon-killed', 'machine-frozen', 'isolated'],
   },
+  answers: {
+    ...small,
+    asks: true,
+    spares: 0,
+    faults: [
+      'power-loss',
+      'daemon-killed',
+      'daemon-stopped',
+      'isolated',
+      'cut-pair',
+      'standby',
+      'move',
+      'start-fails',
+      'start-hangs',
+      'application-dies',
+    ],
+  },
+  'tempting answers': {
+    ...directed,
+    asks: true,
+    spares: 0,
+    safetyMs: 5_000,
+    strikes: temptingAnswers,
+  },
   'slow stops': { ...directed, strikes: slowStops },
 } as const satisfies Readonly<Record<string, Scenario>>;
 
@@ -283,6 +308,7 @@ export function scenarioScript(name: ScenarioName, seed: number): Script {
     maintained = false,
     unnoticed = false,
     moves,
+    asks,
     ...drawn
   }: Scenario = SCENARIOS[name];
   const whole = scriptOf({ ...(strikes && { pulse: false }), ...drawn, seed });
@@ -291,6 +317,7 @@ export function scenarioScript(name: ScenarioName, seed: number): Script {
     quorum: drawn.quorum ?? whole.quorum,
     maintained,
     unnoticed,
+    ...(asks && { asks }),
     ...(moves && { moves, harmless: false }),
   };
   return strikes === undefined ? script : { ...script, strikes: strikes(seed) };

@@ -102,6 +102,8 @@ export type Script = {
   readonly harmless?: boolean;
   /** Before the first phase ends, each group must be served again, by another node. */
   readonly moves?: boolean;
+  /** An operator asks every node all the time, and in the end tries a plan out (`checkers/answers.ts`). */
+  readonly asks?: boolean;
 };
 
 export type ScriptOptions = {

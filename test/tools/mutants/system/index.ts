@@ -1,3 +1,4 @@
+import { ANSWERS } from './answers.ts';
 import { DISKS } from './disks.ts';
 import { EXTENSIONS } from './extensions.ts';
 import { GROUPS } from './groups.ts';
@@ -24,5 +25,6 @@ export const SYSTEM: readonly SystemMutant[] = [
   ...GROUPS,
   ...VOLUMES,
   ...WITNESS,
+  ...ANSWERS,
   ...MECHANISMS,
 ];

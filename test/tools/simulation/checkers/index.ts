@@ -1,5 +1,6 @@
 /** All checkers of one history. Each has a file of its own and a test that makes it speak. */
 
+import { AnswerChecker } from './answers.ts';
 import { StrangerChecker } from './foreign-keys.ts';
 import { HarmChecker } from './harm.ts';
 import { HistoryChecker } from './history.ts';
@@ -35,6 +36,7 @@ export class Checkers {
   readonly placement: PlacementChecker;
   readonly power: PowerChecker;
   readonly harm: HarmChecker;
+  readonly answers: AnswerChecker;
 
   constructor(report: Report, times: ConstructorParameters<typeof LeaseChecker>[1]) {
     this.raft = new RaftChecker(report);
@@ -53,5 +55,6 @@ export class Checkers {
     this.placement = new PlacementChecker(report);
     this.power = new PowerChecker(report);
     this.harm = new HarmChecker(report);
+    this.answers = new AnswerChecker(report, times);
   }
 }

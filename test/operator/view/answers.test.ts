@@ -1,0 +1,70 @@
+/** What the nodes of a running cluster tell an operator. */
+import { expect, it, onTestFinished } from 'vitest';
+import { entryText } from '../../../src/operator/explain/entry.ts';
+import { whyGroup } from '../../../src/operator/explain/why.ts';
+import { clusterStatus } from '../../../src/operator/view/status.ts';
+import { whatIf } from '../../../src/operator/what-if/what-if.ts';
+import { snapshotOf } from '../../tools/simulation/checkers/answers.ts';
+import { expectPromisesKept } from '../../tools/simulation/expect-promises.ts';
+import { setMode } from '../../tools/simulation/faults/operators.ts';
+import { scenarioScript } from '../../tools/simulation/scenarios.ts';
+import { StoryCluster } from '../../tools/simulation/story-cluster.ts';
+
+let cluster: StoryCluster;
+
+const status = (node = 'node3') => clusterStatus(cluster.machine(node).runtime, '1');
+const why = () => whyGroup(status(), cluster.history, 'g');
+const history = () => cluster.history.map(entryText).join('\n');
+
+async function start(failStart: string | null = null): Promise<void> {
+  cluster = new StoryCluster({ nodes: 3, trusting: true });
+  onTestFinished(() => cluster.end());
+  for (const machine of cluster.machines) machine.illness.failStart = failStart;
+  cluster.start();
+  await cluster.clock.advance(3_000);
+}
+
+it('the history tells a reboot from a restart of the daemon', async () => {
+  await start();
+  cluster.machine('node2').killDaemon();
+  cluster.machine('node2').start();
+  await cluster.clock.advance(1_000);
+  expect(history()).not.toContain('reboot');
+  for (const machine of cluster.machines) machine.powerOff();
+  for (const machine of cluster.machines) machine.powerOn();
+  await cluster.clock.advance(3_000);
+  expect(history().match(/is back after a reboot/g)).toHaveLength(3);
+  expect(history()).toContain('OWNER_RESTARTED: the machine has rebooted');
+  expect(JSON.stringify(why())).toContain('node1 is back after a reboot of its machine');
+});
+
+it('a new leader names no lag for a node that it has never reached', async () => {
+  await start();
+  const old = cluster.leader();
+  old?.powerOff();
+  await cluster.clock.advance(2_000);
+  const unknown = status(cluster.leader()?.name).members.filter(({ lag }) => lag === null);
+  expect(unknown.map(({ node }) => node)).toEqual([old?.name]);
+});
+
+it('each node says that a group in standby is stopped on purpose', async () => {
+  await start();
+  setMode(cluster.machine('node1'), { kind: 'group', group: 'g' }, 'standby');
+  await cluster.clock.advance(1_000);
+  for (const { name } of cluster.machines)
+    expect(status(name).groups[0]?.why).toBe('GROUP_STANDBY: stopped on purpose');
+  expect(history()).not.toMatch(/\bboot\b/);
+});
+
+it('neither why nor plan promises a node to a group that fails everywhere', async () => {
+  await start('app');
+  expect(why()?.answer[0]).toBe('g is not served: it has failed on node1, node2, node3.');
+  expect(JSON.stringify(why()) + history()).not.toMatch(/could take|\bboot\b/);
+  expect(whatIf(snapshotOf(cluster.machine('node3').runtime), [])).toMatchObject({
+    value: { steps: [], waiting: [{ code: 'GROUP_RESTS' }] },
+  });
+});
+
+it('the answers stay true in a standby, a slow restart and an isolation', async () => {
+  await expectPromisesKept(scenarioScript('tempting answers', 1));
+});
