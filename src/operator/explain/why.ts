@@ -110,7 +110,8 @@ function arrival({ from, reason, evidence }: HistoryEntry): string {
   if (reason === 'boot' || from === null) return 'It was started there.';
   if (reason === 'restart') return 'It was started there again.';
   if (reason === 'move') return `It was moved there from ${from}.`;
-  return `It failed over, because ${from} ${evidence?.kind === 'reported' ? 'could not keep it' : 'stopped answering'}.`;
+  const cause = evidence?.kind === 'reported' ? 'could not keep it' : 'stopped answering';
+  return `It failed over, because ${from} ${cause}.`;
 }
 
 /** Where a served group could go. */

@@ -38,7 +38,7 @@ export class RemoteInitiator implements Initiator {
   readonly #pending = new PendingRequests<Answer | HoldfastError>();
   #over = false;
 
-  /** @throws HoldfastError VERIFICATION_PEER_FAILED, COMMAND_NOT_FOUND, INITIATOR_CLASH, or the error of the other node. */
+  /** @throws HoldfastError VERIFICATION_PEER_FAILED, COMMAND_NOT_FOUND, INITIATOR_CLASH, or the other node's error. */
   static async start({ argv, clock, said, ownNames }: RemoteOptions): Promise<RemoteInitiator> {
     const failure = (reason: string) =>
       new HoldfastError('VERIFICATION_PEER_FAILED', { command: argv.join(' '), reason });
