@@ -75,6 +75,7 @@ const resources = list(
     resource: name,
     type: name,
     unit: text.optional().describe('of the type `systemd`'),
+    address: text.optional().describe('of the type `floating-ip`, without the prefix length'),
     state: text,
     code: text.nullable(),
     detail: text.optional().describe('the progress of a start, or advice'),

@@ -262,6 +262,9 @@ function groupStatus(facts: GroupFacts, group: GroupState): GroupStatus {
       resource,
       type,
       ...(type === 'systemd' && { unit: String(parameters['unit']) }),
+      ...(type === 'floating-ip' && {
+        address: String(parameters['address']).replace(/\/\d+$/, ''),
+      }),
       ...(running.includes(resource)
         ? unpackResource(report, running.indexOf(resource))
         : { state: 'stopped', code: null }),

@@ -36,6 +36,19 @@ it('a status reads each list equally often, however many groups there are', asyn
   expect(await readsFor(['g', 'h', 'i', 'j', 'k', 'l'])).toEqual([1, 2, 1]);
 });
 
+it('a status has the floating address, without its prefix length', async () => {
+  const group = groupNamed('g', ['node1']);
+  const resources = group.resources.map((one) =>
+    one.name === 'ip' ? { ...one, parameters: { address: '10.0.0.9/24' } } : one,
+  );
+  const cluster = new StoryCluster({ nodes: 3, groups: [{ ...group, resources }] });
+  onTestFinished(() => cluster.end());
+  cluster.start();
+  const known = () => clusterStatus(cluster.machine('node1').runtime, '1').groups[0];
+  await cluster.clock.until(() => known() !== undefined, 10_000);
+  expect(known()?.resources.flatMap(({ address }) => address ?? [])).toEqual(['10.0.0.9']);
+});
+
 it('a node that does not own the group follows its resources and the dangers', async () => {
   const cluster = new StoryCluster({ nodes: 3, groups: [groupNamed('g', ['node1', 'node2'])] });
   onTestFinished(() => cluster.end());
