@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { PHASES } from '../../../src/lib/phases.ts';
-import { timelineChart } from '../../../src/operator/explain/chart/timeline-chart.ts';
+import { timelineChart, waitsOf } from '../../../src/operator/explain/chart/timeline-chart.ts';
 import { timelineSvg } from '../../../src/operator/explain/chart/timeline-svg.ts';
 import { TIMELINE } from '../server/fake-history.ts';
 
@@ -12,6 +12,17 @@ describe('the chart', () => {
     expect(description).toMatch(
       /^358 ms in all: detect on node3 204 ms, .*serve on node2 20 ms\.$/,
     );
+  });
+
+  it('places a wait where no phase ran, unless it is very short', () => {
+    const waits = (earlierMs: number) => {
+      const timings = TIMELINE.timings.map((one) =>
+        one.phase === 'fence' ? { ...one, startedMs: one.startedMs - earlierMs } : one,
+      );
+      return waitsOf(timelineChart({ ...TIMELINE, timings }));
+    };
+    expect(waits(400)).toEqual([{ offsetMs: 242, durationMs: 400 }]);
+    expect(waits(3)).toEqual([]);
   });
 
   it('has round ticks, few of them, whatever it lasts', () => {

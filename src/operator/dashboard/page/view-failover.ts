@@ -2,8 +2,8 @@
 
 import { durationText } from '../../../lib/duration.ts';
 import type { Timeline } from '../../api/operator.ts';
-import { timelineChart } from '../../explain/chart/timeline-chart.ts';
-import { type Child, h } from './dom.ts';
+import { timelineChart, waitsOf } from '../../explain/chart/timeline-chart.ts';
+import { type Child, h, quiet } from './dom.ts';
 
 const keyOf = ({ generation, epoch }: Timeline) => String(generation ?? epoch);
 
@@ -21,29 +21,37 @@ export function failoverView(timelines: readonly Timeline[], epoch: string): rea
         : `recovery without ${one.from}, generation ${one.generation}`,
     );
   });
-  const { bars, endMs } = timelineChart(shown);
-  const row = (name: string, bar: Child, ms: number) =>
-    h('tr', {}, h('th', { scope: 'row' }, name), h('td', {}, bar), h('td', {}, durationText(ms)));
-  const rows = bars.map(({ phase, node, offsetMs, durationMs }) => {
-    const bar = h('div', {
-      class: 'bar',
-      role: 'img',
-      title: `on ${node}, began after ${durationText(offsetMs)}`,
-    });
-    bar.style.marginLeft = `${(100 * offsetMs) / endMs}%`;
-    bar.style.width = `${(100 * durationMs) / endMs}%`;
-    return row(phase, bar, durationMs);
-  });
-  // Most of this is the wait for the lease of the previous owner.
-  let [waitedMs, untilMs] = [0, 0];
-  for (const { offsetMs, durationMs } of bars) {
-    waitedMs += Math.max(0, offsetMs - untilMs);
-    untilMs = Math.max(untilMs, offsetMs + durationMs);
-  }
-  if (shown.generation !== undefined) waitedMs += shown.totalMs - endMs;
-  if (waitedMs > endMs / 10) rows.push(row('waiting', '', waitedMs));
   return [
     h('select', { name: shown.group, 'aria-label': `Takeover of ${shown.group}` }, ...options),
-    h('table', { class: 'chart' }, h('tbody', {}, ...rows, row('in all', '', shown.totalMs))),
+    ...chartView(shown),
+  ];
+}
+
+function chartView(timeline: Timeline): readonly Child[] {
+  const chart = timelineChart(timeline);
+  const waits = waitsOf(chart).map((wait) => ({ ...wait, phase: 'waiting', node: null }));
+  const bars = [...chart.bars, ...waits].sort((a, b) => a.offsetMs - b.offsetMs);
+  const rows = bars.map(({ phase, node, offsetMs, durationMs }) => {
+    const bar = h('div', {
+      class: node === null ? 'bar hollow' : 'bar',
+      role: 'img',
+      title: `${node === null ? '' : `on ${node}, `}began after ${durationText(offsetMs)}`,
+    });
+    bar.style.marginLeft = `${(100 * offsetMs) / chart.endMs}%`;
+    bar.style.width = `${(100 * durationMs) / chart.endMs}%`;
+    const cells = [h('td', {}, bar), h('td', {}, durationText(durationMs))];
+    return h('tr', {}, h('th', { scope: 'row' }, phase), ...cells);
+  });
+  // No clock places the waits of a volume on the axis, so they get a sentence and no row.
+  const restMs = timeline.generation === undefined ? 0 : timeline.totalMs - chart.endMs;
+  const rest = ` Commits, the old lease and any retries took ${durationText(restMs)} of that.`;
+  return [
+    h('table', { class: 'chart' }, h('tbody', {}, ...rows)),
+    h(
+      'p',
+      {},
+      h('b', {}, `${durationText(timeline.totalMs)} in all.`),
+      restMs >= 1 ? quiet(rest) : '',
+    ),
   ];
 }

@@ -54,6 +54,22 @@ function runsOfOneClock(timings: readonly PhaseTiming[]): readonly (readonly Pha
   return runs;
 }
 
+export type Wait = Pick<Bar, 'offsetMs' | 'durationMs'>;
+
+/** Shorter gaps are the ordinary steps between two phases. */
+const LEAST_WAIT_SHARE = 0.05;
+
+/** The gaps in which no phase ran. In a failover, the new owner waits there for the end of the old lease. */
+export function waitsOf({ bars, endMs }: TimelineChart): readonly Wait[] {
+  const gaps: Wait[] = [];
+  let untilMs = 0;
+  for (const { offsetMs, durationMs } of bars) {
+    gaps.push({ offsetMs: untilMs, durationMs: offsetMs - untilMs });
+    untilMs = Math.max(untilMs, offsetMs + durationMs);
+  }
+  return gaps.filter(({ durationMs }) => durationMs >= endMs * LEAST_WAIT_SHARE);
+}
+
 export type Tick = { readonly atMs: number; readonly label: string };
 
 export type TimelineChart = {
