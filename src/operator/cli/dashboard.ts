@@ -40,7 +40,7 @@ export async function local(context: CommandContext, options: Place & { port: nu
   const directory =
     options.dataDirectory ?? (node?.socketPath === socketPath && node.dataDirectory);
   const dataDirectory = directory && existsSync(join(directory, 'output')) ? directory : null;
-  const entrance = new LinkEntrance(operatorName());
+  const entrance = new LinkEntrance(operatorName(), await roleOf(context.client));
   const page = new Dashboard({
     connect: connectTo(socketPath),
     entrance,
@@ -55,6 +55,15 @@ export async function local(context: CommandContext, options: Place & { port: nu
     'the link works in one browser only, which gets your rights; Ctrl-C ends the dashboard',
   ]);
   return await untilInterrupted(page);
+}
+
+/** Tries an order that changes nothing. The daemon refuses every order of a read-only user. */
+export async function roleOf(client: Pick<Client, 'post'>): Promise<Role> {
+  const refusal = await client.post('/v1/apply', { dryRun: true }).then(
+    () => null,
+    (error) => error.code,
+  );
+  return refusal === 'NOT_PERMITTED' ? 'look' : 'define';
 }
 
 /** Starts without a daemon too. The page then says that the daemon does not answer. */
@@ -76,6 +85,7 @@ export async function serve(context: CommandContext, place: Place) {
     entrance: new AccountEntrance({ accounts, now: () => performance.now(), log }),
     port: listen.port,
     network: { host: listen.host, certificate },
+    grafana: file.read().grafana,
     dataDirectory: node.dataDirectory,
     log,
   });

@@ -10,7 +10,7 @@ import { z } from 'zod';
 import { HoldfastError } from '../../lib/error.ts';
 import { checked } from '../server/http.ts';
 import { GuessLimit } from './guess-limit.ts';
-import { ALL, type User } from './page/roles.ts';
+import { ALL, type Role, type User } from './page/roles.ts';
 import { isPassword, isSame, PASSWORD_LENGTH, randomSecret } from './password.ts';
 import type { Account } from './settings.ts';
 
@@ -25,12 +25,12 @@ export type Entrance = {
 /** For 127.0.0.1. The token works only once, because all users can read it in the browser's arguments. */
 export class LinkEntrance implements Entrance {
   readonly token = randomSecret();
-  readonly #operator: string;
+  readonly #user: User;
   #session = randomSecret();
   #isUsed = false;
 
-  constructor(operator: string) {
-    this.#operator = operator;
+  constructor(name: string, role: Role) {
+    this.#user = { name, look: [], move: [], define: [], [role]: [ALL] };
   }
 
   async signIn(body: unknown): Promise<string> {
@@ -43,7 +43,7 @@ export class LinkEntrance implements Entrance {
   /** The daemon still limits the rights to those of the operator's uid. */
   userOf(session: string): User {
     if (!isSame(session, this.#session)) throw new HoldfastError('DASHBOARD_LINK');
-    return { name: this.#operator, look: [], move: [], define: [ALL] };
+    return this.#user;
   }
 
   signOut(): void {

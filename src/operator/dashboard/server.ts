@@ -32,6 +32,8 @@ export type DashboardOptions = {
   readonly network?: { readonly host: string; readonly certificate: Certificate };
   /** Holds the output of programs. Null: this process cannot read it. */
   readonly dataDirectory: string | null;
+  /** The page links to this address. */
+  readonly grafana?: string | undefined;
   readonly log: (line: string) => void;
 };
 
@@ -125,6 +127,8 @@ export class Dashboard {
     switch (`${method} ${path}`) {
       case 'GET /v1/user':
         return reply({ data: user });
+      case 'GET /v1/grafana':
+        return reply({ data: this.#options.grafana ?? null });
       case 'GET /v1/events':
         return this.#watch(response, session, user.name);
       case 'POST /sign-out':

@@ -1,4 +1,4 @@
-/** Reads and writes `dashboard.yaml`: the address, the operator's own certificate, and the accounts. */
+/** Reads and writes `dashboard.yaml`: the address, the certificate, the link to Grafana, and the accounts. */
 import { existsSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
 import { parseDocument } from 'yaml';
 import { z } from 'zod';
@@ -18,6 +18,10 @@ export type Account = z.infer<typeof account>;
 const schema = z.strictObject({
   listen: listenAddress,
   tls: z.strictObject({ certificate: absolutePath, key: absolutePath }).optional(),
+  grafana: z
+    .string()
+    .regex(/^https?:\/\/\S+$/, 'expected an address that begins with https:// or http://')
+    .optional(),
   accounts: z
     .array(account)
     .refine(
@@ -27,9 +31,10 @@ const schema = z.strictObject({
 });
 export type Settings = z.infer<typeof schema>;
 
-const NEW_FILE = `# After a change to listen or tls: systemctl restart holdfast-dashboard
+const NEW_FILE = `# After a change to listen, tls or grafana: systemctl restart holdfast-dashboard
 listen: 0.0.0.0:7443
 # tls: {certificate: /etc/holdfast/dashboard.crt, key: /etc/holdfast/dashboard.key}
+# grafana: https://grafana.example.org/d/holdfast
 
 # \`holdfast dashboard account\` writes these. The role "define" can run any command as root on every node.
 accounts: []

@@ -142,6 +142,10 @@ describe('the dashboard', () => {
     );
     await page.locator('.chart th', { hasText: /^serve$/ }).waitFor();
     await page.locator('.inside li', { hasText: 'failover' }).first().waitFor();
+    await page.getByRole('heading', { name: `Danger: ${owner} is dead` }).waitFor();
+    await page.locator('.line', { hasText: /since \w+ +\d+ \d\d:/ }).waitFor();
+    await page.locator('[data-action=move]:enabled').waitFor();
+    expect(await page.locator('.chart tr:not(:has(.bar))').count()).toBe(0);
     await picture(page, 'after');
     await page.getByLabel('Colours').selectOption('light');
     await toggleGroup();
@@ -153,7 +157,7 @@ describe('the dashboard', () => {
 
   test('moves a group by keyboard alone, after a confirmation, and keeps the reason', async () => {
     const { owner, epoch } = await calmOf(cluster);
-    const button = page.getByRole('button', { name: `Move ${GROUP}` });
+    const button = page.getByRole('button', { name: `Move ${GROUP}`, disabled: false });
     await button.focus();
     await page.keyboard.press('Enter');
     const dialog = page.getByRole('dialog', { name: `Move ${GROUP}` });

@@ -2,7 +2,7 @@
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import type { GroupStatus, MemberStatus } from '../../../src/operator/api/operator.ts';
-import { aDashboard, PASSWORD } from '../../operator/dashboard/a-dashboard.ts';
+import { aDashboard, GRAFANA, PASSWORD } from '../../operator/dashboard/a-dashboard.ts';
 import { INQUORATE, QUORATE, SHARED } from '../../operator/server/fake-daemon.ts';
 import { LIMIT_MS } from '../support/workspace.ts';
 import { launch, misfitsOf, picture, signIn, violationsOf, WIDTHS } from './browser.ts';
@@ -12,12 +12,28 @@ vi.setConfig({ testTimeout: LIMIT_MS, hookTimeout: LIMIT_MS });
 const [dead, leader, self] = QUORATE.members as [MemberStatus, MemberStatus, MemberStatus];
 const ledger = QUORATE.groups[0] as GroupStatus;
 const halfCut = { ...leader, links: [...leader.links.slice(0, 1), ...dead.links.slice(1)] };
+const withAddress = (address: string) => [
+  ...ledger.resources,
+  { resource: 'floating-ip', type: 'floating-ip', state: 'started', code: null, address },
+];
+const unheard = { node: 'node1', code: 'NODE_DEAD', why: 'not heard' };
 const BAD_DAY = {
   ...QUORATE,
   members: [dead, halfCut, self],
   groups: [
-    { ...ledger, preflight: [{ node: 'node3', eligible: false, code: 'DISK_PATHS_LOST' }] },
-    { ...ledger, group: 'mail', owner: 'node3' },
+    {
+      ...ledger,
+      resources: withAddress('10.99.3.100'),
+      candidates: [unheard, { node: 'node3', code: 'DISK_PATHS_LOST', why: 'DISK_PATHS_LOST' }],
+      preflight: [{ node: 'node3', eligible: false, code: 'DISK_PATHS_LOST' }],
+    },
+    {
+      ...ledger,
+      group: 'mail',
+      owner: 'node3',
+      resources: withAddress('10.99.3.101'),
+      candidates: [{ node: 'node2', code: null, why: 'eligible' }, unheard],
+    },
   ],
 };
 
@@ -43,7 +59,7 @@ describe('the dashboard on a bad day', () => {
   test('answers in order, and shows what is cut', async () => {
     const headings = await page.getByRole('heading', { level: 2 }).allTextContents();
     expect(headings.slice(0, 4)).toEqual([
-      'Everything is served',
+      'Danger: node1 is dead',
       'Dangers',
       'Last event',
       'Groups',
@@ -52,6 +68,25 @@ describe('the dashboard on a bad day', () => {
     expect(await line('lan-b')).toEqual(['silent', 'cut', 'alone']);
     expect(await line('ledger')).toEqual(['unknown', 'holds it', 'cut']);
     expect(await line('mail')).toEqual(['unknown', 'ready', 'holds it']);
+    expect(await page.locator('.legend dt').allTextContents()).toEqual(
+      expect.arrayContaining(['here', 'silent', 'cut', 'alone', 'holds it', 'ready', 'unknown']),
+    );
+  });
+
+  test('shows addresses, names a type only once, and links to Grafana', async () => {
+    expect(await page.locator('.place').allTextContents()).toEqual(['10.99.3.100', '10.99.3.101']);
+    expect(await page.locator('.resources li > :first-child').allTextContents()).toEqual([
+      'disk',
+      'server (application)',
+      'floating-ip',
+    ]);
+    expect(await page.getByRole('link', { name: 'Grafana' }).getAttribute('href')).toBe(GRAFANA);
+  });
+
+  test('offers "Why" for each danger, and "Move" only where a node can take the group', async () => {
+    expect(await page.locator('#dangers li:not(:has(button))').count()).toBe(0);
+    await page.getByRole('button', { name: 'Move mail', disabled: false }).waitFor();
+    expect(await page.getByRole('button', { name: 'Move ledger' }).isDisabled()).toBe(true);
   });
 
   test.each(Object.entries(WIDTHS))(
@@ -75,6 +110,15 @@ describe('the dashboard on a bad day', () => {
     await card.getByRole('button').click();
     await page.getByText('keep both servers running').waitFor();
     await page.keyboard.press('Escape');
+  });
+
+  test('offers no order without a majority, and explains that', async () => {
+    the.daemon.clusterStatus = { ...INQUORATE, volumes: [SHARED] };
+    await page.getByRole('button', { name: 'Why NO_QUORUM' }).click();
+    await page.getByRole('dialog', { name: 'Why NO_QUORUM' }).getByText('What to do').waitFor();
+    await page.keyboard.press('Escape');
+    const name = /^(Move|Standby|Online|Edit) /;
+    expect(await page.getByRole('button', { name, disabled: false }).count()).toBe(0);
   });
 
   test('shows a volume and its expelled member, but only to a user who may see it', async () => {

@@ -18,6 +18,7 @@ import { createOperatorServer } from '../../../src/operator/server/server.ts';
 import { FakeDaemon } from '../server/fake-daemon.ts';
 
 export const PASSWORD = 'a long enough password';
+export const GRAFANA = 'https://grafana.example.org/d/holdfast';
 
 export async function aDashboard() {
   const dataDirectory = mkdtempSync(join(tmpdir(), 'holdfast-dashboard-'));
@@ -47,6 +48,7 @@ export async function aDashboard() {
       log,
     }),
     network: { host: '127.0.0.1', certificate },
+    grafana: GRAFANA,
     port: 0,
     dataDirectory,
     log,

@@ -23,7 +23,7 @@ beforeEach(async () => {
   daemon = new FakeDaemon();
   server = createOperatorServer({ daemon, socketPath });
   await server.start();
-  const entrance = new LinkEntrance('ada');
+  const entrance = new LinkEntrance('ada', 'define');
   dashboard = new Dashboard({
     connect: (author) => new Client(socketPath, author?.reason, author?.name),
     entrance,
@@ -227,7 +227,7 @@ describe('the files', () => {
   });
 
   it('name nothing from elsewhere', () => {
-    for (const name of ['index.html', 'style.css']) {
+    for (const name of ['index.html', 'style.css', 'wiring.css']) {
       const file = new URL(`../../../src/operator/dashboard/page/${name}`, import.meta.url);
       expect(readFileSync(file, 'utf8')).not.toMatch(/https?:\/\/|url\(/);
     }

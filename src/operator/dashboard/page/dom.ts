@@ -21,10 +21,18 @@ export type Tone = 'good' | 'warn' | 'bad' | 'off' | 'unknown';
 export const mark = (tone: Tone, words: string) => h('span', { class: `mark ${tone}` }, words);
 export const quiet = (words: string) => h('span', { class: 'quiet' }, words);
 
-/** Makes the buttons of one row. Each has the row's name as hidden text, for screen readers. */
-export function buttonsFor(kind: 'node' | 'group' | 'volume', name: string) {
-  return (action: string, label: string): HTMLElement => {
-    const attributes = { type: 'button', 'data-action': action, [`data-${kind}`]: name };
+/**
+ * Makes the buttons of one row. Each has the row's name as hidden text, for screen readers.
+ * A `refusal` disables the button. It stays in its place, so that no other button moves under the pointer.
+ */
+export function buttonsFor(kind: 'node' | 'group' | 'volume' | 'code', name: string) {
+  return (action: string, label: string, refusal: string | null = null): HTMLElement => {
+    const attributes = {
+      type: 'button',
+      'data-action': action,
+      [`data-${kind}`]: name,
+      ...(refusal !== null && { disabled: true, title: refusal }),
+    };
     return h('button', attributes, label, h('span', { class: 'visually-hidden' }, ` ${name}`));
   };
 }

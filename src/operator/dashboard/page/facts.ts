@@ -7,6 +7,8 @@ import type { User } from './roles.ts';
 
 export type Facts = Readonly<{
   user: User;
+  /** The address of the operator's Grafana. */
+  grafana: Answer<string | null>;
   status: Answer<ClusterStatus>;
   history: Answer<readonly HistoryEntry[]>;
   timelines: Answer<readonly Timeline[]>;
@@ -21,11 +23,12 @@ export async function loadFacts(old: Facts | null): Promise<Facts> {
   const isSameUser = JSON.stringify(user) === JSON.stringify(old?.user);
   const past = <T>(path: string, known: Answer<T> | undefined) =>
     isSameUser && known?.appliedIndex === status.appliedIndex ? known : ask<T>(path);
-  const [history, timelines] = await Promise.all([
+  const [history, timelines, grafana] = await Promise.all([
     past('/v1/history', old?.history),
     past('/v1/timeline', old?.timelines),
+    old?.grafana ?? ask<string | null>('/v1/grafana'),
   ]);
-  return { user, status, history, timelines };
+  return { user, grafana, status, history, timelines };
 }
 
 /** Takes a second if a node is dead, so the status does not wait for it. Old figures would mislead. */

@@ -12,7 +12,7 @@ import { type Facts, loadFacts, loadLatencies } from './facts.ts';
 import { act } from './orders.ts';
 import { followTheme } from './theme.ts';
 import { groupsView } from './view-groups.ts';
-import { historyView } from './view-history.ts';
+import { grafanaView, historyView } from './view-history.ts';
 import { nodesView } from './view-nodes.ts';
 import { dangersView, headline, lastView } from './view-verdict.ts';
 import { volumesView } from './view-volumes.ts';
@@ -51,6 +51,7 @@ function draw(): void {
   show(byId('volumes'), ...volumesView(facts, opened));
   show(byId('nodes'), ...nodesView(facts, latencies, byId('nodes').clientWidth));
   show(byId('history'), historyView(facts.history.data, null));
+  show(byId('grafana'), grafanaView(facts.grafana.data));
 }
 
 async function refresh(): Promise<void> {

@@ -1,14 +1,16 @@
 /** The actions of the buttons: the question before each order, and the request that it sends. */
+import { isProblemCode, problem } from '../../../lib/error.ts';
 import type { ClusterStatus, Explanation } from '../../api/operator.ts';
 import { ask, order, signOut } from './daemon.ts';
 import { confirmOrder, explain, tell } from './dialog.ts';
 import { byId, h, show } from './dom.ts';
 import type { Facts } from './facts.ts';
+import { targetsOf } from './offers.ts';
 
-/** `action`, and one of `node`, `group` and `volume`, come from the button. */
+/** `action`, and one of `node`, `group`, `volume` and `code`, come from the button. */
 export async function act(
   { status }: Facts,
-  { action, node = '', group = '', volume = '' }: DOMStringMap,
+  { action, node = '', group = '', volume = '', code = '' }: DOMStringMap,
 ): Promise<void> {
   const [kind, name] = [
     node ? 'node' : volume ? 'volume' : 'group',
@@ -17,6 +19,8 @@ export async function act(
   switch (action) {
     case 'why':
       return explain((await ask<Explanation>(`/v1/${node ? 'member' : kind}s/${name}/why`)).data);
+    case 'problem':
+      return explainCode(code);
     case 'move':
       return move(status.data, group);
     case 'standby':
@@ -31,12 +35,14 @@ export async function act(
   }
 }
 
+function explainCode(code: string): void {
+  const { cause, remedy } = problem(isProblemCode(code) ? code : 'INTERNAL');
+  tell(`Why ${code}`, h('p', {}, cause), h('h3', {}, 'What to do'), h('p', {}, remedy));
+}
+
 function move(status: ClusterStatus, name: string): void {
-  const group = status.groups.find((one) => one.group === name);
-  const eligible = (group?.preflight ?? []).filter(
-    (one) => one.eligible && one.node !== group?.owner,
-  );
-  const options = eligible.map(({ node }) => h('option', { value: node }, node));
+  const targets = status.groups.filter(({ group }) => group === name).flatMap(targetsOf);
+  const options = targets.map((node) => h('option', { value: node }, node));
   const select = h(
     'select',
     {},

@@ -2,9 +2,11 @@
 import type { GroupStatus } from '../../api/operator.ts';
 import { buttonsFor, type Child, h, mark, quiet, type Tone } from './dom.ts';
 import type { Facts } from './facts.ts';
+import { refusalOfMove, refusalOfOrders } from './offers.ts';
 import { may } from './roles.ts';
 import { failoverView } from './view-failover.ts';
 import { historyView } from './view-history.ts';
+import { sinceText } from './words.ts';
 
 const TONES: Readonly<Record<string, Tone>> = {
   started: 'good',
@@ -24,10 +26,18 @@ export function groupsView(facts: Facts, opened: ReadonlyMap<string, string>): r
     const button = buttonsFor('group', group);
     const down = mark(mode === 'standby' || upTo?.isUp ? 'off' : 'bad', 'not served');
     const reach = upTo?.isUp ? `, up to ${upTo.resource} on ${owner}` : '';
-    const next = mode === 'online' ? button('move', 'Move') : button('online', 'Online');
+    const next =
+      mode === 'online'
+        ? button('move', 'Move', refusalOfMove(facts.status.data, status))
+        : button('online', 'Online', refusalOfOrders(facts.status.data));
+    const notes = [
+      sinceText(status, facts.history.data),
+      mode === 'online' ? why : `in ${mode}${reach}`,
+    ];
     return foldedLine(group, {
       state: served ? mark('good', `served by ${owner}`) : down,
-      note: mode === 'online' ? why : `in ${mode}${reach}`,
+      note: notes.filter(Boolean).join(' · '),
+      place: status.resources.flatMap(({ address }) => address ?? []).join(', '),
       buttons: [button('why', 'Why'), may(facts.user, 'move', group) ? next : ''],
       inside: epoch === undefined ? null : insideView(facts, status, epoch),
     });
@@ -37,12 +47,14 @@ export function groupsView(facts: Facts, opened: ReadonlyMap<string, string>): r
 type Line = Readonly<{
   state: Child;
   note: string;
+  /** Where clients find it: its addresses, or its directory. */
+  place: string;
   buttons: readonly Child[];
   inside: Child | null;
 }>;
 
 /** The line of a group or a volume. Its name opens and closes `inside`. */
-export function foldedLine(name: string, { state, note, buttons, inside }: Line): Child {
+export function foldedLine(name: string, { state, note, place, buttons, inside }: Line): Child {
   const opener = {
     type: 'button',
     'data-action': 'open',
@@ -52,6 +64,7 @@ export function foldedLine(name: string, { state, note, buttons, inside }: Line)
   const line = [
     h('h3', {}, h('button', opener, name)),
     h('div', {}, state, ' ', quiet(note)),
+    h('div', { class: 'place' }, place),
     h('div', { class: 'buttons' }, ...buttons),
   ];
   return h(
@@ -64,8 +77,9 @@ export function foldedLine(name: string, { state, note, buttons, inside }: Line)
 
 export const part = (title: string, ...body: Child[]) => h('div', {}, h('h4', {}, title), ...body);
 
-function insideView({ user, history, timelines }: Facts, status: GroupStatus, epoch: string) {
-  const { group, mode, owner, unmanaged = [] } = status;
+function insideView(facts: Facts, status: GroupStatus, epoch: string) {
+  const { user, history, timelines } = facts;
+  const { group, mode, unmanaged = [] } = status;
   const isOwn = (one: { group: string | null }) => one.group === group;
   const resources = status.resources.map(({ resource, type, state, code, detail }) => {
     const words = [state, code, detail, unmanaged.includes(resource) && 'in maintenance'].filter(
@@ -74,21 +88,20 @@ function insideView({ user, history, timelines }: Facts, status: GroupStatus, ep
     return h(
       'li',
       {},
-      h('span', {}, resource, ' ', quiet(type)),
+      h('span', {}, resource, resource === type ? '' : quiet(` (${type})`)),
       mark(TONES[state] ?? 'warn', words.join(', ')),
     );
   });
-  const others = status.preflight.filter(({ node }) => node !== owner);
-  const spares = others.map(({ node, eligible, code }) =>
-    eligible && code === null
-      ? `${node} is ready for it.`
-      : `${node} ${eligible ? 'may fail with' : 'cannot take'} it: ${code}.`,
-  );
+  const spares = status.candidates.map(({ node, code, why }) => {
+    if (code !== null) return `${node} cannot take it: ${why}.`;
+    return `${node} is ${why || 'eligible'}.`;
+  });
+  const refusal = refusalOfOrders(facts.status.data);
   const button = buttonsFor('group', group);
   const buttons = [
     may(user, 'move', group) ? button('output', 'Output') : '',
-    may(user, 'move', group) && mode === 'online' ? button('standby', 'Standby') : '',
-    may(user, 'define', group) ? button('edit', 'Edit') : '',
+    may(user, 'move', group) && mode === 'online' ? button('standby', 'Standby', refusal) : '',
+    may(user, 'define', group) ? button('edit', 'Edit', refusal) : '',
   ];
   return h(
     'div',

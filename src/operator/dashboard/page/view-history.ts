@@ -1,7 +1,7 @@
 /** The history, newest entry first, in the same words as on the command line. */
 import type { HistoryEntry } from '../../../cluster/state.ts';
 import { entryText, localTime } from '../../explain/entry.ts';
-import { type Child, h } from './dom.ts';
+import { type Child, h, quiet } from './dom.ts';
 
 /** `group` is null for the whole cluster. The chart shows the phases, and "Why" shows the evidence. */
 export function historyView(history: readonly HistoryEntry[], group: string | null): Child {
@@ -23,4 +23,12 @@ export function historyView(history: readonly HistoryEntry[], group: string | nu
   });
   const label = `History of ${group ?? 'the cluster'}`;
   return h('ol', { class: 'history', tabindex: '0', 'aria-label': label }, ...items);
+}
+
+/** The history forgets, so the page leaves the view over weeks to Grafana. */
+export function grafanaView(href: string | null): Child {
+  const words = 'Owners and outages over time';
+  if (href === null)
+    return quiet(`${words}: import Holdfast's grafana-dashboard.json into Grafana.`);
+  return h('a', { href, target: '_blank', rel: 'noreferrer' }, `${words}, in Grafana`);
 }

@@ -13,6 +13,7 @@ import type {
 import { witnessText } from '../../explain/entry.ts';
 import { buttonsFor, type Child, h, mark, quiet, type Tone } from './dom.ts';
 import type { Facts } from './facts.ts';
+import { refusalOfOrders } from './offers.ts';
 import { ALL, may } from './roles.ts';
 import { toneOf } from './view-volumes.ts';
 
@@ -42,7 +43,9 @@ export function nodesView(
   const columns = Math.max(3, Math.floor(widthPx / COLUMN_PX) - 1);
   const parts = Map.groupBy(members, (_, at) => Math.floor(at / columns));
   const tables = [...parts.values()].map((part) => {
-    const cards = part.map((member) => card(member, may(user, 'move', ALL)));
+    const cards = part.map((member) =>
+      card(member, may(user, 'move', ALL), refusalOfOrders(status.data)),
+    );
     const rows = lines.map(({ kind, name, joint }) => {
       const cells = part
         .map(joint)
@@ -68,8 +71,38 @@ export function nodesView(
   return [
     ...tables,
     witness ? witnessCard(witness) : '',
+    legend(
+      lines.flatMap(({ joint }) => members.map(joint)),
+      node,
+    ),
     quiet(`This is the view from ${node}.${more}`),
   ];
+}
+
+/** Explains the marks that the picture has now. `self` is the node that answers. */
+function legend(joints: readonly Joint[], self: string): HTMLElement {
+  const meanings = {
+    here: `This page comes from ${self}.`,
+    ms: `The time of a round trip from ${self}.`,
+    alive: `${self} hears the node on this network.`,
+    suspect: 'The heartbeats of the node are late.',
+    silent: `${self} hears the node on no network.`,
+    cut: 'The node lives, but this connection is down.',
+    alone: `${self} hears no other node on this network.`,
+    refused: `${self} refuses to connect to the node.`,
+    'holds it': 'The node has reserved the disk.',
+    ready: 'The node reaches the disk.',
+    unusable: 'The node cannot use the disk.',
+    expelled: 'The cluster has shut the node out of the volume.',
+    unknown: `${self} has no report about this.`,
+  };
+  const items = Object.entries(meanings).flatMap(([word, meaning]) => {
+    const [tone] = joints.find(([, words]) => words.replace(/^[\d.]+ /, '') === word) ?? [];
+    return tone === undefined
+      ? []
+      : h('div', {}, h('dt', { class: tone }, word), h('dd', {}, meaning));
+  });
+  return h('dl', { class: 'legend' }, ...items);
 }
 
 function witnessCard(witness: WitnessStatus): HTMLElement {
@@ -85,10 +118,11 @@ function witnessCard(witness: WitnessStatus): HTMLElement {
   );
 }
 
-function card(member: MemberStatus, mayOrder: boolean): HTMLElement {
+function card(member: MemberStatus, mayOrder: boolean, refusal: string | null): HTMLElement {
   const { node, state, mode, refused, leader, raft, role, version } = member;
   const button = buttonsFor('node', node);
-  const toggle = mode === 'online' ? button('standby', 'Standby') : button('online', 'Online');
+  const toggle =
+    mode === 'online' ? button('standby', 'Standby', refusal) : button('online', 'Online', refusal);
   const isOut = state === 'alive' && mode !== 'online';
   const tone = isOut ? 'warn' : TONES[state];
   const about = [leader ? 'leader' : raft, role === 'leaving' && role, version].filter(Boolean);

@@ -1,10 +1,12 @@
 /** The first three answers: is everything served, is anything in danger, and what happened last. */
 import type { HistoryEntry } from '../../../cluster/state.ts';
 import { durationText } from '../../../lib/duration.ts';
+import type { Danger } from '../../api/operator.ts';
 import { entryText, localTime } from '../../explain/entry.ts';
 import { buttonsFor, type Child, h, mark, quiet, type Tone } from './dom.ts';
 import type { Facts } from './facts.ts';
-import { may } from './roles.ts';
+import { ALL, may } from './roles.ts';
+import { headingText } from './words.ts';
 
 type Headline = Readonly<{ tone: Tone; title: string; text: string }>;
 
@@ -16,7 +18,6 @@ export function headline(facts: Facts | null, trouble: Error | null): Headline {
     return { tone: 'unknown', title: 'The state is unknown', text: trouble?.message ?? '' };
   }
   const { verdict, groups, volumes = [], members, node, quorate } = facts.status.data;
-  const all = may(facts.user, 'look', '*') ? 'Everything is served' : 'Your groups are served';
   const alive = members.filter(({ state }) => state === 'alive').length;
   const { length } = verdict.dangers;
   const parts = [
@@ -30,10 +31,7 @@ export function headline(facts: Facts | null, trouble: Error | null): Headline {
   const stale = `${node} cannot reach a majority. This page may be out of date, and other nodes may still serve.`;
   return {
     tone: TONES[verdict.level],
-    title:
-      verdict.served === 'served'
-        ? all
-        : verdict.served.replace(/^./, (first) => first.toUpperCase()),
+    title: headingText(facts.status.data, may(facts.user, 'look', ALL)),
     text:
       facts.status.stale || !quorate
         ? stale
@@ -44,9 +42,14 @@ export function headline(facts: Facts | null, trouble: Error | null): Headline {
 export function dangersView({ status }: Facts): Child {
   const { dangers } = status.data.verdict;
   if (dangers.length === 0) return h('p', {}, mark('good', 'Nothing is in danger.'));
-  const items = dangers.slice(0, MOST_DANGERS).map(({ level, kind, name, text, command }) => {
-    const why = kind === 'cluster' || kind === 'link' ? '' : buttonsFor(kind, name)('why', 'Why');
-    return h('li', {}, h('div', {}, mark(TONES[level], text), h('code', {}, command)), why);
+  const items = dangers.slice(0, MOST_DANGERS).map((danger) => {
+    const { level, text, command } = danger;
+    return h(
+      'li',
+      {},
+      h('div', {}, mark(TONES[level], text), h('code', {}, command)),
+      whyButton(danger),
+    );
   });
   const more = dangers.length - items.length;
   return h(
@@ -55,6 +58,14 @@ export function dangersView({ status }: Facts): Child {
     ...items,
     more > 0 ? h('li', {}, `and ${more} more: see holdfast status`) : '',
   );
+}
+
+/** An interconnect and the cluster have no `why` of their own. Their button shows what the danger's command shows. */
+function whyButton({ kind, name, command }: Danger): Child {
+  if (kind !== 'cluster' && kind !== 'link') return buttonsFor(kind, name)('why', 'Why');
+  const [, verb, subject = ''] = command.split(' ');
+  if (verb === 'why') return buttonsFor('node', subject)('why', 'Why');
+  return verb === 'problems' ? buttonsFor('code', subject)('problem', 'Why') : '';
 }
 
 /** The cluster writes these by itself, after the event that an operator wants to see. */

@@ -3,6 +3,7 @@ import type { MountStatus, VolumeStatus } from '../../api/operator.ts';
 import { mountedOn } from '../../explain/entry.ts';
 import { buttonsFor, type Child, h, mark, quiet, type Tone } from './dom.ts';
 import type { Facts } from './facts.ts';
+import { refusalOfOrders } from './offers.ts';
 import { ALL, may } from './roles.ts';
 import { failoverView } from './view-failover.ts';
 import { foldedLine, part } from './view-groups.ts';
@@ -13,12 +14,17 @@ export function volumesView(facts: Facts, opened: ReadonlyMap<string, string>): 
     const { volume, served, mode, why } = status;
     const generation = opened.get(volume);
     const button = buttonsFor('volume', volume);
-    const toggle = mode === 'online' ? button('standby', 'Standby') : button('online', 'Online');
+    const refusal = refusalOfOrders(facts.status.data);
+    const toggle =
+      mode === 'online'
+        ? button('standby', 'Standby', refusal)
+        : button('online', 'Online', refusal);
     return foldedLine(volume, {
       state: served
         ? mark('good', `mounted on ${mountedOn(status)}`)
         : mark(mode === 'standby' ? 'off' : 'bad', 'not served'),
       note: why,
+      place: status.directory,
       buttons: [button('why', 'Why'), may(facts.user, 'move', ALL) ? toggle : ''],
       inside: generation === undefined ? null : insideView(facts, status, generation),
     });
@@ -32,7 +38,7 @@ export function toneOf({ state, wanted, code }: MountStatus): Tone {
 }
 
 function insideView({ history, timelines }: Facts, status: VolumeStatus, shown: string): Child {
-  const { volume, directory, generation, interconnect } = status;
+  const { volume, generation, interconnect } = status;
   const nodes = status.nodes.map((one) =>
     h(
       'li',
@@ -48,11 +54,7 @@ function insideView({ history, timelines }: Facts, status: VolumeStatus, shown: 
     part(
       'Nodes',
       h('ul', { class: 'resources' }, ...nodes),
-      h(
-        'p',
-        {},
-        quiet(`Generation ${generation}, at ${directory}. The locks use ${interconnect}.`),
-      ),
+      h('p', {}, quiet(`Generation ${generation}. The locks use ${interconnect}.`)),
     ),
     part(
       'Measured times',

@@ -1,0 +1,79 @@
+/** What the page says and offers. `test/e2e/dashboard` looks at it in a browser. */
+import { describe, expect, it } from 'vitest';
+import { HoldfastError } from '../../../src/lib/error.ts';
+import type { ClusterStatus, GroupStatus } from '../../../src/operator/api/operator.ts';
+import { roleOf } from '../../../src/operator/cli/dashboard.ts';
+import { refusalOfMove, targetsOf } from '../../../src/operator/dashboard/page/offers.ts';
+import { headingText, sinceText } from '../../../src/operator/dashboard/page/words.ts';
+import { localTime } from '../../../src/operator/explain/entry.ts';
+import { INQUORATE, QUORATE, withVerdict } from '../server/fake-daemon.ts';
+import { HISTORY } from '../server/fake-history.ts';
+
+const ledger = QUORATE.groups[0] as GroupStatus;
+
+describe('the heading', () => {
+  const members = QUORATE.members.map((one) => ({ ...one, state: 'alive' as const, links: [] }));
+  const parked = { ...ledger, group: 'old', served: false, mode: 'standby' } as const;
+
+  it.each<[string, Partial<ClusterStatus>]>([
+    ['Everything is served', { members }],
+    ['No groups', { members, groups: [] }],
+    ['Danger: node1 is dead', {}],
+    ['Danger: no other node can take ledger', { members, groups: [{ ...ledger, preflight: [] }] }],
+    [
+      'Danger: ledger waits for its storage',
+      { groups: [parked, { ...ledger, stalled: 'storage' }] },
+    ],
+    ['Not served: ledger', { groups: [{ ...ledger, served: false }] }],
+    ['No quorum', INQUORATE],
+  ])('says "%s"', (words, change) => {
+    expect(headingText(withVerdict({ ...QUORATE, ...change }), true)).toContain(words);
+  });
+});
+
+describe('the time in the line of a group', () => {
+  const history = HISTORY.map((one) => ({ ...one, atMs: one.index * 1_000 }));
+
+  it('is when its epoch began to serve', () => {
+    expect(sinceText(ledger, history)).toBe(`since ${localTime(1_041_000)}`);
+  });
+
+  it('is missing while it is down, and before its start is committed', () => {
+    expect(sinceText({ ...ledger, served: false }, history)).toBe('');
+    expect(sinceText({ ...ledger, epoch: 7 }, history)).toBe('');
+  });
+
+  it('is a bound if the history has forgotten the start', () => {
+    expect(sinceText({ ...ledger, group: 'old' }, history.slice(1))).toBe(
+      `since before ${localTime(1_036_000)}`,
+    );
+  });
+});
+
+describe('a move', () => {
+  const members = QUORATE.members.map((one) => ({ ...one, mode: 'maintenance' as const }));
+  const candidates = [{ node: 'node3', code: 'NODE_STANDBY', why: 'in standby' }];
+
+  it('is offered only to the nodes that the planner accepts', () => {
+    expect(refusalOfMove(QUORATE, ledger)).toBeNull();
+    expect(targetsOf(ledger)).toEqual(['node3']);
+  });
+
+  it.each<[string, Partial<ClusterStatus>, Partial<GroupStatus>]>([
+    ['node3 cannot reach a majority.', INQUORATE, {}],
+    ['The cluster is in maintenance.', { mode: 'maintenance' }, {}],
+    ['node2 is in maintenance.', { members }, {}],
+    ['It runs on no node.', {}, { owner: null, phase: 'unowned' }],
+    ['It is stopping.', {}, { phase: 'releasing' }],
+    ['No other node can take it.', {}, { candidates }],
+  ])('is not offered: %s', (words, cluster, group) => {
+    expect(refusalOfMove({ ...QUORATE, ...cluster }, { ...ledger, ...group })).toBe(words);
+  });
+});
+
+it.each([
+  ['NOT_PERMITTED', 'look'],
+  ['NO_QUORUM', 'define'],
+] as const)('an operator whose order gets %s has the role %s', async (code, role) => {
+  expect(await roleOf({ post: () => Promise.reject(new HoldfastError(code)) })).toBe(role);
+});
