@@ -3,25 +3,27 @@
 import { type ApplyResult, accept, acceptGroup, refuse, withMember } from './apply-result.ts';
 import type { CommandOf } from './command.ts';
 import { withNamesInherited } from './initiators.ts';
-import { FEATURE_LEVEL } from './level.ts';
+import { FEATURE_LEVEL, PLAIN_ONLINE_LEVEL } from './level.ts';
 import { groupOf, inMaintenance, memberOf, modeOf } from './queries.ts';
 import type { ClusterState, GroupState } from './state.ts';
 
-/** An operator who sets a subject online says that it is repaired, so its earlier failures no longer count. */
 export function setMode(
   state: ClusterState,
   { subject, mode, by }: CommandOf<'set-mode'>,
 ): ApplyResult {
   const line = { event: 'mode', detail: `${mode}, by ${by}` } as const;
-  const isRepaired = mode === 'online';
+  const isOnline = mode === 'online';
+  const isRepaired = isOnline && state.level < PLAIN_ONLINE_LEVEL;
   if (subject.kind === 'cluster') {
-    return accept({ ...state, mode, recovered: state.recovered && !isRepaired }, line);
+    return accept({ ...state, mode, recovered: state.recovered && !isOnline }, line);
   }
   if (subject.kind === 'node') {
     const member = memberOf(state, subject.node);
     if (member === null) return refuse('UNKNOWN_NODE', `node ${subject.node}`);
-    // `online` cancels a reboot. Any other mode outlasts it.
     const { reboot, ...rest } = member;
+    if (isOnline && !isRepaired && reboot !== undefined && reboot.step !== 'queued')
+      return refuse('REBOOT_UNDER_WAY', `${subject.node} is ${reboot.step}`);
+    // The new mode outlasts the reboot.
     const kept = reboot && { reboot: { ...reboot, wasOnline: false } };
     const cancelled = reboot && ({ lastReboot: { end: 'cancelled', detail: `by ${by}` } } as const);
     const after = isRepaired
@@ -34,7 +36,8 @@ export function setMode(
   if (group === null) return refuse('UNKNOWN_GROUP', `group ${subject.group}`);
   if (subject.kind === 'group') {
     const { upTo: _, ...whole } = group;
-    return acceptGroup(state, { ...(isRepaired ? { ...whole, failures: [] } : group), mode }, line);
+    const failures = isRepaired ? [] : group.failures;
+    return acceptGroup(state, { ...(isOnline ? whole : group), failures, mode }, line);
   }
   const { resource } = subject;
   if (!group.definition.resources.some((one) => one.name === resource)) {

@@ -48,6 +48,7 @@ export function reboot(
       return become({ ...member, reboot: { ...before, step } });
     case 'done':
     case 'failed':
+    case 'cancelled':
       if (before === undefined) return outOfTurn;
       if (step === 'done' && (before.step === 'queued' || before.bootId === bootId))
         return outOfTurn;

@@ -21,7 +21,7 @@ import * as settings from './apply-settings.ts';
 import { defineVolume, ruleOnVolume } from './apply-volumes.ts';
 import type { Command, CommandEnvelope } from './command.ts';
 import { repair, report, withLine } from './history.ts';
-import { setInitiators } from './initiators.ts';
+import { inheritInitiators, setInitiators } from './initiators.ts';
 import { isTooNew, levelNeeded } from './level.ts';
 import { extensionOf, groupOf } from './queries.ts';
 import { type ClusterState, HISTORY_LIMIT } from './state.ts';
@@ -96,6 +96,8 @@ function rule(state: ClusterState, command: Command): ApplyResult {
       return settings.advanceTimeouts(state, command);
     case 'set-initiators':
       return setInitiators(state, command);
+    case 'inherit-initiators':
+      return inheritInitiators(state, command);
     case 'reboot':
       return reboot(state, command);
     case 'set-interconnect':

@@ -247,10 +247,12 @@ export const commandSchema = z.discriminatedUnion('kind', [
   kind('returned', { node: name, silentMs: counter }),
   // A member reports the names under which the storage knows it (`initiators.ts`).
   kind('set-initiators', { node: name, initiators: list(text) }),
-  // An operator queues a reboot. The node proposes the other steps (`apply-reboot.ts`).
+  // An operator vouches that no removed machine uses the names of this member any more.
+  kind('inherit-initiators', { node: name, by }),
+  // An operator queues or cancels a reboot. The node proposes the other steps (`apply-reboot.ts`).
   kind('reboot', {
     node: name,
-    step: z.enum([...rebootStepSchema.options, 'done', 'failed']),
+    step: z.enum([...rebootStepSchema.options, 'done', 'failed', 'cancelled']),
     bootId: text,
     detail: text,
   }),

@@ -3,7 +3,7 @@
  * are one machine to the storage, so neither can fence the other. Then neither gets a group with a disk.
  *
  * The names are committed, because the dangerous twin is the one that is frozen or cut off. A removed machine may
- * also thaw. So its names stay in its tombstone, until an operator sets a member with such a name online.
+ * also thaw. So its names stay in its tombstone, until an operator lets a member inherit them.
  */
 import type { NodeId } from '../lib/ids.ts';
 import { type ApplyResult, accept, refuse, withMember } from './apply-result.ts';
@@ -40,6 +40,18 @@ export function clashOf(state: ClusterState, node: NodeId): string | null {
 }
 
 /** An operator vouches that no removed machine uses the names of this node any more. */
+export function inheritInitiators(
+  state: ClusterState,
+  { node, by }: CommandOf<'inherit-initiators'>,
+): ApplyResult {
+  const member = memberOf(state, node);
+  if (member === null) return refuse('UNKNOWN_NODE', `node ${node}`);
+  if (member.initiators === undefined)
+    return refuse('PREFLIGHT_UNKNOWN', `${node} has not reported its initiator names yet`);
+  const detail = `${member.initiators.join(', ')}; inherited, by ${by}`;
+  return accept(withNamesInherited(state, node), { event: 'initiators', node, detail });
+}
+
 export function withNamesInherited(state: ClusterState, node: NodeId): ClusterState {
   const own = memberOf(state, node)?.initiators ?? [];
   const removed = state.removed.map((one) =>

@@ -11,13 +11,23 @@ import type { GroupDefinition } from './definition.ts';
 export const FIRST_LEVEL = 1;
 
 /** The highest level that this release knows. */
-export const FEATURE_LEVEL = 2;
+export const FEATURE_LEVEL = 3;
 
-const SINCE_LEVEL: Partial<Record<Command['kind'], number>> = { 'set-up-to': 2, repair: 2 };
+/** From this level on, `online` only sets the mode. Below it, `online` also declares its subject repaired. */
+export const PLAIN_ONLINE_LEVEL = 3;
+/** Below this level, a member may abort the connection that brings a question (`mesh/question.ts`). */
+export const QUESTION_LEVEL = 3;
+
+const SINCE_LEVEL: Partial<Record<Command['kind'], number>> = {
+  'set-up-to': 2,
+  repair: 2,
+  'inherit-initiators': 3,
+};
 
 /** The level that a release must know to apply the command. */
 export function levelNeeded(command: Command): number {
   if (command.kind === 'define-group') return levelOf(command.definition);
+  if (command.kind === 'reboot' && command.step === 'cancelled') return 3;
   if (command.kind !== 'set-level') return SINCE_LEVEL[command.kind] ?? FIRST_LEVEL;
   return Math.max(FIRST_LEVEL, Math.min(command.level, FEATURE_LEVEL));
 }

@@ -17,7 +17,7 @@ export const policySchema = fields({
   restarts: fields({ count, windowMs: finite }),
   /**
    * A failure is forgotten after `windowMs`. A group with `count` failures stays stopped until one is
-   * forgotten or an operator sets it online. With null, only `planner/rest.ts` limits the tries.
+   * forgotten or an operator cleans it up. With null, only `planner/rest.ts` limits the tries.
    */
   failovers: fields({ count: count.nullable(), windowMs: finite }),
   /**

@@ -311,12 +311,12 @@ export const PROBLEMS = {
   FAILOVERS_SPENT: {
     cause:
       'the group has failed as often as its policy allows, so the cluster stops trying for now',
-    remedy: 'fix the cause and run `holdfast online --group GROUP`, or wait until failures expire',
+    remedy: 'fix the cause and run `holdfast cleanup GROUP`, or wait until failures expire',
   },
   GIVEN_UP: {
     cause: 'the group failed on the node for a reason that only an operator can fix',
     remedy:
-      'correct the definition with `holdfast apply`, or fix the node and run `holdfast online --group GROUP`',
+      'correct the definition with `holdfast apply`, or fix the node and run `holdfast cleanup GROUP`',
   },
   NOT_WITH_GROUP: {
     cause: 'the group must run with another group, which is not on this node',
@@ -356,7 +356,8 @@ export const PROBLEMS = {
   GROUP_RESTS: {
     cause: 'the group has failed on every eligible node, so the leader tries it only now and then',
     remedy:
-      'repair it under `holdfast maintenance --group GROUP --up-to RESOURCE`, then run `holdfast online --group GROUP`',
+      'read `holdfast logs GROUP`, fix the cause, and run `holdfast cleanup GROUP`; ' +
+      'to reach its files, run `holdfast maintenance --group GROUP --up-to RESOURCE`',
   },
   NODE_BUSY: {
     cause: 'the node has just received many groups, and gets the rest in batches',
@@ -486,7 +487,7 @@ export const PROBLEMS = {
       'a member shares an initiator name, NQN or host identifier with a present or former one, and cannot fence it',
     remedy:
       'change /etc/iscsi/initiatorname.iscsi or /etc/nvme/host* on one and log in again; ' +
-      'or, if the other is removed and off for good, or is this same machine, run `holdfast online NODE`',
+      'or, if the other is removed and off for good, or is this same machine, run `holdfast inherit NODE`',
   },
   LATE_WRITES_POSSIBLE: {
     cause:
@@ -991,6 +992,23 @@ export const PROBLEMS = {
     cause: 'the daemon did not answer in time',
     remedy: 'check `holdfast status`: the command may still take effect',
   },
+  WAIT_TIMED_OUT: {
+    cause: 'the cluster has accepted the order, and has not finished it yet',
+    remedy: 'follow it with `holdfast watch --status`; next time, give a longer --timeout',
+  },
+  RESULT_NOT_REACHED: {
+    cause: 'the cluster has accepted the order, but a group or volume did not follow it',
+    remedy:
+      'read `holdfast why NAME` and `holdfast logs GROUP`, and fix the cause; the order stays in force',
+  },
+  JOURNAL_UNREADABLE: {
+    cause: "the daemon cannot read the output of a unit from systemd's journal",
+    remedy: 'run `journalctl -u UNIT` on that node',
+  },
+  NODE_UNANSWERED: {
+    cause: 'the node that has the answer is down, cut off or busy',
+    remedy: 'check `holdfast status`, or run the command on that node',
+  },
   TOO_MANY_WATCHERS: {
     cause: 'too many clients are watching the events',
     remedy: 'close one of them and repeat the command',
@@ -1362,6 +1380,10 @@ export const PROBLEMS = {
   BACKUP_UNWRITABLE: {
     cause: 'the backup could not be written',
     remedy: 'name a new file or an older backup, in a directory that you may write to',
+  },
+  REBOOT_UNDER_WAY: {
+    cause: 'the node takes no groups until its reboot has ended',
+    remedy: 'wait for the reboot, or run `holdfast reboot NODE --cancel`',
   },
   REBOOT_FAILED: {
     cause: 'the node did not reboot',

@@ -41,7 +41,7 @@ export function noNode(
   const reasons = [...byReason].map(
     ([why, nodes]) => `${why} on ${nodes.map(({ node }) => node).join(', ')}`,
   );
-  const remedy = `correct it with \`holdfast apply\`, or repair the nodes and run \`holdfast online --group ${group}\``;
+  const remedy = `correct it with \`holdfast apply\`, or repair the nodes and run \`holdfast cleanup ${group}\``;
   const parts = [...reasons, ...(others.length === 0 ? [] : [explain(others)]), remedy];
   return waiting('GIVEN_UP', parts.join('; '));
 }

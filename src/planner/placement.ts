@@ -144,7 +144,7 @@ function judge(question: PlacementQuestion, { member, mode, role }: MemberState)
 
 /**
  * A failure that only an operator can repair. It excludes the node until the group is served elsewhere, redefined
- * or set online.
+ * or cleaned up.
  */
 export function lastingFailure(
   { failures, servedEpoch }: GroupState,

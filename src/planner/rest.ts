@@ -80,7 +80,7 @@ export function restOf(group: GroupState, candidates: readonly Candidate[]): Wai
   const parts = [
     `it has failed on every eligible node, last on ${last.node} with ${last.code}${detail}`,
     `to repair it: \`holdfast maintenance --group ${definition.group} --up-to ${mount?.name ?? 'RESOURCE'}\``,
-    `to try again: \`holdfast online --group ${definition.group}\``,
+    `to try again: \`holdfast cleanup ${definition.group}\``,
   ];
   return waiting('GROUP_RESTS', parts.join('; '));
 }

@@ -7,7 +7,9 @@ import { applyAll, assign, definition, founded, member, outcomeOf, refusal } fro
 
 const named = (node: string, ...initiators: string[]) =>
   ({ kind: 'set-initiators', node, initiators }) as const;
-const twins = applyAll(founded, named('n1', 'iqn.a', 'nqn.x'), named('n2', 'iqn.b', 'nqn.x'));
+const inherit = (node: string) => ({ kind: 'inherit-initiators', node, by: 'op' }) as const;
+const raised = applyAll(founded, { kind: 'set-level', level: 3 });
+const twins = applyAll(raised, named('n1', 'iqn.a', 'nqn.x'), named('n2', 'iqn.b', 'nqn.x'));
 
 it('one common name bars both members from a disk, and the history names both', () => {
   for (const node of ['n1', 'n2'])
@@ -32,23 +34,27 @@ it('a twin still gets a group without a disk', () => {
 });
 
 // Found by seed 1059 of the family `living`.
-it('a removed twin bars the other one until that has a new name or is set online', () => {
+it('a removed twin bars the other one until that has a new name or inherits the old one', () => {
   const left = applyAll(
     twins,
     { kind: 'set-role', node: 'n2', role: 'leaving', by: 'op' },
     { kind: 'remove-member', node: 'n2' },
   );
-  const mode = (mode: 'online' | 'maintenance') =>
-    ({ kind: 'set-mode', subject: { kind: 'node', node: 'n1' }, mode, by: 'op' }) as const;
-  expect(clashOf(applyAll(left, mode('maintenance')), 'n1')).toContain('a removed member');
+  const online = {
+    kind: 'set-mode',
+    subject: { kind: 'node', node: 'n1' },
+    mode: 'online',
+    by: 'op',
+  } as const;
+  expect(clashOf(applyAll(left, online), 'n1')).toContain('a removed member');
   expect(refusal(left, assign('web', 0, 'n1'))).toBe('INITIATOR_CLASH');
-  for (const remedy of [named('n1', 'nqn.y'), mode('online')])
+  for (const remedy of [named('n1', 'nqn.y'), inherit('n1')])
     expect(outcomeOf(applyAll(left, remedy), assign('web', 0, 'n1')).ok).toBe(true);
 });
 
 describe('a new machine with the name of a former member, which may thaw', () => {
   const by = 'op';
-  const old = applyAll(founded, named('n1', 'iqn.1'), named('n2', 'iqn.2'));
+  const old = applyAll(raised, named('n1', 'iqn.1'), named('n2', 'iqn.2'));
   const renewed = (number: number) => ({ ...member(number), peerId: `new-${number}` });
   const joined = (state: ClusterState, number: number, terms = {}) =>
     applyAll(
@@ -64,8 +70,6 @@ describe('a new machine with the name of a former member, which may thaw', () =>
   const recovered = applyAll(old, { kind: 'recover', survivors: ['n1'], epochJump: 9, by });
   const restored = (number: number) =>
     restoredState(old, { founder: renewed(number), epochJump: 100, by }).state;
-  const online = (node: string) =>
-    ({ kind: 'set-mode', subject: { kind: 'node', node }, mode: 'online', by }) as const;
 
   it.each([
     ['founds a restored cluster', restored(2), 'n2'],
@@ -81,13 +85,13 @@ describe('a new machine with the name of a former member, which may thaw', () =>
     );
     const take = assign('web', 0, node);
     expect(outcomeOf(twin, take)).toMatchObject({ code: 'INITIATOR_CLASH' });
-    for (const remedy of [named(node, 'iqn.new'), online(node)])
+    for (const remedy of [named(node, 'iqn.new'), inherit(node)])
       expect(outcomeOf(applyAll(twin, remedy), take).ok).toBe(true);
   });
 
   it('stays barred if the operator vouches for another machine', () => {
     const twin = applyAll(joined(restored(1), 2), named('n1', 'iqn.1'), named('n2', 'iqn.2'));
-    const after = applyAll(twin, online('n1'));
+    const after = applyAll(twin, inherit('n1'));
     expect(clashOf(after, 'n1')).toBeNull();
     expect(clashOf(after, 'n2')).toBe('n2 and a removed member, n2, are both iqn.2 to the storage');
   });

@@ -173,6 +173,12 @@ export const WORST_CASES: Cases = {
   returned: [[busy, { node: 'n1', silentMs: 400 }]],
   'set-timeouts': [[busy, { wanted, by }]],
   'advance-timeouts': [[busy, { expectedRevision: firstTiming(wanted).revision }]],
+  'inherit-initiators': [
+    [
+      { ...busy, level: 3 },
+      { node: 'n1', by },
+    ],
+  ],
   'set-initiators': [[busy, { node: 'n1', initiators: ['a', 'b', 'c'] }]],
   reboot: [
     [

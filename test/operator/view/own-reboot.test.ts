@@ -68,7 +68,7 @@ test('a node that does not come back holds the others up, until an operator canc
   queue('node3');
   await pass(4_000);
   expect(steps()).toEqual(['rebooting', 'queued']);
-  submit({ kind: 'set-mode', subject: { kind: 'node', node: 'node3' }, mode: 'online', by: 'op' });
+  submit({ kind: 'reboot', node: 'node3', step: 'cancelled', bootId: '', detail: 'by op' });
   await reach(() => steps().join() === 'rebooting');
 });
 

@@ -5,7 +5,7 @@ import { assertDefined } from '../../../src/lib/assert.ts';
 import { clusterStatus } from '../../../src/operator/view/status.ts';
 import { healthy } from './agents.ts';
 import { Cluster } from './cluster.ts';
-import { setMode } from './faults/operators.ts';
+import { declareRepaired } from './faults/operators.ts';
 import { scriptOf } from './script.ts';
 import { StoryCluster } from './story-cluster.ts';
 
@@ -43,7 +43,7 @@ it('a group that cannot start is tried once on each node, and again when it is m
   }
 
   for (const machine of cluster.machines) machine.illness = healthy();
-  setMode(leader, { kind: 'group', group: 'g' }, 'online');
+  declareRepaired(leader);
   await cluster.clock.advance(5_000);
   expect(group().phase).toBe('serving');
 });
@@ -73,7 +73,7 @@ describe('a group that fails everywhere for a reason that may pass', () => {
           text:
             'g is not served, and rests: it has failed on every eligible node, last on node3 with MOUNT_FAILED ' +
             '(start of app: fate says no); to repair it: `holdfast maintenance --group g --up-to data`; ' +
-            'to try again: `holdfast online --group g`',
+            'to try again: `holdfast cleanup g`',
         },
       ]);
     }

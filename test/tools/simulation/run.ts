@@ -13,7 +13,7 @@ import { healthy } from './agents.ts';
 import { whyUnsettled } from './checkers/configuration.ts';
 import { Cluster, INTERCONNECTS, type Violation } from './cluster.ts';
 import type { Effect } from './effects.ts';
-import { CHANGES_OF_MEMBERS, setMode, setRole } from './faults/operators.ts';
+import { CHANGES_OF_MEMBERS, declareRepaired, setMode, setRole } from './faults/operators.ts';
 import { faultNamed, targetOf } from './faults.ts';
 import type { Script, Strike } from './script.ts';
 
@@ -282,6 +282,7 @@ class History {
     }
     for (const { name } of cluster.volumes) setVolumeMode(via, name, 'online');
     if (!this.#script.maintained) setMode(via, { kind: 'cluster' }, 'online');
+    declareRepaired(via);
   }
 
   /** A request that was sent from now on is acknowledged, for each group. */

@@ -198,6 +198,16 @@ const OPERATING: readonly Form[] = [
       return stage.ask({ kind: 'set-mode', subject, mode: mode as Mode, by: 'op' });
     },
   ],
+  [
+    `cleanup ${N}`,
+    (stage, [name = '']) => {
+      const { groups, lastEpoch: throughEpoch } = stage.world.state;
+      const subject = Object.hasOwn(groups, name)
+        ? ({ kind: 'group', group: name } as const)
+        : ({ kind: 'node', node: name } as const);
+      return stage.ask({ kind: 'forget-failures', subject, throughEpoch, by: 'op' });
+    },
+  ],
   [`move ${N}(?: to ${N})?`, (stage, [group = '', to]) => stage.move(group, to ?? null)],
   [
     `leave ${N}( by force)?`,

@@ -51,6 +51,9 @@ export class PlacementChecker {
           );
         }
         break;
+      case 'forgotten':
+        if (!detail.endsWith('by expiry')) this.#hopeless.delete(group);
+        break;
       case 'serving':
       case 'defined':
         this.#hopeless.delete(group);

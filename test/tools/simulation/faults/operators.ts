@@ -1,5 +1,7 @@
 /** Operators who ask for things at bad moments. */
 import type { Command, MemberRole } from '../../../../src/cluster/command.ts';
+import { clashOf } from '../../../../src/cluster/initiators.ts';
+import { MAX_EPOCH } from '../../../../src/lib/ids.ts';
 import { memberOf } from '../cluster.ts';
 import type { Fault } from '../faults.ts';
 import type { Machine } from '../machine.ts';
@@ -17,6 +19,20 @@ export function ask(machine: Machine, command: Command): void {
 
 export function setMode(machine: Machine, subject: Mode['subject'], mode: Mode['mode']): void {
   ask(machine, { kind: 'set-mode', subject, mode, by: 'simulation' });
+}
+
+/** Says that all is repaired: `cleanup` and `inherit`. */
+export function declareRepaired(via: Machine): void {
+  const state = via.daemon?.driver.replica.state;
+  if (state === undefined) return;
+  const by = 'simulation';
+  const forget = { kind: 'forget-failures', throughEpoch: MAX_EPOCH, by } as const;
+  for (const [node, { losses }] of Object.entries(state.members)) {
+    if (losses.length > 0) ask(via, { ...forget, subject: { kind: 'node', node } });
+    if (clashOf(state, node) !== null) ask(via, { kind: 'inherit-initiators', node, by });
+  }
+  for (const group of Object.keys(state.groups))
+    ask(via, { ...forget, subject: { kind: 'group', group } });
 }
 
 export function setRole(via: Machine, node: string, role: MemberRole): void {
