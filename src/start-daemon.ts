@@ -15,6 +15,7 @@ import type { NodeConfig } from './config/types.ts';
 import { UdpEvidenceListener } from './daemon/adapters/evidence-listener.ts';
 import { GuardianClient } from './daemon/adapters/guardian-client.ts';
 import { IcmpPings } from './daemon/adapters/icmp-pings.ts';
+import { inspect } from './daemon/adapters/inspect.ts';
 import { productionAgents } from './daemon/adapters/production-agents.ts';
 import { selfFence } from './daemon/adapters/self-fence.ts';
 import { checkFormats, commandsIn } from './daemon/consensus/replica.ts';
@@ -152,6 +153,7 @@ export async function startDaemon(options: DaemonOptions): Promise<RunningDaemon
     socketPath: `${config.socketPath}.next`,
   });
   const metrics = createMetrics({ build: { version, node, cluster: clusterId } });
+  const output = join(config.dataDirectory, 'output');
   const runtime: Runtime = new Runtime(driver, {
     clock,
     wallMs,
@@ -174,6 +176,7 @@ export async function startDaemon(options: DaemonOptions): Promise<RunningDaemon
     ...(await productionAgents(config, logger)),
     guardian,
     logger,
+    inspect: (question) => inspect(driver, output, question),
     secret: () => randomBytes(32).toString('hex'),
     record: trace === null ? () => undefined : recording(driver, trace, version),
     observe: (news) => {
@@ -189,7 +192,6 @@ export async function startDaemon(options: DaemonOptions): Promise<RunningDaemon
   const reboot = new OwnReboot(runtime, machineOf(options));
   const summary = () => serviceSummary(driver);
   const systemd = new SystemdWatchdog({ supervisor: options.supervisor, clock, runtime, summary });
-  const output = join(config.dataDirectory, 'output');
   // A replica without a majority may lack a group, so only a committed deletion counts.
   const stopSweeping = sweepLogs(output, (group) => !driver.replica.state.deleted.includes(group));
   logger.info('starting', { node, clusterId, host: hostname(), incarnation, version });

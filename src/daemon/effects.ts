@@ -14,7 +14,7 @@ import type { DetectorEffect, DetectorEvent } from '../detector/detector.ts';
 import type { Heartbeat, LogWatermark } from '../detector/heartbeat.ts';
 import type { LeaseEffect, LeaseEnd, LeaseEvent } from '../lease/node-lease.ts';
 import type { GroupId, Interconnect, Millis, NodeId } from '../lib/ids.ts';
-import type { ControlMessage } from '../mesh/control.ts';
+import type { DriverMessage } from '../mesh/control.ts';
 import type { Guests } from '../mesh/mesh.ts';
 import type {
   Configuration,
@@ -161,7 +161,7 @@ export type Output =
   | News
   | GuardianOutput
   | { readonly kind: 'send-raft'; readonly message: RaftMessage }
-  | { readonly kind: 'send'; readonly message: ControlMessage }
+  | { readonly kind: 'send'; readonly message: DriverMessage }
   | {
       readonly kind: 'send-heartbeat';
       readonly to: readonly NodeId[];

@@ -9,7 +9,7 @@ import type { PulseEffect } from '../detector/pulse.ts';
 import type { GuardianEvidence } from '../lease/guardian/messages.ts';
 import type { LeaseEnd, LeaseEvent } from '../lease/node-lease.ts';
 import type { Epoch, GroupId, Millis } from '../lib/ids.ts';
-import type { ControlMessage } from '../mesh/control.ts';
+import type { DriverMessage } from '../mesh/control.ts';
 import type { MeshEvent } from '../mesh/mesh.ts';
 import type { LogProblem } from '../raft/log-store.ts';
 import type { RaftEvent } from '../raft/types.ts';
@@ -105,7 +105,7 @@ export type NodeEvent =
   | RequestEvent
   | (KernelRequest & { readonly kind: 'lock-request' })
   | OwnershipEvent
-  | ControlMessage
+  | DriverMessage
   | OfKind<MeshEvent, 'heartbeat' | 'link' | 'refusal'>
   | OfKind<DetectorEvent, 'probe'>
   | OfKind<PulseEffect, 'pulse' | 'marked'>

@@ -18,6 +18,7 @@ import { GuardianLink } from './adapters/guardian-link.ts';
 import { LockCaller } from './adapters/lock-caller.ts';
 import { PreflightProbe } from './adapters/preflight-probe.ts';
 import { PulseTimer } from './adapters/pulse-timer.ts';
+import { Questions } from './adapters/questions.ts';
 import { VolumeCaller } from './adapters/volume-caller.ts';
 import { Watcher } from './adapters/watcher.ts';
 import { WatermarkSigner } from './adapters/watermark-signer.ts';
@@ -37,6 +38,7 @@ export class Runtime {
   readonly guardian: GuardianLink;
   readonly watcher: Watcher;
   readonly witness: WitnessCaller;
+  readonly questions: Questions;
   readonly #signer: WatermarkSigner | undefined;
   readonly #pulse: PulseTimer | undefined;
   readonly #locks: LockCaller;
@@ -64,6 +66,7 @@ export class Runtime {
     this.#executor = new Executor(ports, this.watcher);
     this.#preflight = new PreflightProbe(ports, this.#executor);
     this.witness = new WitnessCaller(ports);
+    this.questions = new Questions(ports);
     this.#volumes = new VolumeCaller(ports);
     this.#reactor = new Reactor({
       ...world,
@@ -80,7 +83,7 @@ export class Runtime {
   }
 
   start(): void {
-    this.world.mesh.events((event) => this.post(this.#fromMesh(event)));
+    this.world.mesh.events((event) => this.#fromMesh(event));
     this.world.guardian.onExit(() => this.guardian.restarted());
     this.#reactor.start();
     this.#pulse?.start();
@@ -292,10 +295,13 @@ export class Runtime {
     this.post({ kind: 'probe', node, over, result });
   }
 
-  #fromMesh(event: MeshEvent): NodeEvent {
+  #fromMesh(event: MeshEvent): void {
     if (event.kind === 'heartbeat' && this.#signer)
-      return { ...event, heartbeat: this.#signer.verified(event.heartbeat) };
-    if (event.kind === 'raft') return { kind: 'message', message: event.message };
-    return event.kind === 'control' ? event.message : event;
+      this.post({ ...event, heartbeat: this.#signer.verified(event.heartbeat) });
+    else if (event.kind === 'raft') this.post({ kind: 'message', message: event.message });
+    else if (event.kind !== 'control') this.post(event);
+    else if (event.message.kind === 'question' || event.message.kind === 'question-reply')
+      void this.questions.receive(event.message);
+    else this.post(event.message);
   }
 }

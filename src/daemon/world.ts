@@ -10,6 +10,7 @@ import type { AlarmClock } from '../lib/clock.ts';
 import type { Millis } from '../lib/ids.ts';
 import type { Logger } from '../linux/logger/logger.ts';
 import type { Mesh, Signer } from '../mesh/mesh.ts';
+import type { Question, Reply } from '../mesh/question.ts';
 import type { LogStore } from '../raft/log-store.ts';
 import type { ResourceAgent } from '../resources/agent.ts';
 import type { Prerequisites } from '../resources/prerequisites/prerequisites.ts';
@@ -80,6 +81,8 @@ export type World = {
   readonly agents: ReadonlyMap<string, ResourceAgent>;
   /** Missing: the machines of this world do not differ. */
   readonly prerequisites?: Pick<Prerequisites, 'ofStandby'>;
+  /** Answers an operator's question about this machine. Missing: each question fails. */
+  readonly inspect?: (question: Question) => Promise<Reply>;
   readonly guardian: Guardian;
   readonly logger: Logger;
   /** Returns the secret of a new epoch: 32 random bytes in hex. */

@@ -4,7 +4,7 @@ import { deriveTimeouts } from '../../src/cluster/timing.ts';
 import type { NodeContext } from '../../src/daemon/context.ts';
 import type { Effect } from '../../src/daemon/effects.ts';
 import type { OfKind } from '../../src/daemon/events.ts';
-import type { ControlMessage } from '../../src/mesh/control.ts';
+import type { DriverMessage } from '../../src/mesh/control.ts';
 
 type Parts = { readonly [Name in keyof NodeContext]?: Partial<NodeContext[Name]> };
 type Changeable = {
@@ -45,7 +45,7 @@ export function ofKind<Kind extends Effect['kind']>(effects: readonly Effect[], 
   return effects.filter((effect): effect is OfKind<Effect, Kind> => effect.kind === kind);
 }
 
-export function messages(effects: readonly Effect[]): readonly ControlMessage[] {
+export function messages(effects: readonly Effect[]): readonly DriverMessage[] {
   return ofKind(effects, 'send').map(({ message }) => message);
 }
 

@@ -69,13 +69,40 @@ export async function knownDisks(root = '/sys/block'): Promise<Map<string, strin
   return found;
 }
 
+/** Each SCSI or NVMe disk with its size, its devices and the number of its paths. It sends no command to a disk. */
+export async function listDisks(root = '/sys/block') {
+  // NVMe's own multipath has one device, nvme0n1, for the paths nvme0c0n1 and nvme0c1n1.
+  const hidden = (await readdir(root).catch(() => [])).filter((name) => /^nvme\d+c/.test(name));
+  const paths = Map.groupBy(hidden, (name) => name.replace(/c\d+/, ''));
+  return [...(await knownDisks(root))].map(([identity, devices]) => ({
+    identity,
+    bytes: bytesOf(devices, root),
+    devices,
+    paths: devices.flatMap((name) => paths.get(name) ?? name).length,
+  }));
+}
+
+/** A path that was down when the kernel found it has the size 0. */
+function bytesOf(devices: readonly string[], root: string): number {
+  return 512 * Math.max(...devices.map((name) => Number(textOf(`${root}/${name}/size`))));
+}
+
+export function sizeText(bytes: number): string {
+  const units = ['KiB', 'MiB', 'GiB', 'TiB'];
+  const at = Math.max(
+    0,
+    units.findLastIndex((_unit, at) => bytes >= 1_024 ** (at + 1)),
+  );
+  return `${(bytes / 1_024 ** (at + 1)).toFixed(1)} ${units[at]}`;
+}
+
 /** The answer to a missing disk: a heading, and one line for each disk that is there. */
 export function describeDisks(disks: Map<string, string[]>, root = '/sys/block'): string {
   if (disks.size === 0) return 'this machine has no SCSI or NVMe disk with an identity';
-  const lines = [...disks].map(([identity, names]) => {
-    const gibibytes = (Number(textOf(`${root}/${names[0]}/size`)) * 512) / 2 ** 30;
-    return `    "${identity}"  ${gibibytes.toFixed(1)} GiB  ${names.join(', ')}`;
-  });
+  const lines = [...disks].map(
+    ([identity, names]) =>
+      `    "${identity}"  ${sizeText(bytesOf(names, root))}  ${names.join(', ')}`,
+  );
   return ['this machine has these disks:', ...lines].join('\n');
 }
 

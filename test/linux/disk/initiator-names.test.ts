@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { knownDisks } from '../../../src/linux/disk/block-device.ts';
+import { knownDisks, listDisks } from '../../../src/linux/disk/block-device.ts';
 import { initiatorNames } from '../../../src/linux/disk/initiator-names.ts';
 
 function sysfs(files: Readonly<Record<string, string>>): string {
@@ -32,7 +32,10 @@ it('a hidden path of a namespace is no disk', async () => {
   const root = sysfs({
     'nvme1c1n1/wwid': 'eui.1',
     'nvme1c1n1/hidden': '1',
+    'nvme1c2n1/hidden': '1',
+    'nvme1n1/size': '16',
     'nvme1n1/wwid': 'eui.1',
   });
   expect([...(await knownDisks(root))]).toEqual([['eui.1', ['nvme1n1']]]);
+  expect(await listDisks(root)).toMatchObject([{ bytes: 8_192, devices: ['nvme1n1'], paths: 2 }]);
 });

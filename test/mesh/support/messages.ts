@@ -171,6 +171,7 @@ export function everyCommand(): readonly Command[] {
     { kind: 'advance-timeouts', expectedRevision: 2 },
     { kind: 'returned', node: 'b', silentMs: 420 },
     { kind: 'set-witness', address: 'disk:naa.6001', by: 'operator' },
+    { kind: 'inherit-initiators', node: 'b', by: 'root' },
     { kind: 'set-initiators', node: 'b', initiators: ['iqn.2026-01.example:b'] },
     { kind: 'reboot', node: 'b', step: 'draining', bootId: 'first', detail: '' },
     {
@@ -230,6 +231,8 @@ export function everyControlMessage(pair: Pair): readonly ControlMessage[] {
     },
     ...everyCommand().map((command) => ({ ...asked, kind: 'propose' as const, command })),
     { ...asked, kind: 'propose-refused', code: 'NOT_LEADER', detail: 'node1 does not lead' },
+    { ...asked, kind: 'question', question: { kind: 'disks' } },
+    { ...asked, kind: 'question-reply', reply: { kind: 'disks', disks: [] } },
     { ...asked, kind: 'read' },
     { ...asked, kind: 'unwatch-pulse' },
     { ...asked, kind: 'pulse-unwatched', wasReported: true },

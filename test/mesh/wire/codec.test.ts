@@ -51,6 +51,8 @@ const CONTROL_KINDS: Readonly<Record<ControlMessage['kind'], true>> = {
   'dark-poll-reply': true,
   propose: true,
   'propose-refused': true,
+  question: true,
+  'question-reply': true,
   read: true,
   'read-reply': true,
 };
@@ -82,6 +84,7 @@ const COMMAND_KINDS: Readonly<Record<Command['kind'], true>> = {
   'set-timeouts': true,
   'advance-timeouts': true,
   returned: true,
+  'inherit-initiators': true,
   'set-initiators': true,
   'set-interconnect': true,
   'set-capacity': true,

@@ -1,0 +1,31 @@
+/** Answers an operator's question from this machine's disks, log files and journal. */
+import { join } from 'node:path';
+import { resolveParameters } from '../../cluster/parameters.ts';
+import { groupOf } from '../../cluster/queries.ts';
+import { listDisks } from '../../linux/disk/block-device.ts';
+import { readJournal, readLog } from '../../linux/process/read-output.ts';
+import { MOST_DISKS, type Question, type Reply } from '../../mesh/question.ts';
+import { homeOf } from '../../resources/programs/process-home.ts';
+import type { NodeContext } from '../context.ts';
+
+export async function inspect(
+  { config, replica }: NodeContext,
+  logDirectory: string,
+  question: Question,
+): Promise<Reply> {
+  if (question.kind === 'disks')
+    return { kind: 'disks', disks: (await listDisks()).slice(0, MOST_DISKS) };
+  const { group, resource: name, cursor } = question;
+  // Only committed names become a path.
+  const resource = groupOf(replica.state, group)?.definition.resources.find(
+    (one) => one.name === name,
+  );
+  if (resource === undefined)
+    return { kind: 'failed', detail: `it knows no resource ${name} of ${group}` };
+  if (resource.type === 'systemd') {
+    const { unit } = resolveParameters(resource, config.node).parameters;
+    return { kind: 'output', ...(await readJournal(String(unit), cursor)) };
+  }
+  const path = join(logDirectory, homeOf({ ...config, group, name }).log);
+  return { kind: 'output', ...(await readLog(path, cursor)) };
+}

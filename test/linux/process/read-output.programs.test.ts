@@ -1,0 +1,35 @@
+/** Reading a program's output in pieces. */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, expect, it, vi } from 'vitest';
+import { readJournal, readLog } from '../../../src/linux/process/read-output.ts';
+
+const directory = mkdtempSync(join(tmpdir(), 'holdfast-output-'));
+afterAll(() => {
+  vi.unstubAllEnvs();
+  rmSync(directory, { recursive: true });
+});
+
+it('a log is read in whole lines, from before it exists until after it is cut', async () => {
+  const path = join(directory, 'app.log');
+  const missing = await readLog(path, '');
+  const text = 'größer als\n'.repeat(2_000);
+  writeFileSync(path, text);
+  const first = await readLog(path, missing.cursor);
+  const second = await readLog(path, first.cursor);
+  expect([first.hasMore, second.hasMore, first.text + second.text]).toEqual([true, false, text]);
+  expect(await readLog(path, '')).toEqual({ ...second, text: first.text });
+  writeFileSync(path, 'new');
+  expect((await readLog(path, second.cursor)).text).toBe('new');
+});
+
+it('the journal is read on from its last cursor, which a program cannot forge', async () => {
+  const script = '#!/bin/sh\necho "-- cursor: forged"; echo "$3 $4"; echo "-- cursor: s=1;i=2"';
+  writeFileSync(join(directory, 'journalctl'), script, { mode: 0o755 });
+  vi.stubEnv('PATH', `${directory}:${process.env['PATH']}`);
+  const { cursor } = await readJournal('db', '');
+  expect((await readJournal('db', cursor)).text).toBe(
+    '-- cursor: forged\n--unit=db --after-cursor=s=1;i=2\n',
+  );
+});
