@@ -113,7 +113,7 @@ async function measure(cluster: EmbeddedCluster, groups: number): Promise<object
   const file = join(cluster.directory, 'groups.yaml');
   const more = Array.from({ length: groups - 1 }, (_, i) => ({ name: `group${i}`, resources: [] }));
   writeFileSync(file, stringify({ groups: more }));
-  await phase('apply', () => dataFrom(cluster, someNode(), 'apply', '-f', file));
+  await phase('apply', () => dataFrom(cluster, someNode(), 'apply', '-f', file, '--no-wait'));
   await phase('idle', () => pause(phaseMs));
   const leader = status.leader ?? '';
   await phase('one move a second', async () => {

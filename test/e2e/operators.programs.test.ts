@@ -70,6 +70,12 @@ test('every answer of a real daemon is as the interface describes it', async () 
   expect(seen.length).toBeGreaterThan(8);
 });
 
+test('another node shows the output on the owner, and each node answers for its disks', async () => {
+  appendFileSync(join(cluster.config.dataOf(owner), 'output', GROUP, 'server.log'), 'last words\n');
+  expect((await on(bystander, 'logs', GROUP)).stdout).toContain(`${owner} server | last words\n`);
+  expect(await dataFrom(cluster, bystander, 'disk', 'list')).toMatchObject({ unanswered: [] });
+});
+
 test('Prometheus reads who leads, that there is a majority, and the lease of the owner', async () => {
   const { text } = await ask(cluster.config.socketOf(owner), 'GET', '/metrics');
   expect(text).toMatch(/^holdfast_quorate 1$/m);
@@ -232,7 +238,7 @@ describe('groups as they are to be', () => {
       '    capacity: no bound → memory 8',
       `~ group ${GROUP}`,
       '    budgets.total: (not set) → 90s',
-      'done; `holdfast status` shows which groups are served',
+      `${GROUP} is served on ${before.owner}`,
       '',
     ]);
     expect(await calmOf(cluster)).toEqual(before);
@@ -257,7 +263,7 @@ describe('groups as they are to be', () => {
     const { status, stdout } = await on(bystander, 'apply', '-f', file, '--yes');
     expect({ status, last: stdout.trimEnd().split('\n').at(-1) }).toEqual({
       status: EXIT.ok,
-      last: 'done; the cluster now restarts the running groups that changed, one after the other',
+      last: `${GROUP} is served on ${was}`,
     });
     expect((await cluster.served({ after: epoch })).node).toBe(was);
     await calmOf(cluster);

@@ -1,5 +1,5 @@
 /** The port `Daemon`, and all types of the operator interface. Importing this file loads no code. */
-import type { Mode } from '../../cluster/command.ts';
+import type { CommandOf, Mode } from '../../cluster/command.ts';
 import type { HistoryEntry } from '../../cluster/state.ts';
 import type { GroupId } from '../../lib/ids.ts';
 import type { ClusterSnapshot } from '../what-if/what-if.ts';
@@ -27,6 +27,11 @@ export type Daemon = {
   disarm(request: requests.DisarmRequest, by: string): Answered<null>;
   arm(request: requests.ArmRequest, by: string): Answered<null>;
   reboot(node: string, by: string): Answered<null>;
+  cancelReboot(node: string, by: string): Answered<null>;
+  cleanup(subject: CommandOf<'forget-failures'>['subject'], by: string): Answered<null>;
+  inherit(node: string, by: string): Answered<null>;
+  disks(): Answered<readonly answers.NodeDisks[]>;
+  output(request: requests.OutputRequest): Answered<answers.OutputPiece>;
   setRole(request: requests.RoleRequest, by: string): Answered<answers.RoleAnswer>;
   setWitness(address: string | null, by: string): Answered<null>;
   invite(request: requests.InviteRequest, by: string): Answered<answers.InviteAnswer>;

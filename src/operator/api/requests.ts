@@ -10,6 +10,7 @@ import {
 import { volumeDefinitionSchema } from '../../cluster/definition.ts';
 import { timeoutsSchema } from '../../cluster/timing.ts';
 import type { Wanted } from '../../cluster/wanted.ts';
+import { cursorSchema } from '../../mesh/question.ts';
 
 const HOUR_MS = 3_600_000;
 /** An invitation or a location preference that lasts longer than a week would be forgotten. */
@@ -39,6 +40,13 @@ export const moveBody = z.strictObject({
     .describe('how long the group prefers that node; 0: no preference'),
 });
 export type MoveRequest = z.infer<typeof moveBody> & { readonly group: string };
+
+export const outputBody = z.strictObject({
+  node: name,
+  resource: name,
+  cursor: cursorSchema.default('').describe('from the previous answer; empty: the newest output'),
+});
+export type OutputRequest = z.infer<typeof outputBody> & { readonly group: string };
 
 export const roleBody = z.strictObject({
   role: roleSchema,

@@ -17,6 +17,7 @@ import * as state from '../../cluster/state.ts';
 import { timeoutsSchema } from '../../cluster/timing.ts';
 import { PHASES } from '../../lib/phases.ts';
 import { counter, epoch, fields, name, table } from '../../lib/schema.ts';
+import { diskSchema, outputFields } from '../../mesh/question.ts';
 import { LOG_PROBLEMS } from '../../raft/log-store.ts';
 
 const text = z.string();
@@ -106,6 +107,7 @@ const groupStatus = fields({
   disarmed: state.disarmedSchema.optional().describe('set by `holdfast disarm`'),
   extension: state.extensionSchema.optional().describe('a long lease, which rules out a failover'),
   stalled: z.enum(['storage', 'gateway', 'link']).optional().describe('what its owner waits for'),
+  pending: z.boolean().optional().describe('a new definition waits until the group has stopped'),
   pinned: z.boolean().optional().describe('`only` or `never` allows no node but the owner'),
   volumes: list(name).optional().describe('the volumes that it uses'),
   upTo: fields({ resource: name, isUp: z.boolean() })
@@ -244,6 +246,16 @@ const explanation = fields({
 });
 export type Explanation = z.infer<typeof explanation>;
 
+const nodeDisks = fields({
+  node: name,
+  disks: list(diskSchema),
+  problem: text.nullable().describe('a code: why the disks of this node are unknown'),
+});
+export type NodeDisks = z.infer<typeof nodeDisks>;
+
+const outputPiece = fields(outputFields);
+export type OutputPiece = z.infer<typeof outputPiece>;
+
 const moveAnswer = fields({ group: name, from: name.nullable(), to: name.nullable() });
 export type MoveAnswer = z.infer<typeof moveAnswer>;
 
@@ -303,6 +315,8 @@ export const SCHEMAS = {
   HistoryEntry: state.historyEntrySchema,
   LatencyStatus: latencyStatus,
   Explanation: explanation,
+  NodeDisks: nodeDisks,
+  OutputPiece: outputPiece,
   MoveAnswer: moveAnswer,
   RoleAnswer: roleAnswer,
   InvitationStatus: state.invitationSchema,

@@ -1,33 +1,37 @@
-/** The commands that change something: move, unmove, leave, promote, demote, disarm, arm, and modes. */
+/** The commands that change something: move, unmove, cleanup, inherit, disarm, arm, roles and modes. */
 
 import type { MemberRole, Mode } from '../../cluster/command.ts';
 import { policyOf } from '../../cluster/policy.ts';
 import { groupOf } from '../../cluster/queries.ts';
 import { durationText } from '../../lib/duration.ts';
 import { HoldfastError } from '../../lib/error.ts';
-import type {
-  ClusterStatus,
-  GroupStatus,
-  ModeSubject,
-  MoveAnswer,
-  RoleAnswer,
-} from '../api/operator.ts';
+import type { GroupStatus, ModeSubject, MoveAnswer, RoleAnswer } from '../api/operator.ts';
 import type { ClusterSnapshot } from '../what-if/what-if.ts';
+import { awaitResult, STEADY_MS, type WaitOptions } from './await-result.ts';
 import { type CommandContext, printResult } from './command.ts';
 import type { ExitCode } from './exit-codes.ts';
-import { waitFor } from './wait-for.ts';
+import {
+  allSettles,
+  type Goal,
+  groupMoves,
+  groupsSettle,
+  nodeEmpties,
+  nodeReturns,
+} from './goals.ts';
 
 export async function move(
   context: CommandContext,
   group: string,
   node: string | undefined,
-  { for: locationPreferenceMs }: { readonly for: number },
+  { for: locationPreferenceMs, ...options }: WaitOptions & { readonly for: number },
 ): Promise<ExitCode> {
   const path = `/v1/groups/${encodeURIComponent(group)}/move`;
   const answer = await context.client.post<MoveAnswer>(path, { to: node, locationPreferenceMs });
-  const source = answer.data.from === null ? '' : ` from ${answer.data.from}`;
-  const target = answer.data.to ?? 'another node';
-  const lines = [`${group} moves${source} to ${target}; \`holdfast watch\` shows the progress`];
+  const { from, to } = answer.data;
+  const source = from === null ? '' : ` from ${from}`;
+  const lines = options.wait
+    ? [...(await awaitResult(context, options, groupMoves(group, from, to), 0))]
+    : [`${group} moves${source} to ${to ?? 'another node'}; \`holdfast watch\` shows the progress`];
   if (locationPreferenceMs > 0) {
     const time = durationText(locationPreferenceMs);
     lines.push(`${group} prefers that node for ${time}; \`holdfast unmove ${group}\` ends that`);
@@ -74,75 +78,29 @@ export async function arm(
   ]);
 }
 
-/**
- * Returns the pinned groups, which stay.
- *
- * @throws {HoldfastError} REQUEST_TIMED_OUT with the groups that the node still owns
- */
-async function waitUntilEmpty(context: CommandContext, node: string, limitMs: number) {
-  let left: readonly GroupStatus[] = [];
-  const isEmpty = async (): Promise<readonly GroupStatus[] | null> => {
-    const answer = await context.client.get<readonly GroupStatus[]>('/v1/groups');
-    left = answer.data.filter(({ owner }) => owner === node);
-    if (left.every(({ pinned, mode }) => pinned && mode !== 'standby')) return left;
-    context.progress(`${node} still owns ${left.map(inWords).join(', ')}`);
-    return null;
-  };
-  try {
-    return await waitFor(context, isEmpty, limitMs);
-  } catch (error) {
-    if (!(error instanceof HoldfastError) || error.code !== 'REQUEST_TIMED_OUT') throw error;
-    const facts = { node, limitMs, owns: left.map(inWords).join('; ') };
-    throw new HoldfastError('REQUEST_TIMED_OUT', facts, { cause: error });
-  }
-}
-
-/** Waits for the mounts of one node or one volume, and says what became of each. A pinned group keeps its node's. */
-async function waitUntilUnmounted(
+export async function cleanup(
   context: CommandContext,
-  only: { readonly node?: string; readonly volume?: string },
-  limitMs: number,
-): Promise<readonly string[]> {
-  const look = async () => {
-    const { volumes = [], groups } = (await context.client.get<ClusterStatus>('/v1/status')).data;
-    const kept = groups.flatMap((one) => (one.owner === only.node && one.volumes) || []);
-    const chosen = volumes.filter(({ volume }) => volume === (only.volume ?? volume));
-    for (const { volume, nodes } of chosen.filter((one) => !kept.includes(one.volume))) {
-      const left = nodes.filter(
-        ({ node, epoch }) => epoch !== null && node === (only.node ?? node),
-      );
-      if (left.length === 0) continue;
-      context.progress(`${volume} is still mounted on ${left.map(({ node }) => node).join(', ')}`);
-      return null;
-    }
-    return chosen.map(
-      ({ volume }) =>
-        `volume ${volume} ${kept.includes(volume) ? 'stays mounted' : 'is unmounted'} on ${only.node ?? 'all nodes'}`,
-    );
-  };
-  return (await look()) ?? (await waitFor(context, look, limitMs));
+  group: string | undefined,
+  { node, ...options }: WaitOptions & { readonly node?: string },
+): Promise<ExitCode> {
+  const name = group ?? node;
+  if (name === undefined || (group !== undefined && node !== undefined))
+    throw new HoldfastError('USAGE', { detail: 'name a GROUP, or --node NODE' });
+  const path = `/v1/${node === undefined ? 'groups' : 'members'}/${encodeURIComponent(name)}/cleanup`;
+  const answer = await context.client.post(path, {});
+  const results = await awaitResult(
+    context,
+    options,
+    groupsSettle((one) => one.group === group),
+  );
+  return printResult(context, answer, [`the failures of ${name} are forgotten`, ...results]);
 }
 
-/**
- * Returns the node on which the part of the group is up.
- *
- * @throws {HoldfastError} GIVEN_UP if no node can start that part; REQUEST_TIMED_OUT
- */
-function waitUntilUpTo(context: CommandContext, group: string, limitMs: number): Promise<string> {
-  const look = async (): Promise<string | null> => {
-    const { data } = await context.client.get<readonly GroupStatus[]>('/v1/groups');
-    const status = data.find((one) => one.group === group);
-    if (status === undefined) throw new HoldfastError('UNKNOWN_GROUP', { group });
-    if (status.upTo?.isUp) return status.owner;
-    if (status.why.startsWith('GIVEN_UP')) throw new HoldfastError('GIVEN_UP', { why: status.why });
-    context.progress(`waiting for ${inWords(status)}`);
-    return null;
-  };
-  return waitFor(context, look, limitMs);
-}
-
-function inWords({ group, why }: GroupStatus): string {
-  return why === '' ? group : `${group} (${why})`;
+export async function inherit(context: CommandContext, node: string): Promise<ExitCode> {
+  const answer = await context.client.post(`/v1/members/${encodeURIComponent(node)}/inherit`, {});
+  return printResult(context, answer, [
+    `${node} has inherited its initiator names; never start a removed machine with one of them`,
+  ]);
 }
 
 const ROLE_WORDS: Readonly<Record<MemberRole, string>> = {
@@ -165,14 +123,12 @@ export async function setRole(
   return printResult(context, answer, [line]);
 }
 
-type ModeOptions = {
+type ModeOptions = WaitOptions & {
   group?: string;
   volume?: string;
   resource?: string;
   upTo?: string;
   cluster?: boolean;
-  wait?: boolean;
-  timeout?: number;
 };
 
 export async function setMode(
@@ -181,40 +137,54 @@ export async function setMode(
   node: string | undefined,
   options: ModeOptions,
 ): Promise<ExitCode> {
-  const { group, volume, resource, upTo, timeout = 0 } = options;
-  const wait = mode === 'standby' && options.wait === true;
-  const answer = await context.client.post('/v1/mode', { subject: subjectOf(node, options), mode });
-  if (group !== undefined && upTo !== undefined) {
-    const owner = options.wait === true ? await waitUntilUpTo(context, group, timeout) : null;
-    const reach = owner === null ? `comes up to ${upTo}` : `is up to ${upTo} on ${owner}`;
+  const { group, volume, resource, upTo } = options;
+  const subject = subjectOf(node, options);
+  // Plain maintenance starts and stops nothing.
+  const waits = options.wait && (mode !== 'maintenance' || upTo !== undefined);
+  const goal = waits ? await goalOf(context, subject, mode) : null;
+  const answer = await context.client.post('/v1/mode', { subject, mode });
+  const steadyMs = mode === 'online' ? STEADY_MS : 0;
+  const results = goal === null ? [] : await awaitResult(context, options, goal, steadyMs);
+  if (upTo !== undefined) {
     return printResult(context, answer, [
-      `${group} is in maintenance, and ${reach}; it is not served`,
+      `${group} is in maintenance, and is not served`,
+      ...results,
       'if its owner is lost, another node brings up the same part',
       `\`holdfast online --group ${group}\` stops this part, and starts the whole group`,
     ]);
   }
-  if (volume !== undefined && wait) {
-    await waitUntilUnmounted(context, { volume }, timeout);
-    return printResult(context, answer, [
-      `${volume} is in standby: it is unmounted, and its groups are stopped`,
-      `\`holdfast online --volume ${volume}\` brings them back`,
-    ]);
-  }
-  if (node !== undefined && wait) {
-    const stays = (await waitUntilEmpty(context, node, timeout)).map(
-      ({ group: name }) =>
-        `${name} stays, because it may run only there; \`holdfast standby --group ${name}\` stops it`,
-    );
-    const mounts = await waitUntilUnmounted(context, { node }, timeout);
-    const empty = stays.length === 0 ? ' and owns no group' : '';
-    const line = `${node} is in standby${empty}; \`holdfast online ${node}\` brings it back`;
-    return printResult(context, answer, [line, ...stays, ...mounts]);
-  }
   const part = resource === undefined ? '' : `${resource} of `;
   const name = part + (node ?? group ?? volume ?? `cluster ${answer.clusterId}`);
-  const more = mode === 'maintenance' ? maintenanceWarning(options, name) : [];
-  const state = mode === 'online' ? mode : `in ${mode}`;
-  return printResult(context, answer, [`${name} is ${state}`, ...more]);
+  const again = node ?? `--${subject.kind} ${group ?? volume ?? ''}`.trim();
+  const lines = {
+    online: [`${name} is online`],
+    standby: [`${name} is in standby; \`holdfast online ${again}\` brings it back`],
+    maintenance: [`${name} is in maintenance`, ...maintenanceWarning(options, name)],
+  };
+  return printResult(context, answer, [...lines[mode], ...results]);
+}
+
+/** Call it before the order. Afterwards, the groups of a node may have moved already. */
+async function goalOf(context: CommandContext, subject: ModeSubject, mode: Mode): Promise<Goal> {
+  if (subject.kind === 'cluster') return allSettles();
+  if (subject.kind === 'volume') return allSettles(subject.volume);
+  if (subject.kind !== 'node') return groupsSettle(({ group }) => group === subject.group);
+  const { node } = subject;
+  const { data } = await context.client.get<readonly GroupStatus[]>('/v1/groups');
+  const names = (isChosen: (one: GroupStatus) => boolean) =>
+    data.filter(isChosen).map(({ group }) => group);
+  if (mode === 'standby')
+    return nodeEmpties(
+      node,
+      names(({ owner }) => owner === node),
+    );
+  const waitsForNode = ({ owner, mode, preflight }: GroupStatus) =>
+    owner === null &&
+    mode === 'online' &&
+    preflight.some(
+      (one) => one.node === node && (one.eligible || one.code === 'VOLUME_NOT_MOUNTED'),
+    );
+  return nodeReturns(node, names(waitsForNode));
 }
 
 /** @throws {HoldfastError} USAGE unless exactly one of node, group, volume and cluster is named */

@@ -8,12 +8,14 @@ import { HoldfastError } from '../../lib/error.ts';
 import { describeDisks, knownDisks } from '../../linux/disk/block-device.ts';
 import type { Answer, ApplyAnswer, MemberStatus } from '../api/operator.ts';
 import type { ClusterSnapshot } from '../what-if/what-if.ts';
+import { awaitResult, type WaitOptions } from './await-result.ts';
 import { type CommandContext, printResult } from './command.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
+import { groupsSettle } from './goals.ts';
 import { renderFaults } from './render-faults.ts';
 import { paint, type Terminal } from './terminal.ts';
 
-export type ApplyOptions = {
+export type ApplyOptions = WaitOptions & {
   readonly file?: string;
   readonly rollback?: string;
   readonly revision?: number;
@@ -24,18 +26,19 @@ export type ApplyOptions = {
 };
 
 export async function apply(context: CommandContext, options: ApplyOptions): Promise<ExitCode> {
-  const { file, rollback, revision, cutOff, prune = false, yes = false, dryRun = false } = options;
+  const { file, rollback, revision, cutOff, prune = false } = options;
   if ((file === undefined) === (rollback === undefined)) {
     throw new HoldfastError('USAGE', { detail: 'name a file with -f, or a group with --rollback' });
   }
   if (rollback !== undefined) {
     const path = `/v1/groups/${encodeURIComponent(rollback)}/rollback`;
-    return await make(context, path, { revision: revision ?? null }, { yes, dryRun });
+    return await make(context, path, { revision: revision ?? null }, [rollback], options);
   }
   const wanted = await read(context, file ?? '');
   if (wanted === null) return EXIT.configuration;
   await warnOfMissingDisks(context, wanted);
-  return await make(context, '/v1/apply', { ...wanted, prune, cutOff }, { yes, dryRun });
+  const groups = wanted.groups.map(({ group }) => group);
+  return await make(context, '/v1/apply', { ...wanted, prune, cutOff }, groups, options);
 }
 
 async function read(context: CommandContext, file: string): Promise<WantedGroups | null> {
@@ -74,29 +77,29 @@ async function warnOfMissingDisks(context: CommandContext, { groups, volumes = [
   if (lines.length > 0) context.progress([...lines, describeDisks(disks)].join('\n'));
 }
 
-/** Asks twice: first as a dry run, to print the changes, and then to make them. */
+/** Asks twice: first as a dry run, to print the changes, and then to make them. Then waits for `groups`. */
 async function make(
   context: CommandContext,
   path: string,
   body: object,
-  { yes, dryRun }: { readonly yes: boolean; readonly dryRun: boolean },
+  groups: readonly string[],
+  { yes = false, dryRun = false, ...options }: ApplyOptions,
 ): Promise<ExitCode> {
   const asked = await context.client.post<ApplyAnswer>(path, { ...body, dryRun: true });
   const { changes } = asked.data;
   const { terminal } = context;
   if (!context.json) context.print(renderChanges(terminal, asked));
-  if (dryRun || changes.length === 0) {
-    if (context.json) context.printJson(asked);
-    return EXIT.ok;
+  if (dryRun) return printResult(context, asked, []);
+  const goal = groupsSettle(({ group }) => groups.includes(group));
+  if (changes.length === 0) {
+    // A file that has failed must not succeed only because it is applied again.
+    await awaitResult(context, options, goal);
+    return printResult(context, asked, []);
   }
   const answer = await context.client.post<ApplyAnswer>(path, { ...body, yes });
-  const later = answer.data.changes.some(
-    ({ subject, interrupts, what }) => subject === 'group' && interrupts && what === 'change',
-  );
-  const line = later
-    ? 'done; the cluster now restarts the running groups that changed, one after the other'
-    : 'done; `holdfast status` shows which groups are served';
-  return printResult(context, answer, [line]);
+  const results = await awaitResult(context, options, goal);
+  const accepted = 'accepted; `holdfast status` shows the result';
+  return printResult(context, answer, results.length > 0 ? results : [accepted]);
 }
 
 function renderChanges(

@@ -1,6 +1,7 @@
 /** The context that every command gets. A command returns its exit status, and does not end the process itself. */
 
 import { HoldfastError } from '../../lib/error.ts';
+import { monotonicClock } from '../../linux/clock.ts';
 import type { Answer } from '../api/operator.ts';
 import { Client, DEFAULT_SOCKET } from './client.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
@@ -9,6 +10,14 @@ import { harmless, type Lines, paint, type Terminal, terminalOf, wrapped } from 
 type GlobalOptions = { socket?: string; json?: boolean; because?: string; color?: boolean };
 
 export type CommandContext = ReturnType<typeof contextOf>;
+
+type Action = (context: CommandContext, ...args: never[]) => Promise<ExitCode>;
+/** `first` are passed before the arguments from the command line. */
+export type Act = <Name extends string>(
+  load: () => Promise<Record<NoInfer<Name>, Action>>,
+  name: Name,
+  ...first: unknown[]
+) => (...args: unknown[]) => Promise<void>;
 
 export function contextOf({ socket, json = false, because, color }: GlobalOptions) {
   const { env, stdout, stderr } = process;
@@ -19,6 +28,7 @@ export function contextOf({ socket, json = false, because, color }: GlobalOption
     socket,
     terminal: terminalOf(stdout, color === false ? { ...env, NO_COLOR: '1' } : env),
     client: new Client(socket ?? env['HOLDFAST_SOCKET'] ?? DEFAULT_SOCKET, because),
+    clock: monotonicClock,
     print: (lines: Lines): void =>
       void stdout.write(lines.map((line) => `${harmless(line)}\n`).join('')),
     printJson: (value: unknown): void => void stdout.write(`${JSON.stringify(value)}\n`),

@@ -12,7 +12,7 @@ import { waitFor } from './wait-for.ts';
 
 type DrillOptions = { readonly within?: number; readonly back?: boolean; readonly timeout: number };
 
-/** @throws HoldfastError BUDGET_EXCEEDED, or REQUEST_TIMED_OUT when it is not served in time. */
+/** @throws HoldfastError BUDGET_EXCEEDED, or WAIT_TIMED_OUT when it is not served in time. */
 export async function drill(
   context: CommandContext,
   group: string,

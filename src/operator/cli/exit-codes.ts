@@ -68,6 +68,8 @@ const CODES: Partial<Readonly<Record<ProblemCode, ExitCode>>> = {
   TOO_MANY_UNCOMMITTED: EXIT.tryAgain,
   TOO_MANY_WATCHERS: EXIT.tryAgain,
   REQUEST_TIMED_OUT: EXIT.tryAgain,
+  WAIT_TIMED_OUT: EXIT.tryAgain,
+  NODE_UNANSWERED: EXIT.tryAgain,
   JOIN_UNREACHABLE: EXIT.tryAgain,
   VERIFICATION_ENDED: EXIT.tryAgain,
   WITNESS_UNREACHABLE: EXIT.tryAgain,

@@ -34,7 +34,8 @@ observation of this node. If a group is not served, the remedies follow.
   interconnects: [lan-a, lan-c]    the whole list; a new one needs an address of each member
   addresses: {node2: {lan-a: "10.1.0.22:7400"}}
 
-Give a machine its new address first, and take the old one away afterwards.`,
+Give a machine its new address first, and take the old one away afterwards.
+The command waits until the groups of the file are served. If one fails, its definition stays.`,
   show: `Leaves out timeouts and policy that have their default values. To change a group:
 
   holdfast show db > db.yaml && editor db.yaml && holdfast apply -f db.yaml`,
@@ -70,15 +71,26 @@ and the reason from --because.
   "volume VOLUME stops"                     "NODE loses volume VOLUME"`,
   move: `Clients are interrupted during the move. If you name no node, the cluster chooses one.
 The cluster refuses the move if no node can take the group.
+The command waits until the group is served there, and fails if it ends up elsewhere.
 
   holdfast move ledger node2 --because 'new firmware on node1'`,
   standby: `A node in standby hands its groups over and takes no new ones. A group in standby is stopped.
-The command waits until the node owns no group. \`holdfast online\` brings it back.
+The command waits until other nodes serve its groups. \`holdfast online\` brings it back.
 A group that may run on no other node stays, and the command names it.
 The node also unmounts its volumes. A volume in standby stops its groups, and is unmounted.
 
   holdfast standby node1 --because 'new memory'
   holdfast standby --group ledger`,
+  online: `Ends a standby or a maintenance, and waits until the groups are served.
+Earlier failures still count: \`holdfast cleanup\` forgets them.`,
+  inherit: `The storage cannot tell two machines with one initiator name apart, so neither can fence the other.
+Use this only if the removed machine can never run again, or if it is this same machine.`,
+  logs: `Only admins may read the output, because a program may print a password.
+After a failover, the cause is on the former owner:
+
+  holdfast logs db --node node1`,
+  'disk list': `USED BY knows only this cluster: a disk with "-" may still hold data, or the system.
+"?" means unknown: no daemon runs, you are no admin, or a definition names no identity.`,
   maintenance: `Holdfast does not monitor, stop or move the groups, even if they fail. A resource that you stop by
 hand stays down. \`holdfast online\` ends this.
 
@@ -100,7 +112,7 @@ answer one address. The disk is safe in both cases. With --force you also vouch 
 that a power-fence could not switch off. With --group you vouch only for that group's machine,
 and the other nodes stay disarmed.`,
   reboot: `One node reboots at a time, and only if the others keep a majority. If a node does not come back,
-the others wait. The reboot goes on when you end this command; \`holdfast online NODE\` cancels it.
+the others wait. The reboot goes on when you end this command; --cancel ends it.
 All nodes may run this line in the same minute of the night:
 
   test ! -e /run/reboot-required || holdfast reboot NODE --no-wait`,
@@ -121,7 +133,7 @@ On a terminal it also asks for missing addresses.
 
 With --replace, the old member leaves first. If this machine was that member, stop its daemon:
 the command then sets the old key and log aside, and keeps the settings of the old file.
-A machine with a former member's initiator name gets no disk before \`holdfast online NODE\`.
+A machine with a former member's initiator name gets no disk before \`holdfast inherit NODE\`.
 
   holdfast join --start --address lan-a=10.1.0.4:7400 --address lan-b=10.2.0.4:7400
   ssh node1 holdfast invite --node node4 | holdfast join --start --address …`,

@@ -1,5 +1,5 @@
-/** Parsers for the values of options. */
-import { InvalidArgumentError, Option } from 'commander';
+/** Parsers for the values of options, and options that several commands share. */
+import { type Command, InvalidArgumentError, Option } from 'commander';
 import { readDuration } from '../../lib/duration.ts';
 
 export const collect = (one: string, before: readonly string[] = []) => [...before, one];
@@ -21,4 +21,11 @@ export function duration(text: string): number {
   const ms = readDuration(text);
   if (ms !== null) return ms;
   throw new InvalidArgumentError('expected a duration such as 200ms, 2s, 1min or 8h');
+}
+
+/** Adds the options of `await-result.ts`. */
+export function waiting(command: Command): Command {
+  return command
+    .option('--no-wait', 'return as soon as the cluster has accepted the order')
+    .addOption(durationOption('--timeout', 'how long to wait', '5min'));
 }

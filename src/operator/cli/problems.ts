@@ -46,7 +46,7 @@ function renderProblem(terminal: Terminal, code: ProblemCode): readonly string[]
 }
 
 const LASTS =
-  'the node does not try the group again until it is redefined, set online, or served elsewhere';
+  'the node does not try the group again until it is redefined, cleaned up, or served elsewhere';
 
 const LASTING = CODES.filter(lasts)
   .map((code) => `\`${code}\``)

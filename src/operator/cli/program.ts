@@ -7,20 +7,13 @@
 
 import { Command, Option } from 'commander';
 import { WITNESS_OPTIONS } from '../../daemon/witness/network/argv.ts';
-import { type CommandContext, contextOf } from './command.ts';
+import { type Act, contextOf } from './command.ts';
 import type { ExitCode } from './exit-codes.ts';
 import { addLongHelp } from './help.ts';
 import type { LoadDaemon } from './local.ts';
-import { collect, count, duration, durationOption, integer } from './option-values.ts';
+import { collect, count, duration, durationOption, integer, waiting } from './option-values.ts';
+import { addModes } from './program-modes.ts';
 import { SERVICE_FILE, USUAL_DIRECTORY } from './systemd-unit.ts';
-
-type Action = (context: CommandContext, ...args: never[]) => Promise<ExitCode>;
-/** `first` are passed before the arguments from the command line. */
-type Act = <Name extends string>(
-  load: () => Promise<Record<NoInfer<Name>, Action>>,
-  name: Name,
-  ...first: unknown[]
-) => (...args: unknown[]) => Promise<void>;
 
 const questions = () => import('./ask.ts');
 const orders = () => import('./act.ts');
@@ -67,7 +60,10 @@ export function createProgram(
   );
   addRecovery(program.commandsGroup('Prepare for a disaster, and recover:'), act);
   addLocal(program.commandsGroup('Work on this machine:'), act, daemon);
-  addDisk(program.command('disk').description('test, release or format an unused disk'), act);
+  addDisk(
+    program.command('disk').description('list the disks; test, release or format an unused one'),
+    act,
+  );
   addHelp(program.commandsGroup('Get help:'), act);
   addLongHelp(program);
   return program;
@@ -91,6 +87,14 @@ function addQuestions(program: Command, act: Act): void {
     .command('why <subject>')
     .description('explain the state of a group, a volume or a node, or the `timeouts`')
     .action(act(questions, 'why'));
+  program
+    .command('logs <group>')
+    .description("show the output of a group's programs, from the node that ran it last")
+    .option('-f, --follow', 'keep printing, also after the group has moved')
+    .option('-n, --lines <count>', 'the newest lines of each resource, within 16 KiB', count, 50)
+    .option('--node <node>', 'the output on this node')
+    .option('--resource <resource>', 'only this resource')
+    .action(act(() => import('./logs.ts'), 'logs'));
   program
     .command('timeline [group-or-volume]')
     .description('draw the phases of the newest failovers as bar charts')
@@ -153,8 +157,7 @@ function addGroups(program: Command, act: Act): void {
     .command('show [group-or-volume]')
     .description('print one group or volume, or all, as YAML that `apply` takes')
     .action(act(() => import('./show.ts'), 'show'));
-  program
-    .command('apply')
+  waiting(program.command('apply'))
     .description('change groups, volumes, timeouts, interconnects or addresses from a file')
     .option('-f, --file <file>', 'a YAML file with the keys below')
     .option(
@@ -175,8 +178,7 @@ function addGroups(program: Command, act: Act): void {
     .option('--compare <file>', 'only compare the placement with this output of crm_simulate')
     .option('--count', 'only count what can be translated; takes many files')
     .action(act(() => import('./import.ts'), 'importCluster'));
-  program
-    .command('move <group> [node]')
+  waiting(program.command('move <group> [node]'))
     .description('stop a group cleanly and start it on another node')
     .addOption(durationOption('--for', 'how long it prefers that node; 0s: not at all', '8h'))
     .action(act(orders, 'move'));
@@ -184,6 +186,10 @@ function addGroups(program: Command, act: Act): void {
     .command('unmove <group>')
     .description('clear the location preference that a move has set')
     .action(act(orders, 'unmove'));
+  waiting(program.command('cleanup [group]'))
+    .description('forget the failures of a group, so that each node may try it again')
+    .option('--node <node>', 'instead, forget how often this node has died')
+    .action(act(orders, 'cleanup'));
   program
     .command('drill <group> [node]')
     .description('move a group and check the time against its budgets')
@@ -216,47 +222,6 @@ function addRecipe(program: Command, act: Act): void {
     .option('--volume <path>', 'container: where it keeps its data', '/data')
     .option('-o, --output <file>', 'the file to write; - means stdout', 'groups.yaml')
     .action(act(() => import('./recipes/command.ts'), 'recipe'));
-}
-
-function addModes(program: Command, act: Act): void {
-  const mode = (name: string, description: string): Command =>
-    program
-      .command(`${name} [node]`)
-      .description(description)
-      .option('--group <group>', 'a group instead of a node')
-      .option('--cluster', 'the whole cluster')
-      .action(act(orders, 'setMode', name));
-  const resource = ['--resource <resource>', 'only this resource of the group'] as const;
-  const volume = ['--volume <volume>', 'a volume instead of a node'] as const;
-  mode('standby', 'take a node out: move its groups away; or stop a group or volume')
-    .option(...volume)
-    .option('--no-wait', 'do not wait until groups and volumes are down')
-    .addOption(durationOption('--timeout', 'how long to wait', '5min'));
-  program
-    .command('reboot <node>')
-    .description('move the groups away, reboot the node and bring it back')
-    .option('--no-wait', 'only queue the reboot')
-    .addOption(durationOption('--timeout', 'how long to wait', '30min'))
-    .action(act(() => import('./reboot.ts'), 'reboot'));
-  mode('online', 'bring a node, group or volume back, and forget past failures')
-    .option(...volume)
-    .option(...resource);
-  mode('maintenance', 'keep groups running, but do not monitor or move them')
-    .option(...resource)
-    .option('--up-to <resource>', 'run only this resource of the group, and what it needs')
-    .option('--no-wait', 'with --up-to: do not wait until the resource is up')
-    .addOption(durationOption('--timeout', 'how long to wait', '5min'));
-  program
-    .command('disarm')
-    .description('keep groups running while the nodes cannot hear each other; no failover')
-    .addOption(durationOption('--for', 'how long, from 10s to 12h', '30min'))
-    .action(act(orders, 'disarm'));
-  program
-    .command('arm')
-    .description('end a disarm early')
-    .option('--group <group>', 'with --force: vouch only for the machine that ran this group')
-    .option('--force', 'do not wait for a silent owner; its machine must be off')
-    .action(act(orders, 'arm'));
 }
 
 function addMembership(program: Command, act: Act): void {
@@ -301,6 +266,10 @@ function addMembership(program: Command, act: Act): void {
     // `join` itself refuses a token in the arguments, and says how to revoke it.
     .allowExcessArguments()
     .action(act(() => import('./join.ts'), 'join'));
+  program
+    .command('inherit <node>')
+    .description('let a node use the initiator name of a removed machine that is off for good')
+    .action(act(orders, 'inherit'));
   const roles = [
     ['leave', 'leaving', "move a member's groups away, then remove the member"],
     ['promote', 'voter', 'make a member a voter, once it has the whole log'],
@@ -420,6 +389,10 @@ function addLocal(program: Command, act: Act, daemon: LoadDaemon): void {
 
 function addDisk(disk: Command, act: Act): void {
   const powerLoss = 'test only a power loss: `begin` leaves a reservation, `end` checks it';
+  disk
+    .command('list')
+    .description('show the SCSI and NVMe disks of all nodes, and which group uses each')
+    .action(act(() => import('./disk-list.ts'), 'diskList'));
   disk
     .command('verify')
     .description('test whether a disk supports fencing; destroys no data')

@@ -8,16 +8,18 @@ import type { ClusterSnapshot } from '../what-if/what-if.ts';
 import { type CommandContext, printResult } from './command.ts';
 import { waitFor } from './wait-for.ts';
 
-/** @throws {HoldfastError} REBOOT_FAILED; REQUEST_TIMED_OUT, after which the reboot goes on */
+/** @throws {HoldfastError} REBOOT_FAILED; WAIT_TIMED_OUT, after which the reboot goes on */
 export async function reboot(
   context: CommandContext,
   node: string,
-  options: { wait: boolean; timeout: number },
+  options: { wait: boolean; timeout: number; cancel?: boolean },
 ) {
-  const answer = await context.client.post(`/v1/members/${encodeURIComponent(node)}/reboot`, {});
+  const order = options.cancel ? 'cancel-reboot' : 'reboot';
+  const answer = await context.client.post(`/v1/members/${encodeURIComponent(node)}/${order}`, {});
+  if (options.cancel) return printResult(context, answer, [`The reboot of ${node} is cancelled.`]);
   const asked = [
     `When it is its turn, ${node} hands its groups over, reboots and comes back.`,
-    `\`holdfast status\` shows the progress, and \`holdfast online ${node}\` cancels it.`,
+    `\`holdfast status\` shows the progress, and \`holdfast reboot ${node} --cancel\` cancels it.`,
   ];
   // On the node itself, this command would not live to see the end.
   if (!options.wait || answer.answeredBy === node) return printResult(context, answer, asked);

@@ -106,7 +106,7 @@ function renderPlan({ takenAt, state }: Backup, node: string, unread: readonly s
     '  but an old majority would serve the groups without a disk a second time.',
     '  A `power-fence` does not switch them off. Restore on one machine only.',
     '- A machine with the initiator name of an old one gets no disk. Give it a new',
-    '  name. If the old one can never run again, `holdfast online NODE` also helps.',
+    '  name. If the old one can never run again, `holdfast inherit NODE` also helps.',
     '- Single resources that were under maintenance are watched again.',
     '- Changes after the backup are lost. If a node survives, use `holdfast recover`.',
     ...renderUnread(unread),

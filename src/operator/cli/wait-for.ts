@@ -1,43 +1,30 @@
-/** Waits for a condition of the cluster. It checks after each event, instead of polling. */
+/** Waits for a condition of the cluster. It polls, because no event tells of a start's progress or of eligibility. */
+import { durationText } from '../../lib/duration.ts';
 import { HoldfastError } from '../../lib/error.ts';
-import { KeyedMutex } from '../../linux/keyed-mutex.ts';
 import type { CommandContext } from './command.ts';
 
+const PAUSE_MS = 200;
+/** The status of a large cluster is costly. So a pause is this many times as long as the question. */
+const PAUSE_FACTOR = 4;
+
 /**
- * `ask` returns null while the condition does not hold. Its calls never overlap.
- * @throws {HoldfastError} REQUEST_TIMED_OUT after `limitMs`, or the error of `ask`
+ * `ask` returns null while the condition does not hold. `facts` describes a timeout.
+ * @throws {HoldfastError} WAIT_TIMED_OUT after `limitMs`, or the error of `ask`
  */
 export async function waitFor<T>(
-  context: CommandContext,
+  { clock }: CommandContext,
   ask: () => Promise<T | null>,
   limitMs: number,
+  facts: () => object = () => ({}),
 ): Promise<T> {
-  const over = new AbortController();
-  const limit = setTimeout(() => over.abort(), limitMs);
-  let found: T | null = null;
-  let failed: unknown = null;
-  const mutex = new KeyedMutex();
-  const look = (): void => {
-    void mutex.run(ask, async () => {
-      if (found !== null || failed !== null || over.signal.aborted) return;
-      try {
-        found = await ask();
-      } catch (error) {
-        failed = error;
-      }
-      if (found !== null || failed !== null) over.abort();
-    });
-  };
-  try {
-    // The condition may hold before the first event.
-    look();
-    await context.client.watch(look, { signal: over.signal, after: null });
-    await mutex.run(ask, async () => {}); // the last question has its answer
-  } finally {
-    clearTimeout(limit);
-    over.abort();
+  const endMs = clock.now() + limitMs;
+  for (;;) {
+    const askedMs = clock.now();
+    const found = await ask();
+    if (found !== null) return found;
+    const now = clock.now();
+    if (now >= endMs)
+      throw new HoldfastError('WAIT_TIMED_OUT', { waited: durationText(limitMs), ...facts() });
+    await clock.after(Math.min(endMs - now, Math.max(PAUSE_MS, PAUSE_FACTOR * (now - askedMs))));
   }
-  if (failed !== null) throw failed;
-  if (found === null) throw new HoldfastError('REQUEST_TIMED_OUT', { limitMs });
-  return found;
 }

@@ -37,6 +37,7 @@ const STATUSES: Partial<Readonly<Record<ProblemCode, number>>> = {
   TOO_MANY_UNCOMMITTED: 503,
   TOO_MANY_WATCHERS: 503,
   REQUEST_TIMED_OUT: 504,
+  NODE_UNANSWERED: 504,
   INTERNAL: 500,
 };
 

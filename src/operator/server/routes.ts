@@ -215,6 +215,38 @@ export const ROUTES: readonly Route[] = [
     data: 'Nothing',
     run: (daemon, { name, by }) => daemon.reboot(name, by),
   }),
+  route('POST', '/v1/members/{node}/cancel-reboot', {
+    summary: 'Cancels a reboot, and gives the node its former mode',
+    data: 'Nothing',
+    run: (daemon, { name, by }) => daemon.cancelReboot(name, by),
+  }),
+  route('POST', '/v1/groups/{group}/cleanup', {
+    summary: 'Forgets the failures of a group, so that each node may try it again',
+    data: 'Nothing',
+    run: (daemon, { name, by }) => daemon.cleanup({ kind: 'group', group: name }, by),
+  }),
+  route('POST', '/v1/members/{node}/cleanup', {
+    summary: 'Forgets how often a node has died, which ends its quarantine',
+    data: 'Nothing',
+    run: (daemon, { name, by }) => daemon.cleanup({ kind: 'node', node: name }, by),
+  }),
+  route('POST', '/v1/members/{node}/inherit', {
+    summary: 'Vouches that no removed machine uses the initiator names of this node any more',
+    data: 'Nothing',
+    run: (daemon, { name, by }) => daemon.inherit(name, by),
+  }),
+  route('GET', '/v1/disks', {
+    summary: 'Asks each member for its SCSI and NVMe disks',
+    data: 'NodeDisks[]',
+    run: (daemon) => daemon.disks(),
+  }),
+  // A program may print a password. Only admins may POST.
+  route('POST', '/v1/groups/{group}/output', {
+    summary: "Reads a piece of a resource's output on any node",
+    data: 'OutputPiece',
+    body: requests.outputBody,
+    run: (daemon, { name, body }) => daemon.output({ group: name, ...body }),
+  }),
 ];
 
 async function partOfStatus(

@@ -30,6 +30,7 @@ import type { GroupId } from '../../lib/ids.ts';
 import type { ProblemCode } from '../../lib/problems.ts';
 import { Turns } from '../../linux/turns.ts';
 import { parseAddress } from '../../mesh/address.ts';
+import type { Question } from '../../mesh/question.ts';
 import { type JoinToken, oneTimeKey } from '../../mesh/wire/join-token.ts';
 import { overruns } from '../../planner/budget.ts';
 import { vouchedFor } from '../../planner/extension.ts';
@@ -196,6 +197,31 @@ export class OperatorView implements Daemon {
   readonly reboot: Daemon['reboot'] = (node, by) =>
     this.#order({ kind: 'reboot', node, step: 'queued', bootId: '', detail: `by ${by}` });
 
+  readonly cancelReboot: Daemon['cancelReboot'] = (node, by) =>
+    this.#order({ kind: 'reboot', node, step: 'cancelled', bootId: '', detail: `by ${by}` });
+
+  readonly cleanup: Daemon['cleanup'] = (subject, by) =>
+    this.#order({ kind: 'forget-failures', subject, throughEpoch: this.#state.lastEpoch, by });
+
+  readonly inherit: Daemon['inherit'] = (node, by) =>
+    this.#order({ kind: 'inherit-initiators', node, by });
+
+  readonly disks: Daemon['disks'] = async () => {
+    const all = this.#runtime.driver.members.all.map(({ node }) =>
+      this.#ask(node, { kind: 'disks' }).then(
+        ({ disks }) => ({ node, disks, problem: null }),
+        ({ code }: HoldfastError) => ({ node, disks: [], problem: code }),
+      ),
+    );
+    return this.#answer(await Promise.all(all));
+  };
+
+  readonly output: Daemon['output'] = async ({ node, ...place }) => {
+    if (memberOf(this.#state, node) === null) throw new HoldfastError('UNKNOWN_NODE', { node });
+    const { kind: _, ...piece } = await this.#ask(node, { kind: 'output', ...place });
+    return this.#answer(piece);
+  };
+
   readonly setRole: Daemon['setRole'] = async ({ node, role, force }, by) => {
     const isCurrent = await this.#runtime.confirmRead(READ_LIMIT_MS);
     if (!isCurrent) throw new HoldfastError('NO_QUORUM', { command: 'set-role' });
@@ -308,6 +334,15 @@ export class OperatorView implements Daemon {
     }
     const role = memberOf(this.#state, node)?.role === 'learner' ? 'learner' : asked;
     return { role, replaces: former.peerId };
+  }
+
+  /** Does not wait for a node that no member hears. */
+  async #ask<Q extends Question>(node: string, question: Q) {
+    const { driver, world, questions } = this.#runtime;
+    const seen = driver.detection.view(world.clock.now(), []).nodes[node];
+    if (seen?.state === 'dead' && !seen.heardByOthers)
+      throw new HoldfastError('NODE_UNANSWERED', { node, detail: 'it is not heard' });
+    return await questions.ask(node, question);
   }
 
   #view(): View {

@@ -279,6 +279,7 @@ function groupStatus(facts: GroupFacts, group: GroupState): GroupStatus {
     },
     failures: group.failures.map((one) => ({ ...one, hadServed: facts.epochs.get(one.epoch) })),
     locationPreference: group.locationPreference,
+    ...(group.pending && { pending: true }),
     ...(disarmed && { disarmed }),
     ...(extension && { extension }),
     ...(report?.stalled && { stalled: report.stalled }),

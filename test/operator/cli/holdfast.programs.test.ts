@@ -101,15 +101,15 @@ describe('a stale answer', () => {
 describe('a command', () => {
   it.each([
     [
-      ['move', 'ledger', 'node1'],
+      ['move', 'ledger', 'node1', '--no-wait'],
       ['move', { group: 'ledger', to: 'node1', locationPreferenceMs: 28_800_000 }],
     ],
     [
-      ['move', 'ledger'],
+      ['move', 'ledger', '--no-wait'],
       ['move', { group: 'ledger', to: null, locationPreferenceMs: 28_800_000 }],
     ],
     [
-      ['move', 'ledger', 'node1', '--for', '0s'],
+      ['move', 'ledger', 'node1', '--for', '0s', '--no-wait'],
       ['move', { group: 'ledger', to: 'node1', locationPreferenceMs: 0 }],
     ],
     [
@@ -159,7 +159,8 @@ describe('a command', () => {
   ])('%j reaches the daemon', async (args, asked) => {
     const { code, stderr } = await ask(...args);
     expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
-    expect(here.daemon.asked[0]?.slice(0, asked.length)).toEqual(asked);
+    const order = here.daemon.asked.find(([verb]) => verb !== 'status');
+    expect(order?.slice(0, asked.length)).toEqual(asked);
   });
 
   it.each([

@@ -229,7 +229,7 @@ describe('apply', () => {
     expect({ code, stdout }).toEqual({
       code: 0,
       stdout:
-        '+ group mail\n    new, with no resources\ndone; `holdfast status` shows which groups are served\n',
+        '+ group mail\n    new, with no resources\naccepted; `holdfast status` shows the result\n',
     });
     const dry = here.daemon.asked.flatMap(([verb, asked]) =>
       verb === 'apply' ? [(asked as { dryRun: boolean }).dryRun] : [],
@@ -284,11 +284,21 @@ it('unmove says where the group stays, and which preference is gone', async () =
   expect(here.daemon.asked.at(-1)?.slice(0, 2)).toEqual(['unmove', 'web']);
 });
 
+it.each([
+  ['cleanup ledger', 'cleanup', { kind: 'group', group: 'ledger' }],
+  ['cleanup --node node1', 'cleanup', { kind: 'node', node: 'node1' }],
+  ['inherit node1', 'inherit', 'node1'],
+  ['reboot node1 --cancel', 'cancelReboot', 'node1'],
+])('%s gives its own order', async (words, ...order) => {
+  expect((await ask(...words.split(' '))).code).toBe(0);
+  expect(here.daemon.asked[0]?.slice(0, 2)).toEqual(order);
+});
+
 describe('standby', () => {
   it('waits until the node owns nothing', async () => {
     const { code, stdout } = await ask('standby', 'node3');
     expect(code).toBe(0);
-    expect(stdout).toContain('node3 is in standby and owns no group; `holdfast online node3`');
+    expect(stdout).toContain('node3 is in standby; `holdfast online node3`');
   });
 
   it('does not wait for a pinned group, and names it', async () => {
@@ -306,12 +316,12 @@ describe('standby', () => {
     };
     const { code, stderr } = await ask('standby', 'node2', '--timeout', '500ms');
     expect(code).toBe(6);
-    expect(stderr).toContain('ledger (NO_ELIGIBLE_NODE: node3: in standby)');
-    expect(stderr.split('\n').filter((line) => line.startsWith('node2 still owns'))).toEqual([
-      'node2 still owns ledger (NO_ELIGIBLE_NODE: node3: in standby)',
+    expect(stderr).toMatch(/WAIT_TIMED_OUT.*NO_ELIGIBLE_NODE: node3: in standby/);
+    expect(stderr.split('\n').filter((line) => line.startsWith('ledger is still'))).toEqual([
+      'ledger is still on node2: NO_ELIGIBLE_NODE: node3: in standby',
     ]);
     const { stderr: silent } = await ask('--json', 'standby', 'node2', '--timeout', '500ms');
-    expect(silent).not.toContain('still owns');
+    expect(silent).not.toMatch(/^ledger is still/m);
   });
 });
 

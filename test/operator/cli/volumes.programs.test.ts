@@ -110,7 +110,7 @@ beforeEach(async () => {
   cluster.watched = (node, news) => void (node === 'node1' && daemon.publish(news));
   server = createOperatorServer({ daemon, socketPath: join(directory, 'socket') });
   await server.start();
-  expect(await apply(GROUP + VOLUME)).toContain(
+  expect(await apply(GROUP + VOLUME, '--no-wait')).toContain(
     '+ volume shared new, at /srv/shared on all nodes + group web',
   );
   await settled(3, 'node3');
@@ -201,10 +201,12 @@ it('standby returns when the volume is unmounted, and a failed join is no expuls
     'directory: /srv/shared → /srv/new',
   );
   expect(await ask('why', 'web')).toContain('online --volume');
-  await order('online', '--volume', 'shared');
+  expect(await order('online', '--volume', 'shared')).toContain(
+    'mounted on node1, node2 web is served on node2',
+  );
   await settled(2, 'node2');
   cluster.hanging.add('node3 join');
-  await order('online', 'node3');
+  await order('online', 'node3', '--no-wait');
   await until(() => shared()?.offers['node3']?.code === 'VOLUME_TIMEOUT');
   expect(await ask('status')).toContain('node3 cannot mount shared: VOLUME_TIMEOUT');
 });

@@ -94,10 +94,13 @@ afterEach(async () => {
 });
 
 const GETS: readonly Request[] = [
-  ...ROUTES.filter(({ method }) => method === 'GET').map(({ path }) => ({
-    method: 'GET' as const,
-    path: path.replace('{group}', 'g').replace('{node}', 'node1').replace('{volume}', 'shared'),
-  })),
+  // No other node can answer for its disks while the virtual clock stands still.
+  ...ROUTES.filter(({ method, path }) => method === 'GET' && path !== '/v1/disks').map(
+    ({ path }) => ({
+      method: 'GET' as const,
+      path: path.replace('{group}', 'g').replace('{node}', 'node1').replace('{volume}', 'shared'),
+    }),
+  ),
   { method: 'GET', path: '/metrics' },
   { method: 'GET', path: '/v1/openapi.json' },
   {
@@ -131,6 +134,16 @@ describe('the values of parameters', () => {
   it('are shown to an administrator, who needs them to define a group anew', async () => {
     expect(await shownTo(ADMINS)).toEqual(['/v1/history', '/v1/plan/snapshot', '/v1/events']);
   });
+});
+
+it("a reader gets no program's output", async () => {
+  const path = '/v1/groups/g/output';
+  const asked = [
+    { method: 'GET', path },
+    { method: 'POST', path },
+  ] as const;
+  const told = await askAs({ uid: READERS, gid: READERS }, socketPath, asked);
+  expect(told.map(({ status }) => status)).toEqual([405, 403]);
 });
 
 it('a reader sees which parameters there are', () => {

@@ -220,6 +220,30 @@ export class FakeDaemon implements Daemon {
     return this.#answer(null);
   }
 
+  cancelReboot(node: string, by: string): Promise<Answer<null>> {
+    this.asked.push(['cancelReboot', node, by]);
+    return this.#answer(null);
+  }
+
+  cleanup(subject: object, by: string): Promise<Answer<null>> {
+    this.asked.push(['cleanup', subject, by]);
+    return this.#answer(null);
+  }
+
+  inherit(node: string, by: string): Promise<Answer<null>> {
+    this.asked.push(['inherit', node, by]);
+    return this.#answer(null);
+  }
+
+  disks(): ReturnType<Daemon['disks']> {
+    const disk = { identity: 'naa.6001', bytes: 8 << 20, devices: ['sda'], paths: 1 };
+    return this.#answer([{ node: 'node3', disks: [disk], problem: null }]);
+  }
+
+  output(): ReturnType<Daemon['output']> {
+    return this.#answer({ text: 'ready\n', cursor: '6', hasMore: false });
+  }
+
   snapshot(): ReturnType<Daemon['snapshot']> {
     this.asked.push(['snapshot']);
     return this.#answer(this.planSnapshot);

@@ -89,13 +89,13 @@ it('no address misses a packet while other groups come and go', async () => {
       ['busybox', 'ping', '-q', '-i', '0.01', '-c', '2000', address],
       5 * WAIT.limitMs,
     );
-  for (const group of ['group1', 'group4']) await order(`move ${group} node2`);
+  for (const group of ['group1', 'group4']) await order(`move --no-wait ${group} node2`);
   await calm(all);
   // group1 gets an entry of the log, and serves on. group2 stays. group3 moves between their owners.
   const pings = Promise.all(['10.99.3.101', '10.99.3.102'].map(ping));
   await order('unmove group1');
   for (const node of ['node2', 'node1', 'node2', 'node1']) {
-    await order(`move group3 ${node}`);
+    await order(`move --no-wait group3 ${node}`);
     await calm(all);
   }
   for (const summary of await pings) expect(summary).toContain('2000 packets received');

@@ -81,7 +81,7 @@ it('an operator sets a volume up, adds a journal and checks it', { timeout: 600_
     /node(\d), epoch/.exec(await type(`! ${holdfast} disk release ${identity}`))?.[1],
   );
   await type('blockdev --flushbufs /dev/lab/lun1 && fsck.gfs2 -y /dev/lab/lun1', last);
-  await type(`${holdfast} online --volume shared`);
+  await type(`${holdfast} online --volume shared --no-wait`);
   await mounted(2);
   expect(await type('cat /srv/shared/file', 3 - first)).toContain('kept');
 });

@@ -78,7 +78,7 @@ export class Site {
     await first.ok('busybox ping -c 1 10.99.3.12');
     const site = `--disk ${identity} --address ${FLOATING_IP}/24 --device eth3`;
     await holdfast(first, `recipe ${DATABASE} ${site} -o /lab/recipe.yaml`);
-    await holdfast(first, 'standby node2', 'standby node3', 'apply -f /lab/recipe.yaml');
+    await holdfast(first, 'standby node2', 'standby node3', 'apply --no-wait -f /lab/recipe.yaml');
     await groupsWhen(
       all,
       'node1 serves both groups',

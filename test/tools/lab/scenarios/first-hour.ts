@@ -26,6 +26,8 @@ async function story(context: ScenarioContext, installer: Installer) {
   await installer.prepare();
   await installer.follow('Attach an iSCSI disk');
   const { before, ...deployed } = await deploy(context, installer);
+  for (const command of commandsUnder('Find the identity'))
+    await installer.type({ ...command, shows: ['group db', 'witness', 'node1 (sd', 'node2 (sd'] });
   await installer.follow('Use it, and break it', TWO_NODES);
   const owner = await installer.served();
   await owner.powerOff();

@@ -24,7 +24,7 @@ export const act: Act = async (all, report) => {
   report.say(`moving the group from ${second.node} to ${third.name}`);
   await lab
     .guest(second.id)
-    .ok(`${HOLDFAST} move ${GROUP} ${third.name} --socket ${daemonFiles.socket}`);
+    .ok(`${HOLDFAST} move --no-wait ${GROUP} ${third.name} --socket ${daemonFiles.socket}`);
   const next = await all.served({ not: first.id, after: second.epoch });
   await all.answered();
   report.check('the operator has moved it', next.id === third.id, `${second.node} → ${next.node}`);

@@ -130,7 +130,7 @@ async function startWriters(client: Machine): Promise<readonly Background[]> {
 }
 
 async function move(all: FailoverLab, from: Owner): Promise<Owner> {
-  const command = `node ${await bundledProgram()} move ${GROUP} --socket ${daemonFiles.socket}`;
+  const command = `node ${await bundledProgram()} move --no-wait ${GROUP} --socket ${daemonFiles.socket}`;
   await all.lab.guest(from.id).ok(command);
   return await all.served({ not: from.id, after: from.epoch });
 }

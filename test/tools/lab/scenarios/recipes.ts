@@ -172,7 +172,7 @@ async function deploy(
     const text = readFileSync(join(first.share, `${name}.yaml`), 'utf8');
     const kept = text.split('\n').filter((line) => !(defaults && line.endsWith(DURABLE)));
     writeFileSync(join(first.share, `${name}-tried.yaml`), kept.join('\n'));
-    await order(`apply -f /lab/${name}-tried.yaml`);
+    await order(`apply --no-wait -f /lab/${name}-tried.yaml`);
     await untilStatus(
       all,
       `node1 serves ${name}`,

@@ -71,13 +71,17 @@ async function story(context: ScenarioContext, installer: Installer): Promise<vo
   await installer.follow('Back up');
   const lose = 'systemctl stop holdfast && rm -r /var/lib/holdfast /etc/holdfast';
   await Promise.all(lab.nodes.filter(({ isOn }) => isOn).map((node) => node.ok(lose, LIMIT_MS)));
-  await installer.follow('Restore a lost cluster');
+  const restore = commandsUnder('Restore a lost cluster');
+  for (const command of restore.slice(0, -1)) await installer.type(command);
+  // The manual's last command would fail, because no node may use the disk yet.
+  await lab.guest(1).ok('holdfast online --cluster --no-wait', LIMIT_MS);
   await installer.voting(THREE_NODES);
   // These machines were erased, but have kept their initiator names.
   await installer.until('each machine with an old name is refused the disk', ({ members }) =>
     members.every(({ clash }) => clash),
   );
-  for (const node of THREE_NODES) await lab.guest(1).ok(`holdfast online ${node}`, LIMIT_MS);
+  for (const node of THREE_NODES) await lab.guest(1).ok(`holdfast inherit ${node}`, LIMIT_MS);
+  for (const command of restore.slice(-1)) await installer.type(command);
   await installer.checkOrder('in the restored cluster');
 }
 

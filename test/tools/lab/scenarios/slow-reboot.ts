@@ -107,7 +107,7 @@ async function deploy({ lab }: ScenarioContext, installer: Installer): Promise<M
   }
   await installer.follow('Add a third server');
   await installer.voting(THREE_NODES);
-  await lab.guest(1).ok('holdfast apply -f /root/db.yaml', LIMIT_MS);
+  await lab.guest(1).ok('holdfast apply --no-wait -f /root/db.yaml', LIMIT_MS);
   return await installer.served();
 }
 

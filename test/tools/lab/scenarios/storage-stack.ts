@@ -43,7 +43,9 @@ const RECEIPTS_PER_ROUND = 100;
 const PATIENCE_MS = 300_000;
 
 const move: Fault = async ({ lab }, owner) => {
-  await lab.guest(owner.id).ok(`node ${await bundledProgram()} move ${GROUP}`, PATIENCE_MS);
+  await lab
+    .guest(owner.id)
+    .ok(`node ${await bundledProgram()} move --no-wait ${GROUP}`, PATIENCE_MS);
   return { silent: [], after: owner.epoch, restore: async () => {} };
 };
 const FAULTS = Object.entries({ freeze, 'power-loss': powerLoss, move });

@@ -32,7 +32,10 @@ async function measure(
       if (fault === 'power-loss') await node.guest.powerOff();
       else if (fault === 'daemon-kill') await node.daemon.signal('KILL');
       else
-        await holdfast(lab.guest(1 + ((id + 1) % 3)), `move ${GROUP} node${1 + (id % 3)} --for 0s`);
+        await holdfast(
+          lab.guest(1 + ((id + 1) % 3)),
+          `move --no-wait ${GROUP} node${1 + (id % 3)} --for 0s`,
+        );
       // Only the clients watch, because a question to a guest would slow it down.
       await until(
         async () => (await all.load.status()).owners.some((one) => one.epoch > epoch),

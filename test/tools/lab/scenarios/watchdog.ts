@@ -163,7 +163,7 @@ const killed: Blow = async (all, owner, report) => {
 const moved: Blow = async (all, owner, report) => {
   report.say(`an operator moves the group away from ${owner.node}`);
   const to = all.lab.nodes.find(({ id }) => id !== owner.id)?.name;
-  const move = `${HOLDFAST} move ${GROUP} ${to} --socket ${daemonFiles.socket}`;
+  const move = `${HOLDFAST} move --no-wait ${GROUP} ${to} --socket ${daemonFiles.socket}`;
   const guest = all.lab.guest(owner.id);
   // The machine is reset while the command waits: its answer is of no interest.
   await guest.exec(`(${move}) >/dev/null 2>&1 &`);

@@ -61,7 +61,7 @@ export async function playRound(room: VolumeLab, fault: Fault, victim: Machine) 
   const surviving = cast.writers.filter(({ guest }) => survivors.includes(guest));
   await room.goOn(surviving);
   if (fault === 'leave-and-join') {
-    await holdfast(victim, `online ${victim.name}`);
+    await holdfast(victim, `online --no-wait ${victim.name}`);
     await room.mountedOn(room.lab.nodes);
     await room.goOn(surviving);
   }

@@ -165,7 +165,7 @@ export class VolumeLab {
   async verdict() {
     const { lab, report, writers } = this;
     const guest = lab.guest(1);
-    await holdfast(guest, 'standby --cluster');
+    await holdfast(guest, 'standby --cluster --no-wait');
     await this.mountedOn([]);
     let lines = '';
     for (const [lun, name] of this.#names.entries()) {

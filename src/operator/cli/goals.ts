@@ -1,0 +1,158 @@
+/** Says how far each group and volume has followed an order. `await-result.ts` waits for these goals. */
+import type { ClusterStatus, GroupStatus, VolumeStatus } from '../api/operator.ts';
+
+export type Progress = {
+  readonly name: string;
+  /** `failed`: the cluster says that it has stopped trying. */
+  readonly state: 'reached' | 'waiting' | 'failed';
+  readonly text: string;
+};
+export type Goal = (status: ClusterStatus) => readonly Progress[];
+
+const FINAL = /^(GIVEN_UP|GROUP_RESTS|FAILOVERS_SPENT|STOP_BLOCKED)\b/;
+
+/** The chosen groups are served, or stopped, as their modes demand. */
+export function groupsSettle(isChosen: (group: GroupStatus) => boolean): Goal {
+  return (status) => status.groups.filter(isChosen).map((group) => settles(status, group));
+}
+
+/** The group is up on `to`. With null, any node but `from` will do. */
+export function groupMoves(name: string, from: string | null, to: string | null): Goal {
+  return (status) =>
+    status.groups
+      .filter(({ group }) => group === name)
+      .map((group) => {
+        const progress = settles(status, group);
+        const hasArrived =
+          group.owner !== null && (to === null ? group.owner !== from : group.owner === to);
+        if (progress.state !== 'reached' || hasArrived) return progress;
+        return {
+          name,
+          state: 'failed',
+          text: `${progress.text}, and not on ${to ?? 'another node'}`,
+        };
+      });
+}
+
+/** The groups that the node `had` are up elsewhere, and it has unmounted. A pinned group stays, with its volumes. */
+export function nodeEmpties(node: string, had: readonly string[]): Goal {
+  const leaves = (status: ClusterStatus, group: GroupStatus): Progress => {
+    const { group: name, owner, pinned, why } = group;
+    if (owner !== node || isInStandby(status, group)) return settles(status, group);
+    if (!pinned)
+      return waits(group, `${name} is still on ${node}: ${why || 'no other node has taken it'}`);
+    return reached(
+      name,
+      `${name} stays, because it may run only there; \`holdfast standby --group ${name}\` stops it`,
+    );
+  };
+  return (status) => {
+    const groups = status.groups.filter(
+      ({ group, owner }) => owner === node || had.includes(group),
+    );
+    const kept = groups.flatMap((one) => (one.owner === node && one.pinned && one.volumes) || []);
+    const volumes = (status.volumes ?? []).map((one) =>
+      kept.includes(one.volume)
+        ? reached(one.volume, `volume ${one.volume} stays mounted on ${node}`)
+        : unmounts(one, node),
+    );
+    return [...groups.map((group) => leaves(status, group)), ...volumes];
+  };
+}
+
+/** The node has mounted its volumes, and the groups that have `waited` for it are up. */
+export function nodeReturns(node: string, waited: readonly string[]): Goal {
+  return (status) => [
+    ...(status.volumes ?? [])
+      .filter((one) => mountsDue(status, one).some((mount) => mount.node === node))
+      .map((one) => mounts(status, one, node)),
+    ...groupsSettle(({ group }) => waited.includes(group))(status),
+  ];
+}
+
+/** The volume and its groups follow their modes. Without a name, all volumes and groups do. */
+export function allSettles(name?: string): Goal {
+  return (status) => [
+    ...(status.volumes ?? [])
+      .filter(({ volume }) => volume === (name ?? volume))
+      .map((one) =>
+        [status.mode, one.mode].includes('standby') ? unmounts(one) : mounts(status, one),
+      ),
+    ...groupsSettle(({ volumes = [] }) => name === undefined || volumes.includes(name))(status),
+  ];
+}
+
+/** A node starts, stops or prepares something, so a goal that waits may still be reached. */
+export function isBusy({ groups, volumes = [] }: ClusterStatus): boolean {
+  const isChanging = (group: GroupStatus) =>
+    group.owner === null
+      ? group.preflight.some(({ code }) => code === 'IMAGE_MISSING')
+      : !isUp(group);
+  const states = volumes.flatMap(({ nodes }) => nodes.map(({ state }) => state));
+  return groups.some(isChanging) || states.includes('joining') || states.includes('leaving');
+}
+
+function settles(status: ClusterStatus, group: GroupStatus): Progress {
+  const { group: name, owner, upTo, why, pending } = group;
+  if (isInStandby(status, group)) {
+    if (owner === null) return reached(name, `${name} is stopped`);
+    return waits(group, `${name} has not stopped on ${owner}${why && `: ${why}`}`);
+  }
+  if (isUp(group) && !pending)
+    return reached(name, `${name} is ${upTo ? `up to ${upTo.resource}` : 'served'} on ${owner}`);
+  const home = status.members.find(({ node }) => node === owner);
+  if (upTo === undefined && [status.mode, group.mode, home?.mode].includes('maintenance'))
+    return reached(name, `${name} stays as it is until the maintenance ends`);
+  const starting = group.resources.filter(({ state }) => state === 'starting');
+  const step =
+    starting.length === 0 ? '' : `; starting ${starting.map((one) => one.resource).join(', ')}`;
+  return waits(group, `${name}: ${why || `${owner} is about to stop it`}${step}`);
+}
+
+function isUp({ phase, served, upTo }: GroupStatus): boolean {
+  return phase === 'serving' && (upTo?.isUp ?? served);
+}
+
+function isInStandby({ mode, volumes = [] }: ClusterStatus, group: GroupStatus): boolean {
+  const below = volumes.filter(({ volume }) => group.volumes?.includes(volume));
+  return [mode, group.mode, ...below.map((one) => one.mode)].includes('standby');
+}
+
+function mountsDue({ members }: ClusterStatus, { nodes }: VolumeStatus) {
+  const alive = members.filter(({ state }) => state === 'alive').map(({ node }) => node);
+  return nodes.filter(
+    ({ node, wanted, code }) => wanted && alive.includes(node) && code !== 'IN_MAINTENANCE',
+  );
+}
+
+function mounts(status: ClusterStatus, volume: VolumeStatus, only?: string): Progress {
+  const name = volume.volume;
+  const due = mountsDue(status, volume).filter(({ node }) => node === (only ?? node));
+  const late = due.find(({ state }) => state !== 'mounted');
+  if (late === undefined)
+    return reached(
+      name,
+      `volume ${name} is mounted on ${due.map(({ node }) => node).join(', ') || 'no node'}`,
+    );
+  const why = late.code === null ? late.state : `${late.code}: ${late.why}`;
+  return { name, state: 'waiting', text: `${late.node} has not mounted ${name}: ${why}` };
+}
+
+function unmounts({ volume: name, nodes }: VolumeStatus, only?: string): Progress {
+  const left = nodes.filter(({ node, epoch }) => epoch !== null && node === (only ?? node));
+  if (left.length === 0)
+    return reached(name, `volume ${name} is unmounted on ${only ?? 'all nodes'}`);
+  return {
+    name,
+    state: 'waiting',
+    text: `${name} is still mounted on ${left.map(({ node }) => node).join(', ')}`,
+  };
+}
+
+function reached(name: string, text: string): Progress {
+  return { name, state: 'reached', text };
+}
+
+function waits({ group: name, why }: GroupStatus, text: string): Progress {
+  return { name, state: FINAL.test(why) ? 'failed' : 'waiting', text };
+}

@@ -1,0 +1,78 @@
+/** When a command that waits succeeds, fails or goes on waiting. */
+import { expect, it } from 'vitest';
+import type { GroupStatus } from '../../../src/operator/api/operator.ts';
+import { awaitResult } from '../../../src/operator/cli/await-result.ts';
+import { allSettles, type Goal, groupMoves, nodeEmpties } from '../../../src/operator/cli/goals.ts';
+import { QUORATE } from '../server/fake-daemon.ts';
+import { aContext } from './a-context.ts';
+
+type Change = Partial<GroupStatus>;
+const SERVED = ['ledger is served on node2'];
+const failures = [{ epoch: 6, node: 'node3', code: 'USER_UNKNOWN', detail: 'no user pg' }];
+const down = (why: string): Change => ({ phase: 'unowned', owner: null, served: false, why });
+const starting: Change = { phase: 'taking-over', served: false, why: 'it recovers' };
+
+/** The group differs from a served one until `untilMs`. */
+function wait(change: Change, untilMs = Infinity, goal: Goal = allSettles()) {
+  const { context, progress } = aContext((_path, nowMs) => ({
+    ...QUORATE,
+    groups: QUORATE.groups.map((one) => (nowMs < untilMs ? { ...one, ...change } : one)),
+  }));
+  return { result: awaitResult(context, { wait: true, timeout: 60_000 }, goal), progress };
+}
+
+it('a slow start is awaited, and each step is printed once', async () => {
+  const { result, progress } = wait(starting, 50_000);
+  expect([await result, progress]).toEqual([SERVED, ['ledger: it recovers']]);
+});
+
+it.each<[string, Change, number]>([
+  ['a rest that another try ends', down('GROUP_RESTS: x'), 1_000],
+  ['nodes that have not reported yet', down('NO_ELIGIBLE_NODE: x'), 10_000],
+  [
+    'the pull of an image',
+    { ...down(''), preflight: [{ node: 'node2', eligible: false, code: 'IMAGE_MISSING' }] },
+    50_000,
+  ],
+])('no failure: %s', async (_what, change, untilMs) => {
+  expect(await wait(change, untilMs).result).toEqual(SERVED);
+});
+
+it.each<[string, Change, Goal]>([
+  ['no user pg', { ...down('GIVEN_UP: x'), failures }, allSettles()],
+  ['DISK_NOT_FOUND', down('NO_ELIGIBLE_NODE: node2: DISK_NOT_FOUND'), allSettles()],
+  ['about to stop', { pending: true }, allSettles()],
+  ['has not stopped', { mode: 'standby' }, allSettles()],
+  ['and not on node3', { failures }, groupMoves('ledger', 'node1', 'node3')],
+  ['and not on another node', {}, groupMoves('ledger', 'node2', null)],
+  ['still on node2', {}, nodeEmpties('node2', [])],
+  ['GROUP_RESTS', down('GROUP_RESTS: x'), nodeEmpties('node1', ['ledger'])],
+])('a failure names its cause: %s', async (cause, change, goal) => {
+  await expect(wait(change, Infinity, goal).result).rejects.toMatchObject({
+    code: 'RESULT_NOT_REACHED',
+    context: { detail: expect.stringContaining(cause) },
+  });
+});
+
+it('an application that exits right after its start has not come up', async () => {
+  const { context } = aContext((_path, nowMs) => {
+    const change = [starting, {}][Math.floor(nowMs / 1_000)] ?? down('GROUP_RESTS: it exited');
+    return { ...QUORATE, groups: QUORATE.groups.map((one) => ({ ...one, ...change })) };
+  });
+  const result = awaitResult(context, { wait: true, timeout: 60_000 }, allSettles());
+  await expect(result).rejects.toMatchObject({ code: 'RESULT_NOT_REACHED' });
+});
+
+it('a timeout says what is missing', async () => {
+  await expect(wait(starting).result).rejects.toMatchObject({
+    code: 'WAIT_TIMED_OUT',
+    context: { detail: 'ledger: it recovers' },
+  });
+});
+
+it.each([
+  ['standby', 'ledger is stopped'],
+  ['maintenance', 'ledger stays as it is until the maintenance ends'],
+] as const)('a group in %s need not come up', async (mode, line) => {
+  expect(await wait({ ...down(''), mode }).result).toEqual([line]);
+});
