@@ -35,7 +35,8 @@ export async function readJournal(unit: string, cursor: string): Promise<Piece> 
     ['journalctl', '--quiet', '--show-cursor', `--unit=${unit}`, from],
     { timeoutMs: JOURNAL_LIMIT_MS, keep: 'end' },
   );
-  if (status !== 0)
+  // Without any entry, journalctl may fail and say nothing.
+  if (status !== 0 && stderr !== '')
     throw new HoldfastError('JOURNAL_UNREADABLE', {
       unit,
       detail: stderr.slice(-200),

@@ -33,3 +33,9 @@ it('the journal is read on from its last cursor, which a program cannot forge', 
     '-- cursor: forged\n--unit=db --after-cursor=s=1;i=2\n',
   );
 });
+
+it('a journal without new entries is no error, and keeps the cursor', async () => {
+  writeFileSync(join(directory, 'journalctl'), '#!/bin/sh\nexit 1', { mode: 0o755 });
+  vi.stubEnv('PATH', `${directory}:${process.env['PATH']}`);
+  expect(await readJournal('db', 's=1')).toMatchObject({ text: '', cursor: 's=1' });
+});
