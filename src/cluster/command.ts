@@ -249,10 +249,12 @@ export const commandSchema = z.discriminatedUnion('kind', [
   kind('set-initiators', { node: name, initiators: list(text) }),
   // A member reports which boot of its machine this is. Only the history uses that.
   kind('booted', { node: name, bootId: text }),
-  // An operator queues a reboot. The node proposes the other steps (`apply-reboot.ts`).
+  // An operator vouches that no removed machine uses the names of this member any more.
+  kind('inherit-initiators', { node: name, by }),
+  // An operator queues or cancels a reboot. The node proposes the other steps (`apply-reboot.ts`).
   kind('reboot', {
     node: name,
-    step: z.enum([...rebootStepSchema.options, 'done', 'failed']),
+    step: z.enum([...rebootStepSchema.options, 'done', 'failed', 'cancelled']),
     bootId: text,
     detail: text,
   }),

@@ -51,6 +51,8 @@ const CONTROL_KINDS: Readonly<Record<ControlMessage['kind'], true>> = {
   'dark-poll-reply': true,
   propose: true,
   'propose-refused': true,
+  question: true,
+  'question-reply': true,
   read: true,
   'read-reply': true,
 };
@@ -83,6 +85,7 @@ const COMMAND_KINDS: Readonly<Record<Command['kind'], true>> = {
   'advance-timeouts': true,
   booted: true,
   returned: true,
+  'inherit-initiators': true,
   'set-initiators': true,
   'set-interconnect': true,
   'set-capacity': true,

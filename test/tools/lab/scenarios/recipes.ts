@@ -171,7 +171,7 @@ async function deploy(
     const text = readFileSync(join(first.share, `${name}.yaml`), 'utf8');
     const kept = defaults ? text.replace(', options: [sync]', '') : text;
     writeFileSync(join(first.share, `${name}-tried.yaml`), kept);
-    await order(`apply -f /lab/${name}-tried.yaml`);
+    await order(`apply --no-wait -f /lab/${name}-tried.yaml`);
     await untilStatus(
       all,
       `node1 serves ${name}`,
