@@ -38,6 +38,10 @@ function comparePlans(): { readonly differences: string[]; narrow: number } {
   });
   vi.spyOn(Focus.prototype, 'planned').mockImplementation(function (this: Focus, input, output) {
     planned.call(this, input, output);
+    for (const { group, untilMs } of output.waiting) {
+      if (untilMs !== null && this.choose(input.now)?.includes(group) === false)
+        found.differences.push(`at ${input.now}: ${group} waits outside of the next plan`);
+    }
     if (input.focus === undefined) return;
     if (input.focus.length < GROUPS.length) found.narrow += 1;
     const all = view.call(assertDefined(leader, 'the leader'), input.now);

@@ -20,4 +20,23 @@ export const LAB_ONLY: readonly Mutant[] = [
     breaks: 'a member without a lease reads nothing',
     caughtBy: { file, test: 'without the suspension, an isolated member reads stale data' },
   },
+  ...[
+    { file: 'src/daemon/peers/pulse-watch.ts', find: "[{ kind: 'alone' }]", replace: '[]' },
+    // These two defences would hide the harm: the next owner hears the old one, and the old one meets the fence.
+    {
+      file: 'src/daemon/adapters/address-probe.ts',
+      find: '.includes(true)',
+      replace: '.length < 0',
+    },
+    {
+      file: 'src/resources/run/group-run.ts',
+      find: "case 'broken':",
+      replace: "case 'broken': if (event.code !== '') break;",
+    },
+  ].map((edit) => ({
+    name: 'no-self-silencing',
+    ...edit,
+    breaks: 'an owner that has lost its majority falls silent at once',
+    caughtBy: { file: 'test/tools/lab/sabotage.long.test.ts', test: 'self-silencing' },
+  })),
 ];

@@ -69,4 +69,12 @@ export const WITNESS_LINK: readonly Mutant[] = [
     breaks: 'P6: a server that is cut off and cannot serve has nothing signed.',
     caughtBy: { file: 'test/daemon/consensus/deference.test.ts', test: 'has nothing signed' },
   },
+  {
+    name: 'an-outdated-node-elects-itself',
+    file: 'src/daemon/driver.ts',
+    find: '.filter((output) => guard?.permits(output) ?? true)',
+    replace: '',
+    breaks: 'An outdated daemon writes and sends no entry.',
+    caughtBy: { file: 'test/tools/simulation/witness.test.ts', test: 'knows that it is outdated' },
+  },
 ];

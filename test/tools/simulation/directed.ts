@@ -121,7 +121,7 @@ function forgetting(atMs: Millis, [a, b, c]: (typeof PERMUTATIONS)[number]): rea
 
 /** An owner is lost, and the group cannot start anywhere, for a reason that does not pass by itself. */
 export const hopelessStarts = (seed: number): readonly Strike[] => [
-  ...[0, 1, 2].map((host) => strike(FIRST_MS, 'start-hopeless', 10_000, { host })),
+  ...[0, 1, 2].map((host) => strike(FIRST_MS, 'start-hopeless', 45_000, { host })),
   strike(FIRST_MS + 10 * (seed % 8), 'daemon-killed', 500, { aim: 'owner' }),
 ];
 

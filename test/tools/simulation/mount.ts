@@ -38,8 +38,6 @@ export type OpenFile = { told: number };
 export class Mount {
   readonly epoch: Epoch;
   readonly lun: Lun;
-  /** Who had taken the disk when the mount began to read it. */
-  readonly begunUnder: Epoch;
   readonly #options: MountOptions;
   readonly #dirty = new Map<number, string>();
   #records: string[] = [];
@@ -58,7 +56,6 @@ export class Mount {
   constructor(options: MountOptions) {
     this.#options = options;
     this.lun = options.lun;
-    this.begunUnder = options.lun.takenBy;
     this.epoch = options.epoch;
   }
 

@@ -253,7 +253,8 @@ const SCENARIOS = {
   'unheard owners': { ...directed, strikes: unheardOwners },
   'forgetful voters': { ...directed, safetyMs: 25_000, strikes: forgetfulVoters },
   'full voters': { ...directed, safetyMs: 25_000, strikes: fullVoters },
-  'hopeless starts': { ...directed, strikes: hopelessStarts },
+  /** It outlasts the first rest of a group. */
+  'hopeless starts': { ...directed, safetyMs: 48_000, strikes: hopelessStarts },
   'surviving key': { ...directed, strikes: survivingKey },
   'inherited key': { ...directed, strikes: inheritedKey },
   'late links': { ...directed, strikes: lateLinks },

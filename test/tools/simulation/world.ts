@@ -78,15 +78,17 @@ function agentsOf({ machine, kernel, clock, random }: Parts): ReadonlyMap<string
     clock,
     kernel,
     illness: () => machine.illness,
-    mount: (group, epoch) =>
-      new Mount({
+    mount: (group, epoch) => {
+      cluster.checkers.mounts.opened(group, name, epoch, cluster.lun(group).takenBy);
+      return new Mount({
         lun: cluster.lun(group),
         host: name,
         kernel: kernel.clock,
         later: (delayMs, action) => kernel.later(delayMs, action),
         san,
         epoch,
-      }),
+      });
+    },
     fileOf: (group, epoch) => {
       const shared = cluster.volumeUnder(group)?.on(name);
       return shared ? new GroupFile(shared, group, epoch) : kernel.mounts.get(group);

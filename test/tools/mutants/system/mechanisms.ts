@@ -66,7 +66,7 @@ export const MECHANISMS: readonly SystemMutant[] = [
     within: 12,
   },
   {
-    name: 'no-self-silencing',
+    name: 'owner-in-the-dark-answers-on',
     file: 'src/daemon/peers/pulse-watch.ts',
     find: "[{ kind: 'alone' }]",
     replace: '[]',

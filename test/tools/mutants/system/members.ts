@@ -1,12 +1,6 @@
 /** The defences against members that are faulty or have lost writes. */
 import type { SystemMutant } from './system-mutant.ts';
 
-const PERMITS_ALL = {
-  file: 'src/daemon/driver.ts',
-  find: '.filter((output) => guard?.permits(output) ?? true)',
-  replace: '',
-};
-
 export const MEMBERS: readonly SystemMutant[] = [
   {
     name: 'lost-writes-go-unnoticed',
@@ -22,17 +16,16 @@ export const MEMBERS: readonly SystemMutant[] = [
     file: 'src/daemon/peers/rollback-guard.ts',
     find: "return this.state === 'checked' &&",
     replace: "return this.state !== 'condemned' &&",
-    also: [PERMITS_ALL],
+    also: [
+      {
+        file: 'src/daemon/driver.ts',
+        find: '.filter((output) => guard?.permits(output) ?? true)',
+        replace: '',
+      },
+    ],
     breaks: 'Faulty members: a daemon takes no part in Raft before a peer has shown its watermarks',
     scenario: 'rollbacks',
     within: 4,
-  },
-  {
-    name: 'an-outdated-node-elects-itself',
-    ...PERMITS_ALL,
-    breaks: 'Faulty members: an outdated daemon writes and sends no entry',
-    scenario: 'an-outdated-node-that-was-the-only-voter.json',
-    within: 1,
   },
   {
     name: 'any-term-is-believed',
