@@ -21,7 +21,7 @@ import {
   readResource,
 } from './resources.ts';
 import { groupSchema } from './schema.ts';
-import { fitServices } from './services.ts';
+import { fitServices } from './service-place.ts';
 import { listAt, readPart, valueAt } from './shape.ts';
 import type { Source } from './source.ts';
 import { checkStack } from './stack.ts';

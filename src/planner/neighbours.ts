@@ -51,7 +51,7 @@ function objectionOfRivals(state: ClusterState, group: GroupState, node: NodeId)
 export function rivalsOf(state: ClusterState, group: GroupState): readonly GroupState[] {
   const rivals = mapOf(state).rivals.get(group.definition.group);
   if (rivals === undefined) return [];
-  return Object.values(state.groups).filter(({ definition }) => rivals.has(definition.group));
+  return [...rivals].flatMap((name) => groupOf(state, name) ?? []);
 }
 
 function objectionOfRoom(state: ClusterState, group: GroupState, node: NodeId): Objection | null {

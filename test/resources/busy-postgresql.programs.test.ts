@@ -1,7 +1,7 @@
 /** The monitor of PostgreSQL tells a busy database from a broken one. */
 import { appendFileSync, readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { service as postgresql } from '../../src/resources/types/postgresql/service.ts';
+import { service as postgresql } from '../../src/resources/types/postgresql/program.ts';
 import { POSTGRESQL } from '../tools/sandbox/needs.ts';
 import { provide } from '../tools/sandbox/packages.ts';
 import { until } from '../tools/until.ts';

@@ -1,8 +1,8 @@
 /** The monitors of MariaDB and Redis tell a busy server from a broken one. */
 import { appendFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { service as mariadb } from '../../src/resources/types/mariadb/service.ts';
-import { service as redis } from '../../src/resources/types/redis/service.ts';
+import { service as mariadb } from '../../src/resources/types/mariadb/program.ts';
+import { service as redis } from '../../src/resources/types/redis/program.ts';
 import { provide } from '../tools/sandbox/packages.ts';
 import { runService } from './support/service-run.ts';
 

@@ -11,7 +11,7 @@ import type { ClusterSnapshot } from '../what-if/what-if.ts';
 import { awaitResult, type WaitOptions } from './await-result.ts';
 import { type CommandContext, printResult } from './command.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
-import { groupsSettle } from './goals.ts';
+import { type Goal, groupsSettle, groupsVanish } from './goals.ts';
 import { renderFaults } from './render-faults.ts';
 import { paint, type Terminal } from './terminal.ts';
 
@@ -90,7 +90,11 @@ async function make(
   const { terminal } = context;
   if (!context.json) context.print(renderChanges(terminal, asked));
   if (dryRun) return printResult(context, asked, []);
-  const goal = groupsSettle(({ group }) => groups.includes(group));
+  const gone = changes.filter(({ subject, what }) => subject === 'group' && what === 'delete');
+  const goal: Goal = (status) => [
+    ...groupsSettle(({ group }) => groups.includes(group))(status),
+    ...groupsVanish(gone.map(({ name }) => name))(status),
+  ];
   if (changes.length === 0) {
     // A file that has failed must not succeed only because it is applied again.
     await awaitResult(context, options, goal);

@@ -62,8 +62,8 @@ async function gather({
 function usersIn(state: ClusterState): readonly User[] {
   const witness = parseWitnessAddress(state.witness ?? '');
   return [
-    ...Object.values(state.groups).flatMap(({ definition: { group, resources } }) =>
-      resources
+    ...Object.values(state.groups).flatMap(({ definition: { group, resources }, pending }) =>
+      [...resources, ...(pending?.definition.resources ?? [])]
         .filter(({ type }) => type === 'disk')
         .map(({ parameters }) => ({ name: `group ${group}`, identity: parameters['identity'] })),
     ),
@@ -81,7 +81,7 @@ function usersOf(disk: string, users: readonly User[] | null): readonly string[]
   const names = users.filter(({ identity }) => identity === disk).map(({ name }) => name);
   const isKnown = ({ identity }: User) =>
     typeof identity === 'string' && identity !== HIDDEN && !identity.startsWith('/');
-  return names.length > 0 || users.every(isKnown) ? names : null;
+  return names.length > 0 || users.every(isKnown) ? [...new Set(names)] : null;
 }
 
 /** If the nodes disagree, their values stand in the order of the nodes. */

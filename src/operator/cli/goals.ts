@@ -16,6 +16,16 @@ export function groupsSettle(isChosen: (group: GroupStatus) => boolean): Goal {
   return (status) => status.groups.filter(isChosen).map((group) => settles(status, group));
 }
 
+/** The groups have stopped, and the cluster has forgotten them. */
+export function groupsVanish(names: readonly string[]): Goal {
+  return ({ groups }) =>
+    names.map((name) => {
+      const left = groups.find(({ group }) => group === name);
+      if (left === undefined) return reached(name, `${name} is deleted`);
+      return waits(left, `${name} has not stopped${left.why && `: ${left.why}`}`);
+    });
+}
+
 /** The group is up on `to`. With null, any node but `from` will do. */
 export function groupMoves(name: string, from: string | null, to: string | null): Goal {
   return (status) =>
@@ -87,7 +97,7 @@ export function isBusy({ groups, volumes = [] }: ClusterStatus): boolean {
   const isChanging = (group: GroupStatus) =>
     group.owner === null
       ? group.preflight.some(({ code }) => code === 'IMAGE_MISSING')
-      : !isUp(group);
+      : !isUp(group) && !FINAL.test(group.why);
   const states = volumes.flatMap(({ nodes }) => nodes.map(({ state }) => state));
   return groups.some(isChanging) || states.includes('joining') || states.includes('leaving');
 }

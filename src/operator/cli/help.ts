@@ -103,7 +103,7 @@ the resources that you stopped by hand. So:
 To delete a file or repair a database, bring up only a part of the group. A running group stops in
 order first. \`holdfast online\` unmounts and starts the whole group, so leave the mount before.
 
-  holdfast maintenance --group ledger --up-to data`,
+  holdfast maintenance --group ledger --up-to filesystem`,
   disarm: `Use it before work on the interconnects. The command returns when each owner has a long lease.
 The disk stays reserved. If an owner dies meanwhile, Holdfast reports that, but starts no failover.
 

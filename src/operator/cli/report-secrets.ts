@@ -7,7 +7,7 @@ import { formsOf, HIDDEN, hideWords } from '../../lib/secrets.ts';
 const PRIVATE = /^(parameters|webhook|command)$|^x-|secret|password|token/;
 /** These parameters name parts of a machine. A log would be useless without them. */
 const HARMLESS =
-  /^(address|device|directory|disks?|identity|name|type|fstype|vgname|port|unit|agent|parent|on|user|volume|filesystem)(@|$)/;
+  /^(address|device|directory|disks?|identity|vgname|(fs)?type|port|unit|agent|parent|on|user|volume|filesystem)(@|$)/;
 const FREE_TEXT = /^(detail|why|text|line|cause)$/;
 
 export class Secrets {

@@ -51,6 +51,7 @@ const ROUTES: Readonly<Record<string, Route>> = {
   // A program may print a password, so `look` is not enough.
   'GET /v1/groups/NAME/output': ['move', output],
   'POST /v1/groups/NAME/move': ['move', move],
+  'POST /v1/groups/NAME/cleanup': ['move', cleanup],
   'POST /v1/mode': [null, setMode],
   'GET /v1/groups/NAME/definition': ['define', definition],
   'POST /v1/groups/NAME/definition': ['define', define],
@@ -140,6 +141,10 @@ async function output(asked: Asked) {
 
 function move({ daemon, name, body, author }: Asked) {
   return daemon.post(`/v1/groups/${name}/move`, checked(moveBody, body, 'body'), author);
+}
+
+function cleanup({ daemon, name, author }: Asked) {
+  return daemon.post(`/v1/groups/${name}/cleanup`, {}, author);
 }
 
 function setMode({ daemon, user, body, author }: Asked) {

@@ -7,8 +7,8 @@ import { failed } from '../outcome.ts';
 import { misconfigured } from '../parameters.ts';
 import type { ProcessHomeOptions } from '../programs/process-home.ts';
 import { ApplicationAgent, type OwnLogic } from '../types/application/agent.ts';
-import type { Service, Site } from './service.ts';
-import { serviceSchema } from './service-manifest.ts';
+import { serviceSchema } from './manifest.ts';
+import type { Service, Site } from './port.ts';
 import { Setup } from './setup.ts';
 
 type ServiceAction = Action<typeof serviceSchema>;

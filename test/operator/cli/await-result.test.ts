@@ -2,7 +2,13 @@
 import { expect, it } from 'vitest';
 import type { GroupStatus } from '../../../src/operator/api/operator.ts';
 import { awaitResult } from '../../../src/operator/cli/await-result.ts';
-import { allSettles, type Goal, groupMoves, nodeEmpties } from '../../../src/operator/cli/goals.ts';
+import {
+  allSettles,
+  type Goal,
+  groupMoves,
+  groupsVanish,
+  nodeEmpties,
+} from '../../../src/operator/cli/goals.ts';
 import { QUORATE } from '../server/fake-daemon.ts';
 import { aContext } from './a-context.ts';
 
@@ -75,4 +81,10 @@ it.each([
   ['maintenance', 'ledger stays as it is until the maintenance ends'],
 ] as const)('a group in %s need not come up', async (mode, line) => {
   expect(await wait({ ...down(''), mode }).result).toEqual([line]);
+});
+
+it('a deleted group is awaited until it has stopped', async () => {
+  const blocked = wait({ why: 'STOP_BLOCKED: x' }, Infinity, groupsVanish(['ledger']));
+  await expect(blocked.result).rejects.toThrow('ledger has not stopped');
+  expect(await wait({}, 0, groupsVanish(['web'])).result).toEqual(['web is deleted']);
 });

@@ -205,6 +205,7 @@ describe('an account', () => {
     [404, '/v1/plan/snapshot', undefined],
     [404, '/v1/groups', undefined],
     [404, '/metrics', undefined],
+    [403, '/v1/groups/ledger/cleanup', {}],
     [404, '/v1/groups/web/../ledger/move', {}],
     [404, '/v1/groups/web%2f..%2fledger/move', {}],
     [400, '/v1/groups/web/move', { group: 'ledger' }],

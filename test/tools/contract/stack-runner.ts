@@ -373,7 +373,7 @@ await story(
 
 await story(
   'a takeover finds the growth that a file system had on another node',
-  direct('ext4'),
+  DIRECT,
   async (stack) => {
     c.grow();
     sh(`mkfs.ext4 -q -F /tmp/lun2`);

@@ -6,6 +6,7 @@ import { Cluster, memberOf } from './cluster.ts';
 import { volumeOf } from './definitions.ts';
 import { faultNamed } from './faults.ts';
 import { scriptOf } from './script.ts';
+import { COMMON_FILE } from './volume/programs.ts';
 
 const NODES = ['node1', 'node2', 'node3'];
 const { setting } = scriptOf({ seed: 2, family: 'volume', nodes: 3, groups: 0 });
@@ -40,6 +41,9 @@ describe('a fault of node1', () => {
     const machine = cluster.machine('node1');
     cluster.start();
     await cluster.clock.advance(atMs);
+    // The others wait for node1 only if it has a lock that they want.
+    const hasLock = () => cluster.volume('v').on('node1')?.locks.held.has(COMMON_FILE) === true;
+    if (atMs > 0) expect(await cluster.clock.until(hasLock, 2_000)).toBe(true);
     const end = faultNamed(fault).begin({
       cluster,
       machine,

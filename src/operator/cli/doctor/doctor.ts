@@ -235,7 +235,8 @@ export function checkQuorum({ cluster }: ReturnType<typeof quorumFacts>): Findin
 export function checkGroups(status: ClusterStatus): Findings {
   const { good, warning, failure } = findingsOf('groups');
   return status.groups.flatMap(({ group, served, owner, why }) => {
-    if (!served) return failure(`${group} is not served: ${why}`, `run \`holdfast why ${group}\``);
+    const what = status.quorate ? 'is not served' : 'is not served, as far as this node can tell';
+    if (!served) return failure(`${group} ${what}: ${why}`, `run \`holdfast why ${group}\``);
     const dangers = status.verdict.dangers.filter(
       ({ kind, name }) => kind === 'group' && name === group,
     );

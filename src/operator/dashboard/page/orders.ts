@@ -23,6 +23,13 @@ export async function act(
       return explainCode(code);
     case 'move':
       return move(status.data, group);
+    case 'cleanup':
+      return confirmOrder({
+        title: `Clean up ${group}`,
+        consequence: `The cluster forgets the failures of ${group}, and tries to start it again.`,
+        verb: 'Try again',
+        run: (reason) => order(`/v1/groups/${group}/cleanup`, {}, reason),
+      });
     case 'standby':
     case 'online':
       return setMode(kind, name, action);

@@ -26,10 +26,13 @@ export function groupsView(facts: Facts, opened: ReadonlyMap<string, string>): r
     const button = buttonsFor('group', group);
     const down = mark(mode === 'standby' || upTo?.isUp ? 'off' : 'bad', 'not served');
     const reach = upTo?.isUp ? `, up to ${upTo.resource} on ${owner}` : '';
+    const refusal = refusalOfOrders(facts.status.data);
     const next =
-      mode === 'online'
-        ? button('move', 'Move', refusalOfMove(facts.status.data, status))
-        : button('online', 'Online', refusalOfOrders(facts.status.data));
+      mode !== 'online'
+        ? button('online', 'Online', refusal)
+        : owner === null && status.failures.length > 0
+          ? button('cleanup', 'Clean up', refusal)
+          : button('move', 'Move', refusalOfMove(facts.status.data, status));
     const notes = [
       sinceText(status, facts.history.data),
       mode === 'online' ? why : `in ${mode}${reach}`,

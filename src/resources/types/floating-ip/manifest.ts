@@ -48,7 +48,7 @@ export const manifest: Manifest = {
       'The network device. Default: the one on which the node has an address of the same network.',
     gateway: 'A node takes the group only if this neighbour answers.',
     ports:
-      'The TCP ports of the service. Each node checks that they are free and open. Default: those of a service or probe.',
+      'Each node checks that these TCP ports are free and open. Default: those of a service or probe.',
     'gateway-loss':
       'With move, the group goes to a node that has reached the gateway for 10 s. Default: report.',
   },

@@ -1,11 +1,11 @@
 /** The type `mariadb`. */
 import { seconds } from '../../manifest.ts';
-import { serviceManifest } from '../../service/service-manifest.ts';
+import { serviceManifest } from '../../service/manifest.ts';
 
 export const manifest = serviceManifest({
   summary: 'A MariaDB database.',
   holds: 'the database and `my.cnf`',
   port: 3306,
   timeouts: seconds({ start: 300, stop: 900, interval: 10, monitor: 20 }),
-  load: () => import('./service.ts'),
+  load: () => import('./program.ts'),
 });

@@ -1,6 +1,6 @@
 /** The type `nginx`. */
 import { seconds } from '../../manifest.ts';
-import { serviceManifest } from '../../service/service-manifest.ts';
+import { serviceManifest } from '../../service/manifest.ts';
 
 export const manifest = serviceManifest({
   summary: 'A web server that also takes uploads.',
@@ -8,5 +8,5 @@ export const manifest = serviceManifest({
   port: 80,
   mountOption: 'sync',
   timeouts: seconds({ start: 60, stop: 30, interval: 5, monitor: 10 }),
-  load: () => import('./service.ts'),
+  load: () => import('./program.ts'),
 });

@@ -1,6 +1,6 @@
 /** The type `opensmtpd`. */
 import { seconds } from '../../manifest.ts';
-import { serviceManifest } from '../../service/service-manifest.ts';
+import { serviceManifest } from '../../service/manifest.ts';
 
 export const manifest = serviceManifest({
   summary: 'A mail server that delivers into maildirs. Mount its disk on /var/spool/smtpd.',
@@ -9,5 +9,5 @@ export const manifest = serviceManifest({
   directory: '/var/spool/smtpd/settings',
   mountOption: 'sync',
   timeouts: seconds({ start: 120, stop: 60, interval: 10, monitor: 20 }),
-  load: () => import('./service.ts'),
+  load: () => import('./program.ts'),
 });

@@ -1,11 +1,11 @@
 /** The type `postgresql`. */
 import { seconds } from '../../manifest.ts';
-import { serviceManifest } from '../../service/service-manifest.ts';
+import { serviceManifest } from '../../service/manifest.ts';
 
 export const manifest = serviceManifest({
   summary: 'A PostgreSQL database.',
   holds: 'the database and `postgresql.conf`',
   port: 5432,
   timeouts: seconds({ start: 300, stop: 300, interval: 10, monitor: 20 }),
-  load: () => import('./service.ts'),
+  load: () => import('./program.ts'),
 });

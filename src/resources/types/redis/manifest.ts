@@ -1,11 +1,11 @@
 /** The type `redis`. */
 import { seconds } from '../../manifest.ts';
-import { serviceManifest } from '../../service/service-manifest.ts';
+import { serviceManifest } from '../../service/manifest.ts';
 
 export const manifest = serviceManifest({
   summary: 'A Redis server that syncs each write.',
   holds: 'the data and `redis.conf`',
   port: 6379,
   timeouts: seconds({ start: 120, stop: 300, interval: 5, monitor: 10 }),
-  load: () => import('./service.ts'),
+  load: () => import('./program.ts'),
 });

@@ -1,6 +1,6 @@
 /** The type `samba`. */
 import { seconds } from '../../manifest.ts';
-import { serviceManifest } from '../../service/service-manifest.ts';
+import { serviceManifest } from '../../service/manifest.ts';
 
 export const manifest = serviceManifest({
   summary: 'A Samba file server with the share "files".',
@@ -8,5 +8,5 @@ export const manifest = serviceManifest({
   port: 445,
   mountOption: 'dirsync',
   timeouts: seconds({ start: 120, stop: 30, interval: 10, monitor: 20 }),
-  load: () => import('./service.ts'),
+  load: () => import('./program.ts'),
 });

@@ -95,10 +95,6 @@ export class Installer {
   async type(command: Command): Promise<void> {
     const { text, shows } = command;
     const on = command.on === 'owner' ? (await this.served()).name : command.on;
-    // The manual says that the reader has to wait here.
-    if (text === 'holdfast status') await this.served();
-    if (text.includes('disk release'))
-      await this.until('no group is left', ({ groups }) => groups.length === 0);
     this.#report.say(`${on}# ${text}`);
     const { status, output } = await this.#terminal(this.#standIns.get(on)?.name ?? on, text);
     if (status !== 0 || !shows.every((line) => output.includes(line))) {

@@ -46,7 +46,7 @@ async function story(context: ScenarioContext, installer: Installer): Promise<vo
     DEBIAN_FRONTEND=noninteractive apt-get install -y postgresql`;
   await Promise.all(lab.nodes.map((node) => node.ok(postgresql, LIMIT_MS)));
   for (const command of commandsUnder('Deploy it')) {
-    if (/^(holdfast disk|sed) /.test(command.text)) await installer.type(command);
+    if (/^holdfast (disk|recipe) /.test(command.text)) await installer.type(command);
   }
   await installer.follow('Use several paths', all);
   const groups = join(lab.directory, 'db.yaml');

@@ -1,5 +1,5 @@
 /** OpenSMTPD. The path of its queue is compiled in, so the disk is mounted there. */
-import type { Service } from '../../service/service.ts';
+import type { Service } from '../../service/port.ts';
 
 const SPOOL = '/var/spool/smtpd';
 const RULES = `table domains { localhost }

@@ -1,5 +1,5 @@
 /** nginx. Each start writes the main configuration, which includes the operator's own. */
-import type { Service, Site } from '../../service/service.ts';
+import type { Service, Site } from '../../service/port.ts';
 
 export const service: Service = {
   programs: async () => ['nginx'],

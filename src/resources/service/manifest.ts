@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 import { z } from 'zod';
 import type { Manifest } from '../manifest.ts';
 import { matching } from '../stack/values.ts';
-import type { Service } from './service.ts';
+import type { Service } from './port.ts';
 
 const port = z.int().min(1).max(65_535);
 

@@ -1,7 +1,7 @@
 /** Redis. Its probe reports the loading of the data as progress. */
 import { OK } from '../../agent.ts';
 import { degraded, refuses, starting } from '../../programs/readiness.ts';
-import { as, type Service } from '../../service/service.ts';
+import { as, type Service } from '../../service/port.ts';
 import { randomPassword } from '../../service/setup.ts';
 
 const DURABLE = ['--appendonly', 'yes', '--appendfsync', 'always'];

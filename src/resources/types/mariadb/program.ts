@@ -1,7 +1,7 @@
 /** MariaDB. It reads no settings from /etc, so they cannot differ between the nodes. */
 import { OK } from '../../agent.ts';
 import { degraded, refuses, starting } from '../../programs/readiness.ts';
-import { as, type Service } from '../../service/service.ts';
+import { as, type Service } from '../../service/port.ts';
 
 const SETTINGS = `[mariadbd]
 character-set-server=utf8mb4

@@ -4,7 +4,7 @@ import { readdir } from '../../../linux/files.ts';
 import { isInstalled } from '../../../linux/process/run.ts';
 import { OK } from '../../agent.ts';
 import { degraded, refuses, starting } from '../../programs/readiness.ts';
-import { as, type Service, type Site } from '../../service/service.ts';
+import { as, type Service, type Site } from '../../service/port.ts';
 import type { Setup } from '../../service/setup.ts';
 
 const DURABLE = ['--fsync=on', '--full-page-writes=on', '--synchronous-commit=on'];

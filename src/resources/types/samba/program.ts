@@ -1,5 +1,5 @@
 /** A standalone Samba. Accounts move with the group. Locks and open files do not. */
-import type { Service, Site } from '../../service/service.ts';
+import type { Service, Site } from '../../service/port.ts';
 import { randomPassword, type Setup } from '../../service/setup.ts';
 
 const SERVER = ['smbd', '--foreground', '--no-process-group', '--debug-stdout'];
