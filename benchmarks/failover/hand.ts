@@ -79,8 +79,8 @@ async function fence(disk: SgDevice): Promise<void> {
   const held = await command(disk, [0x5e, 1, 0, 0, 0, 0, 0, 0, 24, 0], null, 24);
   const holder = held.kind === 'completed' && held.data.length >= 16 ? held.data : null;
   const taken = holder === null || holder.readUInt32BE(4) === 0;
-  if (taken) await reserveOut(disk, 1, 1, key, 0n);
-  else await reserveOut(disk, 4, 1, key, holder.readBigUInt64BE(8));
+  if (taken) await reserveOut(disk, 1, 5, key, 0n);
+  else await reserveOut(disk, 4, 5, key, holder.readBigUInt64BE(8));
   await disk.resetLogicalUnit(never);
   await command(disk, [0x35, 0, 0, 0, 0, 0, 0, 0, 0, 0]);
 }

@@ -185,18 +185,14 @@ function readResources(
   return fitServices(source, resources);
 }
 
-/** Such a program would write into the bare directory. One that only prepares the storage is followed by another. */
+/** Such a program would write into the bare directory, or run beside its former self. */
 function warnOfEarlyStart(source: Source, resources: readonly PlacedResource[]): void {
-  const at = resources.findLastIndex(({ definition }) => classOf(definition) === 'application');
-  const mount = resources.slice(at).find(({ definition }) => mountPointOf(definition) !== null);
+  const at = resources.findIndex(({ definition }) => classOf(definition) === 'application');
+  const late = resources.slice(at).findLast(({ definition }) => classOf(definition) === 'mount');
   const program = resources[at];
-  if (program === undefined || mount === undefined) return;
-  const detail = `${program.definition.name} starts before ${mountPointOf(mount.definition)} is mounted`;
-  source.warn(
-    program.path,
-    detail,
-    `list it after ${mount.definition.name}, if it uses that directory`,
-  );
+  if (program === undefined || late === undefined) return;
+  const detail = `${program.definition.name} starts before ${late.definition.name}`;
+  source.warn(program.path, detail, 'list it later, unless it only prepares the storage');
 }
 
 /** Registers the things that no other resource of the cluster may use. */

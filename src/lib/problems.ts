@@ -530,7 +530,7 @@ export const PROBLEMS = {
   DISK_NOT_FOUND: {
     cause: 'the node has no disk with this identity',
     remedy:
-      'check the login to the storage; `holdfast doctor` on that node lists the disks that it has',
+      'check the login to the storage; `holdfast disk list` shows the disks that each node sees',
   },
   DISK_IDENTITY_MISMATCH: {
     cause: 'the device is not the disk that the group names',
@@ -829,8 +829,9 @@ export const PROBLEMS = {
     remedy: 'read the reason in the message; the daemon needs CAP_NET_ADMIN and CAP_NET_RAW',
   },
   DEVICE_NOT_FOUND: {
-    cause: 'the network device that a resource names does not exist on this node',
-    remedy: 'correct the name, or create the device before the group may run here',
+    cause:
+      'the node lacks the named network device, or has no device in the network of a floating address',
+    remedy: 'correct the `device` or the `address`, or set the device up on that node',
   },
   DEVICE_UNREADABLE: {
     cause: 'a block device is missing or cannot be read',

@@ -26,6 +26,7 @@ describe('the list is the order', () => {
       [mac, ip, { type: 'route', destination: 'default' }],
       '|virtual-mac|floating-ip,virtual-mac',
     ],
+    ['a disk waits for no program', [app('a'), disk], '|'],
     ['a named device wins', [mac, { ...ip, device: 'eth1' }], '|'],
     [
       'a volume group takes the unused devices',
@@ -45,7 +46,8 @@ describe('the list is the order', () => {
   });
 
   it.each<[object[], string, string]>([
-    [[disk, app('a'), mount], 'warning', 'a starts before /srv/db is mounted'],
+    [[disk, app('a'), mount], 'warning', 'a starts before filesystem'],
+    [[app('a'), power, app('b')], 'warning', 'a starts before power-fence'],
     [[app('a', { needs: ['disk'] }), disk], 'error', 'a needs disk, which does not come before it'],
     [[mount, disk], 'error', 'it has nothing to lie on'],
     [[disk, { ...disk, identity: 'naa.2' }], 'error', 'the group has a second disk'],

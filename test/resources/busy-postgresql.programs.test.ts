@@ -67,6 +67,8 @@ describe('the type postgresql', { timeout: 120_000 }, () => {
     expect(await act('start')).toMatchObject({ status: 0 });
     expect(must('sh', '-c', `${psql} -Atc 'table kept'`).trim()).toBe('42');
     await act('stop');
+    const local = { parameters: { directory: '/var/lib/local', port: 5432 } };
+    expect(await act('start', local)).toMatchObject({ code: 'RESOURCE_MISCONFIGURED' });
     must('sh', '-c', `echo 99 > ${data}/PG_VERSION`);
     expect(await act('start')).toMatchObject({
       status: 5,

@@ -221,7 +221,7 @@ describe('the disk agent', () => {
     const agent = agentOf('node1');
     await agent.start(definition(), context(1, 1));
     expect(await agent[action](definition(), context(1, 1))).toMatchObject({ status: 0 });
-    expect(server.target('0')?.inspect().reservation).toEqual({ type: 1, holder: 'node1:a' });
+    expect(server.target('0')?.inspect().reservation).toEqual({ type: 5, holder: 'node1:a' });
     expect(code(await agent.monitor(definition(), context(1, 1)))).toBe('7');
     expect(await writeAs('node2')).toBe('RESERVATION_CONFLICT');
   });

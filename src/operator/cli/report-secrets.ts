@@ -8,6 +8,8 @@ const PRIVATE = /^(parameters|webhook|command)$|^x-|secret|password|token/;
 /** These parameters name parts of a machine. A log would be useless without them. */
 const HARMLESS =
   /^(address|device|directory|disks?|identity|vgname|(fs)?type|port|unit|agent|parent|on|user|volume|filesystem)(@|$)/;
+/** An anchor below an `x-` key may hold these. They name resources, nodes and groups. */
+const NAMES = /^(name|needs|preferred|only|never|with|after|apart)$/;
 const FREE_TEXT = /^(detail|why|text|line|cause)$/;
 
 export class Secrets {
@@ -48,7 +50,8 @@ export class Secrets {
         Object.entries(value).map(([name, one]) => [name, this.#hidden(one, name)]),
       );
     }
-    if (!HARMLESS.test(key)) for (const form of formsOf(String(value))) this.#words.add(form);
+    if (!HARMLESS.test(key) && !NAMES.test(key))
+      for (const form of formsOf(String(value))) this.#words.add(form);
     return HIDDEN;
   }
 }

@@ -1,11 +1,15 @@
 /** Runs a service as an application, with the service's own set-up and probe. */
 import { withNeeds } from '../../cluster/up-to.ts';
+import { abortable } from '../../linux/deadline.ts';
+import { trustedPath } from '../../linux/host/trusted-path.ts';
+import { isWithin } from '../../linux/mounts.ts';
 import { isInstalled } from '../../linux/process/run.ts';
 import type { Outcome } from '../agent.ts';
 import { type Action, BaseAgent, type Changed } from '../base-agent.ts';
 import { failed } from '../outcome.ts';
 import { misconfigured } from '../parameters.ts';
 import type { ProcessHomeOptions } from '../programs/process-home.ts';
+import { mountPointOf } from '../stack/below.ts';
 import { ApplicationAgent, type OwnLogic } from '../types/application/agent.ts';
 import { serviceSchema } from './manifest.ts';
 import type { Service, Site } from './port.ts';
@@ -40,9 +44,15 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
     return await this.#applications.preflight(...this.#asApplication(action));
   }
 
-  protected onStart(action: ServiceAction): Promise<Outcome> {
+  protected async onStart(action: ServiceAction): Promise<Outcome> {
     if (siteOf(action).ips.length === 0) throw misconfigured(action, 'needs', 'no floating-ip');
-    return this.#applications.start(...this.#asApplication(action));
+    // A file may name a volume that another file defines. On a local disk, the first start would make empty data.
+    const { directory } = action.parameters;
+    const mounts = action.resources.flatMap((one) => mountPointOf(one) ?? []);
+    const shared = [...mounts, ...Object.values(action.volumeDirectories ?? {})];
+    if (!shared.some((one) => isWithin(directory, one)))
+      throw misconfigured(action, 'directory', 'it would not move with the group');
+    return await this.#applications.start(...this.#asApplication(action));
   }
 
   protected override onNote(action: Resource): unknown {
@@ -69,7 +79,10 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
     const site = siteOf(action);
     const { application, setUp, probe } = this.#service;
     const logic: OwnLogic = {
-      setUp: (command, signal) => setUp(site, new Setup(command, signal)),
+      setUp: async (command, signal) => {
+        await abortable(trustedPath(site.directory), signal);
+        await setUp(site, new Setup(command, signal));
+      },
       probe: probe && ((call) => probe(site, call)),
     };
     const parameters = { directory: '/', ...application(site) };

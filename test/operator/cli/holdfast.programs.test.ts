@@ -319,7 +319,7 @@ describe('config check', () => {
         '/lab.yaml:5:1: error CONFIG_UNKNOWN_KEY',
         '  cause: unknown key `timeout`',
         '  remedy: write `timeouts` if you meant that, or remove it',
-        '/lab.yaml:33:17: error NO_JOURNAL',
+        '/lab.yaml:31:17: error NO_JOURNAL',
         '  where: group ledger, resource data',
         '  cause: a failover cannot use "ext2"',
         '  remedy: use one with a journal: ext4, xfs, ext3, btrfs',
@@ -335,7 +335,7 @@ describe('config check', () => {
     expect(JSON.parse(stdout)).toMatchObject({
       ok: false,
       errors: 1,
-      faults: [{ code: 'NO_JOURNAL', line: 33, column: 17 }],
+      faults: [{ code: 'NO_JOURNAL', line: 31, column: 17 }],
     });
   });
 
@@ -353,7 +353,7 @@ describe('run', () => {
     const { code, stderr } = await holdfast(['run', '--config', file]);
     expect(code).toBe(5);
     expect(stderr).toContain('lab.yaml:13:13: error DUPLICATE_NAME');
-    expect(stderr).toContain('lab.yaml:33:17: error NO_JOURNAL');
+    expect(stderr).toContain('lab.yaml:31:17: error NO_JOURNAL');
   });
 
   it('has no option that switches a mechanism off', async () => {

@@ -30,7 +30,10 @@ export async function runService(type: string, service: Service) {
   const address = resource('floating-ip', { address: `${ip}/8` }, { name: 'address' });
   const definition = resource(type, parameters, { ...timeouts, name: type, needs: ['address'] });
   const agent = new ServiceAgent({ clock, logDirectory: home }, service);
-  const context = contextOf({ group, resources: [address, definition] });
+  const context = contextOf({
+    group,
+    resources: [resource('filesystem', { directory }), address, definition],
+  });
   const act = (verb: 'start' | 'monitor' | 'stop' | 'kill', times?: Partial<ResourceDefinition>) =>
     agent[verb]({ ...definition, ...times }, context);
   onTestFinished(async () => {

@@ -3,7 +3,8 @@ import { seconds } from '../../manifest.ts';
 import { serviceManifest } from '../../service/manifest.ts';
 
 export const manifest = serviceManifest({
-  summary: 'A mail server that delivers into maildirs. Mount its disk on /var/spool/smtpd.',
+  summary:
+    'A mail server that delivers into maildirs. Mount its disk on /var/spool/smtpd, and set `wait-for-lease`.',
   holds: '`rules.conf`',
   port: 25,
   directory: '/var/spool/smtpd/settings',
