@@ -1,6 +1,6 @@
 /**
- * The list of a group is its order: a resource starts after those before it. Storage and network cannot depend on each
- * other, so they start at the same time. `needs` replaces this default, and may name only earlier resources.
+ * The list of a group is its order: a resource starts after those before it. Storage and network cannot depend on
+ * each other, so they start at the same time. `needs` replaces this default, and names only earlier resources.
  */
 import type { ResourceDefinition } from '../cluster/definition.ts';
 import { withNeeds } from '../cluster/up-to.ts';

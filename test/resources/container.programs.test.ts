@@ -8,7 +8,7 @@ it.each([
   ['container', { image: 'nginx', options: ['--restart=always'] }, 'remove this option'],
   ['container', { image: 'nginx', volumes: ['named:/data'] }, '/ON/THE/NODE'],
 ])('a file with the %s %j is refused', (type, parameters, remedy) => {
-  const groups = [{ name: 'web', resources: [{ name: 'app', type, parameters }] }];
+  const groups = [{ name: 'web', resources: [{ name: 'app', type, ...parameters }] }];
   const { wanted, faults } = checkGroupsFile('groups.yaml', JSON.stringify({ groups }), null);
   expect(wanted).toBeNull();
   expect(JSON.stringify(faults)).toContain(remedy);

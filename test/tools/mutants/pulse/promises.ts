@@ -105,7 +105,7 @@ export const PROMISES: readonly Mutant[] = [
     {
       name: 'reported-owner-goes-on',
       find: 'event.wasReported ?',
-      replace: 'false ?',
+      replace: 'Boolean(0) ?',
       breaks: 'P4: a report counts as a loss.',
       test: 'has reported it',
     },

@@ -127,7 +127,7 @@ export const TAKEOVER: readonly Mutant[] = [
     {
       name: 'short-lease-for-ever',
       find: 'now < this.fallbackUntilMs &&',
-      replace: 'false &&',
+      replace: 'now < -Infinity &&',
       breaks: 'A lease that is too short can be corrected.',
       test: 'too short for any leader',
     },
