@@ -7,15 +7,15 @@ export const ROOT: string = resolve(import.meta.dirname, '../..');
 export const TIERS = {
   fast: {
     holds: 'types, lint, house rules, pure code, virtual clocks, and one failover of real daemons',
-    minutes: 3,
+    minutes: 4,
   },
   programs: {
     holds: 'command line, sockets, LevelDB, libp2p, real programs, the browser',
-    minutes: 9,
+    minutes: 15,
   },
   machines: {
     holds: 'real kernels and containers: contracts, faults and their controls',
-    minutes: 18,
+    minutes: 25,
   },
   long: {
     holds: 'every other story, the wide explorations, all mutants',

@@ -173,42 +173,8 @@ describe('answers', () => {
       Object.keys(methods as object).map((method) => [method.toUpperCase(), path] as const),
     );
     daemon.clusterStatus = { ...daemon.clusterStatus, volumes: [SHARED] };
-    expect(paths.map(([method, path]) => `${method} ${path}`)).toEqual([
-      'GET /v1/status',
-      'GET /v1/members',
-      'GET /v1/groups',
-      'GET /v1/volumes',
-      'GET /v1/timeline',
-      'GET /v1/history',
-      'POST /v1/groups/{group}/move',
-      'GET /v1/latency',
-      'GET /v1/groups/{group}/why',
-      'GET /v1/volumes/{volume}/why',
-      'GET /v1/members/{node}/why',
-      'GET /v1/timeouts/why',
-      'GET /v1/invitations',
-      'POST /v1/invitations',
-      'POST /v1/invitations/{peer}/revoke',
-      'POST /v1/members/{node}/role',
-      'POST /v1/witness',
-      'POST /v1/mode',
-      'GET /v1/plan/snapshot',
-      'POST /v1/apply',
-      'POST /v1/groups/{group}/rollback',
-      'POST /v1/groups/{group}/unmove',
-      'POST /v1/disarm',
-      'POST /v1/arm',
-      'POST /v1/members/{node}/reboot',
-      'POST /v1/members/{node}/cancel-reboot',
-      'POST /v1/groups/{group}/cleanup',
-      'POST /v1/members/{node}/cleanup',
-      'POST /v1/members/{node}/inherit',
-      'GET /v1/disks',
-      'POST /v1/groups/{group}/output',
-      'GET /v1/events',
-      'GET /metrics',
-      'GET /v1/openapi.json',
-    ]);
+    const lines = paths.map(([method, path]) => `${method} ${path}\n`);
+    await expect(lines.join('')).toMatchFileSnapshot('routes.txt');
     for (const [method, path] of paths.filter(([, each]) => each !== '/v1/events')) {
       const real = (text: string): string =>
         text
