@@ -81,8 +81,11 @@ describe('the journal of a crashed file system', () => {
     const { replay } = await readSuperblock(image);
     expect(replay.length).toBeGreaterThan(0);
     const mounting = () =>
-      until(() => residentBytes() >= READ_BYTES, { what: 'it is there' }).then(() => 'yes');
-    expect(await withJournalInMemory(image, replay, monotonicClock, mounting)).toBe('yes');
+      until(() => residentBytes() >= READ_BYTES, { limitMs: 2_000 }).catch(() => false);
+    // The kernel may reclaim clean pages before the test has seen them. So it mounts again.
+    await until(() => withJournalInMemory(image, replay, monotonicClock, mounting), {
+      what: 'it is there',
+    });
     await until(() => residentBytes() < READ_BYTES, { what: 'it is forgotten' });
   });
 
