@@ -42,8 +42,9 @@ export class Pace {
     const node = whoActs(decision.command, group);
     if (node === null) return decision;
     const begun = this.#proposed + (this.#begun.get(node) ?? 0);
-    const { view, now } = this.#input;
-    const isLate = (nodeView(view, node)?.lateMs ?? 0) > 0;
+    const { view, now, timeouts } = this.#input;
+    // Each batch delays a node a little. That alone must not make the next ones small.
+    const isLate = (nodeView(view, node)?.lateMs ?? 0) > timeouts.heartbeatMs / 2;
     if (begun >= (isLate ? SMALL_BATCH : BATCH)) {
       const why = `${node} began ${begun} takeovers a moment ago${isLate ? ', and runs late' : ''}`;
       return waiting('NODE_BUSY', why, now + WINDOW_MS);

@@ -58,10 +58,14 @@ it('one batch at a time, the most important first, and the others know why they 
   expect(busy[0]?.untilMs).toBe(leader.now + WINDOW_MS);
 });
 
-it('a node that runs late gets less at once', () => {
+it.each([
+  [0.25, BATCH],
+  [1, SMALL_BATCH],
+])('a node that runs late by %d heartbeats gets %i groups at once', (beats, batch) => {
   const leader = aLoss();
-  leader.seen = { ...leader.seen, n1: alive({ eligible: NAMES, lateMs: 80 }) };
-  expect(assigned(leader)).toHaveLength(SMALL_BATCH);
+  const lateMs = beats * leader.input().timeouts.heartbeatMs;
+  leader.seen = { ...leader.seen, n1: alive({ eligible: NAMES, lateMs }) };
+  expect(assigned(leader)).toHaveLength(batch);
 });
 
 it('what is on its way counts, what was begun a window ago does not, served or not', () => {
