@@ -18,9 +18,10 @@ import { bundledProgram } from '../program.ts';
 import type { Report, Scenario, ScenarioContext, ScenarioReport } from '../scenario.ts';
 import { CONTAINER_SCRIPT, SERVICES, type Service } from './recipe-services.ts';
 
-/** The power fails when each service has acknowledged so many writes. */
-const ENOUGH = 50;
-const CLIENTS = 2;
+/** A guest has one slow processor, and minutes of load on all services would starve their probes. So they take turns. */
+const WRITES_IN_TURN = 15;
+/** Then all write at once. The power fails when each service has acknowledged so many writes in all. */
+const ENOUGH = WRITES_IN_TURN + 3;
 const PAUSE_MS = 100;
 const WRITE_LIMIT_SECONDS = 30;
 const PATIENCE_MS = 300_000;
@@ -191,7 +192,8 @@ async function powerLossUnderLoad(
   const keepWriting = async (trial: Trial) => {
     while (!isOver) await Promise.all([trial.write(), pause(PAUSE_MS)]);
   };
-  for (const trial of trials) for (let i = 0; i < CLIENTS; i += 1) void keepWriting(trial);
+  for (let i = 0; i < WRITES_IN_TURN; i += 1) for (const trial of trials) await trial.write();
+  for (const trial of trials) void keepWriting(trial);
   try {
     await until(
       () => trials.every(({ acknowledged }) => acknowledged.length >= ENOUGH),
