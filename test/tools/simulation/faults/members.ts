@@ -8,6 +8,9 @@ import { checkOutdated } from '../checkers/outdated.ts';
 import type { Fault } from '../faults.ts';
 import type { Daemon, Machine } from '../machine.ts';
 
+/** A copy answers under the name of its machine, and knows as little as one that was put back. */
+const twins = new WeakMap<Machine, Runtime[]>();
+
 /** No cluster can recognise a loss that the reachable peers never heard of. Any peer may be the only one. */
 function isKnownToAll(machine: Machine): boolean {
   const { cluster, peerId, log } = machine;
@@ -16,6 +19,7 @@ function isKnownToAll(machine: Machine): boolean {
   return peers.every(
     (peer) =>
       !peer.isRolledBack &&
+      !twins.get(peer)?.some((twin) => twin.isRunning) &&
       peer.log.watermarks.some(
         (watermark) => watermark.peerId === peerId && isBeyond(watermark, old),
       ),
@@ -98,6 +102,7 @@ export const memberFaults: readonly Fault[] = [
       const { daemon, isAwake, isRolledBack } = machine;
       if (daemon === null || !isAwake || isRolledBack || !isKnownToAll(machine)) return undefined;
       const twin = startTwin(machine, daemon);
+      twins.set(machine, [...(twins.get(machine) ?? []), twin]);
       return () => twin.stop();
     },
   },

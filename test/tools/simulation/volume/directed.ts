@@ -53,7 +53,9 @@ export const VOLUME_STRIKES = {
     strike(atMs, 'daemon-restarted', 1, { host: 2, amount: 25 }),
     strike(atMs + 90, 'san-loss', 2_800, { host: 2, amount: 800 }),
     strike(atMs + 280, 'machine-paused', 2_300, { host: 2 }),
-    strike(atMs + 2_581, 'isolated', 500, { host: 2, amount: 3 }),
+    // The peers have closed its connections. It hears node2 over a new one, and is cut off before a leader speaks.
+    strike(atMs + 2_578, 'isolated', 60, { amount: 3 }),
+    strike(atMs + 2_635, 'isolated', 500, { host: 2, amount: 3 }),
   ]),
   /** The target still holds a write of the dead member. */
   'slow writes of members': twice((atMs) => [
