@@ -26,6 +26,8 @@ export class ClusterNode {
   readonly guest: Machine;
   readonly daemon: Background;
   readonly #options: ClusterOptions;
+  /** The length of the log at the last start. Null once that daemon runs. */
+  #startedAt: number | null = null;
 
   constructor(id: number, guest: Machine, options: ClusterOptions) {
     this.id = id;
@@ -42,7 +44,15 @@ export class ClusterNode {
       `mkdir -p ${dirname(config)} ${dirname(socket)}
        cp /lab/holdfast.yaml ${config} && chmod 600 ${config}`,
     );
+    this.#startedAt = this.daemon.log.length;
     await this.daemon.start(this.#options.command ?? daemonCommand, this.#options.env);
+  }
+
+  /** Reads the log on the host. Questions to a guest would take the processor that the start needs. */
+  get isStarting(): boolean {
+    if (this.#startedAt !== null && this.daemon.log.includes('"event":"running"', this.#startedAt))
+      this.#startedAt = null;
+    return this.#startedAt !== null;
   }
 
   /** Whether the newest daemon has taken its priority, which is the last step of its start. */

@@ -220,7 +220,7 @@ export class FailoverLab {
   /** One request over the operator's socket, as `curl --unix-socket` makes it, at a fraction of its work. */
   async ask<T>(id: number, path: string): Promise<T | undefined> {
     const guest = this.lab.guest(id);
-    if (!guest.isOn) return undefined;
+    if (!guest.isOn || this.cluster.node(id).isStarting) return undefined;
     const { socket } = daemonFiles;
     const command = `perl -e '${ASK}' ${socket} ${path}`;
     const { status, output } = await guest.exec(command, 8_000);

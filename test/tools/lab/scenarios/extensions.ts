@@ -8,7 +8,7 @@ import { failoverScenario, holdsNothing } from './story.ts';
 const CUT_MS = 300_000;
 const COMMAND_LIMIT_MS = 120_000;
 /** An answer is missing after 300 ms. That is less than a daemon needs to start. */
-const CLIENTS = { load: ['--answer-timeout-ms', '300', '--think-ms', '20'] };
+const CLIENTS = { load: ['--answer-timeout-ms', '300', '--think-ms', '100'] };
 
 export const restart = failoverScenario(
   {
@@ -16,11 +16,14 @@ export const restart = failoverScenario(
     about: 'every daemon restarts, and the group runs on; the adopted group then stops in order',
     act: async (all, report) => {
       const owner = await all.served();
+      // A guest has one slow processor. A wait for it must not count as an interruption.
+      await all.lab.guest(owner.id).ok('chrt --all-tasks --rr --pid 1 $(pgrep -x server)');
       await unnoticed(all, report, async () => {
         for (const node of [...all.cluster.nodes, all.cluster.node(owner.id)]) {
           report.say(`restarting the daemon of node${node.id}`);
           await node.daemon.makeWay();
           await node.start();
+          await all.whole([node.id]);
           await all.whole();
           await all.waitForStatus(
             owner.id,
