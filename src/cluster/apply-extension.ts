@@ -9,67 +9,54 @@
 
 import { durationText } from '../lib/duration.ts';
 import type { NodeId } from '../lib/ids.ts';
-import { type ApplyResult, accept, acceptGroup, refuse, without } from './apply-result.ts';
-import type { CommandOf } from './command.ts';
+import {
+  accept,
+  acceptGroup,
+  type GroupRule,
+  type MemberRule,
+  type Rule,
+  refuse,
+  without,
+} from './apply-result.ts';
 import { withoutFormerOwners } from './power-duty.ts';
-import { extensionOfNode, groupOf, holderOf, memberOf } from './queries.ts';
-import type { ClusterState, Extension, GroupState } from './state.ts';
+import { extensionOfNode, groupOf, holderOf } from './queries.ts';
+import type { ClusterState, Extension } from './state.ts';
 
-export function extend(
-  state: ClusterState,
-  { kind: _, node, ...terms }: CommandOf<'extend'>,
-): ApplyResult {
-  if (memberOf(state, node) === null) return refuse('UNKNOWN_NODE', `node ${node}`);
+export const extend: MemberRule<'extend'> = (state, _member, { kind: _, node, ...terms }) => {
   if (extensionOfNode(state, node) !== null) return refuse('LEASE_EXTENDED', `node ${node}`);
   return accept(withExtension(state, node, { ...terms, isHeld: false, isSilent: false }));
-}
+};
 
-export function extensionHeld(
-  state: ClusterState,
-  { node, id }: CommandOf<'extension-held'>,
-): ApplyResult {
+export const extensionHeld: Rule<'extension-held'> = (state, { node, id }) => {
   const extension = extensionOfNode(state, node);
   if (extension?.id !== id || extension.isHeld) return accept(state);
   const detail = `${durationText(extension.forMs)}, for a ${extension.purpose}`;
   const held = withExtension(state, node, { ...extension, isHeld: true });
   return accept(held, { event: 'extended', node, detail });
-}
+};
 
-export function endExtension(
-  state: ClusterState,
-  { node, id, detail }: CommandOf<'end-extension'>,
-): ApplyResult {
+export const endExtension: Rule<'end-extension'> = (state, { node, id, detail }) => {
   if (extensionOfNode(state, node)?.id !== id) return accept(state);
   return accept(withExtension(state, node, null), { event: 'extension-ended', node, detail });
-}
+};
 
-export function vacated(
-  state: ClusterState,
-  group: GroupState,
-  { node }: CommandOf<'vacated'>,
-): ApplyResult {
+export const vacated: GroupRule<'vacated'> = (state, group, { node }) => {
   if (holderOf(group) !== node) return acceptGroup(state, group);
   const unfinished = group.unfinished.map((one) =>
     one.epoch === group.epoch ? { ...one, isVacated: true as const } : one,
   );
   return acceptGroup(state, { ...group, unfinished });
-}
+};
 
-export function ownerSilent(
-  state: ClusterState,
-  { node, isSilent }: CommandOf<'owner-silent'>,
-): ApplyResult {
+export const ownerSilent: Rule<'owner-silent'> = (state, { node, isSilent }) => {
   const extension = extensionOfNode(state, node);
   if (extension === null || extension.isSilent === isSilent) return accept(state);
   const line = isSilent ? ({ event: 'owner-silent', node } as const) : null;
   return accept(withExtension(state, node, { ...extension, isSilent }), line);
-}
+};
 
 /** A late copy names a longer rest, and changes nothing. */
-export function extensionsCounted(
-  before: ClusterState,
-  { left }: CommandOf<'extensions-counted'>,
-): ApplyResult {
+export const extensionsCounted: Rule<'extensions-counted'> = (before, { left }) => {
   let state = before;
   for (const { node, id, leftMs } of left) {
     const extension = extensionOfNode(state, node);
@@ -77,25 +64,25 @@ export function extensionsCounted(
       state = withExtension(state, node, { ...extension, leftMs });
   }
   return accept(state);
-}
+};
 
-export function disarm(before: ClusterState, command: CommandOf<'disarm'>): ApplyResult {
+export const disarm: Rule<'disarm'> = (before, command) => {
   const { forMs, expiresAtMs, by } = command;
   let state: ClusterState = { ...before, disarmed: { forMs, expiresAtMs, by } };
   // An earlier extension does not fulfil this request.
   for (const [node, earlier] of Object.entries(before.extensions ?? {}))
     state = withExtension(state, node, { ...earlier, isHeld: false });
   return accept(state, { event: 'disarmed', detail: `for ${durationText(forMs)}, by ${by}` });
-}
+};
 
-export function arm(state: ClusterState, command: CommandOf<'arm'>): ApplyResult {
+export const arm: Rule<'arm'> = (state, command) => {
   const { expiredByMs = Infinity, by } = command;
   const { disarmed, ...armed } = state;
   if (disarmed === undefined || disarmed.expiresAtMs > expiredByMs) return accept(state);
   return accept(armed, { event: 'armed', detail: `by ${by}` });
-}
+};
 
-export function vouch(before: ClusterState, command: CommandOf<'vouch'>): ApplyResult {
+export const vouch: Rule<'vouch'> = (before, command) => {
   const state = command.nodes.reduce((each, node) => withExtension(each, node, null), before);
   const groups = { ...state.groups };
   for (const name of command.groups) {
@@ -108,7 +95,7 @@ export function vouch(before: ClusterState, command: CommandOf<'vouch'>): ApplyR
   const [group = null] = command.groups.length === 1 ? command.groups : [];
   const detail = `with force, by ${command.by}`;
   return accept({ ...state, groups }, { event: 'armed', group, detail });
-}
+};
 
 export function withExtension(
   { extensions: before = {}, ...state }: ClusterState,

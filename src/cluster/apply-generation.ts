@@ -12,6 +12,7 @@ import {
   clipped,
   type Line,
   refuse,
+  type VolumeRule,
   without,
   withVolume,
 } from './apply-result.ts';
@@ -165,23 +166,19 @@ export function start(state: ClusterState, volume: VolumeState): ApplyResult {
 }
 
 /** `mounted -> leaving`. An unmount hangs in the middle of a recovery. */
-export function orderUnmount(
-  state: ClusterState,
-  volume: VolumeState,
-  { node, volume: name }: CommandOf<'order-unmount'>,
-): ApplyResult {
+export const orderUnmount: VolumeRule<'order-unmount'> = (
+  state,
+  volume,
+  { node, volume: name },
+) => {
   if (!isQuiet(volume)) return refuse('WRONG_PHASE', `volume ${name} is changing`);
   const user = groupsOn(state, name).find(({ owner }) => owner === node);
   if (user !== undefined)
     return refuse('VOLUME_IN_USE', `group ${user.definition.group} runs on ${node}`);
   return acceptVolume(state, withChangedMember(volume, node, { status: 'leaving' }));
-}
+};
 
-export function memberReport(
-  state: ClusterState,
-  volume: VolumeState,
-  { epoch, report }: CommandOf<'member-report'>,
-): ApplyResult {
+export const memberReport: VolumeRule<'member-report'> = (state, volume, { epoch, report }) => {
   const member = volume.members.find((one) => one.epoch === epoch);
   if (member === undefined) {
     if (report.kind !== 'suspended') return accept(state);
@@ -226,7 +223,7 @@ export function memberReport(
     default:
       return acceptVolume(state, withChangedMember(volume, node, changeOf(member, report)));
   }
-}
+};
 
 function health(
   state: ClusterState,

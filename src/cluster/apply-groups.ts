@@ -3,8 +3,7 @@
  * because it must stop them by the definition that started them.
  */
 
-import { type ApplyResult, accept, acceptGroup, refuse, without } from './apply-result.ts';
-import type { CommandOf } from './command.ts';
+import { accept, acceptGroup, type GroupRule, type Rule, refuse, without } from './apply-result.ts';
 import type { GroupDefinition } from './definition.ts';
 import { type DependencyProblem, dependencyOrder } from './dependency-order.ts';
 import { differenceOf, interrupts } from './difference.ts';
@@ -26,7 +25,7 @@ import { conflictWithVolumes } from './volume-conflicts.ts';
 import { volumeOf, volumesUsedBy } from './volume-queries.ts';
 import { onWitnessDisk } from './witness-disk.ts';
 
-export function defineGroup(state: ClusterState, command: CommandOf<'define-group'>): ApplyResult {
+export const defineGroup: Rule<'define-group'> = (state, command) => {
   const { definition, expectedRevision, by, whenDown } = command;
   const { group: name } = definition;
   const before = groupOf(state, name);
@@ -62,13 +61,9 @@ export function defineGroup(state: ClusterState, command: CommandOf<'define-grou
     detail,
     defined,
   });
-}
+};
 
-export function deleteGroup(
-  state: ClusterState,
-  group: GroupState,
-  { group: name, by }: CommandOf<'delete-group'>,
-): ApplyResult {
+export const deleteGroup: GroupRule<'delete-group'> = (state, group, { group: name, by }) => {
   const { owner, epoch, revision, definition, leftClean, fencedEpoch, diskWriters } = group;
   if (owner !== null) return refuse('GROUP_OWNED', `group ${name} is owned by ${owner}`);
   // A new group with this name would not wait for the lease of the old one.
@@ -80,7 +75,7 @@ export function deleteGroup(
   const restorable = [...state.restorable, { ...defined, past }].slice(-RESTORABLE_LIMIT);
   const after = { ...state, groups: without(state.groups, name), deleted, restorable };
   return accept(after, { event: 'deleted', group: name, epoch, detail: `by ${by}`, defined });
-}
+};
 
 function created({ restorable }: ClusterState, definition: GroupDefinition): GroupState {
   const former = restorable.find((one) => one.definition.group === definition.group);

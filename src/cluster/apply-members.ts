@@ -9,14 +9,14 @@ import { withExtension } from './apply-extension.ts';
 import { withoutMemberships } from './apply-generation.ts';
 import { disowned } from './apply-ownership.ts';
 import {
-  type ApplyResult,
   accept,
+  type MemberRule,
   type Refused,
+  type Rule,
   refuse,
   withMember,
   without,
 } from './apply-result.ts';
-import type { CommandOf } from './command.ts';
 import { MAX_MEMBER_NUMBER, type Member, memberNumberSchema } from './definition.ts';
 import { isName, NAME_RULE } from './name.ts';
 import { withLostMembers } from './power-duty.ts';
@@ -35,10 +35,7 @@ import { allVolumes, volumeHeldBy } from './volume-queries.ts';
 import { isWitnessAddress, WITNESS_RULE } from './witness-address.ts';
 import { onWitnessDisk } from './witness-disk.ts';
 
-export function createCluster(
-  state: ClusterState,
-  command: CommandOf<'create-cluster'>,
-): ApplyResult {
+export const createCluster: Rule<'create-cluster'> = (state, command) => {
   const { clusterId, firstEpoch } = command;
   if (state.clusterId !== null) {
     return refuse('CLUSTER_EXISTS', `this is cluster ${state.clusterId}`);
@@ -50,12 +47,9 @@ export function createCluster(
   const timing = command.timeouts === undefined ? null : firstTiming(command.timeouts);
   const created = { ...state, clusterId, timing, firstEpoch, lastEpoch: firstEpoch - 1 };
   return accept(created, { event: 'created', detail: clusterId });
-}
+};
 
-export function invite(
-  state: ClusterState,
-  { kind: _, ...invited }: CommandOf<'invite'>,
-): ApplyResult {
+export const invite: Rule<'invite'> = (state, { kind: _, ...invited }) => {
   const { peerId, node, role, by, replaces } = invited;
   if (peerId === '') return refuse('INVALID_DEFINITION', 'the peer id is empty');
   if (invitationOf(state, peerId) !== null) return refuse('INVITATION_EXISTS', peerId);
@@ -75,21 +69,18 @@ export function invite(
   }
   const after = { ...state, invitations: [...state.invitations, { ...invited, usedBy: null }] };
   return accept(after, { event: 'invited', node, detail: `as ${role}, by ${by}` });
-}
+};
 
 /** The leader also drops expired invitations this way. A used one leaves no line in the history. */
-export function revokeInvitation(
-  state: ClusterState,
-  { peerId, by }: CommandOf<'revoke-invitation'>,
-): ApplyResult {
+export const revokeInvitation: Rule<'revoke-invitation'> = (state, { peerId, by }) => {
   const invitation = invitationOf(state, peerId);
   if (invitation === null) return refuse('INVITATION_UNKNOWN', peerId);
   const after = { ...state, invitations: state.invitations.filter((one) => one !== invitation) };
   if (invitation.usedBy !== null) return accept(after);
   return accept(after, { event: 'invitation-revoked', node: invitation.node, detail: `by ${by}` });
-}
+};
 
-export function admitMember(before: ClusterState, command: CommandOf<'admit-member'>): ApplyResult {
+export const admitMember: Rule<'admit-member'> = (before, command) => {
   const { member, invitation: key } = command;
   const { node, number } = member;
   const used = key === null ? null : invitationOf(before, key);
@@ -113,7 +104,7 @@ export function admitMember(before: ClusterState, command: CommandOf<'admit-memb
   const where = isReplacement ? 'on a new machine, ' : '';
   const detail = `${where}as ${role}${used === null ? '' : `, invited by ${used.by}`}`;
   return accept(admitted, { event: 'member-admitted', node, detail });
-}
+};
 
 /**
  * Frees name and number. A group that the old machine left behind must not mistake the new one for it:
@@ -170,12 +161,7 @@ function collides(a: Member, b: Member): boolean {
   return Object.values(b.addresses).some((address) => taken.has(address));
 }
 
-export function setRole(
-  state: ClusterState,
-  { node, role, by }: CommandOf<'set-role'>,
-): ApplyResult {
-  const member = memberOf(state, node);
-  if (member === null) return refuse('UNKNOWN_NODE', `node ${node}`);
+export const setRole: MemberRule<'set-role'> = (state, member, { node, role, by }) => {
   if (member.role === role) return accept(state);
   const after = withMember(state, { ...member, role });
   if (!Object.values(after.members).some((one) => one.role === 'voter')) {
@@ -184,12 +170,9 @@ export function setRole(
   const groups =
     role === 'leaving' ? mapValues(state.groups, (group) => awayFrom(node, group)) : state.groups;
   return accept({ ...after, groups }, { event: 'role', node, detail: `${role}, by ${by}` });
-}
+};
 
-export function setWitness(
-  state: ClusterState,
-  { address, by }: CommandOf<'set-witness'>,
-): ApplyResult {
+export const setWitness: Rule<'set-witness'> = (state, { address, by }) => {
   if (address === state.witness) return accept(state);
   if (address !== null && !isWitnessAddress(address)) {
     return refuse('INVALID_DEFINITION', `witness ${address}: ${WITNESS_RULE}`);
@@ -203,7 +186,7 @@ export function setWitness(
   if (volume) return refuse('WITNESS_DISK_SHARED', `volume ${volume.definition.volume}`);
   const detail = `${address ?? 'none'}, by ${by}`;
   return accept({ ...state, witness: address }, { event: 'witness', detail });
-}
+};
 
 /** The group neither goes to this node nor prefers it any more. */
 function awayFrom(node: NodeId, group: GroupState): GroupState {
@@ -212,12 +195,7 @@ function awayFrom(node: NodeId, group: GroupState): GroupState {
 }
 
 /** The member must still be leaving, so an operator can call it back until this entry. */
-export function removeMember(
-  state: ClusterState,
-  { node }: CommandOf<'remove-member'>,
-): ApplyResult {
-  const one = memberOf(state, node);
-  if (one === null) return refuse('UNKNOWN_NODE', `node ${node}`);
+export const removeMember: MemberRule<'remove-member'> = (state, one, { node }) => {
   if (one.role !== 'leaving') return refuse('MEMBER_NOT_LEAVING', `${node} is a ${one.role}`);
   const held = heldBy(state, node);
   if (held !== null) {
@@ -229,13 +207,13 @@ export function removeMember(
     event: 'member-removed',
     node,
   });
-}
+};
 
 /**
  * The lost majority may have given out epochs that the survivors never saw. So the counter jumps, and no
  * group starts before an operator ends the maintenance. Unfinished epochs stay: their leases may still run.
  */
-export function recover(state: ClusterState, command: CommandOf<'recover'>): ApplyResult {
+export const recover: Rule<'recover'> = (state, command) => {
   const { survivors, epochJump, by } = command;
   if (survivors.length === 0) return refuse('LAST_VOTER', 'no member survives');
   const unknownPeer = survivors.find((node) => memberOf(state, node) === null);
@@ -264,7 +242,7 @@ export function recover(state: ClusterState, command: CommandOf<'recover'>): App
   const gone = lost.length === 0 ? '' : ` without ${names.join(', ')}`;
   const detail = `with ${survivors.join(', ')}${gone}, by ${by}`;
   return accept(recovered, { event: 'recovered', detail });
-}
+};
 
 function withTombstone(state: ClusterState, one: MemberState): ClusterState {
   const removed = [...state.removed, tombstoneOf(one)].slice(-TOMBSTONE_LIMIT);

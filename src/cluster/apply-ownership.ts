@@ -7,14 +7,14 @@
  */
 import { type Epoch, MAX_EPOCH, type NodeId } from '../lib/ids.ts';
 import {
-  type ApplyResult,
   acceptGroup,
   clipped,
+  type GroupRule,
   type Refused,
   refuse,
   withMember,
 } from './apply-result.ts';
-import type { CommandOf, Mode } from './command.ts';
+import type { Mode } from './command.ts';
 import { clashFor } from './initiators.ts';
 import { hasPowerFence, powerDutyOf, powerTargets } from './power-duty.ts';
 import { afterCleanStop, inNextEpoch } from './predecessor.ts';
@@ -29,11 +29,7 @@ export const OWNER_RESTARTED = 'OWNER_RESTARTED';
 const SHA256_HEX = /^[0-9a-f]{64}$/;
 
 /** `any phase -> taking-over`, in a new epoch. */
-export function assign(
-  state: ClusterState,
-  group: GroupState,
-  command: CommandOf<'assign'>,
-): ApplyResult {
+export const assign: GroupRule<'assign'> = (state, group, command) => {
   const { node, reason, evidence, timings, leaseRemainderMs, shortWaitMs } = command;
   const isMaintained = inMaintenance(state, group);
   const home = homeOf(state, group);
@@ -69,14 +65,10 @@ export function assign(
   const died = evidence.kind === 'silence' || evidence.kind === 'proof-of-death';
   const after = died && group.owner !== null ? withLoss(given, group.owner, group.epoch) : given;
   return acceptGroup(after, assigned, { event: 'assigned', node, from, reason, evidence, timings });
-}
+};
 
 /** `taking-over | serving -> releasing`. */
-export function release(
-  state: ClusterState,
-  group: GroupState,
-  command: CommandOf<'release'>,
-): ApplyResult {
+export const release: GroupRule<'release'> = (state, group, command) => {
   const { owner, phase } = group;
   if (owner === null || (phase !== 'taking-over' && phase !== 'serving')) {
     return refuse('WRONG_PHASE', `group ${command.group} is ${phase}`);
@@ -97,14 +89,10 @@ export function release(
   };
   const detail = `by ${by}${preference ? `; wanted on ${preference.node}` : ''}`;
   return acceptGroup(state, released, { event: 'released', from: owner, node: to, reason, detail });
-}
+};
 
 /** The owner commits the hash once, before it serves. Then only a holder of the secret can speak for its guardian. */
-export function noteTeardownHash(
-  state: ClusterState,
-  group: GroupState,
-  command: CommandOf<'teardown-hash'>,
-): ApplyResult {
+export const noteTeardownHash: GroupRule<'teardown-hash'> = (state, group, command) => {
   const { node, secretHash, awaitsDaemon } = command;
   const current = unfinishedEpoch(group, group.epoch);
   if (group.owner !== node || current === null) return notOwner(command);
@@ -119,14 +107,10 @@ export function noteTeardownHash(
     one === current ? { ...one, secretHash, ...(awaitsDaemon && { awaitsDaemon }) } : one,
   );
   return acceptGroup(state, { ...group, unfinished });
-}
+};
 
 /** Accepted in every phase with an owner, since a path that returns may be fenced late. */
-export function fenced(
-  state: ClusterState,
-  group: GroupState,
-  command: CommandOf<'fenced'>,
-): ApplyResult {
+export const fenced: GroupRule<'fenced'> = (state, group, command) => {
   const { disk, node } = command;
   if (group.owner !== node) return notOwner(command);
   if (!group.definition.resources.some((resource) => resource.name === disk)) {
@@ -135,14 +119,10 @@ export function fenced(
   if (lookup(group.fencedEpoch, disk) === group.epoch) return acceptGroup(state, group);
   const fencedEpoch = { ...group.fencedEpoch, [disk]: group.epoch };
   return acceptGroup(state, { ...group, fencedEpoch }, { event: 'fenced', node, detail: disk });
-}
+};
 
 /** The owner's power fence has succeeded. From now on, its machine is the target (`power-duty.ts`). */
-export function powerFenced(
-  state: ClusterState,
-  group: GroupState,
-  command: CommandOf<'power-fenced'>,
-): ApplyResult {
+export const powerFenced: GroupRule<'power-fenced'> = (state, group, command) => {
   const { node, bootId } = command;
   const { epoch } = group;
   if (group.owner !== node) return notOwner(command);
@@ -156,14 +136,10 @@ export function powerFenced(
     detail: powerTargets(group, node).join(', '),
   } as const;
   return acceptGroup(state, { ...group, powerDuties: [{ epoch, node, bootId }] }, line);
-}
+};
 
 /** `taking-over -> serving`. The owner has waited for every earlier lease, so the earlier epochs are over. */
-export function serving(
-  state: ClusterState,
-  group: GroupState,
-  command: CommandOf<'serving'>,
-): ApplyResult {
+export const serving: GroupRule<'serving'> = (state, group, command) => {
   const { node, timings } = command;
   const { epoch, phase, previousOwner: from, reason, epochUpTo: upTo } = group;
   if (group.owner !== node) return notOwner(command);
@@ -180,14 +156,10 @@ export function serving(
   };
   const line = { event: 'serving', node, from, reason, timings } as const;
   return acceptGroup(state, served, { ...line, ...(upTo !== undefined && { upTo }) });
-}
+};
 
 /** `any phase -> unowned`. The owner gives the epoch back, but the epoch stays unfinished until `stopped`. */
-export function takeoverFailed(
-  state: ClusterState,
-  group: GroupState,
-  command: CommandOf<'takeover-failed'>,
-): ApplyResult {
+export const takeoverFailed: GroupRule<'takeover-failed'> = (state, group, command) => {
   const { node, code } = command;
   const { epoch } = group;
   if ((group.owner ?? group.previousOwner) !== node || epoch === 0) return notOwner(command);
@@ -202,14 +174,10 @@ export function takeoverFailed(
   const after = code === OWNER_RESTARTED ? withLoss(state, node, epoch) : state;
   const detail = command.detail === '' ? code : `${code}: ${command.detail}`;
   return acceptGroup(after, failed, { event: 'takeover-failed', node, detail });
-}
+};
 
 /** An epoch is proven down. If it is the current one, the group has no owner afterwards. */
-export function stopped(
-  state: ClusterState,
-  group: GroupState,
-  command: CommandOf<'stopped'>,
-): ApplyResult {
+export const stopped: GroupRule<'stopped'> = (state, group, command) => {
   const { node, expectedEpoch: epoch, clean, proof, secret } = command;
   const running = unfinishedEpoch(group, epoch);
   const ending = running ?? powerDutyOf(group, epoch);
@@ -226,18 +194,14 @@ export function stopped(
   const ended = { ...(epoch === group.epoch ? disowned(left) : left), unfinished, powerDuties };
   const detail = `${clean ? 'in order' : 'by force'}, says the ${proof}`;
   return acceptGroup(state, ended, { event: 'stopped', epoch, node, clean, detail });
-}
+};
 
 /** `any phase -> unowned`, and no epoch is unfinished. */
-export function expired(
-  state: ClusterState,
-  group: GroupState,
-  { detail }: CommandOf<'expired'>,
-): ApplyResult {
+export const expired: GroupRule<'expired'> = (state, group, { detail }) => {
   if (!isInUse(group)) return acceptGroup(state, group);
   const ended = { ...disowned(group), unfinished: [] };
   return acceptGroup(state, ended, { event: 'expired', node: ended.previousOwner, detail });
-}
+};
 
 /** The group without its owner. Unless `release` gave a reason, a failed boot stays a boot. */
 export function disowned(group: GroupState): GroupState {

@@ -1,16 +1,20 @@
 /** Commands that only note something for the planner: modes, capacities, forgotten failures, the feature level. */
 
-import { type ApplyResult, accept, acceptGroup, refuse, withMember } from './apply-result.ts';
-import type { CommandOf } from './command.ts';
+import {
+  accept,
+  acceptGroup,
+  type GroupRule,
+  type MemberRule,
+  type Rule,
+  refuse,
+  withMember,
+} from './apply-result.ts';
 import { withNamesInherited } from './initiators.ts';
 import { FEATURE_LEVEL, PLAIN_ONLINE_LEVEL } from './level.ts';
 import { groupOf, inMaintenance, memberOf, modeOf } from './queries.ts';
-import type { ClusterState, GroupState } from './state.ts';
+import type { GroupState } from './state.ts';
 
-export function setMode(
-  state: ClusterState,
-  { subject, mode, by }: CommandOf<'set-mode'>,
-): ApplyResult {
+export const setMode: Rule<'set-mode'> = (state, { subject, mode, by }) => {
   const line = { event: 'mode', detail: `${mode}, by ${by}` } as const;
   const isOnline = mode === 'online';
   const isRepaired = isOnline && state.level < PLAIN_ONLINE_LEVEL;
@@ -50,17 +54,13 @@ export function setMode(
   const unmanaged = mode === 'maintenance' ? [...others, resource] : others;
   const detail = `${mode} of ${resource}, by ${by}`;
   return acceptGroup(state, { ...group, unmanaged }, { event: 'mode', detail });
-}
+};
 
 /**
  * The planner must stop and start the group for this order. So the order replaces the group's own mode, and clears
  * its failures. It does not override the mode of the cluster, a node or a volume.
  */
-export function setUpTo(
-  state: ClusterState,
-  group: GroupState,
-  { group: name, resource, by }: CommandOf<'set-up-to'>,
-): ApplyResult {
+export const setUpTo: GroupRule<'set-up-to'> = (state, group, { group: name, resource, by }) => {
   for (const { definition } of [group, group.pending ?? group]) {
     const names = definition.resources.map((one) => one.name);
     if (names.includes(resource)) continue;
@@ -76,22 +76,19 @@ export function setUpTo(
   }
   const detail = `maintenance up to ${resource}, by ${by}`;
   return acceptGroup(state, limited, { event: 'mode', detail });
-}
+};
 
 /** The level only rises. */
-export function setLevel(state: ClusterState, { level }: CommandOf<'set-level'>): ApplyResult {
+export const setLevel: Rule<'set-level'> = (state, { level }) => {
   // Only a faulty proposer gets here: a newer release writes this entry in a format that this one cannot read.
   if (level > FEATURE_LEVEL) {
     return refuse('FEATURE_LEVEL_LOW', `level ${level}; this release knows ${FEATURE_LEVEL}`);
   }
   if (level <= state.level) return accept(state);
   return accept({ ...state, level }, { event: 'level', detail: `${level}` });
-}
+};
 
-export function forgetFailures(
-  state: ClusterState,
-  command: CommandOf<'forget-failures'>,
-): ApplyResult {
+export const forgetFailures: Rule<'forget-failures'> = (state, command) => {
   const { subject, throughEpoch, by } = command;
   if (subject.kind === 'group') {
     const group = groupOf(state, subject.group);
@@ -110,22 +107,20 @@ export function forgetFailures(
   if (count === 0) return accept(state);
   const detail = `${count} ${count === 1 ? 'loss' : 'losses'}, by ${by}`;
   return accept(withMember(state, { ...member, losses }), { event: 'forgotten', node, detail });
-}
+};
 
-export function clearLocationPreference(
-  state: ClusterState,
-  group: GroupState,
-  { by }: CommandOf<'clear-location-preference'>,
-): ApplyResult {
+export const clearLocationPreference: GroupRule<'clear-location-preference'> = (
+  state,
+  group,
+  { by },
+) => {
   if (group.locationPreference === null) return acceptGroup(state, group);
   const line = { event: 'location-preference', detail: `undone, by ${by}` } as const;
   return acceptGroup(state, { ...group, locationPreference: null }, line);
-}
+};
 
-export function setCapacity(state: ClusterState, command: CommandOf<'set-capacity'>): ApplyResult {
+export const setCapacity: MemberRule<'set-capacity'> = (state, member, command) => {
   const { node, capacity, by } = command;
-  const member = memberOf(state, node);
-  if (member === null) return refuse('UNKNOWN_NODE', `node ${node}`);
   const kinds = Object.entries(capacity ?? {});
   const bad = kinds.find(([, room]) => room < 0);
   if (bad !== undefined) {
@@ -134,4 +129,4 @@ export function setCapacity(state: ClusterState, command: CommandOf<'set-capacit
   const room = kinds.map(([kind, value]) => `${kind} ${value}`).join(', ');
   const detail = `${room || 'without a bound'}, by ${by}`;
   return accept(withMember(state, { ...member, capacity }), { event: 'capacity', node, detail });
-}
+};

@@ -3,7 +3,7 @@
  * `draining`. A node that does not come back keeps its turn, so a bad kernel takes down only one node.
  */
 import type { GroupId, NodeId } from '../lib/ids.ts';
-import { type ApplyResult, accept, clipped, refuse, withMember } from './apply-result.ts';
+import { accept, clipped, type MemberRule, refuse, withMember } from './apply-result.ts';
 import type { CommandOf } from './command.ts';
 import type { GroupDefinition } from './definition.ts';
 import { allowsNode, policyOf } from './policy.ts';
@@ -11,12 +11,7 @@ import { memberOf, membersInOrder } from './queries.ts';
 import type { ClusterState, MemberState } from './state.ts';
 import { volumeOf, volumesUsedBy } from './volume-queries.ts';
 
-export function reboot(
-  state: ClusterState,
-  { node, step, bootId, detail }: CommandOf<'reboot'>,
-): ApplyResult {
-  const known = memberOf(state, node);
-  if (known === null) return refuse('UNKNOWN_NODE', `node ${node}`);
+export const reboot: MemberRule<'reboot'> = (state, known, { node, step, bootId, detail }) => {
   const { reboot: before, ...member } = known;
   const become = (after: MemberState) =>
     accept(withMember(state, after), {
@@ -58,17 +53,15 @@ export function reboot(
         mode: before.wasOnline && member.mode === 'standby' ? 'online' : member.mode,
       });
   }
-}
+};
 
 /** Each new boot gets a line in the history, also one that no operator has asked for. */
-export function booted(state: ClusterState, { node, bootId }: CommandOf<'booted'>): ApplyResult {
-  const member = memberOf(state, node);
-  if (member === null) return refuse('UNKNOWN_NODE', `node ${node}`);
+export const booted: MemberRule<'booted'> = (state, member, { node, bootId }) => {
   const after = withMember(state, { ...member, bootId: clipped(bootId) });
   return hasRebooted(state, { node, bootId })
     ? accept(after, { event: 'rebooted', node })
     : accept(after);
-}
+};
 
 /** Whether the node has reported another boot before this one. An empty `bootId` is unknown. */
 export function hasRebooted(

@@ -1,6 +1,7 @@
-/** The result of the rule for one command: a refusal, or the next state with a line for the history. */
+/** The rule for one command, and its result: a refusal, or the next state with a line for the history. */
 import type { Epoch } from '../lib/ids.ts';
 import type { ProblemCode } from '../lib/problems.ts';
+import type { Command, CommandOf } from './command.ts';
 import type { ClusterState, GroupState, HistoryEntry, MemberState, VolumeState } from './state.ts';
 
 export type Refused = { readonly ok: false; readonly code: ProblemCode; readonly detail: string };
@@ -16,6 +17,14 @@ type Accepted = {
 };
 
 export type ApplyResult = Accepted | Refused;
+
+type Kind = Command['kind'];
+export type Rule<K extends Kind> = (state: ClusterState, command: CommandOf<K>) => ApplyResult;
+/** It also gets the member, group or volume that the command names. The caller refuses an unknown name. */
+type RuleOn<S, C> = (state: ClusterState, subject: S, command: C) => ApplyResult;
+export type MemberRule<K extends Kind> = RuleOn<MemberState, CommandOf<K>>;
+export type GroupRule<K extends Kind> = RuleOn<GroupState, CommandOf<K>>;
+export type VolumeRule<K extends Kind> = RuleOn<VolumeState, CommandOf<K>>;
 
 export function refuse(code: ProblemCode, detail: string): Refused {
   return { ok: false, code, detail };

@@ -1,7 +1,7 @@
 /** Commands that change the settings of a running cluster: its timeouts and its interconnects. */
 
 import { durationText } from '../lib/duration.ts';
-import { type ApplyResult, accept, refuse, withMember, without } from './apply-result.ts';
+import { accept, type Rule, refuse, withMember, without } from './apply-result.ts';
 import type { CommandOf } from './command.ts';
 import { isName, NAME_RULE } from './name.ts';
 import { lookup, memberOf, membersInOrder } from './queries.ts';
@@ -11,7 +11,7 @@ import { allVolumes } from './volume-queries.ts';
 
 const CHANGED_MEANWHILE = refuse('REVISION_MISMATCH', 'the timeouts have changed meanwhile');
 
-export function setTimeouts(state: ClusterState, command: CommandOf<'set-timeouts'>): ApplyResult {
+export const setTimeouts: Rule<'set-timeouts'> = (state, command) => {
   const { timing } = state;
   const { wanted, by } = command;
   if (timing === null) return refuse('NO_CLUSTER', 'the cluster was created without timeouts');
@@ -20,29 +20,20 @@ export function setTimeouts(state: ClusterState, command: CommandOf<'set-timeout
   const { detectionMs, leaseMs } = wanted;
   const detail = `detection ${durationText(detectionMs)}, lease ${durationText(leaseMs)}, by ${by}`;
   return accept({ ...state, timing: beginChange(timing, wanted) }, { event: 'timeouts', detail });
-}
+};
 
-export function returned(
-  state: ClusterState,
-  { node, silentMs }: CommandOf<'returned'>,
-): ApplyResult {
+export const returned: Rule<'returned'> = (state, { node, silentMs }) => {
   if (!memberOf(state, node)) return refuse('UNKNOWN_NODE', node);
   return accept(state, { event: 'returned', node, silentMs });
-}
+};
 
-export function advanceTimeouts(
-  state: ClusterState,
-  command: CommandOf<'advance-timeouts'>,
-): ApplyResult {
+export const advanceTimeouts: Rule<'advance-timeouts'> = (state, command) => {
   if (state.timing?.revision !== command.expectedRevision) return CHANGED_MEANWHILE;
   const timing = nextStep(state.timing);
   return accept(timing === null ? state : { ...state, timing });
-}
+};
 
-export function setInterconnect(
-  state: ClusterState,
-  command: CommandOf<'set-interconnect'>,
-): ApplyResult {
+export const setInterconnect: Rule<'set-interconnect'> = (state, command) => {
   const { interconnect: over, addresses: moved, by } = command;
   if (!isName(over)) return refuse('INVALID_DEFINITION', `interconnect ${over}: ${NAME_RULE}`);
   const unknownPeer = Object.keys(moved ?? {}).find((node) => memberOf(state, node) === null);
@@ -68,7 +59,7 @@ export function setInterconnect(
   const what =
     moved === null ? ['removed'] : Object.entries(moved).map((pair) => pair.join(' at '));
   return accept(after, { event: 'interconnect', detail: `${over}: ${what.join(', ')}, by ${by}` });
-}
+};
 
 /** The kernel keeps the address of a member until that member has unmounted. */
 function whyLocksNeed(

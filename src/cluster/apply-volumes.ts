@@ -7,24 +7,23 @@ import {
   accept,
   acceptVolume,
   clipped,
+  type Rule,
   refuse,
+  type VolumeRule,
   without,
 } from './apply-result.ts';
-import type { Command, CommandOf } from './command.ts';
+import type { Command } from './command.ts';
 import type { VolumeDefinition } from './definition.ts';
 import { NO_LOCKS } from './file-locks/schema.ts';
 import { withExtraPass, withRequest } from './file-locks/table.ts';
 import { isName, NAME_RULE } from './name.ts';
 import { groupOf, lookup, memberOf, membersInOrder } from './queries.ts';
-import { type ClusterState, DELETED_LIMIT, firstVolumeState, type VolumeState } from './state.ts';
+import { type ClusterState, DELETED_LIMIT, firstVolumeState } from './state.ts';
 import { conflictOf, lockNameFault, neighboursIn } from './volume-conflicts.ts';
 import { allVolumes, membershipOf, volumeOf, volumesUsedBy } from './volume-queries.ts';
 import { onWitnessDisk } from './witness-disk.ts';
 
-export function defineVolume(
-  state: ClusterState,
-  command: CommandOf<'define-volume'>,
-): ApplyResult {
+export const defineVolume: Rule<'define-volume'> = (state, command) => {
   const { definition, expectedRevision, by } = command;
   const { volume: name } = definition;
   const freeId = Math.max(0, ...allVolumes(state).map((one) => one.lockspaceId)) + 1;
@@ -51,7 +50,7 @@ export function defineVolume(
     { ...before, definition, revision, offers: {} },
     { event: 'volume-defined', detail: `revision ${revision}, by ${by}` },
   );
-}
+};
 
 export function ruleOnVolume(
   state: ClusterState,
@@ -94,11 +93,7 @@ export function ruleOnVolume(
   }
 }
 
-function deleteVolume(
-  state: ClusterState,
-  { members }: VolumeState,
-  { volume, by }: CommandOf<'delete-volume'>,
-): ApplyResult {
+const deleteVolume: VolumeRule<'delete-volume'> = (state, { members }, { volume, by }) => {
   const user = Object.values(state.groups)
     .flatMap(({ definition, pending }) => [definition, pending?.definition ?? definition])
     .find((definition) => volumesUsedBy(definition).includes(volume));
@@ -108,30 +103,22 @@ function deleteVolume(
   const deleted = [...state.deleted, volume].slice(-DELETED_LIMIT);
   const after = { ...state, volumes: without(state.volumes ?? {}, volume), deleted };
   return accept(after, { event: 'volume-deleted', volume, detail: `by ${by}` });
-}
+};
 
-function offerMount(
-  state: ClusterState,
-  volume: VolumeState,
-  command: CommandOf<'offer-mount'>,
-): ApplyResult {
+const offerMount: VolumeRule<'offer-mount'> = (state, volume, command) => {
   const { node, incarnation, code, revision } = command;
   if (memberOf(state, node) === null) return refuse('UNKNOWN_NODE', `node ${node}`);
   if (revision !== volume.revision || membershipOf(volume, node) !== null) return accept(state);
   const offer = { incarnation, code, detail: clipped(command.detail) };
   return acceptVolume(state, { ...volume, offers: { ...volume.offers, [node]: offer } });
-}
+};
 
-function fileLock(
-  state: ClusterState,
-  volume: VolumeState,
-  { epoch, request }: CommandOf<'file-lock'>,
-): ApplyResult {
+const fileLock: VolumeRule<'file-lock'> = (state, volume, { epoch, request }) => {
   const member = volume.members.find((one) => one.epoch === epoch);
   if (member === undefined) return accept(state);
   const locks = withRequest(volume.locks ?? NO_LOCKS, { epoch, number: member.number, request });
   return acceptVolume(state, { ...volume, locks });
-}
+};
 
 function faultOf(state: ClusterState, { volume, interconnect }: VolumeDefinition): string | null {
   if (!isName(volume)) return NAME_RULE;

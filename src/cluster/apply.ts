@@ -7,7 +7,6 @@
  * References: src/README.md, "Ownership and lease"; Raft §5.3.
  */
 
-import { unreachable } from '../lib/assert.ts';
 import { isEqual } from '../lib/equal.ts';
 import type { Epoch } from '../lib/ids.ts';
 import * as extension from './apply-extension.ts';
@@ -16,14 +15,21 @@ import * as members from './apply-members.ts';
 import * as ownership from './apply-ownership.ts';
 import * as policy from './apply-policy.ts';
 import { booted, reboot } from './apply-reboot.ts';
-import { type ApplyResult, type Refused, refuse } from './apply-result.ts';
+import {
+  type ApplyResult,
+  type GroupRule,
+  type MemberRule,
+  type Refused,
+  type Rule,
+  refuse,
+} from './apply-result.ts';
 import * as settings from './apply-settings.ts';
 import { defineVolume, ruleOnVolume } from './apply-volumes.ts';
-import type { Command, CommandEnvelope } from './command.ts';
+import type { Command, CommandEnvelope, CommandOf } from './command.ts';
 import { repair, report, withLine } from './history.ts';
 import { inheritInitiators, setInitiators } from './initiators.ts';
 import { isTooNew, levelNeeded } from './level.ts';
-import { extensionOf, groupOf } from './queries.ts';
+import { extensionOf, groupOf, memberOf } from './queries.ts';
 import { type ClusterState, HISTORY_LIMIT } from './state.ts';
 import { unfencedOwners } from './volume-queries.ts';
 
@@ -55,6 +61,60 @@ export function apply(state: ClusterState, index: number, command: Command): Tra
   return applyEntry(state, index, { command });
 }
 
+type GroupCommand = Extract<Command, { group: string }>;
+type OtherKind = Exclude<Command, GroupCommand | { volume: string }>['kind'];
+
+const RULES: { readonly [K in OtherKind]: Rule<K> } = {
+  'create-cluster': members.createCluster,
+  invite: members.invite,
+  'revoke-invitation': members.revokeInvitation,
+  'admit-member': members.admitMember,
+  'set-witness': members.setWitness,
+  recover: members.recover,
+  'define-group': groups.defineGroup,
+  'set-mode': policy.setMode,
+  'set-level': policy.setLevel,
+  'forget-failures': policy.forgetFailures,
+  returned: settings.returned,
+  'set-timeouts': settings.setTimeouts,
+  'advance-timeouts': settings.advanceTimeouts,
+  'set-interconnect': settings.setInterconnect,
+  'extension-held': extension.extensionHeld,
+  'end-extension': extension.endExtension,
+  'owner-silent': extension.ownerSilent,
+  vouch: extension.vouch,
+  'extensions-counted': extension.extensionsCounted,
+  disarm: extension.disarm,
+  arm: extension.arm,
+  'define-volume': defineVolume,
+  'set-role': onMember(members.setRole),
+  'remove-member': onMember(members.removeMember),
+  'set-initiators': onMember(setInitiators),
+  booted: onMember(booted),
+  'inherit-initiators': onMember(inheritInitiators),
+  reboot: onMember(reboot),
+  'set-capacity': onMember(policy.setCapacity),
+  extend: onMember(extension.extend),
+};
+
+const GROUP_RULES: { readonly [K in GroupCommand['kind']]: GroupRule<K> } = {
+  'delete-group': groups.deleteGroup,
+  'clear-location-preference': policy.clearLocationPreference,
+  'set-up-to': policy.setUpTo,
+  assign: ownership.assign,
+  release: ownership.release,
+  'teardown-hash': ownership.noteTeardownHash,
+  vacated: extension.vacated,
+  fenced: ownership.fenced,
+  'power-fenced': ownership.powerFenced,
+  serving: ownership.serving,
+  report,
+  repair,
+  'takeover-failed': ownership.takeoverFailed,
+  stopped: ownership.stopped,
+  expired: ownership.expired,
+};
+
 function rule(state: ClusterState, command: Command): ApplyResult {
   if (command.kind !== 'create-cluster' && state.clusterId === null) {
     return refuse('NO_CLUSTER', `${command.kind} before create-cluster`);
@@ -63,76 +123,19 @@ function rule(state: ClusterState, command: Command): ApplyResult {
     const detail = `needs feature level ${levelNeeded(command)}; this is ${state.level}`;
     return refuse('FEATURE_LEVEL_LOW', detail);
   }
-  switch (command.kind) {
-    case 'create-cluster':
-      return members.createCluster(state, command);
-    case 'invite':
-      return members.invite(state, command);
-    case 'revoke-invitation':
-      return members.revokeInvitation(state, command);
-    case 'admit-member':
-      return members.admitMember(state, command);
-    case 'set-role':
-      return members.setRole(state, command);
-    case 'set-witness':
-      return members.setWitness(state, command);
-    case 'remove-member':
-      return members.removeMember(state, command);
-    case 'recover':
-      return members.recover(state, command);
-    case 'define-group':
-      return groups.defineGroup(state, command);
-    case 'set-mode':
-      return policy.setMode(state, command);
-    case 'set-level':
-      return policy.setLevel(state, command);
-    case 'forget-failures':
-      return policy.forgetFailures(state, command);
-    case 'returned':
-      return settings.returned(state, command);
-    case 'set-timeouts':
-      return settings.setTimeouts(state, command);
-    case 'advance-timeouts':
-      return settings.advanceTimeouts(state, command);
-    case 'set-initiators':
-      return setInitiators(state, command);
-    case 'booted':
-      return booted(state, command);
-    case 'inherit-initiators':
-      return inheritInitiators(state, command);
-    case 'reboot':
-      return reboot(state, command);
-    case 'set-interconnect':
-      return settings.setInterconnect(state, command);
-    case 'set-capacity':
-      return policy.setCapacity(state, command);
-    case 'extend':
-      return extension.extend(state, command);
-    case 'extension-held':
-      return extension.extensionHeld(state, command);
-    case 'end-extension':
-      return extension.endExtension(state, command);
-    case 'owner-silent':
-      return extension.ownerSilent(state, command);
-    case 'vouch':
-      return extension.vouch(state, command);
-    case 'extensions-counted':
-      return extension.extensionsCounted(state, command);
-    case 'disarm':
-      return extension.disarm(state, command);
-    case 'arm':
-      return extension.arm(state, command);
-    case 'define-volume':
-      return defineVolume(state, command);
-    default:
-      return 'volume' in command ? ruleOnVolume(state, command) : ruleOnGroup(state, command);
-  }
+  if ('volume' in command) return ruleOnVolume(state, command);
+  if ('group' in command) return ruleOnGroup(state, command);
+  return (RULES[command.kind] as Rule<OtherKind>)(state, command);
 }
 
-function ruleOnGroup(
-  state: ClusterState,
-  command: Extract<Command, { group: string }>,
-): ApplyResult {
+function onMember<K extends OtherKind>(inner: MemberRule<K>) {
+  return (state: ClusterState, command: CommandOf<K> & { readonly node: string }) => {
+    const member = memberOf(state, command.node);
+    return member ? inner(state, member, command) : refuse('UNKNOWN_NODE', `node ${command.node}`);
+  };
+}
+
+function ruleOnGroup(state: ClusterState, command: GroupCommand): ApplyResult {
   const group = groupOf(state, command.group);
   if (group === null) return refuse('UNKNOWN_GROUP', `group ${command.group}`);
   // Of two commands that were planned on one state, only the first may win. `stopped` may end an earlier epoch.
@@ -149,38 +152,5 @@ function ruleOnGroup(
     if (writer)
       return refuse('VOLUME_NOT_FENCED', `${writer.node} can still write to ${writer.volume}`);
   }
-  switch (command.kind) {
-    case 'delete-group':
-      return groups.deleteGroup(state, group, command);
-    case 'clear-location-preference':
-      return policy.clearLocationPreference(state, group, command);
-    case 'set-up-to':
-      return policy.setUpTo(state, group, command);
-    case 'assign':
-      return ownership.assign(state, group, command);
-    case 'release':
-      return ownership.release(state, group, command);
-    case 'teardown-hash':
-      return ownership.noteTeardownHash(state, group, command);
-    case 'vacated':
-      return extension.vacated(state, group, command);
-    case 'fenced':
-      return ownership.fenced(state, group, command);
-    case 'power-fenced':
-      return ownership.powerFenced(state, group, command);
-    case 'serving':
-      return ownership.serving(state, group, command);
-    case 'report':
-      return report(state, group, command);
-    case 'repair':
-      return repair(state, group, command);
-    case 'takeover-failed':
-      return ownership.takeoverFailed(state, group, command);
-    case 'stopped':
-      return ownership.stopped(state, group, command);
-    case 'expired':
-      return ownership.expired(state, group, command);
-    default:
-      return unreachable(command);
-  }
+  return (GROUP_RULES[command.kind] as GroupRule<GroupCommand['kind']>)(state, group, command);
 }

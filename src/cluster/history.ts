@@ -1,14 +1,7 @@
 /** Writes the history. It is for people, and it forgets: what a decision needs stands in the rest of the state. */
 import type { PhaseTiming } from '../lib/phases.ts';
-import { type ApplyResult, acceptGroup, clipped, type Line } from './apply-result.ts';
-import type { CommandOf } from './command.ts';
-import {
-  type ClusterState,
-  type GroupState,
-  type HistoryEntry,
-  REPAIR_LIMIT,
-  TIMING_LIMIT,
-} from './state.ts';
+import { acceptGroup, clipped, type GroupRule, type Line } from './apply-result.ts';
+import { type ClusterState, type HistoryEntry, REPAIR_LIMIT, TIMING_LIMIT } from './state.ts';
 
 type Place = { readonly index: number; readonly atMs: number | undefined; readonly limit: number };
 
@@ -35,11 +28,7 @@ export function withLine(
 }
 
 /** Adds new timings to the epoch's `assigned` line, if the history still has it. */
-export function report(
-  state: ClusterState,
-  group: GroupState,
-  command: CommandOf<'report'>,
-): ApplyResult {
+export const report: GroupRule<'report'> = (state, group, command) => {
   const at = state.history.findLastIndex(
     (one) => one.event === 'assigned' && one.group === command.group && one.epoch === group.epoch,
   );
@@ -51,14 +40,14 @@ export function report(
   const added = command.timings.filter((timing) => !known.has(key(timing)));
   const timings = [...line.timings, ...added].slice(0, TIMING_LIMIT);
   return acceptGroup({ ...state, history: state.history.with(at, { ...line, timings }) }, group);
-}
+};
 
 /** A group may restart all day. So its newest repairs replace its older ones, and push no other line out. */
-export function repair(
-  state: ClusterState,
-  group: GroupState,
-  { group: name, node, resource, action, code, detail }: CommandOf<'repair'>,
-): ApplyResult {
+export const repair: GroupRule<'repair'> = (
+  state,
+  group,
+  { group: name, node, resource, action, code, detail },
+) => {
   const own = state.history.filter((one) => one.event === 'repair' && one.group === name);
   const old = own.slice(0, 1 - REPAIR_LIMIT);
   const history = state.history.filter((one) => !old.includes(one));
@@ -68,7 +57,7 @@ export function repair(
     repair: { resource, action },
     detail: detail === '' ? code : `${code}: ${detail}`,
   });
-}
+};
 
 /** The lines that the log entry at `index` has written. */
 export function linesOf({ history }: ClusterState, index: number): readonly HistoryEntry[] {

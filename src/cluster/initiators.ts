@@ -6,23 +6,17 @@
  * also thaw. So its names stay in its tombstone, until an operator lets a member inherit them.
  */
 import type { NodeId } from '../lib/ids.ts';
-import { type ApplyResult, accept, refuse, withMember } from './apply-result.ts';
-import type { CommandOf } from './command.ts';
+import { accept, type MemberRule, refuse, withMember } from './apply-result.ts';
 import { memberOf } from './queries.ts';
 import type { ClusterState, GroupState } from './state.ts';
 
-export function setInitiators(
-  state: ClusterState,
-  command: CommandOf<'set-initiators'>,
-): ApplyResult {
+export const setInitiators: MemberRule<'set-initiators'> = (state, member, command) => {
   const { node, initiators } = command;
-  const member = memberOf(state, node);
-  if (member === null) return refuse('UNKNOWN_NODE', `node ${node}`);
   if (member.initiators?.join() === initiators.join()) return accept(state);
   const after = withMember(state, { ...member, initiators });
   const detail = [initiators.join(', '), clashOf(after, node) ?? []].flat().join('; ');
   return accept(after, { event: 'initiators', node, detail });
-}
+};
 
 /** Says with which member the node shares a name. Null if it shares none. */
 export function clashOf(state: ClusterState, node: NodeId): string | null {
@@ -40,17 +34,16 @@ export function clashOf(state: ClusterState, node: NodeId): string | null {
 }
 
 /** An operator vouches that no removed machine uses the names of this node any more. */
-export function inheritInitiators(
-  state: ClusterState,
-  { node, by }: CommandOf<'inherit-initiators'>,
-): ApplyResult {
-  const member = memberOf(state, node);
-  if (member === null) return refuse('UNKNOWN_NODE', `node ${node}`);
+export const inheritInitiators: MemberRule<'inherit-initiators'> = (
+  state,
+  member,
+  { node, by },
+) => {
   if (member.initiators === undefined)
     return refuse('PREFLIGHT_UNKNOWN', `${node} has not reported its initiator names yet`);
   const detail = `${member.initiators.join(', ')}; inherited, by ${by}`;
   return accept(withNamesInherited(state, node), { event: 'initiators', node, detail });
-}
+};
 
 export function withNamesInherited(state: ClusterState, node: NodeId): ClusterState {
   const own = memberOf(state, node)?.initiators ?? [];

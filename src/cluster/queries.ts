@@ -57,11 +57,6 @@ export function heldBy(state: ClusterState, node: NodeId): GroupState | null {
   return Object.values(state.groups).find(holds) ?? null;
 }
 
-/** The epochs of a group that are not proven down; their leases may still run. */
-export function unfinishedOf(state: ClusterState, group: GroupId): readonly UnfinishedEpoch[] {
-  return groupOf(state, group)?.unfinished ?? [];
-}
-
 /** The owner of an epoch that is not proven down, or null. */
 export function unfinishedEpoch(group: GroupState, epoch: Epoch): UnfinishedEpoch | null {
   return group.unfinished.find((one) => one.epoch === epoch) ?? null;

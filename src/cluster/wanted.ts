@@ -7,10 +7,10 @@
 
 import type { GroupId, NodeId } from '../lib/ids.ts';
 import { apply } from './apply.ts';
-import { without, withVolume } from './apply-result.ts';
+import { type Refused, without, withVolume } from './apply-result.ts';
 import type { Command } from './command.ts';
 import type { GroupDefinition, VolumeDefinition } from './definition.ts';
-import { differenceOf, interrupts } from './difference.ts';
+import { differenceOf, interrupts, textOf } from './difference.ts';
 import { allowsNode, policyOf } from './policy.ts';
 import { groupOf, isInUse, membersInOrder } from './queries.ts';
 import type { ClusterState } from './state.ts';
@@ -58,11 +58,7 @@ export type Tried = {
   /** What the changes would leave. */
   readonly state: ClusterState;
   /** The first change that the state would refuse; null: none. */
-  readonly refused: {
-    readonly name: string;
-    readonly code: string;
-    readonly detail: string;
-  } | null;
+  readonly refused: (Omit<Refused, 'ok'> & { readonly name: string }) | null;
 };
 
 /** Tries the changes one after the other, on a copy. */
@@ -128,13 +124,10 @@ function capacities(state: ClusterState, wanted: Wanted, by: string): readonly C
     const capacity = wanted.capacities[node];
     if (capacity === undefined) return [];
     const [old, now] = [before ?? {}, capacity].map((room) =>
-      Object.entries(room)
-        .toSorted(([a], [b]) => (a < b ? -1 : 1))
-        .map(([kind, value]) => `${kind} ${value}`)
-        .join(', '),
+      Object.keys(room).length === 0 ? 'no bound' : textOf(room),
     );
     if (old === now) return [];
-    const words = [`capacity: ${old || 'no bound'} → ${now || 'no bound'}`];
+    const words = [`capacity: ${old} → ${now}`];
     const command = { kind: 'set-capacity', node, capacity, by } as const;
     return [{ subject: 'node', name: node, what: 'change', words, interrupts: false, command }];
   });

@@ -6,28 +6,21 @@
  * proof arrives many times, and gives one command. Reference: src/README.md, "Ownership and lease".
  */
 
-import { unfinishedOf } from '../../cluster/queries.ts';
+import { groupOf } from '../../cluster/queries.ts';
 import { hashOfSecret } from '../../cluster/teardown-hash.ts';
 import type { GuardianEvidence } from '../../lease/guardian/messages.ts';
 import type { Millis, NodeId } from '../../lib/ids.ts';
-import type { Context } from '../context.ts';
+import { type Context, Part } from '../context.ts';
 import type { Effect } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
-
-type Node = Context<'config' | 'replica'>;
 
 type EvidenceEvent =
   | OfKind<NodeEvent, 'evidence'>
   | { readonly kind: 'settled'; readonly key: string };
 
-export class TeardownEvidence {
-  private readonly node: Node;
+export class TeardownEvidence extends Part<'config' | 'replica'> {
   /** At most one key for each unfinished epoch. */
   private readonly submitted = new Set<string>();
-
-  constructor(node: Node) {
-    this.node = node;
-  }
 
   step(event: EvidenceEvent, now: Millis): readonly Effect[] {
     if (event.kind === 'settled') {
@@ -48,10 +41,10 @@ export class TeardownEvidence {
 
 /** The owner of the unfinished epoch that this evidence ends. Null: it proves nothing new. */
 export function provenOwner(
-  { config, replica }: Node,
+  { config, replica }: Context<'config' | 'replica'>,
   { clusterId, group, epoch, secret }: GuardianEvidence,
 ): NodeId | null {
-  const unfinished = unfinishedOf(replica.state, group).find((one) => one.epoch === epoch);
+  const unfinished = groupOf(replica.state, group)?.unfinished.find((one) => one.epoch === epoch);
   if (clusterId !== config.clusterId || unfinished === undefined) return null;
   return unfinished.secretHash === hashOfSecret(secret) ? unfinished.node : null;
 }
