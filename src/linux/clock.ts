@@ -25,10 +25,7 @@ export const monotonicClock: AlarmClock = {
 
   after(delayMs: Millis, signal?: AbortSignal): Promise<void> {
     return new Promise((resolve, reject) => {
-      if (signal?.aborted) {
-        reject(signal?.reason);
-        return;
-      }
+      signal?.throwIfAborted();
       const withdraw = monotonicClock.alarm(delayMs, () => {
         signal?.removeEventListener('abort', aborted);
         resolve();

@@ -12,7 +12,7 @@ import { inShare, type Share } from './thread-pool.ts';
 
 /** The TypeScript type of one parameter of a C prototype. */
 type Argument<P> = P extends `${string}void *${string}`
-  ? Uint8Array
+  ? Uint8Array | null
   : P extends `${string}str *${string}`
     ? readonly (string | null)[]
     : P extends `${string}str ${string}`
@@ -72,6 +72,11 @@ export function cLibrary() {
   return libc;
 }
 
+/** Where a buffer lies in memory, for structures that carry pointers and for aligned reads. */
+export function addressOf(buffer: Buffer): bigint {
+  return BigInt(nativeModule().address(buffer));
+}
+
 /** Keeps child processes from inheriting the descriptor. */
 export function closeOnExec(fd: number): void {
   cLibrary().fcntl(fd, F_SETFD, 'int', FD_CLOEXEC);
@@ -105,6 +110,7 @@ function bind() {
       'int getsockopt(int fd, int level, int name, _Inout_ void *value, _Inout_ void *length)',
     ),
     adjtimex: call('int adjtimex(_Inout_ void *timex)'),
+    ioctl: call('int ioctl(int fd, unsigned long request, void *argument)'),
     close: call('int close(int fd)'),
     exit: call('void _exit(int status)'),
     syncfs: call('int syncfs(int fd)'),

@@ -12,14 +12,12 @@ const LONGEST_REST_MS: Millis = 100;
 
 export class SharedQuery<T> {
   readonly #read: () => Promise<T>;
-  readonly #lengthOf: (answer: T) => number;
   /** The query that has not begun yet. */
   #next: Promise<T> | null = null;
   /** Resolves when the next query may begin. */
   #rested: Promise<unknown> = Promise.resolve();
 
-  constructor(read: () => Promise<T>, lengthOf: (answer: T) => number = () => 1) {
-    this.#lengthOf = lengthOf;
+  constructor(read: () => Promise<T>) {
     this.#read = read;
   }
 
@@ -28,17 +26,15 @@ export class SharedQuery<T> {
     this.#next ??= this.#rested.then(() => {
       this.#next = null;
       const answer = this.#read();
-      this.#rested = answer.then(
-        (one) => restAfter(this.#lengthOf(one)),
-        () => {},
-      );
+      this.#rested = answer.then(restAfter, () => {});
       return answer;
     });
     return this.#next;
   }
 }
 
-async function restAfter(length: number): Promise<void> {
+async function restAfter(answer: unknown): Promise<void> {
+  const length = answer instanceof Map ? answer.size : 1;
   if (length > LONG_LIST)
     await monotonicClock.after(Math.min(length * REST_PER_ENTRY_MS, LONGEST_REST_MS));
 }

@@ -1,13 +1,10 @@
 /** Callers with the same name share one running call. So a dead disk blocks one thread, however often it is asked. */
+import { getOrInsert } from '../lib/map.ts';
 export class SingleFlight<T> {
   readonly #out = new Map<string, Promise<T>>();
 
-  /** `question` must not reject. */
+  /** If `question` rejects, each caller gets its error. */
   ask(name: string, question: () => Promise<T>): Promise<T> {
-    const before = this.#out.get(name);
-    if (before !== undefined) return before;
-    const answer = question().finally(() => this.#out.delete(name));
-    this.#out.set(name, answer);
-    return answer;
+    return getOrInsert(this.#out, name, () => question().finally(() => this.#out.delete(name)));
   }
 }

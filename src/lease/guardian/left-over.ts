@@ -7,16 +7,13 @@ import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { assertDefined } from '../../lib/assert.ts';
 import type { Clock } from '../../lib/clock.ts';
-import type { Epoch, GroupId, Millis } from '../../lib/ids.ts';
-import { type ProcessMark, processStat } from '../../linux/process/process.ts';
+import type { Millis } from '../../lib/ids.ts';
+import { isRunning, type ProcessMark, processStat } from '../../linux/process/process.ts';
 import type { Teardown } from '../../linux/teardown.ts';
+import type { RegisteredGroup } from './messages.ts';
 import { undoEssential, undoRest } from './undo-steps.ts';
 
-export type LeftOverGroup = {
-  readonly group: GroupId;
-  readonly epoch: Epoch;
-  readonly teardown: readonly Teardown[];
-};
+export type LeftOverGroup = Pick<RegisteredGroup, 'group' | 'epoch' | 'teardown'>;
 
 export type LeftOver = {
   readonly clusterId: string;
@@ -114,7 +111,7 @@ export async function undoLeftOver(options: UndoLeftOverOptions): Promise<boolea
 /** A guardian was killed while it waited for the next daemon. `ExecStopPost` had already left its groups alone. */
 export function isAbandoned(path: string): boolean {
   const found = read(path);
-  return found?.isStaying === true && !isAlive(found.guardian);
+  return found?.isStaying === true && !isRunning(found.guardian);
 }
 
 /** null where there is no such file: no guardian was ever registered. */
@@ -129,15 +126,10 @@ function read(path: string): LeftOver | null {
 
 async function waitForEnd(mark: ProcessMark, { clock, path }: UndoLeftOverOptions) {
   const untilMs = clock.now() + GUARDIAN_LIMIT_MS;
-  while (isAlive(mark)) {
+  while (isRunning(mark)) {
     if (read(path)?.isStaying === true) return 'stays';
     if (clock.now() >= untilMs) return 'hangs';
     await clock.after(LOOK_EVERY_MS);
   }
   return 'ended';
-}
-
-function isAlive({ pid, startTicks }: ProcessMark): boolean {
-  const stat = processStat(pid);
-  return stat !== null && stat.state !== 'Z' && stat.startTicks === startTicks;
 }

@@ -5,15 +5,15 @@
 import type { Epoch, GroupId, LeaseSubject, Millis } from '../../lib/ids.ts';
 import type { Teardown } from '../../linux/teardown.ts';
 
+/** A message about one epoch of one group. */
+type About<Kind> = { readonly kind: Kind; readonly group: GroupId; readonly epoch: Epoch };
+
 export type ToGuardian =
   /**
    * Sets the teardown list of a group. The guardian runs it when `downByMs` passes or the pipe closes.
    * The deadlines count only for a guardian that does not hold this epoch yet. They open no address.
    */
-  | {
-      readonly kind: 'register';
-      readonly group: GroupId;
-      readonly epoch: Epoch;
+  | (About<'register'> & {
       readonly serveUntilMs: Millis;
       readonly downByMs: Millis;
       readonly addresses: readonly string[];
@@ -26,9 +26,9 @@ export type ToGuardian =
       readonly handover?: string;
       /** When that wait ends. Only a guardian sets it, and the next daemon's `register` clears it. */
       readonly staysUntilMs?: Millis;
-    }
+    })
   /** Runs the teardown now. */
-  | { readonly kind: 'tear-down'; readonly group: GroupId; readonly epoch: Epoch }
+  | About<'tear-down'>
   /**
    * A grant of the node's lease. The packet filter lets the addresses of `subjects` pass until `serveUntilMs`.
    * Any other group keeps the deadlines that it has.
@@ -43,13 +43,8 @@ export type ToGuardian =
   /** The node's lease is void. No address passes until the next `renew`, and no group waits for another daemon. */
   | { readonly kind: 'silence' }
   /** The group is silent and frozen. So it may stay until `downByMs`, unless a later `renew` covers it. */
-  | {
-      readonly kind: 'frozen';
-      readonly group: GroupId;
-      readonly epoch: Epoch;
-      readonly downByMs: Millis;
-    }
-  | { readonly kind: 'unregister'; readonly group: GroupId; readonly epoch: Epoch };
+  | (About<'frozen'> & { readonly downByMs: Millis })
+  | About<'unregister'>;
 
 export type RegisteredGroup = Extract<ToGuardian, { kind: 'register' }>;
 
@@ -81,18 +76,10 @@ export type FromGuardian =
       readonly requestId: number;
       readonly refused: readonly GroupId[];
     }
-  | {
-      readonly kind: 'torn-down';
-      readonly group: GroupId;
-      readonly epoch: Epoch;
-      readonly failures: readonly string[];
-    };
+  | (About<'torn-down'> & { readonly failures: readonly string[] });
 
 /** The datagram (JSON) that a guardian sends to the members after a teardown. */
-export type GuardianEvidence = {
-  readonly kind: 'torn-down';
+export type GuardianEvidence = About<'torn-down'> & {
   readonly clusterId: string;
-  readonly group: GroupId;
-  readonly epoch: Epoch;
   readonly secret: string;
 };

@@ -13,12 +13,13 @@
  * mark after it has asked. A guardian that finds the mark of another one is *overtaken*, and tears its groups down.
  */
 import { once } from 'node:events';
-import { lstatSync, readlinkSync, rmSync, symlinkSync } from 'node:fs';
+import { lstatSync, rmSync, symlinkSync } from 'node:fs';
 import { connect, createServer, type Socket } from 'node:net';
 import { createInterface } from 'node:readline';
 import type { Clock } from '../../lib/clock.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
+import { linkOf } from '../../linux/disk/kernel-files.ts';
 import type { Guardian } from './guardian.ts';
 import { LONGEST_STAY_MS } from './messages.ts';
 import { parseMessage } from './parse.ts';
@@ -93,11 +94,9 @@ export function markAsNewest(path: string, log: (line: string) => void): void {
 
 /** Whether another guardian has asked for groups at `path` since this process did. */
 export function hasNewerGuardian(path: string): boolean {
-  try {
-    return readlinkSync(markOf(path)) !== String(process.pid);
-  } catch {
-    return false; // No mark: the next guardian may still come.
-  }
+  const mark = linkOf(markOf(path));
+  // Without a mark, the next guardian may still come.
+  return mark !== '' && mark !== String(process.pid);
 }
 
 function markOf(path: string): string {

@@ -17,8 +17,8 @@ import { parseMountInfo } from '../mounts.ts';
 import { retryAfterForks } from '../process/pending-forks.ts';
 import { SingleFlight } from '../single-flight.ts';
 import { namesIn, textOf } from './kernel-files.ts';
-import { addressOf, ioctl } from './sg-io.ts';
-import { deviceNumber, numberIn } from './superblock.ts';
+import { ioctl } from './sg-io.ts';
+import { deviceNumber, numberIn, readUncached } from './superblock.ts';
 
 export type BlockDevice = {
   /** `/dev/sda`, without links. */
@@ -207,13 +207,12 @@ export async function isFree(path: string): Promise<boolean> {
 }
 
 async function openAlone(path: string): Promise<FileHandle | null> {
-  try {
-    // Read only: closing a device that was open for writing makes udev look at it again.
-    return await open(path, constants.O_RDONLY | constants.O_EXCL);
-  } catch (cause) {
-    if (isSystemError(cause) && cause.code === 'EBUSY') return null;
+  // Read only: closing a device that was open for writing makes udev look at it again.
+  const flags = constants.O_RDONLY | constants.O_EXCL;
+  return await open(path, flags).catch((cause: NodeJS.ErrnoException) => {
+    if (cause.code === 'EBUSY') return null;
     throw new HoldfastError('DISK_PATHS_LOST', { device: path }, { cause });
-  }
+  });
 }
 
 /** Where the disk or a partition is mounted, in any mount namespace that a process lives in. */
@@ -290,7 +289,6 @@ export async function multipathAbove(
 /** What multipath-tools writes before the identity of the disk. */
 const MULTIPATH_UUID = 'mpath-';
 
-const READ_BYTES = 4096;
 /** EBADE, which Node has no name for: what Linux makes of the status RESERVATION CONFLICT. */
 const RESERVATION_CONFLICT = -52;
 /** By path. A slow disk may block one thread, not one for each attempt. */
@@ -313,18 +311,10 @@ export async function readDirect(path: string, signal: AbortSignal): Promise<Mil
 }
 
 async function readFirst(path: string): Promise<void> {
-  const handle = await open(path, constants.O_RDONLY | constants.O_DIRECT);
-  try {
-    // O_DIRECT wants memory at a multiple of the block size.
-    const room = Buffer.alloc(2 * READ_BYTES);
-    const offset = Number(BigInt(READ_BYTES) - (addressOf(room) % BigInt(READ_BYTES)));
-    await handle.read(room, offset % READ_BYTES, READ_BYTES, 0);
-  } catch (error) {
+  await readUncached(path, 0).catch((error: NodeJS.ErrnoException) => {
     // A reservation conflict comes from the disk, so the path works.
-    if (!isSystemError(error) || error.errno !== RESERVATION_CONFLICT) throw error;
-  } finally {
-    await handle.close();
-  }
+    if (error.syscall !== 'read' || error.errno !== RESERVATION_CONFLICT) throw error;
+  });
 }
 
 /** Names such as `sda1`. */
@@ -342,8 +332,4 @@ export function numberOf(name: string): string {
 /** Pids, as `/proc` names them. */
 export function processes(): readonly string[] {
   return namesIn('/proc').filter((name) => /^\d+$/.test(name));
-}
-
-function isSystemError(error: unknown): error is NodeJS.ErrnoException {
-  return error instanceof Error && 'code' in error;
 }

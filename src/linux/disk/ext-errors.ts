@@ -7,10 +7,11 @@
  *
  * Reference: Linux Documentation/admin-guide/ext4.rst, "errors=remount-ro".
  */
-import { constants, readFileSync, readlinkSync } from 'node:fs';
+import { constants } from 'node:fs';
 import { basename } from 'node:path';
 import { type FileHandle, open } from '../files.ts';
 import type { Mount } from '../mounts.ts';
+import { linkOf, textOf } from './kernel-files.ts';
 
 /** linux/fcntl.h: a file without a name, in a directory that is given instead. */
 const O_TMPFILE = 0o20_000_000 | constants.O_DIRECTORY;
@@ -18,12 +19,9 @@ const O_TMPFILE = 0o20_000_000 | constants.O_DIRECTORY;
 /** The superblock keeps this count across mounts, until e2fsck clears it. 0 for other file systems. */
 export function extErrorCount({ type, device }: Pick<Mount, 'type' | 'device'>): number {
   if (type !== 'ext4' && type !== 'ext3') return 0;
-  try {
-    const name = basename(readlinkSync(`/sys/dev/block/${device}`));
-    return Number(readFileSync(`/sys/fs/ext4/${name}/errors_count`, 'utf8'));
-  } catch {
-    return 0; // The device is gone, or a container has no sysfs. The disk's monitor notices the former.
-  }
+  // 0 also if the device is gone, or a container has no sysfs. The disk's monitor notices the former.
+  const name = basename(linkOf(`/sys/dev/block/${device}`));
+  return Number(textOf(`/sys/fs/ext4/${name}/errors_count`));
 }
 
 /** The application owns the directory, and a link under a known name would lead root to any file of the machine. */

@@ -14,7 +14,7 @@ export function linkOf(path: string): string {
   return quietly(() => readlinkSync(path), '');
 }
 
-function quietly<T>(look: () => T, otherwise: T): T {
+export function quietly<T>(look: () => T, otherwise: T): T {
   try {
     return look();
   } catch {

@@ -46,16 +46,9 @@ export function mountArguments(options: readonly string[]): { flags: number; dat
 export async function mountDirectly(wanted: MountCall, signal: AbortSignal): Promise<boolean> {
   const { device, directory, type, options } = wanted;
   const { flags, data } = mountArguments(options);
+  const turn = { share: 'storage', signal } as const;
   return await succeeds(() =>
-    callInThreadPool(
-      { share: 'storage', signal },
-      cLibrary().mount,
-      device,
-      directory,
-      type,
-      flags,
-      data,
-    ),
+    callInThreadPool(turn, cLibrary().mount, device, directory, type, flags, data),
   );
 }
 

@@ -10,7 +10,7 @@ import type { Millis } from '../../lib/ids.ts';
 import { readFile, stat } from '../files.ts';
 import { Slices } from '../process/slices.ts';
 import { type BlockDevice, partitions, processes } from './block-device.ts';
-import { linkOf, namesIn } from './kernel-files.ts';
+import { linkOf, namesIn, quietly } from './kernel-files.ts';
 
 /** By device number: `pid (command)`. */
 type Writers = ReadonlyMap<number, readonly string[]>;
@@ -79,12 +79,8 @@ async function lookAtAll(): Promise<Writers> {
 
 /** Its device number; null for anything else, or when it is gone. */
 function blockDeviceAt(path: string): number | null {
-  try {
-    const facts = statSync(path, { throwIfNoEntry: false });
-    return facts?.isBlockDevice() === true ? facts.rdev : null;
-  } catch {
-    return null; // closed meanwhile
-  }
+  const facts = quietly(() => statSync(path, { throwIfNoEntry: false }), undefined);
+  return facts?.isBlockDevice() === true ? facts.rdev : null;
 }
 
 async function blockDeviceBehind(path: string): Promise<number | null> {

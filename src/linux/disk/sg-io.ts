@@ -7,14 +7,14 @@
  */
 import { constants, openSync, realpathSync, type Stats, statSync } from 'node:fs';
 import { basename } from 'node:path';
-import type { KoffiFunc } from 'koffi';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { monotonicClock as clock } from '../clock.ts';
 import { closeInThreadPool, NO_DESCRIPTOR, openInThreadPool } from '../descriptors.ts';
 import { KeyedMutex } from '../keyed-mutex.ts';
-import { callInThreadPool, NOT_CALLED, nativeModule } from '../native.ts';
+import { addressOf, callInThreadPool, cLibrary, NOT_CALLED } from '../native.ts';
 import { CommandQueue, KERNEL_TIMEOUT_MS } from './command-queue.ts';
+import { numberIn } from './superblock.ts';
 
 export type ScsiRequest = {
   readonly cdb: readonly number[];
@@ -58,8 +58,6 @@ export function hasPathFailed(hostStatus: number): boolean {
 const RESET_ATTEMPTS = 4;
 const RESET_PAUSE_MS: Millis = 50;
 
-type Ioctl = KoffiFunc<(fd: number, request: number, argument: Uint8Array | null) => number>;
-let ioctlFunction: Ioctl | null = null;
 /** By host adapter; an iSCSI session is one. */
 const resets = new KeyedMutex();
 
@@ -164,9 +162,7 @@ const NOT_SENT: ScsiResult = { kind: 'transport', timedOut: true, hostStatus: -1
 
 /** The first number of the SCSI address; a device that has none is a host of its own. */
 function hostOf(node: Stats): string {
-  // As makedev(3) packs them.
-  const minor = (node.rdev & 0xff) | ((node.rdev >> 12) & 0xfff00);
-  const number = `${(node.rdev >> 8) & 0xfff}:${minor}`;
+  const number = numberIn(node.rdev);
   try {
     const kind = node.isCharacterDevice() ? 'char' : 'block';
     const [host = number] = basename(realpathSync(`/sys/dev/${kind}/${number}/device`)).split(':');
@@ -216,13 +212,5 @@ export function ioctl(
   argument: Uint8Array | null,
   signal?: AbortSignal,
 ): Promise<number> {
-  ioctlFunction ??= nativeModule()
-    .load('libc.so.6')
-    .func('int ioctl(int fd, unsigned long request, void *argument)') as unknown as Ioctl;
-  return callInThreadPool({ share: 'storage', signal }, ioctlFunction, fd, request, argument);
-}
-
-/** Where a buffer lies in memory, for structures that carry pointers and for aligned reads. */
-export function addressOf(buffer: Buffer): bigint {
-  return BigInt(nativeModule().address(buffer));
+  return callInThreadPool({ share: 'storage', signal }, cLibrary().ioctl, fd, request, argument);
 }

@@ -8,7 +8,7 @@
 import { constants, statSync } from 'node:fs';
 import { HoldfastError } from '../../lib/error.ts';
 import { open } from '../files.ts';
-import { addressOf } from './sg-io.ts';
+import { addressOf } from '../native.ts';
 
 export type Superblock = {
   readonly type: 'ext' | 'xfs' | 'btrfs' | 'reiserfs' | 'unknown';
@@ -117,21 +117,21 @@ export async function readBlock(device: string, offset: number): Promise<Buffer>
 
 /** Null: the device ends before. */
 async function readWhole(device: string, offset: number): Promise<Buffer | null> {
-  try {
-    const handle = await open(device, constants.O_RDONLY | constants.O_DIRECT);
-    try {
-      // O_DIRECT wants memory at a multiple of the block size.
-      const room = Buffer.alloc(2 * BLOCK_BYTES);
-      const past = Number(addressOf(room) % BigInt(BLOCK_BYTES));
-      const from = (BLOCK_BYTES - past) % BLOCK_BYTES;
-      const { bytesRead } = await handle.read(room, from, BLOCK_BYTES, offset);
-      return bytesRead < BLOCK_BYTES ? null : room.subarray(from, from + BLOCK_BYTES);
-    } finally {
-      await handle.close();
-    }
-  } catch (cause) {
+  return await readUncached(device, offset).catch((cause: unknown) => {
     throw new HoldfastError('DEVICE_UNREADABLE', { device }, { cause });
-  }
+  });
+}
+
+/** As `readWhole`, but it throws the errors of the system. */
+export async function readUncached(device: string, offset: number): Promise<Buffer | null> {
+  // O_DIRECT wants memory at a multiple of the block size.
+  const room = Buffer.alloc(2 * BLOCK_BYTES);
+  const past = Number(addressOf(room) % BigInt(BLOCK_BYTES));
+  const from = (BLOCK_BYTES - past) % BLOCK_BYTES;
+  const handle = await open(device, constants.O_RDONLY | constants.O_DIRECT);
+  const reading = handle.read(room, from, BLOCK_BYTES, offset);
+  const { bytesRead } = await reading.finally(() => handle.close());
+  return bytesRead < BLOCK_BYTES ? null : room.subarray(from, from + BLOCK_BYTES);
 }
 
 /** `tune2fs -o nobarrier` sets a bit, `tune2fs -E mount_opts=…` writes a text of 64 bytes. */

@@ -43,9 +43,7 @@ export function peerCredentials(socket: Socket): PeerCredentials {
 
 /** libuv keeps the descriptor of a pipe; Node shows it on the handle only. */
 function descriptorOf(socket: Socket): number {
-  const handle: unknown = Reflect.get(socket, '_handle');
-  const fd: unknown =
-    typeof handle === 'object' && handle !== null ? Reflect.get(handle, 'fd') : null;
+  const fd: unknown = Reflect.get(socket, '_handle')?.fd;
   if (typeof fd === 'number' && fd >= 0) return fd;
   throw new HoldfastError('PEER_UNKNOWN', { detail: 'the connection is closed' });
 }

@@ -15,7 +15,7 @@ export function readSecretFile(path: string): string {
   try {
     fd = openSync(path, FLAGS);
   } catch (cause) {
-    throw unreadable(path, cause);
+    refuse(path, cause);
   }
   try {
     const facts = fstatSync(fd);
@@ -29,7 +29,7 @@ export function readSecretFile(path: string): string {
   }
 }
 
-const texts = new SingleFlight<string | HoldfastError>();
+const texts = new SingleFlight<string>();
 
 /**
  * All lines. The file may lie on a file server that has gone and never answers: a thread reads it, one only
@@ -38,19 +38,16 @@ const texts = new SingleFlight<string | HoldfastError>();
  * @throws HoldfastError SECRET_FILE_EXPOSED, SECRET_FILE_UNREADABLE
  */
 export async function readSecretText(path: string): Promise<string> {
-  const text = await texts.ask(path, () => textIn(path).catch((cause) => unreadable(path, cause)));
-  if (text instanceof HoldfastError) throw text;
-  return text;
+  return await texts.ask(path, () => textIn(path).catch((cause) => refuse(path, cause)));
 }
 
-const checks = new SingleFlight<Stats | HoldfastError>();
+const checks = new SingleFlight<Stats>();
 
 /** For a file that another program reads. @throws HoldfastError SECRET_FILE_EXPOSED, SECRET_FILE_UNREADABLE */
 export async function checkSecretFile(path: string): Promise<void> {
-  const facts = await checks.ask(path, () => stat(path).catch((cause) => unreadable(path, cause)));
-  if (facts instanceof HoldfastError) throw facts;
+  const facts = await checks.ask(path, () => stat(path).catch((cause) => refuse(path, cause)));
   refuseExposed(path, facts);
-  if (!facts.isFile() || facts.size === 0) throw unreadable(path, 'expected a file with contents');
+  if (!facts.isFile() || facts.size === 0) refuse(path, 'expected a file with contents');
 }
 
 async function textIn(path: string): Promise<string> {
@@ -66,9 +63,9 @@ async function textIn(path: string): Promise<string> {
   }
 }
 
-function unreadable(path: string, cause: unknown): HoldfastError {
-  if (cause instanceof HoldfastError) return cause;
-  return new HoldfastError('SECRET_FILE_UNREADABLE', { path, detail: String(cause) }, { cause });
+function refuse(path: string, cause: unknown): never {
+  if (cause instanceof HoldfastError) throw cause;
+  throw new HoldfastError('SECRET_FILE_UNREADABLE', { path, detail: String(cause) }, { cause });
 }
 
 function refuseExposed(path: string, facts: Stats): void {

@@ -22,10 +22,6 @@ export function plainError(error: unknown, depth = 0): unknown {
 export function readable(this: unknown, key: string, value: unknown): unknown {
   if (typeof value === 'bigint') return `0x${value.toString(16).padStart(16, '0')}`;
   if (value instanceof Error) return plainError(value);
-  const original = held(this, key);
+  const original = Object(this)[key];
   return original instanceof Uint8Array ? `${original.length} bytes` : value;
-}
-
-function held(holder: unknown, key: string): unknown {
-  return typeof holder === 'object' && holder !== null ? Reflect.get(holder, key) : undefined;
 }

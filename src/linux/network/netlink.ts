@@ -137,12 +137,9 @@ async function receive(fd: number, isList: boolean): Promise<NetlinkAnswer> {
   for (let round = 0; round < MOST_ANSWERS; round += 1) {
     // A short answer is there already. The kernel looks up each part of a list when that part is read.
     const count = isList
-      ? check(
-          await callInThreadPool('network', recv, fd, chunk, chunk.length, 0),
-          'recv',
-          getSystemErrorName,
-        )
-      : check(recv(fd, chunk, chunk.length, 0), 'recv', lastError);
+      ? await callInThreadPool('network', recv, fd, chunk, chunk.length, 0)
+      : recv(fd, chunk, chunk.length, 0);
+    check(count, 'recv', isList ? getSystemErrorName : lastError);
     for (let at = 0; at + HEADER <= count; ) {
       const length = chunk.readUInt32LE(at);
       const type = chunk.readUInt16LE(at + 4);
@@ -165,7 +162,7 @@ function refusal(negative: number): string | null {
   return negative === 0 ? null : getSystemErrorName(negative);
 }
 
-function check(result: number, call: string, reasonOf: (result: number) => string): number {
-  if (result >= 0) return result;
+function check(result: number, call: string, reasonOf: (result: number) => string): void {
+  if (result >= 0) return;
   throw new HoldfastError('NETWORK_CHANGE_REFUSED', { call, reason: reasonOf(result) });
 }

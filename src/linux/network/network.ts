@@ -5,6 +5,7 @@
  */
 import { existsSync, writeFileSync } from 'node:fs';
 import { HoldfastError } from '../../lib/error.ts';
+import { getOrInsert } from '../../lib/map.ts';
 import { textOf } from '../disk/kernel-files.ts';
 import { SharedQuery } from '../shared-query.ts';
 import { type Address, familyNumber, parseAddress } from './address.ts';
@@ -73,9 +74,7 @@ const linkQueries = new Map<string, SharedQuery<Link | null>>();
 
 /** The device of this name, or null. */
 export function findLink(name: string): Promise<Link | null> {
-  const query = linkQueries.get(name) ?? new SharedQuery(() => readLink(name));
-  linkQueries.set(name, query);
-  return query.ask();
+  return getOrInsert(linkQueries, name, () => new SharedQuery(() => readLink(name))).ask();
 }
 
 async function readLink(name: string): Promise<Link | null> {
@@ -221,14 +220,8 @@ function haveOnePrefix(one: Uint8Array, other: Uint8Array, bits: number): boolea
 }
 
 const addressQueries = {
-  4: new SharedQuery(
-    () => readAddresses(4),
-    ({ size }) => size,
-  ),
-  6: new SharedQuery(
-    () => readAddresses(6),
-    ({ size }) => size,
-  ),
+  4: new SharedQuery(() => readAddresses(4)),
+  6: new SharedQuery(() => readAddresses(6)),
 };
 
 /** All addresses of one family, by device and address. */

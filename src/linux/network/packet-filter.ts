@@ -62,16 +62,11 @@ export class PacketFilter {
   readonly #changes = new KeyedMutex();
   /** The newest change, until its transaction begins. */
   #queued: Change | null = null;
-  readonly #liveAddresses = new SharedQuery(
-    () => this.#readLiveAddresses(),
-    ({ size }) => size,
-  );
+  readonly #liveAddresses = new SharedQuery(() => this.#readLiveAddresses());
 
   constructor(options: PacketFilterOptions) {
-    const tag = Buffer.from(sha256(Buffer.from(options.clusterId)))
-      .toString('hex')
-      .slice(0, 8);
-    this.table = `holdfast_${tag}`;
+    const digest = Buffer.from(sha256(Buffer.from(options.clusterId)));
+    this.table = `holdfast_${digest.toString('hex', 0, 4)}`;
     this.#clock = options.clock;
     this.#engine = options.nftables;
   }

@@ -4,6 +4,8 @@
  *
  * Reference: posix_spawn(3), posix_spawnattr_setflags(3), <spawn.h> of glibc, wait(2).
  */
+
+import { quietly } from '../disk/kernel-files.ts';
 import { binder, callInThreadPool, lastError, nativeModule } from '../native.ts';
 import { shareOf } from '../thread-pool.ts';
 
@@ -33,24 +35,10 @@ const WNOHANG = 1;
 
 let calls: SpawnCalls | null | undefined;
 
-/** Null where the C library cannot be called, or knows too little. */
+/** Null where the C library cannot be called, or knows too little. Node then forks instead. */
 export function spawnCalls(): SpawnCalls | null {
-  if (calls === undefined) {
-    try {
-      calls = bind();
-    } catch {
-      calls = null; // Node forks instead, which works everywhere
-    }
-  }
+  if (calls === undefined) calls = quietly(bind, null);
   return calls;
-}
-
-function ifKnown<T>(find: () => T): T | null {
-  try {
-    return find();
-  } catch {
-    return null; // glibc before 2.34
-  }
 }
 
 function bind() {
@@ -65,9 +53,9 @@ function bind() {
     'int posix_spawn_file_actions_addopen(void *actions, int fd, str path, int flags, int mode)',
   );
   const addDirectory = call('int posix_spawn_file_actions_addchdir_np(void *actions, str path)');
-  const addCloseFrom = ifKnown(() =>
-    call('int posix_spawn_file_actions_addclosefrom_np(void *actions, int from)'),
-  );
+  // glibc has it since 2.34.
+  const closeFrom = 'int posix_spawn_file_actions_addclosefrom_np(void *actions, int from)';
+  const addCloseFrom = quietly(() => call(closeFrom), null);
   const attributesInit = call('int posix_spawnattr_init(void *attributes)');
   const setFlags = call('int posix_spawnattr_setflags(void *attributes, short flags)');
   const setDefaults = call('int posix_spawnattr_setsigdefault(void *attributes, const void *set)');
