@@ -137,16 +137,8 @@ export class Driver implements NodeContext {
     const { incarnation, restored, seed, compactEvery, historyLimit, comebackMs, bootId } = start;
     const { clusterId, node, timeouts, interconnects, members, groups } = start.config;
     const { witness, volumes, invited = false } = start.config;
-    const file = {
-      clusterId,
-      node,
-      fileTimeouts: timeouts,
-      interconnects,
-      members,
-      groups,
-      invited,
-    };
-    this.settings = new Settings(this, { ...file, witness, volumes }, now);
+    const file = { clusterId, node, interconnects, members, groups, invited, witness, volumes };
+    this.settings = new Settings(this, { ...file, fileTimeouts: timeouts }, now);
     const { config } = this.settings;
     this.incarnation = incarnation;
     this.comebackMs = comebackMs ?? Infinity;

@@ -12,6 +12,7 @@ import type { ClusterState, HistoryEntry } from '../cluster/state.ts';
 import type { DerivedTimeouts } from '../cluster/timing.ts';
 import type { DetectorEffect, DetectorEvent } from '../detector/detector.ts';
 import type { Heartbeat, LogWatermark } from '../detector/heartbeat.ts';
+import type { ToGuardian } from '../lease/guardian/messages.ts';
 import type { LeaseEffect, LeaseEnd, LeaseEvent } from '../lease/node-lease.ts';
 import type { GroupId, Interconnect, Millis, NodeId } from '../lib/ids.ts';
 import type { DriverMessage } from '../mesh/control.ts';
@@ -22,7 +23,7 @@ import type {
   Persist,
   RaftEvent,
   RaftMessage,
-  Role,
+  Ready,
   SnapshotMeta,
 } from '../raft/types.ts';
 import type { WitnessCommand } from '../raft/witness/proxy.ts';
@@ -114,14 +115,8 @@ export type News =
       readonly before: ClusterState;
       readonly after: ClusterState;
     }
-  | {
-      readonly kind: 'leadership';
-      readonly role: Role;
-      readonly leader: NodeId | null;
-      readonly term: number;
-      /** Set when this node has just become leader: no earlier leader heard a quorum after this time. */
-      readonly horizonMs: Millis | null;
-    }
+  /** `horizonMs` is set when this node has just become leader. */
+  | (Pick<Ready, 'role' | 'leader' | 'term' | 'horizonMs'> & { readonly kind: 'leadership' })
   /** Raft uses this configuration now, committed or not. */
   | { readonly kind: 'configuration'; readonly configuration: Configuration }
   | (Ownership & { readonly kind: 'local'; readonly state: string; readonly detail: string })
@@ -139,16 +134,13 @@ export type GuardianOutput =
       readonly publishTo: readonly string[];
     }
   | OfKind<LeaseEffect, 'renew'>
-  | { readonly kind: 'silence' }
-  /** The group is silent and frozen. So it may stay until `downByMs`, unless a later `renew` covers it. */
-  | (Ownership & { readonly kind: 'frozen'; readonly downByMs: Millis })
+  | OfKind<ToGuardian, 'silence' | 'frozen' | 'unregister'>
   /** An action may have made something new that the guardian must undo. */
   | (Ownership & { readonly kind: 'update-teardown' })
   /** Whether the next daemon may adopt the group. Null: the death of this daemon ends the group. */
   | (Ownership & { readonly kind: 'handover'; readonly handover: Handover | null })
   /** An adoption has failed. Only the guardian knows all that must be undone. */
-  | (Ownership & { readonly kind: 'tear-down' })
-  | (Ownership & { readonly kind: 'unregister' });
+  | OfKind<ToGuardian, 'tear-down'>;
 
 export type VolumeCall =
   | RunCall
@@ -221,7 +213,7 @@ export function log(level: 'info' | 'warn' | 'error', text: string, facts: objec
   return { kind: 'log', level, text, facts };
 }
 
-/** An owner repeats its report until the report is applied. */
-export function report(command: Command): Effect {
-  return { kind: 'submit', asker: { kind: 'owner' }, command, deadlineMs: Infinity };
+/** An owner repeats its report until the report is applied, or until the deadline. */
+export function report(command: Command, deadlineMs: Millis = Infinity): Effect {
+  return { kind: 'submit', asker: { kind: 'owner' }, command, deadlineMs };
 }

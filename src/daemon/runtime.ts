@@ -193,14 +193,10 @@ export class Runtime {
         this.#locks.perform(output);
         break;
       case 'persist':
-        this.#afterWrite(log.append(output.batch), () => {
-          this.post({ kind: 'durable', mark: output.batch.mark });
-        });
+        this.#afterWrite(log.append(output.batch), { kind: 'durable', mark: output.batch.mark });
         break;
       case 'compact':
-        this.#afterWrite(log.compact(output.meta, output.state), () =>
-          this.post({ ...output, kind: 'compacted' }),
-        );
+        this.#afterWrite(log.compact(output.meta, output.state), { ...output, kind: 'compacted' });
         break;
       case 'guard':
       case 'renew':
@@ -277,8 +273,9 @@ export class Runtime {
   }
 
   /** A failed write ends the daemon, because the content of the log is unknown afterwards. */
-  #afterWrite(write: Promise<void>, done: () => void): void {
-    write.then(done, (error: unknown) => {
+  #afterWrite(write: Promise<void>, done: NodeEvent): void {
+    const post = () => this.post(done);
+    write.then(post, (error: unknown) => {
       this.world.logger.error('the log cannot be written', { detail: String(error) });
       this.#reactor.fail(error);
     });

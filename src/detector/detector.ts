@@ -22,6 +22,8 @@ export type DetectorOptions = LinkOptions & {
   readonly interconnects: readonly Interconnect[];
 };
 
+type OnLink<Kind> = { readonly kind: Kind; readonly node: NodeId; readonly over: Interconnect };
+
 export type DetectorEvent =
   /** The members, in any order; those that left are forgotten. This node may be among them. */
   | {
@@ -30,18 +32,8 @@ export type DetectorEvent =
       readonly interconnects?: readonly Interconnect[];
     }
   | { readonly kind: 'heartbeat'; readonly over: Interconnect; readonly heartbeat: Heartbeat }
-  | {
-      readonly kind: 'link';
-      readonly node: NodeId;
-      readonly over: Interconnect;
-      readonly state: 'open' | 'closed' | 'refused';
-    }
-  | {
-      readonly kind: 'probe';
-      readonly node: NodeId;
-      readonly over: Interconnect;
-      readonly result: 'connected' | 'refused' | 'silent';
-    }
+  | (OnLink<'link'> & { readonly state: 'open' | 'closed' | 'refused' })
+  | (OnLink<'probe'> & { readonly result: 'connected' | 'refused' | 'silent' })
   | { readonly kind: 'dark'; readonly node: NodeId; readonly silentMs: Millis }
   | { readonly kind: 'timeouts'; readonly timeouts: LinkOptions }
   /** Our own loop did not run for so long. */
@@ -49,12 +41,7 @@ export type DetectorEvent =
   | { readonly kind: 'deadline' };
 
 export type DetectorEffect =
-  | {
-      readonly kind: 'link-changed';
-      readonly node: NodeId;
-      readonly over: Interconnect;
-      readonly state: LinkState;
-    }
+  | (OnLink<'link-changed'> & { readonly state: LinkState })
   /** State, proof or incarnation of a node changed. `proof`: its daemon is known to be gone. */
   | {
       readonly kind: 'node-changed';
@@ -68,8 +55,8 @@ export type DetectorEffect =
   /** The node's report about these groups has changed. */
   | { readonly kind: 'said'; readonly node: NodeId; readonly groups: readonly GroupId[] }
   /** Abort the connection and dial again; once for each silence. */
-  | { readonly kind: 'reset-link'; readonly node: NodeId; readonly over: Interconnect }
-  | { readonly kind: 'probe'; readonly node: NodeId; readonly over: Interconnect }
+  | OnLink<'reset-link'>
+  | OnLink<'probe'>
   /** We were paused, our clock with us: a peer's ran ahead by `byMs`. Leases are void. */
   | { readonly kind: 'paused'; readonly byMs: Millis }
   /** The last established connection was lost, or the majority by the pulse. Leases are void. */

@@ -58,10 +58,6 @@ export class LinkWatch {
     return Math.max(this.openedMs, this.heardMs ?? Number.NEGATIVE_INFINITY);
   }
 
-  silentMs(now: Millis): Millis {
-    return now - this.sinceMs;
-  }
-
   /** Any state -> alive. False: a copy or a straggler that says nothing new. */
   heard(sequence: number, now: Millis): boolean {
     if (sequence <= this.sequence) return false;

@@ -94,11 +94,8 @@ export class PeerWatch {
 
   /** Since the last sign of life on any interconnect; null: never heard. */
   silentMs(now: Millis): Millis | null {
-    let heardMs: Millis | null = null;
-    for (const link of this.links.values()) {
-      if (link.heardMs !== null) heardMs = Math.max(link.heardMs, heardMs ?? link.heardMs);
-    }
-    return heardMs === null ? null : now - heardMs;
+    const heard = [...this.links.values()].flatMap(({ heardMs }) => heardMs ?? []);
+    return heard.length === 0 ? null : now - Math.max(...heard);
   }
 
   view(self: NodeId, heardByOthers: boolean, now: Millis, only?: readonly GroupId[]): NodeView {

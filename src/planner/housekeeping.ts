@@ -2,6 +2,8 @@
  * The leader commits what time makes true: it forgets old failures and losses, clears expired location preferences,
  * and raises the feature level. A new leader counts ages from its election.
  */
+
+import type { CommandOf } from '../cluster/command.ts';
 import { FEATURE_LEVEL } from '../cluster/level.ts';
 import { policyOf } from '../cluster/policy.ts';
 import { membersInOrder } from '../cluster/queries.ts';
@@ -48,11 +50,7 @@ function forgetFailures(input: PlannerInput): readonly Proposal[] {
     const passing = failures.flatMap(({ epoch, code }, at) =>
       lasts(code) ? [] : [{ epoch, sinceMs: failuresSinceMs[at] }],
     );
-    const throughEpoch = newestOld(passing, { before: input.now - windowMs });
-    if (throughEpoch === null) return [];
-    const subject = { kind: 'group', group } as const;
-    const command = { kind: 'forget-failures', subject, throughEpoch, by: BY } as const;
-    return [{ key: `forget:${group}`, command }];
+    return forgetOld(`forget:${group}`, { kind: 'group', group }, passing, input.now - windowMs);
   });
 }
 
@@ -60,20 +58,20 @@ function forgetLosses({ state, now, nodeAges = {} }: PlannerInput): readonly Pro
   return membersInOrder(state).flatMap(({ member: { node }, losses }): Proposal[] => {
     const since = Object.hasOwn(nodeAges, node) ? (nodeAges[node] ?? []) : [];
     const dated = losses.map((epoch, at) => ({ epoch, sinceMs: since[at] }));
-    const throughEpoch = newestOld(dated, { before: now - QUARANTINE.windowMs });
-    if (throughEpoch === null) return [];
-    const subject = { kind: 'node', node } as const;
-    const command = { kind: 'forget-failures', subject, throughEpoch, by: BY } as const;
-    return [{ key: `forget-node:${node}`, command }];
+    const beforeMs = now - QUARANTINE.windowMs;
+    return forgetOld(`forget-node:${node}`, { kind: 'node', node }, dated, beforeMs);
   });
 }
 
-function newestOld(
+function forgetOld(
+  key: string,
+  subject: CommandOf<'forget-failures'>['subject'],
   all: readonly { readonly epoch: Epoch; readonly sinceMs: Millis | undefined }[],
-  { before }: { readonly before: Millis },
-): Epoch | null {
-  const old = all.filter(({ sinceMs = Number.POSITIVE_INFINITY }) => sinceMs <= before);
-  return old.at(-1)?.epoch ?? null;
+  beforeMs: Millis,
+): Proposal[] {
+  const throughEpoch = all.findLast(({ sinceMs = Infinity }) => sinceMs <= beforeMs)?.epoch;
+  if (throughEpoch === undefined) return [];
+  return [{ key, command: { kind: 'forget-failures', subject, throughEpoch, by: BY } }];
 }
 
 function expirePreferences(input: PlannerInput): readonly Proposal[] {

@@ -36,14 +36,7 @@ export function canMove(
   if (known.phase !== 'serving' && known.phase !== 'taking-over') {
     return failure({ code: 'WRONG_PHASE', detail: `${group} is ${known.phase}` });
   }
-  const candidates = ranking({
-    state,
-    view,
-    group: known,
-    maxPreflightAgeMs,
-    first: to,
-    last: null,
-  });
+  const candidates = ranking({ state, view, group: known, maxPreflightAgeMs, first: to });
   const others = candidates.filter(({ node }) => node !== known.owner);
   const asked = to === null ? others : others.filter(({ node }) => node === to);
   const [best] = asked;

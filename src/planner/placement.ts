@@ -44,9 +44,9 @@ export type PlacementQuestion = {
   /** A verification that is older counts for nothing. */
   readonly maxPreflightAgeMs: Millis;
   /** Taken before all others when eligible: asked for by an operator, or sticky. */
-  readonly first: NodeId | null;
+  readonly first?: NodeId | null;
   /** Comes after all others that have not failed more often. */
-  readonly last: NodeId | null;
+  readonly last?: NodeId | null;
 };
 
 export const QUARANTINE = { losses: 3, windowMs: 600_000 } as const;
@@ -60,10 +60,10 @@ export function isQuarantined(state: ClusterState, node: NodeId): boolean {
 export function candidatesFor(
   input: PlannerInput,
   group: GroupState,
-  { first = null, last = null }: Partial<Pick<PlacementQuestion, 'first' | 'last'>> = {},
+  wishes: Pick<PlacementQuestion, 'first' | 'last'> = {},
 ): readonly Candidate[] {
   const { state, view } = input;
-  return ranking({ state, view, group, maxPreflightAgeMs: maxPreflightAgeMs(input), first, last });
+  return ranking({ state, view, group, maxPreflightAgeMs: maxPreflightAgeMs(input), ...wishes });
 }
 
 /** All members, eligible ones first. None for a group that maintenance keeps down (`homeOf`). */

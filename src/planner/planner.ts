@@ -10,10 +10,10 @@
 import { apply } from '../cluster/apply.ts';
 import { groupOf, inMaintenance, modeOf } from '../cluster/queries.ts';
 import type { GroupState } from '../cluster/state.ts';
-import type { GroupId, Millis } from '../lib/ids.ts';
+import type { GroupId } from '../lib/ids.ts';
 import { bootstrap, type Proposal } from './bootstrap.ts';
 import { endOf } from './constraints.ts';
-import { adopt, type Decision, endsLeases, nothing, waiting } from './decision.ts';
+import { adopt, type Decision, endsLeases, nothing, type Wait, waiting } from './decision.ts';
 import { waitForExtension } from './extension.ts';
 import { housekeeping } from './housekeeping.ts';
 import { maintained } from './maintenance.ts';
@@ -28,13 +28,10 @@ import { waitForFence } from './volumes.ts';
 export { canMove } from './move.ts';
 export type { PlannerInput };
 
-export type Waiting = {
+export type Waiting = Pick<Wait, 'why' | 'untilMs'> & {
   readonly group: GroupId;
   /** A code of `lib/problems.ts`. */
   readonly code: string;
-  readonly why: string;
-  /** When time alone changes the answer; null: only an event does. */
-  readonly untilMs: Millis | null;
 };
 
 export type PlannerOutput = {

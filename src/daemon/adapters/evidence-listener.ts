@@ -3,10 +3,13 @@
  * one. `peers/teardown-evidence.ts` believes only a secret whose hash is committed.
  */
 import { createSocket, type Socket } from 'node:dgram';
+import { once } from 'node:events';
 import { z } from 'zod';
 import type { GuardianEvidence } from '../../lease/guardian/messages.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import { listenProblem } from '../../linux/network/listen-problem.ts';
+
+type Receiver = (evidence: GuardianEvidence) => void;
 
 const MAX_DATAGRAM_BYTES = 1_024;
 
@@ -31,7 +34,7 @@ export class UdpEvidenceListener {
    * Listens on every address, or on none.
    * @throws HoldfastError PORT_IN_USE, ADDRESS_NOT_LOCAL, LISTEN_FAILED
    */
-  async start(handler: (evidence: GuardianEvidence) => void): Promise<void> {
+  async start(handler: Receiver): Promise<void> {
     try {
       for (const address of this.#addresses) this.#sockets.push(await listen(address, handler));
     } catch (error) {
@@ -41,34 +44,26 @@ export class UdpEvidenceListener {
   }
 
   async stop(): Promise<void> {
-    await Promise.all(
-      this.#sockets
-        .splice(0)
-        .map((socket) => new Promise<void>((resolve) => socket.close(() => resolve()))),
-    );
+    await Promise.all(this.#sockets.splice(0).map((socket) => socket[Symbol.asyncDispose]()));
   }
 }
 
-function listen(address: string, handler: (evidence: GuardianEvidence) => void): Promise<Socket> {
+async function listen(address: string, handler: Receiver): Promise<Socket> {
   const separator = address.lastIndexOf(':');
   const host = address.slice(0, separator).replace(/^\[|\]$/g, '');
   const port = Number(address.slice(separator + 1));
   const socket = createSocket(host.includes(':') ? 'udp6' : 'udp4');
-  return new Promise((resolve, reject) => {
-    socket.once('error', (cause: NodeJS.ErrnoException) => {
-      socket.close();
-      const context = { address: `${address}/udp`, reason: cause.message };
-      reject(new HoldfastError(listenProblem(cause.code), context, { cause }));
-    });
-    socket.bind({ address: host, port, exclusive: true }, () => {
-      socket.removeAllListeners('error');
-      socket.on('error', () => undefined); // a lost datagram costs a lease, never the daemon
-      socket.on('message', (bytes) => {
-        const evidence = parse(bytes);
-        if (evidence !== null) handler(evidence);
-      });
-      resolve(socket);
-    });
+  const listening = once(socket, 'listening');
+  socket.bind({ address: host, port, exclusive: true });
+  await listening.catch((cause: NodeJS.ErrnoException) => {
+    socket.close();
+    const context = { address: `${address}/udp`, reason: cause.message };
+    throw new HoldfastError(listenProblem(cause.code), context, { cause });
+  });
+  socket.on('error', () => undefined); // a lost datagram costs a lease, never the daemon
+  return socket.on('message', (bytes) => {
+    const evidence = parse(bytes);
+    if (evidence !== null) handler(evidence);
   });
 }
 

@@ -4,8 +4,7 @@
  */
 
 import { createInterface } from 'node:readline';
-import type { NodeConfig } from '../../config/types.ts';
-import { guardianArgv } from '../../lease/guardian/argv.ts';
+import { type GuardianArguments, guardianArgv } from '../../lease/guardian/argv.ts';
 import type {
   FromGuardian,
   RegisteredVolume,
@@ -23,13 +22,9 @@ import { type LongLived, startLongLived } from '../../linux/process/long-lived.t
 import type { Guardian } from '../world.ts';
 import { VolumeDeadlines } from './volume-deadlines.ts';
 
-export type GuardianClientOptions = {
+export type GuardianClientOptions = GuardianArguments & {
   readonly clock: AlarmClock;
   readonly logger: Logger;
-  readonly clusterId: string;
-  readonly watchdog?: NodeConfig['watchdog'];
-  /** Where a guardian without a daemon waits for the next guardian. */
-  readonly socketPath?: string;
   /** For tests: another program in the guardian's place. */
   readonly argv?: readonly string[];
 };
@@ -105,8 +100,8 @@ export class GuardianClient implements Guardian {
   }
 
   async #launch(): Promise<void> {
-    const { clusterId, watchdog, socketPath, clock, logger } = this.#options;
-    const argv = this.#options.argv ?? guardianArgv({ clusterId, watchdog, socketPath });
+    const { clock, logger } = this.#options;
+    const argv = this.#options.argv ?? guardianArgv(this.#options);
     const started = await startLongLived({ argv, environment: THREADS, output: { kind: 'pipes' } });
     this.#process = started;
     const pipes = started.pipes;
@@ -165,15 +160,9 @@ export class GuardianClient implements Guardian {
 
 function parse(line: string): Answer | null {
   try {
-    const value: unknown = JSON.parse(line);
-    return isFromGuardian(value) ? value : null;
+    const value = JSON.parse(line);
+    return WORDS.includes(value?.kind) ? value : null;
   } catch {
     return null; // not JSON: told by the caller
   }
-}
-
-function isFromGuardian(value: unknown): value is Answer {
-  if (typeof value !== 'object' || value === null) return false;
-  const { kind } = value as { readonly kind?: unknown };
-  return WORDS.some((word) => word === kind);
 }

@@ -38,16 +38,10 @@ export class Questions {
       throw new HoldfastError('FEATURE_LEVEL_LOW');
     const requestId = ++this.#lastRequestId;
     const key = `${to} ${requestId}`;
+    const head = { from, to, requestId, incarnation: node.incarnation };
     const send = (resolve: (reply: Reply) => void): void => {
       this.#asked.set(key, resolve);
-      mesh.sendControl({
-        kind: 'question',
-        from,
-        to,
-        requestId,
-        incarnation: node.incarnation,
-        question,
-      });
+      mesh.sendControl({ kind: 'question', ...head, question });
     };
     const reply = await withDeadline({
       clock,
@@ -67,14 +61,8 @@ export class Questions {
     const { from, to, requestId, incarnation } = message;
     if (message.kind === 'question') {
       const reply = await this.#answer(message.question);
-      mesh.sendControl({
-        kind: 'question-reply',
-        from: to,
-        to: from,
-        requestId,
-        incarnation,
-        reply,
-      });
+      const head = { from: to, to: from, requestId, incarnation };
+      mesh.sendControl({ kind: 'question-reply', ...head, reply });
     } else if (incarnation === node.incarnation) {
       this.#asked.get(`${from} ${requestId}`)?.(message.reply);
     }

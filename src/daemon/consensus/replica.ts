@@ -17,6 +17,7 @@ import type { Command } from '../../cluster/command.ts';
 import { linesOf } from '../../cluster/history.ts';
 import { type ClusterState, emptyState, HISTORY_LIMIT } from '../../cluster/state.ts';
 import { HoldfastError } from '../../lib/error.ts';
+import type { Result } from '../../lib/result.ts';
 import type { Entry, Restored } from '../../raft/types.ts';
 import type { Context } from '../context.ts';
 import type { Effect } from '../effects.ts';
@@ -48,15 +49,12 @@ export class Replica {
     switch (event.kind) {
       case 'committed':
         return this.apply(event.entry);
-      case 'restore': {
-        const decoded = decodeState(event.state);
-        if (!decoded.ok) throw unreadable(decoded.error, event.meta.index);
-        this.state = decoded.value;
+      case 'restore':
+        this.state = readable(decodeState(event.state), event.meta.index);
         this.appliedIndex = event.meta.index;
         this.appliedTerm = event.meta.term;
         this.snapshotIndex = event.meta.index;
         return [];
-      }
       case 'turn-ended': {
         if (this.appliedIndex - this.snapshotIndex < this.compactEvery) return [];
         this.snapshotIndex = this.appliedIndex;
@@ -71,13 +69,12 @@ export class Replica {
     this.appliedIndex = index;
     this.appliedTerm = entry.term;
     if (entry.kind !== 'command') return [];
-    const decoded = decodeEnvelope(entry.data);
-    if (!decoded.ok) throw unreadable(decoded.error, index);
+    const envelope = readable(decodeEnvelope(entry.data), index);
     const before = this.state;
-    const { state: after, outcome } = applyEntry(before, index, decoded.value, this.historyLimit);
+    const { state: after, outcome } = applyEntry(before, index, envelope, this.historyLimit);
     this.state = after;
     const history = linesOf(after, index);
-    return [{ kind: 'applied', index, envelope: decoded.value, outcome, history, before, after }];
+    return [{ kind: 'applied', index, envelope, outcome, history, before, after }];
   }
 }
 
@@ -99,6 +96,8 @@ export function commandsIn(entries: readonly Entry[]): readonly Command[] {
   });
 }
 
-function unreadable({ code, detail }: Corrupt, index: number): HoldfastError {
-  return new HoldfastError(code, { index, detail });
+/** @throws HoldfastError if the entry or snapshot at `index` was not decoded. */
+export function readable<T>(decoded: Result<T, Corrupt>, index: number): T {
+  if (decoded.ok) return decoded.value;
+  throw new HoldfastError(decoded.error.code, { index, detail: decoded.error.detail });
 }

@@ -18,13 +18,21 @@ import {
 } from '../../raft/witness/record.ts';
 import { withoutPlace } from '../../raft/witness/signing.ts';
 import { parseWitnessName, witnessIn, witnessName } from '../../raft/witness/voter.ts';
-import type { Context } from '../context.ts';
+import { Part } from '../context.ts';
 import { type Effect, log } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
 import type { WitnessAnswer, WitnessProblem } from '../witness/store.ts';
 import { Deference } from './deference.ts';
 
-type Node = Context<
+type WitnessLinkEvent =
+  | OfKind<NodeEvent, 'turn-ended' | 'witness-answer'>
+  | OfKind<Effect, 'send-raft' | 'leadership' | 'admit' | 'alone' | 'pulse-late'>;
+
+/** A single lost command is not worth an alarm. */
+const FAILURES_TO_TELL = 3;
+const TOO_SLOW: WitnessProblem = { code: 'WITNESS_UNREACHABLE', detail: 'it answers too late' };
+
+export class WitnessLink extends Part<
   | 'config'
   | 'incarnation'
   | 'replica'
@@ -36,22 +44,11 @@ type Node = Context<
   | 'groups'
   | 'volumes'
   | 'preflight'
->;
-
-type WitnessLinkEvent =
-  | OfKind<NodeEvent, 'turn-ended' | 'witness-answer'>
-  | OfKind<Effect, 'send-raft' | 'leadership' | 'admit' | 'alone' | 'pulse-late'>;
-
-/** A single lost command is not worth an alarm. */
-const FAILURES_TO_TELL = 3;
-const TOO_SLOW: WitnessProblem = { code: 'WITNESS_UNREACHABLE', detail: 'it answers too late' };
-
-export class WitnessLink {
+> {
   /** Null: the cluster has no witness. */
   address: string | null = null;
   problem: WitnessProblem | null = null;
-  private readonly node: Node;
-  private readonly deference: Deference;
+  private readonly deference = new Deference(this.node);
   /** Null while the witness is no voter. */
   private voter: { readonly name: NodeId; readonly proxy: WitnessProxy } | null = null;
   /** The generation that this leader has made for a future voter, and whether the store was seen to hold it. */
@@ -66,11 +63,6 @@ export class WitnessLink {
   private sentMs: Millis = 0;
   private failures = 0;
   private nextLookMs: Millis = 0;
-
-  constructor(node: Node) {
-    this.node = node;
-    this.deference = new Deference(node);
-  }
 
   step(event: WitnessLinkEvent, now: Millis): readonly Effect[] {
     switch (event.kind) {

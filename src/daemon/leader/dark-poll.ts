@@ -7,7 +7,7 @@
 import { extensionOfNode, memberOf } from '../../cluster/queries.ts';
 import type { Epoch, Millis, NodeId } from '../../lib/ids.ts';
 import { Part } from '../context.ts';
-import type { Effect } from '../effects.ts';
+import { type Effect, report } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
 
 type PollEvent =
@@ -79,7 +79,7 @@ export class DarkPoll extends Part<
     if (dark === null || poll.lastLoss === this.lastLossOf(node)) return [];
     const silentMs = Math.round(dark.untilMs - dark.sinceMs + detectionMs);
     const command = { kind: 'returned', node, silentMs } as const;
-    return [{ kind: 'submit', asker: { kind: 'owner' }, command, deadlineMs: now + leaseMs }];
+    return [report(command, now + leaseMs)];
   }
 
   private lastLossOf(node: NodeId): Epoch | undefined {

@@ -14,11 +14,9 @@ import { nextStep } from '../../cluster/timing.ts';
 import { LeaseLedger } from '../../lease/lease-ledger.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { commandsIn } from '../consensus/replica.ts';
-import type { Context } from '../context.ts';
+import { Part } from '../context.ts';
 import type { Effect } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
-
-type Node = Context<'config' | 'replica' | 'raft'>;
 
 type Round = OfKind<NodeEvent, 'lease-round'>;
 type Reply = OfKind<NodeEvent, 'lease-round-reply'>;
@@ -38,18 +36,15 @@ const MAX_WAITING = 4_096;
 /** Slack for the resolution of clocks and timers, on top of their drift. */
 export const EPSILON_MS = 5;
 
-export class LeaseGranter {
-  readonly ledger: LeaseLedger;
-  private readonly node: Node;
+export class LeaseGranter extends Part<'config' | 'replica' | 'raft'> {
+  readonly ledger = new LeaseLedger({
+    leaseMs: this.node.config.timeouts.leaseMs,
+    clockDrift: this.node.config.timeouts.clockDrift,
+    epsilonMs: EPSILON_MS,
+  });
   /** By read id. */
   private readonly waiting = new Map<number, Waiting>();
   private lastReadId = 0;
-
-  constructor(node: Node) {
-    this.node = node;
-    const { leaseMs, clockDrift } = node.config.timeouts;
-    this.ledger = new LeaseLedger({ leaseMs, clockDrift, epsilonMs: EPSILON_MS });
-  }
 
   step(event: LeaseGranterEvent, now: Millis): readonly Effect[] {
     switch (event.kind) {

@@ -12,29 +12,21 @@ import type { Proposal } from '../../planner/bootstrap.ts';
 import { CatchUp, type CatchUpTimeouts } from '../../planner/voters/catch-up.ts';
 import { type MemberWaiting, planMembership } from '../../planner/voters/plan-membership.ts';
 import type { RaftStatus } from '../../raft/types.ts';
-import type { Context } from '../context.ts';
+import { type Context, Part } from '../context.ts';
 import { type Effect, log } from '../effects.ts';
-
-type Node = Context<'config' | 'replica' | 'raft' | 'witness'>;
 
 /** `Proposals` numbers its commands from 1, so it ignores Raft's answer to a change. */
 const CHANGE_ID = 0;
 /** A successor that lacks more entries would make the cluster wait while it catches up. */
 const CLOSE_ENTRIES = 64;
 
-export class MembershipReconciler {
+export class MembershipReconciler extends Part<'config' | 'replica' | 'raft' | 'witness'> {
   waiting: readonly MemberWaiting[] = [];
-  private readonly node: Node;
-  private readonly catchUp: CatchUp;
+  private readonly catchUp = new CatchUp(catchUpTimeouts(this.node));
   private failedTransfers = 0;
   private isTransferring = false;
   /** The end of a change wakes no planner, and the witness may be the next to change. */
   private witnessMayFollow = false;
-
-  constructor(node: Node) {
-    this.node = node;
-    this.catchUp = new CatchUp(catchUpTimeouts(node));
-  }
 
   /** `inFlight`: the keys of the proposals that are not yet settled. */
   step(
@@ -96,7 +88,7 @@ export class MembershipReconciler {
   }
 }
 
-function catchUpTimeouts({ config: { timeouts } }: Node): CatchUpTimeouts {
+function catchUpTimeouts({ config: { timeouts } }: Context<'config'>): CatchUpTimeouts {
   return {
     shortestRoundMs: soonMs(timeouts),
     longestRoundMs: timeouts.electionTimeoutMs,

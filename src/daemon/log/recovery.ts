@@ -19,6 +19,7 @@ import { type ClusterState, emptyState } from '../../cluster/state.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { NodeId } from '../../lib/ids.ts';
 import type { Configuration, Entry, Restored } from '../../raft/types.ts';
+import { readable } from '../consensus/replica.ts';
 import { LevelLogStore, type LevelLogStoreOptions } from './level-log-store.ts';
 import { acceptOutdated } from './watermark-file.ts';
 
@@ -100,20 +101,18 @@ async function withStore<T>(
     throw new HoldfastError('RECOVER_NO_DATA', { directory: options.directory });
   }
   const store = await LevelLogStore.open(options);
-  try {
-    return await work(store);
-  } finally {
-    await store.close();
-  }
+  return await work(store).finally(() => store.close());
 }
 
 function surveyOf(restored: Restored, { clusterId, node }: LevelLogStoreOptions): Survey {
   const { hardState, snapshot, entries } = restored;
-  let state = snapshot === null ? emptyState : stateOf(snapshot.state, snapshot.meta.index);
+  let state = snapshot ? readable(decodeState(snapshot.state), snapshot.meta.index) : emptyState;
   let configuration = snapshot?.meta.configuration ?? null;
   for (const entry of entries) {
     if (entry.kind === 'configuration') configuration = entry.configuration;
-    if (entry.kind === 'command') state = applied(state, entry.index, entry.data);
+    if (entry.kind !== 'command') continue;
+    const { command } = readable(decodeEnvelope(entry.data), entry.index);
+    state = apply(state, entry.index, command).state;
   }
   const last = entries.at(-1) ?? snapshot?.meta ?? { index: 0, term: 0 };
   if (last.index === 0) throw new HoldfastError('RECOVER_NO_DATA', { node, entries: 0 });
@@ -129,16 +128,4 @@ function surveyOf(restored: Restored, { clusterId, node }: LevelLogStoreOptions)
     configuration: configuration ?? { voters: founders, outgoing: [], learners: [] },
     state,
   };
-}
-
-function stateOf(bytes: Uint8Array, index: number): ClusterState {
-  const decoded = decodeState(bytes);
-  if (decoded.ok) return decoded.value;
-  throw new HoldfastError(decoded.error.code, { index, detail: decoded.error.detail });
-}
-
-function applied(state: ClusterState, index: number, data: Uint8Array): ClusterState {
-  const decoded = decodeEnvelope(data);
-  if (decoded.ok) return apply(state, index, decoded.value.command).state;
-  throw new HoldfastError(decoded.error.code, { index, detail: decoded.error.detail });
 }

@@ -5,7 +5,6 @@
 import { z } from 'zod';
 import { reasonSchema } from '../../cluster/command.ts';
 import { groupDefinitionSchema } from '../../cluster/definition.ts';
-import type { GroupState } from '../../cluster/state.ts';
 import { counter, epoch, list, name, table, text } from '../../lib/schema.ts';
 import type { Context } from '../context.ts';
 
@@ -28,17 +27,6 @@ export const handoverSchema = z.object({
   isExtended: z.boolean(),
 });
 export type Handover = z.infer<typeof handoverSchema>;
-
-export function handoverState({
-  definition,
-  epoch,
-  reason,
-  previousOwner,
-  foundClean,
-  unmanaged,
-}: GroupState): Handover['state'] {
-  return { definition, epoch, reason, previousOwner, foundClean, unmanaged };
-}
 
 /** Whether a new daemon could come within an ordinary lease after a crash. The timeouts may change within an epoch. */
 export function comesBackInTime({

@@ -13,7 +13,7 @@ import { volumesUsedBy } from '../../cluster/volume-queries.ts';
 import type { Epoch, GroupId, Millis } from '../../lib/ids.ts';
 import { classOf, MANIFESTS } from '../../resources/manifests.ts';
 import { Part } from '../context.ts';
-import type { Effect } from '../effects.ts';
+import { type Effect, report } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
 
 type LateStopsEvent =
@@ -43,26 +43,12 @@ export class LateStops extends Part<'config' | 'bootId' | 'replica' | 'groups' |
     const { config, groups } = this.node;
     const { group } = known.definition;
     if (!groups.isCaughtUp || groups.owned(group) !== undefined) return [];
-    const { node } = config;
     const expectedEpoch = this.provenDown(known);
     if (expectedEpoch === null) return [];
-    const command = {
-      kind: 'stopped',
-      group,
-      expectedEpoch,
-      node,
-      clean: false,
-      proof: 'owner',
-      secret: null,
-    } as const;
-    return [
-      {
-        kind: 'submit',
-        asker: { kind: 'owner' },
-        command,
-        deadlineMs: now + config.timeouts.preflightIntervalMs,
-      },
-    ];
+    const guard = { group, expectedEpoch, node: config.node };
+    const how = { clean: false, proof: 'owner', secret: null } as const;
+    const command = { kind: 'stopped', ...guard, ...how } as const;
+    return [report(command, now + config.timeouts.preflightIntervalMs)];
   }
 
   /** An epoch of this node that still waits for `stopped`, and is down; null: none. */

@@ -13,11 +13,17 @@ import { allVolumes, membershipOf } from '../../cluster/volume-queries.ts';
 import { type LeaseEvent, NodeLease } from '../../lease/node-lease.ts';
 import { type ExtensionEffect, OwnerExtension, requestFor } from '../../lease/owner-extension.ts';
 import type { Millis } from '../../lib/ids.ts';
-import type { Context } from '../context.ts';
+import { Part } from '../context.ts';
 import { type Effect, log, report } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
 
-type Node = Context<
+export type LeaseHolderEvent =
+  | OfKind<NodeEvent, 'deadline' | 'woke-late' | 'turn-ended' | 'restart'>
+  | OfKind<NodeEvent, 'lease-round-reply' | 'renewed'>
+  | OfKind<Effect, 'lease' | 'frozen' | 'paused' | 'isolated' | 'leadership'>
+  | OfKind<Effect, 'heartbeat-due'>;
+
+export class LeaseHolder extends Part<
   | 'config'
   | 'incarnation'
   | 'bootId'
@@ -27,24 +33,10 @@ type Node = Context<
   | 'pulse'
   | 'groups'
   | 'volumes'
->;
-
-export type LeaseHolderEvent =
-  | OfKind<NodeEvent, 'deadline' | 'woke-late' | 'turn-ended' | 'restart'>
-  | OfKind<NodeEvent, 'lease-round-reply' | 'renewed'>
-  | OfKind<Effect, 'lease' | 'frozen' | 'paused' | 'isolated' | 'leadership'>
-  | OfKind<Effect, 'heartbeat-due'>;
-
-export class LeaseHolder {
+> {
   readonly lease = new NodeLease();
-  private readonly node: Node;
-  private readonly extension: OwnerExtension;
+  private readonly extension = new OwnerExtension(this.node.incarnation);
   private restartWithinMs: Millis | null = null;
-
-  constructor(node: Node) {
-    this.node = node;
-    this.extension = new OwnerExtension(node.incarnation);
-  }
 
   step(event: LeaseHolderEvent, now: Millis): readonly Effect[] {
     const { timeouts } = this.node.config;

@@ -35,7 +35,7 @@ import type { Context } from '../context.ts';
 import { type Effect, type GroupContext, log, report } from '../effects.ts';
 import type { NodeEvent, OfKind, Ownership, OwnershipEvent } from '../events.ts';
 import { judgeAdoption } from './adoption.ts';
-import { comesBackInTime, type Handover, handoverState } from './handover.ts';
+import { comesBackInTime, type Handover } from './handover.ts';
 import { type Health, type ResourceReport, reportOn } from './resource-report.ts';
 
 type Node = Context<'config' | 'incarnation' | 'comebackMs' | 'bootId' | 'replica' | 'lease'>;
@@ -106,7 +106,8 @@ export class OwnedGroup {
       ...(inherited ? { clean: group.foundClean } : leftBehind(group)),
     };
     this.shortWaitEndMs = group.shortWaitMs === undefined ? null : now + group.shortWaitMs;
-    this.state = handoverState(group);
+    const { definition, epoch, reason, previousOwner, foundClean, unmanaged } = group;
+    this.state = { definition, epoch, reason, previousOwner, foundClean, unmanaged };
     this.awaitsDaemon = comesBackInTime(node);
     assert(nodeNumber > 0, 'an owner is a member');
     this.run = new GroupRun({
@@ -123,7 +124,6 @@ export class OwnedGroup {
   }
 
   step(event: OwnedGroupEvent, now: Millis): readonly Effect[] {
-    const { config } = this.node;
     switch (event.kind) {
       case 'deadline':
         if (now >= this.hardMs) this.lose(now);
@@ -162,18 +162,9 @@ export class OwnedGroup {
         this.stepRun(event, now);
         break;
       case 'guarded': {
-        const { group, epoch: expectedEpoch, secretHash } = event;
+        const { secretHash } = event;
         const awaits = this.awaitsDaemon && ({ awaitsDaemon: true } as const);
-        return [
-          report({
-            kind: 'teardown-hash',
-            group,
-            expectedEpoch,
-            node: config.node,
-            secretHash,
-            ...awaits,
-          }),
-        ];
+        return [report({ kind: 'teardown-hash', ...this.guard, secretHash, ...awaits })];
       }
       case 'health': {
         const { resource, code, detail } = event;
@@ -218,6 +209,11 @@ export class OwnedGroup {
     return this.adoption === 'running' || this.adoption === 'stopping';
   }
 
+  /** The fields with which a report names this epoch. */
+  private get guard() {
+    return { group: this.run.group, expectedEpoch: this.run.epoch, node: this.context.node };
+  }
+
   private get hardMs(): Millis {
     return this.cover.kind === 'lapsed' ? this.cover.hardMs : Infinity;
   }
@@ -258,19 +254,13 @@ export class OwnedGroup {
   }
 
   private failAdoption(why: string): RunEvent {
-    const { group, epoch: expectedEpoch } = this.ownership;
+    const { group } = this.ownership;
     const failure = { code: OWNER_RESTARTED, detail: `the new daemon could not adopt it: ${why}` };
     this.adoption = 'failed';
     this.effects.push(
       { kind: 'tear-down', ...this.ownership },
       log('warn', 'the group needs a new start', { group, ...failure }),
-      report({
-        kind: 'takeover-failed',
-        group,
-        expectedEpoch,
-        node: this.context.node,
-        ...failure,
-      }),
+      report({ kind: 'takeover-failed', ...this.guard, ...failure }),
     );
     return { kind: 'lease', state: 'lost' };
   }

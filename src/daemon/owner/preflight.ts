@@ -12,7 +12,7 @@ import { groupOf, memberOf } from '../../cluster/queries.ts';
 import type { GroupId, Millis } from '../../lib/ids.ts';
 import { valuesAt } from '../../lib/map.ts';
 import { type Check, Part, type Verdict } from '../context.ts';
-import type { Effect } from '../effects.ts';
+import { type Effect, report } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
 import { isNewcomer } from '../peers/admission.ts';
 
@@ -54,7 +54,7 @@ export class Preflight extends Part<'config' | 'replica' | 'raft' | 'witness' | 
         const isEarlier = isNewcomer(config, replica.state, []);
         const committed = isEarlier ? undefined : memberOf(replica.state, config.node)?.initiators;
         if (initiators !== undefined && initiators.join() !== committed?.join()) {
-          return this.report(group, initiators, now);
+          return this.reportNames(group, initiators, now);
         }
         const verdict = { ...check, group, eligible: code === null, code: code ?? warning };
         const hasOtherAccounts = this.noteAccounts(group, event.accounts);
@@ -129,16 +129,13 @@ export class Preflight extends Part<'config' | 'replica' | 'raft' | 'witness' | 
   }
 
   /** The group gets no verdict until the names are committed, so the leader has compared them before it assigns. */
-  private report(group: GroupId, initiators: readonly string[], now: Millis): Effect[] {
+  private reportNames(group: GroupId, initiators: readonly string[], now: Millis): Effect[] {
     const { node, timeouts } = this.node.config;
     const forgotten = this.forget(group);
     if (now < this.reportsUntilMs) return forgotten;
     this.reportsUntilMs = now + timeouts.preflightIntervalMs;
     const command = { kind: 'set-initiators', node, initiators } as const;
-    return [
-      ...forgotten,
-      { kind: 'submit', asker: { kind: 'owner' }, command, deadlineMs: this.reportsUntilMs },
-    ];
+    return [...forgotten, report(command, this.reportsUntilMs)];
   }
 
   private check(group: GroupId, now: Millis): Effect[] {

@@ -13,8 +13,7 @@ import { extensionOf, groupOf, holderOf } from '../../cluster/queries.ts';
 import type { Extension } from '../../cluster/state.ts';
 import type { Epoch, GroupId, Millis, NodeId } from '../../lib/ids.ts';
 import { Part } from '../context.ts';
-import type { Effect } from '../effects.ts';
-import { report } from '../effects.ts';
+import { type Effect, report } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
 import { EPSILON_MS } from '../leader/lease-granter.ts';
 
@@ -89,7 +88,7 @@ export class ExtensionExpiry extends Part<
     if (left.length === 0 || !this.leadsAPeer(now)) return [];
     const command = { kind: 'extensions-counted', left } as const;
     const deadlineMs = now + LEAST_NOTE_INTERVAL_MS;
-    return [{ kind: 'submit', asker: { kind: 'owner' }, command, deadlineMs }];
+    return [report(command, deadlineMs)];
   }
 
   /** An entry that only a witness signs would keep the other server from going on alone. */

@@ -5,6 +5,7 @@
 import type { Member } from '../../cluster/definition.ts';
 import { memberOf } from '../../cluster/queries.ts';
 import type { ClusterState } from '../../cluster/state.ts';
+import { isEqual } from '../../lib/equal.ts';
 import type { NodeId } from '../../lib/ids.ts';
 import type { Guests } from '../../mesh/mesh.ts';
 import { isMember, membersOf, votersOf } from '../../raft/configuration.ts';
@@ -71,7 +72,8 @@ export class Members {
     const { state } = replica;
     const { members, invitations } = state;
     const { configuration } = raft.membership();
-    const isReconfigured = differs(this.seenConfiguration, configuration);
+    // By value, because an event in a replay carries a copy of the original object.
+    const isReconfigured = !isEqual(this.seenConfiguration, configuration);
     const isSame =
       this.seenState?.members === members && this.seenState.invitations === invitations;
     this.seenConfiguration = configuration;
@@ -105,9 +107,4 @@ export function guestsOf({ invitations, removed }: ClusterState): Guests {
     invited: invitations.map(({ peerId }) => peerId),
     removed: removed.map(({ peerId }) => peerId),
   };
-}
-
-/** Compares by value, because an event in a replay carries a copy of the original object. */
-function differs(before: Configuration | null, after: Configuration): boolean {
-  return before !== after && JSON.stringify(before) !== JSON.stringify(after);
 }

@@ -23,7 +23,7 @@ import { missingRoute } from '../../volume/lock-routes.ts';
 import type { Failure } from '../../volume/member-run.ts';
 import type { Mount } from '../../volume/port.ts';
 import { Part } from '../context.ts';
-import type { Effect } from '../effects.ts';
+import { type Effect, report } from '../effects.ts';
 import type { NodeEvent, OfKind, VolumeEvent } from '../events.ts';
 import { Membership, type MembershipEvent } from './membership.ts';
 
@@ -193,9 +193,7 @@ export class LocalVolumes extends Part<
     candidacy.checking = null;
     candidacy.nextCheckMs = Math.max(candidacy.nextCheckMs, deadlineMs);
     if (volume?.revision !== revision || !this.isOutside(volume)) return [];
-    const submit = (command: Command): Effect[] => [
-      { kind: 'submit', asker: { kind: 'owner' }, command, deadlineMs },
-    ];
+    const submit = (command: Command) => [report(command, deadlineMs)];
     if (failure?.code === 'VOLUME_LEFT_OVER')
       this.memberships.set(name, new Membership(this.node, this.mountOf(volume, 0), 'expelled'));
     // The leader compares the committed names before it lets a node join.

@@ -10,7 +10,7 @@ import { allVolumes, membershipOf } from '../../cluster/volume-queries.ts';
 import type { Millis } from '../../lib/ids.ts';
 import type { KernelAnswer, KernelRequest } from '../../volume/lock-port.ts';
 import { Part } from '../context.ts';
-import type { Effect } from '../effects.ts';
+import { type Effect, report } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
 
 type RelayEvent = OfKind<NodeEvent, 'lock-request' | 'turn-ended'> | { readonly kind: 'caught-up' };
@@ -70,10 +70,7 @@ export class LockRelay extends Part<'config' | 'replica'> {
       epoch: session.epoch,
       request,
     } as const;
-    return [
-      ...effects,
-      { kind: 'submit', asker: { kind: 'owner' }, command, deadlineMs: this.submitAtMs },
-    ];
+    return [...effects, report(command, this.submitAtMs)];
   }
 
   /** Every member asks, so the death of one delays no waiter. */
@@ -91,7 +88,7 @@ export class LockRelay extends Part<'config' | 'replica'> {
       const deadlineMs = now + SUBMIT_AGAIN_MS;
       this.passes.set(volume, { extraPasses, deadlineMs });
       const command = { kind: 'grant-locks', volume, extraPasses } as const;
-      return [{ kind: 'submit', asker: { kind: 'owner' }, command, deadlineMs }];
+      return [report(command, deadlineMs)];
     });
   }
 

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { GuardianLink } from '../../../src/daemon/adapters/guardian-link.ts';
 import type { NodeEvent } from '../../../src/daemon/events.ts';
-import { handoverState } from '../../../src/daemon/owner/handover.ts';
+import { handoverSchema } from '../../../src/daemon/owner/handover.ts';
 import { contextOf } from '../../../src/daemon/owner/owned-group.ts';
 import type { RegisteredGroup, ToGuardian } from '../../../src/lease/guardian/messages.ts';
 import type { ResourceAgent } from '../../../src/resources/agent.ts';
@@ -14,7 +14,7 @@ const ENDS = { serveUntilMs: 11_000, downByMs: 11_040 };
 const HANDOVER = {
   node: 'n1',
   nodeNumber: 1,
-  state: handoverState(group(serving)),
+  state: handoverSchema.shape.state.parse(group(serving)),
   awaitsDaemon: false,
   isExtended: true,
 };
