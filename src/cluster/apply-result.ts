@@ -21,7 +21,7 @@ export type ApplyResult = Accepted | Refused;
 type Kind = Command['kind'];
 export type Rule<K extends Kind> = (state: ClusterState, command: CommandOf<K>) => ApplyResult;
 /** It also gets the member, group or volume that the command names. The caller refuses an unknown name. */
-type RuleOn<S, C> = (state: ClusterState, subject: S, command: C) => ApplyResult;
+export type RuleOn<S, C> = (state: ClusterState, subject: S, command: C) => ApplyResult;
 export type MemberRule<K extends Kind> = RuleOn<MemberState, CommandOf<K>>;
 export type GroupRule<K extends Kind> = RuleOn<GroupState, CommandOf<K>>;
 export type VolumeRule<K extends Kind> = RuleOn<VolumeState, CommandOf<K>>;

@@ -18,19 +18,19 @@ import { booted, reboot } from './apply-reboot.ts';
 import {
   type ApplyResult,
   type GroupRule,
-  type MemberRule,
   type Refused,
   type Rule,
+  type RuleOn,
   refuse,
 } from './apply-result.ts';
 import * as settings from './apply-settings.ts';
 import { defineVolume, ruleOnVolume } from './apply-volumes.ts';
-import type { Command, CommandEnvelope, CommandOf } from './command.ts';
+import type { Command, CommandEnvelope } from './command.ts';
 import { repair, report, withLine } from './history.ts';
 import { inheritInitiators, setInitiators } from './initiators.ts';
 import { isTooNew, levelNeeded } from './level.ts';
 import { extensionOf, groupOf, memberOf } from './queries.ts';
-import { type ClusterState, HISTORY_LIMIT } from './state.ts';
+import { type ClusterState, HISTORY_LIMIT, type MemberState } from './state.ts';
 import { unfencedOwners } from './volume-queries.ts';
 
 /** `epoch` is the group's epoch afterwards, or null if the command is not about one group. */
@@ -128,8 +128,8 @@ function rule(state: ClusterState, command: Command): ApplyResult {
   return (RULES[command.kind] as Rule<OtherKind>)(state, command);
 }
 
-function onMember<K extends OtherKind>(inner: MemberRule<K>) {
-  return (state: ClusterState, command: CommandOf<K> & { readonly node: string }) => {
+function onMember<C extends { readonly node: string }>(inner: RuleOn<MemberState, C>) {
+  return (state: ClusterState, command: C) => {
     const member = memberOf(state, command.node);
     return member ? inner(state, member, command) : refuse('UNKNOWN_NODE', `node ${command.node}`);
   };
