@@ -102,7 +102,7 @@ export const founded = applyAll(
   { kind: 'define-group', definition: definition('web'), expectedRevision: 0, by: 'test' },
 );
 
-const onN1 = { group: 'web', expectedEpoch: 1, node: 'n1' } as const;
+export const onN1 = { group: 'web', expectedEpoch: 1, node: 'n1' } as const;
 
 /** `web` is being taken over by n1 in epoch 1. */
 export const takingOver = applyAll(founded, assign('web', 0, 'n1'));
@@ -112,4 +112,36 @@ export const serving = applyAll(
   takingOver,
   { kind: 'fenced', ...onN1, disk: 'disk' },
   { kind: 'serving', ...onN1, timings: [] },
+);
+
+export const stoppedN1 = {
+  kind: 'stopped',
+  ...onN1,
+  clean: true,
+  proof: 'owner',
+  secret: null,
+} as const satisfies Command;
+
+export const releaseTo = (to: string | null): Command => ({
+  kind: 'release',
+  group: 'web',
+  expectedEpoch: 1,
+  to,
+  reason: 'move',
+  by: 'op',
+});
+
+export const mode = (
+  subject: Extract<Command, { kind: 'set-mode' }>['subject'],
+  to: 'online' | 'standby' | 'maintenance',
+): Command => ({ kind: 'set-mode', subject, mode: to, by: 'op' });
+
+export const onN2 = { group: 'web', expectedEpoch: 1, node: 'n2' } as const;
+
+/** `web` is served by n2 in epoch 1; n1 leads. */
+export const servedByN2 = applyAll(
+  founded,
+  assign('web', 0, 'n2'),
+  { kind: 'fenced', ...onN2, disk: 'disk' },
+  { kind: 'serving', ...onN2, timings: [] },
 );

@@ -1,25 +1,19 @@
 import { describe, expect, test } from 'vitest';
 import { apply } from '../../src/cluster/apply.ts';
-import type { Command } from '../../src/cluster/command.ts';
 import { hashOfSecret } from '../../src/cluster/teardown-hash.ts';
-import { applyAll, assign, group, outcomeOf, refusal, serving, takingOver } from './a-cluster.ts';
+import {
+  applyAll,
+  assign,
+  group,
+  onN1,
+  outcomeOf,
+  refusal,
+  releaseTo,
+  serving,
+  stoppedN1,
+  takingOver,
+} from './a-cluster.ts';
 
-const onN1 = { group: 'web', expectedEpoch: 1, node: 'n1' } as const;
-const stoppedN1 = {
-  kind: 'stopped',
-  ...onN1,
-  clean: true,
-  proof: 'owner',
-  secret: null,
-} as const satisfies Command;
-const releaseTo = (to: string | null): Command => ({
-  kind: 'release',
-  group: 'web',
-  expectedEpoch: 1,
-  to,
-  reason: 'move',
-  by: 'op',
-});
 describe('the guardian’s proof', () => {
   const pledge = { kind: 'teardown-hash', ...onN1, secretHash: hashOfSecret('s3cret') } as const;
   const proof = { ...stoppedN1, clean: false, proof: 'guardian', secret: 's3cret' } as const;

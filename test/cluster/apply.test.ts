@@ -10,32 +10,15 @@ import {
   founded,
   group,
   member,
+  mode,
+  onN1,
   refusal,
+  releaseTo,
   resource,
   serving,
+  stoppedN1,
   takingOver,
 } from './a-cluster.ts';
-
-const onN1 = { group: 'web', expectedEpoch: 1, node: 'n1' } as const;
-const stoppedN1 = {
-  kind: 'stopped',
-  ...onN1,
-  clean: true,
-  proof: 'owner',
-  secret: null,
-} as const satisfies Command;
-const releaseTo = (to: string | null): Command => ({
-  kind: 'release',
-  group: 'web',
-  expectedEpoch: 1,
-  to,
-  reason: 'move',
-  by: 'op',
-});
-const mode = (
-  subject: Extract<Command, { kind: 'set-mode' }>['subject'],
-  to: 'online' | 'standby' | 'maintenance',
-): Command => ({ kind: 'set-mode', subject, mode: to, by: 'op' });
 
 describe('creating the cluster', () => {
   test('nothing is accepted before the cluster exists', () => {

@@ -1,20 +1,19 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
 import { resolveGroup } from '../../src/cluster/parameters.ts';
 import { checkConfig, loadConfig } from '../../src/config/load.ts';
 import { Source } from '../../src/config/source.ts';
+import { scratch } from '../tools/scratch.ts';
 import { edited, faultsOf, VALID } from './fixture.ts';
 
 const EXAMPLE = fileURLToPath(new URL('../../config/three-nodes.yaml', import.meta.url));
 
 let directory = '';
 beforeEach(() => {
-  directory = mkdtempSync(join(tmpdir(), 'holdfast-config-'));
+  directory = scratch('holdfast-config-');
 });
-afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
 describe('loadConfig', () => {
   it('the example of three nodes loads on each of its nodes without a warning', async () => {

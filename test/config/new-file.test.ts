@@ -1,10 +1,10 @@
 /** The configuration of a node that joined: what is written is what is read. */
-import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { beforeEach, describe, expect, test } from 'vitest';
 import { checkConfig } from '../../src/config/load.ts';
 import { joinedFileText, type NewNode, writeNewFile } from '../../src/config/new-file.ts';
+import { scratch } from '../tools/scratch.ts';
 
 const PEERS = [
   '12D3KooWKz233y1CGbsaU8Mpjus92eA4kqrCJdRoBZ7xkmD9ZuTn',
@@ -30,9 +30,8 @@ const joined: NewNode = {
 
 let directory: string;
 beforeEach(() => {
-  directory = mkdtempSync(join(tmpdir(), 'holdfast-joined-'));
+  directory = scratch('holdfast-joined-');
 });
-afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
 describe('the file', () => {
   test('is read as what was written', () => {

@@ -1,8 +1,9 @@
 /** Whole failovers with the production driver, on a virtual clock: every situation of the README. */
-import { afterEach, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import type { Command } from '../../src/cluster/command.ts';
 import { clusterStatus } from '../../src/operator/view/status.ts';
 import { INTERCONNECTS } from '../tools/simulation/cluster.ts';
+import { startChecked } from '../tools/simulation/expect-promises.ts';
 import { StoryCluster, type StoryOptions } from '../tools/simulation/story-cluster.ts';
 import { groupNamed } from './a-group.ts';
 
@@ -10,43 +11,27 @@ let cluster: StoryCluster;
 
 async function boot(options: Partial<StoryOptions> = {}): Promise<StoryCluster> {
   cluster = new StoryCluster({ nodes: 3, ...options });
-  cluster.start();
+  startChecked(cluster);
   await served();
   return cluster;
 }
 
 /** Waits until somebody, or exactly `node`, serves. */
-async function served(node?: string, limitMs = 20_000): Promise<void> {
-  const ok = await cluster.clock.until(() => {
-    const now = cluster.serving();
-    return now !== null && (node === undefined || now === node);
-  }, limitMs);
-  expect(ok, cluster.story()).toBe(true);
+async function until(holds: () => boolean, limitMs: number): Promise<void> {
+  expect(await cluster.clock.until(holds, limitMs), cluster.story()).toBe(true);
 }
 
+const served = (node?: string, limitMs = 20_000) =>
+  until(() => (node ? cluster.serving() === node : cluster.serving() !== null), limitMs);
+
 async function servedByAnother(than: string, limitMs = 20_000): Promise<string> {
-  const ok = await cluster.clock.until(() => {
-    const now = cluster.serving();
-    return now !== null && now !== than;
-  }, limitMs);
-  expect(ok, cluster.story()).toBe(true);
+  await until(() => ![null, than].includes(cluster.serving()), limitMs);
   return cluster.serving() ?? '';
 }
 
-async function nobodyServes(limitMs = 20_000): Promise<void> {
-  expect(
-    await cluster.clock.until(() => cluster.showing().length === 0, limitMs),
-    cluster.story(),
-  ).toBe(true);
-}
-
+const nobodyServes = (limitMs = 20_000) => until(() => cluster.showing().length === 0, limitMs);
 const answering = () => cluster.answering('g').map(({ name }) => name);
 const holds = (node: string) => cluster.machine(node).kernel?.holds('g') === true;
-
-afterEach(() => {
-  expect(cluster.violations).toEqual([]);
-  cluster.end();
-});
 
 /** As a machine hears it that was away without knowing it, from a peer whose life is new to it. */
 function tellOfEpoch(owner: string, epoch: number): void {

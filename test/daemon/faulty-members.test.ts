@@ -1,9 +1,10 @@
 /** Members that have lost writes or send nonsense, in whole clusters on a virtual clock. */
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { beforeEach, describe, expect, test } from 'vitest';
 import { placeAfter } from '../../src/daemon/peers/rollback-guard.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
 import { clusterStatus } from '../../src/operator/view/status.ts';
 import { Cluster } from '../tools/simulation/cluster.ts';
+import { startChecked } from '../tools/simulation/expect-promises.ts';
 import { setMode } from '../tools/simulation/faults/operators.ts';
 import { faultNamed } from '../tools/simulation/faults.ts';
 import type { Machine } from '../tools/simulation/machine.ts';
@@ -28,14 +29,10 @@ async function commitEntry(): Promise<void> {
 
 beforeEach(async () => {
   cluster = new Cluster(scriptOf({ seed: 2, family: 'living', nodes: 3, groups: 1 }).setting);
-  cluster.start();
+  startChecked(cluster);
   await pass(3_000);
   a = assertDefined(cluster.leader(), 'a leader');
   [b, c] = cluster.machines.filter((one) => one !== a) as [Machine, Machine];
-});
-afterEach(() => {
-  cluster.end();
-  expect(cluster.violations).toEqual([]);
 });
 
 describe('a member whose disk is put back to yesterday', () => {

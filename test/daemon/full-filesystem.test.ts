@@ -1,11 +1,12 @@
 /** A full file system is trouble of all nodes: the group stays, and its application comes back when there is room. */
-import { afterEach, beforeEach, expect, it } from 'vitest';
+import { beforeEach, expect, it } from 'vitest';
 import { DEFAULT_POLICY } from '../../src/cluster/policy.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
 import { createMetrics } from '../../src/operator/metrics/metrics.ts';
 import { observeStatus } from '../../src/operator/view/observe.ts';
 import { clusterStatus } from '../../src/operator/view/status.ts';
 import { healthy, type Illness } from '../tools/simulation/agents.ts';
+import { startChecked } from '../tools/simulation/expect-promises.ts';
 import { StoryCluster } from '../tools/simulation/story-cluster.ts';
 import { groupNamed } from './a-group.ts';
 
@@ -43,13 +44,8 @@ beforeEach(async () => {
   const policy = { ...DEFAULT_POLICY, restarts: { count: 0, windowMs: 60_000 } };
   const groups = [{ ...groupNamed('g', ['node1']), policy }];
   cluster = new StoryCluster({ nodes: 3, groups, leaseMs: 6_000, trusting: true });
-  cluster.start();
+  startChecked(cluster);
   await expectServed('node1', 1);
-});
-
-afterEach(() => {
-  expect(cluster.violations).toEqual([]);
-  cluster.end();
 });
 
 it('every node warns with the figures, in the status and in the metrics', async () => {

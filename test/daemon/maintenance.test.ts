@@ -1,15 +1,16 @@
 /** What is served under maintenance, and goes down with its daemon, its lease or its machine. */
-import { afterEach, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import type { Command, Mode } from '../../src/cluster/command.ts';
 import { clusterStatus } from '../../src/operator/view/status.ts';
 import { INTERCONNECTS } from '../tools/simulation/cluster.ts';
+import { startChecked } from '../tools/simulation/expect-promises.ts';
 import { StoryCluster } from '../tools/simulation/story-cluster.ts';
 
 let cluster: StoryCluster;
 
 async function boot(): Promise<void> {
   cluster = new StoryCluster({ nodes: 3 });
-  cluster.start();
+  startChecked(cluster);
   const isServed = (): boolean => cluster.serving() === 'node1';
   expect(await cluster.clock.until(isServed, 20_000), cluster.story()).toBe(true);
 }
@@ -17,11 +18,6 @@ async function boot(): Promise<void> {
 function submit(command: Command): void {
   void cluster.machine('node2').runtime.submit(command, 1_000);
 }
-
-afterEach(() => {
-  expect(cluster.violations).toEqual([]);
-  cluster.end();
-});
 
 describe('under maintenance', () => {
   const NAMES = ['node1', 'node2', 'node3'] as const;

@@ -2,7 +2,7 @@
  * An agent needs 8 s to stop, and its kill is that same stop, as with an OCF agent. It has no disk, and shares its
  * machine with another group. The whole cluster runs on a virtual clock.
  */
-import { afterEach, beforeEach, expect, it } from 'vitest';
+import { beforeEach, expect, it } from 'vitest';
 import { REPAIR_LIMIT } from '../../src/cluster/state.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
 import { whyGroup } from '../../src/operator/explain/why.ts';
@@ -12,6 +12,7 @@ import { observe } from '../../src/operator/view/observe.ts';
 import { clusterStatus } from '../../src/operator/view/status.ts';
 import { NOT_RUNNING, OK, type ResourceAgent } from '../../src/resources/agent.ts';
 import { failed } from '../../src/resources/outcome.ts';
+import { startChecked } from '../tools/simulation/expect-promises.ts';
 import { StoryCluster } from '../tools/simulation/story-cluster.ts';
 import { groupNamed } from './a-group.ts';
 
@@ -78,7 +79,7 @@ beforeEach(async () => {
   cluster = new StoryCluster({ nodes: 3, leaseMs: 6_000, groups });
   did = [];
   stopFails = false;
-  cluster.start();
+  startChecked(cluster);
   for (const { name, runtime } of cluster.machines) {
     const agent = assertDefined(runtime.world.agents.get('application'), 'agent');
     const own = poolAgent(name);
@@ -88,11 +89,6 @@ beforeEach(async () => {
     }
   }
   await until(() => pool()?.served === true && cluster.serving() === 'node1');
-});
-
-afterEach(() => {
-  expect(cluster.violations).toEqual([]);
-  cluster.end();
 });
 
 function expectNoHarmToTheOtherGroup(): void {

@@ -1,5 +1,5 @@
 /** A database that needs long to start or to stop, in a whole cluster on a virtual clock. */
-import { afterEach, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import type { ResourceDefinition } from '../../src/cluster/definition.ts';
 import { leave } from '../../src/daemon/leave.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
@@ -7,6 +7,7 @@ import { whyGroup } from '../../src/operator/explain/why.ts';
 import { clusterStatus } from '../../src/operator/view/status.ts';
 import type { ResourceAgent } from '../../src/resources/agent.ts';
 import { whileProgressing } from '../../src/resources/programs/start-progress.ts';
+import { startChecked } from '../tools/simulation/expect-promises.ts';
 import { StoryCluster } from '../tools/simulation/story-cluster.ts';
 import { groupNamed } from './a-group.ts';
 
@@ -29,7 +30,7 @@ function boot(
     trusting: true,
     groups: [{ ...group, resources }],
   });
-  cluster.start();
+  startChecked(cluster);
   for (const machine of cluster.machines) {
     const agent = assertDefined(machine.runtime.world.agents.get('application'), 'agent');
     agent[verb] = slow(agent[verb].bind(agent));
@@ -51,11 +52,6 @@ function move(): void {
   const order = { to: 'node2', reason: 'move', by: 'test' } as const;
   void observer().submit({ kind: 'release', group: 'g', expectedEpoch: 1, ...order }, 1_000);
 }
-
-afterEach(() => {
-  expect(cluster.violations).toEqual([]);
-  cluster.end();
-});
 
 describe('a start with a timeout of 3 s', () => {
   function recovers(forMs: number, says: (percent: number) => string): void {

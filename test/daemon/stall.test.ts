@@ -1,11 +1,12 @@
 /** Storage, a gateway or an application stops answering, in a whole cluster on a virtual clock. */
-import { afterEach, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import type { GroupDefinition, VolumeDefinition } from '../../src/cluster/definition.ts';
 import { DEFAULT_POLICY } from '../../src/cluster/policy.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
 import { whyGroup } from '../../src/operator/explain/why.ts';
 import { clusterStatus } from '../../src/operator/view/status.ts';
 import { failed } from '../../src/resources/outcome.ts';
+import { startChecked } from '../tools/simulation/expect-promises.ts';
 import { usingVolume } from '../volume/a-volume.ts';
 import { groupNamed, volumeNamed } from './a-group.ts';
 import { VolumeCluster } from './volumes/volume-cluster.ts';
@@ -34,7 +35,7 @@ async function boot(
     groups,
     ...(volumes && { volumes }),
   });
-  cluster.start();
+  startChecked(cluster);
   for (const node of ALL) {
     for (const verb of ['monitor', 'preflight'] as const) {
       intercept(node, 'disk', verb);
@@ -80,11 +81,6 @@ async function expectUntouched(): Promise<void> {
   await until(() => status().verdict.level === 'ok');
   expect([ends, group().owner, cluster.serving()]).toEqual([[], 'node1', 'node1']);
 }
-
-afterEach(() => {
-  expect(cluster.violations).toEqual([]);
-  cluster.end();
-});
 
 describe('storage that does not answer', () => {
   it('for all nodes kills nothing, though the standbys recover first', async () => {

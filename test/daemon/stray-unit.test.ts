@@ -1,10 +1,11 @@
 /** A unit that another program has started on the standbys, in a whole cluster on a virtual clock. */
-import { afterEach, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { assertDefined } from '../../src/lib/assert.ts';
 import { whyGroup } from '../../src/operator/explain/why.ts';
 import { clusterStatus } from '../../src/operator/view/status.ts';
 import { OK } from '../../src/resources/agent.ts';
 import { failed } from '../../src/resources/outcome.ts';
+import { startChecked } from '../tools/simulation/expect-promises.ts';
 import { StoryCluster } from '../tools/simulation/story-cluster.ts';
 import { groupNamed } from './a-group.ts';
 
@@ -20,7 +21,7 @@ async function boot(): Promise<void> {
   const resources = group.resources.map((one) => (one.name === 'app' ? { ...one, ...unit } : one));
   cluster = new StoryCluster({ nodes: 3, trusting: true, groups: [{ ...group, resources }] });
   [strays, stops] = [new Set(), []];
-  cluster.start();
+  startChecked(cluster);
   for (const { name, runtime } of cluster.machines) {
     const agent = assertDefined(runtime.world.agents.get('systemd'), 'agent');
     const preflight = agent.preflight.bind(agent);
@@ -41,11 +42,6 @@ async function boot(): Promise<void> {
 }
 
 const observer = () => cluster.machine('node3').runtime;
-
-afterEach(() => {
-  expect(cluster.violations).toEqual([]);
-  cluster.end();
-});
 
 describe('a stray unit', () => {
   it('is named by `why`, is stopped once, and then a standby takes over', async () => {

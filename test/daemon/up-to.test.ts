@@ -1,9 +1,10 @@
 /** `holdfast maintenance --up-to` with whole nodes: what runs, what the status says, and what outlasts trouble. */
-import { afterEach, beforeEach, expect, it } from 'vitest';
+import { beforeEach, expect, it } from 'vitest';
 import type { Command } from '../../src/cluster/command.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
 import { whyGroup } from '../../src/operator/explain/why.ts';
 import { clusterStatus } from '../../src/operator/view/status.ts';
+import { startChecked } from '../tools/simulation/expect-promises.ts';
 import { StoryCluster } from '../tools/simulation/story-cluster.ts';
 import { groupNamed } from './a-group.ts';
 
@@ -30,14 +31,9 @@ beforeEach(async () => {
   const { resources, ...rest } = groupNamed('g', ['node1']);
   const groups = [{ ...rest, resources: resources.toReversed() }];
   cluster = new StoryCluster({ nodes: 3, groups, trusting: true });
-  cluster.start();
+  startChecked(cluster);
   await until(() => cluster.serving() === 'node1');
   await cluster.clock.advance(500);
-});
-
-afterEach(() => {
-  expect(cluster.violations).toEqual([]);
-  cluster.end();
 });
 
 it('stops in order, mounts on the same node, and is not called served', async () => {

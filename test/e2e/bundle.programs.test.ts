@@ -2,8 +2,7 @@
  * The program as it is installed: one file, away from the checkout and from every package, runs a
  * cluster, survives the death of an owner, and says what it is and what is wrong.
  */
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { bundle } from '../../config/package/bundle.ts';
@@ -11,6 +10,7 @@ import { EXIT } from '../../src/operator/cli/exit-codes.ts';
 import { type EmbeddedCluster, PATIENCE_MS } from '../tools/demo/embedded-cluster.ts';
 import { NODES } from '../tools/demo/embedded-config.ts';
 import { marked } from '../tools/demo/processes.ts';
+import { suiteScratch } from '../tools/scratch.ts';
 import { calmOf } from './support/calm.ts';
 import { guardianOf } from './support/parts.ts';
 import { holdfast, LIMIT_MS, problemIn, workspace } from './support/workspace.ts';
@@ -20,7 +20,7 @@ const ANSWERS = 10;
 
 vi.setConfig({ testTimeout: LIMIT_MS, hookTimeout: LIMIT_MS });
 
-const installed = mkdtempSync(join(tmpdir(), 'holdfast-bundle-'));
+const installed = suiteScratch('holdfast-bundle-');
 const program = join(installed, 'holdfast.js');
 let cluster: EmbeddedCluster;
 
@@ -31,7 +31,6 @@ beforeAll(async () => {
 
 afterAll(() => {
   cluster.down();
-  rmSync(installed, { recursive: true, force: true });
 });
 
 test('nothing of the checkout is in it', () => {

@@ -13,6 +13,7 @@ import type {
   Timeline,
 } from '../../src/operator/api/operator.ts';
 import { EXIT } from '../../src/operator/cli/exit-codes.ts';
+import { isAlive } from '../linux/support/alive.ts';
 import { ask } from '../operator/server/unix-client.ts';
 import { type EmbeddedCluster, HOLDFAST, PATIENCE_MS } from '../tools/demo/embedded-cluster.ts';
 import { BRISK_TIMEOUTS, GROUP, NODES } from '../tools/demo/embedded-config.ts';
@@ -20,7 +21,7 @@ import type { Load } from '../tools/lab/clients.ts';
 import { until } from '../tools/lab/kernel/index.ts';
 import { calmOf } from './support/calm.ts';
 import { extendedUnguarded, type Sample, sample } from './support/guarded.ts';
-import { another, applicationOf, guardianOf, isAlive } from './support/parts.ts';
+import { another, applicationOf, guardianOf } from './support/parts.ts';
 import {
   type Ended,
   endOf,

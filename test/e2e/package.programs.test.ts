@@ -4,17 +4,7 @@
  * containers (test/e2e/containers).
  */
 import { type ChildProcess, execFileSync, spawn, spawnSync } from 'node:child_process';
-import {
-  existsSync,
-  globSync,
-  mkdirSync,
-  mkdtempSync,
-  readFileSync,
-  rmSync,
-  unlinkSync,
-  writeFileSync,
-} from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, globSync, mkdirSync, readFileSync, unlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
@@ -27,6 +17,7 @@ import { type EmbeddedCluster, PATIENCE_MS } from '../tools/demo/embedded-cluste
 import { until } from '../tools/lab/kernel/index.ts';
 import { SYSTEMD } from '../tools/sandbox/needs.ts';
 import { provide } from '../tools/sandbox/packages.ts';
+import { suiteScratch } from '../tools/scratch.ts';
 import { PackageMachine } from './support/package-machine.ts';
 import { endOf, workspace } from './support/workspace.ts';
 
@@ -40,7 +31,7 @@ await requireKernel('namespaces', 'nf_tables');
 
 vi.setConfig({ testTimeout: 240_000, hookTimeout: 240_000 });
 
-const place = mkdtempSync(join(tmpdir(), 'holdfast-package-'));
+const place = suiteScratch('holdfast-package-');
 const root = join(place, 'root');
 const at = (...parts: readonly string[]): string => join(root, ...parts);
 let deb = '';
@@ -57,7 +48,6 @@ beforeAll(async () => {
 
 afterAll(() => {
   cluster.down();
-  rmSync(place, { recursive: true, force: true });
 });
 
 /** Its dependencies are another matter: the root directory has nothing else in it. */

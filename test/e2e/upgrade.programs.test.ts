@@ -3,8 +3,7 @@
  * move, every command is understood while both run side by side, and nothing is lost. And back: what a
  * later release has written is refused in words, and left as it is.
  */
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import type { HistoryEntry } from '../../src/cluster/state.ts';
@@ -13,6 +12,7 @@ import { EXIT } from '../../src/operator/cli/exit-codes.ts';
 import { type EmbeddedCluster, HOLDFAST, PATIENCE_MS } from '../tools/demo/embedded-cluster.ts';
 import { GROUP, NODES, PATIENT_TIMEOUTS } from '../tools/demo/embedded-config.ts';
 import type { Load } from '../tools/lab/clients.ts';
+import { suiteScratch } from '../tools/scratch.ts';
 import { calmOf } from './support/calm.ts';
 import { printOf } from './support/directory-print.ts';
 import { layLater, layPrevious } from './support/releases.ts';
@@ -29,7 +29,7 @@ const ANSWERS = 10;
 
 vi.setConfig({ testTimeout: LIMIT_MS * 2, hookTimeout: LIMIT_MS });
 
-const place = mkdtempSync(join(tmpdir(), 'holdfast-releases-'));
+const place = suiteScratch('holdfast-releases-');
 let cluster: EmbeddedCluster;
 let load: Load;
 
@@ -39,7 +39,6 @@ beforeAll(async () => {
 
 afterAll(() => {
   cluster.down();
-  rmSync(place, { recursive: true, force: true });
 });
 
 const on = (node: string, ...words: readonly string[]): Promise<Ended> =>

@@ -1,19 +1,15 @@
-/** The chapters of `support/frozen-runner.ts` and `support/dead-directory-runner.ts`, in namespaces of their own. */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, test } from 'vitest';
 import { requireKernel } from '../linux/support/kernel.ts';
-import { detachLoops, reportsOf } from '../resources/support/namespaced.ts';
+import { detachLoops, reportsOf, testEach } from '../resources/support/namespaced.ts';
+import { suiteScratch } from '../tools/scratch.ts';
 
 const LIMIT_MS = 400_000;
 
 await requireKernel('namespaces', 'FUSE');
-const place = mkdtempSync(join(tmpdir(), 'holdfast-e2e-waiting-'));
+const place = suiteScratch('holdfast-e2e-waiting-');
 afterAll(() => {
   detachLoops(place);
-  rmSync(place, { recursive: true, force: true });
 });
 
 function chaptersOf(runner: string) {
@@ -29,7 +25,5 @@ describe.each([
     expect(reports.map(({ error }) => error)).toEqual(Array(chapters).fill(null));
   });
 
-  test.each(reports)('$name', ({ error }) => {
-    expect(error).toBeNull();
-  });
+  testEach(reports);
 });

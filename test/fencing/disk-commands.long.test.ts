@@ -23,9 +23,7 @@ beforeAll(async () => {
   await lab.up({ nodes: 2, luns: 1, lunSizeMb: 64 });
   [first, second] = [lab.guest(1), lab.guest(2)];
 });
-afterAll(async () => {
-  await lab.down();
-});
+afterAll(() => lab.down());
 
 async function disk(words: string): Promise<{ status: number; output: string }> {
   return await first.exec(`${HOLDFAST} ${words} 2>&1`, PATIENCE_MS);

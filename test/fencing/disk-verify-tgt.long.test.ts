@@ -22,9 +22,7 @@ const lab = new NativeLab();
 beforeAll(async () => {
   await lab.up({ nodes: 2, luns: 1, lunSizeMb: 64 });
 });
-afterAll(async () => {
-  await lab.down();
-});
+afterAll(() => lab.down());
 
 describe('holdfast disk verify on tgt', () => {
   it('finds what tgt lacks, and says that it must not be trusted', async () => {

@@ -1,8 +1,6 @@
 /** The emulated disk, over its socket, keeps the same contract as a real one. */
 import { once } from 'node:events';
-import { mkdtemp, rm } from 'node:fs/promises';
 import { type AddressInfo, connect, createServer, type Server } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, it } from 'vitest';
 import { toSocket } from '../../src/fencing/devices/emulated/address.ts';
@@ -10,6 +8,7 @@ import { EmulatedDevice } from '../../src/fencing/devices/emulated/client.ts';
 import { HoldfastError } from '../../src/lib/error.ts';
 import { monotonicClock } from '../../src/linux/clock.ts';
 import { blank, FENCE_DEVICE_CONTRACT, type FenceLab } from '../tools/contract/fence-device.ts';
+import { suiteScratch } from '../tools/scratch.ts';
 import { DEFAULT_TARGET } from './emulated/commands.ts';
 import { EmulatedDisk } from './emulated/disk.ts';
 import { DiskServer } from './emulated/server.ts';
@@ -44,13 +43,12 @@ class Cable extends Pausable {
 }
 
 describe.each(['a Unix socket', 'loopback TCP'])('an emulated disk on %s', (where) => {
-  let directory: string;
+  const directory = suiteScratch('holdfast-disk-');
   let server: DiskServer;
   let lab: FenceLab;
   const opened: { close(): void }[] = [];
 
   beforeAll(async () => {
-    directory = await mkdtemp(join(tmpdir(), 'holdfast-disk-'));
     server = new DiskServer({
       address: where === 'loopback TCP' ? '127.0.0.1:0' : join(directory, 'disk.sock'),
       disks: { '0': { ...DEFAULT_TARGET, identity: 'naa.6001405000000000' } },
@@ -93,7 +91,6 @@ describe.each(['a Unix socket', 'loopback TCP'])('an emulated disk on %s', (wher
   afterAll(async () => {
     for (const each of opened) each.close();
     await server.stop();
-    await rm(directory, { recursive: true });
   });
 
   it.each(FENCE_DEVICE_CONTRACT)('$name', async ({ run }) => {

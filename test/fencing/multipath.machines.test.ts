@@ -27,9 +27,7 @@ beforeAll(async () => {
   await lab.guest(2).powerOff();
   other = await secondSession(first);
 });
-afterAll(async () => {
-  await lab.down();
-});
+afterAll(() => lab.down());
 
 async function takeOver(guest: Guest, device: string, words: string): Promise<Report> {
   return JSON.parse(

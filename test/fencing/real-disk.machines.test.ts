@@ -6,7 +6,7 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { parseUnderWay } from '../../src/linux/disk/left-commands.ts';
 import { FENCE_DEVICE_CONTRACT } from '../tools/contract/fence-device.ts';
-import type { ClauseReport } from '../tools/contract/fence-device-runner.ts';
+import type { ClauseReport } from '../tools/contract/report-line.ts';
 import { type Guest, KernelLab, until } from '../tools/lab/kernel/index.ts';
 import { runnerCommand } from '../tools/lab/program.ts';
 import { secondSession } from './second-session.ts';
@@ -44,9 +44,7 @@ beforeAll(async () => {
   await lab.up({ nodes: 2, luns: 2, lunSizeMb: 64 });
   [first, second] = [lab.guest(1), lab.guest(2)];
 });
-afterAll(async () => {
-  await lab.down();
-});
+afterAll(() => lab.down());
 beforeEach(clear);
 
 describe('a disk of LIO through two sessions of one machine', () => {

@@ -1,18 +1,17 @@
-import { chmod, mkdir, mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { chmod, mkdir, readdir, readFile, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { generateKeyPair, privateKeyToProtobuf } from '@libp2p/crypto/keys';
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { beforeEach, describe, expect, test } from 'vitest';
 import { IDENTITY_FILE, loadIdentity, loadOrCreateIdentity } from '../../src/mesh/identity.ts';
+import { scratch } from '../tools/scratch.ts';
 
 let directory: string;
 let file: string;
 
-beforeEach(async () => {
-  directory = await mkdtemp(join(tmpdir(), 'holdfast-identity-'));
+beforeEach(() => {
+  directory = scratch('holdfast-identity-');
   file = join(directory, IDENTITY_FILE);
 });
-afterEach(() => rm(directory, { recursive: true, force: true }));
 
 async function place(bytes: Uint8Array | string): Promise<void> {
   await writeFile(file, bytes, { mode: 0o600 });

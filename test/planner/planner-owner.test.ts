@@ -4,6 +4,7 @@ import {
   assign,
   definition,
   founded,
+  servedByN2,
   serving,
   takingOver,
 } from '../cluster/a-cluster.ts';
@@ -11,15 +12,6 @@ import { alive, dead, Leader, runs } from './a-plan.ts';
 
 const eligible = alive({ eligible: ['web'] });
 const owner = alive(runs(1));
-const onN2 = { group: 'web', expectedEpoch: 1, node: 'n2' } as const;
-
-/** `web` is served by n2 in epoch 1; n1 leads. */
-const servedByN2 = applyAll(
-  founded,
-  assign('web', 0, 'n2'),
-  { kind: 'fenced', ...onN2, disk: 'disk' },
-  { kind: 'serving', ...onN2, timings: [] },
-);
 
 describe('the owner dies', () => {
   test('with proof: the best eligible node takes over at once, after the rest of the lease', () => {

@@ -2,33 +2,23 @@ import { describe, expect, test } from 'vitest';
 import type { Command } from '../../src/cluster/command.ts';
 import { emptyState } from '../../src/cluster/state.ts';
 import { MAX_EPOCH } from '../../src/lib/ids.ts';
-import { applyAll, assign, definition, founded, serving } from '../cluster/a-cluster.ts';
+import {
+  applyAll,
+  assign,
+  definition,
+  founded,
+  mode,
+  onN2,
+  releaseTo,
+  servedByN2,
+  serving,
+} from '../cluster/a-cluster.ts';
 import { alive, dead, Leader, runs, type Seen } from './a-plan.ts';
 
 const eligible = alive({ eligible: ['web'] });
 const owner = alive(runs(1));
-const onN2 = { group: 'web', expectedEpoch: 1, node: 'n2' } as const;
 
-/** `web` is served by n2 in epoch 1; n1 leads. */
-const servedByN2 = applyAll(
-  founded,
-  assign('web', 0, 'n2'),
-  { kind: 'fenced', ...onN2, disk: 'disk' },
-  { kind: 'serving', ...onN2, timings: [] },
-);
-const mode = (
-  subject: Extract<Command, { kind: 'set-mode' }>['subject'],
-  to: 'online' | 'standby' | 'maintenance',
-): Command => ({ kind: 'set-mode', subject, mode: to, by: 'op' });
 const stopped: Command = { kind: 'stopped', ...onN2, clean: true, proof: 'owner', secret: null };
-const release = (to: string | null): Command => ({
-  kind: 'release',
-  group: 'web',
-  expectedEpoch: 1,
-  to,
-  reason: 'move',
-  by: 'op',
-});
 const failed = (code = 'MOUNT'): Command => ({
   kind: 'takeover-failed',
   ...onN2,
@@ -190,7 +180,7 @@ describe('a takeover fails', () => {
 });
 
 describe('a move', () => {
-  const moving = applyAll(servedByN2, release('n3'));
+  const moving = applyAll(servedByN2, releaseTo('n3'));
 
   test('nobody comes before the owner has stopped', () => {
     const leader = new Leader(moving, {
@@ -241,7 +231,7 @@ describe('a move', () => {
   });
 
   test('of an owner that never began to run it ends by itself', () => {
-    const early = applyAll(founded, assign('web', 0, 'n2'), release('n3'));
+    const early = applyAll(founded, assign('web', 0, 'n2'), releaseTo('n3'));
     const leader = new Leader(early, { n1: eligible, n2: eligible, n3: eligible });
     leader.plan();
     leader.now += 450;

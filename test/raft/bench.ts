@@ -47,10 +47,6 @@ export function entriesOf(terms: readonly number[], from = 1): readonly Entry[] 
   return terms.map((term, i) => command(from + i, term));
 }
 
-export function command(index: number, term: number, text = `${index}/${term}`): Entry {
-  return { index, term, kind: 'command', data: new TextEncoder().encode(text) };
-}
-
 export type BenchOptions = {
   /** Terms of the entries that the disk holds, from index 1 or after the snapshot. */
   readonly terms?: readonly number[];
@@ -224,4 +220,15 @@ export class Bench {
     for (const from of ['b', 'c']) this.ack(from, this.status.lastIndex);
     this.takeSent();
   }
+}
+
+/** The core has just begun to lead. */
+export function leadingBench(): Bench {
+  const bench = new Bench();
+  bench.lead();
+  return bench;
+}
+
+export function command(index: number, term: number, text = `${index}/${term}`): Entry {
+  return { index, term, kind: 'command', data: new TextEncoder().encode(text) };
 }

@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { settled, towards } from '../../src/raft/change.ts';
 import type { ChangeTarget, Configuration, Ready } from '../../src/raft/types.ts';
-import { Bench, configuration } from './bench.ts';
+import { Bench, configuration, leadingBench } from './bench.ts';
 
 const target = (voters: readonly string[], learners: readonly string[] = []): ChangeTarget => ({
   voters,
@@ -50,8 +50,7 @@ describe('the first configuration on the way', () => {
 
 describe('a leader that is asked for a change', () => {
   test('appends the joint configuration, and the final one by itself when that is committed', () => {
-    const bench = new Bench();
-    bench.lead();
+    const bench = leadingBench();
     expect(change(bench, target(['a', 'b', 'd'])).accepted).toEqual([
       { proposalId: 7, index: 2, term: 1 },
     ]);
@@ -67,8 +66,7 @@ describe('a leader that is asked for a change', () => {
   });
 
   test('tells the removed node of its removal, and then no more', () => {
-    const bench = new Bench();
-    bench.lead();
+    const bench = leadingBench();
     change(bench, target(['a', 'b']));
     acknowledge(bench, 'b', 'c');
     acknowledge(bench, 'c');
@@ -82,8 +80,7 @@ describe('a leader that is asked for a change', () => {
   });
 
   test('steps down when it removed itself, once that is committed and told', () => {
-    const bench = new Bench();
-    bench.lead();
+    const bench = leadingBench();
     change(bench, target(['b', 'c']));
     acknowledge(bench, 'b', 'c');
     expect(bench.status.role).toBe('leader');
@@ -101,8 +98,7 @@ describe('a leader that is asked for a change', () => {
   });
 
   test('refuses it while another one is not finished, joint or not committed', () => {
-    const bench = new Bench();
-    bench.lead();
+    const bench = leadingBench();
     change(bench, target(['a', 'b', 'c'], ['d']));
     const refused = [{ proposalId: 8, code: 'CHANGE_PENDING', leader: 'a' }];
     expect(change(bench, target(['a', 'b', 'c'], ['e']), 8).rejected).toEqual(refused);

@@ -5,7 +5,7 @@
 import { describe, expect, test } from 'vitest';
 import type { NodeId } from '../../src/lib/ids.ts';
 import type { RaftStatus } from '../../src/raft/types.ts';
-import { Bench, command, configuration, entriesOf } from './bench.ts';
+import { Bench, command, configuration, entriesOf, leadingBench } from './bench.ts';
 import { Cluster } from './simulation/cluster.ts';
 
 function start(): Cluster {
@@ -114,8 +114,7 @@ describe('a follower whose disk stalls', () => {
 
 describe('writes that queue up', () => {
   test('end together: one answer of the disk stands for all of them, and commits them all', () => {
-    const bench = new Bench();
-    bench.lead();
+    const bench = leadingBench();
     const marks = Array.from({ length: 20 }, () => bench.propose().persist?.mark ?? 0);
     expect(new Set(marks).size).toBe(20);
     bench.ack('b', bench.status.lastIndex);

@@ -1,6 +1,6 @@
 /** Elections: Raft §5.2, §5.4.1, §6; thesis §9.6. */
 import { describe, expect, test } from 'vitest';
-import { Bench, command, configuration, entriesOf } from './bench.ts';
+import { Bench, command, configuration, entriesOf, leadingBench } from './bench.ts';
 
 describe('campaigning', () => {
   test('§5.2 a follower that hears nothing asks for pre-votes and keeps its term', () => {
@@ -316,8 +316,7 @@ describe('terms', () => {
   });
 
   test('§5.1 a leader that hears of a higher term steps down and keeps silent', () => {
-    const bench = new Bench();
-    bench.lead();
+    const bench = leadingBench();
     bench.receive({
       kind: 'append-reply',
       from: 'b',
@@ -333,8 +332,7 @@ describe('terms', () => {
   });
 
   test('a stranger cannot raise the term by replies', () => {
-    const bench = new Bench();
-    bench.lead();
+    const bench = leadingBench();
     bench.receive({
       kind: 'append-reply',
       from: 'x',
@@ -415,8 +413,7 @@ describe('horizon', () => {
   });
 
   test('a former leader was the first voter of its own rounds until it stepped down', () => {
-    const bench = new Bench();
-    bench.lead();
+    const bench = leadingBench();
     bench.elapse(400);
     bench.step({ kind: 'deadline' });
     expect(bench.status.role).toBe('follower');

@@ -1,14 +1,13 @@
 /** Several events in one step: what a driver does with all that has arrived meanwhile. */
 import { describe, expect, test } from 'vitest';
-import { Bench } from './bench.ts';
+import { Bench, leadingBench } from './bench.ts';
 
 describe('what is handed in together', () => {
   const proposal = (proposalId: number) =>
     ({ kind: 'propose', proposalId, data: new Uint8Array([proposalId]) }) as const;
 
   test('is one write, and one append to each follower', () => {
-    const bench = new Bench();
-    bench.lead();
+    const bench = leadingBench();
     const ready = bench.stepAll([proposal(1), proposal(2), proposal(3)]);
     expect(ready.accepted.map(({ index }) => index)).toEqual([2, 3, 4]);
     expect(ready.persist?.entries).toHaveLength(3);
@@ -20,8 +19,7 @@ describe('what is handed in together', () => {
   });
 
   test('commits and is told once, however many answers there are', () => {
-    const bench = new Bench();
-    bench.lead();
+    const bench = leadingBench();
     bench.stepAll([proposal(1), proposal(2)]);
     bench.sync();
     bench.takeSent();

@@ -8,8 +8,9 @@ import type { NodeId } from '../../src/lib/ids.ts';
 import { isSameSet } from '../../src/raft/configuration.ts';
 import type { ChangeTarget, RaftStatus } from '../../src/raft/types.ts';
 import { configuration } from './bench.ts';
+import { digested } from './simulation/base-host.ts';
 import { Cluster } from './simulation/cluster.ts';
-import { digested, type Host } from './simulation/host.ts';
+import type { Host } from './simulation/host.ts';
 
 const SEVEN = ['a', 'b', 'c', 'd', 'e', 'f', 'g'];
 /** For one step of an operator. Crashes of voters, one after the other, are part of it. */

@@ -25,7 +25,7 @@ import type {
   Restored,
   SnapshotMeta,
 } from '../../src/raft/types.ts';
-import { appended, compacted } from '../daemon/log/memory-log-store.ts';
+import { appended, compacted, EMPTY_DISK } from '../daemon/log/memory-log-store.ts';
 import { configuration, entriesOf, OPTIONS } from './bench.ts';
 import { ClusterChecker, checkStep } from './invariants.ts';
 
@@ -65,12 +65,6 @@ export type HandClusterOptions = {
 };
 
 export type Sabotage = 'messages-before-sync' | 'vote-forgotten-at-restart' | 'log-forgotten';
-
-export const EMPTY_DISK: Restored = {
-  hardState: { term: 0, votedFor: null, commitIndex: 0 },
-  snapshot: null,
-  entries: [],
-};
 
 /** A disk with entries of these terms from index 1 on. */
 export function diskWith(terms: readonly number[], hard: Partial<Restored['hardState']>): Restored {

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import type { RaftCore } from '../../src/raft/core.ts';
 import type { RaftStatus, Ready } from '../../src/raft/types.ts';
-import { Bench, command, configuration } from './bench.ts';
+import { Bench, command, configuration, leadingBench } from './bench.ts';
 import { ClusterChecker, checkStep } from './invariants.ts';
 
 const status = (parts: Partial<RaftStatus>): RaftStatus => ({
@@ -27,8 +27,7 @@ for (const [invariant, before] of [
 }
 
 test('LeaderAppendOnly is broken by a leader whose log shrank', () => {
-  const bench = new Bench();
-  bench.lead();
+  const bench = leadingBench();
   const found = checkStep({ ...bench.status, lastIndex: 9 }, bench.core);
   expect(found.map(({ invariant }) => invariant)).toEqual(['LeaderAppendOnly']);
 });

@@ -1,11 +1,10 @@
 /** CheckQuorum, ReadIndex, stalled disks: thesis §6.2, §6.4. */
 import { describe, expect, test } from 'vitest';
-import { Bench, configuration } from './bench.ts';
+import { Bench, configuration, leadingBench } from './bench.ts';
 
 describe('CheckQuorum', () => {
   test('a leader that no quorum answers steps down and sends no more heartbeats', () => {
-    const bench = new Bench();
-    bench.lead();
+    const bench = leadingBench();
     const since = bench.now;
     for (let i = 0; i < 20 && bench.status.role === 'leader'; i += 1) bench.deadline();
     expect(bench.now - since).toBe(300);
@@ -17,8 +16,7 @@ describe('CheckQuorum', () => {
   });
 
   test('one answering follower of two is quorum enough', () => {
-    const bench = new Bench();
-    bench.lead();
+    const bench = leadingBench();
     for (let round = 2; round < 40; round += 1) {
       bench.deadline();
       bench.ack('c', 1, round);
@@ -39,8 +37,7 @@ describe('CheckQuorum', () => {
   });
 
   test('an echo of a round that was never begun is not believed', () => {
-    const bench = new Bench();
-    bench.lead();
+    const bench = leadingBench();
     for (let i = 0; i < 6; i += 1) {
       bench.deadline();
       bench.ack('b', 1, 1_000_000);
@@ -49,8 +46,7 @@ describe('CheckQuorum', () => {
   });
 
   test('a thawed leader reads its queue first, and does not take old echoes for a quorum', () => {
-    const bench = new Bench();
-    bench.lead();
+    const bench = leadingBench();
     bench.deadline();
     bench.elapse(10_000);
     bench.ack('b', 1, 2);
@@ -61,8 +57,7 @@ describe('CheckQuorum', () => {
   });
 
   test('a late leader says that it leads before it has read what came, and concludes nothing', () => {
-    const bench = new Bench();
-    bench.lead();
+    const bench = leadingBench();
     bench.takeSent();
     expect(bench.step({ kind: 'beat' }).sendNow, 'too early').toEqual([]);
     bench.elapse(100);
@@ -84,8 +79,7 @@ describe('CheckQuorum', () => {
       { kind: 'propose', proposalId: 1, data: new Uint8Array() },
       { kind: 'read', readId: 1 },
     ] as const) {
-      const bench = new Bench();
-      bench.lead();
+      const bench = leadingBench();
       bench.elapse(10_000);
       const { rejected, readsRejected } = bench.step(event);
       expect(rejected.length + readsRejected.length).toBe(1);
@@ -93,8 +87,7 @@ describe('CheckQuorum', () => {
   });
 
   test('a thawed leader yields to pre-votes, since it cannot know that it is followed', () => {
-    const bench = new Bench();
-    bench.lead();
+    const bench = leadingBench();
     bench.elapse(10_000);
     bench.receive({
       kind: 'pre-vote',
@@ -119,8 +112,7 @@ describe('CheckQuorum', () => {
 
 describe('ReadIndex', () => {
   test('§6.4 is confirmed by a quorum of echoes of a round that began after the read', () => {
-    const bench = new Bench();
-    bench.lead();
+    const bench = leadingBench();
     bench.deadline();
     bench.elapse(5);
     const ready = bench.step({ kind: 'read', readId: 77 });
@@ -154,15 +146,13 @@ describe('ReadIndex', () => {
   });
 
   test('§6.4 an echo of a round that was never begun confirms no read', () => {
-    const bench = new Bench();
-    bench.lead();
+    const bench = leadingBench();
     bench.ack('b', 1, 1_000_000);
     expect(bench.step({ kind: 'read', readId: 1 }).reads).toEqual([]);
   });
 
   test('reads that come while a round is open wait for the next one, which serves them all', () => {
-    const bench = new Bench();
-    bench.lead();
+    const bench = leadingBench();
     bench.step({ kind: 'read', readId: 1 });
     bench.step({ kind: 'read', readId: 2 });
     bench.step({ kind: 'read', readId: 3 });
@@ -175,16 +165,14 @@ describe('ReadIndex', () => {
   });
 
   test('a lost question is asked again with the next heartbeat', () => {
-    const bench = new Bench();
-    bench.lead();
+    const bench = leadingBench();
     bench.step({ kind: 'read', readId: 1 });
     bench.deadline();
     expect(bench.ack('b', 1, 3).reads).toHaveLength(1);
   });
 
   test('a rejected append echoes the round too', () => {
-    const bench = new Bench();
-    bench.lead();
+    const bench = leadingBench();
     bench.step({ kind: 'read', readId: 1 });
     const { reads } = bench.receive({
       kind: 'append-reply',
@@ -205,8 +193,7 @@ describe('ReadIndex', () => {
   });
 
   test('is refused by a follower, and when the leader steps down', () => {
-    const bench = new Bench();
-    bench.lead();
+    const bench = leadingBench();
     bench.step({ kind: 'read', readId: 1 });
     expect(bench.appendFrom('b', 2).readsRejected).toEqual([{ readId: 1, leader: null }]);
     expect(bench.step({ kind: 'read', readId: 2 }).readsRejected).toEqual([
@@ -222,8 +209,7 @@ describe('ReadIndex', () => {
   });
 
   test('pending reads are bounded', () => {
-    const bench = new Bench();
-    bench.lead();
+    const bench = leadingBench();
     let refused = 0;
     for (let readId = 1; readId <= 5000; readId += 1) {
       refused += bench.step({ kind: 'read', readId }).readsRejected.length;
@@ -234,8 +220,7 @@ describe('ReadIndex', () => {
 
 describe('a stalled disk', () => {
   test('makes a leader step down, and the best follower its successor', () => {
-    const bench = new Bench();
-    bench.lead();
+    const bench = leadingBench();
     bench.propose();
     bench.ack('c', 2);
     bench.takeSent();

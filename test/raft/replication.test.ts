@@ -1,7 +1,7 @@
 /** Replication and commit: Raft §5.3, §5.4.2, figures 7 and 8; what waits for the disk: §5.1. */
 import { describe, expect, test } from 'vitest';
 import type { Entry } from '../../src/raft/types.ts';
-import { Bench, command, configuration, entriesOf } from './bench.ts';
+import { Bench, command, configuration, entriesOf, leadingBench } from './bench.ts';
 
 const terms = (bench: Bench): readonly number[] =>
   Array.from({ length: bench.status.lastIndex }, (_, i) => bench.core.termAt(i + 1) ?? 0);
@@ -245,8 +245,7 @@ describe('a leader', () => {
   });
 
   test('§5.3 commits with a majority, and tells the others at once', () => {
-    const bench = new Bench();
-    bench.lead();
+    const bench = leadingBench();
     bench.propose();
     bench.sync();
     bench.takeSent();
@@ -257,16 +256,14 @@ describe('a leader', () => {
   });
 
   test('its own append counts only when it is durable', () => {
-    const bench = new Bench();
-    bench.lead();
+    const bench = leadingBench();
     bench.propose();
     expect(bench.ack('b', 2).committed).toEqual([]);
     expect(bench.sync()?.committed).toMatchObject([{ index: 2 }]);
   });
 
   test('a majority without the leader commits too', () => {
-    const bench = new Bench();
-    bench.lead();
+    const bench = leadingBench();
     bench.propose();
     bench.ack('b', 2);
     expect(bench.ack('c', 2).committed).toMatchObject([{ index: 2 }]);
@@ -306,8 +303,7 @@ describe('a leader', () => {
   });
 
   test('a late acknowledgement takes nothing back', () => {
-    const bench = new Bench();
-    bench.lead();
+    const bench = leadingBench();
     bench.propose();
     bench.ack('b', 2);
     bench.ack('b', 1);
@@ -315,8 +311,7 @@ describe('a leader', () => {
   });
 
   test('sends no more than the window before it hears anything', () => {
-    const bench = new Bench();
-    bench.lead();
+    const bench = leadingBench();
     for (let i = 0; i < 10; i += 1) bench.propose();
     const toB = bench.takeOf('append').filter(({ to }) => to === 'b');
     expect(toB).toHaveLength(4);
@@ -369,8 +364,7 @@ describe('a leader', () => {
   });
 
   test('a lost append is noticed by the next heartbeat and sent again', () => {
-    const bench = new Bench();
-    bench.lead();
+    const bench = leadingBench();
     bench.propose();
     bench.takeSent();
     bench.deadline();
@@ -470,8 +464,7 @@ describe('a restart', () => {
   });
 
   test('a commit index that moved alone costs no write, and travels with the next one', () => {
-    const bench = new Bench();
-    bench.lead();
+    const bench = leadingBench();
     bench.propose();
     bench.sync();
     expect(bench.ack('b', 2).persist).toBeNull();

@@ -1,6 +1,6 @@
 /** Compaction and snapshots: Raft §7, figure 13. */
 import { describe, expect, test } from 'vitest';
-import { Bench, command, configuration, entriesOf, VOTERS } from './bench.ts';
+import { Bench, command, configuration, entriesOf, leadingBench, VOTERS } from './bench.ts';
 
 const STATE = Uint8Array.from({ length: 25 }, (_, i) => i);
 const meta = (index: number, term: number, voters = ['a', 'b', 'c']) => ({
@@ -156,15 +156,13 @@ describe('a leader', () => {
   });
 
   test('a compaction before what was applied is a bug of the driver and crashes', () => {
-    const bench = new Bench();
-    bench.lead();
+    const bench = leadingBench();
     const compacted = { kind: 'compacted', meta: meta(1, 1), state: STATE } as const;
     expect(() => bench.step(compacted)).toThrow(/before it was applied/);
   });
 
   test('keeps the place of the configuration in force when it compacts', () => {
-    const bench = new Bench();
-    bench.lead();
+    const bench = leadingBench();
     bench.step({ kind: 'change', proposalId: 1, target: { voters: VOTERS, learners: ['d'] } });
     bench.propose();
     bench.sync();
@@ -178,8 +176,7 @@ describe('a leader', () => {
   });
 
   test('a snapshot with the configuration in force instead of that of its place crashes too', () => {
-    const bench = new Bench();
-    bench.lead();
+    const bench = leadingBench();
     bench.step({ kind: 'applied', index: 1 });
     bench.step({ kind: 'change', proposalId: 1, target: { voters: ['a', 'b'], learners: [] } });
     const { configuration: inForce } = bench.status;

@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import type { NodeId } from '../../src/lib/ids.ts';
 import type { Ready } from '../../src/raft/types.ts';
-import { Bench, configuration } from './bench.ts';
+import { Bench, configuration, leadingBench } from './bench.ts';
 import { Cluster } from './simulation/cluster.ts';
 
 const transfer = (bench: Bench, to: NodeId, timeoutMs = 100): Ready =>
@@ -13,8 +13,7 @@ const refusedBy = (bench: Bench, from: NodeId, term = bench.status.term): Ready 
 
 describe('a leader that hands over', () => {
   test('§3.10 brings the target up to date, then tells it; proposals wait', () => {
-    const bench = new Bench();
-    bench.lead();
+    const bench = leadingBench();
     bench.propose();
     bench.sync();
     bench.takeSent();
@@ -28,8 +27,7 @@ describe('a leader that hands over', () => {
   });
 
   test('§3.10 goes on at the bound, which a repeated request does not push out', () => {
-    const bench = new Bench();
-    bench.lead();
+    const bench = leadingBench();
     transfer(bench, 'b');
     bench.elapse(60);
     transfer(bench, 'b');
@@ -40,14 +38,12 @@ describe('a leader that hands over', () => {
   });
 
   test('§3.10 wants to be called at the bound', () => {
-    const bench = new Bench();
-    bench.lead();
+    const bench = leadingBench();
     expect(transfer(bench, 'b', 7).nextDeadlineMs).toBe(bench.now + 7);
   });
 
   test('asks nobody past the bound, also when an answer comes before the deadline is reported', () => {
-    const bench = new Bench();
-    bench.lead();
+    const bench = leadingBench();
     bench.propose();
     bench.sync();
     transfer(bench, 'b');
@@ -58,8 +54,7 @@ describe('a leader that hands over', () => {
   });
 
   test('repeats a request that may be lost with each heartbeat', () => {
-    const bench = new Bench();
-    bench.lead();
+    const bench = leadingBench();
     transfer(bench, 'b', 1000);
     bench.takeSent();
     bench.deadline();
@@ -67,8 +62,7 @@ describe('a leader that hands over', () => {
   });
 
   test('goes on at once when the target refuses', () => {
-    const bench = new Bench();
-    bench.lead();
+    const bench = leadingBench();
     transfer(bench, 'b', 1000);
     expect(refusedBy(bench, 'b').transferEnded).toEqual({ to: 'b', outcome: 'refused' });
     expect(bench.status.transferringTo).toBeNull();
@@ -85,8 +79,7 @@ describe('a leader that hands over', () => {
   });
 
   test('follows the newest word: another target takes the place of the first', () => {
-    const bench = new Bench();
-    bench.lead();
+    const bench = leadingBench();
     transfer(bench, 'b');
     expect(transfer(bench, 'c').transferEnded).toEqual({ to: 'b', outcome: 'replaced' });
     expect(bench.status.transferringTo).toBe('c');
@@ -106,8 +99,7 @@ describe('a leader that hands over', () => {
   });
 
   test('a term that passes forgets the transfer', () => {
-    const bench = new Bench();
-    bench.lead();
+    const bench = leadingBench();
     transfer(bench, 'b', 10_000);
     expect(bench.appendFrom('b', 2).transferEnded).toBeNull();
     bench.becomeLeader();
@@ -116,8 +108,7 @@ describe('a leader that hands over', () => {
   });
 
   test('leaves a joint configuration only afterwards, so that the target is not behind', () => {
-    const bench = new Bench();
-    bench.lead();
+    const bench = leadingBench();
     bench.step({ kind: 'change', proposalId: 1, target: { voters: ['a', 'b'], learners: [] } });
     transfer(bench, 'b', 1000);
     bench.sync();

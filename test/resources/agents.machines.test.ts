@@ -22,9 +22,7 @@ let guest: Guest;
 beforeAll(async () => {
   guest = await bootGuest(lab);
 });
-afterAll(async () => {
-  await lab.down();
-});
+afterAll(() => lab.down());
 
 describe('agents in a guest', () => {
   it('keep the contract, and tell their stories', { timeout: PATIENCE_MS }, async () => {

@@ -1,8 +1,7 @@
 /** Application recovery as the old scripts knew it: commands that are told why, and put data right. */
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { Parameter } from '../../src/cluster/definition.ts';
 import { monotonicClock as clock } from '../../src/linux/clock.ts';
 import { killGroup } from '../../src/linux/process/process.ts';
@@ -10,11 +9,12 @@ import type { ActionContext, Outcome } from '../../src/resources/agent.ts';
 import { ApplicationAgent } from '../../src/resources/types/application/agent.ts';
 import { isAlive } from '../linux/support/alive.ts';
 import { requireKernel } from '../linux/support/kernel.ts';
+import { suiteScratch } from '../tools/scratch.ts';
 import { until } from '../tools/until.ts';
 import { contextOf, resource } from './support/definitions.ts';
 
 const calm = new AbortController().signal;
-const root = mkdtempSync(join(tmpdir(), 'holdfast-scripts-'));
+const root = suiteScratch('holdfast-scripts-');
 await requireKernel('control groups v2');
 
 let directory = '';
@@ -46,7 +46,6 @@ beforeEach(() => {
 afterEach(async () => {
   for (const definition of definitions.splice(0)) await agent.kill(definition, contextOf());
 });
-afterAll(() => rmSync(root, { recursive: true }));
 
 describe('an application with a recovery step', () => {
   it('starts only after it, and both are told why', async () => {

@@ -1,8 +1,7 @@
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { readFileSync, rmSync } from 'node:fs';
 import { createServer } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import type { Parameter } from '../../src/cluster/definition.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
 import { monotonicClock as clock } from '../../src/linux/clock.ts';
@@ -13,6 +12,7 @@ import { ApplicationAgent } from '../../src/resources/types/application/agent.ts
 import { isAlive } from '../linux/support/alive.ts';
 import { requireKernel } from '../linux/support/kernel.ts';
 import { type AgentLab, RESOURCE_AGENT_CONTRACT, reset } from '../tools/contract/resource-agent.ts';
+import { suiteScratch } from '../tools/scratch.ts';
 import { until } from '../tools/until.ts';
 import { contextOf, resource } from './support/definitions.ts';
 
@@ -24,19 +24,16 @@ await requireKernel('control groups v2');
 const host = `127.77.${(process.pid >> 8) & 255}.${1 + (process.pid & 127)}`;
 /** A port that no test listens on. */
 const NOBODY = 1;
-let directory = '';
+const directory = suiteScratch('holdfast-application-');
 let port = 0;
 
 beforeAll(async () => {
-  directory = mkdtempSync(join(tmpdir(), 'holdfast-application-'));
   const server = createServer();
   await new Promise<void>((resolve) => server.listen(0, host, resolve));
   const address = server.address();
   port = typeof address === 'object' && address !== null ? address.port : 0;
   await new Promise((resolve) => server.close(resolve));
 });
-
-afterAll(() => rmSync(directory, { recursive: true }));
 
 const application = (parameters: Readonly<Record<string, Parameter>>, stopTimeoutMs = 20_000) =>
   resource('application', parameters, { name: `app-${process.pid}`, stopTimeoutMs });

@@ -2,17 +2,17 @@
  * Programs as operators really have them: they talk without end, leave children behind, go into the
  * background, or have a log that nobody can write. None of it may cost a service that runs.
  */
-import { mkdtempSync, readFileSync, rmSync, statSync, truncateSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, statSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterAll, afterEach, describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it } from 'vitest';
 import type { Parameter } from '../../src/cluster/definition.ts';
 import { monotonicClock as clock } from '../../src/linux/clock.ts';
 import { boundLog } from '../../src/linux/process/program-log.ts';
 import { ApplicationAgent } from '../../src/resources/types/application/agent.ts';
 import { isAlive } from '../linux/support/alive.ts';
 import { requireKernel } from '../linux/support/kernel.ts';
+import { suiteScratch } from '../tools/scratch.ts';
 import { until } from '../tools/until.ts';
 import { contextOf, resource } from './support/definitions.ts';
 import { reportsOf } from './support/namespaced.ts';
@@ -23,7 +23,7 @@ const TIMEOUT_MS = 60_000;
 const TOO_LONG_BYTES = 65 * 1024 * 1024;
 
 await requireKernel('namespaces', 'nf_tables', 'FUSE');
-const directory = mkdtempSync(join(tmpdir(), 'holdfast-bad-'));
+const directory = suiteScratch('holdfast-bad-');
 const agent = new ApplicationAgent({ clock, logDirectory: directory });
 const context = contextOf();
 const hung = await reportsOf(HUNG, [directory], TIMEOUT_MS);
@@ -36,7 +36,6 @@ const log = join(directory, 'db', 'application-1.log');
 afterEach(async () => {
   await agent.kill(app({}), context);
 });
-afterAll(() => rmSync(directory, { recursive: true }));
 
 describe('a monitor', () => {
   const asks = (script: string) => app({ monitor: ['command', 'sh', '-c', script] });

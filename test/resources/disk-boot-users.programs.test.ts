@@ -1,12 +1,12 @@
 /** Boot settings in a made-up /etc. The scenario `ineligible-nodes` has a real disk and the real LVM. */
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { expect, it, onTestFinished, vi } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { monotonicClock } from '../../src/linux/clock.ts';
 import { OK } from '../../src/resources/agent.ts';
 import { createDiskAgent } from '../../src/resources/types/disk/agent.ts';
 import { withBootPreflight } from '../../src/resources/types/disk/boot-preflight.ts';
+import { scratch } from '../tools/scratch.ts';
 import { contextOf, resource } from './support/definitions.ts';
 
 const SERIAL = '600140500000000000000000000000a1';
@@ -17,8 +17,7 @@ const WANTED = 'systemd/system/multi-user.target.wants';
 const RULES = 'udev/rules.d/99-own.rules';
 
 function nodeWith(file: string, text: string) {
-  const etc = mkdtempSync(join(tmpdir(), 'holdfast-etc-'));
-  onTestFinished(() => rmSync(etc, { recursive: true }));
+  const etc = scratch('holdfast-etc-');
   mkdirSync(dirname(join(etc, file)), { recursive: true });
   writeFileSync(join(etc, file), text);
   const time = { nowMs: 0 };

@@ -1,7 +1,5 @@
 import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
 import { connect, createServer, type Server } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { monotonicClock as clock } from '../../src/linux/clock.ts';
@@ -11,6 +9,7 @@ import { undo } from '../../src/linux/undo.ts';
 import { EmulatedAddressAgent } from '../../src/resources/types/emulated-address/agent.ts';
 import { type AgentLab, RESOURCE_AGENT_CONTRACT, reset } from '../tools/contract/resource-agent.ts';
 import { Segment } from '../tools/demo/segment.ts';
+import { scratch } from '../tools/scratch.ts';
 import { until } from '../tools/until.ts';
 import { contextOf, resource } from './support/definitions.ts';
 
@@ -55,7 +54,7 @@ const definition = (target: string) =>
   resource('emulated-address', { segment: socketPath, address: 'db', target });
 
 beforeEach(async () => {
-  directory = mkdtempSync(join(tmpdir(), 'holdfast-segment-'));
+  directory = scratch('holdfast-segment-');
   socketPath = join(directory, 'segment.sock');
   const probe = createServer().listen(0, '127.0.0.1');
   await once(probe, 'listening');
@@ -70,7 +69,6 @@ beforeEach(async () => {
 afterEach(async () => {
   await segment.stop();
   for (const server of servers.splice(0)) server.close();
-  rmSync(directory, { recursive: true, force: true });
 });
 
 describe('an address on the emulated segment', () => {

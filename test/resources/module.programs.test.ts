@@ -1,15 +1,14 @@
 /** An agent of one's own that is a module: loaded, held to the port, refused when others may write it. */
-import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { chmodSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { monotonicClock as clock } from '../../src/linux/clock.ts';
 import { ModuleAgent } from '../../src/resources/types/module/agent.ts';
 import { RESOURCE_AGENT_CONTRACT, reset } from '../tools/contract/resource-agent.ts';
+import { suiteScratch } from '../tools/scratch.ts';
 import { contextOf, resource } from './support/definitions.ts';
 
-const agentsDirectory = mkdtempSync(join(tmpdir(), 'holdfast-modules-'));
-afterAll(() => rmSync(agentsDirectory, { recursive: true }));
+const agentsDirectory = suiteScratch('holdfast-modules-');
 
 const SWITCH = `
 const OK = { status: 0, code: null, detail: '' };

@@ -1,10 +1,3 @@
-/**
- * What is made for a resource on a node is named after several things at once: cluster, node, group, resource. No two
- * resources may get the same name, whichever characters stand at the seams, and however long the names are.
- */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, describe, expect, it } from 'vitest';
 import { isName } from '../../src/cluster/name.ts';
@@ -14,6 +7,7 @@ import { homeOf } from '../../src/resources/programs/process-home.ts';
 import { ApplicationAgent } from '../../src/resources/types/application/agent.ts';
 import { instanceOf } from '../../src/resources/types/ocf/agent.ts';
 import { derivedMac, virtualMacDevice } from '../../src/resources/types/virtual-mac/agent.ts';
+import { suiteScratch } from '../tools/scratch.ts';
 import { contextOf, resource } from './support/definitions.ts';
 
 type Name = (group: string, resource: string, cluster: string, node: string) => string;
@@ -83,7 +77,7 @@ describe.each(Object.entries(MADE))('the %s', (_, [make, count]) => {
 });
 
 describe('two applications whose names read the same when they are joined', () => {
-  const directory = mkdtempSync(join(tmpdir(), 'holdfast-names-'));
+  const directory = suiteScratch('holdfast-names-');
   const agent = new ApplicationAgent({ clock, logDirectory: directory });
   const sleeps = (name: string) => resource('application', { command: ['sleep', '600'] }, { name });
   const one = [sleeps('db-app'), contextOf({ group: 'web' })] as const;
@@ -91,7 +85,6 @@ describe('two applications whose names read the same when they are joined', () =
 
   afterAll(async () => {
     for (const each of [one, other]) await agent.kill(...each);
-    rmSync(directory, { recursive: true });
   });
 
   it('run beside each other', async () => {

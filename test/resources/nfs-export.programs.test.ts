@@ -2,21 +2,20 @@
  * The contract on an `exportfs` that only keeps the table. The kernel's own server, and a client of it, are
  * in `nfs-server.long.test.ts`.
  */
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
 import { monotonicClock as clock } from '../../src/linux/clock.ts';
 import { PacketFilter } from '../../src/linux/network/packet-filter.ts';
 import { undo } from '../../src/linux/undo.ts';
 import { OK } from '../../src/resources/agent.ts';
 import { NfsExportAgent } from '../../src/resources/types/nfs-export/agent.ts';
 import { RESOURCE_AGENT_CONTRACT, reset } from '../tools/contract/resource-agent.ts';
+import { suiteScratch } from '../tools/scratch.ts';
 import { contextOf, resource } from './support/definitions.ts';
 import { must } from './support/shell.ts';
 
-const root = mkdtempSync(join(tmpdir(), 'holdfast-nfs-'));
-afterAll(() => rmSync(root, { recursive: true }));
+const root = suiteScratch('holdfast-nfs-');
 
 const table = join(root, 'etab');
 const nfsd = join(root, 'nfsd');

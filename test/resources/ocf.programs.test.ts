@@ -3,15 +3,13 @@ import {
   chmodSync,
   existsSync,
   mkdirSync,
-  mkdtempSync,
   readdirSync,
   readFileSync,
   rmSync,
   writeFileSync,
 } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { Parameter } from '../../src/cluster/definition.ts';
 import { monotonicClock as clock } from '../../src/linux/clock.ts';
 import { PacketFilter } from '../../src/linux/network/packet-filter.ts';
@@ -26,6 +24,7 @@ import { requireKernel } from '../linux/support/kernel.ts';
 import { RESOURCE_AGENT_CONTRACT, reset } from '../tools/contract/resource-agent.ts';
 import { OCF_AGENTS } from '../tools/sandbox/needs.ts';
 import { provide } from '../tools/sandbox/packages.ts';
+import { suiteScratch } from '../tools/scratch.ts';
 import { until } from '../tools/until.ts';
 import { contextOf, resource } from './support/definitions.ts';
 
@@ -35,8 +34,7 @@ const HEARTBEAT = '/usr/lib/ocf/resource.d/heartbeat';
 provide(OCF_AGENTS);
 await requireKernel('control groups v2');
 
-const root = mkdtempSync(join(tmpdir(), 'holdfast-ocf-'));
-afterAll(() => rmSync(root, { recursive: true }));
+const root = suiteScratch('holdfast-ocf-');
 
 /** An agent as the standard wants it: it runs a daemon, and remembers each call with its environment. */
 const DAEMON = `#!/bin/sh

@@ -2,11 +2,11 @@
  * A daemon that is not root may change addresses, lift the packet filter and write to disks past the fence. Its
  * applications may not.
  */
-import { chmodSync, chownSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { chmodSync, chownSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
+import { scratch } from '../tools/scratch.ts';
 import { must } from './support/shell.ts';
 
 const RUNNER = fileURLToPath(new URL('support/rights-runner.ts', import.meta.url));
@@ -17,10 +17,9 @@ const RIGHTS = ['net_admin', 'sys_rawio', 'dac_read_search'];
 
 let directory = '';
 beforeEach(() => {
-  directory = mkdtempSync(join(tmpdir(), 'holdfast-rights-'));
+  directory = scratch('holdfast-rights-');
   chownSync(directory, NOBODY, NOBODY);
 });
-afterEach(() => rmSync(directory, { recursive: true }));
 
 /** Each program of the application, and the lines of its /proc/self/status. */
 function programsUnder(rights: readonly string[], ...user: readonly string[]) {

@@ -2,10 +2,9 @@
  * Passwords of applications. They come from a file that only root can read. What is told of a failure never
  * repeats them, since the history, the logs and the notifications hold it.
  */
-import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { chmodSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, afterEach, describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it } from 'vitest';
 import type { Parameter } from '../../src/cluster/definition.ts';
 import { askAgent } from '../../src/fencing/power/fence-agent.ts';
 import { monotonicClock as clock } from '../../src/linux/clock.ts';
@@ -14,10 +13,11 @@ import { ask } from '../../src/resources/programs/readiness.ts';
 import { ApplicationAgent } from '../../src/resources/types/application/agent.ts';
 import { faultsOf } from '../../src/resources/types/ocf/meta-data.ts';
 import { OcfProgram } from '../../src/resources/types/ocf/program.ts';
+import { suiteScratch } from '../tools/scratch.ts';
 import { contextOf, resource } from './support/definitions.ts';
 
 const SECRET = 'hunter2';
-const directory = mkdtempSync(join(tmpdir(), 'holdfast-secrets-'));
+const directory = suiteScratch('holdfast-secrets-');
 const path = join(directory, 'secrets.env');
 const agent = new ApplicationAgent({ clock, logDirectory: directory });
 const context = contextOf();
@@ -33,7 +33,6 @@ const holding = (text: string, mode = 0o600): void => {
 afterEach(async () => {
   await agent.kill(app({}), context);
 });
-afterAll(() => rmSync(directory, { recursive: true }));
 
 describe('an environment file', () => {
   it('is read at each start, and comes before the definition', async () => {

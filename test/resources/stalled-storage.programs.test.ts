@@ -1,6 +1,5 @@
 /** Programs that need longer than their timeouts, because they wait for a storage that pauses. */
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import type { ResourceDefinition } from '../../src/cluster/definition.ts';
@@ -11,6 +10,7 @@ import { OcfAgent } from '../../src/resources/types/ocf/agent.ts';
 import { OCF_PLACES } from '../../src/resources/types/ocf/program.ts';
 import { StepsAgent } from '../../src/resources/types/steps/agent.ts';
 import { requireKernel } from '../linux/support/kernel.ts';
+import { scratch } from '../tools/scratch.ts';
 import { contextOf, resource } from './support/definitions.ts';
 import { BRIEF_MS, stalledClock } from './support/stalled-clock.ts';
 
@@ -68,8 +68,7 @@ it('an OCF agent starts and stops in order', async () => {
 });
 
 function aDirectory(): string {
-  const directory = mkdtempSync(join(tmpdir(), 'holdfast-stalled-'));
-  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const directory = scratch('holdfast-stalled-');
   return directory;
 }
 

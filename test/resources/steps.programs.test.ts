@@ -1,12 +1,12 @@
 /** Commands that run once at the start and once at the stop, and leave no process. */
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { Parameter } from '../../src/cluster/definition.ts';
 import { monotonicClock as clock } from '../../src/linux/clock.ts';
 import { StepsAgent } from '../../src/resources/types/steps/agent.ts';
 import { RESOURCE_AGENT_CONTRACT } from '../tools/contract/resource-agent.ts';
+import { scratch } from '../tools/scratch.ts';
 import { contextOf, resource } from './support/definitions.ts';
 import { processLab } from './support/process-lab.ts';
 
@@ -26,13 +26,10 @@ const steps = (parameters: Record<string, Parameter> = {}) =>
   });
 
 beforeEach(() => {
-  directory = mkdtempSync(join(tmpdir(), 'holdfast-steps-'));
+  directory = scratch('holdfast-steps-');
   agent = newAgent();
 });
-afterEach(async () => {
-  await agent.kill(steps(), context);
-  rmSync(directory, { recursive: true });
-});
+afterEach(() => agent.kill(steps(), context));
 
 describe('steps', () => {
   it.each(RESOURCE_AGENT_CONTRACT)('$name', ({ run }) => run(processLab(agent, newAgent, steps())));

@@ -8,14 +8,14 @@ import { textOf } from '../../src/linux/disk/kernel-files.ts';
 import { OK } from '../../src/resources/agent.ts';
 import { ApplicationAgent } from '../../src/resources/types/application/agent.ts';
 import { requireKernel } from '../linux/support/kernel.ts';
+import { scratch } from '../tools/scratch.ts';
 import { until } from '../tools/until.ts';
 import { contextOf, resource } from './support/definitions.ts';
 
 await requireKernel('control groups v2');
 
 async function stop(onSignal: string, stopTimeoutMs: number) {
-  const directory = mkdtempSync(join(tmpdir(), 'holdfast-stragglers-'));
-  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const directory = scratch('holdfast-stragglers-');
   const command = [
     'sh',
     '-c',

@@ -2,8 +2,7 @@
  * A unit whose state changes, told by D-Bus: a bus of this test's own, signals as systemd sends them, and a
  * `systemctl` that answers from a file. No systemd is needed.
  */
-import { chmodSync, existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { chmodSync, existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { monotonicClock as clock } from '../../src/linux/clock.ts';
@@ -13,6 +12,7 @@ import type { Outcome } from '../../src/resources/agent.ts';
 import { SystemdAgent } from '../../src/resources/types/systemd/agent.ts';
 import { SYSTEMD } from '../tools/sandbox/needs.ts';
 import { provide } from '../tools/sandbox/packages.ts';
+import { suiteScratch } from '../tools/scratch.ts';
 import { until } from '../tools/until.ts';
 import { contextOf, resource } from './support/definitions.ts';
 import { must, works } from './support/shell.ts';
@@ -20,12 +20,11 @@ import { must, works } from './support/shell.ts';
 provide(SYSTEMD);
 
 const UNIT = 'mail-1.service';
-let directory = '';
+const directory = suiteScratch('holdfast-bus-');
 let bus: LongLived;
 let busctl: readonly string[] = [];
 
 beforeAll(async () => {
-  directory = mkdtempSync(join(tmpdir(), 'holdfast-bus-'));
   const address = `unix:path=${directory}/bus`;
   busctl = ['busctl', `--address=${address}`];
   bus = await startLongLived({
@@ -37,7 +36,6 @@ beforeAll(async () => {
 
 afterAll(() => {
   process.kill(bus.mark.pid, 'SIGKILL');
-  rmSync(directory, { recursive: true, force: true });
 });
 
 /** What systemd sends when a property of this unit has changed. */

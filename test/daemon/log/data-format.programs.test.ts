@@ -2,10 +2,9 @@
  * Releases that meet each other's data: the older one refuses what is newer and touches nothing, the
  * newer one reads what is older and goes on with it.
  */
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { beforeEach, describe, expect, test } from 'vitest';
 import { decodeEnvelope, encodeState } from '../../../src/cluster/codec.ts';
 import { emptyState } from '../../../src/cluster/state.ts';
 import { checkFormats } from '../../../src/daemon/consensus/replica.ts';
@@ -14,14 +13,14 @@ import { LevelLogStore } from '../../../src/daemon/log/level-log-store.ts';
 import { encode } from '../../../src/lib/codec.ts';
 import { HoldfastError } from '../../../src/lib/error.ts';
 import { printOf } from '../../e2e/support/directory-print.ts';
+import { scratch } from '../../tools/scratch.ts';
 import { AReplica } from '../consensus/a-replica.ts';
 import { batch, command } from './entries.ts';
 
 let directory: string;
 beforeEach(() => {
-  directory = mkdtempSync(join(tmpdir(), 'holdfast-format-'));
+  directory = scratch('holdfast-format-');
 });
-afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
 const open = (formats: DataFormats = DATA_FORMATS) =>
   LevelLogStore.open({ directory, clusterId: 'lab', node: 'a', formats });

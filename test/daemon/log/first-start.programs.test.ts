@@ -1,19 +1,18 @@
 /** A node that had a log must not begin with an empty one: Raft §5.1. */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { beforeEach, expect, test } from 'vitest';
 import { noteFirstStart, refuseForgottenLog } from '../../../src/daemon/log/first-start.ts';
 import { LevelLogStore } from '../../../src/daemon/log/level-log-store.ts';
+import { scratch } from '../../tools/scratch.ts';
 
 let data = '';
 let log = '';
 
 beforeEach(() => {
-  data = mkdtempSync(join(tmpdir(), 'holdfast-first-start-'));
+  data = scratch('holdfast-first-start-');
   log = join(data, 'log');
 });
-afterEach(() => rmSync(data, { recursive: true, force: true }));
 
 /** What the daemon does, in its order. */
 async function start(): Promise<void> {

@@ -1,13 +1,12 @@
 /** The stories of `full-disk-runner.ts`, each on a small file system that only it sees. */
-import { mkdtempSync, realpathSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { realpathSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { afterAll, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { requireKernel } from '../../linux/support/kernel.ts';
-import { reportsOf } from '../../resources/support/namespaced.ts';
+import { reportsOf, testEach } from '../../resources/support/namespaced.ts';
 import { STRACE } from '../../tools/sandbox/needs.ts';
 import { provide } from '../../tools/sandbox/packages.ts';
+import { suiteScratch } from '../../tools/scratch.ts';
 
 const RUNNER = fileURLToPath(new URL('./full-disk-runner.ts', import.meta.url));
 const LIMIT_MS = 300_000;
@@ -16,8 +15,7 @@ const STORIES = 9;
 provide(STRACE);
 await requireKernel('namespaces');
 
-const place = realpathSync(mkdtempSync(join(tmpdir(), 'holdfast-full-disk-')));
-afterAll(() => rmSync(place, { recursive: true, force: true }));
+const place = realpathSync(suiteScratch('holdfast-full-disk-'));
 const reports = await reportsOf(RUNNER, [place], LIMIT_MS);
 
 describe('a log on a disk that something else fills', () => {
@@ -25,7 +23,5 @@ describe('a log on a disk that something else fills', () => {
     expect(reports).toHaveLength(STORIES);
   });
 
-  test.each(reports)('$name', ({ error }) => {
-    expect(error).toBeNull();
-  });
+  testEach(reports);
 });

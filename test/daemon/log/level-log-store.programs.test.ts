@@ -1,34 +1,22 @@
 /** What the level adapter must notice: other owners, locks, damage. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import {
-  cp,
-  mkdir,
-  mkdtemp,
-  readdir,
-  readFile,
-  rm,
-  stat,
-  truncate,
-  writeFile,
-} from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { cp, mkdir, readdir, readFile, rm, stat, truncate, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Level } from 'level';
-import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { beforeEach, describe, expect, test, vi } from 'vitest';
 import { readDurableLengths } from '../../../src/daemon/log/durable-length.ts';
 import { LevelLogStore } from '../../../src/daemon/log/level-log-store.ts';
 import type { HardState } from '../../../src/raft/types.ts';
+import { scratch } from '../../tools/scratch.ts';
 import { batch, command } from './entries.ts';
 
 let directory: string;
 
-beforeEach(async () => {
-  directory = await mkdtemp(join(tmpdir(), 'holdfast-level-'));
+beforeEach(() => {
+  directory = scratch('holdfast-level-');
 });
-
-afterEach(() => rm(directory, { recursive: true, force: true }));
 
 const open = (path = directory, clusterId = 'alpha', node = 'a'): Promise<LevelLogStore> =>
   LevelLogStore.open({ directory: path, clusterId, node });

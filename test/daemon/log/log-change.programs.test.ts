@@ -2,13 +2,13 @@
  * LevelDB changes to a new log, moves the old one into a table, and deletes it. A node that ends at any
  * moment of this must start again; a log that lost what was acknowledged must be refused at any moment.
  */
-import { mkdtempSync, realpathSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterAll, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { STRACE } from '../../tools/sandbox/needs.ts';
 import { provide } from '../../tools/sandbox/packages.ts';
+import { suiteScratch } from '../../tools/scratch.ts';
 import { type Files, momentsOf, termFound } from './file-operations.ts';
 
 const WRITER = fileURLToPath(new URL('./switching-writer.ts', import.meta.url));
@@ -16,8 +16,7 @@ const LIMIT_MS = 120_000;
 
 provide(STRACE);
 
-const place = realpathSync(mkdtempSync(join(tmpdir(), 'holdfast-log-change-')));
-afterAll(() => rmSync(place, { recursive: true, force: true }));
+const place = realpathSync(suiteScratch('holdfast-log-change-'));
 
 const traced = join(place, 'traced');
 const moments = await momentsOf([process.execPath, WRITER, traced], traced, join(place, 'trace'));

@@ -13,7 +13,7 @@ import { HoldfastError } from '../../../src/lib/error.ts';
 import type { LogStore } from '../../../src/raft/log-store.ts';
 import type { Persist, Restored, SnapshotMeta } from '../../../src/raft/types.ts';
 
-const EMPTY: Restored = {
+export const EMPTY_DISK: Restored = {
   hardState: { term: 0, votedFor: null, commitIndex: 0 },
   snapshot: null,
   entries: [],
@@ -21,7 +21,7 @@ const EMPTY: Restored = {
 
 /** The medium. Copies nothing: what is stored is never changed by anyone. */
 export class MemoryDisk {
-  #content: Restored = EMPTY;
+  #content: Restored = EMPTY_DISK;
   #life = 0;
 
   get content(): Restored {

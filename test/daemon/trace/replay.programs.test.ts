@@ -1,15 +1,14 @@
 /** The command `holdfast replay`. */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { beforeAll, describe, expect, it } from 'vitest';
 import { holdfast } from '../../operator/cli/holdfast.ts';
 import { HOOK } from '../../tools/mutants/call.ts';
+import { suiteScratch } from '../../tools/scratch.ts';
 import { anIncident } from './a-trace.ts';
 
-const directory = mkdtempSync(join(tmpdir(), 'holdfast-replay-'));
-afterAll(() => rmSync(directory, { recursive: true }));
+const directory = suiteScratch('holdfast-replay-');
 
 describe('an incident with passwords, a snapshot and a crash', () => {
   let lines: readonly string[];

@@ -1,24 +1,23 @@
 /** The ring stays within its bounds, and no file has a hole in it. */
-import { mkdirSync, mkdtempSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { afterEach, beforeEach, expect, it } from 'vitest';
+import { beforeEach, expect, it } from 'vitest';
 import {
   type TraceOptions,
   TraceRing,
   traceFiles,
   traceLines,
 } from '../../../src/daemon/trace/trace-file.ts';
+import { scratch } from '../../tools/scratch.ts';
 
 let directory = '';
 let now = 0;
 let warnings: unknown[] = [];
 beforeEach(() => {
-  directory = mkdtempSync(join(tmpdir(), 'holdfast-trace-'));
+  directory = scratch('holdfast-trace-');
   warnings = [];
 });
-afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
 async function aRing(options: Partial<TraceOptions> = {}): Promise<TraceRing> {
   const logger = { warn: (_text: string, facts?: object) => void warnings.push(facts) };

@@ -1,5 +1,5 @@
 /** Volumes in a whole cluster, on the virtual clock. */
-import { afterEach, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import type { Command } from '../../../src/cluster/command.ts';
 import { leave } from '../../../src/daemon/leave.ts';
 import { Recorder } from '../../../src/daemon/trace/recorder.ts';
@@ -7,6 +7,7 @@ import { Replay } from '../../../src/daemon/trace/replay.ts';
 import { clusterStatus } from '../../../src/operator/view/status.ts';
 import { volumeStatuses } from '../../../src/operator/view/volume-status.ts';
 import { INTERCONNECTS } from '../../tools/simulation/cluster.ts';
+import { startChecked } from '../../tools/simulation/expect-promises.ts';
 import type { StoryOptions } from '../../tools/simulation/story-cluster.ts';
 import { usingVolume } from '../../volume/a-volume.ts';
 import { groupNamed, volumeNamed } from '../a-group.ts';
@@ -50,7 +51,7 @@ async function boot(options: Partial<StoryOptions> = {}): Promise<void> {
     volumes: [SHARED],
     ...options,
   });
-  cluster.start();
+  startChecked(cluster);
   await runsOn(ALL);
 }
 
@@ -66,11 +67,6 @@ async function finish(work: Promise<unknown>): Promise<void> {
   });
   await until(() => isDone);
 }
-
-afterEach(() => {
-  expect(cluster.violations).toEqual([]);
-  cluster.end();
-});
 
 describe('a member of a volume', () => {
   it('that is cut off is fenced and suspended before the others go on, and joins again later', async () => {

@@ -37,15 +37,6 @@ export async function another(
   );
 }
 
-export function isAlive(pid: number): boolean {
-  try {
-    // A zombie has ended: it only waits to be asked how.
-    return !/^State:\s+[ZX]/m.test(readFileSync(`/proc/${pid}/status`, 'utf8'));
-  } catch {
-    return false;
-  }
-}
-
 function parentOf(pid: number): number {
   try {
     return Number(/^PPid:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]);

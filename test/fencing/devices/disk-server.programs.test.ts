@@ -1,10 +1,4 @@
-/**
- * The emulated disk as a process serves it: conflicts for writers, flights cut short, bad input,
- * restarts.
- */
-import { mkdtemp, rm } from 'node:fs/promises';
 import { connect } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { openFenceDevice } from '../../../src/fencing/devices/choose.ts';
@@ -13,6 +7,7 @@ import { EmulatedDevice } from '../../../src/fencing/devices/emulated/client.ts'
 import { MAX_LINE_BYTES } from '../../../src/fencing/devices/emulated/wire.ts';
 import type { Clock } from '../../../src/lib/clock.ts';
 import { ask } from '../../tools/contract/fence-device.ts';
+import { scratch } from '../../tools/scratch.ts';
 import { DEFAULT_TARGET } from '../emulated/commands.ts';
 import { EmulatedDisk } from '../emulated/disk.ts';
 import { DiskServer } from '../emulated/server.ts';
@@ -72,14 +67,13 @@ async function takenBy(initiator: string, key: bigint): Promise<EmulatedDevice> 
   return made;
 }
 
-beforeEach(async () => {
-  directory = await mkdtemp(join(tmpdir(), 'holdfast-disk-'));
+beforeEach(() => {
+  directory = scratch('holdfast-disk-');
 });
 afterEach(async () => {
   for (const each of opened.splice(0)) await each.close();
   gate.open();
   await server.stop();
-  await rm(directory, { recursive: true });
 });
 
 describe('an application on an emulated disk', () => {

@@ -3,7 +3,7 @@ import { setImmediate as turn } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
 import { linger } from '../../../src/lease/guardian/linger.ts';
 
-import { ITEMS, Stage } from './support/stage.ts';
+import { ITEMS, registeredStage, Stage } from './support/stage.ts';
 
 describe('the guardian', () => {
   it('silences first, and does not wait for a device with its proof', async () => {
@@ -36,14 +36,12 @@ describe('the guardian', () => {
   });
 
   it('renews the packet filter before it acknowledges', async () => {
-    const stage = new Stage();
-    await stage.register();
+    const stage = await registeredStage();
     expect(stage.done).toEqual(['open 192.0.2.9 until 1300', 'renewed']);
   });
 
   it('blocks the addresses of a void lease, stops nothing, and opens them with the next renewal', async () => {
-    const stage = new Stage();
-    await stage.register();
+    const stage = await registeredStage();
     await stage.guardian.receive({ kind: 'silence' });
     expect(stage.guardian.groups).toMatchObject([{ serveUntilMs: 0 }]);
     await stage.guardian.receive(stage.renewal({ requestId: 2 }));
@@ -64,8 +62,7 @@ describe('the guardian', () => {
   });
 
   it('keeps the earlier deadline when a renewal fails', async () => {
-    const stage = new Stage();
-    await stage.register();
+    const stage = await registeredStage();
     stage.filterFails = true;
     await stage.register({ requestId: 2, downByMs: 9_000 });
     stage.nowMs = 1_351;
@@ -76,8 +73,7 @@ describe('the guardian', () => {
   });
 
   it('kept waiting, finds what was renewed all the time, and leaves it up', async () => {
-    const stage = new Stage();
-    await stage.register();
+    const stage = await registeredStage();
     stage.nowMs = 1_500;
     const renewals = [1_400, 1_450, 1_700].map((downByMs, i) =>
       stage.renewal({ requestId: 2 + i, downByMs }),
@@ -89,8 +85,7 @@ describe('the guardian', () => {
   });
 
   it('takes down what was renewed until a moment that has passed as well', async () => {
-    const stage = new Stage();
-    await stage.register();
+    const stage = await registeredStage();
     stage.nowMs = 1_500;
     const renewal = stage.renewal({ requestId: 2, downByMs: 1_450 });
     stage.guardian.hear([renewal]);
@@ -100,8 +95,7 @@ describe('the guardian', () => {
   });
 
   it('heeds the earlier deadline again when the renewal that it heard fails', async () => {
-    const stage = new Stage();
-    await stage.register();
+    const stage = await registeredStage();
     stage.nowMs = 1_500;
     stage.filterFails = true;
     const renewal = stage.renewal({ requestId: 2, downByMs: 9_000 });
@@ -119,8 +113,7 @@ describe('the guardian', () => {
     const renewal = (...subjects: readonly (readonly [string, number])[]) =>
       ({ kind: 'renew', requestId: 9, serveUntilMs: 1_600, downByMs: 1_650, subjects }) as const;
     const two = async () => {
-      const stage = new Stage();
-      await stage.register();
+      const stage = await registeredStage();
       await stage.register({ requestId: 2, group: 'web', epoch: 8, addresses: ['192.0.2.10'] });
       stage.done.length = 0;
       return stage;
@@ -219,8 +212,7 @@ describe('the guardian', () => {
   });
 
   it('undoes in the written order, and publishes before it unmounts', async () => {
-    const stage = new Stage();
-    await stage.register();
+    const stage = await registeredStage();
     stage.done.length = 0;
     await stage.guardian.tearDownAll();
     expect(stage.done).toEqual([
@@ -283,8 +275,7 @@ describe('the guardian', () => {
   });
 
   it('never registers an epoch again that it has torn down: its secret is out', async () => {
-    const stage = new Stage();
-    await stage.register();
+    const stage = await registeredStage();
     await stage.guardian.tearDownAll();
     stage.nowMs = 1_001;
     await stage.register({ requestId: 2, downByMs: 9_000_000 });
@@ -294,8 +285,7 @@ describe('the guardian', () => {
   });
 
   it('unregistered, has nothing to undo, and does not register that epoch again', async () => {
-    const stage = new Stage();
-    await stage.register();
+    const stage = await registeredStage();
     await stage.guardian.receive({ kind: 'unregister', group: 'db', epoch: 7 });
     await stage.guardian.tearDownAll();
     expect(stage.published).toEqual([]);
@@ -338,8 +328,7 @@ describe('the silence of an address', () => {
   });
 
   it('stays after a tear-down until the daemon, which lives, unregisters the group', async () => {
-    const stage = new Stage();
-    await stage.register();
+    const stage = await registeredStage();
     stage.nowMs = 1_400;
     const later = { serveUntilMs: 2_300, downByMs: 2_350 };
     await stage.register({ requestId: 2, group: 'web', addresses: [], ...later });
@@ -362,8 +351,7 @@ describe('the silence of an address', () => {
   });
 
   it('stays for a group that came back before the machine was asked', async () => {
-    const stage = new Stage();
-    await stage.register();
+    const stage = await registeredStage();
     await stage.guardian.receive(
       unregister,
       stage.message({ epoch: 8 }),
@@ -389,8 +377,7 @@ describe('what the watchdog is told', () => {
   });
 
   it('what ran out and is down is no trouble', async () => {
-    const stage = new Stage();
-    await stage.register();
+    const stage = await registeredStage();
     stage.nowMs = 2_000;
     await stage.guardian.tearDownAll();
     stage.nowMs = 1_000_000;
@@ -417,8 +404,7 @@ describe('what the watchdog is told', () => {
   });
 
   it('what nobody looked at in time is', async () => {
-    const stage = new Stage();
-    await stage.register();
+    const stage = await registeredStage();
     stage.nowMs = 1_351 + GRACE_MS;
     expect(stage.guardian.trouble(GRACE_MS)).toContain('it is not down yet');
   });

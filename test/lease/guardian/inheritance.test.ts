@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { LONGEST_STAY_MS } from '../../../src/lease/guardian/messages.ts';
 import { untilUnregistered } from '../../../src/lease/guardian/succession.ts';
-import { type Register, Stage } from './support/stage.ts';
+import { type Register, registeredStage, Stage } from './support/stage.ts';
 
 const EXTENDED = { serveUntilMs: 11_000, downByMs: 11_050, handover: 'text' };
 const DISARMED = { ...EXTENDED, serveUntilMs: 3_600_000, downByMs: 3_600_050 };
@@ -29,8 +29,7 @@ async function keptAt(stage: Stage, nowMs: number): Promise<readonly string[]> {
 }
 
 it('a guardian without any handover waits for no daemon', async () => {
-  const stage = new Stage();
-  await stage.register();
+  const stage = await registeredStage();
   expect(stage.guardian.keepForNextDaemon()).toBe(false);
 });
 

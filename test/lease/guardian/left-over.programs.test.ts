@@ -2,9 +2,7 @@
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { guardianArgv } from '../../../src/lease/guardian/argv.ts';
@@ -15,6 +13,7 @@ import {
 } from '../../../src/lease/guardian/left-over.ts';
 import type { LongLived } from '../../../src/linux/process/long-lived.ts';
 import { isAlive } from '../../linux/support/alive.ts';
+import { scratch } from '../../tools/scratch.ts';
 import { until } from '../../tools/until.ts';
 import { destroy, GuardianProcess, killing, startVictim } from './support/guardian-process.ts';
 
@@ -26,7 +25,7 @@ let victim: LongLived;
 let guardian: GuardianProcess;
 
 beforeEach(async () => {
-  directory = mkdtempSync(join(tmpdir(), 'holdfast-left-over-'));
+  directory = scratch('holdfast-left-over-');
   path = leftOverPath({ RUNTIME_DIRECTORY: directory }) ?? '';
   victim = await startVictim();
   guardian = await GuardianProcess.start({ environment: { RUNTIME_DIRECTORY: directory } });
@@ -35,7 +34,6 @@ beforeEach(async () => {
 afterEach(async () => {
   await guardian.destroy();
   await destroy(victim);
-  rmSync(directory, { recursive: true, force: true });
 });
 
 const groups = (): LeftOver['groups'] =>

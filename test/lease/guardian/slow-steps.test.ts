@@ -1,12 +1,10 @@
-/** A teardown gives a stop command its time, and calls for a reset only if a step of it can do harm. */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it } from 'vitest';
 import { Guardian } from '../../../src/lease/guardian/guardian.ts';
 import { undoLeftOver, writeLeftOver } from '../../../src/lease/guardian/left-over.ts';
 import { HoldfastError } from '../../../src/lib/error.ts';
 import type { Teardown } from '../../../src/linux/teardown.ts';
+import { scratch } from '../../tools/scratch.ts';
 import { VirtualClock } from '../../tools/simulation/virtual-clock.ts';
 import { Stage } from './support/stage.ts';
 
@@ -66,8 +64,7 @@ it('a step that has failed is tried again while a slow command runs', async () =
 });
 
 it('after the death of the guardian, a slow command delays no step of another group', async () => {
-  const directory = mkdtempSync(join(tmpdir(), 'holdfast-slow-steps-'));
-  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const directory = scratch('holdfast-slow-steps-');
   const path = join(directory, 'left-over.json');
   const groups = [
     { group: 'mail', epoch: 1, teardown: [command('slow')] },

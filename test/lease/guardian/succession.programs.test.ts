@@ -1,21 +1,20 @@
 /** Two guardians and a real socket. Whatever breaks, a group is guarded or torn down. */
 import { once } from 'node:events';
-import { mkdtempSync, rmSync, statSync } from 'node:fs';
+import { statSync } from 'node:fs';
 import { createServer } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { Guardian } from '../../../src/lease/guardian/guardian.ts';
 import type { RegisteredGroup } from '../../../src/lease/guardian/messages.ts';
 import { inheritGroups, offerGroups } from '../../../src/lease/guardian/succession.ts';
 import { monotonicClock as clock } from '../../../src/linux/clock.ts';
+import { suiteScratch } from '../../tools/scratch.ts';
 import { until } from '../../tools/until.ts';
 import { GuardianProcess } from './support/guardian-process.ts';
 
-const directory = mkdtempSync(join(tmpdir(), 'holdfast-succession-'));
+const directory = suiteScratch('holdfast-succession-');
 const path = join(directory, 'next');
 const nothing = async () => {};
-afterAll(() => rmSync(directory, { recursive: true }));
 
 function aGuardian() {
   const proven: string[] = [];

@@ -2,15 +2,15 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, it, onTestFinished, vi } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import type { Guardian } from '../../../src/lease/guardian/guardian.ts';
 import { inheritGroups, offerGroups } from '../../../src/lease/guardian/succession.ts';
 import { monotonicClock } from '../../../src/linux/clock.ts';
+import { scratch } from '../../tools/scratch.ts';
 import { aGuard } from './support/a-volume-guard.ts';
 
 it('the next guardian gets the deadline and holds the monitor', async () => {
-  const directory = mkdtempSync(join(tmpdir(), 'holdfast-next-'));
-  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const directory = scratch('holdfast-next-');
   const path = join(directory, 'socket');
   const noGroups = { groups: [], release: () => [] } as unknown as Guardian;
   const [old, next] = [aGuard(), aGuard()];

@@ -15,6 +15,7 @@ import {
   readDirect,
 } from '../../../src/linux/disk/block-device.ts';
 import { diskSchema } from '../../../src/resources/types/disk/manifest.ts';
+import { scratch } from '../../tools/scratch.ts';
 
 const page = (...designators: readonly string[]) => {
   const body = Buffer.from(designators.join(''), 'hex');
@@ -46,11 +47,8 @@ describe('the identity of a disk', () => {
   });
 });
 
-it('the disks of a machine are listed with identities that a file can name', async ({
-  onTestFinished,
-}) => {
-  const root = await mkdtemp(join(tmpdir(), 'holdfast-sys-'));
-  onTestFinished(() => rm(root, { recursive: true }));
+it('the disks of a machine are listed with identities that a file can name', async () => {
+  const root = scratch('holdfast-sys-');
   const spaced = `0201000c${Buffer.from('ATA     X 1 ').toString('hex')}`;
   for (const [name, designator] of Object.entries({ sda: NAA, sdb: spaced, sdc: NAA, sdd: PORT })) {
     await mkdir(join(root, name, 'device'), { recursive: true });

@@ -1,9 +1,9 @@
-import { mkdtemp, rm, truncate, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
 import { contentOf, format, formatCommand } from '../../../src/linux/disk/format.ts';
 import { run } from '../../../src/linux/process/run.ts';
+import { scratch } from '../../tools/scratch.ts';
 
 const calm = new AbortController().signal;
 const MIB = 1024 * 1024;
@@ -12,13 +12,10 @@ let directory = '';
 let file = '';
 
 beforeEach(async () => {
-  directory = await mkdtemp(join(tmpdir(), 'holdfast-format-'));
+  directory = scratch('holdfast-format-');
   file = join(directory, 'disk');
   await writeFile(file, '');
   await truncate(file, 400 * MIB);
-});
-afterEach(async () => {
-  await rm(directory, { recursive: true });
 });
 
 const said = async (...argv: string[]) => {

@@ -1,14 +1,13 @@
 /** NVMe and iSCSI as sysfs shows them. */
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it } from 'vitest';
 import { knownDisks, listDisks } from '../../../src/linux/disk/block-device.ts';
 import { initiatorNames } from '../../../src/linux/disk/initiator-names.ts';
+import { scratch } from '../../tools/scratch.ts';
 
 function sysfs(files: Readonly<Record<string, string>>): string {
-  const root = mkdtempSync(join(tmpdir(), 'holdfast-sysfs-'));
-  onTestFinished(() => rmSync(root, { recursive: true }));
+  const root = scratch('holdfast-sysfs-');
   for (const [file, text] of Object.entries(files)) {
     mkdirSync(dirname(join(root, file)), { recursive: true });
     writeFileSync(join(root, file), `${text}\n`);

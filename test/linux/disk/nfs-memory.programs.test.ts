@@ -1,17 +1,17 @@
 /** What an NFS server inherits. The scenario `nfs-locks` has the real server and clients. */
-import { existsSync, lchownSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { tmpdir, userInfo } from 'node:os';
+import { existsSync, lchownSync, symlinkSync, writeFileSync } from 'node:fs';
+import { userInfo } from 'node:os';
 import { join } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it } from 'vitest';
 import {
   forgetFormerClients,
   formerClients,
   inheritNfsMemory,
 } from '../../../src/linux/disk/nfs-memory.ts';
+import { scratch } from '../../tools/scratch.ts';
 
 it('NFSv3 clients are remembered over two quick failovers, also from a half-renamed record', async () => {
-  const directory = mkdtempSync(join(tmpdir(), 'holdfast-nfs-'));
-  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const directory = scratch('holdfast-nfs-');
   const start = () => inheritNfsMemory(directory, userInfo());
   const lock = (file: string, client: string) =>
     writeFileSync(
@@ -31,8 +31,7 @@ it('NFSv3 clients are remembered over two quick failovers, also from a half-rena
 });
 
 it("forgetting does not follow another user's link", async () => {
-  const directory = mkdtempSync(join(tmpdir(), 'holdfast-nfs-'));
-  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const directory = scratch('holdfast-nfs-');
   writeFileSync(join(directory, 'dear'), '');
   symlinkSync(directory, join(directory, 'former'));
   lchownSync(join(directory, 'former'), 65_534, 65_534);

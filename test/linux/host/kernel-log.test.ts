@@ -1,15 +1,11 @@
 /** What goes into the kernel's log, played by a file. */
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { tellKernel } from '../../../src/linux/host/kernel-log.ts';
+import { suiteScratch } from '../../tools/scratch.ts';
 
-let directory = '';
-beforeAll(() => {
-  directory = mkdtempSync(join(tmpdir(), 'holdfast-kmsg-'));
-});
-afterAll(() => rmSync(directory, { recursive: true }));
+const directory = suiteScratch('holdfast-kmsg-');
 
 describe('a line for the kernel', () => {
   it('is critical, names the program, and ends', () => {

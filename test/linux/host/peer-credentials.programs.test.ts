@@ -1,15 +1,13 @@
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer, type Socket } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { peerCredentials } from '../../../src/linux/host/peer-credentials.ts';
+import { scratch } from '../../tools/scratch.ts';
 
 it('the other end of a Unix socket is the process that connected, with all its groups', async () => {
-  const directory = mkdtempSync(join(tmpdir(), 'holdfast-peer-'));
-  onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
+  const directory = scratch('holdfast-peer-');
   const path = join(directory, 'socket');
   const server = createServer().listen(path);
   onTestFinished(() => void server.close());

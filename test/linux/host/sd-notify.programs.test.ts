@@ -1,9 +1,7 @@
-/** sd_notify(3), against a real datagram socket. */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { Supervisor } from '../../../src/linux/host/sd-notify.ts';
+import { scratch } from '../../tools/scratch.ts';
 import { NotifySocket } from '../support/notify-socket.ts';
 
 const PID = 4_711;
@@ -12,13 +10,12 @@ let directory = '';
 let socket: NotifySocket | null = null;
 
 beforeEach(() => {
-  directory = mkdtempSync(join(tmpdir(), 'holdfast-notify-'));
+  directory = scratch('holdfast-notify-');
 });
 
 afterEach(() => {
   socket?.close();
   socket = null;
-  rmSync(directory, { recursive: true, force: true });
 });
 
 describe('the service supervisor', () => {

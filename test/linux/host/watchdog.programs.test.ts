@@ -1,20 +1,17 @@
 /** The watchdog's device, with a file in its place and its ioctls played. */
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
 import { openWatchdog } from '../../../src/linux/host/watchdog.ts';
+import { scratch } from '../../tools/scratch.ts';
 
 let directory = '';
 let path = '';
 
 beforeEach(async () => {
-  directory = await mkdtemp(join(tmpdir(), 'holdfast-watchdog-'));
+  directory = scratch('holdfast-watchdog-');
   path = join(directory, 'watchdog');
   await writeFile(path, '');
-});
-afterEach(async () => {
-  await rm(directory, { recursive: true });
 });
 
 const MAGIC_CLOSE = 0x0100;

@@ -1,26 +1,17 @@
-import {
-  mkdirSync,
-  mkdtempSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-} from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { HoldfastError } from '../../../src/lib/error.ts';
 import { createLogger, type LogLevel } from '../../../src/linux/logger/logger.ts';
+import { scratch } from '../../tools/scratch.ts';
 
 /** Only ends a hang: a busy machine may need seconds for one write. */
 const HANG_MS = 120_000;
 
 let directory = '';
 beforeEach(() => {
-  directory = mkdtempSync(join(tmpdir(), 'holdfast-log-'));
+  directory = scratch('holdfast-log-');
 });
-afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
 const logTo = (file: string, level: LogLevel = 'info') =>
   createLogger({ level, file, identity: { node: 'node1', clusterId: 'lab' } });

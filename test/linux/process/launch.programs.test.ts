@@ -6,15 +6,14 @@ import {
   readdirSync,
   readFileSync,
   readlinkSync,
-  rmSync,
   writeFileSync,
 } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { afterAll, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
+import { beforeEach, describe, expect, test, vi } from 'vitest';
 import { type Launch, type Launched, launch } from '../../../src/linux/process/launch.ts';
 import { spawnCalls } from '../../../src/linux/process/spawn-calls.ts';
+import { suiteScratch } from '../../tools/scratch.ts';
 
 const way = vi.hoisted(() => ({ kernel: true }));
 vi.mock(import('../../../src/linux/process/spawn-calls.ts'), async (original) => {
@@ -30,12 +29,7 @@ const linkOf = (fd: string) => {
   }
 };
 const PATH = process.env['PATH'] ?? '';
-let directory = '';
-
-beforeAll(() => {
-  directory = mkdtempSync(join(tmpdir(), 'holdfast-launch-'));
-});
-afterAll(() => rmSync(directory, { recursive: true }));
+const directory = suiteScratch('holdfast-launch-');
 
 function start(argv: readonly string[], options: Partial<Launch> = {}): Promise<Launched> {
   const fixed = { environment: { PATH }, directory: null, input: 'nothing' } as const;

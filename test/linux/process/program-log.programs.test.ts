@@ -1,12 +1,11 @@
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, readdirSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, onTestFinished, test, vi } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { sweepLogs } from '../../../src/linux/process/program-log.ts';
+import { scratch } from '../../tools/scratch.ts';
 
 test('the logs of a deleted group go after a day, and those of other groups stay', async () => {
-  const directory = mkdtempSync(join(tmpdir(), 'holdfast-output-'));
-  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const directory = scratch('holdfast-output-');
   for (const [group, hours] of Object.entries({ defined: 100, fresh: 20, old: 25 })) {
     const log = join(directory, group, 'app.log');
     const written = new Date(Date.now() - hours * 3_600_000);

@@ -1,14 +1,13 @@
 /** Reading a program's output in pieces. */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it, vi } from 'vitest';
 import { readJournal, readLog } from '../../../src/linux/process/read-output.ts';
+import { suiteScratch } from '../../tools/scratch.ts';
 
-const directory = mkdtempSync(join(tmpdir(), 'holdfast-output-'));
+const directory = suiteScratch('holdfast-output-');
 afterAll(() => {
   vi.unstubAllEnvs();
-  rmSync(directory, { recursive: true });
 });
 
 it('a log is read in whole lines, from before it exists until after it is cut', async () => {

@@ -1,9 +1,6 @@
-/** Join tokens: what a member makes is read, and everything else is refused with a code. */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { beforeAll, describe, expect, test } from 'vitest';
 import { encode } from '../../../src/lib/codec.ts';
 import { PROBLEMS } from '../../../src/lib/problems.ts';
 import { type Identity, loadOrCreateIdentity } from '../../../src/mesh/identity.ts';
@@ -14,18 +11,18 @@ import {
   oneTimeKey,
   readToken,
 } from '../../../src/mesh/wire/join-token.ts';
+import { suiteScratch } from '../../tools/scratch.ts';
 
 const NOW = 1_800_000_000_000;
 const ALPHABET = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_';
 
-let directory: string;
+const directory = suiteScratch('holdfast-token-');
 let signer: Identity;
 let stranger: Identity;
 let token: JoinToken;
 let text: string;
 
 beforeAll(async () => {
-  directory = mkdtempSync(join(tmpdir(), 'holdfast-token-'));
   signer = await loadOrCreateIdentity(join(directory, 'signer'));
   stranger = await loadOrCreateIdentity(join(directory, 'stranger'));
   token = {
@@ -41,8 +38,6 @@ beforeAll(async () => {
   };
   text = await encodeToken(token, signer);
 });
-
-afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
 const codeOf = async (word: string, now = NOW): Promise<string> => {
   const read = await readToken(word, now);

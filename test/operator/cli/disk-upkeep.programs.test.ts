@@ -1,6 +1,3 @@
-/** `holdfast disk release` and `disk format` as an operator types them. */
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { clusterTag, packKey, unpackKey } from '../../../src/fencing/protocol/key.ts';
@@ -8,6 +5,7 @@ import { monotonicClock } from '../../../src/linux/clock.ts';
 import { createOperatorServer, type OperatorServer } from '../../../src/operator/server/server.ts';
 import { DEFAULT_TARGET } from '../../fencing/emulated/commands.ts';
 import { DiskServer } from '../../fencing/emulated/server.ts';
+import { scratch } from '../../tools/scratch.ts';
 import { FakeDaemon, QUORATE, SHARED } from '../server/fake-daemon.ts';
 import { holdfast } from './holdfast.ts';
 
@@ -18,7 +16,7 @@ let socket = '';
 let operator: OperatorServer | null = null;
 
 beforeEach(async () => {
-  directory = await mkdtemp(join(tmpdir(), 'holdfast-release-'));
+  directory = scratch('holdfast-release-');
   socket = join(directory, 'holdfast.sock');
   disks = new DiskServer({
     address: join(directory, 'disk.sock'),
@@ -34,7 +32,6 @@ afterEach(async () => {
   await operator?.stop();
   operator = null;
   await disks.stop();
-  await rm(directory, { recursive: true });
 });
 
 const release = (...words: string[]) => {

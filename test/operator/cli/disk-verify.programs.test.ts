@@ -1,6 +1,4 @@
-/** `holdfast disk verify` and `disk attend` as an operator types them, on an emulated disk. */
-import { mkdtemp, rm } from 'node:fs/promises';
-import { hostname, tmpdir } from 'node:os';
+import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { RemoteInitiator } from '../../../src/fencing/verify/initiators/remote.ts';
@@ -8,6 +6,7 @@ import { verificationKeys } from '../../../src/fencing/verify/keys.ts';
 import { monotonicClock } from '../../../src/linux/clock.ts';
 import { DEFAULT_TARGET } from '../../fencing/emulated/commands.ts';
 import { DiskServer } from '../../fencing/emulated/server.ts';
+import { scratch } from '../../tools/scratch.ts';
 import { holdfast, LAUNCHER } from './holdfast.ts';
 
 const IDENTITY = 'naa.6001405000000002';
@@ -18,7 +17,7 @@ let device = '';
 let weak = '';
 
 beforeEach(async () => {
-  directory = await mkdtemp(join(tmpdir(), 'holdfast-verify-'));
+  directory = scratch('holdfast-verify-');
   server = new DiskServer({
     address: join(directory, 'disk.sock'),
     disks: {
@@ -34,10 +33,7 @@ beforeEach(async () => {
   device = `emulated:${address}#good`;
   weak = `emulated:${address}#weak`;
 });
-afterEach(async () => {
-  await server.stop();
-  await rm(directory, { recursive: true });
-});
+afterEach(() => server.stop());
 
 const verify = (...words: string[]) => holdfast(['disk', 'verify', ...words]);
 const attend = () => `'${process.execPath}' '${LAUNCHER}' disk attend '${device}'`;

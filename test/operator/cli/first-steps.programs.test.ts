@@ -1,10 +1,9 @@
 /** What a new user meets: the questions of `init`, the choice of the timeouts, and a machine without a cluster. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, expect, it } from 'vitest';
+import { expect, it } from 'vitest';
 import { loadConfig } from '../../../src/config/load.ts';
 import { HoldfastError } from '../../../src/lib/error.ts';
 import { addressesOf } from '../../../src/operator/cli/answers.ts';
@@ -12,10 +11,10 @@ import { DEFAULT_SOCKET } from '../../../src/operator/cli/client.ts';
 import { explainMissingDaemon, SERVICE_FILE } from '../../../src/operator/cli/systemd-unit.ts';
 import { chooseTimeouts, renderTimeouts } from '../../../src/operator/cli/timeouts.ts';
 import { freeEndpoints } from '../../tools/demo/loopback.ts';
+import { suiteScratch } from '../../tools/scratch.ts';
 import { LAUNCHER } from './holdfast.ts';
 
-const directory = mkdtempSync(join(tmpdir(), 'holdfast-first-'));
-afterAll(() => rmSync(directory, { recursive: true }));
+const directory = suiteScratch('holdfast-first-');
 
 it('init in a virtual machine asks again after each wrong answer', async () => {
   const [one, other] = await freeEndpoints(2);

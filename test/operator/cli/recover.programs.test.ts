@@ -1,15 +1,12 @@
-/** What `holdfast recover` says before it acts. `e2e/recover.programs.test.ts` has the whole story. */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it } from 'vitest';
 import { firstState } from '../../../src/cluster/state.ts';
 import { loadConfig } from '../../../src/config/load.ts';
 import { createLog } from '../../../src/daemon/log/recovery.ts';
 import { contextOf } from '../../../src/operator/cli/command.ts';
 import { recover } from '../../../src/operator/cli/recover.ts';
 import { founded, resource } from '../../cluster/a-cluster.ts';
+import { scratch } from '../../tools/scratch.ts';
 
 const config = fileURLToPath(new URL('../../../config/three-nodes.yaml', import.meta.url));
 
@@ -17,8 +14,7 @@ it.each([
   ['power-fence', true],
   ['application', false],
 ])('with a %s, it warns that the lost machines are switched off: %s', async (type, warns) => {
-  const dataDirectory = mkdtempSync(join(tmpdir(), 'holdfast-recover-'));
-  onTestFinished(() => rmSync(dataDirectory, { recursive: true }));
+  const dataDirectory = scratch('holdfast-recover-');
   const { clusterId, node } = await loadConfig(config, { node: 'node1' });
   const web = firstState({ group: 'web', resources: [resource('one', type)], preferred: [] });
   await createLog({ dataDirectory, clusterId, node }, { ...founded, groups: { web } });

@@ -1,9 +1,8 @@
 /** What helps beside the cluster: codes, completion, help, a beginning. */
 import { execFileSync, spawnSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
 import { PROBLEMS } from '../../../src/lib/problems.ts';
 import { completionScript } from '../../../src/operator/cli/completion.ts';
 import { EXIT, EXIT_WORDS } from '../../../src/operator/cli/exit-codes.ts';
@@ -14,6 +13,7 @@ import { frame } from '../../../src/operator/cli/watch.ts';
 import { freeEndpoints } from '../../tools/demo/loopback.ts';
 import { SHELLS } from '../../tools/sandbox/needs.ts';
 import { provide } from '../../tools/sandbox/packages.ts';
+import { scratch } from '../../tools/scratch.ts';
 import { holdfast } from './holdfast.ts';
 
 provide(SHELLS);
@@ -26,10 +26,8 @@ const program = createProgram(
 let directory = '';
 
 beforeEach(() => {
-  directory = mkdtempSync(join(tmpdir(), 'holdfast-tools-'));
+  directory = scratch('holdfast-tools-');
 });
-
-afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
 const source = (path: string): string =>
   readFileSync(new URL(`../../../src/${path}`, import.meta.url), 'utf8');

@@ -1,15 +1,16 @@
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { request } from 'node:http';
-import { tmpdir } from 'node:os';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { text as readAll } from 'node:stream/consumers';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { Client } from '../../../src/operator/cli/client.ts';
 import { assetAt } from '../../../src/operator/dashboard/assets.ts';
 import { LinkEntrance } from '../../../src/operator/dashboard/entrance.ts';
 import { Dashboard } from '../../../src/operator/dashboard/server.ts';
 import { createOperatorServer, type OperatorServer } from '../../../src/operator/server/server.ts';
+import { scratch } from '../../tools/scratch.ts';
 import { until } from '../../tools/until.ts';
 import { FakeDaemon } from '../server/fake-daemon.ts';
+import { respond, watchEvents } from '../server/unix-client.ts';
 
 let directory = '';
 let daemon = new FakeDaemon();
@@ -18,7 +19,7 @@ let dashboard: Dashboard | null = null;
 let link = new URL('http://127.0.0.1');
 
 beforeEach(async () => {
-  directory = mkdtempSync(join(tmpdir(), 'holdfast-dashboard-'));
+  directory = scratch('holdfast-dashboard-');
   const socketPath = join(directory, 'holdfast.sock');
   daemon = new FakeDaemon();
   server = createOperatorServer({ daemon, socketPath });
@@ -37,7 +38,6 @@ beforeEach(async () => {
 afterEach(async () => {
   await dashboard?.stop();
   await server?.stop();
-  rmSync(directory, { recursive: true, force: true });
 });
 
 type Reply = {
@@ -46,27 +46,15 @@ type Reply = {
   readonly text: string;
 };
 
-function ask(
+async function ask(
   path: string,
   options: { method?: string; headers?: Record<string, string>; body?: string } = {},
 ): Promise<Reply> {
   const { method = 'GET', headers = {}, body } = options;
-  return new Promise((resolve, reject) => {
-    const outgoing = request(
-      { host: '127.0.0.1', port: link.port, path, method, headers, agent: false },
-      (response) => {
-        let text = '';
-        response.setEncoding('utf8').on('data', (chunk: string) => {
-          text += chunk;
-        });
-        response.on('end', () =>
-          resolve({ status: response.statusCode ?? 0, headers: response.headers, text }),
-        );
-      },
-    );
-    outgoing.on('error', reject);
-    outgoing.end(body);
-  });
+  const target = { host: '127.0.0.1', port: link.port, path, method, headers };
+  const response = await respond(target, body);
+  const text = await readAll(response);
+  return { status: response.statusCode ?? 0, headers: response.headers, text };
 }
 
 function signIn(token = link.searchParams.get('token')): Promise<Reply> {
@@ -113,24 +101,14 @@ describe('whoever has the link', () => {
   });
 
   it('follows the events', async () => {
-    const options = { host: '127.0.0.1', port: link.port, path: '/v1/events', agent: false };
-    let text = '';
-    const outgoing = request(
-      { ...options, headers: { authorization: await session() } },
-      (response) => {
-        response.setEncoding('utf8').on('data', (chunk: string) => {
-          text += chunk;
-        });
-        response.on('error', () => undefined);
-      },
-    );
-    outgoing.on('error', () => undefined).end();
-    await until(() => text.includes(': holdfast events'));
+    const headers = { authorization: await session() };
+    const { text, close } = await watchEvents({ host: '127.0.0.1', port: link.port, headers });
+    await until(() => text().includes(': holdfast events'));
     await vi.waitFor(() => {
       daemon.emit({ kind: 'leader', leader: 'node1', term: 9 });
-      expect(text).toContain('"term":9');
+      expect(text()).toContain('"term":9');
     }, 15_000);
-    outgoing.destroy();
+    close();
   });
 
   it('is told when no daemon answers', async () => {

@@ -8,21 +8,10 @@ import { terminalOf } from '../../../src/operator/cli/terminal.ts';
 import { whyGroup, whyNode } from '../../../src/operator/explain/why.ts';
 import { whyTimeouts } from '../../../src/operator/explain/why-timeouts.ts';
 import { INQUORATE, QUORATE } from '../server/fake-daemon.ts';
-import { HISTORY } from '../server/fake-history.ts';
+import { entry, HISTORY } from '../server/fake-history.ts';
 
-const line = (index: number, change: Partial<HistoryEntry>): HistoryEntry => ({
-  index,
-  group: 'ledger',
-  epoch: 6,
-  event: 'assigned',
-  node: null,
-  from: null,
-  reason: null,
-  evidence: null,
-  timings: [],
-  detail: '',
-  ...change,
-});
+const line = (index: number, change: Partial<HistoryEntry>): HistoryEntry =>
+  entry(index, { node: null, ...change });
 
 const evidence = (change: Partial<NonNullable<HistoryEntry['evidence']>>) =>
   ({ kind: 'reported', observer: 'node3', perInterconnectMs: {}, detail: '', ...change }) as const;

@@ -1,14 +1,14 @@
 /** The files beside this test describe one cluster. crmsh 4.4 and crm_simulate 2.1 printed them. */
-import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { checkGroupsFile } from '../../../src/config/groups-file.ts';
 import { matches } from '../../../src/operator/pacemaker/cib.ts';
 import { compare } from '../../../src/operator/pacemaker/compare.ts';
 import { translate } from '../../../src/operator/pacemaker/translate.ts';
+import { scratch } from '../../tools/scratch.ts';
 import { holdfast } from '../cli/holdfast.ts';
 
 const read = (name: string) => readFileSync(join(import.meta.dirname, name), 'utf8');
@@ -64,8 +64,7 @@ describe('a shop with a database and a web server', () => {
   });
 
   test('the command writes a private file, and never overwrites it', async () => {
-    const directory = mkdtempSync(join(tmpdir(), 'holdfast-import-'));
-    onTestFinished(() => rmSync(directory, { recursive: true }));
+    const directory = scratch('holdfast-import-');
     const file = join(directory, 'groups.yaml');
     const first = await holdfast(['import', '-', '-o', file], {}, read('shop.xml'));
     expect(first.stdout).toContain('has 8 of 9 resources in 4 groups');

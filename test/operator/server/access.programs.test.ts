@@ -1,13 +1,13 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { chmodSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { chmodSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { groupId } from '../../../src/linux/host/accounts.ts';
 import { accessOf, OPEN, socketRights } from '../../../src/operator/server/access.ts';
 import { authorOf } from '../../../src/operator/server/author.ts';
 import { createOperatorServer } from '../../../src/operator/server/server.ts';
+import { scratch } from '../../tools/scratch.ts';
 import { askAs, type Request } from './as-another.ts';
 import { FakeDaemon } from './fake-daemon.ts';
 import { ask } from './unix-client.ts';
@@ -54,8 +54,7 @@ describe('the author of an order', () => {
 
 describe('groups of the machine', () => {
   it('are found by name and by number', () => {
-    const directory = mkdtempSync(join(tmpdir(), 'holdfast-groups-'));
-    onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
+    const directory = scratch('holdfast-groups-');
     const path = join(directory, 'group');
     writeFileSync(path, 'root:x:0:\nholdfast:x:990:alice,bob\n');
     expect(groupId('holdfast', path)).toBe(990);
@@ -66,9 +65,8 @@ describe('groups of the machine', () => {
 
 describe('other users', () => {
   it('cannot take the connections of root', async () => {
-    const directory = mkdtempSync(join(tmpdir(), 'holdfast-access-'));
+    const directory = scratch('holdfast-access-');
     chmodSync(directory, 0o755);
-    onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
     const socketPath = join(directory, 'socket');
     const server = createOperatorServer({ daemon: new FakeDaemon(), socketPath, access: RULES });
     await server.start();
@@ -84,9 +82,8 @@ describe('other users', () => {
   }, 60_000);
 
   it('ask, order or are turned away by the groups that the kernel knows', async () => {
-    const directory = mkdtempSync(join(tmpdir(), 'holdfast-access-'));
+    const directory = scratch('holdfast-access-');
     chmodSync(directory, 0o755);
-    onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
     const socketPath = join(directory, 'socket');
     const daemon = new FakeDaemon();
     const server = createOperatorServer({ daemon, socketPath, access: RULES });

@@ -6,9 +6,8 @@ import { spawn } from 'node:child_process';
 import { createSocket } from 'node:dgram';
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { once } from 'node:events';
-import { chmodSync, mkdtempSync, rmSync } from 'node:fs';
+import { chmodSync } from 'node:fs';
 import { connect, Socket } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
@@ -24,6 +23,7 @@ import { silentLogger } from '../../linux/logger/silent-logger.ts';
 import { NAMES } from '../../mesh/support/cluster.ts';
 import { freePorts } from '../../mesh/support/free-ports.ts';
 import { Libp2pCluster } from '../../mesh/support/libp2p-cluster.ts';
+import { scratch } from '../../tools/scratch.ts';
 import { StoryCluster } from '../../tools/simulation/story-cluster.ts';
 import { until } from '../../tools/until.ts';
 import { aDashboard } from '../dashboard/a-dashboard.ts';
@@ -106,9 +106,8 @@ const countOf = (answers: string, status: number) =>
   answers.split(`HTTP/1.1 ${status} `).length - 1;
 
 async function anOperatorSocket(daemon = new FakeDaemon(), requestLimitMs = 1) {
-  const directory = mkdtempSync(join(tmpdir(), 'holdfast-burst-'));
+  const directory = scratch('holdfast-burst-');
   chmodSync(directory, 0o755);
-  onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
   const path = join(directory, 'socket');
   const access = { adminGroup: null, readOnlyGroup: READERS };
   const server = createOperatorServer({ daemon, socketPath: path, access, requestLimitMs });

@@ -1,7 +1,6 @@
 /** Who sees the values in definitions: asked of the daemon's own view, over every route that there is. */
 
-import { chmodSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { chmodSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { decodeState, encodeState } from '../../../src/cluster/codec.ts';
@@ -17,6 +16,7 @@ import { createOperatorServer, type OperatorServer } from '../../../src/operator
 import { OperatorView } from '../../../src/operator/view/operator-view.ts';
 import { type ClusterSnapshot, whatIf } from '../../../src/operator/what-if/what-if.ts';
 import { groupNamed, volumeNamed } from '../../daemon/a-group.ts';
+import { scratch } from '../../tools/scratch.ts';
 import { StoryCluster } from '../../tools/simulation/story-cluster.ts';
 import { askAs, type Request } from './as-another.ts';
 
@@ -65,7 +65,7 @@ let cluster: StoryCluster;
 let server: OperatorServer;
 
 beforeEach(async () => {
-  directory = mkdtempSync(join(tmpdir(), 'holdfast-disclosure-'));
+  directory = scratch('holdfast-disclosure-');
   chmodSync(directory, 0o755);
   socketPath = join(directory, 'socket');
   cluster = new LocalCluster({
@@ -90,7 +90,6 @@ beforeEach(async () => {
 afterEach(async () => {
   await server.stop();
   cluster.end();
-  rmSync(directory, { recursive: true, force: true });
 });
 
 const GETS: readonly Request[] = [

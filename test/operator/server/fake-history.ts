@@ -41,7 +41,7 @@ export const TIMELINE: Timeline = {
   phasesMs: Object.fromEntries(TIMINGS.map(({ phase, durationMs }) => [phase, durationMs])),
 };
 
-const entry = (index: number, change: Partial<HistoryEntry>): HistoryEntry => ({
+export const entry = (index: number, change: Partial<HistoryEntry>): HistoryEntry => ({
   index,
   group: 'ledger',
   epoch: 6,

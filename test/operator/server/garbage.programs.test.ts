@@ -1,28 +1,19 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { createOperatorServer, type OperatorServer } from '../../../src/operator/server/server.ts';
+import { createOperatorServer } from '../../../src/operator/server/server.ts';
+import { suiteScratch } from '../../tools/scratch.ts';
 import { FakeDaemon } from './fake-daemon.ts';
 import { ask, sendBytes } from './unix-client.ts';
 
-let directory = '';
-let socketPath = '';
+const directory = suiteScratch('holdfast-garbage-');
+const socketPath = join(directory, 'holdfast.sock');
 const daemon = new FakeDaemon();
-let server: OperatorServer | null = null;
 
-beforeAll(async () => {
-  directory = mkdtempSync(join(tmpdir(), 'holdfast-garbage-'));
-  socketPath = join(directory, 'holdfast.sock');
-  server = createOperatorServer({ daemon, socketPath });
-  await server.start();
-});
+const server = createOperatorServer({ daemon, socketPath });
 
-afterAll(async () => {
-  await server?.stop();
-  rmSync(directory, { recursive: true, force: true });
-});
+beforeAll(() => server.start());
+afterAll(() => server.stop());
 
 describe('garbage on the socket', () => {
   it('in a body is refused with 400 and asks nothing of the daemon', async () => {

@@ -5,14 +5,15 @@
  * They come from a seeded generator, so a request that is answered wrongly is named by its number.
  */
 import { once } from 'node:events';
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
+import { assertDefined } from '../../../src/lib/assert.ts';
 import { seededRandom } from '../../../src/lib/random.ts';
-import { createOperatorServer, type OperatorServer } from '../../../src/operator/server/server.ts';
+import { createOperatorServer } from '../../../src/operator/server/server.ts';
 import { collectGarbage } from '../../lib/collect-garbage.ts';
+import { suiteScratch } from '../../tools/scratch.ts';
 import { FakeDaemon } from './fake-daemon.ts';
 import { ask } from './unix-client.ts';
 
@@ -20,35 +21,23 @@ const REQUESTS = 10_000;
 const SEED = 20_261;
 const CONNECTIONS = 8;
 
-let directory = '';
-let socketPath = '';
+const directory = suiteScratch('holdfast-malformed-');
+const socketPath = join(directory, 'holdfast.sock');
 const daemon = new FakeDaemon();
 const failures: unknown[] = [];
-let server: OperatorServer | null = null;
 
-beforeAll(async () => {
-  directory = mkdtempSync(join(tmpdir(), 'holdfast-malformed-'));
-  socketPath = join(directory, 'holdfast.sock');
-  server = createOperatorServer({
-    daemon,
-    socketPath,
-    failed: (error) => failures.push(error),
-  });
-  await server.start();
+const server = createOperatorServer({
+  daemon,
+  socketPath,
+  failed: (error) => failures.push(error),
 });
 
-afterAll(async () => {
-  await server?.stop();
-  rmSync(directory, { recursive: true, force: true });
-});
+beforeAll(() => server.start());
+afterAll(() => server.stop());
 
 const random = seededRandom(SEED);
 const below = (bound: number): number => random.below(bound);
-const one = <T>(items: readonly T[]): T => {
-  const item = items[below(items.length)];
-  if (item === undefined) throw new Error('an empty list');
-  return item;
-};
+const one = <T>(items: readonly T[]): T => assertDefined(items[below(items.length)], 'an item');
 
 const BODIES: readonly (() => string)[] = [
   () => '{"to":',

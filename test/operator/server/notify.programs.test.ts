@@ -1,6 +1,5 @@
-import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer, type IncomingHttpHeaders, type Server } from 'node:http';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { HistoryEntry } from '../../../src/cluster/state.ts';
@@ -12,6 +11,7 @@ import { Notifier, PAST_MS, REPEATED_MS } from '../../../src/operator/notify/not
 import { GIVEN_UP_MS, Outbox, QUIET_MS } from '../../../src/operator/notify/outbox.ts';
 import { receiverOf } from '../../../src/operator/notify/receivers.ts';
 import { VALID } from '../../config/fixture.ts';
+import { scratch } from '../../tools/scratch.ts';
 import { QUORATE } from './fake-daemon.ts';
 import { HISTORY } from './fake-history.ts';
 
@@ -235,7 +235,7 @@ describe('a webhook', () => {
   let directory = '';
 
   beforeEach(async () => {
-    directory = mkdtempSync(join(tmpdir(), 'holdfast-notify-'));
+    directory = scratch('holdfast-notify-');
     got = [];
     status = 204;
     server = createServer(async (request, response) => {
@@ -252,7 +252,6 @@ describe('a webhook', () => {
   afterEach(async () => {
     server.closeAllConnections();
     await new Promise((resolve) => server.close(resolve));
-    rmSync(directory, { recursive: true, force: true });
   });
 
   const token = (mode: number): string => {

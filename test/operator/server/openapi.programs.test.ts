@@ -1,34 +1,25 @@
 /** The description of the interface against the server that it describes. */
 
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { SCHEMAS } from '../../../src/operator/api/schemas.ts';
 import { openApiDocument } from '../../../src/operator/server/openapi.ts';
 import { ROUTES } from '../../../src/operator/server/routes.ts';
-import { createOperatorServer, type OperatorServer } from '../../../src/operator/server/server.ts';
+import { createOperatorServer } from '../../../src/operator/server/server.ts';
+import { suiteScratch } from '../../tools/scratch.ts';
 import { dataSchema } from './data-schema.ts';
 import { FakeDaemon, INQUORATE, QUORATE, SHARED } from './fake-daemon.ts';
 import { HISTORY } from './fake-history.ts';
 import { ask } from './unix-client.ts';
 
-let directory = '';
-let socketPath = '';
-let server: OperatorServer | null = null;
+const directory = suiteScratch('holdfast-openapi-');
+const socketPath = join(directory, 'holdfast.sock');
 const daemon = new FakeDaemon();
 
-beforeAll(async () => {
-  directory = mkdtempSync(join(tmpdir(), 'holdfast-openapi-'));
-  socketPath = join(directory, 'holdfast.sock');
-  server = createOperatorServer({ daemon, socketPath });
-  await server.start();
-});
+const server = createOperatorServer({ daemon, socketPath });
 
-afterAll(async () => {
-  await server?.stop();
-  rmSync(directory, { recursive: true, force: true });
-});
+beforeAll(() => server.start());
+afterAll(() => server.stop());
 
 const BODIES: Readonly<Record<string, unknown>> = {
   '/v1/groups/{group}/move': { to: 'node1' },

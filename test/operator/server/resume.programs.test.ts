@@ -1,15 +1,13 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { get } from 'node:http';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { HISTORY_LIMIT, type HistoryEntry } from '../../../src/cluster/state.ts';
 import type { Answer } from '../../../src/operator/api/operator.ts';
 import { createOperatorServer, type OperatorServer } from '../../../src/operator/server/server.ts';
+import { scratch } from '../../tools/scratch.ts';
 import { until } from '../../tools/until.ts';
 import { FakeDaemon } from './fake-daemon.ts';
 import { HISTORY } from './fake-history.ts';
-import { ask } from './unix-client.ts';
+import { ask, watchEvents } from './unix-client.ts';
 
 /** Answers its history when the test says so. */
 class SlowDaemon extends FakeDaemon {
@@ -30,31 +28,17 @@ let daemon = new SlowDaemon();
 let server: OperatorServer | null = null;
 
 beforeEach(async () => {
-  directory = mkdtempSync(join(tmpdir(), 'holdfast-resume-'));
+  directory = scratch('holdfast-resume-');
   socketPath = join(directory, 'holdfast.sock');
   daemon = new SlowDaemon();
   server = createOperatorServer({ daemon, socketPath });
   await server.start();
 });
 
-afterEach(async () => {
-  await server?.stop();
-  rmSync(directory, { recursive: true, force: true });
-});
+afterEach(() => server?.stop());
 
-function follow(lastEventId: string): Promise<() => string> {
-  return new Promise((resolve, reject) => {
-    const headers = { 'last-event-id': lastEventId };
-    const outgoing = get({ socketPath, path: '/v1/events', headers, agent: false }, (response) => {
-      let text = '';
-      response.setEncoding('utf8').on('data', (chunk: string) => {
-        text += chunk;
-      });
-      response.on('error', () => undefined);
-      resolve(() => text);
-    });
-    outgoing.on('error', reject);
-  });
+async function follow(lastEventId: string): Promise<() => string> {
+  return (await watchEvents({ socketPath, headers: { 'last-event-id': lastEventId } })).text;
 }
 
 const idsIn = (text: string): readonly number[] =>

@@ -1,8 +1,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { get } from 'node:http';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { HoldfastError } from '../../../src/lib/error.ts';
@@ -12,9 +11,10 @@ import {
   type OperatorServerOptions,
 } from '../../../src/operator/server/server.ts';
 import { resource } from '../../resources/support/definitions.ts';
+import { scratch } from '../../tools/scratch.ts';
 import { until } from '../../tools/until.ts';
 import { FakeDaemon, INQUORATE, SHARED } from './fake-daemon.ts';
-import { ask, sendBytes } from './unix-client.ts';
+import { ask, sendBytes, watchEvents } from './unix-client.ts';
 
 let directory = '';
 let socketPath = '';
@@ -29,14 +29,13 @@ async function serve(options: Partial<OperatorServerOptions> = {}): Promise<Oper
 }
 
 beforeEach(() => {
-  directory = mkdtempSync(join(tmpdir(), 'holdfast-operator-'));
+  directory = scratch('holdfast-operator-');
   socketPath = join(directory, 'holdfast.sock');
   daemon = new FakeDaemon();
 });
 
 afterEach(async () => {
   for (const server of servers.splice(0)) await server.stop();
-  rmSync(directory, { recursive: true, force: true });
 });
 
 describe('the socket', () => {
@@ -360,21 +359,7 @@ describe('a refusal of the daemon', () => {
 });
 
 describe('the events', () => {
-  type Watcher = { readonly text: () => string; readonly close: () => void };
-
-  const watch = (): Promise<Watcher> =>
-    new Promise((resolve, reject) => {
-      let text = '';
-      const outgoing = get({ socketPath, path: '/v1/events', agent: false }, (response) => {
-        response.setEncoding('utf8');
-        response.on('data', (chunk: string) => {
-          text += chunk;
-        });
-        response.on('error', () => undefined);
-        resolve({ text: () => text, close: () => outgoing.destroy() });
-      });
-      outgoing.on('error', reject);
-    });
+  const watch = () => watchEvents({ socketPath });
 
   const leader = (term: number) => ({ kind: 'leader', leader: 'node1', term }) as const;
 
@@ -422,7 +407,7 @@ describe('the events', () => {
     const refused = await ask(socketPath, 'GET', '/v1/events');
     expect(refused.json).toMatchObject({ code: 'TOO_MANY_WATCHERS', status: 503 });
     first.close();
-    let second: Watcher | null = null;
+    let second: Awaited<ReturnType<typeof watch>> | null = null;
     for (let attempt = 0; second === null && attempt < 200; attempt += 1) {
       const reply = await watch();
       daemon.emit(leader(attempt));

@@ -84,24 +84,24 @@ export function done(run: GroupRun, verb: ActionVerb, name: string, now = 0, ok 
 }
 
 /** Plays every action to its end but `stop`, which stays under way. */
-export function playUntil(run: GroupRun, effects: readonly RunEffect[], stop: string): RunEffect[] {
+export function playUntil(
+  run: GroupRun,
+  effects: readonly RunEffect[],
+  stop: string,
+  now = 0,
+): RunEffect[] {
   const all: RunEffect[] = [...effects];
   for (let i = 0; i < all.length; i += 1) {
     const effect = all[i];
     if (effect?.kind !== 'act' || `${effect.verb} ${effect.resource}` === stop) continue;
-    all.push(...done(run, effect.verb, effect.resource));
+    all.push(...done(run, effect.verb, effect.resource, now));
   }
   return all;
 }
 
 /** Plays every action to its end, at once, until nothing is asked any more. */
 export function play(run: GroupRun, effects: readonly RunEffect[], now = 0): RunEffect[] {
-  const all: RunEffect[] = [...effects];
-  for (let i = 0; i < all.length; i += 1) {
-    const effect = all[i];
-    if (effect?.kind === 'act') all.push(...done(run, effect.verb, effect.resource, now));
-  }
-  return all;
+  return playUntil(run, effects, '', now);
 }
 
 export function serving(resources: readonly ResourceDefinition[] = RESOURCES): GroupRun {

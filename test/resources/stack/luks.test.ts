@@ -1,10 +1,10 @@
-import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { chmodSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import type { Parameter } from '../../../src/cluster/definition.ts';
 import { HoldfastError } from '../../../src/lib/error.ts';
 import { OK } from '../../../src/resources/agent.ts';
+import { scratch } from '../../tools/scratch.ts';
 import { DISK_A, DISK_B, Host, named } from './a-host.ts';
 
 const MAP = 'holdfast+db+vault';
@@ -15,8 +15,7 @@ const withKey = (key: Record<string, Parameter>) =>
   new Host(DISK_A, named('vault', 'luks', { disk: 'a', ...key }));
 
 function keyFile(mode: number): string {
-  const directory = mkdtempSync(join(tmpdir(), 'holdfast-key-'));
-  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const directory = scratch('holdfast-key-');
   const path = join(directory, 'key');
   writeFileSync(path, 'key');
   chmodSync(path, mode);

@@ -1,5 +1,6 @@
 /** Runs a runner of clauses in network and mount namespaces of its own (and `more`), and reads its report. */
 import { basename } from 'node:path';
+import { expect, it } from 'vitest';
 import { run } from '../../../src/linux/process/run.ts';
 import type { ClauseReport } from '../../tools/contract/report-line.ts';
 import { must, works } from './shell.ts';
@@ -31,4 +32,9 @@ export function detachLoops(directory: string): void {
     const [device = '', file = ''] = line.trim().split(/\s+/);
     if (file.includes(basename(directory))) works('losetup', '--detach', device);
   }
+}
+
+/** Makes one test of each report. */
+export function testEach(reports: readonly ClauseReport[]): void {
+  it.each(reports)('$name', ({ error }) => expect(error).toBeNull());
 }

@@ -1,12 +1,10 @@
-/** Agents of Debian's `resource-agents` with the programs that they manage: `ocf-runner.ts` in its own namespaces. */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { requireKernel } from '../../linux/support/kernel.ts';
 import { NGINX, OCF_AGENTS, POSTGRESQL } from '../../tools/sandbox/needs.ts';
 import { provide } from '../../tools/sandbox/packages.ts';
-import { detachLoops, reportsOf } from './namespaced.ts';
+import { suiteScratch } from '../../tools/scratch.ts';
+import { detachLoops, reportsOf, testEach } from './namespaced.ts';
 
 const RUNNER = join(import.meta.dirname, '../../tools/contract/ocf-runner.ts');
 const TIMEOUT_MS = 400_000;
@@ -14,13 +12,10 @@ const TIMEOUT_MS = 400_000;
 export async function describeOcfPrograms(form: 'short' | 'rest'): Promise<void> {
   provide({ ...OCF_AGENTS, ...NGINX, ...POSTGRESQL });
   await requireKernel('namespaces');
-  const directory = mkdtempSync(join(tmpdir(), 'holdfast-ocf-programs-'));
+  const directory = suiteScratch('holdfast-ocf-programs-');
   const reports = await reportsOf(RUNNER, [directory, form], TIMEOUT_MS);
 
-  afterAll(() => {
-    detachLoops(directory);
-    rmSync(directory, { recursive: true, force: true });
-  });
+  afterAll(() => detachLoops(directory));
 
   describe('OCF agents of real programs', () => {
     it('were all asked', () => {
@@ -29,8 +24,6 @@ export async function describeOcfPrograms(form: 'short' | 'rest'): Promise<void>
       expect(absent).toEqual([]);
     });
 
-    it.each(reports)('$name', ({ error }) => {
-      expect(error).toBeNull();
-    });
+    testEach(reports);
   });
 }

@@ -12,12 +12,7 @@ import { packKey } from '../../../src/fencing/protocol/key.ts';
 import { monotonicClock } from '../../../src/linux/clock.ts';
 import { run } from '../../../src/linux/process/run.ts';
 import { blank, type Clause, FENCE_DEVICE_CONTRACT, type FenceLab } from './fence-device.ts';
-
-export type ClauseReport = {
-  readonly name: string;
-  readonly error: string | null;
-  readonly durationMs: number;
-};
+import type { ClauseReport } from './report-line.ts';
 
 const [name, first = '', second = ''] = process.argv.slice(2);
 const adapter = ADAPTERS.find((candidate) => candidate === name);

@@ -10,6 +10,7 @@ import { closeSync, openSync, readFileSync, rmSync } from 'node:fs';
 import { request } from 'node:http';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
+import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { askSegment } from '../../../src/linux/network/segment-client.ts';
 import type { ClusterStatus, GroupStatus } from '../../../src/operator/api/operator.ts';
@@ -173,16 +174,11 @@ export class EmbeddedCluster {
     const socketPath = this.config.socketOf(node);
     return new Promise((resolve) => {
       const asked = request({ socketPath, path, timeout: ASK_LIMIT_MS }, (response) => {
-        let text = '';
-        response.setEncoding('utf8');
-        response.on('data', (chunk: string) => {
-          text += chunk;
-        });
-        response.on('end', () => {
-          const good = response.statusCode === 200;
-          resolve(good ? (JSON.parse(text) as { readonly data: T }).data : undefined);
-        });
-        response.on('error', () => resolve(undefined));
+        const good = response.statusCode === 200;
+        text(response).then(
+          (body) => resolve(good ? (JSON.parse(body) as { readonly data: T }).data : undefined),
+          () => resolve(undefined),
+        );
       });
       asked.on('timeout', () => asked.destroy());
       asked.on('error', () => resolve(undefined));

@@ -2,8 +2,8 @@
  * Applications of Debian's whose machine loses its power while they work, each with its control: where the
  * application does not make durable what it acknowledges, the same loss is seen.
  */
-import { afterEach, describe, expect, it } from 'vitest';
-import { KernelLab } from './kernel/index.ts';
+import { describe, expect, it } from 'vitest';
+import { play, say } from './play.ts';
 import { Report } from './scenario.ts';
 import { mail } from './scenarios/mail.ts';
 import { postgresql } from './scenarios/postgresql.ts';
@@ -17,19 +17,12 @@ const STORIES = [
 const LIMIT_MS = 900_000;
 
 describe('an application whose machine loses its power', () => {
-  let lab: KernelLab;
-  afterEach(() => lab.down());
-
   async function failed(story: (typeof STORIES)[number], sabotage?: string): Promise<string[]> {
-    lab = new KernelLab();
-    const options = { nodes: 3, luns: 1, ...story.lab };
-    const say = (line: string): void => void process.stderr.write(`${line}\n`);
-    await lab.up({ ...options, say });
     const report = new Report(say);
     // An application that nobody can start any more is told as well.
-    await story
-      .run({ lab, options, report, sabotage, runs: 1 })
-      .catch((error: unknown) => report.check('the story came to its end', false, String(error)));
+    await play(story, { report, sabotage }).catch((error: unknown) =>
+      report.check('the story came to its end', false, String(error)),
+    );
     expect(report.checks.length).toBeGreaterThan(0);
     return report.checks.filter(({ ok }) => !ok).map(({ what }) => what);
   }

@@ -3,7 +3,7 @@
  * A checker that stays content here would prove nothing elsewhere. The control ends when the harm is reported.
  */
 
-import { play } from './play.ts';
+import { failuresIn, play, say } from './play.ts';
 import { Report, type Scenario } from './scenario.ts';
 
 export type Control = {
@@ -20,7 +20,7 @@ export async function failuresOf({ scenario, sabotage, fault, harm }: Control): 
   await play(scenario, { report, sabotage, fault }).catch((error: unknown) => {
     if (!(error instanceof HarmReported)) throw error;
   });
-  return report.failures;
+  return failuresIn(report);
 }
 
 class HarmReported extends Error {}
@@ -29,17 +29,13 @@ class ReportUntilHarm extends Report {
   readonly #harm: RegExp;
 
   constructor(harm: RegExp) {
-    super((line) => void process.stderr.write(`${line}\n`));
+    super(say);
     this.#harm = harm;
-  }
-
-  get failures(): string {
-    return this.checks.flatMap(({ ok, what }) => (ok ? [] : what)).join('\n');
   }
 
   override check(what: string, ok: boolean, detail?: string): boolean {
     super.check(what, ok, detail);
-    if (this.#harm.test(this.failures)) throw new HarmReported();
+    if (this.#harm.test(failuresIn(this))) throw new HarmReported();
     return ok;
   }
 }

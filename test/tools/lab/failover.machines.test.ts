@@ -10,6 +10,7 @@ import { LUNS } from './campaign/takeovers.ts';
 import { FailoverLab } from './failover-lab.ts';
 import { keepTraces } from './keep-traces.ts';
 import { KernelLab } from './kernel/index.ts';
+import { expectToHold, say } from './play.ts';
 import { Report } from './scenario.ts';
 import { act as daemonKill } from './scenarios/daemon-kill.ts';
 import { act as interconnectCut } from './scenarios/interconnect-cut.ts';
@@ -27,7 +28,6 @@ const ACTS: readonly (readonly [string, Act])[] = [
 
 describe('a cluster on real kernels', () => {
   const lab = new KernelLab();
-  const say = (line: string): void => void process.stderr.write(`${line}\n`);
   let all: FailoverLab;
 
   beforeAll(async () => {
@@ -37,19 +37,11 @@ describe('a cluster on real kernels', () => {
 
   afterAll(() => lab.down());
 
-  it.each(ACTS)('%s', async (_name, act) => {
-    const report = new Report(say);
-    await act(all, report);
-    expect(report.checks.filter(({ ok }) => !ok)).toEqual([]);
-    expect(report.checks.length).toBeGreaterThan(0);
-  });
+  it.each(ACTS)('%s', (_name, act) => expectToHold((report) => act(all, report)));
 
   it('is taken over again and again, and no write of an older epoch is late', async () => {
-    const report = new Report(say);
     const faults = ['freeze', 'power-loss'];
-    await campaign(all, report, { runs: faults.length, faults });
-    expect(report.checks.filter(({ ok }) => !ok)).toEqual([]);
-    expect(report.checks.length).toBeGreaterThan(0);
+    await expectToHold((report) => campaign(all, report, { runs: faults.length, faults }));
   });
 
   it('kept every record that was acknowledged, and no older owner ever answered', async () => {

@@ -1,20 +1,29 @@
 /** Runs a scenario inside a test, in a kernel laboratory of its own. */
-import { onTestFinished } from 'vitest';
+import { expect, onTestFinished } from 'vitest';
 import { openLab } from './open-lab.ts';
-import { Report, type Scenario, type ScenarioContext } from './scenario.ts';
+import { type Check, Report, type Scenario, type ScenarioContext } from './scenario.ts';
+
+export const say = (line: string): void => void process.stderr.write(`${line}\n`);
 
 export async function play(scenario: Scenario, wishes: Partial<ScenarioContext> = {}) {
   const options = { nodes: 3, luns: 1, ...scenario.lab };
-  const lab = await openLab('kernel', options);
+  const lab = await openLab('kernel', { ...options, say });
   onTestFinished(() => lab.down());
-  const report = new Report((line) => void process.stderr.write(`${line}\n`));
-  const { checks, summary } = await scenario.run({
-    lab,
-    options,
-    report,
-    sabotage: undefined,
-    runs: 1,
-    ...wishes,
-  });
-  return { failed: checks.filter(({ ok }) => !ok), summary };
+  const report = new Report(say);
+  const context = { lab, options, report, sabotage: undefined, runs: 1, ...wishes };
+  const { checks, summary } = await scenario.run(context);
+  return { checks, failed: checks.filter(({ ok }) => !ok), summary };
+}
+
+/** The sentences that turned out false, one on each line. */
+export function failuresIn({ checks }: { readonly checks: readonly Check[] }): string {
+  return checks.flatMap(({ ok, what }) => (ok ? [] : what)).join('\n');
+}
+
+/** Plays one act on a cluster that runs already. It must check something, and each check must hold. */
+export async function expectToHold(act: (report: Report) => Promise<unknown>): Promise<void> {
+  const report = new Report(say);
+  await act(report);
+  expect(report.checks.filter(({ ok }) => !ok)).toEqual([]);
+  expect(report.checks.length).toBeGreaterThan(0);
 }

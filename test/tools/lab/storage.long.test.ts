@@ -5,6 +5,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { FailoverLab } from './failover-lab.ts';
 import { KernelLab } from './kernel/index.ts';
+import { expectToHold, say } from './play.ts';
 import { Report } from './scenario.ts';
 import { act as loginAnew } from './scenarios/login-anew.ts';
 import { act as movedWhileFrozen } from './scenarios/moved-while-frozen.ts';
@@ -26,7 +27,6 @@ const ACTS: readonly (readonly [string, Act])[] = [
 
 describe('the storage of a cluster on real kernels', () => {
   const lab = new KernelLab();
-  const say = (line: string): void => void process.stderr.write(`${line}\n`);
   let all: FailoverLab;
 
   beforeAll(async () => {
@@ -36,12 +36,7 @@ describe('the storage of a cluster on real kernels', () => {
 
   afterAll(() => lab.down());
 
-  it.each(ACTS)('%s', async (_name, act) => {
-    const report = new Report(say);
-    await act(all, report);
-    expect(report.checks.filter(({ ok }) => !ok)).toEqual([]);
-    expect(report.checks.length).toBeGreaterThan(0);
-  });
+  it.each(ACTS)('%s', (_name, act) => expectToHold((report) => act(all, report)));
 
   it('kept every record that was acknowledged', async () => {
     const { checks } = await verdict(all, new Report(say));

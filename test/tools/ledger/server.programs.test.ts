@@ -2,11 +2,11 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { afterAll, beforeAll, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
+import { beforeAll, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { provide } from '../sandbox/packages.ts';
+import { suiteScratch } from '../scratch.ts';
 import { buildServer } from './build-server.ts';
 import { LineConnection } from './line-connection.ts';
 import { LoadGenerator, listAll } from './load-generator.ts';
@@ -20,17 +20,15 @@ const append = (seq: number, payload = `c-${seq}`) =>
   ({ op: 'append', client: 'c', seq, payload }) as const;
 const linesOf = (...numbers: readonly number[]) => Buffer.concat(numbers.map(record).map(encode));
 
-let top: string;
+const top = suiteScratch('ledger-test-');
 let program: string;
 let directory: string;
 let file: string;
 
 beforeAll(async () => {
   provide({ strace: 'strace' });
-  top = mkdtempSync(join(tmpdir(), 'ledger-test-'));
   program = await buildServer(top);
 });
-afterAll(() => rmSync(top, { recursive: true, force: true }));
 beforeEach(() => {
   directory = mkdtempSync(join(top, 'disk-'));
   file = join(directory, 'ledger');

@@ -3,12 +3,12 @@
  * survives, cannot be loaded or never ends. That each is caught is asked by `npm run mutants`.
  */
 import { execFile } from 'node:child_process';
-import { cp, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { cp, readFile, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
+import { scratch } from '../scratch.ts';
 import { AREAS, mutatedFiles } from './catalogue.ts';
 import { CONTROLS, ENDLESS, HARMLESS, UNREADABLE } from './controls.ts';
 import { faultOf, faultsOfDesignatedTests, hunt, type Verdict } from './hunt.ts';
@@ -63,8 +63,7 @@ describe('the catalogue', () => {
 
 /** What the compiler says of each mutated file, which stands beside its original in a copy of the sources. */
 async function typeFaults(mutants: readonly Mutant[]): Promise<readonly string[]> {
-  const directory = await mkdtemp(join(tmpdir(), 'holdfast-mutants-'));
-  onTestFinished(() => rm(directory, { recursive: true, force: true }));
+  const directory = scratch('holdfast-mutants-');
   for (const source of ['src', 'test'])
     await cp(join(root, source), join(directory, source), { recursive: true });
   const pathOf = ({ file, name }: Mutant) => `${file}.${name}.ts`;

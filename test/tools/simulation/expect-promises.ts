@@ -1,10 +1,21 @@
-/** Plays a script in a test. A broken promise fails the test, which then shows the end of the score. */
-import { expect } from 'vitest';
+/** Runs the simulation in a test. A broken promise fails the test. */
+import { expect, onTestFinished } from 'vitest';
+import type { Cluster } from './cluster.ts';
 import { type Outcome, play } from './run.ts';
 import type { Script } from './script.ts';
 
+/** A failure shows the end of the score. */
 export async function expectPromisesKept(script: Script): Promise<Outcome> {
   const outcome = await play({ script });
   expect(outcome.violations, outcome.score(150)).toEqual([]);
   return outcome;
+}
+
+/** Starts the cluster, and ends it with the test. */
+export function startChecked(cluster: Cluster): void {
+  onTestFinished(() => {
+    cluster.end();
+    expect(cluster.violations).toEqual([]);
+  });
+  cluster.start();
 }

@@ -1,10 +1,11 @@
 /** What happens to a group while its owner has a long lease. The checkers watch each story. */
-import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { beforeEach, expect, it, vi } from 'vitest';
 import { extensionOf } from '../../../src/cluster/queries.ts';
 import { assertDefined } from '../../../src/lib/assert.ts';
 import { clusterStatus } from '../../../src/operator/view/status.ts';
 import { AFTER_THAW_MS } from './checkers/visible.ts';
 import { Cluster } from './cluster.ts';
+import { startChecked } from './expect-promises.ts';
 import { ask } from './faults/operators.ts';
 import { faultNamed } from './faults.ts';
 import type { Machine } from './machine.ts';
@@ -39,15 +40,10 @@ async function expectFailoverWithin(ms: number): Promise<void> {
 
 beforeEach(async () => {
   cluster = new Cluster(scenarioScript('silenced extensions', 2).setting);
-  cluster.start();
+  startChecked(cluster);
   await pass(2_500);
   [owner, other] = [cluster.machine('node1'), cluster.machine('node2')];
   expect(answering()).toEqual(['node1']);
-});
-
-afterEach(() => {
-  cluster.end();
-  expect(cluster.violations).toEqual([]);
 });
 
 it('clients notice neither restarts, nor a short crash, nor a cut under a disarm', async () => {

@@ -13,7 +13,7 @@ import type { Clock } from '../../../src/lib/clock.ts';
 import type { Millis } from '../../../src/lib/ids.ts';
 import type { LogStore } from '../../../src/raft/log-store.ts';
 import type { Restored } from '../../../src/raft/types.ts';
-import { appended, compacted } from '../../daemon/log/memory-log-store.ts';
+import { appended, compacted, EMPTY_DISK } from '../../daemon/log/memory-log-store.ts';
 import type { Effects } from './effects.ts';
 
 /** What the daemon says of an error that the disk gave it, and a bug would not. */
@@ -22,11 +22,6 @@ export const DISK_ERROR = 'the simulated log disk';
 const SYNC_MS: Millis = 1;
 /** So often a writer looks for room. */
 const ROOM_MS: Millis = 50;
-const NOTHING: Restored = {
-  hardState: { term: 0, votedFor: null, commitIndex: 0 },
-  entries: [],
-  snapshot: null,
-};
 
 type Write = { readonly change: (content: Restored) => Restored };
 
@@ -38,11 +33,11 @@ export class LogDisk {
   /** Control: writes to a full disk are acknowledged. They and all later ones are gone at the next start. */
   liesWhenFull = false;
   #beforeLies: Restored | null = null;
-  #content = NOTHING;
+  #content = EMPTY_DISK;
   #underWay: Write[] = [];
   /** Control: what was synced is forgotten all the same. */
   forgets = false;
-  #before = NOTHING;
+  #before = EMPTY_DISK;
   readonly #effects: Effects;
 
   constructor(effects: Effects) {
@@ -57,7 +52,7 @@ export class LogDisk {
   watermarks: readonly LogWatermark[] = [];
   isCondemned = false;
   /** The disk as the last daemon found it. */
-  backup: Restored = NOTHING;
+  backup: Restored = EMPTY_DISK;
 
   /** Another disk with this content, and without watermarks. */
   copy(content: Restored): LogDisk {

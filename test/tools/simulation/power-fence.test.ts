@@ -1,7 +1,8 @@
 /** The owner of a group with a power fence hangs, and its management board fails. The checkers watch each story. */
-import { afterEach, beforeEach, expect, it } from 'vitest';
+import { beforeEach, expect, it } from 'vitest';
 import { assertDefined } from '../../../src/lib/assert.ts';
 import { Cluster } from './cluster.ts';
+import { startChecked } from './expect-promises.ts';
 import { ask } from './faults/operators.ts';
 import { ill } from './faults/resources.ts';
 import type { Machine } from './machine.ts';
@@ -21,7 +22,7 @@ const running = () =>
 
 beforeEach(async () => {
   cluster = new Cluster(scenarioScript('failed fences', 2).setting);
-  cluster.start();
+  startChecked(cluster);
   await pass(2_500);
   owner = cluster.machine('node1');
   expect([running(), cluster.checkers.power.orders]).toEqual([['node1'], 0]);
@@ -33,11 +34,6 @@ beforeEach(async () => {
     new Set(['node2 POWER_FENCE_FAILED', 'node3 POWER_FENCE_FAILED']),
   );
   expect(group().servedEpoch).toBe(1);
-});
-
-afterEach(() => {
-  cluster.end();
-  expect(cluster.violations).toEqual([]);
 });
 
 it('the group stays down until the board works, and then its first owner is switched off', async () => {

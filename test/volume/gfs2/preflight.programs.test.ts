@@ -1,20 +1,19 @@
 /** What a node finds out before its first mount: from a real `mkfs.gfs2`, and about the lock network. */
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it } from 'vitest';
 import { socketAddress } from '../../../src/volume/gfs2/dlm.ts';
 import { detoursTo, stalledIn } from '../../../src/volume/gfs2/lock-network.ts';
 import { checkFormat } from '../../../src/volume/gfs2/preflight.ts';
 import { GFS2 } from '../../tools/sandbox/needs.ts';
 import { provide } from '../../tools/sandbox/packages.ts';
+import { scratch } from '../../tools/scratch.ts';
 
 provide(GFS2);
 
 it('finds an empty disk, a foreign lock table and missing journals', async () => {
-  const directory = mkdtempSync(join(tmpdir(), 'holdfast-gfs2-'));
-  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const directory = scratch('holdfast-gfs2-');
   const disk = join(directory, 'disk');
   writeFileSync(disk, '');
   truncateSync(disk, 128 * 2 ** 20);

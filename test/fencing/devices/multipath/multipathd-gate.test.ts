@@ -1,13 +1,12 @@
 /** The tickets of waiting paths. The scenario `multipathd` has the real udev and multipathd. */
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it } from 'vitest';
 import { MultipathdGate } from '../../../../src/fencing/devices/multipath/multipathd-gate.ts';
+import { scratch } from '../../../tools/scratch.ts';
 
 it('a path that may be registered waits until the node holds nothing of the disk', async () => {
-  const root = mkdtempSync(join(tmpdir(), 'holdfast-gate-'));
-  onTestFinished(() => rmSync(root, { recursive: true }));
+  const root = scratch('holdfast-gate-');
   const folder = join(root, 'naa1');
   mkdirSync(folder);
   for (const name of ['sdx', 'sdy']) writeFileSync(join(folder, name), 'new\n');

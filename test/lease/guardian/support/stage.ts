@@ -100,3 +100,10 @@ export const ITEMS: readonly Teardown[] = [
   { kind: 'kill-process-group', pid: 4711, startTicks: 1 },
   { kind: 'unmount-lazily', path: '/srv' },
 ];
+
+/** A guardian that holds the usual group. */
+export async function registeredStage(): Promise<Stage> {
+  const stage = new Stage();
+  await stage.register();
+  return stage;
+}

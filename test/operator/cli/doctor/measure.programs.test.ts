@@ -1,11 +1,10 @@
 /** What is read of the machine, on texts as the tools print them, and on this machine itself. */
 
-import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer as createHttpServer } from 'node:http';
 import { createServer } from 'node:net';
-import { getPriority, tmpdir } from 'node:os';
+import { getPriority } from 'node:os';
 import { join } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it } from 'vitest';
 import { dataFacts } from '../../../../src/operator/cli/doctor/data-directory.ts';
 import { parseExtJournal, parseXfsLog } from '../../../../src/operator/cli/doctor/disks.ts';
 import {
@@ -20,6 +19,7 @@ import {
   portFacts,
   subnetOf,
 } from '../../../../src/operator/cli/doctor/network.ts';
+import { scratch } from '../../../tools/scratch.ts';
 
 it('the class of a process whose name has blanks and parentheses', () => {
   const rest = `S ${'0 '.repeat(15)}-20 ${'0 '.repeat(20)}1 2 0`;
@@ -64,8 +64,7 @@ it.each([
 });
 
 it('a synced write is measured, and nothing is left of it', async () => {
-  const directory = mkdtempSync(join(tmpdir(), 'holdfast-doctor-'));
-  onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
+  const directory = scratch('holdfast-doctor-');
   const facts = await dataFacts(directory);
   expect(facts).toMatchObject({ error: null, mode: 0o700, logBytes: 0 });
   expect(facts.syncMs).toBeGreaterThan(0);

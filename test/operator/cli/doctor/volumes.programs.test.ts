@@ -1,8 +1,7 @@
 /** What `doctor` finds before the first mount of a volume, and what `disk format` makes for one. */
-import { mkdtempSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it } from 'vitest';
 import { firstVolumeState } from '../../../../src/cluster/state.ts';
 import { packKey } from '../../../../src/fencing/protocol/key.ts';
 import { format } from '../../../../src/linux/disk/format.ts';
@@ -18,6 +17,7 @@ import { volumeFormat } from '../../../../src/operator/cli/volume-format.ts';
 import { founded } from '../../../cluster/a-cluster.ts';
 import { GFS2 } from '../../../tools/sandbox/needs.ts';
 import { provide } from '../../../tools/sandbox/packages.ts';
+import { scratch } from '../../../tools/scratch.ts';
 import { aVolume } from '../../../volume/a-volume.ts';
 import { QUORATE, SHARED } from '../../server/fake-daemon.ts';
 
@@ -27,8 +27,7 @@ const self = host('node3', '127.0.0.3');
 provide(GFS2);
 
 it('finds a blank disk, the GFS2 of another volume, and missing journals', async () => {
-  const directory = mkdtempSync(join(tmpdir(), 'holdfast-gfs2-'));
-  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const directory = scratch('holdfast-gfs2-');
   const [device, bytes] = [join(directory, 'disk'), 128 << 20];
   writeFileSync(device, '');
   truncateSync(device, bytes);

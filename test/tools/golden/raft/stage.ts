@@ -9,9 +9,10 @@
 import type { NodeId } from '../../../../src/lib/ids.ts';
 import { membersOf } from '../../../../src/raft/configuration.ts';
 import type { Configuration, Entry, Restored } from '../../../../src/raft/types.ts';
+import { EMPTY_DISK } from '../../../daemon/log/memory-log-store.ts';
 import { type Stage, StoryFailure } from '../story.ts';
 import { conditionOf } from './conditions.ts';
-import { EMPTY_DISK, type Sabotage } from './machine.ts';
+import type { Sabotage } from './machine.ts';
 import { rowOf } from './notation.ts';
 import { commandOf } from './script.ts';
 import { DEFAULT_LIMITS, type Limits, World } from './world.ts';

@@ -16,12 +16,13 @@ import type {
   Ready,
   Restored,
 } from '../../../../src/raft/types.ts';
+import { EMPTY_DISK } from '../../../daemon/log/memory-log-store.ts';
 import { Timeline } from '../../../raft/simulation/timeline.ts';
 import { StoryFailure } from '../story.ts';
 import { STORY_TIMEOUTS } from '../timeouts.ts';
 import { Checks } from './checks.ts';
 import { Happenings } from './happenings.ts';
-import { EMPTY_DISK, Machine, type Sabotage } from './machine.ts';
+import { Machine, type Sabotage } from './machine.ts';
 import { Narrator } from './narrator.ts';
 import { configurationText, dataOf } from './notation.ts';
 import { Wire } from './wire.ts';

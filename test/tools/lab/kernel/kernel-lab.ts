@@ -12,6 +12,7 @@ import { mkdirSync, truncateSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { identityOf } from '../../../../src/linux/disk/block-device.ts';
 import { type Needs, provide } from '../../sandbox/packages.ts';
+import { BaseLab } from '../base-lab.ts';
 import type { Lab, Reservation } from '../lab.ts';
 import { Client } from './client.ts';
 import { debianImage } from './debian-image.ts';
@@ -19,7 +20,7 @@ import { goBack, goFirst } from './go-first.ts';
 import { Guest } from './guest.ts';
 import { run } from './host.ts';
 import { LabError } from './lab-error.ts';
-import { type Cut, Network } from './network.ts';
+import { Network } from './network.ts';
 import { ensurePackages } from './packages.ts';
 import { RunDirectory } from './run-directory.ts';
 import { buildPreload, buildWideRegisters } from './wide-registers.ts';
@@ -47,17 +48,14 @@ const scripts = `${repositoryRoot}/test/tools/lab/kernel/guest`;
 const stateDiskMb = 256;
 const storageMemoryMb = 256;
 
-export class KernelLab implements Lab {
+export class KernelLab extends BaseLab<Guest> implements Lab {
   readonly kind = 'kernel';
   #options: Required<LabOptions> | undefined;
-  #run: RunDirectory | undefined;
-  #network: Network | undefined;
-  #client: Client | undefined;
-  #guests: readonly Guest[] = [];
 
   /** nothing → up. When it fails, nothing is left behind. */
   async up(options: LabOptions = {}): Promise<void> {
-    if (this.#run !== undefined) throw new LabError('USAGE', 'the laboratory is already up');
+    if (this.runDirectory !== undefined)
+      throw new LabError('USAGE', 'the laboratory is already up');
     if (/\s/.test(repositoryRoot)) {
       throw new LabError(
         'USAGE',
@@ -83,12 +81,12 @@ export class KernelLab implements Lab {
     await goFirst();
     const directory = new RunDirectory();
     await directory.open(all.keep);
-    this.#run = directory;
+    this.runDirectory = directory;
     try {
-      this.#network = new Network(directory.namespace);
-      this.#client = new Client(directory.namespace);
-      await this.#network.up(all.nodes);
-      this.#guests = await this.#makeGuests(directory, all, system);
+      this.network = new Network(directory.namespace);
+      this.ownClient = new Client(directory.namespace);
+      await this.network.up(all.nodes);
+      this.guests = await this.#makeGuests(directory, all, system);
       // The nodes boot while the target is set up; login waits for both.
       const storage = this.boot(0);
       await Promise.all(this.nodes.map(async (node) => this.#join(node, storage)));
@@ -100,55 +98,16 @@ export class KernelLab implements Lab {
 
   /** up → nothing: every guest off, namespace and run directory gone. */
   async down(): Promise<void> {
-    await Promise.all(this.#guests.map((guest) => guest.powerOff()));
-    await this.#run?.close();
+    await Promise.all(this.guests.map((guest) => guest.powerOff()));
+    await this.runDirectory?.close();
     await goBack();
-    this.#run = undefined;
-    this.#guests = [];
-  }
-
-  /** 0 is the storage guest, 1 to n are the nodes. */
-  guest(id: number): Guest {
-    const guest = this.#guests[id];
-    if (guest === undefined) throw new LabError('USAGE', `there is no guest ${id}`);
-    return guest;
-  }
-
-  get storage(): Guest {
-    return this.guest(0);
-  }
-
-  get nodes(): readonly Guest[] {
-    return this.#guests.slice(1);
-  }
-
-  get client(): Client {
-    return this.#up(this.#client);
-  }
-
-  get directory(): string {
-    return this.#up(this.#run).path;
-  }
-
-  get namespace(): string {
-    return this.#up(this.#run).namespace;
+    this.runDirectory = undefined;
+    this.guests = [];
   }
 
   /** off → on, as after the power came back: a fresh boot, then the target, or the login to it. */
   async boot(id: number): Promise<void> {
     await this.#join(this.guest(id), Promise.resolve());
-  }
-
-  cut(...cuts: readonly Cut[]): Promise<void> {
-    return this.#up(this.#network).cut(...cuts);
-  }
-
-  restore(...cuts: readonly Cut[]): Promise<void> {
-    return this.#up(this.#network).restore(...cuts);
-  }
-
-  restoreAll(): Promise<void> {
-    return this.#up(this.#network).restoreAll();
   }
 
   async diskParameters(lun: number): Promise<Readonly<Record<string, string>>> {
@@ -174,7 +133,7 @@ export class KernelLab implements Lab {
   }
 
   async #join(guest: Guest, targetReady: Promise<void>): Promise<void> {
-    const { nodes, luns, systemd } = this.#up(this.#options);
+    const { nodes, luns, systemd } = this.whileUp(this.#options);
     await guest.boot();
     await targetReady;
     if (guest.id === 0) await guest.ok(`sh ${scripts}/storage.sh ${nodes} ${luns}`);
@@ -221,12 +180,6 @@ export class KernelLab implements Lab {
         });
       }),
     );
-  }
-
-  #up<T>(part: T | undefined): T {
-    if (part === undefined || this.#run === undefined)
-      throw new LabError('USAGE', 'the laboratory is not up');
-    return part;
   }
 }
 

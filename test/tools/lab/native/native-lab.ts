@@ -6,12 +6,13 @@
 
 import { existsSync, mkdirSync, rmdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Needs, provide } from '../../sandbox/packages.ts';
+import { provide } from '../../sandbox/packages.ts';
+import { BaseLab } from '../base-lab.ts';
 import { Client } from '../kernel/client.ts';
 import { run } from '../kernel/host.ts';
-import { repositoryRoot } from '../kernel/kernel-lab.ts';
+import { type LabOptions, repositoryRoot } from '../kernel/kernel-lab.ts';
 import { LabError } from '../kernel/lab-error.ts';
-import { type Cut, Network } from '../kernel/network.ts';
+import { Network } from '../kernel/network.ts';
 import { RunDirectory } from '../kernel/run-directory.ts';
 import type { Lab, Reservation } from '../lab.ts';
 import { Cables } from './cables.ts';
@@ -19,29 +20,19 @@ import { FUSE_CONTROL, NativeHost } from './host.ts';
 import { readReservation } from './reservations.ts';
 import { buildTools, ensureNativePackages } from './tools.ts';
 
-export type NativeLabOptions = {
-  readonly nodes?: number;
-  readonly luns?: number;
-  readonly lunSizeMb?: number;
-  readonly needs?: Needs;
-  readonly keep?: boolean;
-  readonly say?: (line: string) => void;
-};
+export type NativeLabOptions = Omit<LabOptions, 'memoryMb' | 'clocks' | 'systemd'>;
 
 const scripts = join(repositoryRoot, 'test/tools/lab/native');
 
-export class NativeLab implements Lab {
+export class NativeLab extends BaseLab<NativeHost> implements Lab {
   readonly kind = 'native';
   #options: Required<NativeLabOptions> | undefined;
-  #run: RunDirectory | undefined;
-  #network: Network | undefined;
-  #client: Client | undefined;
   #cgroup: string | undefined;
-  #hosts: readonly NativeHost[] = [];
 
   /** nothing → up. When it fails, nothing is left behind. */
   async up(options: NativeLabOptions = {}): Promise<void> {
-    if (this.#run !== undefined) throw new LabError('USAGE', 'the laboratory is already up');
+    if (this.runDirectory !== undefined)
+      throw new LabError('USAGE', 'the laboratory is already up');
     const all = {
       nodes: 3,
       luns: 1,
@@ -56,12 +47,12 @@ export class NativeLab implements Lab {
     provide(all.needs, all.say);
     const directory = new RunDirectory();
     await directory.open(all.keep);
-    this.#run = directory;
+    this.runDirectory = directory;
     try {
       const cables = new Cables(directory.namespace);
-      this.#network = new Network(directory.namespace);
-      this.#client = new Client(directory.namespace);
-      await this.#network.up(-1);
+      this.network = new Network(directory.namespace);
+      this.ownClient = new Client(directory.namespace);
+      await this.network.up(-1);
       await cables.up();
       const tools = await buildTools(directory.path);
       const control = join(directory.path, FUSE_CONTROL);
@@ -71,7 +62,7 @@ export class NativeLab implements Lab {
       mkdirSync(this.#cgroup);
       const shared = { directory: directory.path, root: repositoryRoot, tools, cables };
       const cgroup = this.#cgroup;
-      this.#hosts = Array.from(
+      this.guests = Array.from(
         { length: all.nodes + 1 },
         (_, id) => new NativeHost({ ...shared, cgroup, id }),
       );
@@ -85,60 +76,22 @@ export class NativeLab implements Lab {
 
   /** up → nothing. */
   async down(): Promise<void> {
-    await Promise.all(this.#hosts.map((host) => host.powerOff()));
-    for (const host of this.#hosts) host.remove();
+    await Promise.all(this.guests.map((host) => host.powerOff()));
+    for (const host of this.guests) host.remove();
     if (this.#cgroup !== undefined && existsSync(this.#cgroup)) rmdirSync(this.#cgroup);
-    await this.#run?.close();
-    this.#run = undefined;
+    await this.runDirectory?.close();
+    this.runDirectory = undefined;
     this.#cgroup = undefined;
-    this.#hosts = [];
+    this.guests = [];
   }
 
   async boot(id: number): Promise<void> {
-    const { luns, lunSizeMb } = this.#up(this.#options);
+    const { luns, lunSizeMb } = this.whileUp(this.#options);
     const host = this.guest(id);
     await host.boot();
     await host.ok(
       id === 0 ? `sh ${scripts}/target.sh ${luns} ${lunSizeMb}` : `sh ${scripts}/login.sh ${luns}`,
     );
-  }
-
-  guest(id: number): NativeHost {
-    const host = this.#hosts[id];
-    if (host === undefined) throw new LabError('USAGE', `there is no guest ${id}`);
-    return host;
-  }
-
-  get storage(): NativeHost {
-    return this.guest(0);
-  }
-
-  get nodes(): readonly NativeHost[] {
-    return this.#hosts.slice(1);
-  }
-
-  get client(): Client {
-    return this.#up(this.#client);
-  }
-
-  get directory(): string {
-    return this.#up(this.#run).path;
-  }
-
-  get namespace(): string {
-    return this.#up(this.#run).namespace;
-  }
-
-  cut(...cuts: readonly Cut[]): Promise<void> {
-    return this.#up(this.#network).cut(...cuts);
-  }
-
-  restore(...cuts: readonly Cut[]): Promise<void> {
-    return this.#up(this.#network).restore(...cuts);
-  }
-
-  restoreAll(): Promise<void> {
-    return this.#up(this.#network).restoreAll();
   }
 
   /** tgt forgets reservations with its power, and says so; it can reset, so late writes are ruled out. */
@@ -154,12 +107,6 @@ export class NativeLab implements Lab {
   reservations(luns: number, timeoutMs: number): Promise<readonly Reservation[]> {
     const all = Array.from({ length: luns }, (_, lun) => lun);
     return Promise.all(all.map((lun) => readReservation(this.storage, lun, timeoutMs)));
-  }
-
-  #up<T>(part: T | undefined): T {
-    if (part === undefined || this.#run === undefined)
-      throw new LabError('USAGE', 'the laboratory is not up');
-    return part;
   }
 }
 

@@ -6,7 +6,16 @@
  */
 import { describe, expect, test } from 'vitest';
 import { Bench, configuration, entriesOf, OPTIONS } from '../../../raft/bench.ts';
-import { answers, append, arranged, leaderOf, refusal, termsOf, voters } from './parts.ts';
+import {
+  answers,
+  append,
+  arranged,
+  leaderOf,
+  refusal,
+  termsOf,
+  threeLedByA,
+  voters,
+} from './parts.ts';
 
 describe('Raft §5.3: a leader replicates', () => {
   test('a proposal is appended and sent to all others at once, and is not committed by that', () => {
@@ -85,8 +94,7 @@ describe('Raft §5.3: a leader replicates', () => {
   });
 
   test('a slow follower does not hold up the others', () => {
-    const three = arranged({ voters: voters(3) });
-    three.elect('a');
+    const three = threeLedByA();
     three.lose = ({ to }) => to === 'c';
     for (let i = 0; i < 20; i += 1) three.propose('a');
     expect(three.status('a').commitIndex).toBe(21);
@@ -95,8 +103,7 @@ describe('Raft §5.3: a leader replicates', () => {
   });
 
   test('it tries again until each follower stores all entries, also after they are committed', () => {
-    const three = arranged({ voters: voters(3) });
-    three.elect('a');
+    const three = threeLedByA();
     three.lose = ({ to }) => to === 'c';
     for (let i = 0; i < 20; i += 1) three.propose('a');
     for (let i = 0; i < 20; i += 1) three.deadline('a');

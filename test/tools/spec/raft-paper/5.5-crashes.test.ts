@@ -8,6 +8,7 @@ import {
   leaderOf,
   refusal,
   termsOf,
+  threeLedByA,
   voteReply,
   voteRequest,
   voters,
@@ -15,8 +16,7 @@ import {
 
 describe('Raft §5.5: requests are repeated until they are answered', () => {
   test('a follower that was down gets everything when it is back', () => {
-    const three = arranged({ voters: voters(3) });
-    three.elect('a');
+    const three = threeLedByA();
     three.crash('c');
     for (let i = 0; i < 10; i += 1) three.propose('a');
     three.restart('c');
@@ -26,8 +26,7 @@ describe('Raft §5.5: requests are repeated until they are answered', () => {
   });
 
   test('a follower that crashes after it wrote and before it answered is asked again', () => {
-    const three = arranged({ voters: voters(3) });
-    three.elect('a');
+    const three = threeLedByA();
     three.lose = ({ from, to }) => from === 'c' || from === 'b' || to === 'b';
     three.propose('a');
     expect(three.log('c')).toEqual([1, 1]);
@@ -41,8 +40,7 @@ describe('Raft §5.5: requests are repeated until they are answered', () => {
   });
 
   test('a follower that crashes before it wrote has promised nothing', () => {
-    const three = arranged({ voters: voters(3) });
-    three.elect('a');
+    const three = threeLedByA();
     three.lose = ({ from, to }) => from === 'b' || to === 'b';
     three.holdDisks('c');
     three.propose('a');
@@ -82,8 +80,7 @@ describe('Raft §5.5: requests are repeated until they are answered', () => {
   });
 
   test('a leader that crashes and comes back is a follower with its log', () => {
-    const three = arranged({ voters: voters(3) });
-    three.elect('a');
+    const three = threeLedByA();
     three.propose('a');
     three.crash('a');
     three.restart('a');

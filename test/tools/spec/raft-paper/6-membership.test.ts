@@ -7,12 +7,17 @@
 import { describe, expect, test } from 'vitest';
 import type { ChangeTarget, Configuration, Entry } from '../../../../src/raft/types.ts';
 import { Bench, configuration, entriesOf } from '../../../raft/bench.ts';
-import { append, arranged, leaderOf, voteReply, voteRequest, voters } from './parts.ts';
-
-const to = (all: readonly string[], learners: readonly string[] = []): ChangeTarget => ({
-  voters: all,
-  learners,
-});
+import {
+  acks,
+  append,
+  arranged,
+  leaderOf,
+  threeLedByA,
+  to,
+  voteReply,
+  voteRequest,
+  voters,
+} from './parts.ts';
 
 function configurationEntry(index: number, term: number, to: Configuration): Entry {
   return { index, term, kind: 'configuration', configuration: to };
@@ -26,11 +31,6 @@ function changing(target: ChangeTarget): Bench {
   const { accepted } = bench.step({ kind: 'change', proposalId: 1, target });
   expect(accepted).toHaveLength(1);
   return bench;
-}
-
-function acks(bench: Bench, ...from: readonly string[]): void {
-  bench.sync();
-  for (const node of from) bench.ack(node, bench.status.lastIndex);
 }
 
 describe('Raft §6: the joint configuration', () => {
@@ -317,8 +317,7 @@ describe('Raft §6: a leader that is not in the new configuration', () => {
   });
 
   test('does not campaign afterwards, and the others elect one of themselves', () => {
-    const three = arranged({ voters: voters(3) });
-    three.elect('a');
+    const three = threeLedByA();
     three.change('a', to(['b', 'c']));
     expect(three.leaders).not.toContain('a');
     three.run(3000);
@@ -356,8 +355,7 @@ describe('Raft §6: removed servers do not disrupt', () => {
   });
 
   test('a removed server that knows nothing of it asks for ever, and nobody’s term moves', () => {
-    const three = arranged({ voters: voters(3) });
-    three.elect('a');
+    const three = threeLedByA();
     three.lose = ({ from, to }) => to === 'c' && from === 'a';
     three.change('a', to(['a', 'b']));
     expect(three.status('a').configuration).toEqual(configuration(['a', 'b']));
@@ -368,8 +366,7 @@ describe('Raft §6: removed servers do not disrupt', () => {
   });
 
   test('a removed server that learnt of it stays silent', () => {
-    const three = arranged({ voters: voters(3) });
-    three.elect('a');
+    const three = threeLedByA();
     three.change('a', to(['a', 'b']));
     expect(three.status('c').configuration).toEqual(configuration(['a', 'b']));
     three.sent.length = 0;

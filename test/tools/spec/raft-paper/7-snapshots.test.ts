@@ -8,7 +8,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Entry } from '../../../../src/raft/types.ts';
 import { Bench, configuration, entriesOf, type Incoming } from '../../../raft/bench.ts';
-import { answers, append, arranged, leaderOf, refusal, termsOf, voters } from './parts.ts';
+import { answers, append, leaderOf, refusal, termsOf, threeLedByA } from './parts.ts';
 
 const STATE = Uint8Array.from({ length: 25 }, (_, i) => i);
 const META = { index: 9, term: 2, configuration: configuration(['a', 'b', 'd']) };
@@ -58,8 +58,7 @@ describe('Raft §7: what a snapshot holds', () => {
   });
 
   test('each server takes its own, and the log after it stays', () => {
-    const three = arranged({ voters: voters(3) });
-    three.elect('a');
+    const three = threeLedByA();
     for (let i = 0; i < 4; i += 1) three.propose('a');
     three.compact('b', STATE);
     three.propose('a');
@@ -172,8 +171,7 @@ describe('Raft §7: when a leader sends one', () => {
   });
 
   test('a follower that lost everything, far behind a compacted log, becomes equal', () => {
-    const three = arranged({ voters: voters(3) });
-    three.elect('a');
+    const three = threeLedByA();
     three.crash('c');
     // Long enough for a to notice: what a follower in touch still needs would be kept for it.
     three.run(400);

@@ -3,8 +3,8 @@
  * by the state machine (src/cluster), not by consensus.
  */
 import { describe, expect, test } from 'vitest';
-import { Bench } from '../../../raft/bench.ts';
-import { append, arranged, inRole, leaderOf, voters } from './parts.ts';
+import { Bench, leadingBench } from '../../../raft/bench.ts';
+import { append, arranged, inRole, leaderOf, threeLedByA, voters } from './parts.ts';
 
 describe('Raft §8: finding the leader', () => {
   test('a server that does not lead rejects a proposal and names the leader that it heard last', () => {
@@ -59,8 +59,7 @@ describe('Raft §8: read-only operations', () => {
   });
 
   test('a leader exchanges heartbeats with a majority before it answers', () => {
-    const bench = new Bench();
-    bench.lead();
+    const bench = leadingBench();
     expect(bench.step({ kind: 'read', readId: 1 }).reads).toEqual([]);
     const [beat, another] = bench.takeOf('append');
     expect([beat?.to, another?.to]).toEqual(['b', 'c']);
@@ -68,8 +67,7 @@ describe('Raft §8: read-only operations', () => {
   });
 
   test('answers to heartbeats from before the read prove nothing', () => {
-    const bench = new Bench();
-    bench.lead();
+    const bench = leadingBench();
     bench.step({ kind: 'deadline' });
     const old = bench
       .deadline()
@@ -79,8 +77,7 @@ describe('Raft §8: read-only operations', () => {
   });
 
   test('a deposed leader that has not heard of it answers no read', () => {
-    const three = arranged({ voters: voters(3) });
-    three.elect('a');
+    const three = threeLedByA();
     three.partition(['b', 'c']);
     three.elect('b');
     three.propose('b', 'newer');

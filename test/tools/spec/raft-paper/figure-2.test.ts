@@ -16,6 +16,7 @@ import {
   ROLES,
   refusal,
   termsOf,
+  threeLedByA,
   voteReply,
   voteRequest,
   voters,
@@ -45,8 +46,7 @@ describe('Raft figure 2: persistent state on all servers', () => {
   });
 
   test('log holds command and term of each entry, from index 1, across crashes', () => {
-    const three = arranged({ voters: voters(3) });
-    three.elect('a');
+    const three = threeLedByA();
     three.propose('a', 'command');
     three.crash('b');
     three.restart('b');

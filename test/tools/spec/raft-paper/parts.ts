@@ -1,6 +1,7 @@
 /** One core in a given role, the messages that come to it, and logs and clusters as the paper draws them. */
 import type { NodeId } from '../../../../src/lib/ids.ts';
 import type {
+  ChangeTarget,
   Configuration,
   RaftMessage,
   RaftOptions,
@@ -135,4 +136,20 @@ export function termsOf(bench: Bench): readonly number[] {
 /** Everything that leaves with or after this step, in order. */
 export function answers(ready: Ready): readonly RaftMessage[] {
   return [...ready.sendNow, ...ready.sendAfterPersist];
+}
+
+export const to = (all: readonly string[], learners: readonly string[] = []): ChangeTarget => ({
+  voters: all,
+  learners,
+});
+
+export function acks(bench: Bench, ...from: readonly string[]): void {
+  bench.sync();
+  for (const node of from) bench.ack(node, bench.status.lastIndex);
+}
+
+export function threeLedByA(): HandCluster {
+  const three = arranged({ voters: voters(3) });
+  three.elect('a');
+  return three;
 }

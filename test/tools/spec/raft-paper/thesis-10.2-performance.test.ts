@@ -1,7 +1,7 @@
 /** Thesis §10.2: what may go on in parallel without giving up safety. */
 import { describe, expect, test } from 'vitest';
 import { Bench, configuration, entriesOf } from '../../../raft/bench.ts';
-import { append, arranged, leaderOf, voters } from './parts.ts';
+import { append, leaderOf, threeLedByA, voters } from './parts.ts';
 
 describe('Thesis §10.2.1: the leader writes while its entries travel', () => {
   test('entries are sent in the step that appends them, before they are durable', () => {
@@ -40,8 +40,7 @@ describe('Thesis §10.2.1: the leader writes while its entries travel', () => {
   );
 
   test('an entry that was committed without the leader’s disk survives the leader', () => {
-    const three = arranged({ voters: voters(3) });
-    three.elect('a');
+    const three = threeLedByA();
     three.holdDisks('a');
     three.propose('a', 'x');
     expect(three.status('a').commitIndex).toBe(2);
@@ -55,8 +54,7 @@ describe('Thesis §10.2.1: the leader writes while its entries travel', () => {
   });
 
   test('a leader that lost its unwritten entries in a crash cannot win against those who hold them', () => {
-    const three = arranged({ voters: voters(3) });
-    three.elect('a');
+    const three = threeLedByA();
     three.holdDisks('a');
     three.propose('a', 'x');
     three.crash('a');
@@ -149,8 +147,7 @@ describe('Thesis §10.2.2: batching and pipelining', () => {
   });
 
   test('an append that was lost between two others is noticed and made up for', () => {
-    const three = arranged({ voters: voters(3) });
-    three.elect('a');
+    const three = threeLedByA();
     let count = 0;
     three.lose = ({ to, kind }) => {
       if (to === 'b' && kind === 'append') count += 1;

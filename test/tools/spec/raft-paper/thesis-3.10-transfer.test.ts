@@ -1,14 +1,13 @@
 /** Thesis §3.10: a leader hands over to a server of the operator's choice. */
 import { describe, expect, test } from 'vitest';
-import { Bench, configuration } from '../../../raft/bench.ts';
-import { append, arranged, leaderOf, voteRequest, voters } from './parts.ts';
+import { Bench, configuration, leadingBench } from '../../../raft/bench.ts';
+import { append, leaderOf, threeLedByA, voteRequest, voters } from './parts.ts';
 
 const transfer = (to: string) => ({ kind: 'transfer', to, timeoutMs: 200 }) as const;
 
 /** A leader whose followers hold everything. */
 function established(): Bench {
-  const bench = new Bench();
-  bench.lead();
+  const bench = leadingBench();
   return bench;
 }
 
@@ -92,8 +91,7 @@ describe('Thesis §3.10: leadership transfer', () => {
   });
 
   test('4. the old leader follows when it hears of the new term', () => {
-    const three = arranged({ voters: voters(3) });
-    three.elect('a');
+    const three = threeLedByA();
     three.step('a', transfer('c'));
     three.settle();
     expect(three.leaders).toEqual(['c']);
@@ -101,8 +99,7 @@ describe('Thesis §3.10: leadership transfer', () => {
   });
 
   test('5. a target that does not take over in time: it goes on and accepts proposals again', () => {
-    const three = arranged({ voters: voters(3) });
-    three.elect('a');
+    const three = threeLedByA();
     three.lose = ({ to, from }) => to === 'c' || from === 'c';
     three.step('a', transfer('c'));
     expect(three.propose('a').rejected).toHaveLength(1);
@@ -113,8 +110,7 @@ describe('Thesis §3.10: leadership transfer', () => {
   });
 
   test('5. a demand that was lost is repeated before the time is up', () => {
-    const three = arranged({ voters: voters(3) });
-    three.elect('a');
+    const three = threeLedByA();
     three.lose = ({ kind }) => kind === 'timeout-now';
     three.step('a', transfer('c'));
     three.mend();
@@ -123,8 +119,7 @@ describe('Thesis §3.10: leadership transfer', () => {
   });
 
   test('a target that lacks a committed entry is never told to campaign', () => {
-    const three = arranged({ voters: voters(3) });
-    three.elect('a');
+    const three = threeLedByA();
     three.lose = ({ to }) => to === 'c';
     three.propose('a');
     three.lose = ({ to, kind }) => to === 'c' && kind === 'append';
@@ -147,8 +142,7 @@ describe('Thesis §3.10: leadership transfer', () => {
   });
 
   test('nothing is lost by it: what was accepted before is applied after it', () => {
-    const three = arranged({ voters: voters(3) });
-    three.elect('a');
+    const three = threeLedByA();
     for (let i = 0; i < 5; i += 1)
       three.step('a', { kind: 'propose', proposalId: i, data: Uint8Array.of(i) });
     three.step('a', transfer('b'));

@@ -7,21 +7,21 @@
 import { describe, expect, test } from 'vitest';
 import type { ChangeTarget, Configuration } from '../../../../src/raft/types.ts';
 import { Bench, configuration, entriesOf } from '../../../raft/bench.ts';
-import { append, arranged, leaderOf, preVoteRequest, voteRequest, voters } from './parts.ts';
-
-const to = (all: readonly string[], learners: readonly string[] = []): ChangeTarget => ({
-  voters: all,
-  learners,
-});
+import {
+  acks,
+  append,
+  arranged,
+  leaderOf,
+  preVoteRequest,
+  threeLedByA,
+  to,
+  voteRequest,
+  voters,
+} from './parts.ts';
 
 function ask(bench: Bench, target: ChangeTarget): string {
   const { accepted, rejected } = bench.step({ kind: 'change', proposalId: 1, target });
   return rejected[0]?.code ?? `accepted at ${accepted[0]?.index}`;
-}
-
-function acks(bench: Bench, ...from: readonly string[]): void {
-  bench.sync();
-  for (const node of from) bench.ack(node, bench.status.lastIndex);
 }
 
 /** Leads this configuration, everything committed. */
@@ -267,8 +267,7 @@ describe('Thesis §4.2.2: removing the present leader', () => {
   });
 
   test('one that crashes before that may lead again, and finishes the change', () => {
-    const three = arranged({ voters: voters(3) });
-    three.elect('a');
+    const three = threeLedByA();
     three.lose = ({ from, kind }) => from !== 'a' && kind === 'append-reply';
     three.change('a', to(['b', 'c']));
     three.crash('a');
@@ -294,8 +293,7 @@ describe('Thesis §4.2.2: removing the present leader', () => {
   });
 
   test('handing over first (§3.10) spares the timeout', () => {
-    const three = arranged({ voters: voters(3) });
-    three.elect('a');
+    const three = threeLedByA();
     three.step('a', { kind: 'transfer', to: 'b', timeoutMs: 200 });
     three.settle();
     three.change('b', to(['b', 'c']));

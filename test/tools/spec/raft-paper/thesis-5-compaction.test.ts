@@ -4,7 +4,7 @@
  */
 import { describe, expect, test } from 'vitest';
 import { Bench } from '../../../raft/bench.ts';
-import { arranged, leaderOf, refusal, voters } from './parts.ts';
+import { leaderOf, refusal, threeLedByA, voters } from './parts.ts';
 
 const bytes = (size: number, value: number): Uint8Array => new Uint8Array(size).fill(value);
 
@@ -22,8 +22,7 @@ describe('Thesis §5.1: snapshots of a memory-based state machine', () => {
   });
 
   test('an older one than the present one is ignored', () => {
-    const three = arranged({ voters: voters(3) });
-    three.elect('a');
+    const three = threeLedByA();
     for (let i = 0; i < 4; i += 1) three.propose('a');
     three.compact('a', bytes(1, 1));
     const { firstIndex } = three.status('a');
@@ -33,8 +32,7 @@ describe('Thesis §5.1: snapshots of a memory-based state machine', () => {
   });
 
   test('may be taken while entries go on being replicated', () => {
-    const three = arranged({ voters: voters(3) });
-    three.elect('a');
+    const three = threeLedByA();
     three.propose('a');
     three.holdDisks('b', 'c');
     three.propose('a', 'travels');
@@ -76,8 +74,7 @@ describe('Thesis §5.1: snapshots of a memory-based state machine', () => {
   });
 
   test('a follower keeps its own although its leader took none', () => {
-    const three = arranged({ voters: voters(3) });
-    three.elect('a');
+    const three = threeLedByA();
     for (let i = 0; i < 3; i += 1) three.propose('a');
     three.compact('b', bytes(1, 1));
     three.crash('b');
@@ -89,8 +86,7 @@ describe('Thesis §5.1: snapshots of a memory-based state machine', () => {
   });
 
   test('a cluster of which every server compacted and crashed goes on', () => {
-    const three = arranged({ voters: voters(3) });
-    three.elect('a');
+    const three = threeLedByA();
     for (let i = 0; i < 3; i += 1) three.propose('a');
     for (const id of three.ids) three.compact(id, bytes(3, 4));
     for (const id of three.ids) three.crash(id);

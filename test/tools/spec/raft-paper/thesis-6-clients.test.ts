@@ -4,7 +4,7 @@
  */
 import { describe, expect, test } from 'vitest';
 import { Bench, configuration, OPTIONS } from '../../../raft/bench.ts';
-import { append, arranged, leaderOf, voters } from './parts.ts';
+import { append, leaderOf, threeLedByA, voters } from './parts.ts';
 
 function established(size = 3): Bench {
   const bench = leaderOf([], { configuration: configuration(voters(size)) });
@@ -193,8 +193,7 @@ describe('Thesis §6.4: linearizable reads without the log', () => {
   });
 
   test('a read sees every write that was confirmed before it, also under a new leader', () => {
-    const three = arranged({ voters: voters(3) });
-    three.elect('a');
+    const three = threeLedByA();
     for (let i = 0; i < 5; i += 1) three.propose('a');
     const written = three.status('a').commitIndex;
     three.crash('a');

@@ -3,7 +3,7 @@
  * raises its term it asks whether a majority would vote for it.
  */
 import { describe, expect, test } from 'vitest';
-import { Bench, configuration } from '../../../raft/bench.ts';
+import { Bench, configuration, leadingBench } from '../../../raft/bench.ts';
 import { append, arranged, inRole, preVoteReply, preVoteRequest, ROLES, voters } from './parts.ts';
 
 describe('Thesis §9.6: asking for pre-votes', () => {
@@ -132,8 +132,7 @@ describe('Thesis §9.6: answering them', () => {
   });
 
   test('a leader that hears its quorum refuses', () => {
-    const bench = new Bench();
-    bench.lead();
+    const bench = leadingBench();
     bench.receive(preVoteRequest({ from: 'b', term: 2, lastIndex: 1, lastTerm: 1 }));
     expect(bench.takeOf('pre-vote-reply')).toMatchObject([{ granted: false, term: 1 }]);
   });

@@ -5,8 +5,8 @@ import type { Effect } from '../../../../src/daemon/effects.ts';
 import { seededRandom } from '../../../../src/lib/random.ts';
 import type { RaftMessage } from '../../../../src/raft/types.ts';
 import { ofKind, TURN_ENDED } from '../../../daemon/a-node.ts';
+import { EMPTY_DISK } from '../../../daemon/log/memory-log-store.ts';
 import { configuration, type Incoming, OPTIONS } from '../../../raft/bench.ts';
-import { EMPTY_DISK } from '../../../raft/hand-cluster.ts';
 
 export class ALoop {
   readonly loop: RaftLoop;

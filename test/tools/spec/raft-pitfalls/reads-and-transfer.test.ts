@@ -4,7 +4,7 @@ import { Reads } from '../../../../src/daemon/consensus/reads.ts';
 import { LeaseLedger } from '../../../../src/lease/lease-ledger.ts';
 import { NodeLease } from '../../../../src/lease/node-lease.ts';
 import { aNode, messages, OPERATOR, TURN_ENDED } from '../../../daemon/a-node.ts';
-import { Bench, configuration } from '../../../raft/bench.ts';
+import { Bench, configuration, leadingBench } from '../../../raft/bench.ts';
 import { commits, led } from './a-cluster.ts';
 
 /** Deadline after deadline, in silence. */
@@ -58,8 +58,7 @@ describe('pitfall 33: a leader that has not committed in its term does not know 
 
 describe('pitfall 34: only an answer to a question that was put after the read counts', () => {
   test('pitfall 34: late echoes of earlier rounds confirm nothing (etcd#20418, etcd-io/raft#397)', () => {
-    const bench = new Bench();
-    bench.lead();
+    const bench = leadingBench();
     for (let round = 2; round <= 5; round += 1) bench.deadline();
     bench.step({ kind: 'read', readId: 7 });
     for (const from of ['b', 'c']) {
@@ -100,8 +99,7 @@ describe('pitfall 34: only an answer to a question that was put after the read c
 
 describe('pitfall 35: no read, and no ownership, rests on a clock that somebody else must share', () => {
   test('pitfall 35: a leader that heard everybody a moment ago asks all the same (tikv#964, no lease reads)', () => {
-    const bench = new Bench();
-    bench.lead();
+    const bench = leadingBench();
     bench.deadline();
     for (const from of ['b', 'c']) bench.ack(from, 1, 2);
     const ready = bench.step({ kind: 'read', readId: 1 });
@@ -112,16 +110,14 @@ describe('pitfall 35: no read, and no ownership, rests on a clock that somebody 
   });
 
   test('pitfall 35: a leader steps down at the moment, not at the next check (sofa-jraft#34)', () => {
-    const bench = new Bench();
-    bench.lead();
+    const bench = leadingBench();
     const since = bench.now;
     untilItSteppedDown(bench);
     expect(bench.now - since).toBe(bench.options.checkQuorumMs);
   });
 
   test('pitfall 35: contact counts from when the question left, not from when the echo came (sofa-jraft#34)', () => {
-    const bench = new Bench();
-    bench.lead();
+    const bench = leadingBench();
     bench.deadline();
     const asked = bench.now;
     bench.elapse(40);
@@ -148,15 +144,13 @@ describe('pitfall 35: no read, and no ownership, rests on a clock that somebody 
 
 describe('pitfall 36: a transfer ends, one way or the other, and soon', () => {
   const transferring = (timeoutMs = 1_000): Bench => {
-    const bench = new Bench();
-    bench.lead();
+    const bench = leadingBench();
     bench.step({ kind: 'transfer', to: 'b', timeoutMs });
     return bench;
   };
 
   test('pitfall 36: no write is taken meanwhile (hashicorp/raft#581, redpanda#2606)', () => {
-    const bench = new Bench();
-    bench.lead();
+    const bench = leadingBench();
     bench.propose();
     bench.sync();
     bench.takeSent();

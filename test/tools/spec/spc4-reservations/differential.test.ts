@@ -5,6 +5,7 @@
 import { expect, test } from 'vitest';
 import { seededRandom } from '../../../../src/lib/random.ts';
 import { pick, randomCommand } from '../../../fencing/differential/commands.ts';
+import { text } from '../../../fencing/differential/compare.ts';
 import type { Status } from '../../../fencing/emulated/commands.ts';
 import { EmulatedTarget } from '../../../fencing/emulated/target.ts';
 import { blank } from './bench.ts';
@@ -73,12 +74,6 @@ function states(target: EmulatedTarget, model: SecondModel): readonly [string, s
     rights: NEXUSES.map((nexus) => [model.may(nexus, false), model.may(nexus, true)]),
   };
   return [text(mine), text(other)];
-}
-
-function text(value: unknown): string {
-  return JSON.stringify(value, (_, part: unknown) =>
-    typeof part === 'bigint' ? `0x${part.toString(16)}` : part,
-  );
 }
 
 test(`${SEEDS} sequences of ${COMMANDS} service actions: both models agree`, () => {

@@ -1,0 +1,57 @@
+/** What both kinds of laboratory have while they are up: machines, networks, a client and a directory. */
+import type { Client } from './kernel/client.ts';
+import { LabError } from './kernel/lab-error.ts';
+import type { Cut, Network } from './kernel/network.ts';
+import type { RunDirectory } from './kernel/run-directory.ts';
+
+export abstract class BaseLab<Guest> {
+  protected runDirectory: RunDirectory | undefined;
+  protected network: Network | undefined;
+  protected ownClient: Client | undefined;
+  protected guests: readonly Guest[] = [];
+
+  /** 0 is the storage guest, 1 to n are the nodes. */
+  guest(id: number): Guest {
+    const guest = this.guests[id];
+    if (guest === undefined) throw new LabError('USAGE', `there is no guest ${id}`);
+    return guest;
+  }
+
+  get storage(): Guest {
+    return this.guest(0);
+  }
+
+  get nodes(): readonly Guest[] {
+    return this.guests.slice(1);
+  }
+
+  get client(): Client {
+    return this.whileUp(this.ownClient);
+  }
+
+  get directory(): string {
+    return this.whileUp(this.runDirectory).path;
+  }
+
+  get namespace(): string {
+    return this.whileUp(this.runDirectory).namespace;
+  }
+
+  cut(...cuts: readonly Cut[]): Promise<void> {
+    return this.whileUp(this.network).cut(...cuts);
+  }
+
+  restore(...cuts: readonly Cut[]): Promise<void> {
+    return this.whileUp(this.network).restore(...cuts);
+  }
+
+  restoreAll(): Promise<void> {
+    return this.whileUp(this.network).restoreAll();
+  }
+
+  protected whileUp<T>(part: T | undefined): T {
+    if (part === undefined || this.runDirectory === undefined)
+      throw new LabError('USAGE', 'the laboratory is not up');
+    return part;
+  }
+}
