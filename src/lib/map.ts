@@ -1,5 +1,8 @@
+/** Small tools for maps. */
+type Table<K, V> = { get(key: K): V | undefined; set(key: K, value: V): unknown };
+
 /** Returns the value of the key. If there is none, stores and returns the result of `make`. */
-export function getOrInsert<K, V>(map: Map<K, V>, key: K, make: () => V): V {
+export function getOrInsert<K, V>(map: Table<K, V>, key: K, make: () => V): V {
   const known = map.get(key);
   if (known !== undefined) return known;
   const made = make();

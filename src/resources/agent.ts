@@ -71,6 +71,8 @@ export type Outcome = {
   readonly quietMs?: Millis;
   /** `stop` only: it is down, but a process was killed, and its data may be half-written. */
   readonly byForce?: boolean;
+  /** The user or program that this node lacks. */
+  readonly missing?: string;
 };
 
 export const OK: Outcome = { status: 0, code: null, detail: '' };

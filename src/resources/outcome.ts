@@ -61,6 +61,14 @@ export async function outcomeOf(act: () => Promise<Outcome | undefined>): Promis
     return (await act()) ?? OK;
   } catch (error) {
     if (!(error instanceof HoldfastError)) throw error;
-    return failed(error.code, error.message);
+    const missing = error.code === 'COMMAND_NOT_FOUND' && error.context['program'];
+    return {
+      ...failed(error.code, error.message),
+      ...(typeof missing === 'string' && { missing }),
+    };
   }
+}
+
+export function noProgram(program: string): Outcome {
+  return { ...failed('COMMAND_NOT_FOUND', `there is no program ${program}`), missing: program };
 }

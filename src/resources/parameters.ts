@@ -4,13 +4,25 @@
  */
 import type { z } from 'zod';
 import type { ResourceDefinition } from '../cluster/definition.ts';
+import { isEqual } from '../lib/equal.ts';
 import { HoldfastError, isProblemCode } from '../lib/error.ts';
+import { getOrInsert } from '../lib/map.ts';
 import { asWritten } from './programs/values.ts';
 
 export type ParameterSchema = z.ZodObject;
 
 /** Each renewal of a lease asks every agent for its teardown. It must not parse the same parameters again. */
 const checked = new WeakMap<object, { schema: ParameterSchema; result: unknown }>();
+
+const derived = new WeakMap<object, object[]>();
+
+/** For an agent that builds parameters from its own `source`: returns an equal earlier object, which is checked already. */
+export function reused<T extends object>(source: object, built: T): T {
+  const earlier = getOrInsert(derived, source, () => []);
+  const same = earlier.find((one) => isEqual(one, built));
+  if (same === undefined) earlier.push(built);
+  return (same ?? built) as T;
+}
 
 /** Ignores parameters that this release does not know. */
 export function checkParameters<S extends ParameterSchema>(

@@ -128,25 +128,24 @@ export function isLoopback(address: string): boolean {
   return /^127\./.test(address) || address === '::1' || address === 'localhost';
 }
 
-/** `192.0.2.10/24`, `2001:db8::10/64`: an address with the length of its network's prefix. */
-export function parseCidr(
-  value: unknown,
-): { readonly address: string; readonly text: string } | null {
-  const match = typeof value === 'string' ? /^([^/]+)\/(\d{1,3})$/.exec(value) : null;
-  const address = match?.[1] ?? '';
-  const prefix = Number(match?.[2] ?? Number.NaN);
-  const family = familyOf(address);
-  if (family === 0 || prefix < 1 || prefix > (family === 4 ? 32 : 128)) return null;
-  const canonical = canonicalAddress(address);
-  const isMulticast = /^(22[4-9]\.|23\d\.|ff\w\w:)/.test(canonical);
-  if (isMulticast || isUnspecific(canonical) || isLoopback(canonical)) return null;
-  return { address: canonical, text: `${canonical}/${prefix}` };
+/** `ADDRESS/LENGTH`, with the address in its canonical form. */
+export function parseCidr(value: unknown) {
+  const [, written = '', length] = /^([^/]+)\/(\d{1,3})$/.exec(text(value) ?? '') ?? [];
+  const prefix = Number(length);
+  const family = familyOf(written);
+  if (family === 0 || prefix > (family === 4 ? 32 : 128)) return null;
+  const address = canonicalAddress(written);
+  return { address, prefix, text: `${address}/${prefix}` };
 }
 
-export const cidr = parsed(
-  (value) => parseCidr(value)?.text ?? null,
-  'an address with its prefix length, such as 192.0.2.10/24',
-);
+/** An address that can float. */
+export const cidr = parsed((value) => {
+  const found = parseCidr(value);
+  if (found === null || found.prefix === 0) return null;
+  const { address } = found;
+  const isMulticast = /^(22[4-9]\.|23\d\.|ff\w\w:)/.test(address);
+  return isMulticast || isUnspecific(address) || isLoopback(address) ? null : found.text;
+}, 'an address with its prefix length, such as 192.0.2.10/24');
 
 export const ipAddress = parsed((value) => {
   const address = text(value);
@@ -157,12 +156,7 @@ export const ipAddress = parsed((value) => {
 /** Where a route leads: a network, or `default`. */
 export const network = parsed((value) => {
   if (value === 'default') return value;
-  const match = typeof value === 'string' ? /^([^/]+)\/(\d{1,3})$/.exec(value) : null;
-  const address = match?.[1] ?? '';
-  const family = familyOf(address);
-  const prefix = Number(match?.[2] ?? Number.NaN);
-  if (family === 0 || prefix > (family === 4 ? 32 : 128)) return null;
-  return `${canonicalAddress(address)}/${prefix}`;
+  return parseCidr(value)?.text ?? null;
 }, 'a network with its prefix length, such as 198.51.100.0/24, or `default`');
 
 /** Six octets, lower case; a group address (lowest bit of the first octet) cannot be a station's. */

@@ -11,11 +11,12 @@ import { resolveGroup } from '../../cluster/parameters.ts';
 import { groupsBeside } from '../../cluster/policy.ts';
 import type { GroupId, NodeId } from '../../lib/ids.ts';
 import type { ProblemCode } from '../../lib/problems.ts';
-import type { ActionContext } from '../agent.ts';
+import type { ActionContext, Outcome } from '../agent.ts';
 import { MANIFESTS } from '../manifests.ts';
+import { mountPointOf } from '../stack/below.ts';
 import { floatingIpSchema } from '../types/floating-ip/manifest.ts';
 import { virtualMacDevice } from '../types/virtual-mac/agent.ts';
-import { canonicalAddress, parseEndpoint } from '../values.ts';
+import { canonicalAddress, parseCidr, parseEndpoint } from '../values.ts';
 import type { HostFacts } from './host-facts.ts';
 
 /** A group with the parameters of this node. */
@@ -27,7 +28,7 @@ export type Needs = Pick<
   readonly beside?: readonly ResourceDefinition[];
 };
 
-export type Lack = {
+export type Lack = Pick<Outcome, 'missing'> & {
   readonly resource: string;
   readonly code: ProblemCode;
   readonly detail: string;
@@ -120,7 +121,11 @@ const missingUser: Check = async (resource, needs, host) => {
   const user = given ?? commandOf(resource).user;
   if (typeof user !== 'string' || (await host.ids(user)) !== 'unknown') return null;
   const isCertain = isOnlyScript(resource, needs) && (given !== undefined || recover === undefined);
-  return { ...likely(resource, 'USER_UNKNOWN', `there is no user ${user}`), isCertain };
+  return {
+    ...likely(resource, 'USER_UNKNOWN', `there is no user ${user}`),
+    isCertain,
+    missing: user,
+  };
 };
 
 const missingProgram: Check = async (resource, needs, host) => {
@@ -135,7 +140,7 @@ const missingProgram: Check = async (resource, needs, host) => {
   const lack = likely(resource, 'COMMAND_NOT_FOUND', `there is no program ${program}`);
   const mayCome = recover !== undefined || 'environment-file' in resource.parameters;
   const isCertain = !mayCome && mountsOf(needs).length === 0 && isOnlyScript(resource, needs);
-  return { ...lack, isCertain };
+  return { ...lack, isCertain, missing: program };
 };
 
 /** The users that write to the group's file systems. A service names none, because it changes the files' owner. */
@@ -156,7 +161,7 @@ async function accountsOf(needs: Needs, host: HostFacts): Promise<number | null>
 async function placeOf({ type, parameters }: ResourceDefinition, needs: Needs, host: HostFacts) {
   const given = type === 'floating-ip' ? floatingIpSchema.safeParse(parameters).data : undefined;
   if (given === undefined) return null;
-  const [address = ''] = given.address.split('/');
+  const address = parseCidr(given.address)?.address ?? '';
   const mac = needs.resources.find(({ name }) => name === given.on);
   const device =
     given.device ?? (given.on ? virtualMacDevice(given.on, needs) : await host.deviceFor(address));
@@ -190,11 +195,9 @@ function commandOf({ parameters }: ResourceDefinition) {
   return { program: rest[at] ?? first, user };
 }
 
-function mountsOf({ resources, beside = [], volumeDirectories = {} }: Needs): readonly string[] {
+export function mountsOf({ resources, beside = [], volumeDirectories = {} }: Needs): string[] {
   const all = [...resources, ...beside];
-  const mounts = all.filter(({ type }) => type === 'filesystem' || type === 'bind');
-  const own = mounts.map(({ parameters }) => String(parameters['directory']));
-  return [...own, ...Object.values(volumeDirectories)];
+  return [...all.flatMap((one) => mountPointOf(one) ?? []), ...Object.values(volumeDirectories)];
 }
 
 /** No other resource can change the machine before this one starts. */

@@ -6,11 +6,12 @@ import { isWithin } from '../../linux/mounts.ts';
 import { isInstalled } from '../../linux/process/run.ts';
 import type { Outcome } from '../agent.ts';
 import { type Action, BaseAgent, type Changed } from '../base-agent.ts';
-import { failed } from '../outcome.ts';
-import { misconfigured } from '../parameters.ts';
+import { noProgram } from '../outcome.ts';
+import { misconfigured, reused } from '../parameters.ts';
+import { mountsOf } from '../prerequisites/survey.ts';
 import type { ProcessHomeOptions } from '../programs/process-home.ts';
-import { mountPointOf } from '../stack/below.ts';
 import { ApplicationAgent, type OwnLogic } from '../types/application/agent.ts';
+import { parseCidr } from '../values.ts';
 import { serviceSchema } from './manifest.ts';
 import type { Service, Site } from './port.ts';
 import { Setup } from './setup.ts';
@@ -37,20 +38,18 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
   protected onMonitor = this.#passOn('monitor');
 
   protected async onPreflight(action: ServiceAction): Promise<Outcome> {
+    const outcome = await this.#applications.preflight(...this.#asApplication(action));
+    if (outcome.status !== 0) return outcome;
     for (const program of await this.#service.programs()) {
-      if (await isInstalled(program)) continue;
-      return failed('COMMAND_NOT_FOUND', `there is no program ${program}`);
+      if (!(await isInstalled(program))) return noProgram(program);
     }
-    return await this.#applications.preflight(...this.#asApplication(action));
+    return outcome;
   }
 
   protected async onStart(action: ServiceAction): Promise<Outcome> {
     if (siteOf(action).ips.length === 0) throw misconfigured(action, 'needs', 'no floating-ip');
     // A file may name a volume that another file defines. On a local disk, the first start would make empty data.
-    const { directory } = action.parameters;
-    const mounts = action.resources.flatMap((one) => mountPointOf(one) ?? []);
-    const shared = [...mounts, ...Object.values(action.volumeDirectories ?? {})];
-    if (!shared.some((one) => isWithin(directory, one)))
+    if (!mountsOf(action).some((one) => isWithin(action.parameters.directory, one)))
       throw misconfigured(action, 'directory', 'it would not move with the group');
     return await this.#applications.start(...this.#asApplication(action));
   }
@@ -85,7 +84,7 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
       },
       probe: probe && ((call) => probe(site, call)),
     };
-    const parameters = { directory: '/', ...application(site) };
+    const parameters = reused(action.parameters, { directory: '/', ...application(site) });
     return [
       { ...action, parameters },
       { ...action, ...logic },
@@ -97,7 +96,7 @@ function siteOf({ group, name, needs, resources, parameters }: Resource): Site {
   const addresses = withNeeds(resources, needs)
     .filter(({ type }) => type === 'floating-ip')
     .map((one) => String(one.parameters['address']));
-  const ips = addresses.map((address) => address.replace(/\/.*/, ''));
+  const ips = addresses.flatMap((one) => parseCidr(one)?.address ?? []);
   const endpoints = ips.map((ip) => `${ip.includes(':') ? `[${ip}]` : ip}:${parameters.port}`);
   return { ...parameters, group, run: `/run/holdfast.${group}/${name}`, addresses, ips, endpoints };
 }

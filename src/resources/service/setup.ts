@@ -28,13 +28,17 @@ export class Setup {
     if (refusal !== null) throw failure(refusal);
   }
 
-  /** What a command prints. Empty if it fails. */
+  /** What a command prints. Empty if the file that it reads is missing. */
   async read(...argv: readonly string[]): Promise<string> {
-    const { status, stdout } = await run(argv, {
-      signal: this.#signal,
-      timeoutMs: LONGEST_START_MS,
-    });
-    return status === 0 ? stdout.trim() : '';
+    const { status, stdout, stderr } = await this.#ask(argv);
+    if (status === 0) return stdout.trim();
+    if (stderr.includes('No such file or directory')) return '';
+    throw failure(`${argv[0]} ended with status ${status}: ${stderr.trim()}`);
+  }
+
+  /** For a command that answers a question with its exit status. */
+  async succeeds(...argv: readonly string[]): Promise<boolean> {
+    return (await this.#ask(argv)).status === 0;
   }
 
   /** Replaces a file. `options` are those of install(1), which follows no link at `path`. */
@@ -69,6 +73,10 @@ export class Setup {
   async giveTo(owner: string, tree: string): Promise<void> {
     if ((await this.read('stat', '-c%U:%G', tree)) !== owner)
       await this.run('chown', '-hR', owner, tree);
+  }
+
+  #ask(argv: readonly string[]) {
+    return run(argv, { signal: this.#signal, timeoutMs: LONGEST_START_MS });
   }
 
   #unlessMissing<T>(call: Promise<T>): Promise<T | null> {

@@ -32,6 +32,7 @@ import type { Teardown } from '../../../linux/teardown.ts';
 import type { Outcome } from '../../agent.ts';
 import { type Action, BaseAgent, type Changed } from '../../base-agent.ts';
 import { failed } from '../../outcome.ts';
+import { reused } from '../../parameters.ts';
 import { readEnvironmentFile } from '../../programs/environment-file.ts';
 import type { ProcessHomeOptions } from '../../programs/process-home.ts';
 import { WIND_UP_MS } from '../../programs/start-progress.ts';
@@ -217,7 +218,8 @@ export class ContainerAgent extends BaseAgent<typeof containerSchema> {
       PASSED_ON.includes(key) && value !== undefined ? [[key, value] as const] : [],
     );
     const commands = { command: engine.run(container), stop: engine.stop(container) };
-    return { ...action, parameters: { ...defaults, ...Object.fromEntries(passed), ...commands } };
+    const parameters = { ...defaults, ...Object.fromEntries(passed), ...commands };
+    return { ...action, parameters: reused(action.parameters, parameters) };
   }
 
   #container(action: Resource): Container {

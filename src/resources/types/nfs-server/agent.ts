@@ -35,6 +35,7 @@ import { OK, type Outcome, type ResourceAgent } from '../../agent.ts';
 import { type Action, BaseAgent, type Changed, keyOf } from '../../base-agent.ts';
 import type { AgentTools } from '../../manifest.ts';
 import { failed, notRunning } from '../../outcome.ts';
+import { reused } from '../../parameters.ts';
 import { nfsServerSchema } from './manifest.ts';
 
 export type NfsServerOptions = Pick<AgentTools, 'clock' | 'log'> & {
@@ -224,10 +225,10 @@ function helpersOf(action: ServerAction) {
     // No name of a resource contains a colon.
     name: `${action.name}:${name}`,
     type: 'application',
-    parameters: {
+    parameters: reused(action.parameters, {
       command,
       ...(service && { readiness: ['command', 'rpcinfo', '-T', 'tcp', '127.0.0.1', service] }),
-    },
+    }),
   });
   return {
     statd: helper('statd', ['rpc.statd', '-F', '--no-notify', '-P', monitored], 'status'),

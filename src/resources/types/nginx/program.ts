@@ -15,7 +15,7 @@ export const service: Service = {
 
   async setUp(site, setup) {
     const { directory, run } = site;
-    const user = (await setup.read('id', '-un', 'www-data')) || 'nginx';
+    const user = (await setup.succeeds('id', '-u', 'www-data')) ? 'www-data' : 'nginx';
     await setup.firstStart(directory, async (draft) => {
       await setup.run('install', '-d', `${draft}/www/uploads`);
       await setup.write(`${draft}/alive`, 'alive\n');

@@ -93,7 +93,6 @@ async function removeStaleLocks({ directory, run, port }: Site, setup: Setup): P
   const lock = `${directory}/postmaster.pid`;
   // A server for a single user writes its number with a minus.
   const pid = Math.abs(Number(await setup.read('head', '-n1', lock)));
-  const places = await setup.read('stat', '-Lc%d:%i', directory, `/proc/${pid}/cwd`);
-  const [data, ofProcess] = places.split('\n');
-  if (data !== ofProcess) await setup.run('rm', '-f', lock, `${run}/.s.PGSQL.${port}.lock`);
+  if (await setup.succeeds('test', directory, '-ef', `/proc/${pid}/cwd`)) return;
+  await setup.run('rm', '-f', lock, `${run}/.s.PGSQL.${port}.lock`);
 }

@@ -10,7 +10,7 @@ import type { Epoch, Millis, NodeId } from '../../../lib/ids.ts';
 import { NOT_RUNNING, OK, type Outcome } from '../../agent.ts';
 import { type Action, BaseAgent, keyOf } from '../../base-agent.ts';
 import type { AgentTools } from '../../manifest.ts';
-import { failed } from '../../outcome.ts';
+import { failed, noProgram } from '../../outcome.ts';
 
 const amount = z.number().min(0);
 const deviceSchema = z.object({
@@ -72,7 +72,7 @@ export class PowerFenceAgent extends BaseAgent<typeof committedPowerSchema> {
 
   protected async onPreflight({ parameters }: PowerAction): Promise<Outcome> {
     for (const program of new Set(parameters.devices.map((device) => device.program))) {
-      if (!(await this.#programs.isInstalled(program))) return failed('COMMAND_NOT_FOUND', program);
+      if (!(await this.#programs.isInstalled(program))) return noProgram(program);
     }
     return OK;
   }

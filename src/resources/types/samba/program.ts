@@ -33,7 +33,7 @@ export const service: Service = {
 /** The monitor logs in as the system user daemon. */
 async function admitMonitor({ directory, run }: Site, setup: Setup): Promise<void> {
   const login = `${directory}/private/monitor`;
-  if ((await setup.read('grep', '-l', '^password', login)) !== '') return;
+  if (/^password/m.test(await setup.read('head', login))) return;
   const password = randomPassword();
   await setup.withFile(`${password}\n${password}\n`, (file) =>
     setup.run('sh', '-c', `smbpasswd -c ${run}/smb.conf -s -a daemon < ${file}`),

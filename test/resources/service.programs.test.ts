@@ -1,0 +1,63 @@
+/** What all services share. */
+import { tmpdir } from 'node:os';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { monotonicClock as clock } from '../../src/linux/clock.ts';
+import { ProcessHomes } from '../../src/resources/programs/process-home.ts';
+import type { Service } from '../../src/resources/service/port.ts';
+import { ServiceAgent } from '../../src/resources/service/service-agent.ts';
+import { Setup } from '../../src/resources/service/setup.ts';
+import { ApplicationAgent } from '../../src/resources/types/application/agent.ts';
+import { applicationSchema } from '../../src/resources/types/application/manifest.ts';
+import { ContainerAgent } from '../../src/resources/types/container/agent.ts';
+import { contextOf, resource } from './support/definitions.ts';
+
+const tools = { clock, logDirectory: tmpdir(), cgroups: false, log: () => {} };
+const service: Service = {
+  programs: async () => ['no-such-server'],
+  application: ({ ips }) => ({ command: ['server', ...ips] }),
+  setUp: async () => {},
+};
+const definition = resource('any', { directory: '/srv/data', port: 1 }, { needs: ['address'] });
+const on = (address: string) =>
+  contextOf({ resources: [resource('floating-ip', { address }, { name: 'address' })] });
+
+it.each([
+  ['service', new ServiceAgent(tools, service), definition],
+  ['container', new ContainerAgent(tools), resource('container', { image: 'web' })],
+])('renewals parse the application of a %s once', (_, agent, own) => {
+  const parse = vi.spyOn(applicationSchema, 'safeParse');
+  onTestFinished(() => parse.mockRestore());
+  agent.teardown(own, on('192.0.2.1/24'));
+  agent.teardown(own, on('192.0.2.1/24'));
+  expect(parse).toHaveBeenCalledTimes(1);
+});
+
+it('a service follows a new address, without its prefix length', () => {
+  const teardown = vi.spyOn(ApplicationAgent.prototype, 'teardown');
+  onTestFinished(() => teardown.mockRestore());
+  const agent = new ServiceAgent(tools, service);
+  for (const ip of ['127.0.0.9', '2001:db8::9']) {
+    agent.teardown(definition, on(`${ip}/8`));
+    expect(teardown.mock.lastCall?.[0].parameters['command']).toEqual(['server', ip]);
+  }
+});
+
+it('a service does not start outside the mounts of its group', async () => {
+  const { detail } = await new ServiceAgent(tools, service).start(definition, on('192.0.2.1/24'));
+  expect(detail).toContain('it would not move');
+});
+
+it('the preflight reports leftover processes before a missing program', async () => {
+  const check = () => new ServiceAgent(tools, service).preflight(definition, on('192.0.2.1/24'));
+  vi.spyOn(ProcessHomes.prototype, 'inhabited').mockResolvedValueOnce('/left');
+  expect(await check()).toMatchObject({ code: 'RESOURCE_HELD' });
+  expect(await check()).toMatchObject({ code: 'COMMAND_NOT_FOUND', missing: 'no-such-server' });
+});
+
+it('a set-up takes only a missing file for an empty one', async () => {
+  const setup = new Setup(async () => null, new AbortController().signal);
+  expect(await setup.read('head', '/no/such/file')).toBe('');
+  await expect(setup.read('head', '/')).rejects.toThrow(/RECOVERY_FAILED.*Is a directory/);
+  expect(await setup.succeeds('test', '.', '-ef', '/proc/self/cwd')).toBe(true);
+  expect(await setup.succeeds('test', '.', '-ef', '/proc/0/cwd')).toBe(false);
+});
