@@ -42,6 +42,7 @@ export type Verdict = Check & {
   readonly eligible: boolean;
   /** Why not. With `eligible`, it is a warning. */
   readonly code: string | null;
+  readonly detail?: string;
 };
 
 export type Context<Name extends keyof NodeContext> = Pick<NodeContext, Name>;

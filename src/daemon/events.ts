@@ -119,6 +119,8 @@ export type NodeEvent =
       readonly code: string | null;
       /** What will probably keep the service from working here. The node stays eligible. */
       readonly warning?: string;
+      /** The user or program that is missing. */
+      readonly detail?: string;
       /** A digest of the uids and gids of the group's users here. */
       readonly accounts?: number;
       /** The names of this node at the group's storage, read after the check. */

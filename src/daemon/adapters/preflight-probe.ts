@@ -7,7 +7,7 @@ import { groupOf, inMaintenance, memberOf, modeOf } from '../../cluster/queries.
 import { volumeDirectoriesOf } from '../../cluster/volume-queries.ts';
 import { WITHDRAWN } from '../../lib/clock.ts';
 import type { GroupId } from '../../lib/ids.ts';
-import { OK, type Progress } from '../../resources/agent.ts';
+import { OK, type Outcome, type Progress } from '../../resources/agent.ts';
 import { classOf } from '../../resources/manifests.ts';
 import { resourcesBeside, type Survey } from '../../resources/prerequisites/survey.ts';
 import type { GroupContext } from '../effects.ts';
@@ -18,6 +18,9 @@ import type { Executor } from './executor.ts';
 
 /** A check may take this many intervals. Then the node counts as ineligible. */
 const TIMEOUT = 5;
+/** Of a missing user or program. A heartbeat must have room for one in each of its groups. */
+const MOST_NAME_BYTES = 60;
+const HELD = failed('RESOURCE_HELD', 'an action still runs');
 const SLOW_DISK = failed('DISK_SLOW', 'the disk has not answered its check');
 
 export class PreflightProbe {
@@ -36,10 +39,12 @@ export class PreflightProbe {
   async check(group: GroupId): Promise<void> {
     const context = this.#context(group);
     const surveying = context === null ? undefined : this.#survey(context);
-    const hindrance = this.#executor.busy(group) ? 'RESOURCE_HELD' : await this.#hindrance(group);
+    const hindrance = this.#executor.busy(group) ? HELD : await this.#hindrance(group);
     const { lacks, accounts }: Survey = surveying === undefined ? { lacks: [] } : await surveying;
-    const code = hindrance ?? lacks.find(({ isCertain }) => isCertain)?.code ?? null;
+    const bar = hindrance ?? lacks.find(({ isCertain }) => isCertain);
+    const code = bar === undefined ? null : (bar.code ?? 'NODE_NOT_ELIGIBLE');
     const warning = code === null ? lacks[0]?.code : undefined;
+    const detail = (bar ?? lacks[0])?.missing?.replace(/[^ -~]/g, '?').slice(-MOST_NAME_BYTES);
     const initiators = this.#context(group)
       ?.resources.map((one) => this.#ports.agents.get(one.type)?.initiators?.(one) ?? [])
       .find((names) => names.length > 0);
@@ -47,6 +52,7 @@ export class PreflightProbe {
       ...{ kind: 'preflight-checked', group, code },
       ...(initiators && { initiators }),
       ...(warning && { warning }),
+      ...(detail && { detail }),
       ...(accounts !== undefined && { accounts }),
     });
   }
@@ -61,9 +67,9 @@ export class PreflightProbe {
     this.#stop.abort(WITHDRAWN);
   }
 
-  async #hindrance(group: GroupId): Promise<string | null> {
+  async #hindrance(group: GroupId): Promise<Outcome | undefined> {
     const context = this.#context(group);
-    if (context === null) return 'UNKNOWN_GROUP';
+    if (context === null) return failed('UNKNOWN_GROUP', group);
     const calls = context.resources.map((resource) =>
       callAgent(this.#ports, {
         type: resource.type,
@@ -79,9 +85,8 @@ export class PreflightProbe {
       if (code === 'UNIT_STRAY') void this.#stopStray(resource, context, detail);
     }
     const bad = outcomes.find(({ status }) => status !== 0);
-    if (bad === undefined) return null;
-    this.#killLeftovers(group);
-    return bad.code ?? 'NODE_NOT_ELIGIBLE';
+    if (bad !== undefined) this.#killLeftovers(group);
+    return bad;
   }
 
   #survey(context: GroupContext): Promise<Survey> | undefined {

@@ -46,7 +46,7 @@ export class Preflight extends Part<'config' | 'replica' | 'raft' | 'witness' | 
       case 'deadline':
         return [...this.resolveDoubts(now), ...this.checkBatch(now)];
       case 'preflight-checked': {
-        const { group, code, initiators, warning = null } = event;
+        const { group, code, initiators, warning = null, detail } = event;
         const check = this.checking.get(group);
         if (check === undefined) return [];
         this.checking.delete(group);
@@ -56,7 +56,8 @@ export class Preflight extends Part<'config' | 'replica' | 'raft' | 'witness' | 
         if (initiators !== undefined && initiators.join() !== committed?.join()) {
           return this.report(group, initiators, now);
         }
-        const verdict = { ...check, group, eligible: code === null, code: code ?? warning };
+        const cause = { code: code ?? warning, ...(detail && { detail }) };
+        const verdict = { ...check, group, eligible: code === null, ...cause };
         const hasOtherAccounts = this.noteAccounts(group, event.accounts);
         if (code !== 'STATE_ROLLED_BACK') return this.accept(verdict, now, hasOtherAccounts);
         this.doubted.set(group, { ...verdict, untilMs: now + config.timeouts.silenceMs });

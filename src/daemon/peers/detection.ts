@@ -107,10 +107,11 @@ export class Detection {
     const hindrance = raft.logProblem === 'DATA_DISK_FULL' ? raft.logProblem : null;
     const read = (only?: readonly GroupId[]): GroupStatus => ({
       preflight: (isOffering ? preflight.verdicts(only) : []).map(
-        ({ group, eligible, code, atMs }) => ({
+        ({ group, eligible, code, detail, atMs }) => ({
           group,
           eligible: eligible && hindrance === null,
           code: eligible ? (hindrance ?? code) : code,
+          ...(detail && hindrance === null && { detail }),
           ageMs: now - atMs,
           ...preflight.accountsOf(group),
         }),

@@ -85,6 +85,7 @@ const resources = list(
   }),
 );
 
+const missing = text.optional().describe('the user or program that the node lacks');
 const hadServed = z.boolean().optional().describe('missing: the history no longer shows it');
 
 const groupStatus = fields({
@@ -94,7 +95,7 @@ const groupStatus = fields({
   owner: name.nullable(),
   epoch,
   previousOwner: name.nullable(),
-  reason: reasonSchema,
+  reason: z.enum([...reasonSchema.options, 'retry']).describe('`retry`: a first start has failed'),
   served: z.boolean().describe('the owner is alive, and reports that it answers clients'),
   why: text.describe('why it is not served, or why it cannot move; or empty'),
   resources: resources.describe('as the owner reports them; `unknown` while it is not heard'),
@@ -105,7 +106,9 @@ const groupStatus = fields({
     resources,
   }).describe('what this node does for the group'),
   failures: list(fields({ epoch, node: name, code: name, detail: text, hadServed })),
-  preflight: list(fields({ node: name, eligible: z.boolean(), code: text.nullable() })),
+  preflight: list(
+    fields({ node: name, eligible: z.boolean(), code: text.nullable(), detail: missing }),
+  ),
   candidates: list(fields({ node: name, code: text.nullable(), why: text })).describe(
     'the members but the owner, as the planner ranks them; `code` says why one cannot take the group',
   ),

@@ -195,7 +195,7 @@ function volumeDangers(
 
 /** A living owner stops the group on request, or starts it for a reason other than a failure. */
 function isOnItsWay({ phase, reason, owner }: GroupStatus, members: readonly MemberStatus[]) {
-  const starts = phase === 'taking-over' && (reason === 'move' || reason === 'boot');
+  const starts = phase === 'taking-over' && ['move', 'boot', 'retry'].includes(reason);
   const isAlive = members.some(({ node, state }) => node === owner && state === 'alive');
   return isAlive && (starts || phase === 'releasing');
 }

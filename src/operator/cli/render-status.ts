@@ -15,6 +15,7 @@ import type {
 import { conditionText } from '../api/verdict.ts';
 import {
   failureText,
+  inParentheses,
   linkTroubles,
   mountedOn,
   mountText,
@@ -185,10 +186,10 @@ function detail(terminal: Terminal, status: GroupStatus): Lines {
   const notes = [
     ...(why === '' ? [] : [`${served ? 'waits' : 'not served'}: ${why}`]),
     ...(isBehind ? [`epoch ${local.epoch} is still ${local.state} on this node`] : []),
-    ...preflight.flatMap(({ node, eligible, code }) =>
+    ...preflight.flatMap(({ node, eligible, code, detail = '' }) =>
       eligible && code === null
         ? []
-        : `${node} ${eligible ? 'may fail with' : 'cannot take'} it: ${code ?? 'unknown'}`,
+        : `${node} ${eligible ? 'may fail with' : 'cannot take'} it: ${code ?? 'unknown'}${inParentheses(detail)}`,
     ),
     ...failureLines(status),
   ];

@@ -4,7 +4,8 @@ import { placeInLog } from '../explain/entry.ts';
 import { paint, type Terminal, wrapped } from './terminal.ts';
 
 export function renderWhy(terminal: Terminal, explanation: Explanation): readonly string[] {
-  const { answer, remedies, sentences } = explanation;
+  // A daemon of feature level 2 sends no `answer`.
+  const { answer = [], remedies, sentences } = explanation;
   const places = sentences.map(place);
   const margin = Math.max(...places.map((text) => text.length)) + 2;
   const evidence = sentences.flatMap(({ text }, at) =>

@@ -237,12 +237,14 @@ export function objections({
   preflight,
 }: GroupStatus): readonly Objection[] {
   return candidates.flatMap(({ node, code: bar, why }) => {
-    const code = bar ?? preflight.find((one) => one.node === node)?.code ?? null;
+    const checked = preflight.find((one) => one.node === node);
+    const code = bar ?? checked?.code ?? null;
     if (code === null) return [];
     const what = bar === null ? `${group} may not work on ${node}` : `${node} cannot take ${group}`;
     if (bar !== null && why !== bar) return { node, code, text: `${what}: ${why} (${code}).` };
     const cause = isProblemCode(code) ? `: ${PROBLEMS[code].cause}` : '';
     const units = code === 'UNIT_STRAY' ? resources.flatMap(({ unit }) => unit ?? []) : [];
-    return { node, code, text: `${what}: ${code}${inParentheses(units.join(' or '))}${cause}.` };
+    const which = (checked?.code === code && checked.detail) || units.join(' or ');
+    return { node, code, text: `${what}: ${code}${inParentheses(which)}${cause}.` };
   });
 }

@@ -22,9 +22,10 @@ import { votersOf } from '../../raft/configuration.ts';
 import { tally } from '../../raft/quorum.ts';
 import type { Configuration, RaftStatus } from '../../raft/types.ts';
 import { votersText } from '../../raft/witness/voter.ts';
+import { parseCidr } from '../../resources/values.ts';
 import type { ClusterStatus, GroupStatus, LinkStatus, MemberStatus } from '../api/operator.ts';
 import { verdictOf } from '../api/verdict.ts';
-import { servedEpochs } from '../explain/entry.ts';
+import { reasonText, servedEpochs } from '../explain/entry.ts';
 import { volumeStatuses } from './volume-status.ts';
 import {
   isServed,
@@ -56,6 +57,9 @@ export function clusterStatus(runtime: Runtime, version: string): ClusterStatus 
     preflight,
     waiting,
     epochs: servedEpochs(state.history),
+    retries: new Set(
+      state.history.flatMap((one) => (reasonText(one) === 'retry' ? one.epoch : [])),
+    ),
   };
   const status = {
     node: driver.config.node,
@@ -214,8 +218,9 @@ type GroupFacts = SeenGroups & {
   readonly watcher: Runtime['watcher'];
   readonly noQuorum: string;
   readonly epochs: ReadonlyMap<Epoch, boolean>;
+  readonly retries: ReadonlySet<Epoch>;
   readonly local: ReadonlyMap<GroupId, LocalGroup>;
-  readonly preflight: ReadonlyMap<GroupId, Pick<Preflight, 'eligible' | 'code'>>;
+  readonly preflight: ReadonlyMap<GroupId, Pick<Preflight, 'eligible' | 'code' | 'detail'>>;
 };
 
 function byGroup<T extends { readonly group: GroupId }>(list: readonly T[]): Map<GroupId, T> {
@@ -238,14 +243,9 @@ function groupStatus(facts: GroupFacts, group: GroupState): GroupStatus {
     const seen = nodeView(view, node);
     // The last report of a dead node does not count.
     const told = seen?.state === 'dead' ? null : preflightFor(seen, name);
-    return told === null ? [] : [{ node, eligible: told.eligible, code: told.code }];
+    return told === null ? [] : [{ ...told, node }];
   });
-  const verified = [
-    ...(mine === undefined
-      ? []
-      : [{ node: driver.config.node, eligible: mine.eligible, code: mine.code }]),
-    ...preflight,
-  ];
+  const verified = [...(mine ? [{ ...mine, node: driver.config.node }] : []), ...preflight];
   const volumes = volumesUsedBy(group.definition);
   const report = ownersReport(view, group);
   const { disarmed } = driver.replica.state;
@@ -263,16 +263,14 @@ function groupStatus(facts: GroupFacts, group: GroupState): GroupStatus {
     owner: group.owner,
     epoch: group.epoch,
     previousOwner: group.previousOwner,
-    reason: group.reason,
+    reason: facts.retries.has(group.epoch) ? 'retry' : group.reason,
     why: noQuorum === '' ? whyNotServed(facts, group) : noQuorum,
     served: noQuorum === '' && isServed(facts, group),
     resources: group.definition.resources.map(({ name: resource, type, parameters }) => ({
       resource,
       type,
       ...(type === 'systemd' && { unit: String(parameters['unit']) }),
-      ...(type === 'floating-ip' && {
-        address: String(parameters['address']).replace(/\/\d+$/, ''),
-      }),
+      ...(type === 'floating-ip' && { address: parseCidr(parameters['address'])?.address }),
       ...(running.includes(resource)
         ? unpackResource(report, running.indexOf(resource))
         : { state: 'stopped', code: null }),
@@ -298,16 +296,13 @@ function groupStatus(facts: GroupFacts, group: GroupState): GroupStatus {
     ...(volumes.length > 0 && { volumes }),
     unmanaged: group.unmanaged ?? [],
     candidates: otherNodes(facts, group),
-    preflight: verified.map((one) => {
-      if (clashFor(driver.replica.state, group, one.node) !== null) {
-        return { ...one, eligible: false, code: 'INITIATOR_CLASH' };
-      }
-      if (missingVolume(driver.replica.state, group, one.node) !== null) {
-        return { ...one, eligible: false, code: 'VOLUME_NOT_MOUNTED' };
-      }
-      const isGivenUp = one.eligible && lastingFailure(group, one.node) !== null;
-      if (isGivenUp) return { ...one, eligible: false, code: 'GIVEN_UP' };
-      return { ...one, code: one.code ?? warningAbout(view, group, one.node) };
+    preflight: verified.map(({ node, eligible, code, detail }) => {
+      const barred = (code: string) => ({ node, eligible: false, code });
+      if (clashFor(driver.replica.state, group, node) !== null) return barred('INITIATOR_CLASH');
+      if (missingVolume(driver.replica.state, group, node) !== null)
+        return barred('VOLUME_NOT_MOUNTED');
+      if (eligible && lastingFailure(group, node) !== null) return barred('GIVEN_UP');
+      return { node, eligible, code: code ?? warningAbout(view, group, node), detail };
     }),
   };
 }

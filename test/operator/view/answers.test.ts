@@ -1,9 +1,13 @@
 /** What the nodes of a running cluster tell an operator. */
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { assertDefined } from '../../../src/lib/assert.ts';
+import { renderGroups } from '../../../src/operator/cli/render-status.ts';
+import { terminalOf } from '../../../src/operator/cli/terminal.ts';
 import { entryText } from '../../../src/operator/explain/entry.ts';
 import { whyGroup } from '../../../src/operator/explain/why.ts';
 import { clusterStatus } from '../../../src/operator/view/status.ts';
 import { whatIf } from '../../../src/operator/what-if/what-if.ts';
+import { noProgram } from '../../../src/resources/outcome.ts';
 import { snapshotOf } from '../../tools/simulation/checkers/answers.ts';
 import { expectPromisesKept } from '../../tools/simulation/expect-promises.ts';
 import { setMode } from '../../tools/simulation/faults/operators.ts';
@@ -67,4 +71,22 @@ it('neither why nor plan promises a node to a group that fails everywhere', asyn
 
 it('the answers stay true in a standby, a slow restart and an isolation', async () => {
   await expectPromisesKept(scenarioScript('tempting answers', 1));
+});
+
+it('status calls a second attempt at the first start a retry', async () => {
+  await start('app');
+  expect(status().groups[0]?.reason).toBe('retry');
+});
+
+it('each node names the program that a standby lacks', async () => {
+  await start();
+  expect(status().groups[0]?.reason).toBe('boot');
+  const agent = cluster.machine('node2').runtime.world.agents.get('application');
+  vi.spyOn(assertDefined(agent, 'an agent'), 'preflight').mockResolvedValue(noProgram('smbd'));
+  await cluster.clock.advance(6_000);
+  for (const { name } of cluster.machines) {
+    const lines = renderGroups(terminalOf({}, {}), status(name).groups);
+    expect(lines).toContain('  node2 cannot take it: COMMAND_NOT_FOUND (smbd)');
+  }
+  expect(JSON.stringify(why())).toContain('node2 cannot take g: COMMAND_NOT_FOUND (smbd)');
 });

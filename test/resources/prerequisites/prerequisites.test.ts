@@ -78,7 +78,7 @@ it.each([
   [
     'a certain lack makes the node ineligible',
     { ids: async () => 'unknown' },
-    { code: 'USER_UNKNOWN' },
+    { code: 'USER_UNKNOWN', detail: 'db' },
   ],
 ])('%s', async (_, changes, verdict) => {
   const { clock, prerequisites } = aMachine(changes);
