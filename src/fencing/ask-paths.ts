@@ -1,6 +1,6 @@
 /** Asks all paths of a disk at once, so that a slow path delays no answer. */
 import { WITHDRAWN } from '../lib/clock.ts';
-import { HoldfastError } from '../lib/error.ts';
+import { HoldfastError, hasCode } from '../lib/error.ts';
 import type { PathId } from './fence-device.ts';
 
 /** Returns the first answer. The signal of the other questions then aborts. Throws like `firstAnswer`. */
@@ -28,8 +28,4 @@ export function firstAnswer<T>(answers: readonly Promise<T>[]): Promise<T> {
       new HoldfastError('DISK_PATHS_LOST')
     );
   });
-}
-
-export function hasCode(error: unknown, ...codes: readonly string[]): boolean {
-  return error instanceof HoldfastError && codes.includes(error.code);
 }

@@ -44,6 +44,13 @@ export function isProblemCode(code: string): code is ProblemCode {
   return Object.hasOwn(PROBLEMS, code);
 }
 
+export function hasCode<Code extends ProblemCode>(
+  error: unknown,
+  ...codes: readonly Code[]
+): error is HoldfastError & { readonly code: Code } {
+  return error instanceof HoldfastError && codes.some((code) => code === error.code);
+}
+
 /** The message of a thrown value, which need not be an `Error`. */
 export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);

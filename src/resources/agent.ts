@@ -79,8 +79,6 @@ export const OK: Outcome = { status: 0, code: null, detail: '' };
 export const NOT_RUNNING: Outcome = { status: 7, code: null, detail: 'not running' };
 
 export type ResourceAgent = {
-  /** Checks the definition on this node. Changes nothing. */
-  validateAll(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
   /**
    * Could this node take the resource now, and does it hold no part of it? Nodes that do not own the group ask
    * regularly. `code` says why not.

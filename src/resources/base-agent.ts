@@ -18,7 +18,6 @@ export type Changed = (outcome: Outcome) => void;
 export abstract class BaseAgent<S extends ParameterSchema> implements ResourceAgent {
   protected abstract readonly schema: S;
 
-  readonly validateAll = this.verb((action) => this.onValidateAll?.(action));
   readonly preflight = this.verb((action) => this.onPreflight(action));
   readonly prepare = this.verb((action) => this.onPrepare?.(action));
   readonly start = this.verb((action) => this.onStart(action));
@@ -56,7 +55,6 @@ export abstract class BaseAgent<S extends ParameterSchema> implements ResourceAg
   protected abstract onStop(action: Action<S>): Promise<Outcome>;
   protected abstract onMonitor(action: Action<S>): Promise<Outcome>;
   protected abstract onTeardown(action: Omit<Action<S>, 'signal'>): readonly Teardown[];
-  protected onValidateAll?(action: Action<S>): Promise<Outcome>;
   protected onPrepare?(action: Action<S>): Promise<Outcome>;
   protected onKill?(action: Action<S>): Promise<Outcome>;
   protected onSuspend?(action: Action<S>): Promise<Outcome>;

@@ -7,7 +7,6 @@
  * - It joins an epoch in one daemon only. A later daemon adopts the epoch or gives it up.
  */
 import type { ResourceDefinition } from '../cluster/definition.ts';
-import { hasCode } from '../fencing/ask-paths.ts';
 import { type OpenDevice, openFenceDevice } from '../fencing/devices/choose.ts';
 import { type Defend, Fence, ignoreOperatingError } from '../fencing/fence.ts';
 import type { PathId } from '../fencing/fence-device.ts';
@@ -17,7 +16,7 @@ import { SHARED_TYPE } from '../fencing/protocol/registrants.ts';
 import type { SharingGoal } from '../fencing/protocol/sharing.ts';
 import { assertDefined } from '../lib/assert.ts';
 import type { Clock } from '../lib/clock.ts';
-import { HoldfastError } from '../lib/error.ts';
+import { HoldfastError, hasCode } from '../lib/error.ts';
 import { type Epoch, MAX_EPOCH } from '../lib/ids.ts';
 import { monotonicClock } from '../linux/clock.ts';
 import { KeyedMutex } from '../linux/keyed-mutex.ts';

@@ -191,7 +191,7 @@ describe('an application with commands of its own', () => {
       what: 'it has told',
     });
     const unknown = app({ command: ['true'], user: 'nobody-at-all' });
-    expect(await agent.validateAll(unknown, told({}))).toMatchObject({ code: 'USER_UNKNOWN' });
+    expect(await agent.start(unknown, told({}))).toMatchObject({ code: 'USER_UNKNOWN' });
   });
 });
 

@@ -413,7 +413,7 @@ describe('bad parameters', () => {
     ],
   ])('%s', async (_, parameters) => {
     const agent = agentOf('node1');
-    for (const action of ['validateAll', 'start', 'preflight', 'prepare'] as const) {
+    for (const action of ['start', 'preflight', 'prepare'] as const) {
       const outcome = await agent[action](definition(parameters), context(1, 1));
       expect(outcome).toMatchObject({ status: 6, code: 'DISK_PARAMETER_INVALID' });
     }
@@ -422,8 +422,8 @@ describe('bad parameters', () => {
   it('a device that does not exist', async () => {
     const agent = agentOf('node1');
     const missing = definition({ device: '/dev/no-such-disk', identity: 'naa.1' });
-    expect(code(await agent.validateAll(missing, context(1, 1)))).toBe('DISK_DEVICE_INVALID');
+    expect(code(await agent.prepare(missing, context(1, 1)))).toBe('DISK_DEVICE_INVALID');
     const nowhere = { ...definition(), parameters: { identity: 'naa.nowhere' } };
-    expect(code(await agent.validateAll(nowhere, context(1, 1)))).toBe('DISK_NOT_FOUND');
+    expect(code(await agent.prepare(nowhere, context(1, 1)))).toBe('DISK_NOT_FOUND');
   });
 });

@@ -18,9 +18,6 @@ export function createAgent({ log }) {
   const well = async () => OK;
   const off = async ({ parameters }) => (on.delete(parameters.name), OK);
   return {
-    async validateAll({ parameters }) {
-      return parameters.name ? OK : { status: 6, code: 'RESOURCE_MISCONFIGURED', detail: 'no name' };
-    },
     async preflight({ parameters }) {
       return on.has(parameters.name) ? { status: 1, code: 'RESOURCE_HELD', detail: 'on' } : OK;
     },
@@ -74,7 +71,7 @@ describe('a module', () => {
     writeFileSync(join(agentsDirectory, 'torn.mjs'), 'export const {');
     writeFileSync(join(agentsDirectory, 'plain.mjs'), 'export const x = 1;');
     const told = async (name: string) => await agent.start(on(name), context);
-    expect((await told('half')).detail).toContain('lacks validateAll');
+    expect((await told('half')).detail).toContain('lacks preflight');
     expect((await told('torn')).code).toBe('MODULE_AGENT_INVALID');
     expect((await told('plain')).detail).toContain('no createAgent');
     expect((await told('absent')).code).toBe('MODULE_AGENT_INVALID');

@@ -158,7 +158,7 @@ describe('an NFS export', () => {
 
   it('without fsid= is refused: a file handle must mean the same on every node', async () => {
     const loose = { ...definition, parameters: { ...definition.parameters, options: ['rw'] } };
-    expect(await agent.validateAll(loose, context)).toMatchObject({
+    expect(await agent.preflight(loose, context)).toMatchObject({
       code: 'RESOURCE_MISCONFIGURED',
     });
   });

@@ -236,7 +236,7 @@ describe('an OCF agent', () => {
 
 describe('parameters are held against what the agent says of itself', () => {
   const refused = async (parameters: readonly string[]) =>
-    await agent.validateAll(define({ parameters }), context);
+    await agent.preflight(define({ parameters }), context);
 
   it('an unknown one, a missing one and one of a wrong kind are refused by name', async () => {
     const wrong = await refused([`state=${state}`, 'prot=80']);

@@ -173,9 +173,6 @@ describe('a power fence', () => {
       status: 5,
       code: 'COMMAND_NOT_FOUND',
     });
-    expect(await agent.validateAll(missing, context())).toMatchObject({
-      code: 'POWER_FENCE_FAILED',
-    });
     expect(await fake.runs()).toEqual([]);
   });
 

@@ -7,12 +7,12 @@
  *
  * Reference: SPC-4 annex D (3Fh/03h INQUIRY DATA HAS CHANGED, 3Fh/05h DEVICE IDENTIFIER CHANGED).
  */
-import { HoldfastError } from '../../lib/error.ts';
+import { HoldfastError, hasCode } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { monotonicClock } from '../../linux/clock.ts';
 import { abortable } from '../../linux/deadline.ts';
 import { readDirect } from '../../linux/disk/block-device.ts';
-import { askPaths, hasCode } from '../ask-paths.ts';
+import { askPaths } from '../ask-paths.ts';
 import {
   changesDisk,
   type FenceCapabilities,

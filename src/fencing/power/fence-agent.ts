@@ -28,7 +28,7 @@ export type PowerDevice = {
   readonly verify: boolean;
 };
 
-export type AgentAction = 'off' | 'on' | 'status' | 'metadata';
+export type AgentAction = 'off' | 'on' | 'status';
 
 /** `status` is the agent's exit status, or null if the agent did not start or did not end in time. */
 export type AgentAnswer = { readonly status: number | null; readonly said: string };

@@ -60,15 +60,15 @@ export abstract class LayerAgent<S extends ParameterSchema> extends BaseAgent<S>
     return deviceAt(place, action, this.#options);
   }
 
-  protected override async onValidateAll(_action: Action<S>): Promise<Outcome> {
+  protected async checkTools(_action: Action<S>): Promise<void> {
     for (const program of ['dmsetup', ...this.programs]) await mustHave(this.host, program);
-    return OK;
   }
 
   protected async onPreflight(action: Action<S>): Promise<Outcome> {
     const maps = mapsOf(this.stemOf(action), this.host).map(({ name }) => name);
     if (maps.length > 0) throw new HoldfastError(this.leftOver, { maps: maps.join(' ') });
-    return await this.onValidateAll(action);
+    await this.checkTools(action);
+    return OK;
   }
 
   protected async onStart(action: Action<S>): Promise<Outcome> {

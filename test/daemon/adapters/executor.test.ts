@@ -18,7 +18,6 @@ function anExecutor(change: (clock: VirtualClock, done: string[]) => Partial<Res
     return OK;
   };
   const agent: ResourceAgent = {
-    validateAll: async () => OK,
     preflight: async () => OK,
     prepare: say('prepare'),
     start: say('start'),

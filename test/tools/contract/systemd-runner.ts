@@ -211,7 +211,7 @@ try {
     equal((await agent.preflight(on('enabled'), context)).code, 'UNIT_ENABLED');
     equal((await agent.start(on('enabled'), context)).code, 'UNIT_ENABLED');
     equal((await agent.preflight(on('absent'), context)).code, 'UNIT_NOT_FOUND');
-    equal((await agent.validateAll(on('-x'), context)).code, 'RESOURCE_MISCONFIGURED');
+    equal((await agent.preflight(on('-x'), context)).code, 'RESOURCE_MISCONFIGURED');
   });
   await report('a unit that asks for time or changes its status is left alone', async () => {
     const heard: unknown[] = [];

@@ -120,10 +120,6 @@ abstract class SimulatedAgent implements ResourceAgent {
     this.options = options;
   }
 
-  async validateAll(): Promise<Outcome> {
-    return OK;
-  }
-
   async preflight(_definition: ResourceDefinition, { group }: ActionContext): Promise<Outcome> {
     const { kernel, sabotage } = this.options;
     if (!kernel.holds(group) || sabotage.has('idle-proof')) return OK;

@@ -11,9 +11,9 @@
  * Reference: multipath.conf(5).
  */
 import { type Clock, WITHDRAWN } from '../../../lib/clock.ts';
-import { HoldfastError } from '../../../lib/error.ts';
+import { HoldfastError, hasCode } from '../../../lib/error.ts';
 import type { Millis } from '../../../lib/ids.ts';
-import { askPaths, firstAnswer, hasCode } from '../../ask-paths.ts';
+import { askPaths, firstAnswer } from '../../ask-paths.ts';
 import { PATH_TIMEOUT_MS } from '../../conversation.ts';
 import type {
   FenceCapabilities,

@@ -2,10 +2,9 @@
  * An initiator on an NVMe namespace. All paths of a host share one registration, so the second initiator must be
  * another machine. It cannot lose its path or register further hosts. The caller must hold the disk's claim.
  */
-import { HoldfastError } from '../../../lib/error.ts';
+import { HoldfastError, hasCode } from '../../../lib/error.ts';
 import type { Millis } from '../../../lib/ids.ts';
 import type { NvmePort } from '../../../linux/disk/nvme.ts';
-import { hasCode } from '../../ask-paths.ts';
 import { IDENTIFY_NAMESPACE, type NvmeRequest, outcomeOf } from '../../devices/nvme/commands.ts';
 import {
   NVME_WRITE_OPCODES,

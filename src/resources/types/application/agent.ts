@@ -84,14 +84,6 @@ export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
     return failoverEnvironment(this.#withRestart(action));
   }
 
-  protected override async onValidateAll(action: ApplicationAction): Promise<Outcome> {
-    const { user } = action.parameters;
-    const timeoutMs = action.startTimeoutMs;
-    if (user !== undefined) await asUser(user, { signal: action.signal, timeoutMs });
-    await readEnvironmentFile(action);
-    return OK;
-  }
-
   protected async onPreflight(action: ApplicationAction): Promise<Outcome> {
     const key = keyOf(action);
     const running = this.#running.get(key);

@@ -64,10 +64,6 @@ export class ContainerAgent extends BaseAgent<typeof containerSchema> {
     this.#clients = new ApplicationAgent(options);
   }
 
-  protected override onValidateAll(action: ContainerAction): Promise<Outcome> {
-    return this.#clients.validateAll(this.#client(action), action);
-  }
-
   protected async onPreflight(action: ContainerAction): Promise<Outcome> {
     const { cgroup } = placeOf(action);
     if (textOf(`${dirname(cgroup)}/cgroup.stat`) === '') {

@@ -11,7 +11,6 @@
  */
 import { z } from 'zod';
 import type { ResourceDefinition } from '../../../cluster/definition.ts';
-import { hasCode } from '../../../fencing/ask-paths.ts';
 import { PATH_TIMEOUT_MS } from '../../../fencing/conversation.ts';
 import {
   type DeviceChoice,
@@ -34,6 +33,7 @@ import {
 } from '../../../fencing/idle-proof.ts';
 import { clusterTag, packKey } from '../../../fencing/protocol/key.ts';
 import { type Clock, WITHDRAWN } from '../../../lib/clock.ts';
+import { hasCode } from '../../../lib/error.ts';
 import type { Epoch, Millis } from '../../../lib/ids.ts';
 import type { Result } from '../../../lib/result.ts';
 import { monotonicClock } from '../../../linux/clock.ts';
@@ -89,7 +89,6 @@ const CAPABLE_FOR_MS: Millis = 60_000;
 export function createDiskAgent(options: DiskAgentOptions): ResourceAgent {
   const agent = new DiskAgent(options);
   return {
-    validateAll: (definition, context) => agent.validate(definition, context),
     preflight: (definition, context) => agent.preflight(definition, context),
     initiators: (definition) => (isRealDisk(definition) ? initiatorNames() : []),
     expect: (definition) => agent.expect(definition),

@@ -12,7 +12,6 @@
  * Reference: mount(8), umount(8), ext4(5), xfs(5).
  */
 
-import type { Millis } from '../../../lib/ids.ts';
 import { abortable, withDeadline } from '../../../linux/deadline.ts';
 import { refreshCapacity } from '../../../linux/disk/capacity.ts';
 import { extErrorCount, openNameless, WriteRefusal } from '../../../linux/disk/ext-errors.ts';
@@ -62,7 +61,6 @@ export type FilesystemOptions = StackOptions & {
 };
 
 const PROBE_BYTES = 4_096;
-const QUESTION_TIMEOUT_MS: Millis = 60_000;
 
 type FilesystemAction = Action<typeof filesystemSchema>;
 type Named = { readonly parameters: { readonly directory?: unknown } };
@@ -84,12 +82,6 @@ export class FilesystemAgent extends BaseAgent<typeof filesystemSchema> {
     super();
     this.#options = options;
     this.#copies = new FilesystemCopies(options.clock);
-  }
-
-  protected override async onValidateAll(action: FilesystemAction): Promise<Outcome> {
-    resourceNamed(action.parameters.disk, action);
-    await run(['mount', '--version'], { signal: action.signal, timeoutMs: QUESTION_TIMEOUT_MS });
-    return OK;
   }
 
   protected async onPreflight(action: FilesystemAction): Promise<Outcome> {

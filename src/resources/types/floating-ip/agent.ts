@@ -77,11 +77,6 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
     this.#options = options;
   }
 
-  protected override async onValidateAll(action: AddressAction): Promise<Outcome> {
-    this.#knownPlace(action);
-    return OK;
-  }
-
   protected async onPreflight(action: AddressAction): Promise<Outcome> {
     const { address, device, through } = await this.#placeOf(action);
     const found = await link(through);

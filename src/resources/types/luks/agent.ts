@@ -10,7 +10,6 @@
 import { HoldfastError } from '../../../lib/error.ts';
 import { textOf } from '../../../linux/disk/kernel-files.ts';
 import { checkSecretFile } from '../../../linux/host/secret-file.ts';
-import type { Outcome } from '../../agent.ts';
 import type { Action } from '../../base-agent.ts';
 import type { StackHost } from '../../stack/host.ts';
 import { LayerAgent, type Limit, mustHave, mustRun, oneLine } from '../../stack/layer.ts';
@@ -31,9 +30,9 @@ export class LuksAgent extends LayerAgent<typeof luksSchema> {
     return [parameters];
   }
 
-  protected override async onValidateAll(action: LuksAction): Promise<Outcome> {
+  protected override async checkTools(action: LuksAction): Promise<void> {
     await checkKeySource(this.host, action.parameters);
-    return await super.onValidateAll(action);
+    await super.checkTools(action);
   }
 
   protected async open(action: LuksAction, limit: Limit): Promise<void> {

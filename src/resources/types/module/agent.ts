@@ -29,22 +29,9 @@ export type ModuleTools = {
 
 export type ModuleOptions = ModuleTools & { readonly agentsDirectory: string };
 
-type Verb = Exclude<
-  keyof ResourceAgent,
-  | 'watch'
-  | 'isAnswered'
-  | 'teardown'
-  | 'expect'
-  | 'initiators'
-  | 'repair'
-  | 'note'
-  | 'adopt'
-  | 'stopStray'
-  | 'room'
->;
+type Verb = Exclude<(typeof VERBS)[number], 'watch' | 'teardown'>;
 
 const VERBS = [
-  'validateAll',
   'preflight',
   'prepare',
   'start',
@@ -68,7 +55,6 @@ export class ModuleAgent implements ResourceAgent {
     this.#options = options;
   }
 
-  readonly validateAll = this.#forward('validateAll');
   readonly preflight = this.#forward('preflight');
   readonly prepare = this.#forward('prepare');
   readonly start = this.#forward('start');

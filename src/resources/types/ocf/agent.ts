@@ -8,8 +8,9 @@
  * Reference: OCF Resource Agent API 1.1.
  */
 
-import { HoldfastError } from '../../../lib/error.ts';
+import { HoldfastError, hasCode } from '../../../lib/error.ts';
 import type { Millis } from '../../../lib/ids.ts';
+import { getOrInsert } from '../../../lib/map.ts';
 import { isPopulated } from '../../../linux/process/cgroup.ts';
 import { assignments, type Variables, variablesIn } from '../../../linux/process/variables.ts';
 import type { Teardown } from '../../../linux/teardown.ts';
@@ -56,13 +57,6 @@ export class OcfAgent extends BaseAgent<typeof ocfSchema> {
     this.#homes = new ProcessHomes(options);
   }
 
-  /** Also calls the agent's own `validate-all`, where it has one. */
-  protected override async onValidateAll(action: OcfAction): Promise<Outcome> {
-    const { actions } = await this.#metaData(action);
-    if (!actions.includes('validate-all')) return OK;
-    return await this.#call(action, 'validate-all', action.startTimeoutMs);
-  }
-
   /** A resource that runs on a node that does not own it makes the node ineligible. */
   protected async onPreflight(action: OcfAction): Promise<Outcome> {
     const key = keyOf(action);
@@ -72,8 +66,8 @@ export class OcfAgent extends BaseAgent<typeof ocfSchema> {
     const { clock } = this.#options;
     if (before !== undefined && clock.now() - before.atMs < PROBE_LASTS_MS) return before.outcome;
     const atMs = clock.now();
-    await this.#metaData(action);
-    const probe = await this.#call(action, 'monitor', action.monitorTimeoutMs);
+    await this.#checkParameters(action);
+    const probe = await this.#monitor(action);
     const outcome = preflightOf(probe);
     this.#probed.set(key, { atMs, outcome });
     return outcome;
@@ -81,13 +75,13 @@ export class OcfAgent extends BaseAgent<typeof ocfSchema> {
 
   /** Makes the control group, so that the guardian knows it before anything runs in it. */
   protected override async onPrepare(action: OcfAction): Promise<Outcome> {
-    await this.#metaData(action);
+    await this.#checkParameters(action);
     await this.#homes.make(action);
     return OK;
   }
 
   protected async onStart(action: OcfAction): Promise<Outcome> {
-    await this.#metaData(action);
+    await this.#checkParameters(action);
     this.#probed.delete(keyOf(action));
     return await this.#inside(action, 'start', action.startTimeoutMs);
   }
@@ -132,7 +126,7 @@ export class OcfAgent extends BaseAgent<typeof ocfSchema> {
 
   /** The resource may live outside the control group: in the kernel, or in another daemon. */
   async #stillRuns(action: OcfAction): Promise<Outcome | null> {
-    const failure = stillRuns(await this.#call(action, 'monitor', action.monitorTimeoutMs));
+    const failure = stillRuns(await this.#monitor(action));
     if (failure === null) this.#doubted.delete(keyOf(action));
     else this.#doubted.add(keyOf(action));
     return failure;
@@ -156,8 +150,7 @@ export class OcfAgent extends BaseAgent<typeof ocfSchema> {
       return FROZEN;
     }
     this.#homes.boundLog(action);
-    const { monitorTimeoutMs } = action;
-    const outcome = await this.#call(action, 'monitor', monitorTimeoutMs, true);
+    const outcome = await this.#monitor(action, { recurring: true });
     return outcome.status === 8 ? { ...OK, detail: outcome.detail } : outcome;
   }
 
@@ -186,15 +179,10 @@ export class OcfAgent extends BaseAgent<typeof ocfSchema> {
   }
 
   /** Runs the agent outside the control group, for verbs that leave no process behind. */
-  async #call(
-    action: OcfAction,
-    verb: 'monitor' | 'validate-all',
-    timeoutMs: Millis,
-    recurring = false,
-  ): Promise<Outcome> {
+  async #monitor(action: OcfAction, { recurring = false } = {}): Promise<Outcome> {
     const program = this.#program(action);
     const call = {
-      ...this.#callOf(action, verb, timeoutMs * PART),
+      ...this.#callOf(action, 'monitor', action.monitorTimeoutMs * PART),
       intervalMs: recurring ? action.monitorIntervalMs : 0,
       checkLevel: recurring ? (action.parameters['check-level'] ?? 0) : 0,
     };
@@ -202,8 +190,7 @@ export class OcfAgent extends BaseAgent<typeof ocfSchema> {
       const { status, stderr } = await program.call(call, action.signal);
       return outcomeOfStatus(status, program.type, reasonIn(stderr));
     } catch (error) {
-      const late = error instanceof HoldfastError && error.code === 'COMMAND_TIMED_OUT';
-      if (late && verb === 'monitor') return failed('MONITOR_TIMED_OUT', error.message);
+      if (hasCode(error, 'COMMAND_TIMED_OUT')) return failed('MONITOR_TIMED_OUT', error.message);
       throw error;
     }
   }
@@ -236,21 +223,17 @@ export class OcfAgent extends BaseAgent<typeof ocfSchema> {
   }
 
   /** Checks the parameters against the agent's meta-data. */
-  async #metaData(action: OcfAction) {
+  async #checkParameters(action: OcfAction) {
     const program = this.#program(action);
     const metaData = await program.metaData(action.signal);
     const [fault] = faultsOf(metaData, variablesIn(action.parameters.parameters));
     if (fault !== undefined) throw misconfigured(action, 'parameters', fault);
-    return metaData;
   }
 
   #program(action: OcfAction): OcfProgram {
     const name = action.parameters.agent;
-    const known = this.#programs.get(name);
-    if (known !== undefined) return known;
-    const program = new OcfProgram(name, this.#options.places ?? OCF_PLACES);
-    this.#programs.set(name, program);
-    return program;
+    const { places = OCF_PLACES } = this.#options;
+    return getOrInsert(this.#programs, name, () => new OcfProgram(name, places));
   }
 }
 

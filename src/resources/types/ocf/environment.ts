@@ -7,7 +7,7 @@
  */
 import type { Millis } from '../../../lib/ids.ts';
 
-export type OcfVerb = 'start' | 'stop' | 'monitor' | 'validate-all' | 'meta-data';
+export type OcfVerb = 'start' | 'stop' | 'monitor' | 'meta-data';
 
 export type OcfCall = {
   readonly root: string;

@@ -25,8 +25,5 @@ export const manifest: Manifest = {
     'check-level': 'The depth of the health check (OCF_CHECK_LEVEL).',
   },
   provesStop: true,
-  createAgent: async (tools) => {
-    const { OCF_PLACES } = await import('./program.ts');
-    return new (await import('./agent.ts')).OcfAgent({ ...tools, places: OCF_PLACES });
-  },
+  createAgent: async (tools) => new (await import('./agent.ts')).OcfAgent(tools),
 };

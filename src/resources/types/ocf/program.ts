@@ -1,5 +1,5 @@
 /**
- * Finds an OCF agent on this node, and runs the actions that start nothing: meta-data, monitor and validate-all.
+ * Finds an OCF agent on this node, and runs the actions that start nothing: meta-data and monitor.
  *
  * `heartbeat:IPaddr2` names an agent below OCF_ROOT. A name without a colon is a program in the agents directory.
  *

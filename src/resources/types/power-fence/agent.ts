@@ -61,15 +61,6 @@ export class PowerFenceAgent extends BaseAgent<typeof committedPowerSchema> {
     this.#programs = options.programs ?? { ask: askAgent, isInstalled };
   }
 
-  /** Each agent is asked for its metadata, which needs no device. */
-  protected override async onValidateAll({ parameters, signal }: PowerAction): Promise<Outcome> {
-    for (const device of parameters.devices) {
-      const { status, said } = await this.#programs.ask(device, 'metadata', signal);
-      if (status !== 0) return failed('POWER_FENCE_FAILED', `${device.program}: ${said}`);
-    }
-    return OK;
-  }
-
   protected async onPreflight({ parameters }: PowerAction): Promise<Outcome> {
     for (const program of new Set(parameters.devices.map((device) => device.program))) {
       if (!(await this.#programs.isInstalled(program))) return noProgram(program);

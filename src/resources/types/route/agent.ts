@@ -23,11 +23,6 @@ type RouteAction = Action<typeof routeSchema>;
 export class RouteAgent extends BaseAgent<typeof routeSchema> {
   protected readonly schema = routeSchema;
 
-  protected override async onValidateAll(action: RouteAction): Promise<Outcome> {
-    routeOf(action);
-    return OK;
-  }
-
   protected async onPreflight(action: RouteAction): Promise<Outcome> {
     const route = routeOf(action);
     // A virtual MAC's device is made only on the owner.

@@ -92,10 +92,6 @@ export class SystemdAgent extends BaseAgent<typeof systemdSchema> {
 
   readonly stopStray = this.verb((action) => this.#stopStray(action));
 
-  protected override async onValidateAll(action: UnitAction): Promise<Outcome> {
-    return usable(await this.#systemctl.state(action));
-  }
-
   protected async onPreflight(action: UnitAction): Promise<Outcome> {
     const state = await this.#systemctl.state(action);
     const refusal = usable(state);

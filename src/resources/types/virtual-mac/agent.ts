@@ -89,11 +89,6 @@ export class VirtualMacAgent extends BaseAgent<typeof virtualMacSchema> {
     this.#log = options.log;
   }
 
-  protected override async onValidateAll(action: MacAction): Promise<Outcome> {
-    await link(action.parameters.parent);
-    return OK;
-  }
-
   protected async onPreflight(action: MacAction): Promise<Outcome> {
     const parent = await link(action.parameters.parent);
     if (!parent.up || !parent.carrier) return failed('LINK_DOWN', parent.name);

@@ -28,7 +28,6 @@ export function volumeAgent(memberships: Memberships): ResourceAgent {
     return memberships.isSlow(volume) ? failed('DISK_SLOW', `the disk of volume ${volume}`) : OK;
   };
   return {
-    validateAll: nothing,
     preflight: answers,
     prepare: nothing,
     start: isMember,
