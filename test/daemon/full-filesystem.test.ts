@@ -3,7 +3,6 @@ import { afterEach, beforeEach, expect, it } from 'vitest';
 import { DEFAULT_POLICY } from '../../src/cluster/policy.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
 import { createMetrics } from '../../src/operator/metrics/metrics.ts';
-import { observeStatus } from '../../src/operator/view/observe.ts';
 import { clusterStatus } from '../../src/operator/view/status.ts';
 import { healthy, type Illness } from '../tools/simulation/agents.ts';
 import { StoryCluster } from '../tools/simulation/story-cluster.ts';
@@ -59,8 +58,7 @@ it('every node warns with the figures, in the status and in the metrics', async 
     'served; data of g is degraded: FILESYSTEM_FULL: no block is free',
   );
   const metrics = createMetrics({ processMetrics: false });
-  observeStatus(metrics, status(), 0);
-  expect(await metrics.text()).toContain(
+  expect(await metrics.text(status(), 0)).toContain(
     'holdfast_filesystem_short_of_room{group="g",name="data",state="full"} 1',
   );
 });

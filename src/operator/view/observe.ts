@@ -4,11 +4,12 @@ import type { HistoryEntry } from '../../cluster/state.ts';
 import type { News } from '../../daemon/effects.ts';
 import { problem } from '../../lib/error.ts';
 import type { Logger, LogLevel } from '../../linux/logger/logger.ts';
-import type { ClusterEvent, ClusterStatus } from '../api/operator.ts';
+import type { ClusterEvent } from '../api/operator.ts';
 import { entryText, inParentheses, subjectText } from '../explain/entry.ts';
-import { type Metrics, ROLES } from '../metrics/metrics.ts';
+import { isReplayed, type Metrics } from '../metrics/metrics.ts';
 
 export function observe(news: News, metrics: Metrics, logger: Logger): void {
+  metrics.count(news);
   switch (news.kind) {
     case 'log-problem':
       if (news.problem === null) logger.info('the disk of the log has room again');
@@ -25,14 +26,9 @@ export function observe(news: News, metrics: Metrics, logger: Logger): void {
     case 'configuration':
       logger.info('members of Raft', news.configuration);
       break;
-    case 'woke-late':
-      metrics.observeLateness(news.byMs);
-      break;
     case 'link-changed': {
       const { node, over, state } = news;
       logger[state === 'dead' ? 'warn' : 'info'](`interconnect ${over} to ${node} is ${state}`);
-      metrics.observeLink(node, over, state);
-      metrics.countLinkChange(node, over, state);
       break;
     }
     case 'local': {
@@ -55,8 +51,7 @@ export function observe(news: News, metrics: Metrics, logger: Logger): void {
         const { event, group, node, epoch, detail } = entry;
         const subject = subjectText(entry);
         const sentence = `#${entry.index} ${subject}${entryText(entry)}`;
-        // A daemon that starts applies old entries again. They must not look like new trouble.
-        const isOld = entry.atMs !== undefined && entry.atMs < performance.timeOrigin;
+        const isOld = isReplayed(entry);
         const facts = {
           group,
           volume: entry.volume,
@@ -66,16 +61,6 @@ export function observe(news: News, metrics: Metrics, logger: Logger): void {
           sentence: isOld ? `earlier: ${sentence}` : sentence,
         };
         logger[isOld ? 'info' : levelOf(entry)](`history: ${event}`, facts);
-        if (entry.repair && group !== null && !isOld)
-          metrics.countRepair(group, entry.repair.action);
-        // The histogram describes takeovers, and a mount of a volume would distort it.
-        if (entry.volume !== undefined) continue;
-        for (const timing of entry.timings) metrics.observePhase(timing);
-      }
-      for (const { event, group } of news.history) {
-        if (event !== 'deleted' || group === null) continue;
-        metrics.forgetGroup(group);
-        metrics.observeLease(group, null);
       }
       break;
     }
@@ -87,34 +72,6 @@ function levelOf({ event, reason }: HistoryEntry): LogLevel {
     return 'warn';
   if (event === 'takeover-failed') return 'error';
   return event === 'recovered' || (event === 'assigned' && reason === 'failover') ? 'warn' : 'info';
-}
-
-/** Sets the gauges that change all the time. It runs when Prometheus asks. */
-export function observeStatus(metrics: Metrics, status: ClusterStatus, appliedIndex: number): void {
-  const {
-    leader,
-    term,
-    commitIndex,
-    logStalled,
-    logProblem = null,
-    quorate,
-    members,
-    groups,
-  } = status;
-  const role = ROLES.find((one) => one === status.role) ?? 'follower';
-  metrics.observeRaft({ role, leader, term, commitIndex, appliedIndex, logStalled, logProblem });
-  metrics.observeDangers(status.verdict.dangers);
-  metrics.observeRoom(groups);
-  metrics.observeVolumes(status.volumes ?? []);
-  metrics.observeQuorate(quorate);
-  metrics.observeWitness(status.witness?.problem != null);
-  for (const { node, links } of members) {
-    for (const { interconnect, state } of links) metrics.observeLink(node, interconnect, state);
-  }
-  for (const { group, phase, owner, epoch, local } of groups) {
-    metrics.observeGroup({ group, phase, owner, epoch });
-    metrics.observeLease(group, local.leaseRemainingMs);
-  }
 }
 
 export function eventsOf(news: News): readonly ClusterEvent[] {

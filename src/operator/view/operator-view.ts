@@ -48,7 +48,7 @@ import type {
 } from '../api/operator.ts';
 import type { Metrics } from '../metrics/metrics.ts';
 import { changeInterconnect } from './interconnect-change.ts';
-import { eventsOf, observeStatus } from './observe.ts';
+import { eventsOf } from './observe.ts';
 import { clusterStatus } from './status.ts';
 import { witnessStatus } from './witness-status.ts';
 
@@ -116,8 +116,7 @@ export class OperatorView implements Daemon {
 
   readonly metrics: Daemon['metrics'] = async () => {
     const { data, appliedIndex } = await this.status({ current: false });
-    observeStatus(this.#options.metrics, data, appliedIndex);
-    return await this.#options.metrics.text();
+    return await this.#options.metrics.text(data, appliedIndex);
   };
 
   readonly move: Daemon['move'] = async ({ group, to, locationPreferenceMs }, by) => {

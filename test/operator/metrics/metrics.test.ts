@@ -1,14 +1,36 @@
 import performanceHooks from 'node:perf_hooks';
 import { describe, expect, it, vi } from 'vitest';
-import { createMetrics } from '../../../src/operator/metrics/metrics.ts';
+import type { HistoryEntry } from '../../../src/cluster/state.ts';
+import type { ClusterStatus, GroupStatus } from '../../../src/operator/api/operator.ts';
+import { createMetrics, type Metrics } from '../../../src/operator/metrics/metrics.ts';
+import { observe } from '../../../src/operator/view/observe.ts';
+import { founded } from '../../cluster/a-cluster.ts';
+import { applied } from '../../daemon/a-node.ts';
+import { silentLogger } from '../../linux/logger/silent-logger.ts';
+import { QUORATE, withVerdict } from '../server/fake-daemon.ts';
 
-const lines = async (metrics: ReturnType<typeof createMetrics>): Promise<string[]> =>
-  (await metrics.text()).split('\n').filter((line) => line.startsWith('holdfast_'));
+const lines = async (metrics: Metrics, change: Partial<ClusterStatus> = {}): Promise<string[]> =>
+  (await metrics.text({ ...QUORATE, ...change }, 39))
+    .split('\n')
+    .filter((line) => line.startsWith('holdfast_'));
+const ledger = (change: Partial<GroupStatus>) => ({
+  groups: QUORATE.groups.map((one) => ({ ...one, ...change })),
+});
+const leased = (leaseRemainingMs: number | null) =>
+  ledger({ local: { state: 'serving', epoch: 3, resources: [], leaseRemainingMs } });
+const entry = (change: Partial<HistoryEntry>) =>
+  applied({
+    before: founded,
+    after: founded,
+    history: founded.history
+      .slice(-1)
+      .map((one) => ({ ...one, group: 'ledger', atMs: Infinity, ...change })),
+  });
 
 describe('createMetrics', () => {
   it('what watches the process does not wake it', async () => {
     const watching = vi.spyOn(performanceHooks, 'monitorEventLoopDelay');
-    const text = await createMetrics().text();
+    const text = await createMetrics().text(QUORATE, 0);
     const resolutions = watching.mock.calls.map(([options]) => options?.resolution ?? 10);
     watching.mockRestore();
     expect(resolutions).toHaveLength(1);
@@ -19,17 +41,8 @@ describe('createMetrics', () => {
 
   it('exactly one role holds', async () => {
     const metrics = createMetrics({ processMetrics: false });
-    const raft = {
-      leader: 'node2',
-      term: 7,
-      commitIndex: 40,
-      appliedIndex: 39,
-      logStalled: false,
-      logProblem: null,
-    };
-    metrics.observeRaft({ ...raft, role: 'candidate' });
-    metrics.observeRaft({ ...raft, role: 'follower' });
-    const text = await lines(metrics);
+    await lines(metrics, { role: 'candidate' });
+    const text = await lines(metrics, { role: 'follower', term: 7, commitIndex: 40 });
     expect(text).toContain('holdfast_raft_role{role="follower"} 1');
     expect(text).toContain('holdfast_raft_role{role="candidate"} 0');
     expect(text).toContain('holdfast_raft_term 7');
@@ -38,9 +51,8 @@ describe('createMetrics', () => {
 
   it('after a failover the old owner is not an owner any more', async () => {
     const metrics = createMetrics({ processMetrics: false });
-    metrics.observeGroup({ group: 'ledger', phase: 'serving', owner: 'node1', epoch: 3 });
-    metrics.observeGroup({ group: 'ledger', phase: 'taking-over', owner: 'node2', epoch: 4 });
-    const text = await lines(metrics);
+    await lines(metrics, ledger({ phase: 'serving', owner: 'node1', epoch: 3 }));
+    const text = await lines(metrics, ledger({ phase: 'taking-over', owner: 'node2', epoch: 4 }));
     expect(text.filter((line) => line.startsWith('holdfast_group_owner'))).toEqual([
       'holdfast_group_owner{group="ledger",node="node2"} 1',
     ]);
@@ -50,21 +62,20 @@ describe('createMetrics', () => {
 
   it('a deleted group leaves nothing behind', async () => {
     const metrics = createMetrics({ processMetrics: false });
-    metrics.observeGroup({ group: 'ledger', phase: 'serving', owner: 'node1', epoch: 3 });
-    metrics.countRepair('ledger', 'restart');
-    metrics.forgetGroup('ledger');
-    expect((await lines(metrics)).filter((line) => line.includes('ledger'))).toEqual([]);
+    metrics.count(entry({ event: 'repair', repair: { action: 'restart', resource: 'app' } }));
+    expect(await lines(metrics, leased(250))).toContain(
+      'holdfast_repairs_total{group="ledger",action="restart"} 1',
+    );
+    observe(entry({ event: 'deleted' }), metrics, silentLogger);
+    expect((await lines(metrics, withVerdict({ ...QUORATE, groups: [] }))).join()).not.toContain(
+      'ledger',
+    );
   });
 
   it('phases are counted in seconds', async () => {
     const metrics = createMetrics({ processMetrics: false });
-    metrics.observePhase({
-      phase: 'mount',
-      node: 'node2',
-      startedMs: 5,
-      durationMs: 40,
-      incarnation: 1,
-    });
+    const timing = { node: 'node2', startedMs: 5, durationMs: 40, incarnation: 1 };
+    metrics.count(entry({ timings: [{ phase: 'mount', ...timing }] }));
     const text = await lines(metrics);
     expect(text).toContain('holdfast_phase_duration_seconds_sum{phase="mount"} 0.04');
     expect(text).toContain('holdfast_phase_duration_seconds_bucket{le="0.03",phase="mount"} 0');
@@ -72,28 +83,24 @@ describe('createMetrics', () => {
 
   it('a lease that ended has no remainder', async () => {
     const metrics = createMetrics({ processMetrics: false });
-    metrics.observeLease('ledger', 250);
-    expect(await lines(metrics)).toContain('holdfast_lease_remaining_seconds{group="ledger"} 0.25');
-    metrics.observeLease('ledger', null);
-    expect((await lines(metrics)).join()).not.toContain('lease_remaining_seconds{');
+    expect(await lines(metrics, leased(250))).toContain(
+      'holdfast_lease_remaining_seconds{group="ledger"} 0.25',
+    );
+    expect((await lines(metrics, leased(null))).join()).not.toContain('lease_remaining_seconds{');
   });
 
   it('links, lateness and changes of links have their series; two registries do not disturb', async () => {
     const metrics = createMetrics();
     createMetrics();
-    metrics.observeLink('node2', 'lan-a', 'suspect');
-    metrics.countLinkChange('node2', 'lan-a', 'suspect');
-    metrics.observeLateness(7);
-    metrics.observeQuorate(true);
+    metrics.count({ kind: 'link-changed', node: 'node2', over: 'lan-a', state: 'suspect' });
+    metrics.count({ kind: 'woke-late', byMs: 7 });
     const text = await lines(metrics);
-    expect(text).toContain(
-      'holdfast_link_state{node="node2",interconnect="lan-a",state="suspect"} 1',
-    );
+    expect(text).toContain('holdfast_link_state{node="node1",interconnect="lan-a",state="dead"} 1');
     expect(text).toContain(
       'holdfast_link_changes_total{node="node2",interconnect="lan-a",state="suspect"} 1',
     );
     expect(text).toContain('holdfast_loop_lateness_seconds_count 1');
     expect(text).toContain('holdfast_quorate 1');
-    expect(await metrics.text()).toContain('process_resident_memory_bytes');
+    expect(await metrics.text(QUORATE, 0)).toContain('process_resident_memory_bytes');
   });
 });

@@ -3,10 +3,6 @@ import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { createMetrics } from '../../../src/operator/metrics/metrics.ts';
-import { observe, observeStatus } from '../../../src/operator/view/observe.ts';
-import { applyAll, founded } from '../../cluster/a-cluster.ts';
-import { applied } from '../../daemon/a-node.ts';
-import { silentLogger } from '../../linux/logger/silent-logger.ts';
 import { QUORATE } from '../server/fake-daemon.ts';
 
 const read = (name: string): string =>
@@ -17,7 +13,7 @@ async function exposed(): Promise<ReadonlyMap<string, string>> {
   const text = await createMetrics({
     processMetrics: false,
     build: { version: '1', node: 'node1', cluster: 'lab' },
-  }).text();
+  }).text(QUORATE, QUORATE.commitIndex);
   const types = text.matchAll(/^# TYPE (\S+) (\S+)$/gm);
   return new Map([...types].map(([, name = '', type = '']) => [name, type]));
 }
@@ -89,8 +85,7 @@ it('a daemon that is down is told by alerts and by each other daemon (pain 27: n
   expect(asked).toContain('up{job="holdfast"} == 0');
   const metrics = createMetrics({ processMetrics: false });
   // node3 speaks, node1 is dead, node2 serves.
-  observeStatus(metrics, QUORATE, QUORATE.commitIndex);
-  const lines = (await metrics.text()).split('\n');
+  const lines = (await metrics.text(QUORATE, QUORATE.commitIndex)).split('\n');
   expect(lines).toEqual(
     expect.arrayContaining([
       'holdfast_quorate 1',
@@ -104,8 +99,9 @@ it('a daemon that is down is told by alerts and by each other daemon (pain 27: n
 
 it('the labels are names, states and versions, since strangers may read them', async () => {
   const metrics = createMetrics({ build: { version: '1', node: 'node1', cluster: 'lab' } });
-  observeStatus(metrics, QUORATE, QUORATE.commitIndex);
-  const series = (await metrics.text()).split('\n').filter((line) => /^holdfast_.*\{/.test(line));
+  const series = (await metrics.text(QUORATE, QUORATE.commitIndex))
+    .split('\n')
+    .filter((line) => /^holdfast_.*\{/.test(line));
   const labels = series.flatMap((line) => [...line.matchAll(/(\w+)="/g)].map(([, label]) => label));
   expect([...new Set(labels)].toSorted()).toEqual([
     'cluster',
@@ -122,20 +118,6 @@ it('the labels are names, states and versions, since strangers may read them', a
     'state',
     'version',
   ]);
-});
-
-it('nothing is told of a group that was deleted', async () => {
-  const metrics = createMetrics({ processMetrics: false });
-  metrics.observeGroup({ group: 'web', phase: 'serving', owner: 'n1', epoch: 1 });
-  metrics.observeLease('web', 250);
-  expect(await metrics.text()).toContain('group="web"');
-  const after = applyAll(founded, { kind: 'delete-group', group: 'web', by: 'op' });
-  observe(
-    applied({ before: founded, after, history: after.history.slice(founded.history.length) }),
-    metrics,
-    silentLogger,
-  );
-  expect(await metrics.text()).not.toContain('group="web"');
 });
 
 it('the dashboard of Grafana asks only for metrics that there are', async () => {

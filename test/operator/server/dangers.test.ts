@@ -18,7 +18,6 @@ import {
 } from '../../../src/operator/notify/danger-watch.ts';
 import type { Notification, Severity } from '../../../src/operator/notify/notification.ts';
 import { Notifier, PAST_MS } from '../../../src/operator/notify/notifier.ts';
-import { observeStatus } from '../../../src/operator/view/observe.ts';
 import { clusterStatus } from '../../../src/operator/view/status.ts';
 import { StoryCluster } from '../../tools/simulation/story-cluster.ts';
 import { VirtualClock } from '../../tools/simulation/virtual-clock.ts';
@@ -89,8 +88,9 @@ const RULES: readonly Rule[] = parse(
 /** The severities of the rules that select a series of `holdfast_danger`. */
 async function alertsOn(...changes: readonly Change[]): Promise<readonly string[]> {
   const metrics = createMetrics({ processMetrics: false });
-  for (const change of changes) observeStatus(metrics, statusWith(change), 0);
-  const series = (await metrics.text()).match(/^holdfast_danger\{.*\} 1$/gm) ?? [];
+  let text = '';
+  for (const change of changes) text = await metrics.text(statusWith(change), 0);
+  const series = text.match(/^holdfast_danger\{.*\} 1$/gm) ?? [];
   return RULES.filter(({ expr }) => {
     const labels = /holdfast_danger\{(.*?)\}/.exec(expr)?.[1]?.split(',');
     return labels && series.some((one) => labels.every((label) => one.includes(label)));
