@@ -1,6 +1,7 @@
 /** The environment variables that override the file. A flag overrides both. Invalid values are refused. */
 import { z } from 'zod';
 import { HoldfastError } from '../lib/error.ts';
+import { defined } from '../lib/map.ts';
 import { absolutePath, name } from '../resources/values.ts';
 import type { ConfigOverrides } from './load.ts';
 import { LOG_LEVELS } from './types.ts';
@@ -28,6 +29,5 @@ function read<T>(env: Environment, variable: string, schema: z.ZodType<T>): T | 
 
 /** Merges two sets of overrides. `first` wins where it has a value. */
 export function over(first: ConfigOverrides, second: ConfigOverrides): ConfigOverrides {
-  const said = Object.entries(first).filter(([, value]) => value !== undefined);
-  return { ...second, ...Object.fromEntries(said) };
+  return { ...second, ...defined(first) };
 }

@@ -200,13 +200,14 @@ function claim(source: Source, uses: Uses, { path, definition }: PlacedResource)
   const { parameters, type } = definition;
   const at = (key: string): Path => [...path, key];
   const once = (kind: string, key: string): void => {
-    const value = parameters[key];
-    if (typeof value === 'string') uses.use('DUPLICATE_ADDRESS', kind, value, at(key));
+    for (const value of new Set([parameters[key] ?? []].flat()))
+      uses.use('DUPLICATE_ADDRESS', kind, String(value), at(key));
   };
   switch (type) {
     case 'disk':
       once('disk', 'identity');
-      claimDevices(uses, parameters['device'], at('device'));
+      // Per-node device names are not compared.
+      once('device', 'device');
       warnOfWeakFence(source, path, parameters);
       break;
     case 'volume-group':
@@ -257,14 +258,6 @@ function claimUnits(
   for (const { path, definition } of resources.filter((one) => one.definition.type === 'systemd')) {
     const unit = String(definition.parameters['unit']).replace(/\.service$/, '');
     uses.use('DUPLICATE_ADDRESS', 'unit', unit, [...path, 'unit'], only);
-  }
-}
-
-/** Two disks must not name one device. Per-node device names are not compared. */
-function claimDevices(uses: Uses, devices: Parameter | undefined, path: Path): void {
-  if (!Array.isArray(devices)) return;
-  for (const device of new Set<string>(devices)) {
-    uses.use('DUPLICATE_ADDRESS', 'device', device, path);
   }
 }
 

@@ -28,19 +28,18 @@ import { EXTENSION } from './shape.ts';
 type Json = { [key: string]: unknown };
 
 export function configJsonSchema(): Json {
-  const file = plain(fileSchema.extend(groupsFileSchema.shape));
-  const properties = file['properties'] as Record<string, Json>;
-  const parts: Readonly<Record<string, Json>> = {
+  const disk = withPerNode(plain(VOLUME_DISK.schema), VOLUME_DISK.perNode);
+  const resources = list({ oneOf: [...MANIFESTS].map(([type, kind]) => resourceJson(type, kind)) });
+  const file = plain(fileSchema.extend(groupsFileSchema.shape), {
     timeouts: plain(timeoutsSchema),
     log: withPerNode(plain(logSchema), LOG_KEYS_PER_NODE),
     watchdog: plain(watchdogSchema),
     operators: plain(operatorsSchema),
     notifications: list(plain(notificationSchema)),
     members: list(requiring(plain(memberSchema), 'name', 'number', 'peer-id', 'addresses')),
-    volumes: list(volumeJson()),
-    groups: list(groupJson()),
-  };
-  for (const [key, part] of Object.entries(parts)) properties[key] = part;
+    volumes: list(requiring(plain(volumeSchema, { disk }), 'name')),
+    groups: list(requiring(plain(groupSchema, { resources }), 'name', 'resources')),
+  });
   const { required: _, ...whole } = withPerNode(file, FILE_KEYS_PER_NODE);
   describe(whole, '');
   const only = ({ shape }: z.ZodObject) => ({
@@ -72,21 +71,6 @@ function describe(schema: unknown, parent: string, meanings = DESCRIPTIONS): voi
     properties[key] = described;
     describe(described, key, parent === 'volumes' ? ofType(key) : here);
   }
-}
-
-function groupJson(): Json {
-  const group = requiring(plain(groupSchema), 'name', 'resources');
-  const properties = group['properties'] as Record<string, Json>;
-  const kinds = [...MANIFESTS].map(([type, kind]) => resourceJson(type, kind));
-  properties['resources'] = list({ oneOf: kinds });
-  return group;
-}
-
-function volumeJson(): Json {
-  const volume = requiring(plain(volumeSchema), 'name');
-  const properties = volume['properties'] as Record<string, Json>;
-  properties['disk'] = withPerNode(plain(VOLUME_DISK.schema), VOLUME_DISK.perNode);
-  return volume;
 }
 
 function resourceJson(type: string, { schema, perNode, refersTo = {} }: Form): Json {
@@ -128,7 +112,8 @@ function requiring(schema: Json, ...keys: readonly string[]): Json {
 
 const list = (items: Json): Json => ({ type: 'array', items });
 
-function plain(schema: z.ZodType): Json {
+function plain(schema: z.ZodType, parts: Json = {}): Json {
   const { $schema: _, ...json } = z.toJSONSchema(schema, { io: 'input', unrepresentable: 'any' });
-  return { ...json, patternProperties: { [EXTENSION.source]: {} } };
+  const properties = { ...json.properties, ...parts };
+  return { ...json, properties, patternProperties: { [EXTENSION.source]: {} } };
 }

@@ -82,7 +82,7 @@ function readFile(source: Source, overrides: ConfigOverrides): NodeConfig | null
   }
   const here = onNode(source, [], raw, { node, keys: schemas.FILE_KEYS_PER_NODE });
   const file = readPart(source, [], here, schemas.fileSchema);
-  const log = levelled(readLog(source, raw, node), overrides.logLevel);
+  const log = readLog(source, node, overrides);
   const sections = readSections(source);
   const uses = new Uses(source);
   const interconnects = readInterconnects(source, uses);
@@ -117,14 +117,6 @@ function readFile(source: Source, overrides: ConfigOverrides): NodeConfig | null
   };
 }
 
-function levelled(
-  log: NodeConfig['log'],
-  level: LogConfig['level'] | undefined,
-): NodeConfig['log'] {
-  if (level === undefined) return log;
-  return { file: log?.file ?? null, trace: log?.trace ?? null, level };
-}
-
 /** Reads the optional sections that depend on no other part of the file. */
 function readSections(source: Source) {
   const section = <S extends z.ZodType>(key: string, schema: S) => {
@@ -146,14 +138,14 @@ function readSections(source: Source) {
   };
 }
 
-function readLog(source: Source, raw: object, node: NodeId | undefined): NodeConfig['log'] {
-  const value: unknown = Reflect.get(raw, 'log');
-  if (value === undefined) return undefined;
+function readLog(source: Source, node: NodeId | undefined, { logLevel }: ConfigOverrides) {
+  const value = valueAt(source.value, 'log');
+  if (value === undefined) return logLevel && { level: logLevel, file: null, trace: null };
   const keys = schemas.LOG_KEYS_PER_NODE;
   const own = isMap(value) ? onNode(source, ['log'], value, { node, keys }) : value;
   const log = readPart(source, ['log'], own, schemas.logSchema);
   if (log === null) return undefined;
-  return { level: log.level, file: log.file ?? null, trace: log.trace ?? null };
+  return { level: logLevel ?? log.level, file: log.file ?? null, trace: log.trace ?? null };
 }
 
 /** `sun_path` has 108 bytes with the closing zero (unix(7)); longer ones are cut or refused. */

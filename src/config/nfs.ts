@@ -1,5 +1,5 @@
 /** Checks the order of a group with an `nfs-server`. In any other order, clients get errors or lose their locks. */
-import type { ResourceDefinition } from '../cluster/definition.ts';
+import { withNeeds } from '../cluster/up-to.ts';
 import { isWithin } from '../linux/mounts.ts';
 import { parseCidr } from '../resources/values.ts';
 import type { PlacedResource } from './resources.ts';
@@ -11,8 +11,9 @@ export function checkNfs(source: Source, resources: readonly PlacedResource[]): 
   if (server === undefined) return;
   const refuse = ({ path }: PlacedResource, detail: string, remedy: string) =>
     source.error('CONFIG_INVALID', path, detail, remedy);
+  const all = resources.map(({ definition }) => definition);
   const mustNeed = (one: PlacedResource, { definition }: PlacedResource) => {
-    if (below(one, resources).has(definition)) return;
+    if (withNeeds(all, one.definition.needs).includes(definition)) return;
     const detail = `${one.definition.name} must start after ${definition.name}`;
     refuse(one, detail, `list it after ${definition.name}, and keep that in its \`needs\``);
   };
@@ -41,12 +42,3 @@ export function checkNfs(source: Source, resources: readonly PlacedResource[]): 
 }
 
 const directoryOf = ({ definition }: PlacedResource) => String(definition.parameters['directory']);
-
-/** The resource and all that it needs, directly or through others. */
-function below(top: PlacedResource, all: readonly PlacedResource[]): Set<ResourceDefinition> {
-  const found = new Set([top.definition]);
-  for (const { needs } of found) {
-    for (const { definition } of all) if (needs.includes(definition.name)) found.add(definition);
-  }
-  return found;
-}

@@ -11,6 +11,7 @@ import {
 } from '../cluster/definition.ts';
 import { isName } from '../cluster/name.ts';
 import { parameterOnNode } from '../cluster/parameters.ts';
+import { defined, mapValues } from '../lib/map.ts';
 import type { ActionTimeouts, Form } from '../resources/manifest.ts';
 import { MANIFESTS } from '../resources/manifests.ts';
 import type { Path } from './fault.ts';
@@ -163,12 +164,7 @@ export function readParameters(
     isPerNode(one) ? Object.keys(one[PER_NODE]) : [],
   );
   for (const node of owners ?? new Set(named.length > 0 ? named : ['any node'])) {
-    const seen = Object.fromEntries(
-      Object.entries(raw).flatMap(([key, value]) => {
-        const own = isPerNode(value) ? value[PER_NODE][node] : value;
-        return own === undefined ? [] : [[key, own]];
-      }),
-    );
+    const seen = defined(mapValues(raw, (one) => (isPerNode(one) ? one[PER_NODE][node] : one)));
     const mark = source.faults.length;
     const parameters = readOnce(source, path, seen, type);
     if (parameters === null) {
@@ -185,10 +181,7 @@ export function readParameters(
 
 function readOnce(source: Source, path: Path, raw: Raw, type: Form): Parameters | null {
   const read = readPart(source, path, raw, type.schema);
-  if (read === null) return null;
-  return Object.fromEntries(
-    Object.entries(read).flatMap(([key, value]) => (value === undefined ? [] : [[key, value]])),
-  );
+  return read && defined(read);
 }
 
 function mayDiffer(source: Source, path: Path, raw: Raw, type: Form, nodes: Nodes): boolean {

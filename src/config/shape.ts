@@ -92,8 +92,7 @@ export function textAt(raw: unknown, key: string): string | null {
 function nearest(key: string, known: readonly string[]): string | null {
   if (['times', 'profile'].includes(key) && known.includes('timeouts')) return 'timeouts';
   const plain = (text: string): string => text.toLowerCase().replace(/[-_]/g, '');
-  const same = known.find((each) => plain(each) === plain(key));
-  if (same !== undefined) return same;
+
   const ranked = known
     .map((each) => ({ each, distance: editDistance(plain(key), plain(each)) }))
     .toSorted((a, b) => a.distance - b.distance);

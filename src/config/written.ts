@@ -31,18 +31,14 @@ export function writtenGroup(definition: GroupDefinition, { defaults = false } =
   const own = (all: Written, usual: Written): Written => (defaults ? all : unusual(all, usual));
   const resources = definition.resources.map((resource, at) => {
     const { name, type, needs, failureThreshold = DEFAULT_FAILURE_THRESHOLD } = resource;
-    const usual = MANIFESTS.get(type)?.timeouts;
-    const timeouts = own(
-      writtenTimeouts(resource),
-      usual === undefined ? {} : writtenTimeouts(usual),
-    );
-    const parameters = writtenParameters(resource);
-    const threshold = own(
-      { 'failure-threshold': failureThreshold },
-      { 'failure-threshold': DEFAULT_FAILURE_THRESHOLD },
-    );
-    const order = own({ needs }, { needs: needsOf(resource, definition.resources.slice(0, at)) });
-    return { name, type, ...parameters, ...order, ...timeouts, ...threshold };
+    const timeouts = MANIFESTS.get(type)?.timeouts;
+    const common = { needs, ...writtenTimeouts(resource), 'failure-threshold': failureThreshold };
+    const usual = {
+      needs: needsOf(resource, definition.resources.slice(0, at)),
+      ...(timeouts && writtenTimeouts(timeouts)),
+      'failure-threshold': DEFAULT_FAILURE_THRESHOLD,
+    };
+    return { name, type, ...writtenParameters(resource), ...own(common, usual) };
   });
   const { group: name, preferred } = definition;
   const policy = own(writtenPolicy(policyOf(definition)), writtenPolicy(DEFAULT_POLICY));
@@ -71,9 +67,7 @@ export function writtenVolume({
 }
 
 function unusual(all: Written, usual: Written): Written {
-  return Object.fromEntries(
-    Object.entries(all).filter(([key, value]) => !isDeepStrictEqual(value, usual[key])),
-  );
+  return pick(all, (key) => !isDeepStrictEqual(all[key], usual[key]));
 }
 
 const writtenTimeouts = (timeouts: ActionTimeouts): Written => ({

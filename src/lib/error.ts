@@ -44,7 +44,7 @@ export function isProblemCode(code: string): code is ProblemCode {
   return Object.hasOwn(PROBLEMS, code);
 }
 
-export function hasCode<Code extends ProblemCode>(
+export function hasCode<Code extends string>(
   error: unknown,
   ...codes: readonly Code[]
 ): error is HoldfastError & { readonly code: Code } {
@@ -61,7 +61,7 @@ function describe(context: Readonly<Record<string, unknown>>): string {
   return facts.length === 0 ? '' : ` (${facts.join(', ')})`;
 }
 
-function plain(value: unknown): string {
+export function plain(value: unknown): string {
   if (typeof value === 'string') return value;
   // Reservation keys are bigints, which JSON does not know.
   const text = JSON.stringify(value, (_key, inner: unknown) =>

@@ -24,3 +24,13 @@ export function valuesAt<K, V>(map: ReadonlyMap<K, V>, keys?: readonly K[]): V[]
     keys?.map((key) => map.get(key)).filter((value) => value !== undefined) ?? [...map.values()]
   );
 }
+
+export function mapValues<A, B>(table: Readonly<Record<string, A>>, change: (value: A) => B) {
+  return Object.fromEntries(Object.entries(table).map(([key, value]) => [key, change(value)]));
+}
+
+/** Leaves out the keys whose value is undefined. */
+export function defined<V>(table: Readonly<Record<string, V | undefined>>): Record<string, V> {
+  const entries = Object.entries(table).filter(([, value]) => value !== undefined);
+  return Object.fromEntries(entries) as Record<string, V>;
+}
