@@ -16,7 +16,7 @@ const checked = new WeakMap<object, { schema: ParameterSchema; result: unknown }
 
 const derived = new WeakMap<object, object[]>();
 
-/** For an agent that builds parameters from its own `source`: returns an equal earlier object, which is checked already. */
+/** For parameters that an agent builds from `source`. Returns an equal earlier object, which is checked already. */
 export function reused<T extends object>(source: object, built: T): T {
   const earlier = getOrInsert(derived, source, () => []);
   const same = earlier.find((one) => isEqual(one, built));

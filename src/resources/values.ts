@@ -36,6 +36,9 @@ export function parsed<T>(
 
 const text = (value: unknown): string | null => (typeof value === 'string' ? value : null);
 
+const textLike = (pattern: RegExp, expected: string) =>
+  parsed((value) => (typeof value === 'string' && pattern.test(value) ? value : null), expected);
+
 export const duration = parsed(parseDuration, 'a duration above zero such as 200ms, 2s or 1min', {
   type: ['string', 'number'],
 });
@@ -45,10 +48,7 @@ export const name = parsed(
   'a name of 1 to 64 letters, digits, dots, dashes or underscores that begins with a letter or digit',
 );
 
-export const absolutePath = parsed((value) => {
-  const path = text(value);
-  return path?.startsWith('/') && !path.includes('\0') ? path : null;
-}, 'an absolute path, which begins with /');
+export const absolutePath = textLike(/^\/[^\0]*$/, 'an absolute path, which begins with /');
 
 /** execve(2) ends an argument or a variable at a zero byte. */
 export const word = z.string().refine((one) => !one.includes('\0'), 'expected no zero byte');
@@ -168,24 +168,19 @@ export const macAddress = parsed((value) => {
 }, 'a unicast MAC address in quotes, such as "02:00:5e:10:00:01"');
 
 /** IFNAMSIZ is 16 with the closing zero; `/` and blanks are refused by the kernel. */
-export const deviceName = parsed((value) => {
-  const device = text(value);
-  return device !== null && /^[^\s/:]{1,15}$/.test(device) && !/^\.\.?$/.test(device)
-    ? device
-    : null;
-}, 'the name of a network device, at most 15 characters');
+export const deviceName = textLike(
+  /^(?!\.\.?$)[^\s/:]{1,15}$/,
+  'the name of a network device, at most 15 characters',
+);
 
 /** useradd(8), and what Debian allows; a number is a user as well. */
-export const userName = parsed((value) => {
-  const user = text(value);
-  return user !== null && /^[a-z_][a-z0-9_.-]{0,31}$|^\d{1,10}$/i.test(user) ? user : null;
-}, 'the name of a user');
+export const userName = textLike(/^[a-z_][a-z0-9_.-]{0,31}$|^\d{1,10}$/i, 'the name of a user');
 
 /** Ed25519 keys fit into their peer id: identity multihash, base58btc, 52 characters. */
-export const peerId = parsed((value) => {
-  const id = text(value);
-  return id !== null && /^12D3KooW[1-9A-HJ-NP-Za-km-z]{44}$/.test(id) ? id : null;
-}, 'an Ed25519 peer id as `holdfast identity` prints it (12D3KooW…)');
+export const peerId = textLike(
+  /^12D3KooW[1-9A-HJ-NP-Za-km-z]{44}$/,
+  'an Ed25519 peer id as `holdfast identity` prints it (12D3KooW…)',
+);
 
 /** Either a network device of the node or a virtual-mac resource of the group, not both. */
 export function oneOfDevices(

@@ -1,6 +1,7 @@
 /** What one round of checks knows about this machine. Each fact is read once, however many groups ask for it. */
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
+import { getOrInsert } from '../../lib/map.ts';
 import { readFile } from '../../linux/files.ts';
 import { trustedPath } from '../../linux/host/trusted-path.ts';
 import { readFirewall } from '../../linux/network/firewall.ts';
@@ -54,11 +55,7 @@ export function hostFacts(): HostFacts {
 
 function once<K, T>(read: (key: K) => Promise<T>): (key: K) => Promise<T> {
   const answers = new Map<K, Promise<T>>();
-  return (key) => {
-    const answer = answers.get(key) ?? read(key);
-    answers.set(key, answer);
-    return answer;
-  };
+  return (key) => getOrInsert(answers, key, () => read(key));
 }
 
 function codeOf(error: unknown): string {

@@ -9,7 +9,17 @@ import { join } from 'node:path';
 import type { Clock } from '../../lib/clock.ts';
 import { cgroupBase, createCgroup, isPopulated, killCgroup } from '../../linux/process/cgroup.ts';
 import { boundLog } from '../../linux/process/program-log.ts';
+import { asUser, withoutRights } from '../../linux/process/user.ts';
+import { type Variables, variablesIn } from '../../linux/process/variables.ts';
+import type { Teardown } from '../../linux/teardown.ts';
 import { type Action, keyOf } from '../base-agent.ts';
+import type { applicationSchema } from '../types/application/manifest.ts';
+import type { stepsSchema } from '../types/steps/manifest.ts';
+import { ApplicationRun } from './application-run.ts';
+import { readEnvironmentFile } from './environment-file.ts';
+
+/** The share of the start timeout that the lookup of a user may take. */
+const LOOKUP_SHARE = 0.9;
 
 export type ProcessHomeOptions = {
   readonly clock: Clock;
@@ -54,6 +64,29 @@ export class ProcessHomes {
     const { clock } = this.#options;
     if (path !== null)
       await killCgroup(path, { clock, timeoutMs: action.stopTimeoutMs, signal: action.signal });
+  }
+
+  /** A run in this home. `more` replaces variables of the definition and of its file. */
+  async newRun(action: Action<typeof stepsSchema | typeof applicationSchema>, more: Variables) {
+    const { user, directory = null, environment } = action.parameters;
+    const bound = { signal: action.signal, timeoutMs: action.startTimeoutMs * LOOKUP_SHARE };
+    return new ApplicationRun({
+      clock: this.#options.clock,
+      cgroup: this.made(action),
+      logPath: this.logPath(action),
+      directory,
+      environment: { ...variablesIn(environment), ...(await readEnvironmentFile(action)), ...more },
+      prefix: user === undefined ? withoutRights() : await asUser(user, bound),
+    });
+  }
+
+  /** The guardian's steps that kill the control group, and the processes of `run`. */
+  teardown(action: Action, run?: ApplicationRun): readonly Teardown[] {
+    const path = this.made(action);
+    return [
+      ...(path === null ? [] : [{ kind: 'kill-cgroup', path } as const]),
+      ...(run?.marks ?? []).map((mark) => ({ kind: 'kill-process-group', ...mark }) as const),
+    ];
   }
 
   logPath(action: Action): string {

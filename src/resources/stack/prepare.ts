@@ -12,11 +12,11 @@ import { readSuperblock, withDashes } from '../../linux/disk/superblock.ts';
 import type { ActionContext, ResourceAgent } from '../agent.ts';
 import { misconfigured, parametersOf } from '../parameters.ts';
 import { filesystemSchema } from '../types/filesystem/manifest.ts';
-import { cryptsetup } from '../types/luks/agent.ts';
+import { cryptsetup, LuksAgent } from '../types/luks/agent.ts';
 import { luksSchema } from '../types/luks/manifest.ts';
-import { readPartitions } from '../types/partition/agent.ts';
+import { PartitionAgent, readPartitions } from '../types/partition/agent.ts';
 import { partitionSchema } from '../types/partition/manifest.ts';
-import { layerAgents } from './agents.ts';
+import { VolumeGroupAgent } from '../types/volume-group/agent.ts';
 import { namesBelow } from './below.ts';
 import { deviceAt, type Place, type StackOptions } from './devices.ts';
 import { LINUX, type StackHost } from './host.ts';
@@ -195,4 +195,12 @@ export class StackMaker {
     const known = code !== null && isProblemCode(code) ? code : 'PREPARE_FAILED';
     throw new HoldfastError(known, { resource: resource.name, detail });
   }
+}
+
+export function layerAgents(options: StackOptions): readonly [string, ResourceAgent][] {
+  return [
+    ['partition', new PartitionAgent(options)],
+    ['volume-group', new VolumeGroupAgent(options)],
+    ['luks', new LuksAgent(options)],
+  ];
 }

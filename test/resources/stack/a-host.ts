@@ -5,9 +5,9 @@ import { assertDefined } from '../../../src/lib/assert.ts';
 import type { Completion } from '../../../src/linux/process/run.ts';
 import { adopt } from '../../../src/resources/adopt.ts';
 import type { Outcome } from '../../../src/resources/agent.ts';
-import { layerAgents } from '../../../src/resources/stack/agents.ts';
 import type { StackOptions } from '../../../src/resources/stack/devices.ts';
 import type { StackHost } from '../../../src/resources/stack/host.ts';
+import { layerAgents } from '../../../src/resources/stack/prepare.ts';
 import { contextOf, deviceOf, resource } from '../support/definitions.ts';
 
 export const named = (name: string, type: string, parameters: Record<string, Parameter>) =>

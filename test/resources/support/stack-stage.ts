@@ -14,7 +14,7 @@ import { PacketFilter } from '../../../src/linux/network/packet-filter.ts';
 import type { Teardown } from '../../../src/linux/teardown.ts';
 import { undo } from '../../../src/linux/undo.ts';
 import type { ActionContext, Outcome, ResourceAgent } from '../../../src/resources/agent.ts';
-import { layerAgents } from '../../../src/resources/stack/agents.ts';
+import { layerAgents } from '../../../src/resources/stack/prepare.ts';
 import { BindAgent } from '../../../src/resources/types/bind/agent.ts';
 import { createDiskAgent } from '../../../src/resources/types/disk/agent.ts';
 import { deviceOfDisk } from '../../../src/resources/types/disk/whereabouts.ts';

@@ -13,13 +13,12 @@ import { HoldfastError } from '../../../lib/error.ts';
 import type { Epoch, Millis } from '../../../lib/ids.ts';
 import { hideValues } from '../../../lib/secrets.ts';
 import { watchUntilEmpty } from '../../../linux/process/cgroup.ts';
-import { asUser, withoutRights } from '../../../linux/process/user.ts';
-import { type Variables, variablesIn } from '../../../linux/process/variables.ts';
+import type { Variables } from '../../../linux/process/variables.ts';
 import type { Teardown } from '../../../linux/teardown.ts';
 import { OK, type Outcome } from '../../agent.ts';
 import { type Action, BaseAgent, type Changed, keyOf } from '../../base-agent.ts';
 import { FROZEN, failed, notRunning } from '../../outcome.ts';
-import { ApplicationRun } from '../../programs/application-run.ts';
+import type { ApplicationRun } from '../../programs/application-run.ts';
 import { BusySpells, isTrouble } from '../../programs/busy-spells.ts';
 import { readEnvironmentFile } from '../../programs/environment-file.ts';
 import { failoverEnvironment } from '../../programs/failover-environment.ts';
@@ -248,12 +247,7 @@ export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
   }
 
   protected onTeardown(action: ApplicationAction): readonly Teardown[] {
-    const path = this.#homes.made(action);
-    const marks = this.#running.get(keyOf(action))?.marks ?? [];
-    return [
-      ...(path === null ? [] : [{ kind: 'kill-cgroup', path } as const]),
-      ...marks.map((mark) => ({ kind: 'kill-process-group', ...mark }) as const),
-    ];
+    return this.#homes.teardown(action, this.#running.get(keyOf(action)));
   }
 
   /** Replaces the last run by an empty one. It is registered at once, so a kill finds all that it starts. */
@@ -264,27 +258,14 @@ export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
   }
 
   async #register(action: ApplicationAction): Promise<ApplicationRun> {
-    const { start, user, directory = null, environment } = action.parameters;
+    const { start, 'pid-file': pidFile } = action.parameters;
     const key = keyOf(action);
-    const { clock } = this.#options;
     const cgroup = await this.#homes.make(action);
-    if (cgroup === null && (start ?? action.parameters['pid-file']) !== undefined) {
+    if (cgroup === null && (start ?? pidFile) !== undefined) {
       const what = 'Holdfast could not track a program in the background';
       throw new HoldfastError('CGROUP_FAILED', { what });
     }
-    const bound = { signal: action.signal, timeoutMs: action.startTimeoutMs * PART };
-    const run = new ApplicationRun({
-      clock,
-      cgroup,
-      logPath: this.#homes.logPath(action),
-      directory,
-      environment: {
-        ...variablesIn(environment),
-        ...(await readEnvironmentFile(action)),
-        ...this.variables(action),
-      },
-      prefix: user === undefined ? withoutRights() : await asUser(user, bound),
-    });
+    const run = await this.#homes.newRun(action, this.variables(action));
     this.#running.set(key, run);
     this.#past.set(key, { epoch: action.epoch, orderly: false });
     return run;

@@ -13,6 +13,7 @@
 import { dirname } from 'node:path';
 import type { Parameter, ResourceDefinition } from '../../../cluster/definition.ts';
 import type { Millis } from '../../../lib/ids.ts';
+import { getOrInsert } from '../../../lib/map.ts';
 import { abortable, type Bound, pollUntil } from '../../../linux/deadline.ts';
 import { textOf } from '../../../linux/disk/kernel-files.ts';
 import { rm } from '../../../linux/files.ts';
@@ -225,10 +226,7 @@ export class ContainerAgent extends BaseAgent<typeof containerSchema> {
   #supply({ parameters }: Resource): ImageSupply {
     const { image } = parameters;
     const key = `${parameters.engine} ${image}`;
-    const supply =
-      this.#supplies.get(key) ??
-      new ImageSupply({ ...this.#options, engine: engineOf(parameters), image });
-    this.#supplies.set(key, supply);
-    return supply;
+    const make = () => new ImageSupply({ ...this.#options, engine: engineOf(parameters), image });
+    return getOrInsert(this.#supplies, key, make);
   }
 }

@@ -363,9 +363,7 @@ class DiskAgent {
     work: (parameters: DiskParameters, device: OpenDevice) => Promise<Outcome>,
   ): Promise<Outcome> {
     const parameters = diskParameters(definition);
-    if (!parameters.ok) {
-      return { status: 6, code: parameters.error.code, detail: parameters.error.detail };
-    }
+    if (!parameters.ok) return { status: 6, ...parameters.error };
     const name = parameters.value.identity ?? parameters.value.devices.join();
     return await this.#mutex.take(name, context.signal, LATE, () =>
       guarded(context.signal, async () => {

@@ -12,6 +12,7 @@
  * Reference: mount(8), umount(8), ext4(5), xfs(5).
  */
 
+import { getOrInsert } from '../../../lib/map.ts';
 import { abortable, withDeadline } from '../../../linux/deadline.ts';
 import { refreshCapacity } from '../../../linux/disk/capacity.ts';
 import { extErrorCount, openNameless, WriteRefusal } from '../../../linux/disk/ext-errors.ts';
@@ -271,9 +272,7 @@ export class FilesystemAgent extends BaseAgent<typeof filesystemSchema> {
   }
 
   #writesOf(name: string, directory: string): MountWrites {
-    const known = this.#writes.get(name) ?? new MountWrites(directory);
-    this.#writes.set(name, known);
-    return known;
+    return getOrInsert(this.#writes, name, () => new MountWrites(directory));
   }
 
   /** Closes the descriptor that would keep the mount busy. */

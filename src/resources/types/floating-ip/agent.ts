@@ -14,6 +14,7 @@
 
 import { HoldfastError } from '../../../lib/error.ts';
 import type { Millis } from '../../../lib/ids.ts';
+import { getOrInsert } from '../../../lib/map.ts';
 import { KeyedMutex } from '../../../linux/keyed-mutex.ts';
 import { parseAddress } from '../../../linux/network/address.ts';
 import { probeDuplicate, probeNeighbour } from '../../../linux/network/announce.ts';
@@ -286,12 +287,8 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
   }
 
   #stateOf(action: AddressAction): Running {
-    const key = keyOf(action);
-    const state = this.#running.get(key);
-    if (state !== undefined) return state;
     const fresh = { announcer: null, intruder: null, leaving: null, guarded: false };
-    this.#running.set(key, fresh);
-    return fresh;
+    return getOrInsert(this.#running, keyOf(action), () => fresh);
   }
 
   async #forget(action: AddressAction): Promise<void> {

@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { ResourceDefinition } from '../../../cluster/definition.ts';
 import type { Clock } from '../../../lib/clock.ts';
+import { isComposite } from '../../../lib/equal.ts';
 import { HoldfastError } from '../../../lib/error.ts';
 import { readFile } from '../../../linux/files.ts';
 import { variablesIn } from '../../../linux/process/variables.ts';
@@ -123,9 +124,11 @@ export class ModuleAgent implements ResourceAgent {
     const found: unknown = await import(pathToFileURL(path).href).catch((cause: unknown) => {
       throw new HoldfastError('MODULE_AGENT_INVALID', { path, reason: String(cause) }, { cause });
     });
-    const create = memberOf(found, 'createAgent');
+    const create = isComposite(found) && found['createAgent'];
     const agent: unknown = typeof create === 'function' ? create({ clock, log }) : null;
-    const missing = VERBS.filter((verb) => typeof memberOf(agent, verb) !== 'function');
+    const missing = VERBS.filter(
+      (verb) => !isComposite(agent) || typeof agent[verb] !== 'function',
+    );
     if (missing.length > 0) {
       const reason =
         typeof create === 'function' ? `lacks ${missing.join(', ')}` : 'no createAgent';
@@ -134,10 +137,6 @@ export class ModuleAgent implements ResourceAgent {
     this.#loaded.set(name, agent as ResourceAgent);
     return agent as ResourceAgent;
   }
-}
-
-function memberOf(value: unknown, name: string): unknown {
-  return typeof value === 'object' && value !== null ? Reflect.get(value, name) : undefined;
 }
 
 function nameOf(definition: ResourceDefinition): string {

@@ -155,11 +155,10 @@ export class OcfAgent extends BaseAgent<typeof ocfSchema> {
   }
 
   protected onTeardown(action: OcfAction): readonly Teardown[] {
-    const path = this.#homes.made(action);
     const program = this.#program(action);
     const environment = this.#environment(action, 'stop', action.stopTimeoutMs);
     return [
-      ...(path === null ? [] : [{ kind: 'kill-cgroup', path } as const]),
+      ...this.#homes.teardown(action),
       { kind: 'run-command', argv: [program.path, 'stop'], environment: assignments(environment) },
     ];
   }
@@ -219,7 +218,7 @@ export class OcfAgent extends BaseAgent<typeof ocfSchema> {
     const parameters = variablesIn(action.parameters.parameters);
     const { name, group, node } = action;
     const instance = instanceOf(name, group);
-    return { instance, node, action: verb, parameters, timeoutMs, intervalMs: 0, checkLevel: 0 };
+    return { instance, node, action: verb, parameters, timeoutMs };
   }
 
   /** Checks the parameters against the agent's meta-data. */

@@ -18,9 +18,9 @@ export type OcfCall = {
   readonly action: OcfVerb;
   readonly parameters: Readonly<Record<string, string>>;
   readonly timeoutMs: Millis;
-  /** 0 except for a recurring monitor. A monitor with the interval 0 is a probe. */
-  readonly intervalMs: Millis;
-  readonly checkLevel: number;
+  /** Only of a recurring monitor. A monitor with the interval 0 is a probe. */
+  readonly intervalMs?: Millis;
+  readonly checkLevel?: number;
 };
 
 /** Scratch files of agents; gone after a reboot. */
@@ -41,13 +41,13 @@ export function ocfEnvironment(call: OcfCall): Readonly<Record<string, string>> 
     OCF_RESOURCE_INSTANCE: call.instance,
     OCF_RESOURCE_PROVIDER: call.provider,
     OCF_RESOURCE_TYPE: call.type,
-    OCF_CHECK_LEVEL: String(call.checkLevel),
+    OCF_CHECK_LEVEL: String(call.checkLevel ?? 0),
     OCF_OUTPUT_FORMAT: 'text',
     OCF_EXIT_REASON_PREFIX: REASON_PREFIX,
     OCF_RESKEY_crm_feature_set: FEATURE_SET,
     OCF_RESKEY_CRM_meta_name: call.action,
     OCF_RESKEY_CRM_meta_timeout: String(Math.round(call.timeoutMs)),
-    OCF_RESKEY_CRM_meta_interval: String(Math.round(call.intervalMs)),
+    OCF_RESKEY_CRM_meta_interval: String(Math.round(call.intervalMs ?? 0)),
     OCF_RESKEY_CRM_meta_on_node: call.node,
     OCF_RESKEY_CRM_meta_on_node_uuid: call.node,
     HA_RSCTMP: OCF_SCRATCH,

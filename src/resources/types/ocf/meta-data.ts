@@ -8,17 +8,7 @@ import { XMLParser } from 'fast-xml-parser';
 import { z } from 'zod';
 import { HoldfastError } from '../../../lib/error.ts';
 
-export type OcfParameter = {
-  readonly name: string;
-  readonly required: boolean;
-  readonly type: string;
-};
-
-export type OcfMetaData = {
-  readonly name: string;
-  readonly parameters: readonly OcfParameter[];
-  readonly actions: readonly string[];
-};
+export type OcfMetaData = ReturnType<typeof parseMetaData>;
 
 const parser = new XMLParser({
   ignoreAttributes: false,
@@ -53,7 +43,7 @@ const document = z.object({
 });
 
 /** @throws HoldfastError OCF_META_DATA_GARBLED */
-export function parseMetaData(xml: string): OcfMetaData {
+export function parseMetaData(xml: string) {
   const found = document.safeParse(quietly(xml));
   if (!found.success) {
     const context = { detail: z.prettifyError(found.error), begins: xml.slice(0, 100) };

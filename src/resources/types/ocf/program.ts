@@ -56,18 +56,8 @@ export class OcfProgram {
   async metaData(signal: AbortSignal): Promise<OcfMetaData> {
     const changedMs = await this.#check();
     if (this.#known?.changedMs === changedMs) return this.#known.metaData;
-    const { stdout } = await this.call(
-      {
-        action: 'meta-data',
-        instance: this.type,
-        node: '',
-        parameters: {},
-        intervalMs: 0,
-        checkLevel: 0,
-        timeoutMs: META_DATA_TIMEOUT_MS,
-      },
-      signal,
-    );
+    const call = { instance: this.type, node: '', parameters: {}, timeoutMs: META_DATA_TIMEOUT_MS };
+    const { stdout } = await this.call({ ...call, action: 'meta-data' }, signal);
     const metaData = parseMetaData(stdout);
     this.#known = { changedMs, metaData };
     return metaData;

@@ -26,8 +26,7 @@ const MEANINGS: Readonly<Record<OcfStatus, Meaning>> = {
 
 /** `said`: the agent's own reason, from its standard error. A status outside the standard is a failure. */
 export function outcomeOfStatus(status: number, agent: string, said: string): Outcome {
-  const known = Object.keys(MEANINGS).map(Number) as OcfStatus[];
-  const found = known.find((one) => one === status);
+  const found = status in MEANINGS ? (status as OcfStatus) : undefined;
   const { code, words } = MEANINGS[found ?? 1];
   const told = [`${agent} ${words}`, said].filter((part) => part !== '').join(': ');
   const number = found === undefined ? ` (status ${status})` : '';

@@ -4,6 +4,7 @@
  */
 import { z } from 'zod';
 import type { ResourceDefinition } from '../../../cluster/definition.ts';
+import { mapValues } from '../../../lib/map.ts';
 import { type Manifest, seconds } from '../../manifest.ts';
 import { duration, name } from '../../values.ts';
 
@@ -19,9 +20,7 @@ const options = z
     (given) => !PASSWORDS.some((word) => word in given),
     'every node would keep this password in its history; use `passwd_script`',
   )
-  .transform((given) =>
-    Object.fromEntries(Object.entries(given).map(([key, value]) => [key, String(value)])),
-  );
+  .transform((given) => mapValues(given, String));
 
 const device = z
   .strictObject({

@@ -10,13 +10,12 @@ import { dirname } from 'node:path';
 import { HoldfastError } from '../../../lib/error.ts';
 import { textOf } from '../../../linux/disk/kernel-files.ts';
 import { mkdir, readlink, rename, rm, symlink } from '../../../linux/files.ts';
-import { asUser, withoutRights } from '../../../linux/process/user.ts';
-import { assignments, variablesIn } from '../../../linux/process/variables.ts';
+import { assignments } from '../../../linux/process/variables.ts';
 import type { Teardown } from '../../../linux/teardown.ts';
 import { OK, type Outcome } from '../../agent.ts';
 import { type Action, BaseAgent, keyOf } from '../../base-agent.ts';
 import { FROZEN, failed, notRunning, outcomeOf } from '../../outcome.ts';
-import { ApplicationRun } from '../../programs/application-run.ts';
+import type { ApplicationRun } from '../../programs/application-run.ts';
 import { BusySpells, isTrouble } from '../../programs/busy-spells.ts';
 import { readEnvironmentFile } from '../../programs/environment-file.ts';
 import { failoverEnvironment } from '../../programs/failover-environment.ts';
@@ -121,13 +120,12 @@ export class StepsAgent extends BaseAgent<typeof stepsSchema> {
   protected onTeardown(action: StepsAction): readonly Teardown[] {
     const run = this.#runs.get(keyOf(action));
     if (run === undefined) return [];
-    const { cgroup, directory, prefix, environment } = run.surroundings;
+    const { directory, prefix, environment } = run.surroundings;
     const inDirectory = directory === null ? [] : ['env', '-C', directory];
     const stop = [...inDirectory, ...prefix, ...(action.parameters.stop ?? ['true'])];
     const argv = ['sh', '-c', STOP_ONCE, this.#link(action), boot(), ...stop];
     return [
-      ...(cgroup === null ? [] : [{ kind: 'kill-cgroup', path: cgroup } as const]),
-      ...run.marks.map((mark) => ({ kind: 'kill-process-group', ...mark }) as const),
+      ...this.#homes.teardown(action, run),
       { kind: 'run-command', argv, environment: assignments(environment) },
     ];
   }
@@ -142,20 +140,9 @@ export class StepsAgent extends BaseAgent<typeof stepsSchema> {
 
   /** The run that lasts until the stop. Makes its control group again if a kill has removed it. */
   async #open(action: StepsAction): Promise<ApplicationRun> {
-    const { user, directory = null, environment } = action.parameters;
-    const cgroup = await this.#homes.make(action);
-    const bound = { signal: action.signal, timeoutMs: action.startTimeoutMs * PART };
-    const run =
-      this.#runs.get(keyOf(action)) ??
-      new ApplicationRun({
-        ...{ clock: this.#options.clock, cgroup, directory, logPath: this.#homes.logPath(action) },
-        environment: {
-          ...variablesIn(environment),
-          ...(await readEnvironmentFile(action)),
-          ...failoverEnvironment(action),
-        },
-        prefix: user === undefined ? withoutRights() : await asUser(user, bound),
-      });
+    await this.#homes.make(action);
+    const known = this.#runs.get(keyOf(action));
+    const run = known ?? (await this.#homes.newRun(action, failoverEnvironment(action)));
     this.#runs.set(keyOf(action), run);
     return run;
   }

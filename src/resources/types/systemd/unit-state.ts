@@ -5,6 +5,8 @@
  *
  * Reference: org.freedesktop.systemd1(5), "Unit objects".
  */
+
+import { mapValues } from '../../../lib/map.ts';
 import type { Outcome } from '../../agent.ts';
 import { notRunning } from '../../outcome.ts';
 
@@ -33,8 +35,7 @@ export const ALL_PROPERTIES = `--property=${Object.values(PROPERTIES).join()}`;
 
 export function parseState(shown: string): UnitState {
   const of = (key: string) => new RegExp(`^${key}=(.*)$`, 'm').exec(shown)?.[1] ?? '';
-  const values = Object.entries(PROPERTIES).map(([field, key]) => [field, of(key)]);
-  return Object.fromEntries(values) as UnitState;
+  return mapValues(PROPERTIES, of) as UnitState;
 }
 
 export function isDown({ active }: UnitState): boolean {
