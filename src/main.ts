@@ -5,7 +5,7 @@
  * An error of the configuration is reported before anything runs.
  */
 import { flushCompileCache } from 'node:module';
-import { type ConfigOverrides, loadConfig } from './config/load.ts';
+import { loadConfig } from './config/load.ts';
 import type { NodeConfig } from './config/types.ts';
 import { HoldfastError } from './lib/error.ts';
 import { monotonicClock } from './linux/clock.ts';
@@ -20,6 +20,7 @@ import { Supervisor } from './linux/host/sd-notify.ts';
 import { onLogRotation } from './linux/host/signals.ts';
 import { createLogger, type Logger } from './linux/logger/logger.ts';
 import { shareNameLookups } from './linux/network/name-lookup.ts';
+import type { MainOptions } from './operator/cli/local.ts';
 import { Notifier } from './operator/notify/notifier.ts';
 import type { Receiver } from './operator/notify/outbox.ts';
 import { receiverOf } from './operator/notify/receivers.ts';
@@ -35,15 +36,6 @@ const SETTLE_MS = 2_000;
 
 /** EX_TEMPFAIL of sysexits.h. The unit starts a new daemon after this status. */
 const EXIT_RESTART = 75;
-
-export type MainOptions = {
-  readonly configPath: string;
-  /** Options of the command line that override the file, such as the name of this node. */
-  readonly overrides: ConfigOverrides;
-  readonly logFile?: string;
-  readonly logFormat?: 'text' | 'json' | undefined;
-  readonly tracePath?: string;
-};
 
 /**
  * Resolves when the daemon runs. It checks the configuration before it loads the rest of the program.
@@ -82,7 +74,7 @@ export async function main(options: MainOptions): Promise<void> {
   process.on('uncaughtException', crash);
   process.on('unhandledRejection', crash);
   const { startDaemon } = await import('./start-daemon.ts');
-  const { createOperatorServer } = await import('./operator/server/server.ts');
+  const { OperatorServer } = await import('./operator/server/server.ts');
   const { MetricsServer } = await import('./operator/metrics/metrics-server.ts');
   // With NODE_COMPILE_CACHE the next start is quicker. The call writes files, so it comes before the node serves.
   flushCompileCache();
@@ -114,7 +106,7 @@ export async function main(options: MainOptions): Promise<void> {
     version,
     tracePath: options.tracePath ?? log?.trace ?? null,
     serve: (view) => {
-      const server = createOperatorServer({
+      const server = new OperatorServer({
         daemon: view,
         socketPath: config.socketPath,
         version,

@@ -12,6 +12,7 @@ import { observe } from '../../src/operator/view/observe.ts';
 import { clusterStatus } from '../../src/operator/view/status.ts';
 import { NOT_RUNNING, OK, type ResourceAgent } from '../../src/resources/agent.ts';
 import { failed } from '../../src/resources/outcome.ts';
+import { QUORATE } from '../operator/server/fake-daemon.ts';
 import { StoryCluster } from '../tools/simulation/story-cluster.ts';
 import { groupNamed } from './a-group.ts';
 
@@ -122,7 +123,9 @@ it('stops and starts in place, and every node can say why', async () => {
     severity: 'warning',
     text: expect.stringContaining(words),
   });
-  expect(await metrics.text()).toContain('holdfast_repairs_total{group="pool",action="restart"} 1');
+  expect(await metrics.text(QUORATE, 0)).toContain(
+    'holdfast_repairs_total{group="pool",action="restart"} 1',
+  );
 });
 
 it('many repairs push no other line out of the history', async () => {

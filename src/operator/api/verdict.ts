@@ -139,8 +139,7 @@ function witnessDangers({ witness, quorate }: Facts): Danger[] {
 function clusterDangers(status: Facts): Danger[] {
   const { node, quorate, why, mode, members, logProblem, logStalled, refused = [] } = status;
   const danger = about('cluster', '');
-  const servers = members.filter(({ raft }) => raft !== 'learner' && raft !== 'none').length;
-  const voters = servers + (status.witness?.votes ? 1 : 0);
+  const { voters } = votesOf(status);
   const code = why.startsWith('WITNESS_AHEAD') ? 'WITNESS_AHEAD' : 'NO_QUORUM';
   const versions = new Set(members.flatMap(({ version }) => version ?? []));
   // A full disk also stalls the log, and its code says more.
@@ -280,4 +279,13 @@ function groupDangers(status: GroupStatus, { members, volumes, mode: clusterMode
       return danger(`${subject} ${conditionText({ state, code, detail })}`, why);
     }),
   ];
+}
+
+/** Counts the voters with the witness, and those of them that this node hears. `without` counts as lost. */
+export function votesOf({ members, witness }: Facts, without: string | null = null) {
+  const votes = members
+    .filter(({ raft }) => raft !== 'learner' && raft !== 'none')
+    .map(({ node, state }) => node !== without && state === 'alive');
+  if (witness?.votes) votes.push(witness.problem === null);
+  return { voters: votes.length, heard: votes.filter(Boolean).length };
 }

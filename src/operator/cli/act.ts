@@ -4,11 +4,9 @@ import type { MemberRole, Mode } from '../../cluster/command.ts';
 import { policyOf } from '../../cluster/policy.ts';
 import { groupOf } from '../../cluster/queries.ts';
 import { durationText } from '../../lib/duration.ts';
-import { HoldfastError } from '../../lib/error.ts';
 import type { GroupStatus, ModeSubject, MoveAnswer, RoleAnswer } from '../api/operator.ts';
-import type { ClusterSnapshot } from '../what-if/what-if.ts';
 import { awaitResult, STEADY_MS, type WaitOptions } from './await-result.ts';
-import { type CommandContext, printResult } from './command.ts';
+import { type CommandContext, printResult, stateOf, usage } from './command.ts';
 import type { ExitCode } from './exit-codes.ts';
 import {
   allSettles,
@@ -40,10 +38,7 @@ export async function move(
 }
 
 export async function unmove(context: CommandContext, group: string): Promise<ExitCode> {
-  const before = groupOf(
-    (await context.client.get<ClusterSnapshot>('/v1/plan/snapshot')).data.state,
-    group,
-  );
+  const before = groupOf(await stateOf(context), group);
   const answer = await context.client.post(`/v1/groups/${encodeURIComponent(group)}/unmove`, {});
   if (!before?.locationPreference)
     return printResult(context, answer, [`${group} has no preference from a move.`]);
@@ -85,7 +80,7 @@ export async function cleanup(
 ): Promise<ExitCode> {
   const name = group ?? node;
   if (name === undefined || (group !== undefined && node !== undefined))
-    throw new HoldfastError('USAGE', { detail: 'name a GROUP, or --node NODE' });
+    throw usage('name a GROUP, or --node NODE');
   const path = `/v1/${node === undefined ? 'groups' : 'members'}/${encodeURIComponent(name)}/cleanup`;
   const answer = await context.client.post(path, {});
   const results = await awaitResult(
@@ -191,15 +186,13 @@ async function goalOf(context: CommandContext, subject: ModeSubject, mode: Mode)
 function subjectOf(node: string | undefined, options: ModeOptions): ModeSubject {
   const { group, volume, resource, upTo, cluster } = options;
   if (upTo !== undefined && (group === undefined || resource !== undefined)) {
-    throw new HoldfastError('USAGE', {
-      detail: 'use --up-to with --group, and without --resource',
-    });
+    throw usage('use --up-to with --group, and without --resource');
   }
   const named = [node, group, volume, cluster].filter((one) => one !== undefined);
   if (named.length !== 1 || (resource !== undefined && group === undefined)) {
     const detail =
       'name a NODE, or --group GROUP (with --resource RESOURCE), or --volume VOLUME, or --cluster';
-    throw new HoldfastError('USAGE', { detail });
+    throw usage(detail);
   }
   if (node !== undefined) return { kind: 'node', node };
   if (volume !== undefined) return { kind: 'volume', volume };

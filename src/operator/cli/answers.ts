@@ -11,6 +11,7 @@ import { HoldfastError } from '../../lib/error.ts';
 import { listenProblem } from '../../linux/network/listen-problem.ts';
 import { refuseLoopbackNames } from '../../linux/network/own-name.ts';
 import { isUnspecific, parseEndpoint } from '../../resources/values.ts';
+import { usage } from './command.ts';
 import { renderError } from './render-faults.ts';
 import { terminalOf } from './terminal.ts';
 
@@ -23,7 +24,7 @@ const USUAL_PORT = 7400;
 export function expectAnswers(flags: Readonly<Record<string, unknown>>): void {
   const missing = Object.keys(flags).filter((flag) => flags[flag] === undefined);
   if (missing.length === 0 || process.stdin.isTTY === true) return;
-  throw new HoldfastError('USAGE', { detail: `missing: ${missing.join(', ')}` });
+  throw usage(`missing: ${missing.join(', ')}`);
 }
 
 /** Asks until `check` accepts the answer. An empty answer means `usual`. @throws USAGE after Ctrl-D */
@@ -34,7 +35,7 @@ export async function ask<T>(words: string, usual: string, check: (answer: strin
     const prompt = usual === '' ? `${words}: ` : `${words} [${usual}]: `;
     const answer = await terminal.question(prompt).catch(() => null);
     terminal.close();
-    if (answer === null) throw new HoldfastError('USAGE', { detail: `no answer: ${words}` });
+    if (answer === null) throw usage(`no answer: ${words}`);
     try {
       return await check(answer.trim() || usual);
     } catch (error) {

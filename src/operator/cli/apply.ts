@@ -4,12 +4,10 @@ import { checkGroupsFile, type WantedGroups } from '../../config/groups-file.ts'
 import { valueAt } from '../../config/shape.ts';
 import { readConfigText, Source } from '../../config/source.ts';
 import { changedValues } from '../../config/written.ts';
-import { HoldfastError } from '../../lib/error.ts';
 import { describeDisks, knownDisks } from '../../linux/disk/block-device.ts';
 import type { Answer, ApplyAnswer, MemberStatus } from '../api/operator.ts';
-import type { ClusterSnapshot } from '../what-if/what-if.ts';
 import { awaitResult, type WaitOptions } from './await-result.ts';
-import { type CommandContext, printResult } from './command.ts';
+import { type CommandContext, printResult, stateOf, usage } from './command.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
 import { type Goal, groupsSettle, groupsVanish } from './goals.ts';
 import { renderFaults } from './render-faults.ts';
@@ -28,7 +26,7 @@ export type ApplyOptions = WaitOptions & {
 export async function apply(context: CommandContext, options: ApplyOptions): Promise<ExitCode> {
   const { file, rollback, revision, cutOff, prune = false } = options;
   if ((file === undefined) === (rollback === undefined)) {
-    throw new HoldfastError('USAGE', { detail: 'name a file with -f, or a group with --rollback' });
+    throw usage('name a file with -f, or a group with --rollback');
   }
   if (rollback !== undefined) {
     const path = `/v1/groups/${encodeURIComponent(rollback)}/rollback`;
@@ -46,15 +44,8 @@ async function read(context: CommandContext, file: string): Promise<WantedGroups
   const { data } = await context.client.get<readonly MemberStatus[]>('/v1/members');
   const nodes = data.map(({ node }) => node);
   const namesTimeouts = valueAt(new Source(file, text).value, 'timeouts') !== undefined;
-  const snapshot = namesTimeouts
-    ? await context.client.get<ClusterSnapshot>('/v1/plan/snapshot')
-    : null;
-  const { wanted, faults } = checkGroupsFile(
-    file,
-    text,
-    nodes,
-    snapshot?.data.state.timing?.wanted,
-  );
+  const state = namesTimeouts ? await stateOf(context) : null;
+  const { wanted, faults } = checkGroupsFile(file, text, nodes, state?.timing?.wanted);
   if (context.json && wanted === null) context.printJson({ ok: false, faults });
   else if (!context.json) context.print(renderFaults(context.terminal, faults));
   return wanted;

@@ -1,17 +1,8 @@
 /** The commands that only ask: status, members, groups, volumes, timeline, history and why. */
 import { writeFile } from 'node:fs/promises';
 import type { HistoryEntry } from '../../cluster/state.ts';
-import { HoldfastError } from '../../lib/error.ts';
-import type { ProblemCode } from '../../lib/problems.ts';
-import type {
-  Answer,
-  ClusterStatus,
-  Explanation,
-  GroupStatus,
-  MemberStatus,
-  Timeline,
-  VolumeStatus,
-} from '../api/operator.ts';
+import { HoldfastError, hasCode } from '../../lib/error.ts';
+import type { Answer, ClusterStatus, Explanation, Timeline } from '../api/operator.ts';
 import { titleOf } from '../explain/chart/timeline-chart.ts';
 import { timelineSvg } from '../explain/chart/timeline-svg.ts';
 import { renderTimeline } from './chart.ts';
@@ -20,6 +11,7 @@ import { EXIT, type ExitCode } from './exit-codes.ts';
 import { renderHistory } from './render-history.ts';
 import { renderGroups, renderMembers, renderStatus, renderVolumes } from './render-status.ts';
 import { renderWhy } from './render-why.ts';
+import type { Lines, Terminal } from './terminal.ts';
 
 type Current = { readonly current?: boolean };
 
@@ -29,22 +21,16 @@ export async function status(context: CommandContext, { current = false }: Curre
   return current && answer.stale ? EXIT.stale : EXIT.ok;
 }
 
-export async function members(context: CommandContext, { current = false }: Current) {
-  const answer = await context.client.get<MemberStatus[]>(`/v1/members?current=${current}`);
-  printAnswer(context, answer, renderMembers);
-  return current && answer.stale ? EXIT.stale : EXIT.ok;
-}
+export const members = overview('members', renderMembers);
+export const groups = overview('groups', renderGroups);
+export const volumes = overview('volumes', renderVolumes);
 
-export async function groups(context: CommandContext, { current = false }: Current) {
-  const answer = await context.client.get<GroupStatus[]>(`/v1/groups?current=${current}`);
-  printAnswer(context, answer, renderGroups);
-  return current && answer.stale ? EXIT.stale : EXIT.ok;
-}
-
-export async function volumes(context: CommandContext, { current = false }: Current) {
-  const answer = await context.client.get<VolumeStatus[]>(`/v1/volumes?current=${current}`);
-  printAnswer(context, answer, renderVolumes);
-  return current && answer.stale ? EXIT.stale : EXIT.ok;
+function overview<T>(part: string, render: (terminal: Terminal, data: T) => Lines) {
+  return async (context: CommandContext, { current = false }: Current) => {
+    const answer = await context.client.get<T>(`/v1/${part}?current=${current}`);
+    printAnswer(context, answer, render);
+    return current && answer.stale ? EXIT.stale : EXIT.ok;
+  };
 }
 
 /** The options `limit`, `group`, `volume` and `node` are the parameters of the query. */
@@ -107,13 +93,9 @@ async function explanationOf(
     try {
       return await client.get<Explanation>(`/v1/${kind}/${name}/why`);
     } catch (error) {
-      if (!isProblem(error, unknown)) throw error;
+      if (!hasCode(error, unknown)) throw error;
     }
   }
   if (subject === 'timeouts') return await client.get<Explanation>('/v1/timeouts/why');
   throw new HoldfastError('UNKNOWN_SUBJECT', { subject });
-}
-
-function isProblem(error: unknown, code: ProblemCode): boolean {
-  return error instanceof HoldfastError && error.code === code;
 }

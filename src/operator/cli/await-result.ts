@@ -6,7 +6,7 @@
  */
 import { HoldfastError } from '../../lib/error.ts';
 import type { ClusterStatus } from '../api/operator.ts';
-import type { CommandContext } from './command.ts';
+import { type CommandContext, statusOf } from './command.ts';
 import { type Goal, isBusy, type Progress } from './goals.ts';
 import type { Lines } from './terminal.ts';
 import { waitFor } from './wait-for.ts';
@@ -34,7 +34,7 @@ export async function awaitResult(
   let facts = {};
   let since = { situation: '', ms: 0 };
   const look = async (): Promise<Lines | null> => {
-    const { data: status } = await context.client.get<ClusterStatus>('/v1/status');
+    const { data: status } = await statusOf(context);
     const all = goal(status);
     const open = all.filter(({ state }) => state !== 'reached');
     const results = open.length === 0 ? all.map(({ text }) => text) : null;

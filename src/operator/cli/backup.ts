@@ -15,8 +15,7 @@ import { loadConfig } from '../../config/load.ts';
 import { readConfigText } from '../../config/source.ts';
 import { syncPath } from '../../daemon/log/open-database.ts';
 import { HoldfastError, messageOf } from '../../lib/error.ts';
-import type { ClusterSnapshot } from '../what-if/what-if.ts';
-import { type CommandContext, printResult } from './command.ts';
+import { type CommandContext, printResult, snapshotOf } from './command.ts';
 
 const FORMAT = 'holdfast backup 1';
 
@@ -36,11 +35,7 @@ export async function backup(context: CommandContext, file: string, options: { c
   await client.post('/v1/apply', { dryRun: true });
   const { stale } = await client.get('/v1/members?current=true');
   if (stale) throw new HoldfastError('NO_QUORUM', { command: 'backup' });
-  const {
-    clusterId,
-    answeredBy: node,
-    data,
-  } = await client.get<ClusterSnapshot>('/v1/plan/snapshot');
+  const { clusterId, answeredBy: node, data } = await snapshotOf(context);
   if (data.state.clusterId === null) throw new HoldfastError('NO_CLUSTER');
   if ((await loadConfig(options.config, { node })).clusterId !== clusterId) {
     const detail = `--config must name the file of cluster ${clusterId}`;

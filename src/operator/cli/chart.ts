@@ -4,18 +4,10 @@ import { durationText } from '../../lib/duration.ts';
 import { PHASES, type PhaseTiming } from '../../lib/phases.ts';
 import type { Timeline } from '../api/operator.ts';
 import { layoutPhases, titleOf } from '../explain/chart/timeline-chart.ts';
-import { paint, type Style, type Terminal } from './terminal.ts';
+import { KINDS } from '../explain/chart/timeline-svg.ts';
+import { paint, type Terminal } from './terminal.ts';
 
-const STYLES: Readonly<Record<PhaseTiming['phase'], Style>> = {
-  detect: 'yellow',
-  elect: 'yellow',
-  decide: 'yellow',
-  fence: 'red',
-  mount: 'green',
-  address: 'green',
-  application: 'green',
-  serve: 'green',
-};
+const STYLES = { lost: 'yellow', taken: 'red', up: 'green' } as const;
 
 const FIGURES_WIDTH = 10;
 const MIN_BAR_WIDTH = 10;
@@ -36,7 +28,7 @@ export function renderChart(
     const from = Math.min(width - 1, Math.round((offsetMs / totalMs) * width));
     const to = Math.min(width, Math.round(((offsetMs + durationMs) / totalMs) * width));
     const drawn = to > from ? block.repeat(to - from) : sliver;
-    const bar = ' '.repeat(from) + paint(terminal, STYLES[phase], drawn);
+    const bar = ' '.repeat(from) + paint(terminal, STYLES[KINDS[phase]], drawn);
     const space = ' '.repeat(Math.max(0, width - from - drawn.length));
     const figures = durationText(durationMs).padStart(FIGURES_WIDTH);
     return `  ${phase.padEnd(phaseWidth)}  ${node.padEnd(nodeWidth)}  ${bar}${space} ${figures}`;

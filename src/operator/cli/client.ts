@@ -1,6 +1,7 @@
 /** The HTTP client for the daemon's Unix socket. Each request has a deadline, and each answer a size limit. */
 import { type IncomingMessage, request } from 'node:http';
 import { userInfo } from 'node:os';
+import { isComposite } from '../../lib/equal.ts';
 import { HoldfastError, isProblemCode, messageOf } from '../../lib/error.ts';
 import type { Answer, WatchedEvent } from '../api/operator.ts';
 
@@ -72,7 +73,7 @@ export class Client {
       const text = await textOf(response);
       if (response.statusCode !== 200) throw refusal(text);
       const answer = parse(text);
-      if (typeof answer !== 'object' || answer === null || !('data' in answer)) {
+      if (!isComposite(answer) || !('data' in answer)) {
         throw new HoldfastError('BAD_ANSWER', { path });
       }
       return answer as Answer<T>;
@@ -138,16 +139,12 @@ function parse(text: string): unknown {
 /** Turns the daemon's problem document back into its error. */
 function refusal(text: string): HoldfastError {
   const problem = parse(text);
-  const code: unknown = isRecord(problem) ? problem['code'] : undefined;
-  if (!isRecord(problem) || typeof code !== 'string' || !isProblemCode(code)) {
+  const code: unknown = isComposite(problem) ? problem['code'] : undefined;
+  if (!isComposite(problem) || typeof code !== 'string' || !isProblemCode(code)) {
     return new HoldfastError('BAD_ANSWER', { begins: text.slice(0, 80) });
   }
   const context = problem['context'];
-  return new HoldfastError(code, isRecord(context) ? context : {});
-}
-
-function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === 'object' && value !== null;
+  return new HoldfastError(code, isComposite(context) ? context : {});
 }
 
 /** For the history, beside the uid that the kernel knows. */

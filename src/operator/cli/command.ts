@@ -2,7 +2,8 @@
 
 import { HoldfastError } from '../../lib/error.ts';
 import { monotonicClock } from '../../linux/clock.ts';
-import type { Answer } from '../api/operator.ts';
+import type { Answer, ClusterStatus, GroupStatus } from '../api/operator.ts';
+import type { ClusterSnapshot } from '../what-if/what-if.ts';
 import { Client, DEFAULT_SOCKET } from './client.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
 import { harmless, type Lines, paint, type Terminal, terminalOf, wrapped } from './terminal.ts';
@@ -10,14 +11,6 @@ import { harmless, type Lines, paint, type Terminal, terminalOf, wrapped } from 
 type GlobalOptions = { socket?: string; json?: boolean; because?: string; color?: boolean };
 
 export type CommandContext = ReturnType<typeof contextOf>;
-
-type Action = (context: CommandContext, ...args: never[]) => Promise<ExitCode>;
-/** `first` are passed before the arguments from the command line. */
-export type Act = <Name extends string>(
-  load: () => Promise<Record<NoInfer<Name>, Action>>,
-  name: Name,
-  ...first: unknown[]
-) => (...args: unknown[]) => Promise<void>;
 
 export function contextOf({ socket, json = false, because, color }: GlobalOptions) {
   const { env, stdout, stderr } = process;
@@ -86,4 +79,19 @@ export async function interruptible<T>(work: (signal: AbortSignal) => Promise<T>
   } finally {
     for (const signal of signals) process.off(signal, end);
   }
+}
+
+export const usage = (detail: string) => new HoldfastError('USAGE', { detail });
+
+type Asker = Pick<CommandContext, 'client'>;
+
+export const statusOf = ({ client }: Asker) => client.get<ClusterStatus>('/v1/status');
+export const snapshotOf = ({ client }: Asker) => client.get<ClusterSnapshot>('/v1/plan/snapshot');
+export const stateOf = async (asker: Asker) => (await snapshotOf(asker)).data.state;
+
+export async function groupStatusOf({ client }: Asker, group: string): Promise<GroupStatus> {
+  const { data } = await client.get<readonly GroupStatus[]>('/v1/groups');
+  const found = data.find((one) => one.group === group);
+  if (found === undefined) throw new HoldfastError('UNKNOWN_GROUP', { group });
+  return found;
 }

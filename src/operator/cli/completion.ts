@@ -3,9 +3,8 @@
  * asks the daemon for the names of groups, volumes and nodes when the user presses TAB.
  */
 import type { Command } from 'commander';
-import { HoldfastError } from '../../lib/error.ts';
 import type { ClusterStatus } from '../api/operator.ts';
-import type { CommandContext } from './command.ts';
+import { type CommandContext, statusOf, usage } from './command.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
 
 export const SHELLS = ['bash', 'zsh', 'fish'] as const;
@@ -27,7 +26,7 @@ export async function completion(
 ): Promise<ExitCode> {
   const known = SHELLS.find((one): one is Shell => one === shell);
   if (known === undefined) {
-    throw new HoldfastError('USAGE', { detail: `the shell is one of ${SHELLS.join(', ')}` });
+    throw usage(`the shell is one of ${SHELLS.join(', ')}`);
   }
   context.print([completionScript(program, known)]);
   return EXIT.ok;
@@ -35,7 +34,7 @@ export async function completion(
 
 /** The hidden command that the scripts call. It prints one name a line, or nothing if no daemon answers. */
 export async function completeNames(context: CommandContext, kind: string): Promise<ExitCode> {
-  const names = await context.client.get<ClusterStatus>('/v1/status').then(
+  const names = await statusOf(context).then(
     ({ data }) => namesIn(data, kind),
     () => [],
   );
@@ -62,14 +61,9 @@ export function completionScript(program: Command, shell: Shell): string {
   const visible = program.createHelp().visibleCommands(program);
   const entries = visible.flatMap((command) => entriesOf(command, []));
   const globals = optionsOf(program);
-  switch (shell) {
-    case 'bash':
-      return bash(entries, globals);
-    case 'zsh':
-      return `autoload -U +X bashcompinit && bashcompinit\n${bash(entries, globals)}`;
-    case 'fish':
-      return fish(entries, globals);
-  }
+  if (shell === 'fish') return fish(entries, globals);
+  const prelude = shell === 'zsh' ? 'autoload -U +X bashcompinit && bashcompinit\n' : '';
+  return prelude + bash(entries, globals);
 }
 
 function entriesOf(command: Command, before: readonly string[]): readonly Entry[] {

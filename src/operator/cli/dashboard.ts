@@ -14,7 +14,7 @@ import { Dashboard } from '../dashboard/server.ts';
 import { SettingsFile } from '../dashboard/settings.ts';
 import type { Connect } from '../dashboard/shared-daemon.ts';
 import { Client, operatorName } from './client.ts';
-import { type CommandContext, interruptible, printResult } from './command.ts';
+import { type CommandContext, interruptible, printResult, usage } from './command.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
 
 type Place = Readonly<{ config: string; node?: string; dataDirectory?: string }>;
@@ -22,7 +22,6 @@ type AccountOptions = Place &
   Partial<Record<Role, string[]> & Record<'remove' | 'newPassword' | 'passwordStdin', boolean>>;
 
 const log = (line: string): void => void process.stderr.write(`${line}\n`);
-const usage = (detail: string) => new HoldfastError('USAGE', { detail });
 const settingsAt = ({ config }: Place) => new SettingsFile(join(dirname(config), 'dashboard.yaml'));
 
 function connectTo(socketPath: string): Connect {

@@ -3,12 +3,11 @@ import { hostname } from 'node:os';
 import type { ClusterState } from '../../cluster/state.ts';
 import { allVolumes } from '../../cluster/volume-queries.ts';
 import { parseWitnessAddress } from '../../cluster/witness-address.ts';
-import { HoldfastError } from '../../lib/error.ts';
+import { hasCode } from '../../lib/error.ts';
 import { HIDDEN } from '../../lib/secrets.ts';
 import { listDisks, sizeText } from '../../linux/disk/block-device.ts';
 import type { NodeDisks } from '../api/operator.ts';
-import type { ClusterSnapshot } from '../what-if/what-if.ts';
-import { type CommandContext, printResult } from './command.ts';
+import { type CommandContext, printResult, snapshotOf } from './command.ts';
 import type { ExitCode } from './exit-codes.ts';
 import { renderTable } from './table.ts';
 
@@ -50,10 +49,10 @@ async function gather({
 }: CommandContext): Promise<{ nodes: readonly NodeDisks[]; users: readonly User[] | null }> {
   try {
     const { data: nodes } = await client.get<readonly NodeDisks[]>('/v1/disks');
-    const { data } = await client.get<ClusterSnapshot>('/v1/plan/snapshot');
+    const { data } = await snapshotOf({ client });
     return { nodes, users: usersIn(data.state) };
   } catch (error) {
-    if (!(error instanceof HoldfastError) || error.code !== 'DAEMON_UNREACHABLE') throw error;
+    if (!hasCode(error, 'DAEMON_UNREACHABLE')) throw error;
     progress('no daemon answers, so these are only the disks of this machine');
     return { nodes: [{ node: hostname(), disks: await listDisks(), problem: null }], users: null };
   }

@@ -9,11 +9,10 @@ import { checkGroupsFile } from '../../config/groups-file.ts';
 import { readConfigText } from '../../config/source.ts';
 import { openSubject, type Subject } from '../../fencing/verify/subject.ts';
 import { assertDefined } from '../../lib/assert.ts';
-import { HoldfastError } from '../../lib/error.ts';
 import { monotonicClock as clock } from '../../linux/clock.ts';
 import { namesBelow } from '../../resources/stack/below.ts';
 import { planStack, StackMaker } from '../../resources/stack/prepare.ts';
-import { type CommandContext, interruptible, printResult } from './command.ts';
+import { type CommandContext, interruptible, printResult, usage } from './command.ts';
 import { formattablePath, reserved } from './disk-upkeep.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
 import { renderFaults } from './render-faults.ts';
@@ -86,7 +85,7 @@ function choose(groups: readonly GroupDefinition[], name: string | undefined): G
   if (only !== undefined && another === undefined) return only;
   const names = stacked.map(({ group }) => group).join(', ');
   const detail = names ? `name one of these groups: ${names}` : 'the file puts nothing on a disk';
-  throw new HoldfastError('USAGE', { detail });
+  throw usage(detail);
 }
 
 const isStacked = (resource: ResourceDefinition) => namesBelow(resource).length > 0;

@@ -7,19 +7,18 @@
  */
 
 import { randomInt } from 'node:crypto';
-import type { ReservationKey } from '../../fencing/fence-device.ts';
 import { clusterTag, formatKey, isOurs, unpackKey } from '../../fencing/protocol/key.ts';
 import { verificationKeys } from '../../fencing/verify/keys.ts';
 import { converse, look, type OnDisk, release } from '../../fencing/verify/release.ts';
 import { openSubject, type Subject } from '../../fencing/verify/subject.ts';
 import { ask } from '../../fencing/verify/talk.ts';
 import type { Initiator, Verb } from '../../fencing/verify/words.ts';
-import { HoldfastError } from '../../lib/error.ts';
+import { HoldfastError, hasCode } from '../../lib/error.ts';
 import { contentOf, type FilesystemType, format, sizeOf } from '../../linux/disk/format.ts';
 import { readSuperblock } from '../../linux/disk/superblock.ts';
 import { lockTable } from '../../volume/gfs2/preflight.ts';
 import type { ClusterStatus } from '../api/operator.ts';
-import { type CommandContext, interruptible, printResult } from './command.ts';
+import { type CommandContext, interruptible, printResult, statusOf, usage } from './command.ts';
 import type { ExitCode } from './exit-codes.ts';
 import { counted } from './render-faults.ts';
 import { type VolumeFormat, volumeFormat } from './volume-format.ts';
@@ -66,11 +65,11 @@ export async function releaseDisk(
 
 async function askDaemon(context: CommandContext): Promise<Known> {
   try {
-    const { clusterId, data } = await context.client.get<ClusterStatus>('/v1/status');
+    const { clusterId, data } = await statusOf(context);
     return { tag: clusterTag(clusterId), status: data };
   } catch (error) {
     // Without a daemon, the operator takes the responsibility with `--force`.
-    if (error instanceof HoldfastError && error.code === 'DAEMON_UNREACHABLE') return null;
+    if (hasCode(error, 'DAEMON_UNREACHABLE')) return null;
     throw error;
   }
 }
@@ -113,13 +112,12 @@ export async function formatDisk(
   { type, label, force, ...given }: FormatOptions,
 ): Promise<ExitCode> {
   if ((type === 'gfs2' ? label : (given.volume ?? given.cluster ?? given.journals)) !== undefined) {
-    throw new HoldfastError('USAGE', {
-      detail:
-        '--volume, --cluster and --journals are for --type gfs2, and --label is for the others',
-    });
+    throw usage(
+      '--volume, --cluster and --journals are for --type gfs2, and --label is for the others',
+    );
   }
   if (label !== undefined && !LABEL.test(label)) {
-    throw new HoldfastError('USAGE', { detail: '--label is 1 to 12 letters, digits, . _ -' });
+    throw usage('--label is 1 to 12 letters, digits, . _ -');
   }
   return await withDisk({ device, initiator: 'format' }, async (subject, signal) => {
     const { initiator } = subject;
@@ -170,13 +168,10 @@ export async function reserved<T>(
     await good(initiator, { kind: 'reserve', key, type: 1 }, signal);
     return await work();
   } finally {
-    await unregister(initiator, key);
+    // It has its own signal, so it also runs after an interruption.
+    const cleaning = AbortSignal.timeout(CLEANING_MS);
+    await good(initiator, { kind: 'register', current: key, key: 0n, aptpl: false }, cleaning);
   }
-}
-
-async function unregister(initiator: Initiator, key: ReservationKey): Promise<void> {
-  const signal = AbortSignal.timeout(CLEANING_MS);
-  await good(initiator, { kind: 'register', current: key, key: 0n, aptpl: false }, signal);
 }
 
 async function good(initiator: Initiator, verb: Verb, signal: AbortSignal): Promise<void> {

@@ -3,10 +3,9 @@
 import type { GroupPolicy } from '../../cluster/policy.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import { overruns } from '../../planner/budget.ts';
-import type { GroupStatus, MoveAnswer, Timeline } from '../api/operator.ts';
-import type { ClusterSnapshot } from '../what-if/what-if.ts';
+import type { MoveAnswer, Timeline } from '../api/operator.ts';
 import { renderTimeline } from './chart.ts';
-import { type CommandContext, printResult } from './command.ts';
+import { type CommandContext, groupStatusOf, printResult, snapshotOf } from './command.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
 import { waitFor } from './wait-for.ts';
 
@@ -19,8 +18,8 @@ export async function drill(
   node: string | undefined,
   { within, back = false, timeout: limitMs }: DrillOptions,
 ): Promise<ExitCode> {
-  const { owner } = await groupOf(context, group);
-  const { data: snapshot } = await context.client.get<ClusterSnapshot>('/v1/plan/snapshot');
+  const { owner } = await groupStatusOf(context, group);
+  const { data: snapshot } = await snapshotOf(context);
   const budgets = { ...snapshot.state.groups[group]?.definition.policy?.budgetsMs };
   if (within !== undefined) budgets.total = within;
   const { to } = await failOver(context, { group, to: node ?? null, budgets, limitMs });
@@ -41,14 +40,14 @@ async function failOver(
   context: CommandContext,
   { group, to, budgets, limitMs }: Failover,
 ): Promise<Timeline> {
-  const { epoch } = await groupOf(context, group);
+  const { epoch } = await groupStatusOf(context, group);
   const path = `/v1/groups/${encodeURIComponent(group)}`;
   // A drill leaves no location preference behind.
   await context.client.post<MoveAnswer>(`${path}/move`, { to, locationPreferenceMs: 0 });
   await waitFor(
     context,
     async () => {
-      const now = await groupOf(context, group);
+      const now = await groupStatusOf(context, group);
       if (now.phase === 'serving' && now.epoch > epoch) return now;
       context.progress(
         `${group}: ${now.phase}${now.owner ? ` on ${now.owner}` : ''}, epoch ${now.epoch}`,
@@ -69,11 +68,4 @@ async function failOver(
   ]);
   if (over.length === 0) return timeline;
   throw new HoldfastError('BUDGET_EXCEEDED', { group: timeline.group, overruns: over });
-}
-
-async function groupOf(context: CommandContext, group: string): Promise<GroupStatus> {
-  const { data } = await context.client.get<readonly GroupStatus[]>('/v1/groups');
-  const found = data.find((one) => one.group === group);
-  if (found === undefined) throw new HoldfastError('UNKNOWN_GROUP', { group });
-  return found;
 }

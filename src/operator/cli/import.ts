@@ -5,7 +5,7 @@ import { HoldfastError, messageOf } from '../../lib/error.ts';
 import { type Comparison, compare } from '../pacemaker/compare.ts';
 import type { Note } from '../pacemaker/no-equal.ts';
 import { type Imported, translate } from '../pacemaker/translate.ts';
-import { type CommandContext, printResult } from './command.ts';
+import { type CommandContext, printResult, usage } from './command.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
 import { counted } from './render-faults.ts';
 import { renderTable } from './table.ts';
@@ -28,8 +28,7 @@ export async function importCluster(
 ): Promise<ExitCode> {
   if (options.count) return await count(context, files);
   const [file = '', another] = files;
-  if (another !== undefined)
-    throw new HoldfastError('USAGE', { detail: 'name one file, or add --count' });
+  if (another !== undefined) throw usage('name one file, or add --count');
   const imported = translate(await read(file), options.device);
   if (options.compare !== undefined) {
     const comparison = compare(imported, await read(options.compare));

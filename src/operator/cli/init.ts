@@ -5,7 +5,6 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { foundedFileText, writeConfig } from '../../config/new-file.ts';
-import { HoldfastError } from '../../lib/error.ts';
 import type { InviteAnswer } from '../api/operator.ts';
 import {
   type Addresses,
@@ -16,7 +15,7 @@ import {
   checkName,
   expectAnswers,
 } from './answers.ts';
-import { type CommandContext, printResult } from './command.ts';
+import { type CommandContext, printResult, usage } from './command.ts';
 import type { ExitCode } from './exit-codes.ts';
 import { type PlaceOptions, placeOf, prepare } from './new-node.ts';
 import { startService } from './systemd-unit.ts';
@@ -49,7 +48,7 @@ const FOUNDING_PAUSE_MS = 100;
 export async function init(context: CommandContext, options: InitOptions): Promise<ExitCode> {
   const { start = false, invite = [] } = options;
   if (invite.length > 0 && !start) {
-    throw new HoldfastError('USAGE', { detail: '--invite needs a running daemon: add --start' });
+    throw usage('--invite needs a running daemon: add --start');
   }
   const hypervisor = await findHypervisor();
   const timeouts = chooseTimeouts(options, hypervisor);

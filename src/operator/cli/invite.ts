@@ -1,9 +1,8 @@
 /** `holdfast invite` makes, lists and revokes invitations. The new machine uses the token with `holdfast join`. */
 
-import { HoldfastError } from '../../lib/error.ts';
 import { parseDuration } from '../../resources/values.ts';
 import type { InvitationStatus, InviteAnswer } from '../api/operator.ts';
-import { type CommandContext, printAnswer, printResult } from './command.ts';
+import { type CommandContext, printAnswer, printResult, usage } from './command.ts';
 import type { ExitCode } from './exit-codes.ts';
 import { type Cell, renderTable } from './table.ts';
 import type { Lines, Terminal } from './terminal.ts';
@@ -20,13 +19,22 @@ export type InviteOptions = {
 /** @throws {HoldfastError} USAGE, or the cluster's refusal */
 export async function invite(context: CommandContext, options: InviteOptions): Promise<ExitCode> {
   const { revoke, list } = options;
-  if (list === true) return await listInvitations(context);
-  if (revoke !== undefined) return await revokeInvitation(context, revoke);
+  const { client } = context;
+  if (list === true)
+    return printAnswer(
+      context,
+      await client.get<InvitationStatus[]>('/v1/invitations'),
+      renderList,
+    );
+  if (revoke !== undefined) {
+    const answer = await client.post(`/v1/invitations/${encodeURIComponent(revoke)}/revoke`, {});
+    return printResult(context, answer, [`the invitation ${revoke} is revoked`]);
+  }
   const lifetimeMs = parseDuration(options.expires ?? '1h');
   if (lifetimeMs === null) {
-    throw new HoldfastError('USAGE', { detail: '--expires is a duration such as 30min or 1h' });
+    throw usage('--expires is a duration such as 30min or 1h');
   }
-  const answer = await context.client.post<InviteAnswer>('/v1/invitations', {
+  const answer = await client.post<InviteAnswer>('/v1/invitations', {
     node: options.replace ?? options.node ?? null,
     ...(options.replace !== undefined && { replace: true }),
     role: options.learner === true ? 'learner' : 'voter',
@@ -55,11 +63,6 @@ function renderInvitation({
   ];
 }
 
-async function listInvitations(context: CommandContext): Promise<ExitCode> {
-  const answer = await context.client.get<readonly InvitationStatus[]>('/v1/invitations');
-  return printAnswer(context, answer, renderList);
-}
-
 function renderList(terminal: Terminal, invitations: readonly InvitationStatus[]): Lines {
   if (invitations.length === 0) return ['there are no invitations'];
   const rows = invitations.map((each): readonly Cell[] => [
@@ -71,12 +74,6 @@ function renderList(terminal: Terminal, invitations: readonly InvitationStatus[]
     each.by,
   ]);
   return renderTable(terminal, ['INVITATION', 'FOR', 'ROLE', 'STATE', 'UNTIL', 'BY'], rows);
-}
-
-async function revokeInvitation(context: CommandContext, peerId: string): Promise<ExitCode> {
-  const path = `/v1/invitations/${encodeURIComponent(peerId)}/revoke`;
-  const answer = await context.client.post<null>(path, {});
-  return printResult(context, answer, [`the invitation ${peerId} is revoked`]);
 }
 
 function timeText(wallMs: number): string {

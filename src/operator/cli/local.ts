@@ -1,6 +1,6 @@
 /** The commands that need no running daemon: `config check`, `config schema`, `identity`, and `run` itself. */
 import type { ConfigOverrides } from '../../config/load.ts';
-import { type CommandContext, problemOf } from './command.ts';
+import { type CommandContext, printResult, problemOf } from './command.ts';
 import { EXIT, type ExitCode, startExitCodeOf } from './exit-codes.ts';
 import { counted, renderError, renderFaults } from './render-faults.ts';
 
@@ -46,9 +46,7 @@ export async function printSchema(context: CommandContext): Promise<ExitCode> {
 export async function identity(context: CommandContext, options: { dataDirectory: string }) {
   const { loadOrCreateIdentity } = await import('../../mesh/identity.ts');
   const { peerId } = await loadOrCreateIdentity(options.dataDirectory);
-  if (context.json) context.printJson({ peerId });
-  else context.print([peerId]);
-  return EXIT.ok;
+  return printResult(context, { peerId }, [peerId]);
 }
 
 export type RunOptions = {
@@ -60,18 +58,17 @@ export type RunOptions = {
   readonly trace?: string | undefined;
 };
 
-/** The interface of `src/main.ts`. That file is in a higher layer, so the launcher passes it in. */
-export type DaemonEntry = {
-  main(options: {
-    readonly configPath: string;
-    readonly logFile?: string;
-    readonly logFormat?: RunOptions['logFormat'];
-    readonly tracePath?: string;
-    readonly overrides: ConfigOverrides;
-  }): Promise<void>;
+export type MainOptions = {
+  readonly configPath: string;
+  /** Options of the command line that override the file, such as the name of this node. */
+  readonly overrides: ConfigOverrides;
+  readonly logFile?: string | undefined;
+  readonly logFormat?: 'text' | 'json' | undefined;
+  readonly tracePath?: string | undefined;
 };
 
-export type LoadDaemon = () => Promise<DaemonEntry>;
+/** The interface of `src/main.ts`. That file is in a higher layer, so the launcher passes it in. */
+export type LoadDaemon = () => Promise<{ main(options: MainOptions): Promise<void> }>;
 
 /** Returns when the daemon runs. If the start fails, it prints the error and ends the process. */
 export async function run(
@@ -83,14 +80,9 @@ export async function run(
     const { over, overridesOf } = await import('../../config/environment.ts');
     const { socket: socketPath } = context;
     const entry = await daemon();
-    const { config: configPath, node, dataDirectory, logFile, trace } = options;
-    await entry.main({
-      configPath,
-      logFormat: options.logFormat,
-      ...(logFile === undefined ? {} : { logFile }),
-      ...(trace === undefined ? {} : { tracePath: trace }),
-      overrides: over({ node, dataDirectory, socketPath }, overridesOf(process.env)),
-    });
+    const { config: configPath, node, dataDirectory, trace: tracePath, ...log } = options;
+    const overrides = over({ node, dataDirectory, socketPath }, overridesOf(process.env));
+    await entry.main({ configPath, tracePath, overrides, ...log });
   } catch (error) {
     if (context.json) context.printJson(problemOf(error));
     else process.stderr.write(`${renderError(context.terminal, error).join('\n')}\n`);

@@ -3,9 +3,9 @@
  * was printed there. So the command asks the node that ran the group last, and `--follow` goes with the group.
  */
 import { stripVTControlCharacters } from 'node:util';
-import { HoldfastError } from '../../lib/error.ts';
-import type { GroupStatus, OutputPiece } from '../api/operator.ts';
-import { type CommandContext, printResult } from './command.ts';
+import { HoldfastError, hasCode } from '../../lib/error.ts';
+import type { OutputPiece } from '../api/operator.ts';
+import { type CommandContext, groupStatusOf, printResult } from './command.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
 import { harmless, paint } from './terminal.ts';
 
@@ -50,9 +50,7 @@ class OutputReader {
 
   /** @throws {HoldfastError} UNKNOWN_GROUP, UNKNOWN_RESOURCE */
   async locate() {
-    const { data } = await this.#context.client.get<readonly GroupStatus[]>('/v1/groups');
-    const found = data.find(({ group }) => group === this.#group);
-    if (found === undefined) throw new HoldfastError('UNKNOWN_GROUP', { group: this.#group });
+    const found = await groupStatusOf(this.#context, this.#group);
     const { node = found.owner ?? found.previousOwner, resource } = this.#options;
     const all = found.resources.map((one) => one.resource);
     if (resource === undefined) return { node, resources: all };
@@ -63,7 +61,7 @@ class OutputReader {
   async follow(): Promise<never> {
     const { clock, progress } = this.#context;
     const goOn = (error: unknown): readonly OutputPiece[] => {
-      if (!(error instanceof HoldfastError) || error.code !== 'NODE_UNANSWERED') throw error;
+      if (!hasCode(error, 'NODE_UNANSWERED')) throw error;
       progress(`waiting for ${error.context['node']}: ${error.context['detail']}`);
       return [];
     };

@@ -4,7 +4,7 @@
  */
 import { randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { lstat, mkdir, open, rm } from 'node:fs/promises';
+import { lstat, mkdir, rm, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { dirname, join, resolve } from 'node:path';
 import { HoldfastError } from '../../lib/error.ts';
@@ -75,14 +75,10 @@ async function tryWriting(directory: string, code: ProblemCode): Promise<void> {
   const trial = join(directory, `trial-${randomUUID()}`);
   try {
     await mkdir(directory, { recursive: true, mode: DIRECTORY_MODE });
-    const file = await open(trial, 'wx', 0o600);
-    try {
-      await file.writeFile(Buffer.alloc(TRIAL_BYTES));
-      await file.sync();
-    } finally {
-      await file.close();
-      await rm(trial);
-    }
+    const options = { flag: 'wx', mode: 0o600, flush: true };
+    await writeFile(trial, Buffer.alloc(TRIAL_BYTES), options).finally(() =>
+      rm(trial, { force: true }),
+    );
   } catch (error) {
     throw new HoldfastError(code, { directory, detail: String(error) }, { cause: error });
   }

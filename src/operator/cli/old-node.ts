@@ -12,7 +12,7 @@ import { readConfigText } from '../../config/source.ts';
 import { FIRST_START_FILE } from '../../daemon/log/first-start.ts';
 import { LevelLogStore } from '../../daemon/log/level-log-store.ts';
 import { syncPath, unusable } from '../../daemon/log/open-database.ts';
-import { HoldfastError } from '../../lib/error.ts';
+import { HoldfastError, hasCode } from '../../lib/error.ts';
 import { IDENTITY_FILE } from '../../mesh/identity.ts';
 import { DEFAULT_SOCKET } from './client.ts';
 import type { Place } from './new-node.ts';
@@ -56,7 +56,7 @@ export async function findOldNode(place: Place, owner: Owner) {
     if (existsSync(directory)) await (await LevelLogStore.open({ directory, ...owner })).close();
   } catch (error) {
     // A damaged log is a reason to be here.
-    if (!(error instanceof HoldfastError) || error.code !== 'DATABASE_CORRUPT') throw error;
+    if (!hasCode(error, 'DATABASE_CORRUPT')) throw error;
   }
   const staging = { ...place, dataDirectory: join(dataDirectory, 'replacement') };
   return { configText, staging, setAside: () => setAside(place, staging.dataDirectory) };

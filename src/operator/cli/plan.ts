@@ -5,8 +5,8 @@ import { decodeState, encodeState } from '../../cluster/codec.ts';
 import { HoldfastError, messageOf } from '../../lib/error.ts';
 import type { Answer } from '../api/operator.ts';
 import { type ClusterSnapshot, type WhatIf, whatIf } from '../what-if/what-if.ts';
-import { type CommandContext, printAnswer } from './command.ts';
-import { EXIT, type ExitCode } from './exit-codes.ts';
+import { type CommandContext, printAnswer, printResult, snapshotOf } from './command.ts';
+import type { ExitCode } from './exit-codes.ts';
 import { paint, type Terminal } from './terminal.ts';
 
 export type PlanOptions = {
@@ -21,26 +21,16 @@ export type PlanOptions = {
  */
 export async function plan(context: CommandContext, options: PlanOptions): Promise<ExitCode> {
   const { if: texts = [], from, save } = options;
-  const snapshot =
-    from === undefined
-      ? await context.client.get<ClusterSnapshot>('/v1/plan/snapshot')
-      : await readSnapshot(from);
-  if (save !== undefined) return await keep(context, snapshot, save);
+  const snapshot = from === undefined ? await snapshotOf(context) : await readSnapshot(from);
+  if (save !== undefined) {
+    // It holds the definitions of the groups, which other users of this machine may not read.
+    await writeFile(save, `${JSON.stringify(snapshot)}\n`, { mode: 0o600 });
+    const line = `saved; use it with \`holdfast plan --from ${save} --if "NODE dies"\``;
+    return printResult(context, { ok: true, file: save }, [line]);
+  }
   const result = whatIf(snapshot.data, texts);
   if (!result.ok) throw new HoldfastError(result.error.code, { detail: result.error.detail });
   return printAnswer(context, { ...snapshot, data: result.value }, renderPlan);
-}
-
-async function keep(
-  context: CommandContext,
-  snapshot: Answer<ClusterSnapshot>,
-  file: string,
-): Promise<ExitCode> {
-  // It holds the definitions of the groups, which other users of this machine may not read.
-  await writeFile(file, `${JSON.stringify(snapshot)}\n`, { mode: 0o600 });
-  if (context.json) context.printJson({ ok: true, file });
-  else context.print([`saved; use it with \`holdfast plan --from ${file} --if "NODE dies"\``]);
-  return EXIT.ok;
 }
 
 const seen = z.looseObject({

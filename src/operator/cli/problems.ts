@@ -1,7 +1,7 @@
 /** `holdfast problems [CODE]` prints cause and remedy of one problem code, or of all. */
 import { HoldfastError, isProblemCode } from '../../lib/error.ts';
 import { lasts, PROBLEMS, type ProblemCode } from '../../lib/problems.ts';
-import type { CommandContext } from './command.ts';
+import { type CommandContext, usage } from './command.ts';
 import { EXIT, type ExitCode, exitCodeOf } from './exit-codes.ts';
 import { paint, type Terminal, wrapped } from './terminal.ts';
 
@@ -24,7 +24,7 @@ export async function problems(
 
 function known(code: string): ProblemCode {
   if (isProblemCode(code)) return code;
-  throw new HoldfastError('USAGE', { detail: `there is no code ${code}` });
+  throw usage(`there is no code ${code}`);
 }
 
 function problemOf(code: ProblemCode) {

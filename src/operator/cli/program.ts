@@ -7,13 +7,20 @@
 
 import { Command, Option } from 'commander';
 import { WITNESS_OPTIONS } from '../../daemon/witness/network/argv.ts';
-import { type Act, contextOf } from './command.ts';
+import { type CommandContext, contextOf } from './command.ts';
 import type { ExitCode } from './exit-codes.ts';
 import { addLongHelp } from './help.ts';
 import type { LoadDaemon } from './local.ts';
 import { collect, count, duration, durationOption, integer, waiting } from './option-values.ts';
-import { addModes } from './program-modes.ts';
 import { SERVICE_FILE, USUAL_DIRECTORY } from './systemd-unit.ts';
+
+type Action = (context: CommandContext, ...args: never[]) => Promise<ExitCode>;
+/** `first` are passed before the arguments from the command line. */
+type Act = <Name extends string>(
+  load: () => Promise<Record<NoInfer<Name>, Action>>,
+  name: Name,
+  ...first: unknown[]
+) => (...args: unknown[]) => Promise<void>;
 
 const questions = () => import('./ask.ts');
 const orders = () => import('./act.ts');
@@ -54,19 +61,17 @@ export function createProgram(
   addRecipe(program, act);
   addModes(program.commandsGroup('Set modes:'), act);
   addMembership(program.commandsGroup('Add and remove nodes:'), act);
-  addWitness(
-    program.command('witness').description('run or choose the third voter for two servers'),
-    act,
-  );
+  addWitness(command(program, 'witness', 'run or choose the third voter for two servers'), act);
   addRecovery(program.commandsGroup('Prepare for a disaster, and recover:'), act);
   addLocal(program.commandsGroup('Work on this machine:'), act, daemon);
-  addDisk(
-    program.command('disk').description('list the disks; test, release or format an unused one'),
-    act,
-  );
+  addDisk(command(program, 'disk', 'list the disks; test, release or format an unused one'), act);
   addHelp(program.commandsGroup('Get help:'), act);
   addLongHelp(program);
   return program;
+}
+
+function command(parent: Command, usage: string, description: string): Command {
+  return parent.command(usage).description(description);
 }
 
 function addQuestions(program: Command, act: Act): void {
@@ -77,48 +82,45 @@ function addQuestions(program: Command, act: Act): void {
     ['volumes', 'show which nodes have mounted each volume'],
   ] as const;
   for (const [name, description] of overviews) {
-    program
-      .command(name)
-      .description(description)
+    command(program, name, description)
       .option('--current', 'ask a majority first; exit with status 4 if none answers')
       .action(act(questions, name));
   }
-  program
-    .command('why <subject>')
-    .description('explain the state of a group, a volume or a node, or the `timeouts`')
-    .action(act(questions, 'why'));
-  program
-    .command('logs <group>')
-    .description("show the output of a group's programs, from the node that ran it last")
+  command(
+    program,
+    'why <subject>',
+    'explain the state of a group, a volume or a node, or the `timeouts`',
+  ).action(act(questions, 'why'));
+  command(
+    program,
+    'logs <group>',
+    "show the output of a group's programs, from the node that ran it last",
+  )
     .option('-f, --follow', 'keep printing, also after the group has moved')
     .option('-n, --lines <count>', 'the newest lines of each resource, within 16 KiB', count, 50)
     .option('--node <node>', 'the output on this node')
     .option('--resource <resource>', 'only this resource')
     .action(act(() => import('./logs.ts'), 'logs'));
-  program
-    .command('timeline [group-or-volume]')
-    .description('draw the phases of the newest failovers as bar charts')
+  command(
+    program,
+    'timeline [group-or-volume]',
+    'draw the phases of the newest failovers as bar charts',
+  )
     .option('--last <count>', 'the number of failovers', count, 1)
     .option('--svg <file>', 'write the newest chart to an SVG file; - means stdout')
     .action(act(questions, 'timeline'));
-  program
-    .command('history')
-    .description('show the newest entries of the replicated history')
+  command(program, 'history', 'show the newest entries of the replicated history')
     .option('--limit <count>', 'the number of entries', count, 50)
     .option('--group <group>', 'only entries about this group')
     .option('--volume <volume>', 'only entries about this volume')
     .option('--node <node>', 'only entries about this node')
     .action(act(questions, 'history'));
-  program
-    .command('watch')
-    .description('print events as they happen')
+  command(program, 'watch', 'print events as they happen')
     .option('--after <index>', 'begin with the history entries after this log index', count)
     .option('--status', 'redraw the whole status instead')
     .action(act(() => import('./watch.ts'), 'watch'));
-  addDashboard(program.command('dashboard').description('show the cluster in a browser'), act);
-  program
-    .command('plan')
-    .description('show what the cluster would do, without doing it')
+  addDashboard(command(program, 'dashboard', 'show the cluster in a browser'), act);
+  command(program, 'plan', 'show what the cluster would do, without doing it')
     .option('--if <event>', 'assume this event, such as "node2 dies"; can be repeated', collect)
     .option('--save <file>', "save the cluster's state for --from")
     .option('--from <file>', 'plan from a saved state, without a daemon')
@@ -153,10 +155,11 @@ function addDashboard(dashboard: Command, act: Act): void {
 }
 
 function addGroups(program: Command, act: Act): void {
-  program
-    .command('show [group-or-volume]')
-    .description('print one group or volume, or all, as YAML that `apply` takes')
-    .action(act(() => import('./show.ts'), 'show'));
+  command(
+    program,
+    'show [group-or-volume]',
+    'print one group or volume, or all, as YAML that `apply` takes',
+  ).action(act(() => import('./show.ts'), 'show'));
   waiting(program.command('apply'))
     .description('change groups, volumes, timeouts, interconnects or addresses from a file')
     .option('-f, --file <file>', 'a YAML file with the keys below')
@@ -170,9 +173,7 @@ function addGroups(program: Command, act: Act): void {
     .option('--yes', 'allow changes that stop a running group')
     .option('--cut-off', "allow a change of a member's last working interconnect")
     .action(act(() => import('./apply.ts'), 'apply'));
-  program
-    .command('import <file...>')
-    .description("translate a Pacemaker cluster's configuration into groups")
+  command(program, 'import <file...>', "translate a Pacemaker cluster's configuration into groups")
     .option('-o, --output <file>', 'the file to write', 'groups.yaml')
     .option('--device <name>', 'the network device for addresses that name none')
     .option('--compare <file>', 'only compare the placement with this output of crm_simulate')
@@ -182,17 +183,14 @@ function addGroups(program: Command, act: Act): void {
     .description('stop a group cleanly and start it on another node')
     .addOption(durationOption('--for', 'how long it prefers that node; 0s: not at all', '8h'))
     .action(act(orders, 'move'));
-  program
-    .command('unmove <group>')
-    .description('clear the location preference that a move has set')
-    .action(act(orders, 'unmove'));
+  command(program, 'unmove <group>', 'clear the location preference that a move has set').action(
+    act(orders, 'unmove'),
+  );
   waiting(program.command('cleanup [group]'))
     .description('forget the failures of a group, so that each node may try it again')
     .option('--node <node>', 'instead, forget how often this node has died')
     .action(act(orders, 'cleanup'));
-  program
-    .command('drill <group> [node]')
-    .description('move a group and check the time against its budgets')
+  command(program, 'drill <group> [node]', 'move a group and check the time against its budgets')
     .option('--within <duration>', "the total budget, instead of the group's own", duration)
     .option('--back', 'move the group back afterwards')
     .addOption(durationOption('--timeout', 'how long to wait', '5min'))
@@ -201,9 +199,11 @@ function addGroups(program: Command, act: Act): void {
 
 function addRecipe(program: Command, act: Act): void {
   const engines = ['podman', 'docker', 'containerd'];
-  program
-    .command('recipe [name]')
-    .description('print the file of a group for a common service; or list the recipes')
+  command(
+    program,
+    'recipe [name]',
+    'print the file of a group for a common service; or list the recipes',
+  )
     .option('--disk <identity>', 'the shared disk, such as naa.6001405…')
     .option('--address <ip/prefix>', "a free address in the clients' network")
     .option('--device <device>', "the nodes' device (default: the one in that network)")
@@ -218,6 +218,42 @@ function addRecipe(program: Command, act: Act): void {
     .option('--port <port>', 'container: the TCP port on which it answers', integer(1, 65_535), 80)
     .option('--volume <path>', 'container: where it keeps its data', '/data')
     .action(act(() => import('./recipe.ts'), 'recipe'));
+}
+
+function addModes(program: Command, act: Act): void {
+  const mode = (name: string, description: string): Command =>
+    waiting(program.command(`${name} [node]`))
+      .description(description)
+      .option('--group <group>', 'a group instead of a node')
+      .option('--cluster', 'the whole cluster')
+      .action(act(orders, 'setMode', name));
+  const resource = ['--resource <resource>', 'only this resource of the group'] as const;
+  const volume = ['--volume <volume>', 'a volume instead of a node'] as const;
+  mode('standby', 'take a node out: move its groups away; or stop a group or volume').option(
+    ...volume,
+  );
+  command(program, 'reboot <node>', 'move the groups away, reboot the node and bring it back')
+    .option('--cancel', 'cancel the reboot, and give the node its former mode')
+    .option('--no-wait', 'only queue the reboot')
+    .addOption(durationOption('--timeout', 'how long to wait', '30min'))
+    .action(act(() => import('./reboot.ts'), 'reboot'));
+  mode('online', 'return a node, group or volume to normal service')
+    .option(...volume)
+    .option(...resource);
+  mode('maintenance', 'keep groups running, but do not monitor or move them')
+    .option(...resource)
+    .option('--up-to <resource>', 'run only this resource of the group, and what it needs');
+  command(
+    program,
+    'disarm',
+    'keep groups running while the nodes cannot hear each other; no failover',
+  )
+    .addOption(durationOption('--for', 'how long, from 10s to 12h', '30min'))
+    .action(act(orders, 'disarm'));
+  command(program, 'arm', 'end a disarm early')
+    .option('--group <group>', 'with --force: vouch only for the machine that ran this group')
+    .option('--force', 'do not wait for a silent owner; its machine must be off')
+    .action(act(orders, 'arm'));
 }
 
 function addMembership(program: Command, act: Act): void {
@@ -238,9 +274,7 @@ function addMembership(program: Command, act: Act): void {
     .option('--invite <node...>', 'with --start: print a join command and a token for each node')
     .option(...PUBLIC)
     .action(act(() => import('./init.ts'), 'init'));
-  program
-    .command('invite')
-    .description('make a token that lets one new node join')
+  command(program, 'invite', 'make a token that lets one new node join')
     .option('--node <name>', 'the name that the new node must have')
     .addOption(
       new Option('--replace <node>', 'the new machine takes the place of this member').conflicts(
@@ -262,19 +296,18 @@ function addMembership(program: Command, act: Act): void {
     // `join` itself refuses a token in the arguments, and says how to revoke it.
     .allowExcessArguments()
     .action(act(() => import('./join.ts'), 'join'));
-  program
-    .command('inherit <node>')
-    .description('let a node use the initiator name of a removed machine that is off for good')
-    .action(act(orders, 'inherit'));
+  command(
+    program,
+    'inherit <node>',
+    'let a node use the initiator name of a removed machine that is off for good',
+  ).action(act(orders, 'inherit'));
   const roles = [
     ['leave', 'leaving', "move a member's groups away, then remove the member"],
     ['promote', 'voter', 'make a member a voter, once it has the whole log'],
     ['demote', 'learner', 'make a member a learner, which does not vote'],
   ] as const;
   for (const [name, role, description] of roles) {
-    program
-      .command(`${name} <node>`)
-      .description(description)
+    command(program, `${name} <node>`, description)
       .option('--force', 'accept it even if no majority of the remaining voters is reachable')
       .action(act(orders, 'setRole', role));
   }
@@ -289,29 +322,23 @@ function addWitness(witness: Command, act: Act): void {
   for (const [name, [value, meaning, usual]] of Object.entries(WITNESS_OPTIONS)) {
     serve.option(`--${name} ${value}`, meaning, usual);
   }
-  witness
-    .command('use <address>')
-    .description("make disk:IDENTITY or HOST:PORT this cluster's witness")
-    .action(act(load, 'use'));
-  witness
-    .command('remove')
-    .description("take this cluster's witness away")
-    .action(act(load, 'remove'));
+  command(
+    witness,
+    'use <address>',
+    "make disk:IDENTITY or HOST:PORT this cluster's witness",
+  ).action(act(load, 'use'));
+  command(witness, 'remove', "take this cluster's witness away").action(act(load, 'remove'));
 }
 
 function addRecovery(program: Command, act: Act): void {
-  program
-    .command('backup <file>')
-    .description('save members, groups and settings in one file')
+  command(program, 'backup <file>', 'save members, groups and settings in one file')
     .option(...CONFIG, SERVICE_FILE)
     .action(act(() => import('./backup.ts'), 'backup'));
   withNewNodeOptions(program.command('restore <file>'))
     .description('set a cluster up again from a backup, after all nodes are lost')
     .option('--force', 'really restore; first make sure that no old node can come back')
     .action(act(() => import('./restore.ts'), 'restore'));
-  program
-    .command('recover')
-    .description('restart from one survivor after the majority is lost for good')
+  command(program, 'recover', 'restart from one survivor after the majority is lost for good')
     .requiredOption(...CONFIG)
     .option(...NODE)
     .option(...DATA)
@@ -320,8 +347,8 @@ function addRecovery(program: Command, act: Act): void {
     .action(act(() => import('./recover.ts'), 'recover'));
 }
 
-function withNewNodeOptions(command: Command): Command {
-  return command
+function withNewNodeOptions(plain: Command): Command {
+  return plain
     .option('--node <name>', 'the name of this node')
     .option('--address <interconnect=host:port>', 'its address; one for each interconnect', collect)
     .option(...DATA, USUAL_DIRECTORY)
@@ -330,9 +357,7 @@ function withNewNodeOptions(command: Command): Command {
 }
 
 function addLocal(program: Command, act: Act, daemon: LoadDaemon): void {
-  program
-    .command('run')
-    .description('run the daemon of this node in the foreground')
+  command(program, 'run', 'run the daemon of this node in the foreground')
     .requiredOption(...CONFIG)
     .option(...NODE)
     .option(...DATA)
@@ -344,54 +369,42 @@ function addLocal(program: Command, act: Act, daemon: LoadDaemon): void {
     )
     .option('--trace <directory>', 'keep the trace there, and not in the data directory; or: off')
     .action(async (options) => (await local()).run(contextOf(program.opts()), options, daemon));
-  program
-    .command('doctor')
-    .description('check everything that a failover needs on this machine')
+  command(program, 'doctor', 'check everything that a failover needs on this machine')
     .option('--config <file>', `this node's file (default: ${SERVICE_FILE})`)
     .option(...NODE)
     .option(...PUBLIC)
     .action(act(() => import('./doctor/doctor.ts'), 'doctor'));
-  program
-    .command('report [file]')
-    .description('pack logs, trace, state and history for a person who helps')
+  command(program, 'report [file]', 'pack logs, trace, state and history for a person who helps')
     .option(...CONFIG, SERVICE_FILE)
     .option(...NODE)
     .action(act(() => import('./report.ts'), 'report'));
-  program
-    .command('identity')
-    .description("print this node's peer id; create its key if there is none")
+  command(program, 'identity', "print this node's peer id; create its key if there is none")
     .requiredOption(...DATA)
     .action(act(local, 'identity'));
-  program
-    .command('replay')
-    .description('play a trace again, and show the first effect that differs')
+  command(program, 'replay', 'play a trace again, and show the first effect that differs')
     .argument('<trace>', 'a directory such as /var/lib/holdfast/trace, or one of its files')
     .option('--list', 'print the events and their effects')
     .option('--all', 'print heartbeats and other routine events too')
     .option('--node <name>', 'replay only this node')
     .option('--from <ms>', 'print from this time on', Number)
     .action(act(() => import('./replay.ts'), 'replay'));
-  const config = program.command('config').description('check a configuration file');
-  config
-    .command('check <file>')
-    .description('list the mistakes in the file of a node, or in a file of groups')
+  const config = command(program, 'config', 'check a configuration file');
+  command(config, 'check <file>', 'list the mistakes in the file of a node, or in a file of groups')
     .option('--node <name>', 'check the file for this member')
     .action(act(local, 'checkFile'));
-  config
-    .command('schema')
-    .description('print the JSON Schema of the file, for editors')
-    .action(act(local, 'printSchema'));
+  command(config, 'schema', 'print the JSON Schema of the file, for editors').action(
+    act(local, 'printSchema'),
+  );
 }
 
 function addDisk(disk: Command, act: Act): void {
   const powerLoss = 'test only a power loss: `begin` leaves a reservation, `end` checks it';
-  disk
-    .command('list')
-    .description('show the SCSI and NVMe disks of all nodes, and which group uses each')
-    .action(act(() => import('./disk-list.ts'), 'diskList'));
-  disk
-    .command('verify')
-    .description('test whether a disk supports fencing; destroys no data')
+  command(
+    disk,
+    'list',
+    'show the SCSI and NVMe disks of all nodes, and which group uses each',
+  ).action(act(() => import('./disk-list.ts'), 'diskList'));
+  command(disk, 'verify', 'test whether a disk supports fencing; destroys no data')
     .argument(...DEVICE)
     .option('--with <node>', 'use this node, through ssh, as the second initiator')
     .option('--with-command <command>', 'instead of ssh: a command that runs `disk attend` there')
@@ -407,21 +420,15 @@ function addDisk(disk: Command, act: Act): void {
     .option('--scratch', 'the data do not matter: write test data, then restore the old data')
     .addOption(new Option('--power-loss <half>', powerLoss).choices(['begin', 'end']))
     .action(act(() => import('./disk-verify.ts'), 'verifyDisk'));
-  disk
-    .command('attend')
-    .description('act as the second initiator; `disk verify --with` starts this')
+  command(disk, 'attend', 'act as the second initiator; `disk verify --with` starts this')
     .argument(...DEVICE)
     .option('--initiator <name>', 'the initiator port on an emulated disk', 'attend')
     .action(act(() => import('./disk-verify.ts'), 'attendDisk'));
-  disk
-    .command('release')
-    .description('list the reservation keys of a disk; remove them with --force')
+  command(disk, 'release', 'list the reservation keys of a disk; remove them with --force')
     .argument(...DEVICE)
     .option('--force', 'remove the keys; first make sure that no former owner can come back')
     .action(act(() => import('./disk-upkeep.ts'), 'releaseDisk'));
-  disk
-    .command('format')
-    .description('make a file system with a small journal on an unused disk')
+  command(disk, 'format', 'make a file system with a small journal on an unused disk')
     .argument('<device>', '/dev/…, or an identity')
     .addOption(
       new Option('--type <type>', 'file system').choices(['ext4', 'xfs', 'gfs2']).default('ext4'),
@@ -436,9 +443,7 @@ function addDisk(disk: Command, act: Act): void {
     .option('--label <label>', 'the label of the file system, at most 12 characters')
     .option('--force', 'format the disk even if it holds data')
     .action(act(() => import('./disk-upkeep.ts'), 'formatDisk'));
-  disk
-    .command('prepare [group]')
-    .description('make the partitions, volumes, LUKS and file systems of a group')
+  command(disk, 'prepare [group]', 'make the partitions, volumes, LUKS and file systems of a group')
     .requiredOption('-f, --file <file>', 'the file that defines the group, as for `apply`')
     .option('--yes', 'make them; without this, only show the plan')
     .option('--force', 'overwrite disks that hold data')
@@ -453,10 +458,11 @@ function addHelp(program: Command, act: Act): void {
     .description('explain a problem code, or all of them')
     .option('--markdown', 'print a Markdown table')
     .action(act(() => import('./problems.ts'), 'problems'));
-  program
-    .command('completion <shell>')
-    .description('print the completion script for bash, zsh or fish')
-    .action(act(() => import('./completion.ts'), 'completion', program));
+  command(
+    program,
+    'completion <shell>',
+    'print the completion script for bash, zsh or fish',
+  ).action(act(() => import('./completion.ts'), 'completion', program));
   program
     .command('complete-names <kind>', { hidden: true })
     .action(act(() => import('./completion.ts'), 'completeNames'));

@@ -2,10 +2,8 @@
 
 import { memberOf } from '../../cluster/queries.ts';
 import { HoldfastError } from '../../lib/error.ts';
-import type { ClusterStatus } from '../api/operator.ts';
 import { rebootWaitsFor } from '../api/reboot-wait.ts';
-import type { ClusterSnapshot } from '../what-if/what-if.ts';
-import { type CommandContext, printResult } from './command.ts';
+import { type CommandContext, printResult, snapshotOf, statusOf } from './command.ts';
 import { waitFor } from './wait-for.ts';
 
 /** @throws {HoldfastError} REBOOT_FAILED; WAIT_TIMED_OUT, after which the reboot goes on */
@@ -32,11 +30,11 @@ export async function reboot(
 
 /** How the reboot has ended; null: it goes on. */
 async function endOf({ client, progress }: CommandContext, node: string) {
-  const { state } = (await client.get<ClusterSnapshot>('/v1/plan/snapshot')).data;
+  const { state } = (await snapshotOf({ client })).data;
   const member = memberOf(state, node);
   const step = member?.reboot?.step;
   if (step === undefined) return member?.lastReboot ?? { end: 'failed', detail: 'it was removed' };
-  const status = (await client.get<ClusterStatus>('/v1/status')).data;
+  const status = (await statusOf({ client })).data;
   const awaited = step === 'rebooting' ? null : rebootWaitsFor(state, status, node);
   progress(awaited === null ? `${node} is ${step}` : `${node} waits for ${awaited}`);
   return null;

@@ -5,7 +5,7 @@
 import { createInterface } from 'node:readline';
 import { Writable } from 'node:stream';
 import { HoldfastError } from '../../lib/error.ts';
-import type { CommandContext } from './command.ts';
+import { type CommandContext, usage } from './command.ts';
 
 /** A token among other words: all that `holdfast invite` prints may come through the pipe. */
 const TOKEN = /\bhf\d+\.[\w-]+/;
@@ -50,8 +50,7 @@ export async function receiveSecret(
 /** @throws {HoldfastError} TOKEN_EXPOSED with the command that revokes it; USAGE if the word is no token */
 export async function refuseArgument(word: string): Promise<never> {
   if (!TOKEN.test(word)) {
-    const detail = 'join takes no argument: it asks for the token, or reads it from a pipe';
-    throw new HoldfastError('USAGE', { detail });
+    throw usage('join takes no argument: it asks for the token, or reads it from a pipe');
   }
   const { bearerOf, readToken } = await import('../../mesh/wire/join-token.ts');
   const token = await readToken(word, Date.now());

@@ -1,26 +1,14 @@
 /** `holdfast recipe` prints the file of a group for a common service. It needs no daemon. */
 import { checkGroupsFile } from '../../config/groups-file.ts';
-import { HoldfastError } from '../../lib/error.ts';
 import { cidr } from '../../resources/values.ts';
-import type { ClusterSnapshot } from '../what-if/what-if.ts';
 import { ask, checkName, expectAnswers } from './answers.ts';
-import { type CommandContext, printResult } from './command.ts';
+import { type CommandContext, printResult, snapshotOf, usage } from './command.ts';
 import { checkVirtualMac, trialOn } from './doctor/virtual-mac.ts';
 import type { ExitCode } from './exit-codes.ts';
 import { type Choices, groupsFile, RECIPES, type Recipe } from './recipes.ts';
 
-export type RecipeOptions = {
-  readonly disk?: string;
-  readonly address?: string;
-  readonly device?: string;
-  readonly virtualMac?: boolean;
-  readonly group?: string;
-  readonly directory?: string;
-  readonly image?: string;
-  readonly engine: string;
-  readonly port: number;
-  readonly volume: string;
-};
+export type RecipeOptions = Partial<Omit<Choices, 'macReason'>> &
+  Pick<Choices, 'engine' | 'port' | 'volume'>;
 
 /** @throws {HoldfastError} USAGE, NAME_INVALID */
 export async function recipe(
@@ -90,7 +78,7 @@ async function chooseMac({ client }: CommandContext, device?: string, wanted?: b
   if (device === undefined || wanted !== undefined)
     return { virtualMac: wanted ?? false, macReason: 'the command line said so' };
   // Without a daemon, the trial asks the neighbours that this machine knows.
-  const snapshot = await client.get<ClusterSnapshot>('/v1/plan/snapshot').catch(() => null);
+  const snapshot = await snapshotOf({ client }).catch(() => null);
   const members = Object.values(snapshot?.data.state.members ?? {}).map(({ member }) => member);
   const { level, text } = checkVirtualMac(device, await trialOn(device, members));
   return { virtualMac: level === 'good', macReason: text };
@@ -116,5 +104,3 @@ function word(text: string): string {
   if (/^[\w/][\w/.:@+-]*$/.test(text)) return text;
   throw usage(`a recipe cannot use "${text}"; use only letters, digits and _ / . : @ + -`);
 }
-
-const usage = (detail: string) => new HoldfastError('USAGE', { detail });

@@ -12,9 +12,9 @@ import { recover as recoverStore, type Survey, survey } from '../../daemon/log/r
 import { HoldfastError } from '../../lib/error.ts';
 import { votersText } from '../../raft/witness/voter.ts';
 import { operatorName } from './client.ts';
-import type { CommandContext } from './command.ts';
+import { type CommandContext, printResult } from './command.ts';
 import { planEpochJump, renderUnread } from './epoch-jump.ts';
-import { EXIT, type ExitCode } from './exit-codes.ts';
+import type { ExitCode } from './exit-codes.ts';
 import { renderTable } from './table.ts';
 import { type Lines, paint, type Terminal } from './terminal.ts';
 
@@ -37,7 +37,8 @@ export async function recover(context: CommandContext, options: RecoverOptions):
   const store = { directory: join(config.dataDirectory, 'log'), clusterId, node };
   const { terminal } = context;
   const before = await survey(store);
-  if (options.show === true) return print(context, facts(before), renderSurvey(terminal, before));
+  if (options.show === true)
+    return printResult(context, { ok: true, ...facts(before) }, renderSurvey(terminal, before));
   const { epochJump, unread } = await planEpochJump(before.state, config);
   const warning = [...renderWarning(terminal, before), ...renderUnread(unread)];
   if (options.force !== true) {
@@ -46,13 +47,11 @@ export async function recover(context: CommandContext, options: RecoverOptions):
   }
   if (!context.json) context.print(warning);
   const after = await recoverStore(store, { epochJump, by: operatorName() });
-  return print(context, { ...facts(after), unread }, renderDone(terminal, before, after));
-}
-
-function print(context: CommandContext, found: object, lines: Lines): ExitCode {
-  if (context.json) context.printJson({ ok: true, ...found });
-  else context.print(lines);
-  return EXIT.ok;
+  return printResult(
+    context,
+    { ok: true, ...facts(after), unread },
+    renderDone(terminal, before, after),
+  );
 }
 
 /** The output with `--json`. The best survivor has the greatest last term, then the greatest last index. */
@@ -81,7 +80,7 @@ function renderSurvey(terminal: Terminal, found: Survey): Lines {
   const { node, clusterId, term, lastTerm, lastIndex, commitIndex } = found;
   const voters = [...new Set([...configuration.voters, ...configuration.outgoing])];
   const groups = Object.values(state.groups).map(({ definition, phase, owner, epoch }) => [
-    definition.group,
+    `  ${definition.group}`,
     phase,
     owner ?? 'none',
     String(epoch),
@@ -93,14 +92,10 @@ function renderSurvey(terminal: Terminal, found: Survey): Lines {
     `  members ${memberNames(state).join(', ')}; voters ${votersText(voters)}; last epoch ${state.lastEpoch}`,
     ...(groups.length === 0
       ? ['  no groups']
-      : renderTable(terminal, ['  GROUP', 'PHASE', 'OWNER', 'EPOCH'], groups.map(indented))),
+      : renderTable(terminal, ['  GROUP', 'PHASE', 'OWNER', 'EPOCH'], groups)),
     'of several survivors, recover the one whose log ends at the greatest term, then index: run',
     '`holdfast recover --show` on each of them',
   ];
-}
-
-function indented([first = '', ...rest]: readonly string[]): readonly string[] {
-  return [`  ${first}`, ...rest];
 }
 
 function renderWarning(terminal: Terminal, { node, state, lastIndex }: Survey): Lines {

@@ -1,6 +1,6 @@
 /** Renders errors and configuration faults, each with its cause and remedy. */
 import { type Fault, placeText } from '../../config/fault.ts';
-import { HoldfastError } from '../../lib/error.ts';
+import { HoldfastError, plain } from '../../lib/error.ts';
 import { PROBLEMS } from '../../lib/problems.ts';
 import { harmless, type Lines, paint, type Terminal } from './terminal.ts';
 
@@ -31,10 +31,6 @@ export function renderFaults(terminal: Terminal, faults: readonly Fault[]): Line
 
 function isFaults(value: unknown): value is readonly Fault[] {
   return Array.isArray(value) && value.length > 0;
-}
-
-function plain(value: unknown): string {
-  return typeof value === 'string' ? value : (JSON.stringify(value) ?? String(value));
 }
 
 export const counted = (count: number, noun: string) => `${count} ${noun}${count === 1 ? '' : 's'}`;

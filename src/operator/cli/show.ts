@@ -5,11 +5,10 @@ import { allVolumes } from '../../cluster/volume-queries.ts';
 import { writtenGroup, writtenVolume } from '../../config/written.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import { hasHiddenValues } from '../server/disclosure.ts';
-import type { ClusterSnapshot } from '../what-if/what-if.ts';
-import { type CommandContext, printResult, renderStaleness } from './command.ts';
+import { type CommandContext, printResult, renderStaleness, snapshotOf } from './command.ts';
 
 export async function show(context: CommandContext, group: string | undefined) {
-  const answer = await context.client.get<ClusterSnapshot>('/v1/plan/snapshot');
+  const answer = await snapshotOf(context);
   const all = Object.values(answer.data.state.groups);
   const shown = all.filter(({ definition }) => group === undefined || definition.group === group);
   const volumes = allVolumes(answer.data.state)

@@ -1,9 +1,9 @@
 /** The package's systemd service. `--start` starts it, and waits until its daemon answers. */
 import { existsSync } from 'node:fs';
-import { HoldfastError } from '../../lib/error.ts';
+import { HoldfastError, hasCode } from '../../lib/error.ts';
 import type { ClusterStatus } from '../api/operator.ts';
 import { DEFAULT_SOCKET } from './client.ts';
-import type { CommandContext } from './command.ts';
+import { type CommandContext, statusOf, usage } from './command.ts';
 
 /** Where the package's service finds its configuration, and keeps key and log. */
 export const SERVICE_FILE = '/etc/holdfast/holdfast.yaml';
@@ -26,7 +26,7 @@ export async function expectService(path: string): Promise<void> {
   }
   if (stdout.includes(path)) return;
   const detail = `--start: ${UNIT} does not read ${path}; leave --config out, or start it yourself`;
-  throw new HoldfastError('USAGE', { detail });
+  throw usage(detail);
 }
 
 /** Returns the first status that `wanted` accepts. @throws {HoldfastError} UNIT_FAILED, REQUEST_TIMED_OUT */
@@ -42,7 +42,7 @@ export async function startService(
   }
   const deadlineMs = performance.now() + ANSWER_LIMIT_MS;
   while (performance.now() < deadlineMs) {
-    const answer = await context.client.get<ClusterStatus>('/v1/status').catch(() => null);
+    const answer = await statusOf(context).catch(() => null);
     if (answer !== null && wanted(answer.data)) return answer.data;
     await new Promise((resolve) => setTimeout(resolve, ASK_EVERY_MS));
   }
@@ -54,7 +54,7 @@ export function explainMissingDaemon(
   error: unknown,
   exists: (path: string) => boolean = existsSync,
 ): unknown {
-  if (!(error instanceof HoldfastError) || error.code !== 'DAEMON_UNREACHABLE') return error;
+  if (!hasCode(error, 'DAEMON_UNREACHABLE')) return error;
   if (error.context['socket'] !== DEFAULT_SOCKET) return error;
   const files = [SERVICE_FILE, `${USUAL_DIRECTORY}/holdfast.yaml`, `${USUAL_DIRECTORY}/log`];
   if ([DEFAULT_SOCKET, ...files].some((path) => exists(path))) return error;

@@ -2,9 +2,8 @@
 import { isName } from '../../cluster/name.ts';
 import { diskNames, lockNameFault } from '../../cluster/volume-conflicts.ts';
 import { allVolumes } from '../../cluster/volume-queries.ts';
-import { HoldfastError } from '../../lib/error.ts';
-import type { ClusterSnapshot } from '../what-if/what-if.ts';
-import type { CommandContext } from './command.ts';
+import { hasCode } from '../../lib/error.ts';
+import { type CommandContext, stateOf, usage } from './command.ts';
 
 export type VolumeFormat = { cluster?: string; volume?: string; journals?: number };
 
@@ -14,7 +13,8 @@ export async function volumeFormat(
   names: readonly (string | null)[],
   given: VolumeFormat,
 ): Promise<Required<VolumeFormat>> {
-  const state = given.cluster && given.volume && given.journals ? null : await stateOf(context);
+  const isComplete = given.cluster && given.volume && given.journals;
+  const state = isComplete ? null : await stateOf(context).catch(explainFailure);
   const defined = (state ? allVolumes(state) : []).find(({ definition }) =>
     diskNames(definition.disk).some((one) => names.includes(one)),
   )?.definition;
@@ -33,13 +33,7 @@ export async function volumeFormat(
   return { cluster, volume, journals };
 }
 
-async function stateOf({ client }: CommandContext) {
-  try {
-    return (await client.get<ClusterSnapshot>('/v1/plan/snapshot')).data.state;
-  } catch (error) {
-    if (!(error instanceof HoldfastError) || error.code !== 'DAEMON_UNREACHABLE') throw error;
-    throw usage('no daemon runs here, so gfs2 needs --cluster, --volume and --journals');
-  }
+function explainFailure(error: unknown): never {
+  if (!hasCode(error, 'DAEMON_UNREACHABLE')) throw error;
+  throw usage('no daemon runs here, so gfs2 needs --cluster, --volume and --journals');
 }
-
-const usage = (detail: string) => new HoldfastError('USAGE', { detail });

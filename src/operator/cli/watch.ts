@@ -2,9 +2,9 @@
  * `holdfast watch` prints one line for each event. With `--status` it redraws the status after each event and once
  * a second. It does that on a terminal's alternate screen; into a pipe it prints one status after the other.
  */
-import type { ClusterStatus, WatchedEvent } from '../api/operator.ts';
+import type { WatchedEvent } from '../api/operator.ts';
 import { localTime } from '../explain/entry.ts';
-import { type CommandContext, interruptible, printResult } from './command.ts';
+import { type CommandContext, interruptible, printResult, statusOf } from './command.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
 import { eventText } from './render-history.ts';
 import { renderStatus } from './render-status.ts';
@@ -63,7 +63,7 @@ async function watchStatus(context: CommandContext, signal: AbortSignal): Promis
 }
 
 async function drawOnce(context: CommandContext, screen: boolean): Promise<void> {
-  const answer = await context.client.get<ClusterStatus>('/v1/status');
+  const answer = await statusOf(context);
   const lines = renderStatus(context.terminal, answer);
   if (screen) process.stdout.write(frame(lines, process.stdout.rows));
   else printResult(context, answer, [...lines, '']);

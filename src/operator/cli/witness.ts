@@ -5,9 +5,8 @@ import { witnessArgv } from '../../daemon/witness/network/argv.ts';
 import { admit, askForKey } from '../../daemon/witness/network/network-witness.ts';
 import { keyInSecret, SECRET } from '../../daemon/witness/network/wire.ts';
 import { durationText } from '../../lib/duration.ts';
-import { HoldfastError } from '../../lib/error.ts';
-import type { ClusterSnapshot } from '../what-if/what-if.ts';
-import { type CommandContext, printResult } from './command.ts';
+import { HoldfastError, hasCode } from '../../lib/error.ts';
+import { type CommandContext, printResult, stateOf, usage } from './command.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
 import { receiveSecret } from './receive-token.ts';
 
@@ -38,9 +37,8 @@ export async function use(context: CommandContext, text: string): Promise<ExitCo
   const address = await testedAddress(text);
   const order = () => context.client.post('/v1/witness', { address });
   const answer = await order().catch(async (error: unknown) => {
-    if (!(error instanceof HoldfastError && error.code === 'WITNESS_NOT_ADMITTED')) throw error;
-    const { clusterId, members } = (await context.client.get<ClusterSnapshot>('/v1/plan/snapshot'))
-      .data.state;
+    if (!hasCode(error, 'WITNESS_NOT_ADMITTED')) throw error;
+    const { clusterId, members } = await stateOf(context);
     if (clusterId === null) throw new HoldfastError('NO_CLUSTER');
     const peerIds = Object.values(members).map(({ member }) => member.peerId);
     await admitCluster(context, address, { clusterId, peerIds });
@@ -79,9 +77,7 @@ export async function verifyWitness(context: CommandContext, disk: string): Prom
 export async function testedAddress(text: string, { mustBeBlank = false } = {}): Promise<string> {
   const address = parseWitnessAddress(text);
   if (address === null) {
-    throw new HoldfastError('USAGE', {
-      detail: `a witness is disk:IDENTITY or HOST:PORT, not ${text}`,
-    });
+    throw usage(`a witness is disk:IDENTITY or HOST:PORT, not ${text}`);
   }
   if (address.kind === 'disk') {
     const { hasRecord } = await testDisk(address.disk);

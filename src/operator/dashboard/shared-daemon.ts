@@ -5,16 +5,13 @@
 
 import { HoldfastError } from '../../lib/error.ts';
 import type { Answer, ClusterEvent, WatchedEvent } from '../api/operator.ts';
+import type { Client } from '../cli/client.ts';
 
 /** `name` and `reason` go into the history. */
 export type Author = Readonly<{ name: string; reason: string }>;
 
 /** Makes a client of the operator socket. */
-export type Connect = (author?: Author) => {
-  get<T>(path: string): Promise<Answer<T>>;
-  post<T>(path: string, body: object): Promise<Answer<T>>;
-  watch(seen: (event: WatchedEvent) => void, options: { signal: AbortSignal }): Promise<void>;
-};
+export type Connect = (author?: Author) => Pick<Client, 'get' | 'post' | 'watch'>;
 
 type Watcher = Readonly<{ name: string; seen(event: ClusterEvent): void; ended(): void }>;
 

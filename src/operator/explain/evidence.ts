@@ -63,7 +63,8 @@ function noAssignment({ owner, epoch }: GroupStatus): Sentence {
 export function handover(history: History, assigned: HistoryEntry): readonly Sentence[] {
   const own = history.filter(({ group }) => group === assigned.group);
   const decided = proven(assigned, decision(assigned));
-  return [...release(own, assigned), decided, ...previousOwner(own, assigned)];
+  const { stopped } = previousEpoch(own, assigned);
+  return [...release(own, assigned), decided, ...(stopped ? [quoted(stopped)] : [])];
 }
 
 /** The return of the owner whose silence caused this assignment. */
@@ -114,12 +115,6 @@ function previousEpoch(own: History, { from, epoch }: HistoryEntry) {
     last,
     stopped: older.find((one) => one.event === 'stopped' && one.epoch === last?.epoch),
   };
-}
-
-function previousOwner(own: History, assigned: HistoryEntry): readonly Sentence[] {
-  const { stopped } = previousEpoch(own, assigned);
-  if (stopped === undefined) return [];
-  return [quoted(stopped)];
 }
 
 /** The reboot that has ended the previous owner's epoch. */

@@ -10,7 +10,7 @@ import {
 import { durationText, writtenDuration } from '../../lib/duration.ts';
 import type { Explanation, Sentence } from '../api/operator.ts';
 import { entryText } from './entry.ts';
-import { explanation, type History, NEWEST } from './explanation.ts';
+import { explanation, type History, NEWEST, proven } from './explanation.ts';
 
 export function whyTimeouts(timing: Timing, history: History): Explanation {
   const answer = [
@@ -21,11 +21,7 @@ export function whyTimeouts(timing: Timing, history: History): Explanation {
   ];
   const changes = history.filter(({ event }) => event === 'timeouts').slice(-NEWEST);
   const sentences = [
-    ...changes.map(({ index, atMs, detail }) => ({
-      text: `The timeouts were changed (${detail}).`,
-      index,
-      atMs,
-    })),
+    ...changes.map((entry) => proven(entry, `The timeouts were changed (${entry.detail}).`)),
     ...pauseAdvice(history, timing.wanted),
   ];
   return explanation({ kind: 'cluster', name: 'timeouts', answer, remedies: [], sentences });
@@ -45,8 +41,7 @@ export function pauseAdvice(history: History, committed: Timeouts | undefined): 
     if (detectionMs <= committed.detectionMs || objectionTo({ detectionMs, leaseMs })) return [];
     const lease = leaseMs > committed.leaseMs ? `, lease: ${writtenDuration(leaseMs)}` : '';
     const keys = `timeouts: {detection: ${writtenDuration(detectionMs)}${lease}}`;
-    const text = `${entryText(entry)}. \`${keys}\` would have sufficed.`;
-    return { text, index: entry.index, atMs: entry.atMs };
+    return proven(entry, `${entryText(entry)}. \`${keys}\` would have sufficed.`);
   });
   return advice.slice(-1);
 }

@@ -12,7 +12,7 @@ import type {
   MemberStatus,
   Sentence,
 } from '../api/operator.ts';
-import { conditionText } from '../api/verdict.ts';
+import { conditionText, votesOf } from '../api/verdict.ts';
 import { inParentheses, linkTroubles, mountText, waitText, witnessText } from './entry.ts';
 import {
   epochEvidence,
@@ -130,23 +130,14 @@ function outlook(status: ClusterStatus, group: GroupStatus): string {
   const eligible = candidates.flatMap(({ node, code }) => (code === null ? node : []));
   const clean = eligible.filter((node) => !failures.some((one) => one.node === node));
   if (clean.length > 0) {
-    const but = hasMajorityWithout(status, owner)
-      ? ''
-      : `, but without ${owner} there is no majority`;
+    const { voters, heard } = votesOf(status, owner);
+    const but = 2 * heard > voters ? '' : `, but without ${owner} there is no majority`;
     return `${clean.join(' or ')} could take it now${but}.`;
   }
   if (eligible.length > 0)
     return `Only ${eligible.join(' or ')} could try it, and it has failed there before.`;
   const follows = candidates.some(({ code }) => code === 'NOT_WITH_GROUP');
   return follows ? 'It follows the group that it runs with.' : 'No other node can take it now.';
-}
-
-function hasMajorityWithout({ members, witness }: ClusterStatus, lost: string | null): boolean {
-  const votes = members
-    .filter(({ raft }) => raft !== 'learner' && raft !== 'none')
-    .map(({ node, state }) => node !== lost && state === 'alive');
-  if (witness?.votes) votes.push(witness.problem === null);
-  return 2 * votes.filter(Boolean).length > votes.length;
 }
 
 /** The failures since the group last served. None if another cause keeps it down. */

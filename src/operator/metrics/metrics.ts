@@ -93,7 +93,7 @@ function newsCounter(registry: Registry): (news: News) => void {
   });
   const countEntry = (entry: HistoryEntry): void => {
     const { event, group, repair, volume, timings } = entry;
-    // The phases of a volume's recovery are no takeover.
+    // The histogram describes takeovers, and a mount of a volume would distort it.
     if (volume !== undefined) return;
     for (const { phase, durationMs } of timings) phases.observe({ phase }, durationMs / 1000);
     if (group === null) return;
@@ -109,7 +109,7 @@ function newsCounter(registry: Registry): (news: News) => void {
   };
 }
 
-/** A new daemon applies the old entries again. */
+/** A daemon that starts applies old entries again. They must not look like new trouble. */
 export function isReplayed({ atMs }: HistoryEntry): boolean {
   return atMs !== undefined && atMs < performance.timeOrigin;
 }

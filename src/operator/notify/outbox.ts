@@ -6,7 +6,7 @@
  * danger: the receiver would keep a wrong picture, and `danger-watch.ts` bounds those already.
  */
 import type { Clock } from '../../lib/clock.ts';
-import { HoldfastError } from '../../lib/error.ts';
+import { HoldfastError, hasCode } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { keepNewest } from '../../lib/map.ts';
 import { isAtLeast, type Notification, type Severity } from './notification.ts';
@@ -114,7 +114,7 @@ export class Outbox {
         await receiver.deliver(notification, signal);
         return;
       } catch (error) {
-        const refused = error instanceof HoldfastError && error.code === 'NOTIFICATION_REFUSED';
+        const refused = hasCode(error, 'NOTIFICATION_REFUSED');
         if (refused || clock.now() - sinceMs >= GIVEN_UP_MS) {
           failed(notification, error);
           return;

@@ -93,20 +93,13 @@ export function notesFor({ id, meta, operations, hasRules }: Primitive): readonl
 /** Options of the cluster and of its nodes that the file does not carry. */
 export function clusterNotes({ configuration, properties, nodes }: Cib): readonly Note[] {
   const note = (applies: unknown, id: string, advice: string) => (applies ? [{ id, advice }] : []);
+  const ifSet = (id: string, advice: string) => note(isTrue(properties[id]), id, advice);
   const ignoresQuorum = /^(ignore|freeze)$/.test(properties['no-quorum-policy'] ?? '');
   return [
     note(nodes.length === 2, 'two nodes', 'Two servers need a witness or a third node.'),
     note(ignoresQuorum, 'no-quorum-policy', 'Without a majority, no node serves.'),
-    note(
-      isTrue(properties['maintenance-mode']),
-      'maintenance-mode',
-      'Use `holdfast maintenance --cluster`.',
-    ),
-    note(
-      isTrue(properties['stop-all-resources']),
-      'stop-all-resources',
-      'Use `holdfast standby --cluster`.',
-    ),
+    ifSet('maintenance-mode', 'Use `holdfast maintenance --cluster`.'),
+    ifSet('stop-all-resources', 'Use `holdfast standby --cluster`.'),
     note(
       below(configuration, 'acls', '*')[0],
       'acls',

@@ -2,6 +2,8 @@
  * Translates one primitive. Addresses, disks and mounts become Holdfast's own types, because only those are fenced
  * and tied to the lease. Any other OCF agent runs as it is.
  */
+
+import { mapValues } from '../../lib/map.ts';
 import { isLoopback } from '../../resources/values.ts';
 import { isFalse, millisOf, type Primitive } from './cib.ts';
 import type { Values } from './element.ts';
@@ -69,9 +71,7 @@ export function translatePrimitive(primitive: Primitive, around: Surroundings): 
 /** The crm shell prints stars in place of a password. */
 function withoutStars(parameters: Values): object {
   const hidden = new Blank('the password that `crm configure show` has hidden', '');
-  return Object.fromEntries(
-    Object.entries(parameters).map(([key, value]) => [key, value === '******' ? hidden : value]),
-  );
+  return mapValues(parameters, (value) => (value === '******' ? hidden : value));
 }
 
 export function duration(text: string | undefined): string | undefined {

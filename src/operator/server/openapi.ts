@@ -1,5 +1,6 @@
 /** Generates the OpenAPI 3.1 document from the list of routes and the schemas of `operator/api/`. */
 import { z } from 'zod';
+import { mapValues } from '../../lib/map.ts';
 import { SCHEMAS } from '../api/schemas.ts';
 import { ROUTES, type Route } from './routes.ts';
 
@@ -13,9 +14,9 @@ export function openApiDocument(version: string): object {
   paths['/v1/events'] = { get: events() };
   paths['/metrics'] = { get: answers('The metrics, for Prometheus', 'text/plain') };
   paths['/v1/openapi.json'] = { get: answers('This document', 'application/json') };
-  const schemas = Object.entries(SCHEMAS).map(([name, schema]) => [name, jsonSchema(schema)]);
+  const schemas = mapValues<z.ZodType, object>(SCHEMAS, jsonSchema);
   const info = { title: 'Holdfast operator socket', version };
-  return { openapi: '3.1.0', info, paths, components: { schemas: Object.fromEntries(schemas) } };
+  return { openapi: '3.1.0', info, paths, components: { schemas } };
 }
 
 function operation({ path, summary, data: name, query, body }: Route): object {

@@ -60,20 +60,17 @@ export const ROUTES: readonly Route[] = [
   route('GET', '/v1/members', {
     summary: 'The members and their interconnects, as this node sees them',
     data: 'MemberStatus[]',
-    query: requests.statusQuery,
-    run: (daemon, { query }) => partOfStatus(daemon, 'members', query.current === 'true'),
+    ...partOfStatus('members'),
   }),
   route('GET', '/v1/groups', {
     summary: 'The failover groups: owner, epoch, phase, and the reason if one is not served',
     data: 'GroupStatus[]',
-    query: requests.statusQuery,
-    run: (daemon, { query }) => partOfStatus(daemon, 'groups', query.current === 'true'),
+    ...partOfStatus('groups'),
   }),
   route('GET', '/v1/volumes', {
     summary: 'The volumes: generation, members, and what keeps the other nodes out',
     data: 'VolumeStatus[]',
-    query: requests.statusQuery,
-    run: (daemon, { query }) => partOfStatus(daemon, 'volumes', query.current === 'true'),
+    ...partOfStatus('volumes'),
   }),
   route('GET', '/v1/timeline', {
     summary:
@@ -249,13 +246,12 @@ export const ROUTES: readonly Route[] = [
   }),
 ];
 
-async function partOfStatus(
-  daemon: Daemon,
-  part: 'members' | 'groups' | 'volumes',
-  current: boolean,
-) {
-  const answer = await daemon.status({ current });
-  return { ...answer, data: answer.data[part] ?? [] };
+function partOfStatus(part: 'members' | 'groups' | 'volumes') {
+  const run = async (daemon: Daemon, { query }: Asked<{ current: string }, unknown>) => {
+    const answer = await daemon.status({ current: query.current === 'true' });
+    return { ...answer, data: answer.data[part] ?? [] };
+  };
+  return { query: requests.statusQuery, run };
 }
 
 const SUBJECTS = {

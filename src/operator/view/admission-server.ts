@@ -19,6 +19,7 @@ import type { ClusterState, Invitation, Tombstone } from '../../cluster/state.ts
 import type { NodeConfig } from '../../config/types.ts';
 import { aliveIn } from '../../daemon/leader/membership-reconciler.ts';
 import type { Runtime } from '../../daemon/runtime.ts';
+import { isEqual } from '../../lib/equal.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { failure, success } from '../../lib/result.ts';
@@ -130,8 +131,7 @@ export class AdmissionServer {
     const { interconnects } = this.#runtime.driver.config;
     const wanted = `one address for each of ${interconnects.join(', ')}`;
     const named = Object.keys(addresses);
-    const same = named.length === interconnects.length;
-    if (!same || !interconnects.every((over) => named.includes(over))) {
+    if (!isEqual(named.toSorted(), interconnects.toSorted())) {
       return refusal('ADDRESS_INVALID', `${wanted}; given: ${named.join(', ') || 'none'}`);
     }
     for (const [over, text] of Object.entries(addresses)) {
@@ -159,9 +159,7 @@ export class AdmissionServer {
 const AGAIN: readonly string[] = ['NUMBER_USED', 'INVITATION_USED'];
 
 function isSame(member: Member, { node, peerId, addresses }: JoinRequest): boolean {
-  const names = new Set([...Object.keys(member.addresses), ...Object.keys(addresses)]);
-  const same = [...names].every((over) => member.addresses[over] === addresses[over]);
-  return same && member.node === node && member.peerId === peerId;
+  return member.node === node && member.peerId === peerId && isEqual(member.addresses, addresses);
 }
 
 /**

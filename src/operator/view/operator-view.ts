@@ -25,7 +25,7 @@ import type { News } from '../../daemon/effects.ts';
 import { aliveIn } from '../../daemon/leader/membership-reconciler.ts';
 import type { Runtime } from '../../daemon/runtime.ts';
 import type { View } from '../../detector/view.ts';
-import { HoldfastError, isProblemCode } from '../../lib/error.ts';
+import { HoldfastError, hasCode, isProblemCode } from '../../lib/error.ts';
 import type { GroupId } from '../../lib/ids.ts';
 import type { ProblemCode } from '../../lib/problems.ts';
 import { Turns } from '../../linux/turns.ts';
@@ -140,7 +140,7 @@ export class OperatorView implements Daemon {
       // A named node gets ready while the owner stops.
       await this.#order({ ...release, ...preference, to: node }, about);
     } catch (error) {
-      const isIneligible = error instanceof HoldfastError && error.code === 'NODE_NOT_ELIGIBLE';
+      const isIneligible = hasCode(error, 'NODE_NOT_ELIGIBLE');
       if (node === to || !isIneligible) throw error;
       // The operator named no node, and the leader rejects this node's choice. The leader chooses.
       await this.#order({ ...release, to }, about);

@@ -4,6 +4,7 @@
  * The event loop waits meanwhile. So each list is indexed once (`GroupFacts`), and never searched for each group.
  */
 
+import type { Member } from '../../cluster/definition.ts';
 import { clashFor, clashOf } from '../../cluster/initiators.ts';
 import { allowsNode, policyOf } from '../../cluster/policy.ts';
 import { extensionOf } from '../../cluster/queries.ts';
@@ -78,7 +79,7 @@ export function clusterStatus(runtime: Runtime, version: string): ClusterStatus 
     noPulse: driver.pulse.missing(now),
     mode: state.mode,
     members: driver.members.all.map((member) =>
-      memberStatus(runtime, { view, raft, version }, member.node),
+      memberStatus(runtime, { view, raft, version }, member),
     ),
     witness: witnessStatus(driver, view),
     refused: driver.leader.refused,
@@ -136,9 +137,9 @@ function noMajority(configuration: Configuration, alive: (node: NodeId) => boole
 function memberStatus(
   { driver, world }: Runtime,
   { view, raft, version }: { readonly view: View; readonly raft: RaftStatus; version: string },
-  node: NodeId,
+  member: Member,
 ): MemberStatus {
-  const member = driver.members.all.find((candidate) => candidate.node === node);
+  const { node } = member;
   const self = node === driver.config.node;
   const seen = view.nodes[node];
   const waits = driver.leader.waitingMembers.find((one) => one.node === node);
@@ -157,11 +158,8 @@ function memberStatus(
     .toSorted((a, b) => (a.silentMs ?? Infinity) - (b.silentMs ?? Infinity))
     .flatMap(({ interconnect }) => world.mesh.greeting?.(node, interconnect)?.release ?? []);
   return {
-    node,
+    ...member,
     reboot: driver.replica.state.members[node]?.reboot?.step,
-    number: member?.number ?? 0,
-    peerId: member?.peerId ?? '',
-    addresses: member?.addresses ?? {},
     mode: driver.replica.state.members[node]?.mode ?? 'online',
     role: driver.replica.state.members[node]?.role ?? 'voter',
     raft: standing(raft.configuration, node),

@@ -10,6 +10,7 @@ import type { ClusterState } from '../../cluster/state.ts';
 import { allVolumes, membershipOf, volumeOf } from '../../cluster/volume-queries.ts';
 import type { NodeView, View } from '../../detector/view.ts';
 import type { GroupId, NodeId } from '../../lib/ids.ts';
+import { mapValues } from '../../lib/map.ts';
 import type { ProblemCode } from '../../lib/problems.ts';
 import { failure, type Result, success } from '../../lib/result.ts';
 
@@ -186,7 +187,7 @@ function gone(seen: NodeView): NodeView {
     ...seen,
     state: 'dead',
     proofOfDeath: true,
-    links: Object.fromEntries(Object.keys(seen.links).map((over) => [over, link])),
+    links: mapValues(seen.links, () => link),
     silentMs: SILENT_MS,
     heardByOthers: false,
     preflight: [],

@@ -4,6 +4,7 @@ import type { Command, MemberReport } from '../../cluster/command.ts';
 import type { ClusterState, VolumeMember, VolumeState } from '../../cluster/state.ts';
 import { allVolumes, membershipOf, volumeOf } from '../../cluster/volume-queries.ts';
 import type { View } from '../../detector/view.ts';
+import { mapValues } from '../../lib/map.ts';
 import type { Waiting } from '../../planner/planner.ts';
 import type { PlannerInput } from '../../planner/planner-input.ts';
 import { planVolumes } from '../../volume/plan.ts';
@@ -14,11 +15,8 @@ export function volumeCommands(
   input: PlannerInput,
   waiting: readonly Waiting[],
 ): readonly Command[] {
-  const nodes = Object.values(input.view.nodes).map((seen) => [
-    seen.node,
-    { ...seen, proofOfDeath: false },
-  ]);
-  const view = { ...input.view, nodes: Object.fromEntries(nodes) };
+  const nodes = mapValues(input.view.nodes, (seen) => ({ ...seen, proofOfDeath: false }));
+  const view = { ...input.view, nodes };
   const ledger = { shortWaitOfMs: () => 0, longestLeaseMs: 0 };
   return planVolumes({ ...input, view, ledger, waiting, since: new Map() }).proposals.map(
     ({ command }) => command,

@@ -9,8 +9,9 @@ import type { Command } from '../../cluster/command.ts';
 import { groupOf, membersInOrder } from '../../cluster/queries.ts';
 import type { ClusterState } from '../../cluster/state.ts';
 import { allVolumes } from '../../cluster/volume-queries.ts';
-import type { NodeView, View } from '../../detector/view.ts';
+import type { View } from '../../detector/view.ts';
 import type { GroupId, Millis, NodeId } from '../../lib/ids.ts';
+import { mapValues } from '../../lib/map.ts';
 import { failure, type Result, success } from '../../lib/result.ts';
 import { GroupAges, type GroupAgesAt } from '../../planner/group-ages.ts';
 import { canMove, type MoveRefused } from '../../planner/move.ts';
@@ -85,8 +86,8 @@ export function whatIf(
   }
   const noQuorum = quorumOf(supposed);
   if (noQuorum !== '') {
-    const owners = Object.keys(supposed.state.groups).map((name) => [name, null] as const);
-    return success({ steps: [], waiting: [], owners: Object.fromEntries(owners), noQuorum });
+    const owners = mapValues(supposed.state.groups, () => null);
+    return success({ steps: [], waiting: [], owners, noQuorum });
   }
   return success({ ...unfold(snapshot, supposed), noQuorum: '' });
 }
@@ -132,7 +133,6 @@ function unfold(snapshot: ClusterSnapshot, start: Supposed): Omit<WhatIf, 'noQuo
     view = reporting(view, state);
     if (known.length === 0 && state === before) break;
   }
-  const owners = Object.entries(state.groups).map(([name, group]) => [name, group.owner] as const);
   const waiting = (output?.waiting ?? []).map(({ group, code, why }) => ({ group, code, why }));
   const mounts = allVolumes(state).map(({ definition, members }) => [
     definition.volume,
@@ -141,7 +141,7 @@ function unfold(snapshot: ClusterSnapshot, start: Supposed): Omit<WhatIf, 'noQuo
   return {
     steps,
     waiting,
-    owners: Object.fromEntries(owners),
+    owners: mapValues(state.groups, ({ owner }) => owner),
     ...(mounts.length > 0 && { mounts: Object.fromEntries(mounts) }),
   };
 }
@@ -151,14 +151,11 @@ function seenBy(view: View): View {
   if (view.nodes[view.self]?.state === 'alive') return view;
   const heir = Object.values(view.nodes).find(({ state }) => state === 'alive');
   if (heir === undefined) return view;
-  const hearing = Object.values(view.nodes).map((seen): [NodeId, NodeView] => {
-    if (seen.state !== 'alive') return [seen.node, seen];
-    const links = Object.entries(seen.links).map(
-      ([over, link]) => [over, { ...link, hearsUs: true }] as const,
-    );
-    return [seen.node, { ...seen, links: Object.fromEntries(links) }];
+  const nodes = mapValues(view.nodes, (seen) => {
+    if (seen.state !== 'alive') return seen;
+    return { ...seen, links: mapValues(seen.links, (link) => ({ ...link, hearsUs: true })) };
   });
-  return { ...view, self: heir.node, nodes: Object.fromEntries(hearing) };
+  return { ...view, self: heir.node, nodes };
 }
 
 function inputOf(
@@ -216,8 +213,8 @@ function obey(start: ClusterState, view: View): ClusterState {
 
 /** Each live node reports the groups that it owns, and is eligible for those that it has stopped. */
 function reporting(view: View, { groups }: ClusterState): View {
-  const nodes = Object.values(view.nodes).map((seen): [NodeId, NodeView] => {
-    if (seen.state !== 'alive') return [seen.node, seen];
+  const nodes = mapValues(view.nodes, (seen) => {
+    if (seen.state !== 'alive') return seen;
     const isMine = (name: GroupId): boolean => groups[name]?.owner === seen.node;
     const preflight = seen.preflight.filter(({ group }) => !isMine(group));
     const judged = new Set(preflight.map(({ group }) => group));
@@ -227,9 +224,9 @@ function reporting(view: View, { groups }: ClusterState): View {
     const runs = Object.entries(groups)
       .filter(([name]) => isMine(name))
       .map(([group, { epoch }]) => ({ group, epoch, state: 'serving' as const }));
-    return [seen.node, { ...seen, preflight: [...preflight, ...freed], groups: runs }];
+    return { ...seen, preflight: [...preflight, ...freed], groups: runs };
   });
-  return { ...view, nodes: Object.fromEntries(nodes) };
+  return { ...view, nodes };
 }
 
 /** Null: the command is the leader's own bookkeeping. */

@@ -18,10 +18,10 @@ import { PROBLEMS } from '../../../lib/problems.ts';
 import { peerCredentials } from '../../../linux/host/peer-credentials.ts';
 import { releaseVersion } from '../../../linux/host/release.ts';
 import type { ClusterStatus } from '../../api/operator.ts';
+import { votesOf } from '../../api/verdict.ts';
 import { witnessText } from '../../explain/entry.ts';
 import { pauseAdvice } from '../../explain/why-timeouts.ts';
-import type { ClusterSnapshot } from '../../what-if/what-if.ts';
-import type { CommandContext } from '../command.ts';
+import { type CommandContext, snapshotOf, statusOf } from '../command.ts';
 import { EXIT, type ExitCode } from '../exit-codes.ts';
 import { counted } from '../render-faults.ts';
 import { SERVICE_FILE } from '../systemd-unit.ts';
@@ -54,7 +54,7 @@ export type DoctorOptions = {
 
 export async function doctor(context: CommandContext, options: DoctorOptions): Promise<ExitCode> {
   // A daemon that does not answer is a finding, not an error.
-  const answer = await context.client.get<ClusterStatus>('/v1/status').catch(() => null);
+  const answer = await statusOf(context).catch(() => null);
   const status = answer?.data ?? null;
   const { config, found } = await nodeFile({ node: status?.node, ...options }, answer?.clusterId);
   const defined = status === null ? config : await askForGroups(context);
@@ -90,11 +90,7 @@ export async function nodeFile(options: DoctorOptions, running?: string, usual =
 
 /** The file of a node does not have the groups that `holdfast apply` has defined. */
 async function askForGroups({ client }: CommandContext): Promise<Defined> {
-  const {
-    clusterId,
-    answeredBy: node,
-    data,
-  } = await client.get<ClusterSnapshot>('/v1/plan/snapshot');
+  const { clusterId, answeredBy: node, data } = await snapshotOf({ client });
   const all = Object.values(data.state.groups).map((one) => one.definition);
   const volumes = allVolumes(data.state).map((one) => one.definition);
   return { clusterId, node, volumes, groups: all.filter((one) => allowsNode(policyOf(one), node)) };
@@ -141,19 +137,7 @@ async function examine(
 }
 
 function quorumFacts(status: ClusterStatus | null) {
-  if (status === null) return { cluster: null };
-  const voters = status.members.filter(({ raft }) => raft !== 'learner' && raft !== 'none');
-  const heard = voters.filter(({ state, self }) => self || state === 'alive').length;
-  const { witness, quorate, why } = status;
-  const votes = witness?.votes ? 1 : 0;
-  return {
-    cluster: {
-      voters: voters.length + votes,
-      heard: heard + (witness?.problem ? 0 : votes),
-      quorate,
-      why,
-    },
-  };
+  return { cluster: status && { ...votesOf(status), quorate: status.quorate, why: status.why } };
 }
 
 /** The process that listens on the socket, as the kernel knows it. */

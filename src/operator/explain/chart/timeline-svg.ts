@@ -78,7 +78,7 @@ function barSvg({ phase, node, offsetMs, durationMs }: Bar, row: number, endMs: 
 }
 
 /** The colour of each phase: the owner is lost, the disk is taken, the service comes up. */
-const KINDS: Readonly<Record<Bar['phase'], 'lost' | 'taken' | 'up'>> = {
+export const KINDS: Readonly<Record<Bar['phase'], 'lost' | 'taken' | 'up'>> = {
   detect: 'lost',
   elect: 'lost',
   decide: 'lost',
