@@ -74,7 +74,7 @@ export async function main(options: MainOptions): Promise<void> {
   process.on('uncaughtException', crash);
   process.on('unhandledRejection', crash);
   const { startDaemon } = await import('./start-daemon.ts');
-  const { OperatorServer } = await import('./operator/server/server.ts');
+  const { createOperatorServer } = await import('./operator/server/server.ts');
   const { MetricsServer } = await import('./operator/metrics/metrics-server.ts');
   // With NODE_COMPILE_CACHE the next start is quicker. The call writes files, so it comes before the node serves.
   flushCompileCache();
@@ -106,7 +106,7 @@ export async function main(options: MainOptions): Promise<void> {
     version,
     tracePath: options.tracePath ?? log?.trace ?? null,
     serve: (view) => {
-      const server = new OperatorServer({
+      const server = createOperatorServer({
         daemon: view,
         socketPath: config.socketPath,
         version,

@@ -190,6 +190,7 @@ describe('an application with commands of its own', () => {
     await until(() => read(`db/${definition.name}.log`).includes('nobody'), {
       what: 'it has told',
     });
+    await agent.kill(definition, told({}));
     const unknown = app({ command: ['true'], user: 'nobody-at-all' });
     expect(await agent.start(unknown, told({}))).toMatchObject({ code: 'USER_UNKNOWN' });
   });

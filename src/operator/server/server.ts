@@ -70,6 +70,8 @@ type Client = {
   work: Promise<void>;
 };
 
+export const createOperatorServer = (options: OperatorServerOptions) => new OperatorServer(options);
+
 export class OperatorServer {
   readonly #options: OperatorServerOptions;
   readonly #streams = new Map<EventStream, Access>();

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach } from 'vitest';
-import { OperatorServer } from '../../../src/operator/server/server.ts';
+import { createOperatorServer, type OperatorServer } from '../../../src/operator/server/server.ts';
 import { FakeDaemon } from '../server/fake-daemon.ts';
 
 export type Answering = {
@@ -26,7 +26,7 @@ export function answeringDaemon(): Answering {
   beforeEach(async () => {
     directory = mkdtempSync(join(tmpdir(), 'holdfast-cli-'));
     daemon = new FakeDaemon();
-    server = new OperatorServer({ daemon, socketPath: socket() });
+    server = createOperatorServer({ daemon, socketPath: socket() });
     await server.start();
   });
   afterEach(async () => {

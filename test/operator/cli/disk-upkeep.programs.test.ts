@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { clusterTag, packKey, unpackKey } from '../../../src/fencing/protocol/key.ts';
 import { monotonicClock } from '../../../src/linux/clock.ts';
-import { OperatorServer } from '../../../src/operator/server/server.ts';
+import { createOperatorServer, type OperatorServer } from '../../../src/operator/server/server.ts';
 import { DEFAULT_TARGET } from '../../fencing/emulated/commands.ts';
 import { DiskServer } from '../../fencing/emulated/server.ts';
 import { FakeDaemon, QUORATE, SHARED } from '../server/fake-daemon.ts';
@@ -53,7 +53,7 @@ function held(key: bigint): void {
 async function clusterOwns(): Promise<{ readonly group: string; readonly key: bigint }> {
   const daemon = new FakeDaemon();
   daemon.clusterStatus = { ...QUORATE, volumes: [SHARED] };
-  operator = new OperatorServer({ daemon, socketPath: socket });
+  operator = createOperatorServer({ daemon, socketPath: socket });
   await operator.start();
   const { clusterId, data } = await daemon.status({ current: false });
   const owned = data.groups.find(({ owner }) => owner !== null);

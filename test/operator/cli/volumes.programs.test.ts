@@ -9,7 +9,7 @@ import { SCHEMAS } from '../../../src/operator/api/schemas.ts';
 import { createProgram } from '../../../src/operator/cli/program.ts';
 import { createMetrics } from '../../../src/operator/metrics/metrics.ts';
 import { notificationOf } from '../../../src/operator/notify/notification.ts';
-import { OperatorServer } from '../../../src/operator/server/server.ts';
+import { createOperatorServer, type OperatorServer } from '../../../src/operator/server/server.ts';
 import { OperatorView } from '../../../src/operator/view/operator-view.ts';
 import { groupNamed } from '../../daemon/a-group.ts';
 import { VolumeCluster } from '../../daemon/volumes/volume-cluster.ts';
@@ -108,7 +108,7 @@ beforeEach(async () => {
     issueToken: async () => '',
   });
   cluster.watched = (node, news) => void (node === 'node1' && daemon.publish(news));
-  server = new OperatorServer({ daemon, socketPath: join(directory, 'socket') });
+  server = createOperatorServer({ daemon, socketPath: join(directory, 'socket') });
   await server.start();
   expect(await apply(GROUP + VOLUME, '--no-wait')).toContain(
     '+ volume shared new, at /srv/shared on all nodes + group web',

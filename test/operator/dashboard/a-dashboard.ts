@@ -14,7 +14,7 @@ import { hashPassword } from '../../../src/operator/dashboard/password.ts';
 import { Dashboard } from '../../../src/operator/dashboard/server.ts';
 import type { Account } from '../../../src/operator/dashboard/settings.ts';
 import { SettingsFile } from '../../../src/operator/dashboard/settings.ts';
-import { OperatorServer } from '../../../src/operator/server/server.ts';
+import { createOperatorServer } from '../../../src/operator/server/server.ts';
 import { FakeDaemon } from '../server/fake-daemon.ts';
 
 export const PASSWORD = 'a long enough password';
@@ -26,7 +26,7 @@ export async function aDashboard() {
   const certificate = await certificateFor({ node: 'node3', dataDirectory }, undefined);
   const socketPath = join(dataDirectory, 'holdfast.sock');
   const daemon = new FakeDaemon();
-  const server = new OperatorServer({ daemon, socketPath, maxWatchers: 2 });
+  const server = createOperatorServer({ daemon, socketPath, maxWatchers: 2 });
   await server.start();
   const file = new SettingsFile(join(dataDirectory, 'dashboard.yaml'));
   const ada = {

@@ -7,7 +7,7 @@ import { Client } from '../../../src/operator/cli/client.ts';
 import { assetAt } from '../../../src/operator/dashboard/assets.ts';
 import { LinkEntrance } from '../../../src/operator/dashboard/entrance.ts';
 import { Dashboard } from '../../../src/operator/dashboard/server.ts';
-import { OperatorServer } from '../../../src/operator/server/server.ts';
+import { createOperatorServer, type OperatorServer } from '../../../src/operator/server/server.ts';
 import { until } from '../../tools/until.ts';
 import { FakeDaemon } from '../server/fake-daemon.ts';
 
@@ -21,7 +21,7 @@ beforeEach(async () => {
   directory = mkdtempSync(join(tmpdir(), 'holdfast-dashboard-'));
   const socketPath = join(directory, 'holdfast.sock');
   daemon = new FakeDaemon();
-  server = new OperatorServer({ daemon, socketPath });
+  server = createOperatorServer({ daemon, socketPath });
   await server.start();
   const entrance = new LinkEntrance('ada', 'define');
   dashboard = new Dashboard({

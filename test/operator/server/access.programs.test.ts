@@ -7,7 +7,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { groupId } from '../../../src/linux/host/accounts.ts';
 import { accessOf, OPEN, socketRights } from '../../../src/operator/server/access.ts';
 import { authorOf } from '../../../src/operator/server/author.ts';
-import { OperatorServer } from '../../../src/operator/server/server.ts';
+import { createOperatorServer } from '../../../src/operator/server/server.ts';
 import { askAs, type Request } from './as-another.ts';
 import { FakeDaemon } from './fake-daemon.ts';
 import { ask } from './unix-client.ts';
@@ -70,7 +70,7 @@ describe('other users', () => {
     chmodSync(directory, 0o755);
     onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
     const socketPath = join(directory, 'socket');
-    const server = new OperatorServer({ daemon: new FakeDaemon(), socketPath, access: RULES });
+    const server = createOperatorServer({ daemon: new FakeDaemon(), socketPath, access: RULES });
     await server.start();
     onTestFinished(() => server.stop());
     // It prints a line when the server ends a connection, because all its places are taken.
@@ -89,7 +89,7 @@ describe('other users', () => {
     onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
     const socketPath = join(directory, 'socket');
     const daemon = new FakeDaemon();
-    const server = new OperatorServer({ daemon, socketPath, access: RULES });
+    const server = createOperatorServer({ daemon, socketPath, access: RULES });
     await server.start();
     onTestFinished(() => server.stop());
     expect(statSync(socketPath)).toMatchObject({ gid: ADMINS });

@@ -15,7 +15,7 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { UdpEvidenceListener } from '../../../src/daemon/adapters/evidence-listener.ts';
 import { parseAddress } from '../../../src/mesh/address.ts';
 import { MetricsServer } from '../../../src/operator/metrics/metrics-server.ts';
-import { MAX_CONNECTIONS, OperatorServer } from '../../../src/operator/server/server.ts';
+import { createOperatorServer, MAX_CONNECTIONS } from '../../../src/operator/server/server.ts';
 import {
   OperatorView,
   type OperatorViewOptions,
@@ -111,7 +111,7 @@ async function anOperatorSocket(daemon = new FakeDaemon(), requestLimitMs = 1) {
   onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
   const path = join(directory, 'socket');
   const access = { adminGroup: null, readOnlyGroup: READERS };
-  const server = new OperatorServer({ daemon, socketPath: path, access, requestLimitMs });
+  const server = createOperatorServer({ daemon, socketPath: path, access, requestLimitMs });
   await server.start();
   onTestFinished(() => server.stop());
   return { path };

@@ -13,7 +13,7 @@ import type { Answer } from '../../../src/operator/api/operator.ts';
 import { createMetrics } from '../../../src/operator/metrics/metrics.ts';
 import { writerFor } from '../../../src/operator/server/disclosure.ts';
 import { ROUTES } from '../../../src/operator/server/routes.ts';
-import { OperatorServer } from '../../../src/operator/server/server.ts';
+import { createOperatorServer, type OperatorServer } from '../../../src/operator/server/server.ts';
 import { OperatorView } from '../../../src/operator/view/operator-view.ts';
 import { type ClusterSnapshot, whatIf } from '../../../src/operator/what-if/what-if.ts';
 import { groupNamed, volumeNamed } from '../../daemon/a-group.ts';
@@ -83,7 +83,7 @@ beforeEach(async () => {
     version: '1',
     issueToken: async () => '',
   });
-  server = new OperatorServer({ daemon, socketPath, access: ACCESS });
+  server = createOperatorServer({ daemon, socketPath, access: ACCESS });
   await server.start();
 });
 

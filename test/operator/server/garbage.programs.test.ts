@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { OperatorServer } from '../../../src/operator/server/server.ts';
+import { createOperatorServer, type OperatorServer } from '../../../src/operator/server/server.ts';
 import { FakeDaemon } from './fake-daemon.ts';
 import { ask, sendBytes } from './unix-client.ts';
 
@@ -15,7 +15,7 @@ let server: OperatorServer | null = null;
 beforeAll(async () => {
   directory = mkdtempSync(join(tmpdir(), 'holdfast-garbage-'));
   socketPath = join(directory, 'holdfast.sock');
-  server = new OperatorServer({ daemon, socketPath });
+  server = createOperatorServer({ daemon, socketPath });
   await server.start();
 });
 

@@ -11,7 +11,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { seededRandom } from '../../../src/lib/random.ts';
-import { OperatorServer } from '../../../src/operator/server/server.ts';
+import { createOperatorServer, type OperatorServer } from '../../../src/operator/server/server.ts';
 import { collectGarbage } from '../../lib/collect-garbage.ts';
 import { FakeDaemon } from './fake-daemon.ts';
 import { ask } from './unix-client.ts';
@@ -29,7 +29,7 @@ let server: OperatorServer | null = null;
 beforeAll(async () => {
   directory = mkdtempSync(join(tmpdir(), 'holdfast-malformed-'));
   socketPath = join(directory, 'holdfast.sock');
-  server = new OperatorServer({
+  server = createOperatorServer({
     daemon,
     socketPath,
     failed: (error) => failures.push(error),

@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { SCHEMAS } from '../../../src/operator/api/schemas.ts';
 import { openApiDocument } from '../../../src/operator/server/openapi.ts';
 import { ROUTES } from '../../../src/operator/server/routes.ts';
-import { OperatorServer } from '../../../src/operator/server/server.ts';
+import { createOperatorServer, type OperatorServer } from '../../../src/operator/server/server.ts';
 import { dataSchema } from './data-schema.ts';
 import { FakeDaemon, INQUORATE, QUORATE, SHARED } from './fake-daemon.ts';
 import { HISTORY } from './fake-history.ts';
@@ -21,7 +21,7 @@ const daemon = new FakeDaemon();
 beforeAll(async () => {
   directory = mkdtempSync(join(tmpdir(), 'holdfast-openapi-'));
   socketPath = join(directory, 'holdfast.sock');
-  server = new OperatorServer({ daemon, socketPath });
+  server = createOperatorServer({ daemon, socketPath });
   await server.start();
 });
 

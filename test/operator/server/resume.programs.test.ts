@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { HISTORY_LIMIT, type HistoryEntry } from '../../../src/cluster/state.ts';
 import type { Answer } from '../../../src/operator/api/operator.ts';
-import { OperatorServer } from '../../../src/operator/server/server.ts';
+import { createOperatorServer, type OperatorServer } from '../../../src/operator/server/server.ts';
 import { until } from '../../tools/until.ts';
 import { FakeDaemon } from './fake-daemon.ts';
 import { HISTORY } from './fake-history.ts';
@@ -33,7 +33,7 @@ beforeEach(async () => {
   directory = mkdtempSync(join(tmpdir(), 'holdfast-resume-'));
   socketPath = join(directory, 'holdfast.sock');
   daemon = new SlowDaemon();
-  server = new OperatorServer({ daemon, socketPath });
+  server = createOperatorServer({ daemon, socketPath });
   await server.start();
 });
 

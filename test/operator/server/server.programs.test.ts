@@ -6,7 +6,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { HoldfastError } from '../../../src/lib/error.ts';
-import { OperatorServer, type OperatorServerOptions } from '../../../src/operator/server/server.ts';
+import {
+  createOperatorServer,
+  type OperatorServer,
+  type OperatorServerOptions,
+} from '../../../src/operator/server/server.ts';
 import { resource } from '../../resources/support/definitions.ts';
 import { until } from '../../tools/until.ts';
 import { FakeDaemon, INQUORATE, SHARED } from './fake-daemon.ts';
@@ -18,7 +22,7 @@ let daemon = new FakeDaemon();
 const servers: OperatorServer[] = [];
 
 async function serve(options: Partial<OperatorServerOptions> = {}): Promise<OperatorServer> {
-  const server = new OperatorServer({ daemon, socketPath, version: '0.1.0', ...options });
+  const server = createOperatorServer({ daemon, socketPath, version: '0.1.0', ...options });
   await server.start();
   servers.push(server);
   return server;
