@@ -44,6 +44,13 @@ export function isProblemCode(code: string): code is ProblemCode {
   return Object.hasOwn(PROBLEMS, code);
 }
 
+export function hasCode<Code extends string>(
+  error: unknown,
+  ...codes: readonly Code[]
+): error is HoldfastError & { readonly code: Code } {
+  return error instanceof HoldfastError && codes.some((code) => code === error.code);
+}
+
 /** The message of a thrown value, which need not be an `Error`. */
 export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
@@ -54,7 +61,7 @@ function describe(context: Readonly<Record<string, unknown>>): string {
   return facts.length === 0 ? '' : ` (${facts.join(', ')})`;
 }
 
-function plain(value: unknown): string {
+export function plain(value: unknown): string {
   if (typeof value === 'string') return value;
   // Reservation keys are bigints, which JSON does not know.
   const text = JSON.stringify(value, (_key, inner: unknown) =>

@@ -71,14 +71,14 @@ export type Outcome = {
   readonly quietMs?: Millis;
   /** `stop` only: it is down, but a process was killed, and its data may be half-written. */
   readonly byForce?: boolean;
+  /** The user or program that this node lacks. */
+  readonly missing?: string;
 };
 
 export const OK: Outcome = { status: 0, code: null, detail: '' };
 export const NOT_RUNNING: Outcome = { status: 7, code: null, detail: 'not running' };
 
 export type ResourceAgent = {
-  /** Checks the definition on this node. Changes nothing. */
-  validateAll(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
   /**
    * Could this node take the resource now, and does it hold no part of it? Nodes that do not own the group ask
    * regularly. `code` says why not.

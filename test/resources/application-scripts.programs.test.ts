@@ -189,8 +189,9 @@ describe('an application with commands of its own', () => {
     await until(() => read(`db/${definition.name}.log`).includes('nobody'), {
       what: 'it has told',
     });
+    await agent.kill(definition, told({}));
     const unknown = app({ command: ['true'], user: 'nobody-at-all' });
-    expect(await agent.validateAll(unknown, told({}))).toMatchObject({ code: 'USER_UNKNOWN' });
+    expect(await agent.start(unknown, told({}))).toMatchObject({ code: 'USER_UNKNOWN' });
   });
 });
 

@@ -63,7 +63,8 @@ function noAssignment({ owner, epoch }: GroupStatus): Sentence {
 export function handover(history: History, assigned: HistoryEntry): readonly Sentence[] {
   const own = history.filter(({ group }) => group === assigned.group);
   const decided = proven(assigned, decision(assigned));
-  return [...release(own, assigned), decided, ...previousOwner(own, assigned)];
+  const { stopped } = previousEpoch(own, assigned);
+  return [...release(own, assigned), decided, ...(stopped ? [quoted(stopped)] : [])];
 }
 
 /** The return of the owner whose silence caused this assignment. */
@@ -114,12 +115,6 @@ function previousEpoch(own: History, { from, epoch }: HistoryEntry) {
     last,
     stopped: older.find((one) => one.event === 'stopped' && one.epoch === last?.epoch),
   };
-}
-
-function previousOwner(own: History, assigned: HistoryEntry): readonly Sentence[] {
-  const { stopped } = previousEpoch(own, assigned);
-  if (stopped === undefined) return [];
-  return [quoted(stopped)];
 }
 
 /** The reboot that has ended the previous owner's epoch. */
@@ -237,12 +232,14 @@ export function objections({
   preflight,
 }: GroupStatus): readonly Objection[] {
   return candidates.flatMap(({ node, code: bar, why }) => {
-    const code = bar ?? preflight.find((one) => one.node === node)?.code ?? null;
+    const checked = preflight.find((one) => one.node === node);
+    const code = bar ?? checked?.code ?? null;
     if (code === null) return [];
     const what = bar === null ? `${group} may not work on ${node}` : `${node} cannot take ${group}`;
     if (bar !== null && why !== bar) return { node, code, text: `${what}: ${why} (${code}).` };
     const cause = isProblemCode(code) ? `: ${PROBLEMS[code].cause}` : '';
     const units = code === 'UNIT_STRAY' ? resources.flatMap(({ unit }) => unit ?? []) : [];
-    return { node, code, text: `${what}: ${code}${inParentheses(units.join(' or '))}${cause}.` };
+    const which = (checked?.code === code && checked.detail) || units.join(' or ');
+    return { node, code, text: `${what}: ${code}${inParentheses(which)}${cause}.` };
   });
 }

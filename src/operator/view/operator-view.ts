@@ -25,7 +25,7 @@ import type { News } from '../../daemon/effects.ts';
 import { aliveIn } from '../../daemon/leader/membership-reconciler.ts';
 import type { Runtime } from '../../daemon/runtime.ts';
 import type { View } from '../../detector/view.ts';
-import { HoldfastError, isProblemCode } from '../../lib/error.ts';
+import { HoldfastError, hasCode, isProblemCode } from '../../lib/error.ts';
 import type { GroupId } from '../../lib/ids.ts';
 import type { ProblemCode } from '../../lib/problems.ts';
 import { Turns } from '../../linux/turns.ts';
@@ -48,7 +48,7 @@ import type {
 } from '../api/operator.ts';
 import type { Metrics } from '../metrics/metrics.ts';
 import { changeInterconnect } from './interconnect-change.ts';
-import { eventsOf, observeStatus } from './observe.ts';
+import { eventsOf } from './observe.ts';
 import { clusterStatus } from './status.ts';
 import { witnessStatus } from './witness-status.ts';
 
@@ -116,8 +116,7 @@ export class OperatorView implements Daemon {
 
   readonly metrics: Daemon['metrics'] = async () => {
     const { data, appliedIndex } = await this.status({ current: false });
-    observeStatus(this.#options.metrics, data, appliedIndex);
-    return await this.#options.metrics.text();
+    return await this.#options.metrics.text(data, appliedIndex);
   };
 
   readonly move: Daemon['move'] = async ({ group, to, locationPreferenceMs }, by) => {
@@ -141,7 +140,7 @@ export class OperatorView implements Daemon {
       // A named node gets ready while the owner stops.
       await this.#order({ ...release, ...preference, to: node }, about);
     } catch (error) {
-      const isIneligible = error instanceof HoldfastError && error.code === 'NODE_NOT_ELIGIBLE';
+      const isIneligible = hasCode(error, 'NODE_NOT_ELIGIBLE');
       if (node === to || !isIneligible) throw error;
       // The operator named no node, and the leader rejects this node's choice. The leader chooses.
       await this.#order({ ...release, to }, about);

@@ -4,6 +4,7 @@
  * The event loop waits meanwhile. So each list is indexed once (`GroupFacts`), and never searched for each group.
  */
 
+import type { Member } from '../../cluster/definition.ts';
 import { clashFor, clashOf } from '../../cluster/initiators.ts';
 import { allowsNode, policyOf } from '../../cluster/policy.ts';
 import { extensionOf } from '../../cluster/queries.ts';
@@ -22,9 +23,10 @@ import { votersOf } from '../../raft/configuration.ts';
 import { tally } from '../../raft/quorum.ts';
 import type { Configuration, RaftStatus } from '../../raft/types.ts';
 import { votersText } from '../../raft/witness/voter.ts';
+import { parseCidr } from '../../resources/values.ts';
 import type { ClusterStatus, GroupStatus, LinkStatus, MemberStatus } from '../api/operator.ts';
 import { verdictOf } from '../api/verdict.ts';
-import { servedEpochs } from '../explain/entry.ts';
+import { reasonText, servedEpochs } from '../explain/entry.ts';
 import { volumeStatuses } from './volume-status.ts';
 import {
   isServed,
@@ -56,6 +58,9 @@ export function clusterStatus(runtime: Runtime, version: string): ClusterStatus 
     preflight,
     waiting,
     epochs: servedEpochs(state.history),
+    retries: new Set(
+      state.history.flatMap((one) => (reasonText(one) === 'retry' ? one.epoch : [])),
+    ),
   };
   const status = {
     node: driver.config.node,
@@ -74,7 +79,7 @@ export function clusterStatus(runtime: Runtime, version: string): ClusterStatus 
     noPulse: driver.pulse.missing(now),
     mode: state.mode,
     members: driver.members.all.map((member) =>
-      memberStatus(runtime, { view, raft, version }, member.node),
+      memberStatus(runtime, { view, raft, version }, member),
     ),
     witness: witnessStatus(driver, view),
     refused: driver.leader.refused,
@@ -132,9 +137,9 @@ function noMajority(configuration: Configuration, alive: (node: NodeId) => boole
 function memberStatus(
   { driver, world }: Runtime,
   { view, raft, version }: { readonly view: View; readonly raft: RaftStatus; version: string },
-  node: NodeId,
+  member: Member,
 ): MemberStatus {
-  const member = driver.members.all.find((candidate) => candidate.node === node);
+  const { node } = member;
   const self = node === driver.config.node;
   const seen = view.nodes[node];
   const waits = driver.leader.waitingMembers.find((one) => one.node === node);
@@ -153,11 +158,8 @@ function memberStatus(
     .toSorted((a, b) => (a.silentMs ?? Infinity) - (b.silentMs ?? Infinity))
     .flatMap(({ interconnect }) => world.mesh.greeting?.(node, interconnect)?.release ?? []);
   return {
-    node,
+    ...member,
     reboot: driver.replica.state.members[node]?.reboot?.step,
-    number: member?.number ?? 0,
-    peerId: member?.peerId ?? '',
-    addresses: member?.addresses ?? {},
     mode: driver.replica.state.members[node]?.mode ?? 'online',
     role: driver.replica.state.members[node]?.role ?? 'voter',
     raft: standing(raft.configuration, node),
@@ -214,8 +216,9 @@ type GroupFacts = SeenGroups & {
   readonly watcher: Runtime['watcher'];
   readonly noQuorum: string;
   readonly epochs: ReadonlyMap<Epoch, boolean>;
+  readonly retries: ReadonlySet<Epoch>;
   readonly local: ReadonlyMap<GroupId, LocalGroup>;
-  readonly preflight: ReadonlyMap<GroupId, Pick<Preflight, 'eligible' | 'code'>>;
+  readonly preflight: ReadonlyMap<GroupId, Pick<Preflight, 'eligible' | 'code' | 'detail'>>;
 };
 
 function byGroup<T extends { readonly group: GroupId }>(list: readonly T[]): Map<GroupId, T> {
@@ -238,14 +241,9 @@ function groupStatus(facts: GroupFacts, group: GroupState): GroupStatus {
     const seen = nodeView(view, node);
     // The last report of a dead node does not count.
     const told = seen?.state === 'dead' ? null : preflightFor(seen, name);
-    return told === null ? [] : [{ node, eligible: told.eligible, code: told.code }];
+    return told === null ? [] : [{ ...told, node }];
   });
-  const verified = [
-    ...(mine === undefined
-      ? []
-      : [{ node: driver.config.node, eligible: mine.eligible, code: mine.code }]),
-    ...preflight,
-  ];
+  const verified = [...(mine ? [{ ...mine, node: driver.config.node }] : []), ...preflight];
   const volumes = volumesUsedBy(group.definition);
   const report = ownersReport(view, group);
   const { disarmed } = driver.replica.state;
@@ -263,16 +261,14 @@ function groupStatus(facts: GroupFacts, group: GroupState): GroupStatus {
     owner: group.owner,
     epoch: group.epoch,
     previousOwner: group.previousOwner,
-    reason: group.reason,
+    reason: facts.retries.has(group.epoch) ? 'retry' : group.reason,
     why: noQuorum === '' ? whyNotServed(facts, group) : noQuorum,
     served: noQuorum === '' && isServed(facts, group),
     resources: group.definition.resources.map(({ name: resource, type, parameters }) => ({
       resource,
       type,
       ...(type === 'systemd' && { unit: String(parameters['unit']) }),
-      ...(type === 'floating-ip' && {
-        address: String(parameters['address']).replace(/\/\d+$/, ''),
-      }),
+      ...(type === 'floating-ip' && { address: parseCidr(parameters['address'])?.address }),
       ...(running.includes(resource)
         ? unpackResource(report, running.indexOf(resource))
         : { state: 'stopped', code: null }),
@@ -298,16 +294,13 @@ function groupStatus(facts: GroupFacts, group: GroupState): GroupStatus {
     ...(volumes.length > 0 && { volumes }),
     unmanaged: group.unmanaged ?? [],
     candidates: otherNodes(facts, group),
-    preflight: verified.map((one) => {
-      if (clashFor(driver.replica.state, group, one.node) !== null) {
-        return { ...one, eligible: false, code: 'INITIATOR_CLASH' };
-      }
-      if (missingVolume(driver.replica.state, group, one.node) !== null) {
-        return { ...one, eligible: false, code: 'VOLUME_NOT_MOUNTED' };
-      }
-      const isGivenUp = one.eligible && lastingFailure(group, one.node) !== null;
-      if (isGivenUp) return { ...one, eligible: false, code: 'GIVEN_UP' };
-      return { ...one, code: one.code ?? warningAbout(view, group, one.node) };
+    preflight: verified.map(({ node, eligible, code, detail }) => {
+      const barred = (code: string) => ({ node, eligible: false, code });
+      if (clashFor(driver.replica.state, group, node) !== null) return barred('INITIATOR_CLASH');
+      if (missingVolume(driver.replica.state, group, node) !== null)
+        return barred('VOLUME_NOT_MOUNTED');
+      if (eligible && lastingFailure(group, node) !== null) return barred('GIVEN_UP');
+      return { node, eligible, code: code ?? warningAbout(view, group, node), detail };
     }),
   };
 }

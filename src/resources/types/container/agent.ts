@@ -13,6 +13,7 @@
 import { dirname } from 'node:path';
 import type { Parameter, ResourceDefinition } from '../../../cluster/definition.ts';
 import type { Millis } from '../../../lib/ids.ts';
+import { getOrInsert } from '../../../lib/map.ts';
 import { abortable, type Bound, pollUntil } from '../../../linux/deadline.ts';
 import { textOf } from '../../../linux/disk/kernel-files.ts';
 import { rm } from '../../../linux/files.ts';
@@ -32,6 +33,7 @@ import type { Teardown } from '../../../linux/teardown.ts';
 import type { Outcome } from '../../agent.ts';
 import { type Action, BaseAgent, type Changed } from '../../base-agent.ts';
 import { failed } from '../../outcome.ts';
+import { reused } from '../../parameters.ts';
 import { readEnvironmentFile } from '../../programs/environment-file.ts';
 import type { ProcessHomeOptions } from '../../programs/process-home.ts';
 import { WIND_UP_MS } from '../../programs/start-progress.ts';
@@ -61,10 +63,6 @@ export class ContainerAgent extends BaseAgent<typeof containerSchema> {
     super();
     this.#options = options;
     this.#clients = new ApplicationAgent(options);
-  }
-
-  protected override onValidateAll(action: ContainerAction): Promise<Outcome> {
-    return this.#clients.validateAll(this.#client(action), action);
   }
 
   protected async onPreflight(action: ContainerAction): Promise<Outcome> {
@@ -217,7 +215,8 @@ export class ContainerAgent extends BaseAgent<typeof containerSchema> {
       PASSED_ON.includes(key) && value !== undefined ? [[key, value] as const] : [],
     );
     const commands = { command: engine.run(container), stop: engine.stop(container) };
-    return { ...action, parameters: { ...defaults, ...Object.fromEntries(passed), ...commands } };
+    const parameters = { ...defaults, ...Object.fromEntries(passed), ...commands };
+    return { ...action, parameters: reused(action.parameters, parameters) };
   }
 
   #container(action: Resource): Container {
@@ -227,10 +226,7 @@ export class ContainerAgent extends BaseAgent<typeof containerSchema> {
   #supply({ parameters }: Resource): ImageSupply {
     const { image } = parameters;
     const key = `${parameters.engine} ${image}`;
-    const supply =
-      this.#supplies.get(key) ??
-      new ImageSupply({ ...this.#options, engine: engineOf(parameters), image });
-    this.#supplies.set(key, supply);
-    return supply;
+    const make = () => new ImageSupply({ ...this.#options, engine: engineOf(parameters), image });
+    return getOrInsert(this.#supplies, key, make);
   }
 }

@@ -10,7 +10,7 @@ import type { Epoch, Millis, NodeId } from '../../../lib/ids.ts';
 import { NOT_RUNNING, OK, type Outcome } from '../../agent.ts';
 import { type Action, BaseAgent, keyOf } from '../../base-agent.ts';
 import type { AgentTools } from '../../manifest.ts';
-import { failed } from '../../outcome.ts';
+import { failed, noProgram } from '../../outcome.ts';
 
 const amount = z.number().min(0);
 const deviceSchema = z.object({
@@ -61,18 +61,9 @@ export class PowerFenceAgent extends BaseAgent<typeof committedPowerSchema> {
     this.#programs = options.programs ?? { ask: askAgent, isInstalled };
   }
 
-  /** Each agent is asked for its metadata, which needs no device. */
-  protected override async onValidateAll({ parameters, signal }: PowerAction): Promise<Outcome> {
-    for (const device of parameters.devices) {
-      const { status, said } = await this.#programs.ask(device, 'metadata', signal);
-      if (status !== 0) return failed('POWER_FENCE_FAILED', `${device.program}: ${said}`);
-    }
-    return OK;
-  }
-
   protected async onPreflight({ parameters }: PowerAction): Promise<Outcome> {
     for (const program of new Set(parameters.devices.map((device) => device.program))) {
-      if (!(await this.#programs.isInstalled(program))) return failed('COMMAND_NOT_FOUND', program);
+      if (!(await this.#programs.isInstalled(program))) return noProgram(program);
     }
     return OK;
   }
