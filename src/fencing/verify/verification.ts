@@ -9,6 +9,7 @@ import { HoldfastError } from '../../lib/error.ts';
 import type { ReservationKey } from '../fence-device.ts';
 import { formatKey } from '../protocol/key.ts';
 import { isVerificationKey, verificationKeys } from './keys.ts';
+import { inNvmeWords, NVME_CHECKS } from './nvme-plan.ts';
 import { CHECKS, type Verdict, verdictOf } from './plan.ts';
 import { ask, judged, preempt, register, runTalk, write } from './talk.ts';
 import type { Check, Finding, Initiator, Judgement, Talk, Who } from './words.ts';
@@ -44,11 +45,16 @@ export async function verify(given: VerificationOptions): Promise<Report> {
   await run(removeKeys(options), options, signal);
   const before = await run(readData(), options, signal);
   const findings: Finding[] = [];
-  for (const check of CHECKS) {
+  const { isNvme } = given.first;
+  for (const check of isNvme ? NVME_CHECKS : CHECKS) {
     const result = await runCheck(check, options, before);
     findings.push(...(Array.isArray(result) ? result : [{ check: check.name, ...result }]));
   }
-  return { identity, verdict: verdictOf(findings), findings };
+  return {
+    identity,
+    verdict: verdictOf(findings),
+    findings: isNvme ? findings.map(inNvmeWords) : findings,
+  };
 }
 
 function run<T>(talk: Talk<T>, options: VerificationOptions, signal: AbortSignal): Promise<T> {
@@ -69,7 +75,7 @@ async function runCheck(
     second: second !== null,
     scratch,
     keys,
-    writeOpcodes: options.first.writeOpcodes,
+    isNvme: options.first.isNvme === true,
   });
   let offline: Who | null = null;
   try {

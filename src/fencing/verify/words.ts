@@ -75,7 +75,7 @@ export type CheckContext = {
   /** May other data be written than what is there? It is put back afterwards. */
   readonly scratch: boolean;
   readonly keys: VerificationKeys;
-  readonly writeOpcodes: Initiator['writeOpcodes'];
+  readonly isNvme: boolean;
 };
 
 export type VerificationKeys = {
@@ -97,8 +97,7 @@ export type Check = {
 export type Initiator = {
   /** For the report: a device, with its node where it is another one. */
   readonly name: string;
-  /** The commands that write to this kind of disk. Default: those of SCSI. */
-  readonly writeOpcodes?: readonly WriteOpcode[];
+  readonly isNvme?: boolean;
   /** @throws HoldfastError only if the verification cannot go on. */
   ask(verb: Verb, signal: AbortSignal): Promise<Answer>;
   close(): Promise<void>;

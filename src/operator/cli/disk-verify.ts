@@ -10,6 +10,7 @@ import { hostname } from 'node:os';
 import { attend, MAX_LINE_BYTES } from '../../fencing/verify/attend.ts';
 import { RemoteInitiator } from '../../fencing/verify/initiators/remote.ts';
 import { verificationKeys } from '../../fencing/verify/keys.ts';
+import { inNvmeWords } from '../../fencing/verify/nvme-plan.ts';
 import { verdictOf } from '../../fencing/verify/plan.ts';
 import { afterPowerLoss, beforePowerLoss } from '../../fencing/verify/power-loss.ts';
 import { converse } from '../../fencing/verify/release.ts';
@@ -74,7 +75,8 @@ async function tryPowerLoss(
   const { first } = verificationKeys(randomInt(MAX_RUN));
   const talk = half === 'begin' ? beforePowerLoss(first) : afterPowerLoss(first);
   const identity = await identityOf(initiator, signal);
-  const findings = await converse(talk, initiator, signal);
+  const found = await converse(talk, initiator, signal);
+  const findings = initiator.isNvme ? found.map(inNvmeWords) : found;
   return { identity, findings, verdict: verdictOf(findings) };
 }
 
@@ -129,12 +131,16 @@ async function openSecond(options: VerifyOptions, first: Initiator, signal: Abor
     throw new HoldfastError('USAGE', { detail });
   }
   const { second: device } = options;
+  if (device !== undefined && first.isNvme) {
+    const detail = 'NVMe takes all paths of a machine for one host: use --with NODE';
+    throw new HoldfastError('USAGE', { detail });
+  }
   if (device !== undefined) return await openSubject({ device, initiator: 'verify-second' });
   if (ways.length === 0) return null;
   const argv = farCommand(options, await identityOf(first, signal));
   const said = (line: string) => process.stderr.write(`${line}\n`);
-  // A command of the operator's own may lead to this same machine.
-  const ownNames = options.with === undefined ? [] : initiatorNames();
+  // A command of the operator's own may lead to this same machine. Only SCSI tells two paths of it apart.
+  const ownNames = options.with === undefined && !first.isNvme ? [] : initiatorNames();
   const initiator = await RemoteInitiator.start({ argv, clock: monotonicClock, said, ownNames });
   return { initiator, release: () => initiator.close() };
 }

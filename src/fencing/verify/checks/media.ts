@@ -8,6 +8,7 @@
  * Without it, the last two checks stay unproven. Reference: SBC-3 §4.17; SPC-4 §5.13.11.2.6.
  */
 
+import { NVME_WRITE_OPCODES } from '../../devices/nvme/media-commands.ts';
 import { WRITE_OPCODES } from '../../devices/scsi/media-commands.ts';
 import { ask, hold, judged, type Kind, preempt, read, register, write } from '../talk.ts';
 import type { Check, Finding, Judgement, WriteOpcode } from '../words.ts';
@@ -17,11 +18,11 @@ const SCRATCH = 'run it with --scratch on a disk whose data do not matter';
 export const OPCODES: Check = {
   name: 'write opcodes',
   withoutSecond: 'a fenced machine could have a command that still writes',
-  *talk({ keys, scratch, writeOpcodes = WRITE_OPCODES }) {
+  *talk({ keys, scratch, isNvme }) {
     yield* hold(keys.first, 1);
     const data = (yield* read('first')).data ?? '';
     const findings: Finding[] = [];
-    for (const opcode of writeOpcodes) {
+    for (const opcode of isNvme ? NVME_WRITE_OPCODES : WRITE_OPCODES) {
       if (opcode === 'Write Zeroes' && !scratch) {
         findings.push({
           check: opcode,

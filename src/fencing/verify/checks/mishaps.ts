@@ -13,7 +13,7 @@ export const RESET: Check = {
     if (kind !== 'good') {
       const means =
         'the cluster may refuse the disk after an interrupted takeover ' +
-        '(LATE_WRITES_POSSIBLE), unless the group sets `accept-late-writes: true`';
+        '(LATE_WRITES_POSSIBLE), until you run `holdfast cleanup GROUP --accept-late-writes`';
       return judged('limited', `it returned ${kind}`, means);
     }
     const steps: Step[] = [

@@ -16,7 +16,9 @@ type Room = { readonly keys: number; readonly full: boolean };
 export const ROOM: Check = {
   name: 'room for keys',
   *talk(context) {
-    return judge((yield* byOtherPorts(context)) ?? (yield* byBoth(context)));
+    const room = (yield* byOtherPorts(context)) ?? (yield* byBoth(context));
+    if (!context.isNvme || room?.full !== false) return judge(room);
+    return judged('works', 'two hosts at once; all paths of a host share one key');
   },
 };
 

@@ -25,14 +25,19 @@ const UNPROVEN = 'it is unknown whether the disk keeps a fenced node out';
 export const EXCLUSIVE: Check = {
   name: 'one holder',
   withoutSecond: UNPROVEN,
-  *talk({ keys }) {
+  *talk({ keys, isNvme }) {
+    const type = isNvme ? 1 : 5;
     const steps: Step[] = [
       ['REGISTER by the first node', yield* register('first', 0n, keys.first), 'good'],
-      ['RESERVE by the first node', yield* reserve('first', keys.first, 5), 'good'],
-      ['RESERVE by an unregistered node', yield* reserve('second', keys.second, 5), CONFLICT],
+      ['RESERVE by the first node', yield* reserve('first', keys.first, type), 'good'],
+      ['RESERVE by an unregistered node', yield* reserve('second', keys.second, type), CONFLICT],
       ['REGISTER by the second node', yield* register('second', 0n, keys.second), 'good'],
-      ['RESERVE of a registrant', yield* reserve('second', keys.second, 5), CONFLICT],
-      ['RESERVE with the key of the other node', yield* reserve('second', keys.first, 5), CONFLICT],
+      ['RESERVE of a registrant', yield* reserve('second', keys.second, type), CONFLICT],
+      [
+        'RESERVE with the key of the other node',
+        yield* reserve('second', keys.first, type),
+        CONFLICT,
+      ],
     ];
     const found = yield* holdingOn('second');
     steps.push(['the holder that the second node reads', found?.holder, keys.first]);

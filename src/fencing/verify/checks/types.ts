@@ -14,7 +14,7 @@ import {
   type Step,
   write,
 } from '../talk.ts';
-import type { Check, CheckContext, Talk } from '../words.ts';
+import type { Check, CheckContext, Outcome, Talk } from '../words.ts';
 
 const NAMES: Readonly<Record<ReservationType, string>> = {
   1: 'Write Exclusive',
@@ -37,12 +37,13 @@ const REGISTRANTS_MAY: readonly ReservationType[] = [5, 6, 7, 8];
 const READS_REFUSED: readonly ReservationType[] = [3, 6, 8];
 const ALL_HOLD: readonly ReservationType[] = [7, 8];
 
-export const TYPES: readonly Check[] = RESERVATION_TYPES.map(typeCheck);
+export const TYPES: readonly Check[] = RESERVATION_TYPES.map((type) => typeCheck(type));
 
-function typeCheck(type: ReservationType): Check {
-  const lacking = type in NEEDED ? 'limited' : 'differs';
-  const means =
-    NEEDED[type] ?? (type === 7 ? NO_VOLUME : 'no effect: the cluster does not need it');
+export function typeCheck(
+  type: ReservationType,
+  lacking: Outcome = type in NEEDED ? 'limited' : 'differs',
+  means = NEEDED[type] ?? (type === 7 ? NO_VOLUME : 'no effect: the cluster does not need it'),
+): Check {
   return {
     name: `type ${type}`,
     *talk(context) {

@@ -30,7 +30,7 @@ const ABORTED_BY_PREEMPT = 0x01b;
 
 export class NvmeInitiator implements Initiator {
   readonly name: string;
-  readonly writeOpcodes = NVME_WRITE_OPCODES;
+  readonly isNvme = true;
   readonly #options: NvmeInitiatorOptions;
   readonly #port: NvmePort;
   readonly #path: NvmePath;
