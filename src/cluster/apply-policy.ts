@@ -2,6 +2,7 @@
 
 import { type ApplyResult, accept, acceptGroup, refuse, withMember } from './apply-result.ts';
 import type { CommandOf } from './command.ts';
+import { acceptLateWrites } from './disk-past.ts';
 import { withNamesInherited } from './initiators.ts';
 import { FEATURE_LEVEL, PLAIN_ONLINE_LEVEL } from './level.ts';
 import { groupOf, inMaintenance, memberOf, modeOf } from './queries.ts';
@@ -93,9 +94,10 @@ export function forgetFailures(
   command: CommandOf<'forget-failures'>,
 ): ApplyResult {
   const { subject, throughEpoch, by } = command;
-  if (subject.kind === 'group') {
+  if (subject.kind !== 'node') {
     const group = groupOf(state, subject.group);
     if (group === null) return refuse('UNKNOWN_GROUP', `group ${subject.group}`);
+    if (subject.kind === 'late-writes') return acceptLateWrites(state, group, command);
     const failures = group.failures.filter(({ epoch }) => epoch > throughEpoch);
     const count = group.failures.length - failures.length;
     if (count === 0) return acceptGroup(state, group);

@@ -233,8 +233,9 @@ export const commandSchema = z.discriminatedUnion('kind', [
   // Every member knows this feature level (`level.ts`).
   kind('set-level', { level: counter }),
   // Failures of a group, or losses of a node, no longer count up to this epoch.
+  // With `late-writes`, the operator also vouches that the group's writes up to this epoch have ended.
   kind('forget-failures', {
-    subject: z.discriminatedUnion('kind', [aNode, aGroup]),
+    subject: z.discriminatedUnion('kind', [aNode, aGroup, kind('late-writes', { group: name })]),
     throughEpoch: epoch,
     by,
   }),

@@ -3,9 +3,11 @@
  * The record follows the disk's identity, since a new definition may give its name to another disk.
  */
 import type { Epoch } from '../lib/ids.ts';
+import { type ApplyResult, acceptGroup, refuse } from './apply-result.ts';
+import type { CommandOf } from './command.ts';
 import type { GroupDefinition, ResourceDefinition } from './definition.ts';
 import { lookup } from './queries.ts';
-import { type DiskWriters, type GroupState, WRITER_LIMIT } from './state.ts';
+import { type ClusterState, type DiskWriters, type GroupState, WRITER_LIMIT } from './state.ts';
 
 export type DiskPast = Pick<DiskWriters, 'epochs' | 'isComplete'> & {
   /** The newest epoch whose takeover of the disk is committed; 0: none. */
@@ -41,6 +43,28 @@ export function withCleanWriter(group: GroupState, epoch: Epoch): readonly DiskW
 
 export function withUnknownWriters(group: GroupState): readonly DiskWriters[] {
   return changeDisks(group, (writers) => writers).map((one) => ({ ...one, isComplete: false }));
+}
+
+/**
+ * The operator vouches that all writes so far have ended. Later epochs need their own proof again.
+ * The newest epoch must be a refused start that the operator could know. So the word never covers a running owner.
+ */
+export function acceptLateWrites(
+  state: ClusterState,
+  group: GroupState,
+  { throughEpoch, by }: CommandOf<'forget-failures'>,
+): ApplyResult {
+  const last = group.failures.find(({ epoch }) => epoch === group.epoch && epoch <= throughEpoch);
+  if (last?.code !== 'LATE_WRITES_POSSIBLE') {
+    return refuse('NO_LATE_WRITES', `group ${group.definition.group}`);
+  }
+  const diskWriters = changeDisks(group, ({ parameters, epochs }) => ({
+    parameters,
+    epochs: epochs.map(({ epoch }) => ({ epoch, clean: true })),
+    isComplete: true,
+  }));
+  const line = { event: 'forgotten', detail: `failures and late writes, by ${by}` } as const;
+  return acceptGroup(state, { ...group, diskWriters, failures: [] }, line);
 }
 
 /** The records of the disks that these definitions name. */

@@ -29,6 +29,7 @@ const SINCE_LEVEL: Partial<Record<Command['kind'], number>> = {
 export function levelNeeded(command: Command): number {
   if (command.kind === 'define-group') return levelOf(command.definition);
   if (command.kind === 'reboot' && command.step === 'cancelled') return 3;
+  if (command.kind === 'forget-failures' && command.subject.kind === 'late-writes') return 3;
   if (command.kind !== 'set-level') return SINCE_LEVEL[command.kind] ?? FIRST_LEVEL;
   return Math.max(FIRST_LEVEL, Math.min(command.level, FEATURE_LEVEL));
 }

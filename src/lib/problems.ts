@@ -459,6 +459,10 @@ export const PROBLEMS = {
     remedy:
       'remove unused keys or raise the limit; a takeover needs one key per path of the old and the new owner',
   },
+  RESERVATION_TYPE_UNSAFE: {
+    cause: 'with reservation type 5 or 6, a fenced node could write to an NVMe disk again',
+    remedy: 'remove `reservation-type`; on NVMe, the default covers all paths of the owner',
+  },
   RESERVATION_TYPE_UNSUPPORTED: {
     cause: 'the reservation type does not suit the paths, or the disk is shared, as a volume is',
     remedy:
@@ -493,7 +497,12 @@ export const PROBLEMS = {
     cause:
       'a write of an earlier owner may still land, and the disk has no reset that would end it',
     remedy:
-      'switch the earlier owners off and set `accept-late-writes` for one start, or use storage with a reset',
+      'let another node take the group; if none can, reboot or switch off its earlier owners, ' +
+      'wait two minutes, and run `holdfast cleanup GROUP --accept-late-writes`',
+  },
+  NO_LATE_WRITES: {
+    cause: 'the last start of the group has not failed with LATE_WRITES_POSSIBLE',
+    remedy: 'see `holdfast status`; if a start is under way, wait for its result',
   },
   VOLATILE_RESERVATIONS: {
     cause: 'the storage forgets reservations at a power loss, so a fenced node could write again',

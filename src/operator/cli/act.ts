@@ -81,12 +81,13 @@ export async function arm(
 export async function cleanup(
   context: CommandContext,
   group: string | undefined,
-  { node, ...options }: WaitOptions & { readonly node?: string },
+  { node, ...options }: WaitOptions & Readonly<{ node?: string; acceptLateWrites?: boolean }>,
 ): Promise<ExitCode> {
+  const order = options.acceptLateWrites ? 'accept-late-writes' : 'cleanup';
   const name = group ?? node;
   if (name === undefined || (group !== undefined && node !== undefined))
     throw new HoldfastError('USAGE', { detail: 'name a GROUP, or --node NODE' });
-  const path = `/v1/${node === undefined ? 'groups' : 'members'}/${encodeURIComponent(name)}/cleanup`;
+  const path = `/v1/${node === undefined ? 'groups' : 'members'}/${encodeURIComponent(name)}/${order}`;
   const answer = await context.client.post(path, {});
   const results = await awaitResult(
     context,

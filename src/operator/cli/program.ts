@@ -189,6 +189,12 @@ function addGroups(program: Command, act: Act): void {
   waiting(program.command('cleanup [group]'))
     .description('forget the failures of a group, so that each node may try it again')
     .option('--node <node>', 'instead, forget how often this node has died')
+    .addOption(
+      new Option(
+        '--accept-late-writes',
+        'vouch that no write of an earlier owner can still land',
+      ).conflicts('node'),
+    )
     .action(act(orders, 'cleanup'));
   program
     .command('drill <group> [node]')

@@ -225,6 +225,11 @@ export const ROUTES: readonly Route[] = [
     data: 'Nothing',
     run: (daemon, { name, by }) => daemon.cleanup({ kind: 'group', group: name }, by),
   }),
+  route('POST', '/v1/groups/{group}/accept-late-writes', {
+    summary: 'Vouches that the writes of all earlier owners have ended, and forgets the failures',
+    data: 'Nothing',
+    run: (daemon, { name, by }) => daemon.cleanup({ kind: 'late-writes', group: name }, by),
+  }),
   route('POST', '/v1/members/{node}/cleanup', {
     summary: 'Forgets how often a node has died, which ends its quarantine',
     data: 'Nothing',

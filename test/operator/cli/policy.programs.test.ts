@@ -284,6 +284,7 @@ it('unmove says where the group stays, and which preference is gone', async () =
 
 it.each([
   ['cleanup ledger', 'cleanup', { kind: 'group', group: 'ledger' }],
+  ['cleanup ledger --accept-late-writes', 'cleanup', { kind: 'late-writes', group: 'ledger' }],
   ['cleanup --node node1', 'cleanup', { kind: 'node', node: 'node1' }],
   ['inherit node1', 'inherit', 'node1'],
   ['reboot node1 --cancel', 'cancelReboot', 'node1'],

@@ -136,7 +136,7 @@ function commandInWords(command: Command, epoch: number): readonly string[] {
     case 'forget-failures': {
       const { subject, throughEpoch } = command;
       const what =
-        subject.kind === 'group' ? `failures of ${subject.group}` : `losses of ${subject.node}`;
+        subject.kind !== 'node' ? `failures of ${subject.group}` : `losses of ${subject.node}`;
       return [`${what} up to epoch ${throughEpoch} are forgotten`];
     }
     case 'clear-location-preference':
