@@ -151,6 +151,7 @@ export class Fence {
       type: options.type,
       paths,
       abort: capabilities.abort,
+      reset: capabilities.reset,
       predecessorFenced: options.predecessorFenced && isFirst,
       predecessor: options.predecessor,
       past: options.past,

@@ -43,6 +43,7 @@ export type DeviceChoice = {
 export type OpenDevice = FenceDevice & {
   /** The disk's block devices on this machine. Null for an emulated disk. */
   readonly blockDevices: readonly BlockDevice[] | null;
+  readonly adapter?: Adapter;
   close(): Promise<void>;
 };
 
@@ -66,7 +67,7 @@ export async function openFenceDevice(choice: DeviceChoice): Promise<OpenDevice>
   const device = new RealDisk(options, (path) =>
     assertDefined(opened.get(path), 'a path that was opened'),
   );
-  return Object.assign(device, { blockDevices: disks });
+  return Object.assign(device, { blockDevices: disks, adapter });
 }
 
 async function adapterFor(disks: readonly BlockDevice[]): Promise<Adapter> {

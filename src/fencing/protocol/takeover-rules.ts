@@ -58,13 +58,25 @@ export function olderKeys(facts: Facts): readonly ReservationKey[] {
   return [...new Set(facts.keys.filter((key) => key !== facts.goal.key))];
 }
 
-/** The keys that a path of this node may have now, most likely first. 0 stands for none. */
+/**
+ * The key of this node's crashed ownership, on a disk without a reset. Only another host can abort its writes, and that
+ * host needs the key for its proof (`pastRulesOut`). So this node must not replace it.
+ */
+export function sparedKey({ goal, keys }: Facts): ReservationKey | undefined {
+  const { past } = goal;
+  if (goal.reset !== false || goal.acceptLateWrites || past === undefined) return undefined;
+  if (past.epochs.some(({ epoch, clean }) => epoch === past.fenced && clean)) return undefined;
+  const own = keys.filter((key) => standing(goal.key, key) === 'own-older');
+  return own.find((key) => unpackKey(key).epoch === past.fenced);
+}
+
+/** The keys that a REGISTER of this node may replace, most likely first. 0 stands for none. */
 export function ownCandidates(facts: Facts): readonly ReservationKey[] {
   const own = facts.keys.filter((key) => {
     const place = standing(facts.goal.key, key);
     return place === 'mine' || place === 'own-older';
   });
-  return [...new Set([...own, 0n])];
+  return [...new Set([...own, 0n])].filter((key) => key !== sparedKey(facts));
 }
 
 /** Only our key, and at least one of it. */

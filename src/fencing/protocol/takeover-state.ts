@@ -12,6 +12,8 @@ export type TakeoverGoal = {
   readonly paths: readonly PathId[];
   /** False: the target has refused PREEMPT AND ABORT before. */
   readonly abort?: boolean;
+  /** False: the target is known to have no reset. A SCSI target never says that in advance. */
+  readonly reset?: boolean;
   /** Every earlier epoch's takeover of this disk was verified and committed. */
   readonly predecessorFenced: boolean;
   /**
@@ -65,6 +67,8 @@ export type Facts = {
   readonly elsewhere: boolean;
   /** False once the target refused PREEMPT AND ABORT. */
   readonly canAbort: boolean;
+  /** This round preempts as the holder, on a target without a reset. Linux' NVMe target then aborts nothing. */
+  readonly mayBeIgnored: boolean;
   /** False once the target refused a reset, and `goal.past` took its place. */
   readonly canReset: boolean;
   /** Only with `goal.past`: the epoch from which we take the reservation, and the aborts confirmed since. */

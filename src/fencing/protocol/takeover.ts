@@ -23,6 +23,7 @@ import {
   olderKeys,
   ownCandidates,
   pastRulesOut,
+  sparedKey,
   withGap,
   withHolder,
   withKeys,
@@ -66,6 +67,7 @@ export function begin(goal: TakeoverGoal): TakeoverStep {
     gap: false,
     elsewhere: false,
     canAbort: goal.abort !== false,
+    mayBeIgnored: false,
     canReset: true,
     taking: null,
     wasReset: false,
@@ -211,8 +213,12 @@ function onConflict(state: Running): TakeoverState {
   if (state.kind === 'verifying' && state.check === 'holding') {
     return nextRound({ ...state.facts, elsewhere: true });
   }
-  if (state.kind !== 'registering' || state.candidates.length < 2) return nextRound(state.facts);
-  return { ...withoutRepeats(state), candidates: state.candidates.slice(1) };
+  if (state.kind !== 'registering') return nextRound(state.facts);
+  const candidates = state.candidates.slice(1);
+  if (candidates.length > 0) return { ...withoutRepeats(state), candidates };
+  // Only the conflict shows that this host has the key. A member's replacement has its number, but is another host.
+  const spared = sparedKey(state.facts);
+  return spared === undefined ? nextRound(state.facts) : failed('LATE_WRITES_POSSIBLE', spared);
 }
 
 /**
@@ -227,8 +233,10 @@ function register(facts: Facts, left: readonly PathId[]): TakeoverState {
 /**
  * reading → reserving | preempting | verifying: registered and read again, now the disk is taken.
  */
-function take(facts: Facts, { holder, type }: ReservationReply): TakeoverState {
-  const { goal } = facts;
+function take(read: Facts, { holder, type }: ReservationReply): TakeoverState {
+  const { goal } = read;
+  const asHolder = holder === null || holder === goal.key;
+  const facts = { ...read, mayBeIgnored: asHolder && goal.reset === false };
   if (holder === null) return { kind: 'reserving', facts };
   if (holder === goal.key) {
     // The reservation is ours. If it has another type or belongs to an earlier nexus, preempt our own key. SPC-4
@@ -250,7 +258,7 @@ function preempt(facts: Facts, victims: readonly ReservationKey[]): TakeoverStat
 }
 
 function afterPreempt({ facts, victims }: Preempting): Facts {
-  if (!facts.canAbort) return { ...facts, took: true, elsewhere: false };
+  if (!facts.canAbort || facts.mayBeIgnored) return { ...facts, took: true, elsewhere: false };
   const victim = assertDefined(victims[0], 'a victim');
   // An abort of our own key says nothing about the predecessor's writes.
   if (victim === facts.goal.key) return { ...facts, took: true, elsewhere: false };

@@ -85,9 +85,10 @@ export class Catalogue {
     this.list([]);
   }
 
-  blank(): number {
+  blank(ignoresHoldersPreempt = false): number {
     const options = { ...DEFAULT_TARGET, writeCache: this.#sight.cache, identity: 'naa.1' };
-    return this.#target(new EmulatedTarget({ ...options, ...this.#sight.target }));
+    const target = new EmulatedTarget({ ...options, ...this.#sight.target });
+    return this.#target(Object.assign(target, { ignoresHoldersPreempt }));
   }
 
   operation(operation: Operation): number {

@@ -26,7 +26,9 @@ export function checkScope(scope: Scope): number {
   const outcome = checkHarmless(scope, MAX_STATES);
   expect(outcome.complete).toBe(true);
   const attackers = scope.machines.map((_, at) => at + 1).filter((e) => e > (scope.owner ?? 1));
-  expect(outcome.held).toEqual(expect.arrayContaining(attackers));
+  expect(outcome.held).toEqual(
+    expect.arrayContaining(attackers.filter((e) => e !== scope.refused)),
+  );
   expect(outcome.depth).toBeGreaterThan(20);
   return outcome.states;
 }

@@ -18,6 +18,7 @@ const SMALL = [
   'late-registration',
   'slow-aborts',
   'no-reset',
+  'no-reset-reboot',
   'logins',
   'power-loss',
   'stranger',

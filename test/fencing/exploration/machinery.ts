@@ -58,7 +58,7 @@ export class Machinery {
   /** The first owner holds the disk and has it mounted. */
   first(): Int32Array {
     const world = new Int32Array(WIDTH);
-    world[TARGET] = this.catalogue.blank();
+    world[TARGET] = this.catalogue.blank(this.scope.isNvmet);
     const { owner } = this;
     world[FLAGS] = owner << 15;
     if (this.scope.hasRead === true) {
@@ -130,6 +130,7 @@ export class Machinery {
     const fenced = epochs.findLast((one) => bit(4 + one.epoch))?.epoch ?? 0;
     return this.catalogue.begin(epoch, {
       ...(scope.target?.reset === false ? { past: { fenced, epochs, isComplete: true } } : {}),
+      reset: scope.target?.reset !== false,
       key: keyOf(epoch, scope.machines[epoch - 1] as number),
       type: scope.type,
       paths: scope.paths,
@@ -217,7 +218,8 @@ export class Machinery {
   arrive(world: Int32Array, operation: number, half: boolean): Harm | null | undefined {
     const late = this.catalogue.operations.at(operation);
     if (late.kind !== 'command') throw new RangeError('only commands are late');
-    if (half && late.command.kind !== 'preempt-and-abort') return undefined;
+    const hasHalves = late.command.kind === 'preempt-and-abort' && !this.scope.isNvmet;
+    if (half && !hasHalves) return undefined;
     const list = this.catalogue.lists.at(world[LATE] as number);
     const place = list.indexOf(operation);
     world[LATE] = this.catalogue.list(list.filter((_, index) => index !== place));
@@ -367,7 +369,10 @@ export class Machinery {
       if (stranger && foreign.has(nexusName(STRANGER))) return false;
       // Without a reset, some takeovers must be refused.
       const refused = state.kind === 'failed' && state.code === 'LATE_WRITES_POSSIBLE';
-      if (refused && this.scope.target?.reset === false) return false;
+      const { target, refused: only = epoch, isNvmet } = this.scope;
+      if (refused && target?.reset === false) return epoch !== only;
+      const survives = state.kind === 'failed' && state.code === 'KEY_SURVIVES_PREEMPT';
+      if (survives && isNvmet) return false;
       const ended = state.kind === 'failed' || state.kind === 'dead' || state.kind === 'none';
       if (ended) {
         // Superseded although it is the newest: that is no misfortune.

@@ -57,6 +57,18 @@ export const RULES: readonly Rule[] = [
     patches: [judgement('past.epochs.every(', 'past.epochs.slice(-1).every(')],
   },
   {
+    name: 'without a reset, a crashed owner spares its old key',
+    scope: 'no-reset-reboot',
+    harm: 'stuck',
+    patches: [judgement('goal.reset !== false ||', 'true ||')],
+  },
+  {
+    name: "without a reset, the holder's own preempt proves no abort",
+    scope: 'linux-nvme-cleared',
+    harm: 'late-write',
+    patches: [takeover(' || facts.mayBeIgnored', '')],
+  },
+  {
     name: 'superseded check',
     scope: 'two-attackers',
     harm: 'late-write',

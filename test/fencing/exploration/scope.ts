@@ -65,6 +65,10 @@ export type Scope = {
   readonly writers?: 'all' | 'first';
   /** A command that was given up may arrive after later ones of the same path. */
   readonly overtaking?: boolean;
+  /** As Linux' NVMe target: it ignores the holder's preempt, and ends each abort before the next change. */
+  readonly isNvmet?: boolean;
+  /** On a target without a reset: this epoch cannot get the disk, and no other may be refused. */
+  readonly refused?: number;
 };
 
 const ONE = { type: 1, paths: ['a'] } as const;
@@ -148,6 +152,36 @@ export const SCOPES: readonly Scope[] = [
     budget: { crash: 1 },
     target: { reset: false },
     slowAborts: true,
+  },
+  {
+    name: 'no-reset-reboot',
+    about: 'no reset; the owner returns without a clean stop, and then another machine attacks',
+    ...ONE,
+    machines: [0, 0, 1],
+    budget: {},
+    target: { reset: false },
+    slowAborts: true,
+    defence: true,
+    refused: 2,
+  },
+  {
+    name: 'linux-nvme',
+    about: "no reset, the holder's preempt is ignored, and commands overtake each other; type 1",
+    ...ONE,
+    machines: [0, 1, 2, 1],
+    budget: { giveUp: 1 },
+    target: { reset: false },
+    overtaking: true,
+    isNvmet: true,
+  },
+  {
+    name: 'linux-nvme-cleared',
+    about: "no reset, the holder's preempt is ignored; a crash, and the disk is cleared; type 1",
+    ...ONE,
+    machines: [0, 1, 0],
+    budget: { crash: 1, release: 1, retry: 1 },
+    target: { reset: false },
+    isNvmet: true,
   },
   {
     name: 'one-machine-twice',

@@ -13,6 +13,7 @@ import { LAPSES } from './lapses.ts';
 import { MANY_GROUPS } from './many-groups.ts';
 import { type Mutant, mutated } from './mutant.ts';
 import { NODE_LEASE } from './node-lease.ts';
+import { NVME } from './nvme.ts';
 import { PATIENCE } from './patience.ts';
 import { COUNTING } from './pulse/counting.ts';
 import { PROMISES } from './pulse/promises.ts';
@@ -49,6 +50,7 @@ export const AREAS: readonly Area[] = [
     wider: ['test/volume', 'test/cluster', 'test/planner'],
   },
   { name: 'slow-storage', mutants: SLOW_STORAGE, wider: ['test/fencing/devices'] },
+  { name: 'nvme', mutants: NVME, wider: ['test/fencing/devices'] },
   { name: 'storage-layers', mutants: STORAGE_LAYERS, wider: ['test/resources/stack'] },
   {
     name: 'reboot',

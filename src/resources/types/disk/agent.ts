@@ -55,7 +55,7 @@ import {
   summary,
   verdictOutcome,
 } from './outcomes.ts';
-import { type DiskParameters, diskParameters, isRealDisk } from './parameters.ts';
+import { type DiskParameters, diskParameters, isRealDisk, typeOn } from './parameters.ts';
 import { whereabouts } from './whereabouts.ts';
 
 export type DiskAgentOptions = {
@@ -186,7 +186,7 @@ class DiskAgent {
       if (!capabilities.aptpl && !parameters.volatileReservations) {
         return failed('VOLATILE_RESERVATIONS');
       }
-      if (!capabilities.types.includes(parameters.type)) {
+      if (!capabilities.types.includes(typeOn(device, parameters))) {
         return failed('RESERVATION_TYPE_UNSUPPORTED');
       }
       const obstacle = await checkKeys(device, context);
@@ -220,7 +220,7 @@ class DiskAgent {
           isIdle: async () => (await proving).ok,
           identity: parameters.identity,
           key: keyIn(context),
-          type: parameters.type,
+          type: typeOn(device, parameters),
           predecessorFenced: context.predecessorFenced,
           predecessor: context.predecessor,
           past: context.diskPasts?.[definition.name],
@@ -254,13 +254,13 @@ class DiskAgent {
   ): Promise<Outcome> {
     const verified = noteSchema.safeParse(note).data;
     if (verified === undefined) return NOT_RUNNING;
-    return await this.#withDisk(definition, context, async ({ type }, device) => {
+    return await this.#withDisk(definition, context, async (parameters, device) => {
       const identity = await device.identity(context.signal);
       if (identity !== verified.identity)
         return failed('DISK_IDENTITY_MISMATCH', `it is ${identity}`);
       const paths = (await device.paths()).filter((path) => verified.paths.includes(path));
       if (paths.length === 0) return failed('DISK_PATHS_LOST');
-      const held = { ...verified, paths, type, key: keyIn(context) };
+      const held = { ...verified, paths, type: typeOn(device, parameters), key: keyIn(context) };
       const taken = { epoch: context.epoch, device, held };
       this.#taken.set(nameOf(definition, context), taken);
       return await this.#defend(taken, { signal: context.signal });

@@ -1,8 +1,9 @@
 /** The parameters of a `disk` resource, with their defaults. `docs/resources.md` explains them. */
 import type { ResourceDefinition } from '../../../cluster/definition.ts';
-import type { Adapter } from '../../../fencing/devices/choose.ts';
+import type { Adapter, OpenDevice } from '../../../fencing/devices/choose.ts';
 import { isEmulated } from '../../../fencing/devices/emulated/address.ts';
-import type { ReservationType } from '../../../fencing/fence-device.ts';
+import { type ReservationType, registrantsWrite } from '../../../fencing/fence-device.ts';
+import { HoldfastError } from '../../../lib/error.ts';
 import { failure, type Result, success } from '../../../lib/result.ts';
 import { diskSchema } from './manifest.ts';
 
@@ -13,7 +14,8 @@ export type DiskParameters = {
   readonly devices: readonly string[];
   /** Null if the kind of disk decides. */
   readonly adapter: Adapter | null;
-  readonly type: ReservationType;
+  /** Null if the kind of disk decides: see `typeOn`. */
+  readonly type: ReservationType | null;
   readonly volatileReservations: boolean;
   readonly acceptLateWrites: boolean;
 };
@@ -33,10 +35,21 @@ export function diskParameters(
     identity: given.identity ?? null,
     devices,
     adapter: given.adapter ?? (devices.some(isEmulated) ? 'emulated' : null),
-    type: given['reservation-type'] ?? 5,
+    type: given['reservation-type'] ?? null,
     volatileReservations: given['volatile-reservations'] ?? false,
     acceptLateWrites: given['accept-late-writes'] ?? false,
   });
+}
+
+/**
+ * On NVMe, only the holder may write: see src/fencing/README.md, "NVMe".
+ *
+ * @throws HoldfastError RESERVATION_TYPE_UNSAFE
+ */
+export function typeOn({ adapter }: OpenDevice, { type }: DiskParameters): ReservationType {
+  if (adapter !== 'nvme') return type ?? 5;
+  if (type === null || !registrantsWrite(type)) return type ?? 1;
+  throw new HoldfastError('RESERVATION_TYPE_UNSAFE', { type });
 }
 
 export function isRealDisk(definition: ResourceDefinition): boolean {

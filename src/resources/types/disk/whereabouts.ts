@@ -8,7 +8,7 @@ import {
 } from '../../../linux/disk/block-device.ts';
 import { type DiskParameters, diskParameters } from './parameters.ts';
 
-/** Types 1 and 3 allow one path: then the first that is found, and only that one may be mounted. */
+/** Types 1 and 3 allow one device, and NVMe has no other type. Only the first that is found may then be mounted. */
 export async function whereabouts(parameters: DiskParameters): Promise<readonly string[]> {
   const { devices, identity, type } = parameters;
   const found = devices.length > 0 || identity === null ? devices : await findByIdentity(identity);
@@ -16,7 +16,8 @@ export async function whereabouts(parameters: DiskParameters): Promise<readonly 
   const used = type === 1 || type === 3 ? found.slice(0, 1) : found;
   if (parameters.adapter === 'emulated') return used;
   const disks = await Promise.all(used.map(findBlockDevice));
-  if (type === 1 || type === 3) return disks.map((disk) => disk.path);
+  const isNvme = disks[0]?.name.startsWith('nvme');
+  if (type === 1 || type === 3 || isNvme) return disks.slice(0, 1).map((disk) => disk.path);
   // Paths that a multipath map uses are used through the map.
   const above = await Promise.all(disks.map((disk) => multipathAbove(disk)));
   const maps = new Set(above.filter((map) => map !== null));

@@ -22,6 +22,17 @@ export type NamespaceOptions = {
   readonly unguarded?: number;
   /** As Linux' own target: a preempt that the holder sends changes only the type, and is answered "good". */
   readonly ignoresHoldersPreempt?: boolean;
+  /** Preempt and Abort aborts nothing. It answers when the victim's writes have landed. */
+  readonly drains?: boolean;
+  /** A fault: a preempt takes the reservation, whichever key it names. */
+  readonly preemptsBlindly?: boolean;
+};
+
+/** Linux' own target, as read in its drivers/nvme/target/pr.c. It keeps nothing through a power loss. */
+export const LINUX: NamespaceOptions = {
+  capabilities: 0xfe,
+  ignoresHoldersPreempt: true,
+  drains: true,
 };
 
 const GOOD = 0;
@@ -134,7 +145,8 @@ export class EmulatedNamespace {
       default:
         return INVALID_FIELD;
     }
-    if (persist === 3) this.#persists = true;
+    // Linux has no PTPL, and ignores the request.
+    if (persist === 3) this.#persists = (this.#options.capabilities ?? ALL_CAPABILITIES) % 2 === 1;
     if (persist === 2) this.#persists = false;
     this.#generation += 1;
     return GOOD;
@@ -158,12 +170,15 @@ export class EmulatedNamespace {
     const everybody = this.#held !== null && ALL_HOLD.includes(this.#held.type) && victim === 0n;
     if (victim === 0n && !everybody) return INVALID_FIELD;
     const victims = [...this.#hosts].filter(([, { key }]) => everybody || key === victim);
-    if (victims.length === 0) return CONFLICT;
+    if (victims.length === 0 && this.#options.preemptsBlindly) this.#take(host, type);
+    else if (victims.length === 0) return CONFLICT;
     const takes = everybody || victims.some(([name]) => this.#held?.holder === name);
     for (const [name] of victims) if (name !== host || !takes) this.#hosts.delete(name);
     if (takes) this.#take(host, type);
     if ((cdw10 & 7) === 2) {
       const names = victims.map(([name]) => name);
+      const last = this.#inFlight.findLast((write) => names.includes(write.host));
+      if (this.#options.drains) this.content = last?.data ?? this.content;
       this.#inFlight = this.#inFlight.filter((write) => !names.includes(write.host));
     }
     this.#generation += 1;

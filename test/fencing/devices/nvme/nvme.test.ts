@@ -5,8 +5,6 @@ import {
   parseReport,
   toNvme,
 } from '../../../../src/fencing/devices/nvme/commands.ts';
-import { NvmePath } from '../../../../src/fencing/devices/nvme/nvme-path.ts';
-import { type PathCommands, RealDisk } from '../../../../src/fencing/devices/real-disk.ts';
 import { Fence } from '../../../../src/fencing/fence.ts';
 import type { FenceDevice } from '../../../../src/fencing/fence-device.ts';
 import { packKey } from '../../../../src/fencing/protocol/key.ts';
@@ -20,34 +18,10 @@ import {
   type FenceLab,
 } from '../../../tools/contract/fence-device.ts';
 import { Pausable } from '../../pausable.ts';
-import { EmulatedNamespace, type NamespaceOptions } from './controller.ts';
+import { EmulatedNamespace, LINUX, type NamespaceOptions } from './controller.ts';
+import { deviceOn, IDENTITY, PATH } from './device.ts';
 
-const PATH = '/dev/nvme0n1';
-const IDENTITY = `eui.${'0011223344556677'.repeat(2)}`;
 const calm = new AbortController().signal;
-
-function deviceOn(namespace: EmulatedNamespace, host: string, cable = new Pausable()): FenceDevice {
-  const port = namespace.port(host);
-  const submit: typeof port.submit = async (command, signal) => {
-    await cable.passed();
-    return cable.isLost
-      ? { kind: 'transport', timedOut: false }
-      : await port.submit(command, signal);
-  };
-  const path: PathCommands = new NvmePath({
-    path: PATH,
-    port: { ...port, submit },
-  });
-  const disk = new RealDisk({ paths: [PATH], identity: null }, () => path);
-  // A block device of that name is not here to be read.
-  return {
-    identity: (signal) => disk.identity(signal),
-    paths: () => disk.paths(),
-    execute: (command, signal) => disk.execute(command, signal),
-    capabilities: (signal) => disk.capabilities(signal),
-    probe: (signal) => disk.identity(signal).then(() => ({ durationMs: 0 })),
-  };
-}
 
 const VARIANTS: readonly (readonly [string, NamespaceOptions])[] = [
   ['a host with one controller', {}],
@@ -151,8 +125,12 @@ describe('a takeover of a namespace', () => {
   });
 
   /** Epoch 1 has the disk on host a. `clean` says how epochs 1, 2, … have ended. */
-  async function afterFirstOwner(clean: readonly boolean[], isComplete: boolean) {
-    const namespace = new EmulatedNamespace();
+  async function afterFirstOwner(
+    clean: readonly boolean[],
+    isComplete: boolean,
+    options: NamespaceOptions = {},
+  ) {
+    const namespace = new EmulatedNamespace(options);
     const blankPast = { fenced: 0, epochs: [], isComplete: true };
     const first = await take(deviceOn(namespace, 'a'), 1, {
       predecessorFenced: false,
@@ -191,6 +169,23 @@ describe('a takeover of a namespace', () => {
     expect(await take(deviceOn(namespace, 'a'), 2, { ...facts, key })).toMatchObject({ ok: clean });
   });
 
+  it('takes an ignored preempt for no abort', async () => {
+    const { namespace, facts } = await afterFirstOwner([false], true, {
+      ignoresHoldersPreempt: true,
+    });
+    const current = packKey({ tag: 7, node: 1, epoch: 1 });
+    const leave = { kind: 'register', path: PATH, current, key: 0n, aptpl: true } as const;
+    const device = deviceOn(namespace, 'b');
+    // The old key vanishes after the takeover has read it.
+    const execute: FenceDevice['execute'] = async (command, signal) => {
+      if (command.kind === 'register') await deviceOn(namespace, 'a').execute(leave, signal);
+      return await device.execute(command, signal);
+    };
+    expect(await take({ ...device, execute }, 2, facts)).toMatchObject({
+      error: { code: 'LATE_WRITES_POSSIBLE' },
+    });
+  });
+
   it('is no first one if the disk has a key that the history does not know', async () => {
     const { namespace, facts } = await afterFirstOwner([], true);
     const past = { ...facts.past, fenced: 0 };
@@ -220,17 +215,33 @@ describe('the verification of a namespace', () => {
       signal: calm,
     });
     expect(namespace.medium.equals(new EmulatedNamespace().medium)).toBe(true);
+    expect(new Set(findings.map(({ check }) => check)).size).toBe(findings.length);
+    expect(JSON.stringify(findings)).not.toMatch(
+      /REGISTER|RESERVE|\bPREEMPT|CACHE|UNIT|APTPL|PTPL_|PRgen|attention|path each/,
+    );
     return findings.flatMap(({ check, outcome }) =>
       outcome === 'works' ? [] : [`${check}: ${outcome}`],
     );
   }
 
   it('misses only what NVMe lacks, and leaves the data as they were', async () => {
-    expect(await flaws({}, true)).toEqual([
-      'LOGICAL UNIT RESET: limited',
+    expect(await flaws({}, true)).toEqual(['namespace reset: limited', 'path loss: unproven']);
+  });
+
+  it('names the limits of Linux’ target', async () => {
+    expect(await flaws(LINUX, true)).toEqual([
+      'power loss (PTPL): limited',
+      'namespace reset: limited',
       'path loss: unproven',
-      'unit attentions: differs',
+      'Preempt: limited',
     ]);
+  });
+
+  it('refuses a controller that lets a surviving key write, or take the disk', async () => {
+    expect(await flaws({ ...LINUX, unguarded: 0x01 }, true)).toEqual(
+      expect.arrayContaining(['type 1: unsuitable', 'Preempt: unsuitable']),
+    );
+    expect(await flaws({ ...LINUX, preemptsBlindly: true }, true)).toContain('Preempt: unsuitable');
   });
 
   it('writes no zeroes without --scratch', async () => {
