@@ -1,4 +1,4 @@
-/** A group on an NVMe disk. Reference: src/fencing/README.md, "NVMe". */
+/** A group on an NVMe disk. Reference: src/fencing/devices/nvme/README.md. */
 import type { Mutant } from './mutant.ts';
 
 const file = 'test/fencing/devices/nvme/group.test.ts';

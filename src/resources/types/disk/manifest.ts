@@ -118,7 +118,8 @@ export const manifest: Manifest = {
     device: '`/dev/…`, a list of paths, or `emulated:SOCKET#LUN`. Default: found by `identity`.',
     adapter: 'How Holdfast sends reservation commands. Default: by the kind of disk.',
     'reservation-type':
-      '5 (default) uses all paths, 1 only the first. 3 and 6 also keep other nodes from reading. NVMe takes 1 (its default) or 3.',
+      '5 (default) uses all paths, 1 only the first. 3 and 6 also keep other nodes from reading. ' +
+      'NVMe takes 1 (its default) or 3.',
     'volatile-reservations': 'Accepts storage that forgets reservations when it loses power.',
     'accept-late-writes': 'Accepts storage that cannot abort the writes of the old owner.',
   },

@@ -42,7 +42,7 @@ export function diskParameters(
 }
 
 /**
- * On NVMe, only the holder may write: see src/fencing/README.md, "NVMe".
+ * On NVMe, only the holder may write: see src/fencing/devices/nvme/README.md.
  *
  * @throws HoldfastError RESERVATION_TYPE_UNSAFE
  */
