@@ -45,7 +45,7 @@ it('each seed has one history, and a history of its own', async () => {
   const digests = new Set<string>();
   for (const seed of [1, 3]) {
     const first = await printOf(seed);
-    expect(first.lines).toBeGreaterThan(3_000);
+    expect(first.lines).toBeGreaterThan(2_000);
     expect(await printOf(seed)).toEqual(first);
     digests.add(first.digest);
   }
