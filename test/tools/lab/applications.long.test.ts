@@ -19,8 +19,10 @@ const LIMIT_MS = 900_000;
 describe('an application whose machine loses its power', () => {
   async function failed(story: (typeof STORIES)[number], sabotage?: string): Promise<string[]> {
     const report = new Report(say);
+    // Of the recipes, only the container has a setting to take away.
+    const only = sabotage === 'defaults' ? ['container'] : undefined;
     // An application that nobody can start any more is told as well.
-    await play(story, { report, sabotage }).catch((error: unknown) =>
+    await play(story, { report, sabotage, only }).catch((error: unknown) =>
       report.check('the story came to its end', false, String(error)),
     );
     expect(report.checks.length).toBeGreaterThan(0);

@@ -1,6 +1,6 @@
 /**
- * Runs the files that `holdfast recipe` writes. All groups begin on empty disks on node1, which loses its power while
- * clients write to every service. Each acknowledged write must be on the next owner.
+ * Runs the files that `holdfast recipe` writes. The groups begin on empty disks on node1, which loses its power while
+ * clients write to each of them. Each acknowledged write must be on the next owner.
  *
  * The sabotage `defaults` takes the mount option `sync` from the container. It shows that a loss would be found.
  */
@@ -18,7 +18,9 @@ import { bundledProgram } from '../program.ts';
 import type { Report, Scenario, ScenarioContext, ScenarioReport } from '../scenario.ts';
 import { CONTAINER_SCRIPT, SERVICES, type Service } from './recipe-services.ts';
 
-/** A guest has one slow processor, and minutes of load on all services would starve their probes. So they take turns. */
+/** A guest has one slow processor. The monitors of eight services would use all of it. */
+const SERVICES_AT_ONCE = 4;
+/** Minutes of load on all services would starve their probes. So they take turns. */
 const WRITES_IN_TURN = 15;
 /** Then all write at once. The power fails when each service has acknowledged so many writes in all. */
 const ENOUGH = WRITES_IN_TURN + 3;
@@ -33,7 +35,7 @@ const FIRST_GROUP = {
 
 export const recipes: Scenario = {
   name: 'recipes',
-  about: 'the owner of all recipes loses its power under load: no acknowledged write is lost',
+  about: 'the owner of the recipes loses its power under load: no acknowledged write is lost',
   lab: { luns: SERVICES.length, memoryMb: 1536 },
   parts: SERVICES.map(({ name }) => name),
   sabotages: ['defaults'],
@@ -106,23 +108,29 @@ async function runRecipes({
   const services = SERVICES.filter(({ name }) => only?.includes(name) ?? true);
   for (const { needs } of services) provide(needs, (line) => report.say(line));
   const trials = services.map((service, lun) => new Trial(lab, service, lun));
+  const image = busyboxImage(join(lab.directory, 'image'), CONTAINER_SCRIPT);
+  for (const { share } of lab.nodes) copyFileSync(image, join(share, 'image.tar'));
   const all = await FailoverLab.start({
     ...{ lab, groups: [FIRST_GROUP], clients: false },
-    prepare: () => prepare(lab, trials),
     say: (line) => report.say(line),
   });
   try {
-    await report.time('firstStart', () => deploy(all, trials, sabotage === 'defaults'));
-    await powerLossUnderLoad(all, trials, report);
-    const { groups } = await untilStatus(all, 'other nodes serve', (status) =>
-      status.groups.every(({ phase, owner }) => phase === 'serving' && owner !== 'node1'),
-    );
-    const lines = await Promise.all(
-      trials.map((trial) => {
+    const lines = [];
+    while (trials.length > 0) {
+      if (lines.length > 0) await makeRoom(all);
+      const batch = trials.splice(0, SERVICES_AT_ONCE);
+      report.say(`starting ${batch.map(({ service }) => service.name).join(', ')}`);
+      await prepare(lab, batch);
+      await deploy(all, batch, sabotage === 'defaults');
+      await powerLossUnderLoad(all, batch, report);
+      const { groups } = await untilStatus(all, 'other nodes serve', (status) =>
+        status.groups.every(({ phase, owner }) => phase === 'serving' && owner !== 'node1'),
+      );
+      for (const trial of batch) {
         const owner = groups.find(({ group }) => group === trial.service.name)?.owner;
-        return judge(trial, lab.guest(Number(owner?.replace('node', ''))), report);
-      }),
-    );
+        lines.push(await judge(trial, lab.guest(Number(owner?.replace('node', ''))), report));
+      }
+    }
     report.check(
       'everything that was acknowledged is there',
       lines.every(({ lost }) => lost === 0),
@@ -137,12 +145,19 @@ async function runRecipes({
   }
 }
 
+/** Deletes the groups of the last services, and brings node1 back. */
+async function makeRoom(all: FailoverLab): Promise<void> {
+  const second = all.lab.guest(2);
+  writeFileSync(join(second.share, 'none.yaml'), JSON.stringify({ groups: [FIRST_GROUP] }));
+  const prune = `node ${await bundledProgram()} apply --prune --yes -f /lab/none.yaml`;
+  await Promise.all([second.ok(prune, PATIENCE_MS), all.cluster.bootAgain(1)]);
+  await all.whole();
+}
+
 async function prepare(lab: Lab, trials: readonly Trial[]): Promise<void> {
   for (const { lun } of trials)
     await lab.guest(1).ok(`mkfs.ext4 -q -F -b 4096 /dev/lab/lun${lun}`, PATIENCE_MS);
-  const image = busyboxImage(join(lab.directory, 'image'), CONTAINER_SCRIPT);
   const script = trials.flatMap(({ service }) => service.onEachNode ?? []).join('\n');
-  for (const { share } of lab.nodes) copyFileSync(image, join(share, 'image.tar'));
   // A guest has no name server. It may have cached that the packages' files were missing.
   const refresh = "echo 3 > /proc/sys/vm/drop_caches; echo 'hosts: files' > /etc/nsswitch.conf";
   await lab.storage.ok(refresh);
@@ -162,7 +177,7 @@ async function deploy(
   // The trial of a virtual MAC needs a known neighbour.
   await first.ok('busybox ping -c 1 10.99.3.12');
   await order('standby node2', 'standby node3');
-  // One at a time: eight first starts starve a guest until it loses its leases.
+  // One at a time: several first starts starve a guest until it loses its leases.
   for (const { service, lun, ip } of trials) {
     const { name, options = '' } = service;
     const { identity } = await all.lab.diskParameters(lun);
