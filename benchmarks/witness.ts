@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { layOutWitness } from '../config/package/layout.ts';
+import { INSTALLED } from '../config/package/native.ts';
 import { witnessFootprint } from '../test/daemon/witness/footprint.ts';
 
 const { values } = parseArgs({
@@ -14,7 +15,7 @@ const { values } = parseArgs({
 });
 const stage = mkdtempSync(join(tmpdir(), 'holdfast-bench-'));
 try {
-  await layOutWitness(stage, '0.0.0', { units: 'units' });
+  await layOutWitness(stage, '0.0.0', INSTALLED);
   const argv = ['sh', join(stage, 'usr/bin/holdfast-witness')];
   console.log(
     JSON.stringify(await witnessFootprint(argv, Number(values.clusters), Number(values.rounds))),

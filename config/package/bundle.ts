@@ -2,8 +2,6 @@
  * The program as it is installed: `holdfast.js` (everything, one file), `guardian.js` (small, so that
  * it starts at once and outlives the daemon in little memory), `emulated-storage.js` (a disk for the
  * demonstration), and beside them the two native modules, which no bundler can take in.
- *
- * The native code is that of the machine it is built on.
  */
 import {
   chmodSync,
@@ -18,6 +16,7 @@ import { createRequire, isBuiltin } from 'node:module';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build, type Plugin } from 'esbuild';
+import { INSTALLED, type Native } from './native.ts';
 
 export const root = fileURLToPath(new URL('../..', import.meta.url));
 const require = createRequire(join(root, 'package.json'));
@@ -103,6 +102,7 @@ export type Bundle = {
   readonly source?: string;
   /** Leaves out everything that the network witness does not need. */
   readonly onlyWitness?: boolean;
+  readonly native?: Native;
   /** Further plugins for esbuild. */
   readonly plugins?: readonly Plugin[];
 };
@@ -114,6 +114,7 @@ export async function bundle({
   source = root,
   plugins = [],
   onlyWitness = false,
+  native = INSTALLED,
 }: Bundle): Promise<void> {
   rmSync(outDirectory, { recursive: true, force: true });
   await build({
@@ -136,10 +137,10 @@ export async function bundle({
   });
   // Without it Node reads each file twice: first as what it is not.
   writeFileSync(join(outDirectory, 'package.json'), '{ "type": "module" }\n');
-  copyKoffi(outDirectory);
+  copyKoffi(outDirectory, native);
   if (onlyWitness) return;
   chmodSync(join(outDirectory, 'holdfast.js'), 0o755);
-  copyDatabase(outDirectory);
+  copyDatabase(outDirectory, native);
   copyPage(outDirectory);
 }
 
@@ -159,8 +160,7 @@ export function packageVersion(): string {
   return JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')).version;
 }
 
-function copyDatabase(outDirectory: string): void {
-  const { arch } = process;
+function copyDatabase(outDirectory: string, { architecture: arch }: Native): void {
   const database = dirname(require.resolve('classic-level/package.json', { paths: levelPaths() }));
   const native = join(outDirectory, 'native');
   mkdirSync(native);
@@ -168,10 +168,13 @@ function copyDatabase(outDirectory: string): void {
   cpSync(join(database, 'prebuilds', `linux-${arch}`, file), join(outDirectory, DATABASE_BINDING));
 }
 
-function copyKoffi(outDirectory: string): void {
-  const modules = join(root, 'node_modules');
-  for (const name of ['koffi', `@koromix/koffi-linux-${process.arch}`]) {
-    cpSync(join(modules, name), join(outDirectory, 'node_modules', name), {
+function copyKoffi(outDirectory: string, { architecture, koffi }: Native): void {
+  const folders = {
+    koffi: join(root, 'node_modules/koffi'),
+    [`@koromix/koffi-linux-${architecture}`]: koffi,
+  };
+  for (const [name, folder] of Object.entries(folders)) {
+    cpSync(folder, join(outDirectory, 'node_modules', name), {
       recursive: true,
       filter: (path) => (statSync(path).isDirectory() ? !NOT_RUN.test(path) : RUN.test(path)),
     });

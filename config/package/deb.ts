@@ -16,15 +16,16 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join, relative } from 'node:path';
+import { MAINTAINER } from './changelog.ts';
 import { copy, layOut, layOutWitness, type PackageOptions, setModes } from './layout.ts';
+import { ARCHITECTURES, INSTALLED } from './native.ts';
 
-const PLACES = { units: 'lib/systemd/system', zsh: 'usr/share/zsh/vendor-completions' };
+const ZSH = 'usr/share/zsh/vendor-completions';
 /** Settings for other programs. dpkg keeps an administrator's changes to them. */
 const CONFFILES = {
   'needrestart.conf': '/etc/needrestart/conf.d/holdfast.conf',
   'unattended-upgrades.conf': '/etc/apt/apt.conf.d/90holdfast',
 };
-const ARCHITECTURES: Readonly<Record<string, string>> = { x64: 'amd64', arm64: 'arm64' };
 
 const HOLDFAST = {
   name: 'holdfast',
@@ -57,10 +58,10 @@ export const buildWitnessDeb = (options: PackageOptions) => buildDeb(options, WI
 
 /** Answers the path of the package. */
 export async function buildDeb(options: PackageOptions, content = HOLDFAST): Promise<string> {
-  const { version, outDirectory, compression = 6 } = options;
+  const { version, outDirectory, compression = 6, native = INSTALLED } = options;
   const stage = mkdtempSync(join(tmpdir(), 'holdfast-deb-'));
   try {
-    await content.layOut(stage, version, PLACES);
+    await content.layOut(stage, version, native, ZSH);
     copy(
       'config/package/debian/lintian-overrides',
       join(stage, 'usr/share/lintian/overrides', content.name),
@@ -69,7 +70,7 @@ export async function buildDeb(options: PackageOptions, content = HOLDFAST): Pro
       'config/package/debian/copyright',
       join(stage, 'usr/share/doc', content.name, 'copyright'),
     );
-    const architecture = ARCHITECTURES[process.arch] ?? process.arch;
+    const architecture = ARCHITECTURES[native.architecture].deb;
     writeControl(stage, content, version, architecture);
     setModes(stage);
     const path = join(outDirectory, `${content.name}_${version}_${architecture}.deb`);
@@ -97,7 +98,7 @@ function writeControl(
     `Package: ${name}`,
     `Version: ${version}`,
     `Architecture: ${architecture}`,
-    'Maintainer: Holdfast maintainers <holdfast@example.org>',
+    `Maintainer: ${MAINTAINER}`,
     `Installed-Size: ${Math.ceil(bytes / 1_024)}`,
     'Section: admin',
     'Priority: optional',

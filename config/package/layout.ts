@@ -14,17 +14,19 @@ import {
   symlinkSync,
   writeFileSync,
 } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { SMALL_NODE } from '../../src/daemon/witness/network/argv.ts';
 import { NO_DEBUGGER } from '../../src/linux/host/signals.ts';
 import { completionScript } from '../../src/operator/cli/completion.ts';
 import { createProgram } from '../../src/operator/cli/program.ts';
 import { bundle, root } from './bundle.ts';
+import { debianChangelog } from './changelog.ts';
 import { manualPages } from './manual.ts';
-import { checkNode } from './pinned-node.ts';
+import { checkNode, type Native } from './native.ts';
 
 const LIBRARY = 'usr/lib/holdfast';
+const UNITS = 'usr/lib/systemd/system';
 const SHARED = 'usr/share/holdfast';
 const DOCUMENTATION = 'usr/share/doc/holdfast';
 
@@ -33,15 +35,20 @@ export type PackageOptions = {
   readonly outDirectory: string;
   /** 1: quick, for tests. 9: small. */
   readonly compression?: number;
+  /** The default is this machine's, which needs no download. */
+  readonly native?: Native;
 };
 
-/** The directories that differ between distributions. */
-type Places = { readonly units: string; readonly zsh: string };
-
-export async function layOut(stage: string, version: string, places: Places): Promise<void> {
+/** `zsh` is the directory for its completions, which differs between distributions. */
+export async function layOut(
+  stage: string,
+  version: string,
+  native: Native,
+  zsh: string,
+): Promise<void> {
   const at = (...parts: readonly string[]): string => join(stage, ...parts);
-  await bundle({ version, outDirectory: at(LIBRARY) });
-  copyNode(at(LIBRARY), at(DOCUMENTATION));
+  await bundle({ version, native, outDirectory: at(LIBRARY) });
+  copyNode(native, at(LIBRARY), at(DOCUMENTATION));
   for (const name of ['holdfast', 'guardian']) write(at(LIBRARY, name), launcher(name));
   mkdirSync(at('usr/bin'));
   symlinkSync('../lib/holdfast/holdfast', at('usr/bin/holdfast'));
@@ -50,11 +57,11 @@ export async function layOut(stage: string, version: string, places: Places): Pr
     if (!['package', 'systemd', 'udev'].includes(name)) copy(`config/${name}`, at(SHARED, name));
   }
   for (const name of readdirSync(join(root, 'config/systemd'))) {
-    const directory = name.endsWith('.service') ? places.units : `${SHARED}/systemd`;
+    const directory = name.endsWith('.service') ? UNITS : `${SHARED}/systemd`;
     copy(`config/systemd/${name}`, at(directory, name));
   }
   copy('config/udev/path-gate', at(LIBRARY, 'path-gate'));
-  copy('config/udev/10-holdfast.rules', at(places.units, '../../udev/rules.d/10-holdfast.rules'));
+  copy('config/udev/10-holdfast.rules', at('usr/lib/udev/rules.d/10-holdfast.rules'));
   copy('src/lib/PROBLEMS.md', at(SHARED, 'PROBLEMS.md'));
   // The pages keep their places, so that their links to each other and to config/ work.
   for (const page of globSync(['README.md', 'docs/*.md', 'src/**/README.md'], { cwd: root })) {
@@ -71,41 +78,33 @@ export async function layOut(stage: string, version: string, places: Places): Pr
   write(at('usr/share/bash-completion/completions/holdfast'), script('bash'));
   write(at('usr/share/fish/vendor_completions.d/holdfast.fish'), script('fish'));
   // zsh loads this file at the first TAB. The last line answers that TAB.
-  write(
-    at(places.zsh, '_holdfast'),
-    `#compdef holdfast\n${script('zsh')}_bash_complete -F _holdfast\n`,
-  );
+  write(at(zsh, '_holdfast'), `#compdef holdfast\n${script('zsh')}_bash_complete -F _holdfast\n`);
 }
 
 /** The package `holdfast-witness` shares no file with `holdfast`, so one machine may have both. */
-export async function layOutWitness(
-  stage: string,
-  version: string,
-  { units }: Pick<Places, 'units'>,
-): Promise<void> {
+export async function layOutWitness(stage: string, version: string, native: Native): Promise<void> {
   const library = join(stage, `${LIBRARY}-witness`);
   const documentation = join(stage, `${DOCUMENTATION}-witness`);
-  await bundle({ version, outDirectory: library, onlyWitness: true });
-  copyNode(library, documentation);
+  await bundle({ version, native, outDirectory: library, onlyWitness: true });
+  copyNode(native, library, documentation);
   write(join(library, 'witness'), launcher('witness', SMALL_NODE));
   mkdirSync(join(stage, 'usr/bin'));
   symlinkSync('../lib/holdfast-witness/witness', join(stage, 'usr/bin/holdfast-witness'));
   const unit = 'holdfast-witness.service';
-  copy(`config/package/witness/${unit}`, join(stage, units, unit));
+  copy(`config/package/witness/${unit}`, join(stage, UNITS, unit));
   copy('docs/witness.md', join(documentation, 'README.md'));
   copyChangelog(documentation);
 }
 
 function copyChangelog(documentation: string): void {
-  const changelog = readFileSync(join(root, 'config/package/changelog'), 'utf8');
-  write(join(documentation, 'changelog.gz'), changelog);
+  const changelog = readFileSync(join(root, 'docs/changelog.md'), 'utf8');
+  write(join(documentation, 'changelog.gz'), debianChangelog(changelog));
 }
 
-function copyNode(library: string, documentation: string): void {
-  copy('node_modules/node/bin/node', join(library, 'node'));
-  checkNode(join(library, 'node'));
-  const licences = globSync('node_modules/node/node_modules/node-linux-*/LICENSE', { cwd: root });
-  for (const licence of licences) copy(licence, join(documentation, 'copyright.node'));
+function copyNode(native: Native, library: string, documentation: string): void {
+  copy(native.node, join(library, 'node'));
+  checkNode(join(library, 'node'), native.architecture);
+  if (native.nodeLicence !== null) copy(native.nodeLicence, join(documentation, 'copyright.node'));
 }
 
 /** Makes the modes independent of the builder's umask. Only Node and scripts are executable. */
@@ -122,7 +121,7 @@ export function setModes(path: string): void {
 
 export function copy(from: string, to: string): void {
   mkdirSync(dirname(to), { recursive: true });
-  cpSync(join(root, from), to, { dereference: true, recursive: true });
+  cpSync(resolve(root, from), to, { dereference: true, recursive: true });
 }
 
 function write(path: string, text: string): void {

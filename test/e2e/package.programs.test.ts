@@ -31,7 +31,7 @@ import { PackageMachine } from './support/package-machine.ts';
 import { endOf, workspace } from './support/workspace.ts';
 
 const VERSION = '9.9.9';
-const UNIT = 'lib/systemd/system/holdfast.service';
+const UNIT = 'usr/lib/systemd/system/holdfast.service';
 const LINK = /(?<=\]\()(?!\w+:)[^)#]+/g;
 const ONLY_IN_REPOSITORY = /^(test\/|benchmarks\/|LICENSE$)/;
 
@@ -89,6 +89,7 @@ test('it installs, says its version, and is as it was packed', () => {
   const before = installed();
   dpkg('--install', deb);
   expect(installed().length).toBeGreaterThan(before.length + 10);
+  expect(existsSync(at('lib'))).toBe(false);
   const said = execFileSync(at('usr/bin/holdfast'), ['--version'], { encoding: 'utf8' });
   expect(said).toBe(`${VERSION}\n`);
   expect(dpkg('--verify', 'holdfast')).toBe('');
@@ -198,6 +199,10 @@ test('removed, it leaves the data; purged, it leaves nothing', () => {
 
 describe('the service, as its package comes and goes', () => {
   const INSTALL = 'dpkg --force-depends --install /holdfast.deb';
+  const DLM = '/sys/kernel/config/dlm';
+  /** Plain directories play configfs. */
+  const AFTER_VOLUME = `mkdir -p ${DLM}/cluster/comms/1 ${DLM}/cluster/spaces/v/nodes/1 && cd /run &&
+    touch holdfast-lock-request holdfast-recovering-c:v holdfast-suspended-c:v holdfast-users-c:v`;
   let machine: PackageMachine;
   const service = (): string => machine.service();
 
@@ -236,6 +241,15 @@ describe('the service, as its package comes and goes', () => {
     expect(service()).toBe('disabled\ninactive');
   });
 
+  test.each(['/sys/kernel/dlm/v', '/sys/fs/gfs2/c:v', '/run/dlm_controld/dlm_controld.pid'])(
+    "a purge keeps the lock manager's addresses while %s exists",
+    (path) => {
+      machine.run(`${AFTER_VOLUME} && mkdir -p ${path}`);
+      machine.run('dpkg-deb --info /holdfast.deb postrm | sh -s purge');
+      expect(machine.run(`rmdir ${path} && ls ${DLM}/cluster/comms`)).toBe('1');
+    },
+  );
+
   test('purged, it leaves nothing in the kernel or in the file system', () => {
     const places = ['/run', '/var/lib', '/var/cache', '/var/log', '/etc'].map(
       (at) => `${at}/holdfast`,
@@ -243,7 +257,9 @@ describe('the service, as its package comes and goes', () => {
     machine.run(`mkdir -p ${places.join(' ')} && touch /var/log/holdfast.log /run/holdfast/socket`);
     // As a daemon leaves them that was started by hand, and killed.
     machine.run('nft -f -', 'add table inet holdfast_0123abcd\nadd table arp holdfast_0123abcd\n');
-    machine.run('dpkg --purge holdfast');
+    machine.run(`${AFTER_VOLUME} && mkdir -p holdfast.db/postgresql holdfast-paths/disk`);
+    machine.run('ln -s gone /run/holdfast-nfs-server && dpkg --purge holdfast');
+    expect(machine.run(`ls ${DLM}`)).toBe('');
     expect(machine.run('nft list ruleset')).toBe('');
     const search =
       'find /etc /lib/systemd /run /usr/bin /usr/lib /usr/share /var/cache /var/lib /var/log';

@@ -27,7 +27,7 @@ begin() { touch $state/active; echo "$1" >>$state/told; }
 case "$*" in *dashboard*) exit 1 ;; esac
 for word; do
   case $word in
-  preset | enable) mkdir -p \${link%/*}; ln -sf /lib/systemd/system/holdfast.service $link; exit ;;
+  preset | enable) mkdir -p \${link%/*}; ln -sf /usr/lib/systemd/system/holdfast.service $link; exit ;;
   disable) rm -f $link; exit ;;
   is-enabled) if [ -L $link ]; then echo enabled; else echo disabled; exit 1; fi; exit ;;
   is-active) [ -e $state/active ]; exit ;;

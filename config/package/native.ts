@@ -1,0 +1,86 @@
+/**
+ * The machine code that a package ships: Node and koffi. npm installs them only for this machine, so a release fetches
+ * their npm packages. LevelDB needs no download: its one npm package covers all architectures.
+ */
+import { execFileSync } from 'node:child_process';
+import { hash } from 'node:crypto';
+import { mkdtempSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+
+const ROOT = join(import.meta.dirname, '../..');
+
+/**
+ * The lock file does not cover Node, because an install script fetches it. So change these together with its version:
+ * - `integrity` is that of the npm package `node-linux-ARCHITECTURE`.
+ * - `sha256` is that of the program. It proves that tests and release use the same one.
+ */
+export const ARCHITECTURES = {
+  x64: {
+    deb: 'amd64',
+    rpm: 'x86_64',
+    integrity:
+      'sha512-3nULszZ5X0fciYpG0t6TrdApJzAn8+FlINP6OiMX7V8HrvpATPN936U1LlReOJriLRa4e8yEqQBYCnLyPNAs7Q==',
+    sha256: '7fde7b8afa198da66257f42ee2001d874c7355631e6d1579a5fb5ef1f246df4c',
+  },
+  arm64: {
+    deb: 'arm64',
+    rpm: 'aarch64',
+    integrity:
+      'sha512-FpJRPEz2OvvTLfjIOlNGFY9JLPMKgl5m+d4oGYBLg24kJ1mmvN1Zl/HPJgF4HDaJ51ISev1l1cRZ/DM+keXW5g==',
+    sha256: '0f8949d1028f6d61506b2d5bc57e7e6fe893d7b1997509b7847294fc9c616584',
+  },
+};
+type Architecture = keyof typeof ARCHITECTURES;
+
+export type Native = {
+  readonly architecture: Architecture;
+  readonly node: string;
+  /** Null for the installed Node: a second `npm install` deletes its licence. */
+  readonly nodeLicence: string | null;
+  readonly koffi: string;
+};
+
+export const INSTALLED: Native = {
+  architecture: process.arch as Architecture,
+  node: join(ROOT, 'node_modules/node/bin/node'),
+  nodeLicence: null,
+  koffi: join(ROOT, `node_modules/@koromix/koffi-linux-${process.arch}`),
+};
+
+/** Unpacks below `directory`, which the caller removes. */
+export function fetchNative(architecture: Architecture, directory: string): Native {
+  const { packages } = JSON.parse(readFileSync(join(ROOT, 'package-lock.json'), 'utf8'));
+  const spec = `node-linux-${architecture}@${packages['node_modules/node'].version}`;
+  const node = fetchPackage({ spec, integrity: ARCHITECTURES[architecture].integrity }, directory);
+  const koffi = `@koromix/koffi-linux-${architecture}`;
+  const { version, integrity } = packages[`node_modules/${koffi}`];
+  return {
+    architecture,
+    node: join(node, 'bin/node'),
+    nodeLicence: join(node, 'LICENSE'),
+    koffi: fetchPackage({ spec: `${koffi}@${version}`, integrity }, directory),
+  };
+}
+
+type Pinned = { readonly spec: string; readonly integrity: string };
+
+/** Returns the folder of the unpacked npm package. */
+export function fetchPackage({ spec, integrity }: Pinned, directory: string): string {
+  const cwd = mkdtempSync(join(directory, 'npm-'));
+  const words = ['pack', '--prefer-offline', '--ignore-scripts', '--loglevel=error', spec];
+  const archive = join(cwd, execFileSync('npm', words, { cwd, encoding: 'utf8' }).trim());
+  const found = `sha512-${hash('sha512', readFileSync(archive), 'base64')}`;
+  if (found !== integrity)
+    throw new Error(`${spec} has the unknown integrity ${found}: see config/package/native.ts`);
+  execFileSync('tar', ['--no-same-owner', '-xzf', archive], { cwd });
+  return join(cwd, 'package');
+}
+
+/** Throws unless this file is the pinned program. */
+export function checkNode(path: string, architecture: Architecture): void {
+  const found = hash('sha256', readFileSync(path));
+  if (found === ARCHITECTURES[architecture].sha256) return;
+  throw new Error(
+    `Node has the unknown SHA-256 ${found}: run npm ci, or see config/package/native.ts`,
+  );
+}
