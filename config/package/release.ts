@@ -11,6 +11,8 @@ import { copy, type PackageOptions } from './layout.ts';
 import { fetchNative } from './native.ts';
 import { buildRpm, buildWitnessRpm } from './rpm.ts';
 
+type Build = (options: PackageOptions) => Promise<string>;
+
 const FORMATS = [
   { ending: '.deb', tool: 'dpkg-deb', from: 'dpkg', builds: [buildDeb, buildWitnessDeb] },
   { ending: '.rpm', tool: 'rpmbuild', from: 'rpm', builds: [buildRpm, buildWitnessRpm] },
@@ -25,7 +27,7 @@ const FOLDERS = [
 export async function buildRelease({ version, outDirectory }: PackageOptions): Promise<boolean> {
   mkdirSync(outDirectory, { recursive: true });
   enterSandbox([outDirectory]);
-  const builds = FORMATS.filter(hasTool).flatMap((format) => format.builds);
+  const builds = FORMATS.filter(hasTool).flatMap<Build>((format) => format.builds);
   if (builds.length === 0) return false;
   const downloads = mkdtempSync(join(tmpdir(), 'holdfast-release-'));
   try {
