@@ -136,6 +136,9 @@ export async function startDaemon(options: DaemonOptions): Promise<RunningDaemon
       const { heartbeatMs, detectionMs } = driver.config.timeouts;
       return Math.max(1_000, 2 * heartbeatMs, 4 * detectionMs);
     },
+    get handshakeTimeoutMs() {
+      return 10 * this.connectTimeoutMs;
+    },
     clock,
     // A member with a wrong committed address must start, or it could not learn the correction.
     get toleratesUsedPort() {

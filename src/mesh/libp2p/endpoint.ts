@@ -39,7 +39,10 @@ export type EndpointOptions = {
   readonly identity: Identity;
   readonly over: Interconnect;
   readonly address: Address;
+  /** For the peer's kernel to accept a connection. */
   readonly connectTimeoutMs: Millis;
+  /** For the peer's daemon to finish a handshake. Default: `connectTimeoutMs`. */
+  readonly handshakeTimeoutMs?: Millis;
   /** Asked as soon as Noise has proven who the peer is, and before it can open a stream. */
   readonly admits: (peerId: string, direction: Direction) => boolean;
   /** Whether a member has this IP address. Missing: no member has. */
@@ -93,7 +96,15 @@ export class Endpoint {
   async dial(peerId: string, address: Address, signal: AbortSignal): Promise<Connection> {
     const node = assertDefined(this.#node, 'endpoint is started');
     const target = toMultiaddr(address).encapsulate(`/p2p/${peerId}`);
-    const connection = await node.dial(target, { force: true, signal });
+    const silence = new AbortController();
+    const accepted = monotonicClock.alarm(this.#options.connectTimeoutMs, () => silence.abort());
+    const connection = await node
+      .dial(target, {
+        force: true,
+        signal: AbortSignal.any([signal, silence.signal]),
+        onProgress: ({ type }) => type === 'upgrader:encrypt-outbound-connection' && accepted(),
+      })
+      .finally(accepted);
     const reached = connection.remoteAddr.toString();
     if (reached === target.toString() && connection.remotePeer.toString() === peerId) {
       return connection;
@@ -112,6 +123,7 @@ export class Endpoint {
 
   #configuration() {
     const { identity, address, connectTimeoutMs, listens = true } = this.#options;
+    const { handshakeTimeoutMs = connectTimeoutMs } = this.#options;
     // Spread into net.connect by the transport, whose type names only some of its options.
     const dialOpts = { noDelay: true, ...sourceAddress(address) };
     return {
@@ -134,9 +146,10 @@ export class Endpoint {
       connectionManager: {
         inboundConnectionThreshold: INBOUND_PER_SECOND,
         maxIncomingPendingConnections: PENDING_INBOUND,
-        inboundUpgradeTimeout: connectTimeoutMs,
-        inboundStreamProtocolNegotiationTimeout: connectTimeoutMs,
-        outboundStreamProtocolNegotiationTimeout: connectTimeoutMs,
+        addressDialTimeout: handshakeTimeoutMs,
+        inboundUpgradeTimeout: handshakeTimeoutMs,
+        inboundStreamProtocolNegotiationTimeout: handshakeTimeoutMs,
+        outboundStreamProtocolNegotiationTimeout: handshakeTimeoutMs,
       },
     };
   }

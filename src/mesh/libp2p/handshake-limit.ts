@@ -4,7 +4,7 @@
  * - Unknown peers share a small number of handshakes in each period. They cannot use up the places.
  * - A member's host has no such limit. Nor has a host from which an admitted key came before, which
  *   covers host names and NAT.
- * - Any host may have only a few handshakes open. A new one ends the oldest.
+ * - Any host may have only a few handshakes open, and so may all unknown peers together. A new one ends the oldest.
  * - Handshakes take turns, because many key exchanges at once would delay the heartbeats. Unknown peers have their own
  *   queue, or a member's handshake would time out behind theirs on a slow machine.
  * - A handshake gets only a few answers. libp2p would answer any number of offered protocols in one turn of the loop.
@@ -35,7 +35,6 @@ export class HandshakeLimit {
   readonly #turns = { known: new Turns(), unknownPeers: new Turns() };
   #period = { untilMs: -Infinity, unknownPeers: [] as string[] };
 
-  /** `periodMs`: the longest time that a handshake may take. */
   constructor(periodMs: Millis, isMembersHost: (host: string) => boolean) {
     this.#periodMs = periodMs;
     this.#isMembersHost = isMembersHost;
@@ -43,13 +42,17 @@ export class HandshakeLimit {
 
   /** False: the caller must end the connection. */
   begin(handshake: Handshake, host: string, now: Millis): boolean {
-    const isKnown = this.#proven.has(host) || this.#isMembersHost(host);
+    const isKnown = this.#isKnown(host);
     if (!isKnown && !this.#countUnknownPeer(host, now)) return false;
     for (const one of this.#open.keys()) if (one.status !== 'open') this.#open.delete(one);
-    const own = [...this.#open.set(handshake, host)].filter(([, from]) => from === host);
-    for (const [oldest] of own.slice(0, -MOST.openOfOneHost)) {
-      oldest.abort(new Error('too many handshakes'));
-    }
+    const open = [...this.#open.set(handshake, host)];
+    const tooMany = [
+      ...open.filter(([, from]) => from === host).slice(0, -MOST.openOfOneHost),
+      ...(isKnown ? [] : open)
+        .filter(([, from]) => !this.#isKnown(from))
+        .slice(0, -MOST.unknownPeers),
+    ];
+    for (const [oldest] of tooMany) oldest.abort(new Error('too many handshakes'));
     this.#pace(handshake, isKnown ? this.#turns.known : this.#turns.unknownPeers);
     this.#limitAnswers(handshake);
     return true;
@@ -60,6 +63,10 @@ export class HandshakeLimit {
     const host = this.#open.get(handshake);
     this.#open.delete(handshake);
     if (host !== undefined) keepNewest(this.#proven.set(host, true), MOST.provenHosts);
+  }
+
+  #isKnown(host: string): boolean {
+    return this.#proven.has(host) || this.#isMembersHost(host);
   }
 
   #pace(handshake: Handshake, turns: Turns): void {

@@ -62,8 +62,10 @@ export type Libp2pMeshOptions = {
   readonly interconnects: readonly Interconnect[];
   /** No two attempts to reach a peer begin closer together, on one interconnect. */
   readonly redialMs: Millis;
-  /** Bound for one attempt, from the first packet to the open link. */
+  /** For a peer's kernel to accept a connection. It is short, so that a mended network is soon used again. */
   readonly connectTimeoutMs: Millis;
+  /** From the first packet to the open link. A busy daemon must not have to begin anew. Default: `connectTimeoutMs`. */
+  readonly handshakeTimeoutMs?: Millis;
   readonly clock: Clock;
   /** The version of Holdfast, which the peers show. */
   readonly release?: string;
@@ -234,12 +236,13 @@ export class Libp2pMesh implements Mesh {
   }
 
   #endpoint(over: Interconnect, address: Address): Endpoint {
-    const { identity, connectTimeoutMs } = this.#options;
+    const { identity, connectTimeoutMs, handshakeTimeoutMs = connectTimeoutMs } = this.#options;
     return new Endpoint({
       identity,
       over,
       address,
       connectTimeoutMs,
+      handshakeTimeoutMs,
       admits: (peerId, direction) => this.#admits(peerId, direction),
       isMembersHost: (host) =>
         this.#members.some((member) => this.#addressOf(member, over)?.host === host),
@@ -364,6 +367,7 @@ export class Libp2pMesh implements Mesh {
       get connectTimeoutMs() {
         return options.connectTimeoutMs;
       },
+      handshakeTimeoutMs: options.handshakeTimeoutMs ?? options.connectTimeoutMs,
       dials: this.#dials(member.peerId),
       dial: (signal) =>
         endpoint.dial(member.peerId, address, signal).catch((error: unknown) => {

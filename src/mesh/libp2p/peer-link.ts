@@ -23,8 +23,9 @@ const PROBES_BEFORE_ASKING = 15;
 export type PeerLinkOptions = {
   readonly clock: Clock;
   readonly redialMs: Millis;
-  /** From the first SYN to the open link. */
   readonly connectTimeoutMs: Millis;
+  /** From the first SYN to the open link. */
+  readonly handshakeTimeoutMs: Millis;
   /** Whether this side has the smaller peer id. */
   readonly dials: boolean;
   readonly link: LinkOptions;
@@ -122,7 +123,7 @@ export class PeerLink {
     }
     this.#dropOldestCandidate();
     const link = this.#prepare(connection);
-    this.#openWithin(link, AbortSignal.timeout(this.#options.connectTimeoutMs));
+    this.#openWithin(link, AbortSignal.timeout(this.#options.handshakeTimeoutMs));
   }
 
   attach(kind: StreamKind, stream: Stream, connection: Connection): void {
@@ -194,8 +195,11 @@ export class PeerLink {
 
   /** One dial, and the whole life of the link that came of it. Never rejects. */
   async #dial(): Promise<void> {
-    const { connectTimeoutMs, dial } = this.#options;
-    const signal = AbortSignal.any([this.#stopping.signal, AbortSignal.timeout(connectTimeoutMs)]);
+    const { handshakeTimeoutMs, dial } = this.#options;
+    const signal = AbortSignal.any([
+      this.#stopping.signal,
+      AbortSignal.timeout(handshakeTimeoutMs),
+    ]);
     let connection: Connection;
     try {
       connection = await dial(signal);
@@ -248,8 +252,11 @@ export class PeerLink {
   async #ask(): Promise<void> {
     if (this.#asking) return;
     this.#asking = true;
-    const { connectTimeoutMs, dial, openStream } = this.#options;
-    const signal = AbortSignal.any([this.#stopping.signal, AbortSignal.timeout(connectTimeoutMs)]);
+    const { handshakeTimeoutMs, dial, openStream } = this.#options;
+    const signal = AbortSignal.any([
+      this.#stopping.signal,
+      AbortSignal.timeout(handshakeTimeoutMs),
+    ]);
     try {
       const connection = await dial(signal);
       const link = new Link(connection, this.#options.link);
