@@ -3,12 +3,15 @@ import { daemonFiles } from '../daemon-command.ts';
 import type { FailoverLab } from '../failover-lab.ts';
 import { until } from '../kernel/index.ts';
 import type { Report } from '../scenario.ts';
+import { watchStandstills } from '../standstills.ts';
 import { failoverScenario, holdsNothing } from './story.ts';
 
 const CUT_MS = 300_000;
 const COMMAND_LIMIT_MS = 120_000;
-/** An answer is missing after 300 ms. That is less than a daemon needs to start. */
-const CLIENTS = { load: ['--answer-timeout-ms', '300', '--think-ms', '100'] };
+/** An answer is missing after so long, while the owner's kernel runs. That is less than a daemon needs to start. */
+const ANSWER_MS = 300;
+const THINK_MS = 100;
+const CLIENTS = { load: ['--answer-timeout-ms', `${ANSWER_MS}`, '--think-ms', `${THINK_MS}`] };
 
 export const restart = failoverScenario(
   {
@@ -92,14 +95,24 @@ async function unnoticed(
   report: Report,
   work: () => Promise<void>,
 ): Promise<void> {
-  const { epoch } = await all.served();
+  const { id, epoch } = await all.served();
   await all.whole();
   await all.answered();
   const before = await all.load.status();
-  await work();
-  await all.answered();
+  const beganMs = Date.now();
+  const standstills = watchStandstills(all.lab, id);
+  await work()
+    .then(() => all.answered())
+    .finally(standstills.stop);
   const { acknowledged, outages, longestGapMs } = await all.load.status();
-  const missed = outages.slice(before.outages.length);
+  const missed = outages.filter(({ at, durationMs }) => {
+    if (at + durationMs < beganMs) return false;
+    const stoodMs = standstills.longestMs(at, at + durationMs);
+    report.say(
+      `a gap of ${durationMs.toFixed(0)} ms; the kernel stood still for ${stoodMs.toFixed(0)} ms`,
+    );
+    return stoodMs < THINK_MS || durationMs - stoodMs > THINK_MS + ANSWER_MS;
+  });
   report.measure('answers', acknowledged - before.acknowledged);
   report.measure('longestGapMs', longestGapMs);
   report.check('no answer is missing', missed.length === 0, JSON.stringify(missed.slice(0, 5)));
