@@ -72,4 +72,15 @@ export const NODE_LEASE: readonly Mutant[] = [
     breaks: 'A new guardian closes no address whose list is still in the pipe.',
     caughtBy: { file: ofGuardian, test: 'has not arrived' },
   },
+  {
+    name: 'closed-connections-say-nothing',
+    file: 'src/detector/detector.ts',
+    find: "this.effects.push({ kind: 'alone' });",
+    replace: '',
+    breaks: 'With the last connection the lease goes, whatever the clock says.',
+    caughtBy: {
+      file: 'test/detector/detector.test.ts',
+      test: 'with the last connection the leases go',
+    },
+  },
 ];

@@ -76,22 +76,6 @@ export const LEASES: readonly SystemMutant[] = [
     within: 10,
   },
   {
-    name: 'closed-connections-say-nothing',
-    file: 'src/detector/detector.ts',
-    find: "this.effects.push({ kind: 'alone' });",
-    replace: '',
-    also: [
-      {
-        file: 'src/detector/detector.ts',
-        find: 'wasAlone && gainMs > limitMs',
-        replace: 'wasAlone && gainMs > Infinity',
-      },
-    ],
-    breaks: 'Ownership and lease: with the last connection the leases go, whatever the clock says',
-    scenario: 'pauses',
-    within: 40,
-  },
-  {
     name: 'deposed-by-the-witness-and-serving',
     file: 'src/daemon/consensus/witness-link.ts',
     find: 'reply.term > this.node.raft.term;',
