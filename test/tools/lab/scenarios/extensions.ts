@@ -1,14 +1,17 @@
 /** The two uses of a long lease: every daemon restarts, and all interconnects are cut under a disarm. */
+
+import { Background } from '../background.ts';
+import { Load, type LoadStatus } from '../clients.ts';
 import { daemonFiles } from '../daemon-command.ts';
 import type { FailoverLab } from '../failover-lab.ts';
-import { until } from '../kernel/index.ts';
+import { guestAddress, until } from '../kernel/index.ts';
+import { LEDGER_PORT, LEDGER_PROGRAM } from '../lab-config.ts';
 import type { Report } from '../scenario.ts';
-import { watchStandstills } from '../standstills.ts';
 import { failoverScenario, holdsNothing } from './story.ts';
 
 const CUT_MS = 300_000;
 const COMMAND_LIMIT_MS = 120_000;
-/** An answer is missing after so long, while the owner's kernel runs. That is less than a daemon needs to start. */
+/** An answer is missing after so long. That is less than a daemon needs to start. */
 const ANSWER_MS = 300;
 const THINK_MS = 100;
 const CLIENTS = { load: ['--answer-timeout-ms', `${ANSWER_MS}`, '--think-ms', `${THINK_MS}`] };
@@ -19,8 +22,6 @@ export const restart = failoverScenario(
     about: 'every daemon restarts, and the group runs on; the adopted group then stops in order',
     act: async (all, report) => {
       const owner = await all.served();
-      // A guest has one slow processor. A wait for it must not count as an interruption.
-      await all.lab.guest(owner.id).ok('chrt --all-tasks --rr --pid 1 $(pgrep -x server)');
       await unnoticed(all, report, async () => {
         for (const node of [...all.cluster.nodes, all.cluster.node(owner.id)]) {
           report.say(`restarting the daemon of node${node.id}`);
@@ -98,23 +99,53 @@ async function unnoticed(
   const { id, epoch } = await all.served();
   await all.whole();
   await all.answered();
+  const bystander = await startBystander(all, id);
   const before = await all.load.status();
   const beganMs = Date.now();
-  const standstills = watchStandstills(all.lab, id);
-  await work()
-    .then(() => all.answered())
-    .finally(standstills.stop);
+  await work();
+  await all.answered();
+  await bystander.waitForAcknowledged(1, COMMAND_LIMIT_MS);
+  const { outages: stalls } = await bystander.stop();
   const { acknowledged, outages, longestGapMs } = await all.load.status();
   const missed = outages.filter(({ at, durationMs }) => {
     if (at + durationMs < beganMs) return false;
-    const stoodMs = standstills.longestMs(at, at + durationMs);
+    const stalledMs = overlapMs(stalls, at, at + durationMs);
     report.say(
-      `a gap of ${durationMs.toFixed(0)} ms; the kernel stood still for ${stoodMs.toFixed(0)} ms`,
+      `a gap of ${durationMs.toFixed(0)} ms; the bystander shared ${stalledMs.toFixed(0)}`,
     );
-    return stoodMs < THINK_MS || durationMs - stoodMs > THINK_MS + ANSWER_MS;
+    return stalledMs === 0 || durationMs - stalledMs > THINK_MS + ANSWER_MS;
   });
   report.measure('answers', acknowledged - before.acknowledged);
   report.measure('longestGapMs', longestGapMs);
   report.check('no answer is missing', missed.length === 0, JSON.stringify(missed.slice(0, 5)));
   report.check('the group stays, in its epoch', (await all.served()).epoch === epoch);
+}
+
+/**
+ * A guest can stall for most of a second, for example while Node loads a program. A second ledger on the owner shows
+ * that. It uses the guest's own address and disk, and Holdfast does not know it.
+ */
+async function startBystander({ lab }: FailoverLab, id: number): Promise<Load> {
+  const endpoint = `${guestAddress(id, 3)}:${LEDGER_PORT + 1}`;
+  const directory = `${daemonFiles.state}/bystander`;
+  await lab.guest(id).ok(`mkdir -p ${directory}`);
+  const env = { HOLDFAST_NODE: 'bystander', HOLDFAST_EPOCH: '1' };
+  await new Background(lab.guest(id), 'bystander').start(
+    `${LEDGER_PROGRAM} ${endpoint} ${directory}`,
+    env,
+  );
+  const words = ['--clients', '1', '--answer-timeout-ms', '100', '--think-ms', '50'];
+  const load = new Load((argv) => lab.client.spawn(argv), endpoint, words);
+  await load.waitForAcknowledged(1, COMMAND_LIMIT_MS);
+  // Neither ledger waits for the guest's one processor if the kernel can help it.
+  await lab
+    .guest(id)
+    .ok('for pid in $(pgrep -x server); do chrt --all-tasks --rr --pid 1 $pid; done');
+  return load;
+}
+
+function overlapMs(stalls: LoadStatus['outages'], fromMs: number, untilMs: number): number {
+  return stalls
+    .map(({ at, durationMs }) => Math.min(at + durationMs, untilMs) - Math.max(at, fromMs))
+    .reduce((sum, ms) => sum + Math.max(0, ms), 0);
 }
