@@ -66,6 +66,8 @@ const COMMAND_LIMIT_MS = 10_000;
 const STOP_LIMIT_MS = 12_000;
 /** Each change is checked against all groups. Heartbeats get their turn after this many. */
 export const TRIED_AT_ONCE = 32;
+/** Each batch waits for a leader that is busy with the groups of the last one. */
+const COMMITTED_AT_ONCE = 256;
 
 export class OperatorView implements Daemon {
   readonly #runtime: Runtime;
@@ -426,7 +428,7 @@ function batchesOf(changes: readonly Change[]): readonly (readonly Change[])[] {
   const batches: Change[][] = [];
   for (const change of changes) {
     const last = batches.at(-1);
-    if (last && last.length < TRIED_AT_ONCE && [...last, change].every(isNewGroup))
+    if (last && last.length < COMMITTED_AT_ONCE && [...last, change].every(isNewGroup))
       last.push(change);
     else batches.push([change]);
   }
