@@ -33,8 +33,8 @@ export const LEASES: readonly SystemMutant[] = [
       "return this.step({ kind: 'read-index', asker: 'leaseGranter', readId, index: 0 }, now);",
     breaks:
       'Ownership and lease: a lease is granted after a quorum round that began later than the request',
-    scenario: 'epochs',
-    within: 12,
+    scenario: 'flushed owners',
+    within: 3,
   },
   {
     name: 'stale-visible-from',
