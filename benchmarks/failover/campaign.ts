@@ -34,6 +34,8 @@ export type CampaignOptions = {
   /** Starts the cluster, and names the application's directory, if the group has no disk of its own. */
   readonly form?: (options: FailoverLabOptions) => Promise<FailoverLab>;
   readonly directory?: string;
+  /** All but one have no resources. Default: 1. */
+  readonly groups?: number;
   /** How long the application needs to start. */
   readonly startMs: number;
   /** It is started early and waits: `prestart` of the application agent. */
@@ -89,6 +91,7 @@ export class Campaign {
       // What is measured is a restart and not how many of them are allowed.
       policy: { restarts: { count: 1_000, within: '1min' } },
       witness,
+      emptyGroups: (options.groups ?? 1) - 1,
       clients: false,
       bundled: true,
     });
@@ -189,6 +192,11 @@ export class Campaign {
   async #ready(): Promise<Owner> {
     await this.all.whole();
     await this.all.cluster.settled();
+    await this.all.waitForStatus(
+      1,
+      ({ groups }) => groups.every(({ served }) => served),
+      'all groups are served',
+    );
     const owner = await this.all.served();
     await this.#settle(500);
     await this.prober.waitFor(() => true, STEADY_ANSWERS, 'the client is answered');

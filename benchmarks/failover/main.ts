@@ -18,11 +18,12 @@ import { keep } from './pieces.ts';
 
 const USAGE = `usage: npm run bench -- failover [--fault NAME[,NAME…]] [--lab native|kernel] [--runs N]
     [--detection 100ms] [--lease 6s] [--start-ms N] [--prestart] [--label TEXT] [--json]
-    [--add] [--seconds N] [--slow MS] [--servers 2…16] [--witness network|disk]
+    [--add] [--seconds N] [--slow MS] [--servers 2…16] [--witness network|disk] [--groups N]
 ${FAULTS.map(({ name, about }) => `  ${name.padEnd(18)} ${about}`).join('\n')}
 
   --servers 2  two servers and a witness; without isolate, which an owner that leads survives
   --witness    of two servers; a disk needs --lab kernel, whose target has COMPARE AND WRITE
+  --groups N   so many in all; only the first has resources
   --add        adds to the runs that results/ has of the same name
   --seconds N  begins no run after this, and takes the floor then
   --slow MS    keeps the logs and traces of runs that take longer
@@ -33,6 +34,7 @@ type Options = {
   readonly timeouts: Timeouts;
   readonly runs: number;
   readonly servers: number;
+  readonly groups: number;
   readonly startMs: number;
   readonly prestart: boolean;
   readonly witness: string;
@@ -50,6 +52,7 @@ function read(): Options {
       lab: { type: 'string', default: 'native' },
       runs: { type: 'string', default: '20' },
       servers: { type: 'string', default: '3' },
+      groups: { type: 'string', default: '1' },
       ...timeoutOptions(),
       'start-ms': { type: 'string', default: '20' },
       prestart: { type: 'boolean', default: false },
@@ -65,6 +68,7 @@ function read(): Options {
   const runs = Number(values.runs);
   const startMs = Number(values['start-ms']);
   const servers = Number(values.servers);
+  const groups = Number(values.groups);
   const all = FAULTS.map(({ name }) => name).filter((name) => servers > 2 || name !== 'isolate');
   const faults = values.fault === 'all' ? all : values.fault.split(',');
   const { lab, witness, prestart, add } = values;
@@ -74,15 +78,31 @@ function read(): Options {
     Number.isInteger(servers) &&
     servers >= 2 &&
     servers <= 16 &&
+    groups >= 1 &&
     faults.every((name) => all.includes(name));
   if (values.help || !known || !Number.isSafeInteger(runs) || runs < 1 || !(startMs >= 0)) {
     throw new LabError('USAGE', USAGE);
   }
   const size = servers === 2 ? `${witness}-witness` : `${servers}-servers`;
-  const label = [servers === 3 ? '' : size, values.label].filter(Boolean).join('-');
+  const label = [servers === 3 ? '' : size, groups > 1 && `${groups}-groups`, values.label]
+    .filter(Boolean)
+    .join('-');
   const timeouts = timeoutsFrom(values);
   const times = { seconds: Number(values.seconds), slowMs: Number(values.slow) };
-  return { lab, timeouts, runs, servers, startMs, prestart, witness, label, faults, add, ...times };
+  return {
+    lab,
+    timeouts,
+    runs,
+    servers,
+    groups,
+    startMs,
+    prestart,
+    witness,
+    label,
+    faults,
+    add,
+    ...times,
+  };
 }
 
 function machine(): string {

@@ -36,6 +36,7 @@ export type FailoverLabOptions = {
   /** From `witnessOn`. */
   readonly witness?: string | undefined;
   readonly groups?: readonly object[] | undefined;
+  readonly emptyGroups?: number | undefined;
   /** Their LUNs are formatted already. */
   readonly volumes?: readonly object[] | undefined;
   readonly mount?: MountPlace | undefined;
@@ -161,7 +162,7 @@ export class FailoverLab {
     await options.prepare?.();
     say('making a key for every node');
     const [peerIds] = await Promise.all([makeIdentities(lab), installLedger(lab)]);
-    const { application, mount, groups, more, policy, watchdog } = options;
+    const { application, mount, groups, emptyGroups, more, policy, watchdog } = options;
     const config = labConfig(
       {
         ...{
@@ -173,7 +174,7 @@ export class FailoverLab {
           witness: options.witness,
           volumes: options.volumes,
         },
-        ...{ timeouts, application, mount, groups, more, policy, watchdog },
+        ...{ timeouts, application, mount, groups, emptyGroups, more, policy, watchdog },
       },
       peerIds,
     );

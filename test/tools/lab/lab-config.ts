@@ -54,6 +54,8 @@ export type LabConfigOptions = {
   readonly volumes?: readonly object[] | undefined;
   /** All groups; without: one with a disk, a mount, an address and the application. */
   readonly groups?: readonly object[] | undefined;
+  /** So many groups without resources follow the usual one. */
+  readonly emptyGroups?: number | undefined;
 };
 
 /** Makes a key for each node on the host and lays it where the guest finds it; answers the peer ids. */
@@ -106,6 +108,10 @@ export function labConfig(
     volumes: options.volumes,
     groups: options.groups ?? [
       { name: GROUP, preferred: ['node1'], ...options.policy, resources: resources(options) },
+      ...Array.from({ length: options.emptyGroups ?? 0 }, (_, i) => ({
+        name: `spare${i}`,
+        resources: [],
+      })),
     ],
   };
   return (node) => stringify({ node: `node${node}`, ...file });
