@@ -333,6 +333,16 @@ describe('doubt yourself first', () => {
     expect(bench.told('paused')).toHaveLength(1);
   });
 
+  test('a lone node finds a pause that is as long as the last one of its peer', () => {
+    const bench = settled();
+    bench.pass(20 * H);
+    bench.beat('n2', { sentMs: bench.now - 16 * H });
+    bench.pass(20 * H);
+    expect(bench.told('paused')).toEqual([]);
+    bench.beat('n2', { sentMs: bench.now });
+    expect(bench.told('paused')).toHaveLength(1);
+  });
+
   test('with the last connection the leases go', () => {
     const bench = settled();
     bench.close('n2');

@@ -83,4 +83,12 @@ export const NODE_LEASE: readonly Mutant[] = [
       test: 'with the last connection the leases go',
     },
   },
+  {
+    name: 'a-pause-hides-the-next',
+    file: 'src/detector/detector.ts',
+    find: 'wasAlone && gainMs > limitMs',
+    replace: 'wasAlone && gainMs > Infinity',
+    breaks: 'P4: a lone server finds a pause that is as long as the last one of its peer.',
+    caughtBy: { file: 'test/detector/detector.test.ts', test: 'as the last one of its peer' },
+  },
 ];

@@ -85,15 +85,6 @@ export const LEASES: readonly SystemMutant[] = [
     within: 4,
   },
   {
-    name: 'a-pause-hides-the-next',
-    file: 'src/detector/detector.ts',
-    find: 'wasAlone && gainMs > limitMs',
-    replace: 'wasAlone && gainMs > Infinity',
-    breaks: 'P4: a lone server finds a pause that is as long as the last one of its peer',
-    scenario: 'equal pauses',
-    within: 12,
-  },
-  {
     name: 'grant-counted-for-one-epoch',
     file: granter,
     find: 'this.ledger.granted(group, epoch, receivedMs);',
