@@ -4,7 +4,6 @@
  * memory does not grow with their number. A frame is named by its number: the generator has one seed.
  */
 import { expect, test } from 'vitest';
-import { assertDefined } from '../../src/lib/assert.ts';
 import { encode } from '../../src/lib/codec.ts';
 import { seededRandom } from '../../src/lib/random.ts';
 import {
@@ -41,7 +40,11 @@ const WRONG: readonly unknown[] = [
 
 const random = seededRandom(SEED);
 const below = (bound: number): number => random.below(bound);
-const one = <T>(items: readonly T[]): T => assertDefined(items[below(items.length)], 'an item');
+const one = <T>(items: readonly T[]): T => {
+  const item = items[below(items.length)];
+  if (item === undefined) throw new Error('an empty list');
+  return item;
+};
 
 function malformed(): Uint8Array {
   const good = Uint8Array.from(one(GOOD));
