@@ -41,7 +41,7 @@ export const TYPES: readonly Check[] = RESERVATION_TYPES.map((type) => typeCheck
 
 export function typeCheck(
   type: ReservationType,
-  lacking: Outcome = type in NEEDED ? 'limited' : 'differs',
+  lacking: Outcome = NEEDED[type] === undefined ? 'differs' : 'limited',
   means = NEEDED[type] ?? (type === 7 ? NO_VOLUME : 'no effect: the cluster does not need it'),
 ): Check {
   return {
