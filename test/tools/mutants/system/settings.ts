@@ -38,4 +38,13 @@ export const SETTINGS: readonly SystemMutant[] = [
     scenario: 'replacements',
     within: 24,
   },
+  {
+    name: 'unknown-leader-stays',
+    file: 'src/daemon/leader/leader-placement.ts',
+    find: 'to === this.look.to',
+    replace: "to === ''",
+    breaks: 'A member that missed the admission of the leader gets the log from another one',
+    scenario: 'replacements',
+    within: 8,
+  },
 ];
