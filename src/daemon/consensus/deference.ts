@@ -66,7 +66,7 @@ export class Deference extends Part<
   /** Call this only when Raft needs the witness. */
   stance(status: RaftStatus, now: Millis): Stance {
     const { separation } = this;
-    if (separation === null) return 'ask';
+    if (separation === null) return this.mayBeCutOff(status) ? 'keep-leases' : 'ask';
     const goesOn = this.hasBarredOthers(status) || this.mayGoOn(separation);
     if (goesOn || (status.role === 'leader' && !this.node.groups.idle)) {
       separation.defersSinceMs = null;
@@ -79,6 +79,13 @@ export class Deference extends Part<
   defers(now: Millis): boolean {
     const timeoutMs = DEFERRED_ELECTION_TIMEOUTS * this.node.config.timeouts.electionTimeoutMs;
     return now < (this.separation?.defersSinceMs ?? -Infinity) + timeoutMs;
+  }
+
+  /** Raft can miss the other server before the heartbeats do. A leader whose groups all lack their link expects that. */
+  private mayBeCutOff(status: RaftStatus): boolean {
+    const { groups } = this.node;
+    if (status.role !== 'leader' || !groups.runsAny) return false;
+    return !groups.hasAny('starting', 'serving') && !this.hasBarredOthers(status);
   }
 
   private otherServers({ configuration }: RaftStatus, view: View): readonly NodeView[] {

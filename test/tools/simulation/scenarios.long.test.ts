@@ -13,6 +13,7 @@ it.each([
   ['stubborn starts', 3],
   ['dead cards', 2],
   ['dead cards', 8],
+  ['dead cards', 20],
   ['replacements', 8],
 ] as const)('the scenario "%s" keeps every promise in seed %i', async (name, seed) => {
   await expectPromisesKept(scenarioScript(name, seed));

@@ -29,4 +29,12 @@ export const WITNESS: readonly SystemMutant[] = [
     breaks: 'P6: an owner that is cut off and cannot serve has nothing signed',
     ...hunted,
   },
+  {
+    name: 'a-deaf-owner-waits-for-the-heartbeats',
+    file: deference,
+    find: "this.mayBeCutOff(status) ? 'keep-leases' : 'ask'",
+    replace: "this.mayBeCutOff(status) ? 'ask' : 'ask'",
+    breaks: 'P6: an owner without its link has nothing signed, also before it misses a heartbeat',
+    ...hunted,
+  },
 ];
