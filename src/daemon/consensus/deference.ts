@@ -81,7 +81,7 @@ export class Deference extends Part<
     return now < (this.separation?.defersSinceMs ?? -Infinity) + timeoutMs;
   }
 
-  /** Raft can miss the other server before the heartbeats do. A leader whose groups all lack their link expects that. */
+  /** Raft can miss the other server before the heartbeats do. A leader without its link expects that. */
   private mayBeCutOff(status: RaftStatus): boolean {
     const { groups } = this.node;
     if (status.role !== 'leader' || !groups.runsAny) return false;
