@@ -1,5 +1,5 @@
 /**
- * `npm run lab -- SCENARIO [--lab kernel|native] [--json] [--runs N] [--minutes N] [--fault WHICH]
+ * `npm run lab -- SCENARIO [--lab kernel|native] [--system NAME] [--json] [--runs N] [--minutes N] [--fault WHICH]
  * [--sabotage WHAT] [--keep] [--out FILE]`: scenarios on real kernels, or on this machine's own. Exit status 0
  * when all checks of all runs held, 1 when not, 2 on misuse. A sabotaged scenario is expected to
  * fail: that is its use. With `--json` the last line of the standard output is one JSON object with
@@ -11,7 +11,8 @@
 
 import { dirname } from 'node:path';
 import { parseArgs } from 'node:util';
-import { enterSandbox } from '../sandbox/sandbox.ts';
+import { enterSandbox, whyNoSandbox } from '../sandbox/sandbox.ts';
+import { isSystem, runsOn, SYSTEMS } from '../sandbox/systems.ts';
 import { appendPiece, sumOf } from '../simulation/pieces.ts';
 import { keepTraces } from './keep-traces.ts';
 import { LabError } from './kernel/index.ts';
@@ -28,6 +29,7 @@ type Run = ScenarioReport & {
 
 const SYNOPSIS =
   'usage: npm run lab -- SCENARIO [--lab kernel|native] [--json] [--runs N] [--minutes N] [--fault WHICH] ' +
+  `[--system ${Object.keys(SYSTEMS).join('|')}] ` +
   '[--only PART,…] [--sabotage WHAT] [--keep] [--out FILE]\n       npm run lab -- --sum FILE';
 
 function usage(): string {
@@ -103,6 +105,7 @@ async function main(): Promise<number> {
       json: { type: 'boolean', default: false },
       keep: { type: 'boolean', default: false },
       lab: { type: 'string', default: 'kernel' },
+      system: { type: 'string' },
       runs: { type: 'string' },
       rounds: { type: 'string' },
       minutes: { type: 'string', default: 'Infinity' },
@@ -140,7 +143,13 @@ async function main(): Promise<number> {
   if (unknown !== undefined) {
     throw new LabError('USAGE', `${scenario.name} has no part ${unknown}\n${usage()}`);
   }
-  enterSandbox(values.out === undefined ? [] : [dirname(values.out)]);
+  // The native laboratory has this machine's kernel, and so by default its programs too.
+  const system = values.system ?? (lab === 'kernel' ? 'debian-13' : undefined);
+  if (system !== undefined && !isSystem(system))
+    throw new LabError('USAGE', `there is no system ${system}\n${usage()}`);
+  enterSandbox(values.out === undefined ? [] : [dirname(values.out)], system);
+  if (system !== undefined && !runsOn(system))
+    throw new LabError('USAGE', `${system} needs the sandbox, but ${whyNoSandbox()}`);
   const options = { json, keep, lab, sabotage, fault, only, runs, endAfterMs };
   const all: Run[] = [];
   const labs = scenario.repeatsItself === true ? 1 : runs;
@@ -152,6 +161,7 @@ async function main(): Promise<number> {
     const facts = {
       ok,
       scenario: scenario.name,
+      system: system ?? null,
       sabotage: sabotage ?? null,
       trace: all.at(-1)?.trace,
     };

@@ -165,6 +165,8 @@ export class Guest implements Machine {
           ]),
       ...[`lab_share=${this.share}`, `lab_id=${id}`, `HOLDFAST_ROOT=${root}`],
       ...['con=null', 'con0=null,fd:1', 'ssl=null', 'ssl0=fd:0,fd:3', 'quiet', 'panic=1'],
+      // Since Linux 6.16, this is much faster than ptrace. Older kernels ignore it.
+      'seccomp=auto',
       ...disks.map((image, i) => `ubd${i}=${image}`),
       // gro=1 is required: without it iSCSI stalls.
       ...networks.map(

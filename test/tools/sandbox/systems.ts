@@ -1,0 +1,19 @@
+/** The releases of Debian that a sandbox can show in place of this machine's own. */
+import { readFileSync } from 'node:fs';
+import { parseEnv } from 'node:util';
+
+/** Each system's code name in Debian's archive. Testing has the newest user-mode kernel. */
+export const SYSTEMS = {
+  'debian-12': 'bookworm',
+  'debian-13': 'trixie',
+  'debian-testing': 'forky',
+} as const;
+
+export type System = keyof typeof SYSTEMS;
+
+export const isSystem = (name: string): name is System => Object.hasOwn(SYSTEMS, name);
+
+/** Whether this process sees that system as its root. */
+export function runsOn(system: System): boolean {
+  return parseEnv(readFileSync('/etc/os-release', 'utf8'))['VERSION_CODENAME'] === SYSTEMS[system];
+}
