@@ -7,5 +7,6 @@ mirror=$(apt-get indextargets --format '$(REPO_URI)' "Codename: $VERSION_CODENAM
 eval "$(apt-config shell http_proxy Acquire::http::Proxy)"; export http_proxy
 # In memory, because dpkg syncs each file.
 mkdir -p "$2"; mount -t tmpfs -o mode=755 none "$2"
-debootstrap --variant=minbase --include="$3" "$1" "$2" "$mirror" >&2
+# All these releases share the script of sid. An older debootstrap does not know the newer names.
+debootstrap --variant=minbase --include="$3" "$1" "$2" "$mirror" sid >&2
 rm "$2"/var/cache/apt/archives/*.deb

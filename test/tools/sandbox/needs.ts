@@ -1,5 +1,13 @@
 /** The programs that tests start, beyond Debian's essential packages. */
 import type { Needs } from './packages.ts';
+import { runsOn } from './systems.ts';
+
+const POSTGRESQL_OF = [
+  ['debian-13', 17],
+  ['debian-testing', 18],
+] as const;
+const POSTGRESQL_VERSION = POSTGRESQL_OF.find(([system]) => runsOn(system))?.[1] ?? 15;
+export const POSTGRESQL_BIN = `/usr/lib/postgresql/${POSTGRESQL_VERSION}/bin`;
 
 export const COMPILER: Needs = { gcc: 'gcc', '/usr/include/stdio.h': 'libc6-dev' };
 
@@ -27,7 +35,9 @@ export const IPTABLES: Needs = { iptables: 'iptables' };
 export const MAIL_SERVER: Needs = { '/usr/sbin/smtpd': 'opensmtpd' };
 export const NGINX: Needs = { nginx: 'nginx' };
 export const OCF_AGENTS: Needs = { '/usr/lib/ocf/resource.d/heartbeat/Dummy': 'resource-agents' };
-export const POSTGRESQL: Needs = { '/usr/lib/postgresql/15/bin/postgres': 'postgresql-15' };
+export const POSTGRESQL: Needs = {
+  [`${POSTGRESQL_BIN}/postgres`]: `postgresql-${POSTGRESQL_VERSION}`,
+};
 export const SHELLS: Needs = { zsh: 'zsh', fish: 'fish' };
 export const STRACE: Needs = { strace: 'strace' };
 export const SYSTEMD: Needs = { 'systemd-analyze': 'systemd', 'dbus-daemon': 'dbus-daemon' };

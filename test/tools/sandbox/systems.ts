@@ -1,5 +1,5 @@
 /** The releases of Debian that a sandbox can show in place of this machine's own. */
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { parseEnv } from 'node:util';
 
 /** Each system's code name in Debian's archive. Testing has the newest user-mode kernel. */
@@ -15,5 +15,6 @@ export const isSystem = (name: string): name is System => Object.hasOwn(SYSTEMS,
 
 /** Whether this process sees that system as its root. */
 export function runsOn(system: System): boolean {
-  return parseEnv(readFileSync('/etc/os-release', 'utf8'))['VERSION_CODENAME'] === SYSTEMS[system];
+  const release = existsSync('/etc/os-release') ? readFileSync('/etc/os-release', 'utf8') : '';
+  return parseEnv(release)['VERSION_CODENAME'] === SYSTEMS[system];
 }

@@ -19,8 +19,8 @@ import type { Lab, Machine } from '../lab.ts';
 import type { Report } from '../scenario.ts';
 import { type Command, commandsUnder } from './manual.ts';
 
-export const LIMIT_MS = 300_000;
-const WAIT = { limitMs: 120_000, intervalMs: 2_000 };
+export const LIMIT_MS = 600_000;
+const WAIT = { limitMs: 300_000, intervalMs: 2_000 };
 const FROM_DEBIAN = ['postgresql', 'open-iscsi', 'multipath-tools'];
 const PASSWORD = 'only-for-the-laboratory';
 const TOKEN = /\bhf\d+\.[\w-]+/g;
@@ -66,7 +66,7 @@ export class Installer {
         `set -e; mkdir -p /root/.ssh; cd /root/.ssh
          cp ${hand(node, key)} .; ssh-keygen -y -f id_ed25519 > authorized_keys; echo '${SSH_CONFIG}' > config
          mv ${hand(node, deb)} /root
-         mount -r -t hostfs none /media/packages -o ${repository}; apt-get update; systemctl start ssh`,
+         mount-from-host ro ${repository} /media/packages; apt-get update; systemctl start ssh`,
         LIMIT_MS,
       );
     }

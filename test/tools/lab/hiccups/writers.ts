@@ -1,10 +1,12 @@
 /** Clients that commit rows to PostgreSQL without end. Each keeps its connection for as long as the server does. */
+
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { setTimeout as pause } from 'node:timers/promises';
+import { POSTGRESQL_BIN } from '../../sandbox/needs.ts';
 import type { Client, ClientProcess } from '../kernel/client.ts';
 
-export const PSQL = '/usr/lib/postgresql/15/bin/psql';
+export const PSQL = `${POSTGRESQL_BIN}/psql`;
 export const SCHEMA = 'create table receipts (word uuid, padding text)';
 
 const WRITERS = 2;

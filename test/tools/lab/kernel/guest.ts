@@ -1,5 +1,5 @@
 /**
- * A host with its own Linux kernel: a user-mode-linux process. Its power is that process: SIGKILL
+ * A host with its own Linux kernel: a process of user-mode-linux or QEMU. Its power is that process: SIGKILL
  * is power loss, SIGSTOP freezes the machine in the middle of whatever it did. It is commanded
  * over a serial line, so that it answers while all of its networks are cut.
  *
@@ -18,29 +18,25 @@ import { join } from 'node:path';
 import type { Answer, Machine } from '../lab.ts';
 import { CommandAgent } from './command-agent.ts';
 import { AS_A_GUEST, favourSessionOf } from './go-first.ts';
+import { type Hardware, qemu, userModeLinux } from './hypervisors.ts';
 import { LabError } from './lab-error.ts';
-import { guestMac, networks, tapOf } from './network.ts';
 import { SerialLine } from './serial-line.ts';
 
-export type GuestOptions = {
-  readonly id: number;
+export type GuestOptions = Omit<Hardware, 'name'> & {
   readonly namespace: string;
-  /** The laboratory's run directory on the host. */
-  readonly directory: string;
   /** The repository: visible in the guest at the same path. */
   readonly root: string;
-  readonly memoryMb: number;
-  /** Image files on the host, in order: /dev/ubda is the guest's own disk, mounted at /var/lib/holdfast. */
-  readonly disks: readonly string[];
-  /** /dev/ubda holds a whole system, and the guest does not see the host's files. */
+  /** The guest's own disk holds a whole system. Otherwise it is /var/lib/holdfast, and the rest is the host's. */
   readonly bootsFromDisk: boolean;
+  /** The folder with an ordinary kernel, for QEMU. Null: user-mode Linux. */
+  readonly ordinaryKernel: string | null;
   /** The guest stays on one processor of the host. */
   readonly isPinned: boolean;
   /** Libraries to load into the guest's kernel process. */
   readonly preload: readonly string[];
 };
 
-const bootTimeoutMs = 90_000;
+const bootTimeoutMs = 240_000;
 
 export class Guest implements Machine {
   readonly id: number;
@@ -143,7 +139,7 @@ export class Guest implements Machine {
   }
 
   #argv(): string[] {
-    const { id, namespace, directory, root, memoryMb, disks, preload } = this.#options;
+    const { id, namespace, preload } = this.#options;
     return [
       ...['netns', 'exec', namespace, 'setpriv', '--pdeathsig', 'KILL', ...AS_A_GUEST],
       ...(this.#options.isPinned ? onOneProcessor(id) : []),
@@ -153,26 +149,19 @@ export class Guest implements Machine {
       ...(preload.length === 0
         ? []
         : [`LD_PRELOAD=${preload.join(':')}`, `LAB_CLOCK_SHIFT=${this.#clockShift}`]),
-      'linux.uml',
-      ...[`mem=${memoryMb}M`, `uml_dir=${directory}/`, `umid=uml-${this.name}`],
-      ...(this.#options.bootsFromDisk
-        ? ['root=/dev/ubda', 'rw']
-        : [
-            'rootfstype=hostfs',
-            'rootflags=/',
-            'ro',
-            `init=${root}/test/tools/lab/kernel/guest/init.sh`,
-          ]),
-      ...[`lab_share=${this.share}`, `lab_id=${id}`, `HOLDFAST_ROOT=${root}`],
-      ...['con=null', 'con0=null,fd:1', 'ssl=null', 'ssl0=fd:0,fd:3', 'quiet', 'panic=1'],
-      // Since Linux 6.16, this is much faster than ptrace. Older kernels ignore it.
-      'seccomp=auto',
-      ...disks.map((image, i) => `ubd${i}=${image}`),
-      // gro=1 is required: without it iSCSI stalls.
-      ...networks.map(
-        (n) => `vec${n}:transport=tap,ifname=${tapOf(id, n)},mac=${guestMac(id, n)},depth=64,gro=1`,
-      ),
+      ...this.#hypervisor(),
     ];
+  }
+
+  #hypervisor(): string[] {
+    const { id, root, bootsFromDisk, ordinaryKernel } = this.#options;
+    const hardware = { ...this.#options, name: this.name };
+    const words = [`lab_share=${this.share}`, `lab_id=${id}`, `HOLDFAST_ROOT=${root}`, 'quiet'];
+    if (ordinaryKernel !== null)
+      return qemu(hardware, ordinaryKernel, ['root=/dev/vda', 'rw', ...words]);
+    if (bootsFromDisk) return userModeLinux(hardware, ['root=/dev/ubda', 'rw', ...words]);
+    const init = `init=${root}/test/tools/lab/kernel/guest/init.sh`;
+    return userModeLinux(hardware, ['rootfstype=hostfs', 'rootflags=/', 'ro', init, ...words]);
   }
 }
 

@@ -9,7 +9,7 @@
  */
 
 import { mkdirSync, truncateSync, writeFileSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { identityOf } from '../../../../src/linux/disk/block-device.ts';
 import { type Needs, provide } from '../../sandbox/packages.ts';
 import { BaseLab } from '../base-lab.ts';
@@ -36,6 +36,8 @@ export type LabOptions = {
   readonly clocks?: boolean;
   /** Each node is a fresh Debian with its own systemd. It is not logged in to the target. */
   readonly systemd?: boolean;
+  /** With `systemd`: the nodes boot Debian's ordinary kernel under QEMU, without acceleration. */
+  readonly qemu?: boolean;
   /** Leaves the run directory (consoles, logs, disk images) when the laboratory ends. */
   readonly keep?: boolean;
   readonly say?: (line: string) => void;
@@ -70,6 +72,7 @@ export class KernelLab extends BaseLab<Guest> implements Lab {
       needs: {},
       clocks: false,
       systemd: false,
+      qemu: false,
       keep: false,
       say: () => {},
       ...options,
@@ -77,6 +80,7 @@ export class KernelLab extends BaseLab<Guest> implements Lab {
     this.#options = all;
     ensurePackages(all.say);
     provide(all.needs, all.say);
+    if (all.qemu) provide({ 'qemu-system-x86_64': 'qemu-system-x86' }, all.say);
     const system = all.systemd ? await debianImage(all.say) : null;
     await goFirst();
     const directory = new RunDirectory();
@@ -175,7 +179,8 @@ export class KernelLab extends BaseLab<Guest> implements Lab {
           memoryMb: id === 0 ? storageMemoryMb : all.memoryMb,
           disks: id === 0 ? [own, ...luns] : [own],
           bootsFromDisk,
-          isPinned: bootsFromDisk || all.nodes === 1,
+          ordinaryKernel: bootsFromDisk && all.qemu ? dirname(system) : null,
+          isPinned: !all.qemu && (bootsFromDisk || all.nodes === 1),
           preload,
         });
       }),

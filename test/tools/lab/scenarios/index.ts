@@ -18,6 +18,7 @@ import { movedWhileFrozen } from './moved-while-frozen.ts';
 import { multipathd } from './multipathd.ts';
 import { nfsLocks } from './nfs-locks.ts';
 import { onePath } from './one-path.ts';
+import { ordinaryKernel } from './ordinary-kernel.ts';
 import { pathsLost } from './paths-lost.ts';
 import { postgresql } from './postgresql.ts';
 import { powerLoss } from './power-loss.ts';
@@ -71,6 +72,7 @@ export const scenarios: readonly Scenario[] = [
   recipes,
   ineligibleNodes,
   firstHour,
+  ordinaryKernel,
   secondDay,
   slowReboot,
   volume,

@@ -2,6 +2,7 @@
  * Debian's PostgreSQL under pgbench: every transaction that a client was told is committed is there after
  * the power loss of its machine, and pgbench's books balance. With `fsync = off` in the database some are not.
  */
+
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -14,7 +15,7 @@ import {
   receiptsIn,
 } from '../../../resources/support/database.ts';
 import { must } from '../../../resources/support/shell.ts';
-import { POSTGRESQL } from '../../sandbox/needs.ts';
+import { POSTGRESQL, POSTGRESQL_BIN } from '../../sandbox/needs.ts';
 import type { Lab } from '../lab.ts';
 import { FLOATING_IP, MOUNT_POINT } from '../lab-config.ts';
 import type { Scenario } from '../scenario.ts';
@@ -34,7 +35,7 @@ const APPLICATION = {
   'stop-signal': 'SIGINT',
   // Of a postmaster that died with its machine: its pid may be another's here.
   recover: ['sh', '-c', `[ "$HOLDFAST_CLEAN" = yes ] || rm -f ${DATA}/postmaster.pid`],
-  readiness: { command: ['/usr/lib/postgresql/15/bin/pg_isready', '-q', '-h', FLOATING_IP] },
+  readiness: { command: [`${POSTGRESQL_BIN}/pg_isready`, '-q', '-h', FLOATING_IP] },
 };
 /** Without it the write-ahead log is written each 200 ms, and soon by the kernel as well. */
 const LOOSE = 'fsync = off\n';

@@ -1,7 +1,8 @@
 /** How the scenario `recipes` installs, uses and reads each service. All commands are shell text. */
+
 import { IMAGE } from '../../../resources/support/busybox-image.ts';
 import { MAILBOX } from '../../../resources/support/mail-server.ts';
-import { ENGINES, MAIL_SERVER, NGINX, POSTGRESQL } from '../../sandbox/needs.ts';
+import { ENGINES, MAIL_SERVER, NGINX, POSTGRESQL, POSTGRESQL_BIN } from '../../sandbox/needs.ts';
 import type { Needs } from '../../sandbox/packages.ts';
 
 export type Service = {
@@ -29,7 +30,7 @@ nc -ll -p 8080 -e sh -c 'read line && echo $line >> /data/receipts && echo store
 
 const files = (directory: string) => `find ${directory} -type f -exec cat {} +`;
 
-const PSQL = '/usr/lib/postgresql/15/bin/psql -XAt -U postgres';
+const PSQL = `${POSTGRESQL_BIN}/psql -XAt -U postgres`;
 const LOCAL_PSQL = `setpriv --reuid=postgres ${PSQL} -h /run/holdfast.postgresql/postgresql`;
 const LOCAL_MARIADB = 'mariadb -S /run/holdfast.mariadb/mariadb/socket';
 const REDIS_PASSWORD = "cut -d ' ' -f 2 /srv/redis/data/redis.conf";

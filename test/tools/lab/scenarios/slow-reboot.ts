@@ -3,10 +3,12 @@
  * An application above it writes one row as it stops, and the database writes another at the end of its 90 seconds.
  * The rows exist only if systemd has left unit, mount, storage and network alone until then.
  */
+
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { stringify } from 'yaml';
 import type { HistoryEntry } from '../../../../src/cluster/state.ts';
+import { POSTGRESQL_BIN } from '../../sandbox/needs.ts';
 import { Installer, LIMIT_MS } from '../first-hour/installer.ts';
 import { commandsUnder, THREE_NODES, TWO_NODES } from '../first-hour/manual.ts';
 import { until } from '../kernel/index.ts';
@@ -22,7 +24,7 @@ const PSQL = `psql -h ${ADDRESS} -U postgres -Atc`;
 const FILES = {
   '/etc/systemd/system/slow-db.service': `[Service]
 User=postgres
-Environment=PGDATA=/srv/db/data PATH=/usr/lib/postgresql/15/bin:/usr/bin
+Environment=PGDATA=/srv/db/data PATH=${POSTGRESQL_BIN}:/usr/bin
 ExecStartPre=+chown postgres /srv/db
 ExecStart=sh /etc/slow-db-start
 ExecStop=sh /etc/slow-db-stop
@@ -62,7 +64,7 @@ const RESOURCES = [
     'stop-timeout': '2min',
     unit: 'slow-db',
     progress: 'postgresql',
-    readiness: { command: ['/usr/lib/postgresql/15/bin/pg_isready', '-h', ADDRESS] },
+    readiness: { command: [`${POSTGRESQL_BIN}/pg_isready`, '-h', ADDRESS] },
   },
   {
     name: 'application',

@@ -3,6 +3,6 @@ set -e
 hostname node$lab_id
 { echo 127.0.0.1 localhost; for n in 1 2 3 4; do echo 10.99.3.1$n node$n; done; } > /etc/hosts
 . /media/scripts/network.sh
-mount -t hostfs none /lab -o $lab_share
+mount-from-host rw $lab_share /lab
 stty -F /dev/ttyS0 raw -echo
 HOME=/root sh /media/scripts/agent.sh </dev/ttyS0 >/dev/ttyS0 &

@@ -13,6 +13,6 @@ echo "InitiatorName=iqn.2026-01.lab:$name" > /etc/iscsi/initiatorname.iscsi
 mkdir -p /var/lib/holdfast && mount -t ext4 /dev/ubda /var/lib/holdfast
 # Node's compile cache, shared by all guests and kept over runs: stripping types takes a guest a second at each start.
 cache=$HOLDFAST_ROOT/node_modules/.cache/holdfast-lab
-mkdir -p $cache && mount -t hostfs none $cache -o $cache && export NODE_COMPILE_CACHE=$cache
+mkdir -p $cache && busybox mount -t hostfs none $cache -o $cache && export NODE_COMPILE_CACHE=$cache
 stty -F /dev/ttyS0 raw -echo
 exec sh $HOLDFAST_ROOT/test/tools/lab/kernel/guest/agent.sh </dev/ttyS0 >/dev/ttyS0 2>/dev/console
