@@ -7,7 +7,8 @@ export const PATIENCE_MS = 600_000;
 const NAMESPACES = 'unshare --net --mount --propagation private';
 
 export async function bootGuest(lab: KernelLab): Promise<Guest> {
-  await lab.up({ nodes: 1, luns: 1, lunSizeMb: 64 });
+  // The stories' disks lie in the guest's memory, and one of them is filled.
+  await lab.up({ nodes: 1, luns: 1, lunSizeMb: 64, memoryMb: 2048 });
   const guest = lab.guest(1);
   await guest.exec('modprobe -a loop macvlan veth nf_tables xfs ext4 dm-mod dm-flakey');
   return guest;
