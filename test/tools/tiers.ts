@@ -19,7 +19,7 @@ export const TIERS = {
   },
   long: {
     holds: 'every other story, the wide explorations, all mutants',
-    minutes: 150,
+    minutes: 360,
   },
 } as const;
 
