@@ -29,7 +29,7 @@ export type Verdict = {
   readonly seconds: number;
 };
 
-const DESIGNATED_LIMIT_MS = 30_000;
+const DESIGNATED_LIMIT_MS = 180_000;
 const WIDER_LIMIT_MS = 600_000;
 const root = new URL('../../../', import.meta.url);
 
