@@ -63,7 +63,11 @@ export const ordinaryKernel: Scenario = {
 async function deploy({ lab, installer }: Story): Promise<void> {
   await installer.prepare();
   await installer.follow('Attach an iSCSI disk', TWO_NODES);
-  for (const command of commandsUnder('Deploy it', TWO_NODES)) {
+  const commands = commandsUnder('Deploy it', TWO_NODES);
+  // Side by side, because each takes minutes.
+  const installs = commands.filter(({ text }) => text.startsWith('apt '));
+  await Promise.all(installs.map((command) => installer.type(command)));
+  for (const command of commands.filter((one) => !installs.includes(one))) {
     const text = command.text.replace(/^holdfast init/, `$& ${TIMEOUTS}`);
     await installer.type({ ...command, text });
   }
