@@ -10,39 +10,31 @@ import {
   withMember,
 } from './apply-result.ts';
 import { acceptLateWrites } from './disk-past.ts';
-import { withNamesInherited } from './initiators.ts';
-import { FEATURE_LEVEL, PLAIN_ONLINE_LEVEL } from './level.ts';
+import { FEATURE_LEVEL } from './level.ts';
 import { groupOf, inMaintenance, memberOf, modeOf } from './queries.ts';
 import type { GroupState } from './state.ts';
 
 export const setMode: Rule<'set-mode'> = (state, { subject, mode, by }) => {
   const line = { event: 'mode', detail: `${mode}, by ${by}` } as const;
   const isOnline = mode === 'online';
-  const isRepaired = isOnline && state.level < PLAIN_ONLINE_LEVEL;
   if (subject.kind === 'cluster') {
     return accept({ ...state, mode, recovered: state.recovered && !isOnline }, line);
   }
   if (subject.kind === 'node') {
     const member = memberOf(state, subject.node);
     if (member === null) return refuse('UNKNOWN_NODE', `node ${subject.node}`);
-    const { reboot, ...rest } = member;
-    if (isOnline && !isRepaired && reboot !== undefined && reboot.step !== 'queued')
+    const { reboot } = member;
+    if (isOnline && reboot !== undefined && reboot.step !== 'queued')
       return refuse('REBOOT_UNDER_WAY', `${subject.node} is ${reboot.step}`);
     // The new mode outlasts the reboot.
     const kept = reboot && { reboot: { ...reboot, wasOnline: false } };
-    const cancelled = reboot && ({ lastReboot: { end: 'cancelled', detail: `by ${by}` } } as const);
-    const after = isRepaired
-      ? { ...rest, mode, losses: [], ...cancelled }
-      : { ...member, mode, ...kept };
-    const vouched = isRepaired ? withNamesInherited(state, subject.node) : state;
-    return accept(withMember(vouched, after), { ...line, node: subject.node });
+    return accept(withMember(state, { ...member, mode, ...kept }), { ...line, node: subject.node });
   }
   const group = groupOf(state, subject.group);
   if (group === null) return refuse('UNKNOWN_GROUP', `group ${subject.group}`);
   if (subject.kind === 'group') {
     const { upTo: _, ...whole } = group;
-    const failures = isRepaired ? [] : group.failures;
-    return acceptGroup(state, { ...(isOnline ? whole : group), failures, mode }, line);
+    return acceptGroup(state, { ...(isOnline ? whole : group), mode }, line);
   }
   const { resource } = subject;
   if (!group.definition.resources.some((one) => one.name === resource)) {

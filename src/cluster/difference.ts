@@ -1,7 +1,7 @@
 /** Describes how two definitions of a group differ. It omits parameter values, since the history has both. */
 import type { GroupDefinition, ResourceDefinition } from './definition.ts';
 import { resolveGroup } from './parameters.ts';
-import { DEFAULT_DISK_TIMEOUT_MS, type GroupPolicy, policyOf } from './policy.ts';
+import { type GroupPolicy, policyOf } from './policy.ts';
 import type { GroupState } from './state.ts';
 
 /** A sentence each; empty: nothing differs. `before` null: the group is new. */
@@ -36,9 +36,7 @@ function preferredDiffer(before: GroupDefinition, after: GroupDefinition): reado
 }
 
 function policyDiffers(before: GroupDefinition, after: GroupDefinition): readonly string[] {
-  const omitted = { diskTimeoutMs: DEFAULT_DISK_TIMEOUT_MS, waitsForLease: false };
-  const old = { ...omitted, ...policyOf(before) };
-  const now = { ...omitted, ...policyOf(after) };
+  const [old, now] = [policyOf(before), policyOf(after)];
   const keys = Object.keys(now) as readonly (keyof GroupPolicy)[];
   return keys
     .filter((key) => textOf(old[key]) !== textOf(now[key]))

@@ -42,18 +42,14 @@ export const inheritInitiators: MemberRule<'inherit-initiators'> = (
   if (member.initiators === undefined)
     return refuse('PREFLIGHT_UNKNOWN', `${node} has not reported its initiator names yet`);
   const detail = `${member.initiators.join(', ')}; inherited, by ${by}`;
-  return accept(withNamesInherited(state, node), { event: 'initiators', node, detail });
-};
-
-export function withNamesInherited(state: ClusterState, node: NodeId): ClusterState {
   const own = memberOf(state, node)?.initiators ?? [];
   const removed = state.removed.map((one) =>
     one.initiators
       ? { ...one, initiators: one.initiators.filter((name) => !own.includes(name)) }
       : one,
   );
-  return { ...state, removed };
-}
+  return accept({ ...state, removed }, { event: 'initiators', node, detail });
+};
 
 /** The clash that bars the node from this group, or null. */
 export function clashFor(state: ClusterState, group: GroupState, node: NodeId): string | null {

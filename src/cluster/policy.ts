@@ -20,12 +20,10 @@ export const policySchema = fields({
    * forgotten or an operator cleans it up. With null, only `planner/rest.ts` limits the tries.
    */
   failovers: fields({ count: count.nullable(), windowMs: finite }),
-  /**
-   * How long another node must be eligible while the owner waits for its storage. Missing: `DEFAULT_DISK_TIMEOUT_MS`.
-   */
-  diskTimeoutMs: finite.optional(),
+  /** How long another node must be eligible while the owner waits for its storage. */
+  diskTimeoutMs: finite,
   /** The next owner waits for the whole lease of a dark owner, although the group is fenced. */
-  waitsForLease: z.boolean().optional(),
+  waitsForLease: z.boolean(),
   /** When a serving group may go back to a better node. `never` is stickiness. */
   failback: z.union([z.enum(['never', 'now']), dailyWindowSchema], {
     error: 'expected never, now, or a window of the day',
@@ -49,11 +47,11 @@ export const policySchema = fields({
 });
 export type GroupPolicy = z.infer<typeof policySchema>;
 
-export const DEFAULT_DISK_TIMEOUT_MS = 30_000;
-
 export const DEFAULT_POLICY: GroupPolicy = {
   restarts: { count: 2, windowMs: 60_000 },
   failovers: { count: null, windowMs: 600_000 },
+  diskTimeoutMs: 30_000,
+  waitsForLease: false,
   failback: 'never',
   only: [],
   never: [],

@@ -1,6 +1,6 @@
 /** Reads the policy of a group: restarts, failback, placement rules and time budgets. */
 import { z } from 'zod';
-import { DEFAULT_DISK_TIMEOUT_MS, DEFAULT_POLICY, type GroupPolicy } from '../cluster/policy.ts';
+import { DEFAULT_POLICY, type GroupPolicy } from '../cluster/policy.ts';
 import { PHASES } from '../lib/phases.ts';
 import { duration, name, parsed } from '../resources/values.ts';
 
@@ -46,7 +46,7 @@ export function readPolicy(read: Read): GroupPolicy | null {
   const keys = Object.keys(policyKeys) as readonly (keyof typeof policyKeys)[];
   if (keys.every((key) => read[key] === undefined)) return null;
   const usual = DEFAULT_POLICY;
-  const { restarts, failovers, 'disk-timeout': diskTimeoutMs = DEFAULT_DISK_TIMEOUT_MS } = read;
+  const { restarts, failovers } = read;
   return {
     restarts:
       restarts === undefined
@@ -56,9 +56,8 @@ export function readPolicy(read: Read): GroupPolicy | null {
       count: failovers?.count ?? usual.failovers.count,
       windowMs: failovers?.within ?? usual.failovers.windowMs,
     },
-    // Older releases refuse the field, so the default leaves it out.
-    ...(diskTimeoutMs !== DEFAULT_DISK_TIMEOUT_MS && { diskTimeoutMs }),
-    ...(read['wait-for-lease'] && { waitsForLease: true }),
+    diskTimeoutMs: read['disk-timeout'] ?? usual.diskTimeoutMs,
+    waitsForLease: read['wait-for-lease'] ?? usual.waitsForLease,
     failback: read.failback ?? usual.failback,
     only: read.only ?? usual.only,
     never: read.never ?? usual.never,

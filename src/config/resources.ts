@@ -100,7 +100,6 @@ export function readResource(
       needs,
       parameters,
       ...actionTimeouts(read, type),
-      // Older releases refuse the field, so the default leaves it out.
       ...(failureThreshold !== DEFAULT_FAILURE_THRESHOLD && { failureThreshold }),
     },
   };

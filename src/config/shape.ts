@@ -90,7 +90,6 @@ export function textAt(raw: unknown, key: string): string | null {
 
 /** Finds a known key that means the same, or differs only by a typo, case, dashes or underscores. */
 function nearest(key: string, known: readonly string[]): string | null {
-  if (['times', 'profile'].includes(key) && known.includes('timeouts')) return 'timeouts';
   const plain = (text: string): string => text.toLowerCase().replace(/[-_]/g, '');
 
   const ranked = known

@@ -9,12 +9,7 @@ import {
   type ResourceDefinition,
   type VolumeDefinition,
 } from '../cluster/definition.ts';
-import {
-  DEFAULT_DISK_TIMEOUT_MS,
-  DEFAULT_POLICY,
-  type GroupPolicy,
-  policyOf,
-} from '../cluster/policy.ts';
+import { DEFAULT_POLICY, type GroupPolicy, policyOf } from '../cluster/policy.ts';
 import { writtenDuration as duration } from '../lib/duration.ts';
 import type { ActionTimeouts } from '../resources/manifest.ts';
 import { MANIFESTS } from '../resources/manifests.ts';
@@ -80,8 +75,8 @@ const writtenTimeouts = (timeouts: ActionTimeouts): Written => ({
 function writtenPolicy({
   restarts,
   failovers,
-  diskTimeoutMs = DEFAULT_DISK_TIMEOUT_MS,
-  waitsForLease = false,
+  diskTimeoutMs,
+  waitsForLease,
   failback: back,
   budgetsMs,
   ...plain

@@ -4,7 +4,7 @@
  */
 
 import type { Command } from '../cluster/command.ts';
-import { FEATURE_LEVEL, isTooNew } from '../cluster/level.ts';
+import { FEATURE_LEVEL } from '../cluster/level.ts';
 import { groupOf } from '../cluster/queries.ts';
 import { volumeOf } from '../cluster/volume-queries.ts';
 import { nodeView } from '../detector/view.ts';
@@ -21,16 +21,14 @@ const DEFINED_AT_ONCE = 50;
 export function bootstrap(input: PlannerInput): readonly Proposal[] {
   if (!input.appliedOwnTerm) return [];
   const level = foundLevel(input);
-  const groups = defineGroups(input);
-  // The leader appends no command that the committed level forbids.
-  const areEarly = level.length > 0 && groups.some(({ command }) => isTooNew(input.state, command));
   return [
     ...createCluster(input),
     ...admitMembers(input),
     ...level,
     ...setWitness(input),
     ...defineVolumes(input),
-    ...(areEarly ? [] : groups),
+    // A definition may need the level, and the leader appends no command that the committed level forbids.
+    ...(level.length > 0 ? [] : defineGroups(input)),
   ];
 }
 
@@ -64,7 +62,8 @@ function admitMembers({ state, bootstrapMembers }: PlannerInput): readonly Propo
 
 /** A new cluster starts at this release's level, unless a live member announces a lower one. */
 function foundLevel({ state, view, bootstrapMembers }: PlannerInput): readonly Proposal[] {
-  if (state.lastEpoch >= state.firstEpoch || state.level >= FEATURE_LEVEL) return [];
+  const isFounded = state.clusterId !== null && state.level >= FEATURE_LEVEL;
+  if (isFounded || state.lastEpoch >= state.firstEpoch) return [];
   const known = bootstrapMembers.map(({ node }) => nodeView(view, node));
   const heard = known.filter((seen) => seen?.state === 'alive');
   const ready = heard.length > 0 && heard.every((seen) => (seen?.level ?? 0) >= FEATURE_LEVEL);

@@ -10,7 +10,7 @@
  * Reference: src/README.md, "Slow is not dead".
  */
 import type { ResourceDefinition } from '../cluster/definition.ts';
-import { DEFAULT_DISK_TIMEOUT_MS, policyOf } from '../cluster/policy.ts';
+import { policyOf } from '../cluster/policy.ts';
 import type { GroupState } from '../cluster/state.ts';
 import { durationText } from '../lib/duration.ts';
 import type { Millis } from '../lib/ids.ts';
@@ -79,7 +79,6 @@ export function linkGraceMs(resources: readonly ResourceDefinition[]): Millis {
 }
 
 function timeoutOf({ definition }: GroupState, cause: Stall['cause']): Millis {
-  const { diskTimeoutMs = DEFAULT_DISK_TIMEOUT_MS } = policyOf(definition);
   if (cause === 'link') return linkGraceMs(definition.resources);
-  return cause === 'gateway' ? GATEWAY_TIMEOUT_MS : diskTimeoutMs;
+  return cause === 'gateway' ? GATEWAY_TIMEOUT_MS : policyOf(definition).diskTimeoutMs;
 }

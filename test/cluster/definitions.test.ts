@@ -110,20 +110,4 @@ describe('the feature level', () => {
     expect(refusal(older, define(web, 1))).toBe('FEATURE_LEVEL_LOW');
     expect(outcomeOf(applyAll(older, raise), define(web, 1)).ok).toBe(true);
   });
-
-  const withEach = (more: object) => ({
-    ...web,
-    resources: web.resources.map((one) => ({ ...one, ...more })),
-  });
-
-  test.each([
-    ['disk-timeout', { ...web, policy: { ...DEFAULT_POLICY, diskTimeoutMs: 5_000 } }],
-    ['failure-threshold', withEach({ failureThreshold: 5 })],
-    ['ports', withEach({ type: 'floating-ip', parameters: { ports: ['80'] } })],
-  ])('must have risen before a definition has %s', (_key, newer) => {
-    const older = { ...founded, level: 1 };
-    expect(outcomeOf(older, define(web, 1)).ok).toBe(true);
-    expect(refusal(older, define(newer, 1))).toBe('FEATURE_LEVEL_LOW');
-    expect(outcomeOf(applyAll(older, raise), define(newer, 1)).ok).toBe(true);
-  });
 });

@@ -8,8 +8,7 @@ import { applyAll, assign, definition, founded, member, outcomeOf, refusal } fro
 const named = (node: string, ...initiators: string[]) =>
   ({ kind: 'set-initiators', node, initiators }) as const;
 const inherit = (node: string) => ({ kind: 'inherit-initiators', node, by: 'op' }) as const;
-const raised = applyAll(founded, { kind: 'set-level', level: 3 });
-const twins = applyAll(raised, named('n1', 'iqn.a', 'nqn.x'), named('n2', 'iqn.b', 'nqn.x'));
+const twins = applyAll(founded, named('n1', 'iqn.a', 'nqn.x'), named('n2', 'iqn.b', 'nqn.x'));
 
 it('one common name bars both members from a disk, and the history names both', () => {
   for (const node of ['n1', 'n2'])
@@ -54,7 +53,7 @@ it('a removed twin bars the other one until that has a new name or inherits the 
 
 describe('a new machine with the name of a former member, which may thaw', () => {
   const by = 'op';
-  const old = applyAll(raised, named('n1', 'iqn.1'), named('n2', 'iqn.2'));
+  const old = applyAll(founded, named('n1', 'iqn.1'), named('n2', 'iqn.2'));
   const renewed = (number: number) => ({ ...member(number), peerId: `new-${number}` });
   const joined = (state: ClusterState, number: number, terms = {}) =>
     applyAll(

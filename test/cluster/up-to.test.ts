@@ -14,8 +14,7 @@ const upTo = (resource: string): Command => ({
   resource,
   by: 'op',
 });
-const raised = applyAll(founded, { kind: 'set-level', level: 2 });
-const limited = applyAll(raised, upTo('data'));
+const limited = applyAll(founded, upTo('data'));
 
 function part(last: string): readonly string[] {
   const like = web.resources[0] as ResourceDefinition;
@@ -39,14 +38,10 @@ test('the part has what the resource needs and all that fences, but nothing beyo
   expect(part('app')).toEqual(['power', 'first', 'second', 'data', 'logs', 'image', 'app']);
 });
 
-test('the order waits until every member knows it', () => {
-  expect(refusal({ ...founded, level: 1 }, upTo('data'))).toBe('FEATURE_LEVEL_LOW');
-});
-
 test('a clean stop of the part does not make up for a crash of the application', () => {
   const end = { kind: 'stopped', group: 'web', node: 'n1', proof: 'owner', secret: null } as const;
   const after = applyAll(
-    raised,
+    founded,
     assign('web', 0, 'n1'),
     { ...end, expectedEpoch: 1, clean: false },
     upTo('data'),

@@ -1,4 +1,4 @@
-/** `online` sets the mode and nothing else. An older feature level keeps its former results. */
+/** `online` sets the mode and nothing else. */
 import { expect, it } from 'vitest';
 import { applyAll, refusal, serving } from './a-cluster.ts';
 
@@ -9,12 +9,11 @@ const online = (subject: typeof web | typeof n2) =>
   ({ kind: 'set-mode', subject, mode: 'online', by }) as const;
 const reboot = (step: 'queued' | 'draining' | 'cancelled') =>
   ({ kind: 'reboot', node: 'n2', step, bootId: '', detail: '' }) as const;
-const older = applyAll(
+const current = applyAll(
   serving,
   { kind: 'takeover-failed', group: 'web', expectedEpoch: 1, node: 'n1', code: 'X', detail: '' },
   reboot('queued'),
 );
-const current = applyAll(older, { kind: 'set-level', level: 3 });
 
 it('online keeps failures and a queued reboot', () => {
   expect(applyAll(current, online(web), online(n2))).toEqual(current);
@@ -27,12 +26,4 @@ it('a node that drains for its reboot comes back only if the reboot is cancelled
     mode: 'online',
     lastReboot: { end: 'cancelled' },
   });
-});
-
-it('beside an older release, each entry has the result that it has there', () => {
-  expect(applyAll(older, online(web), online(n2))).toMatchObject({
-    groups: { web: { failures: [] } },
-    members: { n2: { lastReboot: { end: 'cancelled' } } },
-  });
-  expect(refusal(older, reboot('cancelled'))).toBe('FEATURE_LEVEL_LOW');
 });

@@ -79,7 +79,7 @@ describe('`disk-timeout` and `failure-threshold`', () => {
     });
   });
 
-  test('add no field with their defaults, so an older release can read the group', () => {
+  test('change nothing with their defaults', () => {
     const [group] = withKeys('30s', 3).wanted?.groups ?? [];
     expect(group?.policy).toEqual(DEFAULT_POLICY);
     expect(group?.resources[0]).not.toHaveProperty('failureThreshold');

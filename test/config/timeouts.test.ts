@@ -21,12 +21,6 @@ test('a lease that is too short for the committed detection is refused', () => {
   });
 });
 
-test.each(['profile: safe', 'times: measured'])('the error for `%s` names `timeouts`', (text) => {
-  expect(read(text).faults).toMatchObject([
-    { remedy: expect.stringContaining('write `timeouts`') },
-  ]);
-});
-
 test('`wait-for-lease` is read and shown, and its removal is a change', () => {
   const written = { name: 'mail', 'wait-for-lease': true, resources: [] };
   const [waits, plain] = [written, { name: 'mail', resources: [] }].map(

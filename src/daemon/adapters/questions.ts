@@ -2,7 +2,6 @@
  * Carries an operator's question to a member, and answers the questions of other members. It needs no majority.
  * It sends a question once, and checks no rights: the asking node's socket has done that.
  */
-import { QUESTION_LEVEL } from '../../cluster/level.ts';
 import { HoldfastError, messageOf } from '../../lib/error.ts';
 import type { Millis, NodeId } from '../../lib/ids.ts';
 import { getOrInsert } from '../../lib/map.ts';
@@ -30,12 +29,10 @@ export class Questions {
     this.#ports = ports;
   }
 
-  /** `to` may be this node. @throws {HoldfastError} NODE_UNANSWERED, FEATURE_LEVEL_LOW */
+  /** `to` may be this node. @throws {HoldfastError} NODE_UNANSWERED */
   async ask<Q extends Question>(to: NodeId, question: Q): Promise<OfKind<Reply, Q['kind']>> {
     const { clock, mesh, node } = this.#ports;
     const from = node.config.node;
-    if (to !== from && node.replica.state.level < QUESTION_LEVEL)
-      throw new HoldfastError('FEATURE_LEVEL_LOW');
     const requestId = ++this.#lastRequestId;
     const key = `${to} ${requestId}`;
     const head = { from, to, requestId, incarnation: node.incarnation };

@@ -18,7 +18,6 @@
 
 import { OWNER_RESTARTED } from '../../cluster/apply-ownership.ts';
 import type { Command } from '../../cluster/command.ts';
-import { isTooNew } from '../../cluster/level.ts';
 import { resolveGroup } from '../../cluster/parameters.ts';
 import { policyOf } from '../../cluster/policy.ts';
 import { leftBehind } from '../../cluster/predecessor.ts';
@@ -371,8 +370,7 @@ export class OwnedGroup {
         break;
       case 'propose':
         // An agent may not find a resource that it has not adopted. Then only the guardian can prove the stop.
-        if (this.adoption === 'failed' || isTooNew(this.node.replica.state, effect.command)) break;
-        this.propose(effect.command, now);
+        if (this.adoption !== 'failed') this.propose(effect.command, now);
         break;
       case 'state':
         effects.push({ kind: 'local', ...ownership, state: effect.phase, detail: effect.detail });

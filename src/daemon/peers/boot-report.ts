@@ -1,5 +1,4 @@
 /** Commits the boot id of this machine once, so that the history can tell a reboot from a restart of the daemon. */
-import { isTooNew } from '../../cluster/level.ts';
 import { memberOf } from '../../cluster/queries.ts';
 import { Part } from '../context.ts';
 import { type Effect, report } from '../effects.ts';
@@ -13,7 +12,7 @@ export class BootReport extends Part<'config' | 'bootId' | 'replica'> {
     if (!this.isDue) return [];
     const command = { kind: 'booted', node: config.node, bootId } as const;
     const member = memberOf(replica.state, config.node);
-    if (member === null || isTooNew(replica.state, command)) return [];
+    if (member === null) return [];
     this.isDue = false;
     return member.bootId === bootId ? [] : [report(command)];
   }

@@ -4,8 +4,7 @@ import { placeInLog } from '../explain/entry.ts';
 import { paint, type Terminal, wrapped } from './terminal.ts';
 
 export function renderWhy(terminal: Terminal, explanation: Explanation): readonly string[] {
-  // A daemon of feature level 2 sends no `answer`.
-  const { answer = [], remedies, sentences } = explanation;
+  const { answer, remedies, sentences } = explanation;
   const places = sentences.map(place);
   const margin = Math.max(...places.map((text) => text.length)) + 2;
   const evidence = sentences.flatMap(({ text }, at) =>

@@ -292,7 +292,7 @@ function groupStatus(facts: GroupFacts, group: GroupState): GroupStatus {
     ...(report?.stalled && { stalled: report.stalled }),
     ...(isPinned(driver, group) && { pinned: true }),
     ...(volumes.length > 0 && { volumes }),
-    unmanaged: group.unmanaged ?? [],
+    unmanaged: group.unmanaged,
     candidates: otherNodes(facts, group),
     preflight: verified.map(({ node, eligible, code, detail }) => {
       const barred = (code: string) => ({ node, eligible: false, code });

@@ -152,39 +152,19 @@ export const WORST_CASES: Cases = {
   'power-fenced': [[powered, { ...owner, bootId: '' }]],
   serving: [[takingOver, { group: 'g1', expectedEpoch: 2, node: 'n2', timings: [] }]],
   report: [[busy, { ...owner, timings: [] }]],
-  repair: [
-    [
-      { ...busy, level: 2 },
-      { ...owner, resource: 'app', action: 'restart', code: 'X', detail: '' },
-    ],
-  ],
+  repair: [[busy, { ...owner, resource: 'app', action: 'restart', code: 'X', detail: '' }]],
   'takeover-failed': [[busy, { ...owner, code: 'X', detail: '' }]],
   expired: [[busy, { ...guard, detail: '' }]],
   'set-mode': [[busy, { subject: { kind: 'node', node: 'n1' }, mode: 'online', by }]],
-  'set-up-to': [
-    [
-      { ...busy, level: 2 },
-      { group: 'g1', resource: 'data', by },
-    ],
-  ],
+  'set-up-to': [[busy, { group: 'g1', resource: 'data', by }]],
   'set-level': [[busy, { level: 1 }]],
   'forget-failures': [[busy, { subject: { kind: 'node', node: 'n1' }, throughEpoch: 1, by }]],
   'clear-location-preference': [[busy, { group: 'g1', by }]],
-  booted: [
-    [
-      { ...busy, level: 3 },
-      { node: 'n1', bootId: 'a' },
-    ],
-  ],
+  booted: [[busy, { node: 'n1', bootId: 'a' }]],
   returned: [[busy, { node: 'n1', silentMs: 400 }]],
   'set-timeouts': [[busy, { wanted, by }]],
   'advance-timeouts': [[busy, { expectedRevision: firstTiming(wanted).revision }]],
-  'inherit-initiators': [
-    [
-      { ...busy, level: 3 },
-      { node: 'n1', by },
-    ],
-  ],
+  'inherit-initiators': [[busy, { node: 'n1', by }]],
   'set-initiators': [[busy, { node: 'n1', initiators: ['a', 'b', 'c'] }]],
   reboot: [
     [

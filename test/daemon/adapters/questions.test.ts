@@ -11,10 +11,10 @@ const output = (resource: string) =>
   ({ kind: 'output', group: 'web', resource, cursor: '' }) as const;
 
 /** Its own disk never answers. */
-function aMember(level = 3) {
+function aMember() {
   const { promise, resolve: timeUp } = Promise.withResolvers<void>();
   const ports = {
-    node: { config: { node: 'a' }, incarnation: 7, replica: { state: { level } } },
+    node: { config: { node: 'a' }, incarnation: 7 },
     clock: { after: () => promise },
     mesh: { sendControl: vi.fn() },
     inspect: vi.fn(() => new Promise(() => undefined)),
@@ -46,14 +46,6 @@ it('a frozen disk gets three different questions, and each question ends', async
   timeUp();
   expect(new Set(await Promise.all(asked))).toEqual(new Set(['NODE_UNANSWERED']));
   expect(inspect).toHaveBeenCalledTimes(3);
-});
-
-it('no question goes to an older release, which would abort the connection', async () => {
-  const { questions, mesh } = aMember(2);
-  await expect(questions.ask('b', { kind: 'disks' })).rejects.toMatchObject({
-    code: 'FEATURE_LEVEL_LOW',
-  });
-  expect(mesh.sendControl).not.toHaveBeenCalled();
 });
 
 it('a question cannot name another file', async () => {

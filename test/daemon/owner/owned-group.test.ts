@@ -1,6 +1,5 @@
 /** One ownership between run, lease and guardian: what the guardian is told, and when. */
 import { expect, it } from 'vitest';
-import { FEATURE_LEVEL } from '../../../src/cluster/level.ts';
 import { assign, founded } from '../../cluster/a-cluster.ts';
 import { ofKind, TIMEOUTS } from '../a-node.ts';
 import { newOwner, Owner, servingOwner, WEB } from './an-owner.ts';
@@ -86,7 +85,6 @@ it('a grant that the guardian got before the grace thaws nothing, and the next o
 it('a quick restart is reported after its end, and a slow one while it runs', () => {
   const [quick, slow] = [servingOwner(), servingOwner()];
   for (const owner of [quick, slow]) {
-    owner.commit({ kind: 'set-level', level: FEATURE_LEVEL });
     owner.step({ kind: 'broken', ...WEB, resource: 'app', code: 'NOT_RUNNING', detail: '' });
     expect(owner.submitted).toEqual([]);
   }

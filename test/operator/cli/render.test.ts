@@ -1,11 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { durationText } from '../../../src/lib/duration.ts';
-import type { Answer, ClusterStatus, Explanation } from '../../../src/operator/api/operator.ts';
+import type { Answer, ClusterStatus } from '../../../src/operator/api/operator.ts';
 import { renderChart, renderTimeline } from '../../../src/operator/cli/chart.ts';
 import { checkPulse } from '../../../src/operator/cli/doctor/doctor.ts';
 import { eventText, renderHistory } from '../../../src/operator/cli/render-history.ts';
 import { renderMembers, renderStatus } from '../../../src/operator/cli/render-status.ts';
-import { renderWhy } from '../../../src/operator/cli/render-why.ts';
 import { type Terminal, terminalOf } from '../../../src/operator/cli/terminal.ts';
 import { whenText } from '../../../src/operator/cli/watch.ts';
 import { layoutPhases } from '../../../src/operator/explain/chart/timeline-chart.ts';
@@ -366,10 +365,4 @@ it('watch dates an entry of the history by its commit, however late it arrives',
   const times = HISTORY.map((entry) => whenText({ kind: 'history', entry: { ...entry, atMs } }));
   expect(new Set(times)).toEqual(new Set(['Jan  2 03:04:05.006']));
   expect(whenText({ kind: 'lost', lost: 3 }).trim()).toBe('-');
-});
-
-it('why prints the explanation of a daemon of feature level 2', () => {
-  const sentences = [{ text: 'It runs.', index: null }];
-  const old: Omit<Explanation, 'answer'> = { kind: 'group', name: 'web', remedies: [], sentences };
-  expect(renderWhy(plain, old as Explanation)).toContain('now  It runs.');
 });

@@ -16,8 +16,8 @@ export const ADOPTION: readonly Mutant[] = [
   {
     name: 'failed-adoption-proves-a-stop',
     file: owned,
-    find: "if (this.adoption === 'failed' || isTooNew(",
-    replace: 'if (isTooNew(',
+    find: "if (this.adoption !== 'failed') this.propose(",
+    replace: 'this.propose(',
     breaks: 'P4: after a failed adoption, only the guardian can prove the stop.',
     caughtBy: { file: daemon, test: 'the resource disk does not run' },
   },

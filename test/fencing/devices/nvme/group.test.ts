@@ -1,7 +1,6 @@
 /** A group on an emulated NVMe disk: the real state, the real disk agent and the real adapter. */
 import { describe, expect, it } from 'vitest';
 import type { Command } from '../../../../src/cluster/command.ts';
-import { levelNeeded } from '../../../../src/cluster/level.ts';
 import { leftBehind } from '../../../../src/cluster/predecessor.ts';
 import { WRITER_LIMIT } from '../../../../src/cluster/state.ts';
 import { clusterTag, packKey } from '../../../../src/fencing/protocol/key.ts';
@@ -14,7 +13,7 @@ import { deviceOn, PATH } from './device.ts';
 const LATE = 'LATE_WRITES_POSSIBLE';
 
 class Site {
-  state = applyAll(founded, { kind: 'set-level', level: 3 });
+  state = founded;
   readonly namespace: EmulatedNamespace;
   readonly disk;
 
@@ -116,10 +115,6 @@ describe('the operator’s word', () => {
     expect(refusal(site.state, site.word)).toBe('NO_LATE_WRITES');
     expect(await site.starts(2)).toEqual([LATE]);
     expect(refusal(site.state, delayed)).toBe('NO_LATE_WRITES');
-  });
-
-  it('waits for the feature level', () => {
-    expect(levelNeeded(new Site({}).word)).toBe(3);
   });
 });
 
